@@ -144,6 +144,8 @@ export interface LastAnswers {
 
 /** One consumer at one partition's leader. */
 export interface Attachment {
+  /** True while a new leader waits for this consumer to name its leases. */
+  readonly awaitsResume: boolean;
   /** Credit was granted or the stream drained: look for work again. */
   creditGranted(): void;
   /**

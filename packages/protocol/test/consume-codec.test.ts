@@ -37,6 +37,7 @@ const anyColumns: fc.Arbitrary<ConsumeResponse> = fc.record({
       routeEpoch: natural,
       tokenEpoch: natural,
       tokenCounter: natural,
+      awaitsResume: fc.boolean(),
       firstSequence: natural,
       lastSequence: natural,
       leaderAddress: text,

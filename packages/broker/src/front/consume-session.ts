@@ -148,8 +148,8 @@ export class ConsumeSession implements ConsumerStream {
     this.#responses.event(consumeEvent(partition, event, this.#leaderOf(partition)));
   }
 
-  attached(partition: number): void {
-    this.#responses.event({ kind: CONSUME_EVENT_KIND_ATTACHED, partition });
+  attached(partition: number, awaitsResume: boolean): void {
+    this.#responses.event({ kind: CONSUME_EVENT_KIND_ATTACHED, partition, awaitsResume });
   }
 
   refused(partition: number, refusal: unknown, leases: readonly ResumedLease[]): void {

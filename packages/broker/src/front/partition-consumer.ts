@@ -19,7 +19,7 @@ export interface ConsumerStream {
   deliver(partition: number, delivery: Delivery): void;
   settled(partition: number, row: number, refused: readonly number[], codes: readonly ErrorCode[]): void;
   event(partition: number, event: ConsumerEvent): void;
-  attached(partition: number): void;
+  attached(partition: number, awaitsResume: boolean): void;
   /** The consumer could not attach. The leases that it wanted to resume there are lost. */
   refused(partition: number, refusal: unknown, leases: readonly ResumedLease[]): void;
   replaced(reason: RefusalError): void;
@@ -184,6 +184,6 @@ export class PartitionConsumer implements ConsumerSink {
       return;
     }
     this.#attachment = attachment;
-    this.#stream.attached(this.#partition.partition);
+    this.#stream.attached(this.#partition.partition, attachment.awaitsResume);
   }
 }

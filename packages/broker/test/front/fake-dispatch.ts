@@ -12,6 +12,7 @@ import type {
 
 /** One consumer, attached. */
 export class FakeAttachment implements Attachment {
+  readonly awaitsResume = false;
   readonly identity: ConsumerIdentity;
   readonly sink: ConsumerSink;
   readonly resumed: readonly ResumedLease[] | null;

@@ -69,13 +69,14 @@ export class ConsumerStreams implements NodeStreamListener {
     this.#listener = listener;
     this.#nodes = new StreamNodes(cluster, demand, config.creditBytes);
     this.#search = new Backoff(SEARCH, cluster.clock);
-    this.#health = new StreamHealth(config.timeoutMilliseconds, cluster.clock.now());
+    this.#health = new StreamHealth(config.timeoutMilliseconds);
   }
 
   /** Begins to consume, if it has not yet. */
   start(): void {
     if (this.#started || this.#closed) return;
     this.#started = true;
+    this.#health.observe(this.#cluster.clock.now(), false);
     void this.#find();
   }
 
@@ -126,6 +127,8 @@ export class ConsumerStreams implements NodeStreamListener {
     const { partition, group, routeEpoch, tokenEpoch, tokenCounter } = event;
     switch (event.kind) {
       case CONSUME_EVENT_KIND_ATTACHED:
+        // If the old leader's stream still has the leases, its LEADER_CHANGED comes later.
+        if (event.awaitsResume && !this.#served.has(partition)) this.#moved.add(partition);
         stream.attached.add(partition);
         this.#cluster.view.learnLeader(this.#identity.topic, partition, stream.address);
         this.#listener.attached(partition, stream.address);
@@ -161,6 +164,7 @@ export class ConsumerStreams implements NodeStreamListener {
       this.#leftWhenQuiet();
       return;
     }
+    this.#health.observe(this.#cluster.clock.now(), this.#nodes.up);
     const pause = node.backoff.failed();
     node.retryAt = this.#cluster.clock.now() + pause;
     const failure = toSeriatimError(
@@ -221,11 +225,15 @@ export class ConsumerStreams implements NodeStreamListener {
     } else this.#passWithin(this.#search.failed());
   }
 
+  /** The partitions that a stream is attached to. */
+  get #served(): ReadonlySet<number> {
+    return new Set([...this.#nodes].flatMap(({ stream }) => [...(stream?.attached ?? [])]));
+  }
+
   /** True if each partition has a stream, and no lease waits for a leader. */
   get #complete(): boolean {
-    const served = new Set([...this.#nodes].flatMap(({ stream }) => [...(stream?.attached ?? [])]));
     const partitions = this.#cluster.view.partitions(this.#identity.topic);
-    return partitions > 0 && served.size >= partitions && this.#leases.homelessPartitions.length === 0;
+    return partitions > 0 && this.#served.size >= partitions && this.#leases.homelessPartitions.length === 0;
   }
 
   #passWithin(milliseconds: number): void {

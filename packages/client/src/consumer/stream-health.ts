@@ -10,21 +10,27 @@ const SILENT_MILLISECONDS = 1_000;
  */
 export class StreamHealth {
   readonly #timeoutMilliseconds: number;
-  /** Monotonic milliseconds. */
-  #upAt: number;
+  /** Since when no stream works, in monotonic milliseconds; null while one does. */
+  #downSince: number | null = null;
   /** Null before the first connection, and before the first report that there is none. */
   #connected: boolean | null = null;
   #lastError: SeriatimError | null = null;
 
   /** The consumer fails after `timeoutMilliseconds` without a stream; 0: never. */
-  constructor(timeoutMilliseconds: number, now: number) {
+  constructor(timeoutMilliseconds: number) {
     this.#timeoutMilliseconds = timeoutMilliseconds;
-    this.#upAt = now;
+  }
+
+  /** Notes whether any stream works. Returns for how many milliseconds none has worked. */
+  observe(now: number, up: boolean): number {
+    this.#downSince = up ? null : (this.#downSince ?? now);
+    return now - (this.#downSince ?? now);
   }
 
   /** A stream received something. Returns true if that is news. */
   succeeded(): boolean {
     this.#lastError = null;
+    this.#downSince = null;
     const isNews = this.#connected !== true;
     this.#connected = true;
     return isNews;
@@ -32,8 +38,7 @@ export class StreamHealth {
 
   /** Returns an error once when there has been no stream for {@link SILENT_MILLISECONDS}. */
   disconnected(now: number, up: boolean): SeriatimError | null {
-    if (up) this.#upAt = now;
-    if (this.#connected === false || now - this.#upAt < SILENT_MILLISECONDS) return null;
+    if (this.observe(now, up) < SILENT_MILLISECONDS || this.#connected === false) return null;
     this.#connected = false;
     return this.#lastError ?? new SeriatimError('DEADLINE', 'no node answers');
   }
@@ -53,10 +58,8 @@ export class StreamHealth {
   /** Gives an error if the consumer has had no stream for too long, or its cluster is closed. */
   late(cluster: Pick<Cluster, 'clock' | 'closed'>, up: boolean): SeriatimError | null {
     if (cluster.closed) return new SeriatimError('CLOSED', 'the client is closed');
-    const now = cluster.clock.now();
-    if (up) this.#upAt = now;
     const limit = this.#timeoutMilliseconds;
-    if (limit === 0 || now - this.#upAt < limit) return null;
+    if (limit === 0 || this.observe(cluster.clock.now(), up) < limit) return null;
     const { code = 'DEADLINE', message = 'no node could be asked' } = this.#lastError ?? {};
     return new SeriatimError(code, `no stream for ${limit} ms: ${message}`, { cause: this.#lastError });
   }

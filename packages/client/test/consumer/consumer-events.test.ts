@@ -50,6 +50,23 @@ describe('the events of a consumer', () => {
     expect(seen).toHaveLength(3);
   });
 
+  it('say nothing of a short break after a long quiet time, which also ends no consumer', async () => {
+    const { clock, cluster, subscriptions } = setUp(1);
+    const member = cluster.consumer({ topic: 't', subscription: 's', timeoutMilliseconds: 2000 });
+    const seen: string[] = [];
+    member.events.on('connected', ({ address }) => seen.push(address));
+    member.events.on('disconnected', ({ error }) => seen.push(error.code));
+    const running = member.run(() => {}).catch((error: Error) => void seen.push(error.message));
+    await clock.pass(4000);
+    subscriptions.down.add('n:1');
+    subscriptions.breakNode('n:1');
+    await clock.pass(200);
+    subscriptions.down.delete('n:1');
+    await clock.pass(5000);
+    expect(seen).toEqual(['n:1']);
+    await clock.until(Promise.all([member.close(), running]));
+  });
+
   it('are lines on stderr where nobody listens, but not a flood of them', async () => {
     const lines: string[] = [];
     vi.spyOn(console, 'error').mockImplementation((line: string) => void lines.push(line));

@@ -317,6 +317,7 @@ describe('Consumer, after a change of leader', () => {
       routeEpoch: 0,
       tokenEpoch: 0,
       tokenCounter: 0,
+      awaitsResume: false,
       firstSequence: 0,
     };
     const event = { ...nothing, lastSequence: 0, leaderAddress: '', code: '' };

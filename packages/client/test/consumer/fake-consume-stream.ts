@@ -163,6 +163,7 @@ export const EVENT = {
   routeEpoch: 0,
   tokenEpoch: 0,
   tokenCounter: 0,
+  awaitsResume: false,
   firstSequence: 0,
   lastSequence: 0,
   leaderAddress: '',

@@ -1344,6 +1344,11 @@ export interface ConsumeEvent {
    * GROUP_PARKED, GENERATION_CHANGED (a reset), GROUP_REWOUND.
    */
   readonly code: string;
+  /**
+   * ATTACHED: this stream was opened before the node led the partition, and the node still waits
+   * for the consumer to name its leases. Open the stream again, even if there is nothing to name.
+   */
+  readonly awaitsResume: boolean;
 }
 
 export interface CreateSubscriptionRequest {

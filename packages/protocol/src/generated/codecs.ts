@@ -506,6 +506,7 @@ function writeConsumeEvent(writer: WireWriter, from: Fields<ConsumeEvent>): void
   writer.varintField(8, from.lastSequence ?? 0);
   writer.stringField(9, from.leaderAddress ?? '');
   writer.stringField(10, from.code ?? '');
+  writer.varintField(11, from.awaitsResume ? 1 : 0);
 }
 
 /** Reads ConsumeEvent. Throws a RangeError where the bytes are none. */
@@ -520,6 +521,7 @@ function readConsumeEvent(reader: WireReader): ConsumeEvent {
   let lastSequence: number = 0;
   let leaderAddress: string = '';
   let code: string = '';
+  let awaitsResume: boolean = false;
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -533,8 +535,9 @@ function readConsumeEvent(reader: WireReader): ConsumeEvent {
       case 64: lastSequence = reader.varint(); break;
       case 74: leaderAddress = reader.string(); break;
       case 82: code = reader.string(); break;
+      case 88: awaitsResume = reader.varint() !== 0; break;
       default: reader.skip(tag & 7);
     }
   }
-  return { kind, partition, group, routeEpoch, tokenEpoch, tokenCounter, firstSequence, lastSequence, leaderAddress, code };
+  return { kind, partition, group, routeEpoch, tokenEpoch, tokenCounter, firstSequence, lastSequence, leaderAddress, code, awaitsResume };
 }

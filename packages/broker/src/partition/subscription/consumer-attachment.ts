@@ -115,6 +115,10 @@ export class ConsumerAttachment implements Attachment {
     return this.phase === 'active' && sink.writable && sink.creditMessages > 0 && sink.creditBytes > 0;
   }
 
+  get awaitsResume(): boolean {
+    return this.dispatcher.recovery.awaits(this.identity.session);
+  }
+
   get hasDeferred(): boolean {
     return this.#deferred.length > 0;
   }

@@ -71,6 +71,11 @@ export class LeaseRecovery {
     return this.#missing.size + this.#timers.size;
   }
 
+  /** True if the session may have leases of an earlier term, and has not named them yet. */
+  awaits(session: string): boolean {
+    return this.#open && this.#missing.has(session);
+  }
+
   /** Until when a group waits for its holder; 0: it does not. Monotonic milliseconds. */
   waitsUntil(key: number): number {
     return this.#heldBack.has(key) ? this.#until : 0;
@@ -87,9 +92,9 @@ export class LeaseRecovery {
     return true;
   }
 
-  /** Call it when a session has named its leases. Its other groups become free. */
+  /** Call it when a session has named its leases, or has left. Its other groups become free. */
   settled(session: string): void {
-    this.release(session, false);
+    this.#release(session, false);
     this.#timers.get(session)?.();
     this.#timers.delete(session);
     if (!this.#missing.delete(session) || this.#missing.size > 0) return;
@@ -111,7 +116,7 @@ export class LeaseRecovery {
     this.#timers.get(session)?.();
     const cancel = clock.after(limits.resumeMilliseconds, () => {
       this.#timers.delete(session);
-      this.release(session, true);
+      this.#release(session, true);
       onGone(session);
     });
     this.#timers.set(session, cancel);
@@ -121,7 +126,7 @@ export class LeaseRecovery {
    * Frees the groups that still wait for a session. `died`: the consumer did not come back, and a
    * message may be the cause.
    */
-  release(session: string, died: boolean): void {
+  #release(session: string, died: boolean): void {
     const { groups, abandon, onFreed } = this.#options;
     for (const lease of [...groups.leases.values()]) {
       if (!waitsFor(lease, session)) continue;
@@ -147,16 +152,15 @@ export class LeaseRecovery {
     const lost = (reason: LeaseLossReason): ConsumerEvent => lostLease(named, reason);
     if (named.tokenEpoch < applied.tokenEpochMin) return lost('GENERATION_CHANGED');
     if (key < 0) return lost('LEASE_EXPIRED');
-    if (named.tokenEpoch === tokenEpoch) {
-      if (group === undefined || lease === null) return lost('LEASE_EXPIRED');
-      if (lease.counter !== named.tokenCounter || !waitsFor(lease, session)) return lost('LEASE_TAKEN');
+    if (lease !== null && waitsFor(lease, session) && isNamed(lease, tokenEpoch, named)) {
       // The group would have to read messages again, but a paused group does not read.
-      if (lease.paused && named.lastSequence < group.lastFound) {
-        groups.leaveToIndex(group);
+      if (lease.paused && named.lastSequence < lease.group.lastFound) {
+        groups.leaveToIndex(lease.group);
         return lost('LEASE_EXPIRED');
       }
-      return this.#grant(group, consumer, named);
+      return this.#grant(lease.group, consumer, named);
     }
+    if (named.tokenEpoch === tokenEpoch) return lost(lease === null ? 'LEASE_EXPIRED' : 'LEASE_TAKEN');
     if (!this.#open || named.tokenEpoch > tokenEpoch) return lost('LEASE_EXPIRED');
     // The session's time was over before this term, so its groups were free.
     if (!this.#known.has(session)) return lost('LEASE_EXPIRED');
@@ -325,6 +329,15 @@ export function lostLease(named: ResumedLease, reason: LeaseLossReason): Consume
 
 function waitsFor({ waiting, holder }: Lease, session: string): boolean {
   return waiting && holder.identity.session === session;
+}
+
+/**
+ * True if `named` has the token of this lease, or the one that it was resumed with. A consumer
+ * names the old token again if its stream ended before the answer came.
+ */
+function isNamed({ counter, resumed }: Lease, tokenEpoch: number, named: ResumedLease): boolean {
+  if (named.tokenEpoch === tokenEpoch && named.tokenCounter === counter) return true;
+  return named.tokenEpoch === resumed?.tokenEpoch && named.tokenCounter === resumed.tokenCounter;
 }
 
 function isHigher(named: ResumedLease, resumed: ResumedLease | null): boolean {

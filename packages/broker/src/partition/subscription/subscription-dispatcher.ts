@@ -181,7 +181,7 @@ export class SubscriptionDispatcher {
       this.wake();
       return false;
     }
-    this.recovery.release(session, false);
+    this.recovery.settled(session);
     this.progress.flush();
     this.#leaving.add(consumer);
     const durable = await consumer.whenAnswered();
