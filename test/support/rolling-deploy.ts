@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { OrderedProducer, SubscriptionAdmin } from '@seriatim/client';
+import { type DeployReport, type Handling, judgeDeploy, type Storing } from '@seriatim/testkit';
 import { until } from '../../scripts/lib/node-process.mjs';
 import type { ProcessCluster } from './process-cluster.ts';
 import { repository } from './source-files.ts';
@@ -23,35 +24,6 @@ export interface DeployOptions {
   readonly groups: number;
 }
 
-/** What the workers did. */
-export interface DeployReport {
-  readonly stored: number;
-  readonly handled: number;
-  readonly handledTwice: number;
-  readonly outOfOrder: number;
-  /** Messages that came with an attempt above 1. */
-  readonly failuresCounted: number;
-  /**
-   * The longest time, in milliseconds, for which a message was stored, its group had nothing
-   * earlier in work, and no worker began it.
-   */
-  readonly longestWait: number;
-  /** Workers that did not end with exit code 0. */
-  readonly uncleanEnds: readonly string[];
-}
-
-interface Stored {
-  readonly group: string;
-  readonly at: number;
-}
-
-interface Handled {
-  readonly id: number;
-  readonly attempt: number;
-  readonly begun: number;
-  readonly ended: number;
-}
-
 /**
  * Replaces all workers step by step while messages arrive. Some became slow before. The
  * others always have free handlers.
@@ -60,7 +32,7 @@ export class RollingDeploy {
   readonly #cluster: ProcessCluster;
   readonly #options: DeployOptions;
   readonly #directory: string;
-  readonly #stored: Stored[] = [];
+  readonly #stored: Storing[] = [];
   readonly #uncleanEnds: string[] = [];
   readonly #running = new Set<ChildProcess>();
   #started = 0;
@@ -72,10 +44,11 @@ export class RollingDeploy {
     this.#directory = join(cluster.directory, 'workers');
   }
 
-  async run(): Promise<DeployReport> {
+  /** `uncleanEnds` has the workers that did not end with exit code 0. */
+  async run(): Promise<DeployReport & { readonly uncleanEnds: readonly string[] }> {
     try {
       await this.#deploy();
-      return this.#report();
+      return { ...judgeDeploy(this.#stored, this.#handled()), uncleanEnds: this.#uncleanEnds };
     } finally {
       this.#producing = false;
       for (const worker of this.#running) worker.kill('SIGKILL');
@@ -165,34 +138,9 @@ export class RollingDeploy {
     return join(this.#directory, `${worker}.log`);
   }
 
-  #handled(): Handled[] {
+  #handled(): Handling[] {
     const logs = Array.from({ length: this.#started }, (_, worker) => this.#logOf(worker + 1));
     const lines = logs.flatMap((log) => (existsSync(log) ? readFileSync(log, 'utf8').split('\n') : []));
-    return lines.filter((line) => line !== '').map((line) => JSON.parse(line) as Handled);
-  }
-
-  #report(): DeployReport {
-    const handled = this.#handled().sort((a, b) => a.begun - b.begun);
-    const ids = new Set<number>();
-    const groups = new Map<string, Handled>();
-    let [outOfOrder, failuresCounted, longestWait] = [0, 0, 0];
-    for (const message of handled) {
-      ids.add(message.id);
-      const { group, at } = this.#stored[message.id] as Stored;
-      const before = groups.get(group);
-      if (before !== undefined && (before.id > message.id || before.ended > message.begun)) outOfOrder++;
-      if (message.attempt > 1) failuresCounted++;
-      longestWait = Math.max(longestWait, message.begun - Math.max(at, before?.ended ?? 0));
-      groups.set(group, message);
-    }
-    return {
-      stored: this.#stored.length,
-      handled: ids.size,
-      handledTwice: handled.length - ids.size,
-      outOfOrder,
-      failuresCounted,
-      longestWait,
-      uncleanEnds: this.#uncleanEnds,
-    };
+    return lines.filter((line) => line !== '').map((line) => JSON.parse(line) as Handling);
   }
 }

@@ -1,3 +1,4 @@
+export { type DeployReport, type Handling, judgeDeploy, type Storing } from './deploy-history.ts';
 export {
   checkHandled,
   type HandledEntry,

@@ -10,11 +10,7 @@ const NOTICED = [1, 3_000] as const;
 /** A client looks this often whether its broker lives, milliseconds. */
 const LOOK_MILLISECONDS = 400;
 const FULL_PART = 0.05;
-/**
- * Part of the responses behind which the client does not read for a while, and for how long,
- * milliseconds.
- */
-const UNREAD_PART = 0.002;
+/** Milliseconds for which a stalled client does not read. */
 const UNREAD = [500, 8_000] as const;
 
 type ConsumeSession = ReturnType<BrokerNode['door']['consume']>;
@@ -26,6 +22,8 @@ export interface ConsumeChannelOptions {
   readonly client: EventOwner;
   readonly broker: BrokerNode;
   readonly listener: ConsumeListener;
+  /** Part of the responses after which the client stalls. */
+  readonly stallPart: number;
   /** The stream is over. */
   readonly onOver: () => void;
 }
@@ -87,7 +85,7 @@ export class ConsumeChannel implements ConsumeCall {
   #write(bytes: Buffer): boolean {
     const { listener, random, scheduler, broker } = this.#options;
     this.#down(() => listener.response(bytes));
-    const unread = random.chance(UNREAD_PART);
+    const unread = random.chance(this.#options.stallPart);
     if (!unread && !random.chance(FULL_PART)) return true;
     const pause = unread ? random.between(...UNREAD) : random.between(1, 30);
     if (unread) this.#downAt = scheduler.now + pause;

@@ -5,7 +5,7 @@
  */
 import { OrderedProducer } from '@seriatim/client';
 import { checkHandled, type HandledEntry } from '../handled-history.ts';
-import { type Cuts, CutTransport, clientClock } from '../producers/cut-transport.ts';
+import { CutTransport, clientClock, NO_CUTS } from '../producers/cut-transport.ts';
 import { addressOf, SimulatedBrokers, SUBSCRIPTION_ID, TOPIC } from '../producers/simulated-brokers.ts';
 import { readLog } from '../producers/stored-messages.ts';
 import { Random } from '../simulation/random.ts';
@@ -13,7 +13,6 @@ import { Scheduler } from '../simulation/scheduler.ts';
 import { SimulatedProcess } from '../simulation/simulated-process.ts';
 import { DEADLY, SimulatedConsumer } from './simulated-consumer.ts';
 
-const NO_CUTS: Cuts = { answer: 0, request: 0, late: 0, lateMillisecondsMax: 0 };
 const GROUPS = 12;
 /** Its one message kills whoever handles it. */
 const DEADLY_GROUP = 'deadly';
@@ -136,7 +135,7 @@ class ConsumerSimulation {
       for (let left = random.below(8); left >= 0; left--) {
         sent.push(producer.send(TOPIC, { group, value: `m${number++}` }));
       }
-      await this.#sleep(random.exponential(random.chance(0.2) ? 200 : 10));
+      await this.#scheduler.sleep(random.exponential(random.chance(0.2) ? 200 : 10));
       if (random.chance(0.3)) this.#disturb();
       if (random.chance(0.4)) this.#brokers.moveGroups(this.#someGroups());
     }
@@ -200,7 +199,7 @@ class ConsumerSimulation {
   readonly #onDeadly = async (consumer: SimulatedConsumer, partition: number): Promise<void> => {
     if (this.#deadlyMoves) {
       this.#brokers.changeLeaderOf(partition);
-      await this.#sleep(1_000);
+      await this.#scheduler.sleep(1_000);
     }
     // It may have been killed meanwhile, or closed.
     if (!this.#consumers.includes(consumer)) return;
@@ -215,7 +214,7 @@ class ConsumerSimulation {
       const failed = this.#consumers.find(({ failure }) => failure !== null);
       if (failed !== undefined) throw failed.failure;
       if (this.#scheduler.now > end) throw new Error(`not everything is settled: ${this.#standing()}`);
-      await this.#sleep(LOOK_MILLISECONDS);
+      await this.#scheduler.sleep(LOOK_MILLISECONDS);
     }
   }
 
@@ -278,26 +277,7 @@ class ConsumerSimulation {
     return report;
   }
 
-  /** Lets virtual time pass until the work is done. */
-  async #until(work: Promise<unknown>): Promise<void> {
-    const over = { done: false, failure: null as unknown };
-    work
-      .catch((error: unknown) => {
-        over.failure = error;
-      })
-      .finally(() => {
-        over.done = true;
-        this.#scheduler.stop();
-      });
-    const end = this.#scheduler.now + 4 * END_MILLISECONDS_MAX;
-    while (!over.done) {
-      if (this.#scheduler.now > end) throw new Error('the simulation does not end');
-      await this.#scheduler.run(this.#scheduler.now + 60_000);
-    }
-    if (over.failure !== null) throw over.failure;
-  }
-
-  #sleep(milliseconds: number): Promise<void> {
-    return new Promise((resolve) => void this.#scheduler.after(milliseconds, 'world', null, resolve));
+  #until(work: Promise<unknown>): Promise<void> {
+    return this.#scheduler.finish(work, 4 * END_MILLISECONDS_MAX);
   }
 }

@@ -1,12 +1,12 @@
 import { Cluster, type ConsumedMessage, type Consumer } from '@seriatim/client';
 import type { HandledEntry } from '../handled-history.ts';
-import { type Cuts, CutTransport, clientClock } from '../producers/cut-transport.ts';
+import { type Cuts, CutTransport, clientClock, NO_CUTS } from '../producers/cut-transport.ts';
 import { addressOf, type SimulatedBrokers, SUBSCRIPTION, TOPIC } from '../producers/simulated-brokers.ts';
 import type { Random } from '../simulation/random.ts';
 import type { Scheduler } from '../simulation/scheduler.ts';
 import { SimulatedProcess } from '../simulation/simulated-process.ts';
 
-const NO_CUTS: Cuts = { answer: 0, request: 0, late: 0, lateMillisecondsMax: 0 };
+const STALLS: Cuts = { ...NO_CUTS, stall: 0.002 };
 /** Value of a message that kills whoever handles it. */
 export const DEADLY = 'deadly';
 /** Failures that a message gets at most, so that none is parked. */
@@ -48,7 +48,7 @@ export class SimulatedConsumer {
     this.#world = world;
     this.name = `consumer-${number}`;
     this.process = new SimulatedProcess(scheduler, 1_000 + number, 1);
-    this.transport = new CutTransport(scheduler, random, brokers, this.process, () => NO_CUTS);
+    this.transport = new CutTransport(scheduler, random, brokers, this.process, () => STALLS);
     const cluster = new Cluster({
       endpoints: [1, 2, 3].map((node) => addressOf(node as Parameters<typeof addressOf>[0])),
       clock: clientClock(this.process, random),

@@ -29,7 +29,12 @@ export interface Cuts {
   readonly late: number;
   /** At most so much later, milliseconds. */
   readonly lateMillisecondsMax: number;
+  /** A consumer's stream stalls for seconds after a response. Default: 0. */
+  readonly stall?: number;
 }
+
+/** A network without faults. */
+export const NO_CUTS: Cuts = { answer: 0, request: 0, late: 0, lateMillisecondsMax: 0 };
 
 /** A client process's clock. */
 export function clientClock(process: SimulatedProcess, random: Random): ClientClock {
@@ -118,6 +123,7 @@ export class CutTransport implements BrokerTransport {
       client: this.#process,
       broker: target,
       listener,
+      stallPart: this.#cuts().stall ?? 0,
       onOver: () => this.#streams.delete(channel),
     });
     this.#streams.add(channel);

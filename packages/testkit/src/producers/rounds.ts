@@ -3,14 +3,13 @@ import { History } from '../history.ts';
 import type { Random } from '../simulation/random.ts';
 import type { Scheduler } from '../simulation/scheduler.ts';
 import { SimulatedProcess } from '../simulation/simulated-process.ts';
-import { type Cuts, CutTransport, clientClock } from './cut-transport.ts';
+import { type Cuts, CutTransport, clientClock, NO_CUTS } from './cut-transport.ts';
 import { addressOf, type SimulatedBrokers, TOPIC } from './simulated-brokers.ts';
 
 /** How long brokers remember a group here; a retry may come up to half of it late. */
 export const GROUP_TTL_MILLISECONDS: number = 24 * 60 * 60 * 1000;
 const GROUPS = 6;
 const NAME = 'named';
-const NO_CUTS: Cuts = { answer: 0, request: 0, late: 0, lateMillisecondsMax: 0 };
 /** Longer than any trouble lasts: a message that is given up would prove nothing. */
 const PATIENCE_MILLISECONDS: number = 20 * 60 * 60 * 1000;
 

@@ -136,6 +136,27 @@ export class Scheduler {
     });
   }
 
+  /** Lets time pass until the work is done. Throws if it fails, or takes longer than the limit. */
+  async finish(work: Promise<unknown>, millisecondsMax: number): Promise<void> {
+    let done = false;
+    const onDone = (): void => {
+      done = true;
+      this.stop();
+    };
+    work.then(onDone, onDone);
+    const end = this.now + millisecondsMax;
+    while (!done) {
+      if (this.now > end) throw new Error('the simulation does not end');
+      await this.run(this.now + 60_000);
+    }
+    await work;
+  }
+
+  /** Resolves after so many virtual milliseconds. */
+  sleep(milliseconds: number): Promise<void> {
+    return new Promise((resolve) => void this.after(milliseconds, 'world', null, resolve));
+  }
+
   #step(until: number): boolean {
     for (;;) {
       const event = this.#next(until);
