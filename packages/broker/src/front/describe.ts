@@ -25,6 +25,9 @@ import { AbsentError, requireGroupName, requirePartition, requireTopic } from '.
 import { groupStatuses, partitionStatuses } from './peer-status.ts';
 import type { FrontPorts } from './ports.ts';
 
+/** While messages flow, so many entries may be on their way to a replica that is in sync. */
+const IN_FLIGHT_ENTRIES_MAX = 64;
+
 /** DescribeCluster. */
 export async function describeCluster(ports: FrontPorts): Promise<DescribeClusterResponse> {
   const { view, leaders } = ports;
@@ -190,13 +193,15 @@ function replicaInfos(
     if (status?.leads === true && node === leader) return { node, behind: 0, reason: '' };
     if (status === undefined || member === undefined) return { node, behind: 0, reason: 'unknown' };
     const behind = Math.max(0, status.lastIndex - member.match);
-    return { node, behind, reason: reasonOf(member, behind) };
+    return { node, behind, reason: lagReason(member, behind) };
   });
 }
 
-function reasonOf(member: MemberStatus, behind: number): string {
+/** Says why a replica is not in sync; empty if it is. */
+export function lagReason(member: MemberStatus, behind: number): string {
   if (!member.active) return 'unreachable';
   if (member.state === 'snapshot') return 'snapshot';
   if (behind === 0) return '';
-  return member.state === 'probe' ? 'probing' : 'catching up';
+  if (member.state === 'probe') return 'probing';
+  return behind > IN_FLIGHT_ENTRIES_MAX ? 'catching up' : '';
 }

@@ -577,8 +577,8 @@ export interface ReplicaInfo {
   /** Number of log entries that the leader has and this replica lacks. */
   readonly behind: number;
   /**
-   * The reason, for people. Empty if the replica is not behind; otherwise for example
-   * "unreachable", "probing", "snapshot", "catching up", "unknown".
+   * The reason, for people. Empty if the replica is in sync: at most 64 entries are on their way to
+   * it. Otherwise for example "unreachable", "probing", "snapshot", "catching up", "unknown".
    */
   readonly reason: string;
 }
