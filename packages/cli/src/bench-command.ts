@@ -3,6 +3,7 @@ import type { NodeInfo, TopicInfo } from '@seriatim/protocol';
 import { ConsumeCheck, type ConsumeCheckOptions, type ConsumeResult } from './bench-consume.ts';
 import { Load, type LoadResult } from './bench-load.ts';
 import { type ReadResult, readBack } from './bench-read.ts';
+import { clusterOf } from './clients.ts';
 import { cpuSecondsBetween, type Usage, usageOf } from './node-usage.ts';
 import { writeFields } from './table.ts';
 import { note, Progress, type Terminal, writeJson } from './terminal.ts';
@@ -43,8 +44,8 @@ interface BenchRun {
 /** `bench`. Returns true if everything was acknowledged and came back in order. */
 export async function bench(terminal: Terminal, options: BenchOptions): Promise<boolean> {
   requireConsume(options);
-  const { endpoints, timeout: timeoutMilliseconds } = options;
-  const cluster = new Cluster({ endpoints });
+  const { timeout: timeoutMilliseconds } = options;
+  const cluster = new Cluster(clusterOf(options));
   const admin = new Admin({ cluster });
   const producer = new OrderedProducer({ cluster, timeoutMilliseconds });
   const progress = new Progress(terminal);

@@ -1,12 +1,12 @@
 /** What commands need to call the cluster. */
 import { userInfo } from 'node:os';
-import { Admin, type CallOptions, SubscriptionAdmin } from '@seriatim/client';
+import { Admin, type CallOptions, type ClusterOptions, SubscriptionAdmin } from '@seriatim/client';
 import { note, type Terminal, writeJson } from './terminal.ts';
 import type { CommonOptions } from './usage.ts';
 
 /** Runs `task` with an Admin, and closes it afterwards. */
 export async function withAdmin<T>(options: CommonOptions, task: (admin: Admin) => Promise<T>): Promise<T> {
-  const admin = new Admin({ endpoints: options.endpoints });
+  const admin = new Admin(clusterOf(options));
   try {
     return await task(admin);
   } finally {
@@ -19,13 +19,16 @@ export async function withSubscriptions<T>(
   options: CommonOptions,
   task: (admin: SubscriptionAdmin) => Promise<T>,
 ): Promise<T> {
-  const admin = new SubscriptionAdmin({ endpoints: options.endpoints });
+  const admin = new SubscriptionAdmin(clusterOf(options));
   try {
     return await task(admin);
   } finally {
     admin.close();
   }
 }
+
+/** Options of a connection. The program itself says when no node answers. */
+export const clusterOf = ({ endpoints }: CommonOptions): ClusterOptions => ({ endpoints, quiet: true });
 
 /** Options of a call. */
 export const callOf = (options: CommonOptions): Pick<CallOptions, 'timeoutMilliseconds'> => ({

@@ -1,4 +1,5 @@
 import { Cluster, type Consumer, SubscriptionAdmin } from '@seriatim/client';
+import { clusterOf } from './clients.ts';
 import { IdleWatch } from './idle-watch.ts';
 import { lineOf } from './message-line.ts';
 import { note, type Terminal, write } from './terminal.ts';
@@ -22,7 +23,7 @@ export async function consume(
   topic: string,
   options: ConsumeCommandOptions,
 ): Promise<void> {
-  const cluster = new Cluster({ endpoints: options.endpoints });
+  const cluster = new Cluster(clusterOf(options));
   const { subscription, consumer: name, timeout } = options;
   try {
     const consumer = cluster.consumer({ topic, subscription, name, timeoutMilliseconds: timeout });

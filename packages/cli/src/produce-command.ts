@@ -2,7 +2,7 @@ import { Buffer } from 'node:buffer';
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { type OrderedMessage, OrderedProducer, SeriatimError } from '@seriatim/client';
-import { say } from './clients.ts';
+import { clusterOf, say } from './clients.ts';
 import { linesOf, openLines } from './line-source.ts';
 import { note, Progress, type Terminal, write, writeJson } from './terminal.ts';
 import { type CommonOptions, UsageError } from './usage.ts';
@@ -65,8 +65,8 @@ async function produceOne(
   topic: string,
   options: ProduceOptions & { readonly group: string; readonly value: string },
 ): Promise<void> {
-  const { group, value, key, endpoints, timeout: timeoutMilliseconds } = options;
-  const producer = new OrderedProducer({ endpoints, timeoutMilliseconds });
+  const { group, value, key, timeout: timeoutMilliseconds } = options;
+  const producer = new OrderedProducer({ ...clusterOf(options), timeoutMilliseconds });
   try {
     const receipt = await producer.send(topic, { group, value, key });
     const { partition, offset, sequence } = receipt;
@@ -85,7 +85,7 @@ async function produceFile(
 ): Promise<boolean> {
   if (options.failed !== undefined) writeFileSync(options.failed, '');
   const producer = new OrderedProducer({
-    endpoints: options.endpoints,
+    ...clusterOf(options),
     timeoutMilliseconds: options.timeout,
   });
   const started = performance.now();

@@ -1,4 +1,5 @@
 import { Reader, type SubscriptionStart } from '@seriatim/client';
+import { clusterOf } from './clients.ts';
 import { lineOf } from './message-line.ts';
 import { note, type Terminal, write } from './terminal.ts';
 import { type CommonOptions, UsageError } from './usage.ts';
@@ -20,7 +21,7 @@ export async function read(terminal: Terminal, topic: string, options: ReadComma
   }
   const since = typeof place === 'object' && 'time' in place ? Number(place.time) : 0;
   const from = typeof place === 'string' ? place : 'offset' in place ? place.offset : 'earliest';
-  const reader = new Reader({ endpoints: options.endpoints });
+  const reader = new Reader(clusterOf(options));
   try {
     const batches = reader.readBatches({
       topic,

@@ -14,6 +14,11 @@ export interface ClusterOptions {
   readonly endpoints: readonly string[];
   /** Pauses before a call is tried again. Default: 20 ms, doubling up to 200 ms. */
   readonly backoff?: BackoffConfig | undefined;
+  /**
+   * If the first call reaches no node for 3 s, the client writes one line to stderr. True turns
+   * this line off. Default: false.
+   */
+  readonly quiet?: boolean | undefined;
   /** For simulations. Default: gRPC. */
   readonly transport?: BrokerTransport | undefined;
   /** For simulations. Default: the system's clock. */
@@ -37,6 +42,8 @@ const ATTEMPT_TIMEOUT_MILLISECONDS = 10_000;
  * agree on the leader, and the client waits first.
  */
 const HINTS_IN_A_ROW_MAX = 2;
+/** See {@link ClusterOptions.quiet}. */
+const NOTICE_MILLISECONDS = 3_000;
 /** Minimum time between two DescribeCluster calls. */
 const REFRESH_PAUSE_MILLISECONDS = 100;
 
@@ -63,6 +70,8 @@ export class Cluster {
   #refreshing: Promise<void> | null = null;
   #refreshedAt = Number.NEGATIVE_INFINITY;
   #closed = false;
+  /** True until a node has answered a call, or the line was written that none does. */
+  #owesNotice: boolean;
 
   constructor(options: ClusterOptions) {
     if (options.endpoints.length === 0) {
@@ -76,6 +85,7 @@ export class Cluster {
     this.clock = options.clock ?? systemClock;
     this.backoff = options.backoff ?? DEFAULT_BACKOFF;
     this.#transport = options.transport ?? grpcTransport;
+    this.#owesNotice = options.quiet !== true;
     this.view = new ClusterView(options.endpoints);
   }
 
@@ -150,7 +160,8 @@ export class Cluster {
     preferred?: string,
   ): Promise<T> {
     const { signal, timeoutMilliseconds = DEFAULT_TIMEOUT_MILLISECONDS } = options;
-    const deadline = this.clock.now() + timeoutMilliseconds;
+    const started = this.clock.now();
+    const deadline = started + timeoutMilliseconds;
     const backoff = new Backoff(this.backoff, this.clock);
     let target = preferred;
     let earlierUnknown = false;
@@ -167,11 +178,13 @@ export class Cluster {
           earlierUnknown,
         });
         link.succeeded();
+        this.#owesNotice = false;
         return result;
       } catch (error) {
         this.#requireOpen(signal);
         if (!(error instanceof RefusalError)) throw toSeriatimError(error);
         if (error instanceof UnreachableError) link.failed();
+        else this.#owesNotice = false;
         earlierUnknown ||= error.outcome === 'unknown';
         if (!isRetryable(error.code)) throw gaveUp(what, error, earlierUnknown, 0);
         target = hintOf(error);
@@ -179,6 +192,7 @@ export class Cluster {
         const pause = follows ? 0 : backoff.failed();
         if (this.clock.now() + pause >= deadline)
           throw gaveUp(what, error, earlierUnknown, timeoutMilliseconds);
+        if (this.#owesNotice && this.clock.now() - started >= NOTICE_MILLISECONDS) this.#writeNotice();
         hints = follows ? hints + 1 : 0;
         if (!follows) await this.sleep(pause, signal);
       }
@@ -212,6 +226,11 @@ export class Cluster {
     this.#closed = true;
     for (const link of this.#links.values()) link.connection.close();
     this.#links.clear();
+  }
+
+  #writeNotice(): void {
+    this.#owesNotice = false;
+    console.error(`seriatim: no answer from ${this.view.candidates.join(', ')}, trying again`);
   }
 
   #requireOpen(signal: AbortSignal | undefined): void {
