@@ -4,27 +4,41 @@
  * Ctrl-C.
  */
 import { once } from 'node:events';
+import { existsSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { clientEndpoints, documentedPorts, localNodes, takenPorts } from './lib/local-cluster.mjs';
+import {
+  clientEndpoints,
+  defaultPort,
+  documentedPorts,
+  localNodes,
+  takenPorts,
+} from './lib/local-cluster.mjs';
 import { ownerOf } from './lib/port-owner.mjs';
 import { prepare, root } from './lib/prepare.mjs';
 
-const usage = `npm start -- [--once] [--no-demo] [--data DIR]
+const usage = `npm start -- [--once] [--no-demo] [--data DIR] [--port N]
   --once      end after the demonstration; exit 0 only if all of it held
   --no-demo   leave the demonstration out
-  --data DIR  keep the nodes' data here instead of in .seriatim`;
+  --data DIR  keep the nodes' data here instead of in .seriatim
+  --port N    serve clients at N, N+1 and N+2 (default: ${defaultPort}); the ports for
+              nodes and for HTTP are 100 and 200 higher, and the data of
+              such a cluster is in .seriatim/port-N`;
+
+/** The HTTP port of node 3 is 202 higher. */
+const portMax = 65_535 - 202;
 
 /** @typedef {import('./lib/node-process.mjs').NodeProcess} NodeProcess */
 
-/** @returns {{ once: boolean, demo: boolean, data: string }} */
+/** @returns {{ once: boolean, demo: boolean, data: string, port: number }} */
 function readOptions() {
   try {
     const { values } = parseArgs({
       options: {
         once: { type: 'boolean', default: false },
         'no-demo': { type: 'boolean', default: false },
-        data: { type: 'string', default: resolve(root, '.seriatim') },
+        data: { type: 'string' },
+        port: { type: 'string', default: String(defaultPort) },
         help: { type: 'boolean', default: false },
       },
     });
@@ -32,9 +46,14 @@ function readOptions() {
       console.log(usage);
       process.exit(0);
     }
+    const port = Number(values.port);
+    if (!Number.isInteger(port) || port < 1 || port > portMax) {
+      throw new Error(`--port: ${values.port} is not a whole number from 1 to ${portMax}.`);
+    }
     // npm runs scripts in the clone; a relative path means the directory the person is in.
     const from = process.env['INIT_CWD'] ?? process.cwd();
-    return { once: values.once, demo: !values['no-demo'], data: resolve(from, values.data) };
+    const data = values.data ?? resolve(root, '.seriatim', port === defaultPort ? '' : `port-${port}`);
+    return { once: values.once, demo: !values['no-demo'], data: resolve(from, data), port };
   } catch (error) {
     console.error(`${error instanceof Error ? error.message : error}\n\n${usage}`);
     process.exit(2);
@@ -50,6 +69,15 @@ async function stopAll(nodes) {
   const running = nodes.filter((node) => node.running);
   const results = await Promise.all(running.map((node) => node.stop()));
   return results.every((ok) => ok);
+}
+
+/**
+ * @param {readonly NodeProcess[]} nodes
+ * @returns {number | undefined} where node 1 served clients when it last ran on this data
+ */
+function earlierPort([first]) {
+  if (first === undefined || !existsSync(first.configFile)) return undefined;
+  return Number(JSON.parse(readFileSync(first.configFile, 'utf8')).listen.client.split(':').at(-1));
 }
 
 /**
@@ -75,6 +103,7 @@ async function canStart(nodes, ports) {
     console.error(`Node ${node.id} can't start: port ${taken.join(', ')} of 127.0.0.1 is used by ${who}`);
     if (owner !== undefined) console.error(`  To stop that process: kill ${owner.pid}`);
   }
+  if (!free) console.error('To use other ports: npm start -- --port N');
   return free;
 }
 
@@ -124,12 +153,19 @@ function stopRequests() {
 }
 
 /**
- * @param {{ once: boolean, demo: boolean, data: string }} options
+ * @param {{ once: boolean, demo: boolean, data: string, port: number }} options
  * @returns {Promise<boolean>} whether all held
  */
 async function main(options) {
-  const ports = documentedPorts(3);
+  const ports = documentedPorts(3, options.port);
   const nodes = localNodes(options.data, ports);
+  const earlier = earlierPort(nodes) ?? options.port;
+  if (earlier !== options.port) {
+    // The nodes have stored each other's addresses, and would look for each other there.
+    console.error(`The cluster in ${options.data} keeps its ports.`);
+    console.error(`Use --port ${earlier}, or another directory with --data.`);
+    return false;
+  }
   if (!(await canStart(nodes, ports))) return false;
   if (nodes.every((node) => node.running)) {
     // Another `npm start` may watch over them. It must not lose them when this one ends.
@@ -150,7 +186,10 @@ async function main(options) {
       held = await demonstrate(cluster);
     }
     if (!options.once && !stopping.aborted) {
-      console.log(`\nClients: ${endpoints.join(',')}   metrics: http://127.0.0.1:${ports[0]?.http}/metrics`);
+      console.log(`\nClients: ${endpoints.join(',')}\nMetrics: http://127.0.0.1:${ports[0]?.http}/metrics`);
+      if (options.port !== defaultPort) {
+        console.log(`For \`npx seriatim\`:\n  export SERIATIM_ENDPOINTS=${endpoints.join(',')}`);
+      }
       console.log('Running. Ctrl-C stops all nodes.');
       await once(stopping, 'abort');
     }

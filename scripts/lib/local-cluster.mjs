@@ -2,8 +2,8 @@
 import { join } from 'node:path';
 import { NodeProcess, portIsFree } from './node-process.mjs';
 
-/** The documented ports: node N listens at the base plus N. */
-const basePorts = { client: 7100, peer: 7200, http: 7300 };
+/** Where node 1 serves clients, unless the user chooses another port. */
+export const defaultPort = 7101;
 
 /**
  * @typedef {{ readonly client: number, readonly peer: number, readonly http: number, readonly advertised?: number,
@@ -13,13 +13,14 @@ const basePorts = { client: 7100, peer: 7200, http: 7300 };
 
 /**
  * @param {number} count
+ * @param {number} [first] where node 1 serves clients
  * @returns {NodePorts[]} the documented ports of nodes 1 to `count`
  */
-export const documentedPorts = (count) =>
+export const documentedPorts = (count, first = defaultPort) =>
   Array.from({ length: count }, (_, index) => ({
-    client: basePorts.client + index + 1,
-    peer: basePorts.peer + index + 1,
-    http: basePorts.http + index + 1,
+    client: first + index,
+    peer: first + index + 100,
+    http: first + index + 200,
   }));
 
 /** @param {number} port */

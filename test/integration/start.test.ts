@@ -1,0 +1,35 @@
+/** `npm start -- --port N` */
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, it } from 'vitest';
+import { documentedPorts, takenPorts } from '../../scripts/lib/local-cluster.mjs';
+import { freePorts } from '../support/free-ports.ts';
+import { repository } from '../support/source-files.ts';
+
+const data = mkdtempSync(join(tmpdir(), 'seriatim-start-'));
+afterAll(() => rmSync(data, { recursive: true, force: true }));
+
+function start(port: number) {
+  const args = ['scripts/start.mjs', '--once', '--no-demo', '--data', data, '--port', `${port}`];
+  return spawnSync(process.execPath, args, { cwd: repository, encoding: 'utf8' });
+}
+
+async function freeFirstPort(): Promise<number> {
+  for (;;) {
+    const [port = 0] = await freePorts(1);
+    if ((await takenPorts(documentedPorts(3, port))).length === 0) return port;
+  }
+}
+
+it('starts the nodes at the given port, and refuses another port for the same data', async () => {
+  const port = await freeFirstPort();
+  expect(start(port).stdout).toContain('Ready: 3 nodes');
+  expect(readFileSync(join(data, 'node-3', 'node.json'), 'utf8')).toContain(`127.0.0.1:${port + 2}`);
+  expect(start(port + 3)).toMatchObject({ status: 1, stderr: expect.stringContaining(`--port ${port}`) });
+});
+
+it('refuses a port that leaves no room for the others', () => {
+  expect(start(65_334)).toMatchObject({ status: 2, stderr: expect.stringContaining('from 1 to 65333') });
+});
