@@ -3,7 +3,7 @@
  * project, imported and type-checked.
  */
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -25,6 +25,15 @@ beforeAll(() => {
 }, MILLISECONDS_MAX);
 afterAll(() => {
   for (const made of [directory, project]) rmSync(made, { recursive: true, force: true });
+});
+
+it('gives the command to other directories in the way that the README says', () => {
+  const readme = readFileSync(join(repository, 'README.md'), 'utf8');
+  const install = /^npm (install -g \S+)/m.exec(readme)?.[1]?.split(' ') ?? [];
+  const env = { ...process.env, npm_config_prefix: join(directory, 'global'), npm_config_offline: 'true' };
+  execFileSync('npm', install, { cwd: repository, env });
+  const help = execFileSync('npx', ['seriatim', '--help'], { cwd: project, env, encoding: 'utf8' });
+  expect(help).toContain('Usage: seriatim');
 });
 
 describe('the packed client', () => {
