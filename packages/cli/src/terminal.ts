@@ -3,7 +3,7 @@ import type { Writable } from 'node:stream';
 /** Where a command's output goes: results to stdout, everything else to stderr. */
 export interface Terminal {
   readonly stdout: Writable & { readonly isTTY?: boolean; readonly columns?: number };
-  readonly stderr: Writable & { readonly isTTY?: boolean };
+  readonly stderr: Writable & { readonly isTTY?: boolean; readonly columns?: number };
   readonly env: Readonly<Record<string, string | undefined>>;
   /**
    * Calls `task` when the user interrupts, instead of ending the process; the returned function
@@ -44,9 +44,19 @@ export function writeJson(terminal: Terminal, value: unknown): Promise<void> | u
   return write(terminal.stdout, `${JSON.stringify(value)}\n`);
 }
 
-/** Writes a line to stderr. */
+/** Writes a line to stderr. On a terminal it breaks long lines between words. */
 export function note(terminal: Terminal, text: string): void {
-  terminal.stderr.write(`${text}\n`);
+  const { columns = 0 } = terminal.stderr;
+  const lines = text.split('\n').map((line) => (columns > 0 ? fitted(line, columns) : line));
+  terminal.stderr.write(`${lines.join('\n')}\n`);
+}
+
+/** A command after a colon gets its own line and stays whole, so that people can paste it. */
+function fitted(line: string, width: number): string {
+  if (line.length <= width) return line;
+  const [words = '', ...commands] = line.split(/(?<=:) (?=npx )/);
+  const lines = words.match(new RegExp(`\\S.{0,${width - 1}}(?= |$)|\\S+`, 'g')) ?? [];
+  return [...lines, ...commands.map((command) => `  ${command}`)].join('\n');
 }
 
 /**
