@@ -23,7 +23,7 @@ compdef _seriatim seriatim
 
 /** Adds `completion`, which prints a shell's script, and `complete`, which that script calls. */
 export function addCompletion(root: Command, terminal: Terminal): void {
-  const usage = 'Print a script that completes commands: eval "$(seriatim completion bash)"';
+  const usage = 'Print a script that completes commands:\neval "$(seriatim completion bash)"';
   root
     .command('completion')
     .description(usage)

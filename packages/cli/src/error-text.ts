@@ -2,7 +2,7 @@ import type { SeriatimError, SeriatimErrorCode } from '@seriatim/client';
 
 /** What to do next, by the code of the error. */
 const ADVICE: Partial<Record<SeriatimErrorCode, string>> = {
-  PEER_UNREACHABLE: 'Does the cluster run? `npm start` starts one here; --endpoints names another one.',
+  PEER_UNREACHABLE: 'Does the cluster run? `npm start` starts one here; --endpoints names another.',
   UNKNOWN_TOPIC: '`npx seriatim topic list` shows all topics.',
   UNKNOWN_SUBSCRIPTION: '`npx seriatim subscription list` shows all subscriptions.',
   UNKNOWN_GROUP: '`npx seriatim route list TOPIC --prefix TEXT` shows groups.',

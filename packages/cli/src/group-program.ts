@@ -11,7 +11,7 @@ export function addGroupCommands(program: Command, leaf: Leaf, terminal: Termina
     .command('group')
     .description('Inspect and repair single message groups in a subscription.')
     // With their arguments, the commands would not leave room for what they do.
-    .configureHelp({ subcommandTerm: (command) => command.name() });
+    .configureHelp({ ...program.configureHelp(), subcommandTerm: (command) => command.name() });
   leaf(
     root,
     'explain <topic> <subscription> <group>',
@@ -35,11 +35,14 @@ export function addGroupCommands(program: Command, leaf: Leaf, terminal: Termina
       return (await commands()).rewindGroup(terminal, place, options);
     });
   leaf(root, 'resolve <topic> <subscription> <group>', 'Let a parked group continue.')
-    .option('--retry', 'deliver the head of the group again')
-    .option('--skip', 'settle the head, and continue after it')
-    .option('--replace <file>', 'deliver the content of this file in place of the head; - is standard input')
-    .option('--discard', 'settle all stored messages of the group')
-    .option('--head <sequence>', 'only if the head has this sequence', wholeNumber(1))
+    .option('--retry', 'deliver the failed message again')
+    .option('--skip', 'leave the failed message out, and continue')
+    .option(
+      '--replace <file>',
+      'deliver the content of this file in place of the failed message; - is standard input',
+    )
+    .option('--discard', 'give up all waiting messages of the group')
+    .option('--head <sequence>', 'only if the failed message has this sequence', wholeNumber(1))
     .option(...WHY)
     .action(async (topic, subscription, group, options) =>
       (await commands()).resolveGroup(terminal, { topic, subscription, group }, options),

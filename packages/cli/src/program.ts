@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { Command, CommanderError, InvalidArgumentError } from 'commander';
+import { Command, CommanderError, Help, InvalidArgumentError } from 'commander';
 import { addCompletion } from './completion.ts';
 import { errorText } from './error-text.ts';
 import { addGroupCommands } from './group-program.ts';
@@ -66,6 +66,10 @@ function program(terminal: Terminal, failed: (ok: boolean) => void): Command {
     writeOut: (text) => terminal.stdout.write(text),
     writeErr: (text) => terminal.stderr.write(text),
   });
+  root.configureHelp({
+    optionDescription: (option) =>
+      option.isBoolean() ? option.description : new Help().optionDescription(option),
+  });
   // Sub-commands inherit exitOverride and output from their parent only if its `command` creates
   // them.
   const leaf: Leaf = (parent, usage, description) => {
@@ -85,8 +89,8 @@ function program(terminal: Terminal, failed: (ok: boolean) => void): Command {
   const status = async (options: CommonOptions): Promise<void> =>
     (await import('./cluster-command.ts')).clusterStatus(terminal, options);
   leaf(cluster, 'status', 'Show the nodes, and whether each topic is well.').action(status);
-  leaf(root, 'status', 'The same as cluster status.').action(status);
-  leaf(root, 'topics', 'The same as topic list.').action(async (options) =>
+  leaf(root, 'status', 'Show the nodes, and whether each topic is well.').action(status);
+  leaf(root, 'topics', 'List all topics.').action(async (options) =>
     (await import('./topic-command.ts')).listTopics(terminal, options),
   );
   root

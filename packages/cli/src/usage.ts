@@ -61,7 +61,11 @@ export function withCommonOptions(
   const given = env['SERIATIM_ENDPOINTS'];
   const endpoints = endpointList(given === undefined || given === '' ? DEFAULT_ENDPOINTS : given);
   return command
-    .option('--endpoints <host:port,…>', 'nodes to connect to (SERIATIM_ENDPOINTS)', endpointList, endpoints)
+    .addOption(
+      new Option('--endpoints <host:port,…>', 'nodes to connect to; or set SERIATIM_ENDPOINTS')
+        .argParser(endpointList)
+        .default(endpoints, endpoints.join(', ')),
+    )
     .addOption(
       new Option('--timeout <time>', 'give up after this time, retries included')
         .argParser(duration)

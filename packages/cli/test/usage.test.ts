@@ -14,7 +14,22 @@ describe('without a cluster', () => {
   it('says after 2 s where nobody answers', async () => {
     const { code, err } = await seriatim('topics', '--timeout', '3s');
     expect(code).toBe(1);
-    expect(err).toMatch(/^No answer from 127.0.0.1:1. Trying again until --timeout \(3 s\)/);
+    expect(err).toMatch(/^No answer from 127.0.0.1:1.\nTrying again until --timeout \(3 s\)/);
+    expect(err).not.toMatch(/.{81}/);
+  });
+});
+
+describe('the help', () => {
+  it('of every command fits 80 columns, and names no default for a switch', async () => {
+    const commands: string[][] = [[]];
+    for (const words of commands) {
+      const stdout = new Sink();
+      await run([...words, '--help'], { stdout, stderr: new Sink(), env: {} });
+      expect(stdout.text).not.toMatch(/.{81}|default:\s+false/);
+      const names = stdout.text.split('Commands:')[1]?.match(/(?<=^ {2})(?!help)\w+/gm) ?? [];
+      commands.push(...names.map((name) => [...words, name]));
+    }
+    expect(commands).toContainEqual(['group', 'resolve']);
   });
 });
 
