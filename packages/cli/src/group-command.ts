@@ -102,7 +102,7 @@ function commandsFor(
   return [
     'To deliver the message again:',
     `${resolve} --retry`,
-    'To go on behind it:',
+    'To leave it out and continue:',
     `${resolve} --skip`,
     'To deliver the content of a file in its place:',
     `${resolve} --replace FILE`,
@@ -138,7 +138,12 @@ export async function rewindGroup(
   const repeated = await withSubscriptions(options, (admin) =>
     admin.rewindGroup(topic, subscription, group, sequence, actorOf(terminal, options)),
   );
-  await say(terminal, options, { group, sequence, repeated }, `${repeated} messages are delivered again`);
+  await say(
+    terminal,
+    options,
+    { group, sequence, repeated },
+    `${count(repeated, 'message')} will be delivered again`,
+  );
 }
 
 /** `group resolve` */
@@ -155,7 +160,7 @@ export async function resolveGroup(
       headSequence: options.head,
     }),
   );
-  const text = `${result.settled} messages settled without delivery, ${result.waiting} wait for delivery`;
+  const text = `the group continues: ${count(result.settled, 'message')} left out, ${result.waiting} to deliver`;
   await say(terminal, options, { group, resolution: resolution.type, ...result }, text);
 }
 

@@ -97,7 +97,7 @@ export async function moveGroups(
     const groups = group === undefined ? await firstGroups(admin, topic, from, wanted) : [group];
     const moved = await admin.moveGroups(topic, groups, to, { timeoutMilliseconds: options.timeout });
     if (options.json) await writeJson(terminal, { topic, partition: to, moved });
-    else note(terminal, `${count(moved, 'group')} moved to partition ${to}`);
+    else note(terminal, `${count(moved, 'group')} now in partition ${to}`);
   });
 }
 
@@ -163,8 +163,10 @@ export async function rebalance(
     const callOptions = { timeoutMilliseconds: options.timeout };
     const { partitions, moves } = await admin.describeTraffic(topic, 0, callOptions);
     const unknown = partitions.filter(({ code }) => code !== '');
-    for (const { partition, code } of unknown) note(terminal, `partition ${partition}: ${code}`);
-    if (unknown.length > 0) throw new Error('the traffic of some partitions is not known; try again later');
+    for (const { partition, code } of unknown) {
+      note(terminal, `partition ${partition}: ${code === NOT_MEASURED ? 'no figures yet' : code}`);
+    }
+    if (unknown.length > 0) throw new Error('the traffic of some partitions is not known; try again in 30 s');
     if (options.json) await writeJson(terminal, { topic, moves });
     else if (moves.length === 0) note(terminal, 'the load is balanced: each partition is near the mean');
     else await writeTable(terminal, moves, MOVES);

@@ -57,7 +57,7 @@ export async function listTopics(terminal: Terminal, options: CommonOptions): Pr
       terminal,
       topics,
       TOPICS,
-      'There are no topics. To create one: npx seriatim topic create orders --partitions 8',
+      'There are no topics. To create one: npx seriatim topic create orders',
     );
   }
 }
@@ -94,7 +94,7 @@ function groupsText(
   const groups = partitions.reduce((sum, partition) => sum + partition.groups, 0);
   const end =
     retentionMs === 0 && retentionBytes === 0
-      ? 'They stay for ever, because the topic keeps its messages for ever.'
+      ? 'They stay for ever, like their messages.'
       : `A group ends when retention has removed its messages,\nno new one came for ${span(groupTtlMs)} (less near the limit), and no subscription needs it.`;
   return `${groups.toLocaleString('en')} of ${count(groupsMax, 'group')}. ${end}`;
 }
@@ -105,10 +105,14 @@ function describedPartition(partition: PartitionInfo): object {
 }
 
 /** Says which replicas of a partition are behind and why. Empty: none is. */
-function lagOf({ replicaStates }: PartitionInfo): string {
+export function lagOf({ replicaStates }: Pick<PartitionInfo, 'replicaStates'>): string {
   return replicaStates
     .filter(({ reason }) => reason !== '')
-    .map(({ node, behind, reason }) => `node ${node} behind by ${behind} (${reason})`)
+    .map(({ node, behind, reason }) =>
+      behind === 0
+        ? `node ${node} ${reason}`
+        : `node ${node} behind by ${behind.toLocaleString('en')} (${reason})`,
+    )
     .join(', ');
 }
 

@@ -319,7 +319,8 @@ describe('seriatim route and cluster', () => {
     const path = fileOf('some.ndjson', ['{"g":"a"}', '{"g":"b"}', '{"g":"c"}', '{"g":"d"}']);
     await seriatim('produce', 't', '--file', path, '--group-field', 'g');
     broker.pinned.add('b');
-    expect((await seriatim('route', 'move', 't', '--from', '0', '--count', '2', '--to', '1')).code).toBe(0);
+    const { code, err } = await seriatim('route', 'move', 't', '--from', '0', '--count', '2', '--to', '1');
+    expect([code, err]).toEqual([0, '2 groups now in partition 1\n']);
     expect(balance.moves).toEqual([{ topic: 't', toPartition: 1, groups: ['a', 'c'] }]);
   });
 
@@ -327,7 +328,7 @@ describe('seriatim route and cluster', () => {
     const unknown = { partition: 1, bytesPerSecond: 0, messagesPerSecond: 0, percentOfMean: 0 };
     balance.traffic = { partitions: [{ ...unknown, code: 'NOT_READY' }], groups: [], moves: [] };
     const { code, err } = await seriatim('route', 'rebalance', 't');
-    expect([code, err]).toEqual([1, expect.stringContaining('partition 1: NOT_READY')]);
+    expect([code, err]).toEqual([1, expect.stringContaining('partition 1: no figures yet')]);
   });
 
   it('shows the cluster', async () => {

@@ -252,7 +252,7 @@ describe('seriatim group', () => {
 
   it('rewinds', async () => {
     const { err } = await seriatim('group', 'rewind', 't', 's', 'g', '3', '--why', 'again');
-    expect(err).toBe('4 messages are delivered again\n');
+    expect(err).toBe('4 messages will be delivered again\n');
     const { json } = await seriatim('group', 'rewind', 't', 's', 'g', '3', '--json');
     expect(json).toEqual([{ group: 'g', sequence: 3, repeated: 4 }]);
     expect(requests()[0]).toEqual({ ...WHOLE, group: 'g', sequence: 3, why: 'again' });
@@ -266,7 +266,7 @@ describe('seriatim group', () => {
     const resolve = ['group', 'resolve', 't', 's', 'g', `--${way}`];
     const { json } = await seriatim(...resolve, '--head', '7', '--why', 'look', '--json');
     expect(json).toEqual([{ group: 'g', resolution: way, settled: 1, waiting: 4 }]);
-    expect((await seriatim(...resolve)).err).toContain('1 messages settled without delivery');
+    expect((await seriatim(...resolve)).err).toContain('the group continues: 1 message left out');
     const request = { ...WHOLE, group: 'g', resolution, headSequence: 7, why: 'look', replacement: null };
     expect(requests()[0]).toEqual(request);
     expect(requests()[1]).toEqual({ ...request, headSequence: 0, why: '' });
