@@ -4,7 +4,6 @@
  * Ctrl-C.
  */
 import { once } from 'node:events';
-import { existsSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import {
@@ -69,15 +68,6 @@ async function stopAll(nodes) {
   const running = nodes.filter((node) => node.running);
   const results = await Promise.all(running.map((node) => node.stop()));
   return results.every((ok) => ok);
-}
-
-/**
- * @param {readonly NodeProcess[]} nodes
- * @returns {number | undefined} where node 1 served clients when it last ran on this data
- */
-function earlierPort([first]) {
-  if (first === undefined || !existsSync(first.configFile)) return undefined;
-  return Number(JSON.parse(readFileSync(first.configFile, 'utf8')).listen.client.split(':').at(-1));
 }
 
 /**
@@ -159,13 +149,6 @@ function stopRequests() {
 async function main(options) {
   const ports = documentedPorts(3, options.port);
   const nodes = localNodes(options.data, ports);
-  const earlier = earlierPort(nodes) ?? options.port;
-  if (earlier !== options.port) {
-    // The nodes have stored each other's addresses, and would look for each other there.
-    console.error(`The cluster in ${options.data} keeps its ports.`);
-    console.error(`Use --port ${earlier}, or another directory with --data.`);
-    return false;
-  }
   if (!(await canStart(nodes, ports))) return false;
   if (nodes.every((node) => node.running)) {
     // Another `npm start` may watch over them. It must not lose them when this one ends.

@@ -23,11 +23,11 @@ async function freeFirstPort(): Promise<number> {
   }
 }
 
-it('starts the nodes at the given port, and refuses another port for the same data', async () => {
+it('starts the nodes at the given port, and later at other ports with the same data', async () => {
   const port = await freeFirstPort();
   expect(start(port).stdout).toContain('Ready: 3 nodes');
   expect(readFileSync(join(data, 'node-3', 'node.json'), 'utf8')).toContain(`127.0.0.1:${port + 2}`);
-  expect(start(port + 3)).toMatchObject({ status: 1, stderr: expect.stringContaining(`--port ${port}`) });
+  expect(start(await freeFirstPort()).stdout).toContain('Ready: 3 nodes');
 });
 
 it('refuses a port that leaves no room for the others', () => {

@@ -93,7 +93,10 @@ export class PeerLinks implements PeerTransport {
     this.#clusterId = clusterId;
   }
 
-  /** Opens the links to a node, or tells them its new address. */
+  /**
+   * Opens the links to a node, or tells them its new address. Either address may be out of date, so
+   * a link tries the newest and the first one in turn.
+   */
   addPeer(node: NodeId, address: HostPort): void {
     if (node === this.#options.node || this.#closed) return;
     const known = this.#peers.get(node);
@@ -105,11 +108,12 @@ export class PeerLinks implements PeerTransport {
     const peer: Peer = { address, links, state: 'down' };
     this.#peers.set(node, peer);
     for (const channel of CHANNELS) {
+      let dials = 0;
       const link = new OutgoingLink({
         to: node,
         channel,
         limits: this.#options.limits,
-        address: () => peer.address,
+        address: () => (dials++ % 2 === 0 ? peer.address : address),
         identity: () => this.#identity(),
         onState: (state, reason) => {
           if (state !== 'up') this.#notReached(node, reason);

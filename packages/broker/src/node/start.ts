@@ -237,7 +237,7 @@ async function openShards(
     token: randomUUID,
     onEvent: (event) => log.info({ room: 'meta' }, event),
   });
-  // When a node registers with another address, use that one from now on.
+  // A node may have registered with another address than `peers` has.
   state.onChange(() => {
     for (const { id, peerAddress } of state.nodes()) links.addPeer(id, splitAddress(peerAddress));
   });
