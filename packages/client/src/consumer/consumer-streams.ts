@@ -127,7 +127,7 @@ export class ConsumerStreams implements NodeStreamListener {
     const { partition, group, routeEpoch, tokenEpoch, tokenCounter } = event;
     switch (event.kind) {
       case CONSUME_EVENT_KIND_ATTACHED:
-        // If the old leader's stream still has the leases, its LEADER_CHANGED comes later.
+        // An old stream that is still attached has the leases. Then wait for its LEADER_CHANGED.
         if (event.awaitsResume && !this.#served.has(partition)) this.#moved.add(partition);
         stream.attached.add(partition);
         this.#cluster.view.learnLeader(this.#identity.topic, partition, stream.address);
@@ -230,9 +230,10 @@ export class ConsumerStreams implements NodeStreamListener {
     return new Set([...this.#nodes].flatMap(({ stream }) => [...(stream?.attached ?? [])]));
   }
 
-  /** True if each partition has a stream, and no lease waits for a leader. */
+  /** True if each partition has a stream, and each leader knows this consumer's leases. */
   get #complete(): boolean {
     const partitions = this.#cluster.view.partitions(this.#identity.topic);
+    if (this.#moved.size > 0) return false;
     return partitions > 0 && this.#served.size >= partitions && this.#leases.homelessPartitions.length === 0;
   }
 
