@@ -12,7 +12,7 @@ afterAll(() => cluster?.destroy());
 it('replaces 50 workers, ten of them slow, without handling a message twice', async () => {
   const options = { workers: 50, steps: 10, slowWorkers: 10, messagesPerSecond: 200, groups: 1_000 };
   const report = await new RollingDeploy(cluster, options).run();
-  expect(report.stored).toBeGreaterThan(500);
+  expect(report.stored).toBeGreaterThan(2_000);
   expect(report.handled).toBe(report.stored);
   expect(report).toMatchObject({ handledTwice: 0, outOfOrder: 0, failuresCounted: 0, uncleanEnds: [] });
   // This time depends on the machine. deploy-simulation.test.ts checks its limit in virtual time.

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { OrderedProducer, SubscriptionAdmin } from '@seriatim/client';
-import { type DeployReport, type Handling, judgeDeploy, type Storing } from '@seriatim/testkit';
+import { type DeployReport, type HandledMessage, judgeDeploy, type StoredAt } from '@seriatim/testkit';
 import { until } from '../../scripts/lib/node-process.mjs';
 import type { ProcessCluster } from './process-cluster.ts';
 import { repository } from './source-files.ts';
@@ -32,7 +32,7 @@ export class RollingDeploy {
   readonly #cluster: ProcessCluster;
   readonly #options: DeployOptions;
   readonly #directory: string;
-  readonly #stored: Storing[] = [];
+  readonly #stored: StoredAt[] = [];
   readonly #uncleanEnds: string[] = [];
   readonly #running = new Set<ChildProcess>();
   #started = 0;
@@ -138,9 +138,9 @@ export class RollingDeploy {
     return join(this.#directory, `${worker}.log`);
   }
 
-  #handled(): Handling[] {
+  #handled(): HandledMessage[] {
     const logs = Array.from({ length: this.#started }, (_, worker) => this.#logOf(worker + 1));
     const lines = logs.flatMap((log) => (existsSync(log) ? readFileSync(log, 'utf8').split('\n') : []));
-    return lines.filter((line) => line !== '').map((line) => JSON.parse(line) as Handling);
+    return lines.filter((line) => line !== '').map((line) => JSON.parse(line) as HandledMessage);
   }
 }

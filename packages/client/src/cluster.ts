@@ -70,7 +70,7 @@ export class Cluster {
   #refreshing: Promise<void> | null = null;
   #refreshedAt = Number.NEGATIVE_INFINITY;
   #closed = false;
-  /** True until a node has answered a call, or the line was written that none does. */
+  /** True while the client may still warn that no node answers. */
   #owesNotice: boolean;
 
   constructor(options: ClusterOptions) {

@@ -1,11 +1,11 @@
 /** A producer got the receipt of a message. All times here are milliseconds of one clock. */
-export interface Storing {
+export interface StoredAt {
   readonly group: string;
   readonly at: number;
 }
 
 /** A worker handled a message. */
-export interface Handling {
+export interface HandledMessage {
   /** The message's position among all that were sent. */
   readonly id: number;
   readonly attempt: number;
@@ -26,13 +26,13 @@ export interface DeployReport {
 }
 
 /** Compares what was handled with what was stored. `stored` is indexed by the message's id. */
-export function judgeDeploy(stored: readonly Storing[], handled: readonly Handling[]): DeployReport {
+export function judgeDeploy(stored: readonly StoredAt[], handled: readonly HandledMessage[]): DeployReport {
   const ids = new Set<number>();
-  const groups = new Map<string, Handling>();
+  const groups = new Map<string, HandledMessage>();
   let [outOfOrder, failuresCounted, longestWait] = [0, 0, 0];
   for (const message of [...handled].sort((a, b) => a.begun - b.begun)) {
     ids.add(message.id);
-    const { group, at } = stored[message.id] as Storing;
+    const { group, at } = stored[message.id] as StoredAt;
     const before = groups.get(group);
     if (before !== undefined && (before.id > message.id || before.ended > message.begun)) outOfOrder++;
     if (message.attempt > 1) failuresCounted++;

@@ -1,4 +1,4 @@
-export { type DeployReport, type Handling, judgeDeploy, type Storing } from './deploy-history.ts';
+export { type DeployReport, type HandledMessage, judgeDeploy, type StoredAt } from './deploy-history.ts';
 export {
   checkHandled,
   type HandledEntry,

@@ -25,7 +25,7 @@ import { AbsentError, requireGroupName, requirePartition, requireTopic } from '.
 import { groupStatuses, partitionStatuses } from './peer-status.ts';
 import type { FrontPorts } from './ports.ts';
 
-/** While messages flow, so many entries may be on their way to a replica that is in sync. */
+/** A replica is in sync if it lacks at most this many entries: they may be on their way. */
 const IN_FLIGHT_ENTRIES_MAX = 64;
 
 /** DescribeCluster. */

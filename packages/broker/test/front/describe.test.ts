@@ -3,7 +3,7 @@ import { lagReason } from '../../src/front/describe.ts';
 import type { MemberStatus } from '../../src/partition/index.ts';
 
 it.each([
-  ['replicate', true, 3, ''],
+  ['replicate', true, 64, ''],
   ['replicate', true, 65, 'catching up'],
   ['replicate', false, 0, 'unreachable'],
   ['probe', true, 3, 'probing'],

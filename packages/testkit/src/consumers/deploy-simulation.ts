@@ -1,5 +1,5 @@
 import { Cluster, type ConsumedMessage, OrderedProducer } from '@seriatim/client';
-import { type DeployReport, type Handling, judgeDeploy, type Storing } from '../deploy-history.ts';
+import { type DeployReport, type HandledMessage, judgeDeploy, type StoredAt } from '../deploy-history.ts';
 import { CutTransport, clientClock, NO_CUTS } from '../producers/cut-transport.ts';
 import { addressOf, SimulatedBrokers, SUBSCRIPTION, TOPIC } from '../producers/simulated-brokers.ts';
 import { Random } from '../simulation/random.ts';
@@ -41,8 +41,8 @@ class DeploySimulation {
   readonly #scheduler = new Scheduler();
   readonly #random: Random;
   readonly #brokers: SimulatedBrokers;
-  readonly #stored: Storing[] = [];
-  readonly #handled: Handling[] = [];
+  readonly #stored: StoredAt[] = [];
+  readonly #handled: HandledMessage[] = [];
   #nextProcess = 1_000;
   #producing = true;
 

@@ -76,7 +76,7 @@ function nextOf(dispatcher: SubscriptionDispatcher, state: number): string {
   const { hindrance } = dispatcher.letters;
   switch (state) {
     case GROUP_STATE_DRAINED:
-      return 'The next message that is stored is given to a consumer with credit.';
+      return 'The next message that is stored goes to a free consumer.';
     case GROUP_STATE_HELD:
       return 'Its holder settles its messages. If the lease ends before that, another consumer gets the group.';
     case GROUP_STATE_DELAYED:
@@ -95,7 +95,7 @@ function nextOf(dispatcher: SubscriptionDispatcher, state: number): string {
       return 'It continues here when its messages in its earlier partition are settled.';
     default:
       return consumers === 0
-        ? 'No consumer is attached to this partition; the first one with credit gets it.'
-        : `One of ${consumers} consumers gets it as soon as it has credit.`;
+        ? 'No consumer is attached to this partition; the first one that comes gets the group.'
+        : `One of ${consumers} consumers gets it as soon as it asks for more messages.`;
   }
 }
