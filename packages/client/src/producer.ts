@@ -39,6 +39,7 @@ export interface GroupSendOptions extends SendOptions {
 }
 
 const NO_OPTIONS: GroupSendOptions = {};
+const OPTION_NAMES: readonly string[] = ['timeoutMilliseconds', 'signal', 'expectedSequence'];
 
 /**
  * Sends messages in order per message group. Calls may overlap: the messages of a group keep the
@@ -239,6 +240,7 @@ export class OrderedProducer {
     options: GroupSendOptions,
   ): Promise<SendResult> {
     this.#requireOpen(topic);
+    checkOptionNames(options);
     const { signal, expectedSequence, timeoutMilliseconds = this.#config.timeoutMilliseconds } = options;
     if (signal?.aborted === true) throw new SeriatimError('CANCELLED', 'cancelled before it was sent');
     const call = new SendCall({
@@ -301,7 +303,10 @@ export class OrderedProducer {
         this.#checkGroup(group, index);
       }
       if (typeof message.value !== 'string' && !(message.value instanceof Uint8Array)) {
-        throw new SeriatimError('INVALID_ARGUMENT', `message ${index}: value is neither a string nor bytes`);
+        throw new SeriatimError(
+          'INVALID_ARGUMENT',
+          `message ${index}: value is neither a string nor bytes; use JSON.stringify for objects`,
+        );
       }
       const about = message.value.length + (message.key?.length ?? 0);
       bytes += about;
@@ -332,6 +337,14 @@ export class OrderedProducer {
     // UTF-8 replaces half a surrogate pair. Two different names could then become the same group.
     if (bytes.toString('utf8') !== group) throw refuse('is not well-formed Unicode');
   }
+}
+
+/** Plain JavaScript may pass options of other brokers, such as a delay, and rely on them. */
+function checkOptionNames(options: GroupSendOptions): void {
+  const unknown = Object.keys(options).find((name) => !OPTION_NAMES.includes(name));
+  if (unknown === undefined) return;
+  const message = `${unknown}: no such option; there are ${OPTION_NAMES.join(', ')}; nothing was sent`;
+  throw new SeriatimError('INVALID_ARGUMENT', message);
 }
 
 function isList(message: OrderedMessage | readonly OrderedMessage[]): message is readonly OrderedMessage[] {

@@ -70,7 +70,7 @@ export interface NewSubscription {
   readonly retainUnread?: boolean | undefined;
   /**
    * Back-off after the first failure. It doubles with each further one. 1 to 86,400,000.
-   * Default: 100.
+   * Default: 1,000.
    */
   readonly backoffMilliseconds?: number | undefined;
   /** The longest back-off, 1 to 86,400,000. Default: 30,000. */

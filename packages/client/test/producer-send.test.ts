@@ -291,3 +291,10 @@ describe('OrderedProducer and servers without ordered produce', () => {
     });
   });
 });
+
+it('refuses an option that does not exist', async () => {
+  const options = { timeoutMilliseconds: 1_000, delay: 5_000 };
+  await expect(setUp().producer.send('t', { group: 'g', value: 'v' }, options)).rejects.toThrow(
+    'delay: no such option',
+  );
+});

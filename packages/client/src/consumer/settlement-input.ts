@@ -8,6 +8,8 @@ import { SeriatimError } from '../error.ts';
 
 /** Maximum bytes of UTF-8 that a broker keeps of a reason. */
 const REASON_BYTES_MAX = 1_024;
+/** A reason names this many causes of an error, and leaves out deeper ones. */
+const CAUSES_MAX = 3;
 
 /** Milliseconds of a nack. Throws INVALID_ARGUMENT. */
 export function nackDelay(delay: number | undefined): number {
@@ -31,9 +33,16 @@ export function reasonOf(value: unknown): string {
   return bytes.toString('utf8', 0, end);
 }
 
-function textOf(value: unknown): string {
+/** The text of an error includes its causes, because "fetch failed" alone explains nothing. */
+function textOf(value: unknown, causesLeft = CAUSES_MAX): string {
   try {
-    return String(value instanceof Error ? value.message : value);
+    if (!(value instanceof Error)) return String(value);
+    const text = String(value.message);
+    const cause: unknown = value.cause ?? (value instanceof AggregateError ? value.errors[0] : undefined);
+    if (!(cause instanceof Error) || causesLeft === 0) return text;
+    const more = textOf(cause, causesLeft - 1);
+    if (text.includes(more)) return text;
+    return text === '' ? more : `${text}: ${more}`;
   } catch {
     return 'a value that has no text';
   }
