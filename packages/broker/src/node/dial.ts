@@ -117,7 +117,7 @@ function readAnswer(
 ): Uint8Array | string {
   const content = verify(secret.key, 'accepting', hellos, frame);
   if (content === null) {
-    return `node ${to} knows another cluster secret than this node: copy ${secret.file} there, or its file here, and restart`;
+    return `node ${to} knows another cluster secret than this node (${secret.file}): give the node that is new the secret of the running cluster, and restart it`;
   }
   const answer = decodeLinkAnswer(content);
   return answer.type === 'accepted' ? answer.body : `refused: ${answer.reason}`;

@@ -77,7 +77,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   try {
     const page = await openPage(options.config, stops);
     const ground = await openGround(options, stops, page);
-    page.notReady = 'the node waits until it is clear how it takes part in its cluster';
+    page.notReady = 'the node waits for the other nodes; its log says which ones it has not reached, and why';
     const tell = (state: string): void => {
       page.notReady = state;
     };
