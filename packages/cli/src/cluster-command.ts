@@ -1,8 +1,10 @@
-import type { NodeInfo, PartitionInfo } from '@seriatim/protocol';
+import { setTimeout as pause } from 'node:timers/promises';
+import type { Admin } from '@seriatim/client';
+import type { DescribeClusterResponse, NodeInfo, PartitionInfo } from '@seriatim/protocol';
 import { callOf, withAdmin } from './clients.ts';
 import { type Columns, writeSummary, writeTable } from './table.ts';
 import { type Terminal, write, writeJson } from './terminal.ts';
-import { health } from './topic-command.ts';
+import { health, lagOf } from './topic-command.ts';
 import type { CommonOptions } from './usage.ts';
 import { count } from './words.ts';
 
@@ -19,37 +21,90 @@ const TOPICS: Columns<TopicStatus> = {
   State: ({ partitions }) => health(partitions),
 };
 
-/** `cluster status`. In the JSON, leaders are node ids; 0 means that no leader is known. */
-export async function clusterStatus(terminal: Terminal, options: CommonOptions): Promise<void> {
-  await withAdmin(options, async (admin) => {
-    const { nodes: all, meta: metaInfo, partitions } = await admin.describeCluster(callOf(options));
-    const nodes = all.map(({ id, address, alive, pid }) => ({ id, address, alive, pid }));
-    const meta = { leader: metaInfo?.leader ?? 0, term: metaInfo?.term ?? 0 };
-    if (options.json) {
-      await writeJson(terminal, { nodes, meta, partitions: partitions.map(partitionLine) });
-      return;
-    }
-    const leads = (node: number): number => partitions.filter(({ leader }) => leader === node).length;
-    const columns: Columns<Omit<NodeInfo, '$type'>> = {
-      Node: ({ id }) => id,
-      Address: ({ address }) => address,
-      State: ({ alive }) => (alive ? 'up' : 'down'),
-      Process: ({ pid }) => `${pid}`,
-      Leads: ({ id }) => `${count(leads(id), 'partition')}${id === meta.leader ? ' and the meta shard' : ''}`,
-    };
-    await writeTable(terminal, nodes, columns);
-    // Only the description of a topic says how far its replicas are.
-    const names = [...new Set(partitions.map(({ topic }) => topic))];
-    const described = await Promise.all(names.map((name) => admin.describeTopic(name, callOf(options))));
-    const topics = names.map((name, at) => ({ name, partitions: described[at]?.partitions ?? [] }));
-    await write(terminal.stdout, '\n');
-    await writeTable(terminal, topics, TOPICS, 'There are no topics.');
-    const up = nodes.filter(({ alive }) => alive).length;
-    const state = up === nodes.length ? `${count(up, 'node')} up` : `${up} of ${nodes.length} nodes up`;
-    const lead = meta.leader === 0 ? ', the meta shard has no leader' : '';
-    const partitionsState = health(topics.flatMap((topic) => topic.partitions));
-    await writeSummary(terminal, `${state}${lead}, ${partitionsState}`);
+/** Pause between two looks of `--wait`. */
+const LOOK_MILLISECONDS = 250;
+
+/** Options of `status`. */
+interface StatusOptions extends CommonOptions {
+  /** Wait until the cluster is healthy. */
+  readonly wait?: boolean;
+}
+
+interface Status extends DescribeClusterResponse {
+  readonly topics: readonly TopicStatus[];
+  /** All nodes are up, each shard has a leader, and all replicas of partitions are in sync. */
+  readonly isHealthy: boolean;
+}
+
+/**
+ * `cluster status`. Returns false if `--wait` waited in vain. In the JSON, leaders are node ids; 0
+ * means that no leader is known.
+ */
+export function clusterStatus(terminal: Terminal, options: StatusOptions): Promise<boolean> {
+  return withAdmin(options, async (admin) => {
+    const status = options.wait === true ? await whenHealthy(admin, options) : undefined;
+    if (options.json)
+      await writeJson(terminal, forScripts(status ?? (await admin.describeCluster(callOf(options)))));
+    else await writeStatus(terminal, status ?? (await statusOf(admin, options)));
+    return status?.isHealthy ?? true;
   });
+}
+
+/** Gives the first healthy status, or the last one before the timeout. */
+async function whenHealthy(admin: Admin, options: CommonOptions): Promise<Status> {
+  const end = performance.now() + options.timeout;
+  for (;;) {
+    const status = await statusOf(admin, options);
+    if (status.isHealthy || performance.now() >= end) return status;
+    await pause(LOOK_MILLISECONDS);
+  }
+}
+
+async function statusOf(admin: Admin, options: CommonOptions): Promise<Status> {
+  const cluster = await admin.describeCluster(callOf(options));
+  // Only the description of a topic says how far its replicas are.
+  const names = [...new Set(cluster.partitions.map(({ topic }) => topic))];
+  const described = await Promise.all(names.map((name) => admin.describeTopic(name, callOf(options))));
+  const topics = names.map((name, at) => ({ name, partitions: described[at]?.partitions ?? [] }));
+  const isHealthy =
+    cluster.nodes.every(({ alive }) => alive) &&
+    (cluster.meta?.leader ?? 0) !== 0 &&
+    topics.every(({ partitions }) => partitions.every((one) => one.leader !== 0 && lagOf(one) === ''));
+  return { ...cluster, topics, isHealthy };
+}
+
+async function writeStatus(
+  terminal: Terminal,
+  { nodes, meta, partitions, topics, isHealthy }: Status,
+): Promise<void> {
+  const metaLeader = meta?.leader ?? 0;
+  const leads = (node: number): number => partitions.filter(({ leader }) => leader === node).length;
+  const columns: Columns<NodeInfo> = {
+    Node: ({ id }) => id,
+    Address: ({ address }) => address,
+    State: ({ alive }) => (alive ? 'up' : 'down'),
+    Process: ({ pid }) => `${pid}`,
+    Leads: ({ id }) => `${count(leads(id), 'partition')}${id === metaLeader ? ' and the meta shard' : ''}`,
+  };
+  await writeTable(terminal, nodes, columns);
+  await write(terminal.stdout, '\n');
+  await writeTable(terminal, topics, TOPICS, 'There are no topics.');
+  const up = nodes.filter(({ alive }) => alive).length;
+  const state = up === nodes.length ? `${count(up, 'node')} up` : `${up} of ${nodes.length} nodes up`;
+  const lead = metaLeader === 0 ? ', the meta shard has no leader' : '';
+  const partitionsState = health(topics.flatMap((topic) => topic.partitions));
+  await writeSummary(
+    terminal,
+    `${isHealthy ? 'Healthy' : 'NOT healthy'}: ${state}${lead}, ${partitionsState}`,
+  );
+}
+
+function forScripts({ nodes, meta, partitions }: DescribeClusterResponse): object {
+  return {
+    nodes: nodes.map(({ id, address, alive, pid }) => ({ id, address, alive, pid })),
+    meta: { leader: meta?.leader ?? 0, term: meta?.term ?? 0 },
+    partitions: partitions.map(partitionLine),
+  };
 }
 
 function partitionLine({ topic, partition, leader, term, replicas, highWatermark }: PartitionInfo): object {

@@ -1,7 +1,7 @@
 import { Buffer, isUtf8 } from 'node:buffer';
 import { readFile } from 'node:fs/promises';
 import { buffer } from 'node:stream/consumers';
-import type { GroupExplanation, GroupResolution } from '@seriatim/client';
+import { type GroupExplanation, type GroupResolution, SeriatimError } from '@seriatim/client';
 import type { ParkedGroup } from '@seriatim/protocol';
 import { type ActorCommandOptions, actorOf, callOf, say, withSubscriptions } from './clients.ts';
 import { type Columns, writeFields, writeTable } from './table.ts';
@@ -160,8 +160,38 @@ export async function resolveGroup(
       headSequence: options.head,
     }),
   );
-  const text = `the group continues: ${count(result.settled, 'message')} left out, ${result.waiting} to deliver`;
+  const done =
+    resolution.type === 'replace' ? '1 message replaced' : `${count(result.settled, 'message')} left out`;
+  const text = `the group continues: ${done}, ${result.waiting} to deliver`;
   await say(terminal, options, { group, resolution: resolution.type, ...result }, text);
+}
+
+/** `group resolve --all --retry`. It retries each group once, even if the group is parked again. */
+export async function retryAllGroups(
+  terminal: Terminal,
+  { topic, subscription }: Omit<GroupPlace, 'group'>,
+  options: ResolveCommandOptions,
+): Promise<void> {
+  const resolution = await resolutionOf(options);
+  if (resolution.type !== 'retry' || options.head !== undefined)
+    throw new UsageError('--all works only with --retry');
+  let retried = 0;
+  await withSubscriptions(options, async (admin) => {
+    const groups = new Set<string>();
+    for await (const { group } of admin.parkedGroups(topic, subscription, callOf(options))) groups.add(group);
+    for (const group of groups) {
+      try {
+        await admin.resolveGroup(topic, subscription, group, resolution, actorOf(terminal, options));
+        retried++;
+      } catch (error) {
+        if (!(error instanceof SeriatimError)) throw error;
+        // Somebody else has resolved it meanwhile.
+        if (error.code === 'GROUP_NOT_PARKED') continue;
+        throw new Error(`${error.code}: ${error.message}\n${retried} of ${groups.size} groups were retried.`);
+      }
+    }
+  });
+  await say(terminal, options, { retried }, `${count(retried, 'group')} retried`);
 }
 
 async function resolutionOf({

@@ -1,7 +1,7 @@
 /** The commands `group …`, with their arguments and options. */
 import type { Command } from 'commander';
 import type { Terminal } from './terminal.ts';
-import { type Leaf, WHY, wholeNumber } from './usage.ts';
+import { type Leaf, UsageError, WHY, wholeNumber } from './usage.ts';
 
 const commands = () => import('./group-command.ts');
 
@@ -34,8 +34,9 @@ export function addGroupCommands(program: Command, leaf: Leaf, terminal: Termina
       const place = { topic, subscription, group, sequence: wholeNumber(1)(sequence) };
       return (await commands()).rewindGroup(terminal, place, options);
     });
-  leaf(root, 'resolve <topic> <subscription> <group>', 'Let a parked group continue.')
+  leaf(root, 'resolve <topic> <subscription> [group]', 'Let a parked group continue.')
     .option('--retry', 'deliver the failed message again')
+    .option('--all', 'with --retry, in place of a group: all parked groups')
     .option('--skip', 'leave the failed message out, and continue')
     .option(
       '--replace <file>',
@@ -44,7 +45,11 @@ export function addGroupCommands(program: Command, leaf: Leaf, terminal: Termina
     .option('--discard', 'give up all waiting messages of the group')
     .option('--head <sequence>', 'only if the failed message has this sequence', wholeNumber(1))
     .option(...WHY)
-    .action(async (topic, subscription, group, options) =>
-      (await commands()).resolveGroup(terminal, { topic, subscription, group }, options),
-    );
+    .action(async (topic, subscription, group, options) => {
+      if ((group === undefined) !== (options.all === true))
+        throw new UsageError('give either a group or --all');
+      if (group === undefined)
+        return (await commands()).retryAllGroups(terminal, { topic, subscription }, options);
+      return (await commands()).resolveGroup(terminal, { topic, subscription, group }, options);
+    });
 }

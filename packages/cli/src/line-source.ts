@@ -20,8 +20,9 @@ export function openLines(file: string): Readable {
 
 /**
  * Gives the lines of a stream as bytes, without line ends. It holds only a few chunks in memory.
+ * Null follows the last whole line of each chunk: the next line may take long to come.
  */
-export async function* linesOf(stream: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void, void> {
+export async function* linesOf(stream: AsyncIterable<Buffer>): AsyncGenerator<Buffer | null, void, void> {
   let rest: Buffer[] = [];
   let restBytes = 0;
   for await (const chunk of stream) {
@@ -34,6 +35,7 @@ export async function* linesOf(stream: AsyncIterable<Buffer>): AsyncGenerator<Bu
       start = end + 1;
       yield line;
     }
+    yield null;
     if (start === chunk.length) continue;
     const tail = chunk.subarray(start);
     rest.push(tail);

@@ -93,7 +93,7 @@ async function produceFile(
   const stream = openLines(options.file);
   let broken: unknown = null;
   try {
-    await run.all(linesOf(stream));
+    await run.all(linesOf(stream), options.file === '-');
   } catch (error) {
     broken = error;
     stream.destroy();
@@ -150,18 +150,22 @@ class FileProduce {
     this.#progress = new Progress(terminal);
   }
 
-  async all(lines: AsyncIterable<Buffer>): Promise<void> {
+  /** If the input `isLive`, lines are sent as they come and do not wait for a full call. */
+  async all(lines: AsyncIterable<Buffer | null>, isLive: boolean): Promise<void> {
     let messages: Line[] = [];
     let bytes = 0;
     let number = 0;
     for await (const value of lines) {
-      number++;
-      if (value.length === 0) continue;
-      if (messages.length === 0) this.unsentFrom = number;
-      messages.push({ group: this.#groupOf(value, number), value, number });
-      bytes += value.length;
-      if (messages.length < LINES_PER_CALL && bytes < BYTES_PER_CALL) continue;
+      if (value !== null) number++;
+      if (value !== null && value.length > 0) {
+        if (messages.length === 0) this.unsentFrom = number;
+        messages.push({ group: this.#groupOf(value, number), value, number });
+        bytes += value.length;
+      }
+      const isFull = messages.length >= LINES_PER_CALL || bytes >= BYTES_PER_CALL;
+      if (!isFull && !(isLive && value === null && messages.length > 0)) continue;
       await this.#send(messages, bytes);
+      this.unsentFrom = number + 1;
       messages = [];
       bytes = 0;
     }

@@ -86,10 +86,13 @@ function program(terminal: Terminal, failed: (ok: boolean) => void): Command {
     (await import('./operation-command.ts')).listOperations(terminal, options),
   );
   const cluster = root.command('cluster').description('Show the nodes and the partitions that they lead.');
-  const status = async (options: CommonOptions): Promise<void> =>
-    (await import('./cluster-command.ts')).clusterStatus(terminal, options);
-  leaf(cluster, 'status', 'Show the nodes, and whether each topic is well.').action(status);
-  leaf(root, 'status', 'Show the nodes, and whether each topic is well.').action(status);
+  for (const parent of [cluster, root]) {
+    leaf(parent, 'status', 'Show the nodes, and whether the cluster is healthy.')
+      .option('--wait', 'wait until it is healthy; exit code 1 if it is not after --timeout')
+      .action(async (options) =>
+        failed(await (await import('./cluster-command.ts')).clusterStatus(terminal, options)),
+      );
+  }
   leaf(root, 'topics', 'List all topics.').action(async (options) =>
     (await import('./topic-command.ts')).listTopics(terminal, options),
   );

@@ -1,6 +1,6 @@
 import type { Setting } from '@seriatim/protocol/settings';
 import { type Command, Option } from 'commander';
-import { age, wholeNumber } from './usage.ts';
+import { age, byteCount, wholeNumber } from './usage.ts';
 
 /**
  * Adds an option for each setting of a topic or a subscription. The function that it returns gives
@@ -27,5 +27,6 @@ function optionOf({ option, help, words, min = 0, max }: Setting): Option {
   const made = new Option(option, help);
   if (words !== undefined) return made.choices(words);
   if (option.endsWith('<time>')) return made.argParser(age);
+  if (option.endsWith('<size>')) return made.argParser(byteCount);
   return option.endsWith('<n>') ? made.argParser(wholeNumber(min, max)) : made;
 }

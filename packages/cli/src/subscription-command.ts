@@ -34,6 +34,15 @@ const SUBSCRIPTIONS: Columns<Subscription> = {
   'A failing message': poisonText,
 };
 
+const OVERVIEW: Columns<Subscription & { readonly partitions: readonly PartitionLag[] }> = {
+  Topic: ({ topic }) => topic,
+  Subscription: ({ name }) => name,
+  State: stateText,
+  Waiting: ({ partitions }) => totalOf(partitions, 'unsettled'),
+  Parked: ({ partitions }) => totalOf(partitions, 'groupsParked'),
+  Consumers: ({ partitions }) => Math.max(0, ...partitions.map(({ consumers }) => consumers)),
+};
+
 const LAG: Columns<PartitionLag> = {
   Partition: ({ partition }) => partition,
   // A partition that could not be asked has a code in place of numbers.
@@ -117,7 +126,23 @@ export async function listSubscriptions(
   }
   const create = `npx seriatim subscription create ${topic ?? 'orders'} billing`;
   const empty = `There are no subscriptions${topic === undefined ? '' : ` of ${topic}`}. To create one: ${create}`;
-  await writeTable(terminal, subscriptions, SUBSCRIPTIONS, empty);
+  const rows = await withSubscriptions(options, (admin) =>
+    Promise.all(
+      subscriptions.map(async (one) => {
+        // It may have been deleted meanwhile.
+        const described = await admin.describe(one.topic, one.name, callOf(options)).catch(() => null);
+        return { ...one, partitions: described?.partitions ?? [] };
+      }),
+    ),
+  );
+  await writeTable(terminal, rows, OVERVIEW, empty);
+}
+
+/** Adds up a figure of all partitions, and says so if some could not be asked. */
+function totalOf(partitions: readonly PartitionLag[], figure: 'unsettled' | 'groupsParked'): number | string {
+  if (partitions.length === 0) return 'unknown';
+  const total = partitions.reduce((sum, partition) => sum + partition[figure], 0);
+  return partitions.every(({ code }) => code === '') ? total : `at least ${total}`;
 }
 
 /** `subscription describe`: settings, then lag. */
@@ -212,7 +237,7 @@ export async function resetSubscription(
   );
   const leftOut = sum(({ skippedMessages }) => skippedMessages);
   const would = dryRun ? 'would be' : 'are';
-  note(terminal, `\n${again} ${would} delivered again, ${leftOut} ${would} left out`);
+  note(terminal, `\n${again} ${would} delivered again, ${leftOut.toLocaleString('en')} ${would} left out`);
   if (dryRun) note(terminal, 'Nothing was changed. Without --dry-run the command does it.');
 }
 

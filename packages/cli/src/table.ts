@@ -51,9 +51,10 @@ export async function writeFields(
   );
 }
 
-/** Sums up a table on a terminal. Programs that read the table through a pipe don't need it. */
+/** Sums up a table. If a program reads the table through a pipe, the summary goes to stderr. */
 export async function writeSummary(terminal: Terminal, text: string): Promise<void> {
   if (terminal.stdout.isTTY === true) await write(terminal.stdout, `\n${text}\n`);
+  else note(terminal, text);
 }
 
 function laidOut(terminal: Terminal, rows: readonly (readonly (string | number)[])[]): string {

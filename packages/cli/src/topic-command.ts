@@ -23,6 +23,9 @@ const PARTITIONS: Columns<PartitionInfo> = {
   Replicas: (partition) => `nodes ${partition.replicas.join(', ')}: ${lagOf(partition) || 'in sync'}`,
 };
 
+const TWO_REPLICAS =
+  'Warning: a partition needs a majority of its replicas. With 2, it stops while either node is down, and for ever if either disk is lost. Use 3 replicas.';
+
 /** `topic create` */
 export async function createTopic(
   terminal: Terminal,
@@ -31,6 +34,7 @@ export async function createTopic(
 ): Promise<void> {
   const onHint = (hint: string): void => note(terminal, hint);
   const made = await withAdmin(options, (admin) => admin.createTopic(topic, { ...callOf(options), onHint }));
+  if (made.replicas === 2) note(terminal, TWO_REPLICAS);
   if (options.json) await writeJson(terminal, made);
   else await writeTable(terminal, [made], TOPICS);
 }

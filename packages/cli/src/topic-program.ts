@@ -15,7 +15,7 @@ export function addTopicCommands(root: Command, leaf: Leaf, terminal: Terminal):
     .option('--partitions <n>', 'number of partitions, 1 to 1024 (default: 8)', wholeNumber(0))
     .option(
       '--replicas <n>',
-      'copies of each partition (default: 3, or the number of nodes)',
+      'copies of each partition; it takes 3 to survive the loss of a node (default: 3, or the number of nodes)',
       wholeNumber(0),
     );
   const settings = addSettings(create, TOPIC_SETTINGS);

@@ -24,6 +24,14 @@ export function wholeNumber(least: number, most: number = Number.MAX_SAFE_INTEGE
   };
 }
 
+/** Parses a size such as `4096`, `500MB` or `2GiB` into bytes, for commander. */
+export function byteCount(text: string): number {
+  const [, digits, prefix = ' ', binary] = /^(\d+) ?(?:([KMGT])(I)?B)?$/.exec(text.toUpperCase()) ?? [];
+  const bytes = Number(digits) * (binary === undefined ? 1000 : 1024) ** ' KMGT'.indexOf(prefix);
+  if (Number.isSafeInteger(bytes)) return bytes;
+  throw new InvalidArgumentError(`${text} is not a size such as 4096, 500MB or 2GiB.`);
+}
+
 /** Longest time of a timer, in milliseconds. A longer timer would fire at once. */
 const DURATION_MAX = 2 ** 31 - 1;
 

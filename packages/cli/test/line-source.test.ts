@@ -9,7 +9,7 @@ async function* pieces(bytes: Buffer, size: number): AsyncGenerator<Buffer> {
 
 async function lines(bytes: Buffer, size: number): Promise<string[]> {
   const list: string[] = [];
-  for await (const line of linesOf(pieces(bytes, size))) list.push(line.toString());
+  for await (const line of linesOf(pieces(bytes, size))) if (line !== null) list.push(line.toString());
   return list;
 }
 

@@ -2,6 +2,7 @@ import { Buffer } from 'node:buffer';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import type { Server } from '@grpc/grpc-js';
 import { OrderedProducer } from '@seriatim/client';
@@ -329,6 +330,24 @@ describe('seriatim route and cluster', () => {
     balance.traffic = { partitions: [{ ...unknown, code: 'NOT_READY' }], groups: [], moves: [] };
     const { code, err } = await seriatim('route', 'rebalance', 't');
     expect([code, err]).toEqual([1, expect.stringContaining('partition 1: no figures yet')]);
+  });
+
+  it('sends lines from standard input as they come', async () => {
+    broker.createTopic('t', 1);
+    const input = new PassThrough();
+    const spy = vi.spyOn(process, 'stdin', 'get').mockReturnValue(input as unknown as typeof process.stdin);
+    onTestFinished(() => spy.mockRestore());
+    const done = seriatim('produce', 't', '--file', '-', '--group-field', 'g');
+    input.write('{"g":"a"}\n');
+    await expect.poll(() => broker.topic('t').partitions[0]?.records.length).toBe(1);
+    input.end();
+    expect((await done).code).toBe(0);
+  });
+
+  it('warns of two replicas', async () => {
+    broker.addresses.push(endpoint);
+    const { err } = await seriatim('topic', 'create', 't', '--partitions', '1', '--replicas', '2');
+    expect(err).toContain('Use 3 replicas');
   });
 
   it('shows the cluster', async () => {

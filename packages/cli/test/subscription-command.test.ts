@@ -144,13 +144,13 @@ describe('seriatim subscription', () => {
 
   it('lists those of a topic or all', async () => {
     const { out } = await seriatim('subscription', 'list');
-    expect(out).toMatch(/^t\ts\tready\tearliest\t30 s\tparks its group after 5 failures$/m);
-    expect(out).toMatch(/^t\tsecond\tpaused\toffset 9\t/m);
+    expect(out).toMatch(/^t\ts\tready\tat least 7\tat least 2\t5$/m);
+    expect(out).toMatch(/^t\tsecond\tpaused\t/m);
     const { json } = await seriatim('subscription', 'list', 't', '--json');
     expect(json).toMatchObject([
       { subscriptions: [{ name: 's' }, { name: 'second', start: { offset: 9 } }] },
     ]);
-    expect(requests()).toEqual([{ topic: '' }, { topic: 't' }]);
+    expect([requests()[0], requests().at(-1)]).toEqual([{ topic: '' }, { topic: 't' }]);
   });
 
   it('shows lag, with the code of a partition that could not be asked', async () => {
@@ -272,6 +272,14 @@ describe('seriatim group', () => {
     expect(requests()[1]).toEqual({ ...request, headSequence: 0, why: '' });
   });
 
+  it('retries all parked groups', async () => {
+    const { json } = await seriatim('group', 'resolve', 't', 's', '--all', '--retry', '--json');
+    expect(json).toEqual([{ retried: 2 }]);
+    expect(requests().slice(1)).toMatchObject(
+      [PARKED.group, 'second'].map((group) => ({ group, resolution: 1 })),
+    );
+  });
+
   it('replaces the head by the bytes of a file', async () => {
     const file = join(directory, 'new');
     writeFileSync(file, Uint8Array.of(0xff, 0, 0x0a));
@@ -314,6 +322,9 @@ describe('seriatim subscription and group', () => {
     [['subscription', 'lag', 't', 's', '--top', '1001'], '1001 is not a whole number'],
     [['group', 'rewind', 't', 's', 'g', 'first'], 'first is not a whole number'],
     [['group', 'rewind', 't', 's', 'g', '0'], '0 is not a whole number'],
+    [['group', 'resolve', 't', 's', '--retry'], 'either a group or --all'],
+    [['group', 'resolve', 't', 's', 'g', '--all', '--retry'], 'either a group or --all'],
+    [['group', 'resolve', 't', 's', '--all', '--discard'], 'only with --retry'],
     [['group', 'resolve', 't', 's', 'g'], 'give one of --retry'],
     [['group', 'resolve', 't', 's', 'g', '--retry', '--skip'], 'give one of --retry'],
     [['group', 'resolve', 't', 's', 'g', '--retry', '--head', '0'], '0 is not a whole number'],

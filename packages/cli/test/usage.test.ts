@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { run } from '../src/program.ts';
+import { byteCount } from '../src/usage.ts';
 import { Sink } from './sink.ts';
 
 /** Runs a command where nobody answers. */
@@ -31,6 +32,12 @@ describe('the help', () => {
     }
     expect(commands).toContainEqual(['group', 'resolve']);
   });
+});
+
+it('reads sizes with and without a unit', () => {
+  expect(['0', '4096', '500MB', '2 GiB', '1kb'].map(byteCount)).toEqual([0, 4096, 5e8, 2 ** 31, 1000]);
+  for (const text of ['', '1.5GB', '3 apples', '99999TB'])
+    expect(() => byteCount(text)).toThrow('not a size');
 });
 
 describe('wrong usage', () => {

@@ -4,8 +4,8 @@
 export interface Setting {
   /**
    * The option of `seriatim … create` and `alter`. With `<time>` it takes values such as `30m`,
-   * with `<n>` a number, with `<policy>` a word, with `<topic>` a name, and without any it is a
-   * switch.
+   * with `<n>` a number, with `<size>` bytes, with `<policy>` a word, with `<topic>` a name, and
+   * without any it is a switch.
    */
   readonly option: string;
   readonly help: string;

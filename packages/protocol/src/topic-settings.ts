@@ -11,8 +11,8 @@ export const TOPIC_SETTINGS = {
   },
   retentionBytes: {
     default: 0,
-    option: '--retention-bytes <n>',
-    help: 'bytes to keep per partition; 0: no limit',
+    option: '--retention-bytes <size>',
+    help: 'bytes to keep per partition, such as 500MB or 2GiB; 0: no limit',
   },
   groupsMax: {
     default: 2_000_000,
