@@ -184,11 +184,10 @@ describe('seriatim-node', () => {
     const node = cluster.node(2);
     expect(Number(readFileSync(join(node.directory, 'node.pid'), 'utf8'))).toBe(node.pid);
     await cluster.kill(node);
-    await until(
-      'the others miss it',
-      30_000,
-      async () => (await run('status', '--wait', '--timeout', '2s')).code === 1,
-    );
+    await until('the others miss it', 30_000, async () => {
+      const { code, stderr } = await run('status', '--wait', '--timeout', '2s');
+      return code === 1 && stderr.includes('NOT healthy');
+    });
     expect(await run('status')).toMatchObject({ code: 0, stderr: expect.stringContaining('NOT healthy') });
     const program = join(repository, 'packages', 'broker', 'bin', 'seriatim-node.js');
     const again = spawn(process.execPath, [program, '--config', node.configFile], { stdio: 'ignore' });

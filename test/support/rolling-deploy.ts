@@ -75,6 +75,12 @@ export class RollingDeploy {
       ends.push(...leaving.map((worker) => this.#stop(worker)));
     }
     await Promise.all(ends);
+    // On a fast machine too, messages arrive for at least one second per step.
+    await until(
+      'enough messages',
+      60_000,
+      () => this.#stored.length > steps * this.#options.messagesPerSecond,
+    );
     this.#producing = false;
     await producing;
     await until('everything is handled', 20_000, () => this.#handled().length >= this.#stored.length);

@@ -23,6 +23,8 @@ const TOPICS: Columns<TopicStatus> = {
 
 /** Pause between two looks of `--wait`. */
 const LOOK_MILLISECONDS = 250;
+/** The last look may take this long, so that it can show what is wrong. */
+const LAST_LOOK_MILLISECONDS = 3_000;
 
 /** Options of `status`. */
 interface StatusOptions extends CommonOptions {
@@ -54,7 +56,8 @@ export function clusterStatus(terminal: Terminal, options: StatusOptions): Promi
 async function whenHealthy(admin: Admin, options: CommonOptions): Promise<Status> {
   const end = performance.now() + options.timeout;
   for (;;) {
-    const status = await statusOf(admin, options);
+    const timeout = Math.max(LAST_LOOK_MILLISECONDS, Math.ceil(end - performance.now()));
+    const status = await statusOf(admin, { ...options, timeout });
     if (status.isHealthy || performance.now() >= end) return status;
     await pause(LOOK_MILLISECONDS);
   }

@@ -174,7 +174,7 @@ export async function retryAllGroups(
 ): Promise<void> {
   const resolution = await resolutionOf(options);
   if (resolution.type !== 'retry' || options.head !== undefined)
-    throw new UsageError('--all works only with --retry');
+    throw new UsageError('--all works only with --retry, and without --head');
   let retried = 0;
   await withSubscriptions(options, async (admin) => {
     const groups = new Set<string>();
@@ -187,7 +187,8 @@ export async function retryAllGroups(
         if (!(error instanceof SeriatimError)) throw error;
         // Somebody else has resolved it meanwhile.
         if (error.code === 'GROUP_NOT_PARKED') continue;
-        throw new Error(`${error.code}: ${error.message}\n${retried} of ${groups.size} groups were retried.`);
+        note(terminal, `${retried} of ${groups.size} groups were retried. The next one, ${group}, failed:`);
+        throw error;
       }
     }
   });

@@ -36,7 +36,7 @@ export function addGroupCommands(program: Command, leaf: Leaf, terminal: Termina
     });
   leaf(root, 'resolve <topic> <subscription> [group]', 'Let a parked group continue.')
     .option('--retry', 'deliver the failed message again')
-    .option('--all', 'with --retry, in place of a group: all parked groups')
+    .option('--all', 'retry all parked groups (needs --retry)')
     .option('--skip', 'leave the failed message out, and continue')
     .option(
       '--replace <file>',

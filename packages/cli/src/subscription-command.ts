@@ -126,21 +126,18 @@ export async function listSubscriptions(
   }
   const create = `npx seriatim subscription create ${topic ?? 'orders'} billing`;
   const empty = `There are no subscriptions${topic === undefined ? '' : ` of ${topic}`}. To create one: ${create}`;
-  const rows = await withSubscriptions(options, (admin) =>
-    Promise.all(
-      subscriptions.map(async (one) => {
-        // It may have been deleted meanwhile.
-        const described = await admin.describe(one.topic, one.name, callOf(options)).catch(() => null);
-        return { ...one, partitions: described?.partitions ?? [] };
-      }),
-    ),
-  );
-  await writeTable(terminal, rows, OVERVIEW, empty);
+  await withSubscriptions(options, async (admin) => {
+    const rows = [];
+    for (const one of subscriptions) {
+      const { partitions } = await admin.describe(one.topic, one.name, callOf(options));
+      rows.push({ ...one, partitions });
+    }
+    await writeTable(terminal, rows, OVERVIEW, empty);
+  });
 }
 
 /** Adds up a figure of all partitions, and says so if some could not be asked. */
 function totalOf(partitions: readonly PartitionLag[], figure: 'unsettled' | 'groupsParked'): number | string {
-  if (partitions.length === 0) return 'unknown';
   const total = partitions.reduce((sum, partition) => sum + partition[figure], 0);
   return partitions.every(({ code }) => code === '') ? total : `at least ${total}`;
 }

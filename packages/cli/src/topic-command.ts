@@ -24,7 +24,7 @@ const PARTITIONS: Columns<PartitionInfo> = {
 };
 
 const TWO_REPLICAS =
-  'Warning: a partition needs a majority of its replicas. With 2, it stops while either node is down, and for ever if either disk is lost. Use 3 replicas.';
+  'Warning: a partition needs a majority of its replicas. With 2, it stops while either node is down, and for ever if either disk is lost. Use 3 replicas: delete this topic while it is empty, and create it again.';
 
 /** `topic create` */
 export async function createTopic(

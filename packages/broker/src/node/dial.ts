@@ -117,7 +117,7 @@ function readAnswer(
 ): Uint8Array | string {
   const content = verify(secret.key, 'accepting', hellos, frame);
   if (content === null) {
-    return `node ${to} knows another cluster secret than this node (${secret.file}): give the node that is new the secret of the running cluster, and restart it`;
+    return `node ${to} knows another cluster secret than this node (${secret.file}): copy the running cluster's secret to the new node, and restart it`;
   }
   const answer = decodeLinkAnswer(content);
   return answer.type === 'accepted' ? answer.body : `refused: ${answer.reason}`;

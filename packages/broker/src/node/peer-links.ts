@@ -116,7 +116,9 @@ export class PeerLinks implements PeerTransport {
         address: () => (dials++ % 2 === 0 ? peer.address : address),
         identity: () => this.#identity(),
         onState: (state, reason) => {
-          if (state !== 'up') this.#notReached(node, reason);
+          // After a break, the link first tries the address that worked.
+          if (state === 'up') dials--;
+          else this.#notReached(node, reason);
           this.#updateState(node);
         },
       });

@@ -79,7 +79,7 @@ describe('a peer that does not know the secret', () => {
     a.links.addPeer(node(2), { host: '127.0.0.1', port: b.port });
     await until(() => a.log.some(({ event }) => event === 'peer not reached'));
     expect(a.log[0]?.fields['reason']).toContain(
-      'another cluster secret than this node (/one/secret): give the node that is new',
+      'another cluster secret than this node (/one/secret): copy the running cluster',
     );
     await until(() => b.log.length > 0);
     expect(b.log[0]?.fields['reason']).toContain('node 1 and does not know the secret in /nodes/secret');

@@ -127,7 +127,7 @@ export class ConsumerStreams implements NodeStreamListener {
     const { partition, group, routeEpoch, tokenEpoch, tokenCounter } = event;
     switch (event.kind) {
       case CONSUME_EVENT_KIND_ATTACHED:
-        // An old stream that is still attached has the leases. Then wait for its LEADER_CHANGED.
+        // If an old stream is still attached, it has the leases: wait for its LEADER_CHANGED.
         if (event.awaitsResume && !this.#served.has(partition)) this.#moved.add(partition);
         stream.attached.add(partition);
         this.#cluster.view.learnLeader(this.#identity.topic, partition, stream.address);
