@@ -40,7 +40,7 @@ export function addGroupCommands(program: Command, leaf: Leaf, terminal: Termina
     .option('--skip', 'leave the failed message out, and continue')
     .option(
       '--replace <file>',
-      'deliver the content of this file in place of the failed message; - is standard input',
+      'deliver the content of this file in place of the failed message, in this subscription only; - is standard input',
     )
     .option('--discard', 'give up all waiting messages of the group')
     .option('--head <sequence>', 'only if the failed message has this sequence', wholeNumber(1))

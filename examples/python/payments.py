@@ -1,0 +1,39 @@
+"""`payments.py send` stores payments, and `payments.py work` books them. See docs/python.md."""
+import json
+import os
+import signal
+import sys
+
+from seriatim_client import Producer, Worker
+
+DEFAULT_ENDPOINTS = "127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103"
+ENDPOINTS = os.environ.get("SERIATIM_ENDPOINTS", DEFAULT_ENDPOINTS).split(",")
+
+
+def send():
+    producer = Producer(ENDPOINTS)
+    for cents in range(1, 21):
+        for account in range(5):
+            producer.send("payments", f"account-{account}", json.dumps({"cents": cents}).encode())
+    print("100 payments are stored")
+
+
+def book(message):
+    cents = json.loads(message.value)["cents"]
+    # One write for each line, because handlers run in several threads.
+    print(f"{message.group} {message.sequence} {cents}\n", end="", flush=True)
+
+
+def work():
+    worker = Worker(ENDPOINTS, "payments", "ledger", book)
+    for number in (signal.SIGINT, signal.SIGTERM):
+        signal.signal(number, lambda *_: worker.stop())
+    worker.run()
+
+
+if sys.argv[1:] == ["send"]:
+    send()
+elif sys.argv[1:] == ["work"]:
+    work()
+else:
+    sys.exit(__doc__)
