@@ -173,7 +173,7 @@ async function main(options) {
       if (options.port !== defaultPort) {
         console.log(`For \`npx seriatim\`:\n  export SERIATIM_ENDPOINTS=${endpoints.join(',')}`);
       }
-      console.log('Running. Ctrl-C stops all nodes.');
+      console.log('Running. Ctrl-C stops these nodes.');
       await once(stopping, 'abort');
     }
   } catch (error) {

@@ -1,9 +1,13 @@
 """A small producer and worker, made to be copied into your project. See docs/python.md."""
 import collections
+import contextlib
 import itertools
 import logging
+import os
 import queue
 import random
+import re
+import socket
 import threading
 import time
 import uuid
@@ -28,11 +32,15 @@ CHANNEL_OPTIONS = [
 RETRY_STATUSES = ("UNAVAILABLE", "DEADLINE_EXCEEDED", "RESOURCE_EXHAUSTED")
 RETRY_SECONDS = 30
 ATTEMPT_SECONDS = 5
+TICK_SECONDS = 0.25
+# A node that does not answer a resume in this time may be frozen, so the next one is asked.
+RESUME_SECONDS = 0.5
 # Above this number a producer takes a new id, and a worker forgets its oldest token.
 GROUPS_MAX = 100_000
 SUBSCRIPTION_BACKOFF = 0xFFFFFFFF
 
-Message = collections.namedtuple("Message", "group sequence value attempt partition offset")
+# `lost` is a threading.Event. It is set if another worker may have the group by now.
+Message = collections.namedtuple("Message", "group sequence value attempt partition offset lost")
 
 
 class SeriatimError(Exception):
@@ -93,78 +101,50 @@ class Producer:
 class Worker:
     """Calls `handler(message)` for each message. If it raises, the message comes again.
 
-    There is one thread for each node, so handlers of different groups run at the same time.
+    Handlers run in threads, each for another group: up to `concurrency` for each node.
     """
 
-    def __init__(self, endpoints, topic, subscription, handler):
-        session = uuid.uuid4().hex
-        self._open = sub.ConsumeOpen(
-            topic=topic, subscription=subscription, consumer=f"python-{session[:8]}", session=session
-        )
-        self._endpoints, self._handler = endpoints, handler
-        self._stopping, self._failure = threading.Event(), None
+    def __init__(self, endpoints, topic, subscription, handler, concurrency=4):
+        host = re.sub(r"[^A-Za-z0-9._-]", "-", socket.gethostname())[:100]
+        self.names = {"topic": topic, "subscription": subscription, "consumer": f"{host}-{os.getpid()}"}
+        self.stubs, self.stopping, self.failure = {}, threading.Event(), None
+        self._endpoints, self._handler, self._concurrency = endpoints, handler, concurrency
         self._changed = threading.Condition()
-        self._busy, self._tokens = set(), collections.OrderedDict()
+        self._busy, self._tokens, self._down = set(), collections.OrderedDict(), set()
 
     def run(self):
         """Returns after `stop`, when running handlers have ended. Raises SeriatimError."""
-        nodes = _Nodes(self._endpoints).call("DescribeCluster", api.DescribeClusterRequest()).nodes
-        threads = [
-            threading.Thread(target=self._serve, args=(node.address,), daemon=True) for node in nodes
-        ]
-        for thread in threads:
-            thread.start()
-        for thread in threads:
+        for node in _Nodes(self._endpoints).call("DescribeCluster", api.DescribeClusterRequest()).nodes:
+            channel = grpc.insecure_channel(node.address, CHANNEL_OPTIONS)
+            self.stubs[node.address] = subscription_pb2_grpc.SubscriptionsStub(channel)
+        sessions = [_Session(self, home) for home in self.stubs for _ in range(self._concurrency)]
+        for thread in [_start(session.run) for session in sessions]:
             thread.join()
-        if self._failure is not None:
-            raise self._failure
+        if self.failure is not None:
+            raise self.failure
 
     def stop(self):
         """Takes no more messages. A signal handler may call it."""
-        self._stopping.set()
+        self.stopping.set()
 
-    def _serve(self, address):
-        stub = subscription_pb2_grpc.SubscriptionsStub(grpc.insecure_channel(address, CHANNEL_OPTIONS))
-        reported = False
-        while not self._stopping.is_set():
-            stream = _Stream(self._open, self._stopping)
-            try:
-                for response in stub.Consume(stream.requests()):
-                    reported = False
-                    stream.response = response if response.messages else None
-                    if response.messages and not self._stopping.is_set():
-                        stream.settle(*self._handle(response))
-                    stream.response = None
-            except grpc.RpcError as cause:
-                error, retry = _error_of(cause)
-                if not retry:
-                    self._failure = error
-                    self.stop()
-                elif not reported:
-                    log.warning("no connection to %s, trying again (%s)", address, error.code)
-                reported = True
-            finally:
-                stream.ended = True
-            self._stopping.wait(0.2)
+    def report(self, address, error):
+        """Logs once that a node is gone, and once that it is back."""
+        with self._changed:
+            if error is not None and address not in self._down:
+                log.warning("no connection to %s, trying again (%s)", address, error.code)
+                self._down.add(address)
+            elif error is None and address in self._down:
+                log.warning("connected to %s again", address)
+                self._down.remove(address)
 
-    def _handle(self, response):
-        """Handles the one message of a response. Returns how to settle it, and the reason."""
-        found = response.messages[0]
-        group = found.message_group
-        message = Message(
-            group, response.run_sequences[0], found.value,
-            response.run_attempts[0], response.partition, response.run_offsets[0],
-        )
+    def handle(self, message, token):
+        """Runs the handler. Returns how to settle the message, and the reason."""
         # Messages without a group are one group in each partition.
-        key = group or response.partition
-        token = (
-            response.generation, response.run_route_epochs[0],
-            response.token_epoch, response.run_token_counters[0],
-        )
+        key = message.group or message.partition
         # An old and a new leader may both deliver a group. The higher token wins.
         with self._changed:
             self._changed.wait_for(lambda: key not in self._busy)
-            if token < self._tokens.get(key, token):
+            if token < self._tokens.get(key, token) or message.lost.is_set():
                 return sub.SETTLEMENT_KIND_RELEASE, None
             self._busy.add(key)
             self._tokens[key] = token
@@ -174,8 +154,8 @@ class Worker:
         try:
             self._handler(message)
             return sub.SETTLEMENT_KIND_ACK, None
-        except Exception as error:
-            log.exception("message %d of %s failed, attempt %d", message.sequence, group, message.attempt)
+        except BaseException as error:
+            log.exception("message %d of %s failed, attempt %d", message.sequence, key, message.attempt)
             kind = sub.SETTLEMENT_KIND_REJECT if isinstance(error, Reject) else sub.SETTLEMENT_KIND_NACK
             return kind, repr(error)[:250]
         finally:
@@ -184,34 +164,190 @@ class Worker:
                 self._changed.notify_all()
 
 
-class _Stream:
-    """The requests of one stream. The node has credit for one message at a time."""
+class _Lease:
+    """One message, from its delivery until the answer to its settlement."""
 
-    def __init__(self, opening, stopping):
-        self._stopping, self._queue = stopping, queue.Queue()
-        self._queue.put(sub.ConsumeRequest(open=opening, credit_messages=1, credit_bytes=1 << 20))
-        self.response = None  # its message is being handled
-        self.ended = False
+    def __init__(self, response):
+        found = response.messages[0]
+        self.message = Message(
+            found.message_group, response.run_sequences[0], found.value, response.run_attempts[0],
+            response.partition, response.run_offsets[0], threading.Event(),
+        )
+        self.route_epoch, self.size = response.run_route_epochs[0], found.ByteSize()
+        self.token = (response.token_epoch, response.run_token_counters[0])
+        self.thread, self.outcome = None, None
 
-    def settle(self, kind, reason):
-        request = _settlement(self.response, kind, reason)
-        request.credit_messages = 1
-        request.credit_bytes = self.response.messages[0].ByteSize()
-        self._queue.put(request)
+    def settlement(self, kind, reason=None):
+        return sub.ConsumeRequest(
+            settle_kinds=[kind],
+            settle_partitions=[self.message.partition],
+            settle_token_epochs=[self.token[0]],
+            settle_token_counters=[self.token[1]],
+            settle_sequences=[self.message.sequence],
+            settle_milliseconds=[SUBSCRIPTION_BACKOFF if kind == sub.SETTLEMENT_KIND_NACK else 0],
+            settle_reasons=[] if reason is None else [reason],
+        )
 
-    def requests(self):
-        """Also extends the lease of a slow handler, and leaves after the last settlement."""
-        while not self.ended:
+    def resume_fields(self):
+        acknowledged = self.outcome is not None and self.outcome[0] == sub.SETTLEMENT_KIND_ACK
+        return {
+            "resume_groups": [self.message.group],
+            "resume_partitions": [self.message.partition],
+            "resume_route_epochs": [self.route_epoch],
+            "resume_token_epochs": [self.token[0]],
+            "resume_token_counters": [self.token[1]],
+            "resume_sequences": [self.message.sequence],
+            "resume_head_offsets": [0 if acknowledged else self.message.offset + 1],
+            "resume_head_attempts": [0 if acknowledged else self.message.attempt],
+            "resume_settled_sequences": [0],
+        }
+
+
+class _Session:
+    """Takes one message at a time from its home node. If that node fails, it resumes elsewhere."""
+
+    def __init__(self, worker, home):
+        self._worker, self._home, self._id = worker, home, uuid.uuid4().hex
+        self._lease, self._stream, self._give_up_at = None, None, 0
+
+    def run(self):
+        addresses = itertools.cycle(self._worker.stubs)
+        while self._lease is not None or not self._worker.stopping.is_set():
+            address = self._home if self._lease is None else next(addresses)
             try:
-                yield self._queue.get(timeout=0.3)
-            except queue.Empty:
-                # In this order: no handler begins after `stop`.
-                stopping, response = self._stopping.is_set(), self.response
-                if response is not None:
-                    yield _settlement(response, sub.SETTLEMENT_KIND_EXTEND, None)
-                elif stopping and self._queue.empty():
-                    yield sub.ConsumeRequest(leave=True)
-                    return
+                self._consume(address)
+            except grpc.RpcError as cause:
+                error, retry = _error_of(cause)
+                if retry:
+                    self._worker.report(address, error)
+                else:
+                    self._worker.failure, self._give_up_at = error, 0
+                    self._worker.stop()
+            finally:
+                self._stream.close()
+            if self._lease is not None and time.monotonic() > self._give_up_at:
+                self._lose()
+            time.sleep(0.2 if self._lease is None else 0.02)
+
+    def _consume(self, address):
+        resuming = self._lease is not None
+        fields = self._lease.resume_fields() if resuming else {}
+        opening = sub.ConsumeOpen(session=self._id, **self._worker.names, **fields)
+        self._stream = stream = _Stream(self._worker.stubs[address])
+        stream.send(sub.ConsumeRequest(open=opening, credit_messages=int(not resuming), credit_bytes=1 << 20))
+        if resuming:
+            if self._resume() and self._settle():
+                stream.leave()
+            return
+        while not self._worker.stopping.is_set():
+            response = stream.receive()
+            if response.events:
+                self._worker.report(address, None)
+            if not response.messages:
+                continue
+            self._lease = lease = _Lease(response)
+            lease.thread = _start(self._handle, lease, (response.generation, lease.route_epoch, *lease.token))
+            if not self._settle():
+                return
+            stream.send(sub.ConsumeRequest(credit_messages=1, credit_bytes=lease.size))
+        stream.leave()
+
+    def _handle(self, lease, token):
+        lease.outcome = self._worker.handle(lease.message, token)
+        self._stream.wake()
+
+    def _resume(self):
+        """Returns whether this node continues the lease."""
+        deadline = time.monotonic() + RESUME_SECONDS
+        while time.monotonic() < deadline:
+            for event in self._stream.receive().events:
+                if event.kind == sub.CONSUME_EVENT_KIND_HELD:
+                    self._lease.token = (event.token_epoch, event.token_counter)
+                    return True
+                if self._is_gone(event):
+                    return False
+        return False
+
+    def _settle(self):
+        """Extends the lease until the handler ends, and settles. False: this node can't do that."""
+        lease, stream, row, extended_at = self._lease, self._stream, None, time.monotonic()
+        while True:
+            self._give_up_at = time.monotonic() + RETRY_SECONDS
+            if lease.outcome is None and time.monotonic() - extended_at >= TICK_SECONDS:
+                extended_at = time.monotonic()
+                stream.send(lease.settlement(sub.SETTLEMENT_KIND_EXTEND))
+            elif lease.outcome is not None and row is None:
+                row = stream.send(lease.settlement(*lease.outcome))
+                if lease.outcome[0] != sub.SETTLEMENT_KIND_ACK:
+                    break  # A failure is never sent again, because it could count twice.
+            response = stream.receive()
+            if any(self._is_gone(event) for event in response.events) or row in response.refused_rows:
+                return False
+            if row is not None and response.settled_rows >= row:
+                break
+        self._lease = None
+        return True
+
+    def _is_gone(self, event):
+        """True if the event says that this node does not have the lease."""
+        if event.partition != self._lease.message.partition:
+            return False
+        token = (event.token_epoch, event.token_counter)
+        if event.kind != sub.CONSUME_EVENT_KIND_LEASE_LOST or token != self._lease.token:
+            return event.kind == sub.CONSUME_EVENT_KIND_LEADER_CHANGED
+        if event.code != "NOT_LEADER":
+            self._give_up_at = 0
+        return True
+
+    def _lose(self):
+        lease, self._lease = self._lease, None
+        if lease.outcome is None:
+            log.warning("lost the lease of %s; another worker may get it now", lease.message.group)
+        lease.message.lost.set()
+        lease.thread.join()
+
+
+class _Stream:
+    """A Consume stream whose reader never waits longer than a tick."""
+
+    def __init__(self, stub):
+        self._requests, self._responses, self._rows = queue.Queue(), queue.Queue(), 0
+        self._call = stub.Consume(iter(self._requests.get, None))
+        self._reader = _start(self._read)
+
+    def send(self, request):
+        """Returns the number of the last settlement."""
+        self._rows += len(request.settle_kinds)
+        self._requests.put(request)
+        return self._rows
+
+    def receive(self):
+        """Returns the next response, or an empty one. Raises the error that ended the stream."""
+        try:
+            response = self._responses.get(timeout=TICK_SECONDS)
+        except queue.Empty:
+            return sub.ConsumeResponse()
+        if isinstance(response, grpc.RpcError):
+            raise response
+        return response
+
+    def wake(self):
+        self._responses.put(sub.ConsumeResponse())
+
+    def leave(self):
+        self.send(sub.ConsumeRequest(leave=True))
+        self._reader.join(ATTEMPT_SECONDS)
+
+    def close(self):
+        self._call.cancel()
+        self._requests.put(None)
+
+    def _read(self):
+        with contextlib.suppress(grpc.RpcError):
+            for response in self._call:
+                self._responses.put(response)
+        # A call that has ended is its own error.
+        self._responses.put(self._call)
 
 
 class _Nodes:
@@ -236,22 +372,16 @@ class _Nodes:
             time.sleep(random.uniform(0.02, 0.2))
 
 
-def _settlement(response, kind, reason):
-    return sub.ConsumeRequest(
-        settle_kinds=[kind],
-        settle_partitions=[response.partition],
-        settle_token_epochs=[response.token_epoch],
-        settle_token_counters=[response.run_token_counters[0]],
-        settle_sequences=[response.run_sequences[0]],
-        settle_milliseconds=[SUBSCRIPTION_BACKOFF if kind == sub.SETTLEMENT_KIND_NACK else 0],
-        settle_reasons=[] if reason is None else [reason],
-    )
+def _start(function, *args):
+    thread = threading.Thread(target=function, args=args, daemon=True)
+    thread.start()
+    return thread
 
 
 def _error_of(cause):
     """Returns the SeriatimError of a failed call, and whether to try again."""
     trailers = dict(cause.trailing_metadata() or ())
     code = trailers.get("seriatim-code", "PEER_UNREACHABLE")
-    retry = code == "PEER_UNREACHABLE" or cause.code().name in RETRY_STATUSES
+    retry = code in ("PEER_UNREACHABLE", "SESSION_REPLACED") or cause.code().name in RETRY_STATUSES
     error = SeriatimError(code, cause.details(), trailers.get("seriatim-outcome") != "not-applied")
     return error, retry and code != "TOO_MANY_GROUPS"

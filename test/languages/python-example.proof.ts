@@ -42,7 +42,7 @@ it.skipIf(absent !== null)('books in order while a node dies, and parks a paymen
   worker.kill('SIGTERM');
   expect(await closed).toEqual([0, null]);
 
-  // Messages that were being handled when the node died come twice.
+  // Messages that were being handled when the node died may come twice.
   const lines = [...new Set(output.split('\n'))];
   for (let account = 0; account < 5; account++) {
     const expected = Array.from({ length: 40 }, (_, at) => `account-${account} ${at + 1} ${(at % 20) + 1}`);
