@@ -2,3 +2,4 @@
 import { prepare } from './lib/prepare.mjs';
 
 prepare();
+console.log('Installed and compiled.');

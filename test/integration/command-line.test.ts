@@ -188,7 +188,7 @@ describe('seriatim-node', () => {
       const { code, stderr } = await run('status', '--wait', '--timeout', '2s');
       return code === 1 && stderr.includes('NOT healthy');
     });
-    expect(await run('status')).toMatchObject({ code: 0, stderr: expect.stringContaining('NOT healthy') });
+    expect(await run('status')).toMatchObject({ code: 1, stderr: expect.stringContaining('NOT healthy') });
     const program = join(repository, 'packages', 'broker', 'bin', 'seriatim-node.js');
     const again = spawn(process.execPath, [program, '--config', node.configFile], { stdio: 'ignore' });
     try {

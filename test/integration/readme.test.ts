@@ -82,6 +82,7 @@ it('parks an order that fails, explains it, and goes on in order', async () => {
     (await seriatim(cluster.endpoints, ...parked, '--json')).stdout.includes('order-1');
   const failing = await program(fails, isParked);
   expect(failing).toBe('order-2 created\norder-2 paid\norder-2 shipped\n');
+  expect(await typed([['status', '--wait']])).toContain('1 group parked');
   expect(await typed(commands[1])).toContain('no such customer');
   const mended = await program(fails, (output) => output.includes('order-1 shipped'), { FIXED: '1' });
   const ofFirst = mended.split('\n').filter((line) => line.startsWith('order-1'));
@@ -89,6 +90,7 @@ it('parks an order that fails, explains it, and goes on in order', async () => {
 });
 
 it('shows how the cluster is', async () => {
+  await typed([['status', '--wait']]);
   expect(await typed(commands[2])).toContain('sales');
   expect(commands).toHaveLength(3);
 });

@@ -1,9 +1,9 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Admin } from '@seriatim/client';
 import type { DescribeClusterResponse, NodeInfo, PartitionInfo } from '@seriatim/protocol';
-import { callOf, withAdmin } from './clients.ts';
+import { callOf, withAdmin, withSubscriptions } from './clients.ts';
 import { type Columns, writeSummary, writeTable } from './table.ts';
-import { type Terminal, write, writeJson } from './terminal.ts';
+import { note, type Terminal, write, writeJson } from './terminal.ts';
 import { health, lagOf } from './topic-command.ts';
 import type { CommonOptions } from './usage.ts';
 import { count } from './words.ts';
@@ -23,8 +23,8 @@ const TOPICS: Columns<TopicStatus> = {
 
 /** Pause between two looks of `--wait`. */
 const LOOK_MILLISECONDS = 250;
-/** The last look may take this long, so that it can show what is wrong. */
-const LAST_LOOK_MILLISECONDS = 3_000;
+/** Time for the last look of `--wait`, and for each question about parked groups. */
+const ANSWER_MILLISECONDS = 3_000;
 
 /** Options of `status`. */
 interface StatusOptions extends CommonOptions {
@@ -39,16 +39,35 @@ interface Status extends DescribeClusterResponse {
 }
 
 /**
- * `cluster status`. Returns false if `--wait` waited in vain. In the JSON, leaders are node ids; 0
- * means that no leader is known.
+ * `cluster status`. Returns whether the cluster is healthy; `--json` judges only with `--wait`. In
+ * the JSON, leaders are node ids; 0 means that no leader is known.
  */
 export function clusterStatus(terminal: Terminal, options: StatusOptions): Promise<boolean> {
   return withAdmin(options, async (admin) => {
-    const status = options.wait === true ? await whenHealthy(admin, options) : undefined;
-    if (options.json)
-      await writeJson(terminal, forScripts(status ?? (await admin.describeCluster(callOf(options)))));
-    else await writeStatus(terminal, status ?? (await statusOf(admin, options)));
-    return status?.isHealthy ?? true;
+    const awaited = options.wait === true ? await whenHealthy(admin, options) : undefined;
+    if (options.json) {
+      await writeJson(terminal, forScripts(awaited ?? (await admin.describeCluster(callOf(options)))));
+      return awaited?.isHealthy ?? true;
+    }
+    const status = awaited ?? (await statusOf(admin, options));
+    await writeStatus(terminal, status);
+    await noteParked(terminal, options).catch((error: Error) =>
+      note(terminal, `Parked groups could not be counted: ${error.message}`),
+    );
+    return status.isHealthy;
+  });
+}
+
+/** Parked groups are no fault of the cluster, but somebody has to look at them. */
+function noteParked(terminal: Terminal, options: CommonOptions): Promise<void> {
+  const call = { timeoutMilliseconds: ANSWER_MILLISECONDS };
+  return withSubscriptions(options, async (admin) => {
+    for (const { topic, name } of await admin.list(undefined, call)) {
+      const { partitions } = await admin.describe(topic, name, call);
+      const parked = partitions.reduce((sum, { groupsParked }) => sum + groupsParked, 0);
+      if (parked > 0)
+        note(terminal, `${count(parked, 'group')} parked: npx seriatim group parked ${topic} ${name}`);
+    }
   });
 }
 
@@ -56,7 +75,7 @@ export function clusterStatus(terminal: Terminal, options: StatusOptions): Promi
 async function whenHealthy(admin: Admin, options: CommonOptions): Promise<Status> {
   const end = performance.now() + options.timeout;
   for (;;) {
-    const timeout = Math.max(LAST_LOOK_MILLISECONDS, Math.ceil(end - performance.now()));
+    const timeout = Math.max(ANSWER_MILLISECONDS, Math.ceil(end - performance.now()));
     const status = await statusOf(admin, { ...options, timeout });
     if (status.isHealthy || performance.now() >= end) return status;
     await pause(LOOK_MILLISECONDS);
@@ -71,7 +90,8 @@ async function statusOf(admin: Admin, options: CommonOptions): Promise<Status> {
   const topics = names.map((name, at) => ({ name, partitions: described[at]?.partitions ?? [] }));
   const isHealthy =
     cluster.nodes.every(({ alive }) => alive) &&
-    (cluster.meta?.leader ?? 0) !== 0 &&
+    // A new cluster has a leader before it lists any node.
+    cluster.nodes.some(({ id }) => id === cluster.meta?.leader) &&
     topics.every(({ partitions }) => partitions.every((one) => one.leader !== 0 && lagOf(one) === ''));
   return { ...cluster, topics, isHealthy };
 }

@@ -31,6 +31,7 @@ type Shown = Omit<GroupExplanation, 'headValue'>;
 
 /** Characters of a failed message that are shown. */
 const VALUE_SHOWN = 200;
+const REASONS_SHOWN = 3;
 
 const PARKED: Columns<ParkedGroup> = {
   Group: ({ group }) => group,
@@ -115,7 +116,7 @@ function commandsFor(
 const quoted = (name: string): string =>
   /^[\w.:@/+-]+$/.test(name) ? name : `'${name.replaceAll("'", "'\\''")}'`;
 
-/** `group parked`: groups are shown as they arrive, in pages. */
+/** `group parked`: the oldest first; with `--json` as they arrive. */
 export async function parkedGroups(
   terminal: Terminal,
   { topic, subscription }: Omit<GroupPlace, 'group'>,
@@ -123,9 +124,28 @@ export async function parkedGroups(
 ): Promise<void> {
   await withSubscriptions(options, async (admin) => {
     const groups = admin.parkedGroups(topic, subscription, callOf(options));
-    if (options.json) for await (const one of groups) await writeJson(terminal, forScripts(one));
-    else await writeTable(terminal, groups, PARKED, 'No group waits for an operator.');
+    if (options.json) {
+      for await (const one of groups) await writeJson(terminal, forScripts(one));
+      return;
+    }
+    const all: ParkedGroup[] = [];
+    for await (const one of groups) all.push(one);
+    all.sort((a, b) => a.sinceMs - b.sinceMs);
+    await writeTable(terminal, all, PARKED, 'No group waits for an operator.');
+    if (all.length < 2) return;
+    const retry = `npx seriatim group resolve ${topic} ${subscription} --all --retry`;
+    note(
+      terminal,
+      `\n${count(all.length, 'group')} parked. The most frequent reasons:\n${reasonsText(all)}\nTo retry all: ${retry}`,
+    );
   });
+}
+
+function reasonsText(groups: readonly ParkedGroup[]): string {
+  const counts = new Map<string, number>();
+  for (const { reason } of groups) counts.set(reason, (counts.get(reason) ?? 0) + 1);
+  const most = [...counts].sort((a, b) => b[1] - a[1]).slice(0, REASONS_SHOWN);
+  return most.map(([reason, times]) => `${count(times, 'group')}: ${JSON.stringify(reason)}`).join('\n');
 }
 
 /** `group rewind` */

@@ -87,8 +87,8 @@ function program(terminal: Terminal, failed: (ok: boolean) => void): Command {
   );
   const cluster = root.command('cluster').description('Show the nodes and the partitions that they lead.');
   for (const parent of [cluster, root]) {
-    leaf(parent, 'status', 'Show the nodes, and whether the cluster is healthy.')
-      .option('--wait', 'wait until it is healthy; exit code 1 if it is not after --timeout')
+    leaf(parent, 'status', 'Show the nodes, and whether the cluster is healthy (if not: exit code 1).')
+      .option('--wait', 'wait up to --timeout until it is healthy; --json sets the exit code only with this')
       .action(async (options) =>
         failed(await (await import('./cluster-command.ts')).clusterStatus(terminal, options)),
       );

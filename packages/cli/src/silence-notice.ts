@@ -17,7 +17,7 @@ export function noticeSilence(terminal: Terminal, { endpoints, timeout }: Common
     if (isOver || answers.includes(true)) return;
     note(
       terminal,
-      `No answer from ${endpoints.join(', ')}.\nTrying again until --timeout (${span(timeout)}). \`npm start\` starts a cluster here.`,
+      `No answer from ${endpoints.join(', ')}.\nTrying again until --timeout (${span(timeout)}).`,
     );
   }, PATIENCE_MILLISECONDS);
   return () => {

@@ -244,7 +244,8 @@ describe('seriatim group', () => {
   });
 
   it('prints parked groups one a line, also those with a tab in their name', async () => {
-    const { out } = await seriatim('group', 'parked', 't', 's');
+    const { out, err } = await seriatim('group', 'parked', 't', 's');
+    expect(err).toContain('2 groups: "bad"');
     expect(out).toMatch(/^tab\\u0009group\t[\d,]+ days ago\t3\t2\t5\tbad\nsecond\t/m);
     const { json } = await seriatim('group', 'parked', 't', 's', '--json');
     expect(json).toEqual([printed(PARKED), { ...printed(PARKED), group: 'second' }]);

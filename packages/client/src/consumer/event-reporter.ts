@@ -54,7 +54,7 @@ export class EventReporter {
     if (text === undefined) return;
     const now = this.#clock.now();
     if (now >= this.#periodEnds) {
-      if (this.#lines > LINES_MAX) this.#line(`${this.#lines - LINES_MAX} more lines were left out`);
+      if (this.#lines > LINES_MAX) this.#line(`lines left out: ${this.#lines - LINES_MAX}`);
       this.#periodEnds = now + PERIOD_MILLISECONDS;
       this.#lines = 0;
     }

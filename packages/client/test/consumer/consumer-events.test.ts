@@ -85,7 +85,7 @@ describe('the events of a consumer', () => {
     publish(1, 1);
     await clock.pass(100);
     expect(lines.slice(10)).toEqual([
-      'seriatim worker: 41 more lines were left out',
+      'seriatim worker: lines left out: 41',
       'seriatim worker: message 2 of group "g0" in topic t failed, attempt 1: card declined',
     ]);
     await clock.until(Promise.all([member.close(), running]));
