@@ -51,6 +51,8 @@ export function clusterStatus(terminal: Terminal, options: StatusOptions): Promi
     }
     const status = awaited ?? (await statusOf(admin, options));
     await writeStatus(terminal, status);
+    if (!status.isHealthy)
+      note(terminal, 'Partitions with a leader still work. See the runbooks in docs/operations.md.');
     await noteParked(terminal, options).catch((error: Error) =>
       note(terminal, `Parked groups could not be counted: ${error.message}`),
     );

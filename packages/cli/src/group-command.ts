@@ -37,7 +37,7 @@ const PARKED: Columns<ParkedGroup> = {
   Group: ({ group }) => group,
   Parked: ({ sinceMs }) => (sinceMs === 0 ? '' : fromNow(sinceMs)),
   Waiting: ({ waiting }) => waiting,
-  Message: ({ headSequence }) => headSequence,
+  'At message': ({ headSequence }) => headSequence,
   Failures: ({ failures }) => failures,
   Reason: ({ reason }) => reason,
 };
@@ -180,9 +180,12 @@ export async function resolveGroup(
       headSequence: options.head,
     }),
   );
-  const done =
-    resolution.type === 'replace' ? '1 message replaced' : `${count(result.settled, 'message')} left out`;
-  const text = `the group continues: ${done}, ${result.waiting} to deliver`;
+  const facts = [
+    ...(resolution.type === 'replace' ? ['1 message replaced'] : []),
+    ...(result.settled > 0 ? [`${count(result.settled, 'message')} left out`] : []),
+    `${count(result.waiting, 'message')} to deliver`,
+  ];
+  const text = `the group continues: ${facts.join(', ')}`;
   await say(terminal, options, { group, resolution: resolution.type, ...result }, text);
 }
 
