@@ -52,7 +52,10 @@ export function clusterStatus(terminal: Terminal, options: StatusOptions): Promi
     const status = awaited ?? (await statusOf(admin, options));
     await writeStatus(terminal, status);
     if (!status.isHealthy)
-      note(terminal, 'Partitions with a leader still work. See the runbooks in docs/operations.md.');
+      note(
+        terminal,
+        'Partitions with a leader still work. Start nodes that are down again.\nFor other causes, see "Runbooks" in docs/operations.md of Seriatim.',
+      );
     await noteParked(terminal, options).catch((error: Error) =>
       note(terminal, `Parked groups could not be counted: ${error.message}`),
     );

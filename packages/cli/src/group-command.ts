@@ -185,7 +185,7 @@ export async function resolveGroup(
     ...(result.settled > 0 ? [`${count(result.settled, 'message')} left out`] : []),
     `${count(result.waiting, 'message')} to deliver`,
   ];
-  const text = `the group continues: ${facts.join(', ')}`;
+  const text = `the group continues: ${facts.join(', ')}\nTo see all repairs: npx seriatim subscription actions ${topic} ${subscription}`;
   await say(terminal, options, { group, resolution: resolution.type, ...result }, text);
 }
 

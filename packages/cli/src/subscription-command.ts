@@ -296,7 +296,9 @@ async function writeSettings(terminal: Terminal, subscription: Subscription): Pr
     Lease: span(subscription.leaseMilliseconds),
     'A failing message': poisonText(subscription),
     'Pause after a failure': `${span(backoffMilliseconds)}, doubles up to ${span(backoffMaxMilliseconds)}`,
-    Retention: retainUnread ? 'keeps messages until they are settled' : 'may remove messages that wait',
+    Retention: retainUnread
+      ? 'keeps messages until they are settled'
+      : "as the topic's, which is for ever by default. With --retain-unread, waiting messages outlast a shorter one",
   });
 }
 

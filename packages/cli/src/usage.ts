@@ -86,4 +86,4 @@ export function withCommonOptions(
 export type Leaf = (parent: Command, usage: string, description: string) => Command;
 
 /** The option `--why` of commands that change something. The broker stores who did it and why. */
-export const WHY = ['--why <text>', 'reason, stored with the action and your user name'] as const;
+export const WHY = ['--why <text>', 'reason; `subscription actions` shows it with your user name'] as const;

@@ -195,7 +195,7 @@ export class GroupFront {
     const route = routeOf(view, topic.id, request.group);
     const partition = route === undefined ? undefined : topic.partitions[route.partition];
     if (partition === undefined) {
-      const message = `group ${JSON.stringify(request.group)} has no route in topic "${topic.name}": the topic stores no messages of it`;
+      const message = `topic "${topic.name}" stores no messages of group ${JSON.stringify(request.group)}`;
       throw new AbsentError('UNKNOWN_GROUP', message);
     }
     const earlier = await administration

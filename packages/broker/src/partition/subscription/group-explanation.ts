@@ -80,7 +80,7 @@ function nextOf(dispatcher: SubscriptionDispatcher, state: number): string {
     case GROUP_STATE_HELD:
       return 'Its holder settles its messages. If the lease ends before that, another consumer gets the group.';
     case GROUP_STATE_DELAYED:
-      return 'After the delay its head is delivered again, and then the later messages.';
+      return 'After the delay the failed message is delivered again, and then the later ones.';
     case GROUP_STATE_PARKED:
       return 'It waits until an operator resolves it: retry, skip, replace or discard.';
     case GROUP_STATE_PAUSED:
