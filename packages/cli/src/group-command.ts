@@ -132,20 +132,26 @@ export async function parkedGroups(
     for await (const one of groups) all.push(one);
     all.sort((a, b) => a.sinceMs - b.sinceMs);
     await writeTable(terminal, all, PARKED, 'No group waits for an operator.');
-    if (all.length < 2) return;
-    const retry = `npx seriatim group resolve ${topic} ${subscription} --all --retry`;
-    note(
-      terminal,
-      `\n${count(all.length, 'group')} parked. The most frequent reasons:\n${reasonsText(all)}\nTo retry all: ${retry}`,
-    );
+    if (all.length === 0) return;
+    const lines = [
+      `\n${count(all.length, 'group')} parked.`,
+      ...sharedReasons(all),
+      `To look at one: npx seriatim group explain ${topic} ${subscription} GROUP`,
+      `To retry all: npx seriatim group resolve ${topic} ${subscription} --all --retry`,
+    ];
+    note(terminal, lines.join('\n'));
   });
 }
 
-function reasonsText(groups: readonly ParkedGroup[]): string {
+/** The most frequent reasons among those that several groups have. */
+function sharedReasons(groups: readonly ParkedGroup[]): string[] {
   const counts = new Map<string, number>();
   for (const { reason } of groups) counts.set(reason, (counts.get(reason) ?? 0) + 1);
-  const most = [...counts].sort((a, b) => b[1] - a[1]).slice(0, REASONS_SHOWN);
-  return most.map(([reason, times]) => `${count(times, 'group')}: ${JSON.stringify(reason)}`).join('\n');
+  const most = [...counts]
+    .filter(([, times]) => times > 1)
+    .sort((a, b) => b[1] - a[1])
+    .slice(0, REASONS_SHOWN);
+  return most.map(([reason, times]) => `${count(times, 'group')}: ${JSON.stringify(reason)}`);
 }
 
 /** `group rewind` */
@@ -181,11 +187,15 @@ export async function resolveGroup(
     }),
   );
   const facts = [
-    ...(resolution.type === 'replace' ? ['1 message replaced'] : []),
+    ...(resolution.type === 'replace' ? ['1 message replaced for this subscription'] : []),
     ...(result.settled > 0 ? [`${count(result.settled, 'message')} left out`] : []),
     `${count(result.waiting, 'message')} to deliver`,
   ];
-  const text = `the group continues: ${facts.join(', ')}\nTo see all repairs: npx seriatim subscription actions ${topic} ${subscription}`;
+  const text = [
+    `the group continues: ${facts.join(', ')}`,
+    `It may be parked again. To check: npx seriatim group explain ${topic} ${subscription} ${quoted(group)}`,
+    `To see all repairs: npx seriatim subscription actions ${topic} ${subscription}`,
+  ].join('\n');
   await say(terminal, options, { group, resolution: resolution.type, ...result }, text);
 }
 
@@ -215,7 +225,8 @@ export async function retryAllGroups(
       }
     }
   });
-  await say(terminal, options, { retried }, `${count(retried, 'group')} retried`);
+  const check = `Some may be parked again. To check: npx seriatim group parked ${topic} ${subscription}`;
+  await say(terminal, options, { retried }, `${count(retried, 'group')} retried. ${check}`);
 }
 
 async function resolutionOf({
@@ -230,6 +241,9 @@ async function resolutionOf({
     throw new UsageError('give one of --retry, --skip, --replace FILE and --discard');
   }
   if (type !== 'replace') return { type: type as 'retry' | 'skip' | 'discard' };
-  const value = replace === '-' ? await buffer(process.stdin) : await readFile(replace ?? '');
+  const reading = replace === '-' ? buffer(process.stdin) : readFile(replace ?? '');
+  const value = await reading.catch((error: Error) => {
+    throw new Error(`--replace takes a file, or - for standard input: ${error.message}`);
+  });
   return { type: 'replace', value };
 }
