@@ -5,6 +5,8 @@ const ADVICE: Partial<Record<SeriatimErrorCode, string>> = {
   PEER_UNREACHABLE: 'Does the cluster run? `npm start` starts one here; --endpoints names another.',
   UNKNOWN_TOPIC: '`npx seriatim topic list` shows all topics.',
   UNKNOWN_SUBSCRIPTION: '`npx seriatim subscription list` shows all subscriptions.',
+  GROUP_NOT_PARKED:
+    'If its message still fails, try again when the group is parked. That takes --max-deliveries failures (default: 5); `npx seriatim group explain` shows how many it has.',
   UNKNOWN_GROUP: '`npx seriatim route list TOPIC --prefix TEXT` shows groups.',
 };
 

@@ -7,6 +7,13 @@ import { addSettings } from './setting-options.ts';
 import type { Terminal } from './terminal.ts';
 import { type Leaf, WHY, wholeNumber } from './usage.ts';
 
+const LAG_WORDS = `
+Words in the tables:
+  held     a consumer works on the group
+  behind   the group waits while others go on: it failed, is paused, or is slow
+  delayed  a message failed, and comes again after a pause
+  lost     retention removed messages before they were handled`;
+
 const commands = () => import('./subscription-command.ts');
 
 /** Adds the commands `subscription …` to the program. */
@@ -76,6 +83,7 @@ function changesOf(settings: Partial<Record<SubscriptionSetting, unknown>>): Sub
 
 function addPositions(subscription: Command, leaf: Leaf, terminal: Terminal): void {
   leaf(subscription, 'lag <topic> <name>', 'Show the lag of each partition, and the groups that lag most.')
+    .addHelpText('after', LAG_WORDS)
     .option('--top <n>', 'number of groups to show', wholeNumber(0, 1000), 10)
     .action(async (topic, name, options) =>
       (await commands()).subscriptionLag(terminal, { topic, name }, options),

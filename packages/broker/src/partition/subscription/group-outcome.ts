@@ -104,7 +104,10 @@ function resolution(
   before: Row,
 ): Outcome {
   if ((before.flags & FLAG_PARKED) === 0) {
-    throw new RefusalError('GROUP_NOT_PARKED', 'the group is not parked; there is nothing to resolve');
+    throw new RefusalError(
+      'GROUP_NOT_PARKED',
+      'only a parked group can be resolved, and this one is not parked',
+    );
   }
   const head = operation.seen?.head ?? null;
   const headSequence = before.settled + 1;
