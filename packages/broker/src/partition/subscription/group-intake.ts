@@ -55,8 +55,11 @@ export class GroupIntake {
    * reports them when it has settled what it has.
    */
   readByIndex(group: ActiveGroup, run: RecordRun): boolean {
-    cutFrom(run, this.#groups.options.window.end);
-    if (run.offset + run.count <= group.readFrom) return true;
+    const { state, window } = this.#groups.options;
+    cutFrom(run, window.end);
+    // An entry may begin below the low watermark. The scan counts these messages as lost.
+    if (!isDense(this.#groups, run.key)) cutBefore(run, state.lowWatermark);
+    if (run.count === 0 || run.offset + run.count <= group.readFrom) return true;
     this.#position(group, run);
     if (this.#leavesGap(group, run)) return false;
     cutBefore(run, group.readFrom);

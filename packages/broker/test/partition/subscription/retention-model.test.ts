@@ -12,6 +12,11 @@ const LIMITS = { groupInFlightMax: 3, groupReadAheadMax: 3, floorDistanceMax: 10
 
 type Step = readonly [operation: number, a: number, b: number];
 
+/** Seed -1760208591: a message without a group was counted as lost, and then as settled. */
+const COUNTED_TWICE = JSON.parse(
+  '[[7,0,1],[0,0,0],[7,0,0],[0,0,13],[3,0,14],[0,0,0],[0,10,0],[7,0,0],[0,0,0],[0,0,0],[0,0,0],[0,0,0],[6,0,0],[0,0,0],[4,0,0]]',
+) as [number, number, number][];
+
 /** Knows for each message whether somebody got it, and whether its settlement is durable. */
 class World {
   readonly setup: Setup;
@@ -161,7 +166,7 @@ describe('the totals of a subscription under random retention', () => {
           await world.finish();
           setup.partition.close();
         }),
-        { numRuns: RUNS },
+        { numRuns: RUNS, examples: [[COUNTED_TWICE]] },
       );
     },
   );
