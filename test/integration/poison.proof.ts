@@ -273,7 +273,7 @@ describe('a message that kills its process', () => {
   );
 });
 
-describe('a consumer that is frozen for twice its lease', () => {
+describe('a consumer that is frozen for longer than its lease', () => {
   it('is refused when it wakes, and another has handled its messages with a higher token', async () => {
     await subscriptions.create({ topic: TOPIC, name: 'frozen', start: 'latest', leaseMilliseconds: 1_000 });
     const fleet = new ConsumerFleet({
@@ -281,22 +281,26 @@ describe('a consumer that is frozen for twice its lease', () => {
       topic: TOPIC,
       subscription: 'frozen',
       directory,
-      workMilliseconds: 400,
+      workMilliseconds: 100,
     });
     try {
       const frozen = fleet.start(3);
       for (let group = 0; group < 6; group++) await send(`ice-${group}`, '1', '2', '3', '4');
       await until('it is frozen', () => fleet.froze(frozen));
       fleet.start();
-      await pause(2_500);
+      await untilSettled(cluster.endpoints, TOPIC, 'frozen', 60_000);
       const woken = Date.now();
       fleet.signal(frozen, 'SIGCONT');
-      await untilSettled(cluster.endpoints, TOPIC, 'frozen', 30_000);
+      await until('it hears of its loss', () =>
+        fleet
+          .entries()
+          .some(({ what, consumer, at }) => what === 'lost' && consumer === frozen && at >= woken),
+      );
       await fleet.stopAll();
       const entries = fleet.entries();
       const acks = entries.filter(({ what }) => what === 'ack');
       // What it settled when it woke was refused: it was handled again, with a higher token.
-      const late = acks.filter((one) => one.consumer === frozen && one.at >= woken && one.at < woken + 300);
+      const late = acks.filter((one) => one.consumer === frozen && one.at >= woken);
       expect(late.length).toBeGreaterThan(0);
       for (const stale of late) {
         const again = acks.filter(
