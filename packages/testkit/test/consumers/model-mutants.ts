@@ -104,8 +104,8 @@ export const modelMutants: readonly Mutant[] = [
       },
       {
         file: `${DISPATCH}/group-intake.ts`,
-        find: 'cutFrom(run, this.#groups.options.window.end);',
-        replace: '',
+        find: 'cutFrom(run, window.end);',
+        replace: 'void window;',
       },
       {
         file: `${DISPATCH}/record-scan.ts`,
