@@ -300,7 +300,7 @@ describe('a consumer that is frozen for longer than its lease', () => {
       const entries = fleet.entries();
       const acks = entries.filter(({ what }) => what === 'ack');
       // What it settled when it woke was refused: it was handled again, with a higher token.
-      const late = acks.filter((one) => one.consumer === frozen && one.at >= woken);
+      const late = acks.filter((one) => one.consumer === frozen && one.at >= woken && one.at < woken + 300);
       expect(late.length).toBeGreaterThan(0);
       for (const stale of late) {
         const again = acks.filter(

@@ -15,6 +15,6 @@ it('replaces 50 workers, ten of them slow, without handling a message twice', as
   expect(report.stored).toBeGreaterThan(2_000);
   expect(report.handled).toBe(report.stored);
   expect(report).toMatchObject({ handledTwice: 0, outOfOrder: 0, failuresCounted: 0, uncleanEnds: [] });
-  // This time depends on the machine. deploy-simulation.test.ts checks its limit in virtual time.
   console.log(`${report.stored} messages; the longest wait for a worker was ${report.longestWait} ms`);
+  expect(report.longestWait).toBeLessThan(1_000);
 }, 600_000);

@@ -150,7 +150,8 @@ describe('seriatim subscription', () => {
     expect(json).toMatchObject([
       { subscriptions: [{ name: 's' }, { name: 'second', start: { offset: 9 } }] },
     ]);
-    expect([requests()[0], requests().at(-1)]).toEqual([{ topic: '' }, { topic: 't' }]);
+    const described = ['s', 'second'].map((name) => ({ topic: 't', name, topGroups: 10 }));
+    expect(requests()).toEqual([{ topic: '' }, ...described, { topic: 't' }]);
   });
 
   it('shows lag, with the code of a partition that could not be asked', async () => {
