@@ -11,10 +11,11 @@ afterAll(() => cluster?.destroy());
 
 it('replaces 50 workers, ten of them slow, without handling a message twice', async () => {
   const options = { workers: 50, steps: 10, slowWorkers: 10, messagesPerSecond: 200, groups: 1_000 };
-  const report = await new RollingDeploy(cluster, options).run();
+  const deploy = new RollingDeploy(cluster, options);
+  const report = await deploy.run();
+  console.log(JSON.stringify({ ...report, disturbances: deploy.disturbances }));
   expect(report.stored).toBeGreaterThan(2_000);
   expect(report.handled).toBe(report.stored);
   expect(report).toMatchObject({ handledTwice: 0, outOfOrder: 0, failuresCounted: 0, uncleanEnds: [] });
-  console.log(`${report.stored} messages; the longest wait for a worker was ${report.longestWait} ms`);
   expect(report.longestWait).toBeLessThan(1_000);
 }, 600_000);

@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
 import { OrderedProducer, SubscriptionAdmin } from '@seriatim/client';
 import { type DeployReport, type HandledMessage, judgeDeploy, type StoredAt } from '@seriatim/testkit';
@@ -12,6 +13,11 @@ import { repository } from './source-files.ts';
 const TOPIC = 'payments';
 const SUBSCRIPTION = 'booking';
 const program = join(repository, 'test', 'support', 'worker-process.mjs');
+/**
+ * Workers yield the CPU to the nodes, as if the nodes had their own machines. With equal shares, 55
+ * workers leave a node so little time that it loses its leaderships.
+ */
+const WORKER_NICENESS = '15';
 
 /** Size of a deploy. */
 export interface DeployOptions {
@@ -29,6 +35,8 @@ export interface DeployOptions {
  * others always have free handlers.
  */
 export class RollingDeploy {
+  /** How often workers lost a partition or a lease. It helps to explain a failed deploy. */
+  readonly disturbances: Record<string, number> = {};
   readonly #cluster: ProcessCluster;
   readonly #options: DeployOptions;
   readonly #directory: string;
@@ -98,8 +106,15 @@ export class RollingDeploy {
       ...{ endpoints: this.#cluster.endpoints, topic: TOPIC, subscription: SUBSCRIPTION, name },
       ...{ log: this.#logOf(this.#started), concurrency: 4, milliseconds: 20, slowMilliseconds: 3_000 },
     };
-    const worker = spawn(process.execPath, [program, JSON.stringify(options)], {
-      stdio: ['ignore', 'ignore', 'pipe'],
+    const worker = spawn(
+      'nice',
+      ['-n', WORKER_NICENESS, process.execPath, program, JSON.stringify(options)],
+      {
+        stdio: ['ignore', 'pipe', 'pipe'],
+      },
+    );
+    createInterface(worker.stdout).on('line', (line) => {
+      this.disturbances[line] = (this.disturbances[line] ?? 0) + 1;
     });
     let said = '';
     worker.stderr?.on('data', (text) => {

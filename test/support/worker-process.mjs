@@ -1,6 +1,6 @@
 /**
  * A worker as an application would write it: SIGTERM ends it in order. It writes a line to its log
- * when it begins a message and when it ends it. SIGUSR2 makes it slow.
+ * for each message that it has handled, and prints what disturbed it. SIGUSR2 makes it slow.
  *
  *   node worker-process.mjs '{"endpoints":[…],"topic":…,"subscription":…,"log":…}'
  */
@@ -20,6 +20,8 @@ process.once('SIGTERM', () => stopping.abort());
 
 const cluster = new Cluster({ endpoints });
 const consumer = cluster.consumer({ topic, subscription, name });
+consumer.events.on('detached', () => stopping.signal.aborted || console.log('a partition was detached'));
+consumer.events.on('leaseLost', ({ code }) => console.log(`a lease was lost: ${code}`));
 await consumer.run(
   async ({ value, attempt }) => {
     const begun = Date.now();
