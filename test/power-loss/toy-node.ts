@@ -69,7 +69,8 @@ function withoutSync(files: FileSystem): FileSystem {
   };
   return {
     create: async (path) => lazy(path, await files.create(path), 1),
-    open: async (path, mode) => lazy(path, await files.open(path, mode), 0),
+    open: async (path, mode) =>
+      lazy(path, await files.open(path, mode === 'durable' ? 'readWrite' : mode), 0),
     rename: (from, to) => files.rename(from, to),
     unlink: (path) => files.unlink(path),
     list: (directory) => files.list(directory),

@@ -91,6 +91,19 @@ export class ByteReader<Bytes extends Uint8Array = Uint8Array> {
   /** A whole number from 0 to 2^53 - 1 in groups of 7 bits (LEB128). */
   varint(): number {
     const { bytes, end } = this;
+    // Most numbers have at most 28 bits, and need no floating-point arithmetic.
+    for (let at = this.position, shift = 0, value = 0; at < end && shift < 28; shift += 7) {
+      const byte = bytes[at++] as number;
+      value |= (byte & 0x7f) << shift;
+      if (byte >= 0x80) continue;
+      this.position = at;
+      return value;
+    }
+    return this.largeVarint();
+  }
+
+  private largeVarint(): number {
+    const { bytes, end } = this;
     let value = 0;
     let scale = 1;
     for (let at = this.position; at < end; at++) {

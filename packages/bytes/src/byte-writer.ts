@@ -69,8 +69,8 @@ export class ByteWriter {
     const { bytes } = this;
     let at = this.length;
     let rest = value;
-    // Bit operations work on 32 bits only, so larger values are divided.
-    for (; rest > 0x7fff_ffff; rest = Math.floor(rest / 0x80)) bytes[at++] = (rest % 0x80) | 0x80;
+    // Shifts work on 32 bits only, so larger values are divided.
+    for (; rest > 0x7fff_ffff; rest = Math.floor(rest / 0x80)) bytes[at++] = (rest & 0x7f) | 0x80;
     for (; rest > 0x7f; rest >>>= 7) bytes[at++] = (rest & 0x7f) | 0x80;
     bytes[at++] = rest;
     this.length = at;

@@ -4,3 +4,4 @@
 export { crc32 } from 'node:zlib';
 export { ByteReader, DecodeError, decodeOr } from './byte-reader.ts';
 export { ByteWriter } from './byte-writer.ts';
+export { PartsWriter } from './parts-writer.ts';

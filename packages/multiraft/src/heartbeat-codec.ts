@@ -2,9 +2,10 @@
  * The heartbeat frame between two nodes. It shows that the sender is alive, and it carries notices
  * about quiescent shards.
  */
+
+import type { PartsWriter } from '@seriatim/bytes';
 import { ByteReader, DecodeError } from '@seriatim/bytes';
 import type { Index, ReplicaId, Term } from '@seriatim/raft';
-import type { FrameWriter } from './frame-writer.ts';
 import { FRAME_HEARTBEAT, type ShardId } from './ports.ts';
 
 const VERSION = 1;
@@ -58,7 +59,7 @@ export interface NodeHeartbeat {
 
 export const NO_STAMP: HeartbeatStamp = { process: 0, sequence: 0, tick: 0 };
 
-export function encodeHeartbeat(writer: FrameWriter, heartbeat: NodeHeartbeat): readonly Uint8Array[] {
+export function encodeHeartbeat(writer: PartsWriter, heartbeat: NodeHeartbeat): readonly Uint8Array[] {
   const { sent, heard, wantsAnswer, notices } = heartbeat;
   writer.u8(FRAME_HEARTBEAT);
   writer.u8(VERSION);
@@ -83,7 +84,7 @@ export function decodeHeartbeat(frame: Uint8Array): NodeHeartbeat {
   return { sent, heard, wantsAnswer, notices };
 }
 
-function writeStamp(writer: FrameWriter, { process, sequence, tick }: HeartbeatStamp): void {
+function writeStamp(writer: PartsWriter, { process, sequence, tick }: HeartbeatStamp): void {
   writer.varint(process);
   writer.varint(sequence);
   writer.varint(tick);
@@ -93,7 +94,7 @@ function readStamp(reader: ByteReader): HeartbeatStamp {
   return { process: reader.varint(), sequence: reader.varint(), tick: reader.varint() };
 }
 
-function writeNotice(writer: FrameWriter, notice: QuiescenceNotice): void {
+function writeNotice(writer: PartsWriter, notice: QuiescenceNotice): void {
   writer.u8(notice.type === 'ask' ? ASK : notice.type === 'agree' ? AGREE : END);
   writer.varint(notice.shard);
   if (notice.type === 'end') return;

@@ -22,7 +22,10 @@ export const defaultHostConfig: HostConfig = Object.freeze({
 });
 
 /** A follower waits this long after its leader's node refused connections, then campaigns. */
-const REFUSED_CAMPAIGN_MILLISECONDS = { min: 50, max: 150 };
+const REFUSED_CAMPAIGN_MILLISECONDS = { min: 50, max: 125 };
+
+/** A larger append is worth a write of its own. See {@link RaftConfig.deferredBytesMax}. */
+const DEFERRED_BYTES_MAX = 32 * KIBIBYTE;
 
 /** Converts milliseconds to whole ticks, at least one. */
 export function ticks(milliseconds: number, config: HostConfig): number {
@@ -38,6 +41,7 @@ export function raftConfig(
   return {
     replica,
     commitToldAtOnce: followersRead,
+    deferredBytesMax: followersRead ? 0 : DEFERRED_BYTES_MAX,
     electionTimeoutTicks: ticks(config.electionTimeoutMilliseconds, config),
     heartbeatTicks: ticks(config.heartbeatMilliseconds, config),
     refusedCampaignTicks: {

@@ -1,7 +1,7 @@
 /**
  * Frames that carry a state image from a leader's node to a follower's, and the answers to them.
  */
-import { ByteReader, crc32, DecodeError } from '@seriatim/bytes';
+import { ByteReader, crc32, DecodeError, PartsWriter } from '@seriatim/bytes';
 import {
   encodeConfiguration,
   type Index,
@@ -10,7 +10,6 @@ import {
   type SnapshotMeta,
   type Term,
 } from '@seriatim/raft';
-import { FrameWriter } from './frame-writer.ts';
 import { FRAME_IMAGE, type ShardId } from './ports.ts';
 
 const VERSION = 1;
@@ -93,7 +92,7 @@ export type ImageFrame =
 
 /** The frame's parts; a chunk is not copied. */
 export function encodeImageFrame(frame: ImageFrame): readonly Uint8Array[] {
-  const writer = new FrameWriter();
+  const writer = new PartsWriter();
   writer.u8(FRAME_IMAGE);
   writer.u8(VERSION);
   switch (frame.type) {
@@ -146,12 +145,12 @@ export function decodeImageFrame(bytes: Uint8Array): ImageFrame {
   return frame;
 }
 
-function writeHead(writer: FrameWriter, type: number, transfer: number): void {
+function writeHead(writer: PartsWriter, type: number, transfer: number): void {
   writer.u8(type);
   writer.varint(transfer);
 }
 
-function writeOffer(writer: FrameWriter, offer: ImageOffer): void {
+function writeOffer(writer: PartsWriter, offer: ImageOffer): void {
   const configuration = encodeConfiguration(offer.meta.configuration);
   writer.varint(offer.shard);
   writer.varint(offer.from);

@@ -3,9 +3,10 @@
  * sender's last flush time, then messages until the frame ends. Writing does not copy the data of
  * long entries. Reading copies an entry's data only if it is less than half of the frame.
  */
+
+import type { PartsWriter } from '@seriatim/bytes';
 import { ByteReader, DecodeError } from '@seriatim/bytes';
 import type { Entry, EntryType, Index, Message, ReplicaId, Term } from '@seriatim/raft';
-import type { FrameWriter } from './frame-writer.ts';
 import { ownBytes } from './own-bytes.ts';
 import { FRAME_RAFT, type ShardId } from './ports.ts';
 
@@ -40,7 +41,7 @@ export interface RaftFrame {
 }
 
 /** Begins a frame; messages follow. */
-export function beginRaftFrame(writer: FrameWriter, flushMilliseconds: number): void {
+export function beginRaftFrame(writer: PartsWriter, flushMilliseconds: number): void {
   writer.u8(FRAME_RAFT);
   writer.u8(VERSION);
   writer.varint(flushMilliseconds);
@@ -50,7 +51,7 @@ export function beginRaftFrame(writer: FrameWriter, flushMilliseconds: number): 
  * Adds one message. A `snapshotRequest` never travels: the receiving node makes it when an image is
  * complete.
  */
-export function encodeMessage(writer: FrameWriter, shard: ShardId, message: Message): void {
+export function encodeMessage(writer: PartsWriter, shard: ShardId, message: Message): void {
   writer.u8(tag(message));
   writer.varint(shard);
   writer.varint(message.from);
@@ -107,7 +108,7 @@ function tag(message: Message): number {
   }
 }
 
-function encodeEntries(writer: FrameWriter, entries: readonly Entry[]): void {
+function encodeEntries(writer: PartsWriter, entries: readonly Entry[]): void {
   writer.varint(entries.length);
   for (const entry of entries) {
     writer.u8(

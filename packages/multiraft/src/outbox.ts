@@ -1,16 +1,20 @@
 /** Messages on their way out: gathered over a turn into one frame per node and channel. */
+
+import { PartsWriter } from '@seriatim/bytes';
 import type { Message } from '@seriatim/raft';
-import { FrameWriter } from './frame-writer.ts';
 import { beginRaftFrame, encodeMessage } from './message-codec.ts';
 import type { Channel, NodeId, PeerTransport, ShardId } from './ports.ts';
 
-/** A frame that reached this size leaves before the turn ends. */
-const FRAME_BYTES = 1024 * 1024;
+/**
+ * A frame ends when it has reached this size. So a large entry fills most of its frame, and the
+ * receiver can keep it without a copy.
+ */
+const FRAME_BYTES = 16 * 1024;
 
 interface Lane {
   readonly node: NodeId;
   readonly channel: Channel;
-  readonly writer: FrameWriter;
+  readonly writer: PartsWriter;
 }
 
 /**
@@ -30,12 +34,12 @@ export class Outbox {
 
   add(node: NodeId, shard: ShardId, message: Message): void {
     const lane = this.#lane(node)[channelOf(message)];
-    if (lane.writer.frameBytes === 0) {
+    if (lane.writer.totalBytes === 0) {
       beginRaftFrame(lane.writer, this.#flushMilliseconds());
       this.#busy.push(lane);
     }
     encodeMessage(lane.writer, shard, message);
-    if (lane.writer.frameBytes >= FRAME_BYTES) {
+    if (lane.writer.totalBytes >= FRAME_BYTES) {
       this.#busy.splice(this.#busy.indexOf(lane), 1);
       this.#transport.send(node, lane.channel, lane.writer.take());
     }
@@ -53,8 +57,8 @@ export class Outbox {
     let lanes = this.#lanes.get(node);
     if (lanes === undefined) {
       lanes = {
-        control: { node, channel: 'control', writer: new FrameWriter() },
-        bulk: { node, channel: 'bulk', writer: new FrameWriter() },
+        control: { node, channel: 'control', writer: new PartsWriter() },
+        bulk: { node, channel: 'bulk', writer: new PartsWriter() },
       };
       this.#lanes.set(node, lanes);
     }

@@ -8,8 +8,9 @@
  * leaders. Whatever reaches a replica ends its agreement. The replica then makes up the ticks since
  * its node last heard the others, as if the shard's own heartbeats had stopped then.
  */
+
+import { PartsWriter } from '@seriatim/bytes';
 import { quorumValue } from '@seriatim/raft';
-import { FrameWriter } from './frame-writer.ts';
 import {
   encodeHeartbeat,
   type HeartbeatStamp,
@@ -81,7 +82,7 @@ export class Quiescence {
   readonly #options: QuiescenceOptions;
   readonly #process: number;
   readonly #peers = new Map<NodeId, Peer>();
-  readonly #writer = new FrameWriter();
+  readonly #writer = new PartsWriter();
   #now = 0;
   #lastRequest = 0;
   #pausedAt = 0;

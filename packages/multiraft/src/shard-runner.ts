@@ -29,6 +29,8 @@ import { restoredFrom } from './restored.ts';
 import type { RunnerHost } from './runner-host.ts';
 import type { Fate, Shard, ShardSpec } from './types.ts';
 
+const CLOSED: ProposeResult = { type: 'refused', reason: 'notLeader', leader: NO_REPLICA };
+
 /** Drives one core. All methods run on the event loop; nothing here awaits. */
 export class ShardRunner implements Shard {
   readonly id: ShardId;
@@ -96,7 +98,7 @@ export class ShardRunner implements Shard {
 
   propose(data: Uint8Array, settle: (fate: Fate) => void): ProposeResult {
     this.#host.touched(this);
-    const result = this.#closed ? this.#refusal('notLeader') : this.#core.propose(data);
+    const result = this.#closed ? CLOSED : this.#core.propose(data);
     if (result.type === 'accepted') {
       this.#proposals.add(result.index, result.term, settle);
       this.#host.wake(this);
@@ -106,7 +108,7 @@ export class ShardRunner implements Shard {
 
   change(change: ConfigurationChange, settle: (fate: Fate) => void): ProposeResult {
     this.#host.touched(this);
-    const result = this.#closed ? this.#refusal('notLeader') : this.#core.proposeChange(change);
+    const result = this.#closed ? CLOSED : this.#core.proposeChange(change);
     if (result.type === 'accepted') {
       this.#proposals.addChange(result.index, result.term, settle);
       this.#host.wake(this);
@@ -309,7 +311,9 @@ export class ShardRunner implements Shard {
       if (this.#appliedConfiguration.outgoing.length === 0) finalIndex = entry.index;
     }
     this.#core.applied(last.index);
-    this.#host.cache.add(this, entries);
+    // Only a leader sends entries again. On a follower they would burden the garbage collector.
+    if (this.#soft.role === 'leader') this.#host.cache.add(this, entries);
+    else this.release(last.index);
     if (opened && this.#soft.role === 'leader' && !this.#confirmed) {
       this.#confirmed = true;
       this.#tellLeadership();
@@ -392,9 +396,5 @@ export class ShardRunner implements Shard {
   /** What reads may rely on: nothing while an image is being loaded. */
   #readable(): Index {
     return this.#restoring ? (0 as Index) : this.#appliedIndex;
-  }
-
-  #refusal(reason: Refusal): ProposeResult {
-    return { type: 'refused', reason, leader: NO_REPLICA };
   }
 }

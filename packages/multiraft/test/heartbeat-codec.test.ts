@@ -1,7 +1,6 @@
-import { DecodeError } from '@seriatim/bytes';
+import { DecodeError, PartsWriter } from '@seriatim/bytes';
 import type { Index, ReplicaId, Term } from '@seriatim/raft';
 import { describe, expect, it } from 'vitest';
-import { FrameWriter } from '../src/frame-writer.ts';
 import { decodeHeartbeat, encodeHeartbeat, type NodeHeartbeat } from '../src/heartbeat-codec.ts';
 import type { ShardId } from '../src/ports.ts';
 
@@ -25,7 +24,7 @@ const heartbeat: NodeHeartbeat = {
 };
 
 function encode(value: NodeHeartbeat): Uint8Array {
-  return Buffer.concat(encodeHeartbeat(new FrameWriter(), value));
+  return Buffer.concat(encodeHeartbeat(new PartsWriter(), value));
 }
 
 describe('the heartbeat of a node', () => {

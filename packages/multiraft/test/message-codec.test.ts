@@ -1,8 +1,7 @@
-import { DecodeError } from '@seriatim/bytes';
+import { DecodeError, PartsWriter } from '@seriatim/bytes';
 import type { AppendRequest, Entry, Index, Message, ReplicaId, Term } from '@seriatim/raft';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { FrameWriter } from '../src/frame-writer.ts';
 import { beginRaftFrame, decodeRaftFrame, encodeMessage, type ShardMessage } from '../src/message-codec.ts';
 import type { ShardId } from '../src/ports.ts';
 
@@ -64,12 +63,12 @@ const message: fc.Arbitrary<Message> = fc.oneof(
 const items = fc.array(fc.record({ shard: number.map((n) => n as ShardId), message }), { maxLength: 8 });
 
 function encode(list: readonly ShardMessage[], flushMilliseconds = 3): Uint8Array {
-  const writer = new FrameWriter();
+  const writer = new PartsWriter();
   beginRaftFrame(writer, flushMilliseconds);
   for (const item of list) encodeMessage(writer, item.shard, item.message);
-  const { frameBytes } = writer;
+  const { totalBytes } = writer;
   const frame = Buffer.concat(writer.take());
-  expect(frame.length).toBe(frameBytes);
+  expect(frame.length).toBe(totalBytes);
   return new Uint8Array(frame);
 }
 
@@ -158,7 +157,7 @@ describe('the frame of raft messages', () => {
 
   it('does not copy the data of large entries', () => {
     const data = new Uint8Array(4_096);
-    const writer = new FrameWriter();
+    const writer = new PartsWriter();
     beginRaftFrame(writer, 0);
     encodeMessage(writer, 1 as ShardId, {
       type: 'appendRequest',

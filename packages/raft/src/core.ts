@@ -46,6 +46,8 @@ export interface Leading {
   heartbeatElapsed: number;
   /** Something may have to be sent to members. */
   sendDue: boolean;
+  /** Only the answer to this entry or a later one can make a member spare. */
+  raceFrom: Index;
   /** Newest round; its heartbeats may still be in the outbox. */
   round: number;
   /** The newest round's heartbeats have not left yet, so that a new read can join it. */

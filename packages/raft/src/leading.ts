@@ -14,6 +14,7 @@ export function newLeading(core: Core): Leading {
     uncommittedBytes: log.bytes(shift(log.commit, 1), log.last),
     heartbeatElapsed: 0,
     sendDue: false,
+    raceFrom: shift(log.last, 1),
     round: 0,
     roundJoinable: false,
     roundStarts: [],

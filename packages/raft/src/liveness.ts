@@ -1,4 +1,5 @@
 import type { Core, Leading } from './core.ts';
+import { tickDeferral } from './deferral.ts';
 import { isActive } from './leading.ts';
 import { shift } from './position.ts';
 import { quorumHolds } from './quorum.ts';
@@ -12,6 +13,7 @@ import { NO_REPLICA } from './types.ts';
 /** One tick of a leader: heartbeats, check-quorum, transfers. */
 export function tickLeader(core: Core, leading: Leading): void {
   tickTransfer(core, leading);
+  tickDeferral(core, leading);
   leading.heartbeatElapsed++;
   if (leading.heartbeatElapsed < core.config.heartbeatTicks) {
     return;

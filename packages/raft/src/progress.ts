@@ -41,6 +41,10 @@ export class Progress {
   round = 0;
   /** The member's last heartbeat answer asked not to make it leader. */
   declines = false;
+  /** The quorum did not need the member's last answer, so its entries may wait. */
+  spare = false;
+  /** Entries up to this index must not wait, even if the member is spare. */
+  dueTo: Index = ZERO_INDEX;
   /** Highest commit index that the member was told. */
   commitTold: Index = ZERO_INDEX;
   /**

@@ -1,5 +1,6 @@
 import { advanceCommit } from './commitment.ts';
 import type { Core, Leading } from './core.ts';
+import { isDeferred, noteMatch } from './deferral.ts';
 import { invariant } from './invariant.ts';
 import { isActive, noteCommitTold } from './leading.ts';
 import { lower, shift } from './position.ts';
@@ -16,6 +17,9 @@ export function replicate(core: Core, leading: Leading): void {
   leading.sendDue = false;
   for (const progress of leading.progress.values()) {
     progress.wantsEntries = false;
+    if (isDeferred(core, leading, progress)) {
+      continue;
+    }
     while (canSend(core, progress) && sendNext(core, leading, progress)) {
       // Each turn moves `next` or makes `canSend` false.
     }
@@ -45,6 +49,7 @@ export function handleAppendResponse(
     core.imagesWanted.delete(progress.replica);
   }
   if (isNews) {
+    noteMatch(core, leading, progress);
     continueTransfer(core, leading, progress);
     advanceCommit(core, leading);
   }
@@ -59,6 +64,7 @@ export function handleHeartbeatResponse(
 ): void {
   progress.heardAt = core.now;
   progress.declines = message.declines;
+  progress.dueTo = core.log.last;
   leading.sendDue = true;
   if (message.round > progress.probeRound) {
     progress.waiting = false;

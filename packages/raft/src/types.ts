@@ -293,6 +293,11 @@ export interface RaftConfig {
    * entries or heartbeat. This saves a message per commit if nobody reads a follower's state.
    */
   readonly commitToldAtOnce: boolean;
+  /**
+   * Most bytes of entries that wait for a member which the quorum does not need. It gets them in
+   * one append, after the next heartbeat at the latest. 0: all members get each entry at once.
+   */
+  readonly deferredBytesMax: number;
   /** Uniform in [0, 1), seeded by the caller. */
   readonly random: () => number;
 }

@@ -64,6 +64,7 @@ export class Model implements World {
         electionTimeoutTicks: 6,
         heartbeatTicks: 2,
         commitToldAtOnce: options.seed % 4 < 2,
+        deferredBytesMax: options.seed % 4 < 2 ? 0 : 1_024,
       };
       this.#replicas.push(
         new Replica(id, this, settings, configurationOf(id <= this.#voters ? initial : [])),

@@ -50,6 +50,7 @@ export const config: Omit<RaftConfig, 'replica' | 'random'> = {
   electionTimeoutTicks: 10,
   heartbeatTicks: 2,
   commitToldAtOnce: true,
+  deferredBytesMax: 0,
   refusedCampaignTicks: { min: 1, max: 3 },
   appendBytesMax: 1_000,
   inflightMessagesMax: 8,

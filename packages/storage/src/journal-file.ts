@@ -20,6 +20,8 @@ export interface JournalFileExtent {
 export interface WritableJournalFile {
   readonly extent: JournalFileExtent;
   readonly handle: OpenFile;
+  /** The same file, for writes that must be on disk when they resolve. */
+  readonly durable: OpenFile;
   readonly salt: number;
 }
 
@@ -50,7 +52,13 @@ export async function createJournalFile(
   await handle.sync();
   await files.rename(temporary, path);
   await files.syncDirectory(directory);
-  return { extent: { file, bytes: FRAME_ALIGNMENT, highest: new Map() }, handle, salt };
+  const durable = await files.open(path, 'durable');
+  return { extent: { file, bytes: FRAME_ALIGNMENT, highest: new Map() }, handle, durable, salt };
+}
+
+/** Closes both handles of a file. */
+export async function closeJournalFile({ handle, durable }: WritableJournalFile): Promise<void> {
+  await Promise.all([handle.close(), durable.close()]);
 }
 
 /** Removes a file that may not exist. */

@@ -4,6 +4,7 @@ import type { Clock, ShardId, ShardWrite } from '@seriatim/multiraft';
 import type { Entry, Index, Term } from '@seriatim/raft';
 import type { StorageConfig } from './config.ts';
 import {
+  closeJournalFile,
   createJournalFile,
   type JournalFileExtent,
   type JournalFileOptions,
@@ -33,6 +34,7 @@ export interface JournalOptions {
   /** Returns a random salt for a new file. */
   readonly salt: () => number;
   readonly onFault: (error: Error) => void;
+  readonly onSync?: ((milliseconds: number) => void) | undefined;
   readonly shards: ReadonlyMap<ShardId, JournalShardState>;
   readonly extents: readonly JournalFileExtent[];
   readonly nextFrame: number;
@@ -52,11 +54,11 @@ export interface JournalStatistics {
   readonly lastFlushMilliseconds: number;
 }
 
-const FRAME_BYTES_KEPT = 8 * 1024 * 1024;
+const FRAME_BYTES_KEPT = 16 * 1024 * 1024;
 
 /**
  * The journal of a node: one sequence of files for all its shards. New writes gather in memory
- * during a flush. Each flush is one frame, one write and one fdatasync. Frame N+1 is written only
+ * during a flush. Each flush is one frame and one durable write. Frame N+1 is written only
  * after frame N is durable.
  *
  * The data is copied once, when it is put into the frame. The journal never retries: it stops at
@@ -77,6 +79,7 @@ export class Journal {
   #cancelProof: (() => void) | null = null;
   #idleWaiters: (() => void)[] = [];
   #flushes = 0;
+  #flushedAt = 0;
   #bytes = 0;
   #lastFlushMilliseconds = 0;
 
@@ -188,7 +191,7 @@ export class Journal {
     this.#state = failed ? 'failed' : 'closed';
     const coming = await this.#coming?.catch(() => null);
     for (const file of [this.#current, coming]) {
-      if (file) await (failed ? file.handle.close().catch(() => {}) : file.handle.close());
+      if (file) await (failed ? closeJournalFile(file).catch(() => {}) : closeJournalFile(file));
     }
     return failed ? null : this.#nextFrame - 1;
   }
@@ -214,22 +217,28 @@ export class Journal {
   async #flush(newFile: boolean): Promise<void> {
     if (this.#isOver()) return;
     this.#state = 'flushing';
-    this.#cancelProof?.();
-    this.#cancelProof = null;
-    let fresh = newFile;
-    do {
-      const done = await this.#guard(() => this.#flushOnce(fresh));
-      if (!done) break;
-      fresh = false;
-    } while (this.#waiting.length > 0);
+    try {
+      await this.#flushOnce(newFile);
+      while (this.#waiting.length > 0 && !this.#isOver()) await this.#flushOnce(false);
+    } catch (error) {
+      this.#fail(error);
+    }
     if (!this.#isOver()) {
       this.#state = 'idle';
-      this.#cancelProof = this.#options.clock.after(
-        this.#options.config.quietMilliseconds,
-        () => void this.#prove(),
-      );
+      if (this.#cancelProof === null) this.#proveWhenQuiet();
     }
     for (const resolve of this.#idleWaiters.splice(0)) resolve();
+  }
+
+  /** One timer serves many flushes, because setting it again for each would cost more. */
+  #proveWhenQuiet(): void {
+    const { clock, config } = this.#options;
+    const flushedAt = this.#flushedAt;
+    this.#cancelProof = clock.after(Math.max(0, flushedAt + config.quietMilliseconds - clock.now()), () => {
+      this.#cancelProof = null;
+      if (this.#flushedAt === flushedAt) void this.#prove();
+      else this.#proveWhenQuiet();
+    });
   }
 
   /** Takes the gathered writes synchronously, then makes them durable. */
@@ -247,9 +256,10 @@ export class Journal {
     const started = this.#options.clock.now();
     const number = this.#nextFrame++;
     const bytes = endFrame(frame, number, file.salt);
-    await file.handle.write(file.extent.bytes, [bytes]);
-    await file.handle.sync();
-    this.#lastFlushMilliseconds = this.#options.clock.now() - started;
+    await file.durable.write(file.extent.bytes, [bytes]);
+    this.#flushedAt = this.#options.clock.now();
+    this.#lastFlushMilliseconds = this.#flushedAt - started;
+    this.#options.onSync?.(this.#lastFlushMilliseconds);
     this.#flushes++;
     this.#bytes += bytes.length;
     file.extent.bytes += bytes.length;
@@ -317,7 +327,7 @@ export class Journal {
   async #trimBefore(before: WritableJournalFile | null): Promise<void> {
     if (before !== null) {
       await before.handle.truncate(before.extent.bytes);
-      await before.handle.close();
+      await closeJournalFile(before);
       return;
     }
     const last = this.#extents[this.#extents.length - 2];
@@ -348,14 +358,12 @@ export class Journal {
     else for (const resolve of this.#idleWaiters.splice(0)) resolve();
   }
 
-  async #guard(run: () => Promise<void>): Promise<boolean> {
-    if (this.#isOver()) return false;
+  async #guard(run: () => Promise<void>): Promise<void> {
+    if (this.#isOver()) return;
     try {
       await run();
-      return true;
     } catch (error) {
       this.#fail(error);
-      return false;
     }
   }
 

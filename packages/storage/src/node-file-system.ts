@@ -2,9 +2,16 @@
  * {@link FileSystem} for real files, through `node:fs`. Only this file translates errors of
  * `node:fs`.
  */
+import { constants, writev } from 'node:fs';
 import fs from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { type FileSystem, type OpenFile, StorageError, type StorageErrorCode } from './ports.ts';
+import {
+  type FileSystem,
+  type OpenFile,
+  type OpenMode,
+  StorageError,
+  type StorageErrorCode,
+} from './ports.ts';
 
 const ZERO_PIECE_BYTES = 1024 * 1024;
 const zeros = Buffer.alloc(ZERO_PIECE_BYTES);
@@ -16,11 +23,7 @@ export function nodeFileSystem(): FileSystem {
   return {
     create: (path) =>
       translated(`create ${path}`, async () => new NodeFile(path, await fs.open(path, 'wx+'))),
-    open: (path, mode) =>
-      translated(
-        `open ${path}`,
-        async () => new NodeFile(path, await fs.open(path, mode === 'read' ? 'r' : 'r+')),
-      ),
+    open: (path, mode) => translated(`open ${path}`, () => open(path, mode)),
     rename: (from, to) => translated(`rename ${from} to ${to}`, () => fs.rename(from, to)),
     unlink: (path) => translated(`unlink ${path}`, () => fs.unlink(path)),
     list: (directory) => translated(`list ${directory}`, async () => (await fs.readdir(directory)).sort()),
@@ -35,22 +38,33 @@ export function nodeFileSystem(): FileSystem {
   };
 }
 
+async function open(path: string, mode: OpenMode): Promise<OpenFile> {
+  if (mode !== 'durable') return new NodeFile(path, await fs.open(path, mode === 'read' ? 'r' : 'r+'));
+  // On other systems O_DSYNC may leave the bytes in the cache of the disk.
+  if (process.platform !== 'linux') return new SyncingFile(path, await fs.open(path, 'r+'));
+  return new NodeFile(path, await fs.open(path, constants.O_RDWR | constants.O_DSYNC));
+}
+
 class NodeFile implements OpenFile {
   readonly #path: string;
   readonly #handle: fs.FileHandle;
+  #lastWrite: Promise<void> = Promise.resolve();
 
   constructor(path: string, handle: fs.FileHandle) {
     this.#path = path;
     this.#handle = handle;
   }
 
+  /** Every flush writes. The callback form of `writev` costs much less than the handle's method. */
   write(position: number, parts: readonly Uint8Array[]): Promise<void> {
-    return translated(`write ${this.#path}`, async () => {
-      let at = position;
-      for (let from = 0; from < parts.length; from += PARTS_MAX) {
-        at = await writeAll(this.#handle, at, parts.slice(from, from + PARTS_MAX));
-      }
+    this.#lastWrite = new Promise((resolve, reject) => {
+      const { fd } = this.#handle;
+      if (fd < 0) throw new StorageError('closed', `write ${this.#path}: the file is closed`);
+      writeAll(fd, position, parts, (error) =>
+        error === null ? resolve() : reject(storageError(`write ${this.#path}`, error)),
+      );
     });
+    return this.#lastWrite;
   }
 
   read(position: number, length: number): Promise<Uint8Array> {
@@ -81,34 +95,39 @@ class NodeFile implements OpenFile {
   /** Node has no fallocate, so zeros are written. */
   preallocate(length: number): Promise<void> {
     return translated(`preallocate ${this.#path}`, async () => {
-      for (let at = (await this.#handle.stat()).size; at < length; ) {
-        at = await writeAll(this.#handle, at, [zeros.subarray(0, Math.min(zeros.length, length - at))]);
+      for (let at = (await this.#handle.stat()).size; at < length; at += zeros.length) {
+        await this.write(at, [zeros.subarray(0, Math.min(zeros.length, length - at))]);
       }
     });
   }
 
-  close(): Promise<void> {
+  async close(): Promise<void> {
+    // The handle does not know of a running write. Its descriptor must not go to another file yet.
+    await this.#lastWrite.catch(() => {});
     return translated(`close ${this.#path}`, () => this.#handle.close());
   }
 }
 
-/**
- * Writes all parts, even if the system takes only a few bytes at a time. Returns the position after
- * them.
- */
-async function writeAll(
-  handle: fs.FileHandle,
+/** A file that syncs after each write. */
+class SyncingFile extends NodeFile {
+  override async write(position: number, parts: readonly Uint8Array[]): Promise<void> {
+    await super.write(position, parts);
+    await this.sync();
+  }
+}
+
+/** Writes all parts, even if the system takes only a few bytes at a time. */
+function writeAll(
+  descriptor: number,
   position: number,
   parts: readonly Uint8Array[],
-): Promise<number> {
-  let at = position;
-  let left = parts;
-  while (left.length > 0) {
-    const { bytesWritten } = await handle.writev(left, at);
-    at += bytesWritten;
-    left = withoutFirst(left, bytesWritten);
-  }
-  return at;
+  done: (error: Error | null) => void,
+): void {
+  writev(descriptor, parts.slice(0, PARTS_MAX), position, (error, written) => {
+    const left = error === null ? withoutFirst(parts, written) : [];
+    if (left.length === 0) done(error);
+    else writeAll(descriptor, position + written, left, done);
+  });
 }
 
 /** Returns `parts` without their first `bytes` bytes. */
@@ -144,9 +163,14 @@ async function translated<T>(what: string, run: () => Promise<T>): Promise<T> {
   try {
     return await run();
   } catch (error) {
-    const foreign = error as NodeJS.ErrnoException;
-    throw new StorageError(codeOf(foreign), `${what}: ${foreign.message}`, error);
+    throw storageError(what, error);
   }
+}
+
+function storageError(what: string, error: unknown): StorageError {
+  if (error instanceof StorageError) return error;
+  const foreign = error as NodeJS.ErrnoException;
+  return new StorageError(codeOf(foreign), `${what}: ${foreign.message}`, error);
 }
 
 function codeOf(error: NodeJS.ErrnoException): StorageErrorCode {

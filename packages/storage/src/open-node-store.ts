@@ -33,6 +33,8 @@ export interface NodeStoreOptions {
    * and say why.
    */
   readonly onFault: (error: Error) => void;
+  /** Called with the milliseconds of each durable write of the journal. */
+  readonly onSync?: (milliseconds: number) => void;
   /** What differs from {@link defaultStorageConfig}. */
   readonly config?: Partial<StorageConfig>;
 }

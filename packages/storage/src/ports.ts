@@ -55,6 +55,9 @@ export interface OpenFile {
   close(): Promise<void>;
 }
 
+/** See {@link FileSystem.open}. */
+export type OpenMode = 'read' | 'readWrite' | 'durable';
+
 /**
  * Files by path; directories are separated by `/`. Names become durable only by
  * {@link FileSystem.syncDirectory}.
@@ -64,9 +67,10 @@ export interface FileSystem {
   create(path: string): Promise<OpenFile>;
   /**
    * Opens a file that exists; `notFound` when there is none. A file opened for reading refuses
-   * writes.
+   * writes. With `durable`, the bytes of each write are on disk when it resolves. This costs less
+   * than a write and a sync.
    */
-  open(path: string, mode: 'read' | 'readWrite'): Promise<OpenFile>;
+  open(path: string, mode: OpenMode): Promise<OpenFile>;
   /**
    * Renames a file, and replaces an existing file of that name in one atomic step. Also renames a
    * directory with all its content, if the new name does not exist.

@@ -70,8 +70,10 @@ export function encodeSegmentRecord(
   entry: Entry,
   description: EntryDescription | null,
 ): void {
-  const start = writer.length;
   const groups = description?.groups ?? [];
+  // The header must be in one piece of memory, also in a writer of parts.
+  writer.reserve(RECORD_HEADER_BYTES + groups.length * 4);
+  const start = writer.length;
   writer
     .u8(RECORD_MAGIC)
     .u8(ENTRY_TYPES.indexOf(entry.type))

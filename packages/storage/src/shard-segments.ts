@@ -1,4 +1,4 @@
-import { ByteWriter } from '@seriatim/bytes';
+import { PartsWriter } from '@seriatim/bytes';
 import type { Clock, EntryDescription, ShardId } from '@seriatim/multiraft';
 import type { Entry, Index, Term } from '@seriatim/raft';
 import type { StorageConfig } from './config.ts';
@@ -52,7 +52,7 @@ export class ShardSegments {
   readonly #serial: Serial;
   #next: Index;
   #lastTerm: Term;
-  #piece: ByteWriter;
+  readonly #piece = new PartsWriter();
   #piecePosition = 0;
   #written: Index;
   #newNames = false;
@@ -77,7 +77,6 @@ export class ShardSegments {
     this.#next = (base.index + 1) as Index;
     this.#lastTerm = base.term;
     this.#written = base.index;
-    this.#piece = new ByteWriter(options.config.segmentPieceBytes);
   }
 
   /**
@@ -129,8 +128,8 @@ export class ShardSegments {
       this.#append({ entry, description: describe(entry) });
     }
     const { segmentPieceBytes, segmentDelayMilliseconds } = this.options.config;
-    if (this.#piece.length >= segmentPieceBytes) void this.#writePiece();
-    else if (this.#piece.length > 0 && this.#cancelTimer === null) {
+    if (this.#piece.totalBytes >= segmentPieceBytes) void this.#writePiece();
+    else if (this.#piece.totalBytes > 0 && this.#cancelTimer === null) {
       this.#cancelTimer = this.options.clock.after(segmentDelayMilliseconds, () => void this.#writePiece());
     }
   }
@@ -215,7 +214,7 @@ export class ShardSegments {
   async reset(base: LogPosition): Promise<void> {
     this.#cancelTimer?.();
     this.#cancelTimer = null;
-    this.#piece.reset();
+    this.#piece.take();
     this.#beginBehind(base);
     await this.#removeFiles(this.segments.splice(0));
   }
@@ -257,11 +256,11 @@ export class ShardSegments {
       segment = { index, directory, written: 0, handle: null, closed: false, groupsInFile: false };
       this.segments.push(segment);
     }
-    if (this.#piece.length === 0) this.#piecePosition = segment.index.bytes;
-    const before = this.#piece.length;
+    if (this.#piece.totalBytes === 0) this.#piecePosition = segment.index.bytes;
+    const before = this.#piece.totalBytes;
     encodeSegmentRecord(this.#piece, shard, entry, record.description);
     const isFirstRecord = record.description !== null && segment.index.firstOffset < 0;
-    segment.index.add(record, segment.index.bytes + this.#piece.length - before);
+    segment.index.add(record, segment.index.bytes + this.#piece.totalBytes - before);
     if (isFirstRecord) boundGaps(this.segments);
     this.tail.push(record);
     this.#next = (entry.index + 1) as Index;
@@ -273,16 +272,16 @@ export class ShardSegments {
     this.#cancelTimer?.();
     this.#cancelTimer = null;
     const segment = this.segments[this.segments.length - 1];
-    if (this.#piece.length === 0 || segment === undefined || this.#closed) return;
-    const piece = this.#piece.view();
+    if (this.#piece.totalBytes === 0 || segment === undefined || this.#closed) return;
+    const bytes = this.#piece.totalBytes;
+    const parts = this.#piece.take();
     const position = this.#piecePosition;
     const last = (this.#next - 1) as Index;
-    this.#piece = new ByteWriter(this.options.config.segmentPieceBytes);
     await this.#serial.run(async () => {
       const handle = segment.handle ?? (await this.#create(segment));
-      await handle.write(position, [piece]);
-      segment.written = position + piece.length;
-      this.options.onWritten(piece.length);
+      await handle.write(position, parts);
+      segment.written = position + bytes;
+      this.options.onWritten(bytes);
       if (last <= this.#written || last >= this.#next) return; // reset meanwhile
       this.#written = last;
       this.tail.evict(last);

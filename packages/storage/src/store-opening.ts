@@ -207,6 +207,7 @@ export class StoreOpening {
       journal: this.#keeper.current.journal,
       salt: () => Math.floor(random() * 2 ** 32),
       onFault: (error) => this.#fault(error),
+      onSync: this.#options.onSync,
       shards,
       extents: replayed.files,
       nextFrame: replayed.nextFrame,

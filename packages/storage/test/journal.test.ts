@@ -174,15 +174,15 @@ describe('Journal', () => {
     const directory = temporaryDirectory();
     const faults: Error[] = [];
     let failing = false;
-    const failingFiles = {
+    const failingFiles: typeof files = {
       ...files,
-      create: async (path: string) => {
-        const file = await files.create(path);
+      open: async (path, mode) => {
+        const file = await files.open(path, mode);
+        const write: typeof file.write = (position, parts) =>
+          failing && mode === 'durable' ? Promise.reject(new Error('EIO')) : file.write(position, parts);
         return Object.assign(Object.create(file), {
-          write: file.write.bind(file),
-          preallocate: file.preallocate.bind(file),
+          write,
           close: file.close.bind(file),
-          sync: () => (failing ? Promise.reject(new Error('EIO')) : file.sync()),
         });
       },
     };

@@ -35,7 +35,8 @@ function watched(files: FileSystem, unsynced: Set<string>): FileSystem {
   return {
     ...files,
     create: async (path) => wrap(path, await files.create(path)),
-    open: async (path, mode) => wrap(path, await files.open(path, mode)),
+    open: async (path, mode) =>
+      mode === 'durable' ? files.open(path, mode) : wrap(path, await files.open(path, mode)),
   };
 }
 

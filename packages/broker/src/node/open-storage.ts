@@ -14,7 +14,6 @@ import {
 import { type OwnIdentity, ownIdentity } from '../meta/formation.ts';
 import type { NodeConfig } from './config.ts';
 import type { Logger } from './log.ts';
-import { timedFileSystem } from './timed-file-system.ts';
 
 /** What {@link openStorage} needs. */
 export interface StorageOptions {
@@ -33,7 +32,8 @@ export async function openStorage(options: StorageOptions): Promise<NodeStorage>
   const opened = await openNodeStore({
     directory,
     node: config.nodeId as NodeId,
-    files: timedFileSystem(nodeFileSystem(), clock, onSync),
+    files: nodeFileSystem(),
+    onSync,
     lock: lockDirectory,
     clock,
     random: Math.random,

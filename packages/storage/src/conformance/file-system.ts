@@ -30,6 +30,17 @@ async function withFile(
 
 /** Registers the suite; `create` makes a new fixture for each test. */
 export function fileSystemConformance(suite: Suite, create: () => Promise<FileSystemFixture>): void {
+  suite.test('shows a durable write to other handles of the file', async () => {
+    const fixture = await create();
+    await withFile(fixture, async (file, path) => {
+      const durable = await fixture.files.open(path, 'durable');
+      await file.write(0, [text('abcd')]);
+      await durable.write(1, [text('X'), text('Y')]);
+      await durable.close();
+      assert.equal(textOf(await file.read(0, 4)), 'aXYd');
+      await rejectsWith(durable.write(0, [text('late')]), 'closed');
+    });
+  });
   contentConformance(suite, create);
   namesConformance(suite, create);
 }

@@ -1,5 +1,5 @@
 /** The file port of storage on a {@link SimulatedDisk}. */
-import { type FileSystem, type OpenFile, StorageError } from '@seriatim/storage';
+import { type FileSystem, type OpenFile, type OpenMode, StorageError } from '@seriatim/storage';
 import type { SimulatedDisk } from './simulated-disk.ts';
 import type { SimulatedFile } from './simulated-file.ts';
 import type { SimulatedProcess } from './simulated-process.ts';
@@ -18,12 +18,12 @@ export class SimulatedFileSystem implements FileSystem {
   }
 
   create(path: string): Promise<OpenFile> {
-    return this.#disk.perform(this.#process, 'name', () => this.#opened(this.#disk.createFile(path), true));
-  }
-  open(path: string, mode: 'read' | 'readWrite'): Promise<OpenFile> {
     return this.#disk.perform(this.#process, 'name', () =>
-      this.#opened(this.#disk.find(path), mode === 'readWrite'),
+      this.#opened(this.#disk.createFile(path), 'readWrite'),
     );
+  }
+  open(path: string, mode: OpenMode): Promise<OpenFile> {
+    return this.#disk.perform(this.#process, 'name', () => this.#opened(this.#disk.find(path), mode));
   }
   rename(from: string, to: string): Promise<void> {
     return this.#disk.perform(this.#process, 'name', () => this.#disk.rename(from, to));
@@ -49,8 +49,8 @@ export class SimulatedFileSystem implements FileSystem {
     );
   }
 
-  #opened(file: SimulatedFile, writable: boolean): OpenFile {
-    return new SimulatedOpenFile(this.#disk, this.#process, file, writable);
+  #opened(file: SimulatedFile, mode: OpenMode): OpenFile {
+    return new SimulatedOpenFile(this.#disk, this.#process, file, mode);
   }
 }
 
@@ -58,26 +58,27 @@ class SimulatedOpenFile implements OpenFile {
   readonly #disk: SimulatedDisk;
   readonly #process: SimulatedProcess;
   readonly #file: SimulatedFile;
-  readonly #writable: boolean;
+  readonly #mode: OpenMode;
   #closed = false;
   #busy = false;
 
-  constructor(disk: SimulatedDisk, process: SimulatedProcess, file: SimulatedFile, writable: boolean) {
+  constructor(disk: SimulatedDisk, process: SimulatedProcess, file: SimulatedFile, mode: OpenMode) {
     this.#disk = disk;
     this.#process = process;
     this.#file = file;
-    this.#writable = writable;
+    this.#mode = mode;
   }
 
   /** The bytes are in the page cache at once, so that a crash before it resolves may tear them. */
   write(position: number, parts: readonly Uint8Array[]): Promise<void> {
-    return this.#change('write', () => {
+    const written = this.#change('write', () => {
       let at = position;
       for (const part of parts) {
         this.#file.write(at, part);
         at += part.length;
       }
     });
+    return this.#mode === 'durable' ? written.then(() => this.sync()) : written;
   }
   async read(position: number, length: number): Promise<Uint8Array> {
     this.#checkOpen();
@@ -105,7 +106,7 @@ class SimulatedOpenFile implements OpenFile {
 
   async #change(operation: 'write' | 'sync', run: () => void): Promise<void> {
     this.#checkOpen();
-    if (!this.#writable) throw new StorageError('io', 'the file was opened for reading');
+    if (this.#mode === 'read') throw new StorageError('io', 'the file was opened for reading');
     if (this.#busy) throw new Error('bug: two writes or syncs at the same time on one file');
     this.#busy = true;
     try {

@@ -52,7 +52,7 @@ export const mutants: readonly CoreMutant[] = [
   {
     name: 'the journal does not sync',
     mistake: 1,
-    edits: [{ file: 'storage/src/journal.ts', find: 'await file.handle.sync();', replace: '' }],
+    edits: [{ file: 'storage/src/journal.ts', find: 'file.durable.write(', replace: 'file.handle.write(' }],
   },
   {
     name: 'the vote is forgotten at a restart',

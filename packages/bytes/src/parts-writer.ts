@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import { ByteWriter } from '@seriatim/bytes';
+import { ByteWriter } from './byte-writer.ts';
 
 /** Numbers are written into slabs of this size, which are never reused. */
 const SLAB_BYTES = 16 * 1024;
@@ -7,22 +7,22 @@ const SLAB_BYTES = 16 * 1024;
 const COPIED_BYTES_MAX = 512;
 
 /**
- * Builds a frame as a list of parts, so that large entries travel without a copy. A transport may
- * hold the parts until they are on the wire, because written bytes never change. The rest of a slab
- * serves the next frames.
+ * Writes a list of parts, so that large entries reach a socket or a file without a copy. The
+ * receiver may hold the parts for long, because they never change. The rest of a slab serves the
+ * next list.
  */
-export class FrameWriter extends ByteWriter {
+export class PartsWriter extends ByteWriter {
   #parts: Uint8Array[] = [];
   #partBytes = 0;
   /** Where the part that is being written begins in the slab. */
   #start = 0;
 
   constructor() {
-    super(SLAB_BYTES);
+    super(0);
   }
 
   /** Bytes since the last {@link take}. */
-  get frameBytes(): number {
+  get totalBytes(): number {
     return this.#partBytes + this.length - this.#start;
   }
 
@@ -34,7 +34,7 @@ export class FrameWriter extends ByteWriter {
     return this;
   }
 
-  /** Returns the parts written so far and begins a new frame. */
+  /** Returns the parts written so far and begins a new list. */
   take(): readonly Uint8Array[] {
     this.#cut();
     const parts = this.#parts;

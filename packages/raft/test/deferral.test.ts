@@ -1,0 +1,80 @@
+import { expect, test } from 'vitest';
+import { Network } from './network.ts';
+import { replicaId } from './replica.ts';
+
+const settings = {
+  commitToldAtOnce: false,
+  deferredBytesMax: 100,
+  heartbeatTicks: 4,
+  electionTimeoutTicks: 40,
+};
+
+/** Replica 1 leads. Replicas with lower numbers answer first. */
+function led(voters = 3): Network {
+  const network = new Network(voters, settings);
+  network.elect(1);
+  return network;
+}
+
+/** How many commands each replica has on disk. */
+const stored = (network: Network): number[] =>
+  [...network.replicas.values()].map(
+    ({ disk }) => disk.entries.filter(({ type }) => type === 'command').length,
+  );
+
+test.each([
+  [2, [2, 2]],
+  [3, [2, 2, 0]],
+  [5, [2, 2, 2, 0, 0]],
+])('of %i replicas, a quorum gets entries at once, and the others after a heartbeat', (voters, atOnce) => {
+  const network = led(voters);
+  network.propose(1, 'a');
+  network.propose(1, 'b');
+  expect(network.get(1).state).toEqual(['a', 'b']);
+  expect(stored(network)).toEqual(atOnce);
+  network.tick(settings.heartbeatTicks);
+  expect(stored(network)).toEqual(atOnce.map(() => 2));
+});
+
+test('a spare follower takes the place of a stuck one after one tick', () => {
+  const network = led();
+  network.get(2).holdWrites = true;
+  network.propose(1, 'a');
+  expect(network.get(1).state).toEqual([]);
+  network.tick();
+  expect(network.get(1).state).toEqual(['a']);
+  network.propose(1, 'b');
+  expect(network.get(1).state).toEqual(['a', 'b']);
+});
+
+test('a spare follower that has become the faster one is found within an election timeout', () => {
+  const network = led();
+  network.tick(settings.electionTimeoutTicks - 1);
+  network.propose(1, 'a');
+  network.tick();
+  network.get(2).holdWrites = true;
+  network.propose(1, 'b');
+  network.get(2).holdWrites = false;
+  network.get(2).completeWrites();
+  network.settle();
+  network.propose(1, 'c');
+  expect(stored(network)).toEqual([3, 2, 3]);
+});
+
+test.each([
+  ['bytes', ['x'.repeat(settings.deferredBytesMax)]],
+  ['entries', Array.from({ length: 33 }, () => 'x')],
+])('many %s do not wait', (_, commands) => {
+  const network = led();
+  network.propose(1, ...commands);
+  expect(stored(network)[2]).toBe(commands.length);
+});
+
+test('a spare follower takes over the leadership without a tick', () => {
+  const network = led();
+  network.propose(1, 'a');
+  network.get(1).raft.transfer(replicaId(3));
+  network.settle();
+  expect(network.get(3).raft.status().role).toBe('leader');
+  expect(network.get(3).state).toEqual(['a']);
+});
