@@ -50,6 +50,8 @@ const CHANNEL_OPTIONS: ChannelOptions = {
   'grpc.max_send_message_length': GRPC_MESSAGE_BYTES_MAX,
   // With the default of 64 KiB, a Fetch response would stop in the middle.
   'grpc-node.flow_control_window': 1024 * 1024,
+  // Channelz keeps counters that nobody reads.
+  'grpc.enable_channelz': 0,
   'grpc.use_local_subchannel_pool': 1,
 };
 

@@ -96,7 +96,7 @@ function failSegment(segment: Segment, error: SeriatimError): void {
   const { call, count } = segment;
   let index = segment.head;
   for (let step = 0; step < count; step++) {
-    const next = call.next[index] as number;
+    const next = call.next(index);
     call.failed(index, error);
     index = next;
   }

@@ -2,6 +2,11 @@ import { Backoff, type BackoffConfig } from './backoff.ts';
 import { Lane, type RunRefusal } from './lane.ts';
 import type { ClientClock } from './ports.ts';
 
+/** Refusals that an election causes. */
+const ELECTION_CODES: ReadonlySet<string> = new Set(['NO_LEADER', 'NOT_LEADER', 'PEER_UNREACHABLE']);
+/** A killed leader is replaced within this time. Until then, the pauses stay short. */
+const ELECTION_MILLISECONDS = 300;
+
 /**
  * The lanes of one partition that have something to send. After a failure of the partition they all
  * wait.
@@ -12,8 +17,14 @@ export class LaneQueue {
   readonly #backoff: Backoff;
   #lanes: Lane[] = [];
   #head = 0;
+  #failingSince = 0;
   /** Nothing is sent before this time; monotonic milliseconds. */
   pausedUntil = 0;
+  /**
+   * While a large request is in flight, messages gather for the next one until this time. Its
+   * answer ends the wait.
+   */
+  gathersUntil = 0;
   /** Number of requests in flight. After a failure, the next request waits until it is 0. */
   inFlight = 0;
   refusal: RunRefusal | null = null;
@@ -31,7 +42,12 @@ export class LaneQueue {
   /** True if its lanes may be sent now. */
   get open(): boolean {
     if (this.refusal !== null && this.inFlight > 0) return false;
-    return this.pausedUntil <= this.#clock.now();
+    return this.opensAt === 0 || this.opensAt <= this.#clock.now();
+  }
+
+  /** When the pause and the gathering are over; monotonic milliseconds. */
+  get opensAt(): number {
+    return Math.max(this.pausedUntil, this.gathersUntil);
   }
 
   push(lane: Lane): void {
@@ -63,8 +79,11 @@ export class LaneQueue {
   }
 
   failed(refusal: RunRefusal): void {
-    this.refusal = refusal;
     const now = this.#clock.now();
+    if (this.refusal === null) this.#failingSince = now;
+    this.refusal = refusal;
+    if (ELECTION_CODES.has(refusal.code) && now - this.#failingSince < ELECTION_MILLISECONDS)
+      this.#backoff.succeeded();
     // Requests that were in flight together fail together, which counts as one failure.
     if (this.pausedUntil <= now) this.pausedUntil = now + this.#backoff.failed();
   }

@@ -139,7 +139,7 @@ export class Lane {
   append(call: SendCall, index: number): void {
     const { last } = this;
     if (last !== null && last.call === call) {
-      call.next[last.last] = index;
+      call.link(last.last, index);
       last.last = index;
       last.count++;
       return;
@@ -168,8 +168,8 @@ export class Lane {
     }
     const { call, head } = segment;
     let last = head;
-    for (let step = 1; step < count; step++) last = call.next[last] as number;
-    segment.head = call.next[last] as number;
+    for (let step = 1; step < count; step++) last = call.next(last);
+    segment.head = call.next(last);
     segment.count -= count;
     return { call, head, last, count, answered: false, behind: null };
   }

@@ -47,11 +47,6 @@ export class ProducerLanes {
     return topic;
   }
 
-  /** True if the topic has a lane for the group. Then the group's name is valid. */
-  knows(topic: string, group: string): boolean {
-    return this.topics.get(topic)?.lanes.has(group) ?? false;
-  }
-
   /** Appends the messages of a call to the lanes of their groups. */
   add(call: SendCall): void {
     const { groups } = call.order;

@@ -89,7 +89,7 @@ export class OrderedProducer {
     }
     try {
       this.#requireOpen(topic);
-      return this.#gatherer.add(topic, message, this.#check(topic, messages, messages));
+      return this.#gatherer.add(topic, message, this.#check(messages, messages));
     } catch (error) {
       return Promise.reject(error);
     }
@@ -249,7 +249,7 @@ export class OrderedProducer {
       messages,
       deadline: this.#cluster.clock.now() + timeoutMilliseconds,
       timeoutMilliseconds,
-      bytes: this.#check(topic, groups, messages),
+      bytes: this.#check(groups, messages),
       expectedSequence,
     });
     this.#checkExpectation(call);
@@ -292,16 +292,14 @@ export class OrderedProducer {
    * Throws if no broker would accept a message, before anything is sent. Returns the approximate
    * bytes of the messages.
    */
-  #check(topic: string, groups: SendOrder['groups'], messages: readonly MessageContent[]): number {
+  #check(groups: SendOrder['groups'], messages: readonly MessageContent[]): number {
     const { messageBytesMax } = this.#config;
-    if (typeof groups === 'string' && !this.#loop.lanes.knows(topic, groups)) this.#checkGroup(groups, 0);
+    if (typeof groups === 'string') this.#checkGroup(groups, 0);
     let bytes = 0;
     for (let index = 0; index < messages.length; index++) {
       const message = messages[index] as MessageContent;
       const group = typeof groups === 'string' ? groups : groups?.[index]?.group; // plain JavaScript may lack it
-      if (typeof groups !== 'string' && !(group !== undefined && this.#loop.lanes.knows(topic, group))) {
-        this.#checkGroup(group, index);
-      }
+      if (typeof groups !== 'string') this.#checkGroup(group, index);
       if (typeof message.value !== 'string' && !(message.value instanceof Uint8Array)) {
         throw new SeriatimError(
           'INVALID_ARGUMENT',
@@ -326,17 +324,24 @@ export class OrderedProducer {
 
   #checkGroup(group: string | undefined, index: number): void {
     const limit = this.#config.groupBytesMax;
-    const details = { index, group, limit };
-    const refuse = (what: string): SeriatimError =>
-      new SeriatimError('INVALID_GROUP', `message ${index}: the message group ${what}; nothing was sent`, {
-        details,
-      });
-    if (typeof group !== 'string' || group === '') throw refuse('is empty or no string');
-    const bytes = Buffer.from(group, 'utf8');
-    if (bytes.length > limit) throw refuse(`has ${bytes.length} bytes (limit ${limit})`);
-    // UTF-8 replaces half a surrogate pair. Two different names could then become the same group.
-    if (bytes.toString('utf8') !== group) throw refuse('is not well-formed Unicode');
+    const problem = groupProblem(group, limit);
+    if (problem === null) return;
+    throw new SeriatimError(
+      'INVALID_GROUP',
+      `message ${index}: the message group ${problem}; nothing was sent`,
+      { details: { index, group, limit } },
+    );
   }
+}
+
+/** Says what is wrong with the name of a group; null if it is valid. */
+function groupProblem(group: string | undefined, bytesMax: number): string | null {
+  if (typeof group !== 'string' || group === '') return 'is empty or no string';
+  // A unit of a string takes at most three bytes, so most names need no counting.
+  const bytes = group.length * 3 > bytesMax ? Buffer.byteLength(group) : 0;
+  if (bytes > bytesMax) return `has ${bytes} bytes (limit ${bytesMax})`;
+  // UTF-8 replaces half a surrogate pair. Two different names could then become the same group.
+  return group.isWellFormed() ? null : 'is not well-formed Unicode';
 }
 
 /** Plain JavaScript may pass options of other brokers, such as a delay, and rely on them. */

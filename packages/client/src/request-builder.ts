@@ -133,7 +133,7 @@ export class RequestBuilder {
    * Returns their number.
    */
   #encode(lane: Lane, segment: Segment, force: boolean): number {
-    const { messages, next, order } = segment.call;
+    const { messages, order } = segment.call;
     const whole = order.expectedSequence !== undefined;
     const writer = this.#writer;
     const { groupField } = lane;
@@ -148,8 +148,7 @@ export class RequestBuilder {
       if (writer.length + size > this.#config.requestBytesTarget && writer.length > 0 && !must) break;
       encodeMessage(writer, message, groupField, size);
       this.#messages++;
-      taken++;
-      index = next[index] as number;
+      if (++taken < segment.count) index = segment.call.next(index);
     }
     return taken;
   }

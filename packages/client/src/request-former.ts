@@ -12,6 +12,14 @@ import { type BuiltRequest, RequestBuilder } from './request-builder.ts';
 const CONNECT_POLL_MILLISECONDS = 20;
 /** Maximum number of writers that are kept for the next requests. */
 const SPARE_WRITERS = 16;
+/**
+ * A request of this size shows that the application sends in bulk. If it took all waiting messages
+ * of a partition, the next ones wait for its answer: few large requests cost much less than many
+ * small ones. Smaller requests delay nothing.
+ */
+const LARGE_REQUEST_BYTES = 16 * 1024;
+/** Longest wait for that answer. Another partition of the same request may have no quorum. */
+const GATHER_MILLISECONDS_MAX = 250;
 
 /**
  * Makes requests from the lanes that are ready, within the producer's limits. One request holds
@@ -60,7 +68,7 @@ export class RequestFormer {
   done({ link, queues, bytes, writer }: BuiltRequest, reusable: boolean): void {
     this.#bytesInFlight -= bytes.length;
     this.#requests.set(link, (this.#requests.get(link) ?? 1) - 1);
-    for (const queue of queues) queue.inFlight--;
+    for (const queue of queues) if (--queue.inFlight === 0) queue.gathersUntil = 0;
     // After a failure grpc-js may still hold the bytes.
     if (reusable && this.#writers.length < SPARE_WRITERS) this.#writers.push(writer);
   }
@@ -78,7 +86,7 @@ export class RequestFormer {
     for (const { queues } of this.#lanes.topics.values()) {
       for (const queue of queues.values()) {
         if (queue.empty) continue;
-        if (queue.pausedUntil > began) next = Math.min(next, queue.pausedUntil);
+        if (queue.opensAt > began) next = Math.min(next, queue.opensAt);
         else if (queue.open) {
           const link = this.#cluster.pick();
           // If the queue has no request in flight, no answer will start the next round.
@@ -101,8 +109,9 @@ export class RequestFormer {
     const underWay = this.#requests.get(link) ?? 0;
     if (!link.usable || underWay >= requestsPerNodeMax) return null;
     if (this.#bytesInFlight > 0 && this.#bytesInFlight + requestBytesTarget > inFlightBytesMax) return null;
-    const writer = this.#writers.pop() ?? new WireWriter(requestBytesTarget + 32 * 1024);
-    const builder = new RequestBuilder(this.#config, writer, this.#cluster.clock.now());
+    const writer = this.#writers.pop() ?? new WireWriter(LARGE_REQUEST_BYTES);
+    const now = this.#cluster.clock.now();
+    const builder = new RequestBuilder(this.#config, writer, now);
     const together =
       leader === undefined
         ? [queue]
@@ -115,7 +124,11 @@ export class RequestFormer {
     const request = builder.build(topic, link, used);
     this.#bytesInFlight += request.bytes.length;
     this.#requests.set(link, underWay + 1);
-    for (const one of used) one.inFlight++;
+    const isLarge = request.bytes.length >= LARGE_REQUEST_BYTES;
+    for (const one of used) {
+      one.inFlight++;
+      if (isLarge && one.empty) one.gathersUntil = now + GATHER_MILLISECONDS_MAX;
+    }
     return request;
   }
 

@@ -7,6 +7,17 @@ const STORED = 1;
 const DUPLICATE = 2;
 const FAILED = 3;
 
+/**
+ * A message has one row of these numbers. Messages are settled in another order than they came, so
+ * a column for each number would cost five cache misses instead of one.
+ */
+const STATUS = 0;
+const NEXT = 1;
+const PARTITION = 2;
+const OFFSET = 3;
+const SEQUENCE = 4;
+const ROW = 5;
+
 const NOBODY = (): void => {};
 
 /** A message of a call that failed. */
@@ -17,7 +28,7 @@ export interface SendFailure {
 }
 
 /**
- * The results of the messages of one call, in their order. They are stored in columns, because an
+ * The results of the messages of one call, in their order. They are stored as numbers, because an
  * object per message would cost more than sending it.
  */
 export class SendResult implements Iterable<Receipt | SeriatimError> {
@@ -95,20 +106,12 @@ export interface SendOrder {
 export class SendCall {
   readonly order: SendOrder;
   readonly messages: readonly MessageContent[];
-  /**
-   * For each message, the index of the next one in the same list. The value of a list's last
-   * message has no meaning.
-   */
-  readonly next: number[];
   readonly result: Promise<SendResult>;
   readonly failures: SendFailure[] = [];
   duplicates = 0;
   /** Set when the call is given up, with the reason. */
   abandoned: SeriatimError | null = null;
-  readonly #status: number[];
-  readonly #partitions: number[];
-  readonly #offsets: number[];
-  readonly #sequences: number[];
+  readonly #rows: number[];
   #pending: number;
   #resolve: (result: SendResult) => void = NOBODY;
 
@@ -116,11 +119,7 @@ export class SendCall {
     this.order = order;
     this.messages = order.messages;
     const count = order.messages.length;
-    this.next = new Array<number>(count).fill(-1);
-    this.#status = new Array<number>(count).fill(PENDING);
-    this.#partitions = new Array<number>(count).fill(0);
-    this.#offsets = new Array<number>(count).fill(0);
-    this.#sequences = new Array<number>(count).fill(0);
+    this.#rows = new Array<number>(count * ROW).fill(PENDING);
     this.#pending = count;
     this.result = new Promise((resolve) => {
       this.#resolve = resolve;
@@ -128,34 +127,43 @@ export class SendCall {
     if (count === 0) this.#resolve(new SendResult(this));
   }
 
+  /** The index of the next message in the same list. It has no meaning for a list's last one. */
+  next(index: number): number {
+    return this.#rows[index * ROW + NEXT] as number;
+  }
+
+  link(index: number, next: number): void {
+    this.#rows[index * ROW + NEXT] = next;
+  }
+
   stored(index: number, partition: number, offset: number, sequence: number, duplicate: boolean): void {
-    this.#status[index] = duplicate ? DUPLICATE : STORED;
-    this.#partitions[index] = partition;
-    this.#offsets[index] = offset;
-    this.#sequences[index] = sequence;
+    this.#rows[index * ROW + STATUS] = duplicate ? DUPLICATE : STORED;
+    this.#rows[index * ROW + PARTITION] = partition;
+    this.#rows[index * ROW + OFFSET] = offset;
+    this.#rows[index * ROW + SEQUENCE] = sequence;
     if (duplicate) this.duplicates++;
     this.order.waiters?.[index]?.resolve(this.at(index) as Receipt);
     if (--this.#pending === 0) this.#finish();
   }
 
   failed(index: number, error: SeriatimError): void {
-    this.#status[index] = FAILED;
+    this.#rows[index * ROW + STATUS] = FAILED;
     this.failures.push({ index, error });
     this.order.waiters?.[index]?.reject(error);
     if (--this.#pending === 0) this.#finish();
   }
 
   at(index: number): Receipt | SeriatimError {
-    const status = this.#status[index];
+    const status = this.#rows[index * ROW + STATUS];
     if (status === undefined)
       throw new RangeError(`there is no message ${index}; the call has ${this.messages.length}`);
     if (status === FAILED) {
       return this.#failure(index);
     }
     return {
-      partition: this.#partitions[index] as number,
-      offset: this.#offsets[index] as number,
-      sequence: this.#sequences[index] as number,
+      partition: this.#rows[index * ROW + PARTITION] as number,
+      offset: this.#rows[index * ROW + OFFSET] as number,
+      sequence: this.#rows[index * ROW + SEQUENCE] as number,
       duplicate: status === DUPLICATE,
     };
   }

@@ -149,7 +149,7 @@ function store(run: Run, response: OrderedProduceResponse, first: number): void 
     for (let step = 0; step < count; step++, row++) {
       const offset = response.offsets[row] as number;
       call.stored(index, partition, offset, response.sequences[row] as number, duplicate);
-      index = call.next[index] as number;
+      index = call.next(index);
     }
   }
   lane.run = null;

@@ -85,9 +85,22 @@ export class MessageWalker {
         at.repeated(tag === 0x32, name, Number.MAX_SAFE_INTEGER, countMax, runExpectedSequences);
       } else throw at.unexpected(start, ORDERED_PRODUCE_FIELDS);
     }
-    const messages = this.#finish(bytes);
-    const runs = { runLengths, runSequences, runExpectedSequences };
-    const walked = { ...messages, topic, producerId, producerEpoch, ...runs };
+    // Field by field: spreading objects costs more than walking a small request.
+    const { count, starts, ends, groupStarts, groupEnds } = this.#finish(bytes);
+    const walked = {
+      buffer: bytes,
+      count,
+      starts,
+      ends,
+      groupStarts,
+      groupEnds,
+      topic,
+      producerId,
+      producerEpoch,
+      runLengths,
+      runSequences,
+      runExpectedSequences,
+    };
     this.#checkRuns(walked);
     return walked;
   }
@@ -134,22 +147,18 @@ export class MessageWalker {
   #finish(bytes: Buffer): WalkedMessages {
     const count = this.#count;
     if (count === 0) throw this.#at.fail('no messages; at least 1 is needed');
-    const columns = new Uint32Array(count * COLUMNS);
+    const starts = new Uint32Array(count);
+    const ends = new Uint32Array(count);
+    const groupStarts = new Uint32Array(count);
+    const groupEnds = new Uint32Array(count);
     const rows = this.#rows;
     for (let index = 0, row = 0; index < count; index++, row += COLUMNS) {
-      columns[index] = rows[row] as number;
-      columns[index + count] = rows[row + 1] as number;
-      columns[index + count * 2] = rows[row + 2] as number;
-      columns[index + count * 3] = rows[row + 3] as number;
+      starts[index] = rows[row] as number;
+      ends[index] = rows[row + 1] as number;
+      groupStarts[index] = rows[row + 2] as number;
+      groupEnds[index] = rows[row + 3] as number;
     }
-    return {
-      buffer: bytes,
-      count,
-      starts: columns.subarray(0, count),
-      ends: columns.subarray(count, count * 2),
-      groupStarts: columns.subarray(count * 2, count * 3),
-      groupEnds: columns.subarray(count * 3),
-    };
+    return { buffer: bytes, count, starts, ends, groupStarts, groupEnds };
   }
 
   /** Checks a series of adjacent messages. In almost every request, these are all its messages. */

@@ -129,7 +129,7 @@ export class WireReader extends ByteReader<Buffer> {
   skip(wireType: number): void {
     if (wireType === 0) this.varint();
     else if (wireType === 1) this.advance(8);
-    else if (wireType === 2) this.delimited();
+    else if (wireType === 2) this.advance(this.varint());
     else if (wireType === 5) this.advance(4);
     else throw new DecodeError(`wire type ${wireType} at byte ${this.position}`);
   }

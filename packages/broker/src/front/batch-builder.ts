@@ -1,7 +1,4 @@
-/**
- * Builds one {@link AppendBatch} per partition out of a request's runs. Each message's bytes are
- * copied once.
- */
+/** Builds one {@link AppendBatch} per partition out of a request's runs. */
 import { crc32 } from '@seriatim/bytes';
 import type { WalkedMessages } from '@seriatim/protocol';
 import type { AppendBatch, PartitionView } from '../contracts.ts';
@@ -55,17 +52,13 @@ function buildBatch(
   stamp: ProducerStamp,
 ): AppendBatch {
   const { starts, ends } = walked;
-  let bytes = 0;
-  for (const run of list) {
-    const end = runs.start[run + 1] ?? 0;
-    for (let at = runs.start[run] ?? 0; at < end; at++) {
-      const message = runs.order[at] ?? 0;
-      bytes += (ends[message] ?? 0) - (starts[message] ?? 0);
-    }
-  }
-  // Use separate memory. The log keeps the batch, which would keep a whole shared slab alive.
-  const body = Buffer.allocUnsafeSlow(bytes);
-  const columns = {
+  const body = bodyOf(walked, runs, list);
+  const { buffer, byteOffset } = body;
+  const batch = {
+    shard: partition.shard,
+    producerId: stamp.producerId,
+    producerEpoch: stamp.producerEpoch,
+    runs: list.length,
     groupStart: [] as number[],
     groupEnd: [] as number[],
     routeEpoch: [] as number[],
@@ -73,52 +66,54 @@ function buildBatch(
     producerSequence: [] as number[],
     checksum: [] as number[],
     bodyEnd: [] as number[],
+    body,
   };
   let length = 0;
   for (const run of list) {
     const first = runs.start[run] ?? 0;
     const end = runs.start[run + 1] ?? 0;
     const runStart = length;
-    length = copyRun(walked, runs.order, first, end, body, length);
+    for (let at = first; at < end; at++) {
+      const message = runs.order[at] ?? 0;
+      length += (ends[message] ?? 0) - (starts[message] ?? 0);
+    }
     const message = runs.order[first] ?? 0;
     const shift = runStart - (starts[message] ?? 0);
-    columns.groupStart.push((walked.groupStarts[message] ?? 0) + shift);
-    columns.groupEnd.push((walked.groupEnds[message] ?? 0) + shift);
-    columns.routeEpoch.push(runs.routeEpoch[run] ?? 0);
-    columns.count.push(end - first);
-    columns.producerSequence.push(runs.producerSequence[run] ?? 0);
-    columns.checksum.push(crc32(body.subarray(runStart, length)));
-    columns.bodyEnd.push(length);
+    batch.groupStart.push((walked.groupStarts[message] ?? 0) + shift);
+    batch.groupEnd.push((walked.groupEnds[message] ?? 0) + shift);
+    batch.routeEpoch.push(runs.routeEpoch[run] ?? 0);
+    batch.count.push(end - first);
+    batch.producerSequence.push(runs.producerSequence[run] ?? 0);
+    batch.checksum.push(crc32(new Uint8Array(buffer, byteOffset + runStart, length - runStart)));
+    batch.bodyEnd.push(length);
   }
-  const batch = { shard: partition.shard, ...stamp, runs: list.length, ...columns, body };
   if (runs.expectedSequence.length === 0) return batch;
   return { ...batch, expectedSequence: list.map((run) => runs.expectedSequence[run] ?? 0) };
 }
 
 /**
- * Copies the messages `order[first, end)` to `to` and returns its new length. Messages next to each
- * other are copied in one go.
+ * The messages of some runs. The client library puts the messages of a partition next to each
+ * other. Then the result is a view of the request; otherwise it is a copy.
  */
-function copyRun(
-  walked: WalkedMessages,
-  order: Uint32Array,
-  first: number,
-  end: number,
-  to: Buffer,
-  length: number,
-): number {
-  const { buffer, starts, ends } = walked;
-  let written = length;
-  let at = first;
-  while (at < end) {
-    const from = starts[order[at] ?? 0] ?? 0;
-    let until = ends[order[at] ?? 0] ?? 0;
-    at++;
-    while (at < end && starts[order[at] ?? 0] === until) {
-      until = ends[order[at] ?? 0] ?? 0;
-      at++;
+function bodyOf(
+  { buffer, starts, ends }: WalkedMessages,
+  runs: RequestRuns,
+  list: readonly number[],
+): Buffer {
+  const parts: Buffer[] = [];
+  let from = 0;
+  let to = 0;
+  for (const run of list) {
+    const end = runs.start[run + 1] ?? 0;
+    for (let at = runs.start[run] ?? 0; at < end; at++) {
+      const message = runs.order[at] ?? 0;
+      if (starts[message] !== to) {
+        if (to > from) parts.push(buffer.subarray(from, to));
+        from = starts[message] ?? 0;
+      }
+      to = ends[message] ?? 0;
     }
-    written += buffer.copy(to, written, from, until);
   }
-  return written;
+  const last = buffer.subarray(from, to);
+  return parts.length === 0 ? last : Buffer.concat([...parts, last]);
 }

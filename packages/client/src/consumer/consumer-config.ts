@@ -7,7 +7,7 @@ export interface ConsumerConfig {
    * Maximum number of messages that brokers may send before the application takes them. All streams
    * share it evenly. {@link Consumer.batches} asks for all of it. {@link Consumer.run} and a loop
    * over messages ask only for what they can begin at once, and for what they handle in 100 ms.
-   * Default: 8,192.
+   * Default: 32,768.
    */
   readonly creditMessages: number;
   /**
@@ -42,7 +42,7 @@ export interface ConsumerConfig {
 
 /** The defaults. */
 export const DEFAULT_CONSUMER_CONFIG: ConsumerConfig = Object.freeze({
-  creditMessages: 8_192,
+  creditMessages: 32_768,
   creditBytes: 8 * 1024 * 1024,
   lingerMilliseconds: 2,
   unansweredRowsMax: 32_768,

@@ -112,7 +112,12 @@ export class DeliveredMessage implements ConsumedMessage {
     if (this.#content === null) {
       const { bytes, messageStarts, messageEnds } = this.#run.response;
       const row = this.#run.row + this.#step;
-      this.#content = decodeMessage(bytes, messageStarts[row] as number, messageEnds[row] as number);
+      this.#content = decodeMessage(
+        bytes,
+        messageStarts[row] as number,
+        messageEnds[row] as number,
+        this.group,
+      );
     }
     return this.#content;
   }

@@ -36,9 +36,9 @@ export const defaultSubscriptionLimits = {
   progressRowsMax: 4_096,
   /**
    * A progress command is proposed at the latest this many milliseconds after the first row has
-   * changed.
+   * changed. All partitions of a node use the same moments, so that their commands share a flush.
    */
-  progressMilliseconds: 5,
+  progressMilliseconds: 10,
   /** Progress commands in flight. At this limit rows are collected, at most one per group. */
   progressInFlightMax: 4,
   /** Settlement rows of one consumer that wait for an answer. More are refused with OVERLOADED. */

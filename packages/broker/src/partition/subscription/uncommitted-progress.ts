@@ -255,7 +255,11 @@ export class UncommittedProgress {
 
   #schedule(): void {
     if (this.#wait !== null || this.#ended) return;
-    this.#flushAfter(this.#options.limits.progressMilliseconds, 'rows');
+    const { clock, limits } = this.#options;
+    this.#flushAfter(
+      limits.progressMilliseconds - (Math.floor(clock.now()) % limits.progressMilliseconds),
+      'rows',
+    );
   }
 
   #flushAfter(milliseconds: number, wait: 'rows' | 'room'): void {
@@ -299,6 +303,7 @@ export class UncommittedProgress {
     if (fate.type !== 'applied') return;
     for (const { consumer, number, rows } of flight) consumer.answered(number, rows);
     this.onApplied();
-    if (this.#changed || this.#unanswered.size > 0) this.flush();
+    // Without a timer, the changes have waited for this command's place.
+    if (this.#wait === null && (this.#changed || this.#unanswered.size > 0)) this.flush();
   }
 }
