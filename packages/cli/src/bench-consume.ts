@@ -1,14 +1,18 @@
-import type { Cluster, ConsumedMessage, Consumer } from '@seriatim/client';
-import { Admin, SeriatimError, SubscriptionAdmin } from '@seriatim/client';
+import { EventEmitter, once } from 'node:events';
+import type { Cluster, ConsumedMessage, Consumer, SubscriptionAdmin } from '@seriatim/client';
 import { DeliveredOrder } from './bench-check.ts';
 import type { Load } from './bench-load.ts';
 import type { Progress } from './terminal.ts';
+
+/** The client library of the build that is measured. */
+export type ClientLibrary = typeof import('@seriatim/client');
 
 /** How the messages are taken: in batches, or each by a handler of `Consumer.run`. */
 export type ConsumeHow = 'batches' | 'run';
 
 /** What to consume, and how. */
 export interface ConsumeCheckOptions {
+  readonly client: ClientLibrary;
   readonly cluster: Cluster;
   readonly load: Load;
   readonly how: ConsumeHow;
@@ -23,9 +27,6 @@ export interface ConsumeCheckOptions {
 
 /** What consuming showed. */
 export interface ConsumeResult {
-  /** Number of different messages. */
-  readonly messages: number;
-  readonly seconds: number;
   /**
    * Number of messages that came again because their acknowledgement was lost. These are no
    * violations.
@@ -37,13 +38,9 @@ export interface ConsumeResult {
   readonly missing: number;
   /** Describes the missing messages, or is empty. */
   readonly stall: string;
-  /**
-   * Milliseconds from the planned send time of a message to its delivery, ascending. Only for a
-   * load at a fixed rate.
-   */
-  readonly latencies: Float64Array;
 }
 
+const LOOK_MILLISECONDS = 100;
 /** Number of handlers that run at the same time. */
 const CONCURRENCY = 256;
 /** Maximum number of groups that are named if messages are missing. */
@@ -58,9 +55,13 @@ export class ConsumeCheck {
   readonly #consumer: Consumer;
   readonly #order: DeliveredOrder;
   readonly #latencies: number[] = [];
-  #expected = Number.POSITIVE_INFINITY;
-  #started = 0;
-  #progressAt = 0;
+  /** The number of messages at which the current round ends. */
+  #roundEnd = Number.POSITIVE_INFINITY;
+  /** Emits `end` when a round ends, and `begin` when the next one begins. */
+  readonly #rounds = new EventEmitter().setMaxListeners(0);
+  /** Rises with each message that counts as progress. */
+  #steps = 0;
+  #stalled = false;
   /** High watermark of each partition after everything was stored. */
   #ends: readonly number[] = [];
   #taken: Promise<unknown> = Promise.resolve();
@@ -71,7 +72,7 @@ export class ConsumeCheck {
     const { topic, groups } = load.shape;
     this.subscription = `bench-${load.runId.toString(36)}`;
     this.#options = options;
-    this.#admin = new SubscriptionAdmin({ cluster });
+    this.#admin = new options.client.SubscriptionAdmin({ cluster });
     this.#consumer = cluster.consumer({ topic, subscription: this.subscription });
     this.#order =
       start === 'latest'
@@ -89,50 +90,60 @@ export class ConsumeCheck {
     const { load, start, timeoutMilliseconds } = this.#options;
     const { topic } = load.shape;
     await this.#admin.create({ topic, name: this.subscription, start }, { timeoutMilliseconds });
-    this.#started = performance.now();
+    if (start === 'earliest') this.#roundEnd = 0;
     this.#taken = this.#options.how === 'run' ? this.#run() : this.#batches();
     // `finish` awaits this promise, but it may fail before that.
     this.#taken.catch(() => {});
   }
 
+  /** Number of different messages so far. */
+  get messages(): number {
+    return this.#order.messages;
+  }
+
   /**
-   * Call this when everything is stored. Resolves when `messages` messages were taken and settled,
-   * or when no message came for too long.
+   * Runs a round: consumes until `messages` messages were taken since the start, or no message came
+   * for too long. They must be stored already. Returns the milliseconds from the planned send time
+   * to the delivery of each message, if the load has a fixed rate.
    */
-  async finish(messages: number): Promise<ConsumeResult> {
-    const { stallMilliseconds, load, cluster, timeoutMilliseconds } = this.#options;
-    const { partitions } = await new Admin({ cluster }).describeTopic(load.shape.topic, {
-      timeoutMilliseconds,
-    });
+  async takeUpTo(messages: number): Promise<Float64Array> {
+    const { client, load, cluster, timeoutMilliseconds } = this.#options;
+    const admin = new client.Admin({ cluster });
+    const { partitions } = await admin.describeTopic(load.shape.topic, { timeoutMilliseconds });
     this.#ends = partitions.map(({ highWatermark }) => highWatermark);
-    this.#expected = messages;
-    if (this.#order.messages >= messages) this.#consumer.stop();
-    this.#progressAt = performance.now();
-    let stalled = false;
-    const look = setInterval(
-      () => {
-        stalled ||= performance.now() - this.#progressAt >= stallMilliseconds;
-        if (stalled) this.#consumer.stop();
-      },
-      Math.min(1000, Math.ceil(stallMilliseconds / 4)),
-    );
-    try {
-      await this.#taken;
-    } finally {
-      clearInterval(look);
+    if (this.#order.messages < messages && !this.#stalled) {
+      const watch = this.#watch();
+      this.#beginRound(messages);
+      await Promise.race([once(this.#rounds, 'end'), this.#taken]).finally(() => clearInterval(watch));
     }
-    await this.#consumer.close();
-    const ended = stalled ? this.#progressAt : performance.now();
+    return Float64Array.from(this.#latencies.splice(0));
+  }
+
+  /** Consumes up to `messages` messages, and waits until they are settled. */
+  async finish(messages: number): Promise<ConsumeResult> {
+    const { stallMilliseconds, load } = this.#options;
+    await this.takeUpTo(messages);
+    await this.#close();
     const missing = Math.max(0, messages - this.#order.messages);
     return {
-      messages: this.#order.messages,
-      seconds: (ended - this.#started) / 1000,
       repeats: this.#order.repeats,
       orderViolations: this.#order.violations,
       missing,
       stall: missing === 0 ? '' : stallText(stallMilliseconds, missing, messages, this.#missingGroups(load)),
-      latencies: Float64Array.from(this.#latencies).sort(),
     };
+  }
+
+  /** Shows the progress, and ends the round if there is none for too long. */
+  #watch(): NodeJS.Timeout {
+    const { stallMilliseconds, load, progress } = this.#options;
+    const total = load.produced;
+    let last = { steps: this.#steps, at: performance.now() };
+    return setInterval(() => {
+      progress.bar(this.#order.messages, total, 'messages consumed');
+      if (last.steps !== this.#steps) last = { steps: this.#steps, at: performance.now() };
+      this.#stalled = performance.now() - last.at >= stallMilliseconds;
+      if (this.#stalled) this.#rounds.emit('end');
+    }, LOOK_MILLISECONDS);
   }
 
   /** Closes the consumer and deletes the subscription. May be called again. */
@@ -141,14 +152,31 @@ export class ConsumeCheck {
     return this.#ended;
   }
 
+  #close(): Promise<void> {
+    this.#consumer.stop();
+    this.#beginRound(Number.POSITIVE_INFINITY);
+    return this.#taken.then(() => this.#consumer.close());
+  }
+
+  #beginRound(end: number): void {
+    this.#roundEnd = end;
+    this.#rounds.emit('begin');
+  }
+
+  /** True while stored messages must wait for the next round. */
+  get #paused(): boolean {
+    return this.#order.messages >= this.#roundEnd && this.#options.start === 'earliest';
+  }
+
   async #end(): Promise<void> {
-    await this.#consumer.close();
+    await this.#close().catch(() => {});
     const { topic } = this.#options.load.shape;
     try {
       await this.#admin.delete(topic, this.subscription, { timeoutMilliseconds: 5000 });
     } catch (error) {
       // The subscription was never created.
-      if (!(error instanceof SeriatimError && error.code === 'UNKNOWN_SUBSCRIPTION')) throw error;
+      if (!(error instanceof this.#options.client.SeriatimError && error.code === 'UNKNOWN_SUBSCRIPTION'))
+        throw error;
     }
   }
 
@@ -165,30 +193,33 @@ export class ConsumeCheck {
     for await (const batch of this.#consumer.batches()) {
       for (const message of batch) this.#take(message);
       batch.ack();
+      if (this.#paused) await once(this.#rounds, 'begin');
     }
   }
 
   #run(): Promise<void> {
-    return this.#consumer.run(async (message) => this.#take(message), { concurrency: CONCURRENCY });
+    const handle = async (message: ConsumedMessage): Promise<void> => {
+      this.#take(message);
+      if (this.#paused) await once(this.#rounds, 'begin');
+    };
+    return this.#consumer.run(handle, { concurrency: CONCURRENCY });
   }
 
   #take(message: ConsumedMessage): void {
     // A repeated message is no progress, because it may repeat forever. Other producers' messages
     // are progress as long as messages of this load may follow.
     const isOwn = this.#options.load.owns(message.value);
-    if (isOwn ? this.#takeOwn(message) : message.offset < (this.#ends[message.partition] ?? 0))
-      this.#progressAt = performance.now();
-    if (this.#order.messages >= this.#expected) this.#consumer.stop();
+    if (isOwn ? this.#takeOwn(message) : message.offset < (this.#ends[message.partition] ?? 0)) this.#steps++;
+    if (this.#order.messages === this.#roundEnd) this.#rounds.emit('end');
   }
 
   /** Checks a message of this load. Returns true if it is new. */
   #takeOwn({ value, sequence, attempt }: ConsumedMessage): boolean {
-    const { load, progress } = this.#options;
+    const { load } = this.#options;
     const delivered = { group: value.readUInt32LE(4), place: value.readUInt32LE(8), sequence, attempt };
     if (!this.#order.take(delivered)) return false;
     const at = load.takeIntended(value);
     if (at !== undefined) this.#latencies.push(performance.now() - at);
-    progress.show(() => `${this.#order.messages} messages consumed`);
     return true;
   }
 }

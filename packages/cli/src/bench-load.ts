@@ -8,31 +8,29 @@ export interface LoadShape {
   readonly messages: number;
   readonly size: number;
   readonly groups: number;
+  /** Most messages without an acknowledgement, if there is no rate. */
+  readonly window: number;
   /** Messages per second, sent at fixed times; undefined: as fast as possible. */
   readonly rate: number | undefined;
   /** True if a consumer runs at the same time, and needs the planned send time of each message. */
   readonly followed: boolean;
 }
 
-/** The results of producing. */
+/** The results of one round. */
 export interface LoadResult {
   readonly acknowledged: number;
-  readonly seconds: number;
-  /** Milliseconds from the planned send time of a message to its acknowledgement, ascending. */
+  /** Milliseconds from the planned send time of a message to its acknowledgement. */
   readonly latencies: Float64Array;
   readonly firstFailure: Error | null;
 }
 
-/**
- * At a fixed rate, the messages of the first seconds are not measured, because client and nodes
- * are slower just after their start. This leaves out at most a quarter of all messages.
- */
-const WARM_UP_SECONDS = 5;
-/** Maximum number of messages in one call, and of bytes in flight. */
-const MESSAGES_PER_CALL = 1024;
-const WINDOW_BYTES = 4 * 1024 * 1024;
-/** Approximate bytes of a message without its value: tags, lengths and a 16-byte group. */
-const OVERHEAD_BYTES = 22;
+const MESSAGES_PER_CALL_MAX = 1024;
+/** A window has at least this many calls, if it has that many messages. */
+const CALLS_PER_WINDOW = 16;
+/** The window shrinks for large messages, because a producer holds at most 64 MiB. */
+const WINDOW_BYTES_MAX = 48 * 1024 * 1024;
+/** Bytes of one call that creates groups. */
+const FIRST_CALL_BYTES_MAX = 1024 * 1024;
 const NAME_PREFIX = 'group-';
 
 /**
@@ -44,15 +42,15 @@ export class Load {
   readonly shape: LoadShape;
   /** Number of messages made for each group. */
   readonly counts: Uint32Array;
-  /** Sequence of each group's first message, set by {@link warmUp}. */
+  /** Sequence of each group's first message, set by {@link createGroups}. */
   readonly firstSequences: Float64Array;
   /**
-   * Planned send times of measured messages that were not taken yet. The key is the eight bytes of
+   * Planned send times of messages that were not taken yet. The key is the eight bytes of
    * group and place, read as one number.
    */
   readonly #intended = new Map<number, number>();
   readonly #names: string[];
-  readonly #latencies: Float64Array;
+  #latencies = new Float64Array(0);
   #latencyCount = 0;
   #seed = 0x9e3779b9;
   #acknowledged = 0;
@@ -66,7 +64,6 @@ export class Load {
       { length: shape.groups },
       (_, group) => `${NAME_PREFIX}${String(group).padStart(10, '0')}`,
     );
-    this.#latencies = new Float64Array(shape.messages);
   }
 
   /** True if `value` belongs to a message of this load. */
@@ -84,6 +81,7 @@ export class Load {
    * measured.
    */
   takeIntended(value: Buffer): number | undefined {
+    if (this.#intended.size === 0) return undefined;
     const key = value.readDoubleLE(4);
     const at = this.#intended.get(key);
     if (at !== undefined) this.#intended.delete(key);
@@ -104,10 +102,10 @@ export class Load {
    * Sends one message to each group, so that the measurement does not include the assignment of new
    * groups. Returns groups per second.
    */
-  async warmUp(producer: OrderedProducer, progress: Progress): Promise<number> {
+  async createGroups(producer: OrderedProducer, progress: Progress): Promise<number> {
     const { groups, topic, size } = this.shape;
     const started = performance.now();
-    const perCall = Math.max(1, Math.min(MESSAGES_PER_CALL, Math.floor(WINDOW_BYTES / 4 / size)));
+    const perCall = Math.max(1, Math.min(MESSAGES_PER_CALL_MAX, Math.floor(FIRST_CALL_BYTES_MAX / size)));
     const underWay = new Set<Promise<unknown>>();
     for (let first = 0; first < groups; first += perCall) {
       const count = Math.min(perCall, groups - first);
@@ -128,29 +126,27 @@ export class Load {
       call.catch(() => {});
       underWay.add(call);
       if (underWay.size >= 4) await Promise.race(underWay);
-      progress.show(() => `${first} of ${groups} groups created`);
+      progress.bar(first, groups, 'groups created');
     }
     await Promise.all(underWay);
     return (groups * 1000) / (performance.now() - started);
   }
 
-  /** Produces all messages and waits for their acknowledgements. */
-  async run(producer: OrderedProducer, progress: Progress): Promise<LoadResult> {
-    const started = performance.now();
-    if (this.shape.rate === undefined) await this.#closedLoop(producer, progress);
-    else await this.#openLoop(producer, progress, this.shape.rate);
-    const seconds = (performance.now() - started) / 1000;
-    const latencies = this.#latencies.subarray(0, this.#latencyCount).sort();
-    return { acknowledged: this.#acknowledged, seconds, latencies, firstFailure: this.#firstFailure };
+  /** Produces the next `messages` messages and waits for their acknowledgements. */
+  async run(producer: OrderedProducer, progress: Progress, messages: number): Promise<LoadResult> {
+    const before = this.#acknowledged;
+    this.#latencies = new Float64Array(messages);
+    this.#latencyCount = 0;
+    if (this.shape.rate === undefined) await this.#closedLoop(producer, progress, messages);
+    else await this.#openLoop(producer, progress, messages, this.shape.rate);
+    const acknowledged = this.#acknowledged - before;
+    return { acknowledged, latencies: this.#latencies, firstFailure: this.#firstFailure };
   }
 
-  async #closedLoop(producer: OrderedProducer, progress: Progress): Promise<void> {
-    const { messages, size, topic } = this.shape;
-    const perCall = Math.min(
-      MESSAGES_PER_CALL,
-      Math.max(1, Math.floor(WINDOW_BYTES / 16 / (size + OVERHEAD_BYTES))),
-    );
-    const window = Math.max(perCall, Math.floor(WINDOW_BYTES / (size + OVERHEAD_BYTES)));
+  async #closedLoop(producer: OrderedProducer, progress: Progress, messages: number): Promise<void> {
+    const { size, topic } = this.shape;
+    const window = Math.min(this.shape.window, Math.ceil(WINDOW_BYTES_MAX / size));
+    const perCall = Math.min(MESSAGES_PER_CALL_MAX, Math.ceil(window / CALLS_PER_WINDOW));
     let underWay = 0;
     let wake: () => void = () => {};
     for (let sent = 0; sent < messages; ) {
@@ -163,11 +159,11 @@ export class Load {
       underWay += count;
       sent += count;
       const at = performance.now();
-      void this.#settle(producer.sendSettled(topic, this.#make(count)), at, 0, count, true).then(() => {
+      void this.#settle(producer.sendSettled(topic, this.#make(count)), at, 0, count).then(() => {
         underWay -= count;
         wake();
       });
-      progress.show(() => `${this.#acknowledged} of ${messages} messages acknowledged`);
+      progress.bar(this.#acknowledged, this.shape.messages, 'messages acknowledged');
     }
     while (underWay > 0) {
       await new Promise<void>((resolve) => {
@@ -180,23 +176,27 @@ export class Load {
    * Sends each message at its planned time, even if earlier ones are not settled. So a stall counts
    * for every message that it delays.
    */
-  async #openLoop(producer: OrderedProducer, progress: Progress, rate: number): Promise<void> {
-    const { messages, topic, followed } = this.shape;
+  async #openLoop(
+    producer: OrderedProducer,
+    progress: Progress,
+    messages: number,
+    rate: number,
+  ): Promise<void> {
+    const { topic, followed } = this.shape;
     const step = 1000 / rate;
     const started = performance.now();
     const calls: Promise<void>[] = [];
-    const measuredFrom = Math.floor(Math.min(messages / 4, rate * WARM_UP_SECONDS));
     for (let sent = 0; sent < messages; ) {
       const due = Math.min(messages, Math.floor((performance.now() - started) / step) + 1);
       if (due > sent) {
         const intended = started + sent * step;
         const made = this.#make(due - sent);
-        if (followed && sent >= measuredFrom) this.#noteIntended(made, intended, step);
+        if (followed) this.#noteIntended(made, intended, step);
         const call = producer.sendSettled(topic, made);
-        calls.push(this.#settle(call, intended, step, due - sent, sent >= measuredFrom));
+        calls.push(this.#settle(call, intended, step, due - sent));
         sent = due;
       }
-      progress.show(() => `${this.#acknowledged} of ${messages} messages acknowledged`);
+      progress.bar(this.#acknowledged, this.shape.messages, 'messages acknowledged');
       const wait = started + sent * step - performance.now();
       await new Promise((resolve) => setTimeout(resolve, Math.max(0, wait)));
     }
@@ -209,13 +209,7 @@ export class Load {
     });
   }
 
-  async #settle(
-    call: Promise<SendResult>,
-    intended: number,
-    step: number,
-    count: number,
-    measured: boolean,
-  ): Promise<void> {
+  async #settle(call: Promise<SendResult>, intended: number, step: number, count: number): Promise<void> {
     try {
       const result = await call;
       this.#acknowledged += result.stored;
@@ -223,7 +217,6 @@ export class Load {
     } catch (error) {
       this.#firstFailure ??= error as Error;
     }
-    if (!measured) return;
     const now = performance.now();
     for (let index = 0; index < count; index++) {
       this.#latencies[this.#latencyCount++] = now - (intended + index * step);

@@ -33,7 +33,7 @@ export async function readBack(
         order.take(value.readUInt32LE(4), value.readUInt32LE(8), sequence);
         messages++;
       }
-      progress.show(() => `${messages} of ${shape.messages} messages read back`);
+      progress.bar(messages, shape.messages + shape.groups, 'messages read back');
     }
   };
   await Promise.all(starts.map((from, partition) => readPartition(partition, from)));

@@ -53,7 +53,19 @@ export function addMessageCommands(
 
 function addBench(root: Command, leaf: Leaf, terminal: Terminal, failed: (ok: boolean) => void): void {
   leaf(root, 'bench', 'Produce, read back, check the order of every group, and measure.')
-    .option('--messages <n>', 'messages to produce', wholeNumber(1, 100_000_000), 1_000_000)
+    .option(
+      '--messages <n>',
+      'messages to produce; a quarter is the warm-up',
+      wholeNumber(1, 100_000_000),
+      1_000_000,
+    )
+    .option('--rounds <n>', 'measured rounds that share the other messages', wholeNumber(1, 1_000), 5)
+    .option(
+      '--window <n>',
+      'most messages without an acknowledgement, up to 48 MiB',
+      wholeNumber(1, 1_000_000),
+      32_768,
+    )
     .option('--size <bytes>', 'bytes of each value, at least 12', wholeNumber(12, 1_000_000), 100)
     .option('--groups <n>', 'message groups', wholeNumber(1, 10_000_000), 10_000)
     .option('--partitions <n>', 'partitions of the topic, if it does not exist', wholeNumber(1), 8)
@@ -71,5 +83,6 @@ function addBench(root: Command, leaf: Leaf, terminal: Terminal, failed: (ok: bo
       'with --consume: give up after this time without a message (default: 60s)',
       duration,
     )
+    .option('--compare <directory>', 'measure this clone and another one in turns; each gets a new cluster')
     .action(async (options) => failed(await (await import('./bench-command.ts')).bench(terminal, options)));
 }

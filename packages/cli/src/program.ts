@@ -32,8 +32,9 @@ export async function run(argv: readonly string[], terminal: Terminal): Promise<
     root.hook('preAction', (_root, action) => {
       command = action.name();
       const options = action.opts<CommonOptions>();
-      // `dev` and `completion` need no cluster.
-      if (options.endpoints !== undefined) ended = noticeSilence(terminal, options);
+      // `dev`, `completion` and `bench --compare` need no cluster.
+      if (options.endpoints !== undefined && !('compare' in options))
+        ended = noticeSilence(terminal, options);
     });
     await root.parseAsync([...argv], { from: 'user' });
     return code;

@@ -59,6 +59,8 @@ function fitted(line: string, width: number): string {
   return [...lines, ...commands.map((command) => `  ${command}`)].join('\n');
 }
 
+const BAR_WIDTH = 20;
+
 /**
  * Shows the progress of a command on stderr. On a terminal it rewrites one line; otherwise it
  * writes a line every five seconds.
@@ -83,6 +85,15 @@ export class Progress {
     this.#shown = true;
     const tty = this.#terminal.stderr.isTTY === true;
     this.#terminal.stderr.write(tty ? `\r${text()}\u001b[K` : `${text()}\n`);
+  }
+
+  /** Shows how many of `total` things are done, on a terminal with a bar. */
+  bar(done: number, total: number, what: string): void {
+    this.show(() => {
+      const text = `${done.toLocaleString('en')} of ${total.toLocaleString('en')} ${what}`;
+      const filled = '#'.repeat(Math.round(BAR_WIDTH * Math.min(1, done / total)));
+      return this.#terminal.stderr.isTTY === true ? `[${filled.padEnd(BAR_WIDTH, '.')}] ${text}` : text;
+    });
   }
 
   end(): void {
