@@ -50,6 +50,20 @@ export class Load {
     return next === undefined ? Number.POSITIVE_INFINITY : next - since;
   }
 
+  /** The longest time after `since` in which a partition acknowledged nothing, milliseconds. */
+  longestPause(since: number): number {
+    let longest = 0;
+    for (const times of this.acknowledgedAt.values()) {
+      let later = performance.now();
+      for (let index = times.length - 1; later > since; index--) {
+        const at = Math.max(since, times[index] ?? 0);
+        longest = Math.max(longest, later - at);
+        later = at;
+      }
+    }
+    return longest;
+  }
+
   async #send(group: string, messages: number): Promise<void> {
     const receipts: Receipt[] = [];
     this.receipts.set(group, receipts);

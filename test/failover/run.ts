@@ -1,8 +1,8 @@
 /**
  * `npm run failover`: every scenario at full length, with its figures. Exit 0 only if nothing was
- * wrong and every bound held.
+ * wrong and every bound held. `npm run failover -- '100 kills'` runs those with these words.
  */
-import { cutOff, frozen, killed, leaderless, lostAnswers, type Outcome } from './scenarios.ts';
+import { cutOff, frozen, killed, leaderless, lostAnswers, type Outcome, pauses } from './scenarios.ts';
 
 const ROUNDS = 200;
 const SECONDS = 120;
@@ -36,13 +36,20 @@ const acts: readonly Act[] = [
     holds: ({ worstGapMilliseconds = Infinity }) => worstGapMilliseconds <= 3_000,
   },
   {
+    name: '100 kills (the longest pause: p50 below 200 ms, p99 below 400 ms)',
+    play: () => pauses(100),
+    holds: ({ p50 = Infinity, p99 = Infinity }) => p50 < 200 && p99 < 400,
+  },
+  {
     name: `${ROUNDS} rounds of lost answers, seed ${seed}`,
     play: () => lostAnswers(ROUNDS, seed),
     holds: () => true,
   },
 ];
 
-for (const { name, play, holds } of acts) {
+const chosen = acts.filter(({ name }) => name.includes(process.argv[2] ?? ''));
+if (chosen.length === 0) throw new Error(`no scenario has "${process.argv[2]}" in its name`);
+for (const { name, play, holds } of chosen) {
   const { figures, wrong } = await play();
   const held = wrong.length === 0 && holds(figures);
   console.log(`${held ? 'held' : 'DID NOT HOLD'}: ${name}: ${JSON.stringify(figures)}`);

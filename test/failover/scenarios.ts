@@ -1,5 +1,6 @@
 /** What befalls a producer, one function a scenario. Each gives its figures and what was wrong. */
 import { Cluster, OrderedProducer } from '@seriatim/client';
+import { until } from '../../scripts/lib/node-process.mjs';
 import { seededRandom } from '../support/change-history.ts';
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { TcpProxy } from '../support/tcp-proxy.ts';
@@ -75,11 +76,11 @@ export function leaderless(seconds: number): Promise<Outcome> {
     await pause(1_000);
     const after = performance.now();
     await pause(seconds * 1_000);
-    const until = performance.now();
+    const end = performance.now();
     cluster.launch(node);
     await load.stop();
     const rate = load.count(others, before, stopped) / (stopped - before);
-    const later = load.count(others, after, until) / (until - after);
+    const later = load.count(others, after, end) / (end - after);
     const figures = {
       messagesPerSecondBefore: Math.round(rate * 1_000),
       messagesPerSecondWithout: Math.round(later * 1_000),
@@ -131,6 +132,42 @@ export function frozen(): Promise<Outcome> {
     await load.stop();
     const wrong = [...load.failures, ...(await check(cluster, TOPIC, [load]))];
     return { figures: { gapMilliseconds: Math.round(gap), acknowledged: load.acknowledged }, wrong };
+  });
+}
+
+/**
+ * Kills the leader of a partition under load, again and again. For each kill it measures the
+ * longest pause of any partition. The node is back and in sync before the next kill.
+ */
+export function pauses(kills: number): Promise<Outcome> {
+  return onStage({ nodes: 3, partitions: 8, replicas: 3, proxied: false }, async ({ cluster, producer }) => {
+    const load = new Load(producer, TOPIC, groupNames(100));
+    const began = performance.now();
+    const longest: number[] = [];
+    while (longest.length < kills) {
+      await pause(1_000);
+      const leader = await cluster.leaderOf(TOPIC, longest.length % 8);
+      const at = performance.now();
+      await cluster.kill(leader);
+      await pause(500);
+      await until('all partitions go on', 30_000, () =>
+        [...load.acknowledgedAt.values()].every((times) => (times.at(-1) ?? 0) > at + 500),
+      );
+      longest.push(Math.round(load.longestPause(at)));
+      await cluster.startAll();
+      await until('all replicas are in sync', 30_000, async () => {
+        const { partitions } = await cluster.admin.describeTopic(TOPIC);
+        return partitions.every(
+          ({ replicaStates }) => replicaStates.filter(({ reason }) => reason === '').length === 3,
+        );
+      });
+    }
+    await load.stop();
+    longest.sort((a, b) => a - b);
+    const percentile = (share: number): number => longest[Math.ceil(kills * share) - 1] ?? 0;
+    const messagesPerSecond = Math.round((load.acknowledged * 1_000) / (performance.now() - began));
+    const figures = { p50: percentile(0.5), p99: percentile(0.99), worst: percentile(1), messagesPerSecond };
+    return { figures, wrong: [...load.failures, ...(await check(cluster, TOPIC, [load]))] };
   });
 }
 

@@ -1,0 +1,57 @@
+/** Reads what processes have used from Linux's /proc. */
+import { readdirSync, readFileSync } from 'node:fs';
+
+/** What some work costs, in all processes together. */
+export interface Cost {
+  readonly cpuMicros: number;
+  /** System calls that read or write: files, sockets and signals between threads. */
+  readonly calls: number;
+  /** How often a thread slept and had to be woken. */
+  readonly wakeUps: number;
+  /** Bytes that those system calls copied. */
+  readonly bytes: number;
+}
+
+const MICROS_PER_TICK = 10_000;
+
+/** Makes a cost, figure by figure. */
+export function costOf(figure: (name: keyof Cost) => number): Cost {
+  return {
+    cpuMicros: figure('cpuMicros'),
+    calls: figure('calls'),
+    wakeUps: figure('wakeUps'),
+    bytes: figure('bytes'),
+  };
+}
+
+/** What `more` costs beyond `less`, divided by `units`. */
+export function beyond(more: Cost, less: Cost, units = 1): Cost {
+  return costOf((name) => (more[name] - less[name]) / units);
+}
+
+/** What these processes have used since they started. */
+export function usedBy(pids: readonly number[]): Cost {
+  const costs = pids.map(usedByOne);
+  return costOf((name) => sum(costs.map((cost) => cost[name])));
+}
+
+function usedByOne(pid: number): Cost {
+  const read = (file: string): string => readFileSync(`/proc/${pid}/${file}`, 'utf8');
+  const field = (text: string, name: string): number =>
+    Number(new RegExp(`^${name}:\\s*(\\d+)`, 'm').exec(text)?.[1]);
+  // User and system time are the 12th and 13th field after the name of the process.
+  const ticks = read('stat')
+    .replace(/^.*\) /, '')
+    .split(' ')
+    .slice(11, 13);
+  const threads = readdirSync(`/proc/${pid}/task`).map((thread) => read(`task/${thread}/status`));
+  const io = read('io');
+  return {
+    cpuMicros: sum(ticks.map(Number)) * MICROS_PER_TICK,
+    calls: field(io, 'syscr') + field(io, 'syscw'),
+    wakeUps: sum(threads.map((status) => field(status, 'voluntary_ctxt_switches'))),
+    bytes: field(io, 'rchar') + field(io, 'wchar'),
+  };
+}
+
+const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
