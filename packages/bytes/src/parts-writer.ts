@@ -4,7 +4,7 @@ import { ByteWriter } from './byte-writer.ts';
 /** Numbers are written into slabs of this size, which are never reused. */
 const SLAB_BYTES = 16 * 1024;
 /** Bytes up to this length are copied: a part of its own costs more than the copy. */
-const COPIED_BYTES_MAX = 512;
+const COPIED_BYTES_MAX = 2_048;
 
 /**
  * Writes a list of parts, so that large entries reach a socket or a file without a copy. The

@@ -8,7 +8,7 @@
  * magic number, body length, frame number, body checksum, 4 unused bytes, and its own checksum.
  */
 
-import { ByteReader, ByteWriter, crc32 } from '@seriatim/bytes';
+import { ByteReader, ByteWriter, crc32, crc32OfImmutable } from '@seriatim/bytes';
 import type { ShardId } from '@seriatim/multiraft';
 import type { EntryType, Index, ReplicaId, Term } from '@seriatim/raft';
 
@@ -22,6 +22,7 @@ export const JOURNAL_VERSION = 1;
 const FILE_MAGIC = 0x4e524a53; // "SJRN"
 const FRAME_MAGIC = 0x4d415246; // "FRAM"
 const HEAD_BYTES = 44;
+const PADDING = Buffer.alloc(FRAME_ALIGNMENT);
 
 /** The head block of a file. */
 export interface JournalHead {
@@ -119,25 +120,27 @@ export function decodeHead(bytes: Uint8Array): JournalHead | string {
   );
 }
 
-/** Begins a frame: room for its header. */
-export function beginFrame(writer: ByteWriter): void {
-  writer.reset();
-  writer.zeros(FRAME_HEADER_BYTES);
+/** Bytes of a whole frame with a body of this length. */
+export function frameBytes(bodyBytes: number): number {
+  return aligned(FRAME_HEADER_BYTES + bodyBytes);
 }
 
-/**
- * Fills in a frame's header and pads the frame. Its body is what was written after
- * {@link beginFrame}.
- */
-export function endFrame(writer: ByteWriter, number: number, salt: number): Uint8Array {
-  const length = writer.length - FRAME_HEADER_BYTES;
-  const header = writer.view(0, FRAME_HEADER_BYTES);
-  header.writeUInt32LE(FRAME_MAGIC, 0);
-  header.writeUInt32LE(length, 4);
-  header.writeDoubleLE(number, 8);
-  header.writeUInt32LE(crc32(writer.view(FRAME_HEADER_BYTES), salt), 16);
-  header.writeUInt32LE(crc32(header.subarray(0, -4), salt), 24);
-  return writer.zeros(aligned(writer.length) - writer.length).view();
+/** Puts a header and padding around a body. The parts of the body must never change. */
+export function encodeFrame(
+  body: readonly Uint8Array[],
+  number: number,
+  salt: number,
+): readonly Uint8Array[] {
+  let length = 0;
+  let checksum = salt;
+  for (const part of body) {
+    length += part.length;
+    checksum = crc32OfImmutable(part, checksum);
+  }
+  const header = new ByteWriter(FRAME_HEADER_BYTES);
+  header.u32(FRAME_MAGIC).u32(length).f64(number).u32(checksum).u32(0);
+  header.u32(crc32(header.view(), salt));
+  return [header.bytes, ...body, PADDING.subarray(0, frameBytes(length) - FRAME_HEADER_BYTES - length)];
 }
 
 /** The header at `position`, or null if there is no undamaged one. */

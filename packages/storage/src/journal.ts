@@ -1,5 +1,5 @@
 import { join } from 'node:path/posix';
-import { ByteWriter } from '@seriatim/bytes';
+import { PartsWriter } from '@seriatim/bytes';
 import type { Clock, ShardId, ShardWrite } from '@seriatim/multiraft';
 import type { Entry, Index, Term } from '@seriatim/raft';
 import type { StorageConfig } from './config.ts';
@@ -11,14 +11,7 @@ import {
   unlinkIfThere,
   type WritableJournalFile,
 } from './journal-file.ts';
-import {
-  aligned,
-  beginFrame,
-  endFrame,
-  FRAME_ALIGNMENT,
-  FRAME_HEADER_BYTES,
-  type JournalShardState,
-} from './journal-format.ts';
+import { encodeFrame, FRAME_ALIGNMENT, frameBytes, type JournalShardState } from './journal-format.ts';
 import { JournalLedger, noteExtents } from './journal-ledger.ts';
 import { journalFileName } from './journal-scan.ts';
 import type { FileSystem } from './ports.ts';
@@ -54,15 +47,12 @@ export interface JournalStatistics {
   readonly lastFlushMilliseconds: number;
 }
 
-const FRAME_BYTES_KEPT = 16 * 1024 * 1024;
-
 /**
  * The journal of a node: one sequence of files for all its shards. New writes gather in memory
  * during a flush. Each flush is one frame and one durable write. Frame N+1 is written only
  * after frame N is durable.
  *
- * The data is copied once, when it is put into the frame. The journal never retries: it stops at
- * the first failure.
+ * Large entries are not copied. The journal never retries: it stops at the first failure.
  */
 export class Journal {
   readonly #options: JournalOptions;
@@ -72,8 +62,7 @@ export class Journal {
   #coming: Promise<WritableJournalFile> | null = null;
   #nextFrame: number;
   #nextFile: number;
-  #filling: ByteWriter = new ByteWriter(64 * 1024);
-  #spare: ByteWriter = new ByteWriter(64 * 1024);
+  readonly #filling = new PartsWriter();
   #waiting: (() => void)[] = [];
   #state: 'idle' | 'scheduled' | 'flushing' | 'failed' | 'closed' = 'idle';
   #cancelProof: (() => void) | null = null;
@@ -89,7 +78,6 @@ export class Journal {
     this.#nextFrame = options.nextFrame;
     this.#nextFile = options.nextFile;
     this.#ledger = new JournalLedger(options.shards);
-    beginFrame(this.#filling);
     for (const { shard, ...reset } of options.resets) this.#ledger.encodeReset(this.#filling, shard, reset);
   }
 
@@ -207,7 +195,8 @@ export class Journal {
     this.#waiting.push(durable);
     if (this.#state !== 'idle') return;
     this.#state = 'scheduled';
-    this.#options.clock.soon(() => void this.#flush(false));
+    // The host hands over the writes of all shards in one step, so there is nothing to wait for.
+    void Promise.resolve().then(() => this.#flush(false));
   }
 
   #isOver(): boolean {
@@ -247,23 +236,22 @@ export class Journal {
     const waiting = this.#waiting;
     const touched = this.#ledger.takeTouched();
     const before = this.#current;
-    const switching = newFile || before === null || this.#isFull(before, frame.length);
+    const switching = newFile || before === null || this.#isFull(before, frame.totalBytes);
     if (switching) this.#ledger.encodeShards(frame);
-    this.#filling = this.#spare;
+    const bytes = frameBytes(frame.totalBytes);
+    const body = frame.take();
     this.#waiting = [];
-    beginFrame(this.#filling);
     const file = switching ? await this.#takeFile() : before;
     const started = this.#options.clock.now();
     const number = this.#nextFrame++;
-    const bytes = endFrame(frame, number, file.salt);
-    await file.durable.write(file.extent.bytes, [bytes]);
+    const parts = encodeFrame(body, number, file.salt);
+    await file.durable.write(file.extent.bytes, parts);
     this.#flushedAt = this.#options.clock.now();
     this.#lastFlushMilliseconds = this.#flushedAt - started;
     this.#options.onSync?.(this.#lastFlushMilliseconds);
     this.#flushes++;
-    this.#bytes += bytes.length;
-    file.extent.bytes += bytes.length;
-    this.#spare = frame.bytes.length > FRAME_BYTES_KEPT ? new ByteWriter(64 * 1024) : frame;
+    this.#bytes += bytes;
+    file.extent.bytes += bytes;
     noteExtents(this.#extents, file.extent, touched);
     if (switching) await this.#trimBefore(before);
     this.#prepareAhead(file);
@@ -276,8 +264,8 @@ export class Journal {
    * truncated to its used length is shorter than at its creation, unless a single frame was larger
    * than the file.
    */
-  #isFull(file: WritableJournalFile, frameBytes: number): boolean {
-    const end = file.extent.bytes + aligned(frameBytes);
+  #isFull(file: WritableJournalFile, bodyBytes: number): boolean {
+    const end = file.extent.bytes + frameBytes(bodyBytes);
     return end + FRAME_ALIGNMENT > this.#options.config.journalFileBytes;
   }
 
@@ -348,10 +336,8 @@ export class Journal {
     const file = this.#current;
     if (this.#state !== 'idle' || file === null) return;
     this.#state = 'flushing';
-    const empty = new ByteWriter(FRAME_HEADER_BYTES);
-    beginFrame(empty);
-    const bytes = endFrame(empty, this.#nextFrame, file.salt);
-    await this.#guard(() => file.handle.write(file.extent.bytes, [bytes]));
+    const parts = encodeFrame([], this.#nextFrame, file.salt);
+    await this.#guard(() => file.handle.write(file.extent.bytes, parts));
     if (this.#isOver()) return;
     this.#state = 'idle';
     if (this.#waiting.length > 0) void this.#flush(false);

@@ -123,11 +123,17 @@ function writeAll(
   parts: readonly Uint8Array[],
   done: (error: Error | null) => void,
 ): void {
-  writev(descriptor, parts.slice(0, PARTS_MAX), position, (error, written) => {
-    const left = error === null ? withoutFirst(parts, written) : [];
-    if (left.length === 0) done(error);
-    else writeAll(descriptor, position + written, left, done);
-  });
+  // In a durable file each system call waits for the disk, so a copy is better than several calls.
+  writev(
+    descriptor,
+    parts.length > PARTS_MAX ? [Buffer.concat(parts)] : parts,
+    position,
+    (error, written) => {
+      const left = error === null ? withoutFirst(parts, written) : [];
+      if (left.length === 0) done(error);
+      else writeAll(descriptor, position + written, left, done);
+    },
+  );
 }
 
 /** Returns `parts` without their first `bytes` bytes. */

@@ -4,7 +4,7 @@
  * checksums, seeded by the shard.
  */
 
-import { ByteReader, ByteWriter, crc32 } from '@seriatim/bytes';
+import { ByteReader, ByteWriter, crc32, crc32OfImmutable } from '@seriatim/bytes';
 import { type EntryDescription, ownBytes, type ShardId } from '@seriatim/multiraft';
 import type { Entry, EntryType, Index, Term } from '@seriatim/raft';
 
@@ -87,7 +87,7 @@ export function encodeSegmentRecord(
     .f64(entry.term)
     .f64(description?.offset ?? 0)
     .f64(description?.timestamp ?? 0);
-  writer.u32(crc32(entry.data, shard)).u32(0);
+  writer.u32(crc32OfImmutable(entry.data, shard)).u32(0);
   for (const group of groups) writer.u32(group);
   const checksum = headerChecksum(writer.view(start), groups.length, shard);
   writer.bytes.writeUInt32LE(checksum, start + RECORD_HEADER_BYTES - 4);

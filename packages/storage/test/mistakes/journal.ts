@@ -48,7 +48,7 @@ export const journalMistakes: readonly Mistake[] = [
       expect(indexes(shard.entries)).toEqual([1, 2, 3]);
     },
     mutants: [
-      { file: 'journal.ts', find: '    await file.handle.sync();\n', replace: '' },
+      { file: 'journal.ts', find: 'file.durable.write(', replace: 'file.handle.write(' },
       { file: 'journal-file.ts', find: '  await files.syncDirectory(directory);\n', replace: '' },
     ],
   },
@@ -114,8 +114,8 @@ export const journalMistakes: readonly Mistake[] = [
     mutants: [
       {
         file: 'journal.ts',
-        find: 'endFrame(empty, this.#nextFrame, ',
-        replace: 'endFrame(empty, this.#nextFrame++, ',
+        find: 'encodeFrame([], this.#nextFrame, ',
+        replace: 'encodeFrame([], this.#nextFrame++, ',
       },
     ],
   },
@@ -222,9 +222,9 @@ export const journalMistakes: readonly Mistake[] = [
     mutants: [
       {
         file: 'journal.ts',
-        find: '    await file.handle.write(file.extent.bytes, [bytes]);\n',
+        find: '    await file.durable.write(file.extent.bytes, parts);\n',
         replace:
-          '    if (switching) await before?.handle.truncate(before.extent.bytes);\n    await file.handle.write(file.extent.bytes, [bytes]);\n',
+          '    if (switching) await before?.handle.truncate(before.extent.bytes);\n    await file.durable.write(file.extent.bytes, parts);\n',
       },
     ],
   },

@@ -1,0 +1,69 @@
+import { expect, test } from 'vitest';
+import { messagesOf, setUp } from './producer-setup.ts';
+
+/** Ten known groups of one partition. `send` sends one message and lets a millisecond pass. */
+async function withLatency(milliseconds: number, options: Parameters<typeof setUp>[0] = {}) {
+  const { clock, broker, transport, producer } = setUp({ partitions: 1, ...options });
+  await clock.until(producer.sendOrderedMessages('t', messagesOf(10, 10)));
+  broker.requests.length = 0;
+  transport.latency = () => milliseconds;
+  const message = (group: number, bytes: number) => ({ group: `g${group}`, value: Buffer.alloc(bytes) });
+  const send = (group: number, bytes: number): Promise<void> => {
+    void producer.send('t', message(group, bytes));
+    return clock.pass(1);
+  };
+  return { clock, broker, transport, producer, message, send };
+}
+
+test.each([
+  ['a small request delays no message', 100, [1, 1, 1, 1]],
+  ['messages gather while a large request is in flight', 20_000, [1, 3]],
+])('%s', async (_, bytes, requests) => {
+  const { clock, broker, producer, send } = await withLatency(20);
+  const start = clock.now();
+  await send(0, bytes);
+  for (const group of [1, 2, 3]) await send(group, 10);
+  await clock.until(producer.flush());
+  expect(broker.requests.map(({ walked }) => walked.count)).toEqual(requests);
+  expect(clock.now() - start).toBeLessThan(100);
+});
+
+test('messages wait for a large request for at most 250 ms', async () => {
+  const { clock, transport, send } = await withLatency(3_000);
+  await send(0, 20_000);
+  await send(1, 10);
+  await clock.pass(240);
+  expect(transport.inFlight).toBe(1);
+  await clock.pass(15);
+  expect(transport.inFlight).toBe(2);
+});
+
+test('a backlog leaves in several requests at once', async () => {
+  const { clock, transport, producer, message } = await withLatency(20, { requestBytesTarget: 20_000 });
+  await clock.until(
+    producer.send(
+      't',
+      [0, 1, 2].map((group) => message(group, 20_000)),
+    ),
+  );
+  expect(transport.inFlightMax).toBe(3);
+});
+
+test('a producer finds the winner of a quick election at once, and asks rarely in a long one', async () => {
+  const { clock, broker, producer, send } = await withLatency(1);
+  const partition = broker.partition('t', 0);
+  for (const election of [150, 200, 250]) {
+    partition.leader = -1;
+    await send(0, 10);
+    await clock.pass(election);
+    partition.leader = 0;
+    await clock.pass(50);
+    expect(producer.pendingMessages).toBe(0);
+  }
+  partition.leader = -1;
+  await send(0, 10);
+  await clock.pass(1_000);
+  broker.requests.length = 0;
+  await clock.pass(1_000);
+  expect(broker.requests.length).toBeLessThanOrEqual(10);
+});
