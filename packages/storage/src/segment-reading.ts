@@ -107,7 +107,8 @@ async function readByOffset(shard: ShardSegments, offset: number, bytesMax: numb
     bytes += record.entry.data.length;
     if (records.length > 0 && bytes > bytesMax) return false;
     records.push(record);
-    return bytes < bytesMax;
+    // Stop if another record of this size would not fit: it would be read and checked in vain.
+    return bytes + record.entry.data.length <= bytesMax;
   });
   return records.length > 0 ? found(records) : notRead(shard, segment, firstOffset(shard));
 }

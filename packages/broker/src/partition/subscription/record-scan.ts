@@ -15,6 +15,8 @@ import { FLAG_SUSPECT } from './subscription-rows.ts';
 const RETRY_MILLISECONDS = 100;
 /** Bytes of the memory tail that one step looks at. */
 const STEP_BYTES = 256 * 1024;
+/** Each read from disk opens and closes a file, so the scan reads for several deliveries. */
+const DELIVERIES_PER_SCAN_READ = 4;
 
 /** What reading needs. */
 export interface RecordScanOptions {
@@ -153,7 +155,8 @@ export class RecordScan {
   /** Returns null if the records can't be read now. */
   #read(offset: number, key: number): Promise<EntriesFound | null> {
     const { groups, log } = this.#options;
-    return log.read(offset, groups.options.limits.deliveryBytesMax, key).catch(() => null);
+    const deliveries = key === EVERY_GROUP ? DELIVERIES_PER_SCAN_READ : 1;
+    return log.read(offset, deliveries * groups.options.limits.deliveryBytesMax, key).catch(() => null);
   }
 
   #pause(): Promise<void> {
