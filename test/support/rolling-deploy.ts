@@ -15,9 +15,10 @@ const SUBSCRIPTION = 'booking';
 const program = join(repository, 'test', 'support', 'worker-process.mjs');
 /**
  * Workers yield the CPU to the nodes, as if the nodes had their own machines. With equal shares, 55
- * workers leave a node so little time that it loses its leaderships.
+ * workers leave a node so little time that it loses its leaderships. With 9, all workers together
+ * weigh about as much as seven normal processes. With much more, the workers starve instead.
  */
-const WORKER_NICENESS = '15';
+const WORKER_NICENESS = '9';
 
 /** Size of a deploy. */
 export interface DeployOptions {

@@ -1,4 +1,5 @@
 import { EventEmitter, once } from 'node:events';
+import { setTimeout as pause } from 'node:timers/promises';
 import type { Cluster, ConsumedMessage, Consumer, SubscriptionAdmin } from '@seriatim/client';
 import { DeliveredOrder } from './bench-check.ts';
 import type { Load } from './bench-load.ts';
@@ -107,7 +108,7 @@ export class ConsumeCheck {
    * to the delivery of each message, if the load has a fixed rate.
    */
   async takeUpTo(messages: number): Promise<Float64Array> {
-    const { client, load, cluster, timeoutMilliseconds } = this.#options;
+    const { client, load, cluster, timeoutMilliseconds, stallMilliseconds } = this.#options;
     const admin = new client.Admin({ cluster });
     const { partitions } = await admin.describeTopic(load.shape.topic, { timeoutMilliseconds });
     this.#ends = partitions.map(({ highWatermark }) => highWatermark);
@@ -115,6 +116,9 @@ export class ConsumeCheck {
       const watch = this.#watch();
       this.#beginRound(messages);
       await Promise.race([once(this.#rounds, 'end'), this.#taken]).finally(() => clearInterval(watch));
+      // The nodes store the acknowledgements and use the new credit. That belongs to this round.
+      if (!this.#stalled)
+        await Promise.race([this.#consumer.flush(), pause(stallMilliseconds, null, { ref: false })]);
     }
     return Float64Array.from(this.#latencies.splice(0));
   }

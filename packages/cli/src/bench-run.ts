@@ -144,7 +144,7 @@ export class BenchRun {
       }
       const endToEnd = await this.#check?.takeUpTo(end);
       if (isMeasured && endToEnd !== undefined)
-        this.#consumed.push({ ...figures, latencyMs: percentiles(endToEnd) });
+        this.#consumed.push({ ...figuresOf(endToEnd.length), latencyMs: percentiles(endToEnd) });
       sent = end;
     }
     return sent;

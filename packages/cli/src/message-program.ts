@@ -83,6 +83,9 @@ function addBench(root: Command, leaf: Leaf, terminal: Terminal, failed: (ok: bo
       'with --consume: give up after this time without a message (default: 60s)',
       duration,
     )
-    .option('--compare <directory>', 'measure this clone and another one in turns; each gets a new cluster')
+    .option(
+      '--compare <directory>',
+      'measure this clone and another one in turns; each gets a new cluster in $TMPDIR',
+    )
     .action(async (options) => failed(await (await import('./bench-command.ts')).bench(terminal, options)));
 }

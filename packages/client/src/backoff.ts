@@ -37,9 +37,15 @@ export class Backoff {
 
   /** Notes a failure and gives the pause before the next attempt. */
   failed(): number {
+    const pause = this.pause();
+    this.#failures++;
+    return pause;
+  }
+
+  /** Gives a pause without making the next one longer. */
+  pause(): number {
     const { firstMilliseconds, maxMilliseconds } = this.#config;
     const step = Math.min(maxMilliseconds, firstMilliseconds * 2 ** Math.min(this.#failures, 30));
-    this.#failures++;
     return step * (0.5 + this.#clock.random() / 2);
   }
 }

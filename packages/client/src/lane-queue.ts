@@ -20,11 +20,8 @@ export class LaneQueue {
   #failingSince = 0;
   /** Nothing is sent before this time; monotonic milliseconds. */
   pausedUntil = 0;
-  /**
-   * While a large request is in flight, messages gather for the next one until this time. Its
-   * answer ends the wait.
-   */
-  gathersUntil = 0;
+  /** Messages gather until this request has ended, but no longer than `until`. */
+  gathering: { readonly request: object; readonly until: number } | null = null;
   /** Number of requests in flight. After a failure, the next request waits until it is 0. */
   inFlight = 0;
   refusal: RunRefusal | null = null;
@@ -47,7 +44,7 @@ export class LaneQueue {
 
   /** When the pause and the gathering are over; monotonic milliseconds. */
   get opensAt(): number {
-    return Math.max(this.pausedUntil, this.gathersUntil);
+    return Math.max(this.pausedUntil, this.gathering?.until ?? 0);
   }
 
   push(lane: Lane): void {
@@ -82,10 +79,10 @@ export class LaneQueue {
     const now = this.#clock.now();
     if (this.refusal === null) this.#failingSince = now;
     this.refusal = refusal;
-    if (ELECTION_CODES.has(refusal.code) && now - this.#failingSince < ELECTION_MILLISECONDS)
-      this.#backoff.succeeded();
     // Requests that were in flight together fail together, which counts as one failure.
-    if (this.pausedUntil <= now) this.pausedUntil = now + this.#backoff.failed();
+    if (this.pausedUntil > now) return;
+    const isElection = ELECTION_CODES.has(refusal.code) && now - this.#failingSince < ELECTION_MILLISECONDS;
+    this.pausedUntil = now + (isElection ? this.#backoff.pause() : this.#backoff.failed());
   }
 }
 

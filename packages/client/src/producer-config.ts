@@ -29,14 +29,14 @@ export interface ProducerConfig {
   readonly lingerBytesMax: number;
   /**
    * A request is sent when it has about this many bytes of messages, or when nothing more is ready.
-   * Default: 1,048,576.
+   * Keep it well below the brokers' `requestBytesMax`. Default: 524,288.
    */
   readonly requestBytesTarget: number;
   /** Maximum number of messages in one request. Default: 16,384. */
   readonly requestMessagesMax: number;
   /** Maximum number of requests in flight to one node. Default: 4. */
   readonly requestsPerNodeMax: number;
-  /** Maximum bytes of requests in flight to all nodes. Default: 16,777,216. */
+  /** Maximum bytes of requests in flight to all nodes. Default: 8,388,608. */
   readonly inFlightBytesMax: number;
   /**
    * Timeout of one attempt. After it the run is sent again, perhaps to another node.
@@ -80,10 +80,10 @@ export const DEFAULT_PRODUCER_CONFIG: ProducerConfig = Object.freeze({
   lingerMilliseconds: 0,
   lingerMessagesMax: 8_192,
   lingerBytesMax: 256 * 1024,
-  requestBytesTarget: 1024 * 1024,
+  requestBytesTarget: 512 * 1024,
   requestMessagesMax: 16_384,
   requestsPerNodeMax: 4,
-  inFlightBytesMax: 16 * 1024 * 1024,
+  inFlightBytesMax: 8 * 1024 * 1024,
   attemptTimeoutMilliseconds: 10_000,
   lanesMax: 1_000_000,
   pendingMessagesMax: 1_000_000,

@@ -337,7 +337,7 @@ export class OrderedProducer {
 /** Says what is wrong with the name of a group; null if it is valid. */
 function groupProblem(group: string | undefined, bytesMax: number): string | null {
   if (typeof group !== 'string' || group === '') return 'is empty or no string';
-  // A unit of a string takes at most three bytes, so most names need no counting.
+  // A UTF-16 code unit takes at most three bytes, so most names need no counting.
   const bytes = group.length * 3 > bytesMax ? Buffer.byteLength(group) : 0;
   if (bytes > bytesMax) return `has ${bytes} bytes (limit ${bytesMax})`;
   // UTF-8 replaces half a surrogate pair. Two different names could then become the same group.

@@ -17,7 +17,7 @@ const SPARE_WRITERS = 16;
  * of a partition, the next ones wait for its answer: few large requests cost much less than many
  * small ones. Smaller requests delay nothing.
  */
-const LARGE_REQUEST_BYTES = 16 * 1024;
+const LARGE_REQUEST = { bytes: 16 * 1024, messages: 32 };
 /** Longest wait for that answer. Another partition of the same request may have no quorum. */
 const GATHER_MILLISECONDS_MAX = 250;
 
@@ -65,10 +65,14 @@ export class RequestFormer {
   }
 
   /** Notes that a request has ended. If `reusable`, its memory serves the next requests. */
-  done({ link, queues, bytes, writer }: BuiltRequest, reusable: boolean): void {
+  done(request: BuiltRequest, reusable: boolean): void {
+    const { link, queues, bytes, writer } = request;
     this.#bytesInFlight -= bytes.length;
     this.#requests.set(link, (this.#requests.get(link) ?? 1) - 1);
-    for (const queue of queues) if (--queue.inFlight === 0) queue.gathersUntil = 0;
+    for (const queue of queues) {
+      queue.inFlight--;
+      if (queue.gathering?.request === request) queue.gathering = null;
+    }
     // After a failure grpc-js may still hold the bytes.
     if (reusable && this.#writers.length < SPARE_WRITERS) this.#writers.push(writer);
   }
@@ -109,7 +113,7 @@ export class RequestFormer {
     const underWay = this.#requests.get(link) ?? 0;
     if (!link.usable || underWay >= requestsPerNodeMax) return null;
     if (this.#bytesInFlight > 0 && this.#bytesInFlight + requestBytesTarget > inFlightBytesMax) return null;
-    const writer = this.#writers.pop() ?? new WireWriter(LARGE_REQUEST_BYTES);
+    const writer = this.#writers.pop() ?? new WireWriter(LARGE_REQUEST.bytes);
     const now = this.#cluster.clock.now();
     const builder = new RequestBuilder(this.#config, writer, now);
     const together =
@@ -124,10 +128,10 @@ export class RequestFormer {
     const request = builder.build(topic, link, used);
     this.#bytesInFlight += request.bytes.length;
     this.#requests.set(link, underWay + 1);
-    const isLarge = request.bytes.length >= LARGE_REQUEST_BYTES;
+    const isLarge = request.bytes.length >= LARGE_REQUEST.bytes && request.messages >= LARGE_REQUEST.messages;
     for (const one of used) {
       one.inFlight++;
-      if (isLarge && one.empty) one.gathersUntil = now + GATHER_MILLISECONDS_MAX;
+      if (isLarge && one.empty) one.gathering = { request, until: now + GATHER_MILLISECONDS_MAX };
     }
     return request;
   }

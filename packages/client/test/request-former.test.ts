@@ -1,27 +1,28 @@
 import { expect, test } from 'vitest';
 import { messagesOf, setUp } from './producer-setup.ts';
 
-/** Ten known groups of one partition. `send` sends one message and lets a millisecond pass. */
+/** Ten known groups of one partition. `send` sends to a group and lets a millisecond pass. */
 async function withLatency(milliseconds: number, options: Parameters<typeof setUp>[0] = {}) {
   const { clock, broker, transport, producer } = setUp({ partitions: 1, ...options });
   await clock.until(producer.sendOrderedMessages('t', messagesOf(10, 10)));
   broker.requests.length = 0;
   transport.latency = () => milliseconds;
   const message = (group: number, bytes: number) => ({ group: `g${group}`, value: Buffer.alloc(bytes) });
-  const send = (group: number, bytes: number): Promise<void> => {
-    void producer.send('t', message(group, bytes));
+  const send = (group: number, bytes: number, count = 1): Promise<void> => {
+    void producer.send('t', new Array(count).fill(message(group, bytes)));
     return clock.pass(1);
   };
   return { clock, broker, transport, producer, message, send };
 }
 
 test.each([
-  ['a small request delays no message', 100, [1, 1, 1, 1]],
-  ['messages gather while a large request is in flight', 20_000, [1, 3]],
+  ['a small request delays no message', 100, [40, 1, 1, 1]],
+  ['one large message delays no other one', 20_000, [1, 1, 1, 1]],
+  ['messages gather while a large request is in flight', 500, [40, 3]],
 ])('%s', async (_, bytes, requests) => {
   const { clock, broker, producer, send } = await withLatency(20);
   const start = clock.now();
-  await send(0, bytes);
+  await send(0, bytes, requests[0]);
   for (const group of [1, 2, 3]) await send(group, 10);
   await clock.until(producer.flush());
   expect(broker.requests.map(({ walked }) => walked.count)).toEqual(requests);
@@ -30,7 +31,7 @@ test.each([
 
 test('messages wait for a large request for at most 250 ms', async () => {
   const { clock, transport, send } = await withLatency(3_000);
-  await send(0, 20_000);
+  await send(0, 500, 40);
   await send(1, 10);
   await clock.pass(240);
   expect(transport.inFlight).toBe(1);
@@ -38,12 +39,22 @@ test('messages wait for a large request for at most 250 ms', async () => {
   expect(transport.inFlight).toBe(2);
 });
 
+test('an older request that hangs does not prolong the gathering', async () => {
+  const { clock, transport, producer, send } = await withLatency(3_000);
+  await send(0, 10);
+  transport.latency = () => 5;
+  await send(1, 500, 40);
+  await send(2, 10);
+  await clock.pass(50);
+  expect(producer.pendingMessages).toBe(1);
+});
+
 test('a backlog leaves in several requests at once', async () => {
   const { clock, transport, producer, message } = await withLatency(20, { requestBytesTarget: 20_000 });
   await clock.until(
     producer.send(
       't',
-      [0, 1, 2].map((group) => message(group, 20_000)),
+      [0, 1, 2].flatMap((group) => new Array(39).fill(message(group, 500))),
     ),
   );
   expect(transport.inFlightMax).toBe(3);

@@ -1,4 +1,4 @@
-/** Messages on their way out: gathered over a turn into one frame per node and channel. */
+/** Messages on their way out: gathered over a turn into few frames per node and channel. */
 
 import { PartsWriter } from '@seriatim/bytes';
 import type { Message } from '@seriatim/raft';

@@ -12,12 +12,12 @@ const DEFERRED_ENTRIES_MAX = 32;
 
 /** True if the member's next entries may wait. */
 export function isDeferred({ log, config }: Core, leading: Leading, progress: Progress): boolean {
-  const { spare, state, replica, next, dueTo } = progress;
+  const { spare, state, replica, next, sendUpTo } = progress;
   if (!spare || state !== 'replicate' || replica === leading.transferee) {
     return false;
   }
   const areFew = next >= log.cacheFirst && log.last - next < DEFERRED_ENTRIES_MAX;
-  return next > dueTo && areFew && log.bytes(next, log.last) < config.deferredBytesMax;
+  return next > sendUpTo && areFew && log.bytes(next, log.last) < config.deferredBytesMax;
 }
 
 /** Call it when a member's match has risen, before the commit index follows. */
@@ -40,7 +40,7 @@ export function tickDeferral(core: Core, leading: Leading): void {
   }
   for (const progress of leading.progress.values()) {
     leading.sendDue ||= progress.spare && progress.next <= last;
-    progress.dueTo = last;
+    progress.sendUpTo = last;
     progress.spare &&= !races;
   }
 }

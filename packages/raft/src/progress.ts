@@ -44,7 +44,7 @@ export class Progress {
   /** The quorum did not need the member's last answer, so its entries may wait. */
   spare = false;
   /** Entries up to this index must not wait, even if the member is spare. */
-  dueTo: Index = ZERO_INDEX;
+  sendUpTo: Index = ZERO_INDEX;
   /** Highest commit index that the member was told. */
   commitTold: Index = ZERO_INDEX;
   /**

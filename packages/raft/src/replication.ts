@@ -10,8 +10,8 @@ import { continueTransfer } from './transfer.ts';
 import type { AppendResponse, EntriesWanted, Entry, HeartbeatResponse, Index, Term } from './types.ts';
 
 /**
- * The leader's side of AppendEntries (paper 5.3). Sends as much as the limits allow. It is called
- * once per Ready, so that several proposals share an append.
+ * The leader's side of AppendEntries (paper 5.3). Sends as much as the limits allow, except to
+ * spare members. It is called once per Ready, so that several proposals share an append.
  */
 export function replicate(core: Core, leading: Leading): void {
   leading.sendDue = false;
@@ -64,7 +64,7 @@ export function handleHeartbeatResponse(
 ): void {
   progress.heardAt = core.now;
   progress.declines = message.declines;
-  progress.dueTo = core.log.last;
+  progress.sendUpTo = core.log.last;
   leading.sendDue = true;
   if (message.round > progress.probeRound) {
     progress.waiting = false;

@@ -55,7 +55,7 @@ class NodeFile implements OpenFile {
     this.#handle = handle;
   }
 
-  /** Every flush writes. The callback form of `writev` costs much less than the handle's method. */
+  /** The callback form of `writev` costs much less than the handle's method. */
   write(position: number, parts: readonly Uint8Array[]): Promise<void> {
     this.#lastWrite = new Promise((resolve, reject) => {
       const { fd } = this.#handle;

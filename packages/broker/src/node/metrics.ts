@@ -64,7 +64,7 @@ export class NodeMetrics {
     });
     this.#fsync = new Histogram({
       name: 'seriatim_fsync_duration_seconds',
-      help: 'Time of one fdatasync of the journal.',
+      help: 'Time of one durable write of the journal.',
       buckets: [0.0005, 0.001, 0.002, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 5],
       registers: [this.#registry],
     });

@@ -303,7 +303,7 @@ export class UncommittedProgress {
     if (fate.type !== 'applied') return;
     for (const { consumer, number, rows } of flight) consumer.answered(number, rows);
     this.onApplied();
-    // Without a timer, the changes have waited for this command's place.
+    // If no timer is set, the limit of commands in flight has held these changes back.
     if (this.#wait === null && (this.#changed || this.#unanswered.size > 0)) this.flush();
   }
 }
