@@ -50,7 +50,7 @@ test('an older request that hangs does not prolong the gathering', async () => {
 });
 
 test('a backlog leaves in several requests at once', async () => {
-  const { clock, transport, producer, message } = await withLatency(20, { requestBytesTarget: 20_000 });
+  const { clock, transport, producer, message } = await withLatency(20, { requestMessagesMax: 39 });
   await clock.until(
     producer.send(
       't',
