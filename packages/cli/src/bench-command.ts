@@ -4,12 +4,16 @@ import { isSound, writeComparison, writeReport } from './bench-report.ts';
 import { type BenchOptions, BenchRun } from './bench-run.ts';
 import { note, type Terminal, writeJson } from './terminal.ts';
 import { UsageError } from './usage.ts';
+import { count } from './words.ts';
 
 /** `bench`. Returns true if everything was acknowledged and came back in order. */
 export async function bench(terminal: Terminal, options: BenchOptions): Promise<boolean> {
   requireConsume(options);
   const { messages, size, groups, compare, json } = options;
-  note(terminal, `${messages} messages of ${size} bytes in ${groups} groups; a quarter is the warm-up`);
+  note(
+    terminal,
+    `${count(messages, 'message')} of ${size} bytes in ${count(groups, 'group')}; a quarter is the warm-up`,
+  );
   if (compare === undefined) {
     const report = await new BenchRun({ terminal, options, client, awaitTurn: async () => {} }).measure();
     await (json ? writeJson(terminal, report) : writeReport(terminal, report));

@@ -15,6 +15,7 @@ import { clusterOf } from './clients.ts';
 import { cpuSecondsBetween, usageOf } from './node-usage.ts';
 import { note, Progress, type Terminal } from './terminal.ts';
 import type { CommonOptions } from './usage.ts';
+import { count } from './words.ts';
 
 /** Options of `bench`. */
 export interface BenchOptions extends CommonOptions {
@@ -77,9 +78,12 @@ export class BenchRun {
     this.#load = new Load({ ...options, topic, rate, followed: consume === true && rate !== undefined });
   }
 
-  /** Call it once. It removes what it has created, also after a failure. */
+  /** Call it once. It removes what it has created, also after a failure or Ctrl-C. */
   measure(): Promise<Report> {
-    return this.#measure().finally(() => this.#cleanUp());
+    let cleaned: Promise<void> | undefined;
+    const cleanUp = (): Promise<void> => (cleaned ??= this.#cleanUp());
+    const cancel = this.#run.terminal.onInterrupt?.(() => void cleanUp().finally(() => process.exit(1)));
+    return this.#measure().finally(cleanUp).finally(cancel);
   }
 
   async #measure(): Promise<Report> {
@@ -121,7 +125,9 @@ export class BenchRun {
     this.#nodes = (await this.#admin.describeCluster({ timeoutMilliseconds })).nodes;
     const { topic, partitions: found } = await this.#admin.describeTopic(name, { timeoutMilliseconds });
     const rate = Math.round(await this.#load.createGroups(this.#producer, this.#progress));
-    this.#note(`${found.length} partitions, ${topic?.replicas} replicas; new groups: ${rate} groups/s`);
+    this.#note(
+      `${count(found.length, 'partition')}, ${count(topic?.replicas ?? 0, 'replica')}; new groups, one message each: ${rate}/s`,
+    );
     if (followed) await this.#subscribe('latest');
     return found.map(({ highWatermark }) => highWatermark);
   }
@@ -162,6 +168,8 @@ export class BenchRun {
     // A consumer that followed the producer began after the first message of each group.
     const { stall, ...counts } = await check.finish(followed ? stored - groups : stored);
     if (stall !== '') this.#note(`error: ${stall}`);
+    else if (this.#consumed.length === 0)
+      this.#note('too few messages to measure consuming; raise --messages');
     return { ...consumeFigures(this.#consumed, followed), ...counts };
   }
 
@@ -207,7 +215,9 @@ export class BenchRun {
       .catch(() => this.#note(`subscription ${check.subscription} of ${topic} could not be deleted`));
     if (this.#run.options.topic === undefined) {
       const deleted = this.#admin.deleteTopic(topic, { timeoutMilliseconds: 5000 });
-      await deleted.catch(() => this.#note(`topic ${topic} could not be deleted`));
+      await deleted.catch(({ code }) => {
+        if (code !== 'UNKNOWN_TOPIC') this.#note(`topic ${topic} could not be deleted, if it exists`);
+      });
     }
     this.#cluster.close();
   }

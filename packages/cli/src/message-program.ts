@@ -67,7 +67,12 @@ function addBench(root: Command, leaf: Leaf, terminal: Terminal, failed: (ok: bo
       32_768,
     )
     .option('--size <bytes>', 'bytes of each value, at least 12', wholeNumber(12, 1_000_000), 100)
-    .option('--groups <n>', 'message groups', wholeNumber(1, 10_000_000), 10_000)
+    .option(
+      '--groups <n>',
+      'message groups; each gets one extra message first',
+      wholeNumber(1, 10_000_000),
+      10_000,
+    )
     .option('--partitions <n>', 'partitions of the topic, if it does not exist', wholeNumber(1), 8)
     .option('--replicas <n>', 'replicas of the topic, if it does not exist', wholeNumber(1), 3)
     .option('--topic <topic>', 'topic to use; default: a new one, which is deleted afterwards')
