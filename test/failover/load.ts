@@ -16,11 +16,17 @@ export class Load {
   readonly #lanes: Promise<void>[];
   #stopped = false;
 
-  /** `messages`: in one send. */
-  constructor(producer: OrderedProducer, topic: string, groups: readonly string[], messages = 1) {
+  /** `messages`: in one send. `restMilliseconds`: between two sends to a group. */
+  constructor(
+    producer: OrderedProducer,
+    topic: string,
+    groups: readonly string[],
+    messages = 1,
+    restMilliseconds = 0,
+  ) {
     this.#producer = producer;
     this.#topic = topic;
-    this.#lanes = groups.map((group) => this.#send(group, messages));
+    this.#lanes = groups.map((group) => this.#send(group, messages, restMilliseconds));
   }
 
   /** Stops and waits for what is under way. */
@@ -64,7 +70,7 @@ export class Load {
     return longest;
   }
 
-  async #send(group: string, messages: number): Promise<void> {
+  async #send(group: string, messages: number, restMilliseconds: number): Promise<void> {
     const receipts: Receipt[] = [];
     this.receipts.set(group, receipts);
     for (let round = 0; !this.#stopped; ) {
@@ -78,6 +84,7 @@ export class Load {
           this.acknowledgedAt.set(receipt.partition, times);
           times.push(now);
         }
+        if (restMilliseconds > 0) await pause(restMilliseconds);
       } catch (error) {
         // The lane ends: what follows a failed message would not be in its order.
         this.failures.push(`${group}: ${error instanceof Error ? error.message : error}`);

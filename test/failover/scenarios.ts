@@ -141,7 +141,8 @@ export function frozen(): Promise<Outcome> {
  */
 export function pauses(kills: number): Promise<Outcome> {
   return onStage({ nodes: 3, partitions: 8, replicas: 3, proxied: false }, async ({ cluster, producer }) => {
-    const load = new Load(producer, TOPIC, groupNames(100));
+    // The rests keep the history small enough for the check at the end.
+    const load = new Load(producer, TOPIC, groupNames(100), 1, 30);
     const began = performance.now();
     const longest: number[] = [];
     while (longest.length < kills) {
