@@ -3,7 +3,12 @@ import { changes, moves } from './changes.ts';
 import { runChaos } from './chaos.ts';
 
 it('loses, repeats and reorders nothing while leaders are killed and topics change under load', async () => {
-  const { verdict, handled, counts, problems } = await runChaos({ seconds: 60, seed: 7, log: () => {} });
+  const lines: string[] = [];
+  const { verdict, handled, counts, problems } = await runChaos({
+    seconds: 60,
+    seed: 7,
+    log: (line) => lines.push(line),
+  });
   expect(problems).toEqual([]);
   expect(verdict.clean).toBe(true);
   expect(verdict.acknowledged).toBeGreaterThan(1_000);
@@ -15,5 +20,8 @@ it('loses, repeats and reorders nothing while leaders are killed and topics chan
     'kill the meta leader',
     ...[...moves, ...changes].map(({ name }) => name),
   ];
-  for (const name of once) expect(counts.get(name), name).toBeGreaterThan(0);
+  for (const name of once) {
+    const attempts = lines.filter((line) => line.startsWith(name));
+    expect(counts.get(name) ?? 0, [name, ...attempts].join('\n')).toBeGreaterThan(0);
+  }
 }, 240_000);

@@ -42,7 +42,7 @@ export async function disturb(
   context: ChaosContext,
 ): Promise<void> {
   const { random, log } = context;
-  for (const { name, run } of sequence(list, random)) {
+  for (const { name, run } of sequence(list, context)) {
     await pause(pauseMilliseconds * (1 + 2 * random()));
     if (performance.now() >= end) break;
     const started = performance.now();
@@ -69,8 +69,13 @@ export function oneOf<Item>(list: readonly Item[], random: () => number): Item {
   return item;
 }
 
-function* sequence(list: readonly Disturbance[], random: () => number): Generator<Disturbance> {
-  yield* list;
+/** A first attempt may meet a fault, and a rare disturbance may never be drawn again. */
+const FIRST_ATTEMPTS_MAX = 5;
+
+function* sequence(list: readonly Disturbance[], { counts, random }: ChaosContext): Generator<Disturbance> {
+  for (const one of list) {
+    for (let attempt = 0; attempt < FIRST_ATTEMPTS_MAX && !counts.has(one.name); attempt++) yield one;
+  }
   const weighted = list.flatMap((one) => Array.from({ length: one.weight }, () => one));
   for (;;) yield oneOf(weighted, random);
 }
