@@ -288,7 +288,7 @@ describe('a consumer that is frozen for longer than its lease', () => {
       for (let group = 0; group < 6; group++) await send(`ice-${group}`, '1', '2', '3', '4');
       await until('it is frozen', () => fleet.froze(frozen));
       fleet.start();
-      await untilSettled(cluster.endpoints, TOPIC, 'frozen', 60_000);
+      await untilSettled(cluster.endpoints, TOPIC, 'frozen', 30_000);
       const woken = Date.now();
       fleet.signal(frozen, 'SIGCONT');
       await until('it hears of its loss', () =>
