@@ -32,8 +32,8 @@ export interface Disturbance {
 }
 
 /**
- * Lets one after the other happen until `end`: each of the list once, then at random by weight. The
- * pauses between them are one to three times `pauseMilliseconds`.
+ * Lets one after the other happen until `end`: first each of the list, again if it fails, then at
+ * random by weight. The pauses between them are one to three times `pauseMilliseconds`.
  */
 export async function disturb(
   list: readonly Disturbance[],
