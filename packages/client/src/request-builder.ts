@@ -15,7 +15,7 @@ export interface BuiltRequest {
   /** Messages in it. */
   readonly messages: number;
   readonly bytes: Buffer;
-  /** The earliest deadline of its calls, monotonic milliseconds. */
+  /** The earliest deadline of its calls that has not passed, monotonic milliseconds. */
   readonly deadline: number;
   /** Owns the memory of `bytes`, and can be reused after the request has ended. */
   readonly writer: WireWriter;
@@ -71,7 +71,9 @@ export class RequestBuilder {
     }
     this.#runs.push(run);
     for (let segment: Segment | null = run.first; segment !== null; segment = segment.behind) {
-      if (segment.call.order.deadline < this.#deadline) this.#deadline = segment.call.order.deadline;
+      // A run is sent until its outcome is known, also after its call was given up.
+      const { deadline } = segment.call.order;
+      if (deadline < this.#deadline && deadline > this.#now) this.#deadline = deadline;
     }
     run.inFlight = true;
     if (run.attempts++ === 0) run.firstSentAt = this.#now;

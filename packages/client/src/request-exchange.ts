@@ -4,6 +4,9 @@ import type { ClientClock } from './ports.ts';
 import { answerChannel, requestChannel } from './producer-events.ts';
 import type { BuiltRequest } from './request-builder.ts';
 
+/** A call that is about to time out must not spoil the attempt for the others in its request. */
+const ATTEMPT_MILLISECONDS_MIN = 250;
+
 /**
  * Sends a request. Resolves with the response, which has a status for each message, or with the
  * error. Never rejects.
@@ -20,7 +23,10 @@ export async function exchange(
   if (requestChannel.hasSubscribers) {
     requestChannel.publish({ topic, address, runs: runs.length, messages, bytes: bytes.length });
   }
-  const timeout = Math.min(Math.max(1, request.deadline - start), attemptTimeoutMilliseconds);
+  const timeout = Math.min(
+    Math.max(ATTEMPT_MILLISECONDS_MIN, request.deadline - start),
+    attemptTimeoutMilliseconds,
+  );
   const answer = await link.connection.orderedProduce(bytes, timeout).catch(refusalOf);
   const error = answer instanceof RefusalError ? answer : null;
   if (answerChannel.hasSubscribers) {
