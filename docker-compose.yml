@@ -22,6 +22,9 @@ x-environment: &environment
   SERIATIM_LISTEN_CLIENT: 0.0.0.0:7101
   SERIATIM_LISTEN_PEER: 0.0.0.0:7201
   SERIATIM_LISTEN_HTTP: 0.0.0.0:7301
+  # No TLS and no tokens: the ports are published only on 127.0.0.1. For a secured cluster, see
+  # cluster/docker-compose.secure.yml.
+  SERIATIM_INSECURE: "true"
   # The node that starts first makes the secret; the others find it on the volume that they share.
   SERIATIM_CLUSTER_SECRET_FILE: /var/lib/seriatim-secret/cluster-secret
   SERIATIM_PEERS: 1=seriatim-1:7201,2=seriatim-2:7201,3=seriatim-3:7201

@@ -11,7 +11,7 @@ import { describe, expect, it } from 'vitest';
 import { repository, sourceFiles } from './support/source-files.ts';
 
 const page = (path: string): string => readFileSync(join(repository, path), 'utf8');
-const pages = ['README.md', ...sourceFiles('docs', ['.md']).map((file) => file.path)];
+const pages = ['README.md', 'SECURITY.md', ...sourceFiles('docs', ['.md']).map((file) => file.path)];
 
 /** Cells of each row of a page's tables, without the bars. */
 function tableRows(text: string): string[][] {
@@ -40,7 +40,9 @@ describe('docs/protocol.md', () => {
   });
 
   it('has exactly the calls of the services', () => {
-    const proto = page('proto/seriatim/v1/broker.proto') + page('proto/seriatim/v1/subscription.proto');
+    const proto = sourceFiles('proto', ['.proto'])
+      .map(({ text }) => text)
+      .join('');
     const service = [...proto.matchAll(/^ {2}rpc (\w+)\(/gm)].map((match) => match[1]);
     const documented = tableRows(page('docs/protocol.md'))
       .filter((cells) => /^[\d, ]+$/.test(cells[1] ?? ''))
@@ -65,7 +67,9 @@ describe('docs/operations.md', () => {
 
   it('lists exactly the metrics that a node gives out', () => {
     const documented = text.match(/\bseriatim_[a-z_]+\b/g) ?? [];
-    const code = page('packages/broker/src/node/metrics.ts').match(/(?<=')seriatim_[a-z_]+(?=')/g) ?? [];
+    const code = sourceFiles('packages/broker/src/node', ['metrics.ts']).flatMap(
+      (file) => file.text.match(/(?<=')seriatim_[a-z_]+(?=')/g) ?? [],
+    );
     expect(code.length).toBeGreaterThan(10);
     expect([...new Set(documented)].sort()).toEqual([...new Set(code)].sort());
   });

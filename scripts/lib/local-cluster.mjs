@@ -31,10 +31,10 @@ const local = (port) => `127.0.0.1:${port}`;
  * they share.
  * @param {string} directory each node's data goes to `node-N` in it
  * @param {readonly NodePorts[]} ports one entry a node
- * @param {Readonly<Record<string, unknown>>} [settings] further settings, the same for all nodes
+ * @param {(node: number) => object} [settings] further settings of each node
  * @returns {NodeProcess[]}
  */
-export function localNodes(directory, ports, settings = {}) {
+export function localNodes(directory, ports, settings = () => ({})) {
   const peers = ports.map((port, index) => ({
     id: index + 1,
     address: local(port.advertisedPeer ?? port.peer),
@@ -52,7 +52,7 @@ export function localNodes(directory, ports, settings = {}) {
       },
       peers,
       clusterSecretFile: join(directory, 'cluster-secret'),
-      ...settings,
+      ...settings(id),
     });
   });
 }

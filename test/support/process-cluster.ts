@@ -6,6 +6,7 @@ import { everyShardLed } from '../../scripts/lib/cluster-status.mjs';
 import { clientEndpoints, localNodes, type NodePorts } from '../../scripts/lib/local-cluster.mjs';
 import type { NodeProcess } from '../../scripts/lib/node-process.mjs';
 import { freePorts } from './free-ports.ts';
+import type { TestSecurity } from './test-security.ts';
 
 /** What differs from three nodes with default settings. */
 export interface ProcessClusterOptions {
@@ -16,6 +17,8 @@ export interface ProcessClusterOptions {
   readonly advertisedPeers?: readonly (number | undefined)[];
   /** Told where the nodes will listen for clients and for each other, before they start. */
   readonly ports?: (client: readonly number[], peer: readonly number[]) => void;
+  /** Makes the nodes ask for TLS and credentials. */
+  readonly security?: TestSecurity;
   /** Goes into every node's node.json. */
   readonly settings?: Readonly<Record<string, unknown>>;
 }
@@ -39,9 +42,13 @@ export class ProcessCluster {
   private constructor(directory: string, ports: readonly NodePorts[], options: ProcessClusterOptions) {
     this.directory = directory;
     this.ports = ports;
-    this.nodes = localNodes(directory, ports, { logLevel: 'info', ...options.settings });
+    this.nodes = localNodes(directory, ports, (id) => ({
+      logLevel: 'info',
+      ...options.security?.settings(id),
+      ...options.settings,
+    }));
     this.endpoints = clientEndpoints(ports);
-    this.cluster = new Cluster({ endpoints: this.endpoints });
+    this.cluster = new Cluster({ endpoints: this.endpoints, ...options.security?.admin });
     this.admin = new Admin({ cluster: this.cluster });
   }
 

@@ -152,6 +152,17 @@ export interface OldRoute {
 export interface WriterView {
   readonly producerId: number;
   readonly epoch: number;
+  /** The topic in which the name was opened first. */
+  readonly topic?: string | undefined;
+}
+
+/** Asks for the next instance of a named producer. */
+export interface WriterRequest {
+  readonly name: string;
+  readonly instance: string;
+  readonly previousEpoch: number;
+  /** Commands before feature level 5 have none. */
+  readonly topic?: string;
 }
 
 /** Result of opening a named producer. */
@@ -287,10 +298,7 @@ export interface Admin {
    * Opens an instance of a named producer if `previousEpoch` is the newest epoch. If the same
    * instance asks again, it gets the same epoch.
    */
-  openWriter(
-    request: { readonly name: string; readonly instance: string; readonly previousEpoch: number },
-    deadline: number,
-  ): Promise<OpenedWriter>;
+  openWriter(request: WriterRequest, deadline: number): Promise<OpenedWriter>;
 }
 
 /** Work on several partitions or nodes, which the meta leader drives until it is done. */

@@ -2,33 +2,44 @@
 import { userInfo } from 'node:os';
 import { Admin, type CallOptions, type ClusterOptions, SubscriptionAdmin } from '@seriatim/client';
 import { note, type Terminal, writeJson } from './terminal.ts';
-import type { CommonOptions } from './usage.ts';
+import { type CommonOptions, usesTls } from './usage.ts';
 
-/** Runs `task` with an Admin, and closes it afterwards. */
-export async function withAdmin<T>(options: CommonOptions, task: (admin: Admin) => Promise<T>): Promise<T> {
-  const admin = new Admin(clusterOf(options));
-  try {
-    return await task(admin);
-  } finally {
-    admin.close();
-  }
+/** Runs `task` with a new client, and closes the client afterwards. */
+type WithClient<Client> = <T>(options: CommonOptions, task: (client: Client) => Promise<T>) => Promise<T>;
+
+/** Makes a {@link WithClient} for a class of the SDK. */
+export function withClient<Client extends { close(): void }>(
+  Kind: new (options: ClusterOptions) => Client,
+): WithClient<Client> {
+  return async (options, task) => {
+    const client = new Kind(clusterOf(options));
+    try {
+      return await task(client);
+    } finally {
+      client.close();
+    }
+  };
 }
 
-/** Runs `task` with a SubscriptionAdmin, and closes it afterwards. */
-export async function withSubscriptions<T>(
-  options: CommonOptions,
-  task: (admin: SubscriptionAdmin) => Promise<T>,
-): Promise<T> {
-  const admin = new SubscriptionAdmin(clusterOf(options));
-  try {
-    return await task(admin);
-  } finally {
-    admin.close();
-  }
-}
+export const withAdmin: WithClient<Admin> = withClient(Admin);
+export const withSubscriptions: WithClient<SubscriptionAdmin> = withClient(SubscriptionAdmin);
 
 /** Options of a connection. The program itself says when no node answers. */
-export const clusterOf = ({ endpoints }: CommonOptions): ClusterOptions => ({ endpoints, quiet: true });
+export function clusterOf(options: CommonOptions): ClusterOptions {
+  const {
+    endpoints,
+    token,
+    tlsAuthority: authorityFile,
+    tlsCertificate: certificateFile,
+    tlsKey: keyFile,
+  } = options;
+  return {
+    endpoints,
+    token,
+    tls: usesTls(options) && { authorityFile, certificateFile, keyFile },
+    quiet: true,
+  };
+}
 
 /** Options of a call. */
 export const callOf = (options: CommonOptions): Pick<CallOptions, 'timeoutMilliseconds'> => ({

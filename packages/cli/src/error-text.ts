@@ -3,6 +3,8 @@ import type { SeriatimError, SeriatimErrorCode } from '@seriatim/client';
 /** What to do next, by the code of the error. */
 const ADVICE: Partial<Record<SeriatimErrorCode, string>> = {
   PEER_UNREACHABLE: 'Does the cluster run? `npm start` starts one here; --endpoints names another.',
+  UNAUTHENTICATED: 'Set SERIATIM_TOKEN to a valid token, or give --tls-certificate and --tls-key.',
+  PERMISSION_DENIED: '`npx seriatim whoami` shows your rights.',
   UNKNOWN_TOPIC: '`npx seriatim topic list` shows all topics.',
   UNKNOWN_SUBSCRIPTION: '`npx seriatim subscription list` shows all subscriptions.',
   GROUP_NOT_PARKED:

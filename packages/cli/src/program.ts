@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { Command, CommanderError, Help, InvalidArgumentError } from 'commander';
+import { addAccessCommands } from './access-program.ts';
 import { addCompletion } from './completion.ts';
 import { errorText } from './error-text.ts';
 import { addGroupCommands } from './group-program.ts';
@@ -17,7 +18,9 @@ const WRONG_USAGE = 2;
 
 /** Last words of the commands that change nothing. */
 const READING: readonly string[] =
-  'actions consume consumers describe explain get lag list parked read stats status topics'.split(' ');
+  'actions audit consume consumers describe explain get lag list parked read stats status topics whoami'.split(
+    ' ',
+  );
 
 /** Runs one command. Resolves with the exit code: 0 done, 1 failed, 2 wrong usage. */
 export async function run(argv: readonly string[], terminal: Terminal): Promise<number> {
@@ -82,6 +85,7 @@ function program(terminal: Terminal, failed: (ok: boolean) => void): Command {
   addSubscriptionCommands(root, leaf, terminal);
   addGroupCommands(root, leaf, terminal);
   addRouteCommands(root, leaf, terminal);
+  addAccessCommands(root, leaf, terminal);
   const operation = root.command('operation').description('Show work on several partitions or nodes.');
   leaf(operation, 'list', 'Show what runs, how far it is, and what it waits for.').action(async (options) =>
     (await import('./operation-command.ts')).listOperations(terminal, options),

@@ -10,7 +10,25 @@ export interface CommonOptions {
   readonly json: boolean;
   /** Milliseconds. */
   readonly timeout: number;
+  readonly token?: string;
+  readonly tls?: boolean;
+  readonly tlsAuthority?: string;
+  readonly tlsCertificate?: string;
+  readonly tlsKey?: string;
 }
+
+/** Each option for TLS switches it on. */
+export const usesTls = ({ tls, tlsAuthority, tlsCertificate, tlsKey }: CommonOptions): boolean =>
+  Boolean(tls || tlsAuthority || tlsCertificate || tlsKey);
+
+/** The options for a secured cluster, with their variables. */
+const SECURITY = [
+  ['--token <token>', 'SERIATIM_TOKEN', 'your token'],
+  ['--tls', 'SERIATIM_TLS', 'use TLS with a public authority'],
+  ['--tls-authority <file>', 'SERIATIM_TLS_AUTHORITY', 'use TLS with this authority'],
+  ['--tls-certificate <file>', 'SERIATIM_TLS_CERTIFICATE', 'your certificate'],
+  ['--tls-key <file>', 'SERIATIM_TLS_KEY', 'its key'],
+] as const;
 
 /** Addresses of the nodes that `npm start` starts. */
 export const DEFAULT_ENDPOINTS = '127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103';
@@ -68,7 +86,7 @@ export function withCommonOptions(
 ): Command {
   const given = env['SERIATIM_ENDPOINTS'];
   const endpoints = endpointList(given === undefined || given === '' ? DEFAULT_ENDPOINTS : given);
-  return command
+  command
     .addOption(
       new Option('--endpoints <host:port,…>', 'nodes to connect to; or set SERIATIM_ENDPOINTS')
         .argParser(endpointList)
@@ -80,6 +98,15 @@ export function withCommonOptions(
         .default(30_000, '30s'),
     )
     .option('--json', 'machine-readable output on stdout', false);
+  for (const [flags, variable, help] of SECURITY) {
+    const option = new Option(flags, `${help}; or set ${variable}`).helpGroup('For a secured cluster:');
+    const value = env[variable];
+    command.addOption(option);
+    // It is no default, because the help would print a default.
+    if (value && value !== 'false')
+      command.setOptionValue(option.attributeName(), option.required ? value : true);
+  }
+  return command;
 }
 
 /** Adds a command with the common options to its parent. */

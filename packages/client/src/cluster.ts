@@ -2,14 +2,15 @@ import { type ErrorCode, RefusalError, timeOption } from '@seriatim/protocol';
 import { Backoff, type BackoffConfig, DEFAULT_BACKOFF } from './backoff.ts';
 import { ClusterView } from './cluster-view.ts';
 import { Consumer, type ConsumerOptions } from './consumer/consumer.ts';
-import { isRetryable, SeriatimError, toSeriatimError, UnreachableError } from './error.ts';
+import type { SecurityOptions } from './credentials.ts';
+import { isRetryable, limitDetails, SeriatimError, toSeriatimError, UnreachableError } from './error.ts';
 import { grpcTransport } from './grpc-transport.ts';
 import { NodeLink } from './node-link.ts';
 import type { BrokerConnection, BrokerTransport, ClientClock } from './ports.ts';
 import { systemClock } from './system-clock.ts';
 
 /** How to reach a cluster. */
-export interface ClusterOptions {
+export interface ClusterOptions extends SecurityOptions {
   /** Addresses (host:port) of some nodes; the client learns the others. At least one. */
   readonly endpoints: readonly string[];
   /** Pauses before a call is tried again. Default: 20 ms, doubling up to 200 ms. */
@@ -84,7 +85,7 @@ export class Cluster {
     }
     this.clock = options.clock ?? systemClock;
     this.backoff = options.backoff ?? DEFAULT_BACKOFF;
-    this.#transport = options.transport ?? grpcTransport;
+    this.#transport = options.transport ?? grpcTransport(options);
     this.#owesNotice = options.quiet !== true;
     this.view = new ClusterView(options.endpoints);
   }
@@ -189,7 +190,7 @@ export class Cluster {
         if (!isRetryable(error.code)) throw gaveUp(what, error, earlierUnknown, 0);
         target = hintOf(error);
         const follows = target !== undefined && target !== link.address && hints < HINTS_IN_A_ROW_MAX;
-        const pause = follows ? 0 : backoff.failed();
+        const pause = follows ? 0 : Math.max(backoff.failed(), error.reached?.retryAfterMs ?? 0);
         if (this.clock.now() + pause >= deadline)
           throw gaveUp(what, error, earlierUnknown, timeoutMilliseconds);
         if (this.#owesNotice && this.clock.now() - started >= NOTICE_MILLISECONDS) this.#writeNotice();
@@ -257,6 +258,6 @@ function gaveUp(
   const code: ErrorCode = error.code;
   const text = milliseconds > 0 ? ` (gave up after ${timeOption(milliseconds)})` : '';
   const outcome = earlierUnknown ? 'unknown' : error.outcome;
-  const details = { operation: what };
+  const details = { operation: what, ...limitDetails(error) };
   return new SeriatimError(code, `${error.message}${text}`, { outcome, details, cause: error });
 }

@@ -72,11 +72,19 @@ export class GroupHaltedError extends SeriatimError {
 /** No broker answered: the connection failed, or the attempt timed out. */
 export class UnreachableError extends RefusalError {}
 
+/** The details of LIMIT_EXCEEDED: `limit` and `retryAfterMs`. Empty for other errors. */
+export const limitDetails = ({ reached }: Partial<Pick<RefusalError, 'reached'>>): ErrorDetails =>
+  reached === undefined ? {} : { limit: reached.name, retryAfterMs: reached.retryAfterMs };
+
 /** Turns any thrown value into the library's error. */
 export function toSeriatimError(error: unknown, details: ErrorDetails = {}): SeriatimError {
   if (error instanceof SeriatimError) return error;
   if (error instanceof RefusalError) {
-    return new SeriatimError(error.code, error.message, { outcome: error.outcome, details, cause: error });
+    return new SeriatimError(error.code, error.message, {
+      outcome: error.outcome,
+      details: { ...details, ...limitDetails(error) },
+      cause: error,
+    });
   }
   const text = error instanceof Error ? error.message : String(error);
   return new SeriatimError('INTERNAL', text, { outcome: 'unknown', details, cause: error });

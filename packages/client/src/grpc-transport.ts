@@ -6,8 +6,7 @@ import {
   Client,
   type ClientReadableStream,
   connectivityState,
-  credentials,
-  Metadata,
+  type Metadata,
   type MethodDefinition,
 } from '@grpc/grpc-js';
 import type { SmallCalls } from '@seriatim/protocol';
@@ -22,10 +21,12 @@ import {
   type ListParkedGroupsResponse,
   type ListRoutesRequest,
   type ListRoutesResponse,
+  METHODS,
   RefusalError,
   subscriptionsService,
 } from '@seriatim/protocol';
 import { GrpcConsumeCall } from './consume-call.ts';
+import { type Credentials, credentialsOf, type SecurityOptions } from './credentials.ts';
 import { UnreachableError } from './error.ts';
 import type {
   BrokerConnection,
@@ -57,7 +58,7 @@ const CHANNEL_OPTIONS: ChannelOptions = {
 
 const SMALL: {
   readonly [Name in keyof SmallCalls]: MethodDefinition<SmallCalls[Name][0], SmallCalls[Name][1]>;
-} = { ...brokerService, ...subscriptionsService };
+} = METHODS;
 
 /** A call fails if there is no connection after this time. Then certainly nothing was sent. */
 const CONNECT_MILLISECONDS = 1000;
@@ -68,23 +69,30 @@ const CONNECT_MILLISECONDS = 1000;
  */
 const STREAMED_BYTES_MAX = 16 * 1024;
 
-/** Connects over gRPC, in plain text. */
-export const grpcTransport: BrokerTransport = { connect: (address) => new GrpcConnection(address) };
+/** Connects over gRPC. Throws INVALID_ARGUMENT if the token or a file can't be used. */
+export function grpcTransport(options: SecurityOptions): BrokerTransport {
+  const credentials = credentialsOf(options);
+  return { connect: (address) => new GrpcConnection(address, credentials) };
+}
 
 class GrpcConnection implements BrokerConnection {
   readonly #address: string;
   readonly #client: Client;
+  readonly #metadata: Metadata;
   readonly #openings = new StreamOpenings();
   readonly #produceStream: ProduceStream;
   /** False after the node has refused OrderedProduceStream as unsupported. */
   #streams = true;
 
-  constructor(address: string) {
+  constructor(address: string, { metadata, channel }: Credentials) {
+    const [credentials, options] = channel(address);
+    this.#metadata = metadata;
     this.#address = address;
-    this.#client = new Client(address, credentials.createInsecure(), CHANNEL_OPTIONS);
+    this.#client = new Client(address, credentials, { ...CHANNEL_OPTIONS, ...options });
     const { path, requestSerialize, responseDeserialize } = brokerService.OrderedProduceStream;
     this.#produceStream = new ProduceStream({
-      open: () => this.#client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize),
+      open: () =>
+        this.#client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, this.#metadata),
       translate: (error) => this.#translate(error),
     });
   }
@@ -132,7 +140,8 @@ class GrpcConnection implements BrokerConnection {
       listener,
       connected: () => this.#connected(CONNECT_MILLISECONDS),
       openings: this.#openings,
-      open: () => this.#client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize),
+      open: () =>
+        this.#client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, this.#metadata),
       translate: (error) => this.#translate(error),
     });
   }
@@ -170,6 +179,7 @@ class GrpcConnection implements BrokerConnection {
         method.requestSerialize,
         method.responseDeserialize,
         request,
+        this.#metadata,
         { deadline },
         (error, response) => {
           if (abort !== undefined) signal?.removeEventListener('abort', abort);
@@ -194,7 +204,7 @@ class GrpcConnection implements BrokerConnection {
         method.requestSerialize,
         method.responseDeserialize,
         request,
-        new Metadata(),
+        this.#metadata,
       );
     return new GrpcStream(
       () => this.#connected(CONNECT_MILLISECONDS),
@@ -216,10 +226,18 @@ class GrpcConnection implements BrokerConnection {
       if (state === connectivityState.READY) return;
       const failed = state === connectivityState.TRANSIENT_FAILURE || state === connectivityState.SHUTDOWN;
       if (failed || Date.now() >= deadline) {
-        throw new UnreachableError('PEER_UNREACHABLE', `cannot connect to ${this.#address}`);
+        const reason = state === connectivityState.TRANSIENT_FAILURE ? await this.#tlsFailure(deadline) : '';
+        throw new UnreachableError('PEER_UNREACHABLE', `cannot connect to ${this.#address}${reason}`);
       }
       await new Promise<void>((resolve) => channel.watchConnectivityState(state, deadline, () => resolve()));
     }
+  }
+
+  /** Says why a handshake failed, if one did. gRPC tells that only in the error of a call. */
+  async #tlsFailure(deadline: number): Promise<string> {
+    const text = await this.#send(METHODS.GetCapabilities, {}, deadline, undefined).then(() => '', String);
+    const [, reason = ''] = /Last error: (?:Error: )?(.*?)(?:\. Resolution note|$)/s.exec(text) ?? [];
+    return /certificate|SSL|TLS/.test(reason) ? `: ${reason.trim()}` : '';
   }
 
   #translate(error: unknown): RefusalError {

@@ -1,6 +1,7 @@
 // For users of the client.
 
 export type { PoisonPolicy } from '@seriatim/protocol';
+export { AccessAdmin, type NewIdentity } from './access-admin.ts';
 export { Admin, type NewTopic, type RouteFilter, type TopicChanges } from './admin.ts';
 export { type BackoffConfig, DEFAULT_BACKOFF } from './backoff.ts';
 export { type CallOptions, Cluster, type ClusterOptions, DEFAULT_TIMEOUT_MILLISECONDS } from './cluster.ts';
@@ -20,6 +21,7 @@ export { type FakeMessage, fakeMessage } from './consumer/fake-message.ts';
 export { type MessageHandler, RejectMessage } from './consumer/handler-pool.ts';
 export type { LeaseToken } from './consumer/lease.ts';
 export type { ConsumedBatch } from './consumer/message-iterator.ts';
+export type { SecurityOptions, TlsFiles } from './credentials.ts';
 export { type ErrorDetails, GroupHaltedError, SeriatimError, type SeriatimErrorCode } from './error.ts';
 export type { GroupPosition } from './lane-opener.ts';
 export type { OrderedMessage, Receipt } from './message.ts';

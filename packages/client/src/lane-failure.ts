@@ -2,12 +2,12 @@
  * Ends runs that can't continue: it fails their messages, or returns them to the lane for a new
  * identity.
  */
-import { GroupHaltedError, SeriatimError, type SeriatimErrorCode } from './error.ts';
+import { GroupHaltedError, limitDetails, SeriatimError, type SeriatimErrorCode } from './error.ts';
 import { type Lane, type Run, type RunRefusal, type Segment, segmentsOf } from './lane.ts';
 import { spoilsIdentity } from './run-verdict.ts';
 
 /** What kept a message from being stored. */
-export type FailureReason = Pick<RunRefusal, 'code' | 'message'>;
+export type FailureReason = Pick<RunRefusal, 'code' | 'message' | 'reached'>;
 
 /**
  * Fails a run that was refused for good, and the messages that wait behind it. Those would
@@ -114,7 +114,12 @@ function lateError(
   const message = late ? `${reason.message} (${given.message})` : given.message;
   return new SeriatimError(code, message, {
     outcome: uncertain ? 'unknown' : 'not-applied',
-    details: { group: lane.group, partition: lane.partition, attempts: lane.run?.attempts ?? 0 },
+    details: {
+      group: lane.group,
+      partition: lane.partition,
+      attempts: lane.run?.attempts ?? 0,
+      ...limitDetails(reason ?? {}),
+    },
     cause: given.cause,
   });
 }

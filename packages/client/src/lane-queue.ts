@@ -82,7 +82,8 @@ export class LaneQueue {
     // Requests that were in flight together fail together, which counts as one failure.
     if (this.pausedUntil > now) return;
     const isElection = ELECTION_CODES.has(refusal.code) && now - this.#failingSince < ELECTION_MILLISECONDS;
-    this.pausedUntil = now + (isElection ? this.#backoff.pause() : this.#backoff.failed());
+    const pause = isElection ? this.#backoff.pause() : this.#backoff.failed();
+    this.pausedUntil = now + pause + (refusal.reached?.retryAfterMs ?? 0);
   }
 }
 

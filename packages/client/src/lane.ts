@@ -3,7 +3,9 @@
  * behind it. The content of a run never changes until it is settled, because the broker recognises
  * a retry only if it is an exact repetition.
  */
+
 import type { Buffer } from 'node:buffer';
+import type { ReachedLimit } from '@seriatim/protocol';
 import { encodeGroupField } from '@seriatim/protocol';
 import type { GroupHaltedError } from './error.ts';
 import type { TopicLanes } from './lane-queue.ts';
@@ -70,6 +72,8 @@ export interface RunRefusal {
   readonly message: string;
   /** True if this attempt certainly stored nothing. */
   readonly notApplied: boolean;
+  /** With LIMIT_EXCEEDED. */
+  readonly reached?: ReachedLimit | undefined;
   /** With SEQUENCE_CONFLICT: the group's last sequence. */
   readonly currentSequence?: number | undefined;
 }

@@ -14,6 +14,8 @@ const SWEEP_MILLISECONDS = 100;
  */
 const GRACE_MILLISECONDS = 50;
 
+const NEVER_OPENED: ReadonlySet<string> = new Set(['UNSUPPORTED', 'UNAUTHENTICATED', 'LIMIT_EXCEEDED']);
+
 interface OpenCall {
   readonly resolve: (response: Buffer) => void;
   readonly reject: (error: RefusalError) => void;
@@ -114,10 +116,10 @@ export class ProduceStream {
 
 /**
  * Gives the error for a call whose stream has ended. Its outcome is unknown, because an answer may
- * have been lost. Only UNSUPPORTED means that the node has certainly seen no request.
+ * have been lost. That is not so if the node refused to open the stream.
  */
 function forCall(error: RefusalError): RefusalError {
-  if (error.outcome === 'unknown' || error.code === 'UNSUPPORTED') return error;
+  if (error.outcome === 'unknown' || NEVER_OPENED.has(error.code)) return error;
   const { code, message, leaderAddress } = error;
   return new RefusalError(code, message, { outcome: 'unknown', leaderAddress, cause: error });
 }

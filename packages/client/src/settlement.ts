@@ -18,6 +18,9 @@ import type { ProducerLanes } from './producer-lanes.ts';
 import type { BuiltRequest } from './request-builder.ts';
 import { judge } from './run-verdict.ts';
 
+/** Refusals that concern the caller, not a message. */
+const ACCESS_CODES: ReadonlySet<string> = new Set(['UNAUTHENTICATED', 'PERMISSION_DENIED']);
+
 const NO_REASON: RunRefusal = {
   code: 'INTERNAL',
   message: 'the answer gives no reason',
@@ -85,18 +88,19 @@ export class Settlement {
   /** Handles a request that was refused as a whole, or got no answer. */
   #failed(request: BuiltRequest, error: RefusalError): void {
     const { topic, link, queues, runs } = request;
-    const refusal = { code: error.code, message: error.message, notApplied: error.outcome === 'not-applied' };
+    const { code, message, reached } = error;
+    const refusal = { code, message, reached, notApplied: error.outcome === 'not-applied' };
     if (error instanceof UnreachableError) {
       for (const { partition } of queues) {
         this.#cluster.view.forgetLeader(topic.name, partition, link.address);
       }
     }
-    void this.#cluster.refresh();
+    if (reached === undefined) void this.#cluster.refresh();
     for (const run of runs) {
       run.inFlight = false;
       // A broker refuses the whole request if one message is invalid. So each run is tried alone,
       // and only the run with that message fails.
-      const shared = runs.length > 1 && refusal.notApplied;
+      const shared = runs.length > 1 && refusal.notApplied && !ACCESS_CODES.has(code);
       if (shared && judge(run, refusal, this.#config.idempotent) === 'fail') {
         run.alone = true;
         run.bytes ??= copyOf(request.bytes, run);

@@ -77,7 +77,7 @@ describe('the client over gRPC', () => {
   });
 
   it('knows that a call was never sent when there is no connection', async () => {
-    const connection = grpcTransport.connect('127.0.0.1:1');
+    const connection = grpcTransport({}).connect('127.0.0.1:1');
     for (let attempt = 0; attempt < 2; attempt++) {
       const error = await connection.call('ListTopics', {}, 5000).catch((thrown: unknown) => thrown);
       expect(error).toBeInstanceOf(UnreachableError);
@@ -107,7 +107,7 @@ describe('the client over gRPC', () => {
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     const address = server.address();
     const port = typeof address === 'object' && address !== null ? address.port : 0;
-    const connection = grpcTransport.connect(`127.0.0.1:${port}`);
+    const connection = grpcTransport({}).connect(`127.0.0.1:${port}`);
     const started = performance.now();
     const error = await connection.call('ListTopics', {}, 30_000).catch((thrown: unknown) => thrown);
     expect(error).toMatchObject({ code: 'PEER_UNREACHABLE', outcome: 'not-applied' });
@@ -117,7 +117,7 @@ describe('the client over gRPC', () => {
 
   it('says that a call which nobody answers in time may have been done', async () => {
     const broker = await start(1);
-    const connection = grpcTransport.connect(broker.addresses[0] as string);
+    const connection = grpcTransport({}).connect(broker.addresses[0] as string);
     await connection.call('InitProducer', {}, 5000);
     broker.stalled = true;
     const error = await connection.call('ListTopics', {}, 200).catch((thrown: unknown) => thrown);

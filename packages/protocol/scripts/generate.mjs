@@ -25,7 +25,7 @@ const READ_BY_HAND = new Set(['OrderedProduceRequest', 'ProduceRequest', 'Ordere
 
 const root = new protobuf.Root();
 root.resolvePath = (_origin, path) => join(protoRoot, path);
-root.loadSync(['seriatim/v1/broker.proto', 'seriatim/v1/subscription.proto'], {
+root.loadSync(['seriatim/v1/broker.proto', 'seriatim/v1/subscription.proto', 'seriatim/v1/access.proto'], {
   alternateCommentMode: true,
 });
 root.resolveAll();
@@ -162,6 +162,15 @@ export const ${name.toUpperCase()}_SERVICE_NAME = '${PACKAGE}.${name}';
     `/** Any RPC of ${name}. */\nexport type ${name}Method = ${methodsArray.map((one) => `'${one.name}'`).join(' | ')};\n`,
     `/** For clients, and for \`server.addService\`. */\nexport const ${constant}: ${name}Service = {\n${methodsArray.map(definition).join('')}};\n`,
   ].join('\n');
+}
+
+/** The calls of all services together. Their names are unique. */
+function methodTable() {
+  const names = services.map(({ name }) => name);
+  return `/** The definition of every RPC, by its name. */
+export type Methods = ${names.map((name) => `Pick<${name}Service, ${name}Method>`).join(' & ')};
+export type MethodName = keyof Methods;
+export const METHODS: Methods = { ${names.map((name) => `...${name.toLowerCase()}Service`).join(', ')} };\n`;
 }
 
 /** Calls with one request and one response that nobody keeps as bytes. */
@@ -313,6 +322,7 @@ import type { MethodDefinition, ServiceDefinition } from '@grpc/grpc-js';
 import { bytesAnsweredMethod, opaqueMethod, smallMethod } from '../method-definition.ts';
 `,
   ...services.map((service) => serviceOf(/** @type {protobuf.Service} */ (service))),
+  methodTable(),
   smallCalls(),
   ...enums.map((list) => constants(/** @type {protobuf.Enum} */ (list))),
   ...messages.map(declaration),

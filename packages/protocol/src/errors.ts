@@ -62,6 +62,11 @@ const CODES = {
   GROUP_NOT_PARKED: ['FAILED_PRECONDITION', false],
   HEAD_CHANGED: ['FAILED_PRECONDITION', false],
   SEQUENCE_OUT_OF_RANGE: ['OUT_OF_RANGE', false],
+  UNAUTHENTICATED: ['UNAUTHENTICATED', false],
+  PERMISSION_DENIED: ['PERMISSION_DENIED', false],
+  LIMIT_EXCEEDED: ['RESOURCE_EXHAUSTED', true],
+  IDENTITY_EXISTS: ['ALREADY_EXISTS', false],
+  UNKNOWN_IDENTITY: ['NOT_FOUND', false],
   RECORDS_DAMAGED: ['DATA_LOSS', false],
   UNSUPPORTED: ['UNIMPLEMENTED', false],
   INTERNAL: ['INTERNAL', false],
@@ -77,12 +82,21 @@ export const ERRORS: Readonly<Record<ErrorCode, ErrorRow>> = Object.fromEntries(
 /** True if this version knows the code; later versions may have more codes. */
 export const isErrorCode = (code: string): code is ErrorCode => Object.hasOwn(ERRORS, code);
 
+/** The limit that an identity has reached. */
+export interface ReachedLimit {
+  /** Its field in IdentityLimits, for example `messages_per_second`. */
+  readonly name: string;
+  readonly retryAfterMs: number;
+}
+
 /** An expected refusal. `message` names what was wrong, the value, the limit, and what to do. */
 export class RefusalError extends Error {
   readonly code: ErrorCode;
   readonly outcome: Outcome;
   /** Address (host:port) of the node to ask instead, where known. */
   readonly leaderAddress: string | undefined;
+  /** Only with LIMIT_EXCEEDED. */
+  readonly reached: ReachedLimit | undefined;
 
   constructor(
     code: ErrorCode,
@@ -90,6 +104,7 @@ export class RefusalError extends Error {
     options: {
       readonly outcome?: Outcome;
       readonly leaderAddress?: string | undefined;
+      readonly reached?: ReachedLimit | undefined;
       readonly cause?: unknown;
     } = {},
   ) {
@@ -98,5 +113,6 @@ export class RefusalError extends Error {
     this.code = code;
     this.outcome = options.outcome ?? 'not-applied';
     this.leaderAddress = options.leaderAddress;
+    this.reached = options.reached;
   }
 }

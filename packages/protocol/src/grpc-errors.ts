@@ -12,6 +12,9 @@ export const CODE_TRAILER = 'seriatim-code';
 export const OUTCOME_TRAILER = 'seriatim-outcome';
 /** Trailer with the address (host:port) of the node to ask instead. */
 export const LEADER_TRAILER = 'seriatim-leader';
+/** Trailers of LIMIT_EXCEEDED. */
+const LIMIT_TRAILER = 'seriatim-limit';
+const RETRY_TRAILER = 'seriatim-retry-after-ms';
 
 /** The error that grpc-js expects from a failed handler. */
 export type GrpcFailure = Error & StatusObject;
@@ -36,6 +39,10 @@ export function toServiceError(error: unknown): GrpcFailure {
   metadata.set(CODE_TRAILER, refusal.code);
   metadata.set(OUTCOME_TRAILER, refusal.outcome);
   if (refusal.leaderAddress !== undefined) metadata.set(LEADER_TRAILER, refusal.leaderAddress);
+  if (refusal.reached !== undefined) {
+    metadata.set(LIMIT_TRAILER, refusal.reached.name);
+    metadata.set(RETRY_TRAILER, String(refusal.reached.retryAfterMs));
+  }
   return Object.assign(new Error(refusal.message), {
     code: ERRORS[refusal.code].status,
     details: refusal.message,
@@ -84,7 +91,10 @@ export function fromServiceError(error: ServiceError): RefusalError {
   const said = trailer(error, OUTCOME_TRAILER);
   const outcome: Outcome =
     said === 'not-applied' || (said === undefined && NEVER_RAN.has(error.code)) ? 'not-applied' : 'unknown';
+  const name = trailer(error, LIMIT_TRAILER);
   return new RefusalError(code, error.details, {
+    reached:
+      name === undefined ? undefined : { name, retryAfterMs: Number(trailer(error, RETRY_TRAILER)) || 0 },
     outcome,
     leaderAddress: trailer(error, LEADER_TRAILER),
     cause: error,

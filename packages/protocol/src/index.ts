@@ -9,8 +9,10 @@ export * from './settings.ts';
 // paths.
 
 export * from './consume-request-codec.ts';
+export * from './credentials.ts';
 export * from './generated/codecs.ts';
 export * from './grpc-errors.ts';
+export * from './json-codec.ts';
 export * from './message-codec.ts';
 export { bytesField, type StoredMessages } from './message-fields.ts';
 export * from './message-walker.ts';

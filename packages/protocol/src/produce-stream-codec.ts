@@ -76,7 +76,15 @@ export function encodeProduceReply({ call, answer }: ProduceReply): Buffer {
   if (!refused) writeOrderedProduceReply(writer, { call, response: answer });
   else {
     const { code, message, outcome, leaderAddress = '' } = answer;
-    const error = { code, message, notApplied: outcome === 'not-applied', leaderAddress };
+    const { name: limit = '', retryAfterMs = 0 } = answer.reached ?? {};
+    const error = {
+      code,
+      message,
+      notApplied: outcome === 'not-applied',
+      leaderAddress,
+      limit,
+      retryAfterMs,
+    };
     writeOrderedProduceReply(writer, { call, error });
   }
   return writer.take();
@@ -86,10 +94,11 @@ export function encodeProduceReply({ call, answer }: ProduceReply): Buffer {
 export function decodeProduceReply(bytes: Buffer): ProduceReply {
   const { call, response, error } = readOrderedProduceReply(new WireReader(bytes));
   if (error === null) return { call, answer: response ?? bytes.subarray(0, 0) };
-  const { code, message, notApplied, leaderAddress } = error;
+  const { code, message, notApplied, leaderAddress, limit, retryAfterMs } = error;
   const answer = new RefusalError(isErrorCode(code) ? code : 'INTERNAL', message, {
     outcome: notApplied ? 'not-applied' : 'unknown',
     leaderAddress: leaderAddress === '' ? undefined : leaderAddress,
+    reached: limit === '' ? undefined : { name: limit, retryAfterMs },
   });
   return { call, answer };
 }

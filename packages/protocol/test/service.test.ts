@@ -169,7 +169,7 @@ describe('error table', () => {
 
 describe('capabilities', () => {
   it('keep their numbers', () => {
-    const numbers = Array.from({ length: 32 }, (_, at) => at + 1);
+    const numbers = Array.from({ length: 37 }, (_, at) => at + 1);
     expect(Object.values(REQUEST_TYPES)).toEqual([...numbers, 40]);
   });
 });

@@ -8,8 +8,13 @@ import {
 import { createServer, type Socket, type Server as TcpServer } from 'node:net';
 import { type ConnectionInjector, type Metadata, type Server, ServerCredentials } from '@grpc/grpc-js';
 import type { Clock } from '@seriatim/multiraft';
+import { type FailureListener, RefusalError } from '@seriatim/protocol';
+import type { Caller } from '../access/caller.ts';
+import type { Guard } from '../access/guard.ts';
+import { connectionKey, TlsGate, type TlsOptions } from '../access/tls-gate.ts';
 import { type ConnectionLimits, ConnectionTable } from '../connection-table.ts';
 import { ArrivingRequests } from './arriving-requests.ts';
+import { methodAt, refuseCall } from './call-headers.ts';
 
 /**
  * Bytes that a client may send ahead in one stream, and in one connection. HTTP/2's default of 64
@@ -36,6 +41,8 @@ const SUSPECT_PAUSE_MILLISECONDS = 250;
 const SUSPECT_WAIT_MILLISECONDS_MAX = 500;
 /** How long such an address is remembered, milliseconds. */
 const SUSPECT_MILLISECONDS = 10_000;
+/** A connection is closed after this many calls without valid credentials. */
+const UNAUTHENTICATED_CALLS_MAX = 64;
 const LOOK_MILLISECONDS = 1_000;
 /**
  * Header that tells the handlers of grpc-js which HTTP/2 stream is theirs. It overwrites a header
@@ -50,8 +57,9 @@ export interface ClientPortOptions {
   readonly connections: ConnectionLimits;
   /** Most bytes of requests that are still arriving. Above it, the oldest are reset. */
   readonly arrivingBytesMax: number;
-  /** Paths of methods whose requests are streams, which may stay open. */
-  readonly streaming: ReadonlySet<string>;
+  readonly guard: Guard;
+  readonly tls: TlsOptions | null;
+  readonly onFailure: FailureListener;
 }
 
 interface Connection {
@@ -63,6 +71,8 @@ interface Connection {
    * opened since.
    */
   young: Call[];
+  /** Until then, the client may send only 64 KiB ahead. */
+  authenticated: boolean;
   opened: number;
   cancels: number;
   cancelsSince: number;
@@ -75,6 +85,7 @@ interface Call {
 
 /**
  * The TCP port below grpc-js. It does what grpc-js has no options for:
+ * - it checks the credentials of a call before its request is read;
  * - it limits who may connect, and how much a client may send ahead;
  * - it stops clients that open calls only to cancel them, never finish a request or never read.
  *
@@ -88,7 +99,8 @@ export class ClientPort {
   /** By remote address and port, as long as they are open. */
   readonly #connections = new Map<string, Connection>();
   readonly #ofSession = new WeakMap<Http2Session, Connection>();
-  readonly #calls = new Map<string, Call>();
+  readonly #calls = new Map<string, { readonly stream: ServerHttp2Stream; readonly caller: Caller }>();
+  readonly #gate: TlsGate | null;
   readonly #arriving: ArrivingRequests;
   /**
    * Addresses that flooded us: when their next connection may begin, and until when they are
@@ -109,11 +121,11 @@ export class ClientPort {
     const http2 = http2ServerOf(options.grpc);
     http2.updateSettings({ initialWindowSize: STREAM_WINDOW_BYTES });
     http2.on('session', (session) => {
-      session.setLocalWindowSize(CONNECTION_WINDOW_BYTES);
-      const connection = this.#connections.get(keyOf(session.socket));
+      const connection = this.#connections.get(connectionKey(session.socket));
       if (connection === undefined) return;
       connection.session = session;
       this.#ofSession.set(session, connection);
+      if (!options.guard.secured) this.#authenticated(connection);
     });
     const answers = http2.listeners('stream');
     http2.removeAllListeners('stream');
@@ -123,17 +135,15 @@ export class ClientPort {
       // Calls that had arrived before their connection was closed still come here.
       const connection = stream.session === undefined ? undefined : this.#ofSession.get(stream.session);
       if (connection === undefined || connection.session === null) return;
-      this.#began(stream, headers, connection);
-      // One packet can open and cancel hundreds of calls. Wait a turn, so that these never reach
-      // grpc-js.
-      options.clock.soon(() => {
-        if (stream.destroyed || stream.closed) return;
+      void this.#admit(stream, headers, connection, () => {
         for (const answer of answers) answer.call(http2, stream, headers, ...rest);
-        if (options.streaming.has(headers[':path'] ?? '')) this.#arriving.watchEach(stream);
-        else this.#arriving.watch(stream);
       });
     });
-    this.#listener = createServer({ noDelay: true }, (socket) => this.#accept(socket));
+    this.#gate = options.tls === null ? null : new TlsGate(options.tls, 'client port', 'h2');
+    this.#listener = createServer({ noDelay: true }, (socket) => {
+      if (this.#gate === null) this.#accept(socket);
+      else this.#gate.accept(socket, (secure) => this.#accept(secure));
+    });
   }
 
   /** Rejects when the address is taken. Resolves with the port. */
@@ -154,6 +164,7 @@ export class ClientPort {
   close(): void {
     this.#cancelLook();
     this.#arriving.stop();
+    this.#gate?.close();
     this.#listener.close();
   }
 
@@ -166,14 +177,22 @@ export class ClientPort {
     this.#calls.get(String(id))?.stream.close(constants.NGHTTP2_REFUSED_STREAM);
   }
 
+  /** Who made a call. Throws if the client has cancelled it meanwhile. */
+  callerOf({ metadata }: { readonly metadata: Metadata }): Caller {
+    const caller = this.#calls.get(String(metadata.get(STREAM_HEADER)[0]))?.caller;
+    if (caller === undefined) throw new RefusalError('DEADLINE', 'the client has cancelled the call');
+    return caller;
+  }
+
   #accept(socket: Socket): void {
     if (!this.#table.take(socket)) return;
-    const key = keyOf(socket);
+    const key = connectionKey(socket);
     const { clock } = this.#options;
     const connection: Connection = {
       socket,
       session: null,
       young: [],
+      authenticated: false,
       opened: 0,
       cancels: 0,
       cancelsSince: clock.now(),
@@ -211,19 +230,52 @@ export class ClientPort {
     this.#injector.injectConnection(socket);
   }
 
-  #began(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, connection: Connection): void {
-    const since = this.#options.clock.now();
-    const id = String(++this.#lastCall);
-    headers[STREAM_HEADER] = id;
-    const call = { stream, since };
-    this.#calls.set(id, call);
-    this.#table.began(connection.socket);
+  /** Checks a call's credentials and limits. grpc-js never reads a call that fails here. */
+  async #admit(
+    stream: ServerHttp2Stream,
+    headers: IncomingHttpHeaders,
+    connection: Connection,
+    answer: () => void,
+  ): Promise<void> {
+    const { clock, guard, onFailure } = this.#options;
+    const { socket } = connection;
+    const since = clock.now();
     if (++connection.opened % CALLS_PER_LOOK === 0) this.#countCancels(connection, since);
-    connection.young.push(call);
-    stream.once('close', () => {
-      this.#calls.delete(id);
-      this.#table.ended(connection.socket);
-    });
+    connection.young.push({ stream, since });
+    if (connection.opened > UNAUTHENTICATED_CALLS_MAX && !guard.knows(socket))
+      return this.#cutOff(connection);
+    const { name, requestStream, responseStream } = methodAt(headers[':path']);
+    try {
+      const caller = await guard.identify(socket, headers.authorization, name);
+      // One packet can open and cancel hundreds of calls. Wait a turn, so that these never reach
+      // grpc-js.
+      await new Promise<void>((resolve) => clock.soon(resolve));
+      if (stream.destroyed || stream.closed) return;
+      this.#authenticated(connection);
+      const release = caller.hold(name, responseStream ? 'streams' : 'requestsInFlight');
+      const id = String(++this.#lastCall);
+      headers[STREAM_HEADER] = id;
+      this.#calls.set(id, { stream, caller });
+      this.#table.began(socket);
+      stream.once('close', () => {
+        this.#calls.delete(id);
+        this.#table.ended(socket);
+        release();
+      });
+    } catch (error) {
+      onFailure(name, error);
+      return clock.soon(() => refuseCall(stream, error));
+    }
+    answer();
+    if (requestStream) this.#arriving.watchEach(stream);
+    else this.#arriving.watch(stream);
+  }
+
+  #authenticated(connection: Connection): void {
+    if (connection.authenticated) return;
+    connection.authenticated = true;
+    this.#gate?.authenticated(connection.socket);
+    connection.session?.setLocalWindowSize(CONNECTION_WINDOW_BYTES);
   }
 
   /**
@@ -246,12 +298,17 @@ export class ClientPort {
     const address = connection.socket.remoteAddress ?? '';
     const next = this.#suspects.get(address)?.next ?? now;
     this.#suspects.set(address, { next, until: now + SUSPECT_MILLISECONDS });
+    this.#cutOff(connection);
+  }
+
+  #cutOff(connection: Connection): void {
+    const { session } = connection;
     // Node ignores a code that comes without an error.
-    const error = new Error('the client resets too many calls');
+    const error = new Error('the client floods the node with calls');
     // Destroy the session, not only the socket: it would still handle calls that have arrived. Do
     // it in a later turn: Node 20 hangs if a session is destroyed while it reports a closed stream.
     connection.session = null;
-    this.#options.clock.soon(() => session.destroy(error, constants.NGHTTP2_ENHANCE_YOUR_CALM));
+    this.#options.clock.soon(() => session?.destroy(error, constants.NGHTTP2_ENHANCE_YOUR_CALM));
   }
 
   /** Notices whether the process stood still, and forgets old suspects. */
@@ -285,9 +342,6 @@ function resetsIn(bytes: Buffer): number {
   }
   return resets;
 }
-
-const keyOf = ({ remoteAddress, remotePort }: Pick<Socket, 'remoteAddress' | 'remotePort'>): string =>
-  `${remoteAddress} ${remotePort}`;
 
 /**
  * grpc-js 1.14 keeps its HTTP/2 servers private. If a later version moves them, this throws when

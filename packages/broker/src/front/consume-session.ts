@@ -52,6 +52,8 @@ export interface ConsumeCounters {
 export class ConsumeSession implements ConsumerStream {
   readonly #ports: FrontPorts;
   readonly #counters: ConsumeCounters;
+  /** Throws if the caller may not consume the topic. */
+  readonly #admit: (topic: string) => void;
   readonly #responses: ConsumeResponses;
   readonly #consumers = new Map<number, PartitionConsumer>();
   #opened: { readonly identity: ConsumerIdentity; readonly topic: TopicId } | null = null;
@@ -73,7 +75,13 @@ export class ConsumeSession implements ConsumerStream {
   #turn = 0;
   #cancelLook: () => void = () => {};
 
-  constructor(ports: FrontPorts, wire: ConsumeWire, counters: ConsumeCounters) {
+  constructor(
+    ports: FrontPorts,
+    wire: ConsumeWire,
+    counters: ConsumeCounters,
+    admit: (topic: string) => void,
+  ) {
+    this.#admit = admit;
     this.#ports = ports;
     this.#counters = counters;
     this.#responses = new ConsumeResponses(ports.clock, wire, (rows) => {
@@ -209,6 +217,7 @@ export class ConsumeSession implements ConsumerStream {
   }
 
   #open(open: ConsumeOpen): void {
+    this.#admit(open.topic);
     const { view, definitions } = this.#ports;
     const { topic, subscription } = requireSubscription(view, definitions, open.topic, open.subscription);
     if (!subscription.ready) {

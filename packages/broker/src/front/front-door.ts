@@ -41,7 +41,7 @@ import { APPEND } from './partition-appender.ts';
 import { readQuestion } from './partition-reader.ts';
 import { GROUP_STATUS, PARTITION_STATUS } from './peer-status.ts';
 import type { FrontPorts } from './ports.ts';
-import { type ProduceCounters, ProduceHandler } from './produce.ts';
+import { type AdmitProduce, type ProduceCounters, ProduceHandler } from './produce.ts';
 import { SubscriptionFront } from './subscription-front.ts';
 
 /** First epoch of a producer id. */
@@ -49,7 +49,8 @@ const FIRST_EPOCH = 1;
 
 /**
  * Everything that a client can ask of a node, independent of gRPC. It refuses with a
- * {@link RefusalError}. In a process gRPC calls it; a simulation calls it directly.
+ * {@link RefusalError}. In a process the class `Api` calls it, after checking the caller's rights.
+ * A simulation calls it directly.
  *
  * Deadlines are monotonic milliseconds of the node's clock.
  */
@@ -101,14 +102,14 @@ export class FrontDoor {
     return confirmAbsenceInStream(open, () => this.#ports.catchUp(deadline));
   }
 
-  async orderedProduce(request: Buffer, deadline: number): Promise<Buffer> {
+  async orderedProduce(request: Buffer, deadline: number, admit?: AdmitProduce): Promise<Buffer> {
     this.#checkOpen();
-    return this.#timed(() => this.#produce.orderedProduce(request, deadline), deadline);
+    return this.#timed(() => this.#produce.orderedProduce(request, deadline, admit), deadline);
   }
 
-  async produce(request: Buffer, deadline: number): Promise<Buffer> {
+  async produce(request: Buffer, deadline: number, admit?: AdmitProduce): Promise<Buffer> {
     this.#checkOpen();
-    return this.#timed(() => this.#produce.produce(request, deadline), deadline);
+    return this.#timed(() => this.#produce.produce(request, deadline, admit), deadline);
   }
 
   /**
@@ -125,9 +126,9 @@ export class FrontDoor {
   }
 
   /** Opens a consumer's stream. Pass its requests to the returned session. */
-  consume(wire: ConsumeWire): ConsumeSession {
+  consume(wire: ConsumeWire, admit: (topic: string) => void = () => {}): ConsumeSession {
     this.#checkOpen();
-    return new ConsumeSession(this.#ports, wire, this.consumed);
+    return new ConsumeSession(this.#ports, wire, this.consumed, admit);
   }
 
   async initProducer(deadline: number): Promise<InitProducerResponse> {

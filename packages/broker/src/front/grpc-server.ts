@@ -10,31 +10,28 @@ import { ReflectionService } from '@grpc/reflection';
 import type { Clock } from '@seriatim/multiraft';
 import {
   BROKER_SERVICE_NAME,
-  brokerService,
   duplexHandler,
   type FailureListener,
   GRPC_MESSAGE_BYTES_MAX,
+  METHODS,
+  type MethodName,
   RefusalError,
   SUBSCRIPTIONS_SERVICE_NAME,
   streamHandler,
-  subscriptionsService,
   unaryHandler,
 } from '@seriatim/protocol';
 import { brokerPackage } from '@seriatim/protocol/reflection';
 import { HealthImplementation } from 'grpc-health-check';
+import type { Caller } from '../access/caller.ts';
+import type { Guard } from '../access/guard.ts';
+import type { TlsOptions } from '../access/tls-gate.ts';
 import type { ConnectionLimits } from '../connection-table.ts';
+import type { Api, ProduceName } from './api.ts';
 import { ClientPort } from './client-port.ts';
 import { serveConsumeStream } from './consume-stream.ts';
-import type { FrontDoor } from './front-door.ts';
 import { serveProduceStream } from './produce-stream.ts';
 import { serveResponseStream } from './response-stream.ts';
-import {
-  brokerAnswers,
-  brokerStreams,
-  type OpenStream,
-  subscriptionAnswers,
-  subscriptionStreams,
-} from './small-calls.ts';
+import type { StreamName } from './small-calls.ts';
 import { typedStatusInterceptor } from './typed-status.ts';
 import { UnsentBytes } from './unsent-bytes.ts';
 
@@ -74,7 +71,10 @@ export const defaultGrpcLimits: GrpcLimits = {
 
 /** What the server needs. */
 export interface GrpcServerOptions {
-  readonly door: FrontDoor;
+  readonly api: Api;
+  readonly guard: Guard;
+  /** Null: plain text. */
+  readonly tls: TlsOptions | null;
   readonly clock: Clock;
   readonly listen: { readonly host: string; readonly port: number };
   readonly limits: GrpcLimits;
@@ -93,7 +93,7 @@ const STREAM_END_MILLISECONDS = 250;
 const FIRST_REQUEST_MILLISECONDS = 5_000;
 
 /**
- * Serves the front door over gRPC, with health checks and reflection. Produce requests, consumer
+ * Serves the API over gRPC, with health checks and reflection. Produce requests, consumer
  * requests and their answers pass through as bytes.
  *
  * Call `listen`, then `serve(true)`; at the end `drain`, then `close`.
@@ -125,17 +125,18 @@ export class GrpcServer {
       'grpc.keepalive_timeout_ms': limits.keepaliveMilliseconds.timeout,
       interceptors: [typedStatusInterceptor],
     });
-    this.#server.addService(brokerService, this.#handlers());
-    this.#server.addService(subscriptionsService, this.#subscriptionHandlers());
+    const names = Object.keys(METHODS) as MethodName[];
+    this.#server.addService(METHODS, Object.fromEntries(names.map((name) => [name, this.#handlerOf(name)])));
     this.#health.addToServer(this.#server);
     new ReflectionService(brokerPackage).addToServer(this.#server);
-    const services = [...Object.values(brokerService), ...Object.values(subscriptionsService)];
     this.#port = new ClientPort({
       grpc: this.#server,
       clock: options.clock,
       connections: limits.connections,
       arrivingBytesMax: limits.requestBytesInFlightMax,
-      streaming: new Set(services.filter(({ requestStream }) => requestStream).map(({ path }) => path)),
+      guard: options.guard,
+      tls: options.tls,
+      onFailure: options.onFailure,
     });
     this.#unsent = new UnsentBytes(options.clock, limits.unsentBytesMax);
   }
@@ -197,57 +198,39 @@ export class GrpcServer {
     });
   }
 
-  #handlers(): UntypedServiceImplementation {
-    const { door, onFailure } = this.#options;
-    const bytes = (answer: (request: Buffer, deadline: number) => Promise<Buffer>) =>
-      unaryHandler<Buffer, Buffer>(
-        (request, call) => this.#counted(this.#weighed(request, this.#deadline(call), answer)),
+  #handlerOf(name: MethodName): UntypedServiceImplementation[string] {
+    const { api, onFailure } = this.#options;
+    if (api.streams(name)) {
+      return streamHandler<unknown, unknown>(
+        (_request, call) => this.#counted(this.#pour(name, call)),
         onFailure,
       );
-    return {
-      ...each(brokerAnswers(door), (answer) => this.#unary(answer)),
-      ...each(brokerStreams(door), (open) => this.#stream(open)),
-      OrderedProduce: bytes((request, deadline) => door.orderedProduce(request, deadline)),
-      OrderedProduceStream: duplexHandler<Buffer, Buffer>(
-        (call) => this.#counted(this.#heard(call, this.#produceStream(call))),
-        onFailure,
-      ),
-      Produce: bytes((request, deadline) => door.produce(request, deadline)),
-    };
-  }
-
-  #subscriptionHandlers(): UntypedServiceImplementation {
-    const { door, onFailure } = this.#options;
-    return {
-      ...each(subscriptionAnswers(door), (answer) => this.#unary(answer)),
-      ...each(
-        subscriptionStreams(door, () => this.#deadlineIn(0)),
-        (open) => this.#stream(open),
-      ),
-      Consume: duplexHandler<Buffer, Buffer>(
-        (call) => this.#counted(this.#heard(call, this.#consumeStream(call))),
-        onFailure,
-      ),
-    };
-  }
-
-  #unary(answer: (request: never, deadline: number) => Promise<unknown>): Handler {
-    return unaryHandler<unknown, unknown>((request, call) => {
-      const deadline = this.#deadline(call);
-      const confirmed = this.#options.door.confirmed(() => answer(request as never, deadline), deadline);
-      return this.#counted(confirmed);
-    }, this.#options.onFailure);
-  }
-
-  #stream(open: OpenStream<never, unknown>): Handler {
-    return streamHandler<unknown, unknown>(
-      (_request, call) => this.#counted(this.#pour(call, open)),
-      this.#options.onFailure,
-    );
+    }
+    switch (name) {
+      case 'Consume':
+      case 'OrderedProduceStream':
+        return duplexHandler<Buffer, Buffer>((call) => {
+          const work = name === 'Consume' ? this.#consumeStream(call) : this.#produceStream(call);
+          return this.#counted(this.#heard(call, work));
+        }, onFailure);
+      case 'OrderedProduce':
+      case 'Produce':
+        return unaryHandler<Buffer, Buffer>(
+          async (request, call) =>
+            this.#counted(this.#produce(name, this.#port.callerOf(call), request, this.#deadline(call))),
+          onFailure,
+        );
+      default:
+        return unaryHandler<object, unknown>(
+          async (request, call) =>
+            this.#counted(api.answer(name, this.#port.callerOf(call), request, this.#deadline(call))),
+          onFailure,
+        );
+    }
   }
 
   async #consumeStream(stream: ServerDuplexStream<Buffer, Buffer>): Promise<void> {
-    const { door } = this.#options;
+    const caller = this.#port.callerOf(stream);
     const controller = new AbortController();
     this.#streams.add(controller);
     try {
@@ -256,7 +239,7 @@ export class GrpcServer {
         signal: controller.signal,
         unsent: this.#unsent,
         onStalled: () => this.#resetSoon(stream),
-        open: (wire) => door.consume(wire),
+        open: (wire) => this.#options.api.consume(caller, wire),
       });
     } finally {
       this.#streams.delete(controller);
@@ -264,7 +247,8 @@ export class GrpcServer {
   }
 
   async #produceStream(stream: ServerDuplexStream<Buffer, Buffer>): Promise<void> {
-    const { door, onFailure } = this.#options;
+    const { onFailure } = this.#options;
+    const caller = this.#port.callerOf(stream);
     const controller = new AbortController();
     const path = stream.getPath();
     this.#streams.add(controller);
@@ -274,10 +258,14 @@ export class GrpcServer {
         signal: controller.signal,
         unsent: this.#unsent,
         onStalled: () => this.#resetSoon(stream),
-        answer: (request, timeout) =>
-          this.#weighed(request, this.#deadlineIn(timeout), (bytes, deadline) =>
-            door.orderedProduce(bytes, deadline),
-          ),
+        answer: async (request, timeout) => {
+          const release = caller.hold('OrderedProduce', 'requestsInFlight');
+          try {
+            return await this.#produce('OrderedProduceStream', caller, request, this.#deadlineIn(timeout));
+          } finally {
+            release();
+          }
+        },
         onFailure: (error) => onFailure(path, error),
       });
     } finally {
@@ -308,11 +296,7 @@ export class GrpcServer {
   }
 
   /** Refuses a request when those being handled hold too much memory already. */
-  async #weighed(
-    request: Buffer,
-    deadline: number,
-    answer: (request: Buffer, deadline: number) => Promise<Buffer>,
-  ): Promise<Buffer> {
+  async #produce(name: ProduceName, caller: Caller, request: Buffer, deadline: number): Promise<Buffer> {
     const limit = this.#options.limits.requestBytesInFlightMax;
     const total = this.#bytesInFlight + request.length;
     if (total > limit) {
@@ -323,7 +307,7 @@ export class GrpcServer {
     }
     this.#bytesInFlight = total;
     try {
-      return await answer(request, deadline);
+      return await this.#options.api.produce(name, caller, request, deadline);
     } finally {
       this.#bytesInFlight -= request.length;
     }
@@ -347,7 +331,7 @@ export class GrpcServer {
     return clock.now() + milliseconds - Math.min(150, Math.max(0, milliseconds) * 0.1);
   }
 
-  async #pour(call: ServerWritableStream<unknown, unknown>, open: OpenStream<never, unknown>): Promise<void> {
+  async #pour(name: StreamName, call: ServerWritableStream<unknown, unknown>): Promise<void> {
     const controller = new AbortController();
     this.#streams.add(controller);
     try {
@@ -357,10 +341,7 @@ export class GrpcServer {
         unsent: this.#unsent,
         onStalled: () => this.#resetSoon(call),
         open: (signal, responseBytesMax) =>
-          this.#options.door.confirmedStream(
-            () => open(call.request as never, signal, responseBytesMax),
-            this.#deadlineIn(0),
-          ),
+          this.#options.api.stream(name, this.#port.callerOf(call), call.request, signal, responseBytesMax),
       });
     } finally {
       this.#streams.delete(controller);
@@ -375,12 +356,3 @@ export class GrpcServer {
     this.#options.clock.after(STREAM_END_MILLISECONDS, () => this.#port.reset(metadata));
   }
 }
-
-type Handler = UntypedServiceImplementation[string];
-
-/** A handler for each of the answers. */
-const each = <Answer>(
-  answers: Readonly<Record<string, Answer>>,
-  handler: (answer: Answer) => Handler,
-): UntypedServiceImplementation =>
-  Object.fromEntries(Object.entries(answers).map(([name, answer]) => [name, handler(answer)]));

@@ -138,7 +138,10 @@ async function instance(
   const { producerName: name, epoch, producerId, previousEpoch } = request;
   requireProducer(ports.view, producerId);
   if (epoch === 0) {
-    return ports.admin.openWriter({ name, previousEpoch, instance: request.instance }, deadline);
+    return ports.admin.openWriter(
+      { name, previousEpoch, instance: request.instance, topic: request.topic },
+      deadline,
+    );
   }
   const newest = ports.view.writer(name);
   if (newest !== undefined && newest.producerId !== producerId) {

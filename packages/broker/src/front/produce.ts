@@ -28,6 +28,9 @@ export interface ProduceCounters {
   readonly unrouted: Map<ErrorCode, number>;
 }
 
+/** Throws if the caller may not produce this. The broker's own requests need no such check. */
+export type AdmitProduce = (topic: string, messages: number) => void;
+
 /** Serves OrderedProduce and Produce. */
 export class ProduceHandler {
   readonly counters: ProduceCounters = { requests: 0, messages: 0, bytes: 0, unrouted: new Map() };
@@ -46,8 +49,9 @@ export class ProduceHandler {
    * those of new groups as soon as they have one. Throws a {@link RefusalError} if the request is
    * wrong, or as {@link ProduceAnswer.encode} does.
    */
-  async orderedProduce(bytes: Buffer, deadline: number): Promise<Buffer> {
+  async orderedProduce(bytes: Buffer, deadline: number, admit?: AdmitProduce): Promise<Buffer> {
     const walked = this.#walker.orderedProduce(bytes);
+    admit?.(walked.topic, walked.count);
     requireProducer(this.#ports.view, walked.producerId);
     const topic = readyTopic(this.#ports.view, walked.topic);
     this.#count(walked.count, bytes.length);
@@ -68,8 +72,9 @@ export class ProduceHandler {
   /**
    * Handles a ProduceRequest: messages without a group go to the partition that it names, in order.
    */
-  async produce(bytes: Buffer, deadline: number): Promise<Buffer> {
+  async produce(bytes: Buffer, deadline: number, admit?: AdmitProduce): Promise<Buffer> {
     const walked = this.#walker.produce(bytes);
+    admit?.(walked.topic, walked.count);
     const topic = readyTopic(this.#ports.view, walked.topic);
     const partition = requirePartition(topic, walked.partition);
     this.#count(walked.count, bytes.length);

@@ -1,21 +1,30 @@
 /** Which method of the front door answers which RPC, except those whose messages stay bytes. */
 import type { MethodDefinition } from '@grpc/grpc-js';
 import type {
+  AccessMethod,
   BrokerMethod,
-  BrokerService,
+  Methods,
   SmallCalls,
   SubscriptionsMethod,
-  SubscriptionsService,
 } from '@seriatim/protocol';
+import type { Caller } from '../access/caller.ts';
+import type { AccessAdmin } from '../access/identity.ts';
 import type { FrontDoor } from './front-door.ts';
 
+/** Audit events in an answer if the request names no limit. */
+const EVENTS_DEFAULT = 100;
+
 /** How calls are answered by `deadline`, monotonic milliseconds. */
-type Answers<Name extends keyof SmallCalls> = {
-  readonly [Call in Name]: (request: SmallCalls[Call][0], deadline: number) => Promise<SmallCalls[Call][1]>;
+export type Answers<Name extends keyof SmallCalls = keyof SmallCalls> = {
+  readonly [Call in Name]: (
+    request: SmallCalls[Call][0],
+    deadline: number,
+    caller: Caller,
+  ) => Promise<SmallCalls[Call][1]>;
 };
 
 /** Yields the responses of a stream; each should have about `responseBytesMax()` bytes at most. */
-export type OpenStream<Request, Response> = (
+type OpenStream<Request, Response> = (
   request: Request,
   signal: AbortSignal,
   responseBytesMax: () => number,
@@ -23,15 +32,35 @@ export type OpenStream<Request, Response> = (
 type Stream<Method> =
   Method extends MethodDefinition<infer Request, infer Response> ? OpenStream<Request, Response> : never;
 
-type BrokerStreams = { readonly [Name in 'Fetch' | 'ListRoutes']: Stream<BrokerService[Name]> };
-type SubscriptionStreams = { readonly ListParkedGroups: Stream<SubscriptionsService['ListParkedGroups']> };
+/** The calls with one request and many responses. */
+export type StreamName = 'Fetch' | 'ListRoutes' | 'ListParkedGroups';
+export type Streams = { readonly [Name in StreamName]: Stream<Methods[Name]> };
+
+/** All unary calls. */
+export const smallAnswers = (door: FrontDoor, access: AccessAdmin): Answers => ({
+  ...brokerAnswers(door),
+  ...subscriptionAnswers(door),
+  ...accessAnswers(access),
+});
+
+/** All streaming calls. `deadline` gives the deadline of a step that begins now. */
+export const smallStreams = (door: FrontDoor, deadline: () => number): Streams => ({
+  Fetch: (request, signal, responseBytesMax) => door.fetch(request, signal, responseBytesMax),
+  ListRoutes: (request, signal) => door.listRoutes(request, signal),
+  ListParkedGroups: (request, signal) => door.groups.parked(request, signal, deadline),
+});
 
 /** Unary calls of the service Broker. */
-export const brokerAnswers = (door: FrontDoor): Answers<BrokerMethod & keyof SmallCalls> => ({
+const brokerAnswers = (door: FrontDoor): Answers<BrokerMethod & keyof SmallCalls> => ({
   GetCapabilities: () => door.capabilities(),
-  DescribeCluster: () => door.describeCluster(),
+  DescribeCluster: async (_request, _deadline, caller) => {
+    const cluster = await door.describeCluster();
+    return { ...cluster, partitions: cluster.partitions.filter(({ topic }) => caller.sees(topic)) };
+  },
   CreateTopic: (request, deadline) => door.createTopic(request, deadline),
-  ListTopics: () => door.listTopics(),
+  ListTopics: async (_request, _deadline, caller) => ({
+    topics: (await door.listTopics()).topics.filter(({ name }) => caller.sees(name)),
+  }),
   DescribeTopic: (request) => door.describeTopic(request),
   AlterTopic: (request, deadline) => door.alterTopic(request, deadline),
   DeleteTopic: ({ name }, deadline) => door.deleteTopic(name, deadline),
@@ -44,20 +73,18 @@ export const brokerAnswers = (door: FrontDoor): Answers<BrokerMethod & keyof Sma
   ListOperations: () => door.listOperations(),
 });
 
-/** Streaming calls of the service Broker. */
-export const brokerStreams = (door: FrontDoor): BrokerStreams => ({
-  Fetch: (request, signal, responseBytesMax) => door.fetch(request, signal, responseBytesMax),
-  ListRoutes: (request, signal) => door.listRoutes(request, signal),
-});
-
 /** Unary calls of the service Subscriptions. */
-export const subscriptionAnswers = ({
+const subscriptionAnswers = ({
   subscriptions,
   groups,
 }: FrontDoor): Answers<SubscriptionsMethod & keyof SmallCalls> => ({
   CreateSubscription: (request, deadline) => subscriptions.create(request, deadline),
   AlterSubscription: (request, deadline) => subscriptions.alter(request, deadline),
-  ListSubscriptions: (request) => subscriptions.list(request),
+  ListSubscriptions: async (request, _deadline, caller) => ({
+    subscriptions: (await subscriptions.list(request)).subscriptions.filter(({ topic }) =>
+      caller.sees(topic),
+    ),
+  }),
   DescribeSubscription: (request, deadline) => subscriptions.describe(request, deadline),
   DeleteSubscription: (request, deadline) => subscriptions.delete(request, deadline),
   ResetSubscription: (request, deadline) => subscriptions.reset(request, deadline),
@@ -71,10 +98,25 @@ export const subscriptionAnswers = ({
   ListSubscriptionActions: (request, deadline) => subscriptions.actions(request, deadline),
 });
 
-/**
- * Streaming calls of the service Subscriptions. `deadline` gives the deadline of a step that begins
- * now.
- */
-export const subscriptionStreams = ({ groups }: FrontDoor, deadline: () => number): SubscriptionStreams => ({
-  ListParkedGroups: (request, signal) => groups.parked(request, signal, deadline),
+/** Calls of the service Access. */
+const accessAnswers = (access: AccessAdmin): Answers<AccessMethod> => ({
+  CreateIdentity: (request, deadline) => access.create(request, deadline).then(() => ({})),
+  RevokeIdentity: ({ name }, deadline) => access.revoke(name, deadline).then(() => ({})),
+  ListIdentities: async () => ({
+    identities: access
+      .identities()
+      .map(({ tokenHash, ...identity }) => ({ ...identity, certificate: tokenHash === '' }))
+      .sort((a, b) => (a.name < b.name ? -1 : 1)),
+  }),
+  DescribeCaller: async (_request, _deadline, { identity: { name, grants } }) => ({ name, grants }),
+  ListAuditEvents: async ({ limit, who, withoutActions, withoutRefusals }) => ({
+    events: access
+      .auditEvents()
+      .filter(
+        (event) => (who === '' || event.who === who) && !(event.refused ? withoutRefusals : withoutActions),
+      )
+      .reverse()
+      .sort((a, b) => b.timeMs - a.timeMs)
+      .slice(0, limit || EVENTS_DEFAULT),
+  }),
 });

@@ -6,6 +6,7 @@
  */
 import { TOPIC_SETTINGS, topicSettings } from '@seriatim/protocol';
 import type { Index } from '@seriatim/raft';
+import { AccessTable } from './access-table.ts';
 import { checkVersion, MetaFormatError, parseJson, toJson } from './json.ts';
 import { MetaTables } from './meta-tables.ts';
 import { RouteTable } from './route-table.ts';
@@ -90,6 +91,7 @@ function documentOf(tables: MetaTables, applied: Index) {
     featureLevel,
     metaReplicas,
     next,
+    access: tables.access.document(),
     nodes: [...nodes.values()],
     topics: [...topics.values()],
     operations: [...operations.values()],
@@ -106,6 +108,7 @@ function readDocument(document: Document): MetaTables {
   tables.clusterId = document.clusterId;
   tables.featureLevel = document.featureLevel;
   tables.metaReplicas = document.metaReplicas;
+  tables.access = new AccessTable(document.access);
   Object.assign(tables.next, document.next);
   for (const node of document.nodes) tables.nodes.set(node.id, node);
   for (const topic of document.topics) {

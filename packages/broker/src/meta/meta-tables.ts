@@ -2,6 +2,7 @@
 import type { NodeId, ShardId } from '@seriatim/multiraft';
 import type { ReplicaId } from '@seriatim/raft';
 import type { PartitionView, ReplicaPlacement, TopicId } from '../contracts.ts';
+import { AccessTable } from './access-table.ts';
 import {
   ENDED_OPERATIONS_MAX,
   FIRST_REPLICA,
@@ -58,6 +59,7 @@ export class MetaTables {
   /** Named producers. */
   readonly writers: Map<string, WriterRecord> = new Map();
   readonly subscriptions: SubscriptionTable = new SubscriptionTable();
+  access: AccessTable = new AccessTable();
 
   /** Adds a topic or puts its new record in place of the old one. */
   putTopic(topic: TopicRecord): void {

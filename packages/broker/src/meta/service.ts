@@ -12,6 +12,7 @@ import { type Clock, META_SHARD, type NodeId, type Shard, type ShardId } from '@
 import type { ReplicaId } from '@seriatim/raft';
 import type { LeaderDirectory, OldRoute, PeerCalls, ReplicaPlacement, TopicId } from '../contracts.ts';
 import type { AdministrationCaller } from '../subscription-contracts.ts';
+import { MetaAccessAdmin } from './access-admin.ts';
 import { MetaAdmin } from './admin.ts';
 import { MetaCatchUp } from './catch-up.ts';
 import { MetaClient } from './client.ts';
@@ -89,6 +90,7 @@ export class MetaService {
   readonly admin: MetaAdmin;
   readonly subscriptions: MetaSubscriptionAdmin;
   readonly operations: OperationAdmin;
+  readonly access: MetaAccessAdmin;
   readonly watcher: PlacementWatcher;
   readonly #options: MetaServiceOptions;
   readonly #controller: Controller;
@@ -136,6 +138,8 @@ export class MetaService {
     });
     this.subscriptions = new MetaSubscriptionAdmin({ clock, state, token, submit: submitChecked });
     this.operations = new OperationAdmin({ clock, state, steps, token, submit: submitChecked });
+    const { bootNumber } = options.registration;
+    this.access = new MetaAccessAdmin({ node, bootNumber, clock, state, token, submit: submitChecked });
     const stepsOf = steps.of.bind(steps);
     this.#driver = new OperationDriver({ clock, state, leaders, submit, stepsOf, onEvent });
     const traffic = new TrafficBalancer({ clock, state, administration, submit, token, onEvent });

@@ -3,6 +3,7 @@ import type { EntryDescription, Leadership, NodeId, ShardId, StateMachine } from
 import type { Entry, Index, ReplicaId, Term } from '@seriatim/raft';
 import type { MetaView, ReplicaPlacement, TopicId, WriterView } from '../contracts.ts';
 import type { ActionRecord, SubscriptionDefinitions, SubscriptionId } from '../subscription-contracts.ts';
+import type { AccessTable } from './access-table.ts';
 import { decodeCommand } from './command-codec.ts';
 import { executeCommand, type MetaResult } from './execute.ts';
 import { readImage, writeImage } from './image.ts';
@@ -23,6 +24,7 @@ const QUIET: ReadonlySet<string> = new Set([
   'assignRoutes',
   'removeRoutes',
   'openWriter',
+  'recordAudit',
   'reserveProducerIds',
 ]);
 
@@ -200,6 +202,10 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
   partitionNode(shard: ShardId, replica: ReplicaId): NodeId | undefined {
     const owner = this.#tables.owners.get(shard);
     return owner?.partition.replicas.find((placed) => placed.replica === replica)?.node;
+  }
+  /** Identities and audit events. A new image replaces the table, so don't keep it. */
+  get access(): AccessTable {
+    return this.#tables.access;
   }
   /** The next shard id: those below it were given out. */
   get nextShard(): number {

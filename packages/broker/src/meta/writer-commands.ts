@@ -1,5 +1,5 @@
 /** Named producers: a name gives the same producer id for ever, and each opening the next epoch. */
-import type { OpenedWriter } from '../contracts.ts';
+import type { OpenedWriter, WriterRequest } from '../contracts.ts';
 import type { MetaTables } from './meta-tables.ts';
 import { NAMED_WRITERS_MAX, type Refused, refused } from './model.ts';
 
@@ -10,7 +10,7 @@ import { NAMED_WRITERS_MAX, type Refused, refused } from './model.ts';
  */
 export function openWriter(
   tables: MetaTables,
-  command: { readonly name: string; readonly instance: string; readonly previousEpoch: number },
+  command: WriterRequest,
 ): ({ readonly type: 'writer' } & OpenedWriter) | Refused {
   const { name, instance, previousEpoch } = command;
   const known = tables.writers.get(name);
@@ -26,6 +26,6 @@ export function openWriter(
     );
   }
   const producerId = known?.producerId ?? tables.take('producer');
-  tables.writers.set(name, { producerId, epoch: epoch + 1, instance });
+  tables.writers.set(name, { producerId, epoch: epoch + 1, instance, topic: known?.topic ?? command.topic });
   return { type: 'writer', producerId, epoch: epoch + 1, opened: true };
 }

@@ -3,6 +3,7 @@
  * the file. The result is validated once, then frozen. A wrong setting is refused with its name.
  */
 import { readFileSync } from 'node:fs';
+import { isIPv4 } from 'node:net';
 import { z } from 'zod';
 import { type Settings, settingsSchema } from './settings.ts';
 
@@ -35,7 +36,7 @@ type Tree = Record<string, unknown>;
 
 interface Setting {
   readonly path: readonly string[];
-  readonly kind: 'text' | 'number' | 'peers';
+  readonly kind: 'text' | 'number' | 'switch' | 'peers';
 }
 
 /** In flags and variables each setting is one text; `peers` is `1=host:port,2=host:port`. */
@@ -50,6 +51,7 @@ function settingsOf(schema: z.ZodType, path: readonly string[]): readonly Settin
       settingsOf(inner, [...path, name]),
     );
   }
+  if (schema instanceof z.ZodBoolean) return [{ path, kind: 'switch' }];
   const kind = schema instanceof z.ZodNumber ? 'number' : schema instanceof z.ZodArray ? 'peers' : 'text';
   return [{ path, kind }];
 }
@@ -94,7 +96,8 @@ function readFlags(args: readonly string[]): Map<string, string> {
   for (let at = 0; at < args.length; at++) {
     const [flag = '', inline] = splitOnce(args[at] ?? '', '=');
     if (!known.has(flag)) throw new ConfigError(flag, `unknown flag; known are ${[...known].join(' ')}`);
-    const value = inline ?? args[++at];
+    const isSwitch = SETTINGS.some(({ path, kind }) => kind === 'switch' && namesOf(path).flag === flag);
+    const value = inline ?? (isSwitch ? 'true' : args[++at]);
     if (value === undefined) throw new ConfigError(flag, 'needs a value');
     flags.set(flag, value);
   }
@@ -117,6 +120,10 @@ function readFile(path: string): Tree {
 
 function parse(kind: Setting['kind'], text: string, name: string): unknown {
   if (kind === 'text') return text;
+  if (kind === 'switch') {
+    if (text === 'true' || text === 'false') return text === 'true';
+    throw new ConfigError(name, `${JSON.stringify(text)} must be true or false`);
+  }
   if (kind === 'number') {
     if (!/^\d+$/.test(text)) throw new ConfigError(name, `${JSON.stringify(text)} must be a whole number`);
     return Number(text);
@@ -158,6 +165,7 @@ function validate(tree: Tree): NodeConfig {
     },
   };
   checkTogether(config);
+  if (config.tls === undefined && !config.insecure) requireLoopback(config);
   return deepFreeze(config);
 }
 
@@ -193,6 +201,17 @@ function checkTogether(config: NodeConfig): void {
     throw new ConfigError(
       'freeSpace.runBytesMin',
       `${config.freeSpace.runBytesMin} is more than freeSpace.produceBytesMin (${config.freeSpace.produceBytesMin})`,
+    );
+  }
+}
+
+function requireLoopback({ listen }: NodeConfig): void {
+  for (const [port, address] of Object.entries(listen)) {
+    const { host } = splitAddress(address);
+    if (host === 'localhost' || host === '::1' || (isIPv4(host) && host.startsWith('127.'))) continue;
+    throw new ConfigError(
+      `listen.${port}`,
+      `other machines can reach ${address}, so it needs TLS: see \`seriatim certificates create\`. On a network that you trust, add --insecure`,
     );
   }
 }

@@ -1,5 +1,8 @@
+import { X509Certificate } from 'node:crypto';
 import { connect, type Socket } from 'node:net';
+import { connect as connectTls } from 'node:tls';
 import type { NodeId } from '@seriatim/multiraft';
+import { type Certificates, namesNode } from '../access/certificates.ts';
 import type { ClusterSecret } from './cluster-secret.ts';
 import { FrameReader, framed } from './frame-reader.ts';
 import {
@@ -26,6 +29,8 @@ export interface HostPort {
 export interface LinkIdentity extends Omit<LinkRequest, 'body'> {
   readonly node: NodeId;
   readonly secret: ClusterSecret;
+  /** With these, the link uses mutual TLS. */
+  readonly certificates?: Certificates | undefined;
 }
 
 /** What {@link dial} is given. */
@@ -58,7 +63,7 @@ export interface DialEvents {
  */
 export function dial(options: DialOptions, events: DialEvents): Socket {
   const { address, to, purpose, identity, connectMilliseconds } = options;
-  const socket = connect({ ...address, noDelay: true });
+  const socket = connectTo(address, to, identity.certificates).setNoDelay();
   const hello = encodeHello({ purpose, node: identity.node });
   let hellos: Hellos | null = null;
   let accepted = false;
@@ -85,7 +90,9 @@ export function dial(options: DialOptions, events: DialEvents): Socket {
       events.accepted(answer);
     }
   });
-  socket.on('connect', () => socket.write(framed(hello)));
+  socket.on(identity.certificates === undefined ? 'connect' : 'secureConnect', () =>
+    socket.write(framed(hello)),
+  );
   socket.on('data', (chunk: Buffer) => {
     const wrong = reader.push(chunk);
     if (wrong !== null) socket.destroy(new Error(wrong));
@@ -100,6 +107,20 @@ export function dial(options: DialOptions, events: DialEvents): Socket {
     events.closed(reason, gone);
   });
   return socket;
+}
+
+/** The certificate must name the node. Its address does not matter. */
+function connectTo(address: HostPort, node: NodeId, certificates: Certificates | undefined): Socket {
+  if (certificates === undefined) return connect(address);
+  return connectTls({
+    ...address,
+    secureContext: certificates.context,
+    rejectUnauthorized: true,
+    checkServerIdentity: (_host, { raw }) =>
+      namesNode(new X509Certificate(raw), node)
+        ? undefined
+        : new Error(`its certificate is not that of node ${node}`),
+  });
 }
 
 function wrongHello(frame: Uint8Array, to: NodeId): string | null {

@@ -1,49 +1,56 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import { isIP, type Socket } from 'node:net';
+import { type FailureListener, METHODS, RefusalError, toRefusal } from '@seriatim/protocol';
+import type { Caller } from '../access/caller.ts';
+import type { Guard } from '../access/guard.ts';
+import { TlsGate, type TlsOptions } from '../access/tls-gate.ts';
 import { type ConnectionLimits, ConnectionTable } from '../connection-table.ts';
+import { type HttpApi, sendRefusal } from '../front/http-api.ts';
 
-/** Why a node can't serve; null: it can. */
-export type Readiness = () => string | null;
-
-/** What the pages show. */
-export interface HttpPages {
-  readonly notReady: Readiness;
+/** What the HTTP port serves, and to whom. */
+export interface HttpOptions {
+  /** Why the node can't serve; null: it can. */
+  readonly notReady: () => string | null;
   readonly metrics: () => Promise<{ readonly contentType: string; readonly body: string }>;
+  /** Null while the node starts. */
+  readonly api: () => HttpApi | null;
+  readonly connections: ConnectionLimits;
+  readonly guard: Guard;
+  readonly tls: TlsOptions | null;
+  readonly onFailure: FailureListener;
 }
 
-interface Page {
-  readonly status: number;
-  readonly contentType: string;
-  readonly body: string;
-}
-
-const TEXT = 'text/plain; charset=utf-8';
 /**
  * A request must have arrived within this time. A full port closes idle connections sooner; a
  * shorter time would only make many clients connect again and again.
  */
 const REQUEST_MILLISECONDS = 60_000;
+const API_PREFIX = '/api/';
 
-const text = (status: number, body: string): Page => ({ status, contentType: TEXT, body: `${body}\n` });
-
-/** The HTTP port: `/livez` (the process), `/readyz` (it can serve), `/metrics`. */
+/**
+ * The HTTP port: `/livez` (the process), `/readyz` (it can serve), `/metrics` and `/api/…`. On a
+ * secured node, the last two need credentials.
+ */
 export class HttpServer {
-  readonly #pages: HttpPages;
+  readonly #options: HttpOptions;
   readonly #server: Server;
+  readonly #table: ConnectionTable;
+  readonly #gate: TlsGate | null;
 
-  constructor(pages: HttpPages, connections: ConnectionLimits) {
-    this.#pages = pages;
-    const options = {
-      requestTimeout: REQUEST_MILLISECONDS,
-      headersTimeout: REQUEST_MILLISECONDS,
+  constructor(options: HttpOptions) {
+    this.#options = options;
+    this.#table = new ConnectionTable(options.connections);
+    this.#gate = options.tls === null ? null : new TlsGate(options.tls, 'HTTP port', 'http/1.1');
+    const timeouts = { requestTimeout: REQUEST_MILLISECONDS, headersTimeout: REQUEST_MILLISECONDS };
+    this.#server = createServer(timeouts, (request, response) => void this.#answer(request, response));
+    const listeners = this.#server.listeners('connection');
+    const begin = (socket: Socket): void => {
+      if (this.#table.take(socket)) for (const listener of listeners) listener.call(this.#server, socket);
     };
-    const table = new ConnectionTable(connections);
-    this.#server = createServer(options, (request, response) => {
-      const { socket } = request;
-      table.began(socket);
-      response.once('close', () => table.ended(socket));
-      void this.#answer(request, response);
-    });
-    this.#server.on('connection', (socket) => table.take(socket));
+    this.#server.removeAllListeners('connection');
+    this.#server.on('connection', (socket) =>
+      this.#gate === null ? begin(socket) : this.#gate.accept(socket, begin),
+    );
   }
 
   /** Rejects when the address is taken. Resolves with the port. */
@@ -60,36 +67,81 @@ export class HttpServer {
 
   async close(): Promise<void> {
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
+    this.#gate?.close();
     this.#server.closeAllConnections();
     await closed;
   }
 
   async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    let page: Page;
+    const { socket } = request;
+    // A response has no socket while an earlier one is open. Only floods use pipelining.
+    if (response.socket === null) return void socket.destroy();
+    const [path = ''] = (request.url ?? '').split('?');
+    const name = path.startsWith(API_PREFIX) ? path.slice(API_PREFIX.length) : null;
+    const action = name === null ? 'metrics' : Object.hasOwn(METHODS, name) ? name : 'other';
+    response.setHeader('x-content-type-options', 'nosniff').setHeader('cache-control', 'no-store');
     try {
-      page = await this.#page(request);
+      if (name === null) return await this.#page(path, request, response);
+      const caller = await this.#identify(request, response, action);
+      if (!this.#options.guard.secured) requireLocalName(request);
+      const api = this.#options.api();
+      if (api === null) throw new RefusalError('NOT_READY', 'this node is starting; try again');
+      await api.serve(name, caller, request, response);
     } catch (error) {
-      page = text(500, error instanceof Error ? error.message : String(error));
+      this.#options.onFailure(action, error);
+      if (!request.complete || !this.#options.guard.knows(socket)) response.shouldKeepAlive = false;
+      sendRefusal(response, toRefusal(error));
     }
-    request.resume();
-    response.writeHead(page.status, { 'content-type': page.contentType });
-    response.end(request.method === 'HEAD' ? undefined : page.body);
   }
 
-  async #page(request: IncomingMessage): Promise<Page> {
-    if (request.method !== 'GET' && request.method !== 'HEAD') return text(405, 'use GET');
-    const [path] = (request.url ?? '/').split('?');
+  async #identify(
+    { socket, headers }: IncomingMessage,
+    response: ServerResponse,
+    action: string,
+  ): Promise<Caller> {
+    const caller = await this.#options.guard.identify(socket, headers.authorization, action);
+    this.#gate?.authenticated(socket);
+    this.#table.began(socket);
+    response.once('close', () => this.#table.ended(socket));
+    return caller;
+  }
+
+  async #page(path: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const { guard, metrics, notReady } = this.#options;
+    const send = (status: number, body: string, contentType = 'text/plain; charset=utf-8'): void => {
+      if (guard.secured && !guard.knows(request.socket)) response.shouldKeepAlive = false;
+      response.writeHead(status, { 'content-type': contentType }).end(body);
+    };
+    if (request.method !== 'GET' && request.method !== 'HEAD') return send(405, 'use GET\n');
     switch (path) {
       case '/livez':
-        return text(200, 'ok');
+        return send(200, 'ok\n');
       case '/readyz': {
-        const reason = this.#pages.notReady();
-        return reason === null ? text(200, 'ok') : text(503, reason);
+        const reason = notReady();
+        if (reason === null) return send(200, 'ok\n');
+        return send(503, guard.secured ? 'not ready; the log of the node says why\n' : `${reason}\n`);
       }
-      case '/metrics':
-        return { status: 200, ...(await this.#pages.metrics()) };
+      case '/metrics': {
+        const caller = await this.#identify(request, response, 'metrics');
+        const release = caller.hold('metrics', 'requestsInFlight');
+        const { body, contentType } = await metrics().finally(release);
+        return send(200, body, contentType);
+      }
       default:
-        return text(404, 'there are /livez, /readyz and /metrics');
+        return send(404, 'there are /livez, /readyz and /metrics\n');
     }
   }
+}
+
+/**
+ * Any web site can point its own name at this machine (DNS rebinding). Its pages could then call a
+ * node that asks for no credentials.
+ */
+function requireLocalName({ headers }: IncomingMessage): void {
+  const host = (headers.host ?? '').replace(/:\d+$/, '').replace(/^\[|\]$/g, '');
+  if (host === 'localhost' || isIP(host) !== 0) return;
+  throw new RefusalError(
+    'PERMISSION_DENIED',
+    'this node is not secured: call it as localhost, or by its IP address',
+  );
 }

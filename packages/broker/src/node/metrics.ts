@@ -14,26 +14,23 @@ import {
 import { RefusalError } from '@seriatim/protocol';
 import type { StorageStatistics } from '@seriatim/storage';
 import { Counter, collectDefaultMetrics, Histogram, Registry } from 'prom-client';
-import type { SubscriptionStanding } from '../consume-contracts.ts';
-import type { LeaderDirectory, MetaView } from '../contracts.ts';
-import type { ConsumeCounters } from '../front/consume-session.ts';
+import type { LeaderDirectory } from '../contracts.ts';
 import type { ProduceCounters } from '../front/produce.ts';
 import type { LocalPartitions } from '../partition-contract.ts';
-import type { SubscriptionDefinitions, SubscriptionId } from '../subscription-contracts.ts';
 import { timeSlices } from '../time-slices.ts';
 import { type Labels, PulledMetrics, type Sample } from './pulled-metrics.ts';
+import type { Security } from './security.ts';
+import { addSubscriptionMetrics, type SubscriptionSources } from './subscription-metrics.ts';
 
 /** Where the values come from. */
-export interface MetricSources {
+export interface MetricSources extends SubscriptionSources {
+  readonly security: Security;
   readonly clock: Clock;
-  readonly view: MetaView;
   readonly leaders: Pick<LeaderDirectory, 'leader'>;
   readonly host: ShardHost;
   readonly partitions: LocalPartitions & { readonly cleanupMilliseconds: number };
   readonly routingHitRate: () => number;
   readonly produced: () => Readonly<ProduceCounters>;
-  readonly definitions: SubscriptionDefinitions;
-  readonly consumed: () => Readonly<ConsumeCounters>;
   readonly peers: () => Iterable<{ readonly id: NodeId; readonly state: PeerState }>;
   readonly callsInFlight: () => number;
   readonly requestBytesInFlight: () => number;
@@ -77,7 +74,8 @@ export class NodeMetrics {
     this.#routing(sources);
     this.#shards(sources);
     this.#traffic(sources);
-    this.#consuming(sources);
+    this.#access(sources);
+    addSubscriptionMetrics(this.#pulled, sources);
   }
 
   /** A call was refused. */
@@ -234,76 +232,19 @@ export class NodeMetrics {
     );
   }
 
-  /** A figure of each subscription, summed over the partitions that this node leads. */
-  #standing(
-    name: string,
-    help: string,
-    { view, partitions, definitions }: MetricSources,
-    figure: Exclude<keyof SubscriptionStanding, 'subscription'>,
-  ): void {
-    this.#pulled.gauge(name, help, ['topic', 'subscription'], () => {
-      const sums = new Map<SubscriptionId, number>();
-      for (const partition of partitions.all()) {
-        for (const standing of partition.dispatch.standings()) {
-          sums.set(standing.subscription, (sums.get(standing.subscription) ?? 0) + standing[figure]);
-        }
-      }
-      return [...sums].flatMap(([id, sum]): Sample[] => {
-        const subscription = definitions.subscriptionById(id);
-        const topic = subscription === undefined ? undefined : view.topicById(subscription.topic);
-        if (subscription === undefined || topic === undefined) return [];
-        return [[{ topic: topic.name, subscription: subscription.name }, sum]];
-      });
-    });
-  }
-
-  #consuming(sources: MetricSources): void {
-    const { consumed, partitions } = sources;
+  #access({ security: { audit, tls } }: MetricSources): void {
+    this.#pulled.counters(
+      'seriatim_refused_access_total',
+      'Calls and connections that were refused for their credentials, rights or limits.',
+      ['action', 'code'],
+      () => [...audit.counts.values()].map(({ count, ...labels }) => [labels, count]),
+    );
+    if (tls === null) return;
     this.#pulled.gauge(
-      'seriatim_consume_records_read',
-      'Records looked at to find what to deliver, by replicas that are open now.',
+      'seriatim_certificate_remaining_seconds',
+      'Time until the certificate of this node expires.',
       [],
-      () => {
-        let read = 0;
-        for (const partition of partitions.all()) read += partition.dispatch.recordsRead;
-        return [[{}, read]];
-      },
-    );
-    this.#standing(
-      'seriatim_subscription_unsettled',
-      'Messages not settled in partitions led here.',
-      sources,
-      'unsettled',
-    );
-    this.#standing(
-      'seriatim_subscription_lost',
-      'Messages that retention removed before they were settled, in partitions led here.',
-      sources,
-      'lost',
-    );
-    this.#standing(
-      'seriatim_parked_groups',
-      'Message groups that wait for an operator, in partitions led here.',
-      sources,
-      'parked',
-    );
-    this.#pulled.gauge('seriatim_consume_streams', "Consumers' streams that are open.", [], () => [
-      [{}, consumed().streams],
-    ]);
-    this.#pulled.counter(
-      'seriatim_delivered_messages_total',
-      'Messages delivered to consumers since the start, repetitions included.',
-      () => consumed().delivered,
-    );
-    this.#pulled.counter(
-      'seriatim_settlements_total',
-      'Settlements that consumers sent since the start.',
-      () => consumed().settlements,
-    );
-    this.#pulled.counter(
-      'seriatim_refused_settlements_total',
-      'Settlements that were refused since the start.',
-      () => consumed().refusedSettlements,
+      () => [[{}, Math.floor((tls.certificates().expiresAt - this.#clock.wallTime()) / 1_000)]],
     );
   }
 

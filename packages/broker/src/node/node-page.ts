@@ -1,7 +1,11 @@
+import { type FailureListener, RefusalError } from '@seriatim/protocol';
+import type { HttpApi } from '../front/http-api.ts';
 import { type NodeConfig, splitAddress } from './config.ts';
 import { descriptorLimits, openFilesMax } from './descriptors.ts';
-import { type HttpPages, HttpServer } from './http.ts';
+import { HttpServer } from './http.ts';
+import type { Logger } from './log.ts';
 import type { NodeMetrics } from './metrics.ts';
+import type { Security } from './security.ts';
 import type { StopList } from './stop-list.ts';
 
 /**
@@ -10,18 +14,37 @@ import type { StopList } from './stop-list.ts';
 export interface Page {
   notReady: string | null;
   metrics: NodeMetrics | null;
+  api: HttpApi | null;
+  /** Counts a failed call of any port. */
+  readonly onFailure: FailureListener;
 }
 
 /** Opens the HTTP port. The node fills in the page as it starts. */
-export async function openPage(config: NodeConfig, stops: StopList): Promise<Page> {
-  const page: Page = { notReady: 'the data directory is being opened', metrics: null };
-  const pages: HttpPages = {
+export async function openPage(
+  { config, log }: { readonly config: NodeConfig; readonly log: Logger },
+  stops: StopList,
+  { guard, tls }: Security,
+): Promise<Page> {
+  const page: Page = {
+    notReady: 'the data directory is being opened',
+    metrics: null,
+    api: null,
+    onFailure: (method, error) => {
+      page.metrics?.refused(method, error);
+      if (!(error instanceof RefusalError)) log.error({ method, err: error }, 'a bug made a call fail');
+    },
+  };
+  const http = new HttpServer({
     notReady: () => page.notReady,
     metrics: async () => (await page.metrics?.scrape()) ?? { contentType: 'text/plain', body: '' },
-  };
-  const http = new HttpServer(pages, {
-    connectionsMax: config.limits.httpConnectionsMax,
-    descriptorMax: descriptorLimits(openFilesMax()).http,
+    api: () => page.api,
+    connections: {
+      connectionsMax: config.limits.httpConnectionsMax,
+      descriptorMax: descriptorLimits(openFilesMax()).http,
+    },
+    guard,
+    tls,
+    onFailure: page.onFailure,
   });
   await http.listen(splitAddress(config.listen.http));
   stops.add('http', () => http.close());

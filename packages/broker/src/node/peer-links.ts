@@ -1,5 +1,9 @@
+import type { X509Certificate } from 'node:crypto';
 import { createServer, type Server, type Socket } from 'node:net';
+import type { TLSSocket } from 'node:tls';
 import type { Channel, NodeId, PeerState, PeerTransport } from '@seriatim/multiraft';
+import { namesNode } from '../access/certificates.ts';
+import { TlsGate, type TlsOptions } from '../access/tls-gate.ts';
 import { ConnectionTable } from '../connection-table.ts';
 import type { ClusterSecret } from './cluster-secret.ts';
 import { dial, type HostPort, type LinkIdentity } from './dial.ts';
@@ -9,6 +13,7 @@ import { OutgoingLink } from './outgoing-link.ts';
 import type { PeerLimits } from './peer-limits.ts';
 import { RepeatLog } from './repeat-log.ts';
 
+const PORT_NAME = 'peer port';
 const CHANNELS: readonly Channel[] = ['control', 'bulk'];
 
 /** What the links need to know of their node. */
@@ -20,6 +25,8 @@ export interface PeerLinksOptions {
   readonly limits: PeerLimits;
   /** A node that does not know it is refused. */
   readonly secret: ClusterSecret;
+  /** With this, a node also needs a certificate with its name. */
+  readonly tls?: TlsOptions | undefined;
   /**
    * Says why a node is refused. Null: it is accepted, and its boot number is stored durably. Never
    * rejects.
@@ -61,6 +68,7 @@ export class PeerLinks implements PeerTransport {
   readonly #frameHandlers: ((from: NodeId, channel: Channel, frame: Uint8Array) => void)[] = [];
   readonly #stateHandlers: ((node: NodeId, state: PeerState) => void)[] = [];
   readonly #server: Server;
+  readonly #gate: TlsGate | null;
   #clusterId = '';
   #bytesReceived = 0;
   #closed = false;
@@ -69,7 +77,11 @@ export class PeerLinks implements PeerTransport {
     this.#options = options;
     this.#repeats = new RepeatLog(options.log);
     this.#table = new ConnectionTable(options.limits.connections);
-    this.#server = createServer({ noDelay: true }, (socket) => this.#accept(socket));
+    this.#gate = options.tls === undefined ? null : new TlsGate(options.tls, PORT_NAME);
+    this.#server = createServer({ noDelay: true }, (socket) => {
+      if (this.#gate === null) this.#accept(socket, null);
+      else this.#gate.accept(socket, (secure) => this.#acceptSecure(secure));
+    });
   }
 
   /** Rejects when the address is taken. Resolves with the port (of use when 0 was asked for). */
@@ -195,6 +207,7 @@ export class PeerLinks implements PeerTransport {
   /** Closes all connections and stops listening. */
   async close(): Promise<void> {
     this.#closed = true;
+    this.#gate?.close();
     for (const peer of this.#peers.values()) for (const link of peer.links.values()) link.close();
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
     for (const link of [...this.#incoming.values(), ...this.#unopened]) link.close(null);
@@ -202,23 +215,56 @@ export class PeerLinks implements PeerTransport {
   }
 
   #identity(): LinkIdentity {
-    const { node, secret, bootNumber } = this.#options;
-    return { node, secret, bootNumber: bootNumber(), process: this.#process, clusterId: this.#clusterId };
+    const { node, secret, bootNumber, tls } = this.#options;
+    return {
+      node,
+      secret,
+      bootNumber: bootNumber(),
+      process: this.#process,
+      clusterId: this.#clusterId,
+      certificates: tls?.certificates(),
+    };
   }
 
   #notReached(node: NodeId, reason: string): void {
     this.#repeats.note(`${node} not reached: ${reason}`, 'peer not reached', { peer: node, reason });
   }
 
-  #accept(socket: Socket): void {
+  #acceptSecure(socket: TLSSocket): void {
+    const certificate = socket.getPeerX509Certificate();
+    if (socket.authorized && certificate !== undefined) {
+      this.#accept(socket, certificate);
+      return;
+    }
+    const fault = certificate === undefined ? 'missing' : `not valid: ${socket.authorizationError}`;
+    this.#audit(socket.remoteAddress, `the certificate is ${fault}`);
+    socket.destroy();
+  }
+
+  #audit(address: string | undefined, detail: string): void {
+    const refusal = { who: '', address: address ?? '', action: PORT_NAME, detail, code: 'UNAUTHENTICATED' };
+    this.#options.tls?.audit.refused(refusal);
+  }
+
+  /** `certificate` is null without TLS. */
+  #accept(socket: Socket, certificate: X509Certificate | null): void {
+    const { remoteAddress } = socket;
     if (this.#closed) {
       socket.destroy();
       return;
     }
     if (!this.#table.take(socket)) return;
     const { limits } = this.#options;
+    let knowsSecret = false;
     const link: IncomingLink = new IncomingLink(socket, limits, this.#options, {
-      judge: (caller) => {
+      judge: async (caller) => {
+        knowsSecret = true;
+        if (certificate !== null && !namesNode(certificate, caller.node)) {
+          const reason = `the certificate is not that of node ${caller.node}`;
+          this.#audit(remoteAddress, reason);
+          return { type: 'refused', reason };
+        }
+        this.#gate?.authenticated(socket);
         // From now on this connection is not closed for a new one.
         this.#table.began(socket);
         return this.#judge(caller);
@@ -230,7 +276,10 @@ export class PeerLinks implements PeerTransport {
       received: (bytes) => {
         this.#bytesReceived += bytes;
       },
-      closed: (caller, reason) => this.#incomingClosed(link, caller, reason),
+      closed: (caller, reason) => {
+        if (!knowsSecret && !this.#closed) this.#audit(remoteAddress, 'it did not prove the cluster secret');
+        this.#incomingClosed(link, caller, reason);
+      },
     });
     this.#unopened.add(link);
   }

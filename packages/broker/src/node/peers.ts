@@ -13,6 +13,7 @@ import type { Logger } from './log.ts';
 import type { NodeStorage } from './open-storage.ts';
 import { defaultPeerLimits } from './peer-limits.ts';
 import { PeerLinks } from './peer-links.ts';
+import type { Security } from './security.ts';
 
 /** Name of the secret's file in the data directory, when no other file is set. */
 const SECRET_FILE = 'cluster-secret';
@@ -22,6 +23,7 @@ export async function openPeerLinks(
   config: NodeConfig,
   storage: NodeStorage,
   log: Logger,
+  { tls }: Security,
 ): Promise<PeerLinks> {
   const links = new PeerLinks({
     node: config.nodeId as NodeId,
@@ -37,6 +39,7 @@ export async function openPeerLinks(
     secret: await openClusterSecret(
       resolve(config.clusterSecretFile ?? join(config.dataDirectory, SECRET_FILE)),
     ),
+    tls: tls ?? undefined,
     admit: (peer, bootNumber) => admit(storage, peer, bootNumber),
     onStatus: (peer) =>
       encodeFormationAnswer(formationAnswer(storage.identity(), storage.store.identity.seenBoot(peer))),

@@ -24,6 +24,14 @@ export interface Settings {
   readonly peers: readonly { readonly id: number; readonly address: string }[];
   /** Holds the secret that all nodes share; created if it does not exist. */
   readonly clusterSecretFile?: string | undefined;
+  /** Files in PEM format. With them, all ports use TLS and all callers need credentials. */
+  readonly tls?:
+    | { readonly certificateFile: string; readonly keyFile: string; readonly authorityFile: string }
+    | undefined;
+  /** Holds a token with all rights. With it, all callers need credentials. */
+  readonly adminTokenFile?: string | undefined;
+  /** Allows listening beyond loopback without TLS. */
+  readonly insecure: boolean;
   readonly limits: {
     readonly messageBytesMax: number;
     readonly requestBytesMax: number;
@@ -73,6 +81,7 @@ const whole = (min: number, max: number) => {
   const error = `must be a whole number from ${min} to ${max}`;
   return z.number(error).int(error).min(min, error).max(max, error);
 };
+const file = z.string('must name a file').min(1, 'must name a file');
 const nodeId = whole(1, NODE_ID_MAX);
 
 /** Checks settings and fills in the defaults. */
@@ -92,6 +101,9 @@ export const settingsSchema: z.ZodType<Settings> = z.strictObject({
     .min(1)
     .max(64),
   clusterSecretFile: z.string().min(1).optional(),
+  tls: z.strictObject({ certificateFile: file, keyFile: file, authorityFile: file }).optional(),
+  adminTokenFile: file.optional(),
+  insecure: z.boolean().default(false),
   limits: z
     .strictObject({
       messageBytesMax: whole(1, 4 * MEBIBYTE).default(MEBIBYTE),

@@ -14,15 +14,17 @@ import {
 import { DEFAULT_LIMITS, RefusalError } from '@seriatim/protocol';
 import type { DeadLetterWriter } from '../consume-contracts.ts';
 import { LeaderAdministration, serveAdministration } from '../front/administration-caller.ts';
+import { Api } from '../front/api.ts';
 import { FrontDeadLetters } from '../front/dead-letters.ts';
 import { FrontDoor } from '../front/front-door.ts';
-import { defaultGrpcLimits, GrpcServer } from '../front/grpc-server.ts';
+import { GrpcServer } from '../front/grpc-server.ts';
+import { HttpApi } from '../front/http-api.ts';
 import { MetaService } from '../meta/service.ts';
 import { MetaState } from '../meta/state.ts';
 import type { AdministrationCaller } from '../subscription-contracts.ts';
 import { type NodeConfig, splitAddress } from './config.ts';
-import { descriptorLimits, openFilesMax } from './descriptors.ts';
 import { watchFullDisk } from './full-disk.ts';
+import { grpcSettings } from './grpc-settings.ts';
 import { handOverLeaderships } from './hand-over.ts';
 import { type ClusterPart, takePart } from './joining.ts';
 import { SharedLeaderDirectory } from './leader-directory.ts';
@@ -38,6 +40,7 @@ import { PeerClocks } from './peer-clocks.ts';
 import type { PeerLinks } from './peer-links.ts';
 import { openPeerLinks } from './peers.ts';
 import { replicaLinks, serveRecords } from './replica-links.ts';
+import { openSecurity, type Security } from './security.ts';
 import { segmentSource } from './segment-source.ts';
 import { watchSetAside } from './set-aside-watch.ts';
 import { StopList } from './stop-list.ts';
@@ -75,8 +78,9 @@ const READY_LOOK_MILLISECONDS = 20;
 export async function startNode(options: NodeOptions): Promise<RunningNode> {
   const stops = new StopList((part, error) => options.log.warn({ part, err: error }, 'stopping failed'));
   try {
-    const page = await openPage(options.config, stops);
-    const ground = await openGround(options, stops, page);
+    const security = await openSecurity(options, stops);
+    const page = await openPage(options, stops, security);
+    const ground = await openGround(options, stops, page, security);
     page.notReady = 'the node waits for the other nodes; its log says which ones it has not reached, and why';
     const tell = (state: string): void => {
       page.notReady = state;
@@ -96,6 +100,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
  * What the node needs before it takes part in a cluster: its disk, and the links to other nodes.
  */
 interface Ground {
+  readonly security: Security;
   readonly storage: NodeStorage;
   readonly links: PeerLinks;
   readonly calls: FramedPeerCalls;
@@ -104,7 +109,12 @@ interface Ground {
   readonly peers: readonly NodeId[];
 }
 
-async function openGround(options: NodeOptions, stops: StopList, page: Page): Promise<Ground> {
+async function openGround(
+  options: NodeOptions,
+  stops: StopList,
+  page: Page,
+  security: Security,
+): Promise<Ground> {
   const { config, clock, log } = options;
   const node = config.nodeId as NodeId;
   const peers = config.peers.map((peer) => peer.id as NodeId).filter((id) => id !== node);
@@ -118,7 +128,7 @@ async function openGround(options: NodeOptions, stops: StopList, page: Page): Pr
   await writeFile(pidFile, `${process.pid}\n`);
   stops.add('pid file', () => rm(pidFile, { force: true }));
 
-  const links = await openPeerLinks(config, storage, log);
+  const links = await openPeerLinks(config, storage, log, security);
   stops.add('peer links', () => links.close());
   const calls = new FramedPeerCalls(links, clock, defaultPeerCallLimits);
   stops.add('peer calls', () => calls.close());
@@ -128,7 +138,7 @@ async function openGround(options: NodeOptions, stops: StopList, page: Page): Pr
   const clocks = new PeerClocks(links, clock, () => peers);
   clocks.start();
   stops.add('peer clocks', () => clocks.stop());
-  return { storage, links, calls, leaders, clocks, peers };
+  return { security, storage, links, calls, leaders, clocks, peers };
 }
 
 /** The replicated part: consensus, the meta shard, the partitions placed here. */
@@ -284,14 +294,15 @@ async function openFront(
   shards: Shards,
 ): Promise<void> {
   const { config, clock, log } = options;
-  const { storage, links, calls, leaders } = ground;
+  const { security, storage, links, calls, leaders } = ground;
   const { clusterId, host, state, meta, partitions } = shards;
   const peerState = links.peerState.bind(links);
+  const catchUp = (deadline: number): Promise<void> => meta.current.catchUp(deadline);
   const door = new FrontDoor({
     node: config.nodeId as NodeId,
     clock,
     view: state,
-    catchUp: (deadline) => meta.current.catchUp(deadline),
+    catchUp,
     router: meta.router,
     assigner: meta.assigner,
     admin: meta.admin,
@@ -312,24 +323,15 @@ async function openFront(
     definitions: state,
     produce: (request, deadline) => door.orderedProduce(request, deadline),
   });
+  const api = new Api({ door, clock, view: state, access: meta.access });
   const grpc = new GrpcServer({
-    door,
+    ...security,
+    ...grpcSettings(config),
+    api,
     clock,
-    listen: splitAddress(config.listen.client),
-    limits: {
-      ...defaultGrpcLimits,
-      requestBytesInFlightMax: config.limits.requestBytesInFlightMax,
-      unsentBytesMax: config.limits.unsentBytesMax,
-      connections: {
-        connectionsMax: config.limits.clientConnectionsMax,
-        descriptorMax: descriptorLimits(openFilesMax()).client,
-      },
-    },
-    onFailure: (method, error) => {
-      page.metrics?.refused(method, error);
-      if (!(error instanceof RefusalError)) log.error({ method, err: error }, 'a bug made a call fail');
-    },
+    onFailure: page.onFailure,
   });
+  page.api = new HttpApi(api, clock);
   page.metrics = openMetrics(options, ground, shards, door, grpc);
   await grpc.listen();
   stops.add('grpc', () => grpc.close());
@@ -345,6 +347,8 @@ async function openFront(
   });
 
   await untilReady(options, shards);
+  security.guard.lookUpIn({ identities: () => state.access, catchUp });
+  security.audit.storeWith((batch, events) => meta.access.record(batch, events));
   page.notReady = null;
   grpc.serve(true);
   log.info({ client: config.listen.client, bootNumber: storage.bootNumber, clusterId }, 'ready');
@@ -352,7 +356,7 @@ async function openFront(
 
 function openMetrics(
   { clock }: NodeOptions,
-  { storage, links, leaders, peers }: Ground,
+  { security, storage, links, leaders, peers }: Ground,
   { host, state, meta, partitions }: Shards,
   door: FrontDoor,
   grpc: GrpcServer,
@@ -363,6 +367,7 @@ function openMetrics(
     leaders,
     host,
     partitions,
+    security,
     routingHitRate: () => meta.router.hitRate(),
     produced: () => door.counters,
     definitions: state,

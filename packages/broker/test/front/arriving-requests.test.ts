@@ -5,11 +5,12 @@ import { ArrivingRequests, MessageBytes } from '../../src/front/arriving-request
 import { defaultGrpcLimits, GrpcServer } from '../../src/front/grpc-server.ts';
 import { ManualClock, settle } from '../meta/fakes.ts';
 import { FakeCluster } from './fakes.ts';
+import { openAccess } from './open-access.ts';
 
 const KIBIBYTE = 1024;
 const cluster = new FakeCluster(1, 1);
 const server = new GrpcServer({
-  door: cluster.door,
+  ...openAccess(cluster),
   clock: cluster.clock,
   listen: { host: '127.0.0.1', port: 0 },
   limits: { ...defaultGrpcLimits, requestBytesInFlightMax: 100 * KIBIBYTE },

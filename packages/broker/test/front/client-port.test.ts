@@ -3,6 +3,7 @@ import { connect as connectTcp } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { defaultGrpcLimits, GrpcServer } from '../../src/front/grpc-server.ts';
 import { FakeCluster } from './fakes.ts';
+import { openAccess } from './open-access.ts';
 import { orders } from './wrong-requests.ts';
 
 const UNSENT_BYTES_MAX = 64 * 1024;
@@ -14,7 +15,7 @@ let time = cluster.clock.now();
 /** Timers that are set while this is true end at once. */
 let hurried = false;
 const server = new GrpcServer({
-  door: cluster.door,
+  ...openAccess(cluster),
   clock: {
     now: () => time,
     wallTime: () => cluster.clock.wallTime(),

@@ -11,12 +11,13 @@ import {
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { defaultGrpcLimits, GrpcServer } from '../../src/front/grpc-server.ts';
 import { FakeCluster } from './fakes.ts';
+import { openAccess } from './open-access.ts';
 import { cut, field, group, message, orders, request, value, varint, wrong } from './wrong-requests.ts';
 
 const limits = { ...DEFAULT_LIMITS, messageBytesMax: 2_000, requestBytesMax: 10_000 };
 const cluster = new FakeCluster(2, 1, limits);
 const server = new GrpcServer({
-  door: cluster.door,
+  ...openAccess(cluster),
   clock: cluster.clock,
   listen: { host: '127.0.0.1', port: 0 },
   limits: defaultGrpcLimits,

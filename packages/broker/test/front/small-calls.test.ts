@@ -15,10 +15,11 @@ import { defaultGrpcLimits, GrpcServer } from '../../src/front/grpc-server.ts';
 import { definition } from '../partition/fake-definitions.ts';
 import { ACTOR, type FakeAdministration, NO_SETTINGS, PLACE } from './fake-administration.ts';
 import { FakeCluster } from './fakes.ts';
+import { openAccess } from './open-access.ts';
 
 const cluster = new FakeCluster(2, 1);
 const server = new GrpcServer({
-  door: cluster.door,
+  ...openAccess(cluster),
   clock: cluster.clock,
   listen: { host: '127.0.0.1', port: 0 },
   limits: defaultGrpcLimits,

@@ -7,6 +7,7 @@ import { HttpServer } from '../../src/node/http.ts';
 import { NodeMetrics } from '../../src/node/metrics.ts';
 import { RealClock } from '../../src/node/real-clock.ts';
 import type { Partition } from '../../src/partition-contract.ts';
+import { noSecurity } from '../front/open-access.ts';
 import { definition, FakeDefinitions } from '../partition/fake-definitions.ts';
 
 const servers: HttpServer[] = [];
@@ -61,6 +62,7 @@ function metrics(): NodeMetrics {
   definitions.set(definition(6, { name: 'billing' }));
   return new NodeMetrics({
     clock: new RealClock(),
+    security: noSecurity(new RealClock()),
     view,
     leaders: { leader: (shard) => (shard === 5 ? { node: 2 as NodeId, term: 4 } : undefined) },
     host,
@@ -86,7 +88,13 @@ function metrics(): NodeMetrics {
 async function serve(notReady: string | null): Promise<{ url: string; port: number; page: NodeMetrics }> {
   const page = metrics();
   const pages = { notReady: () => notReady, metrics: () => page.scrape() };
-  const server = new HttpServer(pages, { connectionsMax: 20, descriptorMax: Number.POSITIVE_INFINITY });
+  const server = new HttpServer({
+    ...pages,
+    ...noSecurity(new RealClock()),
+    api: () => null,
+    onFailure: () => {},
+    connections: { connectionsMax: 20, descriptorMax: Number.POSITIVE_INFINITY },
+  });
   servers.push(server);
   const port = await server.listen({ host: '127.0.0.1', port: 0 });
   return { url: `http://127.0.0.1:${port}`, port, page };

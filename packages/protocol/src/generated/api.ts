@@ -21,7 +21,8 @@ export const BROKER_SERVICE_NAME = 'seriatim.v1.Broker';
  * Every call may end with INVALID_ARGUMENT (INVALID_REQUEST: unknown field, field given twice,
  * wrong wire type, bytes that stop in the middle, text that is not UTF-8, a number above 2^53),
  * UNAVAILABLE (NOT_READY, SHUTTING_DOWN, PEER_UNREACHABLE), DEADLINE_EXCEEDED (DEADLINE) and
- * INTERNAL; the comments below name what else it may end with.
+ * INTERNAL; the comments below name what else it may end with. A secured cluster also checks
+ * credentials, rights and limits: see the service Access.
  *
  * 64-bit numbers are at most 2^53 - 1 on this API. Times are milliseconds since 1970-01-01 UTC,
  * sizes are bytes.
@@ -298,6 +299,61 @@ export const subscriptionsService: SubscriptionsService = {
   ListSubscriptionActions: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'ListSubscriptionActions'),
 };
 
+/** Fully qualified name of the service, as health checks ask for it. */
+export const ACCESS_SERVICE_NAME = 'seriatim.v1.Access';
+
+/**
+ * Says who may do what. It has the same port as Broker, and the same rules for errors, trailers and
+ * numbers. All calls except DescribeCaller need the grant `admin:*`.
+ *
+ * An *identity* is an application or a person. It proves itself with a token, in the header
+ * `authorization: Bearer TOKEN`, or with a client certificate. In a secured cluster, every call of
+ * every service may end with:
+ * - UNAUTHENTICATED: UNAUTHENTICATED (no credentials, or invalid ones);
+ * - PERMISSION_DENIED: PERMISSION_DENIED (a right is missing);
+ * - RESOURCE_EXHAUSTED: LIMIT_EXCEEDED. The trailer `seriatim-limit` names the field of
+ *   IdentityLimits, and `seriatim-retry-after-ms` says how long to wait.
+ */
+export interface AccessService extends ServiceDefinition {
+  /**
+   * Creates an identity. Repeat the call after outcome unknown. ALREADY_EXISTS: IDENTITY_EXISTS.
+   * INVALID_ARGUMENT: INVALID_REQUEST (also if the cluster has 10,000 identities). UNAVAILABLE:
+   * NO_META_LEADER, NOT_COMMITTED, NOT_READY (a node has an earlier version).
+   */
+  readonly CreateIdentity: MethodDefinition<CreateIdentityRequest, CreateIdentityResponse>;
+  /** All identities, sorted by name. */
+  readonly ListIdentities: MethodDefinition<ListIdentitiesRequest, ListIdentitiesResponse>;
+  /**
+   * Removes an identity. The nodes close its connections. NOT_FOUND: UNKNOWN_IDENTITY. UNAVAILABLE:
+   * as CreateIdentity.
+   */
+  readonly RevokeIdentity: MethodDefinition<RevokeIdentityRequest, RevokeIdentityResponse>;
+  /** The identity of the caller. */
+  readonly DescribeCaller: MethodDefinition<DescribeCallerRequest, DescribeCallerResponse>;
+  /**
+   * Administrative actions and refused access of all nodes, newest first. The cluster keeps the
+   * newest 2,000 of each kind.
+   */
+  readonly ListAuditEvents: MethodDefinition<ListAuditEventsRequest, ListAuditEventsResponse>;
+}
+
+/** Any RPC of Access. */
+export type AccessMethod = 'CreateIdentity' | 'ListIdentities' | 'RevokeIdentity' | 'DescribeCaller' | 'ListAuditEvents';
+
+/** For clients, and for `server.addService`. */
+export const accessService: AccessService = {
+  CreateIdentity: smallMethod(ACCESS_SERVICE_NAME, 'CreateIdentity'),
+  ListIdentities: smallMethod(ACCESS_SERVICE_NAME, 'ListIdentities'),
+  RevokeIdentity: smallMethod(ACCESS_SERVICE_NAME, 'RevokeIdentity'),
+  DescribeCaller: smallMethod(ACCESS_SERVICE_NAME, 'DescribeCaller'),
+  ListAuditEvents: smallMethod(ACCESS_SERVICE_NAME, 'ListAuditEvents'),
+};
+
+/** The definition of every RPC, by its name. */
+export type Methods = Pick<BrokerService, BrokerMethod> & Pick<SubscriptionsService, SubscriptionsMethod> & Pick<AccessService, AccessMethod>;
+export type MethodName = keyof Methods;
+export const METHODS: Methods = { ...brokerService, ...subscriptionsService, ...accessService };
+
 /** Request and response of each call that is neither a stream nor kept as bytes. */
 export interface SmallCalls {
   readonly GetCapabilities: [GetCapabilitiesRequest, GetCapabilitiesResponse];
@@ -326,6 +382,11 @@ export interface SmallCalls {
   readonly ExplainGroup: [ExplainGroupRequest, ExplainGroupResponse];
   readonly ResolveGroup: [ResolveGroupRequest, ResolveGroupResponse];
   readonly ListSubscriptionActions: [ListSubscriptionActionsRequest, ListSubscriptionActionsResponse];
+  readonly CreateIdentity: [CreateIdentityRequest, CreateIdentityResponse];
+  readonly ListIdentities: [ListIdentitiesRequest, ListIdentitiesResponse];
+  readonly RevokeIdentity: [RevokeIdentityRequest, RevokeIdentityResponse];
+  readonly DescribeCaller: [DescribeCallerRequest, DescribeCallerResponse];
+  readonly ListAuditEvents: [ListAuditEventsRequest, ListAuditEventsResponse];
 }
 
 /**
@@ -365,6 +426,11 @@ export const REQUEST_TYPES = {
   DESCRIBE_TRAFFIC: 30,
   PIN_GROUP: 31,
   ALTER_SUBSCRIPTION: 32,
+  CREATE_IDENTITY: 33,
+  LIST_IDENTITIES: 34,
+  REVOKE_IDENTITY: 35,
+  DESCRIBE_CALLER: 36,
+  LIST_AUDIT_EVENTS: 37,
   ORDERED_PRODUCE_STREAM: 40,
 } as const;
 
@@ -860,6 +926,9 @@ export interface CallError {
   readonly notApplied: boolean;
   /** host:port of the node to ask instead, where known. */
   readonly leaderAddress: string;
+  /** With LIMIT_EXCEEDED: `seriatim-limit` and `seriatim-retry-after-ms`. */
+  readonly limit: string;
+  readonly retryAfterMs: number;
 }
 
 export interface PartitionResponse {
@@ -1678,4 +1747,100 @@ export interface SubscriptionAction {
   /** Empty for an action of the broker itself. */
   readonly who: string;
   readonly why: string;
+}
+
+/** What an identity may use on each node; 0: no limit. Rates allow a burst of one second. */
+export interface IdentityLimits {
+  readonly connections: number;
+  /** Open streaming calls. */
+  readonly streams: number;
+  /** Requests without an answer yet. */
+  readonly requestsInFlight: number;
+  readonly requestsPerSecond: number;
+  /** Messages produced. */
+  readonly messagesPerSecond: number;
+  /** Bytes produced. Fetch is slowed down to the same rate, which is counted separately. */
+  readonly bytesPerSecond: number;
+}
+
+export interface CreateIdentityRequest {
+  /** 1 to 128 of [A-Za-z0-9._@-]. */
+  readonly name: string;
+  /**
+   * Up to 64 texts of the form RIGHT:TOPIC. RIGHT is produce, consume, resolve or admin. TOPIC is a
+   * name, or a prefix with `*` at its end.
+   */
+  readonly grants: readonly string[];
+  readonly limits: IdentityLimits | null;
+  /**
+   * SHA-256 of the token, as 64 lower-case hexadecimal digits. The caller draws the token from at
+   * least 32 random bytes. Empty: the identity uses a certificate whose common name is `name`.
+   */
+  readonly tokenHash: string;
+}
+
+export type CreateIdentityResponse = Record<never, never>;
+
+export interface IdentityInfo {
+  readonly name: string;
+  readonly grants: readonly string[];
+  readonly limits: IdentityLimits | null;
+  /** True: it proves itself with a certificate. False: with a token. */
+  readonly certificate: boolean;
+  /** Milliseconds since 1970-01-01 UTC. */
+  readonly createdMs: number;
+}
+
+export type ListIdentitiesRequest = Record<never, never>;
+
+export interface ListIdentitiesResponse {
+  readonly identities: readonly IdentityInfo[];
+}
+
+export interface RevokeIdentityRequest {
+  readonly name: string;
+}
+
+export type RevokeIdentityResponse = Record<never, never>;
+
+export type DescribeCallerRequest = Record<never, never>;
+
+export interface DescribeCallerResponse {
+  /** Empty: the node is not secured, so everybody may do everything. */
+  readonly name: string;
+  readonly grants: readonly string[];
+}
+
+export interface ListAuditEventsRequest {
+  /** 0: 100. */
+  readonly limit: number;
+  /** Only events of this identity; empty: all. */
+  readonly who: string;
+  readonly withoutActions: boolean;
+  readonly withoutRefusals: boolean;
+}
+
+export interface ListAuditEventsResponse {
+  readonly events: readonly AuditEvent[];
+}
+
+export interface AuditEvent {
+  /** Milliseconds since 1970-01-01 UTC. */
+  readonly timeMs: number;
+  /** Id of the node that was asked. */
+  readonly node: number;
+  /** Name of the identity; empty: not known. */
+  readonly who: string;
+  /** IP address of the caller. */
+  readonly address: string;
+  /** Name of the call, or of the port whose connection was refused. */
+  readonly action: string;
+  /** What was asked, or why access was refused. For people, up to 300 characters. */
+  readonly detail: string;
+  /** OK, or the stable name of the error. */
+  readonly code: string;
+  /** True: access was refused. False: an administrative action was allowed, and may have failed. */
+  readonly refused: boolean;
+  /** How often it happened. A node sums up repeated refusals once a minute. */
+  readonly count: number;
 }

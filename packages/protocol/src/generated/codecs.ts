@@ -116,6 +116,8 @@ function writeCallError(writer: WireWriter, from: Fields<CallError>): void {
   writer.stringField(2, from.message ?? '');
   writer.varintField(3, from.notApplied ? 1 : 0);
   writer.stringField(4, from.leaderAddress ?? '');
+  writer.stringField(5, from.limit ?? '');
+  writer.varintField(6, from.retryAfterMs ?? 0);
 }
 
 /** Reads CallError. Throws a RangeError where the bytes are none. */
@@ -124,6 +126,8 @@ function readCallError(reader: WireReader): CallError {
   let message: string = '';
   let notApplied: boolean = false;
   let leaderAddress: string = '';
+  let limit: string = '';
+  let retryAfterMs: number = 0;
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -131,10 +135,12 @@ function readCallError(reader: WireReader): CallError {
       case 18: message = reader.string(); break;
       case 24: notApplied = reader.varint() !== 0; break;
       case 34: leaderAddress = reader.string(); break;
+      case 42: limit = reader.string(); break;
+      case 48: retryAfterMs = reader.varint(); break;
       default: reader.skip(tag & 7);
     }
   }
-  return { code, message, notApplied, leaderAddress };
+  return { code, message, notApplied, leaderAddress, limit, retryAfterMs };
 }
 
 /** Appends the fields of PartitionResponse. */

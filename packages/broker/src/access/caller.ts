@@ -1,0 +1,91 @@
+import { type IdentityLimits, RefusalError } from '@seriatim/protocol';
+import type { AuditLog } from './audit-log.ts';
+import { allows, type Need, RIGHTS } from './grants.ts';
+import type { Identity } from './identity.ts';
+import type { Held, Quota } from './quota.ts';
+
+/** Calls whose size counts against the rates of messages and bytes. */
+const PRODUCING: ReadonlySet<string> = new Set(['OrderedProduce', 'Produce']);
+
+/**
+ * An identity on one connection. Its checks throw a {@link RefusalError} and record it. `action` is
+ * the name of the call, for the audit log.
+ */
+export class Caller {
+  readonly identity: Identity;
+  readonly #address: string;
+  readonly #quota: Quota;
+  readonly #audit: AuditLog;
+
+  constructor(identity: Identity, address: string, quota: Quota, audit: AuditLog) {
+    this.identity = identity;
+    this.#address = address;
+    this.#quota = quota;
+    this.#audit = audit;
+  }
+
+  /** True if listings show the topic to this caller. */
+  sees(topic: string): boolean {
+    return allows(this.identity.grants, { rights: RIGHTS, topic });
+  }
+
+  /** Throws PERMISSION_DENIED. */
+  require(action: string, need: Need): void {
+    const { name, grants } = this.identity;
+    if (allows(grants, need)) return;
+    const wanted = need.rights.map((right) => `${right}:${need.topic?.slice(0, 128) ?? 'TOPIC'}`);
+    const message = `"${name}" may not call ${action}: it needs the grant ${wanted.join(' or ')}`;
+    this.#refuse(action, new RefusalError('PERMISSION_DENIED', message));
+  }
+
+  /** Counts a connection or call until the returned function is called. Throws LIMIT_EXCEEDED. */
+  hold(action: string, what: Held): () => void {
+    const { held, spent } = this.#quota;
+    this.#check(action, what);
+    if (what !== 'connections') {
+      // Refuse now, before the request is read.
+      if (PRODUCING.has(action)) this.produce(action, 0, 0);
+      this.#check(action, 'requestsPerSecond');
+      spent.requestsPerSecond.spend(1);
+    }
+    held[what]++;
+    return () => held[what]--;
+  }
+
+  /** Counts a produce request. Throws LIMIT_EXCEEDED. */
+  produce(action: string, messages: number, bytes: number): void {
+    this.#check(action, 'messagesPerSecond');
+    this.#check(action, 'bytesPerSecond');
+    this.#quota.spent.messagesPerSecond.spend(messages);
+    this.#quota.spent.bytesPerSecond.spend(bytes);
+  }
+
+  /** Counts a response of Fetch. Returns how long it has to wait, milliseconds. */
+  fetch(bytes: number): number {
+    const { waitMilliseconds } = this.#quota.fetched;
+    this.#quota.fetched.spend(bytes);
+    return waitMilliseconds;
+  }
+
+  /** Records an administrative action. `code` is OK, or says why it failed. */
+  acted(action: string, detail: string, code: string): void {
+    this.#audit.acted({ who: this.identity.name, address: this.#address, action, detail, code });
+  }
+
+  #check(action: string, limit: keyof IdentityLimits): void {
+    const refusal = this.#quota.refusal(limit);
+    if (refusal !== null) this.#refuse(action, refusal);
+  }
+
+  #refuse(action: string, refusal: RefusalError): never {
+    const detail = refusal.reached?.name ?? refusal.message;
+    this.#audit.refused({
+      who: this.identity.name,
+      address: this.#address,
+      action,
+      detail,
+      code: refusal.code,
+    });
+    throw refusal;
+  }
+}

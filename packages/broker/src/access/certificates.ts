@@ -1,0 +1,45 @@
+import { X509Certificate } from 'node:crypto';
+import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls';
+import { nodeCertificateName } from '@seriatim/protocol';
+
+/** A node's certificate and key, and the authorities that it trusts. */
+export interface Certificates {
+  readonly options: SecureContextOptions;
+  readonly context: SecureContext;
+  /** When the node's certificate expires, milliseconds since 1970. */
+  readonly expiresAt: number;
+}
+
+/** The fastest first. */
+const CIPHERS = 'TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256';
+
+/** Reads the three files of a node, in PEM format. Throws if other nodes would refuse them. */
+export function parseCertificates(
+  node: number,
+  [cert = '', key = '', ca = '']: readonly string[],
+  now: number,
+): Certificates {
+  const chain = certificatesIn(cert);
+  const [own] = chain;
+  if (own === undefined) throw new Error('the certificate file holds no certificate');
+  const expiresAt = Date.parse(own.validTo);
+  if (now < Date.parse(own.validFrom) || now > expiresAt) {
+    throw new Error(`the certificate is valid only from ${own.validFrom} to ${own.validTo}`);
+  }
+  if (!namesNode(own, node)) throw new Error(`the certificate lacks the name ${nodeCertificateName(node)}`);
+  if (!certificatesIn(ca).some(({ publicKey }) => chain.some((one) => one.verify(publicKey)))) {
+    throw new Error('no authority in the authority file has signed the certificate');
+  }
+  if (!key.includes('PRIVATE KEY')) throw new Error('the key file holds no key');
+  const options: SecureContextOptions = { cert, key, ca, minVersion: 'TLSv1.3', ciphers: CIPHERS };
+  return { options, context: createSecureContext(options), expiresAt };
+}
+
+/** True if the node's name is the certificate's common name, or one of its DNS names. */
+export const namesNode = (certificate: X509Certificate, node: number): boolean =>
+  certificate.checkHost(nodeCertificateName(node), { subject: 'always', wildcards: false }) !== undefined;
+
+const certificatesIn = (pem: string): X509Certificate[] =>
+  (pem.match(/-----BEGIN CERTIFICATE-----[^-]*(?:-----END CERTIFICATE-----)?/g) ?? []).map(
+    (one) => new X509Certificate(one),
+  );

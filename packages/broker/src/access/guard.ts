@@ -1,0 +1,216 @@
+import type { Socket } from 'node:net';
+import { TLSSocket } from 'node:tls';
+import type { Clock } from '@seriatim/multiraft';
+import { hashToken, IDENTITY_NAME, NO_LIMITS, RefusalError } from '@seriatim/protocol';
+import type { AuditLog } from './audit-log.ts';
+import { Caller } from './caller.ts';
+import { BOOTSTRAP_NAME, type Identities, type Identity } from './identity.ts';
+import { Quota } from './quota.ts';
+
+/** How often the guard looks for connections whose credentials have ended, milliseconds. */
+const LOOK_MILLISECONDS = 250;
+/** Longest wait for the newest identities, milliseconds. */
+const CATCH_UP_MILLISECONDS = 1_000;
+
+/** Every caller of a node that is not secured. */
+const ANYBODY: Identity = { name: '', grants: ['admin:*'], limits: NO_LIMITS, tokenHash: '', createdMs: 0 };
+
+/** What the guard needs from the start. */
+export interface GuardOptions {
+  readonly clock: Clock;
+  readonly audit: AuditLog;
+  /** False: nobody needs credentials. */
+  readonly secured: boolean;
+  /** Hash of the token in `adminTokenFile`; null: there is none. */
+  readonly bootstrapHash: () => string | null;
+}
+
+/** Where the guard looks identities up. */
+export interface IdentitySource {
+  readonly identities: () => Identities;
+  /** Brings them up to date. Rejects with NOT_READY by `deadline`. */
+  readonly catchUp: (deadline: number) => Promise<void>;
+}
+
+/** What a caller has shown. `fault` says why it can't be valid. */
+type Credentials =
+  | { readonly type: 'token'; readonly hash: string }
+  | { readonly type: 'certificate'; readonly name: string; readonly expiresAt: number }
+  | { readonly type: 'none'; readonly fault: string };
+
+interface Admission {
+  readonly caller: Caller;
+  readonly credentials: Credentials;
+  readonly release: () => void;
+}
+
+/**
+ * Finds out who calls. It checks credentials once for each connection. It closes a connection whose
+ * token was revoked or whose certificate has expired, and so ends its streams.
+ */
+export class Guard {
+  readonly #options: GuardOptions;
+  /** The callers of each connection, by their header `authorization`. A proxy may have several. */
+  readonly #admitted = new Map<Socket, Map<string, Admission>>();
+  readonly #quotas = new Map<string, { readonly identity: Identity; readonly quota: Quota }>();
+  #source: IdentitySource | null = null;
+  #cancelLook: () => void = () => {};
+
+  constructor(options: GuardOptions) {
+    this.#options = options;
+    if (options.secured) this.#look();
+  }
+
+  get secured(): boolean {
+    return this.#options.secured;
+  }
+
+  /**
+   * Call this when the node has caught up after its start. Before that it may not know of a
+   * revocation, so it accepts only the bootstrap token.
+   */
+  lookUpIn(source: IdentitySource): void {
+    this.#source = source;
+  }
+
+  stop(): void {
+    this.#cancelLook();
+  }
+
+  /** True once a caller on this connection has shown valid credentials. */
+  knows(socket: Socket): boolean {
+    return this.#admitted.has(socket);
+  }
+
+  /**
+   * The caller of a call. Rejects with UNAUTHENTICATED, LIMIT_EXCEEDED (connections), or NOT_READY
+   * if this node may not have heard of the identity yet.
+   */
+  async identify(socket: Socket, authorization: string | undefined, action: string): Promise<Caller> {
+    const { audit, clock, secured } = this.#options;
+    const header = secured ? (authorization ?? '') : '';
+    const known = this.#admitted.get(socket)?.get(header);
+    if (known !== undefined && this.#exists(known.caller.identity)) return known.caller;
+    const address = socket.remoteAddress ?? '';
+    const credentials = credentialsOf(socket, header);
+    if (this.#find(credentials) === undefined && credentials.type !== 'none') {
+      if (this.#source === null) throw new RefusalError('NOT_READY', 'this node is starting; try again');
+      await this.#source.catchUp(clock.now() + CATCH_UP_MILLISECONDS);
+    }
+    const identity = this.#find(credentials);
+    if (identity !== undefined) return this.#admit(socket, header, { identity, credentials, action });
+    const { who, detail } = this.#explain(credentials);
+    audit.refused({ who, address, action, detail, code: 'UNAUTHENTICATED' });
+    throw new RefusalError('UNAUTHENTICATED', detail);
+  }
+
+  #admit(
+    socket: Socket,
+    header: string,
+    { identity, credentials, action }: { identity: Identity; credentials: Credentials; action: string },
+  ): Caller {
+    const admissions = this.#admitted.get(socket) ?? new Map<string, Admission>();
+    const known = admissions.get(header);
+    if (known !== undefined && isSame(known.caller.identity, identity)) return known.caller;
+    // The name was revoked and created again. Streams with its former rights must end.
+    if (known !== undefined) socket.destroy();
+    if (socket.destroyed) throw new RefusalError('NOT_READY', 'the connection is closed; connect again');
+    const caller = new Caller(
+      identity,
+      socket.remoteAddress ?? '',
+      this.#quotaOf(identity),
+      this.#options.audit,
+    );
+    admissions.set(header, { caller, credentials, release: caller.hold(action, 'connections') });
+    if (this.#admitted.has(socket)) return caller;
+    this.#admitted.set(socket, admissions);
+    socket.once('close', () => {
+      this.#admitted.delete(socket);
+      for (const { release } of admissions.values()) release();
+    });
+    return caller;
+  }
+
+  #find(credentials: Credentials): Identity | undefined {
+    if (!this.secured) return ANYBODY;
+    const identities = this.#source?.identities();
+    switch (credentials.type) {
+      case 'token': {
+        const { hash } = credentials;
+        if (hash === this.#options.bootstrapHash())
+          return { ...ANYBODY, name: BOOTSTRAP_NAME, tokenHash: hash };
+        return identities?.withToken(hash);
+      }
+      case 'certificate': {
+        const identity = identities?.named(credentials.name);
+        const isValid = credentials.expiresAt >= this.#options.clock.wallTime();
+        return isValid && identity?.tokenHash === '' ? identity : undefined;
+      }
+      case 'none':
+        return undefined;
+    }
+  }
+
+  #explain(credentials: Credentials): { readonly who: string; readonly detail: string } {
+    switch (credentials.type) {
+      case 'token': {
+        const who = this.#source?.identities().revokedName(credentials.hash) ?? '';
+        return { who, detail: who === '' ? 'the token is not known' : 'the token was revoked' };
+      }
+      case 'certificate': {
+        const { name } = credentials;
+        return { who: name, detail: `the certificate "${name}" has no rights in this cluster` };
+      }
+      case 'none':
+        return { who: '', detail: credentials.fault };
+    }
+  }
+
+  #exists(identity: Identity): boolean {
+    if (!this.secured) return true;
+    if (identity.name === BOOTSTRAP_NAME) return identity.tokenHash === this.#options.bootstrapHash();
+    return isSame(identity, this.#source?.identities().named(identity.name));
+  }
+
+  #quotaOf(identity: Identity): Quota {
+    const known = this.#quotas.get(identity.name);
+    if (known !== undefined && isSame(identity, known.identity)) return known.quota;
+    const quota = new Quota(this.#options.clock, identity);
+    this.#quotas.set(identity.name, { identity, quota });
+    return quota;
+  }
+
+  #look(): void {
+    for (const [socket, admissions] of this.#admitted) {
+      for (const { caller, credentials } of admissions.values()) {
+        if (!isSame(caller.identity, this.#find(credentials))) socket.destroy();
+      }
+    }
+    for (const [name, { identity }] of this.#quotas) if (!this.#exists(identity)) this.#quotas.delete(name);
+    this.#cancelLook = this.#options.clock.after(LOOK_MILLISECONDS, () => this.#look());
+  }
+}
+
+/** Compares values, because a new image of the meta state brings new objects. */
+const isSame = (one: Identity, other: Identity | undefined): boolean =>
+  one.name === other?.name && one.tokenHash === other.tokenHash && one.createdMs === other.createdMs;
+
+/** A token takes precedence over a certificate. */
+function credentialsOf(socket: Socket, header: string): Credentials {
+  const none = (fault: string): Credentials => ({ type: 'none', fault });
+  if (header !== '') {
+    const token = /^Bearer (\S+)$/i.exec(header)?.[1];
+    if (token === undefined) return none('the header "authorization" must be "Bearer TOKEN"');
+    return { type: 'token', hash: hashToken(token) };
+  }
+  const certificate = socket instanceof TLSSocket ? socket.getPeerCertificate() : null;
+  if (!(socket instanceof TLSSocket) || certificate?.raw === undefined) {
+    return none('this cluster needs a token or a client certificate');
+  }
+  if (!socket.authorized) return none(`the client certificate is not valid: ${socket.authorizationError}`);
+  const name: unknown = certificate.subject?.CN;
+  if (typeof name !== 'string' || !IDENTITY_NAME.test(name)) {
+    return none('the client certificate needs one common name of the characters A-Z a-z 0-9 . _ @ -');
+  }
+  return { type: 'certificate', name, expiresAt: Date.parse(certificate.valid_to) };
+}

@@ -1,0 +1,206 @@
+import type { Socket } from 'node:net';
+import { createServer, type Server, type TLSSocket } from 'node:tls';
+import type { Clock } from '@seriatim/multiraft';
+import type { AuditLog } from './audit-log.ts';
+import type { Certificates } from './certificates.ts';
+import { FairSet } from './fair-set.ts';
+import { TokenBucket } from './quota.ts';
+
+/** Handshakes per second that may end without valid credentials. Each costs about 2 ms of CPU. */
+const FAILURES_PER_SECOND_MAX = 50;
+/** Each time a connection without credentials has sent this many bytes, it counts once more. */
+const BYTES_PER_FAILURE = 4_096;
+/** Unauthenticated connections in each phase and rank. More evict one of the busiest address. */
+const CONNECTIONS_MAX = 128;
+/** An unauthenticated connection is closed when it has sent this many bytes. */
+const BYTES_MAX: number = 128 * 1024;
+/** Addresses whose last connection authenticated. The oldest are forgotten. */
+const TRUSTED_ADDRESSES_MAX = 4_096;
+const HANDSHAKE_MILLISECONDS = 10_000;
+const LOOK_MILLISECONDS = 100;
+
+/** What all ports of a node with TLS share. */
+export interface TlsOptions {
+  readonly clock: Clock;
+  readonly certificates: () => Certificates;
+  readonly audit: AuditLog;
+  /** Most file descriptors of the process. */
+  readonly openFilesMax: number;
+}
+
+/** `silent`: no bytes yet. `waiting`: for its handshake. `open`: the handshake has begun. */
+type Phase = 'silent' | 'waiting' | 'open';
+
+interface Unauthenticated {
+  readonly socket: Socket;
+  readonly address: string;
+  /** Its address was trusted when it came. */
+  readonly trusted: boolean;
+  readonly onSecure: (socket: TLSSocket) => void;
+  phase: Phase;
+}
+
+type Phases = Readonly<Record<Phase, FairSet<Unauthenticated>>>;
+
+const phases = (sizeMax: number): Phases => ({
+  silent: new FairSet(sizeMax),
+  waiting: new FairSet(sizeMax),
+  open: new FairSet(sizeMax),
+});
+
+/**
+ * Does the TLS handshakes of one port, and limits what a connection costs before it has shown valid
+ * credentials. Addresses take turns. An address whose last connection authenticated goes first, so
+ * known clients and nodes can connect during a flood.
+ *
+ * The gate asks for a certificate but accepts any. The port must check it, and then call
+ * {@link authenticated}.
+ */
+export class TlsGate {
+  readonly #options: TlsOptions;
+  readonly #server: Server;
+  readonly #failures: TokenBucket;
+  readonly #connections = new Map<string, Unauthenticated>();
+  readonly #ranks: { readonly trusted: Phases; readonly others: Phases };
+  readonly #trusted = new Set<string>();
+  #certificates: Certificates | null = null;
+  #cancelTurn: (() => void) | null = null;
+  #cancelLook: (() => void) | null = null;
+  readonly #port: string;
+
+  /** `port` names the port in the audit log. `protocol` is its name for ALPN. */
+  constructor(options: TlsOptions, port: string, protocol?: string) {
+    this.#options = options;
+    this.#port = port;
+    // The gates of all three ports together get at most a seventh of the descriptors.
+    const sizeMax = Math.min(CONNECTIONS_MAX, Math.ceil(options.openFilesMax / 128));
+    this.#ranks = { trusted: phases(sizeMax), others: phases(sizeMax) };
+    this.#failures = new TokenBucket(options.clock, FAILURES_PER_SECOND_MAX);
+    this.#server = createServer({
+      requestCert: true,
+      rejectUnauthorized: false,
+      handshakeTimeout: HANDSHAKE_MILLISECONDS,
+      ALPNProtocols: protocol === undefined ? undefined : [protocol],
+    });
+    this.#server.on('tlsClientError', (_error, socket) => socket.destroy());
+    this.#server.on('secureConnection', (socket) => {
+      socket.on('error', () => socket.destroy());
+      const connection = this.#connections.get(connectionKey(socket));
+      if (connection === undefined) socket.destroy();
+      else connection.onSecure(socket);
+    });
+  }
+
+  /** Takes a new TCP connection. Calls `onSecure` after its handshake, or closes it. */
+  accept(socket: Socket, onSecure: (socket: TLSSocket) => void): void {
+    const key = connectionKey(socket);
+    const address = socket.remoteAddress ?? '';
+    let isSecure = false;
+    const connection: Unauthenticated = {
+      socket,
+      address,
+      trusted: this.#trusted.has(address),
+      phase: 'silent',
+      onSecure: (secure) => {
+        isSecure = true;
+        onSecure(secure);
+      },
+    };
+    this.#connections.set(key, connection);
+    socket.on('error', () => socket.destroy());
+    socket.once('close', () => {
+      this.#leave(connection);
+      if (this.#connections.get(key) !== connection) return;
+      this.#connections.delete(key);
+      if (connection.phase === 'open') this.#failed(connection, isSecure);
+    });
+    socket.once('readable', () => {
+      if (socket.readableLength === 0) return void socket.destroy();
+      this.#enter(connection, 'waiting');
+      this.#planTurn();
+    });
+    this.#enter(connection, 'silent');
+  }
+
+  /** Frees a connection from the gate's limits. */
+  authenticated(socket: Socket): void {
+    const key = connectionKey(socket);
+    const connection = this.#connections.get(key);
+    if (connection === undefined) return;
+    this.#connections.delete(key);
+    this.#leave(connection);
+    if (!connection.trusted) this.#failures.spend(-1);
+    this.#trusted.delete(connection.address);
+    this.#trusted.add(connection.address);
+    const [oldest = ''] = this.#trusted;
+    if (this.#trusted.size > TRUSTED_ADDRESSES_MAX) this.#trusted.delete(oldest);
+    this.#planTurn();
+  }
+
+  /** Closes all unauthenticated connections. */
+  close(): void {
+    this.#cancelTurn?.();
+    this.#cancelLook?.();
+    for (const { socket } of this.#connections.values()) socket.destroy();
+    this.#connections.clear();
+  }
+
+  #enter(connection: Unauthenticated, phase: Phase): void {
+    this.#leave(connection);
+    connection.phase = phase;
+    this.#setOf(connection).add(connection.address, connection)?.socket.destroy();
+  }
+
+  #leave(connection: Unauthenticated): void {
+    this.#setOf(connection).delete(connection.address, connection);
+  }
+
+  #setOf({ trusted, phase }: Unauthenticated): FairSet<Unauthenticated> {
+    return (trusted ? this.#ranks.trusted : this.#ranks.others)[phase];
+  }
+
+  #failed({ address, socket }: Unauthenticated, wasSecure: boolean): void {
+    this.#trusted.delete(address);
+    this.#failures.spend(Math.floor(Math.min(socket.bytesRead, BYTES_MAX) / BYTES_PER_FAILURE));
+    if (wasSecure) return;
+    const detail = 'the handshake failed: the caller must use TLS 1.3 and trust the authority of this node';
+    this.#options.audit.refused({ who: '', address, action: this.#port, detail, code: 'UNAUTHENTICATED' });
+  }
+
+  /** At most one handshake begins in each turn of the event loop. */
+  #planTurn(): void {
+    const { trusted, others } = this.#ranks;
+    if (trusted.waiting.size + others.waiting.size === 0) return;
+    const wait = trusted.waiting.size > 0 ? 0 : Math.min(this.#failures.waitMilliseconds, 20);
+    this.#cancelTurn ??= this.#options.clock.after(wait, () => {
+      this.#cancelTurn = null;
+      const mayFail = this.#failures.waitMilliseconds === 0;
+      const next = trusted.waiting.take() ?? (mayFail ? others.waiting.take() : undefined);
+      if (next !== undefined && !next.socket.destroyed) this.#beginHandshake(next);
+      this.#planTurn();
+    });
+  }
+
+  #beginHandshake(connection: Unauthenticated): void {
+    const certificates = this.#options.certificates();
+    if (certificates !== this.#certificates) this.#server.setSecureContext(certificates.options);
+    this.#certificates = certificates;
+    // It counts as a failure until it authenticates.
+    if (!connection.trusted) this.#failures.spend(1);
+    this.#enter(connection, 'open');
+    this.#server.emit('connection', connection.socket);
+    if (this.#cancelLook === null) this.#look();
+  }
+
+  #look(): void {
+    const open = [...this.#ranks.trusted.open, ...this.#ranks.others.open];
+    for (const { socket } of open) if (socket.bytesRead > BYTES_MAX) socket.destroy();
+    this.#cancelLook =
+      open.length === 0 ? null : this.#options.clock.after(LOOK_MILLISECONDS, () => this.#look());
+  }
+}
+
+/** The same for a TCP socket and for the TLS socket on top of it, and unique on a port. */
+export const connectionKey = (
+  socket: Pick<Socket, 'localAddress' | 'remoteAddress' | 'remotePort'>,
+): string => `${socket.localAddress} ${socket.remoteAddress} ${socket.remotePort}`;

@@ -1,0 +1,79 @@
+import type { AuditEvent } from '@seriatim/protocol';
+import type { Identities, Identity } from '../access/identity.ts';
+
+/** Revocations that are remembered. A token of an older one is simply unknown. */
+const REVOKED_MAX = 1_000;
+/** Audit events of each kind that are kept. So refusals can't push actions out. */
+const EVENTS_MAX = 2_000;
+
+/** An identity that was revoked, and the random word of the request that did it. */
+interface Revocation extends Pick<Identity, 'name' | 'tokenHash' | 'createdMs'> {
+  readonly request: string;
+}
+
+/** A batch of audit events: the start of the node that sent it, and its number since then. */
+export interface BatchId {
+  readonly bootNumber: number;
+  readonly batch: number;
+}
+
+/** An {@link AccessTable} in an image. */
+export interface AccessDocument {
+  readonly identities: readonly Identity[];
+  readonly revoked: readonly Revocation[];
+  readonly events: readonly AuditEvent[];
+  readonly batches: readonly (readonly [node: number, last: BatchId])[];
+}
+
+/** The identities and audit events in the meta state. */
+export class AccessTable implements Identities {
+  readonly identities: Map<string, Identity> = new Map();
+  /** The last batch of events from each node. */
+  readonly batches: Map<number, BatchId>;
+  readonly #byToken = new Map<string, Identity>();
+  revoked: readonly Revocation[];
+  /** Actions, then refusals; the oldest of each first. */
+  events: readonly AuditEvent[];
+
+  constructor(document: AccessDocument = { identities: [], revoked: [], events: [], batches: [] }) {
+    for (const identity of document.identities) this.add(identity);
+    this.revoked = document.revoked;
+    this.events = document.events;
+    this.batches = new Map(document.batches);
+  }
+
+  named(name: string): Identity | undefined {
+    return this.identities.get(name);
+  }
+
+  withToken(tokenHash: string): Identity | undefined {
+    return this.#byToken.get(tokenHash);
+  }
+
+  revokedName(tokenHash: string): string | undefined {
+    return this.revoked.find((one) => one.tokenHash === tokenHash)?.name;
+  }
+
+  add(identity: Identity): void {
+    this.identities.set(identity.name, identity);
+    if (identity.tokenHash !== '') this.#byToken.set(identity.tokenHash, identity);
+  }
+
+  revoke({ name, tokenHash, createdMs }: Identity, request: string): void {
+    this.identities.delete(name);
+    this.#byToken.delete(tokenHash);
+    this.revoked = [...this.revoked, { name, tokenHash, createdMs, request }].slice(-REVOKED_MAX);
+  }
+
+  record(events: readonly AuditEvent[]): void {
+    const all = [...this.events, ...events];
+    this.events = [false, true].flatMap((kind) =>
+      all.filter(({ refused }) => refused === kind).slice(-EVENTS_MAX),
+    );
+  }
+
+  document(): AccessDocument {
+    const { identities, revoked, events, batches } = this;
+    return { identities: [...identities.values()], revoked, events, batches: [...batches] };
+  }
+}

@@ -1,0 +1,20 @@
+import { defaultGrpcLimits, type GrpcServerOptions } from '../front/grpc-server.ts';
+import { type NodeConfig, splitAddress } from './config.ts';
+import { descriptorLimits, openFilesMax } from './descriptors.ts';
+
+/** The options of the gRPC server that follow from a node's configuration. */
+export const grpcSettings = ({
+  listen,
+  limits,
+}: NodeConfig): Pick<GrpcServerOptions, 'listen' | 'limits'> => ({
+  listen: splitAddress(listen.client),
+  limits: {
+    ...defaultGrpcLimits,
+    requestBytesInFlightMax: limits.requestBytesInFlightMax,
+    unsentBytesMax: limits.unsentBytesMax,
+    connections: {
+      connectionsMax: limits.clientConnectionsMax,
+      descriptorMax: descriptorLimits(openFilesMax()).client,
+    },
+  },
+});

@@ -1,0 +1,72 @@
+import type { Clock } from '@seriatim/multiraft';
+import { hashToken } from '@seriatim/protocol';
+import { AuditLog } from '../access/audit-log.ts';
+import { parseCertificates } from '../access/certificates.ts';
+import { Guard } from '../access/guard.ts';
+import type { TlsOptions } from '../access/tls-gate.ts';
+import { watchFiles } from '../access/watched-files.ts';
+import { SECRET_CHARACTERS_MIN } from './cluster-secret.ts';
+import type { NodeConfig } from './config.ts';
+import { openFilesMax } from './descriptors.ts';
+import type { Logger } from './log.ts';
+import type { StopList } from './stop-list.ts';
+
+/** What protects the ports of a node. */
+export interface Security {
+  readonly audit: AuditLog;
+  readonly guard: Guard;
+  /** Null: all ports speak plain text. */
+  readonly tls: TlsOptions | null;
+}
+
+/** Reads the node's certificates and bootstrap token, and keeps them up to date. */
+export async function openSecurity(
+  { config, clock, log }: { readonly config: NodeConfig; readonly clock: Clock; readonly log: Logger },
+  stops: StopList,
+): Promise<Security> {
+  const watch = async <Value>(paths: readonly string[], parse: (texts: readonly string[]) => Value) => {
+    const onChange = (reason: string | null): void => {
+      if (reason === null) log.info({ paths }, 'new credentials are in use');
+      else log.warn({ paths, reason }, 'the new credentials are not valid; the old ones stay in use');
+    };
+    const watched = await watchFiles({ clock, paths, parse, onChange }).catch((cause: unknown) => {
+      throw new Error(`can't use ${paths.join(', ')}`, { cause });
+    });
+    stops.add('credentials', watched.stop);
+    return watched.current;
+  };
+  const { adminTokenFile, nodeId, tls: files } = config;
+  const audit = new AuditLog(nodeId, clock, ({ timeMs: _time, node: _node, ...event }) =>
+    // The level of the log must not switch the audit off.
+    log.child({}, { level: 'info' }).info(event, 'audit'),
+  );
+  stops.add('audit', () => audit.stop());
+  const certificates =
+    files &&
+    (await watch([files.certificateFile, files.keyFile, files.authorityFile], (texts) =>
+      parseCertificates(nodeId, texts, clock.wallTime()),
+    ));
+  const bootstrapHash = adminTokenFile === undefined ? () => null : await watch([adminTokenFile], parseToken);
+  const secured = files !== undefined || adminTokenFile !== undefined;
+  const guard = new Guard({ clock, audit, secured, bootstrapHash });
+  stops.add('guard', () => guard.stop());
+  if (config.insecure && files === undefined) {
+    const risk = secured
+      ? 'can read all messages and tokens on the network'
+      : 'can read, change and delete everything';
+    log.child({}, { level: 'warn' }).warn(`insecure: this node uses no TLS. Whoever reaches it ${risk}`);
+  }
+  return {
+    audit,
+    guard,
+    tls: certificates === undefined ? null : { clock, audit, certificates, openFilesMax: openFilesMax() },
+  };
+}
+
+/** An empty file switches the bootstrap token off. */
+function parseToken([text = '']: readonly string[]): string | null {
+  const token = text.trim();
+  if (token === '') return null;
+  if (token.length >= SECRET_CHARACTERS_MIN && /^[!-~]+$/.test(token)) return hashToken(token);
+  throw new Error(`a token needs at least ${SECRET_CHARACTERS_MIN} ASCII characters, without spaces`);
+}

@@ -1,0 +1,92 @@
+import type { SubscriptionStanding } from '../consume-contracts.ts';
+import type { MetaView } from '../contracts.ts';
+import type { ConsumeCounters } from '../front/consume-session.ts';
+import type { LocalPartitions } from '../partition-contract.ts';
+import type { SubscriptionDefinitions, SubscriptionId } from '../subscription-contracts.ts';
+import type { PulledMetrics, Sample } from './pulled-metrics.ts';
+
+/** Where the values come from. */
+export interface SubscriptionSources {
+  readonly view: MetaView;
+  readonly partitions: LocalPartitions;
+  readonly definitions: SubscriptionDefinitions;
+  readonly consumed: () => Readonly<ConsumeCounters>;
+}
+
+/** Registers the metrics of subscriptions and their consumers. */
+export function addSubscriptionMetrics(pulled: PulledMetrics, sources: SubscriptionSources): void {
+  const { consumed, partitions } = sources;
+  pulled.gauge(
+    'seriatim_consume_records_read',
+    'Records looked at to find what to deliver, by replicas that are open now.',
+    [],
+    () => {
+      let read = 0;
+      for (const partition of partitions.all()) read += partition.dispatch.recordsRead;
+      return [[{}, read]];
+    },
+  );
+  addStanding(
+    pulled,
+    'seriatim_subscription_unsettled',
+    'Messages not settled in partitions led here.',
+    sources,
+    'unsettled',
+  );
+  addStanding(
+    pulled,
+    'seriatim_subscription_lost',
+    'Messages that retention removed before they were settled, in partitions led here.',
+    sources,
+    'lost',
+  );
+  addStanding(
+    pulled,
+    'seriatim_parked_groups',
+    'Message groups that wait for an operator, in partitions led here.',
+    sources,
+    'parked',
+  );
+  pulled.gauge('seriatim_consume_streams', "Consumers' streams that are open.", [], () => [
+    [{}, consumed().streams],
+  ]);
+  pulled.counter(
+    'seriatim_delivered_messages_total',
+    'Messages delivered to consumers since the start, repetitions included.',
+    () => consumed().delivered,
+  );
+  pulled.counter(
+    'seriatim_settlements_total',
+    'Settlements that consumers sent since the start.',
+    () => consumed().settlements,
+  );
+  pulled.counter(
+    'seriatim_refused_settlements_total',
+    'Settlements that were refused since the start.',
+    () => consumed().refusedSettlements,
+  );
+}
+
+/** A figure of each subscription, summed over the partitions that this node leads. */
+function addStanding(
+  pulled: PulledMetrics,
+  name: string,
+  help: string,
+  { view, partitions, definitions }: SubscriptionSources,
+  figure: Exclude<keyof SubscriptionStanding, 'subscription'>,
+): void {
+  pulled.gauge(name, help, ['topic', 'subscription'], () => {
+    const sums = new Map<SubscriptionId, number>();
+    for (const partition of partitions.all()) {
+      for (const standing of partition.dispatch.standings()) {
+        sums.set(standing.subscription, (sums.get(standing.subscription) ?? 0) + standing[figure]);
+      }
+    }
+    return [...sums].flatMap(([id, sum]): Sample[] => {
+      const subscription = definitions.subscriptionById(id);
+      const topic = subscription === undefined ? undefined : view.topicById(subscription.topic);
+      if (subscription === undefined || topic === undefined) return [];
+      return [[{ topic: topic.name, subscription: subscription.name }, sum]];
+    });
+  });
+}

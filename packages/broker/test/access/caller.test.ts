@@ -1,0 +1,55 @@
+import { type IdentityLimits, NO_LIMITS } from '@seriatim/protocol';
+import { expect, test } from 'vitest';
+import { AuditLog } from '../../src/access/audit-log.ts';
+import { Caller } from '../../src/access/caller.ts';
+import { Quota } from '../../src/access/quota.ts';
+import { ManualClock } from '../node/manual-clock.ts';
+
+const clock = new ManualClock();
+const reached = (name: string, retryAfterMs: number) =>
+  expect.objectContaining({ reached: { name, retryAfterMs } });
+
+function callerWith(limits: Partial<IdentityLimits>): Caller {
+  const identity = {
+    name: 'a',
+    grants: [],
+    limits: { ...NO_LIMITS, ...limits },
+    tokenHash: '',
+    createdMs: 0,
+  };
+  return new Caller(identity, '', new Quota(clock, identity), new AuditLog(1, clock, () => {}));
+}
+
+test.each([
+  ['connections', 'connections'],
+  ['streams', 'streams'],
+  ['requestsInFlight', 'requests_in_flight'],
+] as const)('the limit of %s has room again after a release', (what, name) => {
+  const caller = callerWith({ [what]: 1 });
+  const release = caller.hold('Fetch', what);
+  expect(() => caller.hold('Fetch', what)).toThrow(reached(name, 100));
+  release();
+  caller.hold('Fetch', what);
+});
+
+test.each([
+  ['messagesPerSecond', 'messages_per_second'],
+  ['bytesPerSecond', 'bytes_per_second'],
+])('a request above %s passes, and the next one waits for it', (limit, name) => {
+  const caller = callerWith({ [limit]: 100 });
+  clock.advance(60_000);
+  caller.produce('Produce', 300, 300);
+  expect(() => caller.hold('Produce', 'requestsInFlight')).toThrow(reached(name, 2_000));
+  caller.hold('ListTopics', 'requestsInFlight');
+  clock.advance(1_999);
+  expect(() => caller.produce('Produce', 1, 1)).toThrow(reached(name, 1));
+  clock.advance(1);
+  caller.produce('Produce', 1, 1);
+});
+
+test('requests are limited, and reads are slowed down', () => {
+  const caller = callerWith({ requestsPerSecond: 2, bytesPerSecond: 10 });
+  for (let call = 0; call < 3; call++) caller.hold('Fetch', 'streams');
+  expect(() => caller.hold('Fetch', 'streams')).toThrow(reached('requests_per_second', 500));
+  expect([20, 20, 20].map((bytes) => caller.fetch(bytes))).toEqual([0, 1_000, 3_000]);
+});

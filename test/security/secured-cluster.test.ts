@@ -1,0 +1,203 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import {
+  AccessAdmin,
+  Admin,
+  Cluster,
+  type NewIdentity,
+  OrderedProducer,
+  Reader,
+  RejectMessage,
+  type SecurityOptions,
+  SubscriptionAdmin,
+} from '@seriatim/client';
+import { drawToken } from '@seriatim/protocol';
+import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
+import { until } from '../../scripts/lib/node-process.mjs';
+import { seriatim } from '../support/command.ts';
+import { ProcessCluster } from '../support/process-cluster.ts';
+import { TestSecurity } from '../support/test-security.ts';
+import { callGrpc, callHttp } from './probe.ts';
+
+const SOON = { timeout: 10_000 };
+let security: TestSecurity;
+let nodes: ProcessCluster;
+let access: AccessAdmin;
+let subscriptions: SubscriptionAdmin;
+const clients: Cluster[] = [];
+
+beforeAll(async () => {
+  security = await TestSecurity.create();
+  nodes = await ProcessCluster.start({ security });
+  access = new AccessAdmin(nodes);
+  subscriptions = new SubscriptionAdmin(nodes);
+  for (const name of ['orders', 'secrets']) {
+    await nodes.admin.createTopic({ name, partitions: 1 });
+    await subscriptions.create({ topic: name, name: 'billing' });
+  }
+});
+afterEach(() => {
+  for (const client of clients.splice(0)) client.close();
+  expect(nodes.unexpectedEnds).toEqual([]);
+});
+afterAll(async () => {
+  await nodes?.destroy();
+  security.destroy();
+});
+
+function connect(options: SecurityOptions): { readonly cluster: Cluster } {
+  const cluster = new Cluster({ endpoints: nodes.endpoints, tls: security.tls, quiet: true, ...options });
+  clients.push(cluster);
+  return { cluster };
+}
+const as = async (identity: NewIdentity) => connect({ token: await access.createToken(identity) });
+const logOf = (node: number): string => readFileSync(nodes.node(node).logFile, 'utf8');
+const whoami = (node: number, token: string): Promise<string> =>
+  callGrpc(nodes.endpoints[node - 1] ?? '', { token, tls: security.tls }, 'DescribeCaller', {});
+
+test('a producer, a consumer and an operator each work with one right', async () => {
+  await access.allowCertificate({ name: 'shop', allow: ['produce:orders'] });
+  const producer = new OrderedProducer(connect({ tls: await security.client('shop') }));
+  await producer.send('orders', [
+    { group: 'a', value: 'bad' },
+    { group: 'a', value: 'good' },
+  ]);
+  await expect(producer.send('secrets', { group: 'a', value: '' })).rejects.toMatchObject({
+    code: 'PERMISSION_DENIED',
+    outcome: 'not-applied',
+  });
+  const { cluster } = await as({ name: 'worker', allow: ['consume:orders'] });
+  const consumer = cluster.consumer({ topic: 'orders', subscription: 'billing' });
+  const handled: string[] = [];
+  const running = consumer.run(async ({ value }) => {
+    if (String(value) === 'bad') throw new RejectMessage('bad');
+    handled.push(String(value));
+  });
+  const operator = new SubscriptionAdmin(await as({ name: 'ann', allow: ['resolve:orders'] }));
+  await expect
+    .poll(async () => (await operator.explainGroup('orders', 'billing', 'a')).state, SOON)
+    .toBe('parked');
+  await operator.resolveGroup('orders', 'billing', 'a', { type: 'skip' }, { who: 'bob' });
+  await expect.poll(() => handled, SOON).toEqual(['good']);
+  expect((await operator.actions('orders', 'billing'))[0]?.who).toBe('ann (bob)');
+  await expect
+    .poll(() => access.audit({ who: 'ann' }), SOON)
+    .toMatchObject([
+      {
+        action: 'ResolveGroup',
+        address: '127.0.0.1',
+        code: 'OK',
+        detail: expect.stringContaining('group=a'),
+      },
+    ]);
+  const ended = expect(running).rejects.toMatchObject({ code: 'UNAUTHENTICATED' });
+  await access.revoke('worker');
+  await ended;
+});
+
+test('a revocation ends a stream that is being read', async () => {
+  const messages = new Reader(await as({ name: 'reader', allow: ['consume:*'] })).read({ topic: 'orders' });
+  const reading = async (): Promise<void> => {
+    for await (const { offset } of messages) if (offset === 0) await access.revoke('reader');
+  };
+  await expect(reading()).rejects.toMatchObject({ code: 'UNAUTHENTICATED' });
+});
+
+test('an identity neither sees nor reaches the topics of others', async () => {
+  const tenant = await as({ name: 'tenant', allow: ['admin:orders'] });
+  const [admin, own] = [new Admin(tenant), new SubscriptionAdmin(tenant)];
+  for (const listing of [await admin.listTopics(), await admin.describeCluster(), await own.list()]) {
+    expect(JSON.stringify(listing)).toContain('orders');
+    expect(JSON.stringify(listing)).not.toContain('secrets');
+  }
+  const denied = { code: 'PERMISSION_DENIED' };
+  const letters = { poisonPolicy: 'skip', deadLetterTopic: 'secrets' } as const;
+  await expect(own.create({ topic: 'orders', name: 'x', ...letters })).rejects.toMatchObject(denied);
+  await expect(own.alter('orders', 'billing', letters)).rejects.toMatchObject(denied);
+  const owner = new OrderedProducer({ cluster: nodes.cluster, producerName: 'outbox' });
+  await owner.send('secrets', { group: 'a', value: '' });
+  const thief = new OrderedProducer({ ...tenant, producerName: 'outbox' });
+  await expect(thief.send('orders', { group: 'a', value: '' })).rejects.toMatchObject(denied);
+  await owner.send('secrets', { group: 'b', value: '' });
+});
+
+test('a producer beyond its rate learns the limit and when to retry', async () => {
+  const producer = new OrderedProducer(
+    await as({ name: 'hasty', allow: ['produce:*'], limits: { messagesPerSecond: 1 } }),
+  );
+  const batch = Array.from({ length: 100 }, () => ({ group: 'h', value: '' }));
+  const sending = async (): Promise<void> => {
+    // Each node allows one request.
+    for (let sent = 0; sent < 4; sent++) await producer.send('orders', batch, { timeoutMilliseconds: 2_000 });
+  };
+  await expect(sending()).rejects.toMatchObject({
+    code: 'LIMIT_EXCEEDED',
+    outcome: 'not-applied',
+    details: { limit: 'messages_per_second', retryAfterMs: expect.toSatisfy((ms: number) => ms > 90_000) },
+  });
+});
+
+test('a client says why it does not trust a node', async () => {
+  const admin = new Admin(connect({ ...security.admin, tls: true }));
+  await expect(admin.listTopics({ timeoutMilliseconds: 1_500 })).rejects.toMatchObject({
+    code: 'PEER_UNREACHABLE',
+    message: expect.stringContaining('certificate'),
+  });
+  expect((await seriatim(nodes.endpoints, 'topics', '--timeout', '4s')).stderr).toContain('needs TLS');
+});
+
+test('the command line creates, lists and revokes a token', async () => {
+  const run = (token: string, line: string) =>
+    seriatim(
+      nodes.endpoints,
+      ...line.split(' '),
+      '--token',
+      token,
+      '--tls-authority',
+      security.tls.authorityFile,
+    );
+  const { token: admin } = security.admin;
+  const token = (
+    await run(admin, 'token create --name cli --allow consume:a --allow produce:b-* --streams 7')
+  ).stdout.trim();
+  expect(await run(token, 'whoami')).toEqual({
+    code: 0,
+    stdout: 'Name\tcli\nAllowed\tconsume:a produce:b-*\n',
+    stderr: '',
+  });
+  expect((await run(admin, 'token list')).stdout).toContain('cli\ttoken\tconsume:a produce:b-*\tstreams=7');
+  expect((await run(admin, 'token create --name x --allow read:a')).stderr).toContain('RIGHT is one of');
+  expect((await run(admin, 'token revoke cli')).code).toBe(0);
+  expect((await run(token, 'whoami')).stderr).toContain('UNAUTHENTICATED: the token was revoked');
+  await expect
+    .poll(async () => (await run(admin, 'audit --actions --limit 1')).stdout, SOON)
+    .toContain('bootstrap\t127.0.0.1\tRevokeIdentity\tOK\tname=cli');
+});
+
+test('a node that was down never accepts a revoked token, and never denies a new one', async () => {
+  const old = await access.createToken({ name: 'old', allow: [] });
+  expect(await whoami(3, old)).toBe('OK');
+  await nodes.kill(nodes.node(3));
+  await access.revoke('old');
+  const fresh = await access.createToken({ name: 'fresh', allow: [] });
+  nodes.launch(nodes.node(3));
+  for (let answer = ''; answer !== 'OK'; answer = await whoami(3, fresh)) {
+    expect(answer).not.toBe('UNAUTHENTICATED');
+    expect(await whoami(3, old)).not.toBe('OK');
+  }
+  expect(await whoami(3, old)).toBe('UNAUTHENTICATED');
+});
+
+test('a node keeps its certificate if the new one is wrong', async () => {
+  writeFileSync(security.file('node-1.pem'), security.read('node-2.pem'));
+  await until('node 1 warns', 10_000, () => logOf(1).includes('lacks the name seriatim-node-1'));
+  expect((await callHttp(nodes.ports[0]?.http ?? 0, security, '/readyz')).status).toBe(200);
+});
+
+test('the admin token can be replaced and switched off while the nodes run', async () => {
+  const [before, after] = [security.admin.token, drawToken()];
+  writeFileSync(security.file('admin-token'), after);
+  await expect.poll(() => whoami(1, after), SOON).toBe('OK');
+  expect(await whoami(1, before)).toBe('UNAUTHENTICATED');
+  writeFileSync(security.file('admin-token'), '');
+  await expect.poll(() => whoami(1, after), SOON).toBe('UNAUTHENTICATED');
+});
