@@ -119,17 +119,19 @@ export function decodeMessage(bytes: Buffer, start: number, end: number, knownGr
   let value = NONE;
   let group = knownGroup;
   let producerTimestamp = 0;
-  let headers = NO_HEADERS;
+  let headers: Header[] | undefined;
   while (!reader.done) {
     const tag = reader.varint();
     if (tag === 0x0a) key = reader.delimited();
     else if (tag === 0x12) value = reader.delimited();
     else if (tag === 0x1a && knownGroup === '') group = reader.string();
-    else if (tag === 0x20) producerTimestamp = reader.int64();
-    else if (tag === 0x2a) headers = [...headers, decodeHeader(innerReader(reader))];
-    else reader.skip(tag & 7);
+    else if (tag === 0x20) producerTimestamp = reader.roundedInt64();
+    else if (tag === 0x2a) {
+      headers ??= [];
+      headers.push(decodeHeader(innerReader(reader)));
+    } else reader.skip(tag & 7);
   }
-  return { key, value, group, producerTimestamp, headers };
+  return { key, value, group, producerTimestamp, headers: headers ?? NO_HEADERS };
 }
 
 function decodeHeader(reader: WireReader): Header {

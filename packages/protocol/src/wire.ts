@@ -91,6 +91,23 @@ export class WireReader extends ByteReader<Buffer> {
     return -1 - complement;
   }
 
+  /** Any int64. Beyond 2^53 it gives the nearest number that JavaScript has. */
+  roundedInt64(): number {
+    let low = 0;
+    let high = 0;
+    for (let shift = 0; shift < 64; shift += 7) {
+      const byte = this.u8();
+      const bits = byte & 0x7f;
+      if (shift === 63 && byte > 1) break;
+      if (shift < 32) low |= bits << shift;
+      else high |= bits << (shift - 32);
+      // This group has four bits of the low half and three of the high half.
+      if (shift === 28) high = bits >> 4;
+      if (byte < 0x80) return high * 2 ** 32 + (low >>> 0);
+    }
+    throw new DecodeError(`number of more than 64 bits before byte ${this.position}`);
+  }
+
   /**
    * Reads a length, and gives the end of the content. The position moves to the content's start.
    */
