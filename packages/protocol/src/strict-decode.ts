@@ -6,6 +6,9 @@ import { messageType } from './message-types.ts';
 import { WireReader } from './wire.ts';
 
 const VARINT_BYTES_MAX = 10;
+const VARINT32_BYTES_MAX = 5;
+const INT32_MAX = 0x7fff_ffff;
+const UINT32_MAX = 0xffff_ffff;
 const COLUMN_BYTES_MAX = CONSUME_ROWS_MAX * VARINT_BYTES_MAX;
 
 /** What the decoder expects of one field. */
@@ -16,6 +19,8 @@ interface StrictField {
   readonly wireType: 0 | 2;
   readonly repeated: boolean;
   readonly signed: boolean;
+  /** Largest value of a uint32, a bool or an enum; null for other types. */
+  readonly valueMax: number | null;
   readonly text: boolean;
   readonly message: StrictMessage | null;
 }
@@ -57,10 +62,12 @@ function strictMessage(type: protobuf.Type, path: string): StrictMessage {
     const inner = resolvedType instanceof protobuf.Type ? resolvedType : null;
     // MessageWalker checks the request inside a frame.
     const message =
-      inner === null || inner.name.endsWith('Request') ? null : strictMessage(inner, `${name}.`);
+      inner === null || inner.name === 'OrderedProduceRequest' ? null : strictMessage(inner, `${name}.`);
     const text = typeName === 'string';
     const wireType = text || typeName === 'bytes' || inner !== null ? 2 : 0;
-    fields[id] = { name, wireType, repeated, signed: typeName.startsWith('int'), text, message };
+    const narrowMax = resolvedType instanceof protobuf.Enum ? INT32_MAX : UINT32_MAX;
+    const valueMax = wireType === 0 && !typeName.endsWith('64') ? narrowMax : null;
+    fields[id] = { name, wireType, repeated, signed: typeName.startsWith('int'), valueMax, text, message };
   }
   return { path, fields };
 }
@@ -72,7 +79,7 @@ function check({ path, fields }: StrictMessage, reader: WireReader): void {
   const columns: number[] = [];
   while (!reader.done) {
     const at = reader.position;
-    const tag = reader.varint();
+    const tag = varint32(reader, 'a tag', UINT32_MAX);
     const number = Math.floor(tag / 8);
     const wireType = tag % 8;
     const field = fields[number];
@@ -88,6 +95,7 @@ function check({ path, fields }: StrictMessage, reader: WireReader): void {
     }
     if (wireType === 2) checkContent(field, reader);
     else if (field.signed) reader.int64();
+    else if (field.valueMax !== null) varint32(reader, name, field.valueMax);
     else reader.varint();
     if (!repeated || field.wireType === 2) continue;
     const bytes = (columns[number] ?? 0) + reader.position - at;
@@ -98,9 +106,27 @@ function check({ path, fields }: StrictMessage, reader: WireReader): void {
 }
 
 function checkContent(field: StrictField, reader: WireReader): void {
+  const at = reader.position;
   const end = reader.delimitedEnd();
+  if (reader.position - at > VARINT32_BYTES_MAX) throw tooWide(`the length of ${field.name}`, at);
+  if (field.valueMax !== null) while (reader.position < end) varint32(reader, field.name, field.valueMax);
   if (field.text && !isUtf8(reader.bytes.subarray(reader.position, end)))
     throw new RangeError(`field ${field.name} is not UTF-8`);
   if (field.message !== null) check(field.message, new WireReader(reader.bytes, reader.position, end));
   reader.position = end;
+}
+
+/**
+ * protobufjs drops the bits above 32, and assumes that a varint of more than five bytes has ten. It
+ * would then read other values and other fields than those that were checked here.
+ */
+function varint32(reader: WireReader, what: string, valueMax: number): number {
+  const at = reader.position;
+  const value = reader.varint();
+  if (value > valueMax || reader.position - at > VARINT32_BYTES_MAX) throw tooWide(what, at);
+  return value;
+}
+
+function tooWide(what: string, at: number): RangeError {
+  return new RangeError(`${what} at byte ${at} does not fit its type of 32 bits`);
 }
