@@ -107,7 +107,11 @@ export const encodeFormationAnswer = (answer: FormationAnswer): Uint8Array => to
 
 /** Reads an answer. Throws {@link MetaFormatError} if the bytes are not one. */
 export function decodeFormationAnswer(bytes: Uint8Array): FormationAnswer {
-  const { answer } = parseJson<{ readonly answer?: FormationAnswer }>(bytes, 'formation answer');
-  if (answer !== undefined && ['empty', 'formed', 'lost'].includes(answer.type)) return answer;
+  const { answer } = parseJson<{ readonly answer?: FormationAnswer | null }>(bytes, 'formation answer');
+  if (answer?.type === 'empty') return answer;
+  if (typeof answer?.clusterId === 'string') {
+    if (answer.type === 'lost') return answer;
+    if (answer.type === 'formed' && Number.isSafeInteger(answer.seen) && answer.seen >= 0) return answer;
+  }
   throw new MetaFormatError(`unknown formation answer "${answer?.type}": upgrade this node`);
 }

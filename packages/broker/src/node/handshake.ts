@@ -132,14 +132,16 @@ export function encodeLinkRequest(request: LinkRequest): Uint8Array {
   return Buffer.concat([boot, process, Buffer.from([cluster.length]), cluster, request.body]);
 }
 
-/** Reads a request whose signature holds; null if it is too short. */
+/** Reads a request whose signature holds; null if it is too short or has no valid boot number. */
 export function decodeLinkRequest(content: Uint8Array): LinkRequest | null {
   const bytes = asBuffer(content);
   const clusterAt = 8 + PROCESS_BYTES + 1;
   const clusterEnd = clusterAt + (bytes[clusterAt - 1] ?? 0);
   if (bytes.length < clusterAt || bytes.length < clusterEnd) return null;
+  const bootNumber = bytes.readDoubleLE(0);
+  if (!Number.isSafeInteger(bootNumber) || bootNumber < 0) return null;
   return {
-    bootNumber: bytes.readDoubleLE(0),
+    bootNumber,
     process: bytes.toString('hex', 8, 8 + PROCESS_BYTES),
     clusterId: bytes.toString('utf8', clusterAt, clusterEnd),
     body: bytes.subarray(clusterEnd),

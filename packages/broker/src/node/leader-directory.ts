@@ -136,6 +136,7 @@ export class SharedLeaderDirectory implements LeaderDirectory {
     const led = new Map<ShardId, number>();
     const reader = new ByteReader(frame, HEAD_BYTES);
     while (!reader.done) led.set(reader.u32() as ShardId, reader.f64());
+    for (const term of led.values()) if (!Number.isSafeInteger(term) || term < 0) return;
     if (kind === ALL) {
       for (const [shard, { node }] of this.#heard) if (node === from && !led.has(shard)) this.#drop(shard);
     }

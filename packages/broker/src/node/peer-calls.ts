@@ -246,8 +246,15 @@ const unknown = (code: ErrorCode, message: string): RefusalError =>
 
 function readRefusal(body: Uint8Array, from: NodeId): RefusalError {
   try {
-    const { code, message, ...options }: RefusalError = JSON.parse(Buffer.from(body).toString('utf8'));
-    if (Object.hasOwn(ERRORS, code)) return new RefusalError(code, message, options);
+    const { code, message, outcome, leaderAddress }: RefusalError = JSON.parse(
+      Buffer.from(body).toString('utf8'),
+    );
+    if (Object.hasOwn(ERRORS, code)) {
+      return new RefusalError(code, message, {
+        outcome: outcome === 'not-applied' ? outcome : 'unknown',
+        leaderAddress: typeof leaderAddress === 'string' ? leaderAddress : undefined,
+      });
+    }
   } catch {
     // This is not JSON. Treat it like the unknown code of a newer node.
   }

@@ -34,7 +34,8 @@ export class PeerClocks {
     this.#peers = peers;
     transport.onFrame((from, _channel, frame) => {
       if (frame[0] !== FRAME_TIME || frame.length !== FRAME_BYTES) return;
-      this.#heard.set(from, { offset: new ByteReader(frame, 1).f64() - clock.wallTime(), at: clock.now() });
+      const offset = new ByteReader(frame, 1).f64() - clock.wallTime();
+      if (Number.isFinite(offset)) this.#heard.set(from, { offset, at: clock.now() });
     });
   }
 

@@ -200,7 +200,14 @@ describe('formation', () => {
     for (const answer of [empty, formed(3), lost]) {
       expect(decodeFormationAnswer(encodeFormationAnswer(answer))).toEqual(answer);
     }
-    for (const text of ['{', '{}', '{"answer":{"type":"new"}}']) {
+    for (const text of [
+      '{',
+      '{}',
+      '{"answer":{"type":"new"}}',
+      '{"answer":null}',
+      '{"answer":{"type":"lost"}}',
+      '{"answer":{"type":"formed","clusterId":"a"}}',
+    ]) {
       expect(() => decodeFormationAnswer(Buffer.from(text))).toThrow(MetaFormatError);
     }
   });

@@ -53,3 +53,12 @@ test('a signed request that is cut short is none', () => {
     expect(decodeLinkRequest(bytes), `${length} bytes`).toBeNull();
   }
 });
+
+test.each([Number.NaN, Number.POSITIVE_INFINITY, -1, 0.5])(
+  'a request with boot number %d is refused',
+  (boot) => {
+    const bytes = Buffer.alloc(17);
+    bytes.writeDoubleLE(boot);
+    expect(decodeLinkRequest(bytes)).toBeNull();
+  },
+);

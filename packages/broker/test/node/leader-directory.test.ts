@@ -45,6 +45,12 @@ describe('SharedLeaderDirectory', () => {
     expect(two.leader(4 as ShardId)).toEqual({ node: 1, term: 1 });
   });
 
+  it('ignores an infinite term, which no later leader could pass', () => {
+    const { two, lead } = pair();
+    lead(1, true, Number.POSITIVE_INFINITY);
+    expect(two.leader(1 as ShardId)).toBeUndefined();
+  });
+
   it('learns from the full list what a lost frame had told', () => {
     const { clock, one, two, lead, handlers } = pair();
     lead(1, true);

@@ -3,7 +3,12 @@ import { RefusalError } from '@seriatim/protocol';
 import type { ReplicaId, Term } from '@seriatim/raft';
 import { describe, expect, test } from 'vitest';
 import { SharedLeaderDirectory } from '../../src/node/leader-directory.ts';
-import { defaultPeerCallLimits, FramedPeerCalls, type PeerCallLimits } from '../../src/node/peer-calls.ts';
+import {
+  defaultPeerCallLimits,
+  FRAME_REPLY,
+  FramedPeerCalls,
+  type PeerCallLimits,
+} from '../../src/node/peer-calls.ts';
 import { ManualClock } from './manual-clock.ts';
 
 const one = 1 as NodeId;
@@ -69,6 +74,21 @@ async function refused(promise: Promise<unknown>): Promise<RefusalError> {
 }
 
 describe('peer calls', () => {
+  test('have an unknown outcome if the refusal names none', async () => {
+    const { a, b, caller } = setUp();
+    a.lossy = true;
+    const call = caller.call(two, 3, [], 1_000);
+    b.send(one, 'bulk', [
+      Buffer.of(FRAME_REPLY, 0, 1, 0, 0, 0),
+      Buffer.from('{"code":"DEADLINE","leaderAddress":1}'),
+    ]);
+    expect(await refused(call)).toMatchObject({
+      code: 'DEADLINE',
+      outcome: 'unknown',
+      leaderAddress: undefined,
+    });
+  });
+
   test('are answered by the handler of their kind, with the rest of the deadline', async () => {
     const { clock, caller, callee } = setUp();
     callee.handle(3, async (from, body, deadline) => {

@@ -39,6 +39,12 @@ describe('the clocks of the nodes', () => {
     expect(sent[2]?.frame.readDoubleLE(1)).toBe(5_000);
   });
 
+  test('ignore a time that is not a number', () => {
+    const { clocks, says } = setUp();
+    says(2, Number.NaN);
+    expect(clocks.skewMilliseconds()).toBe(0);
+  });
+
   test('distrust this one only when it is far from the median', () => {
     const { clocks, says } = setUp();
     expect(clocks.trusted()).toBe(true);
