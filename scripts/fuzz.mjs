@@ -1,0 +1,5 @@
+/** `npm run fuzz`: feeds mutated bytes to the decoders of network bytes; see docs/testing.md. */
+import { prepare, runSource } from './lib/prepare.mjs';
+
+prepare();
+process.exitCode = runSource('test/fuzz/run.ts', process.argv.slice(2));
