@@ -17,7 +17,7 @@ const walker = new protocol.MessageWalker();
 const message = filledMessage('Message');
 const sampleOf = (type: string): Buffer => referenceEncode(type, filledMessage(type));
 
-const methods = [...Object.values(protocol.brokerService), ...Object.values(protocol.subscriptionsService)];
+const methods = Object.values<protocol.BrokerService[string]>(protocol.METHODS);
 
 export const PROTOCOL_TARGETS: readonly Target[] = [
   walked('ordered-walker', 'OrderedProduceRequest', (bytes) => walker.orderedProduce(bytes), [

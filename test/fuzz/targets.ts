@@ -1,3 +1,4 @@
+import { HTTP_TARGETS } from './http-targets.ts';
 import { LINK_TARGETS } from './link-targets.ts';
 import { PEER_REQUEST_TARGETS } from './peer-request-targets.ts';
 import { PROTOCOL_TARGETS } from './protocol-targets.ts';
@@ -12,4 +13,5 @@ export const TARGETS: readonly Target[] = [
   ...REPLICATION_TARGETS,
   ...PEER_REQUEST_TARGETS,
   ...PROTOCOL_TARGETS,
+  ...HTTP_TARGETS,
 ];

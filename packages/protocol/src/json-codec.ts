@@ -48,7 +48,11 @@ function checkMessage(type: protobuf.Type, given: unknown): void {
 }
 
 function fits(type: string, value: unknown): boolean {
-  if (type === 'string' || type === 'bytes') return typeof value === 'string';
+  if (type === 'string' || type === 'bytes') {
+    // From wrong Base64, protobufjs makes a buffer that ends with uninitialised memory.
+    const encoding = type === 'bytes' ? 'base64' : 'utf8';
+    return typeof value === 'string' && Buffer.from(value, encoding).toString(encoding) === value;
+  }
   if (type === 'bool') return typeof value === 'boolean';
   if (typeof value !== 'number' || !Number.isSafeInteger(value)) return false;
   return type === 'int64' || (value >= 0 && (type === 'uint64' || value <= UINT32_MAX));
