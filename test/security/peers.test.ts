@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
+import { setTimeout as pause } from 'node:timers/promises';
 import { createSecureContext } from 'node:tls';
 import { RealClock } from '@seriatim/broker';
 import { expect, test } from 'vitest';
@@ -45,5 +46,20 @@ test('nodes connect while another address holds as many connections as it can', 
   );
   await Promise.all(flood.map((socket) => once(socket, 'connect')));
   await expect.poll(() => flood.filter(({ destroyed }) => !destroyed).length, { timeout: 10_000 }).toBe(8);
+  expect(await ask(second, 1, first)).toBe('answer');
+});
+
+test('large handshakes that were given up do not lock the port', async () => {
+  const [first, second] = [await secured(1), await secured(2)];
+  const record = Buffer.concat([
+    Buffer.from([22, 3, 1, 0x40, 0, 1, 1, 0xff, 0xff]),
+    Buffer.alloc(0x4000 - 4),
+  ]);
+  const flood = Array.from({ length: 8 }, () =>
+    connect({ host: '127.0.0.1', port: first.port, localAddress: '127.0.0.2' }).resume(),
+  );
+  for (const socket of flood) socket.write(Buffer.concat(Array(7).fill(record)));
+  await pause(500);
+  await Promise.all(flood.map((socket) => once(socket.end(), 'close')));
   expect(await ask(second, 1, first)).toBe('answer');
 });

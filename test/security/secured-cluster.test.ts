@@ -136,6 +136,21 @@ test('a producer beyond its rate learns the limit and when to retry', async () =
   });
 });
 
+test('a refusal that quotes half a character does not end the node', async () => {
+  const admin = new Admin(await as({ name: 'nobody', allow: [] }));
+  await expect(admin.describeTopic(`${'a'.repeat(127)}😀`)).rejects.toMatchObject({
+    code: 'PERMISSION_DENIED',
+  });
+});
+
+test('long grants hide neither the name nor a grant from the audit', async () => {
+  await access.createToken({
+    name: 'sly',
+    allow: [...Array(5).fill(`consume:${'a'.repeat(128)}`), 'admin:*'],
+  });
+  expect([1, 2, 3].map(logOf).join()).toMatch(/"name=sly .*,admin:\*"/);
+});
+
 test('a client says why it does not trust a node', async () => {
   const admin = new Admin(connect({ ...security.admin, tls: true }));
   await expect(admin.listTopics({ timeoutMilliseconds: 1_500 })).rejects.toMatchObject({

@@ -47,6 +47,7 @@ export class ConnectionTable {
    * the port closes the new one and returns false.
    */
   take(socket: Socket): boolean {
+    if (this.#calls.has(socket)) return true;
     const { size } = this.#calls;
     // The system assigns the lowest free descriptor. So a high one means that all lower ones are in
     // use.

@@ -102,7 +102,7 @@ export function withCommonOptions(
     const option = new Option(flags, `${help}; or set ${variable}`).helpGroup('For a secured cluster:');
     const value = env[variable];
     command.addOption(option);
-    // It is no default, because the help would print a default.
+    // Don't use `default()`: --help would print the token.
     if (value && value !== 'false')
       command.setOptionValue(option.attributeName(), option.required ? value : true);
   }

@@ -11,7 +11,7 @@ export const NO_LIMITS: IdentityLimits = {
   bytesPerSecond: 0,
 };
 
-/** Draws a token. Its prefix lets scanners find it where it must not be. */
+/** Generates a token. Its prefix lets scanners find it where it must not be. */
 export const drawToken = (): string => `seriatim_${randomBytes(32).toString('base64url')}`;
 
 /** What the cluster stores of a token. A token is too long to guess, so a fast hash is enough. */

@@ -43,9 +43,11 @@ export function toServiceError(error: unknown): GrpcFailure {
     metadata.set(LIMIT_TRAILER, refusal.reached.name);
     metadata.set(RETRY_TRAILER, String(refusal.reached.retryAfterMs));
   }
-  return Object.assign(new Error(refusal.message), {
+  // A text that was cut may end within a character. grpc-js would throw, and end the process.
+  const details = refusal.message.toWellFormed();
+  return Object.assign(new Error(details), {
     code: ERRORS[refusal.code].status,
-    details: refusal.message,
+    details,
     metadata,
   });
 }

@@ -7,7 +7,9 @@ export type Occurrence = Pick<AuditEvent, 'who' | 'address' | 'action' | 'detail
 /** Stores events in the cluster. A batch with the same number is stored only once. */
 export type StoreEvents = (batch: number, events: readonly AuditEvent[]) => Promise<void>;
 
-const DETAIL_LENGTH_MAX = 300;
+/** Characters of a detail in the node's log, and in the meta shard. */
+const LOGGED_LENGTH_MAX = 10_000;
+const STORED_LENGTH_MAX = 300;
 /** Repeats of a refusal are summed up for this long, milliseconds. */
 const WINDOW_MILLISECONDS = 60_000;
 /** Different refusals in one window. Further ones are only counted, by their code. */
@@ -87,11 +89,12 @@ export class AuditLog {
   }
 
   #record(occurrence: Occurrence, refused: boolean, count: number): void {
-    const detail = occurrence.detail.slice(0, DETAIL_LENGTH_MAX);
+    const detail = shortened(occurrence.detail, LOGGED_LENGTH_MAX);
     const event = { timeMs: this.#clock.wallTime(), node: this.#node, ...occurrence, detail, refused, count };
     this.#log(event);
     const pending = refused ? this.#pending.refusals : this.#pending.actions;
-    if (pending.length < PENDING_MAX) pending.push(event);
+    if (pending.length < PENDING_MAX)
+      pending.push({ ...event, detail: shortened(detail, STORED_LENGTH_MAX) });
     this.#storeSoon();
   }
 
@@ -117,6 +120,9 @@ export class AuditLog {
     this.#storeSoon();
   }
 }
+
+const shortened = (text: string, lengthMax: number): string =>
+  (text.length <= lengthMax ? text : `${text.slice(0, lengthMax - 1)}…`).toWellFormed();
 
 const keyOf = ({ who, address, action, code, detail }: Occurrence): string =>
   [who, address, action, code, detail].join('\n');

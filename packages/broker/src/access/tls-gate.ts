@@ -8,14 +8,16 @@ import { TokenBucket } from './quota.ts';
 
 /** Handshakes per second that may end without valid credentials. Each costs about 2 ms of CPU. */
 const FAILURES_PER_SECOND_MAX = 50;
-/** Each time a connection without credentials has sent this many bytes, it counts once more. */
+/** Every 4 KiB sent without credentials counts as a failed handshake, up to a few. */
 const BYTES_PER_FAILURE = 4_096;
+const EXTRA_FAILURES_MAX = 4;
 /** Unauthenticated connections in each phase and rank. More evict one of the busiest address. */
 const CONNECTIONS_MAX = 128;
 /** An unauthenticated connection is closed when it has sent this many bytes. */
 const BYTES_MAX: number = 128 * 1024;
 /** Addresses whose last connection authenticated. The oldest are forgotten. */
 const TRUSTED_ADDRESSES_MAX = 4_096;
+const DEBT_MILLISECONDS_MAX = 50;
 const HANDSHAKE_MILLISECONDS = 10_000;
 const LOOK_MILLISECONDS = 100;
 
@@ -161,7 +163,10 @@ export class TlsGate {
 
   #failed({ address, socket }: Unauthenticated, wasSecure: boolean): void {
     this.#trusted.delete(address);
-    this.#failures.spend(Math.floor(Math.min(socket.bytesRead, BYTES_MAX) / BYTES_PER_FAILURE));
+    // All addresses share the debt, so it must stay small.
+    if (this.#failures.waitMilliseconds < DEBT_MILLISECONDS_MAX) {
+      this.#failures.spend(Math.min(Math.floor(socket.bytesRead / BYTES_PER_FAILURE), EXTRA_FAILURES_MAX));
+    }
     if (wasSecure) return;
     const detail = 'the handshake failed: the caller must use TLS 1.3 and trust the authority of this node';
     this.#options.audit.refused({ who: '', address, action: this.#port, detail, code: 'UNAUTHENTICATED' });

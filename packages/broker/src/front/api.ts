@@ -59,7 +59,11 @@ export class Api {
   ): Promise<SmallCalls[Name][1]> {
     this.#check(name, caller, request);
     const { audited } = CALL_RULES[name];
-    const answer = () => this.#answers[name](audited ? signed(request, caller) : request, deadline, caller);
+    const answer = () => {
+      // It may run again after a catch-up, and the rule may then need more.
+      this.#check(name, caller, request);
+      return this.#answers[name](audited ? signed(request, caller) : request, deadline, caller);
+    };
     const answered = this.#options.door.confirmed(answer, deadline);
     if (audited) {
       const code = await answered.then(
@@ -92,9 +96,11 @@ export class Api {
   /** Answers one produce request. */
   produce(name: ProduceName, caller: Caller, request: Buffer, deadline: number): Promise<Buffer> {
     const { door } = this.#options;
+    let isCounted = false;
     const admit = (topic: string, messages: number): void => {
       this.#check(name, caller, { topic });
-      caller.produce(name, messages, request.length);
+      if (!isCounted) caller.produce(name, messages, request.length);
+      isCounted = true;
     };
     return name === 'Produce'
       ? door.produce(request, deadline, admit)
@@ -122,7 +128,7 @@ function signed<Request extends object>(request: Request, { identity: { name } }
   return { ...request, who: given === '' || given === name ? name : `${name} (${given})` };
 }
 
-/** The fields of a request that are set, as `name=orders partitions=8`. */
+/** The fields of a request that are set, as `name=orders partitions=8`. Lists come last. */
 function summaryOf(request: object): string {
   const text = (value: unknown): string => {
     if (Array.isArray(value)) return value.slice(0, 64).map(text).join(',');
@@ -132,6 +138,7 @@ function summaryOf(request: object): string {
   };
   return Object.entries(request)
     .filter(([field]) => !CONFIDENTIAL.has(field))
+    .sort(([, a], [, b]) => Number(Array.isArray(a)) - Number(Array.isArray(b)))
     .map(([field, value]) => `${field}=${text(value)}`)
     .filter((pair) => !pair.endsWith('='))
     .join(' ');

@@ -8,7 +8,7 @@ import {
 import { createServer, type Socket, type Server as TcpServer } from 'node:net';
 import { type ConnectionInjector, type Metadata, type Server, ServerCredentials } from '@grpc/grpc-js';
 import type { Clock } from '@seriatim/multiraft';
-import { type FailureListener, RefusalError } from '@seriatim/protocol';
+import { type FailureListener, RefusalError, toRefusal } from '@seriatim/protocol';
 import type { Caller } from '../access/caller.ts';
 import type { Guard } from '../access/guard.ts';
 import { connectionKey, TlsGate, type TlsOptions } from '../access/tls-gate.ts';
@@ -71,8 +71,10 @@ interface Connection {
    * opened since.
    */
   young: Call[];
-  /** Until then, the client may send only 64 KiB ahead. */
+  /** Before it authenticates, the client may send only 64 KiB ahead. */
   authenticated: boolean;
+  /** Calls whose credentials were refused. */
+  unidentified: number;
   opened: number;
   cancels: number;
   cancelsSince: number;
@@ -185,7 +187,8 @@ export class ClientPort {
   }
 
   #accept(socket: Socket): void {
-    if (!this.#table.take(socket)) return;
+    // With TLS, the gate limits a connection until it authenticates.
+    if (this.#gate === null && !this.#table.take(socket)) return;
     const key = connectionKey(socket);
     const { clock } = this.#options;
     const connection: Connection = {
@@ -193,6 +196,7 @@ export class ClientPort {
       session: null,
       young: [],
       authenticated: false,
+      unidentified: 0,
       opened: 0,
       cancels: 0,
       cancelsSince: clock.now(),
@@ -242,8 +246,8 @@ export class ClientPort {
     const since = clock.now();
     if (++connection.opened % CALLS_PER_LOOK === 0) this.#countCancels(connection, since);
     connection.young.push({ stream, since });
-    if (connection.opened > UNAUTHENTICATED_CALLS_MAX && !guard.knows(socket))
-      return this.#cutOff(connection);
+    const unidentified = guard.knows(socket) ? connection.unidentified : connection.opened;
+    if (unidentified > UNAUTHENTICATED_CALLS_MAX) return this.#cutOff(connection);
     const { name, requestStream, responseStream } = methodAt(headers[':path']);
     try {
       const caller = await guard.identify(socket, headers.authorization, name);
@@ -263,6 +267,7 @@ export class ClientPort {
         release();
       });
     } catch (error) {
+      if (toRefusal(error).code === 'UNAUTHENTICATED') connection.unidentified++;
       onFailure(name, error);
       return clock.soon(() => refuseCall(stream, error));
     }
@@ -276,6 +281,7 @@ export class ClientPort {
     connection.authenticated = true;
     this.#gate?.authenticated(connection.socket);
     connection.session?.setLocalWindowSize(CONNECTION_WINDOW_BYTES);
+    if (this.#gate !== null && !connection.socket.destroyed) this.#table.take(connection.socket);
   }
 
   /**

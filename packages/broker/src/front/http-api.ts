@@ -11,7 +11,10 @@ import type { StreamName } from './small-calls.ts';
 const BODY_BYTES_MAX: number = 2 * 1024 * 1024;
 /** Most bytes of all requests being read or handled. Above it, callers get OVERLOADED. */
 const BYTES_IN_FLIGHT_MAX: number = 32 * 1024 * 1024;
+/** Such a request always has room. So nobody can keep operators out with large ones. */
+const SMALL_BYTES_MAX: number = 8 * 1024;
 const RESPONSE_BYTES_MAX: number = 64 * 1024;
+/** What a call may take, and how long a stream waits for its reader. */
 const CALL_MILLISECONDS = 30_000;
 
 const HTTP_STATUS: Readonly<Partial<Record<status, number>>> = {
@@ -83,7 +86,7 @@ export class HttpApi {
         `the request has ${bytes} bytes, the limit is ${BODY_BYTES_MAX}`,
       );
     }
-    if (this.#bytesInFlight + bytes <= BYTES_IN_FLIGHT_MAX) return bytes;
+    if (bytes <= SMALL_BYTES_MAX || this.#bytesInFlight + bytes <= BYTES_IN_FLIGHT_MAX) return bytes;
     throw new RefusalError('OVERLOADED', 'too many large requests are being handled; try again');
   }
 
@@ -96,7 +99,9 @@ export class HttpApi {
     for await (const one of this.#api.stream(name, caller, given, signal, () => RESPONSE_BYTES_MAX)) {
       if (signal.aborted) break;
       if (response.write(`${responseToJson(name, one)}\n`)) continue;
+      const cancel = this.#clock.after(CALL_MILLISECONDS, () => response.destroy());
       await once(response, 'drain', { signal }).catch(() => controller.abort());
+      cancel();
     }
     response.end();
   }

@@ -19,6 +19,7 @@ import {
   type WriterOpening,
   type WriterPosition,
 } from '../contracts.ts';
+import { ACCESS_LEVEL } from '../meta/model.ts';
 import {
   decodeWriterOpening,
   decodeWriterPositions,
@@ -29,6 +30,8 @@ import { askLeader, type Question } from './leader-call.ts';
 import { leaderAddress, readyTopic, requireProducer, withoutRoute } from './look-up.ts';
 import type { FrontPorts } from './ports.ts';
 
+/** Matches no epoch. The answer then gives the newest one, and the client asks again. */
+const NO_EPOCH = -1;
 const NOTHING = { partitionErrors: [], partitions: [], lastProducerSequences: [], lastGroupSequences: [] };
 
 /** Groups of one partition, with their indexes in the request. */
@@ -137,13 +140,16 @@ async function instance(
 ): Promise<OpenedWriter> {
   const { producerName: name, epoch, producerId, previousEpoch } = request;
   requireProducer(ports.view, producerId);
+  const newest = ports.view.writer(name);
   if (epoch === 0) {
+    // This node can't check who owns a name that it does not know yet, so it fences nobody.
+    const previous = newest === undefined && previousEpoch > 0 ? NO_EPOCH : previousEpoch;
+    const owner = ports.view.featureLevel >= ACCESS_LEVEL ? { topic: request.topic } : {};
     return ports.admin.openWriter(
-      { name, previousEpoch, instance: request.instance, topic: request.topic },
+      { name, previousEpoch: previous, instance: request.instance, ...owner },
       deadline,
     );
   }
-  const newest = ports.view.writer(name);
   if (newest !== undefined && newest.producerId !== producerId) {
     const message = `producer "${name}" has id ${newest.producerId}, the request's is ${producerId}`;
     throw new RefusalError('INVALID_REQUEST', message);

@@ -1,9 +1,10 @@
 import type { AuditEvent } from '@seriatim/protocol';
+import { FairSet } from '../access/fair-set.ts';
 import type { Identities, Identity } from '../access/identity.ts';
 
 /** Revocations that are remembered. A token of an older one is simply unknown. */
 const REVOKED_MAX = 1_000;
-/** Audit events of each kind that are kept. So refusals can't push actions out. */
+/** Audit events of each kind that are kept. The identity with most events loses its oldest. */
 const EVENTS_MAX = 2_000;
 
 /** An identity that was revoked, and the random word of the request that did it. */
@@ -11,7 +12,7 @@ interface Revocation extends Pick<Identity, 'name' | 'tokenHash' | 'createdMs'> 
   readonly request: string;
 }
 
-/** A batch of audit events: the start of the node that sent it, and its number since then. */
+/** A batch of audit events: the sender's boot number, and its batch counter. */
 export interface BatchId {
   readonly bootNumber: number;
   readonly batch: number;
@@ -32,7 +33,7 @@ export class AccessTable implements Identities {
   readonly batches: Map<number, BatchId>;
   readonly #byToken = new Map<string, Identity>();
   revoked: readonly Revocation[];
-  /** Actions, then refusals; the oldest of each first. */
+  /** The oldest first. */
   events: readonly AuditEvent[];
 
   constructor(document: AccessDocument = { identities: [], revoked: [], events: [], batches: [] }) {
@@ -67,9 +68,9 @@ export class AccessTable implements Identities {
 
   record(events: readonly AuditEvent[]): void {
     const all = [...this.events, ...events];
-    this.events = [false, true].flatMap((kind) =>
-      all.filter(({ refused }) => refused === kind).slice(-EVENTS_MAX),
-    );
+    const [actions, refusals] = [new FairSet<AuditEvent>(EVENTS_MAX), new FairSet<AuditEvent>(EVENTS_MAX)];
+    const evicted = new Set(all.map((event) => (event.refused ? refusals : actions).add(event.who, event)));
+    this.events = all.filter((event) => !evicted.has(event));
   }
 
   document(): AccessDocument {

@@ -45,7 +45,9 @@ export class HttpServer {
     this.#server = createServer(timeouts, (request, response) => void this.#answer(request, response));
     const listeners = this.#server.listeners('connection');
     const begin = (socket: Socket): void => {
-      if (this.#table.take(socket)) for (const listener of listeners) listener.call(this.#server, socket);
+      // With TLS, the gate limits a connection until it authenticates.
+      if (this.#gate === null && !this.#table.take(socket)) return;
+      for (const listener of listeners) listener.call(this.#server, socket);
     };
     this.#server.removeAllListeners('connection');
     this.#server.on('connection', (socket) =>
@@ -101,6 +103,7 @@ export class HttpServer {
   ): Promise<Caller> {
     const caller = await this.#options.guard.identify(socket, headers.authorization, action);
     this.#gate?.authenticated(socket);
+    if (!socket.destroyed) this.#table.take(socket);
     this.#table.began(socket);
     response.once('close', () => this.#table.ended(socket));
     return caller;

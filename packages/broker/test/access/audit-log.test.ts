@@ -35,3 +35,18 @@ test('an action is stored once although answers are lost, and refusals do not pu
   expect(tables.access.events.length).toBe(2_001);
   expect(tables.access.events.filter(({ refused }) => !refused)).toMatchObject([{ action: 'DeleteTopic' }]);
 });
+
+test('one identity cannot push out the actions of another', () => {
+  const { access } = new MetaTables();
+  const action = (who: string): AuditEvent => ({
+    ...event,
+    who,
+    timeMs: 0,
+    node: 1,
+    refused: false,
+    count: 1,
+  });
+  access.record([action('ann')]);
+  access.record(Array.from({ length: 3_000 }, () => action('bob')));
+  expect([access.events.length, access.events[0]?.who]).toEqual([2_000, 'ann']);
+});
