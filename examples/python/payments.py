@@ -4,14 +4,16 @@ import os
 import signal
 import sys
 
-from seriatim_client import Producer, Worker
+from seriatim_client import Producer, SeriatimError, Worker
 
 DEFAULT_ENDPOINTS = "127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103"
 ENDPOINTS = os.environ.get("SERIATIM_ENDPOINTS", DEFAULT_ENDPOINTS).split(",")
+TOKEN = os.environ.get("SERIATIM_TOKEN")
+TLS = os.environ.get("SERIATIM_TLS_AUTHORITY")
 
 
 def send():
-    producer = Producer(ENDPOINTS)
+    producer = Producer(ENDPOINTS, token=TOKEN, tls=TLS)
     for cents in range(1, 21):
         for account in range(5):
             producer.send("payments", f"account-{account}", json.dumps({"cents": cents}).encode())
@@ -25,15 +27,20 @@ def book(message):
 
 
 def work():
-    worker = Worker(ENDPOINTS, "payments", "ledger", book)
+    worker = Worker(ENDPOINTS, "payments", "ledger", book, token=TOKEN, tls=TLS)
     for number in (signal.SIGINT, signal.SIGTERM):
         signal.signal(number, lambda *_: worker.stop())
     worker.run()
 
 
-if sys.argv[1:] == ["send"]:
-    send()
-elif sys.argv[1:] == ["work"]:
-    work()
-else:
-    sys.exit(__doc__)
+try:
+    if sys.argv[1:] == ["send"]:
+        send()
+    elif sys.argv[1:] == ["work"]:
+        work()
+    else:
+        sys.exit(__doc__)
+except SeriatimError as error:
+    if error.code in ("UNAUTHENTICATED", "PERMISSION_DENIED"):
+        sys.exit(f"{error}\nSet SERIATIM_TOKEN to a valid token with the rights for this command.")
+    raise

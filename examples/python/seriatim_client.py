@@ -4,6 +4,7 @@ import contextlib
 import itertools
 import logging
 import os
+import pathlib
 import queue
 import random
 import re
@@ -44,11 +45,14 @@ Message = collections.namedtuple("Message", "group sequence value attempt partit
 
 
 class SeriatimError(Exception):
-    """A call failed. `unknown` is true if it may have taken effect all the same."""
+    """A call failed. `unknown` is true if it may have taken effect all the same.
 
-    def __init__(self, code, text, unknown=False):
+    With LIMIT_EXCEEDED, `retry_after_seconds` says how long to wait. Otherwise it is 0.
+    """
+
+    def __init__(self, code, text, unknown=False, retry_after_seconds=0):
         super().__init__(f"{code}: {text}")
-        self.code, self.unknown = code, unknown
+        self.code, self.unknown, self.retry_after_seconds = code, unknown, retry_after_seconds
 
 
 class Reject(Exception):
@@ -56,10 +60,13 @@ class Reject(Exception):
 
 
 class Producer:
-    """Sends one message at a time; a retry never stores it twice. Use one for each thread."""
+    """Sends one message at a time; a retry never stores it twice. Use one for each thread.
 
-    def __init__(self, endpoints):
-        self._nodes = _Nodes(endpoints)
+    A secured cluster needs `token` and `tls`: the authority's file, or True for public authorities.
+    """
+
+    def __init__(self, endpoints, *, token=None, tls=None):
+        self._nodes = _Nodes(endpoints, _Credentials(token, tls))
         self._identity, self._sent = None, {}
 
     def send(self, topic, group, value, expected_sequence=None):
@@ -102,9 +109,11 @@ class Worker:
     """Calls `handler(message)` for each message. If it raises, the message comes again.
 
     Handlers run in threads, each for another group: up to `concurrency` for each node.
+    `token` and `tls` are the same as for a Producer.
     """
 
-    def __init__(self, endpoints, topic, subscription, handler, concurrency=4):
+    def __init__(self, endpoints, topic, subscription, handler, concurrency=4, *, token=None, tls=None):
+        self.credentials = _Credentials(token, tls)
         host = re.sub(r"[^A-Za-z0-9._-]", "-", socket.gethostname())[:100]
         self.names = {"topic": topic, "subscription": subscription, "consumer": f"{host}-{os.getpid()}"}
         self.stubs, self.stopping, self.failure = {}, threading.Event(), None
@@ -114,8 +123,9 @@ class Worker:
 
     def run(self):
         """Returns after `stop`, when running handlers have ended. Raises SeriatimError."""
-        for node in _Nodes(self._endpoints).call("DescribeCluster", api.DescribeClusterRequest()).nodes:
-            channel = grpc.insecure_channel(node.address, CHANNEL_OPTIONS)
+        nodes = _Nodes(self._endpoints, self.credentials)
+        for node in nodes.call("DescribeCluster", api.DescribeClusterRequest()).nodes:
+            channel = self.credentials.channel(node.address)
             self.stubs[node.address] = subscription_pb2_grpc.SubscriptionsStub(channel)
         sessions = [_Session(self, home) for home in self.stubs for _ in range(self._concurrency)]
         for thread in [_start(session.run) for session in sessions]:
@@ -131,7 +141,7 @@ class Worker:
         """Logs once that a node is gone, and once that it is back."""
         with self._changed:
             if error is not None and address not in self._down:
-                log.warning("no connection to %s, trying again (%s)", address, error.code)
+                log.warning("no connection to %s, trying again (%s)", address, error)
                 self._down.add(address)
             elif error is None and address in self._down:
                 log.warning("connected to %s again", address)
@@ -214,10 +224,12 @@ class _Session:
         addresses = itertools.cycle(self._worker.stubs)
         while self._lease is not None or not self._worker.stopping.is_set():
             address = self._home if self._lease is None else next(addresses)
+            retry_after_seconds = 0
             try:
                 self._consume(address)
             except grpc.RpcError as cause:
                 error, retry = _error_of(cause)
+                retry_after_seconds = error.retry_after_seconds
                 if retry:
                     self._worker.report(address, error)
                 else:
@@ -227,13 +239,13 @@ class _Session:
                 self._stream.close()
             if self._lease is not None and time.monotonic() > self._give_up_at:
                 self._lose()
-            time.sleep(0.2 if self._lease is None else 0.02)
+            time.sleep(max(retry_after_seconds, 0.2 if self._lease is None else 0.02))
 
     def _consume(self, address):
         resuming = self._lease is not None
         fields = self._lease.resume_fields() if resuming else {}
         opening = sub.ConsumeOpen(session=self._id, **self._worker.names, **fields)
-        self._stream = stream = _Stream(self._worker.stubs[address])
+        self._stream = stream = _Stream(self._worker.stubs[address], self._worker.credentials.metadata)
         stream.send(sub.ConsumeRequest(open=opening, credit_messages=int(not resuming), credit_bytes=1 << 20))
         if resuming:
             if self._resume() and self._settle():
@@ -310,9 +322,9 @@ class _Session:
 class _Stream:
     """A Consume stream whose reader never waits longer than a tick."""
 
-    def __init__(self, stub):
+    def __init__(self, stub, metadata):
         self._requests, self._responses, self._rows = queue.Queue(), queue.Queue(), 0
-        self._call = stub.Consume(iter(self._requests.get, None))
+        self._call = stub.Consume(iter(self._requests.get, None), metadata=metadata)
         self._reader = _start(self._read)
 
     def send(self, request):
@@ -353,8 +365,9 @@ class _Stream:
 class _Nodes:
     """Asks one node after the other until one answers. Any node takes any call."""
 
-    def __init__(self, endpoints):
-        channels = [grpc.insecure_channel(address, CHANNEL_OPTIONS) for address in endpoints]
+    def __init__(self, endpoints, credentials):
+        self._metadata = credentials.metadata
+        channels = [credentials.channel(address) for address in endpoints]
         self._stubs = itertools.cycle([broker_pb2_grpc.BrokerStub(one) for one in channels])
         self._stub = next(self._stubs)
 
@@ -362,14 +375,30 @@ class _Nodes:
         deadline, unknown = time.monotonic() + RETRY_SECONDS, False
         while True:
             try:
-                return getattr(self._stub, name)(request, timeout=ATTEMPT_SECONDS)
+                return getattr(self._stub, name)(request, timeout=ATTEMPT_SECONDS, metadata=self._metadata)
             except grpc.RpcError as cause:
                 error, retry = _error_of(cause)
             unknown = error.unknown = unknown or error.unknown
-            if not retry or time.monotonic() > deadline:
+            if not retry or time.monotonic() + error.retry_after_seconds > deadline:
                 raise error
             self._stub = next(self._stubs)
-            time.sleep(random.uniform(0.02, 0.2))
+            time.sleep(error.retry_after_seconds + random.uniform(0.02, 0.2))
+
+
+class _Credentials:
+    """Opens channels, and has the header that each call must carry."""
+
+    def __init__(self, token, tls):
+        # gRPC's call credentials need TLS. A plain header also works behind a service mesh.
+        self.metadata = [("authorization", f"Bearer {token.strip()}")] if token else []
+        self._tls = None
+        if tls:
+            self._tls = grpc.ssl_channel_credentials(None if tls is True else pathlib.Path(tls).read_bytes())
+
+    def channel(self, address):
+        if self._tls is None:
+            return grpc.insecure_channel(address, CHANNEL_OPTIONS)
+        return grpc.secure_channel(address, self._tls, CHANNEL_OPTIONS)
 
 
 def _start(function, *args):
@@ -383,5 +412,7 @@ def _error_of(cause):
     trailers = dict(cause.trailing_metadata() or ())
     code = trailers.get("seriatim-code", "PEER_UNREACHABLE")
     retry = code in ("PEER_UNREACHABLE", "SESSION_REPLACED") or cause.code().name in RETRY_STATUSES
-    error = SeriatimError(code, cause.details(), trailers.get("seriatim-outcome") != "not-applied")
+    unknown = trailers.get("seriatim-outcome") != "not-applied"
+    retry_after_seconds = int(trailers.get("seriatim-retry-after-ms", 0)) / 1000
+    error = SeriatimError(code, cause.details(), unknown, retry_after_seconds)
     return error, retry and code != "TOO_MANY_GROUPS"

@@ -1,4 +1,5 @@
 // A client that has nothing but the .proto files: client ENDPOINT TOPIC. Prints what it saw as JSON.
+// For a secured cluster, set SERIATIM_TOKEN and SERIATIM_TLS_AUTHORITY.
 package main
 
 import (
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 	api "seriatim/v1"
@@ -28,7 +30,27 @@ type report struct {
 	WithoutGroup map[string]string `json:"withoutGroup"`
 }
 
-var background = context.Background()
+// Every call inherits the token from this context.
+var background = withToken(os.Getenv("SERIATIM_TOKEN"))
+
+func withToken(token string) context.Context {
+	if token == "" {
+		return context.Background()
+	}
+	return metadata.AppendToOutgoingContext(context.Background(), "authorization", "Bearer "+token)
+}
+
+func connect(address string) (*grpc.ClientConn, error) {
+	authority := os.Getenv("SERIATIM_TLS_AUTHORITY")
+	if authority == "" {
+		return grpc.Dial(address, grpc.WithInsecure())
+	}
+	tls, err := credentials.NewClientTLSFromFile(authority, "")
+	if err != nil {
+		return nil, err
+	}
+	return grpc.Dial(address, grpc.WithTransportCredentials(tls))
+}
 
 func within(seconds time.Duration) context.Context {
 	limited, _ := context.WithTimeout(background, seconds*time.Second)
@@ -127,7 +149,7 @@ func (c *consumer) run(broker api.BrokerClient) {
 		}
 	}
 	for address := range leaders {
-		connection, err := grpc.Dial(address, grpc.WithInsecure())
+		connection, err := connect(address)
 		must(err)
 		stream, err := api.NewSubscriptionsClient(connection).Consume(within(30))
 		must(err)
@@ -212,7 +234,7 @@ func (c *consumer) settle(
 
 func main() {
 	endpoint, topic := os.Args[1], os.Args[2]
-	connection, err := grpc.Dial(endpoint, grpc.WithInsecure())
+	connection, err := connect(endpoint)
 	must(err)
 	broker := api.NewBrokerClient(connection)
 	capabilities, err := broker.GetCapabilities(within(10), &api.GetCapabilitiesRequest{})

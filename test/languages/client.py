@@ -1,5 +1,9 @@
-"""A client that has nothing but the .proto files: python3 client.py GENERATED ENDPOINT TOPIC. Prints what it saw as JSON."""
+"""A client that has nothing but the .proto files: python3 client.py GENERATED ENDPOINT TOPIC. Prints what it saw as JSON.
+
+For a secured cluster, set SERIATIM_TOKEN and SERIATIM_TLS_AUTHORITY.
+"""
 import json
+import os
 import queue
 import sys
 import threading
@@ -11,9 +15,20 @@ from seriatim.v1 import broker_pb2 as api
 from seriatim.v1 import broker_pb2_grpc, message_pb2, subscription_pb2_grpc
 from seriatim.v1 import subscription_pb2 as sub
 
+TOKEN, TLS = os.environ.get("SERIATIM_TOKEN"), os.environ.get("SERIATIM_TLS_AUTHORITY")
+HEADERS = [("authorization", f"Bearer {TOKEN}")] if TOKEN else []
+
+
+def connect(address):
+    if not TLS:
+        return grpc.insecure_channel(address)
+    with open(TLS, "rb") as authority:
+        return grpc.secure_channel(address, grpc.ssl_channel_credentials(authority.read()))
+
+
 endpoint, topic = sys.argv[2], sys.argv[3]
-broker = broker_pb2_grpc.BrokerStub(grpc.insecure_channel(endpoint))
-subscriptions = subscription_pb2_grpc.SubscriptionsStub(grpc.insecure_channel(endpoint))
+broker = broker_pb2_grpc.BrokerStub(connect(endpoint))
+subscriptions = subscription_pb2_grpc.SubscriptionsStub(connect(endpoint))
 SUBSCRIPTION = "python"
 
 
@@ -40,7 +55,7 @@ def receipts(response):
 
 def refused(call, request):
     try:
-        call(request, timeout=10)
+        call(request, timeout=10, metadata=HEADERS)
     except grpc.RpcError as error:
         trailers = {key: value for key, value in error.trailing_metadata() if key.startswith("seriatim-")}
         return {"status": error.code().name, **trailers}
@@ -54,7 +69,7 @@ class Consumer:
         self.wanted, self.handled, self.failed, self.lock = wanted, [], 0, threading.Lock()
 
     def run(self):
-        cluster = broker.DescribeCluster(api.DescribeClusterRequest(), timeout=10)
+        cluster = broker.DescribeCluster(api.DescribeClusterRequest(), timeout=10, metadata=HEADERS)
         addresses = {node.id: node.address for node in cluster.nodes}
         leaders = {addresses[p.leader] for p in cluster.partitions if p.topic == topic}
         self.requests = {address: queue.Queue() for address in leaders}
@@ -68,8 +83,8 @@ class Consumer:
         requests = self.requests[address]
         opening = sub.ConsumeOpen(topic=topic, subscription=SUBSCRIPTION, consumer="client.py", session="python-session-1")
         requests.put(sub.ConsumeRequest(open=opening, credit_messages=100, credit_bytes=1_000_000))
-        stub = subscription_pb2_grpc.SubscriptionsStub(grpc.insecure_channel(address))
-        for response in stub.Consume(iter(requests.get, None), timeout=30):
+        stub = subscription_pb2_grpc.SubscriptionsStub(connect(address))
+        for response in stub.Consume(iter(requests.get, None), timeout=30, metadata=HEADERS):
             at = 0
             for run, length in enumerate(response.run_lengths):
                 for place in range(length):
@@ -111,21 +126,21 @@ class Consumer:
 
 
 created = sub.CreateSubscriptionRequest(topic=topic, name=SUBSCRIPTION, start=sub.SUBSCRIPTION_START_LATEST)
-subscriptions.CreateSubscription(created, timeout=10)
-capabilities = broker.GetCapabilities(api.GetCapabilitiesRequest(), timeout=10)
-producer = broker.InitProducer(api.InitProducerRequest(), timeout=10)
+subscriptions.CreateSubscription(created, timeout=10, metadata=HEADERS)
+capabilities = broker.GetCapabilities(api.GetCapabilitiesRequest(), timeout=10, metadata=HEADERS)
+producer = broker.InitProducer(api.InitProducerRequest(), timeout=10, metadata=HEADERS)
 groups = ["python-a", "python-ü"]
 request = runs(producer, [1, 1], groups)
-stored = broker.OrderedProduce(request, timeout=10)
+stored = broker.OrderedProduce(request, timeout=10, metadata=HEADERS)
 # As after a lost answer: the same runs with the same sequences.
-repeated = broker.OrderedProduce(request, timeout=10)
+repeated = broker.OrderedProduce(request, timeout=10, metadata=HEADERS)
 
 read = []
 for partition in sorted({p for p in stored.partitions}):
     fetch = api.FetchRequest(
         topic=topic, partition=partition, **{"from": api.FETCH_FROM_EARLIEST}, until_end=True
     )
-    for response in broker.Fetch(fetch, timeout=10):
+    for response in broker.Fetch(fetch, timeout=10, metadata=HEADERS):
         at = 0
         for length, sequence in zip(response.run_lengths, response.run_sequences):
             for place in range(length):
@@ -137,7 +152,7 @@ for partition in sorted({p for p in stored.partitions}):
 consumer = Consumer(len(stored.statuses))
 consumer.run()
 described = subscriptions.DescribeSubscription(
-    sub.DescribeSubscriptionRequest(topic=topic, name=SUBSCRIPTION), timeout=10
+    sub.DescribeSubscriptionRequest(topic=topic, name=SUBSCRIPTION), timeout=10, metadata=HEADERS
 )
 
 unknown = api.OrderedProduceRequest(topic="no-such-topic", messages=[message("g", "x")])

@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ProcessCluster } from '../support/process-cluster.ts';
+import { TestSecurity } from '../support/test-security.ts';
 import { buildGo, buildPython, GO, missing, PYTHON } from './toolchain.ts';
 
 const TOPIC = 'languages';
@@ -27,12 +28,20 @@ interface Report {
 }
 
 let cluster: ProcessCluster;
+let secured: ProcessCluster;
+let security: TestSecurity;
 
 beforeAll(async () => {
   cluster = await ProcessCluster.start();
   await cluster.admin.createTopic({ name: TOPIC, partitions: 4, replicas: 3 });
+  security = await TestSecurity.create();
+  secured = await ProcessCluster.start({ security });
+  await secured.admin.createTopic({ name: TOPIC, partitions: 4, replicas: 3 });
 });
-afterAll(() => cluster?.destroy());
+afterAll(async () => {
+  await Promise.all([cluster?.destroy(), secured?.destroy()]);
+  security?.destroy();
+});
 
 const languages = [
   { name: 'Python', prefix: 'python', absent: missing(PYTHON), build: buildPython, upper: true },
@@ -43,57 +52,80 @@ for (const { name, prefix, absent, build, upper } of languages) {
   if (absent !== null) console.warn(`\n!!! The ${name} client is NOT tested: ${absent}\n`);
   describe.skipIf(absent !== null)(`a client in ${name}`, () => {
     const directory = mkdtempSync(join(tmpdir(), `seriatim-${prefix}-`));
-    let report: Report;
+    let command: readonly string[];
     beforeAll(() => {
-      const [program = '', ...args] = build(directory);
-      const endpoint = cluster.endpoints[1] ?? '';
-      const output = execFileSync(program, [...args, endpoint, TOPIC], { encoding: 'utf8', timeout: 60_000 });
-      report = JSON.parse(output) as Report;
+      command = build(directory);
     }, BUILD_MILLISECONDS_MAX);
     afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-    it('finds ordered produce among the capabilities and stores runs of groups', () => {
-      expect(report.ordered).toBe(true);
-      expect(report.stored.map(([status, , , sequence]) => [status, sequence])).toEqual(
-        [1, 2, 3, 1, 2, 3].map((sequence) => [0, sequence]),
+    it('is refused by a secured cluster without a token', () => {
+      expect(() => run(command, secured, security.environment(''))).toThrow(
+        /unauthenticated.*needs a token/is,
       );
     });
 
-    it('repeats a run and gets the original receipts, marked as duplicates', () => {
-      expect(report.repeated).toEqual(report.stored.map(([, ...place]) => [1, ...place]));
-    });
+    describe('without TLS', () => checkReport(prefix, upper, () => run(command, cluster, process.env)));
+    describe('with TLS and a token', () =>
+      checkReport(prefix, upper, () => run(command, secured, security.environment(security.admin.token))));
+  });
+}
 
-    it('reads each group back once, in order', () => {
-      for (const group of [`${prefix}-a`, `${prefix}-ü`]) {
-        expect(report.read.filter(([name]) => name === group)).toEqual(
-          [0, 1, 2].map((n) => [group, n + 1, `${group}-${n}`]),
-        );
-      }
-      expect(report.read).toHaveLength(6);
-    });
+function run(
+  [program = '', ...args]: readonly string[],
+  { endpoints }: ProcessCluster,
+  env: NodeJS.ProcessEnv,
+): Report {
+  const options = { env, encoding: 'utf8', stdio: 'pipe', timeout: 60_000 } as const;
+  return JSON.parse(execFileSync(program, [...args, endpoints[1] ?? '', TOPIC], options)) as Report;
+}
 
-    it('consumes each group in order, a message that failed once more, and leaves nothing unsettled', () => {
-      for (const group of [`${prefix}-a`, `${prefix}-ü`]) {
-        const own = report.consumed.filter(([name]) => name === group);
-        expect(own.map(([, sequence, value]) => [sequence, value])).toEqual(
-          [0, 1, 2].map((n) => [n + 1, `${group}-${n}`]),
-        );
-      }
-      expect(report.consumed.map(([, , , attempt]) => attempt).sort()).toEqual([1, 1, 1, 1, 1, 2]);
-      expect(report.unsettled).toBe(0);
-    });
+function checkReport(prefix: string, upper: boolean, runClient: () => Report): void {
+  let report: Report;
+  beforeAll(() => {
+    report = runClient();
+  });
 
-    it('is told by status and trailers what was wrong, and that nothing was applied', () => {
-      expect(report.unknownTopic).toMatchObject({
-        status: upper ? 'NOT_FOUND' : 'NotFound',
-        'seriatim-code': 'UNKNOWN_TOPIC',
-        'seriatim-outcome': 'not-applied',
-      });
-      expect(report.withoutGroup).toMatchObject({
-        status: upper ? 'INVALID_ARGUMENT' : 'InvalidArgument',
-        'seriatim-code': 'INVALID_GROUP',
-        'seriatim-outcome': 'not-applied',
-      });
+  it('finds ordered produce among the capabilities and stores runs of groups', () => {
+    expect(report.ordered).toBe(true);
+    expect(report.stored.map(([status, , , sequence]) => [status, sequence])).toEqual(
+      [1, 2, 3, 1, 2, 3].map((sequence) => [0, sequence]),
+    );
+  });
+
+  it('repeats a run and gets the original receipts, marked as duplicates', () => {
+    expect(report.repeated).toEqual(report.stored.map(([, ...place]) => [1, ...place]));
+  });
+
+  it('reads each group back once, in order', () => {
+    for (const group of [`${prefix}-a`, `${prefix}-ü`]) {
+      expect(report.read.filter(([name]) => name === group)).toEqual(
+        [0, 1, 2].map((n) => [group, n + 1, `${group}-${n}`]),
+      );
+    }
+    expect(report.read).toHaveLength(6);
+  });
+
+  it('consumes each group in order, a message that failed once more, and leaves nothing unsettled', () => {
+    for (const group of [`${prefix}-a`, `${prefix}-ü`]) {
+      const own = report.consumed.filter(([name]) => name === group);
+      expect(own.map(([, sequence, value]) => [sequence, value])).toEqual(
+        [0, 1, 2].map((n) => [n + 1, `${group}-${n}`]),
+      );
+    }
+    expect(report.consumed.map(([, , , attempt]) => attempt).sort()).toEqual([1, 1, 1, 1, 1, 2]);
+    expect(report.unsettled).toBe(0);
+  });
+
+  it('is told by status and trailers what was wrong, and that nothing was applied', () => {
+    expect(report.unknownTopic).toMatchObject({
+      status: upper ? 'NOT_FOUND' : 'NotFound',
+      'seriatim-code': 'UNKNOWN_TOPIC',
+      'seriatim-outcome': 'not-applied',
+    });
+    expect(report.withoutGroup).toMatchObject({
+      status: upper ? 'INVALID_ARGUMENT' : 'InvalidArgument',
+      'seriatim-code': 'INVALID_GROUP',
+      'seriatim-outcome': 'not-applied',
     });
   });
 }

@@ -1,18 +1,27 @@
 /** The producer and the worker of docs/python.md. */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { expect, it, onTestFinished } from 'vitest';
+import { AccessAdmin, SubscriptionAdmin } from '@seriatim/client';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { until } from '../../scripts/lib/node-process.mjs';
+import { callHttp } from '../security/probe.ts';
 import { seriatim } from '../support/command.ts';
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { repository } from '../support/source-files.ts';
 import { untilSettled } from '../support/subscriptions.ts';
+import { TestSecurity } from '../support/test-security.ts';
 import { buildPython, missing, PYTHON } from './toolchain.ts';
 
 const program = join(repository, 'examples', 'python', 'payments.py');
 const absent = missing(PYTHON);
+const SEND_TWICE = `
+import os, sys
+from seriatim_client import Producer
+producer = Producer(sys.argv[1:], token=os.environ["SERIATIM_TOKEN"], tls=os.environ["SERIATIM_TLS_AUTHORITY"])
+print([producer.send("large", "group", bytes(5000)) for _ in range(2)])
+`;
 
 it.skipIf(absent !== null)('books in order while a node dies, and parks a payment that fails', async () => {
   const cluster = await ProcessCluster.start();
@@ -48,4 +57,101 @@ it.skipIf(absent !== null)('books in order while a node dies, and parks a paymen
     const expected = Array.from({ length: 40 }, (_, at) => `account-${account} ${at + 1} ${(at % 20) + 1}`);
     expect(lines.filter((line) => line.startsWith(`account-${account} `))).toEqual(expected);
   }
+});
+
+describe.skipIf(absent !== null)('on a secured cluster', () => {
+  let security: TestSecurity;
+  let cluster: ProcessCluster;
+  let access: AccessAdmin;
+  let python: string;
+
+  beforeAll(async () => {
+    security = await TestSecurity.create();
+    cluster = await ProcessCluster.start({ security });
+    access = new AccessAdmin({ cluster: cluster.cluster });
+    for (const name of ['payments', 'large'])
+      await cluster.admin.createTopic({ name, partitions: 3, replicas: 3 });
+    await new SubscriptionAdmin({ cluster: cluster.cluster }).create({ topic: 'payments', name: 'ledger' });
+    [python = ''] = buildPython(cluster.directory);
+  });
+  afterAll(async () => {
+    await cluster?.destroy();
+    security?.destroy();
+  });
+
+  /** The timeout is shorter than the client's 30 s of retries, so a needless retry fails a test. */
+  function run(token: string, ...args: readonly string[]) {
+    const env = {
+      ...security.environment(token),
+      PYTHONPATH: cluster.directory,
+      SERIATIM_ENDPOINTS: cluster.endpoints.join(','),
+    };
+    return promisify(execFile)(python, ['-B', ...args], {
+      env,
+      cwd: dirname(program),
+      timeout: 25_000,
+      killSignal: 'SIGKILL',
+    });
+  }
+
+  it('books in order with a token, and stops when the token is revoked', async () => {
+    await run(await access.createToken({ name: 'shop', allow: ['produce:payments'] }), program, 'send');
+    const worker = run(
+      await access.createToken({ name: 'ledger', allow: ['consume:payments'] }),
+      program,
+      'work',
+    );
+    onTestFinished(() => void worker.child.kill('SIGKILL'));
+    const ended = worker.catch((error: unknown) => error);
+    let output = '';
+    worker.child.stdout?.on('data', (text: string) => {
+      output += text;
+    });
+    const lines = () => [...new Set(output.split('\n'))];
+    await until('100 bookings', 20_000, () => lines().length > 100);
+    await access.revoke('ledger');
+    expect(await ended).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('UNAUTHENTICATED: the token was revoked'),
+    });
+    for (let account = 0; account < 5; account++) {
+      const expected = Array.from({ length: 20 }, (_, at) => `account-${account} ${at + 1} ${at + 1}`);
+      expect(lines().filter((line) => line.startsWith(`account-${account} `))).toEqual(expected);
+    }
+  });
+
+  it.each([
+    ['send', 'produce'],
+    ['work', 'consume'],
+  ])('says that %s needs a token with the right to %s', async (command, right) => {
+    await expect(run('', program, command)).rejects.toMatchObject({
+      code: 1,
+      stderr: expect.stringMatching(/^UNAUTHENTICATED: .*\nSet SERIATIM_TOKEN/m),
+    });
+    const token = await access.createToken({ name: command, allow: [`${right}:other`] });
+    await expect(run(token, program, command)).rejects.toMatchObject({
+      code: 1,
+      stderr: expect.stringMatching(`PERMISSION_DENIED: .*${right}:payments`),
+    });
+  });
+
+  it('waits at a limit as long as the node says, unless that exceeds its timeout', async () => {
+    const send = async (bytesPerSecond: number) => {
+      const identity = {
+        name: `rate-${bytesPerSecond}`,
+        allow: ['produce:large'],
+        limits: { bytesPerSecond },
+      };
+      return run(await access.createToken(identity), '-c', SEND_TWICE, cluster.endpoints[0] ?? '');
+    };
+    expect((await send(1_000)).stdout).toBe('[1, 2]\n');
+    const { text } = await callHttp(cluster.ports[0]?.http ?? 0, security.admin, '/metrics');
+    expect(text).toContain(
+      'seriatim_refused_access_total{action="OrderedProduce",code="LIMIT_EXCEEDED"} 1\n',
+    );
+    await expect(send(1)).rejects.toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('LIMIT_EXCEEDED'),
+    });
+  });
 });

@@ -9,7 +9,7 @@ import { repository } from '../support/source-files.ts';
 
 const INSTALL_MILLISECONDS_MAX = 420_000;
 const BUILD_MILLISECONDS_MAX = 240_000;
-const PROTO = ['message.proto', 'broker.proto', 'subscription.proto'].map((file) =>
+const PROTO = ['message.proto', 'broker.proto', 'subscription.proto', 'access.proto'].map((file) =>
   join('seriatim', 'v1', file),
 );
 

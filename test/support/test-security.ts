@@ -22,6 +22,11 @@ export class TestSecurity {
     return { token: this.read('admin-token').trim(), tls: this.tls };
   }
 
+  /** The environment of a program that trusts the nodes. An empty token means none. */
+  environment(token: string): NodeJS.ProcessEnv {
+    return { ...process.env, SERIATIM_TLS_AUTHORITY: this.tls.authorityFile, SERIATIM_TOKEN: token };
+  }
+
   file(name: string): string {
     return join(this.directory, name);
   }
