@@ -1,10 +1,14 @@
 /**
- * `npm run test:compose`: builds the image, brings the three nodes of docker-compose.yml up,
- * produces and reads through the published ports, kills a node under load, starts it again, and
- * checks. Starts a Docker engine of its own where none runs (root on Debian), and leaves nothing
+ * `npm run test:compose`: builds the image and tries both compose files. For each, it starts three
+ * nodes, kills one under load, starts it again, and reads everything back through the published
+ * ports. Starts a Docker engine of its own where none runs (root on Debian), and leaves nothing
  * behind.
  */
+import assert from 'node:assert/strict';
 import { execFile, spawnSync } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { dockerEngine, needPrograms, nodeImage } from './lib/docker-engine.mjs';
 import { buildImage } from './lib/image.mjs';
@@ -15,6 +19,7 @@ import { prepare, root } from './lib/prepare.mjs';
 const execute = promisify(execFile);
 const project = 'seriatim-compose-test';
 const topic = 'compose-orders';
+const secureFile = 'cluster/docker-compose.secure.yml';
 
 /** @typedef {import('@seriatim/client').Cluster} Cluster */
 /**
@@ -24,15 +29,16 @@ const topic = 'compose-orders';
 /**
  * docker-compose (1.29) or docker compose (2), whichever is there.
  * @param {NodeJS.ProcessEnv} env
+ * @param {string} file
  * @returns {Compose}
  */
-function composeCommand(env) {
+function composeCommand(env, file) {
   const plugin = spawnSync('docker', ['compose', 'version'], { env, stdio: 'ignore' }).status === 0;
   if (!plugin) needPrograms({ 'docker-compose': 'docker-compose' });
   const [program, ...first] = plugin ? ['docker', 'compose'] : ['docker-compose'];
   const options = { cwd: root, env };
   return async (...args) => {
-    const { stdout } = await execute(program ?? '', [...first, '-p', project, ...args], options);
+    const { stdout } = await execute(program ?? '', [...first, '-f', file, '-p', project, ...args], options);
     return stdout;
   };
 }
@@ -113,32 +119,84 @@ async function killUnderLoad(cluster, compose, env) {
   return wrong;
 }
 
+/**
+ * Checks the credentials of the secured cluster, and returns those of its administrator.
+ * @param {Compose} compose
+ * @param {NodeJS.ProcessEnv} env
+ * @param {string} authorityFile gets the authority's certificate
+ */
+async function checkCredentials(compose, env, authorityFile) {
+  const shell = (/** @type {string} */ line, node = 1) =>
+    compose('exec', '-T', `seriatim-${node}`, 'sh', '-c', line);
+  writeFileSync(authorityFile, await shell('cat /etc/seriatim/authority.pem'));
+  const token = (await shell('cat /etc/seriatim/admin-token')).trim();
+  for (const node of [1, 2, 3]) {
+    const keys = await shell("find / -path /proc -prune -o -name '*.key' -print 2>/dev/null || true", node);
+    assert.equal(keys, '/etc/seriatim/node.key\n', `node ${node} must see only its own key:\n${keys}`);
+  }
+
+  const checksums = () => shell('sha256sum /etc/seriatim/*');
+  const before = await checksums();
+  await compose('down');
+  await compose('up', '-d');
+  await allHealthy(compose, env);
+  assert.equal(await checksums(), before, 'a second `up` must keep the credentials');
+  await compose('run', '--rm', '-T', '-e', 'RENEW=1', 'certificates');
+  assert.notEqual(await checksums(), before, 'RENEW must replace the certificates');
+
+  const list = [
+    join(root, 'packages/cli/bin/seriatim.js'),
+    'topic',
+    'list',
+    '--tls-authority',
+    authorityFile,
+  ];
+  await execute(process.execPath, list, { env: { SERIATIM_TOKEN: token } });
+  await assert.rejects(execute(process.execPath, list, { env: {} }), /needs a token/);
+  console.log('Callers need a token, each node sees only its own key, and the credentials stay.');
+  return { token, tls: { authorityFile } };
+}
+
+/**
+ * @param {string} file
+ * @param {NodeJS.ProcessEnv} env
+ * @returns {Promise<boolean>}
+ */
+async function testFile(file, env) {
+  const compose = composeCommand(env, file);
+  console.log(`Trying ${file} with compose ${(await compose('version', '--short')).trim()} ...`);
+  const directory = mkdtempSync(join(tmpdir(), 'seriatim-compose-'));
+  try {
+    await compose('up', '-d');
+    await allHealthy(compose, env);
+    console.log('Three containers are healthy.');
+    const credentials =
+      file === secureFile ? await checkCredentials(compose, env, join(directory, 'authority.pem')) : {};
+    const { Cluster } = await import('@seriatim/client');
+    const cluster = new Cluster({ endpoints: clientEndpoints(documentedPorts(3)), ...credentials });
+    const wrong = await killUnderLoad(cluster, compose, env).finally(() => cluster.close());
+    await allHealthy(compose, env);
+    for (const problem of wrong) console.error(problem);
+    return wrong.length === 0;
+  } catch (error) {
+    console.error(await compose('logs', '--tail', '20'));
+    throw error;
+  } finally {
+    rmSync(directory, { recursive: true, force: true });
+    await compose('down', '--volumes', '--timeout', '15');
+  }
+}
+
 /** @returns {Promise<boolean>} */
 async function test() {
   const ports = documentedPorts(3);
   const taken = await takenPorts(ports.map((port) => ({ ...port, peer: 0 })));
   if (taken.length > 0) throw new Error(`port ${taken.join(', ')} of 127.0.0.1 is in use`);
   const engine = await dockerEngine();
-  /** @type {Compose | undefined} */
-  let compose;
   try {
     buildImage(nodeImage(engine.env), engine.env);
-    compose = composeCommand(engine.env);
-    await compose('up', '-d');
-    await allHealthy(compose, engine.env);
-    console.log('Three containers are healthy.');
-    const { Cluster } = await import('@seriatim/client');
-    const cluster = new Cluster({ endpoints: clientEndpoints(ports) });
-    const wrong = await killUnderLoad(cluster, compose, engine.env);
-    cluster.close();
-    await allHealthy(compose, engine.env);
-    for (const problem of wrong) console.error(problem);
-    return wrong.length === 0;
-  } catch (error) {
-    if (compose !== undefined) console.error(await compose('logs', '--tail', '20'));
-    throw error;
+    return (await testFile('docker-compose.yml', engine.env)) && (await testFile(secureFile, engine.env));
   } finally {
-    await compose?.('down', '--volumes', '--timeout', '15');
     await engine.stop();
   }
 }

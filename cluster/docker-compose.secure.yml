@@ -1,0 +1,130 @@
+# Three nodes with TLS and tokens. Run `npm run image` once. Then, at the top of the repository:
+#
+#   export COMPOSE_FILE=cluster/docker-compose.secure.yml
+#   docker-compose up -d
+#
+# The nodes need a few seconds. Get the authority and admin token, and run a command on the host:
+#
+#   docker-compose exec -T seriatim-1 cat /etc/seriatim/authority.pem > authority.pem
+#   export SERIATIM_TLS_AUTHORITY=$PWD/authority.pem
+#   export SERIATIM_TOKEN=$(docker-compose exec -T seriatim-1 cat /etc/seriatim/admin-token)
+#   npx seriatim status
+#
+# This works with docker-compose 1.29 and docker compose 2. It uses the same ports as
+# docker-compose.yml. The credentials stay until `down --volumes`. The nodes' certificates last a
+# year; `docker-compose run --rm -e RENEW=1 certificates` renews them.
+
+x-node: &node
+  image: seriatim:dev
+  restart: "no"
+  stop_grace_period: 15s
+  depends_on:
+    certificates:
+      condition: service_completed_successfully
+  healthcheck:
+    test:
+      - CMD
+      - env
+      - NODE_EXTRA_CA_CERTS=/etc/seriatim/authority.pem
+      - node
+      - -e
+      - "fetch('https://127.0.0.1:7301/readyz').then((r) => process.exit(r.ok ? 0 : 1), () => process.exit(1))"
+    interval: 2s
+    timeout: 3s
+    retries: 15
+    start_period: 5s
+
+x-environment: &environment
+  SERIATIM_DATA_DIRECTORY: /var/lib/seriatim
+  SERIATIM_LISTEN_CLIENT: 0.0.0.0:7101
+  SERIATIM_LISTEN_PEER: 0.0.0.0:7201
+  SERIATIM_LISTEN_HTTP: 0.0.0.0:7301
+  SERIATIM_TLS_CERTIFICATE_FILE: /etc/seriatim/node.pem
+  SERIATIM_TLS_KEY_FILE: /etc/seriatim/node.key
+  SERIATIM_TLS_AUTHORITY_FILE: /etc/seriatim/authority.pem
+  SERIATIM_ADMIN_TOKEN_FILE: /etc/seriatim/admin-token
+  SERIATIM_CLUSTER_SECRET_FILE: /etc/seriatim/cluster-secret
+  SERIATIM_PEERS: 1=seriatim-1:7201,2=seriatim-2:7201,3=seriatim-3:7201
+
+services:
+  # Only this service mounts the authority's key. Each node gets a volume with just its own files.
+  certificates:
+    image: seriatim:dev
+    restart: "no"
+    # New volumes belong to root.
+    user: "0:0"
+    network_mode: none
+    working_dir: /var/lib/seriatim
+    command:
+      - sh
+      - -ec
+      - |
+        # node-3.pem is written last, so an interrupted run starts again.
+        if [ ! -f node-3.pem ] || [ -n "$$RENEW" ]; then
+          seriatim certificates create --out . --node 1=seriatim-1 --node 2=seriatim-2 --node 3=seriatim-3
+        fi
+        # A running node must never read half a file.
+        copy() { install -o 10001 -g 10001 -m 0400 "$$1" "$$2.new"; mv "$$2.new" "$$2"; }
+        for id in 1 2 3; do
+          for file in authority.pem admin-token cluster-secret; do copy $$file /nodes/$$id/$$file; done
+          for kind in key pem; do copy node-$$id.$$kind /nodes/$$id/node.$$kind; done
+        done
+    volumes:
+      - authority:/var/lib/seriatim
+      - credentials-1:/nodes/1
+      - credentials-2:/nodes/2
+      - credentials-3:/nodes/3
+
+  seriatim-1:
+    <<: *node
+    hostname: seriatim-1
+    environment:
+      <<: *environment
+      SERIATIM_NODE_ID: "1"
+      SERIATIM_ADVERTISE_CLIENT: 127.0.0.1:7101
+      SERIATIM_ADVERTISE_PEER: seriatim-1:7201
+    ports:
+      - "127.0.0.1:7101:7101"
+      - "127.0.0.1:7301:7301"
+    volumes:
+      - data-1:/var/lib/seriatim
+      - credentials-1:/etc/seriatim:ro
+
+  seriatim-2:
+    <<: *node
+    hostname: seriatim-2
+    environment:
+      <<: *environment
+      SERIATIM_NODE_ID: "2"
+      SERIATIM_ADVERTISE_CLIENT: 127.0.0.1:7102
+      SERIATIM_ADVERTISE_PEER: seriatim-2:7201
+    ports:
+      - "127.0.0.1:7102:7101"
+      - "127.0.0.1:7302:7301"
+    volumes:
+      - data-2:/var/lib/seriatim
+      - credentials-2:/etc/seriatim:ro
+
+  seriatim-3:
+    <<: *node
+    hostname: seriatim-3
+    environment:
+      <<: *environment
+      SERIATIM_NODE_ID: "3"
+      SERIATIM_ADVERTISE_CLIENT: 127.0.0.1:7103
+      SERIATIM_ADVERTISE_PEER: seriatim-3:7201
+    ports:
+      - "127.0.0.1:7103:7101"
+      - "127.0.0.1:7303:7301"
+    volumes:
+      - data-3:/var/lib/seriatim
+      - credentials-3:/etc/seriatim:ro
+
+volumes:
+  authority:
+  credentials-1:
+  credentials-2:
+  credentials-3:
+  data-1:
+  data-2:
+  data-3:
