@@ -173,3 +173,11 @@ groups:
         annotations:
           summary: Node {{ $labels.instance }} restarted {{ $value }} times in 15 minutes.
           runbook_url: docs/operations.md#14-a-node-restarts-again-and-again
+
+      # Only nodes with TLS have this metric.
+      - alert: SeriatimCertificateExpiring
+        expr: seriatim_certificate_remaining_seconds < 14 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: The certificate of node {{ $labels.instance }} has less than 14 days left.
+          runbook_url: docs/operations.md#15-a-certificate-expires-soon

@@ -254,3 +254,19 @@ tests:
             exp_annotations:
               summary: Node 1 restarted 3 times in 15 minutes.
               runbook_url: docs/operations.md#14-a-node-restarts-again-and-again
+
+  - name: a certificate that has 14 days left after 10 minutes, and is renewed after 20
+    interval: 1m
+    input_series:
+      - series: 'seriatim_certificate_remaining_seconds{job="seriatim", instance="1"}'
+        values: "1210200-60x20 31536000-60x10"
+    alert_rule_test:
+      - { alertname: SeriatimCertificateExpiring, eval_time: 10m, exp_alerts: [] }
+      - alertname: SeriatimCertificateExpiring
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: seriatim, instance: "1" }
+            exp_annotations:
+              summary: The certificate of node 1 has less than 14 days left.
+              runbook_url: docs/operations.md#15-a-certificate-expires-soon
+      - { alertname: SeriatimCertificateExpiring, eval_time: 21m, exp_alerts: [] }

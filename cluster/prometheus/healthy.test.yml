@@ -78,6 +78,9 @@ tests:
         values: "0 2 4x300"
       - series: 'seriatim_fsync_duration_seconds_count{job="seriatim", instance="1"}'
         values: "0 2 4x300"
+      # A certificate with 15 days left.
+      - series: 'seriatim_certificate_remaining_seconds{job="seriatim", instance="3"}'
+        values: "1296000-60x300"
     promql_expr_test:
       - expr: max_over_time(ALERTS{alertstate="firing"}[300m])
         eval_time: 300m

@@ -5,8 +5,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { OrderedProducer, SubscriptionAdmin } from '@seriatim/client';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { callHttp } from '../security/probe.ts';
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { repository } from '../support/source-files.ts';
+import { TestSecurity } from '../support/test-security.ts';
 import { findPromtool } from './promtool.ts';
 
 const read = (path: string): string => readFileSync(join(repository, path), 'utf8');
@@ -78,10 +80,13 @@ describe('each alert', () => {
 
 describe('the metrics of a node', () => {
   let cluster: ProcessCluster;
+  let security: TestSecurity;
   let metrics = '';
 
   beforeAll(async () => {
-    cluster = await ProcessCluster.start({ nodes: 1 });
+    // Only a node with TLS reports on its certificate.
+    security = await TestSecurity.create();
+    cluster = await ProcessCluster.start({ nodes: 1, security });
     await cluster.admin.createTopic({ name: 'orders', partitions: 1, replicas: 1 });
     await new SubscriptionAdmin({ cluster: cluster.cluster }).create({ topic: 'orders', name: 'billing' });
     const producer = new OrderedProducer({ cluster: cluster.cluster });
@@ -91,9 +96,12 @@ describe('the metrics of a node', () => {
       await message.reject('a bad address');
       break;
     }
-    metrics = await (await cluster.http(cluster.node(1), '/metrics')).text();
+    metrics = (await callHttp(cluster.ports[0]?.http ?? 0, security.admin, '/metrics')).text;
   });
-  afterAll(() => cluster?.destroy());
+  afterAll(async () => {
+    await cluster?.destroy();
+    security?.destroy();
+  });
 
   it('include all that the alerts and the dashboard name', () => {
     const given = new Set(all(metrics, /^(?:# TYPE )?(\w+)/gm));
