@@ -1,11 +1,12 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
-import { setTimeout as pause } from 'node:timers/promises';
 import { createSecureContext } from 'node:tls';
 import { RealClock } from '@seriatim/broker';
 import { expect, test } from 'vitest';
 import { AuditLog } from '../../packages/broker/src/access/audit-log.ts';
+import { proveBeforeTls } from '../../packages/broker/src/node/tls-prelude.ts';
 import { linkedNodes, node, type Running } from '../../packages/broker/test/node/linked-nodes.ts';
+import { secret } from '../../packages/broker/test/node/raw-peer.ts';
 import { createAuthority, issue } from '../../packages/cli/src/authority.ts';
 
 const { start } = linkedNodes();
@@ -18,7 +19,13 @@ async function secured(id: number, { name = `seriatim-node-${id}`, days = 1, aut
   const clock = new RealClock();
   const refusals: string[] = [];
   const audit = new AuditLog(id, clock, ({ detail }) => refusals.push(detail));
-  const tls = { clock, audit, certificates: () => certificates, openFilesMax: 1_024 };
+  const tls = {
+    clock,
+    audit,
+    certificates: () => certificates,
+    openFilesMax: 1_024,
+    readsCertificateOf: () => false,
+  };
   return { ...(await start(id, { tls })), refusals };
 }
 
@@ -29,7 +36,7 @@ test.each([
   ['UNABLE_TO_VERIFY', { authority: foreign }],
   ['CERT_HAS_EXPIRED', { days: -0.5 }],
   ['not that of node 2', { name: 'seriatim-node-3' }],
-  ['handshake failed', null],
+  ['did not prove', null],
 ])('a node that knows the secret is refused in both directions: %s', async (reason, certificate) => {
   const good = await secured(1);
   const bad = await (certificate === null ? start(2) : secured(2, certificate));
@@ -49,17 +56,13 @@ test('nodes connect while another address holds as many connections as it can', 
   expect(await ask(second, 1, first)).toBe('answer');
 });
 
-test('large handshakes that were given up do not lock the port', async () => {
-  const [first, second] = [await secured(1), await secured(2)];
-  const record = Buffer.concat([
-    Buffer.from([22, 3, 1, 0x40, 0, 1, 1, 0xff, 0xff]),
-    Buffer.alloc(0x4000 - 4),
-  ]);
-  const flood = Array.from({ length: 8 }, () =>
-    connect({ host: '127.0.0.1', port: first.port, localAddress: '127.0.0.2' }).resume(),
-  );
-  for (const socket of flood) socket.write(Buffer.concat(Array(7).fill(record)));
-  await pause(500);
-  await Promise.all(flood.map((socket) => once(socket.end(), 'close')));
-  expect(await ask(second, 1, first)).toBe('answer');
+test.each([
+  ['another secret', 1, { ...secret, key: Buffer.alloc(32) }],
+  ['a proof for another node', 3, secret],
+])('TLS does not begin with %s', async (_what, id, { key }) => {
+  const { port, refusals } = await secured(1);
+  const socket = connect({ host: '127.0.0.1', port });
+  expect(await proveBeforeTls(socket, 'dialling', key, id)).toBe(false);
+  expect(socket.bytesRead).toBe(32);
+  expect(refusals.join()).toContain('did not prove');
 });

@@ -16,6 +16,8 @@ import { messageType, methodOf } from '../../packages/protocol/src/message-types
 export interface Shown {
   readonly token?: string;
   readonly tls: TlsFiles;
+  /** Only for HTTP. */
+  readonly localAddress?: string;
 }
 
 export const METHOD_NAMES = Object.keys(METHODS) as MethodName[];
@@ -62,7 +64,7 @@ export function callGrpc(address: string, shown: Shown, name: MethodName, given:
 /** Asks a node's HTTP port over a new connection; with `body` as a POST. */
 export function callHttp(
   port: number,
-  { token, tls }: Shown,
+  { token, tls, localAddress }: Shown,
   path: string,
   body?: object,
 ): Promise<{ status: number; text: string }> {
@@ -82,6 +84,7 @@ export function callHttp(
     ca,
     cert,
     key,
+    localAddress,
     agent: false,
   };
   return new Promise((resolve, reject) => {

@@ -1,16 +1,25 @@
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
+import { connect as connectTcp } from 'node:net';
 import { connect } from 'node:tls';
 import { OrderedProducer } from '@seriatim/client';
 import { expect, onTestFinished, test } from 'vitest';
+import { proveBeforeTls } from '../../packages/broker/src/node/tls-prelude.ts';
 import { pause } from '../../scripts/lib/node-process.mjs';
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { SteadyLoad } from '../support/steady-load.ts';
 import { TestSecurity } from '../support/test-security.ts';
 
-async function serialAt(port: number, ca: string): Promise<string | undefined> {
-  const socket = connect({ host: '127.0.0.1', port, ca }).on('error', () => {});
+async function serialAt(
+  port: number,
+  security: TestSecurity,
+  peer: number | null,
+): Promise<string | undefined> {
+  const tcp = connectTcp(port, '127.0.0.1');
+  if (peer !== null)
+    await proveBeforeTls(tcp, 'dialling', Buffer.from(security.read('cluster-secret').trim()), peer);
+  const socket = connect({ socket: tcp, ca: security.read('authority.pem') }).on('error', () => {});
   await once(socket, 'secureConnect');
   const serial = socket.getPeerX509Certificate()?.serialNumber;
   socket.destroy();
@@ -37,7 +46,7 @@ test('certificates are replaced under 20,000 messages a second without an error'
       const { serialNumber } = new X509Certificate(security.read(`node-${at + 1}.pem`));
       for (const port of [client, peer, http]) {
         await expect
-          .poll(() => serialAt(port, security.read('authority.pem')), { timeout: 10_000 })
+          .poll(() => serialAt(port, security, port === peer ? at + 1 : null), { timeout: 10_000 })
           .toBe(serialNumber);
       }
     }

@@ -1,4 +1,7 @@
+import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
+import { connect as connectTcp } from 'node:net';
+import { connect as connectTls } from 'node:tls';
 import {
   AccessAdmin,
   Admin,
@@ -12,7 +15,7 @@ import {
 } from '@seriatim/client';
 import { drawToken } from '@seriatim/protocol';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { until } from '../../scripts/lib/node-process.mjs';
+import { pause, until } from '../../scripts/lib/node-process.mjs';
 import { seriatim } from '../support/command.ts';
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { TestSecurity } from '../support/test-security.ts';
@@ -149,6 +152,32 @@ test('long grants hide neither the name nor a grant from the audit', async () =>
     allow: [...Array(5).fill(`consume:${'a'.repeat(128)}`), 'admin:*'],
   });
   expect([1, 2, 3].map(logOf).join()).toMatch(/"name=sly .*,admin:\*"/);
+});
+
+test('large handshakes that were given up do not lock a port', async () => {
+  const target = { host: '127.0.0.1', port: nodes.ports[0]?.client ?? 0 };
+  const record = Buffer.concat([
+    Buffer.from([22, 3, 1, 0x40, 0, 1, 1, 0xff, 0xff]),
+    Buffer.alloc(0x4000 - 4),
+  ]);
+  const flood = Array.from({ length: 50 }, () =>
+    connectTcp({ ...target, localAddress: '127.0.0.2' }).resume(),
+  );
+  for (const socket of flood) socket.write(Buffer.concat(Array(7).fill(record)));
+  await pause(1_000);
+  await Promise.all(flood.map((socket) => once(socket.end(), 'close')));
+  const socket = connectTcp({ ...target, localAddress: '127.0.0.3' });
+  const secure = connectTls({ socket, ca: security.read('authority.pem') });
+  await once(secure, 'secureConnect', { signal: AbortSignal.timeout(10_000) });
+  secure.destroy();
+});
+
+test('a node reads client certificates only from the named networks', async () => {
+  const tls = await security.client('shop');
+  const from = (localAddress: string) =>
+    callHttp(nodes.ports[0]?.http ?? 0, { tls, localAddress }, '/api/DescribeCaller', {});
+  expect((await from('127.0.0.1')).text).toContain('"name":"shop"');
+  expect((await from('127.0.0.2')).text).toContain('clientCertificateNetworks');
 });
 
 test('a client says why it does not trust a node', async () => {

@@ -49,6 +49,7 @@ export class TestSecurity {
         certificateFile: this.file(`node-${node}.pem`),
         keyFile: this.file(`node-${node}.key`),
       },
+      clientCertificateNetworks: '127.0.0.1/32',
       adminTokenFile: this.file('admin-token'),
       clusterSecretFile: this.file('cluster-secret'),
     };

@@ -44,6 +44,7 @@ export async function createCertificates(terminal: Terminal, options: Certificat
     throw new UsageError(`${out} must have both authority.pem and authority.key, or neither`);
   }
   if (!has('authority.pem')) {
+    note(terminal, `${out} has no authority, so this creates a new one. An existing cluster won't trust it.`);
     if (!has('cluster-secret')) save('cluster-secret', `${randomBytes(32).toString('hex')}\n`, SECRET);
     if (!has('admin-token')) save('admin-token', `${drawToken()}\n`, SECRET);
     savePair('authority', await createAuthority());

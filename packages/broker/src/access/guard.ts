@@ -195,17 +195,27 @@ export class Guard {
 const isSame = (one: Identity, other: Identity | undefined): boolean =>
   one.name === other?.name && one.tokenHash === other.tokenHash && one.createdMs === other.createdMs;
 
+const none = (fault: string): Credentials => ({ type: 'none', fault });
+
+/** Converting a certificate is slow, so it is done once for each connection. */
+const certificates = new WeakMap<Socket, Credentials>();
+
 /** A token takes precedence over a certificate. */
 function credentialsOf(socket: Socket, header: string): Credentials {
-  const none = (fault: string): Credentials => ({ type: 'none', fault });
   if (header !== '') {
     const token = /^Bearer (\S+)$/i.exec(header)?.[1];
     if (token === undefined) return none('the header "authorization" must be "Bearer TOKEN"');
     return { type: 'token', hash: hashToken(token) };
   }
+  const credentials = certificates.get(socket) ?? certificateOf(socket);
+  certificates.set(socket, credentials);
+  return credentials;
+}
+
+function certificateOf(socket: Socket): Credentials {
   const certificate = socket instanceof TLSSocket ? socket.getPeerCertificate() : null;
   if (!(socket instanceof TLSSocket) || certificate?.raw === undefined) {
-    return none('this cluster needs a token or a client certificate');
+    return none('this cluster needs a token, or a certificate from its clientCertificateNetworks');
   }
   if (!socket.authorized) return none(`the client certificate is not valid: ${socket.authorizationError}`);
   const name: unknown = certificate.subject?.CN;

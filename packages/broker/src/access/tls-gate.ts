@@ -26,11 +26,13 @@ export interface TlsOptions {
   readonly clock: Clock;
   readonly certificates: () => Certificates;
   readonly audit: AuditLog;
+  /** A forged certificate can block the event loop, so only some addresses are asked for one. */
+  readonly readsCertificateOf: (address: string) => boolean;
   /** Most file descriptors of the process. */
   readonly openFilesMax: number;
 }
 
-/** `silent`: no bytes yet. `waiting`: for its handshake. `open`: the handshake has begun. */
+/** `silent`: not ready yet. `waiting`: for its handshake. `open`: the handshake has begun. */
 type Phase = 'silent' | 'waiting' | 'open';
 
 interface Unauthenticated {
@@ -55,12 +57,13 @@ const phases = (sizeMax: number): Phases => ({
  * credentials. Addresses take turns. An address whose last connection authenticated goes first, so
  * known clients and nodes can connect during a flood.
  *
- * The gate asks for a certificate but accepts any. The port must check it, and then call
+ * The gate accepts any certificate, or none. The port must check it, and then call
  * {@link authenticated}.
  */
 export class TlsGate {
   readonly #options: TlsOptions;
-  readonly #server: Server;
+  /** One asks for a client certificate, the other does not. */
+  readonly #servers: { readonly asking: Server; readonly plain: Server };
   readonly #failures: TokenBucket;
   readonly #connections = new Map<string, Unauthenticated>();
   readonly #ranks: { readonly trusted: Phases; readonly others: Phases };
@@ -78,23 +81,21 @@ export class TlsGate {
     const sizeMax = Math.min(CONNECTIONS_MAX, Math.ceil(options.openFilesMax / 128));
     this.#ranks = { trusted: phases(sizeMax), others: phases(sizeMax) };
     this.#failures = new TokenBucket(options.clock, FAILURES_PER_SECOND_MAX);
-    this.#server = createServer({
-      requestCert: true,
-      rejectUnauthorized: false,
-      handshakeTimeout: HANDSHAKE_MILLISECONDS,
-      ALPNProtocols: protocol === undefined ? undefined : [protocol],
-    });
-    this.#server.on('tlsClientError', (_error, socket) => socket.destroy());
-    this.#server.on('secureConnection', (socket) => {
-      socket.on('error', () => socket.destroy());
-      const connection = this.#connections.get(connectionKey(socket));
-      if (connection === undefined) socket.destroy();
-      else connection.onSecure(socket);
-    });
+    this.#servers = {
+      asking: this.#createServer(true, protocol),
+      plain: this.#createServer(false, protocol),
+    };
   }
 
-  /** Takes a new TCP connection. Calls `onSecure` after its handshake, or closes it. */
-  accept(socket: Socket, onSecure: (socket: TLSSocket) => void): void {
+  /**
+   * Takes a new TCP connection. Its handshake may begin when `isReady` resolves with true. Calls
+   * `onSecure` after the handshake, or closes the connection.
+   */
+  accept(
+    socket: Socket,
+    onSecure: (socket: TLSSocket) => void,
+    isReady: (socket: Socket) => Promise<boolean> = hasBytes,
+  ): void {
     const key = connectionKey(socket);
     const address = socket.remoteAddress ?? '';
     let isSecure = false;
@@ -116,8 +117,8 @@ export class TlsGate {
       this.#connections.delete(key);
       if (connection.phase === 'open') this.#failed(connection, isSecure);
     });
-    socket.once('readable', () => {
-      if (socket.readableLength === 0) return void socket.destroy();
+    void isReady(socket).then((ready) => {
+      if (!ready || socket.destroyed) return void socket.destroy();
       this.#enter(connection, 'waiting');
       this.#planTurn();
     });
@@ -145,6 +146,22 @@ export class TlsGate {
     this.#cancelLook?.();
     for (const { socket } of this.#connections.values()) socket.destroy();
     this.#connections.clear();
+  }
+
+  #createServer(requestCert: boolean, protocol: string | undefined): Server {
+    return createServer({
+      requestCert,
+      rejectUnauthorized: false,
+      handshakeTimeout: HANDSHAKE_MILLISECONDS,
+      ALPNProtocols: protocol === undefined ? undefined : [protocol],
+    })
+      .on('tlsClientError', (_error, socket) => socket.destroy())
+      .on('secureConnection', (socket) => {
+        socket.on('error', () => socket.destroy());
+        const connection = this.#connections.get(connectionKey(socket));
+        if (connection === undefined) socket.destroy();
+        else connection.onSecure(socket);
+      });
   }
 
   #enter(connection: Unauthenticated, phase: Phase): void {
@@ -188,12 +205,15 @@ export class TlsGate {
 
   #beginHandshake(connection: Unauthenticated): void {
     const certificates = this.#options.certificates();
-    if (certificates !== this.#certificates) this.#server.setSecureContext(certificates.options);
+    if (certificates !== this.#certificates) {
+      for (const server of Object.values(this.#servers)) server.setSecureContext(certificates.options);
+    }
     this.#certificates = certificates;
     // It counts as a failure until it authenticates.
     if (!connection.trusted) this.#failures.spend(1);
     this.#enter(connection, 'open');
-    this.#server.emit('connection', connection.socket);
+    const asks = this.#options.readsCertificateOf(connection.address);
+    (asks ? this.#servers.asking : this.#servers.plain).emit('connection', connection.socket);
     if (this.#cancelLook === null) this.#look();
   }
 
@@ -204,6 +224,9 @@ export class TlsGate {
       open.length === 0 ? null : this.#options.clock.after(LOOK_MILLISECONDS, () => this.#look());
   }
 }
+
+const hasBytes = (socket: Socket): Promise<boolean> =>
+  new Promise((resolve) => socket.once('readable', () => resolve(socket.readableLength > 0)));
 
 /** The same for a TCP socket and for the TLS socket on top of it, and unique on a port. */
 export const connectionKey = (

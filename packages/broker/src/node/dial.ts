@@ -18,6 +18,7 @@ import {
   verify,
 } from './handshake.ts';
 import { runningTimeout } from './running-timeout.ts';
+import { proveBeforeTls } from './tls-prelude.ts';
 
 /** An address to listen at or to dial. */
 export interface HostPort {
@@ -47,8 +48,8 @@ export interface DialOptions {
 
 /** What happens to a dialled connection. */
 export interface DialEvents {
-  /** The other side is the expected node and agrees; `body` is its answer. */
-  readonly accepted: (body: Uint8Array) => void;
+  /** The other side is the expected node and agrees; `body` is its answer. Write to `socket`. */
+  readonly accepted: (body: Uint8Array, socket: Socket) => void;
   /** The other side sent a frame after it had accepted. */
   readonly frame: () => void;
   /** The connection is over; always called once. `gone`: nothing listens at the address. */
@@ -62,16 +63,44 @@ export interface DialEvents {
  * Destroy the socket to end the connection.
  */
 export function dial(options: DialOptions, events: DialEvents): Socket {
-  const { address, to, purpose, identity, connectMilliseconds } = options;
-  const socket = connectTo(address, to, identity.certificates).setNoDelay();
+  const { address, to, identity, connectMilliseconds } = options;
+  const { certificates, secret } = identity;
+  const tcp = connect({ ...address, noDelay: true });
+  let reason = 'closed by the peer';
+  let gone = false;
+  const endTimeout = runningTimeout(connectMilliseconds, () => tcp.destroy(new Error('no answer in time')));
+  const failed = (error: NodeJS.ErrnoException): void => {
+    reason = error.message;
+    gone = error.code === 'ECONNREFUSED';
+  };
+  const begin = (socket: Socket): void =>
+    greet(socket, options, {
+      frame: events.frame,
+      accepted: (body) => {
+        endTimeout();
+        events.accepted(body, socket);
+      },
+    });
+  tcp.on('error', failed).on('close', () => {
+    endTimeout();
+    events.closed(reason, gone);
+  });
+  return tcp.on('connect', async () => {
+    if (certificates === undefined) return begin(tcp);
+    reason = `node ${to} uses no TLS, or knows another cluster secret than ${secret.file}`;
+    if (!(await proveBeforeTls(tcp, 'dialling', secret.key, to)) || tcp.destroyed) return void tcp.destroy();
+    reason = 'closed by the peer';
+    const secure = startTls(tcp, to, certificates);
+    secure.on('error', failed).on('secureConnect', () => begin(secure));
+  });
+}
+
+/** Does the handshake of the link, and then hands on its frames. */
+function greet(socket: Socket, options: DialOptions, events: Omit<DialEvents, 'closed'>): void {
+  const { to, purpose, identity } = options;
   const hello = encodeHello({ purpose, node: identity.node });
   let hellos: Hellos | null = null;
   let accepted = false;
-  let reason = 'closed by the peer';
-  let gone = false;
-  const endTimeout = runningTimeout(connectMilliseconds, () =>
-    socket.destroy(new Error('no answer in time')),
-  );
   const reader = new FrameReader(SIGNED_BYTES_MAX, (frame) => {
     if (socket.destroyed) return;
     if (accepted) {
@@ -85,35 +114,22 @@ export function dial(options: DialOptions, events: DialEvents): Socket {
     } else {
       const answer = readAnswer(frame, hellos, to, identity.secret);
       if (typeof answer === 'string') return void socket.destroy(new Error(answer));
-      endTimeout();
       accepted = true;
-      events.accepted(answer);
+      events.accepted(answer, socket);
     }
   });
-  socket.on(identity.certificates === undefined ? 'connect' : 'secureConnect', () =>
-    socket.write(framed(hello)),
-  );
   socket.on('data', (chunk: Buffer) => {
     const wrong = reader.push(chunk);
     if (wrong !== null) socket.destroy(new Error(wrong));
   });
-  socket.on('error', (error: NodeJS.ErrnoException) => {
-    reason = error.message;
-    gone = error.code === 'ECONNREFUSED';
-  });
   socket.on('end', () => socket.destroy());
-  socket.on('close', () => {
-    endTimeout();
-    events.closed(reason, gone);
-  });
-  return socket;
+  socket.write(framed(hello));
 }
 
 /** The certificate must name the node. Its address does not matter. */
-function connectTo(address: HostPort, node: NodeId, certificates: Certificates | undefined): Socket {
-  if (certificates === undefined) return connect(address);
+function startTls(socket: Socket, node: NodeId, certificates: Certificates): Socket {
   return connectTls({
-    ...address,
+    socket,
     secureContext: certificates.context,
     rejectUnauthorized: true,
     checkServerIdentity: (_host, { raw }) =>

@@ -43,6 +43,8 @@ export class HttpServer {
     this.#gate = options.tls === null ? null : new TlsGate(options.tls, 'HTTP port', 'http/1.1');
     const timeouts = { requestTimeout: REQUEST_MILLISECONDS, headersTimeout: REQUEST_MILLISECONDS };
     this.#server = createServer(timeouts, (request, response) => void this.#answer(request, response));
+    // Node would answer an unknown `Expect` itself, any number of times.
+    this.#server.on('checkExpectation', ({ socket }) => socket.destroy());
     const listeners = this.#server.listeners('connection');
     const begin = (socket: Socket): void => {
       // With TLS, the gate limits a connection until it authenticates.

@@ -120,7 +120,7 @@ export class OutgoingLink {
   #dial(): void {
     const { limits, identity, to, channel, address } = this.#options;
     const { connectMilliseconds } = limits;
-    const socket = dial(
+    let socket = dial(
       {
         to,
         purpose: channel,
@@ -130,7 +130,12 @@ export class OutgoingLink {
         connectMilliseconds,
       },
       {
-        accepted: () => this.#accept(),
+        accepted: (_body, accepted) => {
+          if (this.#socket !== socket) return;
+          socket = accepted;
+          this.#socket = accepted;
+          this.#accept();
+        },
         frame: () => {
           this.#looksWithoutProgress = 0;
         },

@@ -1,4 +1,4 @@
-import type { X509Certificate } from 'node:crypto';
+import { X509Certificate } from 'node:crypto';
 import { createServer, type Server, type Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import type { Channel, NodeId, PeerState, PeerTransport } from '@seriatim/multiraft';
@@ -12,6 +12,7 @@ import { type Caller, IncomingLink } from './incoming-link.ts';
 import { OutgoingLink } from './outgoing-link.ts';
 import type { PeerLimits } from './peer-limits.ts';
 import { RepeatLog } from './repeat-log.ts';
+import { proveBeforeTls } from './tls-prelude.ts';
 
 const PORT_NAME = 'peer port';
 const CHANNELS: readonly Channel[] = ['control', 'bulk'];
@@ -77,10 +78,18 @@ export class PeerLinks implements PeerTransport {
     this.#options = options;
     this.#repeats = new RepeatLog(options.log);
     this.#table = new ConnectionTable(options.limits.connections);
-    this.#gate = options.tls === undefined ? null : new TlsGate(options.tls, PORT_NAME);
+    this.#gate =
+      options.tls === undefined
+        ? null
+        : new TlsGate({ ...options.tls, readsCertificateOf: () => true }, PORT_NAME);
     this.#server = createServer({ noDelay: true }, (socket) => {
       if (this.#gate === null) this.#accept(socket, null);
-      else this.#gate.accept(socket, (secure) => this.#acceptSecure(secure));
+      else
+        this.#gate.accept(
+          socket,
+          (secure) => this.#acceptSecure(secure),
+          () => this.#prove(socket),
+        );
     });
   }
 
@@ -230,10 +239,18 @@ export class PeerLinks implements PeerTransport {
     this.#repeats.note(`${node} not reached: ${reason}`, 'peer not reached', { peer: node, reason });
   }
 
+  async #prove(socket: Socket): Promise<boolean> {
+    const { remoteAddress } = socket;
+    const isProved = await proveBeforeTls(socket, 'accepting', this.#options.secret.key, this.#options.node);
+    if (!isProved) this.#audit(remoteAddress, 'it did not prove the cluster secret, or uses no TLS');
+    return isProved;
+  }
+
   #acceptSecure(socket: TLSSocket): void {
-    const certificate = socket.getPeerX509Certificate();
+    // In Node 20, getPeerX509Certificate leaks the chain.
+    const certificate: Buffer | undefined = socket.getPeerCertificate()?.raw;
     if (socket.authorized && certificate !== undefined) {
-      this.#accept(socket, certificate);
+      this.#accept(socket, new X509Certificate(certificate));
       return;
     }
     const fault = certificate === undefined ? 'missing' : `not valid: ${socket.authorizationError}`;
@@ -255,10 +272,8 @@ export class PeerLinks implements PeerTransport {
     }
     if (!this.#table.take(socket)) return;
     const { limits } = this.#options;
-    let knowsSecret = false;
     const link: IncomingLink = new IncomingLink(socket, limits, this.#options, {
       judge: async (caller) => {
-        knowsSecret = true;
         if (certificate !== null && !namesNode(certificate, caller.node)) {
           const reason = `the certificate is not that of node ${caller.node}`;
           this.#audit(remoteAddress, reason);
@@ -276,10 +291,7 @@ export class PeerLinks implements PeerTransport {
       received: (bytes) => {
         this.#bytesReceived += bytes;
       },
-      closed: (caller, reason) => {
-        if (!knowsSecret && !this.#closed) this.#audit(remoteAddress, 'it did not prove the cluster secret');
-        this.#incomingClosed(link, caller, reason);
-      },
+      closed: (caller, reason) => this.#incomingClosed(link, caller, reason),
     });
     this.#unopened.add(link);
   }

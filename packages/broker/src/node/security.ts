@@ -1,3 +1,4 @@
+import { BlockList, isIPv6 } from 'node:net';
 import type { Clock } from '@seriatim/multiraft';
 import { hashToken } from '@seriatim/protocol';
 import { AuditLog } from '../access/audit-log.ts';
@@ -59,8 +60,27 @@ export async function openSecurity(
   return {
     audit,
     guard,
-    tls: certificates === undefined ? null : { clock, audit, certificates, openFilesMax: openFilesMax() },
+    tls:
+      certificates === undefined
+        ? null
+        : {
+            clock,
+            audit,
+            certificates,
+            openFilesMax: openFilesMax(),
+            readsCertificateOf: isWithin(config.clientCertificateNetworks),
+          },
   };
+}
+
+function isWithin(networks: string | undefined): (address: string) => boolean {
+  const familyOf = (address: string) => (isIPv6(address) ? 'ipv6' : 'ipv4');
+  const list = new BlockList();
+  for (const network of networks?.split(',') ?? []) {
+    const [address = '', prefix] = network.split('/');
+    list.addSubnet(address, Number(prefix), familyOf(address));
+  }
+  return (address) => list.check(address, familyOf(address));
 }
 
 /** An empty file switches the bootstrap token off. */

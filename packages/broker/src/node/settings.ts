@@ -30,6 +30,8 @@ export interface Settings {
     | undefined;
   /** Holds a token with all rights. With it, all callers need credentials. */
   readonly adminTokenFile?: string | undefined;
+  /** Clients from these networks may use certificates: `10.1.0.0/16,10.2.0.7/32`. */
+  readonly clientCertificateNetworks?: string | undefined;
   /** Allows listening beyond loopback without TLS. */
   readonly insecure: boolean;
   readonly limits: {
@@ -103,6 +105,13 @@ export const settingsSchema: z.ZodType<Settings> = z.strictObject({
   clusterSecretFile: z.string().min(1).optional(),
   tls: z.strictObject({ certificateFile: file, keyFile: file, authorityFile: file }).optional(),
   adminTokenFile: file.optional(),
+  clientCertificateNetworks: z
+    .string()
+    .refine(
+      (text) => z.array(z.cidrv4().or(z.cidrv6())).safeParse(text.split(',')).success,
+      'must be networks such as 10.1.0.0/16,10.2.0.7/32',
+    )
+    .optional(),
   insecure: z.boolean().default(false),
   limits: z
     .strictObject({
