@@ -173,6 +173,7 @@ async function main(options) {
     }
     if (!options.once && !stopping.aborted) {
       console.log(`\nClients: ${endpoints.join(',')}\nMetrics: http://127.0.0.1:${ports[0]?.http}/metrics`);
+      console.log(`Console: http://127.0.0.1:${ports[0]?.http}/`);
       if (options.port !== defaultPort) {
         console.log(`For \`npx seriatim\`:\n  export SERIATIM_ENDPOINTS=${endpoints.join(',')}`);
       }

@@ -20,6 +20,7 @@ const arrows: Readonly<Record<string, readonly string[]>> = {
   protocol: ['bytes'],
   broker: ['protocol', 'storage', 'multiraft', 'raft', 'bytes'],
   client: ['protocol'],
+  console: ['protocol'],
   cli: ['client', 'protocol', 'broker'],
   testkit: ['bytes', 'raft', 'multiraft', 'storage', 'protocol', 'broker', 'client'],
 };
@@ -77,7 +78,7 @@ describe('packages', () => {
 
   it.each(packageNames)('%s imports only itself, its dependencies and Node', (name) => {
     const dependencies = new Set(Object.keys(manifestOf(name).dependencies ?? {}));
-    const files = sourceFiles(`packages/${name}/src`, ['.ts']);
+    const files = sourceFiles(`packages/${name}/src`, ['.ts', '.tsx']);
     expect(files.flatMap((file) => wrongImports(name, file, dependencies))).toEqual([]);
   });
 
@@ -107,7 +108,7 @@ describe('packages', () => {
 
 describe('source files', () => {
   const everything = [
-    ...packageNames.flatMap((name) => sourceFiles(`packages/${name}`, ['.ts', '.js'])),
+    ...packageNames.flatMap((name) => sourceFiles(`packages/${name}`, ['.ts', '.tsx', '.js'])),
     ...sourceFiles('test', ['.ts']),
     ...sourceFiles('scripts', ['.mjs', '.ts']),
   ];

@@ -108,13 +108,16 @@ export function install() {
 }
 
 /**
- * Compiles what changed since the last build.
+ * Compiles what changed since the last build, and bundles the console.
  * @returns {number} exit code
  */
 export function build() {
   const first = !existsSync(join(root, 'packages', 'raft', 'dist'));
   if (first) console.log('Compiling the packages ...');
-  return runTool('tsc', ['-b', 'tsconfig.build.json']);
+  return (
+    runTool('tsc', ['-b', 'tsconfig.build.json']) ||
+    run(process.execPath, [join('packages', 'console', 'scripts', 'bundle.mjs')])
+  );
 }
 
 /** Node version, install, build; exits with a message when one of them fails. */

@@ -3,8 +3,10 @@
  * columns, without an object per message. See subscription-contracts.ts for definitions and
  * administration, and docs/subscriptions.md for how it works.
  */
+
 import type { ErrorCode, RefusalError } from '@seriatim/protocol';
 import type { TopicId } from './contracts.ts';
+import type { SubscriptionFigures } from './repair-contracts.ts';
 import type { SubscriptionId } from './subscription-contracts.ts';
 
 /**
@@ -212,6 +214,8 @@ export interface PartitionDispatch {
   readonly recordsRead: number;
   /** Progress of each subscription while this replica leads. Only reads counters. */
   standings(): Iterable<SubscriptionStanding>;
+  /** The same with rates and causes, for an overview. */
+  figures(): Promise<readonly SubscriptionFigures[]>;
   /**
    * Calls `listener` when {@link leads} changes, so that streams can attach. The returned function
    * removes the listener.

@@ -271,6 +271,8 @@ export const REQUEST_META_INDEX = 27;
  * Asks for committed records that are damaged on the asking node. The storage encodes the bodies.
  */
 export const REQUEST_RECORDS = 28;
+/** Asks a node for its part of an overview. */
+export const REQUEST_REPORT = 29;
 
 /** What to change of a topic. Without `partitions`, or with 0, their number stays. */
 export interface TopicChanges extends Partial<TopicSettings> {

@@ -12,6 +12,7 @@ import type {
 } from '@seriatim/protocol';
 import type { Offset, TopicId } from './contracts.ts';
 import type { PartitionMoves } from './move-contracts.ts';
+import type { GroupResult, PartitionPlan, PlannedGroup } from './repair-contracts.ts';
 import type { PartitionTraffic } from './traffic.ts';
 
 /** Assigned by the meta shard and never reused. */
@@ -127,17 +128,18 @@ export interface GroupExplanation extends Omit<ExplainGroupResponse, 'group' | '
 export type ParkedGroupStatus = Omit<ParkedGroup, 'partition'>;
 export type PositionPreview = Omit<PartitionReset, 'partition'>;
 
-/**
- * What an operator does to one group, as a command in the partition's log. `replacement` is a
- * checked Message without tag and length.
- */
-export type GroupAction = Actor &
+/** How a parked group continues. `replacement` is a checked Message without tag and length. */
+export type Resolution = Actor &
   (
-    | { readonly type: 'pause' | 'resume' }
-    | { readonly type: 'rewind'; readonly sequence: number }
-    | { readonly type: 'retry' | 'skip' | 'discard'; readonly headSequence: number }
-    | { readonly type: 'replace'; readonly headSequence: number; readonly replacement: Uint8Array }
+    | { readonly type: 'retry' | 'skip' | 'discard' }
+    | { readonly type: 'replace'; readonly replacement: Uint8Array }
   );
+
+/** What an operator does to one group, as a command in the partition's log. */
+export type GroupAction =
+  | (Actor & { readonly type: 'pause' | 'resume' })
+  | (Actor & { readonly type: 'rewind'; readonly sequence: number })
+  | (Resolution & { readonly headSequence: number });
 
 export interface GroupActionResult {
   /** Messages that were settled without delivery. */
@@ -194,6 +196,25 @@ export interface PartitionAdministration extends PartitionMoves {
     action: GroupAction,
     deadline: number,
   ): Promise<GroupActionResult>;
+  /** The groups of a cause that have been parked longest. */
+  plan(
+    subscription: SubscriptionId,
+    cause: string,
+    groupsMax: number,
+    deadline: number,
+  ): Promise<PartitionPlan>;
+  /**
+   * Resolves each group that is still parked as planned, and says what became of the others. It may
+   * be repeated. Without a resolution it only looks.
+   */
+  repair(
+    subscription: SubscriptionId,
+    groups: readonly PlannedGroup[],
+    resolution: Resolution | null,
+    deadline: number,
+  ): Promise<readonly GroupResult[]>;
+  /** The first offset with this time stamp or a later one, else the high watermark. */
+  offsetAt(time: number, deadline: number): Promise<number>;
   /** Newest first. */
   actions(
     subscription: SubscriptionId,

@@ -6,11 +6,11 @@ import {
   NO_LIMITS,
   protoName,
 } from '@seriatim/protocol';
+import { fromNow } from '@seriatim/protocol/words';
 import { callOf, say, withClient } from './clients.ts';
 import { type Columns, writeFields, writeTable } from './table.ts';
 import { note, type Terminal, write, writeJson } from './terminal.ts';
 import type { CommonOptions } from './usage.ts';
-import { fromNow } from './words.ts';
 
 const withAccess = withClient(AccessAdmin);
 const NOT_SECURED = 'This node is not secured: it asks for no credentials, and everybody may do everything.';

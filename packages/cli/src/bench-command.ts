@@ -1,10 +1,10 @@
 import * as client from '@seriatim/client';
+import { count } from '@seriatim/protocol/words';
 import { compareBuilds } from './bench-compare.ts';
 import { isSound, writeComparison, writeReport } from './bench-report.ts';
 import { type BenchOptions, BenchRun } from './bench-run.ts';
 import { note, type Terminal, writeJson } from './terminal.ts';
 import { UsageError } from './usage.ts';
-import { count } from './words.ts';
 
 /** `bench`. Returns true if everything was acknowledged and came back in order. */
 export async function bench(terminal: Terminal, options: BenchOptions): Promise<boolean> {

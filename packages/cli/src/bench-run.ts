@@ -1,5 +1,6 @@
 import type { Admin, Cluster, OrderedProducer } from '@seriatim/client';
 import type { NodeInfo } from '@seriatim/protocol';
+import { count } from '@seriatim/protocol/words';
 import { type ClientLibrary, ConsumeCheck, type ConsumeCheckOptions } from './bench-consume.ts';
 import { Load } from './bench-load.ts';
 import { readBack } from './bench-read.ts';
@@ -15,7 +16,6 @@ import { clusterOf } from './clients.ts';
 import { cpuSecondsBetween, usageOf } from './node-usage.ts';
 import { note, Progress, type Terminal } from './terminal.ts';
 import type { CommonOptions } from './usage.ts';
-import { count } from './words.ts';
 
 /** Options of `bench`. */
 export interface BenchOptions extends CommonOptions {

@@ -1,12 +1,12 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Admin } from '@seriatim/client';
 import type { DescribeClusterResponse, NodeInfo, PartitionInfo } from '@seriatim/protocol';
+import { count } from '@seriatim/protocol/words';
 import { callOf, withAdmin, withSubscriptions } from './clients.ts';
 import { type Columns, writeSummary, writeTable } from './table.ts';
 import { note, type Terminal, write, writeJson } from './terminal.ts';
 import { health, lagOf } from './topic-command.ts';
 import type { CommonOptions } from './usage.ts';
-import { count } from './words.ts';
 
 interface TopicStatus {
   readonly name: string;

@@ -28,5 +28,5 @@ export async function runDevelopmentNode(
     'log-level': 'warn',
   };
   await runNode(Object.entries(settings).flatMap(([name, value]) => [`--${name}`, String(value)]));
-  note(terminal, `Ready: clients connect to ${client}. Ctrl-C ends it.`);
+  note(terminal, `Ready: clients connect to ${client}. Ctrl-C ends it.\nConsole: http://${http}/`);
 }

@@ -3,11 +3,11 @@ import { readFile } from 'node:fs/promises';
 import { buffer } from 'node:stream/consumers';
 import { type GroupExplanation, type GroupResolution, SeriatimError } from '@seriatim/client';
 import type { ParkedGroup } from '@seriatim/protocol';
+import { about, count, fromNow } from '@seriatim/protocol/words';
 import { type ActorCommandOptions, actorOf, callOf, say, withSubscriptions } from './clients.ts';
 import { type Columns, writeFields, writeTable } from './table.ts';
 import { note, type Terminal, writeJson } from './terminal.ts';
 import { type CommonOptions, UsageError } from './usage.ts';
-import { about, count, fromNow } from './words.ts';
 
 /** A group of a subscription. */
 interface GroupPlace {
@@ -17,12 +17,14 @@ interface GroupPlace {
 }
 
 /** Options of `group resolve`: exactly one of the first four. */
-interface ResolveCommandOptions extends ActorCommandOptions {
+export interface ResolveCommandOptions extends ActorCommandOptions {
   readonly retry?: boolean;
   readonly skip?: boolean;
   readonly discard?: boolean;
   /** A file with the new value; - is standard input. */
   readonly replace?: string;
+  /** Another name for `replace`. */
+  readonly replaceWith?: string;
   /** The expected head of the group. */
   readonly head?: number;
 }
@@ -39,7 +41,7 @@ const PARKED: Columns<ParkedGroup> = {
   Waiting: ({ waiting }) => waiting,
   'At message': ({ headSequence }) => headSequence,
   Failures: ({ failures }) => failures,
-  Reason: ({ reason }) => reason,
+  Reason: ({ reason }) => reason.split('\n')[0] ?? '',
 };
 
 /** The JSON of a group. The route epoch is named `life`, because existing scripts use that name. */
@@ -67,7 +69,7 @@ export async function explainGroup(
     Progress: `${settled.toLocaleString('en')} of ${count(last, 'message')} settled`,
     'Held by': consumer === '' ? '' : `${consumer}, which has it up to message ${found.deliveredSequence}`,
     'Failed message': headValue.length === 0 ? '' : `${settled + 1}: ${shortened(headValue)}`,
-    Reason: why,
+    Reason: why.replace(/\n\s*/g, ' '),
     Failures: failures === 0 ? '' : failures,
     Next: found.next,
   });
@@ -136,6 +138,7 @@ export async function parkedGroups(
     const lines = [
       `\n${count(all.length, 'group')} parked.`,
       ...sharedReasons(all),
+      `To see them by cause: npx seriatim group causes ${topic} ${subscription}`,
       `To look at one: npx seriatim group explain ${topic} ${subscription} GROUP`,
       `To retry all: npx seriatim group resolve ${topic} ${subscription} --all --retry`,
     ];
@@ -229,11 +232,12 @@ export async function retryAllGroups(
   await say(terminal, options, { retried }, `${count(retried, 'group')} retried. ${check}`);
 }
 
-async function resolutionOf({
+export async function resolutionOf({
   retry,
   skip,
   discard,
-  replace,
+  replaceWith,
+  replace = replaceWith,
 }: ResolveCommandOptions): Promise<GroupResolution> {
   const given = [retry && 'retry', skip && 'skip', discard && 'discard', replace !== undefined && 'replace'];
   const [type, ...more] = given.filter((name) => typeof name === 'string');

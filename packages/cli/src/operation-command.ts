@@ -1,9 +1,9 @@
 import type { OperationInfo } from '@seriatim/protocol';
+import { about, count, fromNow } from '@seriatim/protocol/words';
 import { callOf, withAdmin } from './clients.ts';
 import { type Columns, writeTable } from './table.ts';
 import { type Terminal, writeJson } from './terminal.ts';
 import type { CommonOptions } from './usage.ts';
-import { about, count, fromNow } from './words.ts';
 
 const OPERATIONS: Columns<OperationInfo> = {
   // `moveGroups` is `move 3 groups`.

@@ -2,11 +2,11 @@ import { Buffer } from 'node:buffer';
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { type OrderedMessage, OrderedProducer, SeriatimError } from '@seriatim/client';
+import { count } from '@seriatim/protocol/words';
 import { clusterOf, say } from './clients.ts';
 import { linesOf, openLines } from './line-source.ts';
 import { note, Progress, type Terminal, write, writeJson } from './terminal.ts';
 import { type CommonOptions, UsageError } from './usage.ts';
-import { count } from './words.ts';
 
 /** Options of `produce`: a file and the field of its lines that has the group, or one message. */
 export interface ProduceOptions extends CommonOptions {

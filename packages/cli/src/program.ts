@@ -3,7 +3,7 @@ import { Command, CommanderError, Help, InvalidArgumentError } from 'commander';
 import { addAccessCommands } from './access-program.ts';
 import { addCompletion } from './completion.ts';
 import { errorText } from './error-text.ts';
-import { addGroupCommands } from './group-program.ts';
+import { addGroupCommands, addRepairCommands } from './group-program.ts';
 import { addMessageCommands } from './message-program.ts';
 import { addRouteCommands } from './route-program.ts';
 import { noticeSilence } from './silence-notice.ts';
@@ -18,7 +18,7 @@ const WRONG_USAGE = 2;
 
 /** Last words of the commands that change nothing. */
 const READING: readonly string[] =
-  'actions audit consume consumers describe explain get lag list parked read stats status topics whoami'.split(
+  'actions audit causes consume consumers describe doctor explain get lag list parked read stats status topics whoami'.split(
     ' ',
   );
 
@@ -83,7 +83,8 @@ function program(terminal: Terminal, failed: (ok: boolean) => void): Command {
   addTopicCommands(root, leaf, terminal);
   addMessageCommands(root, leaf, terminal, failed);
   addSubscriptionCommands(root, leaf, terminal);
-  addGroupCommands(root, leaf, terminal);
+  addGroupCommands(root, leaf, terminal, failed);
+  addRepairCommands(root, leaf, terminal, failed);
   addRouteCommands(root, leaf, terminal);
   addAccessCommands(root, leaf, terminal);
   const operation = root.command('operation').description('Show work on several partitions or nodes.');

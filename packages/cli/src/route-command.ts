@@ -6,11 +6,11 @@ import type {
   PlannedMove,
   Route,
 } from '@seriatim/protocol';
+import { count, fromNow, size } from '@seriatim/protocol/words';
 import { withAdmin } from './clients.ts';
 import { type Columns, writeTable } from './table.ts';
 import { note, type Terminal, write, writeJson } from './terminal.ts';
 import { type CommonOptions, UsageError } from './usage.ts';
-import { count, fromNow, size } from './words.ts';
 
 const ROUTES: Columns<Route> = {
   Group: ({ group }) => group,

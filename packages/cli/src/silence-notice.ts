@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
+import { span } from '@seriatim/protocol/words';
 import { note, type Terminal } from './terminal.ts';
 import { type CommonOptions, usesTls } from './usage.ts';
-import { span } from './words.ts';
 
 const PATIENCE_MILLISECONDS = 2_000;
 const PROBE_MILLISECONDS = 1_000;

@@ -7,11 +7,11 @@ import type {
   SubscriptionStart,
 } from '@seriatim/client';
 import type { PartitionLag, PartitionReset, SubscriptionAction } from '@seriatim/protocol';
+import { about, count, fromNow, span } from '@seriatim/protocol/words';
 import { type ActorCommandOptions, actorOf, callOf, say, withSubscriptions } from './clients.ts';
 import { type Columns, writeFields, writeSummary, writeTable } from './table.ts';
 import { note, type Terminal, write, writeJson } from './terminal.ts';
 import { type CommonOptions, UsageError } from './usage.ts';
-import { about, count, fromNow, span } from './words.ts';
 
 /** Options of `subscription pause` and `resume`. */
 interface PauseCommandOptions extends ActorCommandOptions {

@@ -1,10 +1,10 @@
 import type { NewTopic, TopicChanges } from '@seriatim/client';
 import type { PartitionInfo, TopicInfo } from '@seriatim/protocol';
+import { count, size, span } from '@seriatim/protocol/words';
 import { callOf, say, withAdmin } from './clients.ts';
 import { type Columns, writeSummary, writeTable } from './table.ts';
 import { note, type Terminal, write, writeJson } from './terminal.ts';
 import { type CommonOptions, UsageError } from './usage.ts';
-import { count, size, span } from './words.ts';
 
 const TOPICS: Columns<TopicInfo> = {
   Topic: ({ name }) => name,

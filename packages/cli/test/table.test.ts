@@ -1,7 +1,7 @@
 import { Writable } from 'node:stream';
+import { about, count, fromNow, size, span } from '@seriatim/protocol/words';
 import { describe, expect, it } from 'vitest';
 import { type Columns, writeFields, writeSummary, writeTable } from '../src/table.ts';
-import { about, count, fromNow, size, span } from '../src/words.ts';
 
 interface Row {
   readonly group: string;

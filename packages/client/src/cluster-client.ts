@@ -47,6 +47,28 @@ export abstract class ClusterClient {
     );
   }
 
+  /** Retries only as long as no attempt can have taken effect. */
+  protected once<Name extends keyof SmallCalls>(
+    name: Name,
+    request: SmallCalls[Name][0],
+    options: CallOptions,
+  ): Promise<SmallCalls[Name][1]> {
+    let unknown: unknown = null;
+    return this.cluster.retrying(
+      name,
+      options,
+      async ({ connection, timeoutMilliseconds, earlierUnknown }) => {
+        if (earlierUnknown) throw unknown;
+        try {
+          return await connection.call(name, request, timeoutMilliseconds, options.signal);
+        } catch (error) {
+          unknown = toSeriatimError(error);
+          throw error;
+        }
+      },
+    );
+  }
+
   /**
    * Deletes something. `missing` is the code for "does not exist". It is not an error if an earlier
    * attempt may have deleted the thing.

@@ -3,12 +3,11 @@ import type {
   PartitionLag,
   PartitionReset,
   ResolveGroupRequest,
-  SmallCalls,
   SubscriptionAction,
 } from '@seriatim/protocol';
 import type { CallOptions } from './cluster.ts';
 import { ClusterClient, type CreateOptions, present, tellHint } from './cluster-client.ts';
-import { SeriatimError, toSeriatimError } from './error.ts';
+import { SeriatimError } from './error.ts';
 import {
   changedFields,
   createRequest,
@@ -160,7 +159,7 @@ export class SubscriptionAdmin extends ClusterClient {
     const request = { topic, name, ...startFields(start), dryRun, who, why };
     return dryRun
       ? this.call('ResetSubscription', request, options)
-      : this.#once('ResetSubscription', request, options);
+      : this.once('ResetSubscription', request, options);
   }
 
   /** Stops delivery of the whole subscription, or of one group. Throws UNKNOWN_GROUP. */
@@ -201,7 +200,7 @@ export class SubscriptionAdmin extends ClusterClient {
   ): Promise<number> {
     const { who = '', why = '' } = options;
     const request = { topic, name, group, sequence, who, why };
-    return (await this.#once('RewindGroup', request, options)).repeatedMessages;
+    return (await this.once('RewindGroup', request, options)).repeatedMessages;
   }
 
   /** Explains the state of one group, and what happens next. Throws UNKNOWN_GROUP. */
@@ -247,13 +246,12 @@ export class SubscriptionAdmin extends ClusterClient {
       topic,
       name,
       group,
-      resolution: RESOLUTIONS.indexOf(resolution.type) + 1,
       headSequence,
       who,
       why,
-      replacement: replacementOf(group, resolution),
+      ...resolutionFields(group, resolution),
     };
-    const { settledMessages, waitingMessages } = await this.#once('ResolveGroup', request, options);
+    const { settledMessages, waitingMessages } = await this.once('ResolveGroup', request, options);
     return { settled: settledMessages, waiting: waitingMessages };
   }
 
@@ -269,28 +267,6 @@ export class SubscriptionAdmin extends ClusterClient {
     const { group = '', limit = ACTIONS_DEFAULT } = options;
     return (await this.call('ListSubscriptionActions', { topic, name, group, limit }, options)).actions;
   }
-
-  /** Retries only as long as no attempt can have taken effect. */
-  #once<Name extends keyof SmallCalls>(
-    name: Name,
-    request: SmallCalls[Name][0],
-    options: CallOptions,
-  ): Promise<SmallCalls[Name][1]> {
-    let unknown: unknown = null;
-    return this.cluster.retrying(
-      name,
-      options,
-      async ({ connection, timeoutMilliseconds, earlierUnknown }) => {
-        if (earlierUnknown) throw unknown;
-        try {
-          return await connection.call(name, request, timeoutMilliseconds, options.signal);
-        } catch (error) {
-          unknown = toSeriatimError(error);
-          throw error;
-        }
-      },
-    );
-  }
 }
 
 /**
@@ -304,6 +280,15 @@ function groupOrAll(group: string | undefined): string {
     'group: it must not be empty; leave it out to mean the whole subscription',
   );
 }
+
+/** A resolution as requests have it. */
+export const resolutionFields = (
+  group: string,
+  resolution: GroupResolution,
+): Pick<ResolveGroupRequest, 'resolution' | 'replacement'> => ({
+  resolution: RESOLUTIONS.indexOf(resolution.type) + 1,
+  replacement: replacementOf(group, resolution),
+});
 
 function replacementOf(group: string, resolution: GroupResolution): ResolveGroupRequest['replacement'] {
   if (resolution.type !== 'replace') return null;

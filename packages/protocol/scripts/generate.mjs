@@ -25,9 +25,12 @@ const READ_BY_HAND = new Set(['OrderedProduceRequest', 'ProduceRequest', 'Ordere
 
 const root = new protobuf.Root();
 root.resolvePath = (_origin, path) => join(protoRoot, path);
-root.loadSync(['seriatim/v1/broker.proto', 'seriatim/v1/subscription.proto', 'seriatim/v1/access.proto'], {
-  alternateCommentMode: true,
-});
+root.loadSync(
+  ['broker', 'subscription', 'access', 'desk'].map((name) => `seriatim/v1/${name}.proto`),
+  {
+    alternateCommentMode: true,
+  },
+);
 root.resolveAll();
 
 /** @type {ReadonlyArray<protobuf.ReflectionObject>} */

@@ -9,12 +9,12 @@ const UINT32_MAX = 0xffff_ffff;
 
 /** Reads a request as strictly as gRPC does. Throws a RefusalError INVALID_REQUEST. */
 export function requestFromJson(name: MethodName, text: string): unknown {
-  const { requestSerialize, requestDeserialize } = METHODS[name];
+  const type = messageType(`${name}Request`);
   let request: unknown;
   try {
     const given: unknown = JSON.parse(text);
-    checkMessage(messageType(`${name}Request`), given);
-    request = requestDeserialize(requestSerialize(given as never));
+    checkMessage(type, given);
+    request = METHODS[name].requestDeserialize(Buffer.from(type.encode(given as object).finish()));
   } catch (error) {
     throw invalidRequest(`${name}Request`, error);
   }

@@ -170,6 +170,6 @@ describe('error table', () => {
 describe('capabilities', () => {
   it('keep their numbers', () => {
     const numbers = Array.from({ length: 37 }, (_, at) => at + 1);
-    expect(Object.values(REQUEST_TYPES)).toEqual([...numbers, 40]);
+    expect(Object.values(REQUEST_TYPES)).toEqual([...numbers, 40, 41, 42, 43, 44, 45, 46]);
   });
 });

@@ -1,6 +1,6 @@
 import type { CreateSubscriptionRequest, MethodName, Methods } from '@seriatim/protocol';
+import { type Need, RIGHTS, type Right } from '@seriatim/protocol/grants';
 import type { MetaView } from '../contracts.ts';
-import { type Need, RIGHTS, type Right } from './grants.ts';
 
 /** Who may make a call. */
 export interface CallRule<Request> {
@@ -81,6 +81,13 @@ export const CALL_RULES: { readonly [Name in MethodName]: CallRule<RequestOf<Nam
   ListParkedGroups: call(onTopic('consume', 'resolve')),
   ResolveGroup: action(onTopic('resolve')),
   ListSubscriptionActions: call(onTopic('consume', 'resolve')),
+
+  GetOverview: call(({ topic }) => (topic === '' ? [] : need(topic, 'consume', 'resolve'))),
+  WatchOverview: call(nothing),
+  StartRepair: action(onTopic('resolve')),
+  ControlRepair: action(onTopic('resolve')),
+  ListRepairs: call(nothing),
+  FindOffset: call(onTopic('consume')),
 
   CreateIdentity: action(clusterAdmin),
   ListIdentities: call(clusterAdmin),

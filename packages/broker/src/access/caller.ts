@@ -1,6 +1,6 @@
 import { type IdentityLimits, RefusalError } from '@seriatim/protocol';
+import { allows, type Need, RIGHTS } from '@seriatim/protocol/grants';
 import type { AuditLog } from './audit-log.ts';
-import { allows, type Need, RIGHTS } from './grants.ts';
 import type { Identity } from './identity.ts';
 import type { Held, Quota } from './quota.ts';
 

@@ -4,6 +4,7 @@ import { CALL_RULES, type CallRule } from '../access/call-rules.ts';
 import type { Caller } from '../access/caller.ts';
 import type { AccessAdmin } from '../access/identity.ts';
 import type { MetaView } from '../contracts.ts';
+import type { Desk } from '../desk/desk.ts';
 import { pauseUnless } from '../meta/deadline.ts';
 import type { ConsumeWire } from './consume-responses.ts';
 import type { ConsumeSession } from './consume-session.ts';
@@ -23,6 +24,7 @@ export interface ApiOptions {
   readonly clock: Clock;
   readonly view: MetaView;
   readonly access: AccessAdmin;
+  readonly desk: Desk;
 }
 
 /**
@@ -36,8 +38,8 @@ export class Api {
 
   constructor(options: ApiOptions) {
     this.#options = options;
-    this.#answers = smallAnswers(options.door, options.access);
-    this.#streams = smallStreams(options.door, () => options.clock.now() + STEP_MILLISECONDS);
+    this.#answers = smallAnswers(options.door, options.access, options.desk);
+    this.#streams = smallStreams(options.door, options.desk, () => options.clock.now() + STEP_MILLISECONDS);
   }
 
   /** True for the calls of {@link answer}. */
@@ -85,7 +87,7 @@ export class Api {
   ): AsyncGenerator<unknown> {
     const { clock, door } = this.#options;
     this.#check(name, caller, request);
-    const open = () => this.#streams[name](request as never, signal, responseBytesMax);
+    const open = () => this.#streams[name](request as never, signal, responseBytesMax, caller);
     for await (const response of door.confirmedStream<unknown>(open, clock.now() + STEP_MILLISECONDS)) {
       const wait = Buffer.isBuffer(response) ? caller.fetch(response.length) : 0;
       if (wait > 0) await pauseUnless(clock, wait, signal);

@@ -183,7 +183,7 @@ function partitionInfo(
 }
 
 /** What a leader says of each replica; "unknown" where no leader answered. */
-function replicaInfos(
+export function replicaInfos(
   partition: PartitionView,
   status: PartitionStatus | undefined,
   leader: number,

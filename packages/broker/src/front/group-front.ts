@@ -2,10 +2,6 @@ import {
   decodeMessage,
   type ExplainGroupRequest,
   type ExplainGroupResponse,
-  GROUP_RESOLUTION_DISCARD,
-  GROUP_RESOLUTION_REPLACE,
-  GROUP_RESOLUTION_RETRY,
-  GROUP_RESOLUTION_SKIP,
   type ListParkedGroupsRequest,
   type ListParkedGroupsResponse,
   type PauseSubscriptionRequest,
@@ -20,7 +16,7 @@ import { type PartitionView, routeOf, type TopicView } from '../contracts.ts';
 import type { GroupAction, GroupActionResult, SubscriptionView } from '../subscription-contracts.ts';
 import { AbsentError, requireGroupName } from './look-up.ts';
 import type { SubscriptionFrontPorts } from './subscription-front.ts';
-import { actorOf, replacementBytes, requireSubscription } from './subscription-requests.ts';
+import { actorOf, requireSubscription, resolutionOf } from './subscription-requests.ts';
 
 /** Weight of a refusal that decides the whole answer, whatever the other partitions said. */
 const OF_ALL = 2;
@@ -103,37 +99,12 @@ export class GroupFront {
   }
 
   async resolve(request: ResolveGroupRequest, deadline: number): Promise<ResolveGroupResponse> {
-    const action = this.#resolution(request);
+    const action = { ...resolutionOf(this.#ports.limits, request), headSequence: request.headSequence };
     const result =
       request.group === ''
         ? await this.#actWithoutGroup(request, action, deadline)
         : await this.#act(request, action, deadline);
     return { settledMessages: result.settled, waitingMessages: result.waiting };
-  }
-
-  #resolution(request: ResolveGroupRequest): GroupAction {
-    const { headSequence, resolution } = request;
-    const common = { ...actorOf(request), headSequence };
-    if (resolution !== GROUP_RESOLUTION_REPLACE && request.replacement !== null) {
-      throw new RefusalError('INVALID_REQUEST', 'only REPLACE takes a replacement');
-    }
-    switch (resolution) {
-      case GROUP_RESOLUTION_RETRY:
-        return { ...common, type: 'retry' };
-      case GROUP_RESOLUTION_SKIP:
-        return { ...common, type: 'skip' };
-      case GROUP_RESOLUTION_DISCARD:
-        return { ...common, type: 'discard' };
-      case GROUP_RESOLUTION_REPLACE: {
-        const replacement = replacementBytes(this.#ports.limits, request.group, request.replacement);
-        return { ...common, type: 'replace', replacement };
-      }
-      default:
-        throw new RefusalError(
-          'INVALID_REQUEST',
-          `resolution is ${resolution}; known are 1 (retry), 2 (skip), 3 (replace), 4 (discard)`,
-        );
-    }
   }
 
   async #act(request: Named, action: GroupAction, deadline: number): Promise<GroupActionResult> {

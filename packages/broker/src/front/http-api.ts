@@ -53,7 +53,7 @@ export class HttpApi {
     response: ServerResponse,
   ): Promise<void> {
     const api = this.#api;
-    if (!api.answers(name) && !api.streams(name)) {
+    if (!api.answers(name) && !api.streams(name) && name !== 'OrderedProduce') {
       throw new RefusalError('UNSUPPORTED', 'HTTP does not offer this call');
     }
     const bytes = this.#bytesOf(request);
@@ -62,7 +62,10 @@ export class HttpApi {
     try {
       const given = requestFromJson(name, await bodyOf(request));
       if (api.streams(name)) return await this.#stream(name, caller, given, response);
-      const answer = await api.answer(name, caller, given as never, this.#clock.now() + CALL_MILLISECONDS);
+      const deadline = this.#clock.now() + CALL_MILLISECONDS;
+      const answer = await (name === 'OrderedProduce'
+        ? api.produce(name, caller, given as Buffer, deadline)
+        : api.answer(name, caller, given as never, deadline));
       response.writeHead(200, { 'content-type': 'application/json' }).end(responseToJson(name, answer));
     } finally {
       this.#bytesInFlight -= bytes;

@@ -3,12 +3,14 @@ import type { MethodDefinition } from '@grpc/grpc-js';
 import type {
   AccessMethod,
   BrokerMethod,
+  DeskMethod,
   Methods,
   SmallCalls,
   SubscriptionsMethod,
 } from '@seriatim/protocol';
 import type { Caller } from '../access/caller.ts';
 import type { AccessAdmin } from '../access/identity.ts';
+import type { Desk } from '../desk/desk.ts';
 import type { FrontDoor } from './front-door.ts';
 
 /** Audit events in an answer if the request names no limit. */
@@ -28,26 +30,29 @@ type OpenStream<Request, Response> = (
   request: Request,
   signal: AbortSignal,
   responseBytesMax: () => number,
+  caller: Caller,
 ) => AsyncGenerator<Response>;
 type Stream<Method> =
   Method extends MethodDefinition<infer Request, infer Response> ? OpenStream<Request, Response> : never;
 
 /** The calls with one request and many responses. */
-export type StreamName = 'Fetch' | 'ListRoutes' | 'ListParkedGroups';
+export type StreamName = 'Fetch' | 'ListRoutes' | 'ListParkedGroups' | 'WatchOverview';
 export type Streams = { readonly [Name in StreamName]: Stream<Methods[Name]> };
 
 /** All unary calls. */
-export const smallAnswers = (door: FrontDoor, access: AccessAdmin): Answers => ({
+export const smallAnswers = (door: FrontDoor, access: AccessAdmin, desk: Desk): Answers => ({
   ...brokerAnswers(door),
   ...subscriptionAnswers(door),
   ...accessAnswers(access),
+  ...deskAnswers(desk),
 });
 
 /** All streaming calls. `deadline` gives the deadline of a step that begins now. */
-export const smallStreams = (door: FrontDoor, deadline: () => number): Streams => ({
+export const smallStreams = (door: FrontDoor, desk: Desk, deadline: () => number): Streams => ({
   Fetch: (request, signal, responseBytesMax) => door.fetch(request, signal, responseBytesMax),
   ListRoutes: (request, signal) => door.listRoutes(request, signal),
   ListParkedGroups: (request, signal) => door.groups.parked(request, signal, deadline),
+  WatchOverview: (_request, signal, _bytes, { identity }) => desk.watch(identity, signal),
 });
 
 /** Unary calls of the service Broker. */
@@ -96,6 +101,17 @@ const subscriptionAnswers = ({
   ExplainGroup: (request, deadline) => groups.explain(request, deadline),
   ResolveGroup: (request, deadline) => groups.resolve(request, deadline),
   ListSubscriptionActions: (request, deadline) => subscriptions.actions(request, deadline),
+});
+
+/** Unary calls of the service Desk. */
+const deskAnswers = (desk: Desk): Answers<DeskMethod & keyof SmallCalls> => ({
+  GetOverview: async (request, _deadline, { identity }) => ({
+    overview: await desk.overview(request, identity),
+  }),
+  StartRepair: async (request, deadline) => ({ repair: await desk.startRepair(request, deadline) }),
+  ControlRepair: (request, deadline) => desk.controlRepair(request, deadline).then(() => ({})),
+  ListRepairs: async (_request, _deadline, { identity }) => ({ repairs: desk.repairs(identity) }),
+  FindOffset: async (request, deadline) => ({ offset: await desk.findOffset(request, deadline) }),
 });
 
 /** Calls of the service Access. */

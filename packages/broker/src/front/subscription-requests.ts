@@ -7,6 +7,10 @@ import {
   type CreateSubscriptionRequest,
   encodeGroupField,
   encodeMessage,
+  GROUP_RESOLUTION_DISCARD,
+  GROUP_RESOLUTION_REPLACE,
+  GROUP_RESOLUTION_RETRY,
+  GROUP_RESOLUTION_SKIP,
   type Message,
   MessageWalker,
   messageSize,
@@ -14,6 +18,7 @@ import {
   POISON_POLICY_SKIP,
   type ProduceLimits,
   RefusalError,
+  type ResolveGroupRequest,
   SUBSCRIPTION_SETTINGS,
   SUBSCRIPTION_START_OFFSET,
   SUBSCRIPTION_START_TIME,
@@ -27,6 +32,7 @@ import type { MetaView, TopicId, TopicView } from '../contracts.ts';
 import { actorFault, startFault } from '../subscription-check.ts';
 import type {
   Actor,
+  Resolution,
   StartPosition,
   SubscriptionChanges,
   SubscriptionDefinitions,
@@ -164,15 +170,40 @@ export function subscriptionInfo(view: MetaView, subscription: SubscriptionView)
   };
 }
 
+/** Reads how a request wants to resolve a group. Throws as {@link replacementBytes} does. */
+export function resolutionOf(
+  limits: ProduceLimits,
+  request: Omit<ResolveGroupRequest, 'headSequence'>,
+): Resolution {
+  const { resolution } = request;
+  const common = actorOf(request);
+  if (resolution !== GROUP_RESOLUTION_REPLACE && request.replacement !== null) {
+    throw new RefusalError('INVALID_REQUEST', 'only REPLACE takes a replacement');
+  }
+  switch (resolution) {
+    case GROUP_RESOLUTION_RETRY:
+      return { ...common, type: 'retry' };
+    case GROUP_RESOLUTION_SKIP:
+      return { ...common, type: 'skip' };
+    case GROUP_RESOLUTION_DISCARD:
+      return { ...common, type: 'discard' };
+    case GROUP_RESOLUTION_REPLACE: {
+      const replacement = replacementBytes(limits, request.group, request.replacement);
+      return { ...common, type: 'replace', replacement };
+    }
+    default:
+      throw new RefusalError(
+        'INVALID_REQUEST',
+        `resolution is ${resolution}; known are 1 (retry), 2 (skip), 3 (replace), 4 (discard)`,
+      );
+  }
+}
+
 /**
  * Encodes a replacement as it will be delivered, and checks it like a produced message. Throws
  * INVALID_MESSAGE, INVALID_GROUP or MESSAGE_TOO_LARGE.
  */
-export function replacementBytes(
-  limits: ProduceLimits,
-  group: string,
-  replacement: Message | null,
-): Uint8Array {
+function replacementBytes(limits: ProduceLimits, group: string, replacement: Message | null): Uint8Array {
   if (replacement === null) throw new RefusalError('INVALID_REQUEST', 'REPLACE needs a replacement');
   const given = replacement.messageGroup;
   if (given !== '' && given !== group) {

@@ -6,7 +6,7 @@ import {
   NO_LIMITS,
   RefusalError,
 } from '@seriatim/protocol';
-import { GRANT, RIGHTS } from '../access/grants.ts';
+import { GRANT, RIGHTS } from '@seriatim/protocol/grants';
 import { type AccessAdmin, BOOTSTRAP_NAME, type Identity } from '../access/identity.ts';
 import type { SubmitChecked } from './client.ts';
 import { Waiters } from './deadline.ts';

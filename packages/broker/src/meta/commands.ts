@@ -9,6 +9,7 @@
 export * from './access-commands.ts';
 export { groupsMoved, moveGroups, renewMove } from './move-commands.ts';
 export * from './node-commands.ts';
+export * from './repair-commands.ts';
 export * from './route-commands.ts';
 export {
   alterSubscription,

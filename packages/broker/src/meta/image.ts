@@ -92,6 +92,7 @@ function documentOf(tables: MetaTables, applied: Index) {
     metaReplicas,
     next,
     access: tables.access.document(),
+    repairs: [...tables.repairs.values()],
     nodes: [...nodes.values()],
     topics: [...topics.values()],
     operations: [...operations.values()],
@@ -108,6 +109,8 @@ function readDocument(document: Document): MetaTables {
   tables.clusterId = document.clusterId;
   tables.featureLevel = document.featureLevel;
   tables.metaReplicas = document.metaReplicas;
+  // Images from before feature level 5 have neither.
+  for (const repair of document.repairs ?? []) tables.repairs.set(repair.id, repair);
   tables.access = new AccessTable(document.access);
   Object.assign(tables.next, document.next);
   for (const node of document.nodes) tables.nodes.set(node.id, node);

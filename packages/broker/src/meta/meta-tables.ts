@@ -16,6 +16,7 @@ import {
   type TopicRecord,
   type WriterRecord,
 } from './model.ts';
+import type { Repair } from './repair.ts';
 import type { RouteTable } from './route-table.ts';
 import { SubscriptionTable } from './subscription-table.ts';
 
@@ -59,6 +60,7 @@ export class MetaTables {
   /** Named producers. */
   readonly writers: Map<string, WriterRecord> = new Map();
   readonly subscriptions: SubscriptionTable = new SubscriptionTable();
+  readonly repairs: Map<number, Repair> = new Map();
   access: AccessTable = new AccessTable();
 
   /** Adds a topic or puts its new record in place of the old one. */

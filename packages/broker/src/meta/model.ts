@@ -23,6 +23,8 @@ export const MOVES_LEVEL = 3;
 export const ALTERATIONS_LEVEL = 4;
 /** Every node knows identities and audit events. */
 export const ACCESS_LEVEL = 5;
+/** Every node knows repairs. */
+export const REPAIRS_LEVEL = 5;
 /** Most partitions of one topic. */
 export const PARTITIONS_MAX = 1024;
 /** Partitions of a topic for which none are asked. */

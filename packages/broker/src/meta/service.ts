@@ -27,6 +27,7 @@ import { OperationDriver } from './operation-driver.ts';
 import { OperationSteps } from './operation-steps.ts';
 import { type LocalReplica, PlacementWatcher } from './placement-watcher.ts';
 import { registerNode } from './registration.ts';
+import { driveRepairs } from './repair-driver.ts';
 import { GatheringRouteAssigner } from './route-assigner.ts';
 import { Router } from './router.ts';
 import type { MetaState } from './state.ts';
@@ -170,6 +171,7 @@ export class MetaService {
       submit: this.client.submit.bind(this.client),
       onWait: (reason: string) => onEvent(`this node is not registered yet: ${reason}`),
     };
+    driveRepairs({ ...this.#options, submit: registering.submit }, signal);
     this.#running = Promise.all([
       registerNode(registering, signal),
       this.#controller.run(signal),

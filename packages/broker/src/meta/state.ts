@@ -10,6 +10,7 @@ import { readImage, writeImage } from './image.ts';
 import { MetaTables, type ShardOwner } from './meta-tables.ts';
 import type { MoveGroupsOperation, NodeRecord, Operation, SubscriptionRecord, TopicRecord } from './model.ts';
 import { movesOf } from './move-commands.ts';
+import type { Repair } from './repair.ts';
 
 /** Leadership until this replica hears of a leader. */
 const NOBODY: Leadership = {
@@ -25,6 +26,7 @@ const QUIET: ReadonlySet<string> = new Set([
   'removeRoutes',
   'openWriter',
   'recordAudit',
+  'advanceRepair',
   'reserveProducerIds',
 ]);
 
@@ -206,6 +208,10 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
   /** Identities and audit events. A new image replaces the table, so don't keep it. */
   get access(): AccessTable {
     return this.#tables.access;
+  }
+  /** Repairs, open and lately ended, by their ids. */
+  get repairs(): ReadonlyMap<number, Repair> {
+    return this.#tables.repairs;
   }
   /** The next shard id: those below it were given out. */
   get nextShard(): number {

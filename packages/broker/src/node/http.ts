@@ -6,6 +6,7 @@ import type { Guard } from '../access/guard.ts';
 import { TlsGate, type TlsOptions } from '../access/tls-gate.ts';
 import { type ConnectionLimits, ConnectionTable } from '../connection-table.ts';
 import { type HttpApi, sendRefusal } from '../front/http-api.ts';
+import { sendPage } from './console-pages.ts';
 
 /** What the HTTP port serves, and to whom. */
 export interface HttpOptions {
@@ -28,8 +29,8 @@ const REQUEST_MILLISECONDS = 60_000;
 const API_PREFIX = '/api/';
 
 /**
- * The HTTP port: `/livez` (the process), `/readyz` (it can serve), `/metrics` and `/api/…`. On a
- * secured node, the last two need credentials.
+ * The HTTP port: the console, `/livez` (the process), `/readyz` (it can serve), `/metrics` and
+ * `/api/…`. On a secured node, the last two need credentials.
  */
 export class HttpServer {
   readonly #options: HttpOptions;
@@ -119,6 +120,10 @@ export class HttpServer {
     };
     if (request.method !== 'GET' && request.method !== 'HEAD') return send(405, 'use GET\n');
     switch (path) {
+      case '/':
+      case '/runbooks':
+        if (guard.secured) response.shouldKeepAlive = false;
+        return sendPage(path === '/' ? 'index' : 'runbooks', request, response);
       case '/livez':
         return send(200, 'ok\n');
       case '/readyz': {
@@ -133,7 +138,7 @@ export class HttpServer {
         return send(200, body, contentType);
       }
       default:
-        return send(404, 'there are /livez, /readyz and /metrics\n');
+        return send(404, 'there are / (the console), /livez, /readyz and /metrics\n');
     }
   }
 }

@@ -13,12 +13,14 @@ import {
 } from '@seriatim/multiraft';
 import { DEFAULT_LIMITS, RefusalError } from '@seriatim/protocol';
 import type { DeadLetterWriter } from '../consume-contracts.ts';
+import { Desk } from '../desk/desk.ts';
 import { LeaderAdministration, serveAdministration } from '../front/administration-caller.ts';
 import { Api } from '../front/api.ts';
 import { FrontDeadLetters } from '../front/dead-letters.ts';
 import { FrontDoor } from '../front/front-door.ts';
 import { GrpcServer } from '../front/grpc-server.ts';
 import { HttpApi } from '../front/http-api.ts';
+import type { FrontPorts } from '../front/ports.ts';
 import { MetaService } from '../meta/service.ts';
 import { MetaState } from '../meta/state.ts';
 import type { AdministrationCaller } from '../subscription-contracts.ts';
@@ -31,6 +33,7 @@ import { SharedLeaderDirectory } from './leader-directory.ts';
 import type { Logger } from './log.ts';
 import { tellLostState } from './lost-state.ts';
 import { NodeMetrics } from './metrics.ts';
+import { nodeHealth } from './node-health.ts';
 import { openPage, type Page } from './node-page.ts';
 import { NodePartitions, type NodePartitionsOptions } from './node-partitions.ts';
 import { observedHost } from './observed-host.ts';
@@ -296,9 +299,8 @@ async function openFront(
   const { config, clock, log } = options;
   const { security, storage, links, calls, leaders } = ground;
   const { clusterId, host, state, meta, partitions } = shards;
-  const peerState = links.peerState.bind(links);
   const catchUp = (deadline: number): Promise<void> => meta.current.catchUp(deadline);
-  const door = new FrontDoor({
+  const ports = {
     node: config.nodeId as NodeId,
     clock,
     view: state,
@@ -310,20 +312,23 @@ async function openFront(
     leaders,
     partitions,
     calls,
-    peerState,
+    peerState: (peer) => links.peerState(peer),
     definitions: state,
     subscriptions: meta.subscriptions,
     administration: shards.administration,
     onProduced: (milliseconds) => page.metrics?.produced(milliseconds),
     limits: { ...DEFAULT_LIMITS, ...config.limits },
     version: VERSION,
-  });
+  } satisfies FrontPorts;
+  const door = new FrontDoor(ports);
+  const submit = meta.client.submitChecked.bind(meta.client);
+  const desk = new Desk({ ...ports, submit, health: () => nodeHealth(config, storage, security) });
   shards.letters.writer = new FrontDeadLetters({
     view: state,
     definitions: state,
     produce: (request, deadline) => door.orderedProduce(request, deadline),
   });
-  const api = new Api({ door, clock, view: state, access: meta.access });
+  const api = new Api({ door, desk, clock, view: state, access: meta.access });
   const grpc = new GrpcServer({
     ...security,
     ...grpcSettings(config),

@@ -134,6 +134,18 @@ export class FakeAdministration implements PartitionAdministration {
   async waitsFor() {
     return this.#answer(this.earlier);
   }
+  async plan() {
+    return { text: '', groups: [] };
+  }
+
+  async repair() {
+    return [];
+  }
+
+  async offsetAt() {
+    return 0;
+  }
+
   async traffic() {
     return this.#answer(this.received);
   }

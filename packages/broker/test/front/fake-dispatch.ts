@@ -65,6 +65,7 @@ export class FakeDispatch implements PartitionDispatch {
   leads = true;
   recordsRead = 0;
   *standings(): IterableIterator<never> {}
+  figures = async () => [];
   /** Refuses whoever attaches. */
   refusal: RefusalError | null = null;
   readonly attachments: FakeAttachment[] = [];

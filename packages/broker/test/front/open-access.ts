@@ -2,6 +2,7 @@ import type { Clock } from '@seriatim/multiraft';
 import { AuditLog } from '../../src/access/audit-log.ts';
 import { Guard } from '../../src/access/guard.ts';
 import type { AccessAdmin } from '../../src/access/identity.ts';
+import type { Desk } from '../../src/desk/desk.ts';
 import { Api } from '../../src/front/api.ts';
 import type { FrontDoor } from '../../src/front/front-door.ts';
 import { MetaState } from '../../src/meta/state.ts';
@@ -23,6 +24,6 @@ export function openAccess({
 }): Security & { api: Api } {
   return {
     ...noSecurity(clock),
-    api: new Api({ door, clock, view: new MetaState(), access: {} as AccessAdmin }),
+    api: new Api({ door, clock, view: new MetaState(), access: {} as AccessAdmin, desk: {} as Desk }),
   };
 }

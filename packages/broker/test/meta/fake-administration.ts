@@ -78,6 +78,9 @@ export class FakeAdministration implements AdministrationCaller {
         this.#requireLeader(shard);
         return [];
       },
+      plan: refuse,
+      repair: refuse,
+      offsetAt: refuse,
       traffic: async () => this.trafficOf?.(shard) ?? refuse(),
     };
   }

@@ -112,7 +112,7 @@ describe('the HTTP port', () => {
 
   test('refuses other pages and methods, and lives on after garbage', async () => {
     const { url, port } = await serve(null);
-    expect((await fetch(`${url}/`)).status).toBe(404);
+    expect((await fetch(`${url}/other`)).status).toBe(404);
     expect((await fetch(`${url}/livez`, { method: 'POST', body: 'x' })).status).toBe(405);
     await new Promise<void>((resolve) => {
       const socket = connect({ host: '127.0.0.1', port });

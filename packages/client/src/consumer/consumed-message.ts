@@ -9,7 +9,7 @@ export interface NackOptions {
    */
   readonly delay?: number | undefined;
   /** For people; cut to 1,024 bytes of UTF-8. Default: empty. */
-  readonly reason?: string | undefined;
+  readonly reason?: unknown;
 }
 
 /**
@@ -46,9 +46,10 @@ export interface ConsumedMessage extends StoredMessage {
   nack(options?: NackOptions): boolean;
   /**
    * As {@link nack}, but without another attempt: the subscription's poison policy applies at once.
-   * `reason` is empty by default.
+   * `reason` is a text or an error; it is empty by default. Of an error, the broker keeps the name,
+   * the message and the first stack lines.
    */
-  reject(reason?: string): boolean;
+  reject(reason?: unknown): boolean;
   /**
    * Keeps the lease for at least this time from now: a whole number from 1 to 3,600,000
    * milliseconds, or 0 for the subscription's lease time. Default: 0. Returns false if the lease is

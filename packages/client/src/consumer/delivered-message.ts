@@ -9,7 +9,7 @@ import {
 import type { ConsumedMessage, NackOptions } from './consumed-message.ts';
 import type { DeliveredRun } from './delivery.ts';
 import type { LeaseToken } from './lease.ts';
-import { extension, nackDelay, reasonOf } from './settlement-input.ts';
+import { detailedReasonOf, extension, nackDelay } from './settlement-input.ts';
 
 /** A message of a delivered run. Its content is decoded on first access. */
 export class DeliveredMessage implements ConsumedMessage {
@@ -94,14 +94,14 @@ export class DeliveredMessage implements ConsumedMessage {
       kind: SETTLEMENT_KIND_NACK,
       sequence: this.sequence,
       milliseconds: nackDelay(delay),
-      reason: reasonOf(reason),
+      reason: detailedReasonOf(reason),
     });
   }
 
-  reject(reason = ''): boolean {
+  reject(reason: unknown = ''): boolean {
     const { sequence } = this;
     const kind = SETTLEMENT_KIND_REJECT;
-    return this.#run.lease.fail({ kind, sequence, milliseconds: 0, reason: reasonOf(reason) });
+    return this.#run.lease.fail({ kind, sequence, milliseconds: 0, reason: detailedReasonOf(reason) });
   }
 
   extend(milliseconds = 0): boolean {

@@ -15,7 +15,8 @@ const LINES: {
   disconnected: ({ topic, subscription, error }) =>
     `no connection to subscription ${subscription} of topic ${topic}, trying again: ${error.message}`,
   failed: (event) => `${messageOf(event)} failed, attempt ${event.attempt}: ${reasonOf(event.error)}`,
-  parked: (event) => `${messageOf(event)} is parked, and its group waits for an operator: ${event.reason}`,
+  parked: (event) =>
+    `${messageOf(event)} is parked, and its group waits for an operator: ${event.reason.split('\n')[0]}`,
 };
 
 /**

@@ -161,11 +161,11 @@ export class HandlerPool {
     this.#intake.demand.finished();
     const { topic, partition, group, sequence, attempt } = message;
     this.#onFailed({ topic, partition, group, sequence, attempt, error });
-    const reason = reasonOf(error);
     // The handler has settled the message itself, or the lease is lost.
     if (message.settled) return;
-    if (error instanceof RejectMessage) message.reject(reason);
-    else message.nack({ reason });
+    if (error instanceof RejectMessage) message.reject(reasonOf(error));
+    // The text of a plain Error was written for this place. Others, like TypeError, need a stack.
+    else message.nack({ reason: error instanceof Error && error.name !== 'Error' ? error : reasonOf(error) });
   }
 
   #endTurn(lane: Lane): void {

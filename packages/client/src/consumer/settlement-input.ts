@@ -8,6 +8,7 @@ import { SeriatimError } from '../error.ts';
 
 /** Maximum bytes of UTF-8 that a broker keeps of a reason. */
 const REASON_BYTES_MAX = 1_024;
+const STACK_LINES_MAX = 3;
 /** A reason names this many causes of an error, and leaves out deeper ones. */
 const CAUSES_MAX = 3;
 
@@ -31,6 +32,20 @@ export function reasonOf(value: unknown): string {
   let end = REASON_BYTES_MAX;
   while (end > 0 && ((bytes[end] as number) & 0xc0) === 0x80) end--;
   return bytes.toString('utf8', 0, end);
+}
+
+/** Like {@link reasonOf}. An error also gets its name and its first stack lines. */
+export function detailedReasonOf(value: unknown): string {
+  try {
+    if (!(value instanceof Error)) return reasonOf(value);
+    const name = value.name === 'Error' ? '' : `${value.name}: `;
+    const frames = String(value.stack)
+      .split('\n')
+      .filter((line) => line.startsWith('    at '));
+    return reasonOf([name + textOf(value), ...frames.slice(0, STACK_LINES_MAX)].join('\n'));
+  } catch {
+    return reasonOf(value);
+  }
 }
 
 /** The text of an error includes its causes, because "fetch failed" alone explains nothing. */

@@ -349,10 +349,67 @@ export const accessService: AccessService = {
   ListAuditEvents: smallMethod(ACCESS_SERVICE_NAME, 'ListAuditEvents'),
 };
 
+/** Fully qualified name of the service, as health checks ask for it. */
+export const DESK_SERVICE_NAME = 'seriatim.v1.Desk';
+
+/**
+ * Shows operators what is wrong, and repairs many parked groups at once. It has the same port as
+ * Broker, and the same rules for errors, trailers and numbers.
+ *
+ * - A *cause* is the reason of a failure without its ids, numbers and stack lines.
+ * - A *repair* resolves the groups of one cause: first a few as a trial, then the others at a rate.
+ *   The cluster runs it, so it goes on without its caller and after a change of leaders.
+ */
+export interface DeskService extends ServiceDefinition {
+  /**
+   * The state of the cluster, as it was up to a few seconds ago. It also works without a quorum.
+   * NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION.
+   */
+  readonly GetOverview: MethodDefinition<GetOverviewRequest, GetOverviewResponse>;
+  /** The same, at once and then every second. */
+  readonly WatchOverview: MethodDefinition<WatchOverviewRequest, WatchOverviewResponse>;
+  /**
+   * Starts a repair of groups that are parked now, those that have waited longest first. It
+   * resolves each of them at most once. After outcome unknown, look for it in ListRepairs.
+   * NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION. FAILED_PRECONDITION: GROUP_NOT_PARKED (no group
+   * has this cause), REPAIR_CONFLICT (a repair of this cause is open, or 16 repairs are).
+   * INVALID_ARGUMENT: INVALID_REQUEST, MESSAGE_TOO_LARGE. UNAVAILABLE: NO_LEADER, NO_META_LEADER,
+   * NOT_COMMITTED, NOT_READY (a node has an earlier version).
+   */
+  readonly StartRepair: MethodDefinition<StartRepairRequest, StartRepairResponse>;
+  /**
+   * Pauses, continues or cancels a repair. Groups that it has resolved stay resolved. NOT_FOUND:
+   * UNKNOWN_REPAIR. FAILED_PRECONDITION: REPAIR_CONFLICT (it has ended).
+   */
+  readonly ControlRepair: MethodDefinition<ControlRepairRequest, ControlRepairResponse>;
+  /**
+   * The open repairs and the last 32 that ended, newest first, as the answering node knows them.
+   */
+  readonly ListRepairs: MethodDefinition<ListRepairsRequest, ListRepairsResponse>;
+  /**
+   * The first offset of a partition with this time stamp or a later one, else its high watermark.
+   * NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_PARTITION. UNAVAILABLE: NO_LEADER, NOT_LEADER.
+   */
+  readonly FindOffset: MethodDefinition<FindOffsetRequest, FindOffsetResponse>;
+}
+
+/** Any RPC of Desk. */
+export type DeskMethod = 'GetOverview' | 'WatchOverview' | 'StartRepair' | 'ControlRepair' | 'ListRepairs' | 'FindOffset';
+
+/** For clients, and for `server.addService`. */
+export const deskService: DeskService = {
+  GetOverview: smallMethod(DESK_SERVICE_NAME, 'GetOverview'),
+  WatchOverview: smallMethod(DESK_SERVICE_NAME, 'WatchOverview'),
+  StartRepair: smallMethod(DESK_SERVICE_NAME, 'StartRepair'),
+  ControlRepair: smallMethod(DESK_SERVICE_NAME, 'ControlRepair'),
+  ListRepairs: smallMethod(DESK_SERVICE_NAME, 'ListRepairs'),
+  FindOffset: smallMethod(DESK_SERVICE_NAME, 'FindOffset'),
+};
+
 /** The definition of every RPC, by its name. */
-export type Methods = Pick<BrokerService, BrokerMethod> & Pick<SubscriptionsService, SubscriptionsMethod> & Pick<AccessService, AccessMethod>;
+export type Methods = Pick<BrokerService, BrokerMethod> & Pick<SubscriptionsService, SubscriptionsMethod> & Pick<AccessService, AccessMethod> & Pick<DeskService, DeskMethod>;
 export type MethodName = keyof Methods;
-export const METHODS: Methods = { ...brokerService, ...subscriptionsService, ...accessService };
+export const METHODS: Methods = { ...brokerService, ...subscriptionsService, ...accessService, ...deskService };
 
 /** Request and response of each call that is neither a stream nor kept as bytes. */
 export interface SmallCalls {
@@ -387,6 +444,11 @@ export interface SmallCalls {
   readonly RevokeIdentity: [RevokeIdentityRequest, RevokeIdentityResponse];
   readonly DescribeCaller: [DescribeCallerRequest, DescribeCallerResponse];
   readonly ListAuditEvents: [ListAuditEventsRequest, ListAuditEventsResponse];
+  readonly GetOverview: [GetOverviewRequest, GetOverviewResponse];
+  readonly StartRepair: [StartRepairRequest, StartRepairResponse];
+  readonly ControlRepair: [ControlRepairRequest, ControlRepairResponse];
+  readonly ListRepairs: [ListRepairsRequest, ListRepairsResponse];
+  readonly FindOffset: [FindOffsetRequest, FindOffsetResponse];
 }
 
 /**
@@ -432,6 +494,12 @@ export const REQUEST_TYPES = {
   DESCRIBE_CALLER: 36,
   LIST_AUDIT_EVENTS: 37,
   ORDERED_PRODUCE_STREAM: 40,
+  GET_OVERVIEW: 41,
+  WATCH_OVERVIEW: 42,
+  START_REPAIR: 43,
+  CONTROL_REPAIR: 44,
+  LIST_REPAIRS: 45,
+  FIND_OFFSET: 46,
 } as const;
 
 // MessageStatus
@@ -1737,7 +1805,8 @@ export interface SubscriptionAction {
   readonly timeMs: number;
   /**
    * create, alter, reset, pause, resume, rewind, park, dead-letter, resolve-retry, resolve-skip,
-   * resolve-replace, resolve-discard.
+   * resolve-replace, resolve-discard, repair-started, repair-paused, repair-continued,
+   * repair-cancelled.
    */
   readonly action: string;
   /** Empty: the whole subscription. */
@@ -1843,4 +1912,187 @@ export interface AuditEvent {
   readonly refused: boolean;
   /** How often it happened. A node sums up repeated refusals once a minute. */
   readonly count: number;
+}
+
+export interface GetOverviewRequest {
+  /** Both empty: all subscriptions. Otherwise only this one, with its causes. */
+  readonly topic: string;
+  readonly name: string;
+}
+
+export interface GetOverviewResponse {
+  readonly overview: Overview | null;
+}
+
+export type WatchOverviewRequest = Record<never, never>;
+
+export interface WatchOverviewResponse {
+  readonly overview: Overview | null;
+}
+
+/** It has only the topics on which the caller has the right `consume` or `resolve`. */
+export interface Overview {
+  /** Id and time of the answering node. */
+  readonly node: number;
+  readonly timeMs: number;
+  /** What is wrong, critical findings first; at most 200. */
+  readonly findings: readonly Finding[];
+  readonly nodes: readonly NodeSummary[];
+  readonly topics: readonly TopicSummary[];
+  readonly subscriptions: readonly SubscriptionSummary[];
+  /** The largest first; at most 200, and from each partition at most 50 of a subscription. */
+  readonly causes: readonly Cause[];
+  readonly repairs: readonly RepairInfo[];
+}
+
+export interface Finding {
+  /** True: messages are refused now, or can't be read. */
+  readonly critical: boolean;
+  /** What is wrong and what to do, for people. */
+  readonly problem: string;
+  readonly advice: string;
+  /** Number of the runbook in docs/operations.md. */
+  readonly runbook: number;
+  /** Empty: it concerns the whole cluster. */
+  readonly topic: string;
+}
+
+export interface NodeSummary {
+  readonly id: number;
+  /** For clients, host:port. */
+  readonly address: string;
+  /** False: it did not answer, so the fields below are empty. */
+  readonly answers: boolean;
+  readonly version: string;
+  /** Where it listens for HTTP, host:port. */
+  readonly httpAddress: string;
+  readonly leadsMeta: boolean;
+  readonly ledPartitions: number;
+  /** Its replicas that are not in sync. */
+  readonly replicasBehind: number;
+  /** On the disk of its data directory. */
+  readonly freeBytes: number;
+}
+
+export interface TopicSummary {
+  readonly name: string;
+  readonly partitions: number;
+  /** Partitions whose leader did not answer. All figures of the topic leave them out. */
+  readonly silentPartitions: number;
+  readonly messages: number;
+  readonly groups: number;
+}
+
+export interface SubscriptionSummary {
+  readonly topic: string;
+  readonly name: string;
+  readonly paused: boolean;
+  readonly unsettled: number;
+  /**
+   * Age of the oldest unsettled message, measured about every 5 s. 0: none, or not measured yet.
+   */
+  readonly oldestUnsettledMs: number;
+  readonly groupsParked: number;
+  /** Unsettled messages of the parked groups. */
+  readonly parkedMessages: number;
+  /** As in PartitionLag. */
+  readonly lost: number;
+  readonly consumers: number;
+  /** Since the previous overview; 0 if that was more than a minute ago. */
+  readonly storedPerSecond: number;
+  readonly settledPerSecond: number;
+}
+
+export interface Cause {
+  readonly topic: string;
+  readonly subscription: string;
+  /** A hash of `text`. */
+  readonly id: string;
+  /** The reason, with `*` in place of each id and number. */
+  readonly text: string;
+  readonly groups: number;
+  /** Messages that wait in these groups. */
+  readonly waiting: number;
+  /** When the first and the last of them were parked. */
+  readonly firstMs: number;
+  readonly lastMs: number;
+  /** Up to three of the groups. ExplainGroup gives their whole reason and their message. */
+  readonly examples: readonly string[];
+}
+
+export interface StartRepairRequest {
+  readonly topic: string;
+  /** The subscription. */
+  readonly name: string;
+  /** Id of a cause, or `all`. */
+  readonly cause: string;
+  readonly resolution: number;
+  /** Groups that must succeed before the others are resolved, up to 100; 0: no trial. */
+  readonly trial: number;
+  /** Up to 1,000; 0: 50. */
+  readonly groupsPerSecond: number;
+  /** Most groups of this repair. 0, or more than 10,000: 10,000. */
+  readonly groupsMax: number;
+  /** Who asks and why, each up to 256 bytes. The broker stores them with each group's action. */
+  readonly who: string;
+  readonly why: string;
+  /** Only with REPLACE: the message that all groups get. It has no group, and at most 64 KiB. */
+  readonly replacement: Message | null;
+}
+
+export interface StartRepairResponse {
+  readonly repair: RepairInfo | null;
+}
+
+export interface ControlRepairRequest {
+  readonly topic: string;
+  readonly id: number;
+  /** The new state: running, paused or cancelled. */
+  readonly state: string;
+  readonly who: string;
+  readonly why: string;
+}
+
+export type ControlRepairResponse = Record<never, never>;
+
+export type ListRepairsRequest = Record<never, never>;
+
+export interface ListRepairsResponse {
+  readonly repairs: readonly RepairInfo[];
+}
+
+export interface RepairInfo {
+  readonly id: number;
+  readonly topic: string;
+  readonly subscription: string;
+  /** Id and text of the cause. */
+  readonly cause: string;
+  readonly text: string;
+  readonly resolution: number;
+  /** Open: running, paused. Ended: done, cancelled, stopped (by itself, because groups failed). */
+  readonly state: string;
+  /** What it waits for, or why it stopped. For people. */
+  readonly note: string;
+  readonly groups: number;
+  /** Groups that have settled what waited in them, or its first 10 messages. */
+  readonly succeeded: number;
+  /** Groups that were parked again before that. In the trial, one failure is enough. */
+  readonly failed: number;
+  /** Groups whose turn has come, and whose result is not known. */
+  readonly pending: number;
+  readonly trial: number;
+  readonly groupsPerSecond: number;
+  readonly who: string;
+  readonly why: string;
+  readonly startedMs: number;
+}
+
+export interface FindOffsetRequest {
+  readonly topic: string;
+  readonly partition: number;
+  readonly timeMs: number;
+}
+
+export interface FindOffsetResponse {
+  readonly offset: number;
 }

@@ -28,6 +28,9 @@ const METHODS = [
   'install',
   'remainders',
   'traffic',
+  'plan',
+  'repair',
+  'offsetAt',
 ] as const;
 /** Names of fields that are bytes. */
 const BYTES: readonly string[] = ['replacement', 'records', 'headMessage'];
@@ -60,6 +63,9 @@ export function remoteAdministration(shard: ShardId, send: AdministrationTranspo
     install: call('install'),
     remainders: call('remainders'),
     traffic: call('traffic'),
+    plan: call('plan'),
+    repair: call('repair'),
+    offsetAt: call('offsetAt'),
   };
 }
 

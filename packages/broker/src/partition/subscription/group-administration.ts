@@ -2,6 +2,7 @@ import type { Clock, Shard } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import type { Offset } from '../../contracts.ts';
 import type { GroupRoute, PartitionMoves, Remainder, SealedGroups } from '../../move-contracts.ts';
+import type { GroupResult, PartitionPlan, PlannedGroup } from '../../repair-contracts.ts';
 import type {
   ActionRecord,
   GroupAction,
@@ -13,6 +14,7 @@ import type {
   PinnedStart,
   PositionPreview,
   PositionStep,
+  Resolution,
   StartPosition,
   SubscriptionId,
 } from '../../subscription-contracts.ts';
@@ -27,6 +29,7 @@ import { remainderOf } from '../remainders.ts';
 import { FirstItems } from './first-items.ts';
 import { explain } from './group-explanation.ts';
 import { GroupOperator } from './group-operator.ts';
+import { planRepair, repairGroup } from './group-repair.ts';
 import { keyOf } from './group-standing.ts';
 import { type PartitionSubscriptions, unknown } from './partition-subscriptions.ts';
 import { positionPreview } from './position-preview.ts';
@@ -155,6 +158,31 @@ export class GroupAdministration implements PartitionAdministration {
       return this.#operator.act(dispatcher, this.#key(dispatcher, group), action);
     };
     return action.type === 'rewind' ? this.#byGoingBack(deadline, run) : this.#by(deadline, run);
+  }
+
+  plan(
+    subscription: SubscriptionId,
+    cause: string,
+    groupsMax: number,
+    deadline: number,
+  ): Promise<PartitionPlan> {
+    return this.#by(deadline, () => planRepair(this.#dispatcher(subscription), cause, groupsMax));
+  }
+
+  repair(
+    subscription: SubscriptionId,
+    groups: readonly PlannedGroup[],
+    resolution: Resolution | null,
+    deadline: number,
+  ): Promise<readonly GroupResult[]> {
+    return this.#by(deadline, () => {
+      const dispatcher = this.#dispatcher(subscription);
+      return Promise.all(groups.map((group) => repairGroup(this.#operator, dispatcher, group, resolution)));
+    });
+  }
+
+  offsetAt(time: number, deadline: number): Promise<number> {
+    return this.#by(deadline, () => this.#options.log.offsetAtTime(time));
   }
 
   waitsFor(subscription: SubscriptionId, group: string, deadline: number): Promise<number | null> {

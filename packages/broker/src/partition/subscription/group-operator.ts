@@ -38,13 +38,34 @@ export interface GroupOperatorOptions {
  */
 export class GroupOperator {
   readonly #options: GroupOperatorOptions;
+  readonly #acting = new WeakMap<SubscriptionDispatcher, number[]>();
 
   constructor(options: GroupOperatorOptions) {
     this.#options = options;
   }
 
+  /** True from the start of an action on the group until it is applied or has failed. */
+  isActing(dispatcher: SubscriptionDispatcher, key: number): boolean {
+    return this.#acting.get(dispatcher)?.includes(key) === true;
+  }
+
   /** See PartitionAdministration.act. */
   async act(
+    dispatcher: SubscriptionDispatcher,
+    key: number,
+    action: GroupAction,
+  ): Promise<GroupActionResult> {
+    const keys = this.#acting.get(dispatcher) ?? [];
+    this.#acting.set(dispatcher, keys);
+    keys.push(key);
+    try {
+      return await this.#act(dispatcher, key, action);
+    } finally {
+      keys.splice(keys.indexOf(key), 1);
+    }
+  }
+
+  async #act(
     dispatcher: SubscriptionDispatcher,
     key: number,
     action: GroupAction,

@@ -11,6 +11,7 @@ import type {
 } from '../../consume-contracts.ts';
 import type { TopicId } from '../../contracts.ts';
 import type { PartitionMoves } from '../../move-contracts.ts';
+import type { SubscriptionFigures } from '../../repair-contracts.ts';
 import type {
   SubscriptionDefinitions,
   SubscriptionId,
@@ -22,6 +23,7 @@ import type { ConsumerAttachment } from './consumer-attachment.ts';
 import type { SubscriptionLimits } from './limits.ts';
 import { encodePosition } from './subscription-command.ts';
 import { SubscriptionDispatcher } from './subscription-dispatcher.ts';
+import { SubscriptionMeter } from './subscription-meter.ts';
 
 /** What a partition's subscriptions need. */
 export interface PartitionSubscriptionsOptions {
@@ -47,6 +49,7 @@ export class PartitionSubscriptions implements PartitionDispatch {
   readonly #options: PartitionSubscriptionsOptions;
   readonly #dispatchers = new Map<number, SubscriptionDispatcher>();
   readonly #listeners = new Set<(leads: boolean) => void>();
+  readonly #meter = new SubscriptionMeter();
   #term = 0;
   #leads = false;
   #counter = 0;
@@ -68,6 +71,12 @@ export class PartitionSubscriptions implements PartitionDispatch {
       const { parked } = dispatcher.progress.rows;
       yield { subscription: id as SubscriptionId, ...dispatcher.totals, parked };
     }
+  }
+
+  async figures(): Promise<readonly SubscriptionFigures[]> {
+    const figures: SubscriptionFigures[] = [];
+    for (const dispatcher of this.#dispatchers.values()) figures.push(await this.#meter.figures(dispatcher));
+    return figures;
   }
 
   /** Records looked at to find what to deliver, since the replica was opened. */

@@ -1,0 +1,58 @@
+/** Finds the cause of a failure, and adds up the figures of causes. */
+import { createHash } from 'node:crypto';
+import type { CauseFigures } from './repair-contracts.ts';
+
+const TEXT_LENGTH_MAX = 300;
+const EXAMPLES_MAX = 3;
+/** A shorter name of a group may be an ordinary word of the reason. */
+const GROUP_LENGTH_MIN = 3;
+
+/** Stack lines of JavaScript, Java, .NET and Python. */
+const STACK_LINE = /^\s+(?:at |File "|\.\.\. )/;
+/** Quoted values. JavaScript's "(reading 'price')" names a place in the code, so it stays. */
+const QUOTED = /"[^"]*"|(?<!\w|reading |setting )'[^']*'/g;
+/** Letters and digits, also if punctuation joins them as in `ann@example.com` or `1,024.50`. */
+const WORD = /(?:(?<!\S)-)?[\p{L}\p{N}_]+(?:(?:[-.@+]|(?<=\d)[,:](?=\d))[\p{L}\p{N}_]+)*/gu;
+/** Has a digit, is an address, is hexadecimal, or looks like `cus_NffrFeUf`. */
+const ID = /\p{N}|@|^[a-f]{8,}$|^[a-z]+_(?=[a-z]*[A-Z])[A-Za-z]{8,}$/u;
+
+/** The reason without stack lines, and with `*` for ids, numbers and the name of the group. */
+export function causeOf(reason: string, group: string): Pick<CauseFigures, 'id' | 'text'> {
+  const isId = (word: string): boolean =>
+    ID.test(word) || (word === group && group.length >= GROUP_LENGTH_MIN);
+  const whole = reason
+    .split('\n')
+    .filter((line) => !STACK_LINE.test(line))
+    .join(' ')
+    .replace(QUOTED, '*')
+    .replace(WORD, (word) => (isId(word) ? '*' : word))
+    .replace(/\s+/g, ' ')
+    .replace(/\*(?:,? \*)+/g, '*')
+    .trim();
+  const id = createHash('sha256').update(whole).digest('hex').slice(0, 10);
+  return { id, text: whole.slice(0, TEXT_LENGTH_MAX).toWellFormed() || 'no reason given' };
+}
+
+/** Adds the figures of some groups to those of their cause. */
+export function addCause(causes: Map<string, CauseFigures>, more: CauseFigures): void {
+  const known = causes.get(more.id);
+  if (known === undefined) {
+    causes.set(more.id, more);
+    return;
+  }
+  const { id, text, examples } = known;
+  causes.set(id, {
+    id,
+    text,
+    groups: known.groups + more.groups,
+    waiting: known.waiting + more.waiting,
+    firstMs: Math.min(known.firstMs, more.firstMs),
+    lastMs: Math.max(known.lastMs, more.lastMs),
+    examples:
+      examples.length < EXAMPLES_MAX ? [...examples, ...more.examples].slice(0, EXAMPLES_MAX) : examples,
+  });
+}
+
+/** The causes with the most groups. */
+export const largestCauses = <One extends CauseFigures>(causes: Iterable<One>, count: number): One[] =>
+  [...causes].sort((a, b) => b.groups - a.groups || a.firstMs - b.firstMs).slice(0, count);

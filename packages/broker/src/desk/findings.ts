@@ -1,0 +1,139 @@
+/** Says in words what is wrong. The numbers are those of the runbooks in docs/operations.md. */
+import type { Finding, NodeSummary, SubscriptionSummary, TopicSummary } from '@seriatim/protocol';
+import { about, count, size } from '@seriatim/protocol/words';
+import type { NodeHealth } from './node-report.ts';
+
+const SLOW_SYNC_MILLISECONDS = 500;
+const CERTIFICATE_MILLISECONDS: number = 14 * 24 * 60 * 60_000;
+const OLD_MESSAGE_MILLISECONDS: number = 10 * 60_000;
+/** A disk is nearly full with this many times the free space that the node needs. */
+const DISK_FACTOR = 4;
+const GROUPS_PART = 0.8;
+
+const finding = (runbook: number, problem: string, advice: string, critical = false): Finding => ({
+  critical,
+  problem,
+  advice,
+  runbook,
+  topic: '',
+});
+
+export function* clusterFindings(nodes: readonly NodeSummary[]): Generator<Finding> {
+  if (nodes.some(({ leadsMeta }) => leadsMeta)) return;
+  const problem = 'The cluster has no leader. New groups, repairs and changes to topics wait.';
+  yield finding(5, problem, 'Start the nodes that are down, and check the network between the nodes.', true);
+}
+
+/** `health` is undefined if the node did not answer. `now`: milliseconds since 1970. */
+export function* nodeFindings(
+  { id, address, replicasBehind }: NodeSummary,
+  health: NodeHealth | undefined,
+  now: number,
+): Generator<Finding> {
+  if (health === undefined) {
+    yield finding(
+      1,
+      `Node ${id} (${address}) does not answer.`,
+      'Read the end of its log, and start it again with the same data.',
+    );
+    return;
+  }
+  const { freeBytes, freeBytesMin, lastSyncMilliseconds, segmentsToRepair, certificateExpiresAt } = health;
+  if (freeBytes < freeBytesMin * DISK_FACTOR) {
+    const problem = `Node ${id} has ${size(freeBytes)} of free disk space. Below ${size(freeBytesMin)} it refuses messages.`;
+    yield finding(
+      2,
+      problem,
+      'Free some space, or shorten the retention of large topics.',
+      freeBytes < freeBytesMin,
+    );
+  }
+  if (replicasBehind > 0) {
+    yield finding(
+      10,
+      `Node ${id} is behind in ${count(replicasBehind, 'partition')}.`,
+      'Stop no other node until it has caught up.',
+    );
+  }
+  if (lastSyncMilliseconds > SLOW_SYNC_MILLISECONDS) {
+    yield finding(
+      13,
+      `The last write to the disk of node ${id} took ${about(lastSyncMilliseconds)}.`,
+      'If this lasts, find out what else uses that disk.',
+    );
+  }
+  if (segmentsToRepair > 0) {
+    yield finding(
+      3,
+      `Node ${id} has ${count(segmentsToRepair, 'damaged file')}.`,
+      'Keep all nodes running, so that it can copy the data. Then check its disk.',
+    );
+  }
+  const left = (certificateExpiresAt ?? Number.POSITIVE_INFINITY) - now;
+  if (left < CERTIFICATE_MILLISECONDS) {
+    const when = left > 0 ? `expires in ${about(left)}` : 'has expired';
+    yield finding(
+      15,
+      `The certificate of node ${id} ${when}.`,
+      'Replace its files; it needs no restart.',
+      left <= 0,
+    );
+  }
+}
+
+export function* topicFindings(
+  { name, silentPartitions, groups }: TopicSummary,
+  groupsMax: number,
+): Generator<Finding> {
+  if (silentPartitions > 0) {
+    const problem = `No leader answers for ${count(silentPartitions, 'partition')} of topic ${name}.`;
+    yield finding(
+      5,
+      problem,
+      'If this lasts longer than a few seconds, start the nodes that are down.',
+      true,
+    );
+  }
+  if (groups >= groupsMax * GROUPS_PART) {
+    const problem = `Topic ${name} has ${count(groups, 'group')}. At ${groupsMax.toLocaleString('en')} it refuses new ones.`;
+    yield finding(8, problem, 'Raise --groups-max, or give the topic a retention.', groups >= groupsMax);
+  }
+}
+
+export function* subscriptionFindings(summary: SubscriptionSummary): Generator<Finding> {
+  const { topic, name, groupsParked, parkedMessages, oldestUnsettledMs, lost } = summary;
+  const subject = `Subscription ${name} of ${topic}`;
+  const waiting = summary.unsettled - parkedMessages;
+  if (groupsParked > 0) {
+    const problem = `${subject} has ${count(groupsParked, 'parked group')} with ${count(parkedMessages, 'message')}.`;
+    yield finding(
+      7,
+      problem,
+      `The first screen of the console says why, and so does: npx seriatim group causes ${topic} ${name}`,
+    );
+  }
+  if (lost > 0) {
+    yield finding(
+      6,
+      `${subject} has lost ${count(lost, 'message')} to retention.`,
+      'Add consumers, lengthen the retention, or set --retain-unread.',
+    );
+  }
+  if (waiting <= 0) return;
+  const backlog = `${subject} has ${count(waiting, 'waiting message')}`;
+  if (summary.paused) {
+    yield finding(
+      6,
+      `${backlog} and is paused.`,
+      `To go on: npx seriatim subscription resume ${topic} ${name}`,
+    );
+  } else if (summary.consumers === 0) {
+    yield finding(6, `${backlog} and no consumer.`, 'Start a consumer, or delete the subscription.');
+  } else if (groupsParked === 0 && oldestUnsettledMs > OLD_MESSAGE_MILLISECONDS) {
+    yield finding(
+      6,
+      `${backlog}. The oldest has waited ${about(oldestUnsettledMs)}.`,
+      'Look at its slowest groups, or add consumers.',
+    );
+  }
+}

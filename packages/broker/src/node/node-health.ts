@@ -1,0 +1,19 @@
+import type { NodeHealth } from '../desk/node-report.ts';
+import type { NodeConfig } from './config.ts';
+import type { NodeStorage } from './open-storage.ts';
+import type { Security } from './security.ts';
+import { VERSION } from './version.ts';
+
+/** What the node reports of itself for an overview. */
+export function nodeHealth(config: NodeConfig, { store }: NodeStorage, { tls }: Security): NodeHealth {
+  const { freeBytes, journal, repairs } = store.statistics();
+  return {
+    version: VERSION,
+    httpAddress: config.listen.http,
+    freeBytes,
+    freeBytesMin: config.freeSpace.produceBytesMin,
+    lastSyncMilliseconds: journal.lastFlushMilliseconds,
+    segmentsToRepair: repairs.waiting,
+    certificateExpiresAt: tls?.certificates().expiresAt ?? null,
+  };
+}

@@ -1,0 +1,87 @@
+/** A partition's part of a repair. */
+import { ERRORS, encodeGroupField, GROUP_STATE_PAUSED, RefusalError } from '@seriatim/protocol';
+import {
+  ALL_CAUSES,
+  type GroupResult,
+  type PartitionPlan,
+  type PlannedGroup,
+} from '../../repair-contracts.ts';
+import type { Resolution } from '../../subscription-contracts.ts';
+import { FirstItems } from './first-items.ts';
+import type { GroupOperator } from './group-operator.ts';
+import { keyOf, routeEpochOf, standingOf, stateOf } from './group-standing.ts';
+import { eachParked } from './parked-groups.ts';
+import type { SubscriptionDispatcher } from './subscription-dispatcher.ts';
+import { FLAG_PARKED } from './subscription-rows.ts';
+
+/** The next messages often fail like the first. So a group succeeds only after this many. */
+const GOAL_MESSAGES = 10;
+
+const PENDING: GroupResult = { type: 'pending', reason: '' };
+const SUCCEEDED: GroupResult = { type: 'succeeded', reason: '' };
+
+/** See PartitionAdministration.plan. */
+export async function planRepair(
+  dispatcher: SubscriptionDispatcher,
+  causeId: string,
+  groupsMax: number,
+): Promise<PartitionPlan> {
+  const { partition } = dispatcher.options;
+  const groups = new FirstItems<PlannedGroup>(groupsMax, (a, b) => a.parkedAt - b.parkedAt);
+  let text = '';
+  await eachParked(dispatcher, ({ group, cause, time }, { routeEpoch, settled }, waiting) => {
+    if (causeId !== ALL_CAUSES && causeId !== cause.id) return;
+    text = causeId === ALL_CAUSES ? 'all causes' : cause.text;
+    const goalSequence = settled + Math.min(waiting, GOAL_MESSAGES);
+    groups.add({ group, partition, routeEpoch, parkedAt: time, headSequence: settled + 1, goalSequence });
+  });
+  return { text, groups: groups.take() };
+}
+
+/** See PartitionAdministration.repair. */
+export async function repairGroup(
+  operator: GroupOperator,
+  dispatcher: SubscriptionDispatcher,
+  planned: PlannedGroup,
+  resolution: Resolution | null,
+): Promise<GroupResult> {
+  const { group, headSequence } = planned;
+  const key = keyOf(dispatcher, group);
+  // A group ends only when nothing of it is left.
+  if (key < 0 || routeEpochOf(dispatcher, key) !== planned.routeEpoch) return SUCCEEDED;
+  // An action that is not committed may still be lost. Neither repeat it nor count on it.
+  if (operator.isActing(dispatcher, key)) return PENDING;
+  const { rows } = dispatcher.options.applied;
+  const isUntouched =
+    (rows.flagsOf(key) & FLAG_PARKED) !== 0 && rows.details.get(key)?.time === planned.parkedAt;
+  try {
+    if (!isUntouched) return await resultOf(dispatcher, key, planned);
+    if (resolution !== null)
+      await operator.act(dispatcher, key, { ...forGroup(resolution, group), headSequence });
+    return PENDING;
+  } catch (error) {
+    if (!(error instanceof RefusalError)) throw error;
+    const goesOn = ERRORS[error.code].retryable || error.code === 'GROUP_NOT_PARKED';
+    return { type: goesOn ? 'pending' : 'failed', reason: error.message };
+  }
+}
+
+function forGroup(resolution: Resolution, group: string): Resolution {
+  if (resolution.type !== 'replace' || group === '') return resolution;
+  return { ...resolution, replacement: Buffer.concat([encodeGroupField(group), resolution.replacement]) };
+}
+
+async function resultOf(
+  dispatcher: SubscriptionDispatcher,
+  key: number,
+  planned: PlannedGroup,
+): Promise<GroupResult> {
+  const row = await standingOf(dispatcher, key);
+  if (row.settled >= planned.goalSequence) return SUCCEEDED;
+  const [reason = ''] = (dispatcher.progress.rows.details.get(key)?.reason ?? '').split('\n');
+  if ((row.flags & FLAG_PARKED) !== 0) return { type: 'failed', reason };
+  if (row.failures > 0) return { type: 'failing', reason };
+  if (stateOf(dispatcher, key, row) === GROUP_STATE_PAUSED)
+    return { ...PENDING, reason: 'delivery is paused' };
+  return dispatcher.consumers.length === 0 ? { ...PENDING, reason: 'no consumer is connected' } : PENDING;
+}

@@ -1,0 +1,39 @@
+/** What the repair desk needs of partitions. */
+import type { Cause, SubscriptionSummary } from '@seriatim/protocol';
+
+/** Stands for every cause. */
+export const ALL_CAUSES = 'all';
+
+/** A cause within one subscription. */
+export type CauseFigures = Omit<Cause, 'topic' | 'subscription'>;
+
+/** A subscription in one partition, or in several together. */
+export interface SubscriptionFigures extends Omit<SubscriptionSummary, 'topic' | 'name' | 'paused'> {
+  readonly id: number;
+  readonly causes: readonly CauseFigures[];
+}
+
+/** A parked group, as a repair found it at its start. */
+export interface PlannedGroup {
+  readonly group: string;
+  readonly partition: number;
+  readonly routeEpoch: number;
+  /** Tells this parking from a later one, so that the repair resolves the group only once. */
+  readonly parkedAt: number;
+  readonly headSequence: number;
+  /** The group has succeeded when this sequence is settled. */
+  readonly goalSequence: number;
+}
+
+/** The groups of a cause in one partition, and the text of the cause. */
+export interface PartitionPlan {
+  readonly text: string;
+  readonly groups: readonly PlannedGroup[];
+}
+
+/** What became of a planned group. `failing`: it has failed again, and is not parked yet. */
+export interface GroupResult {
+  readonly type: 'pending' | 'succeeded' | 'failing' | 'failed';
+  /** Why it failed, or what hinders it; may be empty. */
+  readonly reason: string;
+}

@@ -1,0 +1,37 @@
+import { call } from './api.ts';
+import { clockTime, Loaded, Table } from './parts.tsx';
+import { href } from './route.ts';
+import { useAnswer } from './use-answer.ts';
+
+/** The latest actions on a group, or without `group` on a whole subscription. */
+export function ActionLog({ topic, name, group = '' }: { topic: string; name: string; group?: string }) {
+  const request = { topic, name, group, limit: 20 };
+  const answer = useAnswer((signal) => call('ListSubscriptionActions', request, signal), [request], 5_000);
+  return (
+    <>
+      <h2>Latest actions</h2>
+      <Loaded answer={answer}>
+        {({ actions }) => (
+          <Table
+            rows={actions}
+            empty="No actions are recorded."
+            columns={{
+              Time: ({ timeMs }) => <span class="whole">{clockTime(timeMs)}</span>,
+              Action: ({ action }) => action.replace('resolve-', '').replace('-', ' '),
+              Message: (one) =>
+                one.group === '' ? (
+                  '-'
+                ) : (
+                  <a href={href('group', topic, name, one.group)}>
+                    {one.group} #{one.sequence}
+                  </a>
+                ),
+              Who: ({ who }) => who || '-',
+              Why: ({ why }) => <span class="long">{why.split('\n')[0] || '-'}</span>,
+            }}
+          />
+        )}
+      </Loaded>
+    </>
+  );
+}

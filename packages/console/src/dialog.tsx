@@ -1,0 +1,101 @@
+import { signal } from '@preact/signals';
+import type { ComponentChildren } from 'preact';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import type { CallError } from './api.ts';
+import { caller, refresh } from './live.ts';
+import { onFields, sentence } from './parts.tsx';
+import { changes } from './use-answer.ts';
+
+const TOAST_MILLISECONDS = 6_000;
+
+/** Asks before something is changed. Live data does not change it, so it does what it shows. */
+interface Question {
+  readonly title: string;
+  readonly body: ComponentChildren;
+  readonly button: string;
+  readonly isDangerous?: boolean;
+  /** Resolves with a sentence that says what was done. */
+  readonly act: (field: (name: string) => string) => Promise<string>;
+}
+
+export const question = signal<Question | null>(null);
+export const toast = signal('');
+let toastTimer = 0;
+
+/** Says what was done, and loads everything again. */
+export function announce(text: string): void {
+  toast.value = text;
+  clearTimeout(toastTimer);
+  toastTimer = window.setTimeout(() => {
+    toast.value = '';
+  }, TOAST_MILLISECONDS);
+  changes.value++;
+  refresh();
+}
+
+export const failureText = ({ message, outcome }: CallError): string =>
+  `${sentence(message)}. ${outcome === 'unknown' ? 'It may have been done all the same: check before you repeat it.' : 'Nothing was changed.'}`;
+
+/** A secured cluster knows who calls. Otherwise the browser remembers a name. */
+export const who = (): string => caller.value.name || localStorage.getItem('who') || 'console';
+
+/** The fields that the action log stores. */
+export const ActorFields = () => (
+  <div class="row">
+    <label class="wide">
+      Why (optional, for the log)
+      <input name="why" maxLength={200} />
+    </label>
+    {caller.value.name === '' && (
+      <label>
+        Your name
+        <input
+          maxLength={60}
+          defaultValue={localStorage.getItem('who') ?? ''}
+          onInput={({ currentTarget }) => localStorage.setItem('who', currentTarget.value)}
+        />
+      </label>
+    )}
+  </div>
+);
+
+export function Dialog({ title, body, button, isDangerous, act }: Question) {
+  const dialog = useRef<HTMLDialogElement>(null);
+  const [state, setState] = useState({ isBusy: false, error: '' });
+  useLayoutEffect(() => dialog.current?.showModal(), []);
+  const submit = onFields(async (field) => {
+    setState({ isBusy: true, error: '' });
+    try {
+      announce(await act(field));
+      dialog.current?.close();
+    } catch (error) {
+      const text = failureText(error as CallError);
+      if (dialog.current?.open) setState({ isBusy: false, error: text });
+      else announce(text);
+    }
+  });
+  const forget = (): void => {
+    question.value = null;
+  };
+  return (
+    <dialog ref={dialog} onClose={forget} aria-labelledby="question">
+      <form onSubmit={submit}>
+        <h2 id="question">{title}</h2>
+        {body}
+        {state.error && (
+          <p class="notice bad" role="alert">
+            {state.error}
+          </p>
+        )}
+        <div class="row end">
+          <button type="button" onClick={() => dialog.current?.close()}>
+            Close
+          </button>
+          <button type="submit" class={isDangerous ? 'danger' : 'primary'} disabled={state.isBusy}>
+            {button}
+          </button>
+        </div>
+      </form>
+    </dialog>
+  );
+}

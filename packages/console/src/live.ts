@@ -1,0 +1,75 @@
+/** The one stream that keeps all screens up to date. */
+import { batch, signal } from '@preact/signals';
+import type { DescribeCallerResponse, Overview } from '@seriatim/protocol';
+import { allows, type Right } from '@seriatim/protocol/grants';
+import { about } from '@seriatim/protocol/words';
+import { type CallError, call, stream, token } from './api.ts';
+
+const RETRY_MILLISECONDS = 1_000;
+/** A node that sends nothing for this long counts as lost. */
+const SILENCE_MILLISECONDS = 8_000;
+/** Overviews that charts can show. */
+const HISTORY_MAX = 300;
+
+export const overview = signal<Overview | null>(null);
+export const caller = signal<DescribeCallerResponse>({ name: '', grants: [] });
+/** Why the stream has broken; null while it works. */
+export const failure = signal<CallError | null>(null);
+/** The oldest first. */
+export const history: Pick<Overview, 'timeMs' | 'subscriptions'>[] = [];
+
+export const may = (right: Right, topic: string): boolean =>
+  allows(caller.value.grants, { rights: [right], topic });
+
+/** Uses the node's clock, because the browser's may be wrong. */
+export function ago(time: number): string {
+  const elapsed = (overview.value?.timeMs ?? 0) - time;
+  return elapsed < 2_000 ? 'just now' : `${about(elapsed)} ago`;
+}
+
+let watching = new AbortController();
+
+/** Opens the stream again, which brings a new overview at once. */
+export function refresh(): void {
+  watching.abort();
+  watching = new AbortController();
+  // A browser has only six connections to a node, so hidden tabs give theirs back.
+  if (!document.hidden) void watch(watching);
+}
+
+export function signIn(text: string): void {
+  batch(() => {
+    token.value = text.trim();
+    overview.value = null;
+    failure.value = null;
+  });
+  refresh();
+}
+
+async function watch(own: AbortController): Promise<void> {
+  const giveUpLater = () => setTimeout(() => own.abort(), SILENCE_MILLISECONDS);
+  let timer = giveUpLater();
+  try {
+    caller.value = await call('DescribeCaller', {}, own.signal);
+    for await (const { overview: next } of stream('WatchOverview', {}, own.signal)) {
+      clearTimeout(timer);
+      timer = giveUpLater();
+      if (next !== null && own === watching) show(next);
+    }
+  } catch (error) {
+    if (own === watching) failure.value = error as CallError;
+  }
+  clearTimeout(timer);
+  if (failure.value?.code !== 'UNAUTHENTICATED')
+    setTimeout(() => own === watching && refresh(), RETRY_MILLISECONDS);
+}
+
+function show(next: Overview): void {
+  const { timeMs, subscriptions } = next;
+  if (timeMs > (history.at(-1)?.timeMs ?? 0) && history.push({ timeMs, subscriptions }) > HISTORY_MAX)
+    history.shift();
+  batch(() => {
+    overview.value = next;
+    failure.value = null;
+  });
+}

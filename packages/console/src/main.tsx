@@ -1,0 +1,126 @@
+/** The frame around all screens. */
+import type { Overview } from '@seriatim/protocol';
+import { render } from 'preact';
+import { token } from './api.ts';
+import { ClusterScreen } from './cluster-screen.tsx';
+import { Dialog, question, toast } from './dialog.tsx';
+import { GroupScreen } from './group-screen.tsx';
+import { caller, failure, overview, refresh, signIn } from './live.ts';
+import { ParkedScreen } from './parked-screen.tsx';
+import { clockTime, onFields, sentence } from './parts.tsx';
+import { href, route } from './route.ts';
+import { SubscriptionScreen, SubscriptionsScreen } from './subscription-screens.tsx';
+import { TopicScreen, TopicsScreen } from './topic-screens.tsx';
+
+const TABS = ['parked', 'group', 'subscriptions', 'cluster', 'topics'];
+
+function App() {
+  const [shown, broken] = [overview.value, failure.value];
+  const current = TABS.find((tab) => tab === route.value[0]) ?? 'parked';
+  if (broken?.code === 'UNAUTHENTICATED') return <SignIn reason={token.value && broken.message} />;
+  return (
+    <>
+      <header>
+        <strong>Seriatim</strong>
+        <nav>
+          {TABS.map((tab) => (
+            <a href={href(tab)} aria-current={tab === current && 'page'}>
+              {sentence(tab)}
+            </a>
+          ))}
+        </nav>
+        <span class={broken ? 'badge bad' : 'badge good'}>
+          {broken ? 'not live' : shown ? `live from node ${shown.node}` : 'connecting'}
+        </span>
+        {token.value && (
+          <button type="button" onClick={() => signIn('')}>
+            Sign out {caller.value.name}
+          </button>
+        )}
+      </header>
+      <main tabIndex={-1}>
+        {broken && <Broken reason={broken.message} last={shown} />}
+        {shown && <Screen key={route.value.join('/')} overview={shown} />}
+      </main>
+      {question.value && <Dialog {...question.value} />}
+      <output>{toast.value || null}</output>
+    </>
+  );
+}
+
+function Screen(props: { overview: Overview }) {
+  const [tab, topic = '', name = '', group = ''] = route.value;
+  switch (tab) {
+    case 'group':
+      return <GroupScreen {...props} topic={topic} name={name} group={group} />;
+    case 'subscriptions':
+      return topic === '' ? (
+        <SubscriptionsScreen {...props} />
+      ) : (
+        <SubscriptionScreen {...props} topic={topic} name={name} />
+      );
+    case 'cluster':
+      return <ClusterScreen {...props} />;
+    case 'topics':
+      return topic === '' ? <TopicsScreen {...props} /> : <TopicScreen topic={topic} group={name} />;
+    default:
+      return <ParkedScreen {...props} />;
+  }
+}
+
+function Broken({ reason, last }: { reason: string; last: Overview | null }) {
+  // Where nodes listen says how to reach them only if it does so for this node.
+  const isDirect = last?.nodes.some(
+    ({ httpAddress }) => httpAddress === location.host.replace('localhost', '127.0.0.1'),
+  );
+  const own = last?.nodes.find(({ id }) => id === last.node)?.httpAddress;
+  const others = isDirect
+    ? last?.nodes.filter(({ answers, httpAddress }) => answers && httpAddress !== own)
+    : [];
+  return (
+    <p class="notice bad" role="alert">
+      <strong>{sentence(reason)}.</strong> Trying again.
+      {last &&
+        ` What you see is from ${clockTime(last.timeMs)}. Repairs don't need this page. Every other node has this console too.`}
+      {others?.map(({ id, httpAddress }) => (
+        <>
+          {' '}
+          <a class="whole" href={`//${httpAddress}/${location.hash}`}>
+            Open node {id}
+          </a>
+        </>
+      ))}
+    </p>
+  );
+}
+
+const SignIn = ({ reason }: { reason: string }) => (
+  <main class="narrow">
+    <form class="card" onSubmit={onFields((field) => signIn(field('token')))}>
+      <h1>Seriatim</h1>
+      <p>
+        This cluster needs a token. The right <code>resolve</code> is enough to repair parked groups.
+      </p>
+      {reason && (
+        <p class="notice bad" role="alert">
+          {sentence(reason)}.
+        </p>
+      )}
+      <label>
+        Token
+        <input name="token" type="password" required pattern="\s*[!-~]+\s*" />
+      </label>
+      <button type="submit" class="primary">
+        Sign in
+      </button>
+    </form>
+  </main>
+);
+
+document.addEventListener('visibilitychange', refresh);
+addEventListener('hashchange', () => {
+  document.querySelector('main')?.focus();
+  scrollTo(0, 0);
+});
+refresh();
+render(<App />, document.getElementById('app') as HTMLElement);

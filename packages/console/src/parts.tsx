@@ -1,0 +1,123 @@
+/** Small parts that several screens share. */
+import type { ExplainGroupResponse, Finding } from '@seriatim/protocol';
+import type { ComponentChildren } from 'preact';
+import type { Json } from './api.ts';
+import { decoded, indented } from './bytes.ts';
+import type { Answer } from './use-answer.ts';
+
+/** By the number of a GroupState. */
+export const GROUP_STATES = [
+  'all settled',
+  'ready',
+  'leased',
+  'waits for a retry',
+  'parked',
+  'paused',
+  'goes to the dead-letter topic',
+  'waits for its consumer',
+  'moving',
+];
+
+export const number = (value: number): string => value.toLocaleString('en');
+export const sentence = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
+/** A time in the browser's zone, as `2026-01-31 12:00:00`. */
+export const clockTime = (time: number): string => new Date(time).toLocaleString('sv');
+/** ExplainGroup gives only the first 1,024 bytes of a value. */
+export const isCut = (headValue: string): boolean => atob(headValue).length >= 1_024;
+
+/** Reads the fields of a form, in place of sending it. */
+export const onFields =
+  (take: (field: (name: string) => string) => void) =>
+  (event: Event): void => {
+    event.preventDefault();
+    const fields = new FormData(event.currentTarget as HTMLFormElement);
+    take((name) => String(fields.get(name) ?? ''));
+  };
+
+export function Loaded<Value>({
+  answer: { value, error },
+  children,
+}: {
+  answer: Answer<Value>;
+  children: (value: Value) => ComponentChildren;
+}) {
+  if (error !== undefined) return <p class="notice warning">{sentence(error.message)}.</p>;
+  return value === undefined ? <p class="muted">Loading …</p> : children(value);
+}
+
+interface TableProps<Row> {
+  readonly rows: readonly Row[];
+  readonly columns: Readonly<Record<string, (row: Row) => ComponentChildren>>;
+  readonly empty: string;
+}
+
+/** Columns of numbers are aligned to the right. On a phone, each row becomes a block. */
+export function Table<Row>({ rows, columns, empty }: TableProps<Row>) {
+  const names = Object.keys(columns);
+  const cells = rows.map((row) => Object.values(columns).map((cell) => cell(row)));
+  const classOf = (at: number) => (typeof cells[0]?.[at] === 'number' ? 'number' : undefined);
+  if (rows.length === 0) return <p class="card muted">{empty}</p>;
+  return (
+    <table class="card">
+      <thead>
+        <tr>
+          {names.map((name, at) => (
+            <th class={classOf(at)}>{name}</th>
+          ))}
+        </tr>
+      </thead>
+      <tbody>
+        {cells.map((row) => (
+          <tr>
+            {row.map((cell, at) => (
+              <td class={classOf(at)} data-name={names[at]}>
+                {typeof cell === 'number' ? number(cell) : cell}
+              </td>
+            ))}
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  );
+}
+
+export const Facts = ({ facts }: { facts: Readonly<Record<string, string | number>> }) => (
+  <dl class="facts">
+    {Object.entries(facts).map(([name, value]) => (
+      <div>
+        <dt>{name}</dt>
+        <dd>{typeof value === 'number' ? number(value) : value}</dd>
+      </div>
+    ))}
+  </dl>
+);
+
+/** A failed message beside its error. */
+export const Failure = ({ of: { why, headValue, settledSequence } }: { of: Json<ExplainGroupResponse> }) => (
+  <div class="pair">
+    <figure>
+      <figcaption>Error</figcaption>
+      <pre>{why || '(no reason given)'}</pre>
+    </figure>
+    <figure>
+      <figcaption>
+        Failed message: number {number(settledSequence + 1)} of its group
+        {isCut(headValue) && ', first 1,024 bytes'}
+      </figcaption>
+      <pre>{indented(decoded(headValue, isCut(headValue))) || '(empty, or not stored any more)'}</pre>
+    </figure>
+  </div>
+);
+
+export const FindingNotice = ({ critical, problem, advice, runbook }: Finding) => (
+  <p class={critical ? 'notice bad' : 'notice warning'}>
+    <strong>
+      {critical && 'Critical: '}
+      {problem}
+    </strong>{' '}
+    {advice.split(/(npx .*)/).map((part, at) => (at === 1 ? <code>{part}</code> : part))}{' '}
+    <a class="whole" href={`runbooks#${runbook}`} target="_blank" rel="noreferrer">
+      Runbook {runbook}
+    </a>
+  </p>
+);

@@ -1,0 +1,69 @@
+import type { RepairInfo } from '@seriatim/protocol';
+import { count } from '@seriatim/protocol/words';
+import { call } from './api.ts';
+import { announce, failureText, who } from './dialog.tsx';
+import { ago, may } from './live.ts';
+import { number } from './parts.tsx';
+import { RESOLUTIONS } from './resolutions.tsx';
+
+export const isOpen = ({ state }: RepairInfo): boolean => state === 'running' || state === 'paused';
+
+/** A repair's progress, and its buttons. */
+export function RepairCard({ repair, hasTitle = false }: { repair: RepairInfo; hasTitle?: boolean }) {
+  const { id, topic, state, groups, succeeded, failed, pending, note } = repair;
+  const control = (next: string) => () =>
+    call('ControlRepair', { topic, id, state: next, who: who() })
+      .then(() => `Repair ${id} is ${next}.`, failureText)
+      .then(announce);
+  const tone =
+    state === 'stopped'
+      ? 'bad'
+      : failed > 0 || state === 'paused' || state === 'cancelled'
+        ? 'warning'
+        : state === 'done'
+          ? 'good'
+          : '';
+  const untouched = groups - succeeded - failed - pending;
+  const figures = [
+    `${number(succeeded)} of ${count(groups, 'group')} succeeded`,
+    failed > 0 && `${number(failed)} failed again`,
+    pending > 0 && `${number(pending)} ${isOpen(repair) ? 'in progress' : 'without a result'}`,
+    !isOpen(repair) && untouched > 0 && `${number(untouched)} not touched`,
+  ];
+  return (
+    <section class={`repair ${tone}`} aria-label={`Repair ${id}`}>
+      {hasTitle && (
+        <h3>
+          {repair.text}{' '}
+          <span class="muted">
+            in {topic} / {repair.subscription}
+          </span>
+        </h3>
+      )}
+      <div class="row middle">
+        <span class={`badge ${tone}`}>
+          {state === 'running' && succeeded < repair.trial ? 'trial' : state}
+        </span>
+        <strong class="wide">{figures.filter(Boolean).join(', ')}</strong>
+        {isOpen(repair) && may('resolve', topic) && (
+          <>
+            <button type="button" onClick={control(state === 'paused' ? 'running' : 'paused')}>
+              {state === 'paused' ? 'Continue' : 'Pause'}
+            </button>
+            <button type="button" title="The remaining groups stay parked." onClick={control('cancelled')}>
+              Cancel repair
+            </button>
+          </>
+        )}
+      </div>
+      {isOpen(repair) && <progress max={groups} value={succeeded + failed} aria-label="Progress" />}
+      {note && <p>{note}</p>}
+      <p class="muted">
+        Repair {id}: {RESOLUTIONS[repair.resolution - 1]?.verb.toLowerCase()} at{' '}
+        {number(repair.groupsPerSecond)} per second. Started {ago(repair.startedMs)}
+        {repair.who && ` by ${repair.who}`}
+        {repair.why && `: ${repair.why}`}
+      </p>
+    </section>
+  );
+}

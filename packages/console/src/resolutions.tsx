@@ -1,0 +1,173 @@
+/** The four ways in which parked groups continue: for one group, and for all of a cause. */
+import type { Cause, ExplainGroupResponse } from '@seriatim/protocol';
+import { count } from '@seriatim/protocol/words';
+import { call, type Json } from './api.ts';
+import { textOf, toBase64 } from './bytes.ts';
+import { ActorFields, question, who } from './dialog.tsx';
+import { may } from './live.ts';
+import { isCut } from './parts.tsx';
+
+const GROUPS_MAX = 10_000;
+
+/** With their numbers as a GroupResolution. */
+export const RESOLUTIONS = [
+  {
+    number: 1,
+    verb: 'Retry',
+    effect:
+      'Delivers the failed message again, then the later ones in order. Nothing is left out. Fix the cause first.',
+  },
+  {
+    number: 2,
+    verb: 'Skip',
+    effect:
+      'Leaves the failed message out, so this subscription never handles it. The later ones follow in order.',
+  },
+  {
+    number: 3,
+    verb: 'Replace',
+    effect:
+      'Delivers this value, without key and headers, in place of the failed message. Other subscriptions keep the original.',
+  },
+  {
+    number: 4,
+    verb: 'Discard',
+    effect:
+      'Leaves out the failed message and all that wait behind it. This subscription never handles them.',
+  },
+] as const;
+type Resolution = (typeof RESOLUTIONS)[number];
+
+export function ResolveButtons({
+  topic,
+  retry,
+  ask,
+}: {
+  topic: string;
+  retry: string;
+  ask: (resolution: Resolution) => void;
+}) {
+  if (!may('resolve', topic)) return <p class="muted">To repair this, you need the grant resolve:{topic}.</p>;
+  return (
+    <div class="row">
+      {RESOLUTIONS.map((one) => (
+        <button
+          type="button"
+          class={one.verb === 'Retry' ? 'primary' : ''}
+          title={one.effect}
+          onClick={() => ask(one)}
+        >
+          {one.verb === 'Retry' ? retry : one.verb} …
+        </button>
+      ))}
+    </div>
+  );
+}
+
+export function askForCause(
+  cause: Pick<Cause, 'id' | 'topic' | 'subscription' | 'text' | 'groups' | 'waiting'>,
+  resolution: Resolution,
+): void {
+  const { verb, effect } = resolution;
+  const groupsMax = Math.min(cause.groups, GROUPS_MAX);
+  // Discarding can't fail, so a trial would only look safe.
+  const hasTrial = groupsMax > 1 && verb !== 'Discard';
+  question.value = {
+    title: `${verb} ${verb === 'Retry' ? '' : 'in '}${count(groupsMax, 'group')}`,
+    button: 'Start repair',
+    isDangerous: verb !== 'Retry',
+    body: (
+      <>
+        <p class="muted">
+          Subscription {cause.topic} / {cause.subscription}
+        </p>
+        <pre>{cause.text}</pre>
+        <p>{effect}</p>
+        {cause.groups > groupsMax && (
+          <p class="notice warning">
+            One repair takes the oldest 10,000 groups. Start another one for the rest.
+          </p>
+        )}
+        {verb === 'Replace' && <ValueField label="New value, the same for all groups" text="" />}
+        <ActorFields />
+        <div class="row" hidden={!hasTrial}>
+          <label>
+            Groups in the trial
+            <input name="trial" type="number" required min={0} max={100} defaultValue="1" />
+          </label>
+          <label>
+            Then groups per second
+            <input name="rate" type="number" required min={1} max={1_000} defaultValue="50" />
+          </label>
+        </div>
+        {hasTrial && (
+          <p class="muted">
+            The others follow only if the trial succeeds. The repair stops if many are parked again. It goes
+            on if you close this page.
+          </p>
+        )}
+        {verb === 'Discard' && <Consent messages={cause.waiting} />}
+      </>
+    ),
+    act: async (field) => {
+      const pace = { trial: Number(field('trial')), groupsPerSecond: Number(field('rate')), groupsMax };
+      const place = { topic: cause.topic, name: cause.subscription, cause: cause.id };
+      const { repair } = await call('StartRepair', { ...place, ...pace, ...requestOf(resolution, field) });
+      return `Repair ${repair?.id} has started.`;
+    },
+  };
+}
+
+export function askForGroup(
+  place: { topic: string; name: string },
+  found: Json<ExplainGroupResponse>,
+  resolution: Resolution,
+): void {
+  const { group, headValue, settledSequence, lastSequence } = found;
+  const { verb, effect } = resolution;
+  question.value = {
+    title: `${verb} in group ${group}`,
+    button: verb,
+    isDangerous: verb !== 'Retry',
+    body: (
+      <>
+        <p>{effect}</p>
+        {verb === 'Replace' && (
+          <ValueField label="New value" text={isCut(headValue) ? '' : (textOf(headValue) ?? '')} />
+        )}
+        <ActorFields />
+        {verb === 'Discard' && <Consent messages={lastSequence - settledSequence} />}
+      </>
+    ),
+    act: async (field) => {
+      const done = await call('ResolveGroup', {
+        ...place,
+        group,
+        headSequence: settledSequence + 1,
+        ...requestOf(resolution, field),
+      });
+      return `The group continues: ${count(done.waitingMessages, 'message')} to deliver, ${done.settledMessages} left out.`;
+    },
+  };
+}
+
+const requestOf = ({ number, verb }: Resolution, field: (name: string) => string) => ({
+  resolution: number,
+  replacement: verb === 'Replace' ? { value: toBase64(field('value')) } : null,
+  who: who(),
+  why: field('why'),
+});
+
+const ValueField = ({ label, text }: { label: string; text: string }) => (
+  <label>
+    {label}
+    <textarea name="value" required rows={5} spellcheck={false} defaultValue={text} />
+  </label>
+);
+
+const Consent = ({ messages }: { messages: number }) => (
+  <label class="check">
+    <input type="checkbox" required /> Yes, leave out {count(messages, 'message')}, and any that arrive until
+    then.
+  </label>
+);

@@ -1,0 +1,297 @@
+import { AccessAdmin, OrderedProducer, SubscriptionAdmin } from '@seriatim/client';
+import type { Browser, Locator, Page } from 'playwright-core';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
+import { pause } from '../../scripts/lib/node-process.mjs';
+import { callHttp } from '../security/probe.ts';
+import { seriatim } from '../support/command.ts';
+import { ProcessCluster } from '../support/process-cluster.ts';
+import { TestSecurity } from '../support/test-security.ts';
+import { hasBrowser, openBrowser } from './browser.ts';
+import { faultOf, Incident } from './incident.ts';
+
+const SOON = { timeout: 30_000 };
+const HOSTILE = `"'></pre></script><img src=x onerror=alert(1)><script>alert(2)</script>/../%zz#javascript:alert(3)`;
+
+describe.runIf(hasBrowser())('the console', () => {
+  let nodes: ProcessCluster;
+  let browser: Browser;
+  let page: Page;
+  let incident: Incident;
+  const faults: string[] = [];
+
+  beforeAll(async () => {
+    nodes = await ProcessCluster.start();
+    incident = await Incident.start(nodes, 'orders', 100);
+    browser = await openBrowser();
+  });
+  beforeEach(async () => {
+    page = await browser.newPage({ ignoreHTTPSErrors: true, timezoneId: 'UTC' });
+    page.on('pageerror', (error) => faults.push(String(error)));
+    page.on('dialog', (dialog) => faults.push(dialog.message()));
+    page.on('console', (line) => /Security Policy|Trusted/.test(line.text()) && faults.push(line.text()));
+  });
+  afterEach(async () => {
+    await page.close();
+    expect(faults.splice(0)).toEqual([]);
+  });
+  afterAll(async () => {
+    await browser?.close();
+    await incident?.close();
+    await nodes?.destroy();
+  });
+
+  const open = (screen = '') => page.goto(`http://127.0.0.1:${nodes.ports[0]?.http}/#${screen}`);
+  const shows = (text: string, within: Page | Locator = page) => within.getByText(text).first().waitFor();
+  const press = (name: string, within: Page | Locator = page) => within.getByRole('button', { name }).click();
+  const follow = (name: string) => page.getByRole('link', { name, exact: true }).first().click();
+  const card = (name: string) => page.getByRole('article', { name });
+  const dialog = () => page.getByRole('dialog');
+  const handled = (of: Incident, order: number) =>
+    expect.poll(() => of.handled.get(`order-${order}`)?.join(' '), SOON);
+
+  test('is one file of at most 60 kB', async () => {
+    const response = await open();
+    expect(response?.headers()['content-security-policy']).toMatch(
+      /^default-src 'none'.*script-src 'sha256-[^ ]+';/,
+    );
+    expect((await response?.request().sizes())?.responseBodySize).toBeLessThanOrEqual(60_000);
+  });
+
+  test('shows parked groups by cause, each with a message beside its error', async () => {
+    await open();
+    await shows('100 parked groups, 3 causes');
+    for (const text of ['Retry 60 groups', '"event": "paid"', 'at charge (/app/billing.js'])
+      await shows(text, card('customer'));
+  });
+
+  test('stops after a trial that fails, and repairs with two clicks once the cause is fixed', async () => {
+    await open();
+    await press('Retry 60 groups');
+    await press('Start repair');
+    await shows('1 failed again, 59 not touched');
+    await shows('In the trial, group');
+    incident.isFixed = (order) => faultOf(order) === 'customer';
+    await press('Retry 60 groups');
+    await press('Start repair');
+    await shows('60 of 60 groups succeeded');
+    await shows('40 parked groups, 2 causes');
+    await handled(incident, 0).toBe('created paid packed shipped');
+  });
+
+  test.each([
+    ['Retry', 6, 'created paid packed shipped'],
+    ['Skip', 7, 'created packed shipped'],
+    ['Replace', 8, 'created bezählt packed shipped'],
+    ['Discard', 9, 'created'],
+  ])('finds one group and resolves it: %s', async (verb, order, events) => {
+    incident.isFixed = () => true;
+    await open('group');
+    await page.getByLabel('name of the group').fill(`order-${order}`);
+    await press('Find');
+    await expect
+      .poll(() => page.getByRole('listitem').allTextContents(), SOON)
+      .toEqual(['settled #1', 'parked #2', 'waiting #3 to #4']);
+    await press(verb);
+    if (verb === 'Replace') await page.getByLabel('New value').fill('{"event":"bezählt"}');
+    if (verb === 'Discard') await page.getByLabel('leave out 3 messages').check();
+    await page.getByLabel('Why').fill('ticket 7');
+    await page.getByLabel('Your name').fill('ann');
+    await press(verb, dialog());
+    await shows('all settled');
+    await page.getByRole('row', { name: `${verb} order-${order} #2 ann ticket 7` }).waitFor();
+    await handled(incident, order).toBe(events);
+  });
+
+  test('rewinds a group with the keyboard alone', async () => {
+    await open('group/orders/billing/order-1');
+    await shows('Rewind');
+    for (
+      let tabs = 0;
+      tabs < 20 && (await page.locator(':focus').allTextContents())[0] !== 'Rewind …';
+      tabs++
+    )
+      await page.keyboard.press('Tab');
+    await page.keyboard.press('Enter');
+    await dialog().waitFor();
+    for (const key of ['ArrowDown', 'Enter']) await page.keyboard.press(key);
+    await handled(incident, 1).toBe('created paid packed shipped packed shipped');
+  });
+
+  test('pauses, continues and cancels a repair', async () => {
+    const done = (): number => [...incident.handled.values()].flat().length;
+    await open();
+    await press('Retry 27 groups');
+    await page.getByLabel('per second').fill('1');
+    await press('Start repair');
+    await press('Pause');
+    await shows('Continue');
+    await pause(1_500);
+    const before = done();
+    await pause(2_500);
+    expect(done()).toBe(before);
+    await press('Continue');
+    await expect.poll(done, SOON).toBeGreaterThan(before);
+    await press('Cancel repair');
+    await shows('not touched', card('payment'));
+  });
+
+  test('skips, replaces and discards in all groups of a cause', async () => {
+    const other = await Incident.start(nodes, 'refunds', 20);
+    onTestFinished(() => other.close());
+    await open();
+    for (const [cause, verb, groups] of [
+      ['customer', 'Skip', 12],
+      ['payment', 'Replace', 6],
+      ['amount', 'Discard', 2],
+    ] as const) {
+      await press(verb, card(cause).filter({ hasText: 'refunds' }));
+      if (verb === 'Replace') await page.getByLabel('New value').fill('{"event":"free"}');
+      if (verb === 'Discard') await page.getByLabel('leave out 6 messages').check();
+      await press('Start repair');
+      await shows(`${groups} of ${groups} groups succeeded`);
+    }
+    const events = {
+      customer: 'created packed shipped',
+      payment: 'created free packed shipped',
+      amount: 'created',
+    };
+    for (let order = 0; order < 20; order++) await handled(other, order).toBe(events[faultOf(order)]);
+  });
+
+  test('shows a subscription with its consumers, slowest groups and charts', async () => {
+    await open('subscriptions');
+    await page.getByLabel('Filter').fill('orders');
+    await page.getByText('refunds').waitFor({ state: 'detached' });
+    await follow('orders / billing');
+    await shows('Consumers: billing-1');
+    await page
+      .getByRole('row', { name: /order-\d+ parked 3/ })
+      .first()
+      .waitFor();
+    await expect.poll(() => page.locator('canvas').count(), SOON).toBe(2);
+    await page
+      .getByRole('definition')
+      .filter({ hasText: /^\d+ (s|minutes?)$/ })
+      .waitFor();
+    await press('Retry');
+    await press('Start repair');
+    await follow('Parked');
+    await page.getByRole('heading', { name: '0 parked groups', exact: true }).waitFor();
+  });
+
+  test('sends a message, and finds messages by group, offset and time', async () => {
+    await nodes.admin.createTopic({ name: 'notes', partitions: 1 });
+    const producer = new OrderedProducer({ cluster: nodes.cluster });
+    await producer.send(
+      'notes',
+      Array.from({ length: 30 }, (_, at) => ({ group: 'a', value: `note ${at}` })),
+    );
+    await pause(1_100);
+    const time = new Date().toISOString().slice(0, 19).replace(/:00$/, '');
+    const first = () => expect.poll(() => page.locator('summary').first().textContent(), SOON);
+    await open('topics');
+    await follow('notes');
+    await first().toBe('note 5');
+    await shows('in sync');
+    await press('Send a message');
+    await dialog().getByLabel('Group').fill('a');
+    await dialog().getByLabel('Value').fill('{"id":12345678901234567890}');
+    await press('Send', dialog());
+    await first().toBe('note 0');
+    await press('Next 25');
+    await first().toBe('note 25');
+    for (const [type, value, found] of [
+      ['offset', '7', 'note 7'],
+      ['time', time, '"id"'],
+    ] as const) {
+      await page.getByLabel('Which').selectOption(type);
+      await page.locator(`[name=${type}]`).fill(value);
+      await press('Show');
+      await first().toContain(found);
+    }
+    await page.locator('summary').click();
+    await shows('"id": 12345678901234567890');
+  });
+
+  test('shows hostile names, values and reasons as text, also on a phone', async () => {
+    await new SubscriptionAdmin(nodes).create({ topic: 'notes', name: 'x', start: 'latest' });
+    const consumer = nodes.cluster.consumer({ topic: 'notes', subscription: 'x' });
+    void consumer.run((message) => void message.reject(HOSTILE));
+    onTestFinished(() => consumer.close());
+    await new OrderedProducer({ cluster: nodes.cluster }).send('notes', {
+      group: HOSTILE,
+      key: HOSTILE,
+      value: HOSTILE,
+    });
+    await page.setViewportSize({ width: 360, height: 700 });
+    await open();
+    await press('Retry 1 group');
+    await page.getByLabel('Why').fill(HOSTILE);
+    await press('Start repair');
+    for (const [step, text] of [
+      [async () => {}, `failed again: ${HOSTILE}`],
+      [() => follow(HOSTILE), `${HOSTILE} #1`],
+      [() => follow('Read its messages').then(() => page.locator('summary').click()), `(key): ${HOSTILE}`],
+      [() => open('subscriptions/notes/x'), `${HOSTILE} #1`],
+      [() => open(`subscriptions/${encodeURIComponent(HOSTILE)}`), `no subscription ${HOSTILE}`],
+    ] as const) {
+      await step();
+      await shows(text);
+      expect(await page.locator('#app :is(img, script, [onerror], [href^=javascript])').count()).toBe(0);
+      expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(360);
+    }
+    await expect(page.evaluate('document.body.innerHTML = "<img>"')).rejects.toThrow('TrustedHTML');
+    await expect.poll(() => faults.length, SOON).toBe(1);
+    faults.pop();
+  });
+
+  test('leads to another node when its own dies, and shows what the doctor says', async () => {
+    await open('cluster');
+    await shows('live from node 1');
+    await nodes.kill(nodes.node(1));
+    await follow('Open node 2');
+    const problem = `Node 1 (${nodes.endpoints[0]}) does not answer.`;
+    await shows(problem);
+    expect(await seriatim(nodes.endpoints, 'doctor')).toMatchObject({
+      code: 1,
+      stdout: expect.stringContaining(problem),
+    });
+    const [runbook] = await Promise.all([page.waitForEvent('popup'), follow('Runbook 1')]);
+    expect(await runbook.locator(':target').textContent()).toBe('1. A node is dead');
+  });
+
+  test('asks for a token on a secured cluster, where the right to resolve is enough', async () => {
+    const security = await TestSecurity.create();
+    onTestFinished(() => security.destroy());
+    const secured = await ProcessCluster.start({ security });
+    onTestFinished(() => secured.destroy());
+    await (await Incident.start(secured, 'secrets', 10)).close();
+    const own = await Incident.start(secured, 'orders', 10);
+    onTestFinished(() => own.close());
+    own.isFixed = () => true;
+    const access = new AccessAdmin(secured);
+    await page.goto(`https://127.0.0.1:${secured.ports[0]?.http}/`);
+    const valid = await access.createToken({ name: 'ann', allow: ['resolve:orders'] });
+    for (const [token, text] of [
+      ['wrong', 'The token is not known'],
+      [valid, '10 parked groups'],
+    ] as const) {
+      await page.getByLabel('Token').fill(token);
+      await press('Sign in');
+      await shows(text);
+    }
+    await press('Retry 6 groups');
+    await press('Start repair');
+    await shows('6 of 6 groups succeeded');
+    await shows('by ann');
+    const { text } = await callHttp(
+      secured.ports[0]?.http ?? 0,
+      { token: valid, tls: security.tls },
+      '/api/GetOverview',
+      {},
+    );
+    expect([text.includes('orders'), text.includes('secrets')]).toEqual([true, false]);
+    await access.revoke('ann');
+    await shows('The token was revoked');
+  });
+});
