@@ -11,6 +11,7 @@ const PATH = process.env['CHROMIUM'] ?? '/usr/bin/chromium';
  */
 export function hasBrowser(): boolean {
   if (existsSync(PATH)) return true;
+  if (process.env['CHROMIUM'] !== undefined) throw new Error(`CHROMIUM: ${PATH} does not exist`);
   const env = { ...process.env, DEBIAN_FRONTEND: 'noninteractive' };
   const options = { env, stdio: 'pipe', timeout: INSTALL_MILLISECONDS_MAX } as const;
   try {

@@ -107,7 +107,7 @@ describe.runIf(hasBrowser())('the console', () => {
     await shows('Rewind');
     for (
       let tabs = 0;
-      tabs < 20 && (await page.locator(':focus').allTextContents())[0] !== 'Rewind …';
+      tabs < 20 && (await page.locator(':focus').allTextContents())[0] !== 'Rewind: deliver again …';
       tabs++
     )
       await page.keyboard.press('Tab');
@@ -125,7 +125,7 @@ describe.runIf(hasBrowser())('the console', () => {
     await press('Start repair');
     await press('Pause');
     await shows('Continue');
-    await pause(1_500);
+    await pause(3_000);
     const before = done();
     await pause(2_500);
     expect(done()).toBe(before);
@@ -249,7 +249,7 @@ describe.runIf(hasBrowser())('the console', () => {
     await open('cluster');
     await shows('live from node 1');
     await nodes.kill(nodes.node(1));
-    await follow('Open node 2');
+    await page.getByRole('alert').getByRole('link').first().click();
     const problem = `Node 1 (${nodes.endpoints[0]}) does not answer.`;
     await shows(problem);
     expect(await seriatim(nodes.endpoints, 'doctor')).toMatchObject({

@@ -76,13 +76,14 @@ test('one of three causes is repaired at 200 groups a second while the leader is
   ]);
   expect((await run('group causes orders billing')).stdout).toContain(`${causes[0]?.id}\t1200\t3600`);
   incident.isFixed = (order) => faultOf(order) === 'customer';
+  const leader = await nodes.metaLeader();
   const start = performance.now();
   const repairing = run(
     `group resolve orders billing --cause ${causes[0]?.id} --retry --trial 1 --rate 200/s --why fixed --json`,
   );
   await expect.poll(async () => (await newest())?.succeeded, SOON).toBeGreaterThan(200);
-  await nodes.kill(await nodes.metaLeader());
   expect((await newest())?.state).toBe('running');
+  await nodes.kill(leader);
   const { id, ...repair } = JSON.parse((await repairing).stdout);
   const seconds = (performance.now() - start) / 1_000;
   expect(repair).toMatchObject({ state: 'done', succeeded: 1_200, failed: 0 });

@@ -49,7 +49,8 @@ try {
     await page.goto(`${address}#${screen}`);
     await shoot(screen.replaceAll('/', '-'));
   }
-  await page.getByRole('button', { name: 'Discard' }).click();
+  await page.goto(address);
+  await page.getByRole('button', { name: 'Discard' }).first().click();
   await shoot('dialog');
   await incident.close();
 } finally {

@@ -66,7 +66,9 @@ try {
       counts.handled++;
     }
   });
-  console.log(`Watch it in the console: ${address}\n\n1. Orders flow. Each order is a message group.`);
+  console.log(
+    `Watch it in the console, and leave the repair to the demo: ${address}\n\n1. Orders flow. Each order is a message group.`,
+  );
   await flow('created', ORDERS);
   console.log(`\n2. The payment of ${POISONED} can't be handled. Its group is parked, and the others go on.`);
   await flow('paid', ORDERS - 1);

@@ -88,9 +88,12 @@ export function callHttp(
     agent: false,
   };
   return new Promise((resolve, reject) => {
-    request(options, async (response) =>
-      resolve({ status: response.statusCode ?? 0, text: (await response.toArray()).join('') }),
-    )
+    request(options, async (response) => {
+      // A stream may never end.
+      const chunks =
+        response.headers['content-type'] === 'application/x-ndjson' ? response.take(1) : response;
+      resolve({ status: response.statusCode ?? 0, text: (await chunks.toArray()).join('') });
+    })
       .on('error', reject)
       .end(body && JSON.stringify(body));
   });

@@ -9,28 +9,49 @@ const GROUP_LENGTH_MIN = 3;
 
 /** Stack lines of JavaScript, Java, .NET and Python. */
 const STACK_LINE = /^\s+(?:at |File "|\.\.\. )/;
-/** Quoted values. JavaScript's "(reading 'price')" names a place in the code, so it stays. */
-const QUOTED = /"[^"]*"|(?<!\w|reading |setting )'[^']*'/g;
+/** Parts that say what kind of failure it is, although they have digits or quotes. */
+const KIND = [
+  /\b(?:HTTP|status|code)"?:? ?[1-5]\d\d\b/,
+  /\((?:reading|setting) '[a-z_]+'\)/,
+  /"(?:error|message|reason|detail|title|type|code|status)": ?"[^"]*"/,
+  /"[a-z_]+":/,
+];
+const QUOTED = /"[^"]*"|(?<!\w)'[^']*'/;
 /** Letters and digits, also if punctuation joins them as in `ann@example.com` or `1,024.50`. */
 const WORD = /(?:(?<!\S)-)?[\p{L}\p{N}_]+(?:(?:[-.@+]|(?<=\d)[,:](?=\d))[\p{L}\p{N}_]+)*/gu;
 /** Has a digit, is an address, is hexadecimal, or looks like `cus_NffrFeUf`. */
 const ID = /\p{N}|@|^[a-f]{8,}$|^[a-z]+_(?=[a-z]*[A-Z])[A-Za-z]{8,}$/u;
 
+const PART = new RegExp(
+  `(${KIND.map(({ source }) => source).join('|')})|(${QUOTED.source})|${WORD.source}`,
+  'giu',
+);
+
 /** The reason without stack lines, and with `*` for ids, numbers and the name of the group. */
 export function causeOf(reason: string, group: string): Pick<CauseFigures, 'id' | 'text'> {
-  const isId = (word: string): boolean =>
-    ID.test(word) || (word === group && group.length >= GROUP_LENGTH_MIN);
-  const whole = reason
-    .split('\n')
-    .filter((line) => !STACK_LINE.test(line))
-    .join(' ')
-    .replace(QUOTED, '*')
-    .replace(WORD, (word) => (isId(word) ? '*' : word))
+  const lines = reason.split('\n').filter((line) => !STACK_LINE.test(line));
+  const whole = withoutName(lines.join(' '), group)
+    .replace(PART, (part, kind?: string, quoted?: string) => {
+      // A message within JSON may have ids of its own.
+      if (kind !== undefined) return part.endsWith('"') ? part.replace(WORD, masked) : part;
+      return quoted === undefined ? masked(part) : '*';
+    })
     .replace(/\s+/g, ' ')
     .replace(/\*(?:,? \*)+/g, '*')
     .trim();
   const id = createHash('sha256').update(whole).digest('hex').slice(0, 10);
   return { id, text: whole.slice(0, TEXT_LENGTH_MAX).toWellFormed() || 'no reason given' };
+}
+
+const masked = (word: string): string => (ID.test(word) ? '*' : word);
+
+/** A name with a digit needs no search: its id is masked like any other. */
+function withoutName(text: string, group: string): string {
+  if (group.length < GROUP_LENGTH_MIN || /\d/.test(group)) return text;
+  const isInWord = (at: number): boolean => /[\p{L}\p{N}_@-]/u.test(text.charAt(at));
+  return text.replaceAll(group, (name, at: number) =>
+    isInWord(at - 1) || isInWord(at + name.length) ? name : '*',
+  );
 }
 
 /** Adds the figures of some groups to those of their cause. */

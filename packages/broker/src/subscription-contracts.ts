@@ -174,6 +174,8 @@ export interface PartitionAdministration extends PartitionMoves {
   /** What a pin would do. */
   preview(subscription: SubscriptionId, start: StartPosition, deadline: number): Promise<PositionPreview>;
   lag(subscription: SubscriptionId, topGroups: number, deadline: number): Promise<PartitionLagStatus>;
+  /** Like {@link lag}, but reads fewer records to find the groups. */
+  quickLag(subscription: SubscriptionId, topGroups: number, deadline: number): Promise<PartitionLagStatus>;
   /** Looks the group up by name, without a scan: less than 1 ms here with any number of groups. */
   explain(subscription: SubscriptionId, group: string, deadline: number): Promise<GroupExplanation>;
   /**

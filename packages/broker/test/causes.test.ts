@@ -9,12 +9,14 @@ test.each([
   ['mail to ann@example.com bounced for cus_NffrFeUf', 'mail to * bounced for *'],
   ['items 1, 2, 3 are missing', 'items * are missing'],
   ["can't find \"Ann Lee\" or 'Bob'", "can't find * or *"],
-  ['account alice is locked', 'account * is locked'],
+  ['account user:alice is locked', 'account * is locked'],
   ["TypeError: undefined (reading 'price')\n    at f (/a.js:1:2)", "TypeError: undefined (reading 'price')"],
   ['NullPointerException\n\tat a.B.c(B.java:7)\n\t... 3 more', 'NullPointerException'],
+  ['{"user":"Ann","error":"card 4711 declined"}', '{"user":*,"error":"card * declined"}'],
+  ['HTTP 503 after 404 ms', 'HTTP 503 after * ms'],
   ['', 'no reason given'],
 ])('the cause of %j is %j', (reason, text) => {
-  expect(causeOf(reason, 'alice').text).toBe(text);
+  expect(causeOf(reason, 'user:alice').text).toBe(text);
 });
 
 test('long reasons that differ only at their end have different causes', () => {

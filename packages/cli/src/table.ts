@@ -108,4 +108,7 @@ const readable = (value: string | number): string =>
 
 /** Escapes control characters, because names and reasons come from strangers. */
 const safe = (value: string | number): string =>
-  String(value).replace(/\p{Cc}/gu, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`);
+  String(value).replace(
+    /[\p{Cc}\p{Bidi_Control}]/gu,
+    (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  );

@@ -150,7 +150,7 @@ describe('seriatim subscription', () => {
     expect(json).toMatchObject([
       { subscriptions: [{ name: 's' }, { name: 'second', start: { offset: 9 } }] },
     ]);
-    const described = ['s', 'second'].map((name) => ({ topic: 't', name, topGroups: 10 }));
+    const described = ['s', 'second'].map((name) => ({ topic: 't', name, topGroups: 10, quick: false }));
     expect(requests()).toEqual([{ topic: '' }, ...described, { topic: 't' }]);
   });
 

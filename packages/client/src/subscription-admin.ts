@@ -129,7 +129,7 @@ export class SubscriptionAdmin extends ClusterClient {
     options: CallOptions & { readonly topGroups?: number | undefined } = {},
   ): Promise<SubscriptionDescription> {
     const { topGroups = TOP_GROUPS } = options;
-    const answer = await this.call('DescribeSubscription', { topic, name, topGroups }, options);
+    const answer = await this.call('DescribeSubscription', { topic, name, topGroups, quick: false }, options);
     return {
       subscription: subscriptionOf(present(answer.subscription, name)),
       partitions: answer.partitions,

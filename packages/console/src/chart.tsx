@@ -19,7 +19,7 @@ export function Chart({ times, lines }: { times: number[]; lines: Readonly<Recor
       width: element.clientWidth,
       height: HEIGHT,
       cursor: { show: false },
-      legend: { live: false },
+      legend: { live: false, markers: { fill: (_plot, at) => COLOURS[at - 1] ?? '' } },
       padding: [10, 26, 0, 0],
       scales: {
         x: { range: (_plot, min, max) => [Math.min(min, max - SECONDS_MIN), max] },

@@ -1,5 +1,6 @@
-import type { Overview } from '@seriatim/protocol';
+import type { NodeSummary, Overview } from '@seriatim/protocol';
 import { size } from '@seriatim/protocol/words';
+import { overview } from './live.ts';
 import { FindingNotice, Table } from './parts.tsx';
 
 /** The nodes, and the findings that `seriatim doctor` shows too. */
@@ -18,11 +19,12 @@ export const ClusterScreen = ({ overview: { nodes, findings } }: { overview: Ove
         State: ({ answers }) => (
           <span class={answers ? 'badge good' : 'badge bad'}>{answers ? 'up' : 'no answer'}</span>
         ),
-        Address: ({ address }) => address,
+        'For clients': ({ address }) => address,
+        Console: (node) => <ConsoleLink node={node} />,
         'Free disk': ({ answers, freeBytes }) => (answers ? size(freeBytes) : '-'),
         Version: ({ version }) => version || '-',
         'Leads partitions': ({ ledPartitions }) => ledPartitions,
-        'Replicas behind': ({ replicasBehind }) => replicasBehind,
+        'Replicas behind': ({ answers, replicasBehind }) => (answers ? replicasBehind : '-'),
       }}
     />
     <h2>What is wrong</h2>
@@ -33,3 +35,16 @@ export const ClusterScreen = ({ overview: { nodes, findings } }: { overview: Ove
     )}
   </>
 );
+
+/** Where a node listens for HTTP. It is a link only if the browser uses such addresses directly. */
+export function ConsoleLink({ node: { httpAddress } }: { node: NodeSummary }) {
+  const host = location.host.replace('localhost', '127.0.0.1');
+  const isDirect = overview.value?.nodes.filter((node) => node.httpAddress === host).length === 1;
+  return isDirect && httpAddress !== '' ? (
+    <a class="whole" href={`//${httpAddress}/${location.hash}`}>
+      {httpAddress}
+    </a>
+  ) : (
+    httpAddress || '-'
+  );
+}

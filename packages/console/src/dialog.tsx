@@ -48,7 +48,7 @@ export const ActorFields = () => (
     </label>
     {caller.value.name === '' && (
       <label>
-        Your name
+        Your name (optional)
         <input
           maxLength={60}
           defaultValue={localStorage.getItem('who') ?? ''}
@@ -62,12 +62,15 @@ export const ActorFields = () => (
 export function Dialog({ title, body, button, isDangerous, act }: Question) {
   const dialog = useRef<HTMLDialogElement>(null);
   const [state, setState] = useState({ isBusy: false, error: '' });
+  const [opener] = useState(document.activeElement?.closest<HTMLElement>('[tabindex]'));
   useLayoutEffect(() => dialog.current?.showModal(), []);
   const submit = onFields(async (field) => {
     setState({ isBusy: true, error: '' });
     try {
       announce(await act(field));
       dialog.current?.close();
+      // The button that had the focus may be gone soon.
+      opener?.focus({ preventScroll: true });
     } catch (error) {
       const text = failureText(error as CallError);
       if (dialog.current?.open) setState({ isBusy: false, error: text });

@@ -66,10 +66,13 @@ function Group({ topic, name, group }: Place) {
                 {found.next}
               </p>
               <Strip found={found} isParked={isParked} />
+              <p class="muted">
+                Settled means handled by a consumer, unless an action below has left the message out.
+              </p>
               <Facts
                 facts={{
-                  'Leased to': found.consumer || 'nobody',
-                  Failures: found.failures,
+                  'Consumer that has it': found.consumer || 'none',
+                  'Failures of its next message': found.failures,
                   Partition: found.partition,
                   ...since,
                 }}
@@ -85,7 +88,7 @@ function Group({ topic, name, group }: Place) {
                 )}
                 {!isParked && found.settledSequence > 0 && may('admin', topic) && (
                   <button type="button" onClick={() => askToRewind(place, found)}>
-                    Rewind …
+                    Rewind: deliver again …
                   </button>
                 )}
                 {may('consume', topic) && <a href={href('topics', topic, group)}>Read its messages</a>}

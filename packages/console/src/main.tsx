@@ -2,7 +2,7 @@
 import type { Overview } from '@seriatim/protocol';
 import { render } from 'preact';
 import { token } from './api.ts';
-import { ClusterScreen } from './cluster-screen.tsx';
+import { ClusterScreen, ConsoleLink } from './cluster-screen.tsx';
 import { Dialog, question, toast } from './dialog.tsx';
 import { GroupScreen } from './group-screen.tsx';
 import { caller, failure, overview, refresh, signIn } from './live.ts';
@@ -38,7 +38,7 @@ function App() {
           </button>
         )}
       </header>
-      <main tabIndex={-1}>
+      <main tabIndex={-1} class={broken ? 'stale' : ''}>
         {broken && <Broken reason={broken.message} last={shown} />}
         {shown && <Screen key={route.value.join('/')} overview={shown} />}
       </main>
@@ -69,28 +69,18 @@ function Screen(props: { overview: Overview }) {
 }
 
 function Broken({ reason, last }: { reason: string; last: Overview | null }) {
-  // Where nodes listen says how to reach them only if it does so for this node.
-  const isDirect = last?.nodes.some(
-    ({ httpAddress }) => httpAddress === location.host.replace('localhost', '127.0.0.1'),
-  );
-  const own = last?.nodes.find(({ id }) => id === last.node)?.httpAddress;
-  const others = isDirect
-    ? last?.nodes.filter(({ answers, httpAddress }) => answers && httpAddress !== own)
-    : [];
+  const others = last?.nodes.filter(({ id, answers }) => answers && id !== last.node);
   return (
-    <p class="notice bad" role="alert">
-      <strong>{sentence(reason)}.</strong> Trying again.
+    <div class="notice bad" role="alert">
+      <strong>{sentence(reason)}.</strong> This page tries again by itself; don't reload it.
       {last &&
-        ` What you see is from ${clockTime(last.timeMs)}. Repairs don't need this page. Every other node has this console too.`}
-      {others?.map(({ id, httpAddress }) => (
-        <>
-          {' '}
-          <a class="whole" href={`//${httpAddress}/${location.hash}`}>
-            Open node {id}
-          </a>
-        </>
+        ` What you see is from ${clockTime(last.timeMs)}. Repairs continue while most nodes run. The other nodes have this console too:`}
+      {others?.map((node) => (
+        <p>
+          Node {node.id}: <ConsoleLink node={node} />
+        </p>
       ))}
-    </p>
+    </div>
   );
 }
 

@@ -32,6 +32,8 @@ export function ParkedScreen({ overview }: { overview: Overview }) {
   for (const [key, cause] of present) cards.set(key, cause);
   const visible = [...cards].slice(0, shown);
   const others = repairs.filter((one) => !visible.some(([key]) => repairOf(key) === one));
+  const isOnTop = (one: RepairInfo): boolean =>
+    isOpen(one) || (one === repairs[0] && timeMs - one.startedMs < RECENT_MILLISECONDS);
   const parked = subscriptions.reduce((sum, one) => sum + one.groupsParked, 0);
   const waiting = subscriptions.reduce((sum, one) => sum + one.parkedMessages, 0);
   const unlisted = overview.causes.reduce((left, { groups }) => left - groups, parked);
@@ -44,8 +46,8 @@ export function ParkedScreen({ overview }: { overview: Overview }) {
         {parked > 0 && `, ${count(present.size, 'cause')}`}
       </h1>
       <p class="lead">
-        A group is parked when one of its messages can't be handled. Its later messages wait in order, and all
-        other groups go on.
+        A group holds messages that must stay in order, such as those of one customer. When one of them can't
+        be handled, its group is parked: the later messages wait, and all other groups go on.
         {parked > 0 && (
           <>
             {' '}
@@ -59,7 +61,7 @@ export function ParkedScreen({ overview }: { overview: Overview }) {
         .map((one) => (
           <FindingNotice {...one} />
         ))}
-      {others.filter(isOpen).map((one) => (
+      {others.filter(isOnTop).map((one) => (
         <RepairCard key={one.id} repair={one} hasTitle />
       ))}
       {visible.map(([key, cause]) => {
@@ -81,9 +83,9 @@ export function ParkedScreen({ overview }: { overview: Overview }) {
           groups.
         </p>
       )}
-      {!others.every(isOpen) && <h2>Earlier repairs</h2>}
+      {!others.every(isOnTop) && <h2>Earlier repairs</h2>}
       {others
-        .filter((one) => !isOpen(one))
+        .filter((one) => !isOnTop(one))
         .slice(0, REPAIRS_SHOWN)
         .map((one) => (
           <RepairCard key={one.id} repair={one} hasTitle />
@@ -104,15 +106,16 @@ function CauseCard({
   const { topic, subscription, groups, waiting } = cause;
   const isRepaired = repair !== undefined && isOpen(repair);
   return (
-    <article class="card" aria-label={cause.text}>
+    <article class="card" aria-label={cause.text} tabIndex={-1}>
       <p class="muted">
         Subscription{' '}
         <a href={href('subscriptions', topic, subscription)}>
           {topic} / {subscription}
         </a>{' '}
-        · cause {cause.id}
+        · cause id {cause.id}
+        {cause.text.includes('*') && ' · * stands for an id or a number'}
       </p>
-      <h2 title="* stands for an id or a number">{cause.text}</h2>
+      <h2>{cause.text}</h2>
       <Facts
         facts={{
           Groups: groups,

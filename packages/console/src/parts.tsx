@@ -20,8 +20,9 @@ export const GROUP_STATES = [
 
 export const number = (value: number): string => value.toLocaleString('en');
 export const sentence = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
-/** A time in the browser's zone, as `2026-01-31 12:00:00`. */
-export const clockTime = (time: number): string => new Date(time).toLocaleString('sv');
+/** A time in the browser's zone, as `2026-01-31 12:00:00 UTC`. */
+export const clockTime = (time: number): string =>
+  new Date(time).toLocaleString('sv', { timeZoneName: 'short' });
 /** ExplainGroup gives only the first 1,024 bytes of a value. */
 export const isCut = (headValue: string): boolean => atob(headValue).length >= 1_024;
 
@@ -41,7 +42,7 @@ export function Loaded<Value>({
   answer: Answer<Value>;
   children: (value: Value) => ComponentChildren;
 }) {
-  if (error !== undefined) return <p class="notice warning">{sentence(error.message)}.</p>;
+  if (error !== undefined) return <p class="notice warning">The console can't load this: {error.message}.</p>;
   return value === undefined ? <p class="muted">Loading …</p> : children(value);
 }
 
@@ -55,7 +56,7 @@ interface TableProps<Row> {
 export function Table<Row>({ rows, columns, empty }: TableProps<Row>) {
   const names = Object.keys(columns);
   const cells = rows.map((row) => Object.values(columns).map((cell) => cell(row)));
-  const classOf = (at: number) => (typeof cells[0]?.[at] === 'number' ? 'number' : undefined);
+  const classOf = (at: number) => (cells.some((row) => typeof row[at] === 'number') ? 'number' : undefined);
   if (rows.length === 0) return <p class="card muted">{empty}</p>;
   return (
     <table class="card">

@@ -27,7 +27,7 @@ export function RepairCard({ repair, hasTitle = false }: { repair: RepairInfo; h
   const figures = [
     `${number(succeeded)} of ${count(groups, 'group')} succeeded`,
     failed > 0 && `${number(failed)} failed again`,
-    pending > 0 && `${number(pending)} ${isOpen(repair) ? 'in progress' : 'without a result'}`,
+    pending > 0 && `${number(pending)} ${isOpen(repair) ? 'in progress' : 'not followed to the end'}`,
     !isOpen(repair) && untouched > 0 && `${number(untouched)} not touched`,
   ];
   return (
@@ -58,6 +58,12 @@ export function RepairCard({ repair, hasTitle = false }: { repair: RepairInfo; h
       </div>
       {isOpen(repair) && <progress max={groups} value={succeeded + failed} aria-label="Progress" />}
       {note && <p>{note}</p>}
+      {!isOpen(repair) && pending > 0 && (
+        <p>
+          Groups that were in progress go on like any other. If they fail, they are listed under their cause
+          again.
+        </p>
+      )}
       <p class="muted">
         Repair {id}: {RESOLUTIONS[repair.resolution - 1]?.verb.toLowerCase()} at{' '}
         {number(repair.groupsPerSecond)} per second. Started {ago(repair.startedMs)}

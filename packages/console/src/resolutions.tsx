@@ -20,18 +20,21 @@ export const RESOLUTIONS = [
   {
     number: 2,
     verb: 'Skip',
+    label: 'Skip the failed message',
     effect:
       'Leaves the failed message out, so this subscription never handles it. The later ones follow in order.',
   },
   {
     number: 3,
     verb: 'Replace',
+    label: 'Replace it',
     effect:
       'Delivers this value, without key and headers, in place of the failed message. Other subscriptions keep the original.',
   },
   {
     number: 4,
     verb: 'Discard',
+    label: 'Discard all waiting',
     effect:
       'Leaves out the failed message and all that wait behind it. This subscription never handles them.',
   },
@@ -42,9 +45,11 @@ export function ResolveButtons({
   topic,
   retry,
   ask,
+  isQuiet,
 }: {
   topic: string;
   retry: string;
+  isQuiet?: boolean;
   ask: (resolution: Resolution) => void;
 }) {
   if (!may('resolve', topic)) return <p class="muted">To repair this, you need the grant resolve:{topic}.</p>;
@@ -53,11 +58,11 @@ export function ResolveButtons({
       {RESOLUTIONS.map((one) => (
         <button
           type="button"
-          class={one.verb === 'Retry' ? 'primary' : ''}
+          class={one.verb === 'Retry' && !isQuiet ? 'primary' : ''}
           title={one.effect}
           onClick={() => ask(one)}
         >
-          {one.verb === 'Retry' ? retry : one.verb} …
+          {one.verb === 'Retry' ? retry : one.label} …
         </button>
       ))}
     </div>
@@ -90,20 +95,21 @@ export function askForCause(
         )}
         {verb === 'Replace' && <ValueField label="New value, the same for all groups" text="" />}
         <ActorFields />
-        <div class="row" hidden={!hasTrial}>
-          <label>
+        <div class="row" hidden={groupsMax === 1}>
+          <label hidden={!hasTrial}>
             Groups in the trial
             <input name="trial" type="number" required min={0} max={100} defaultValue="1" />
           </label>
           <label>
-            Then groups per second
+            Groups per second
             <input name="rate" type="number" required min={1} max={1_000} defaultValue="50" />
           </label>
         </div>
         {hasTrial && (
           <p class="muted">
-            The others follow only if the trial succeeds. The repair stops if many are parked again. It goes
-            on if you close this page.
+            The others follow only if the trial succeeds. The repair stops when about five groups are parked
+            again close together. You can close this page. If a node or consumer fails meanwhile, some
+            messages may be delivered twice, as at any other time.
           </p>
         )}
         {verb === 'Discard' && <Consent messages={cause.waiting} />}
@@ -167,7 +173,7 @@ const ValueField = ({ label, text }: { label: string; text: string }) => (
 
 const Consent = ({ messages }: { messages: number }) => (
   <label class="check">
-    <input type="checkbox" required /> Yes, leave out {count(messages, 'message')}, and any that arrive until
-    then.
+    <input type="checkbox" required /> Yes, leave out {count(messages, 'message')}, and any that arrive before
+    the discard.
   </label>
 );

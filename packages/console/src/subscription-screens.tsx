@@ -17,8 +17,8 @@ const FIGURES: Readonly<Record<string, (one: SubscriptionSummary) => string | nu
   Unsettled: ({ unsettled }) => unsettled,
   Oldest: ({ oldestUnsettledMs }) => (oldestUnsettledMs === 0 ? '-' : about(oldestUnsettledMs)),
   'Parked groups': ({ groupsParked }) => groupsParked,
-  'Stored/s': ({ storedPerSecond }) => storedPerSecond,
-  'Settled/s': ({ settledPerSecond }) => settledPerSecond,
+  'New per second': ({ storedPerSecond }) => storedPerSecond,
+  'Settled per second': ({ settledPerSecond }) => settledPerSecond,
   Consumers: ({ consumers }) => consumers,
 };
 
@@ -34,7 +34,9 @@ export function SubscriptionsScreen({ overview }: { overview: Overview }) {
   return (
     <>
       <h1>Subscriptions</h1>
-      <p class="lead">A message is unsettled until a consumer has handled it.</p>
+      <p class="lead">
+        A message is unsettled until a consumer has handled it, or an operator has left it out.
+      </p>
       <label>
         Filter by name
         <input type="search" onInput={({ currentTarget }) => setFilter(currentTarget.value)} />
@@ -110,7 +112,7 @@ export function SubscriptionScreen({
           <Chart
             times={times}
             lines={{
-              'Stored per second': line('storedPerSecond'),
+              'New per second': line('storedPerSecond'),
               'Settled per second': line('settledPerSecond'),
             }}
           />
@@ -122,6 +124,7 @@ export function SubscriptionScreen({
             <a href={href('parked')}>Repair the parked groups cause by cause</a>, or all at once:
           </p>
           <ResolveButtons
+            isQuiet
             topic={topic}
             retry={`Retry ${count(all.groups, 'group')}`}
             ask={(resolution) => askForCause(all, resolution)}
@@ -137,9 +140,9 @@ export function SubscriptionScreen({
 
 function SlowestGroups({ topic, name }: { topic: string; name: string }) {
   const [asked, setAsked] = useState(0);
-  // This can read many records, so it is not repeated by itself.
+  // This reads records, so it is not repeated by itself. The first look reads only the oldest.
   const answer = useAnswer(
-    (signal) => call('DescribeSubscription', { topic, name, topGroups: 10 }, signal),
+    (signal) => call('DescribeSubscription', { topic, name, topGroups: 10, quick: asked === 0 }, signal),
     [asked],
   );
   return (
@@ -147,7 +150,7 @@ function SlowestGroups({ topic, name }: { topic: string; name: string }) {
       <div class="row">
         <h2 class="wide">Slowest groups</h2>
         <button type="button" onClick={() => setAsked(asked + 1)}>
-          Look again
+          Look deeper
         </button>
       </div>
       <Loaded answer={answer}>

@@ -58,8 +58,9 @@ export function TopicScreen({ topic, group }: { topic: string; group: string }) 
               Leader: ({ leader }) => (leader === 0 ? <span class="badge bad">none</span> : `node ${leader}`),
               Replicas: ({ replicaStates }) =>
                 replicaStates
-                  .flatMap(({ node, reason }) => (reason ? `node ${node}: ${reason}` : []))
-                  .join(', ') || 'in sync',
+                  .toSorted((a, b) => a.node - b.node)
+                  .map(({ node, reason }) => `node ${node} ${reason || 'in sync'}`)
+                  .join(', '),
               Groups: ({ groups }) => groups,
               'First offset': ({ lowWatermark }) => lowWatermark,
               'Next offset': ({ highWatermark }) => highWatermark,

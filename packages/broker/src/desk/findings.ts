@@ -34,7 +34,7 @@ export function* nodeFindings(
     yield finding(
       1,
       `Node ${id} (${address}) does not answer.`,
-      'Read the end of its log, and start it again with the same data.',
+      'Partitions with a majority of replicas on other nodes go on, and lose nothing. Read the end of its log, and start it again with the same data.',
     );
     return;
   }
@@ -112,6 +112,7 @@ export function* subscriptionFindings(summary: SubscriptionSummary): Generator<F
       `The first screen of the console says why, and so does: npx seriatim group causes ${topic} ${name}`,
     );
   }
+  if (waiting <= 0) return;
   if (lost > 0) {
     yield finding(
       6,
@@ -119,7 +120,6 @@ export function* subscriptionFindings(summary: SubscriptionSummary): Generator<F
       'Add consumers, lengthen the retention, or set --retain-unread.',
     );
   }
-  if (waiting <= 0) return;
   const backlog = `${subject} has ${count(waiting, 'waiting message')}`;
   if (summary.paused) {
     yield finding(

@@ -11,9 +11,11 @@ import { actorOf, requireSubscription, resolutionOf } from '../front/subscriptio
 import type { SubmitChecked } from '../meta/client.ts';
 import { REPAIRS_LEVEL } from '../meta/model.ts';
 import type { MetaState } from '../meta/state.ts';
+import type { PlannedGroup } from '../repair-contracts.ts';
 
 /** The meta state holds the names of a repair's groups. */
 const GROUPS_MAX = 10_000;
+const NAME_BYTES_MAX: number = 512 * 1024;
 const TRIAL_MAX = 100;
 const GROUPS_PER_SECOND_DEFAULT = 50;
 const GROUPS_PER_SECOND_MAX = 1_000;
@@ -53,11 +55,15 @@ export async function startRepair(
     // Planning only reads, so the caller may try again.
     throw error instanceof RefusalError ? new RefusalError(error.code, error.message) : error;
   });
-  const plan = parts
+  // Nobody has counted the messages without a group, so only ResolveGroup discards them.
+  const found = parts
     .flatMap(({ groups }) => groups)
-    .sort((a, b) => a.parkedAt - b.parkedAt)
-    .slice(0, groupsMax);
-  if (plan.length === 0) throw new RefusalError('GROUP_NOT_PARKED', `no parked group has the cause ${cause}`);
+    .filter(({ group }) => group !== '' || action.type !== 'discard');
+  const plan = planOf(found, groupsMax, trial);
+  if (plan.length === 0) {
+    const message = `no parked group has the cause ${cause}. A repair leaves out paused groups, and discards no messages without a group`;
+    throw new RefusalError('GROUP_NOT_PARKED', message);
+  }
   const order = {
     ...actorOf(request),
     token: randomUUID(),
@@ -77,6 +83,19 @@ export async function startRepair(
   };
   const { id } = await submit({ type: 'startRepair', ...order }, deadline);
   return listRepairs(view).find((repair) => repair.id === id) ?? null;
+}
+
+/** The oldest groups. The trial takes those with later messages, which a skip still delivers. */
+function planOf(found: PlannedGroup[], groupsMax: number, trial: number): PlannedGroup[] {
+  const oldest: PlannedGroup[] = [];
+  let bytes = 0;
+  for (const one of found.sort((a, b) => a.parkedAt - b.parkedAt).slice(0, groupsMax)) {
+    bytes += Buffer.byteLength(JSON.stringify(one.group));
+    if (bytes <= NAME_BYTES_MAX) oldest.push(one);
+  }
+  const hasMore = ({ goalSequence, headSequence }: PlannedGroup): number =>
+    Number(goalSequence > headSequence);
+  return [...new Set([...oldest.toSorted((a, b) => hasMore(b) - hasMore(a)).slice(0, trial), ...oldest])];
 }
 
 /** ControlRepair. */

@@ -117,7 +117,11 @@ export class SubscriptionFront {
     const partitions = await Promise.all(
       topic.partitions.map(async ({ partition, shard }): Promise<PartitionLag> => {
         try {
-          const lag = await this.#at(shard).lag(subscription.id, topGroups, deadline);
+          const lag = await this.#at(shard)[request.quick ? 'quickLag' : 'lag'](
+            subscription.id,
+            topGroups,
+            deadline,
+          );
           for (const top of lag.top) groups.push({ ...top, partition });
           const { top: _, ...numbers } = lag;
           return { ...numbers, partition, code: '' };

@@ -109,7 +109,7 @@ function readDocument(document: Document): MetaTables {
   tables.clusterId = document.clusterId;
   tables.featureLevel = document.featureLevel;
   tables.metaReplicas = document.metaReplicas;
-  // Images from before feature level 5 have neither.
+  // Older images have no repairs and no access table.
   for (const repair of document.repairs ?? []) tables.repairs.set(repair.id, repair);
   tables.access = new AccessTable(document.access);
   Object.assign(tables.next, document.next);

@@ -28,6 +28,7 @@ export interface NextIds {
   operation: number;
   producer: number;
   subscription: number;
+  repair: number;
 }
 
 /** The topic and partition that a shard belongs to. */
@@ -50,6 +51,7 @@ export class MetaTables {
     operation: 1,
     producer: 1,
     subscription: 1,
+    repair: 1,
   };
   readonly nodes: Map<NodeId, NodeRecord> = new Map();
   readonly topics: Map<TopicId, TopicRecord> = new Map();

@@ -14,7 +14,7 @@ import type { TrafficLoads } from './route-table.ts';
  * The newest format and behaviour that this program knows; the cluster's level rises to it when all
  * nodes know it.
  */
-export const FEATURE_LEVEL = 5;
+export const FEATURE_LEVEL = 6;
 /** Every node knows the commands and images of subscriptions. */
 export const SUBSCRIPTIONS_LEVEL = 2;
 /** Every node knows topics that get more partitions, groups that move, and loads of partitions. */
@@ -24,7 +24,7 @@ export const ALTERATIONS_LEVEL = 4;
 /** Every node knows identities and audit events. */
 export const ACCESS_LEVEL = 5;
 /** Every node knows repairs. */
-export const REPAIRS_LEVEL = 5;
+export const REPAIRS_LEVEL = 6;
 /** Most partitions of one topic. */
 export const PARTITIONS_MAX = 1024;
 /** Partitions of a topic for which none are asked. */

@@ -6,6 +6,8 @@ import { DONE, type Done, type Refused, refused } from './model.ts';
 import { isOpen, type Repair, type RepairOrder, type RepairProgress, whyOf } from './repair.ts';
 
 const OPEN_REPAIRS_MAX = 16;
+/** So one topic can't take all places. */
+const TOPIC_REPAIRS_MAX = 8;
 const ENDED_REPAIRS_MAX = 32;
 
 export function startRepair(
@@ -24,11 +26,15 @@ export function startRepair(
   if (rival !== undefined) {
     return refused('REPAIR_CONFLICT', `repair ${rival.id} works on these groups; wait for it, or cancel it`);
   }
-  if (open.length >= OPEN_REPAIRS_MAX) {
-    return refused('REPAIR_CONFLICT', `${OPEN_REPAIRS_MAX} repairs are open, that is the limit; cancel one`);
+  const ofTopic = open.filter(({ topic }) => topic === order.topic);
+  if (open.length >= OPEN_REPAIRS_MAX || ofTopic.length >= TOPIC_REPAIRS_MAX) {
+    return refused(
+      'REPAIR_CONFLICT',
+      `too many repairs are open: the limits are ${TOPIC_REPAIRS_MAX} in a topic and ${OPEN_REPAIRS_MAX} in all`,
+    );
   }
-  const id = tables.take('operation');
-  const progress = { state: 'running', note: '', succeeded: 0, failed: 0, pending: [] } as const;
+  const id = tables.take('repair');
+  const progress = { state: 'running', note: '', succeeded: 0, failed: 0, points: 0, pending: [] } as const;
   const repair = { ...order, id, version: 0, progress };
   tables.repairs.set(id, repair);
   note(tables, repair, 'started', { ...order, time: order.startedMs });

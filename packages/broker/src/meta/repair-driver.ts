@@ -91,7 +91,7 @@ async function round(
   if (subscription?.generation !== repair.generation) {
     return { ...progress, state: 'cancelled', note: 'The subscription was reset or deleted.' };
   }
-  const resolution = progress.state === 'running' ? resolutionOf(repair) : null;
+  const resolution = progress.state === 'running' ? orderedAction(repair) : null;
   const results = new Map<number, GroupResult>();
   const ask = async ({ partition, shard }: PartitionView): Promise<void> => {
     const places = progress.pending.filter((place) => plan[place]?.partition === partition);
@@ -107,7 +107,7 @@ async function round(
   return advance(repair, results, allowance);
 }
 
-function resolutionOf({ id, resolution, replacement, who, why }: Repair): Resolution {
+function orderedAction({ id, resolution, replacement, who, why }: Repair): Resolution {
   const actor = { who, why: whyOf(id, why) };
   switch (resolution) {
     case GROUP_RESOLUTION_REPLACE:

@@ -3,10 +3,11 @@ import type { RepairInfo } from '@seriatim/protocol';
 import type { GroupResult, PlannedGroup } from '../repair-contracts.ts';
 import type { SubscriptionId } from '../subscription-contracts.ts';
 
-/** A repair stops when at least so many groups have failed, and this part of all with a result. */
-const FAILURES_MIN = 5;
-const FAILED_PART = 0.1;
-/** Groups without a result: as many as the rate allows in this time. More wait for consumers. */
+/** Each failure adds these points, and each success takes one away. So recent results count. */
+const FAILURE_POINTS = 10;
+/** A repair stops at this many points. */
+const POINTS_MAX = 50;
+/** At most this many seconds of the rate may be without a result. Then the repair waits. */
 const PENDING_SECONDS = 2;
 
 /** What an operator has asked for. */
@@ -23,6 +24,8 @@ export interface RepairOrder extends Omit<RepairInfo, 'id' | keyof RepairProgres
 /** How far a repair is. The groups of its plan get their turns in order. */
 export interface RepairProgress extends Pick<RepairInfo, 'note' | 'succeeded' | 'failed'> {
   readonly state: 'running' | 'paused' | 'done' | 'stopped' | 'cancelled';
+  /** See {@link FAILURE_POINTS}. */
+  readonly points: number;
   /** Places in the plan of the groups whose turn has come, and that have no result yet. */
   readonly pending: readonly number[];
 }
@@ -44,7 +47,7 @@ export function advance(
 ): RepairProgress {
   const { plan, trial, groupsPerSecond, progress } = repair;
   const { state } = progress;
-  let { succeeded, failed } = progress;
+  let { succeeded, failed, points } = progress;
   let [failure, note] = ['', ''];
   const pending = progress.pending.filter((place) => {
     const { type = 'pending', reason = '' } = results.get(place) ?? {};
@@ -57,12 +60,16 @@ export function advance(
     } else if (reason !== '') note ||= `Waiting for ${group}: ${reason}`;
     return type !== 'succeeded' && !hasFailed;
   });
-  const counts = { succeeded, failed, pending };
+  points = Math.max(
+    0,
+    points + (failed - progress.failed) * FAILURE_POINTS - (succeeded - progress.succeeded),
+  );
+  const counts = { succeeded, failed, points, pending };
   const next = succeeded + failed + pending.length;
   if (failed > 0 && succeeded < trial)
     return { ...counts, state: 'stopped', note: `In the trial, ${failure}` };
   if (succeeded + failed === plan.length) return { ...counts, state: 'done', note: '' };
-  if (failed >= FAILURES_MIN && failed >= (succeeded + failed) * FAILED_PART) {
+  if (points >= POINTS_MAX) {
     return {
       ...counts,
       state: 'stopped',

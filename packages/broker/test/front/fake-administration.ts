@@ -134,6 +134,8 @@ export class FakeAdministration implements PartitionAdministration {
   async waitsFor() {
     return this.#answer(this.earlier);
   }
+  quickLag = this.lag;
+
   async plan() {
     return { text: '', groups: [] };
   }

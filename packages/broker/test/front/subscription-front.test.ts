@@ -119,15 +119,15 @@ describe('administration of subscriptions', () => {
       ],
     };
     partition(1).refusal = NO_LEADER;
-    const described = await subscriptions.describe({ ...PLACE, topGroups: 1 }, deadline);
+    const described = await subscriptions.describe({ ...PLACE, quick: false, topGroups: 1 }, deadline);
     expect(described.partitions).toMatchObject([
       { partition: 0, unsettled: 7, oldestUnsettledMs: 900, code: '' },
       { partition: 1, unsettled: 0, code: 'NO_LEADER' },
     ]);
     expect(described.groups).toEqual([{ group: 'y', partition: 0, unsettled: 9, state: 2 }]);
-    expect(await refusal(subscriptions.describe({ ...PLACE, topGroups: 1_001 }, deadline))).toBe(
-      'INVALID_REQUEST',
-    );
+    expect(
+      await refusal(subscriptions.describe({ ...PLACE, quick: false, topGroups: 1_001 }, deadline)),
+    ).toBe('INVALID_REQUEST');
   });
 
   it('resets after it has said what that means, and changes nothing in a dry run', async () => {

@@ -78,6 +78,7 @@ export class FakeAdministration implements AdministrationCaller {
         this.#requireLeader(shard);
         return [];
       },
+      quickLag: refuse,
       plan: refuse,
       repair: refuse,
       offsetAt: refuse,

@@ -372,7 +372,7 @@ export interface DeskService extends ServiceDefinition {
    * Starts a repair of groups that are parked now, those that have waited longest first. It
    * resolves each of them at most once. After outcome unknown, look for it in ListRepairs.
    * NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION. FAILED_PRECONDITION: GROUP_NOT_PARKED (no group
-   * has this cause), REPAIR_CONFLICT (a repair of this cause is open, or 16 repairs are).
+   * has this cause), REPAIR_CONFLICT (a repair of this cause is open, or too many are).
    * INVALID_ARGUMENT: INVALID_REQUEST, MESSAGE_TOO_LARGE. UNAVAILABLE: NO_LEADER, NO_META_LEADER,
    * NOT_COMMITTED, NOT_READY (a node has an earlier version).
    */
@@ -1582,6 +1582,11 @@ export interface DescribeSubscriptionRequest {
   readonly name: string;
   /** How many of the groups that lag most to return, 0 to 1,000. */
   readonly topGroups: number;
+  /**
+   * Look for these groups among the next 4,096 undelivered messages of each partition, instead of
+   * the next 262,144. This is faster with a large backlog. It needs feature level 6.
+   */
+  readonly quick: boolean;
 }
 
 export interface DescribeSubscriptionResponse {
@@ -2006,7 +2011,7 @@ export interface SubscriptionSummary {
 export interface Cause {
   readonly topic: string;
   readonly subscription: string;
-  /** A hash of `text`. */
+  /** A hash of `text`, before that is cut to 300 characters. */
   readonly id: string;
   /** The reason, with `*` in place of each id and number. */
   readonly text: string;

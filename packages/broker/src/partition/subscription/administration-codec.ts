@@ -31,6 +31,7 @@ const METHODS = [
   'plan',
   'repair',
   'offsetAt',
+  'quickLag',
 ] as const;
 /** Names of fields that are bytes. */
 const BYTES: readonly string[] = ['replacement', 'records', 'headMessage'];
@@ -65,6 +66,7 @@ export function remoteAdministration(shard: ShardId, send: AdministrationTranspo
     traffic: call('traffic'),
     plan: call('plan'),
     repair: call('repair'),
+    quickLag: call('quickLag'),
     offsetAt: call('offsetAt'),
   };
 }

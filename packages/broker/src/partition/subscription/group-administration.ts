@@ -42,6 +42,7 @@ import { FLAG_PARKED } from './subscription-rows.ts';
 
 /** Parked groups in one answer. */
 const PARKED_MAX = 1_000;
+const QUICK_RECORDS_MAX = 4_096;
 
 /** What administration needs. */
 export interface GroupAdministrationOptions {
@@ -113,6 +114,12 @@ export class GroupAdministration implements PartitionAdministration {
 
   lag(subscription: SubscriptionId, topGroups: number, deadline: number): Promise<PartitionLagStatus> {
     return this.#by(deadline, () => subscriptionLag(this.#dispatcher(subscription), topGroups));
+  }
+
+  quickLag(subscription: SubscriptionId, topGroups: number, deadline: number): Promise<PartitionLagStatus> {
+    return this.#by(deadline, () =>
+      subscriptionLag(this.#dispatcher(subscription), topGroups, QUICK_RECORDS_MAX),
+    );
   }
 
   explain(subscription: SubscriptionId, group: string, deadline: number): Promise<GroupExplanation> {

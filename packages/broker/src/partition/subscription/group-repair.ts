@@ -12,7 +12,7 @@ import type { GroupOperator } from './group-operator.ts';
 import { keyOf, routeEpochOf, standingOf, stateOf } from './group-standing.ts';
 import { eachParked } from './parked-groups.ts';
 import type { SubscriptionDispatcher } from './subscription-dispatcher.ts';
-import { FLAG_PARKED } from './subscription-rows.ts';
+import { FLAG_PARKED, FLAG_PAUSED } from './subscription-rows.ts';
 
 /** The next messages often fail like the first. So a group succeeds only after this many. */
 const GOAL_MESSAGES = 10;
@@ -29,8 +29,10 @@ export async function planRepair(
   const { partition } = dispatcher.options;
   const groups = new FirstItems<PlannedGroup>(groupsMax, (a, b) => a.parkedAt - b.parkedAt);
   let text = '';
-  await eachParked(dispatcher, ({ group, cause, time }, { routeEpoch, settled }, waiting) => {
+  await eachParked(dispatcher, ({ group, cause, time }, { routeEpoch, settled, flags }, waiting) => {
     if (causeId !== ALL_CAUSES && causeId !== cause.id) return;
+    // Somebody wants a paused group to stay as it is.
+    if ((flags & FLAG_PAUSED) !== 0) return;
     text = causeId === ALL_CAUSES ? 'all causes' : cause.text;
     const goalSequence = settled + Math.min(waiting, GOAL_MESSAGES);
     groups.add({ group, partition, routeEpoch, parkedAt: time, headSequence: settled + 1, goalSequence });

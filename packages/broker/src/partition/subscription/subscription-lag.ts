@@ -14,11 +14,12 @@ const LOOK_RECORDS_MAX = 262_144;
 export async function subscriptionLag(
   dispatcher: SubscriptionDispatcher,
   topGroups: number,
+  recordsMax: number = LOOK_RECORDS_MAX,
 ): Promise<PartitionLagStatus> {
   const { state, clock } = dispatcher.options;
   const { groupsBehind, groupsParked, firstBehind } = await countGroups(dispatcher);
   const oldest = await oldestTimestamp(dispatcher, firstBehind);
-  const unseen = topGroups > 0 ? await unseenGroups(dispatcher) : new Map<number, number>();
+  const unseen = topGroups > 0 ? await unseenGroups(dispatcher, recordsMax) : new Map<number, number>();
   let groupsHeld = 0;
   for (const { waiting } of dispatcher.groups.leases.values()) if (!waiting) groupsHeld++;
   return {
@@ -85,11 +86,14 @@ async function oldestTimestamp(
 /**
  * Groups that the scan has not met, with the last sequence before their first unsettled message.
  */
-async function unseenGroups(dispatcher: SubscriptionDispatcher): Promise<Map<number, number>> {
+async function unseenGroups(
+  dispatcher: SubscriptionDispatcher,
+  recordsMax: number,
+): Promise<Map<number, number>> {
   const { state, log } = dispatcher.options;
   const from = dispatcher.window.end;
   const unseen = new Map<number, number>();
-  const to = Math.min(state.nextOffset, from + LOOK_RECORDS_MAX);
+  const to = Math.min(state.nextOffset, from + recordsMax);
   await log.findRun(EVERY_GROUP, from, to, (run) => {
     if (run.key !== 0 && !unseen.has(run.key)) unseen.set(run.key, run.sequence - 1);
   });

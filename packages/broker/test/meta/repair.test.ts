@@ -1,0 +1,41 @@
+import { expect, test } from 'vitest';
+import { advance, type Repair, type RepairProgress } from '../../src/meta/repair.ts';
+import type { GroupResult } from '../../src/repair-contracts.ts';
+
+/** Runs a repair of 1,000 groups, five in each round. */
+function run(resultOf: (place: number) => GroupResult['type']): RepairProgress {
+  const order = { plan: Array(1_000).fill({ group: 'g' }), trial: 1, groupsPerSecond: 10 };
+  let progress: RepairProgress = {
+    state: 'running',
+    note: '',
+    succeeded: 0,
+    failed: 0,
+    points: 0,
+    pending: [],
+  };
+  for (let round = 0; round < 300 && progress.state === 'running'; round++) {
+    const results = new Map(progress.pending.map((place) => [place, { type: resultOf(place), reason: '' }]));
+    progress = advance({ ...order, progress } as unknown as Repair, results, 5);
+  }
+  return progress;
+}
+
+test('no other group gets its turn during the trial, which one failure ends', () => {
+  expect(run(() => 'pending')).toMatchObject({ state: 'running', pending: [0] });
+  expect(run(() => 'failing')).toMatchObject({ state: 'stopped', failed: 1, pending: [] });
+});
+
+test('a repair waits when two seconds of groups have no result', () => {
+  expect(run((place) => (place === 0 ? 'succeeded' : 'failing')).pending).toHaveLength(20);
+});
+
+test('rare failures do not stop a repair, but a late outage does at once', () => {
+  expect(run((place) => (place % 20 === 19 ? 'failed' : 'succeeded'))).toMatchObject({
+    state: 'done',
+    failed: 50,
+  });
+  expect(run((place) => (place > 900 ? 'failed' : 'succeeded'))).toMatchObject({
+    state: 'stopped',
+    failed: 5,
+  });
+});
