@@ -1,7 +1,9 @@
-/** What we decode of an HTTP request. Node's own parser reads the lines around it. */
+/** What we decode of HTTP ourselves. Node's own parsers read the rest. */
 import { deepStrictEqual, ok } from 'node:assert';
+import { DecodeError } from '@seriatim/bytes';
 import { type MethodName, RefusalError, requestFromJson } from '@seriatim/protocol';
-import { type Target, target } from './target.ts';
+import { OpeningReader } from '../../packages/broker/src/front/opening-reader.ts';
+import { REFUSED, type Target, target } from './target.ts';
 
 const REQUESTS: readonly (readonly [MethodName, object])[] = [
   ['MoveGroups', { topic: 'orders of the year', toPartition: 4_294_967_295, groups: ['first group', 'ü'] }],
@@ -9,6 +11,17 @@ const REQUESTS: readonly (readonly [MethodName, object])[] = [
   ['CreateIdentity', { name: 'billing application', limits: { streams: 9_007_199_254_740_991 } }],
   ['Fetch', { group: 'a long name, so that many changes hit it', untilEnd: true }],
 ];
+
+/** The preface, an acknowledgement of settings, a ping, and the headers of a call. */
+const OPENING = Buffer.concat([
+  Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'),
+  ...[
+    '000000040100000000',
+    '0000080600000000000102030405060708',
+    '00001b010400000001',
+    '838784418cf1e3c2e5f23a6ba0ab90f4ff57084265617265722078',
+  ].map((hex) => Buffer.from(hex, 'hex')),
+]);
 
 /** Throws unless the request has each value that the JSON gave. */
 function checkSame(given: unknown, read: unknown): void {
@@ -19,6 +32,22 @@ function checkSame(given: unknown, read: unknown): void {
 }
 
 export const HTTP_TARGETS: readonly Target[] = [
+  target({
+    name: 'http2-opening',
+    samples: [OPENING],
+    refusal: DecodeError,
+    decode: (bytes) => {
+      const reader = new OpeningReader();
+      const answered = reader.push(bytes.subarray(0, 40)).length + reader.push(bytes.subarray(40)).length;
+      return reader.headers === null
+        ? REFUSED
+        : { answered, replayed: reader.replay().length, isAcknowledged: reader.isAcknowledged };
+    },
+    check: ({ answered, replayed, isAcknowledged }, bytes) => {
+      ok(bytes.subarray(0, 24).equals(OPENING.subarray(0, 24)));
+      ok(isAcknowledged ? answered + replayed < bytes.length : answered + replayed === bytes.length);
+    },
+  }),
   target({
     name: 'http-request',
     samples: REQUESTS.map(([, request], at) => Buffer.from(`${at}${JSON.stringify(request)}`)),

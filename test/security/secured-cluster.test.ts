@@ -19,7 +19,7 @@ import { pause, until } from '../../scripts/lib/node-process.mjs';
 import { seriatim } from '../support/command.ts';
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { TestSecurity } from '../support/test-security.ts';
-import { callGrpc, callHttp } from './probe.ts';
+import { callGrpc, callHttp, type Shown } from './probe.ts';
 
 const SOON = { timeout: 10_000 };
 let security: TestSecurity;
@@ -163,7 +163,7 @@ test('large handshakes that were given up do not lock a port', async () => {
   const flood = Array.from({ length: 50 }, () =>
     connectTcp({ ...target, localAddress: '127.0.0.2' }).resume(),
   );
-  for (const socket of flood) socket.write(Buffer.concat(Array(7).fill(record)));
+  for (const socket of flood) socket.write(Buffer.concat([record, record.subarray(0, 15_000)]));
   await pause(1_000);
   await Promise.all(flood.map((socket) => once(socket.end(), 'close')));
   const socket = connectTcp({ ...target, localAddress: '127.0.0.3' });
@@ -178,6 +178,40 @@ test('a node reads client certificates only from the named networks', async () =
     callHttp(nodes.ports[0]?.http ?? 0, { tls, localAddress }, '/api/DescribeCaller', {});
   expect((await from('127.0.0.1')).text).toContain('"name":"shop"');
   expect((await from('127.0.0.2')).text).toContain('clientCertificateNetworks');
+});
+
+test('without credentials a caller gets 32 KiB read, and none of them by HTTP/2', async () => {
+  const socket = connectTls({
+    host: '127.0.0.1',
+    port: nodes.ports[0]?.client ?? 0,
+    ca: security.read('authority.pem'),
+    ALPNProtocols: ['h2'],
+  });
+  const [settings, ping, pong] = [
+    '000000040000000000',
+    `00000806${'00'.repeat(13)}`,
+    `0000080601${'00'.repeat(12)}`,
+  ];
+  socket.write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
+  socket.write(settings + ping.repeat(10_000), 'hex');
+  let answers = '';
+  socket.setEncoding('hex').on('data', (hex) => {
+    answers += hex;
+  });
+  await until('pings are answered', 10_000, () => answers.includes(pong));
+  await pause(1_000);
+  socket.destroy();
+  expect(answers.replaceAll(pong, '')).toBe(settings);
+  expect(answers.length / 2).toBeLessThan(32 * 1024);
+});
+
+test('a large first request is stored with credentials, and gets its refusal without', async () => {
+  const request = { topic: 'secrets', messages: [{ messageGroup: 'large', value: Buffer.alloc(900_000) }] };
+  const send = (shown: Shown) => callGrpc(nodes.endpoints[0] ?? '', shown, 'OrderedProduce', request);
+  expect([await send(security.admin), await send({ token: 'x', tls: security.tls })]).toEqual([
+    'OK',
+    'UNAUTHENTICATED',
+  ]);
 });
 
 test('a client says why it does not trust a node', async () => {

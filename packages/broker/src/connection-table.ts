@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import { tcpSocketOf } from './access/throttled-socket.ts';
 
 /**
  * A port always accepts this many connections, even while file descriptors are short. Somebody must
@@ -51,7 +52,7 @@ export class ConnectionTable {
     const { size } = this.#calls;
     // The system assigns the lowest free descriptor. So a high one means that all lower ones are in
     // use.
-    const high = descriptorOf(socket) > this.#limits.descriptorMax;
+    const high = descriptorOf(tcpSocketOf(socket)) > this.#limits.descriptorMax;
     if (high) this.#room = Math.min(this.#room, Math.max(size, CONNECTIONS_MIN));
     else if (this.#high.size === 0) this.#room = this.#limits.connectionsMax;
     if (size >= this.#room) {

@@ -5,6 +5,7 @@ import type { AuditLog } from './audit-log.ts';
 import type { Certificates } from './certificates.ts';
 import { FairSet } from './fair-set.ts';
 import { TokenBucket } from './quota.ts';
+import { ThrottledSocket, tcpSocketOf } from './throttled-socket.ts';
 
 /** Handshakes per second that may end without valid credentials. Each costs about 2 ms of CPU. */
 const FAILURES_PER_SECOND_MAX = 50;
@@ -13,13 +14,17 @@ const BYTES_PER_FAILURE = 4_096;
 const EXTRA_FAILURES_MAX = 4;
 /** Unauthenticated connections in each phase and rank. More evict one of the busiest address. */
 const CONNECTIONS_MAX = 128;
-/** An unauthenticated connection is closed when it has sent this many bytes. */
-const BYTES_MAX: number = 128 * 1024;
+/** Bytes that are read of an unauthenticated connection: in all, and at a time. */
+const BYTES_MAX: number = 32 * 1024;
+const PIECE_BYTES = 2_048;
+/** Time for such pieces in one turn of the event loop. */
+const PASS_MILLISECONDS = 2;
 /** Addresses whose last connection authenticated. The oldest are forgotten. */
 const TRUSTED_ADDRESSES_MAX = 4_096;
 const DEBT_MILLISECONDS_MAX = 50;
 const HANDSHAKE_MILLISECONDS = 10_000;
-const LOOK_MILLISECONDS = 100;
+/** A connection must have authenticated within this time. */
+const AUTHENTICATE_MILLISECONDS = 60_000;
 
 /** What all ports of a node with TLS share. */
 export interface TlsOptions {
@@ -41,6 +46,9 @@ interface Unauthenticated {
   /** Its address was trusted when it came. */
   readonly trusted: boolean;
   readonly onSecure: (socket: TLSSocket) => void;
+  readonly cancelTimeout: () => void;
+  readonly isThrottled: boolean;
+  throttle?: ThrottledSocket;
   phase: Phase;
 }
 
@@ -70,7 +78,9 @@ export class TlsGate {
   readonly #trusted = new Set<string>();
   #certificates: Certificates | null = null;
   #cancelTurn: (() => void) | null = null;
-  #cancelLook: (() => void) | null = null;
+  /** Throttled connections whose bytes wait. */
+  readonly #readable = new Set<Unauthenticated>();
+  #isPassing = false;
   readonly #port: string;
 
   /** `port` names the port in the audit log. `protocol` is its name for ALPN. */
@@ -88,14 +98,10 @@ export class TlsGate {
   }
 
   /**
-   * Takes a new TCP connection. Its handshake may begin when `isReady` resolves with true. Calls
-   * `onSecure` after the handshake, or closes the connection.
+   * Takes a new TCP connection. Calls `onSecure` after its handshake, or closes it. With `prove`,
+   * the handshake begins only if that resolves with true, and reading is not throttled.
    */
-  accept(
-    socket: Socket,
-    onSecure: (socket: TLSSocket) => void,
-    isReady: (socket: Socket) => Promise<boolean> = hasBytes,
-  ): void {
+  accept(socket: Socket, onSecure: (socket: TLSSocket) => void, prove?: () => Promise<boolean>): void {
     const key = connectionKey(socket);
     const address = socket.remoteAddress ?? '';
     let isSecure = false;
@@ -104,6 +110,8 @@ export class TlsGate {
       address,
       trusted: this.#trusted.has(address),
       phase: 'silent',
+      isThrottled: prove === undefined,
+      cancelTimeout: this.#options.clock.after(AUTHENTICATE_MILLISECONDS, () => socket.destroy()),
       onSecure: (secure) => {
         isSecure = true;
         onSecure(secure);
@@ -112,12 +120,13 @@ export class TlsGate {
     this.#connections.set(key, connection);
     socket.on('error', () => socket.destroy());
     socket.once('close', () => {
+      connection.cancelTimeout();
       this.#leave(connection);
       if (this.#connections.get(key) !== connection) return;
       this.#connections.delete(key);
       if (connection.phase === 'open') this.#failed(connection, isSecure);
     });
-    void isReady(socket).then((ready) => {
+    void (prove?.() ?? hasBytes(socket)).then((ready) => {
       if (!ready || socket.destroyed) return void socket.destroy();
       this.#enter(connection, 'waiting');
       this.#planTurn();
@@ -132,6 +141,9 @@ export class TlsGate {
     if (connection === undefined) return;
     this.#connections.delete(key);
     this.#leave(connection);
+    this.#readable.delete(connection);
+    connection.cancelTimeout();
+    connection.throttle?.free();
     if (!connection.trusted) this.#failures.spend(-1);
     this.#trusted.delete(connection.address);
     this.#trusted.add(connection.address);
@@ -143,7 +155,6 @@ export class TlsGate {
   /** Closes all unauthenticated connections. */
   close(): void {
     this.#cancelTurn?.();
-    this.#cancelLook?.();
     for (const { socket } of this.#connections.values()) socket.destroy();
     this.#connections.clear();
   }
@@ -158,6 +169,9 @@ export class TlsGate {
       .on('tlsClientError', (_error, socket) => socket.destroy())
       .on('secureConnection', (socket) => {
         socket.on('error', () => socket.destroy());
+        const tcp = tcpSocketOf(socket);
+        for (const name of ['localAddress', 'remoteAddress', 'remotePort'] as const)
+          Object.defineProperty(socket, name, { value: tcp[name] });
         const connection = this.#connections.get(connectionKey(socket));
         if (connection === undefined) socket.destroy();
         else connection.onSecure(socket);
@@ -213,15 +227,30 @@ export class TlsGate {
     if (!connection.trusted) this.#failures.spend(1);
     this.#enter(connection, 'open');
     const asks = this.#options.readsCertificateOf(connection.address);
-    (asks ? this.#servers.asking : this.#servers.plain).emit('connection', connection.socket);
-    if (this.#cancelLook === null) this.#look();
+    const { socket, isThrottled } = connection;
+    if (isThrottled) connection.throttle = new ThrottledSocket(socket, () => this.#passSoon(connection));
+    (asks ? this.#servers.asking : this.#servers.plain).emit('connection', connection.throttle ?? socket);
+    this.#passSoon(connection);
   }
 
-  #look(): void {
-    const open = [...this.#ranks.trusted.open, ...this.#ranks.others.open];
-    for (const { socket } of open) if (socket.bytesRead > BYTES_MAX) socket.destroy();
-    this.#cancelLook =
-      open.length === 0 ? null : this.#options.clock.after(LOOK_MILLISECONDS, () => this.#look());
+  #passSoon(connection: Unauthenticated): void {
+    this.#readable.add(connection);
+    if (!this.#isPassing) this.#options.clock.soon(() => this.#pass());
+    this.#isPassing = true;
+  }
+
+  /** Connections take turns. One that has more bytes is added again, at the end. */
+  #pass(): void {
+    const { clock } = this.#options;
+    const end = clock.now() + PASS_MILLISECONDS;
+    for (const connection of this.#readable) {
+      const { throttle } = connection;
+      this.#readable.delete(connection);
+      if (throttle?.destroyed === false && throttle.passed < BYTES_MAX) throttle.pass(PIECE_BYTES);
+      if (clock.now() >= end) break;
+    }
+    this.#isPassing = this.#readable.size > 0;
+    if (this.#isPassing) clock.soon(() => this.#pass());
   }
 }
 

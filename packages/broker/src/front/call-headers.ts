@@ -1,5 +1,5 @@
 /** What the client port does with the HTTP/2 headers of a call, without grpc-js. */
-import type { ServerHttp2Stream } from 'node:http2';
+import type { OutgoingHttpHeaders, ServerHttp2Stream } from 'node:http2';
 import { METHODS, toServiceError } from '@seriatim/protocol';
 
 interface Method {
@@ -20,14 +20,17 @@ export const methodAt = (path: string | undefined): Method => BY_PATH.get(path) 
 
 /** Answers a call with an error. Node then discards its request. */
 export function refuseCall(stream: ServerHttp2Stream, error: unknown): void {
-  if (stream.destroyed || stream.closed) return;
+  if (!stream.destroyed && !stream.closed) stream.respond(refusalHeaders(error), { endStream: true });
+}
+
+/** The whole answer to a call that fails. */
+export function refusalHeaders(error: unknown): OutgoingHttpHeaders {
   const { code, details, metadata } = toServiceError(error);
-  const headers = {
+  return {
     ':status': 200,
     'content-type': 'application/grpc+proto',
     'grpc-status': code,
     'grpc-message': encodeURI(details),
     ...metadata.toHttp2Headers(),
   };
-  stream.respond(headers, { endStream: true });
 }

@@ -15,6 +15,7 @@ import { connectionKey, TlsGate, type TlsOptions } from '../access/tls-gate.ts';
 import { type ConnectionLimits, ConnectionTable } from '../connection-table.ts';
 import { ArrivingRequests } from './arriving-requests.ts';
 import { methodAt, refuseCall } from './call-headers.ts';
+import { checkFirstCall } from './first-call.ts';
 
 /**
  * Bytes that a client may send ahead in one stream, and in one connection. HTTP/2's default of 64
@@ -71,8 +72,6 @@ interface Connection {
    * opened since.
    */
   young: Call[];
-  /** Before it authenticates, the client may send only 64 KiB ahead. */
-  authenticated: boolean;
   /** Calls whose credentials were refused. */
   unidentified: number;
   opened: number;
@@ -123,11 +122,12 @@ export class ClientPort {
     const http2 = http2ServerOf(options.grpc);
     http2.updateSettings({ initialWindowSize: STREAM_WINDOW_BYTES });
     http2.on('session', (session) => {
+      session.setLocalWindowSize(CONNECTION_WINDOW_BYTES);
+      outliveStreams(session);
       const connection = this.#connections.get(connectionKey(session.socket));
       if (connection === undefined) return;
       connection.session = session;
       this.#ofSession.set(session, connection);
-      if (!options.guard.secured) this.#authenticated(connection);
     });
     const answers = http2.listeners('stream');
     http2.removeAllListeners('stream');
@@ -143,8 +143,11 @@ export class ClientPort {
     });
     this.#gate = options.tls === null ? null : new TlsGate(options.tls, 'client port', 'h2');
     this.#listener = createServer({ noDelay: true }, (socket) => {
-      if (this.#gate === null) this.#accept(socket);
-      else this.#gate.accept(socket, (secure) => this.#accept(secure));
+      const gate = this.#gate;
+      if (gate === null) return this.#accept(socket);
+      gate.accept(socket, async (secure) => {
+        if (await checkFirstCall(secure, gate, options)) this.#accept(secure);
+      });
     });
   }
 
@@ -187,15 +190,13 @@ export class ClientPort {
   }
 
   #accept(socket: Socket): void {
-    // With TLS, the gate limits a connection until it authenticates.
-    if (this.#gate === null && !this.#table.take(socket)) return;
+    if (!this.#table.take(socket)) return;
     const key = connectionKey(socket);
     const { clock } = this.#options;
     const connection: Connection = {
       socket,
       session: null,
       young: [],
-      authenticated: false,
       unidentified: 0,
       opened: 0,
       cancels: 0,
@@ -206,7 +207,10 @@ export class ClientPort {
       if (this.#connections.get(key) === connection) this.#connections.delete(key);
     });
     socket.on('error', () => socket.destroy());
-    const begin = (): void => void socket.once('readable', () => this.#begin(socket));
+    const begin = (): void =>
+      socket.readableLength > 0
+        ? this.#begin(socket)
+        : void socket.once('readable', () => this.#begin(socket));
     const suspect = this.#suspects.get(socket.remoteAddress ?? '');
     if (suspect === undefined) {
       begin();
@@ -246,8 +250,7 @@ export class ClientPort {
     const since = clock.now();
     if (++connection.opened % CALLS_PER_LOOK === 0) this.#countCancels(connection, since);
     connection.young.push({ stream, since });
-    const unidentified = guard.knows(socket) ? connection.unidentified : connection.opened;
-    if (unidentified > UNAUTHENTICATED_CALLS_MAX) return this.#cutOff(connection);
+    if (connection.unidentified > UNAUTHENTICATED_CALLS_MAX) return this.#cutOff(connection);
     const { name, requestStream, responseStream } = methodAt(headers[':path']);
     try {
       const caller = await guard.identify(socket, headers.authorization, name);
@@ -255,7 +258,6 @@ export class ClientPort {
       // grpc-js.
       await new Promise<void>((resolve) => clock.soon(resolve));
       if (stream.destroyed || stream.closed) return;
-      this.#authenticated(connection);
       const release = caller.hold(name, responseStream ? 'streams' : 'requestsInFlight');
       const id = String(++this.#lastCall);
       headers[STREAM_HEADER] = id;
@@ -274,14 +276,6 @@ export class ClientPort {
     answer();
     if (requestStream) this.#arriving.watchEach(stream);
     else this.#arriving.watch(stream);
-  }
-
-  #authenticated(connection: Connection): void {
-    if (connection.authenticated) return;
-    connection.authenticated = true;
-    this.#gate?.authenticated(connection.socket);
-    connection.session?.setLocalWindowSize(CONNECTION_WINDOW_BYTES);
-    if (this.#gate !== null && !connection.socket.destroyed) this.#table.take(connection.socket);
   }
 
   /**
@@ -334,6 +328,15 @@ export class ClientPort {
  */
 const wasReset = ({ closed, aborted, rstCode }: ServerHttp2Stream): boolean =>
   closed && (aborted || rstCode !== constants.NGHTTP2_NO_ERROR);
+
+/**
+ * Node 20 aborts if it collects a session's native part before that of a stream with unfinished
+ * headers. So this keeps the parts of a session for a second after its end.
+ */
+function outliveStreams(session: Http2Session): void {
+  const parts = Object.getOwnPropertySymbols(session).map((key) => Reflect.get(session, key));
+  session.once('close', () => setTimeout(() => parts.splice(0), 1_000).unref());
+}
 
 const PREFACE_BYTES = 24;
 const FRAME_HEAD_BYTES = 9;

@@ -1,0 +1,64 @@
+import type { Socket } from 'node:net';
+import { DecodeError } from '@seriatim/bytes';
+import type { FailureListener } from '@seriatim/protocol';
+import type { Guard } from '../access/guard.ts';
+import type { TlsGate } from '../access/tls-gate.ts';
+import { methodAt, refusalHeaders } from './call-headers.ts';
+import { EMPTY_SETTINGS, OpeningReader } from './opening-reader.ts';
+
+/** A client with credentials must acknowledge the settings within this time. */
+const ACKNOWLEDGE_MILLISECONDS = 10_000;
+
+/**
+ * Checks the credentials of a connection's first call, before Node's HTTP/2 sees the connection.
+ * That is native code, and an attacker has made it abort the process.
+ *
+ * Resolves with true if they are valid; the socket then gives its bytes again. Otherwise this
+ * answers the call and ends the connection. The port still checks every call.
+ */
+export async function checkFirstCall(
+  socket: Socket,
+  gate: TlsGate,
+  { guard, onFailure }: { readonly guard: Guard; readonly onFailure: FailureListener },
+): Promise<boolean> {
+  const reader = new OpeningReader();
+  socket.write(EMPTY_SETTINGS);
+  if (!(await readUntil(socket, reader, () => reader.headers !== null))) return false;
+  const { name } = methodAt(reader.headers?.get(':path'));
+  try {
+    await guard.identify(socket, reader.headers?.get('authorization'), name);
+  } catch (error) {
+    onFailure(name, error);
+    if (await readUntil(socket, reader, () => true))
+      socket.end(reader.refusal(refusalHeaders(error))).resume();
+    return false;
+  }
+  gate.authenticated(socket);
+  const timer = setTimeout(() => socket.destroy(), ACKNOWLEDGE_MILLISECONDS);
+  const isOpen = await readUntil(socket, reader, () => reader.isAcknowledged);
+  clearTimeout(timer);
+  if (isOpen) socket.unshift(reader.replay());
+  return isOpen;
+}
+
+/** Resolves with false if the connection has ended. */
+function readUntil(socket: Socket, reader: OpeningReader, isDone: () => boolean): Promise<boolean> {
+  return new Promise((resolve) => {
+    const look = (): void => {
+      try {
+        for (let chunk = socket.read(); chunk !== null; chunk = socket.read()) {
+          const answers = reader.push(chunk);
+          if (answers.length > 0) socket.write(answers);
+        }
+      } catch (error) {
+        if (!(error instanceof DecodeError)) throw error;
+        socket.destroy();
+      }
+      if (!socket.destroyed && !isDone()) return;
+      socket.off('readable', look).off('close', look);
+      resolve(!socket.destroyed);
+    };
+    socket.on('readable', look).on('close', look);
+    look();
+  });
+}
