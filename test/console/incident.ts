@@ -7,7 +7,7 @@ import {
   SubscriptionAdmin,
 } from '@seriatim/client';
 import type { Cause } from '@seriatim/protocol';
-import { until } from '../../scripts/lib/node-process.mjs';
+import { pause, until } from '../../scripts/lib/node-process.mjs';
 import type { ProcessCluster } from '../support/process-cluster.ts';
 
 const ERRORS = {
@@ -60,6 +60,8 @@ export class Incident {
     const waiting = async (): Promise<number> =>
       (await incident.causes()).reduce((sum, one) => sum + one.waiting, 0);
     await until('all orders are parked', 60_000, async () => (await waiting()) === 3 * orders);
+    // The other nodes may still share an older overview.
+    await pause(1_000);
     return incident;
   }
 

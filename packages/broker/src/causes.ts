@@ -8,7 +8,7 @@ const EXAMPLES_MAX = 3;
 const GROUP_LENGTH_MIN = 3;
 
 /** Stack lines of JavaScript, Java, .NET and Python. */
-const STACK_LINE = /^\s+(?:at |File "|\.\.\. )/;
+const STACK_LINE = /^\s+(?:at |at?$|File "|\.\.\. )/;
 /** Parts that say what kind of failure it is, although they have digits or quotes. */
 const KIND = [
   /\b(?:HTTP|status|code)"?:? ?[1-5]\d\d\b/,
@@ -16,9 +16,9 @@ const KIND = [
   /"(?:error|message|reason|detail|title|type|code|status)": ?"[^"]*"/,
   /"[a-z_]+":/,
 ];
-const QUOTED = /"[^"]*"|(?<!\w)'[^']*'/;
+const QUOTED = /"[^"]*(?:"|$)|(?<!\w)'[^']*'/;
 /** Letters and digits, also if punctuation joins them as in `ann@example.com` or `1,024.50`. */
-const WORD = /(?:(?<!\S)-)?[\p{L}\p{N}_]+(?:(?:[-.@+]|(?<=\d)[,:](?=\d))[\p{L}\p{N}_]+)*/gu;
+const WORD = /(?:(?<!\S)-)?[\p{LC}\p{N}_]+(?:(?:[-.@+]|(?<=\d)[,:](?=\d))[\p{LC}\p{N}_]+)*/gu;
 /** Has a digit, is an address, is hexadecimal, or looks like `cus_NffrFeUf`. */
 const ID = /\p{N}|@|^[a-f]{8,}$|^[a-z]+_(?=[a-z]*[A-Z])[A-Za-z]{8,}$/u;
 

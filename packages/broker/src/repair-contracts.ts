@@ -21,6 +21,8 @@ export interface PlannedGroup {
   /** Tells this parking from a later one, so that the repair resolves the group only once. */
   readonly parkedAt: number;
   readonly headSequence: number;
+  /** Its dead letters so far. One more is a failure. */
+  readonly deadLetters: number;
   /** The group has succeeded when this sequence is settled. */
   readonly goalSequence: number;
 }

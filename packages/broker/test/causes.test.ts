@@ -14,6 +14,9 @@ test.each([
   ['NullPointerException\n\tat a.B.c(B.java:7)\n\t... 3 more', 'NullPointerException'],
   ['{"user":"Ann","error":"card 4711 declined"}', '{"user":*,"error":"card * declined"}'],
   ['HTTP 503 after 404 ms', 'HTTP 503 after * ms'],
+  ['cut within a stack line\n\ta', 'cut within a stack line'],
+  ['cut within "a quo', 'cut within *'],
+  ['客户17不存在', '客户*不存在'],
   ['', 'no reason given'],
 ])('the cause of %j is %j', (reason, text) => {
   expect(causeOf(reason, 'user:alice').text).toBe(text);

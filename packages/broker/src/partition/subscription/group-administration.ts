@@ -29,7 +29,7 @@ import { remainderOf } from '../remainders.ts';
 import { FirstItems } from './first-items.ts';
 import { explain } from './group-explanation.ts';
 import { GroupOperator } from './group-operator.ts';
-import { planRepair, repairGroup } from './group-repair.ts';
+import { planRepair, repairGroups } from './group-repair.ts';
 import { keyOf } from './group-standing.ts';
 import { type PartitionSubscriptions, unknown } from './partition-subscriptions.ts';
 import { positionPreview } from './position-preview.ts';
@@ -182,10 +182,9 @@ export class GroupAdministration implements PartitionAdministration {
     resolution: Resolution | null,
     deadline: number,
   ): Promise<readonly GroupResult[]> {
-    return this.#by(deadline, () => {
-      const dispatcher = this.#dispatcher(subscription);
-      return Promise.all(groups.map((group) => repairGroup(this.#operator, dispatcher, group, resolution)));
-    });
+    return this.#by(deadline, () =>
+      repairGroups(this.#operator, this.#dispatcher(subscription), groups, resolution),
+    );
   }
 
   offsetAt(time: number, deadline: number): Promise<number> {

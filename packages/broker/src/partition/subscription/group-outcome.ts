@@ -118,7 +118,9 @@ function resolution(
   const flags = before.flags & ~FLAG_PARKED;
   const again = { failures: 0, delay: 0 };
   // Retention removed the head. The next message has not failed, so it is delivered.
-  const isGone = head === null || head.sequence !== headSequence;
+  // Messages without a group have gaps in their sequences even without retention.
+  const isGap = operation.key === 0 && before.next >= operation.dispatcher.options.state.lowWatermark;
+  const isGone = head === null || (head.sequence !== headSequence && !isGap);
   const retried = { row: { ...before, ...again, flags }, settled: 0, reopened: 0 };
   switch (action.type) {
     case 'retry':

@@ -16,6 +16,10 @@ import { FLAG_PARKED, FLAG_PAUSED } from './subscription-rows.ts';
 
 /** The next messages often fail like the first. So a group succeeds only after this many. */
 const GOAL_MESSAGES = 10;
+/** Each resolution reads a whole entry of the log, which may have megabytes. */
+const GROUPS_AT_ONCE = 8;
+/** Groups that a step does not reach in this time stay pending. */
+const STEP_MILLISECONDS = 500;
 
 const PENDING: GroupResult = { type: 'pending', reason: '' };
 const SUCCEEDED: GroupResult = { type: 'succeeded', reason: '' };
@@ -26,22 +30,58 @@ export async function planRepair(
   causeId: string,
   groupsMax: number,
 ): Promise<PartitionPlan> {
-  const { partition } = dispatcher.options;
+  const { log, partition } = dispatcher.options;
   const groups = new FirstItems<PlannedGroup>(groupsMax, (a, b) => a.parkedAt - b.parkedAt);
   let text = '';
-  await eachParked(dispatcher, ({ group, cause, time }, { routeEpoch, settled, flags }, waiting) => {
-    if (causeId !== ALL_CAUSES && causeId !== cause.id) return;
-    // Somebody wants a paused group to stay as it is.
-    if ((flags & FLAG_PAUSED) !== 0) return;
-    text = causeId === ALL_CAUSES ? 'all causes' : cause.text;
-    const goalSequence = settled + Math.min(waiting, GOAL_MESSAGES);
-    groups.add({ group, partition, routeEpoch, parkedAt: time, headSequence: settled + 1, goalSequence });
-  });
-  return { text, groups: groups.take() };
+  await eachParked(
+    dispatcher,
+    ({ group, cause, time }, { routeEpoch, settled, flags, deadLetters }, waiting) => {
+      if (causeId !== ALL_CAUSES && causeId !== cause.id) return;
+      // Somebody wants a paused group to stay as it is.
+      if ((flags & FLAG_PAUSED) !== 0) return;
+      text = causeId === ALL_CAUSES ? 'all causes' : cause.text;
+      const goalSequence = settled + Math.min(waiting, GOAL_MESSAGES);
+      groups.add({
+        group,
+        partition,
+        routeEpoch,
+        parkedAt: time,
+        headSequence: settled + 1,
+        goalSequence,
+        deadLetters,
+      });
+    },
+  );
+  const planned = groups.take();
+  // The sequences of messages without a group are their offsets plus 1, so they have gaps.
+  const nameless = planned.find(({ group }) => group === '');
+  const head = nameless && (await log.head(0, nameless.headSequence - 1));
+  return {
+    text,
+    groups: planned.map((one) => (one === nameless && head ? { ...one, goalSequence: head.sequence } : one)),
+  };
 }
 
 /** See PartitionAdministration.repair. */
-export async function repairGroup(
+export async function repairGroups(
+  operator: GroupOperator,
+  dispatcher: SubscriptionDispatcher,
+  groups: readonly PlannedGroup[],
+  resolution: Resolution | null,
+): Promise<GroupResult[]> {
+  const { clock } = dispatcher.options;
+  const end = clock.now() + STEP_MILLISECONDS;
+  const results: GroupResult[] = [];
+  while (results.length < groups.length && clock.now() < end) {
+    const some = groups.slice(results.length, results.length + GROUPS_AT_ONCE);
+    results.push(
+      ...(await Promise.all(some.map((one) => repairGroup(operator, dispatcher, one, resolution)))),
+    );
+  }
+  return groups.map((_, at) => results[at] ?? PENDING);
+}
+
+async function repairGroup(
   operator: GroupOperator,
   dispatcher: SubscriptionDispatcher,
   planned: PlannedGroup,
@@ -79,6 +119,8 @@ async function resultOf(
   planned: PlannedGroup,
 ): Promise<GroupResult> {
   const row = await standingOf(dispatcher, key);
+  if (row.deadLetters > planned.deadLetters)
+    return { type: 'failed', reason: 'it went to the dead-letter topic' };
   if (row.settled >= planned.goalSequence) return SUCCEEDED;
   const [reason = ''] = (dispatcher.progress.rows.details.get(key)?.reason ?? '').split('\n');
   if ((row.flags & FLAG_PARKED) !== 0) return { type: 'failed', reason };

@@ -1,6 +1,6 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import type { Resolution, SubscriptionId } from '../../../src/subscription-contracts.ts';
-import { settle } from '../setup.ts';
+import { store } from '../appending.ts';
 import { consumer, nextLeader, produce, progress, subscribed, turn } from './subscribed.ts';
 
 const ID = 1 as SubscriptionId;
@@ -41,12 +41,13 @@ test.each(['retry', 'skip'] as const)(
 test('a step that is repeated before its commit resolves the group once', async () => {
   const { setup, worker, ask, actions } = await planned('retry');
   const first = ask();
-  await settle();
-  setup.clock.advance(0);
-  await settle();
+  const commit = vi.spyOn(setup.shard, 'commit').mockReturnValue();
+  await turn(setup);
+  expect(worker.open).toHaveLength(3);
   for (const head of worker.open.slice(0, 1)) worker.nack(head, 0, 'poison');
   const second = ask();
-  await settle();
+  await turn(setup);
+  commit.mockRestore();
   await progress(setup);
   expect([await first, await second]).toEqual(['pending', 'pending']);
   expect(actions()?.filter((action) => action !== 'park')).toEqual(['resolve-retry']);
@@ -59,4 +60,24 @@ test('a group succeeds when its messages are settled, and a look changes nothing
   worker.ackAll();
   await progress(setup);
   expect(await step()).toBe('succeeded');
+});
+
+test('a message without a group is skipped although other groups lie before it', async () => {
+  const setup = await subscribed({ maxDeliveries: 1 });
+  const { administration } = setup.partition;
+  const worker = await consumer(setup, 'one');
+  for (const [group, value] of [
+    ['', 'good'],
+    ['a', 'other'],
+    ['', 'bad'],
+  ] as const)
+    await store(setup, [{ group, values: [value] }], { id: 0, epoch: 0 });
+  await turn(setup);
+  for (const one of [...worker.open]) one.content === 'bad' ? worker.nack(one, 0, 'poison') : worker.ack(one);
+  await progress(setup);
+  const deadline = setup.clock.time + 1_000;
+  expect((await administration.plan(ID, 'all', 1, deadline)).groups).toMatchObject([{ goalSequence: 3 }]);
+  const skip = administration.act(ID, '', { type: 'skip', headSequence: 0, who: '', why: '' }, deadline);
+  await progress(setup);
+  expect([(await skip).settled, worker.open]).toEqual([1, []]);
 });
