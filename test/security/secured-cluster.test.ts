@@ -214,6 +214,17 @@ test('a large first request is stored with credentials, and gets its refusal wit
   ]);
 });
 
+test('without credentials a connection gets one HTTP request', async () => {
+  const socket = connectTls({
+    host: '127.0.0.1',
+    port: nodes.ports[0]?.http ?? 0,
+    ca: security.read('authority.pem'),
+  });
+  socket.write('GET / HTTP/1.1\r\nhost: a\r\nexpect: x\r\n\r\n'.repeat(100));
+  const answers = await socket.toArray({ signal: AbortSignal.timeout(3_000) });
+  expect(answers.join('').split('HTTP/1.1').length - 1).toBeLessThanOrEqual(1);
+});
+
 test('a client says why it does not trust a node', async () => {
   const admin = new Admin(connect({ ...security.admin, tls: true }));
   await expect(admin.listTopics({ timeoutMilliseconds: 1_500 })).rejects.toMatchObject({

@@ -1,4 +1,5 @@
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import { once } from 'node:events';
+import { createServer, IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { isIP, type Socket } from 'node:net';
 import { type FailureListener, METHODS, RefusalError, toRefusal } from '@seriatim/protocol';
 import type { Caller } from '../access/caller.ts';
@@ -43,9 +44,11 @@ export class HttpServer {
     this.#table = new ConnectionTable(options.connections);
     this.#gate = options.tls === null ? null : new TlsGate(options.tls, 'HTTP port', 'http/1.1');
     const timeouts = { requestTimeout: REQUEST_MILLISECONDS, headersTimeout: REQUEST_MILLISECONDS };
-    this.#server = createServer(timeouts, (request, response) => void this.#answer(request, response));
-    // Node would answer an unknown `Expect` itself, any number of times.
-    this.#server.on('checkExpectation', ({ socket }) => socket.destroy());
+    this.#server = createServer(
+      { ...timeouts, IncomingMessage: requestClass(options.guard) },
+      (request, response) => void this.#answer(request, response),
+    );
+    this.#server.on('upgrade', (_request, socket) => socket.destroy());
     const listeners = this.#server.listeners('connection');
     const begin = (socket: Socket): void => {
       // With TLS, the gate limits a connection until it authenticates.
@@ -79,8 +82,8 @@ export class HttpServer {
 
   async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { socket } = request;
-    // A response has no socket while an earlier one is open. Only floods use pipelining.
-    if (response.socket === null) return void socket.destroy();
+    // A response has no socket while an earlier one is open.
+    if (response.socket === null) await once(response, 'socket');
     const [path = ''] = (request.url ?? '').split('?');
     const name = path.startsWith(API_PREFIX) ? path.slice(API_PREFIX.length) : null;
     const action = name === null ? 'metrics' : Object.hasOwn(METHODS, name) ? name : 'other';
@@ -141,6 +144,22 @@ export class HttpServer {
         return send(404, 'there are / (the console), /livez, /readyz and /metrics\n');
     }
   }
+}
+
+/**
+ * One packet can hold a thousand requests, and only an upgrade stops Node's parser within it. So
+ * the second request of a caller without credentials counts as an upgrade, and no other one does.
+ */
+function requestClass(guard: Guard): typeof IncomingMessage {
+  const used = new WeakSet<Socket>();
+  return class extends IncomingMessage {
+    constructor(socket: Socket) {
+      super(socket);
+      const isTooMany = guard.secured && used.has(socket) && !guard.knows(socket);
+      used.add(socket);
+      Object.defineProperty(this, 'upgrade', { get: () => isTooMany, set: () => {} });
+    }
+  };
 }
 
 /**
