@@ -180,7 +180,7 @@ test('a node reads client certificates only from the named networks', async () =
   expect((await from('127.0.0.2')).text).toContain('clientCertificateNetworks');
 });
 
-test('without credentials a caller gets 32 KiB read, and none of them by HTTP/2', async () => {
+test('a node reads at most 32 KiB from a caller without credentials', async () => {
   const socket = connectTls({
     host: '127.0.0.1',
     port: nodes.ports[0]?.client ?? 0,
@@ -221,7 +221,11 @@ test('without credentials a connection gets one HTTP request', async () => {
     ca: security.read('authority.pem'),
   });
   socket.write('GET / HTTP/1.1\r\nhost: a\r\nexpect: x\r\n\r\n'.repeat(100));
-  const answers = await socket.toArray({ signal: AbortSignal.timeout(3_000) });
+  const answers: Buffer[] = [];
+  // The node may reset the connection.
+  socket.on('error', () => {}).on('data', (bytes) => answers.push(bytes));
+  await once(socket, 'secureConnect');
+  await until('the node closes the connection', 3_000, () => socket.destroyed);
   expect(answers.join('').split('HTTP/1.1').length - 1).toBeLessThanOrEqual(1);
 });
 

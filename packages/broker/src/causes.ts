@@ -11,10 +11,10 @@ const GROUP_LENGTH_MIN = 3;
 const STACK_LINE = /^\s+(?:at |at?$|File "|\.\.\. )/;
 /** Parts that say what kind of failure it is, although they have digits or quotes. */
 const KIND = [
-  /\b(?:HTTP|status|code)"?:? ?[1-5]\d\d\b/,
+  /"?\b(?:HTTP(?:\/[\d.]+)?|status(?:_?code)?|code)"?:? ?[1-5]\d\d\b/,
   /\((?:reading|setting) '[a-z_]+'\)/,
   /"(?:error|message|reason|detail|title|type|code|status)": ?"[^"]*"/,
-  /"[a-z_]+":/,
+  /(?<=[{,]\s{0,9})"[a-z_]+":/,
 ];
 const QUOTED = /"[^"]*(?:"|$)|(?<!\w)'[^']*'/;
 /** Letters and digits, also if punctuation joins them as in `ann@example.com` or `1,024.50`. */
@@ -30,12 +30,7 @@ const PART = new RegExp(
 /** The reason without stack lines, and with `*` for ids, numbers and the name of the group. */
 export function causeOf(reason: string, group: string): Pick<CauseFigures, 'id' | 'text'> {
   const lines = reason.split('\n').filter((line) => !STACK_LINE.test(line));
-  const whole = withoutName(lines.join(' '), group)
-    .replace(PART, (part, kind?: string, quoted?: string) => {
-      // A message within JSON may have ids of its own.
-      if (kind !== undefined) return part.endsWith('"') ? part.replace(WORD, masked) : part;
-      return quoted === undefined ? masked(part) : '*';
-    })
+  const whole = withoutIds(withoutName(lines.join(' '), group))
     .replace(/\s+/g, ' ')
     .replace(/\*(?:,? \*)+/g, '*')
     .trim();
@@ -43,7 +38,13 @@ export function causeOf(reason: string, group: string): Pick<CauseFigures, 'id' 
   return { id, text: whole.slice(0, TEXT_LENGTH_MAX).toWellFormed() || 'no reason given' };
 }
 
-const masked = (word: string): string => (ID.test(word) ? '*' : word);
+function withoutIds(text: string): string {
+  return text.replace(PART, (part, kind?: string, quoted?: string) => {
+    // A message within JSON may have ids of its own.
+    if (kind !== undefined) return part.replace(/(?<=: ?")[^"]*(?="$)/, withoutIds);
+    return quoted !== undefined || ID.test(part) ? '*' : part;
+  });
+}
 
 /** A name with a digit needs no search: its id is masked like any other. */
 function withoutName(text: string, group: string): string {

@@ -17,6 +17,8 @@ test.each([
   ['cut within a stack line\n\ta', 'cut within a stack line'],
   ['cut within "a quo', 'cut within *'],
   ['客户17不存在', '客户*不存在'],
+  ['user "ann": not found', 'user *: not found'],
+  [`{"statusCode":503,"error":"no user 'ann'"}`, '{"statusCode":503,"error":"no user *"}'],
   ['', 'no reason given'],
 ])('the cause of %j is %j', (reason, text) => {
   expect(causeOf(reason, 'user:alice').text).toBe(text);

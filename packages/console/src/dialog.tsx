@@ -43,7 +43,7 @@ export const who = (): string => caller.value.name || localStorage.getItem('who'
 export const ActorFields = () => (
   <div class="row">
     <label class="wide">
-      Why (optional, for the log)
+      Why (optional)
       <input name="why" maxLength={200} />
     </label>
     {caller.value.name === '' && (

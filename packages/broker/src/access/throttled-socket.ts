@@ -17,7 +17,10 @@ export class ThrottledSocket extends Duplex {
     super({ allowHalfOpen: false });
     this.tcp = socket;
     this.#onBytes = onBytes;
-    socket.on('readable', onBytes).on('close', () => this.destroy());
+    socket
+      .on('readable', onBytes)
+      .on('end', () => this.push(null))
+      .on('close', () => this.destroy());
   }
 
   /** Passes on up to so many bytes. */

@@ -112,14 +112,14 @@ export function* subscriptionFindings(summary: SubscriptionSummary): Generator<F
       `The first screen of the console says why, and so does: npx seriatim group causes ${topic} ${name}`,
     );
   }
-  if (waiting <= 0) return;
   if (lost > 0) {
     yield finding(
       6,
       `${subject} has lost ${count(lost, 'message')} to retention.`,
-      'Add consumers, lengthen the retention, or set --retain-unread.',
+      'Add consumers, lengthen the retention, or set --retain-unread. This count stays until a reset.',
     );
   }
+  if (waiting <= 0) return;
   const backlog = `${subject} has ${count(waiting, 'waiting message')}`;
   if (summary.paused) {
     yield finding(

@@ -85,7 +85,7 @@ export async function startRepair(
   return listRepairs(view).find((repair) => repair.id === id) ?? null;
 }
 
-/** The oldest groups. The trial takes those with later messages, which a skip still delivers. */
+/** The oldest groups. The trial prefers those with later messages, so that it tests a skip. */
 function planOf(found: PlannedGroup[], groupsMax: number, trial: number): PlannedGroup[] {
   const oldest: PlannedGroup[] = [];
   let bytes = 0;

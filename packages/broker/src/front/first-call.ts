@@ -8,6 +8,8 @@ import { EMPTY_SETTINGS, OpeningReader } from './opening-reader.ts';
 
 /** A client with credentials must acknowledge the settings within this time. */
 const ACKNOWLEDGE_MILLISECONDS = 10_000;
+/** A client gets this long to read its refusal. */
+const REFUSAL_MILLISECONDS = 2_000;
 
 /**
  * Checks the credentials of a connection's first call, before Node's HTTP/2 sees the connection.
@@ -29,8 +31,8 @@ export async function checkFirstCall(
     await guard.identify(socket, reader.headers?.get('authorization'), name);
   } catch (error) {
     onFailure(name, error);
-    if (await readUntil(socket, reader, () => true))
-      socket.end(reader.refusal(refusalHeaders(error))).resume();
+    socket.end(reader.refusal(refusalHeaders(error))).resume();
+    setTimeout(() => socket.destroy(), REFUSAL_MILLISECONDS).unref();
     return false;
   }
   gate.authenticated(socket);

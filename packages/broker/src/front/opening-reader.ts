@@ -16,6 +16,7 @@ const PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
 const HEAD_BYTES = 9;
 const PRIORITY_BYTES = 5;
 const PING_BYTES = 8;
+const HEADER_BYTES_MAX = 4_096;
 /** Flow control lets a client send 64 KiB of requests ahead; the rest is for their headers. */
 const BYTES_MAX: number = 256 * 1024;
 
@@ -30,7 +31,8 @@ export class OpeningReader {
   isAcknowledged = false;
   readonly #kept: Buffer[] = [];
   readonly #fragments: Buffer[] = [];
-  readonly #streams = new Set<number>();
+  /** Id of the first call's stream. */
+  #stream = 0;
   #rest: Buffer = Buffer.alloc(0);
   #bytes = 0;
 
@@ -53,7 +55,7 @@ export class OpeningReader {
         answers.push(frame(PING, ACK, 0, bytes.subarray(HEAD_BYTES)));
       else if (type === SETTINGS && flags === ACK) this.isAcknowledged = true;
       else this.#kept.push(bytes);
-      if (type === HEADERS) this.#streams.add(bytes.readUInt32BE(5));
+      if (type === HEADERS) this.#stream ||= bytes.readUInt32BE(5);
       if (this.headers === null && (type === HEADERS || type === CONTINUATION))
         this.#addHeaders(bytes.subarray(HEAD_BYTES), flags);
     }
@@ -65,18 +67,19 @@ export class OpeningReader {
     return Buffer.concat([...this.#kept, this.#rest]);
   }
 
-  /** Frames that answer all calls so far with these headers, and then end the connection. */
+  /** Frames that answer the first call and end the connection. Clients repeat the later calls. */
   refusal(headers: Readonly<Record<string, unknown>>): Buffer {
     const compressor = hpack.compressor.create(TABLE);
     compressor.write(
       Object.entries(headers).map(([name, value]) => ({ name, value: String(value), neverIndex: true })),
     );
     const block: Buffer = compressor.read();
-    const streams = [...this.#streams];
     const lastStream = Buffer.alloc(8);
-    lastStream.writeUInt32BE(streams.at(-1) ?? 0);
-    const answers = streams.map((stream) => frame(HEADERS, END_STREAM | END_HEADERS, stream, block));
-    return Buffer.concat([...answers, frame(GOAWAY, 0, 0, lastStream)]);
+    lastStream.writeUInt32BE(this.#stream);
+    return Buffer.concat([
+      frame(HEADERS, END_STREAM | END_HEADERS, this.#stream, block),
+      frame(GOAWAY, 0, 0, lastStream),
+    ]);
   }
 
   #take(length: number): Buffer {
@@ -90,10 +93,12 @@ export class OpeningReader {
     const start = lengthBytes + ((flags & PRIORITY) === 0 ? 0 : PRIORITY_BYTES);
     this.#fragments.push(payload.subarray(start, Math.max(0, payload.length - padding)));
     if ((flags & END_HEADERS) === 0) return;
+    const block = Buffer.concat(this.#fragments);
+    if (block.length > HEADER_BYTES_MAX) throw new DecodeError('the headers are too long');
     const headers = new Map<string, string>();
     try {
       const decompressor = hpack.decompressor.create(TABLE);
-      decompressor.write(Buffer.concat(this.#fragments));
+      decompressor.write(block);
       decompressor.execute();
       for (let one = decompressor.read(); one !== null; one = decompressor.read())
         headers.set(one.name, one.value);

@@ -24,6 +24,7 @@ import {
   toRefusal,
 } from '@seriatim/protocol';
 import type { MetaView, PartitionView } from '../contracts.ts';
+import { REPAIRS_LEVEL } from '../meta/model.ts';
 import type {
   AdministrationCaller,
   PartitionAdministration,
@@ -113,15 +114,12 @@ export class SubscriptionFront {
       throw new RefusalError('INVALID_REQUEST', `top_groups is ${topGroups}, the limit is ${TOP_GROUPS_MAX}`);
     }
     const { topic, subscription } = requireSubscription(view, definitions, request.topic, request.name);
+    const method = request.quick && view.featureLevel >= REPAIRS_LEVEL ? 'quickLag' : 'lag';
     const groups: GroupLag[] = [];
     const partitions = await Promise.all(
       topic.partitions.map(async ({ partition, shard }): Promise<PartitionLag> => {
         try {
-          const lag = await this.#at(shard)[request.quick ? 'quickLag' : 'lag'](
-            subscription.id,
-            topGroups,
-            deadline,
-          );
+          const lag = await this.#at(shard)[method](subscription.id, topGroups, deadline);
           for (const top of lag.top) groups.push({ ...top, partition });
           const { top: _, ...numbers } = lag;
           return { ...numbers, partition, code: '' };

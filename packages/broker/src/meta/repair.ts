@@ -7,7 +7,7 @@ import type { SubscriptionId } from '../subscription-contracts.ts';
 const FAILURE_POINTS = 10;
 /** A repair stops at this many points. */
 const POINTS_MAX = 50;
-/** At most this many seconds of the rate may be without a result. Then the repair waits. */
+/** The repair waits when consumers are this many seconds behind. */
 const PENDING_SECONDS = 2;
 
 /** What an operator has asked for. */

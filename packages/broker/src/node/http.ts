@@ -37,6 +37,8 @@ export class HttpServer {
   readonly #options: HttpOptions;
   readonly #server: Server;
   readonly #table: ConnectionTable;
+  /** Connections with a request that waits for an earlier one. One more closes them. */
+  readonly #waiting = new WeakSet<Socket>();
   readonly #gate: TlsGate | null;
 
   constructor(options: HttpOptions) {
@@ -83,7 +85,12 @@ export class HttpServer {
   async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { socket } = request;
     // A response has no socket while an earlier one is open.
-    if (response.socket === null) await once(response, 'socket');
+    if (response.socket === null) {
+      if (this.#waiting.has(socket)) return void socket.destroy();
+      this.#waiting.add(socket);
+      await once(response, 'socket');
+      this.#waiting.delete(socket);
+    }
     const [path = ''] = (request.url ?? '').split('?');
     const name = path.startsWith(API_PREFIX) ? path.slice(API_PREFIX.length) : null;
     const action = name === null ? 'metrics' : Object.hasOwn(METHODS, name) ? name : 'other';
@@ -148,7 +155,7 @@ export class HttpServer {
 
 /**
  * One packet can hold a thousand requests, and only an upgrade stops Node's parser within it. So
- * the second request of a caller without credentials counts as an upgrade, and no other one does.
+ * the second request of a caller without credentials counts as one. Real upgrades are ignored.
  */
 function requestClass(guard: Guard): typeof IncomingMessage {
   const used = new WeakSet<Socket>();
