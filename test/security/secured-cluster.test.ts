@@ -229,6 +229,25 @@ test('without credentials a connection gets one HTTP request', async () => {
   expect(answers.join('').split('HTTP/1.1').length - 1).toBeLessThanOrEqual(1);
 });
 
+test('a ping that comes with the first call does not end the node', async () => {
+  const header = Buffer.from(`Bearer ${security.admin.token}`);
+  const block = Buffer.from([0x83, 0x87, 0x84, 1, 1, 97, 0x57, header.length, ...header]);
+  const frames = Buffer.from(`00000004000000000000000004010000000000000806${'00'.repeat(13)}`, 'hex');
+  const call = Buffer.from([0, 0, block.length, 1, 5, 0, 0, 0, 1, ...block]);
+  for (let round = 0; round < 30; round++) {
+    const socket = connectTls({
+      host: '127.0.0.1',
+      port: nodes.ports[0]?.client ?? 0,
+      ca: security.read('authority.pem'),
+      ALPNProtocols: ['h2'],
+    });
+    socket.resume().write(Buffer.concat([Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'), frames, call]));
+    // The empty settings and the answer to the ping have 26 bytes.
+    await until('HTTP/2 answers', 10_000, () => socket.bytesRead > 26);
+    socket.destroy();
+  }
+});
+
 test('a client says why it does not trust a node', async () => {
   const admin = new Admin(connect({ ...security.admin, tls: true }));
   await expect(admin.listTopics({ timeoutMilliseconds: 1_500 })).rejects.toMatchObject({

@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import { setTimeout as pause } from 'node:timers/promises';
 import { DecodeError } from '@seriatim/bytes';
 import type { FailureListener } from '@seriatim/protocol';
 import type { Guard } from '../access/guard.ts';
@@ -37,10 +38,13 @@ export async function checkFirstCall(
   }
   gate.authenticated(socket);
   const timer = setTimeout(() => socket.destroy(), ACKNOWLEDGE_MILLISECONDS);
-  const isOpen = await readUntil(socket, reader, () => reader.isAcknowledged);
+  await readUntil(socket, reader, () => reader.isAcknowledged);
+  // HTTP/2 writes past the socket's queue. Node aborts if one of our writes is still under way.
+  while (!socket.destroyed && socket.writableLength > 0) await pause(1);
   clearTimeout(timer);
-  if (isOpen) socket.unshift(reader.replay());
-  return isOpen;
+  if (!socket.readable) socket.destroy();
+  else socket.unshift(reader.replay());
+  return !socket.destroyed;
 }
 
 /** Resolves with false if the connection has ended. */

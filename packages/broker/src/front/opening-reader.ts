@@ -3,10 +3,12 @@ import type { Duplex } from 'node:stream';
 import { DecodeError } from '@seriatim/bytes';
 
 type Coder<Kind> = { create(options: { table: { maxSize: number } }): Kind };
+const require = createRequire(import.meta.url);
 /** The library has no types. */
-const hpack: { compressor: Coder<Duplex>; decompressor: Coder<Duplex & { execute(): void }> } = createRequire(
-  import.meta.url,
-)('hpack.js');
+const hpack: {
+  compressor: Coder<Duplex>;
+  decompressor: Coder<Duplex & { execute(): void }>;
+} = require('hpack.js');
 const TABLE = { table: { maxSize: 4_096 } };
 
 /** Frame types and flags of HTTP/2 (RFC 9113). */
