@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import { Mutator } from './mutator.ts';
 import { REFUSED, type Target } from './target.ts';
 
@@ -30,6 +31,8 @@ export async function fuzz(target: Target, inputs: number, seed: number): Promis
     for (let left = inputs; left > 0; left -= BATCH_INPUTS) {
       const batch = Array.from({ length: Math.min(left, BATCH_INPUTS) }, () => mutator.next());
       accepted += await countAccepted(target, batch);
+      // Callbacks that a decoder has queued would pile up without a turn of the event loop.
+      await setImmediate();
     }
     const share = accepted / inputs;
     if (share >= SHARE_MIN && share <= 1 - SHARE_MIN) return share;
