@@ -22,7 +22,9 @@ import { type NodeHealth, type NodeReport, reportOf } from './node-report.ts';
 import { overviewOf } from './overview.ts';
 import { controlRepair, listRepairs, type RepairPorts, startRepair } from './repair-front.ts';
 
-const WATCH_MILLISECONDS = 1_000;
+/** Time between two overviews of a stream: while a repair runs, and otherwise. */
+const REPAIRING_MILLISECONDS = 1_000;
+const WATCH_MILLISECONDS = 2_000;
 /** All callers share a report or an overview for this long. */
 const SHARED_MILLISECONDS = 900;
 /** A node that takes longer for its report is shown as not answering. */
@@ -88,8 +90,10 @@ export class Desk {
 
   async *watch(identity: Identity, signal: AbortSignal): AsyncGenerator<WatchOverviewResponse> {
     while (!signal.aborted) {
-      yield { overview: await this.overview({ topic: '', name: '' }, identity) };
-      await pauseUnless(this.#ports.clock, WATCH_MILLISECONDS, signal);
+      const overview = await this.overview({ topic: '', name: '' }, identity);
+      yield { overview };
+      const isRepairing = overview.repairs.some(({ state }) => state === 'running');
+      await pauseUnless(this.#ports.clock, isRepairing ? REPAIRING_MILLISECONDS : WATCH_MILLISECONDS, signal);
     }
   }
 

@@ -366,7 +366,7 @@ export interface DeskService extends ServiceDefinition {
    * NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION.
    */
   readonly GetOverview: MethodDefinition<GetOverviewRequest, GetOverviewResponse>;
-  /** The same, at once and then every second. */
+  /** The same, at once and then every two seconds. While a repair runs, every second. */
   readonly WatchOverview: MethodDefinition<WatchOverviewRequest, WatchOverviewResponse>;
   /**
    * Starts a repair of groups that are parked now, those that have waited longest first. It
