@@ -12,7 +12,7 @@ const FAILURES_PER_SECOND_MAX = 50;
 /** Every 4 KiB sent without credentials counts as a failed handshake, up to a few. */
 const BYTES_PER_FAILURE = 4_096;
 const EXTRA_FAILURES_MAX = 4;
-/** Unauthenticated connections in each phase and rank. More evict one of the busiest address. */
+/** Most unauthenticated connections in each phase. Trusted addresses have as many again. */
 const CONNECTIONS_MAX = 128;
 /** Bytes that are read of an unauthenticated connection: in all, and at a time. */
 const BYTES_MAX: number = 32 * 1024;

@@ -39,7 +39,7 @@ export async function checkFirstCall(
   gate.authenticated(socket);
   const timer = setTimeout(() => socket.destroy(), ACKNOWLEDGE_MILLISECONDS);
   await readUntil(socket, reader, () => reader.isAcknowledged);
-  // HTTP/2 writes past the socket's queue. Node aborts if one of our writes is still under way.
+  // HTTP/2 bypasses the socket's queue. Node aborts if one of our writes is still under way.
   while (!socket.destroyed && socket.writableLength > 0) await pause(1);
   clearTimeout(timer);
   if (!socket.readable) socket.destroy();

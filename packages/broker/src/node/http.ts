@@ -155,7 +155,8 @@ export class HttpServer {
 
 /**
  * One packet can hold a thousand requests, and only an upgrade stops Node's parser within it. So
- * the second request of a caller without credentials counts as one. Real upgrades are ignored.
+ * the second request of a caller without credentials is marked as an upgrade, which closes its
+ * connection. Real upgrades are ignored.
  */
 function requestClass(guard: Guard): typeof IncomingMessage {
   const used = new WeakSet<Socket>();
