@@ -1,7 +1,8 @@
 /** `npm run costs:console`: the console with 1,000,000 groups, 200 subscriptions, 5,000 parked. */
-import { readFileSync } from 'node:fs';
+
 import { OrderedProducer, SubscriptionAdmin } from '@seriatim/client';
 import { pause } from '../../scripts/lib/node-process.mjs';
+import { usedBy } from '../costs/cost.ts';
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { hasBrowser, openBrowser } from './browser.ts';
 import { Incident } from './incident.ts';
@@ -40,18 +41,12 @@ const timed = (target: string, text: string): string => `(async () => {
 })()`;
 
 async function cpuPercents(): Promise<string> {
-  const ticks = () =>
-    nodes.nodes.map(({ pid }) =>
-      readFileSync(`/proc/${pid}/stat`, 'utf8')
-        .split(' ')
-        .slice(13, 15)
-        .reduce((sum, one) => sum + Number(one), 0),
-    );
+  const seconds = () => nodes.nodes.map(({ pid = 0 }) => usedBy([pid]).cpuMicros / 1_000_000);
   await pause(10_000);
-  const before = ticks();
+  const before = seconds();
   await pause(CPU_SECONDS * 1_000);
-  return ticks()
-    .map((after, at) => `${((after - (before[at] ?? 0)) / CPU_SECONDS).toFixed(1)} %`)
+  return seconds()
+    .map((after, at) => `${((100 * (after - (before[at] ?? 0))) / CPU_SECONDS).toFixed(1)} %`)
     .join(', ');
 }
 
