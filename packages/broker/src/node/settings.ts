@@ -22,6 +22,9 @@ export interface Settings {
   readonly advertise: { readonly client?: string | undefined; readonly peer?: string | undefined };
   /** All nodes of the cluster, this one included, with their peer addresses. */
   readonly peers: readonly { readonly id: number; readonly address: string }[];
+  /** Nodes with the same label may fail together. The replicas of a partition avoid that. */
+  readonly machine?: string | undefined;
+  readonly zone?: string | undefined;
   /** Holds the secret that all nodes share; created if it does not exist. */
   readonly clusterSecretFile?: string | undefined;
   /** Files in PEM format. With them, all ports use TLS and all callers need credentials. */
@@ -84,6 +87,7 @@ const whole = (min: number, max: number) => {
   return z.number(error).int(error).min(min, error).max(max, error);
 };
 const file = z.string('must name a file').min(1, 'must name a file');
+const label = z.string().regex(/^[\w.-]{1,253}$/, 'must be 1 to 253 of the characters A-Z a-z 0-9 . _ -');
 const nodeId = whole(1, NODE_ID_MAX);
 
 /** Checks settings and fills in the defaults. */
@@ -102,6 +106,8 @@ export const settingsSchema: z.ZodType<Settings> = z.strictObject({
     .array(z.strictObject({ id: nodeId, address }))
     .min(1)
     .max(64),
+  machine: label.optional(),
+  zone: label.optional(),
   clusterSecretFile: z.string().min(1).optional(),
   tls: z.strictObject({ certificateFile: file, keyFile: file, authorityFile: file }).optional(),
   adminTokenFile: file.optional(),
