@@ -43,6 +43,7 @@ export interface DeskPorts
 export class Desk {
   readonly #ports: DeskPorts;
   readonly #overview: () => Promise<ReturnType<typeof overviewOf>>;
+  readonly #watched = new WeakMap<Identity, () => Promise<{ readonly overview: Overview }>>();
 
   constructor(ports: DeskPorts) {
     const { calls, clock, health, leaders, node, view } = ports;
@@ -88,12 +89,19 @@ export class Desk {
     };
   }
 
+  /** After their first overview, the streams of an identity send the same one at the same time. */
   async *watch(identity: Identity, signal: AbortSignal): AsyncGenerator<WatchOverviewResponse> {
-    while (!signal.aborted) {
-      const overview = await this.overview({ topic: '', name: '' }, identity);
-      yield { overview };
-      const isRepairing = overview.repairs.some(({ state }) => state === 'running');
-      await pauseUnless(this.#ports.clock, isRepairing ? REPAIRING_MILLISECONDS : WATCH_MILLISECONDS, signal);
+    const { clock } = this.#ports;
+    const make = async () => ({ overview: await this.overview({ topic: '', name: '' }, identity) });
+    const next = this.#watched.get(identity) ?? shared(clock, make);
+    this.#watched.set(identity, next);
+    for (let response = await make(); !signal.aborted; response = await next()) {
+      yield response;
+      const isRepairing = response.overview.repairs.some(({ state }) => state === 'running');
+      const period = isRepairing ? REPAIRING_MILLISECONDS : WATCH_MILLISECONDS;
+      const due = (Math.round(clock.now() / period) + 1) * period;
+      await pauseUnless(clock, due - clock.now(), signal);
+      if (signal.aborted) return;
     }
   }
 

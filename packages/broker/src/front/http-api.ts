@@ -38,6 +38,8 @@ const HTTP_STATUS: Readonly<Partial<Record<status, number>>> = {
 export class HttpApi {
   readonly #api: Api;
   readonly #clock: Clock;
+  /** Many streams may send the same response. It is encoded once. */
+  readonly #lines = new WeakMap<object, Buffer>();
   #bytesInFlight = 0;
 
   constructor(api: Api, clock: Clock) {
@@ -101,7 +103,9 @@ export class HttpApi {
     response.setHeader('content-type', 'application/x-ndjson');
     for await (const one of this.#api.stream(name, caller, given, signal, () => RESPONSE_BYTES_MAX)) {
       if (signal.aborted) break;
-      if (response.write(`${responseToJson(name, one)}\n`)) continue;
+      const line = this.#lines.get(one as object) ?? Buffer.from(`${responseToJson(name, one)}\n`);
+      this.#lines.set(one as object, line);
+      if (response.write(line)) continue;
       const cancel = this.#clock.after(CALL_MILLISECONDS, () => response.destroy());
       await once(response, 'drain', { signal }).catch(() => controller.abort());
       cancel();
