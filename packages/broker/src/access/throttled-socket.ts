@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import { constants } from 'node:os';
 import { Duplex } from 'node:stream';
 
 /**
@@ -65,10 +66,37 @@ export class ThrottledSocket extends Duplex {
 
 /** The TCP socket below a TLS socket that is throttled; otherwise the socket itself. */
 export function tcpSocketOf(socket: Socket): Socket {
-  // Node has no public way from a TLS socket to the stream below it.
-  const { _handle: handle } = socket as {
-    readonly _handle?: { readonly _parentWrap?: { readonly stream?: unknown } };
-  };
-  const below = handle?._parentWrap?.stream;
+  const below = adapterOf(socket)?.stream;
   return below instanceof ThrottledSocket ? below.tcp : socket;
 }
+
+/**
+ * Makes a write at the wrong moment close only its connection. A caller can make TLS write, for
+ * example an alert, while the connection is being closed. On a TCP socket that write just fails.
+ * Node's adapter for other streams throws instead, and that would end the process.
+ */
+export function containWriteErrors(socket: Socket): void {
+  const adapter = adapterOf(socket);
+  if (!(adapter?.stream instanceof ThrottledSocket)) return;
+  const { tcp } = adapter.stream;
+  for (const name of ['doWrite', 'doShutdown'] as const) {
+    const run = adapter[name].bind(adapter);
+    adapter[name] = (...request) => {
+      try {
+        return run(...request);
+      } catch {
+        tcp.destroy();
+        return -constants.errno.EPIPE;
+      }
+    };
+  }
+}
+
+/** What Node puts between TLS and a stream. Its methods return 0 or a negative error number. */
+interface Adapter extends Record<'doWrite' | 'doShutdown', (...request: unknown[]) => number> {
+  readonly stream?: unknown;
+}
+
+/** Node has no public way from a TLS socket to the stream below it. */
+const adapterOf = (socket: Socket): Adapter | undefined =>
+  (socket as { readonly _handle?: { readonly _parentWrap?: Adapter } })._handle?._parentWrap;

@@ -5,7 +5,7 @@ import type { AuditLog } from './audit-log.ts';
 import type { Certificates } from './certificates.ts';
 import { FairSet } from './fair-set.ts';
 import { TokenBucket } from './quota.ts';
-import { ThrottledSocket, tcpSocketOf } from './throttled-socket.ts';
+import { containWriteErrors, ThrottledSocket, tcpSocketOf } from './throttled-socket.ts';
 
 /** Handshakes per second that may end without valid credentials. Each costs about 2 ms of CPU. */
 const FAILURES_PER_SECOND_MAX = 50;
@@ -169,6 +169,7 @@ export class TlsGate {
       .on('tlsClientError', (_error, socket) => socket.destroy())
       .on('secureConnection', (socket) => {
         socket.on('error', () => socket.destroy());
+        containWriteErrors(socket);
         const tcp = tcpSocketOf(socket);
         for (const name of ['localAddress', 'remoteAddress', 'remotePort'] as const)
           Object.defineProperty(socket, name, { value: tcp[name] });
