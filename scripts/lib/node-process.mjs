@@ -24,9 +24,6 @@ export function endWithStarter(setpriv) {
 
 const starterWrapper = endWithStarter('/usr/bin/setpriv');
 
-/** The compiled node's program. */
-const program = join(root, 'packages', 'broker', 'bin', 'seriatim-node.js');
-
 /**
  * A node that can be started, stopped, killed, frozen and started again on the same data. Nothing
  * restarts it by itself.
@@ -37,6 +34,8 @@ export class NodeProcess {
   #child;
   /** @type {Promise<void>} resolves when the running child has ended */
   #ended = Promise.resolve();
+  /** The compiled program that the next start runs. */
+  program = join(root, 'packages', 'broker', 'bin', 'seriatim-node.js');
 
   /**
    * @param {number} id
@@ -80,7 +79,7 @@ export class NodeProcess {
     writeFileSync(this.configFile, `${JSON.stringify(this.settings, null, 2)}\n`);
     const log = openSync(this.logFile, 'a');
     // The program's first line names Node's options; it is this process's Node that runs it.
-    const [command = program, ...rest] = [...starterWrapper, ...this.wrapper, program];
+    const [command = this.program, ...rest] = [...starterWrapper, ...this.wrapper, this.program];
     // Its own process group: Ctrl-C reaches the starter, which stops the nodes in order.
     const child = spawn(command, [...rest, '--config', this.configFile], {
       stdio: ['ignore', log, log],

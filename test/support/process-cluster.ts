@@ -21,6 +21,10 @@ export interface ProcessClusterOptions {
   readonly security?: TestSecurity;
   /** Goes into every node's node.json. */
   readonly settings?: Readonly<Record<string, unknown>>;
+  /** Settings that differ between the nodes. */
+  readonly settingsOf?: (node: number) => object;
+  /** Another build of `seriatim-node`. */
+  readonly program?: string;
 }
 
 /**
@@ -29,24 +33,28 @@ export interface ProcessClusterOptions {
  */
 export class ProcessCluster {
   readonly directory: string;
-  readonly ports: readonly NodePorts[];
-  readonly nodes: readonly NodeProcess[];
-  readonly endpoints: readonly string[];
+  readonly ports: NodePorts[];
+  readonly nodes: NodeProcess[];
+  readonly endpoints: string[];
   /** A connection for the test's own questions. */
   readonly cluster: Cluster;
   readonly admin: Admin;
   /** Nodes that ended without being asked to, with the end of their log. */
   readonly unexpectedEnds: string[] = [];
+  readonly #settingsOf: (node: number) => object;
   readonly #askedToEnd = new Set<NodeProcess>();
 
-  private constructor(directory: string, ports: readonly NodePorts[], options: ProcessClusterOptions) {
+  private constructor(directory: string, ports: NodePorts[], options: ProcessClusterOptions) {
     this.directory = directory;
     this.ports = ports;
-    this.nodes = localNodes(directory, ports, (id) => ({
+    this.#settingsOf = (id) => ({
       logLevel: 'info',
       ...options.security?.settings(id),
       ...options.settings,
-    }));
+      ...options.settingsOf?.(id),
+    });
+    this.nodes = localNodes(directory, ports, this.#settingsOf);
+    for (const node of this.nodes) node.program = options.program ?? node.program;
     this.endpoints = clientEndpoints(ports);
     this.cluster = new Cluster({ endpoints: this.endpoints, ...options.security?.admin });
     this.admin = new Admin({ cluster: this.cluster });
@@ -99,6 +107,16 @@ export class ProcessCluster {
       if (this.#askedToEnd.has(node)) return;
       this.unexpectedEnds.push(`node ${node.id} ended by itself:\n${node.logTail()}`);
     });
+  }
+
+  /** Starts a node with the next id, which waits until it is added. Returns its peer address. */
+  async launchNew(): Promise<string> {
+    const [client = 0, peer = 0, http = 0] = await freePorts(3);
+    this.ports.push({ client, peer, http });
+    this.endpoints.push(`127.0.0.1:${client}`);
+    this.nodes.push(...localNodes(this.directory, this.ports, this.#settingsOf).slice(-1));
+    this.launch(this.node(this.nodes.length));
+    return `127.0.0.1:${peer}`;
   }
 
   /** Waits until all nodes are there and every shard has a leader. */

@@ -7,7 +7,8 @@ export { main as runNode } from './node/main.ts';
 export { defaultPeerLimits, type PeerLimits } from './node/peer-limits.ts';
 export { PeerLinks, type PeerLinksOptions } from './node/peer-links.ts';
 export { RealClock } from './node/real-clock.ts';
-export { type NodeOptions, type RunningNode, startNode } from './node/start.ts';
+export type { NodeOptions } from './node/shards.ts';
+export { type RunningNode, startNode } from './node/start.ts';
 
 // What the rooms need of each other for subscriptions.
 

@@ -4,6 +4,7 @@ export type { LeaderDirectory, Offset, TopicId, TopicView } from './contracts.ts
 export { REQUEST_RECORDS } from './contracts.ts';
 export { LeaderAdministration, serveAdministration } from './front/administration-caller.ts';
 export { FrontDoor } from './front/front-door.ts';
+export { hasMembers, wantedMembers } from './membership/membership.ts';
 export { MetaAdmin } from './meta/admin.ts';
 export { MetaCatchUp } from './meta/catch-up.ts';
 export { MetaClient } from './meta/client.ts';
@@ -20,8 +21,15 @@ export { GatheringRouteAssigner } from './meta/route-assigner.ts';
 export { Router } from './meta/router.ts';
 export { MetaState } from './meta/state.ts';
 export { MetaSubscriptionAdmin } from './meta/subscription-admin.ts';
+export { loadConfig } from './node/config.ts';
+export { takePart } from './node/joining.ts';
+export { NodeRemoved } from './node/known-members.ts';
+export { NodeStorage } from './node/open-storage.ts';
 export { defaultPeerCallLimits, FramedPeerCalls } from './node/peer-calls.ts';
+export { type Links, statusFor } from './node/peers.ts';
 export { serveRecords } from './node/replica-links.ts';
+export { type NodeOptions, openDoor, openGround, openShards, type Shards } from './node/shards.ts';
+export { StopList } from './node/stop-list.ts';
 export {
   defaultPartitionConfig,
   encodePosition,

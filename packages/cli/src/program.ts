@@ -5,6 +5,7 @@ import { addCompletion } from './completion.ts';
 import { errorText } from './error-text.ts';
 import { addGroupCommands, addRepairCommands } from './group-program.ts';
 import { addMessageCommands } from './message-program.ts';
+import { addNodeCommands } from './node-program.ts';
 import { addRouteCommands } from './route-program.ts';
 import { noticeSilence } from './silence-notice.ts';
 import { addSubscriptionCommands } from './subscription-program.ts';
@@ -91,7 +92,8 @@ function program(terminal: Terminal, failed: (ok: boolean) => void): Command {
   leaf(operation, 'list', 'Show what runs, how far it is, and what it waits for.').action(async (options) =>
     (await import('./operation-command.ts')).listOperations(terminal, options),
   );
-  const cluster = root.command('cluster').description('Show the nodes and the partitions that they lead.');
+  const cluster = root.command('cluster').description('Show, upgrade and recover the cluster.');
+  addNodeCommands(root, cluster, leaf, terminal, failed);
   for (const parent of [cluster, root]) {
     leaf(parent, 'status', 'Show the nodes, and whether the cluster is healthy (if not: exit code 1).')
       .option('--wait', 'wait up to --timeout until it is healthy; --json sets the exit code only with this')

@@ -60,6 +60,7 @@ export type {
 // For the other packages of this repository: the interfaces that a simulation implements.
 
 export { UnreachableError } from './error.ts';
+export { NodeAdmin } from './node-admin.ts';
 export type {
   BrokerConnection,
   BrokerTransport,

@@ -356,6 +356,7 @@ export class MultiRaft implements ShardHost, RunnerHost {
     this.#stall.heard(from, flushMilliseconds);
     for (const { shard, message } of items) {
       const runner = this.#runners.get(shard);
+      runner?.senders.set(message.from, from);
       runner?.receive(message);
       if (runner?.awaitsImage === true) this.#receiver.request(from, runner);
     }

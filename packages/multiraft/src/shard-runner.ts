@@ -21,7 +21,7 @@ import { ApplyBacklog } from './apply-backlog.ts';
 import { raftConfig, ticks } from './host-config.ts';
 import { Inbox } from './inbox.ts';
 import { loadImage } from './load-image.ts';
-import type { Leadership, ShardId } from './ports.ts';
+import type { Leadership, NodeId, ShardId } from './ports.ts';
 import { Proposals } from './proposals.ts';
 import type { Agreement } from './quiescence.ts';
 import { Reads } from './reads.ts';
@@ -41,6 +41,8 @@ export class ShardRunner implements Shard {
   /** Set by {@link Quiescence}, like `touchedAt`, the tick of the last call or message. */
   agreement: Agreement | null = null;
   touchedAt = 0;
+  /** Nodes of the replicas that have sent messages. A leader may be too new for `spec.locate`. */
+  readonly senders: Map<ReplicaId, NodeId> = new Map();
   readonly #host: RunnerHost;
   readonly #core: Raft;
   readonly #inbox: Inbox;
@@ -64,7 +66,7 @@ export class ShardRunner implements Shard {
     const restored = restoredFrom(spec);
     this.id = spec.shard;
     this.replica = spec.replica;
-    this.spec = spec;
+    this.spec = { ...spec, locate: (replica) => spec.locate(replica) ?? this.senders.get(replica) };
     this.#host = host;
     this.#core = new Raft(raftConfig(config, spec, host.random), restored);
     this.#inbox = new Inbox(config.inboxMessagesMax, config.inboxBytesMax);
@@ -130,6 +132,10 @@ export class ShardRunner implements Shard {
   decline(declines: boolean): void {
     // The leader learns this from the next heartbeat's answer, so the shard must not be quiescent.
     if (this.#core.declines !== declines) this.#ask((core) => core.decline(declines));
+  }
+
+  force(voters: readonly ReplicaId[]): void {
+    this.#ask((core) => core.force(voters));
   }
 
   campaign(): void {

@@ -45,6 +45,8 @@ export interface Shard {
   read(done: (confirmed: boolean) => void): void;
   /** Changes members through a joint state; settled when the final configuration is applied. */
   change(change: ConfigurationChange, settle: (fate: Fate) => void): ProposeResult;
+  /** Makes these the only voters without asking a majority. It can lose committed entries. */
+  readonly force?: (voters: readonly ReplicaId[]) => void;
   /** Begins to transfer leadership to a voter. Returns null if the transfer began. */
   transfer(to: ReplicaId): Refusal | null;
   /** True: leaders on other nodes must not transfer leadership to this replica. */
@@ -78,8 +80,8 @@ export interface ShardSpec {
    */
   readonly followersRead: boolean;
   /**
-   * Node of a replica; undefined: not known (messages to it are dropped). Asked often; must be
-   * quick.
+   * Node of a replica; undefined: not known. Messages to it are then dropped, unless it has sent
+   * one. Asked often; must be quick.
    */
   readonly locate: (replica: ReplicaId) => NodeId | undefined;
   /** As found on disk by the log store; null for a new replica. */

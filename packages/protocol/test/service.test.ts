@@ -170,6 +170,21 @@ describe('error table', () => {
 describe('capabilities', () => {
   it('keep their numbers', () => {
     const numbers = Array.from({ length: 37 }, (_, at) => at + 1);
-    expect(Object.values(REQUEST_TYPES)).toEqual([...numbers, 40, 41, 42, 43, 44, 45, 46]);
+    expect(Object.values(REQUEST_TYPES)).toEqual([
+      ...numbers,
+      40,
+      41,
+      42,
+      43,
+      44,
+      45,
+      46,
+      50,
+      51,
+      52,
+      53,
+      54,
+      55,
+    ]);
   });
 });

@@ -1,9 +1,19 @@
-import { beginChange, changeFault, encodeConfiguration, endChange, isJoint } from './configuration.ts';
+import {
+  beginChange,
+  changeFault,
+  EMPTY_CONFIGURATION,
+  encodeConfiguration,
+  endChange,
+  isJoint,
+} from './configuration.ts';
 import type { Core, Leading } from './core.ts';
 import { appendAsLeader } from './leading.ts';
 import { becomeFollower } from './roles.ts';
-import type { ConfigurationChange, Refusal } from './types.ts';
+import type { ConfigurationChange, Refusal, ReplicaId, Term } from './types.ts';
 import { NO_REPLICA } from './types.ts';
+
+/** Lost replicas may have led terms that this one never saw. A forced change skips this many. */
+const LOST_TERMS = 1_000;
 
 /**
  * Says why a change can't begin now. Returns null if it can. Only one change runs at a time, and
@@ -44,6 +54,17 @@ export function continueMembershipChange(core: Core, leading: Leading): void {
     orderSuccessor(core, leading);
     becomeFollower(core, core.term, NO_REPLICA);
   }
+}
+
+/**
+ * Makes `voters` the only members, after a majority is lost for ever. Committed entries that this
+ * replica lacks are lost. The new entry has the highest term, so only this replica can win the next
+ * election. The other replicas must never return.
+ */
+export function forceVoters(core: Core, voters: readonly ReplicaId[]): void {
+  becomeFollower(core, (core.term + LOST_TERMS) as Term, NO_REPLICA);
+  const data = encodeConfiguration({ ...EMPTY_CONFIGURATION, voters });
+  core.configurations.append(core.log.append(core.term, 'configuration', data));
 }
 
 /** A removed leader tells a voter with the whole log to campaign, which saves a timeout. */

@@ -13,7 +13,7 @@ import { handleAppendRequest, handleHeartbeatRequest } from './follower.ts';
 import { isIdle } from './idle.ts';
 import { appendAsLeader } from './leading.ts';
 import { notePause, noteRefused, tickLeader } from './liveness.ts';
-import { beginMembershipChange, changeRefusal } from './membership.ts';
+import { beginMembershipChange, changeRefusal, forceVoters } from './membership.ts';
 import { higher, shift, ZERO_INDEX, ZERO_TERM } from './position.ts';
 import { checkConfig } from './raft-config.ts';
 import { isConfirmedWithin, requestRead } from './read-index.ts';
@@ -126,6 +126,11 @@ export class Raft {
     }
     beginMembershipChange(core, leading, change);
     return { type: 'accepted', index: core.log.last, term: core.term };
+  }
+
+  /** Replaces the members without a majority. This is not safe: see {@link forceVoters}. */
+  force(voters: readonly ReplicaId[]): void {
+    forceVoters(this.#core, voters);
   }
 
   /**

@@ -24,8 +24,10 @@ export function statusOf(core: Core): RaftStatus {
     applied: log.applied,
     durable: log.durable,
     last: log.last,
+    lastTerm: log.lastTerm,
     first: log.first,
     configuration,
+    configurationIndex: core.configurations.index,
     awaitsImage: core.awaitsImage,
     progress: progress.map((member) => ({
       replica: member.replica,

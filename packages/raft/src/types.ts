@@ -256,8 +256,11 @@ export interface RaftStatus extends SoftStatus {
   readonly applied: Index;
   readonly durable: Index;
   readonly last: Index;
+  readonly lastTerm: Term;
   readonly first: Index;
   readonly configuration: Configuration;
+  /** Where the log has that configuration. It may be above `commit`. */
+  readonly configurationIndex: Index;
   readonly progress: readonly ProgressStatus[];
   /** The state is lost, and no image has come to replace it. */
   readonly awaitsImage: boolean;

@@ -10,7 +10,9 @@ import type { FileSystem } from './ports.ts';
 import { readSmallFile, writeSmallFile } from './small-file.ts';
 
 const IDENTITY_FILE = 'identity';
-const IDENTITY_VERSION = 1;
+const IDENTITY_VERSION = 2;
+/** Written until an upgrade is finished, so that the earlier program can still start. */
+const VERSION_WITHOUT_MEMBERSHIP = 1;
 
 /** What a node knows of itself. */
 export interface Identity {
@@ -42,6 +44,8 @@ export interface Identity {
    * old ones aside.
    */
   readonly isReplaced?: boolean;
+  /** The nodes of the cluster, in the broker's own form. */
+  readonly membership?: unknown;
   /** Highest boot number seen of each peer. */
   readonly peers: Readonly<Record<string, number>>;
 }
@@ -58,8 +62,10 @@ export async function readIdentity(files: FileSystem, directory: string): Promis
   const read = await readSmallFile(files, join(directory, IDENTITY_FILE));
   if (read.type !== 'found') return read;
   const { version, ...known } = JSON.parse(read.text) as Identity & { readonly version: number };
-  if (version !== IDENTITY_VERSION)
-    throw new Error(`identity has version ${version}, this program reads version ${IDENTITY_VERSION}`);
+  if (version !== IDENTITY_VERSION && version !== VERSION_WITHOUT_MEMBERSHIP)
+    throw new Error(
+      `identity has version ${version}, this program reads version ${IDENTITY_VERSION}: upgrade this node`,
+    );
   // Files written before these fields were added do not have them.
   const { lastFrame = 0, joinedBoot = known.bootNumber } = known;
   return { type: 'found', identity: { ...known, lastFrame, joinedBoot } };
@@ -67,11 +73,8 @@ export async function readIdentity(files: FileSystem, directory: string): Promis
 
 /** Replaces the identity; durable when it resolves. */
 export function writeIdentity(files: FileSystem, directory: string, identity: Identity): Promise<void> {
-  return writeSmallFile(
-    files,
-    join(directory, IDENTITY_FILE),
-    JSON.stringify({ version: IDENTITY_VERSION, ...identity }),
-  );
+  const version = identity.membership === undefined ? VERSION_WITHOUT_MEMBERSHIP : IDENTITY_VERSION;
+  return writeSmallFile(files, join(directory, IDENTITY_FILE), JSON.stringify({ version, ...identity }));
 }
 
 /**

@@ -89,6 +89,13 @@ export const CALL_RULES: { readonly [Name in MethodName]: CallRule<RequestOf<Nam
   ListRepairs: call(nothing),
   FindOffset: call(onTopic('consume')),
 
+  ListNodes: call(clusterAdmin),
+  AddNode: action(clusterAdmin),
+  DrainNode: action(clusterAdmin),
+  RemoveNode: action(clusterAdmin),
+  FinishUpgrade: action(clusterAdmin),
+  RecoverCluster: action(clusterAdmin),
+
   CreateIdentity: action(clusterAdmin),
   ListIdentities: call(clusterAdmin),
   RevokeIdentity: action(clusterAdmin),

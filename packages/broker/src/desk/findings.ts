@@ -1,6 +1,8 @@
 /** Says in words what is wrong. The numbers are those of the runbooks in docs/operations.md. */
+
 import type { Finding, NodeSummary, SubscriptionSummary, TopicSummary } from '@seriatim/protocol';
 import { about, count, size } from '@seriatim/protocol/words';
+import type { TopicView } from '../contracts.ts';
 import type { NodeHealth } from './node-report.ts';
 
 const SLOW_SYNC_MILLISECONDS = 500;
@@ -83,8 +85,17 @@ export function* nodeFindings(
 
 export function* topicFindings(
   { name, silentPartitions, groups }: TopicSummary,
-  groupsMax: number,
+  { groupsMax, partitions, replicas }: TopicView,
 ): Generator<Finding> {
+  const short = partitions.filter((partition) => partition.replicas.length < replicas).length;
+  if (short > 0) {
+    const problem = `Topic ${name} has too few replicas in ${count(short, 'partition')}.`;
+    yield finding(
+      16,
+      problem,
+      `It needs ${count(replicas, 'node')}. Add the missing ones: npx seriatim node add`,
+    );
+  }
   if (silentPartitions > 0) {
     const problem = `No leader answers for ${count(silentPartitions, 'partition')} of topic ${name}.`;
     yield finding(

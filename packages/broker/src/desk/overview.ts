@@ -53,7 +53,8 @@ export function overviewOf(
   findings.push(...clusterFindings(nodes));
   const subscriptions: SubscriptionSummary[] = [];
   const causes: Cause[] = [];
-  const topics = view.topics().map(({ id, name: topic, partitions, groupsMax }): TopicSummary => {
+  const topics = view.topics().map((record): TopicSummary => {
+    const { id, name: topic, partitions } = record;
     const summary = {
       name: topic,
       partitions: partitions.length,
@@ -61,7 +62,7 @@ export function overviewOf(
       messages: partitions.reduce((sum, { shard }) => sum + (led.get(shard)?.messages ?? 0), 0),
       groups: view.routeCount(id),
     };
-    const found = [...topicFindings(summary, groupsMax)];
+    const found = [...topicFindings(summary, record)];
     for (const { id: subscription, name, paused } of view.subscriptions(id)) {
       const sum = figures.get(subscription) ?? NO_FIGURES;
       const rates = {

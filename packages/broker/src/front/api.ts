@@ -5,6 +5,7 @@ import type { Caller } from '../access/caller.ts';
 import type { AccessAdmin } from '../access/identity.ts';
 import type { MetaView } from '../contracts.ts';
 import type { Desk } from '../desk/desk.ts';
+import type { MetaNodeAdmin } from '../membership/node-admin.ts';
 import { pauseUnless } from '../meta/deadline.ts';
 import type { ConsumeWire } from './consume-responses.ts';
 import type { ConsumeSession } from './consume-session.ts';
@@ -25,6 +26,7 @@ export interface ApiOptions {
   readonly view: MetaView;
   readonly access: AccessAdmin;
   readonly desk: Desk;
+  readonly nodes: MetaNodeAdmin;
 }
 
 /**
@@ -38,7 +40,7 @@ export class Api {
 
   constructor(options: ApiOptions) {
     this.#options = options;
-    this.#answers = smallAnswers(options.door, options.access, options.desk);
+    this.#answers = smallAnswers(options.door, options.access, options.desk, options.nodes);
     this.#streams = smallStreams(options.door, options.desk, () => options.clock.now() + STEP_MILLISECONDS);
   }
 

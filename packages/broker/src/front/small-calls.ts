@@ -1,16 +1,19 @@
 /** Which method of the front door answers which RPC, except those whose messages stay bytes. */
+
 import type { MethodDefinition } from '@grpc/grpc-js';
 import type {
   AccessMethod,
   BrokerMethod,
   DeskMethod,
   Methods,
+  NodesMethod,
   SmallCalls,
   SubscriptionsMethod,
 } from '@seriatim/protocol';
 import type { Caller } from '../access/caller.ts';
 import type { AccessAdmin } from '../access/identity.ts';
 import type { Desk } from '../desk/desk.ts';
+import type { MetaNodeAdmin } from '../membership/node-admin.ts';
 import type { FrontDoor } from './front-door.ts';
 
 /** Audit events in an answer if the request names no limit. */
@@ -40,11 +43,17 @@ export type StreamName = 'Fetch' | 'ListRoutes' | 'ListParkedGroups' | 'WatchOve
 export type Streams = { readonly [Name in StreamName]: Stream<Methods[Name]> };
 
 /** All unary calls. */
-export const smallAnswers = (door: FrontDoor, access: AccessAdmin, desk: Desk): Answers => ({
+export const smallAnswers = (
+  door: FrontDoor,
+  access: AccessAdmin,
+  desk: Desk,
+  nodes: MetaNodeAdmin,
+): Answers => ({
   ...brokerAnswers(door),
   ...subscriptionAnswers(door),
   ...accessAnswers(access),
   ...deskAnswers(desk),
+  ...nodeAnswers(nodes),
 });
 
 /** All streaming calls. `deadline` gives the deadline of a step that begins now. */
@@ -112,6 +121,17 @@ const deskAnswers = (desk: Desk): Answers<DeskMethod & keyof SmallCalls> => ({
   ControlRepair: (request, deadline) => desk.controlRepair(request, deadline).then(() => ({})),
   ListRepairs: async (_request, _deadline, { identity }) => ({ repairs: desk.repairs(identity) }),
   FindOffset: async (request, deadline) => ({ offset: await desk.findOffset(request, deadline) }),
+});
+
+/** Calls of the service Nodes. */
+const nodeAnswers = (nodes: MetaNodeAdmin): Answers<NodesMethod> => ({
+  ListNodes: () => nodes.list(),
+  AddNode: (request, deadline) => nodes.add(request, deadline).then(() => ({})),
+  DrainNode: ({ id, cancel }, deadline) =>
+    nodes.setState(id, cancel ? 'active' : 'draining', deadline).then(() => ({})),
+  RemoveNode: ({ id }, deadline) => nodes.setState(id, 'leaving', deadline).then(() => ({})),
+  FinishUpgrade: async (_request, deadline) => ({ featureLevel: await nodes.finishUpgrade(deadline) }),
+  RecoverCluster: (request, deadline) => nodes.recover(request, deadline),
 });
 
 /** Calls of the service Access. */

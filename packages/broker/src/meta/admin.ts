@@ -31,8 +31,8 @@ export interface AdminOptions {
   readonly submit: SubmitChecked;
   /** Draws a random word that no other request has. */
   readonly token: () => string;
-  /** Nodes that the cluster's configuration names; some may not have registered yet. */
-  readonly nodesConfigured: number;
+  /** Counts the cluster's active nodes; some may not have registered yet. */
+  readonly nodesConfigured: () => number;
   /** Whether another node can be reached from here. */
   readonly peerUp: (node: NodeId) => boolean;
 }
@@ -66,7 +66,7 @@ export class MetaAdmin implements Admin {
     const partitions = request.partitions || PARTITIONS_DEFAULT;
     checkPartitions(name, partitions);
     const replicas =
-      request.replicas || (view.topic(name)?.replicas ?? Math.min(REPLICAS_DEFAULT, nodesConfigured));
+      request.replicas || (view.topic(name)?.replicas ?? Math.min(REPLICAS_DEFAULT, nodesConfigured()));
     checkWhole('INVALID_REPLICA_COUNT', 'replicas', replicas, 1);
     // Fill in defaults here, not in the state machine. Replicas of different builds could have
     // different ones.
@@ -165,8 +165,8 @@ export class MetaAdmin implements Admin {
    * cluster the nodes register one after the other.
    */
   #checkRegistered(replicas: number): void {
-    const { nodesConfigured, view } = this.#options;
-    const registered = view.nodes().length;
+    const nodesConfigured = this.#options.nodesConfigured();
+    const registered = this.#options.view.nodes().length;
     if (replicas <= registered || replicas > nodesConfigured) return;
     throw new RefusalError(
       'NOT_READY',

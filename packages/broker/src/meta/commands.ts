@@ -6,6 +6,8 @@
  * Each function changes the tables in the same way on every replica. A command may be applied twice
  * without harm: a second `reserveProducerIds` only leaves an id unused.
  */
+
+export * from '../membership/commands.ts';
 export * from './access-commands.ts';
 export { groupsMoved, moveGroups, renewMove } from './move-commands.ts';
 export * from './node-commands.ts';

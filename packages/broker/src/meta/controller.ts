@@ -1,6 +1,7 @@
 import type { Clock, NodeId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import type { LeaderDirectory } from '../contracts.ts';
+import type { NodeBalancer } from '../membership/node-balancer.ts';
 import type { Submit } from './client.ts';
 import { pauseUnless, Waiters } from './deadline.ts';
 import type { MetaCommand } from './execute.ts';
@@ -22,6 +23,7 @@ export interface ControllerOptions {
   /** The cluster as it was formed: for the first leader's `form` command. */
   readonly cluster: { readonly id: string; readonly nodes: readonly NodeId[] };
   readonly traffic: TrafficBalancer;
+  readonly nodes: NodeBalancer;
   /** Called with one line for operators, which says what went wrong or was done. */
   readonly onEvent: (event: string) => void;
 }
@@ -41,8 +43,8 @@ const STEP_MILLISECONDS = 5_000;
 
 /**
  * What the meta leader does on its own, besides driving operations. It records the cluster's id and
- * members, raises the feature level, and spreads leaders and traffic. Every round looks at the
- * replicated state, so a new leader needs nothing from the old one.
+ * members, sets the first feature level, and spreads replicas, leaders and traffic. Every round
+ * looks at the replicated state, so a new leader needs nothing from the old one.
  */
 export class Controller {
   readonly #options: ControllerOptions;
@@ -88,10 +90,14 @@ export class Controller {
     }
     const levels = state.nodes().map(({ featureLevel }) => featureLevel);
     const level = Math.min(FEATURE_LEVEL, ...levels);
-    if (levels.length > 0 && levels.length >= state.metaReplicas.length && level > state.featureLevel) {
+    if (levels.length > 0 && levels.length >= state.metaReplicas.length && state.featureLevel === 0) {
       await this.#submit({ type: 'raiseFeatureLevel', level });
     }
-    const partitions = state.topics().flatMap(placedPartitions);
+    await this.#options.nodes.round();
+    const partitions = state
+      .topics()
+      .flatMap(placedPartitions)
+      .filter(({ leaving }) => leaving === undefined);
     const transfers = this.#balancer.round(clock.now(), partitions, leaders, alive);
     await Promise.all(
       transfers.map(async ({ shard, replica, from, to }) => {

@@ -16,7 +16,7 @@ export async function untilEveryNodeKnows(
 ): Promise<void> {
   const isKnown = (): true | undefined => view.featureLevel >= level || undefined;
   await changes.until(clock, deadline, isKnown, () => {
-    const message = `the cluster is at feature level ${view.featureLevel}, ${what} need ${level}: start and upgrade every node`;
+    const message = `the cluster is at feature level ${view.featureLevel}, ${what} need ${level}: start and upgrade every node, then finish the upgrade`;
     return new RefusalError('NOT_READY', message);
   });
 }

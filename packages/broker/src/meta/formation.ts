@@ -5,9 +5,7 @@
 import type { NodeId } from '@seriatim/multiraft';
 import type { Configuration, ReplicaId } from '@seriatim/raft';
 import type { Identity } from '@seriatim/storage';
-
-/** Voters of the meta shard; further nodes are learners of it. */
-export const META_VOTERS_MAX = 5;
+import { META_VOTERS_MAX, type Membership, memberOf } from '../membership/membership.ts';
 
 /** What a node finds on its own disk at start. */
 export type OwnIdentity =
@@ -32,7 +30,12 @@ export type OwnIdentity =
  */
 export type FormationAnswer =
   | { readonly type: 'empty' }
-  | { readonly type: 'formed'; readonly clusterId: string; readonly seen: number }
+  | {
+      readonly type: 'formed';
+      readonly clusterId: string;
+      readonly seen: number;
+      readonly membership?: Membership | null;
+    }
   /** It lost its identity and is not back yet: it belongs to this cluster, but remembers nobody. */
   | { readonly type: 'lost'; readonly clusterId: string };
 
@@ -42,6 +45,8 @@ export type FormationDecision =
    * Not enough is known yet: the nodes in `waitsFor` have not answered, or not with what is needed.
    */
   | { readonly type: 'wait'; readonly waitsFor: readonly NodeId[] }
+  /** The cluster has no node with this id. It was removed, or nobody has added it yet. */
+  | { readonly type: 'notMember' }
   /** All are empty and this is the lowest node: draw a cluster id, make it durable, start. */
   | { readonly type: 'draw' }
   /** Take part, in this cluster. */
@@ -66,21 +71,27 @@ export type FormationDecision =
 /** What {@link decideFormation} looks at. */
 export interface FormationFacts {
   readonly node: NodeId;
-  /** All configured nodes, with this one. */
+  /** The nodes in the settings. A node that is not among them never founds a cluster. */
   readonly configured: readonly NodeId[];
   readonly own: OwnIdentity;
   /** Answers of the peers that gave one. */
   readonly answers: ReadonlyMap<NodeId, FormationAnswer>;
   /** Peers without an answer have had enough time for one. */
   readonly waited: boolean;
+  /** The newest membership that the node or a peer knows. It takes the place of `configured`. */
+  readonly membership?: Membership | null | undefined;
+  /** The meta replica on the node's disk. */
+  readonly metaReplica?: ReplicaId | undefined;
+  /** True: a formed node needs no majority, because an operator wants to recover the cluster. */
+  readonly withoutMajority?: boolean | undefined;
 }
 
 /**
  * Decides.
  *
  * - An empty node needs the answer of every peer, since any of them may be the one that remembers
- *   it.
- * - A formed node needs a majority of formed nodes, itself included. It also gives all other peers
+ *   it. With a membership it needs none: it asks for new replicas, whether it is new or not.
+ * - A formed node needs a majority of formed meta voters. It also gives all other peers
  *   time to answer. An empty peer knows nothing and does not count.
  *
  * This detects a directory that was restored from an old copy, if a peer answers that has seen a
@@ -88,8 +99,10 @@ export interface FormationFacts {
  * to start without them. So never restore the directory of a single node (docs/operations.md).
  */
 export function decideFormation(facts: FormationFacts): FormationDecision {
-  const { node, own, answers } = facts;
-  const peers = facts.configured.filter((peer) => peer !== node);
+  const { node, own, answers, membership = null } = facts;
+  const nodes = membership?.members.map(({ id }) => id) ?? facts.configured;
+  if (!nodes.includes(node)) return { type: 'notMember' };
+  const peers = nodes.filter((peer) => peer !== node);
   const forgetful = peers.filter((peer) => ['lost', undefined].includes(answers.get(peer)?.type));
   const formed = peers.filter((peer) => answers.get(peer)?.type === 'formed');
   const clusterIds = new Set<string>(own.type === 'empty' ? [] : [own.clusterId]);
@@ -106,19 +119,22 @@ export function decideFormation(facts: FormationFacts): FormationDecision {
   clusterIds.delete('');
   const [clusterId] = clusterIds;
   if (clusterIds.size > 1) return { type: 'mismatch', clusterIds: [...clusterIds].sort() };
-  if (clusterId !== undefined && (seenBy.length > 0 || own.type === 'lost')) {
+  const since = memberOf(membership, node)?.since;
+  const isNew = since !== undefined && (own.type === 'empty' || (facts.metaReplica ?? node) < since);
+  if (clusterId !== undefined && (seenBy.length > 0 || own.type === 'lost' || isNew)) {
     return { type: 'lostIdentity', clusterId, seenBy, bootNumber };
   }
   if (own.type === 'formed') {
-    const majority = Math.floor((peers.length + 1) / 2) + 1;
-    if (formed.length + 1 < majority) {
+    const voters = nodes.filter((id) => memberOf(membership, id)?.votes ?? true);
+    const present = voters.filter((id) => id === node || formed.includes(id));
+    if (present.length * 2 <= voters.length && facts.withoutMajority !== true) {
       return { type: 'wait', waitsFor: peers.filter((peer) => !formed.includes(peer)) };
     }
     const silent = peers.filter((peer) => !answers.has(peer));
     if (silent.length > 0 && !facts.waited) return { type: 'wait', waitsFor: silent };
     return { type: 'start', clusterId: own.clusterId };
   }
-  if (own.type === 'lost') return { type: 'wait', waitsFor: peers };
+  if (own.type === 'lost' || isNew) return { type: 'wait', waitsFor: peers };
   if (forgetful.length > 0) return { type: 'wait', waitsFor: forgetful };
   if (clusterId !== undefined) return { type: 'start', clusterId };
   const lowest = Math.min(node, ...peers) as NodeId;

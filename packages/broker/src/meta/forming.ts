@@ -1,12 +1,14 @@
 /** Asks the peers until it is clear whether and how this node takes part. */
+
 import type { Clock, NodeId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
+import type { Membership } from '../membership/membership.ts';
 import { pauseUnless } from './deadline.ts';
 import {
   decideFormation,
   type FormationAnswer,
   type FormationDecision,
-  type OwnIdentity,
+  type FormationFacts,
 } from './formation.ts';
 import { MetaFormatError, parseJson, toJson } from './json.ts';
 
@@ -25,12 +27,10 @@ export interface Formed {
 }
 
 /** What forming needs of its node. */
-export interface FormingOptions {
+export interface FormingOptions extends Omit<FormationFacts, 'answers' | 'waited' | 'membership'> {
   readonly clock: Clock;
-  readonly node: NodeId;
-  /** All configured nodes, with this one. */
-  readonly configured: readonly NodeId[];
-  readonly own: OwnIdentity;
+  /** The newest known membership. An answer to `ask` may change it. */
+  readonly membership?: () => Membership | null;
   /** Asks a peer; null: no answer (yet). Must end by itself. */
   readonly ask: (peer: NodeId) => Promise<FormationAnswer | null>;
   /** A random cluster id. */
@@ -54,16 +54,19 @@ const ROUND_MILLISECONDS = 200;
  * SHUTTING_DOWN when `signal` aborts.
  */
 export async function formCluster(options: FormingOptions, signal: AbortSignal): Promise<Formed> {
-  const { clock, node, configured, own } = options;
+  const { clock, own } = options;
   let told = '';
   const answered = new Set<NodeId>();
   let lastNewAnswer = clock.now();
   while (!signal.aborted) {
+    const membership = options.membership?.();
     const answers = await askAll(options);
+    // A newer membership may name nodes that were not asked.
+    if (membership !== options.membership?.()) continue;
     if ([...answers.keys()].some((peer) => !answered.has(peer))) lastNewAnswer = clock.now();
     for (const peer of answers.keys()) answered.add(peer);
     const waited = clock.now() - lastNewAnswer >= SILENCE_MILLISECONDS;
-    const decision = decideFormation({ node, configured, own, answers, waited });
+    const decision = decideFormation({ ...options, membership, answers, waited });
     const words = JSON.stringify(decision);
     if (words !== told) options.onDecision(decision);
     told = words;
@@ -83,6 +86,7 @@ export async function formCluster(options: FormingOptions, signal: AbortSignal):
         return { type: 'lostIdentity', clusterId, bootNumber, formedPeers };
       }
       case 'wait':
+      case 'notMember':
       case 'mismatch':
         await pauseUnless(clock, ROUND_MILLISECONDS, signal);
     }
@@ -92,7 +96,8 @@ export async function formCluster(options: FormingOptions, signal: AbortSignal):
 
 async function askAll(options: FormingOptions): Promise<Map<NodeId, FormationAnswer>> {
   const answers = new Map<NodeId, FormationAnswer>();
-  const peers = options.configured.filter((peer) => peer !== options.node);
+  const members = options.membership?.()?.members.map(({ id }) => id) ?? [];
+  const peers = [...new Set([...options.configured, ...members])].filter((peer) => peer !== options.node);
   await Promise.all(
     peers.map(async (peer) => {
       const answer = await options.ask(peer).catch(() => null);

@@ -11,7 +11,9 @@ import { checkVersion, MetaFormatError, parseJson, toJson } from './json.ts';
 import { MetaTables } from './meta-tables.ts';
 import { RouteTable } from './route-table.ts';
 
-const VERSION = 3;
+const VERSION = 4;
+/** Written until an upgrade is finished, so that the earlier program can still read the image. */
+const VERSION_WITHOUT_MEMBERSHIP = 3;
 /** Version, document's bytes, document's chunks. */
 const HEAD_BYTES = 9;
 const CHUNK_BYTES_MAX = 64 * 1024;
@@ -28,7 +30,7 @@ export function writeImage(tables: MetaTables, applied: Index): Iterable<Uint8Ar
   }
   const head = new Uint8Array(HEAD_BYTES);
   const view = new DataView(head.buffer);
-  view.setUint8(0, VERSION);
+  view.setUint8(0, tables.membership === null ? VERSION_WITHOUT_MEMBERSHIP : VERSION);
   view.setUint32(1, document.length, true);
   view.setUint32(5, chunks.length, true);
   chunks.unshift(head);
@@ -51,7 +53,7 @@ export function* readImage(
 ): Generator<void, { readonly tables: MetaTables; readonly applied: Index }> {
   const iterator = chunks[Symbol.iterator]();
   const head = take(iterator);
-  checkVersion('meta image', head[0], VERSION);
+  if (head[0] !== VERSION_WITHOUT_MEMBERSHIP) checkVersion('meta image', head[0], VERSION);
   if (head.length !== HEAD_BYTES) throw new MetaFormatError(`meta image: its head has ${head.length} bytes`);
   const view = new DataView(head.buffer, head.byteOffset, head.byteLength);
   const document = new Uint8Array(view.getUint32(1, true));
@@ -90,6 +92,7 @@ function documentOf(tables: MetaTables, applied: Index) {
     clusterId,
     featureLevel,
     metaReplicas,
+    membership: tables.membership,
     next,
     access: tables.access.document(),
     repairs: [...tables.repairs.values()],
@@ -109,7 +112,8 @@ function readDocument(document: Document): MetaTables {
   tables.clusterId = document.clusterId;
   tables.featureLevel = document.featureLevel;
   tables.metaReplicas = document.metaReplicas;
-  // Older images have no repairs and no access table.
+  // Older images have no membership, no repairs and no access table.
+  tables.membership = document.membership ?? null;
   for (const repair of document.repairs ?? []) tables.repairs.set(repair.id, repair);
   tables.access = new AccessTable(document.access);
   Object.assign(tables.next, document.next);

@@ -1,12 +1,15 @@
 /** Everything the meta state keeps, as plain maps; the command files beside this one change it. */
+
 import type { NodeId, ShardId } from '@seriatim/multiraft';
 import type { ReplicaId } from '@seriatim/raft';
 import type { PartitionView, ReplicaPlacement, TopicId } from '../contracts.ts';
+import type { Member, Membership } from '../membership/membership.ts';
 import { AccessTable } from './access-table.ts';
 import {
   ENDED_OPERATIONS_MAX,
   FIRST_REPLICA,
   FIRST_SHARD,
+  heldReplicas,
   type NodeRecord,
   type Operation,
   type OperationBase,
@@ -44,6 +47,8 @@ export class MetaTables {
   clusterId = '';
   featureLevel = 0;
   metaReplicas: readonly ReplicaPlacement[] = [];
+  /** Null below the feature level that lets nodes change. */
+  membership: Membership | null = null;
   readonly next: NextIds = {
     topic: 1,
     shard: FIRST_SHARD,
@@ -64,6 +69,50 @@ export class MetaTables {
   readonly subscriptions: SubscriptionTable = new SubscriptionTable();
   readonly repairs: Map<number, Repair> = new Map();
   access: AccessTable = new AccessTable();
+
+  get members(): readonly Member[] {
+    return this.membership?.members ?? [];
+  }
+
+  /** Replaces the members, and raises the version of the membership by `versions`. */
+  putMembers(members: readonly Member[], versions = 1): void {
+    const { version = 0, founders = members.map(({ id }) => id) } = this.membership ?? {};
+    this.membership = { clusterId: this.clusterId, version: version + versions, founders, members };
+  }
+
+  changeMember(node: NodeId, change: Partial<Member>): void {
+    this.putMembers(this.members.map((one) => (one.id === node ? { ...one, ...change } : one)));
+  }
+
+  /** Forgets nodes that have no replica of any partition. */
+  dropNodes(nodes: readonly NodeId[], versions = 1): void {
+    for (const node of nodes) this.nodes.delete(node);
+    this.metaReplicas = this.metaReplicas.filter(({ node }) => !nodes.includes(node));
+    this.putMembers(
+      this.members.filter(({ id }) => !nodes.includes(id)),
+      versions,
+    );
+  }
+
+  /** True if the node has a replica of any partition. */
+  hasReplicas(node: NodeId): boolean {
+    return [...this.owners.values()].some(({ partition }) =>
+      heldReplicas(partition).some((one) => one.node === node),
+    );
+  }
+
+  /** Does nothing if the partition's topic was deleted. */
+  changePartition(shard: ShardId, change: Partial<PartitionRecord>): void {
+    const topic = this.owners.get(shard)?.topic;
+    if (topic === undefined) return;
+    const changed = (one: PartitionRecord): PartitionRecord =>
+      one.shard === shard ? { ...one, ...change } : one;
+    this.putTopic({
+      ...topic,
+      partitions: topic.partitions.map(changed),
+      adding: topic.adding?.map(changed),
+    });
+  }
 
   /** Adds a topic or puts its new record in place of the old one. */
   putTopic(topic: TopicRecord): void {

@@ -6,15 +6,23 @@
 import type { NodeId, ShardId } from '@seriatim/multiraft';
 import type { ErrorCode } from '@seriatim/protocol';
 import type { ReplicaId } from '@seriatim/raft';
-import type { NodeView, PartitionView, TopicId, TopicView, WriterView } from '../contracts.ts';
+import type {
+  NodeView,
+  PartitionView,
+  ReplicaPlacement,
+  TopicId,
+  TopicView,
+  WriterView,
+} from '../contracts.ts';
 import type { StartPosition, SubscriptionId, SubscriptionView } from '../subscription-contracts.ts';
+import type { Labels } from './placement.ts';
 import type { TrafficLoads } from './route-table.ts';
 
 /**
- * The newest format and behaviour that this program knows; the cluster's level rises to it when all
- * nodes know it.
+ * The newest format and behaviour that this program knows. A new cluster begins at this level. An
+ * upgraded one gets it when an operator finishes the upgrade.
  */
-export const FEATURE_LEVEL = 6;
+export const FEATURE_LEVEL = 7;
 /** Every node knows the commands and images of subscriptions. */
 export const SUBSCRIPTIONS_LEVEL = 2;
 /** Every node knows topics that get more partitions, groups that move, and loads of partitions. */
@@ -25,6 +33,8 @@ export const ALTERATIONS_LEVEL = 4;
 export const ACCESS_LEVEL = 5;
 /** Every node knows repairs. */
 export const REPAIRS_LEVEL = 6;
+/** Every node knows nodes that join and leave, labels, and replicas that move. */
+export const NODES_LEVEL = 7;
 /** Most partitions of one topic. */
 export const PARTITIONS_MAX = 1024;
 /** Partitions of a topic for which none are asked. */
@@ -48,7 +58,8 @@ export const NAMED_WRITERS_MAX = 100_000;
 export const ENDED_OPERATIONS_MAX = 64;
 
 /** A node as registered, with the feature level its program knows. */
-export interface NodeRecord extends NodeView {
+export interface NodeRecord extends NodeView, Labels {
+  readonly version?: string | undefined;
   readonly featureLevel: number;
 }
 
@@ -59,7 +70,13 @@ export interface PartitionRecord extends PartitionView {
    * learner.
    */
   readonly founders: readonly ReplicaId[];
+  /** Set during a move: replicas that stay open until those of `replicas` have taken over. */
+  readonly leaving?: readonly ReplicaPlacement[] | undefined;
 }
+
+/** All replicas of a partition, with those that are leaving. */
+export const heldReplicas = ({ replicas, leaving }: PartitionRecord): readonly ReplicaPlacement[] =>
+  leaving === undefined ? replicas : [...replicas, ...leaving];
 
 /** A topic as the meta state keeps it. */
 export interface TopicRecord extends TopicView {
@@ -175,6 +192,17 @@ export interface MoveGroupsOperation extends OperationBase {
   /** Epoch of the groups' new routes. */
   readonly routeEpoch: number;
 }
+/** Waits until a partition's shard has the members of its placement. */
+export interface MoveReplicaOperation extends OperationBase {
+  readonly kind: 'moveReplica';
+  readonly topic: TopicId;
+  /** The topic's name. */
+  readonly name: string;
+  readonly shard: ShardId;
+  /** Null: the old replica is lost. */
+  readonly from: NodeId | null;
+  readonly to: NodeId;
+}
 /** Work over more than one shard, driven forward by the meta leader. */
 export type Operation =
   | CreateTopicOperation
@@ -182,6 +210,7 @@ export type Operation =
   | DeleteTopicOperation
   | ReplaceReplicasOperation
   | SubscriptionOperation
+  | MoveReplicaOperation
   | MoveGroupsOperation;
 
 /**

@@ -2,9 +2,13 @@
  * What the meta leader asks of a node: to hand a leadership over, to say what it still holds, to
  * change a shard's members.
  */
+
 import type { Clock, NodeId, Shard, ShardId } from '@seriatim/multiraft';
-import type { Configuration, ReplicaId } from '@seriatim/raft';
+import { RefusalError } from '@seriatim/protocol';
+import type { Configuration, ConfigurationChange, RaftStatus, ReplicaId, Term } from '@seriatim/raft';
 import { type PeerCalls, REQUEST_META_ADMIN } from '../contracts.ts';
+import { hasMembers } from '../membership/membership.ts';
+import { before } from './deadline.ts';
 import { MetaFormatError, parseAnswer, parseJson, toJson } from './json.ts';
 
 /** A question of the meta leader; each may be asked again with the same effect. */
@@ -13,6 +17,15 @@ export type AgentQuestion =
   | { readonly type: 'transfer'; readonly shard: ShardId; readonly to: ReplicaId }
   /** Which of these shards have files or a replica here? */
   | { readonly type: 'holds'; readonly shards: readonly ShardId[] }
+  /** Report on the replicas of these shards here. */
+  | { readonly type: 'survey'; readonly shards: readonly ShardId[] }
+  /** Make these the only voters without asking a majority, if the replica is still in `term`. */
+  | {
+      readonly type: 'force';
+      readonly shard: ShardId;
+      readonly voters: readonly ReplicaId[];
+      readonly term: Term;
+    }
   /** Take the next step to give `shard` these members. */
   | {
       readonly type: 'converge';
@@ -29,6 +42,18 @@ export interface AgentAnswer {
   readonly done: boolean;
   readonly reason: string;
   readonly shards: readonly ShardId[];
+  readonly replicas?: readonly ReplicaReport[];
+}
+
+/** What a survey tells of one replica. */
+export interface ReplicaReport
+  extends Pick<RaftStatus, 'replica' | 'term' | 'last' | 'lastTerm' | 'configuration'> {
+  readonly shard: ShardId;
+  /** It leads, and a majority has just confirmed that. */
+  readonly leads: boolean;
+  readonly highWatermark: number;
+  /** On a leader: the part of the log that the slowest learner has, from 0 to 1. */
+  readonly copied: number;
 }
 
 /** What the agent needs of its node. */
@@ -39,6 +64,11 @@ export interface NodeAgentOptions {
   readonly shard: (id: ShardId) => Shard | undefined;
   /** True while the shard has a replica or files on this node. */
   readonly holds: (id: ShardId) => boolean;
+  readonly highWatermark: (id: ShardId) => number;
+  /** The members that a shard shall have, as this node's meta state says. */
+  readonly wanted: (id: ShardId) => ConfigurationChange | null;
+  /** Brings this node's meta state up to date. */
+  readonly catchUp: (deadline: number) => Promise<void>;
 }
 
 /**
@@ -59,8 +89,8 @@ export class NodeAgent {
 
   constructor(options: NodeAgentOptions) {
     this.#options = options;
-    options.calls.handle(REQUEST_META_ADMIN, async (_from, body) => [
-      toJson(this.answer(parseJson(body, 'question of the meta leader'))),
+    options.calls.handle(REQUEST_META_ADMIN, async (_from, body, deadline) => [
+      toJson(await this.#answerIfCurrent(parseJson(body, 'question of the meta leader'), deadline)),
     ]);
   }
 
@@ -69,9 +99,30 @@ export class NodeAgent {
    * reached by `deadline`.
    */
   async ask(node: NodeId, question: AgentQuestion, deadline: number): Promise<AgentAnswer> {
-    if (node === this.#options.node) return this.answer(question);
+    if (node === this.#options.node) return this.#answerIfCurrent(question, deadline);
     const { calls } = this.#options;
     return parseAnswer(node, await calls.call(node, REQUEST_META_ADMIN, [toJson(question)], deadline));
+  }
+
+  /**
+   * Changes members only as the newest placement says. A late question could otherwise bring back
+   * a replica whose files are gone. The shard's leader reads the placement within its own term, so
+   * no later leader can act on an older one.
+   */
+  async #answerIfCurrent(question: AgentQuestion, deadline: number): Promise<AgentAnswer> {
+    if (question.type !== 'converge') return this.answer(question);
+    const { catchUp, clock, wanted } = this.#options;
+    const shard = this.#options.shard(question.shard);
+    const notLed = `shard ${question.shard} is not led here`;
+    if (shard?.status().role !== 'leader') return pending(notLed);
+    const { term } = shard.status();
+    await catchUp(deadline);
+    const confirmed = new Promise<boolean>((resolve) => shard.read(resolve));
+    const leads = await before(clock, deadline, confirmed, () => new RefusalError('NO_LEADER', notLed));
+    if (!leads || shard.status().term !== term) return pending(notLed);
+    return hasMembers(question, wanted(question.shard))
+      ? this.answer(question)
+      : pending('the placement has changed');
   }
 
   /** Answers a question about this node. */
@@ -83,11 +134,47 @@ export class NodeAgent {
         const shards = question.shards.filter((shard) => this.#options.holds(shard));
         return { done: shards.length === 0, reason: `${shards.length} shards held`, shards };
       }
+      case 'survey':
+        return this.#survey(question.shards);
+      case 'force': {
+        const shard = this.#options.shard(question.shard);
+        if (shard?.status().term !== question.term) return pending(`shard ${question.shard} has changed`);
+        shard.force?.(question.voters);
+        return done(`shard ${question.shard} has new voters`);
+      }
       case 'converge':
         return this.#converge(question.shard, question.voters, question.learners);
       default:
         throw new MetaFormatError('a question of the meta leader is unknown here: upgrade this node');
     }
+  }
+
+  #survey(shards: readonly ShardId[]): AgentAnswer {
+    const replicas: ReplicaReport[] = [];
+    for (const id of shards) {
+      const shard = this.#options.shard(id);
+      if (shard === undefined) {
+        if (this.#options.holds(id)) return pending(`its replica of shard ${id} is not open`);
+        continue;
+      }
+      const { replica, term, last, lastTerm, configuration } = shard.status();
+      const parts = configuration.learners.map((learner) => {
+        const { done = 0, total = 1 } = shard.copied?.(learner) ?? {};
+        return done / Math.max(1, total);
+      });
+      const figures = { highWatermark: this.#options.highWatermark(id), copied: Math.min(1, ...parts) };
+      replicas.push({
+        shard: id,
+        replica,
+        term,
+        last,
+        lastTerm,
+        configuration,
+        leads: shard.leadsForSure(),
+        ...figures,
+      });
+    }
+    return { ...done(`${replicas.length} replicas`), replicas };
   }
 
   #transfer(id: ShardId, to: ReplicaId): AgentAnswer {
@@ -105,16 +192,16 @@ export class NodeAgent {
 
   /**
    * Takes one step. Members that are missing first become learners. Once they have caught up, the
-   * shard changes to the wanted members.
+   * shard changes to the wanted members. A leader that shall leave hands over before that.
    */
   #converge(id: ShardId, voters: readonly ReplicaId[], learners: readonly ReplicaId[]): AgentAnswer {
     const shard = this.#options.shard(id);
     if (shard === undefined) return pending(`no replica of shard ${id} here`);
-    const { role, configuration } = shard.status();
+    const { role, configuration, configurationIndex, commit } = shard.status();
     if (role !== 'leader') return pending(`shard ${id} is not led here`);
-    if (configuration.outgoing.length > 0) return pending('a change of members is under way');
-    if (same(configuration.voters, voters) && same(configuration.learners, learners))
-      return done('members are as wanted');
+    if (configuration.outgoing.length > 0 || configurationIndex > commit)
+      return pending('a change of members is under way');
+    if (hasMembers(configuration, { voters, learners })) return done('members are as wanted');
     const known = [...configuration.voters, ...configuration.learners];
     const missing = [...voters, ...learners].filter((replica) => !known.includes(replica));
     if (missing.length > 0) {
@@ -128,6 +215,11 @@ export class NodeAgent {
       if (configuration.voters.includes(replica)) continue;
       const reason = behind(shard, replica);
       if (reason !== null) return pending(reason);
+    }
+    const ready = voters.filter((replica) => replica === shard.replica || behind(shard, replica) === null);
+    if (ready.length * 2 <= voters.length) return pending('the new members would have no majority');
+    if (!voters.includes(shard.replica) && ready.some((replica) => shard.transfer(replica) === null)) {
+      return pending('the leadership moves first');
     }
     return this.#change(shard, voters, learners);
   }
@@ -155,8 +247,4 @@ function behind(shard: Shard, replica: ReplicaId): string | null {
   if (follower.state === 'snapshot') return `replica ${replica} is receiving an image`;
   const entries = commit - follower.match;
   return entries > BEHIND_ENTRIES_MAX ? `replica ${replica} is ${entries} entries behind` : null;
-}
-
-function same(left: readonly ReplicaId[], right: readonly ReplicaId[]): boolean {
-  return left.length === right.length && left.every((replica) => right.includes(replica));
 }

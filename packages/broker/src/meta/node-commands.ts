@@ -2,9 +2,11 @@
  * Nodes and the replicas they carry: forming, registration, feature level, replacement of lost
  * replicas.
  */
+
 import { META_SHARD, type NodeId, type ShardId } from '@seriatim/multiraft';
 import type { ReplicaId } from '@seriatim/raft';
 import type { ReplicaPlacement } from '../contracts.ts';
+import { META_VOTERS_MAX, memberOf } from '../membership/membership.ts';
 import { MetaFormatError } from './json.ts';
 import type { MetaTables } from './meta-tables.ts';
 import {
@@ -12,6 +14,7 @@ import {
   type Done,
   FEATURE_LEVEL,
   NODE_ID_MAX,
+  NODES_LEVEL,
   type NodeRecord,
   type PartitionRecord,
   type Refused,
@@ -44,6 +47,17 @@ export function registerNode(tables: MetaTables, node: NodeRecord): Done | Refus
       `node ${id} registers start ${bootNumber}, but start ${known} is known: its data directory is an old copy`,
     );
   }
+  if (tables.membership !== null) {
+    const member = memberOf(tables.membership, id);
+    if (member === undefined) return refused('UNKNOWN_NODE', `the cluster has no node ${id}`);
+    if (node.featureLevel < tables.featureLevel) {
+      return refused(
+        'NOT_READY',
+        `the cluster's feature level is ${tables.featureLevel}: upgrade node ${id}`,
+      );
+    }
+    if (member.address !== node.peerAddress) tables.changeMember(id, { address: node.peerAddress });
+  }
   tables.nodes.set(id, node);
   return DONE;
 }
@@ -60,6 +74,17 @@ export function raiseFeatureLevel(tables: MetaTables, { level }: { readonly leve
     );
   }
   tables.featureLevel = Math.max(tables.featureLevel, level);
+  if (level >= NODES_LEVEL && tables.membership === null) {
+    tables.putMembers(
+      tables.metaReplicas.map(({ node: id }, at) => ({
+        id,
+        address: tables.nodes.get(id)?.peerAddress ?? '',
+        state: 'active',
+        votes: at < META_VOTERS_MAX,
+        since: id as number as ReplicaId,
+      })),
+    );
+  }
   return DONE;
 }
 
@@ -110,6 +135,7 @@ export function replaceReplicas(
     const replaceIn = (partition: PartitionRecord): PartitionRecord => ({
       ...partition,
       replicas: replace(partition.shard, partition.replicas),
+      leaving: partition.leaving?.filter((placed) => placed.node !== node),
     });
     const { partitions, adding } = topic;
     tables.putTopic({ ...topic, partitions: partitions.map(replaceIn), adding: adding?.map(replaceIn) });

@@ -95,6 +95,11 @@ function aboutOf(operation: Operation, state: MetaState): string {
   switch (operation.kind) {
     case 'replaceReplicas':
       return `node ${operation.node}`;
+    case 'moveReplica': {
+      const { name, shard, from, to } = operation;
+      const partition = state.shardOwner(shard)?.partition.partition ?? '?';
+      return `${name}/${partition}, ${from === null ? '' : `from node ${from} `}to node ${to}`;
+    }
     case 'moveGroups':
       return `${operation.name}, to partition ${operation.to}`;
     case 'createSubscription':

@@ -4,12 +4,11 @@
  */
 import { type Clock, META_SHARD, type NodeId, type ShardId } from '@seriatim/multiraft';
 import { RefusalError, SUBSCRIPTION_START_EARLIEST } from '@seriatim/protocol';
-import type { ReplicaId } from '@seriatim/raft';
-import { type LeaderDirectory, type ReplicaPlacement, routeOf, type TopicId } from '../contracts.ts';
+import { type LeaderDirectory, routeOf, type TopicId } from '../contracts.ts';
+import { wantedMembers } from '../membership/membership.ts';
 import type { GroupRoute } from '../move-contracts.ts';
 import type { AdministrationCaller, StartPosition } from '../subscription-contracts.ts';
 import type { Submit } from './client.ts';
-import { META_VOTERS_MAX } from './formation.ts';
 import {
   type MoveGroupsOperation,
   type Operation,
@@ -65,7 +64,8 @@ export class OperationSteps {
       }
       case 'deleteTopic': {
         const question = { type: 'holds', shards: operation.shards } as const;
-        return operation.nodes.map((node) => ({
+        const members = operation.nodes.filter((node) => this.#options.state.node(node) !== undefined);
+        return members.map((node) => ({
           id: node,
           asks: node,
           run: (deadline) => this.#ask(node, question, deadline),
@@ -75,6 +75,8 @@ export class OperationSteps {
         return operation.replacements
           .filter(({ done }) => !done)
           .map(({ shard }) => this.#ofShard(shard, (deadline) => this.#replace(operation, shard, deadline)));
+      case 'moveReplica':
+        return [this.#ofShard(operation.shard, (deadline) => this.#converge(operation.shard, deadline))];
       case 'createSubscription':
       case 'resetSubscription':
       case 'deleteSubscription':
@@ -98,6 +100,7 @@ export class OperationSteps {
       for (const shard of this.#routesOf(operation.topic, operation.groups).keys())
         if (shard !== undefined) asked.push({ id: shard, asks: this.#options.leaders.leader(shard)?.node });
     }
+    if (operation.kind === 'moveReplica') asked.push({ id: operation.shard, asks: operation.to });
     const hindrances = asked.flatMap(({ id, asks }) => {
       if (asks === undefined) return [`${this.#nameOf(id as ShardId)} has no leader`];
       return this.#options.alive(asks) ? [] : [`node ${asks} does not answer`];
@@ -227,35 +230,25 @@ export class OperationSteps {
     return found;
   }
 
-  /** Brings the shard's members one step closer to the placement; notes when they are as placed. */
+  /** Notes when the new replica has taken the place of the lost one. */
   async #replace(
     { id: operation }: ReplaceReplicasOperation,
     shard: ShardId,
     deadline: number,
   ): Promise<boolean> {
-    const { clock, leaders, submit } = this.#options;
-    const members = this.#members(shard);
-    // A topic deleted meanwhile has no members: nothing is left to replace.
-    if (members !== null) {
-      const question = { type: 'converge', shard, ...members } as const;
-      if (!(await this.#ask(leaders.leader(shard)?.node, question, deadline))) return false;
-    }
+    const { clock, submit } = this.#options;
+    if (!(await this.#converge(shard, deadline))) return false;
     await submit({ type: 'replicaReplaced', operation, shard, time: clock.wallTime() }, deadline);
     return true;
   }
 
-  /** Members that the shard shall have, as placed; null: the shard is gone. */
-  #members(
-    shard: ShardId,
-  ): { readonly voters: readonly ReplicaId[]; readonly learners: readonly ReplicaId[] } | null {
-    const { state } = this.#options;
-    const ids = (placed: readonly ReplicaPlacement[]): ReplicaId[] => placed.map(({ replica }) => replica);
-    if (shard === META_SHARD) {
-      const placed = ids(state.metaReplicas);
-      return { voters: placed.slice(0, META_VOTERS_MAX), learners: placed.slice(META_VOTERS_MAX) };
-    }
-    const owner = state.shardOwner(shard);
-    return owner === undefined ? null : { voters: ids(owner.partition.replicas), learners: [] };
+  /** Brings the shard's members one step closer to the placement; true when they are as placed. */
+  async #converge(shard: ShardId, deadline: number): Promise<boolean> {
+    const { leaders, state } = this.#options;
+    const members = wantedMembers(state, shard);
+    // A partition that is deleted or lost has no members: nothing is left to do.
+    if (members === null || members.voters.length === 0) return true;
+    return this.#ask(leaders.leader(shard)?.node, { type: 'converge', shard, ...members }, deadline);
   }
 
   /** Whether the node says that nothing is left to do; false also while it can't be asked. */

@@ -1,10 +1,10 @@
 /** Opens and removes the replicas on this node, as the placement says. */
 import { type Clock, META_SHARD, type NodeId, type ShardId } from '@seriatim/multiraft';
 import type { Configuration, ReplicaId } from '@seriatim/raft';
-import type { MetaView } from '../contracts.ts';
 import { pause, Waiters } from './deadline.ts';
 import type { ShardOwner } from './meta-tables.ts';
-import { FIRST_REPLICA, placedPartitions, type TopicRecord } from './model.ts';
+import { FIRST_REPLICA, heldReplicas, placedPartitions } from './model.ts';
+import type { MetaState } from './state.ts';
 
 /** A replica that this node should have. */
 export interface LocalReplica extends ShardOwner {
@@ -15,18 +15,13 @@ export interface LocalReplica extends ShardOwner {
   readonly preferred: boolean;
 }
 
-/** Part of the meta state that placement follows from. */
-export interface PlacementSource extends Pick<MetaView, 'onChange'> {
-  topics(): readonly TopicRecord[];
-  shardOwner(shard: ShardId): ShardOwner | undefined;
-  readonly nextShard: number;
-}
-
 /** What the watcher needs of its node. */
 export interface PlacementWatcherOptions {
   readonly node: NodeId;
   readonly clock: Clock;
-  readonly source: PlacementSource;
+  readonly source: MetaState;
+  /** True once the meta state has caught up after this start. */
+  readonly isCurrent: () => boolean;
   /** Replica id of this node in the meta shard. */
   readonly metaReplica: ReplicaId;
   /** Shards found on disk at start, with the replica that wrote them. The meta shard is ignored. */
@@ -120,20 +115,27 @@ export class PlacementWatcher {
     if (this.#stopped) return;
     const wanted = this.#wanted();
     const here = new Map([...this.#files, ...this.#open]);
-    if ([...here].some(([shard, replica]) => replica < (wanted.get(shard)?.replica ?? 0))) {
+    const { isCurrent, metaReplica, node, source } = this.#options;
+    const own = source.metaReplicas.find((placed) => placed.node === node)?.replica ?? 0;
+    if (own > metaReplica) {
       this.#stopped = true;
       this.#options.onReplaced();
       return;
     }
-    for (const shard of here.keys()) {
-      if (this.#isFree(shard) && this.#isDeleted(shard)) this.#begin(shard, () => this.#drop(shard));
+    for (const [shard, replica] of here) {
+      // A node that was removed keeps its files: after a recovery they may be the only copy.
+      const hasMoved =
+        own === metaReplica && replica < source.nextReplica && wanted.get(shard)?.replica !== replica;
+      if (this.#isFree(shard) && (hasMoved || this.#isDeleted(shard)))
+        this.#begin(shard, () => this.#drop(shard));
     }
     for (const [shard, replica] of wanted) {
       if (this.#isFull) return;
       if (!this.#isFree(shard) || this.#open.has(shard)) continue;
-      // The files belong to a later replica. This node's meta replica is behind and will learn of
-      // it.
-      if ((this.#files.get(shard) ?? 0) > replica.replica) continue;
+      // An old meta state may name a replica that has moved away. That replica must not begin
+      // again with an empty log, because it would forget its votes and entries.
+      const stored = this.#files.get(shard);
+      if (stored === undefined ? !isCurrent() : stored !== replica.replica) continue;
       this.#begin(shard, () => this.#openReplica(replica));
     }
   }
@@ -169,7 +171,7 @@ export class PlacementWatcher {
     const wanted = new Map<ShardId, LocalReplica>();
     for (const topic of source.topics()) {
       for (const partition of placedPartitions(topic)) {
-        const placed = partition.replicas.find((candidate) => candidate.node === node);
+        const placed = heldReplicas(partition).find((candidate) => candidate.node === node);
         if (placed === undefined || placed.replica < floor) continue;
         const founder = partition.founders.includes(placed.replica);
         wanted.set(partition.shard, {

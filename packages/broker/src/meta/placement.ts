@@ -3,8 +3,22 @@
  */
 import type { NodeId } from '@seriatim/multiraft';
 
+/** Nodes with the same label may fail together. A node without a label shares it with nobody. */
+export interface Labels {
+  readonly machine?: string | undefined;
+  readonly zone?: string | undefined;
+}
+
+/** How many of `others` are on the machine of a node, and how many are in its zone. */
+export function overlap({ machine, zone }: Labels, others: readonly Labels[]): readonly [number, number] {
+  return [
+    machine === undefined ? 0 : others.filter((other) => other.machine === machine).length,
+    zone === undefined ? 0 : others.filter((other) => other.zone === zone).length,
+  ];
+}
+
 /** How many replicas and preferred leaderships a node has already. */
-interface Burden {
+interface Burden extends Labels {
   readonly node: NodeId;
   /** Position in the ring of nodes, by id. */
   readonly place: number;
@@ -19,7 +33,7 @@ export type Placed = readonly { readonly node: NodeId }[];
  * Chooses nodes for `partitions` × `replicas`. The first node of each row is its preferred leader:
  * the node with the fewest preferred leaderships; the others are the nodes with the fewest
  * replicas. Ties go round the ring of node ids, so that the rows differ and the load of a lost
- * leader spreads over the others.
+ * leader spreads over the others. Before all that, a row avoids machines and zones that it has.
  *
  * @param nodes all candidates, at least `replicas`.
  * @param existing the partitions that exist already.
@@ -29,9 +43,12 @@ export function placeReplicas(
   existing: Iterable<Placed>,
   partitions: number,
   replicas: number,
+  labels?: ReadonlyMap<NodeId, Labels>,
 ): NodeId[][] {
   const ring = [...nodes].sort((left, right) => left - right);
-  const burdens = ring.map((node, place): Burden => ({ node, place, replicas: 0, preferred: 0 }));
+  const burdens = ring.map(
+    (node, place): Burden => ({ ...labels?.get(node), node, place, replicas: 0, preferred: 0 }),
+  );
   const byNode = new Map(burdens.map((burden) => [burden.node, burden]));
   for (const row of existing) {
     for (const [position, { node }] of row.entries()) {
@@ -61,7 +78,11 @@ function placeRow(burdens: readonly Burden[], replicas: number, partition: numbe
   while (row.length < replicas) {
     const next = least(
       burdens.filter((burden) => !row.includes(burden)),
-      (burden) => [burden.replicas, (burden.place - leader.place - shift + 2 * size) % size],
+      (burden) => [
+        ...overlap(burden, row),
+        burden.replicas,
+        (burden.place - leader.place - shift + 2 * size) % size,
+      ],
     );
     if (next === undefined) break;
     next.replicas += 1;
@@ -71,7 +92,7 @@ function placeRow(burdens: readonly Burden[], replicas: number, partition: numbe
 }
 
 /** The item with the smallest key, keys compared part by part. */
-function least<T>(items: readonly T[], key: (item: T) => readonly number[]): T | undefined {
+export function least<T>(items: Iterable<T>, key: (item: T) => readonly number[]): T | undefined {
   let best: { readonly item: T; readonly key: readonly number[] } | undefined;
   for (const item of items) {
     const candidate = key(item);
@@ -80,7 +101,8 @@ function least<T>(items: readonly T[], key: (item: T) => readonly number[]): T |
   return best?.item;
 }
 
-function isLess(left: readonly number[], right: readonly number[]): boolean {
+/** Compares two keys part by part. */
+export function isLess(left: readonly number[], right: readonly number[]): boolean {
   for (let part = 0; part < left.length; part++) {
     const difference = (left[part] ?? 0) - (right[part] ?? 0);
     if (difference !== 0) return difference < 0;

@@ -1,4 +1,4 @@
-/** Brings back a node that lost its disk: it asks the meta leader for new replica ids. */
+/** A node that is new or has lost its disk asks the meta leader for new replica ids. */
 import type { Clock, NodeId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import type { ReplicaId } from '@seriatim/raft';
@@ -10,7 +10,7 @@ import { pauseUnless } from './deadline.ts';
 export interface RejoinOptions {
   readonly clock: Clock;
   readonly node: NodeId;
-  readonly peers: readonly NodeId[];
+  readonly peers: () => readonly NodeId[];
   readonly calls: PeerCalls;
   /** A random word that no other request has. */
   readonly token: string;
@@ -39,7 +39,7 @@ export interface Replacement {
 export async function askReplacement(options: RejoinOptions, signal: AbortSignal): Promise<Replacement> {
   const { clock, node, peers, calls, token } = options;
   while (!signal.aborted) {
-    for (const peer of peers) {
+    for (const peer of peers()) {
       const command = { type: 'replaceReplicas', node, token, time: clock.wallTime() } as const;
       try {
         const deadline = clock.now() + CALL_MILLISECONDS;

@@ -8,9 +8,13 @@
  * 6. open the meta shard with {@link firstMetaConfiguration}, or with an empty one after
  *    `lostIdentity`. {@link MetaState.metaNode} locates its replicas.
  */
+
 import { type Clock, META_SHARD, type NodeId, type Shard, type ShardId } from '@seriatim/multiraft';
 import type { ReplicaId } from '@seriatim/raft';
-import type { LeaderDirectory, OldRoute, PeerCalls, ReplicaPlacement, TopicId } from '../contracts.ts';
+import type { LeaderDirectory, OldRoute, PeerCalls, TopicId } from '../contracts.ts';
+import { wantedMembers } from '../membership/membership.ts';
+import { MetaNodeAdmin } from '../membership/node-admin.ts';
+import { NodeBalancer } from '../membership/node-balancer.ts';
 import type { AdministrationCaller } from '../subscription-contracts.ts';
 import { MetaAccessAdmin } from './access-admin.ts';
 import { MetaAdmin } from './admin.ts';
@@ -18,7 +22,6 @@ import { MetaCatchUp } from './catch-up.ts';
 import { MetaClient } from './client.ts';
 import { Controller } from './controller.ts';
 import { campaignFirst } from './first-campaign.ts';
-import { META_VOTERS_MAX } from './formation.ts';
 import { MetaLeader } from './meta-leader.ts';
 import { FEATURE_LEVEL, type NodeRecord, placedPartitions } from './model.ts';
 import { NodeAgent } from './node-agent.ts';
@@ -49,6 +52,8 @@ export interface MetaServiceOptions {
   readonly state: MetaState;
   /** The local replica of a shard, the meta shard's included. */
   readonly shard: (id: ShardId) => Shard | undefined;
+  /** The first offset that the local replica of a partition has not applied. */
+  readonly highWatermark: (id: ShardId) => number;
   /** Replica id of this node in the meta shard. */
   readonly metaReplica: ReplicaId;
   readonly cluster: { readonly id: string; readonly nodes: readonly NodeId[] };
@@ -69,15 +74,11 @@ export interface MetaServiceOptions {
   readonly onEvent: (event: string) => void;
 }
 
-function isMember(
-  shard: Shard | undefined,
-  replica: ReplicaId,
-  voters: readonly ReplicaPlacement[],
-): boolean {
+function isMember(shard: Shard | undefined, replica: ReplicaId, state: MetaState): boolean {
   if (shard === undefined) return false;
   const { configuration, awaitsImage } = shard.status();
   if (awaitsImage) return false;
-  const isVoter = voters.some((placed) => placed.replica === replica);
+  const isVoter = wantedMembers(state, shard.id)?.voters.includes(replica) === true;
   const members = isVoter ? configuration.voters : configuration.learners;
   return configuration.outgoing.length === 0 && members.includes(replica);
 }
@@ -92,6 +93,7 @@ export class MetaService {
   readonly subscriptions: MetaSubscriptionAdmin;
   readonly operations: OperationAdmin;
   readonly access: MetaAccessAdmin;
+  readonly nodes: MetaNodeAdmin;
   readonly watcher: PlacementWatcher;
   readonly #options: MetaServiceOptions;
   readonly #controller: Controller;
@@ -105,18 +107,15 @@ export class MetaService {
     const leader = new MetaLeader(state, leaders);
     const metaShard = (): Shard | undefined => shard(META_SHARD);
     const client = new MetaClient({ node, clock, state, leader, calls, shard: metaShard });
-    const watcher = new PlacementWatcher({
+    this.current = new MetaCatchUp({ node, clock, state, leader, calls, shard: metaShard });
+    const catchUp = this.current.catchUp.bind(this.current);
+    const watcher = this.#newWatcher();
+    const agent = new NodeAgent({
       ...options,
-      source: state,
-      open: async (replica) => {
-        await options.open(replica);
-        const id = replica.partition.shard;
-        const isNew = !options.found.has(id) && replica.initial.voters.length > 0;
-        if (replica.preferred && isNew) campaignFirst(clock, leaders, id, () => shard(id));
-      },
-      onFailure: (id, error) => onEvent(`replica of shard ${id}: ${String(error)}; it is tried again`),
+      catchUp,
+      holds: (id) => watcher.holds(id),
+      wanted: (id) => wantedMembers(state, id),
     });
-    const agent = new NodeAgent({ node, clock, calls, shard, holds: (id) => watcher.holds(id) });
     const submit = client.submit.bind(client);
     const submitChecked = client.submitChecked.bind(client);
     const ask = agent.ask.bind(agent);
@@ -124,7 +123,6 @@ export class MetaService {
     const { administration, cluster } = options;
     const steps = new OperationSteps({ clock, state, leaders, administration, submit, ask, alive });
     this.client = client;
-    this.current = new MetaCatchUp({ node, clock, state, leader, calls, shard: metaShard });
     this.watcher = watcher;
     this.router = new Router(state);
     this.assigner = new GatheringRouteAssigner({ clock, view: state, submit });
@@ -134,7 +132,8 @@ export class MetaService {
       token,
       view: state,
       submit: submitChecked,
-      nodesConfigured: cluster.nodes.length,
+      nodesConfigured: () =>
+        state.membership?.members.filter((one) => one.state === 'active').length || cluster.nodes.length,
       peerUp: alive,
     });
     this.subscriptions = new MetaSubscriptionAdmin({ clock, state, token, submit: submitChecked });
@@ -144,16 +143,25 @@ export class MetaService {
     const stepsOf = steps.of.bind(steps);
     this.#driver = new OperationDriver({ clock, state, leaders, submit, stepsOf, onEvent });
     const traffic = new TrafficBalancer({ clock, state, administration, submit, token, onEvent });
-    this.#controller = new Controller({
-      clock,
-      state,
-      leaders,
-      submit,
-      ask,
-      alive,
-      cluster,
-      onEvent,
-      traffic,
+    const nodes = new NodeBalancer({ ...options, metaShard, submit, ask, alive });
+    const isSettled = nodes.isSettled.bind(nodes);
+    this.nodes = new MetaNodeAdmin({ ...options, submit: submitChecked, ask, alive, catchUp, isSettled });
+    this.#controller = new Controller({ ...options, submit, ask, alive, traffic, nodes });
+  }
+
+  #newWatcher(): PlacementWatcher {
+    const { clock, found, leaders, onEvent, open, shard, state } = this.#options;
+    return new PlacementWatcher({
+      ...this.#options,
+      source: state,
+      isCurrent: () => this.#isRegistered,
+      open: async (replica) => {
+        await open(replica);
+        const id = replica.partition.shard;
+        const isNew = !found.has(id) && replica.initial.voters.length > 0;
+        if (replica.preferred && isNew) campaignFirst(clock, leaders, id, () => shard(id));
+      },
+      onFailure: (id, error) => onEvent(`replica of shard ${id}: ${String(error)}; it is tried again`),
     });
   }
 
@@ -181,9 +189,12 @@ export class MetaService {
 
   /** True when this start of the node is registered and every replica placed on it is open. */
   get ready(): boolean {
+    return this.#isRegistered && this.watcher.missing() === 0;
+  }
+
+  get #isRegistered(): boolean {
     const { node, registration, state } = this.#options;
-    const registered = state.node(node);
-    return registered?.bootNumber === registration.bootNumber && this.watcher.missing() === 0;
+    return state.node(node)?.bootNumber === registration.bootNumber;
   }
 
   /**
@@ -196,12 +207,11 @@ export class MetaService {
     const isReplacing = state
       .operations()
       .some((one) => one.kind === 'replaceReplicas' && one.node === node && one.state === 'running');
-    const metaVoters = state.metaReplicas.slice(0, META_VOTERS_MAX);
-    if (isReplacing || !this.ready || !isMember(shard(META_SHARD), metaReplica, metaVoters)) return false;
+    if (isReplacing || !this.ready || !isMember(shard(META_SHARD), metaReplica, state)) return false;
     for (const topic of state.topics()) {
       for (const { shard: id, replicas } of placedPartitions(topic)) {
         const own = replicas.find((placed) => placed.node === node);
-        if (own !== undefined && !isMember(shard(id), own.replica, replicas)) return false;
+        if (own !== undefined && !isMember(shard(id), own.replica, state)) return false;
       }
     }
     return true;

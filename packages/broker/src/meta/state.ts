@@ -1,14 +1,24 @@
 /** The meta shard's state machine, and the view of it that every node reads. */
+
 import type { EntryDescription, Leadership, NodeId, ShardId, StateMachine } from '@seriatim/multiraft';
 import type { Entry, Index, ReplicaId, Term } from '@seriatim/raft';
 import type { MetaView, ReplicaPlacement, TopicId, WriterView } from '../contracts.ts';
+import type { Membership } from '../membership/membership.ts';
 import type { ActionRecord, SubscriptionDefinitions, SubscriptionId } from '../subscription-contracts.ts';
 import type { AccessTable } from './access-table.ts';
 import { decodeCommand } from './command-codec.ts';
 import { executeCommand, type MetaResult } from './execute.ts';
 import { readImage, writeImage } from './image.ts';
 import { MetaTables, type ShardOwner } from './meta-tables.ts';
-import type { MoveGroupsOperation, NodeRecord, Operation, SubscriptionRecord, TopicRecord } from './model.ts';
+import {
+  heldReplicas,
+  type MoveGroupsOperation,
+  type MoveReplicaOperation,
+  type NodeRecord,
+  type Operation,
+  type SubscriptionRecord,
+  type TopicRecord,
+} from './model.ts';
 import { movesOf } from './move-commands.ts';
 import type { Repair } from './repair.ts';
 
@@ -183,6 +193,24 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
   get producersEnd(): number {
     return this.#tables.next.producer;
   }
+  /** Null below the feature level that lets nodes change. */
+  get membership(): Membership | null {
+    return this.#tables.membership;
+  }
+  /** True if the node has a replica of any partition. */
+  hasReplicas(node: NodeId): boolean {
+    return this.#tables.hasReplicas(node);
+  }
+  /** Running moves of replicas. */
+  replicaMoves(): readonly MoveReplicaOperation[] {
+    return this.operations().flatMap((one) =>
+      one.kind === 'moveReplica' && one.state === 'running' ? one : [],
+    );
+  }
+  /** The next replica id: those below it were given out. */
+  get nextReplica(): number {
+    return this.#tables.next.replica;
+  }
   /** Replicas of the meta shard. */
   get metaReplicas(): readonly ReplicaPlacement[] {
     return this.#tables.metaReplicas;
@@ -203,7 +231,7 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
   /** Node of a replica of a partition's shard, or undefined. */
   partitionNode(shard: ShardId, replica: ReplicaId): NodeId | undefined {
     const owner = this.#tables.owners.get(shard);
-    return owner?.partition.replicas.find((placed) => placed.replica === replica)?.node;
+    return owner && heldReplicas(owner.partition).find((placed) => placed.replica === replica)?.node;
   }
   /** Identities and audit events. A new image replaces the table, so don't keep it. */
   get access(): AccessTable {

@@ -1,11 +1,14 @@
 /** Creating, changing and deleting topics, and the last step of every operation. */
+
 import type { NodeId, ShardId } from '@seriatim/multiraft';
 import { DEFAULT_TOPIC_SETTINGS, type TopicSettings, topicSettings } from '@seriatim/protocol';
 import type { TopicId } from '../contracts.ts';
+import { memberOf } from '../membership/membership.ts';
 import type { MetaTables } from './meta-tables.ts';
 import {
   DONE,
   type Done,
+  heldReplicas,
   PARTITIONS_MAX,
   type PartitionRecord,
   placedPartitions,
@@ -70,7 +73,9 @@ function newPartitions(
   end: number,
 ): readonly PartitionRecord[] {
   const placed = [...tables.partitions()].map((partition) => partition.replicas);
-  const rows = placeReplicas(candidates(tables, wanted), placed, end - first, wanted.replicas);
+  // Nodes of earlier versions ignore labels, and all nodes must compute the same placement.
+  const labels = tables.membership === null ? undefined : tables.nodes;
+  const rows = placeReplicas(candidates(tables, wanted), placed, end - first, wanted.replicas, labels);
   return rows.map((nodes, at) => newPartition(tables, nodes, first + at));
 }
 
@@ -80,7 +85,8 @@ function candidates(
 ): readonly NodeId[] {
   const all = [...tables.nodes.keys()];
   const reachable = all.filter((node) => !avoid.includes(node));
-  return reachable.length >= replicas ? reachable : all;
+  const active = reachable.filter((node) => memberOf(tables.membership, node)?.state === 'active');
+  return [active, reachable].find(({ length }) => length >= replicas) ?? all;
 }
 
 function checkCounts(tables: MetaTables, { name, partitions, replicas }: NewTopic): Refused | null {
@@ -90,12 +96,14 @@ function checkCounts(tables: MetaTables, { name, partitions, replicas }: NewTopi
       `topic "${name}" can't have ${partitions} partitions; allowed are 1 to ${PARTITIONS_MAX}`,
     );
   }
-  const replicasMax = Math.min(REPLICAS_MAX, tables.nodes.size);
+  const active = tables.members.filter(({ state }) => state === 'active').length;
+  const nodes = Math.min(tables.nodes.size, active || tables.nodes.size);
+  const replicasMax = Math.min(REPLICAS_MAX, nodes);
   if (replicas >= 1 && replicas <= replicasMax) return null;
   return refused(
     'INVALID_REPLICA_COUNT',
     `topic "${name}" can't have ${replicas} replicas; allowed are 1 to ${replicasMax} ` +
-      `(the cluster knows ${tables.nodes.size} nodes)`,
+      `(the cluster knows ${nodes} nodes)`,
   );
 }
 
@@ -122,7 +130,7 @@ export function deleteTopic(tables: MetaTables, command: { readonly name: string
     }
   }
   const partitions = placedPartitions(topic);
-  const nodes = new Set(partitions.flatMap(({ replicas }) => replicas.map(({ node }) => node)));
+  const nodes = new Set(partitions.flatMap(heldReplicas).map(({ node }) => node));
   tables.putOperation({
     kind: 'deleteTopic',
     ...tables.newOperation(command),
@@ -215,6 +223,7 @@ export function endOperation(
     if (topic !== undefined) tables.putTopic({ ...topic, ready: true });
   }
   if (operation.kind === 'growTopic') openPartitions(tables, operation.topic, operation.partitions);
+  if (operation.kind === 'moveReplica') tables.changePartition(operation.shard, { leaving: undefined });
   if ('subscription' in operation) endSubscriptionOperation(tables, operation);
   tables.endOperation(operation, command.time);
   return DONE;

@@ -173,9 +173,6 @@ function validate(tree: Tree): NodeConfig {
 function checkTogether(config: NodeConfig): void {
   const ids = config.peers.map((peer) => peer.id);
   if (new Set(ids).size !== ids.length) throw new ConfigError('peers', 'two peers have the same id');
-  if (!ids.includes(config.nodeId)) {
-    throw new ConfigError('nodeId', `${config.nodeId} is not among the peers (${ids.join(', ')})`);
-  }
   for (const side of ['client', 'peer'] as const) {
     const { host } = splitAddress(config.advertise[side]);
     if (host !== '0.0.0.0' && host !== '::') continue;

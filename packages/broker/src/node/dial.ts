@@ -6,6 +6,7 @@ import { type Certificates, namesNode } from '../access/certificates.ts';
 import type { ClusterSecret } from './cluster-secret.ts';
 import { FrameReader, framed } from './frame-reader.ts';
 import {
+  ANSWER_BYTES_MAX,
   decodeHello,
   decodeLinkAnswer,
   encodeHello,
@@ -13,7 +14,6 @@ import {
   type Hellos,
   type LinkRequest,
   type Purpose,
-  SIGNED_BYTES_MAX,
   sign,
   verify,
 } from './handshake.ts';
@@ -101,7 +101,7 @@ function greet(socket: Socket, options: DialOptions, events: Omit<DialEvents, 'c
   const hello = encodeHello({ purpose, node: identity.node });
   let hellos: Hellos | null = null;
   let accepted = false;
-  const reader = new FrameReader(SIGNED_BYTES_MAX, (frame) => {
+  const reader = new FrameReader(ANSWER_BYTES_MAX, (frame) => {
     if (socket.destroyed) return;
     if (accepted) {
       events.frame();

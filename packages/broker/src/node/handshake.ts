@@ -26,7 +26,9 @@ const PROCESS_BYTES = 8;
 
 /** Length of a hello, the only frame that is read from a node that has proved nothing. */
 export const HELLO_BYTES: number = 10 + CHALLENGE_BYTES;
-/** Most bytes of a signed frame of the handshake. */
+/** Most bytes of a signed answer. The membership of the largest cluster fits. */
+export const ANSWER_BYTES_MAX = 32_768;
+/** Most bytes of a signed request. */
 export const SIGNED_BYTES_MAX = 4_096;
 /** Sent alone instead of an answer: the request's signature was made with another secret. */
 export const NOT_PROVED: Uint8Array = new Uint8Array([0]);

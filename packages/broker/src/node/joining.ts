@@ -1,18 +1,18 @@
 /**
- * How a node comes to take part in its cluster. It forms the cluster, returns to it, or returns
- * after it has lost its data.
+ * How a node comes to take part in its cluster. It forms the cluster, joins it, returns to it, or
+ * returns after it has lost its data.
  */
-import { randomUUID } from 'node:crypto';
 import { type Clock, META_SHARD, type NodeId } from '@seriatim/multiraft';
 import type { Configuration, ReplicaId } from '@seriatim/raft';
 import type { PeerCalls, ReplicaPlacement } from '../contracts.ts';
-import { type FormationAnswer, firstMetaConfiguration } from '../meta/formation.ts';
-import { decodeFormationAnswer, formCluster } from '../meta/forming.ts';
+import { firstMetaConfiguration } from '../meta/formation.ts';
+import { formCluster } from '../meta/forming.ts';
 import { askReplacement } from '../meta/rejoin.ts';
-import { type NodeConfig, splitAddress } from './config.ts';
+import type { NodeConfig } from './config.ts';
+import type { KnownMembers } from './known-members.ts';
 import type { Logger } from './log.ts';
 import type { NodeStorage } from './open-storage.ts';
-import type { PeerLinks } from './peer-links.ts';
+import type { Links } from './peers.ts';
 import { restoreHint } from './set-aside-watch.ts';
 
 /** What taking part needs. */
@@ -20,7 +20,10 @@ export interface JoiningOptions {
   readonly config: NodeConfig;
   readonly clock: Clock;
   readonly storage: NodeStorage;
-  readonly links: PeerLinks;
+  readonly links: Links;
+  readonly members: KnownMembers;
+  /** Draws a random word. */
+  readonly token: () => string;
   readonly calls: PeerCalls;
   readonly log: Logger;
   /** Says on the readiness page what the node waits for. */
@@ -46,9 +49,10 @@ export interface ClusterPart {
  * when `signal` aborts.
  */
 export async function takePart(options: JoiningOptions, signal: AbortSignal): Promise<ClusterPart> {
-  const { config, clock, storage, links, calls, log } = options;
+  const { config, clock, storage, links, members, calls, log } = options;
   const node = config.nodeId as NodeId;
   const configured = config.peers.map((peer) => peer.id as NodeId);
+  const found = storage.recovered.find((shard) => shard.shard === META_SHARD);
   if (storage.identity().type === 'lost') await tellOfLoss(options);
   const formed = await formCluster(
     {
@@ -56,9 +60,13 @@ export async function takePart(options: JoiningOptions, signal: AbortSignal): Pr
       node,
       configured,
       own: storage.identity(),
-      ask: (peer) => askPeer(options, peer),
-      drawClusterId: randomUUID,
-      onDecision: (decision) => log.info({ decision }, 'forming'),
+      metaReplica: found?.replica,
+      withoutMajority: config.withoutMajority,
+      membership: () => members.current,
+      ask: (peer) => members.ask(peer),
+      drawClusterId: options.token,
+      onDecision: (decision) =>
+        decision.type === 'notMember' ? tellHowToJoin(options) : log.info({ decision }, 'forming'),
     },
     signal,
   );
@@ -68,15 +76,15 @@ export async function takePart(options: JoiningOptions, signal: AbortSignal): Pr
   }
   await storage.takePart(formed.clusterId, formed.bootNumber);
   links.formed(formed.clusterId);
-  for (const peer of config.peers) links.addPeer(peer.id as NodeId, splitAddress(peer.address));
+  members.connect();
   const { clusterId } = formed;
   if (formed.type === 'started') {
-    const found = storage.recovered.find((shard) => shard.shard === META_SHARD);
+    const founders = members.current?.founders ?? configured;
     return {
       clusterId,
       metaReplica: found?.replica ?? (node as number as ReplicaId),
-      metaMembers: configured.map((id) => ({ node: id, replica: id as number as ReplicaId })),
-      metaConfiguration: firstMetaConfiguration(configured),
+      metaMembers: founders.map((id) => ({ node: id, replica: id as number as ReplicaId })),
+      metaConfiguration: firstMetaConfiguration(founders),
     };
   }
   const replacement = await askReplacement(
@@ -84,8 +92,8 @@ export async function takePart(options: JoiningOptions, signal: AbortSignal): Pr
       clock,
       node,
       calls,
-      peers: configured.filter((id) => id !== node),
-      token: randomUUID(),
+      peers: () => members.peers(),
+      token: options.token(),
       onWait: (reason) => log.info({ reason }, 'waiting for new replicas'),
     },
     signal,
@@ -103,7 +111,7 @@ export async function takePart(options: JoiningOptions, signal: AbortSignal): Pr
  * the cluster, the old data is all there is. Only people can know that.
  */
 async function tellOfLoss({ storage, log, tell }: JoiningOptions): Promise<void> {
-  const waits = 'this node lost its data: it waits for new replicas and takes no part in decisions';
+  const waits = 'this node is new or lost its data: it waits for new replicas and takes no part in decisions';
   const isAside = (await storage.setAside()).length > 0;
   const state = isAside
     ? `${waits}. Its old data is set aside. Only if no other node has the cluster's data: ${restoreHint(storage.directory)}`
@@ -112,9 +120,8 @@ async function tellOfLoss({ storage, log, tell }: JoiningOptions): Promise<void>
   tell(state);
 }
 
-async function askPeer({ config, links }: JoiningOptions, peer: NodeId): Promise<FormationAnswer | null> {
-  const address = config.peers.find(({ id }) => id === peer)?.address;
-  if (address === undefined) return null;
-  const answer = await links.status(peer, splitAddress(address), new Uint8Array(0));
-  return answer.type === 'answer' ? decodeFormationAnswer(answer.body) : null;
+function tellHowToJoin({ config, log, tell }: JoiningOptions): void {
+  const state = `this node was removed, is not added yet, or reaches none of its peers. To add it: seriatim node add ${config.nodeId} --peer ${config.advertise.peer}`;
+  log.warn(state);
+  tell(state);
 }

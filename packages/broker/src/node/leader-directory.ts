@@ -91,6 +91,11 @@ export class SharedLeaderDirectory implements LeaderDirectory {
     return heard !== undefined && heard.term === leadership.term ? heard : undefined;
   }
 
+  /** True if this node leads the shard, or a connected node says that it does. */
+  isConnected(shard: ShardId): boolean {
+    return this.#heard.has(shard) || this.#own.get(shard)?.leadership.leads === true;
+  }
+
   onChange(listener: (shard: ShardId) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);

@@ -2,8 +2,10 @@
  * The program `seriatim-node`: runs a node until a signal or a fault ends it, or shows and restores
  * the data of a stopped node.
  */
+
 import { ConfigError, loadConfig, type NodeConfig } from './config.ts';
 import { dump } from './dump.ts';
+import { NodeRemoved } from './known-members.ts';
 import { type Logger, openLog } from './log.ts';
 import { RealClock } from './real-clock.ts';
 import { restore } from './restore.ts';
@@ -55,10 +57,10 @@ async function run(config: NodeConfig): Promise<void> {
   const starting = new AbortController();
   let running: RunningNode | null = null;
   let stopping = false;
-  const stop = (signal: NodeJS.Signals): void => {
+  const stop = (reason: string): void => {
     if (stopping) return;
     stopping = true;
-    log.info({ signal }, 'stopping');
+    log.info({ reason }, 'stopping');
     // End the process by force if stopping takes too long. A node must not outlive the time that it
     // promised.
     setTimeout(
@@ -75,7 +77,10 @@ async function run(config: NodeConfig): Promise<void> {
       config,
       log,
       clock: new RealClock(),
-      onFault: (error) => fail(error, 'a fault: the node stops and takes no part until people have looked'),
+      onFault: (error) =>
+        error instanceof NodeRemoved
+          ? stop(error.message)
+          : fail(error, 'a fault: the node stops and takes no part until people have looked'),
       signal: starting.signal,
     });
     if (stopping) await finish(running, log);

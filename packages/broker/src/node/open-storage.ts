@@ -2,6 +2,7 @@ import { resolve } from 'node:path';
 import type { Clock, NodeId, RecoveredShard } from '@seriatim/multiraft';
 import { META_SHARD } from '@seriatim/multiraft';
 import {
+  type FileSystem,
   listSetAside,
   lockDirectory,
   type NodeStore,
@@ -11,6 +12,7 @@ import {
   removeSetAside,
   type SetAside,
 } from '@seriatim/storage';
+import type { Membership } from '../membership/membership.ts';
 import { type OwnIdentity, ownIdentity } from '../meta/formation.ts';
 import type { NodeConfig } from './config.ts';
 import type { Logger } from './log.ts';
@@ -63,12 +65,14 @@ export async function openStorage(options: StorageOptions): Promise<NodeStorage>
  */
 export class NodeStorage {
   readonly directory: string;
+  readonly #files: FileSystem;
   #opened: OpenedNodeStore;
   #recovered: readonly RecoveredShard[];
   /** True while the contents of the store are being set aside. They no longer count then. */
   #startsOver = false;
 
-  constructor(directory: string, opened: OpenedNodeStore) {
+  constructor(directory: string, opened: OpenedNodeStore, files: FileSystem = nodeFileSystem()) {
+    this.#files = files;
     this.directory = directory;
     this.#opened = opened;
     this.#recovered = opened.recovered;
@@ -82,6 +86,11 @@ export class NodeStorage {
   /** Replicas found on disk that may be opened under their ids. */
   get recovered(): readonly RecoveredShard[] {
     return this.#recovered;
+  }
+
+  /** The newest membership that this node has stored. */
+  get membership(): Membership | null {
+    return (this.store.identity.current.membership as Membership | undefined) ?? null;
   }
 
   get bootNumber(): number {
@@ -134,11 +143,11 @@ export class NodeStorage {
 
   /** What was set aside, at this start or an earlier one. */
   setAside(): Promise<readonly SetAside[]> {
-    return listSetAside(nodeFileSystem(), this.directory);
+    return listSetAside(this.#files, this.directory);
   }
 
   /** Removes what was set aside. Call this only when the node is whole without it. */
   removeSetAside(): Promise<void> {
-    return removeSetAside(nodeFileSystem(), this.directory);
+    return removeSetAside(this.#files, this.directory);
   }
 }

@@ -148,6 +148,15 @@ export class PeerLinks implements PeerTransport {
     }
   }
 
+  /** Closes the links to and from a node, and refuses new ones. */
+  removePeer(node: NodeId): void {
+    const peer = this.#peers.get(node);
+    this.#peers.delete(node);
+    for (const link of peer?.links.values() ?? []) link.close();
+    for (const link of this.#heard(node)) link.close(null);
+    for (const handler of this.#stateHandlers) handler(node, 'down');
+  }
+
   /**
    * Sends nothing at all without a bulk connection. A leader that can't replicate must not keep its
    * leadership with heartbeats.
@@ -286,6 +295,7 @@ export class PeerLinks implements PeerTransport {
       },
       opened: (caller) => this.#opened(link, caller),
       frame: (caller, frame) => {
+        if (!this.#peers.has(caller.node)) return link.close(null);
         for (const handler of this.#frameHandlers) handler(caller.node, caller.purpose, frame);
       },
       received: (bytes) => {

@@ -3,7 +3,7 @@
  * before there is a cluster.
  */
 import { join, resolve } from 'node:path';
-import type { NodeId } from '@seriatim/multiraft';
+import type { NodeId, PeerTransport } from '@seriatim/multiraft';
 import { formationAnswer } from '../meta/formation.ts';
 import { encodeFormationAnswer } from '../meta/forming.ts';
 import { openClusterSecret } from './cluster-secret.ts';
@@ -17,6 +17,10 @@ import type { Security } from './security.ts';
 
 /** Name of the secret's file in the data directory, when no other file is set. */
 const SECRET_FILE = 'cluster-secret';
+
+/** What a node needs of its links. A simulation has its own. */
+export type Links = PeerTransport &
+  Pick<PeerLinks, 'formed' | 'addPeer' | 'removePeer' | 'peerState' | 'status'>;
 
 /** Listens; connections are made once the cluster is known. */
 export async function openPeerLinks(
@@ -41,12 +45,19 @@ export async function openPeerLinks(
     ),
     tls: tls ?? undefined,
     admit: (peer, bootNumber) => admit(storage, peer, bootNumber),
-    onStatus: (peer) =>
-      encodeFormationAnswer(formationAnswer(storage.identity(), storage.store.identity.seenBoot(peer))),
+    onStatus: (peer) => statusFor(storage, peer),
     log: (event, fields) => log.info(fields, event),
   });
   await links.listen();
   return links;
+}
+
+/** What this node answers a peer that asks for its status. */
+export function statusFor(storage: NodeStorage, peer: NodeId): Uint8Array {
+  const answer = formationAnswer(storage.identity(), storage.store.identity.seenBoot(peer));
+  return encodeFormationAnswer(
+    answer.type === 'formed' ? { ...answer, membership: storage.membership } : answer,
+  );
 }
 
 async function admit(storage: NodeStorage, peer: NodeId, bootNumber: number): Promise<string | null> {

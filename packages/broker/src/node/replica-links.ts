@@ -2,9 +2,12 @@
  * Lets the node's storage ask other replicas for records that are damaged here, and answer their
  * questions.
  */
+
 import { type Clock, META_SHARD, type NodeId, type ShardId } from '@seriatim/multiraft';
 import type { NodeStore, ReplicaLinks } from '@seriatim/storage';
-import { type LeaderDirectory, type MetaView, type PeerCalls, REQUEST_RECORDS } from '../contracts.ts';
+import { type LeaderDirectory, type PeerCalls, REQUEST_RECORDS } from '../contracts.ts';
+import { heldReplicas } from '../meta/model.ts';
+import type { MetaState } from '../meta/state.ts';
 
 /**
  * Time that one replica has to answer before the next is asked, milliseconds. It is short, because
@@ -15,10 +18,10 @@ const ANSWER_MILLISECONDS = 700;
 /** What the links need. */
 export interface ReplicaLinksOptions {
   readonly node: NodeId;
-  readonly peers: readonly NodeId[];
+  readonly peers: () => readonly NodeId[];
   readonly clock: Clock;
   readonly calls: PeerCalls;
-  readonly view: MetaView;
+  readonly view: MetaState;
   readonly leaders: LeaderDirectory;
 }
 
@@ -43,7 +46,8 @@ export function serveRecords(calls: PeerCalls, store: Pick<NodeStore, 'answer'>)
 }
 
 function othersWith({ node, peers, view }: ReplicaLinksOptions, shard: ShardId): NodeId[] {
-  const placed = view.shardOwner(shard)?.partition.replicas.map((replica) => replica.node);
-  const nodes = shard === META_SHARD || placed === undefined ? peers : placed;
+  const owner = view.shardOwner(shard);
+  const placed = owner && heldReplicas(owner.partition).map((replica) => replica.node);
+  const nodes = shard === META_SHARD || placed === undefined ? peers() : placed;
   return nodes.filter((other) => other !== node);
 }

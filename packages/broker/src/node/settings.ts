@@ -2,7 +2,9 @@
  * The settings of a node: names, meaning, defaults. docs/operations.md lists them; a test keeps
  * both equal.
  */
+
 import { z } from 'zod';
+import { NODES_MAX } from '../membership/membership.ts';
 import { NODE_ID_MAX } from '../meta/model.ts';
 
 /**
@@ -20,7 +22,7 @@ export interface Settings {
   readonly listen: { readonly client: string; readonly peer: string; readonly http: string };
   /** Where others reach the node; by default the addresses in `listen`. */
   readonly advertise: { readonly client?: string | undefined; readonly peer?: string | undefined };
-  /** All nodes of the cluster, this one included, with their peer addresses. */
+  /** The nodes that form a new cluster. A node that is not among them asks them how to join. */
   readonly peers: readonly { readonly id: number; readonly address: string }[];
   /** Nodes with the same label may fail together. The replicas of a partition avoid that. */
   readonly machine?: string | undefined;
@@ -37,6 +39,8 @@ export interface Settings {
   readonly clientCertificateNetworks?: string | undefined;
   /** Allows listening beyond loopback without TLS. */
   readonly insecure: boolean;
+  /** Lets the node start while most other nodes are gone, for a recovery. */
+  readonly withoutMajority: boolean;
   readonly limits: {
     readonly messageBytesMax: number;
     readonly requestBytesMax: number;
@@ -77,8 +81,10 @@ export interface Settings {
 
 const MEBIBYTE: number = 1024 * 1024;
 
-const address = z
+/** Checks host:port. */
+export const addressSchema: z.ZodString = z
   .string()
+  .max(260)
   .regex(/^(\[[0-9a-fA-F:.]+\]|[A-Za-z0-9._-]+):\d{1,5}$/, 'must be host:port')
   .refine((text) => Number(text.slice(text.lastIndexOf(':') + 1)) <= 65_535, 'must have a port up to 65535');
 
@@ -96,16 +102,18 @@ export const settingsSchema: z.ZodType<Settings> = z.strictObject({
   dataDirectory: z.string().min(1),
   listen: z
     .strictObject({
-      client: address.default('127.0.0.1:7101'),
-      peer: address.default('127.0.0.1:7201'),
-      http: address.default('127.0.0.1:7301'),
+      client: addressSchema.default('127.0.0.1:7101'),
+      peer: addressSchema.default('127.0.0.1:7201'),
+      http: addressSchema.default('127.0.0.1:7301'),
     })
     .prefault({}),
-  advertise: z.strictObject({ client: address.optional(), peer: address.optional() }).prefault({}),
+  advertise: z
+    .strictObject({ client: addressSchema.optional(), peer: addressSchema.optional() })
+    .prefault({}),
   peers: z
-    .array(z.strictObject({ id: nodeId, address }))
+    .array(z.strictObject({ id: nodeId, address: addressSchema }))
     .min(1)
-    .max(64),
+    .max(NODES_MAX),
   machine: label.optional(),
   zone: label.optional(),
   clusterSecretFile: z.string().min(1).optional(),
@@ -119,6 +127,7 @@ export const settingsSchema: z.ZodType<Settings> = z.strictObject({
     )
     .optional(),
   insecure: z.boolean().default(false),
+  withoutMajority: z.boolean().default(false),
   limits: z
     .strictObject({
       messageBytesMax: whole(1, 4 * MEBIBYTE).default(MEBIBYTE),

@@ -1,64 +1,35 @@
 /** Wires a node. Each step starts one part and says how to stop it; a stop goes backwards. */
+
 import { randomUUID } from 'node:crypto';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import {
-  type Clock,
-  defaultHostConfig,
-  META_SHARD,
-  MultiRaft,
-  type NodeId,
-  type ShardHost,
-  type ShardId,
-} from '@seriatim/multiraft';
-import { DEFAULT_LIMITS, RefusalError } from '@seriatim/protocol';
-import type { DeadLetterWriter } from '../consume-contracts.ts';
+import { META_SHARD } from '@seriatim/multiraft';
+import { RefusalError } from '@seriatim/protocol';
 import { Desk } from '../desk/desk.ts';
-import { LeaderAdministration, serveAdministration } from '../front/administration-caller.ts';
 import { Api } from '../front/api.ts';
-import { FrontDeadLetters } from '../front/dead-letters.ts';
-import { FrontDoor } from '../front/front-door.ts';
+import type { FrontDoor } from '../front/front-door.ts';
 import { GrpcServer } from '../front/grpc-server.ts';
 import { HttpApi } from '../front/http-api.ts';
-import type { FrontPorts } from '../front/ports.ts';
-import { MetaService } from '../meta/service.ts';
-import { MetaState } from '../meta/state.ts';
-import type { AdministrationCaller } from '../subscription-contracts.ts';
-import { type NodeConfig, splitAddress } from './config.ts';
 import { watchFullDisk } from './full-disk.ts';
 import { grpcSettings } from './grpc-settings.ts';
 import { handOverLeaderships } from './hand-over.ts';
-import { type ClusterPart, takePart } from './joining.ts';
-import { SharedLeaderDirectory } from './leader-directory.ts';
-import type { Logger } from './log.ts';
-import { tellLostState } from './lost-state.ts';
+import { takePart } from './joining.ts';
 import { NodeMetrics } from './metrics.ts';
 import { nodeHealth } from './node-health.ts';
 import { openPage, type Page } from './node-page.ts';
-import { NodePartitions, type NodePartitionsOptions } from './node-partitions.ts';
-import { observedHost } from './observed-host.ts';
-import { type NodeStorage, openStorage } from './open-storage.ts';
-import { defaultPeerCallLimits, FramedPeerCalls } from './peer-calls.ts';
-import { PeerClocks } from './peer-clocks.ts';
-import type { PeerLinks } from './peer-links.ts';
+import { openStorage } from './open-storage.ts';
 import { openPeerLinks } from './peers.ts';
-import { replicaLinks, serveRecords } from './replica-links.ts';
 import { openSecurity, type Security } from './security.ts';
-import { segmentSource } from './segment-source.ts';
-import { watchSetAside } from './set-aside-watch.ts';
+import {
+  type Ground,
+  type Machine,
+  type NodeOptions,
+  openDoor,
+  openGround,
+  openShards,
+  type Shards,
+} from './shards.ts';
 import { StopList } from './stop-list.ts';
-import { VERSION } from './version.ts';
-
-/** What a start is given. */
-export interface NodeOptions {
-  readonly config: NodeConfig;
-  readonly clock: Clock;
-  readonly log: Logger;
-  /** A fault after which the node must not go on: the process ends. */
-  readonly onFault: (error: Error) => void;
-  /** Aborts a start that waits for its peers. */
-  readonly signal: AbortSignal;
-}
 
 /** A node that runs. */
 export interface RunningNode {
@@ -83,7 +54,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   try {
     const security = await openSecurity(options, stops);
     const page = await openPage(options, stops, security);
-    const ground = await openGround(options, stops, page, security);
+    const ground = openGround(options, stops, await openMachine(options, stops, page, security));
     page.notReady = 'the node waits for the other nodes; its log says which ones it has not reached, and why';
     const tell = (state: string): void => {
       page.notReady = state;
@@ -91,7 +62,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
     const part = await takePart({ ...options, ...ground, tell }, options.signal);
     page.notReady = 'the node is being registered and opens its replicas';
     const shards = await openShards(options, stops, ground, part);
-    await openFront(options, stops, page, ground, shards);
+    await openFront(options, stops, page, { ...ground, security }, shards);
     return { stop: () => stops.stop() };
   } catch (error) {
     await stops.stop();
@@ -99,29 +70,13 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   }
 }
 
-/**
- * What the node needs before it takes part in a cluster: its disk, and the links to other nodes.
- */
-interface Ground {
-  readonly security: Security;
-  readonly storage: NodeStorage;
-  readonly links: PeerLinks;
-  readonly calls: FramedPeerCalls;
-  readonly leaders: SharedLeaderDirectory;
-  readonly clocks: PeerClocks;
-  readonly peers: readonly NodeId[];
-}
-
-async function openGround(
+async function openMachine(
   options: NodeOptions,
   stops: StopList,
   page: Page,
   security: Security,
-): Promise<Ground> {
-  const { config, clock, log } = options;
-  const node = config.nodeId as NodeId;
-  const peers = config.peers.map((peer) => peer.id as NodeId).filter((id) => id !== node);
-
+): Promise<Machine> {
+  const { config, log } = options;
   const storage = await openStorage({
     ...options,
     onSync: (milliseconds) => page.metrics?.synced(milliseconds),
@@ -133,202 +88,30 @@ async function openGround(
 
   const links = await openPeerLinks(config, storage, log, security);
   stops.add('peer links', () => links.close());
-  const calls = new FramedPeerCalls(links, clock, defaultPeerCallLimits);
-  stops.add('peer calls', () => calls.close());
-  const leaders = new SharedLeaderDirectory(node, links, clock, () => peers);
-  leaders.start();
-  stops.add('leader directory', () => leaders.stop());
-  const clocks = new PeerClocks(links, clock, () => peers);
-  clocks.start();
-  stops.add('peer clocks', () => clocks.stop());
-  return { security, storage, links, calls, leaders, clocks, peers };
-}
-
-/** The replicated part: consensus, the meta shard, the partitions placed here. */
-interface Shards {
-  readonly host: ShardHost;
-  readonly state: MetaState;
-  readonly meta: MetaService;
-  readonly partitions: NodePartitions;
-  readonly administration: AdministrationCaller;
-  /** Why shards were closed. */
-  readonly faults: ReadonlyMap<ShardId, Error>;
-  /** The front door sets the writer of dead letters. Until then, dead letters wait. */
-  readonly letters: { writer: DeadLetterWriter | null };
-  readonly clusterId: string;
-}
-
-function openConsensus(
-  { config, clock, log }: NodeOptions,
-  stops: StopList,
-  { storage, links, leaders }: Ground,
-): Pick<Shards, 'host' | 'faults'> {
-  const faults = new Map<ShardId, Error>();
-  const raft = new MultiRaft({
-    node: config.nodeId as NodeId,
-    clock,
-    transport: links,
-    store: storage.store,
-    random: Math.random,
-    config: { ...defaultHostConfig, ...config.raft, cacheBytesMax: config.entryCacheBytesMax },
-    onShardFault: (shard, error) => {
-      faults.set(shard, error);
-      log.error({ shard, err: error }, 'a shard was closed, the others go on');
-    },
-  });
-  stops.add('consensus', () => raft.stop());
-  return { host: observedHost(raft, leaders), faults };
-}
-
-async function openShards(
-  options: NodeOptions,
-  stops: StopList,
-  ground: Ground,
-  part: ClusterPart,
-): Promise<Shards> {
-  const { config, clock, log, onFault } = options;
-  const { storage, links, calls, leaders, peers } = ground;
-  const node = config.nodeId as NodeId;
-  const recovered = new Map(storage.recovered.map((shard) => [shard.shard, shard]));
-  const found = new Map([...recovered].map(([shard, { replica }]) => [shard, replica]));
-  const { host, faults } = openConsensus(options, stops, ground);
-
-  const state = new MetaState();
-  state.tellMembers(part.metaMembers);
-  serveRecords(calls, storage.store);
-  storage.store.connectReplicas(replicaLinks({ node, peers, clock, calls, leaders, view: state }), (event) =>
-    log.warn({ room: 'storage' }, event),
-  );
-  await host.open({
-    shard: META_SHARD,
-    replica: part.metaReplica,
-    stateMachine: state,
-    initial: part.metaConfiguration,
-    followersRead: true,
-    locate: (replica) => state.metaNode(replica),
-    recovered: recovered.get(META_SHARD) ?? null,
-  });
-
-  const letters: Shards['letters'] = { writer: null };
-  const partitions = localPartitions(options, ground, {
-    host,
-    state,
-    recovered,
-    letters,
-    removeRoutes: (topic, routes) => meta.removeRoutes(topic, routes),
-    administration: () => administration,
-  });
-  stops.add('partitions', () => partitions.closeAll());
-  const administration = new LeaderAdministration({ node, clock, leaders, partitions, calls });
-  serveAdministration({ node, clock, leaders, partitions, calls });
-
-  const meta = new MetaService({
-    node,
-    clock,
-    calls,
-    leaders,
-    administration,
-    state,
-    found,
-    shard: (id) => host.get(id),
-    metaReplica: part.metaReplica,
-    cluster: { id: part.clusterId, nodes: [node, ...peers].sort((left, right) => left - right) },
-    registration: {
-      clientAddress: config.advertise.client,
-      peerAddress: config.advertise.peer,
-      pid: process.pid,
-      bootNumber: storage.bootNumber,
-    },
-    open: async (replica) => {
-      await partitions.open(replica);
-      if (host.get(replica.partition.shard)?.status().awaitsImage === true) tellLostState(log, replica);
-    },
-    close: (shard) => partitions.close(shard),
-    remove: (shard) => partitions.remove(shard),
-    onReplaced: () => void storage.endReplaced().then(onFault, onFault),
-    peerUp: (peer) => links.peerState(peer) === 'up',
-    token: randomUUID,
-    onEvent: (event) => log.info({ room: 'meta' }, event),
-  });
-  // A node may have registered with another address than `peers` has.
-  state.onChange(() => {
-    for (const { id, peerAddress } of state.nodes()) links.addPeer(id, splitAddress(peerAddress));
-  });
-  meta.start();
-  stops.add('meta', () => meta.stop());
-  const { clusterId, metaReplica } = part;
-  const isWhole = (): boolean => meta.isWhole;
-  stops.add('set aside', await watchSetAside({ clock, log, storage, clusterId, metaReplica, isWhole }));
-  return { host, faults, state, meta, partitions, administration, letters, clusterId: part.clusterId };
-}
-
-function localPartitions(
-  { config, clock }: NodeOptions,
-  { storage, clocks }: Ground,
-  shards: Pick<Shards, 'host' | 'state' | 'letters'> &
-    Pick<NodePartitionsOptions, 'recovered' | 'removeRoutes' | 'administration'>,
-): NodePartitions {
-  const { host, state, letters, recovered, removeRoutes, administration } = shards;
-  return new NodePartitions({
-    clock,
-    host,
-    view: state,
-    definitions: state,
-    deadLetters: {
-      write: async (letter, deadline) => (await letters.writer?.write(letter, deadline)) ?? { type: 'retry' },
-    },
-    recovered,
-    removeRoutes,
-    administration,
-    locate: (shard, replica) => state.partitionNode(shard, replica),
-    sourceOf: (shard) => segmentSource(storage.store.segments, shard),
-    removeFiles: (shard) => storage.store.remove(shard),
-    clockTrusted: () => clocks.trusted(),
-    diskHasRoom: () => storage.store.status() === 'ok',
-    retentionMs: config.retentionCheckMilliseconds,
-  });
+  return { storage, links, random: Math.random, token: randomUUID };
 }
 
 async function openFront(
   options: NodeOptions,
   stops: StopList,
   page: Page,
-  ground: Ground,
+  ground: Ground & { readonly security: Security },
   shards: Shards,
 ): Promise<void> {
   const { config, clock, log } = options;
-  const { security, storage, links, calls, leaders } = ground;
-  const { clusterId, host, state, meta, partitions } = shards;
-  const catchUp = (deadline: number): Promise<void> => meta.current.catchUp(deadline);
-  const ports = {
-    node: config.nodeId as NodeId,
-    clock,
-    view: state,
-    catchUp,
-    router: meta.router,
-    assigner: meta.assigner,
-    admin: meta.admin,
-    operations: meta.operations,
-    leaders,
-    partitions,
-    calls,
-    peerState: (peer) => links.peerState(peer),
-    definitions: state,
-    subscriptions: meta.subscriptions,
-    administration: shards.administration,
-    onProduced: (milliseconds) => page.metrics?.produced(milliseconds),
-    limits: { ...DEFAULT_LIMITS, ...config.limits },
-    version: VERSION,
-  } satisfies FrontPorts;
-  const door = new FrontDoor(ports);
+  const { security, storage } = ground;
+  const { clusterId, host, state, meta } = shards;
+  const { door, ports } = openDoor(options, ground, shards, (milliseconds) =>
+    page.metrics?.produced(milliseconds),
+  );
   const submit = meta.client.submitChecked.bind(meta.client);
-  const desk = new Desk({ ...ports, submit, health: () => nodeHealth(config, storage, security) });
-  shards.letters.writer = new FrontDeadLetters({
+  const desk = new Desk({
+    ...ports,
     view: state,
-    definitions: state,
-    produce: (request, deadline) => door.orderedProduce(request, deadline),
+    submit,
+    health: () => nodeHealth(config, storage, security),
   });
-  const api = new Api({ door, desk, clock, view: state, access: meta.access });
+  const api = new Api({ door, desk, clock, view: state, access: meta.access, nodes: meta.nodes });
   const grpc = new GrpcServer({
     ...security,
     ...grpcSettings(config),
@@ -352,7 +135,7 @@ async function openFront(
   });
 
   await untilReady(options, shards);
-  security.guard.lookUpIn({ identities: () => state.access, catchUp });
+  security.guard.lookUpIn({ identities: () => state.access, catchUp: ports.catchUp });
   security.audit.storeWith((batch, events) => meta.access.record(batch, events));
   page.notReady = null;
   grpc.serve(true);
@@ -361,7 +144,7 @@ async function openFront(
 
 function openMetrics(
   { clock }: NodeOptions,
-  { security, storage, links, leaders, peers }: Ground,
+  { security, storage, links, leaders, members }: Ground & { readonly security: Security },
   { host, state, meta, partitions }: Shards,
   door: FrontDoor,
   grpc: GrpcServer,
@@ -377,7 +160,7 @@ function openMetrics(
     produced: () => door.counters,
     definitions: state,
     consumed: () => door.consumed,
-    peers: () => peers.map((id) => ({ id, state: links.peerState(id) })),
+    peers: () => members.peers().map((id) => ({ id, state: links.peerState(id) })),
     callsInFlight: () => grpc.callsInFlight,
     requestBytesInFlight: () => grpc.requestBytesInFlight,
     unsentBytes: () => grpc.unsentBytes,

@@ -5,6 +5,7 @@ import type { AccessAdmin } from '../../src/access/identity.ts';
 import type { Desk } from '../../src/desk/desk.ts';
 import { Api } from '../../src/front/api.ts';
 import type { FrontDoor } from '../../src/front/front-door.ts';
+import type { MetaNodeAdmin } from '../../src/membership/node-admin.ts';
 import { MetaState } from '../../src/meta/state.ts';
 import type { Security } from '../../src/node/security.ts';
 
@@ -24,6 +25,13 @@ export function openAccess({
 }): Security & { api: Api } {
   return {
     ...noSecurity(clock),
-    api: new Api({ door, clock, view: new MetaState(), access: {} as AccessAdmin, desk: {} as Desk }),
+    api: new Api({
+      door,
+      clock,
+      view: new MetaState(),
+      access: {} as AccessAdmin,
+      desk: {} as Desk,
+      nodes: {} as MetaNodeAdmin,
+    }),
   };
 }

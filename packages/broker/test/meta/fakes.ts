@@ -2,11 +2,13 @@
  * A meta cluster in one process: one log in memory, a hand-moved clock, calls between nodes that
  * can be cut.
  */
+
 import type { Clock, Fate, Leadership, NodeId, Shard, ShardId } from '@seriatim/multiraft';
-import { META_SHARD } from '@seriatim/multiraft';
+import { META_SHARD, META_SHARD } from "@seriatim/multiraft";
 import { DEFAULT_TOPIC_SETTINGS, RefusalError } from '@seriatim/protocol';
 import type { Entry, Index, RaftStatus, ReplicaId, Term } from '@seriatim/raft';
 import type { LeaderDirectory, PeerCalls } from '../../src/contracts.ts';
+import { wantedMembers } from '../../src/membership/membership.ts';
 import { encodeCommand } from '../../src/meta/command-codec.ts';
 import type { MetaCommand, MetaResult } from '../../src/meta/execute.ts';
 import { MetaState } from '../../src/meta/state.ts';
@@ -198,7 +200,11 @@ export class FakeMetaShard {
       change: () => ({ type: 'refused', reason: 'changePending', leader: 0 as ReplicaId }),
       transfer: () => null,
       leadsForSure: () => this.leader === node,
-      status: () => ({ role: this.leader === node ? 'leader' : 'follower' }) as unknown as RaftStatus,
+      status: () =>
+        ({
+          role: this.leader === node ? 'leader' : 'follower',
+          configuration: { outgoing: [], ...wantedMembers(this.state(node), META_SHARD) },
+        }) as unknown as RaftStatus,
     };
   }
 

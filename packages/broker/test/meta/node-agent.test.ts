@@ -11,6 +11,8 @@ const replicas = (...numbers: number[]): ReplicaId[] => numbers as ReplicaId[];
 /** A shard led here, as the test says. */
 class LedShard {
   role: Role = 'leader';
+  term = 1;
+  configurationIndex = 1;
   voters: ReplicaId[] = replicas(11, 12, 13);
   learners: ReplicaId[] = [];
   outgoing: ReplicaId[] = [];
@@ -32,8 +34,11 @@ class LedShard {
         this.learners = [...change.learners];
         return { type: 'accepted', index: 1, term: 1 };
       },
+      read: (done: (confirmed: boolean) => void) => done(true),
       status: () => ({
         role: this.role,
+        term: this.term,
+        configurationIndex: this.configurationIndex,
         replica: 11,
         commit: 1_000,
         configuration: {
@@ -54,6 +59,8 @@ class LedShard {
   }
 }
 
+let wanted: ConfigurationChange;
+let onCatchUp: () => void;
 let shard: LedShard;
 let network: FakeNetwork;
 let agent: NodeAgent;
@@ -63,7 +70,13 @@ beforeEach(() => {
   shard = new LedShard();
   network = new FakeNetwork();
   const clock = new ManualClock();
-  const common = { clock, shard: (id: ShardId) => (id === SHARD ? shard.asShard() : undefined) };
+  const common = {
+    clock,
+    highWatermark: () => 0,
+    wanted: () => wanted,
+    catchUp: async () => onCatchUp(),
+    shard: (id: ShardId) => (id === SHARD ? shard.asShard() : undefined),
+  };
   agent = new NodeAgent({
     ...common,
     node: 1 as NodeId,
@@ -129,6 +142,41 @@ describe('node agent', () => {
     expect(shard.changes).toEqual([{ voters: [11, 12, 13], learners: [22] }]);
     step();
     expect(step().done).toBe(true);
+  });
+
+  test('changes members only by the newest placement, read within one term', async () => {
+    const members = { voters: replicas(11, 22, 13), learners: [] };
+    const step = () => asker.ask(1 as NodeId, { type: 'converge', shard: SHARD, ...members }, 5_000);
+    wanted = members;
+    onCatchUp = () => {
+      wanted = { voters: replicas(11, 23, 13), learners: [] };
+    };
+    await step();
+    wanted = members;
+    onCatchUp = () => shard.term++;
+    await step();
+    expect(shard.changes).toEqual([]);
+    onCatchUp = () => {};
+    await step();
+    expect(shard.changes).toHaveLength(1);
+  });
+
+  test('is not done before the wanted members are committed', () => {
+    shard.configurationIndex = 1_001;
+    expect(agent.answer({ type: 'converge', shard: SHARD, voters: shard.voters, learners: [] }).done).toBe(
+      false,
+    );
+  });
+
+  test('a leader that leaves hands over first, and only if the new members have a majority', () => {
+    const step = () =>
+      agent.answer({ type: 'converge', shard: SHARD, voters: replicas(12, 13), learners: [] });
+    shard.match.set(13, { active: false });
+    step();
+    expect(shard.transfers).toEqual([]);
+    shard.match.clear();
+    step();
+    expect([shard.transfers, shard.changes]).toEqual([[12], []]);
   });
 
   test('an answer that can not be read is a refusal, outcome unknown', async () => {

@@ -31,6 +31,7 @@ function watch(node: number, metaReplica = node): PlacementWatcher {
     node: node as NodeId,
     clock,
     source: meta.state(1),
+    isCurrent: () => true,
     metaReplica: metaReplica as ReplicaId,
     found: new Map(files),
     open: async (replica) => {

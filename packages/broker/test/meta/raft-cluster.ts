@@ -151,7 +151,14 @@ export class RaftCluster {
     const state = new MetaState();
     let replacement: Replacement | null = null;
     if (lost !== null) {
-      const asking = { clock, node: id, peers, calls, token: `lost ${id} ${boot}`, onWait: () => {} };
+      const asking = {
+        clock,
+        node: id,
+        peers: () => peers,
+        calls,
+        token: `lost ${id} ${boot}`,
+        onWait: () => {},
+      };
       replacement = await askReplacement(asking, lost);
       state.tellMembers(replacement.members);
     }
@@ -184,6 +191,7 @@ export class RaftCluster {
       state,
       metaReplica,
       shard: (shard) => host.get(shard),
+      highWatermark: () => 0,
       cluster: { id: 'c', nodes: ids(this.#size) },
       registration: { clientAddress: `c${id}`, peerAddress: `p${id}`, pid: boot, bootNumber: boot },
       found: new Map([...recovered].map(([shard, { replica }]) => [shard, replica])),

@@ -200,7 +200,7 @@ describe('creation', () => {
 describe('while a node does not know subscriptions', () => {
   const old = { id: 3 as NodeId, clientAddress: 'c3', peerAddress: 'p3', pid: 3, bootNumber: 1 };
 
-  test('none is created: it would stop there; it is when the node was upgraded, or refused at the deadline', async () => {
+  test('none is created: it would stop there; it is when the upgrade is finished, or refused at the deadline', async () => {
     const mixed = new FakeCluster(3);
     mixed.meta.lead(1);
     for (const service of mixed.services.slice(0, 2)) service.start();
@@ -218,6 +218,9 @@ describe('while a node does not know subscriptions', () => {
     expect(await refused).toMatchObject({ code: 'NOT_READY', outcome: 'not-applied' });
     expect(mixed.meta.state(2).subscriptions(1 as TopicId)).toEqual([]);
     mixed.meta.apply({ type: 'registerNode', ...old, bootNumber: 2, featureLevel: 2 });
+    await mixed.clock.advance(500);
+    expect(mixed.meta.state(2).featureLevel).toBe(1);
+    mixed.meta.apply({ type: 'raiseFeatureLevel', level: 2 });
     await mixed.clock.advance(500);
     expect(await waiting).toMatchObject({ name: 's', ready: true });
   });

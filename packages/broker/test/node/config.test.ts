@@ -67,7 +67,7 @@ describe('the configuration of a node', () => {
   test.each([
     ['dataDirectory', { ...complete, dataDirectory: undefined }],
     ['nodeId', { ...complete, nodeId: 0 }],
-    ['nodeId', { ...complete, nodeId: 2 }],
+    ['nodeId', { ...complete, nodeId: 1_000 }],
     ['nodeIdd', { ...complete, nodeIdd: 1 }],
     ['listen.client', { ...complete, listen: { client: 'nowhere' } }],
     ['listen.client', { ...complete, listen: { client: '127.example.com:7101' } }],

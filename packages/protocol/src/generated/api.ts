@@ -406,10 +406,54 @@ export const deskService: DeskService = {
   FindOffset: smallMethod(DESK_SERVICE_NAME, 'FindOffset'),
 };
 
+/** Fully qualified name of the service, as health checks ask for it. */
+export const NODES_SERVICE_NAME = 'seriatim.v1.Nodes';
+
+/**
+ * Changes the nodes of a running cluster. It has the same port as Broker, and the same rules for
+ * errors, trailers and numbers. Each call may be repeated.
+ *
+ * Calls that change something fail with FAILED_PRECONDITION: NODE_CONFLICT if the change is not
+ * safe now; the message says why. UNAVAILABLE: NO_META_LEADER, NOT_COMMITTED, NOT_READY.
+ */
+export interface NodesService extends ServiceDefinition {
+  /** The nodes, and the progress of their moves. It also works without a quorum. */
+  readonly ListNodes: MethodDefinition<ListNodesRequest, ListNodesResponse>;
+  /** Lets a node join. Replicas move to it once it runs. INVALID_ARGUMENT: INVALID_REQUEST. */
+  readonly AddNode: MethodDefinition<AddNodeRequest, AddNodeResponse>;
+  /** Begins to move all replicas off a node. NOT_FOUND: UNKNOWN_NODE. */
+  readonly DrainNode: MethodDefinition<DrainNodeRequest, DrainNodeResponse>;
+  /**
+   * Begins to drain a node. The cluster removes it when it is empty. The node may be down.
+   * NOT_FOUND: UNKNOWN_NODE.
+   */
+  readonly RemoveNode: MethodDefinition<RemoveNodeRequest, RemoveNodeResponse>;
+  /** Raises the cluster's feature level. After this, nodes can't return to an earlier version. */
+  readonly FinishUpgrade: MethodDefinition<FinishUpgradeRequest, FinishUpgradeResponse>;
+  /**
+   * Continues each shard that has lost its majority from its best surviving replica, and removes
+   * the lost nodes. THIS CAN LOSE ACKNOWLEDGED MESSAGES. All other nodes must answer.
+   */
+  readonly RecoverCluster: MethodDefinition<RecoverClusterRequest, RecoverClusterResponse>;
+}
+
+/** Any RPC of Nodes. */
+export type NodesMethod = 'ListNodes' | 'AddNode' | 'DrainNode' | 'RemoveNode' | 'FinishUpgrade' | 'RecoverCluster';
+
+/** For clients, and for `server.addService`. */
+export const nodesService: NodesService = {
+  ListNodes: smallMethod(NODES_SERVICE_NAME, 'ListNodes'),
+  AddNode: smallMethod(NODES_SERVICE_NAME, 'AddNode'),
+  DrainNode: smallMethod(NODES_SERVICE_NAME, 'DrainNode'),
+  RemoveNode: smallMethod(NODES_SERVICE_NAME, 'RemoveNode'),
+  FinishUpgrade: smallMethod(NODES_SERVICE_NAME, 'FinishUpgrade'),
+  RecoverCluster: smallMethod(NODES_SERVICE_NAME, 'RecoverCluster'),
+};
+
 /** The definition of every RPC, by its name. */
-export type Methods = Pick<BrokerService, BrokerMethod> & Pick<SubscriptionsService, SubscriptionsMethod> & Pick<AccessService, AccessMethod> & Pick<DeskService, DeskMethod>;
+export type Methods = Pick<BrokerService, BrokerMethod> & Pick<SubscriptionsService, SubscriptionsMethod> & Pick<AccessService, AccessMethod> & Pick<DeskService, DeskMethod> & Pick<NodesService, NodesMethod>;
 export type MethodName = keyof Methods;
-export const METHODS: Methods = { ...brokerService, ...subscriptionsService, ...accessService, ...deskService };
+export const METHODS: Methods = { ...brokerService, ...subscriptionsService, ...accessService, ...deskService, ...nodesService };
 
 /** Request and response of each call that is neither a stream nor kept as bytes. */
 export interface SmallCalls {
@@ -449,6 +493,12 @@ export interface SmallCalls {
   readonly ControlRepair: [ControlRepairRequest, ControlRepairResponse];
   readonly ListRepairs: [ListRepairsRequest, ListRepairsResponse];
   readonly FindOffset: [FindOffsetRequest, FindOffsetResponse];
+  readonly ListNodes: [ListNodesRequest, ListNodesResponse];
+  readonly AddNode: [AddNodeRequest, AddNodeResponse];
+  readonly DrainNode: [DrainNodeRequest, DrainNodeResponse];
+  readonly RemoveNode: [RemoveNodeRequest, RemoveNodeResponse];
+  readonly FinishUpgrade: [FinishUpgradeRequest, FinishUpgradeResponse];
+  readonly RecoverCluster: [RecoverClusterRequest, RecoverClusterResponse];
 }
 
 /**
@@ -500,6 +550,12 @@ export const REQUEST_TYPES = {
   CONTROL_REPAIR: 44,
   LIST_REPAIRS: 45,
   FIND_OFFSET: 46,
+  LIST_NODES: 50,
+  ADD_NODE: 51,
+  DRAIN_NODE: 52,
+  REMOVE_NODE: 53,
+  FINISH_UPGRADE: 54,
+  RECOVER_CLUSTER: 55,
 } as const;
 
 // MessageStatus
@@ -2100,4 +2156,107 @@ export interface FindOffsetRequest {
 
 export interface FindOffsetResponse {
   readonly offset: number;
+}
+
+export type ListNodesRequest = Record<never, never>;
+
+export interface ListNodesResponse {
+  /** Sorted by id. */
+  readonly nodes: readonly NodeDetails[];
+  /** The formats and commands that the cluster uses. */
+  readonly featureLevel: number;
+  /** True when no replica moves, and none will move while the same nodes are up. */
+  readonly settled: boolean;
+}
+
+/** One node of the cluster. */
+export interface NodeDetails {
+  /** From 1 to 999. */
+  readonly id: number;
+  /** Where clients reach it. Empty until it has started. */
+  readonly address: string;
+  /** Where other nodes reach it. */
+  readonly peerAddress: string;
+  /** True if the answering node reaches it. */
+  readonly alive: boolean;
+  /** "joining" (it has not started yet), "active", "draining", "drained" or "leaving". */
+  readonly state: string;
+  /** Its role in the meta shard: "leader", "voter" or "learner". */
+  readonly role: string;
+  /** Version of its program. Empty below feature level 7. */
+  readonly version: string;
+  /** The highest level that its program knows. */
+  readonly featureLevel: number;
+  /** Its label, or empty. */
+  readonly machine: string;
+  /** Its label, or empty. */
+  readonly zone: string;
+  /** Replicas of partitions on it, with those that are arriving or leaving. */
+  readonly replicas: number;
+  /** Partitions that it leads. */
+  readonly ledPartitions: number;
+  /** An estimate of the replicas that it will still get or give away. */
+  readonly movesLeft: number;
+  /** How far its running moves are. */
+  readonly copiedPercent: number;
+  /** An estimate from the last moves; 0: unknown. */
+  readonly timeLeftMs: number;
+}
+
+export interface AddNodeRequest {
+  /** The node's setting nodeId, from 1 to 999. */
+  readonly id: number;
+  /** Where other nodes reach it, as host:port. */
+  readonly peerAddress: string;
+}
+
+export type AddNodeResponse = Record<never, never>;
+
+export interface DrainNodeRequest {
+  /** The node's id. */
+  readonly id: number;
+  /** Makes the node active again. This also cancels a removal that has not ended. */
+  readonly cancel: boolean;
+}
+
+export type DrainNodeResponse = Record<never, never>;
+
+export interface RemoveNodeRequest {
+  /** The node's id. */
+  readonly id: number;
+}
+
+export type RemoveNodeResponse = Record<never, never>;
+
+export type FinishUpgradeRequest = Record<never, never>;
+
+export interface FinishUpgradeResponse {
+  /** The cluster's level now. */
+  readonly featureLevel: number;
+}
+
+export interface RecoverClusterRequest {
+  /** Nodes that are stopped and will never return with their data. */
+  readonly lostNodes: readonly number[];
+  /** False: only report what would happen. */
+  readonly acceptDataLoss: boolean;
+}
+
+export interface RecoverClusterResponse {
+  /** The shards that had no majority. */
+  readonly shards: readonly RecoveredShardInfo[];
+}
+
+/** What is left of a shard. */
+export interface RecoveredShardInfo {
+  /** Empty for the meta shard. */
+  readonly topic: string;
+  /** Its number in the topic. */
+  readonly partition: number;
+  /**
+   * The node with the best replica. 0: none is left, and all messages of the partition are lost.
+   */
+  readonly node: number;
+  /** Messages below this offset are safe. Later ones may be lost. */
+  readonly safeOffset: number;
 }

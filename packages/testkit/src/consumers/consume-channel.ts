@@ -1,6 +1,6 @@
 import { type ConsumeCall, type ConsumeListener, UnreachableError } from '@seriatim/client';
 import { RefusalError } from '@seriatim/protocol';
-import type { BrokerNode } from '../producers/broker-node.ts';
+import type { ReachedNode } from '../producers/broker-node.ts';
 import type { Random } from '../simulation/random.ts';
 import type { EventOwner, Scheduler } from '../simulation/scheduler.ts';
 
@@ -13,14 +13,14 @@ const FULL_PART = 0.05;
 /** Milliseconds for which a stalled client does not read. */
 const UNREAD = [500, 8_000] as const;
 
-type ConsumeSession = ReturnType<BrokerNode['door']['consume']>;
+type ConsumeSession = ReturnType<ReachedNode['door']['consume']>;
 
 /** What a channel connects. */
 export interface ConsumeChannelOptions {
   readonly scheduler: Scheduler;
   readonly random: Random;
   readonly client: EventOwner;
-  readonly broker: BrokerNode;
+  readonly broker: ReachedNode;
   readonly listener: ConsumeListener;
   /** Part of the responses after which the client stalls. */
   readonly stallPart: number;

@@ -27,6 +27,9 @@ import type { Entry, ReplicaId } from '@seriatim/raft';
 import type { SimulatedProcess } from '../simulation/simulated-process.ts';
 import type { LogReplica, ReplicatedLog } from './replicated-log.ts';
 
+/** What a client's connection needs of a node. */
+export type ReachedNode = Pick<BrokerNode, 'door' | 'process'>;
+
 /** What a node is started with. */
 export interface BrokerNodeOptions {
   readonly node: NodeId;
@@ -174,7 +177,7 @@ export class BrokerNode {
         view: state,
         leaders,
         submit: submitChecked,
-        nodesConfigured: state.nodes().length,
+        nodesConfigured: () => state.nodes().length,
         peerUp: () => true,
       }),
       leaders,

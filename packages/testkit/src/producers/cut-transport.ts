@@ -13,8 +13,8 @@ import { ConsumeChannel } from '../consumers/consume-channel.ts';
 import type { Random } from '../simulation/random.ts';
 import type { Scheduler } from '../simulation/scheduler.ts';
 import type { SimulatedProcess } from '../simulation/simulated-process.ts';
-import type { BrokerNode } from './broker-node.ts';
-import { addressOf, type SimulatedBrokers } from './simulated-brokers.ts';
+import type { ReachedNode } from './broker-node.ts';
+import { addressOf } from './simulated-brokers.ts';
 
 const WAY = [0.2, 3] as const;
 const STEP = 0.001;
@@ -55,7 +55,7 @@ export function clientClock(process: SimulatedProcess, random: Random): ClientCl
 export class CutTransport implements BrokerTransport {
   readonly #scheduler: Scheduler;
   readonly #random: Random;
-  readonly #brokers: SimulatedBrokers;
+  readonly #brokers: { readonly nodes: ReadonlyMap<NodeId, ReachedNode> };
   readonly #process: SimulatedProcess;
   readonly #cuts: () => Cuts;
   readonly #streams = new Set<ConsumeChannel>();
@@ -67,7 +67,7 @@ export class CutTransport implements BrokerTransport {
   constructor(
     scheduler: Scheduler,
     random: Random,
-    brokers: SimulatedBrokers,
+    brokers: { readonly nodes: ReadonlyMap<NodeId, ReachedNode> },
     process: SimulatedProcess,
     cuts: () => Cuts,
   ) {
@@ -79,9 +79,8 @@ export class CutTransport implements BrokerTransport {
   }
 
   connect(address: string): BrokerConnection {
-    const node = ([1, 2, 3] as NodeId[]).find((id) => addressOf(id) === address);
-    const broker = (): BrokerNode | undefined =>
-      node === undefined ? undefined : this.#brokers.nodes.get(node);
+    const broker = (): ReachedNode | undefined =>
+      [...this.#brokers.nodes].find(([id]) => addressOf(id) === address)?.[1];
     const produce = (bytes: Buffer, timeout: number): Promise<Buffer> => {
       // The producer uses its memory again once it is answered.
       const request = Buffer.from(bytes);
@@ -112,7 +111,7 @@ export class CutTransport implements BrokerTransport {
     if (this.#streams.size > 0) random.pick([...this.#streams]).break();
   }
 
-  #consume(target: BrokerNode | undefined, listener: ConsumeListener): ConsumeCall {
+  #consume(target: ReachedNode | undefined, listener: ConsumeListener): ConsumeCall {
     if (target === undefined) {
       this.#back(() => listener.ended(new UnreachableError('PEER_UNREACHABLE', 'nobody listens')));
       return { send: () => {}, cancel: () => {} };
@@ -131,9 +130,9 @@ export class CutTransport implements BrokerTransport {
   }
 
   #call<T>(
-    broker: () => BrokerNode | undefined,
+    broker: () => ReachedNode | undefined,
     timeout: number,
-    work: (to: BrokerNode, deadline: number) => Promise<T>,
+    work: (to: ReachedNode, deadline: number) => Promise<T>,
   ): Promise<T> {
     const random = this.#random;
     const cuts = this.#cuts();
@@ -158,7 +157,7 @@ export class CutTransport implements BrokerTransport {
           act();
         });
       };
-      const arrive = (to: BrokerNode, milliseconds: number): void => {
+      const arrive = (to: ReachedNode, milliseconds: number): void => {
         const deadline = to.process.clock.now() + milliseconds;
         work(to, deadline).then(
           (value) => answer(() => resolve(value)),
@@ -181,8 +180,8 @@ export class CutTransport implements BrokerTransport {
   }
 
   #arriveLate(
-    broker: () => BrokerNode | undefined,
-    arrive: (to: BrokerNode, milliseconds: number) => void,
+    broker: () => ReachedNode | undefined,
+    arrive: (to: ReachedNode, milliseconds: number) => void,
     cuts: Cuts,
     timeout: number,
   ): void {
@@ -197,7 +196,7 @@ export class CutTransport implements BrokerTransport {
     });
   }
 
-  #watch(target: BrokerNode, lost: () => void): void {
+  #watch(target: ReachedNode, lost: () => void): void {
     this.#scheduler.after(500, 'frame', this.#process, () => {
       if (target.process.dead) lost();
     });
@@ -209,7 +208,7 @@ export class CutTransport implements BrokerTransport {
 }
 
 async function small<Name extends keyof SmallCalls>(
-  { door }: BrokerNode,
+  { door }: ReachedNode,
   name: Name,
   request: SmallCalls[Name][0],
   deadline: number,

@@ -45,6 +45,8 @@ export interface Admission {
   readonly bootNumber: number;
   /** Notes durably that `from` was started so often. False: it must not be let in. */
   readonly admit: (from: NodeId, bootNumber: number) => Promise<boolean>;
+  /** False: this node has no link to that one. Call `noticeSoon` after a change. */
+  readonly knows?: (peer: NodeId) => boolean;
 }
 
 /** A node's end of the network. A new one is made for each incarnation of its process. */
@@ -150,7 +152,7 @@ export class SimulatedNetwork {
   attach(node: NodeId, process: SimulatedProcess, admission: Admission | null = null): PeerTransport {
     const end = new SimulatedTransport(this, node, process, admission);
     this.#ends.set(node, end);
-    this.#noticeSoon();
+    this.noticeSoon();
     return end;
   }
 
@@ -160,7 +162,7 @@ export class SimulatedNetwork {
     for (const [key, connection] of this.#connections) {
       if (key.startsWith(`${node}>`) || key.includes(`>${node}/`)) this.#break(connection);
     }
-    this.#noticeSoon();
+    this.noticeSoon();
   }
 
   /** Frames from one node to another vanish from now on. */
@@ -176,7 +178,7 @@ export class SimulatedNetwork {
   refuse(from: NodeId, to: NodeId): void {
     this.#refused.add(`${from}>${to}`);
     this.#breakPath(from, to);
-    this.#noticeSoon();
+    this.noticeSoon();
   }
 
   /** All paths are open again; what was on the way while they were cut stays lost. */
@@ -184,7 +186,7 @@ export class SimulatedNetwork {
     this.#disturbedAt = this.#scheduler.now;
     this.#cut.clear();
     this.#refused.clear();
-    this.#noticeSoon();
+    this.noticeSoon();
   }
 
   /** Breaks the connections between two nodes once: frames on the way are lost. */
@@ -267,7 +269,7 @@ export class SimulatedNetwork {
     return this.#cut.size > 0 && this.#cut.has(`${from}>${to}`);
   }
 
-  #noticeSoon(): void {
+  noticeSoon(): void {
     this.#scheduler.after(NOTICE_MILLISECONDS, 'world', null, () => this.#notice());
   }
 
@@ -293,6 +295,7 @@ export class SimulatedNetwork {
     if (end === undefined || other === undefined || end.admission === null || other.admission === null) {
       return true;
     }
+    if (end.admission.knows?.(to) === false || other.admission.knows?.(from) === false) return false;
     const { bootNumber } = end.admission;
     const { admit } = other.admission;
     if (!end.admittedBy.has(other)) {

@@ -1,7 +1,7 @@
 /** Storage's real code over a simulated disk. */
 import type { NodeId, ShardId } from '@seriatim/multiraft';
 import type { Index } from '@seriatim/raft';
-import { type NodeStore, openNodeStore, type StorageConfig } from '@seriatim/storage';
+import { type NodeStore, type OpenedNodeStore, openNodeStore, type StorageConfig } from '@seriatim/storage';
 import type { Random } from './random.ts';
 import type { SimulatedDisk } from './simulated-disk.ts';
 import { SimulatedFileSystem } from './simulated-file-system.ts';
@@ -37,7 +37,10 @@ export class DiskStorage implements NodeStorage {
     this.#node = node;
   }
 
-  async open(process: SimulatedProcess, onFault: (error: Error) => void): Promise<OpenedStore> {
+  async open(
+    process: SimulatedProcess,
+    onFault: (error: Error) => void,
+  ): Promise<OpenedStore & { readonly nodeStore: OpenedNodeStore }> {
     const opened = await openNodeStore({
       directory: '/data',
       node: this.#node,

@@ -1,0 +1,124 @@
+/** Brings back shards that have lost the majority of their replicas. This can lose messages. */
+import { type Clock, META_SHARD, type NodeId, type ShardId } from '@seriatim/multiraft';
+import { type RecoverClusterRequest, type RecoveredShardInfo, RefusalError } from '@seriatim/protocol';
+import { quorumValue, type ReplicaId } from '@seriatim/raft';
+import type { SubmitChecked } from '../meta/client.ts';
+import { placedPartitions } from '../meta/model.ts';
+import type { AskAgent, ReplicaReport } from '../meta/node-agent.ts';
+import { least } from '../meta/placement.ts';
+import type { MetaState } from '../meta/state.ts';
+
+/** Time for a node's answer. */
+const ANSWER_MILLISECONDS = 2_000;
+
+/** What a recovery needs of its node. */
+export interface RecoveryOptions {
+  readonly clock: Clock;
+  readonly state: MetaState;
+  readonly ask: AskAgent;
+  readonly submit: SubmitChecked;
+  readonly token: () => string;
+}
+
+interface Survivor extends ReplicaReport {
+  readonly node: NodeId;
+}
+
+/** A shard without a majority. */
+interface Rescue {
+  readonly shard: ShardId;
+  /** The replica with the newest log; undefined: no usable replica is left. */
+  readonly best: Survivor | undefined;
+  readonly voters: readonly ReplicaId[];
+}
+
+/**
+ * Finds the shards that have no majority without the lost nodes. With `acceptDataLoss` it makes
+ * their surviving replicas the only voters, and removes the lost nodes. It may be repeated.
+ */
+export async function recoverCluster(
+  options: RecoveryOptions,
+  request: RecoverClusterRequest,
+  deadline: number,
+): Promise<readonly RecoveredShardInfo[]> {
+  const { ask, clock, state, submit, token } = options;
+  const lost = request.lostNodes as readonly NodeId[];
+  const found = await findRescues(options, lost);
+  if (!request.acceptDataLoss) return found.map((one) => infoOf(state, one));
+  const force = async ({ shard, best, voters }: Rescue): Promise<void> => {
+    if (best === undefined) return;
+    const { done, reason } = await ask(
+      best.node,
+      { type: 'force', shard, voters, term: best.term },
+      deadline,
+    );
+    if (!done) throw new RefusalError('NOT_READY', `${reason}; try again`, { outcome: 'unknown' });
+  };
+  const meta = found.filter(({ shard }) => shard === META_SHARD);
+  await Promise.all(meta.map(force));
+  await submit({ type: 'dropLostNodes', nodes: lost, token: token(), time: clock.wallTime() }, deadline);
+  // Only now this node certainly knows all partitions.
+  const partitions = await findRescues(options, lost);
+  for (const rescue of partitions) await force(rescue);
+  return [...meta, ...partitions].map((one) => infoOf(state, one));
+}
+
+async function findRescues(options: RecoveryOptions, lost: readonly NodeId[]): Promise<readonly Rescue[]> {
+  const { state } = options;
+  const partitions = state.topics().flatMap(placedPartitions);
+  const shards = [META_SHARD, ...partitions.map(({ shard }) => shard)];
+  const survivors = new Map<ShardId, Survivor[]>(shards.map((shard) => [shard, []]));
+  const answers = state.metaReplicas.map(({ node }) => survey(options, node, shards, lost.includes(node)));
+  for (const one of (await Promise.all(answers)).flat()) survivors.get(one.shard)?.push(one);
+  return [...survivors].flatMap(([shard, left]) => rescueOf(shard, left) ?? []);
+}
+
+/** The replicas on a node. Refuses if the node is not in the state that the operator has named. */
+async function survey(
+  { ask, clock }: RecoveryOptions,
+  node: NodeId,
+  shards: readonly ShardId[],
+  isLost: boolean,
+): Promise<readonly Survivor[]> {
+  const answer = await ask(node, { type: 'survey', shards }, clock.now() + ANSWER_MILLISECONDS).catch(
+    () => null,
+  );
+  if (isLost !== (answer === null)) {
+    const reason = isLost ? 'answers, so it is not lost' : 'does not answer; start it, or name it as lost';
+    throw new RefusalError('NODE_CONFLICT', `node ${node} ${reason}`);
+  }
+  if (answer?.done === false) throw new RefusalError('NOT_READY', `node ${node}: ${answer.reason}`);
+  return (answer?.replicas ?? []).map((report) => ({ ...report, node }));
+}
+
+/** Null if the survivors can elect a leader by themselves. */
+function rescueOf(shard: ShardId, left: readonly Survivor[]): Rescue | null {
+  const usable = left.filter(({ last, configuration }) => last > 0 || configuration.voters.length > 0);
+  const best = least(usable, (one) => [-one.lastTerm, -one.last, Number(!isVoterOf(one, one)), one.node]);
+  if (best === undefined) return { shard, best, voters: [] };
+  const canWin = (candidate: Survivor): boolean => {
+    const grants = ({ lastTerm, last }: Survivor): boolean =>
+      (lastTerm - candidate.lastTerm || last - candidate.last) <= 0;
+    const vote = (replica: ReplicaId): number =>
+      Number(left.some((one) => one.replica === replica && grants(one)));
+    return (
+      candidate.leads || (isVoterOf(candidate, candidate) && quorumValue(candidate.configuration, vote) === 1)
+    );
+  };
+  if (left.some(canWin)) return null;
+  const voters = usable.filter((one) => one === best || isVoterOf(one, best));
+  return { shard, best, voters: voters.map(({ replica }) => replica) };
+}
+
+const isVoterOf = ({ replica }: Survivor, { configuration }: Survivor): boolean =>
+  configuration.voters.includes(replica) || configuration.outgoing.includes(replica);
+
+function infoOf(state: MetaState, { shard, best }: Rescue): RecoveredShardInfo {
+  const owner = state.shardOwner(shard);
+  return {
+    topic: owner?.topic.name ?? '',
+    partition: owner?.partition.partition ?? 0,
+    node: best?.node ?? 0,
+    safeOffset: best?.highWatermark ?? 0,
+  };
+}

@@ -1,0 +1,283 @@
+import {
+  type Clock,
+  defaultHostConfig,
+  META_SHARD,
+  MultiRaft,
+  type NodeId,
+  type ShardHost,
+  type ShardId,
+} from '@seriatim/multiraft';
+import { DEFAULT_LIMITS } from '@seriatim/protocol';
+import type { DeadLetterWriter } from '../consume-contracts.ts';
+import { LeaderAdministration, serveAdministration } from '../front/administration-caller.ts';
+import { FrontDeadLetters } from '../front/dead-letters.ts';
+import { FrontDoor } from '../front/front-door.ts';
+import type { FrontPorts } from '../front/ports.ts';
+import { MetaService } from '../meta/service.ts';
+import { MetaState } from '../meta/state.ts';
+import type { AdministrationCaller } from '../subscription-contracts.ts';
+import { type NodeConfig, splitAddress } from './config.ts';
+import type { ClusterPart } from './joining.ts';
+import { KnownMembers } from './known-members.ts';
+import { SharedLeaderDirectory } from './leader-directory.ts';
+import type { Logger } from './log.ts';
+import { tellLostState } from './lost-state.ts';
+import { NodePartitions, type NodePartitionsOptions } from './node-partitions.ts';
+import { observedHost } from './observed-host.ts';
+import type { NodeStorage } from './open-storage.ts';
+import { defaultPeerCallLimits, FramedPeerCalls } from './peer-calls.ts';
+import { PeerClocks } from './peer-clocks.ts';
+import type { Links } from './peers.ts';
+import { replicaLinks, serveRecords } from './replica-links.ts';
+import { segmentSource } from './segment-source.ts';
+import { watchSetAside } from './set-aside-watch.ts';
+import type { StopList } from './stop-list.ts';
+import { VERSION } from './version.ts';
+
+/** What a start is given. */
+export interface NodeOptions {
+  readonly config: NodeConfig;
+  readonly clock: Clock;
+  readonly log: Logger;
+  /** A fault after which the node must not go on: the process ends. */
+  readonly onFault: (error: Error) => void;
+  /** Aborts a start that waits for its peers. */
+  readonly signal: AbortSignal;
+}
+
+/** What a node gets from its machine, or from a simulation. */
+export interface Machine {
+  readonly storage: NodeStorage;
+  readonly links: Links;
+  /** Uniform in [0, 1). */
+  readonly random: () => number;
+  /** Draws a random word. */
+  readonly token: () => string;
+}
+
+/** What the node needs before it takes part in a cluster. */
+export interface Ground extends Machine {
+  readonly members: KnownMembers;
+  readonly calls: FramedPeerCalls;
+  readonly leaders: SharedLeaderDirectory;
+  readonly clocks: PeerClocks;
+}
+
+export function openGround(options: NodeOptions, stops: StopList, machine: Machine): Ground {
+  const { config, clock } = options;
+  const { links } = machine;
+  const node = config.nodeId as NodeId;
+  const members = new KnownMembers({ ...options, ...machine });
+  const calls = new FramedPeerCalls(links, clock, defaultPeerCallLimits);
+  stops.add('peer calls', () => calls.close());
+  const leaders = new SharedLeaderDirectory(node, links, clock, () => members.peers());
+  leaders.start();
+  stops.add('leader directory', () => leaders.stop());
+  const clocks = new PeerClocks(links, clock, () => members.peers());
+  clocks.start();
+  stops.add('peer clocks', () => clocks.stop());
+  const watching = new AbortController();
+  void members.watch(() => leaders.isConnected(META_SHARD), watching.signal);
+  stops.add('members', () => watching.abort());
+  return { ...machine, members, calls, leaders, clocks };
+}
+
+/** The replicated part: consensus, the meta shard, the partitions placed here. */
+export interface Shards {
+  readonly host: ShardHost;
+  readonly state: MetaState;
+  readonly meta: MetaService;
+  readonly partitions: NodePartitions;
+  readonly administration: AdministrationCaller;
+  /** Why shards were closed. */
+  readonly faults: ReadonlyMap<ShardId, Error>;
+  /** The front door sets the writer of dead letters. Until then, dead letters wait. */
+  readonly letters: { writer: DeadLetterWriter | null };
+  readonly clusterId: string;
+}
+
+function openConsensus(
+  { config, clock, log }: NodeOptions,
+  stops: StopList,
+  { storage, links, leaders, random }: Ground,
+): Pick<Shards, 'host' | 'faults'> {
+  const faults = new Map<ShardId, Error>();
+  const raft = new MultiRaft({
+    node: config.nodeId as NodeId,
+    clock,
+    transport: links,
+    store: storage.store,
+    random,
+    config: { ...defaultHostConfig, ...config.raft, cacheBytesMax: config.entryCacheBytesMax },
+    onShardFault: (shard, error) => {
+      faults.set(shard, error);
+      log.error({ shard, err: error }, 'a shard was closed, the others go on');
+    },
+  });
+  stops.add('consensus', () => raft.stop());
+  return { host: observedHost(raft, leaders), faults };
+}
+
+export async function openShards(
+  options: NodeOptions,
+  stops: StopList,
+  ground: Ground,
+  part: ClusterPart,
+): Promise<Shards> {
+  const { config, clock, log, onFault } = options;
+  const { storage, links, calls, leaders } = ground;
+  const node = config.nodeId as NodeId;
+  const recovered = new Map(storage.recovered.map((shard) => [shard.shard, shard]));
+  const found = new Map([...recovered].map(([shard, { replica }]) => [shard, replica]));
+  const { host, faults } = openConsensus(options, stops, ground);
+
+  const state = await openMeta(options, ground, host, part);
+  const letters: Shards['letters'] = { writer: null };
+  const partitions = localPartitions(options, ground, {
+    host,
+    state,
+    recovered,
+    letters,
+    removeRoutes: (topic, routes) => meta.removeRoutes(topic, routes),
+    administration: () => administration,
+  });
+  stops.add('partitions', () => partitions.closeAll());
+  const administration = new LeaderAdministration({ node, clock, leaders, partitions, calls });
+  serveAdministration({ node, clock, leaders, partitions, calls });
+
+  const meta = new MetaService({
+    node,
+    clock,
+    calls,
+    leaders,
+    administration,
+    state,
+    found,
+    shard: (id) => host.get(id),
+    highWatermark: (id) => partitions.get(id)?.highWatermark ?? 0,
+    metaReplica: part.metaReplica,
+    cluster: { id: part.clusterId, nodes: config.peers.map(({ id }) => id as NodeId) },
+    registration: {
+      clientAddress: config.advertise.client,
+      peerAddress: config.advertise.peer,
+      version: VERSION,
+      machine: config.machine,
+      zone: config.zone,
+      pid: process.pid,
+      bootNumber: storage.bootNumber,
+    },
+    open: async (replica) => {
+      await partitions.open(replica);
+      if (host.get(replica.partition.shard)?.status().awaitsImage === true) tellLostState(log, replica);
+    },
+    close: (shard) => partitions.close(shard),
+    remove: (shard) => partitions.remove(shard),
+    onReplaced: () => void storage.endReplaced().then(onFault, onFault),
+    peerUp: (peer) => links.peerState(peer) === 'up',
+    token: ground.token,
+    onEvent: (event) => log.info({ room: 'meta' }, event),
+  });
+  meta.start();
+  stops.add('meta', () => meta.stop());
+  const { clusterId, metaReplica } = part;
+  const isWhole = (): boolean => meta.isWhole;
+  stops.add('set aside', await watchSetAside({ clock, log, storage, clusterId, metaReplica, isWhole }));
+  return { host, faults, state, meta, partitions, administration, letters, clusterId: part.clusterId };
+}
+
+async function openMeta(
+  { config, clock, log }: NodeOptions,
+  { storage, links, calls, leaders, members }: Ground,
+  host: ShardHost,
+  part: ClusterPart,
+): Promise<MetaState> {
+  const node = config.nodeId as NodeId;
+  const peers = (): readonly NodeId[] => members.peers();
+  const state = new MetaState();
+  state.tellMembers(part.metaMembers);
+  members.metaReplica = part.metaReplica;
+  state.onChange(() => {
+    members.learn(state.membership);
+    if (members.current !== null) return;
+    // A node may have registered with another address than `peers` has.
+    for (const { id, peerAddress } of state.nodes()) links.addPeer(id, splitAddress(peerAddress));
+  });
+  serveRecords(calls, storage.store);
+  storage.store.connectReplicas(replicaLinks({ node, peers, clock, calls, leaders, view: state }), (event) =>
+    log.warn({ room: 'storage' }, event),
+  );
+  await host.open({
+    shard: META_SHARD,
+    replica: part.metaReplica,
+    stateMachine: state,
+    initial: part.metaConfiguration,
+    followersRead: true,
+    locate: (replica) => state.metaNode(replica),
+    recovered: storage.recovered.find(({ shard }) => shard === META_SHARD) ?? null,
+  });
+  return state;
+}
+
+function localPartitions(
+  { config, clock }: NodeOptions,
+  { storage, clocks }: Ground,
+  shards: Pick<Shards, 'host' | 'state' | 'letters'> &
+    Pick<NodePartitionsOptions, 'recovered' | 'removeRoutes' | 'administration'>,
+): NodePartitions {
+  const { host, state, letters, recovered, removeRoutes, administration } = shards;
+  return new NodePartitions({
+    clock,
+    host,
+    view: state,
+    definitions: state,
+    deadLetters: {
+      write: async (letter, deadline) => (await letters.writer?.write(letter, deadline)) ?? { type: 'retry' },
+    },
+    recovered,
+    removeRoutes,
+    administration,
+    locate: (shard, replica) => state.partitionNode(shard, replica),
+    sourceOf: (shard) => segmentSource(storage.store.segments, shard),
+    removeFiles: (shard) => storage.store.remove(shard),
+    clockTrusted: () => clocks.trusted(),
+    diskHasRoom: () => storage.store.status() === 'ok',
+    retentionMs: config.retentionCheckMilliseconds,
+  });
+}
+
+/** Opens the front door. `onProduced` gets the duration of each produce request. */
+export function openDoor(
+  { config, clock }: NodeOptions,
+  { links, calls, leaders }: Ground,
+  shards: Shards,
+  onProduced: (milliseconds: number) => void = () => {},
+): { readonly door: FrontDoor; readonly ports: FrontPorts } {
+  const { state, meta, partitions } = shards;
+  const ports = {
+    node: config.nodeId as NodeId,
+    clock,
+    view: state,
+    catchUp: (deadline) => meta.current.catchUp(deadline),
+    router: meta.router,
+    assigner: meta.assigner,
+    admin: meta.admin,
+    operations: meta.operations,
+    leaders,
+    partitions,
+    calls,
+    peerState: (peer) => links.peerState(peer),
+    definitions: state,
+    subscriptions: meta.subscriptions,
+    administration: shards.administration,
+    onProduced,
+    limits: { ...DEFAULT_LIMITS, ...config.limits },
+    version: VERSION,
+  } satisfies FrontPorts;
+  const door = new FrontDoor(ports);
+  shards.letters.writer = new FrontDeadLetters({
+    view: state,
+    definitions: state,
+    produce: (request, deadline) => door.orderedProduce(request, deadline),
+  });
+  return { door, ports };
+}

@@ -1,0 +1,76 @@
+import type {
+  ListNodesResponse,
+  RecoverClusterRequest,
+  RecoveredShardInfo,
+  SmallCalls,
+} from '@seriatim/protocol';
+import type { CallOptions } from './cluster.ts';
+import { ClusterClient } from './cluster-client.ts';
+import { SeriatimError } from './error.ts';
+
+/**
+ * Changes the nodes of a running cluster. A call only begins a change; {@link listNodes} shows its
+ * progress. Calls throw NODE_CONFLICT if the change is not safe now, or UNKNOWN_NODE.
+ */
+export class NodeAdmin extends ClusterClient {
+  /** The nodes with their roles, versions and moves. */
+  listNodes(options: CallOptions = {}): Promise<ListNodesResponse> {
+    return this.call('ListNodes', {}, options);
+  }
+
+  /** Lets a node join. `peerAddress` is where other nodes reach it, as host:port. */
+  async addNode(id: number, peerAddress: string, options: CallOptions = {}): Promise<void> {
+    await this.call('AddNode', { id, peerAddress }, options);
+  }
+
+  /** Moves all replicas off a node. */
+  async drainNode(id: number, options: CallOptions = {}): Promise<void> {
+    await this.call('DrainNode', { id, cancel: false }, options);
+  }
+
+  /** Makes a node active again that is drained, or not yet removed. */
+  async cancelDrain(id: number, options: CallOptions = {}): Promise<void> {
+    await this.call('DrainNode', { id, cancel: true }, options);
+  }
+
+  /** Drains a node, and removes it when it is empty. The node may be down. */
+  removeNode(id: number, options: CallOptions = {}): Promise<void> {
+    return this.remove('RemoveNode', { id }, options, 'UNKNOWN_NODE');
+  }
+
+  /** Raises the feature level and returns it. After this, no node can be downgraded. */
+  async finishUpgrade(options: CallOptions = {}): Promise<number> {
+    return (await this.call('FinishUpgrade', {}, options)).featureLevel;
+  }
+
+  /**
+   * Lists the shards that have no majority without the lost nodes. With `acceptDataLoss` it also
+   * recovers them, **which can lose acknowledged messages**.
+   */
+  async recover(
+    request: RecoverClusterRequest,
+    options: CallOptions = {},
+  ): Promise<readonly RecoveredShardInfo[]> {
+    // A retry would not list the shards that the first attempt has recovered.
+    const asked = request.acceptDataLoss
+      ? this.once('RecoverCluster', request, options)
+      : this.call('RecoverCluster', request, options);
+    return (await asked).shards;
+  }
+
+  /** During an upgrade some nodes don't know these calls yet. Then the next node is asked. */
+  protected override async call<Name extends keyof SmallCalls>(
+    name: Name,
+    request: SmallCalls[Name][0],
+    options: CallOptions,
+  ): Promise<SmallCalls[Name][1]> {
+    for (let left = 2 * this.cluster.view.candidates.length; left > 0; left--) {
+      try {
+        return await super.call(name, request, options);
+      } catch (error) {
+        if (!(error instanceof SeriatimError && error.code === 'UNSUPPORTED')) throw error;
+      }
+    }
+    throw new SeriatimError('UNSUPPORTED', 'these nodes run an earlier version; upgrade them first');
+  }
+}

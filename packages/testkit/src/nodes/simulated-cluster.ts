@@ -1,0 +1,157 @@
+import * as broker from '@seriatim/broker/rooms';
+import type { NodeId } from '@seriatim/multiraft';
+import { RefusalError } from '@seriatim/protocol';
+import { addressOf } from '../producers/simulated-brokers.ts';
+import { SimulatedNetwork } from '../simulation/network.ts';
+import { DiskStorage } from '../simulation/node-storage.ts';
+import type { Random } from '../simulation/random.ts';
+import { Scheduler } from '../simulation/scheduler.ts';
+import { SimulatedDisk } from '../simulation/simulated-disk.ts';
+import { SimulatedFileSystem } from '../simulation/simulated-file-system.ts';
+import { SimulatedProcess } from '../simulation/simulated-process.ts';
+
+/** A node whose front door is open. */
+export interface ServingNode extends broker.Shards {
+  readonly node: NodeId;
+  readonly process: SimulatedProcess;
+  readonly storage: broker.NodeStorage;
+  readonly door: broker.FrontDoor;
+}
+
+export const peerAddressOf = (node: number): string => `broker${node}:7201`;
+
+/** Whole nodes with the production wiring, on simulated disks and a simulated network. */
+export class SimulatedCluster {
+  readonly scheduler: Scheduler = new Scheduler();
+  readonly network: SimulatedNetwork;
+  readonly processes: Map<NodeId, SimulatedProcess> = new Map();
+  readonly nodes: Map<NodeId, ServingNode> = new Map();
+  /** Errors that no node should have had. */
+  readonly faults: string[] = [];
+  readonly events: string[] = [];
+  readonly #random: Random;
+  readonly #disks = new Map<NodeId, SimulatedDisk>();
+  readonly #storages = new Map<NodeId, broker.NodeStorage>();
+  #starts = 0;
+
+  constructor(random: Random) {
+    this.#random = random;
+    this.network = new SimulatedNetwork(this.scheduler, random.fork('network'));
+  }
+
+  /** Starts a node unless it runs. `peers` and `flags` are its settings. */
+  start(node: NodeId, peers: readonly number[], flags: readonly string[] = []): void {
+    if (this.processes.has(node)) return;
+    const process = new SimulatedProcess(this.scheduler, ++this.#starts, 1);
+    this.processes.set(node, process);
+    this.note(`node ${node} starts`);
+    const environment = {
+      SERIATIM_NODE_ID: `${node}`,
+      SERIATIM_DATA_DIRECTORY: '/data',
+      SERIATIM_ADVERTISE_CLIENT: addressOf(node),
+      SERIATIM_ADVERTISE_PEER: peerAddressOf(node),
+      SERIATIM_PEERS: peers.map((id) => `${id}=${peerAddressOf(id)}`).join(),
+    };
+    const onFault = (error: Error): void => {
+      const isExpected = error instanceof broker.NodeRemoved || error.message.includes('new replicas');
+      if (!isExpected) this.faults.push(`node ${node}: ${error.stack}`);
+      if (!process.dead) this.kill(node);
+    };
+    const config = broker.loadConfig({ arguments: flags, environment });
+    const { signal } = new AbortController();
+    this.#run(process, { config, clock: process.clock, log: this.#log(node), onFault, signal }).catch(
+      onFault,
+    );
+  }
+
+  /** Cuts the power of a node. */
+  kill(node: NodeId): void {
+    this.note(`node ${node} ends`);
+    this.processes.get(node)?.kill();
+    for (const running of [this.processes, this.nodes, this.#storages]) running.delete(node);
+    this.network.detach(node);
+    this.#disks.get(node)?.crash(this.#random.pick(['none', 'all', 'torn'] as const));
+  }
+
+  /** Kills a node, and gives it an empty disk. */
+  erase(node: NodeId): void {
+    this.kill(node);
+    this.note(`node ${node} loses its disk`);
+    this.#disks.delete(node);
+  }
+
+  note(event: string): void {
+    this.events.push(`${Math.round(this.scheduler.now)} ${event}`);
+  }
+
+  /** Calls any serving node. Rejects with NOT_READY if there is none, or if it dies meanwhile. */
+  async call<Answer>(run: (node: ServingNode, deadline: number) => Promise<Answer>): Promise<Answer> {
+    const silence = new RefusalError('NOT_READY', 'no node answered');
+    if (this.nodes.size === 0) throw silence;
+    const node = this.#random.pick([...this.nodes.values()]);
+    const late = this.scheduler.sleep(9_000).then(() => Promise.reject(silence));
+    return Promise.race([run(node, node.process.clock.now() + 8_000), late]);
+  }
+
+  async #run(process: SimulatedProcess, options: broker.NodeOptions): Promise<void> {
+    const node = options.config.nodeId as NodeId;
+    const random = this.#random.fork(process.id);
+    const disk = this.#disks.get(node) ?? new SimulatedDisk(this.scheduler, random.fork('disk'));
+    this.#disks.set(node, disk);
+    const { nodeStore } = await new DiskStorage(disk, random, node).open(process, options.onFault);
+    const storage = new broker.NodeStorage('/data', nodeStore, new SimulatedFileSystem(disk, process));
+    this.#storages.set(node, storage);
+    const stops = new broker.StopList(() => {});
+    const ground = broker.openGround(options, stops, {
+      storage,
+      links: this.#links(node, process, storage),
+      random: () => random.next(),
+      token: () => `${random.next()}`,
+    });
+    const part = await broker.takePart({ ...options, ...ground, tell: () => {} }, options.signal);
+    const shards = await broker.openShards(options, stops, ground, part);
+    const { door } = broker.openDoor(options, ground, shards);
+    if (!process.dead) this.nodes.set(node, { ...shards, node, process, storage, door });
+  }
+
+  /** Like real links, these connect only nodes that know each other. */
+  #links(node: NodeId, process: SimulatedProcess, storage: broker.NodeStorage): broker.Links {
+    const { network } = this;
+    const known = new Set<NodeId>();
+    network.introduce(node);
+    const transport = network.attach(node, process, {
+      get bootNumber() {
+        return storage.bootNumber;
+      },
+      admit: async (peer, boot) => (await storage.store.identity.notePeer(peer, boot)) !== 'older',
+      knows: (peer) => known.has(peer),
+    });
+    const states = new Map<NodeId, ReturnType<broker.Links['peerState']>>();
+    transport.onPeerState((peer, state) => states.set(peer, state));
+    return Object.assign(transport, {
+      formed: () => {},
+      addPeer: (peer) => {
+        known.add(peer);
+        network.noticeSoon();
+      },
+      removePeer: (peer) => {
+        known.delete(peer);
+        network.noticeSoon();
+      },
+      peerState: (peer) => states.get(peer) ?? 'down',
+      status: async (peer) => {
+        await new Promise<void>((resolve) => process.clock.after(2, resolve));
+        const other = this.#storages.get(peer);
+        if (other === undefined || !network.isOpen(node, peer)) return { type: 'none', reason: 'silent' };
+        return { type: 'answer', body: broker.statusFor(other, node) };
+      },
+    } satisfies Partial<broker.Links>);
+  }
+
+  #log(node: NodeId): broker.NodeOptions['log'] {
+    const info = (...parts: unknown[]): void => this.note(`node ${node}: ${JSON.stringify(parts)}`);
+    const error = ({ err }: { readonly err?: Error }, text: string): void =>
+      void this.faults.push(`node ${node}: ${text} ${err?.stack}`);
+    return { info, warn: info, error } as unknown as broker.NodeOptions['log'];
+  }
+}
