@@ -62,6 +62,7 @@ export interface Shard {
    */
   readonly campaign?: () => void;
   status(): RaftStatus;
+  copied?(replica: ReplicaId): { readonly done: number; readonly total: number } | undefined;
 }
 
 /** How to open a replica. */

@@ -4,7 +4,7 @@
  */
 
 import type { Clock, Fate, Leadership, NodeId, Shard, ShardId } from '@seriatim/multiraft';
-import { META_SHARD, META_SHARD } from "@seriatim/multiraft";
+import { META_SHARD } from '@seriatim/multiraft';
 import { DEFAULT_TOPIC_SETTINGS, RefusalError } from '@seriatim/protocol';
 import type { Entry, Index, RaftStatus, ReplicaId, Term } from '@seriatim/raft';
 import type { LeaderDirectory, PeerCalls } from '../../src/contracts.ts';
