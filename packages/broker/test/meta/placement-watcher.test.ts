@@ -26,12 +26,12 @@ beforeEach(() => {
   log = [];
 });
 
-function watch(node: number, metaReplica = node): PlacementWatcher {
+function watch(node: number, metaReplica = node, isCurrent = true): PlacementWatcher {
   const watcher = new PlacementWatcher({
     node: node as NodeId,
     clock,
     source: meta.state(1),
-    isCurrent: () => true,
+    isCurrent: () => isCurrent,
     metaReplica: metaReplica as ReplicaId,
     found: new Map(files),
     open: async (replica) => {
@@ -133,6 +133,15 @@ describe('placement watcher', () => {
     expect(files.has(77 as ShardId)).toBe(true);
     expect(log).not.toContain('remove 77');
     expect(watcher.holds(77 as ShardId)).toBe(true);
+  });
+
+  test('opens its files, but creates no replica, while the meta state may be old', async () => {
+    meta.apply(topicCommand('a', 2, 3));
+    const { shard, replicas } = topic('a').partitions[0] as PartitionRecord;
+    files.set(shard, replicas.find(({ node }) => node === 1)?.replica as ReplicaId);
+    watch(1, 1, false);
+    await clock.advance(100);
+    expect([...opened.keys()]).toEqual([shard]);
   });
 
   test('tries again after a failure, and the other shards go on', async () => {
