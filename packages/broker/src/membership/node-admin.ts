@@ -39,6 +39,7 @@ export class MetaNodeAdmin {
       () => true,
       () => false,
     );
+    if (state.clusterId === '') throw new RefusalError('NOT_READY', 'this node is starting; try again');
     const progressOf = progressOfNodes(state, await this.#runningMoves(), clock.wallTime());
     const partitions = state.topics().flatMap(placedPartitions);
     const held = countReplicas(partitions.map((one) => ({ replicas: heldReplicas(one) })));

@@ -66,13 +66,13 @@ export class NodeBalancer {
       state.replicaMoves().length === 0 &&
       this.#nextStep(nodes) === undefined &&
       this.#hasWantedMembers() &&
-      isSameSet(voters, chooseVoters(nodes, voters))
+      isSameSet(voters, chooseVoters(nodes, voters, state.topics()))
     );
   }
 
   async #arrangeMeta({ version, members }: Membership, nodes: readonly PlannedNode[]): Promise<void> {
     const { ask, clock, node, state } = this.#options;
-    const voters = chooseVoters(nodes, this.#voters());
+    const voters = chooseVoters(nodes, this.#voters(), state.topics());
     if (members.some(({ id, votes }) => votes !== voters.includes(id))) {
       return this.#submit({ type: 'setMetaVoters', version, voters });
     }

@@ -142,9 +142,18 @@ export function countReplicas(partitions: readonly Pick<PartitionRecord, 'replic
  * Chooses five voters for the meta shard, or three, or all nodes of a smaller cluster. They are
  * spread over machines and zones. The `current` voters stay where possible.
  */
-export function chooseVoters(nodes: readonly PlannedNode[], current: readonly NodeId[]): readonly NodeId[] {
+export function chooseVoters(
+  nodes: readonly PlannedNode[],
+  current: readonly NodeId[],
+  topics: PlanFacts['topics'] = [],
+): readonly NodeId[] {
   const candidates = new Set(nodes.filter((node) => takesReplicas(node) || current.includes(node.id)));
-  const size = Math.min(META_VOTERS_MAX, nodes.filter(({ isActive }) => isActive).length);
+  // While a drain can't end, the meta shard must not become weaker than the topics.
+  const active = nodes.filter(({ isActive }) => isActive).length;
+  const size = Math.min(
+    META_VOTERS_MAX,
+    Math.max(active, ...new Set(topics.map(({ replicas }) => replicas))),
+  );
   const chosen: PlannedNode[] = [];
   while (chosen.length < size) {
     const next = least(candidates, (node) => [

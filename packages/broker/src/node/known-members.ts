@@ -89,14 +89,19 @@ export class KnownMembers {
     return null;
   }
 
-  /** Asks the peers for a newer membership while `isInTouch` is false, until `signal` aborts. */
+  /** Asks for a newer membership after a peer has connected, and while `isInTouch` is false. */
   async watch(isInTouch: () => boolean, signal: AbortSignal): Promise<void> {
     signal.addEventListener('abort', () => {
       this.#linked = null;
     });
+    // This node may have been removed and added again while a link was broken.
+    const unasked = new Set<NodeId>();
+    this.#options.links.onPeerState((peer, state) =>
+      state === 'up' ? unasked.add(peer) : unasked.delete(peer),
+    );
     while (!signal.aborted) {
-      if (this.#linked !== null && !isInTouch())
-        await Promise.allSettled(this.peers().map((peer) => this.ask(peer)));
+      const peers = this.#linked?.filter((peer) => unasked.has(peer) || !isInTouch()) ?? [];
+      await Promise.allSettled(peers.map(async (peer) => (await this.ask(peer)) && unasked.delete(peer)));
       await pauseUnless(this.#options.clock, ASK_MILLISECONDS, signal);
     }
   }

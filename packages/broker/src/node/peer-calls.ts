@@ -169,7 +169,10 @@ export class FramedPeerCalls implements PeerCalls {
       this.#refuse(
         from,
         id,
-        new RefusalError('INTERNAL', `this node does not know peer requests of kind ${kind}`),
+        new RefusalError(
+          'NOT_READY',
+          `this node is starting, or does not know peer requests of kind ${kind}`,
+        ),
       );
       return;
     }

@@ -76,3 +76,9 @@ test.each([
 ])('on machines %s, the meta voters %j become %j', (machines, current, wanted) => {
   expect([...chooseVoters(nodesWith('machine', machines), current as NodeId[])].sort()).toEqual(wanted);
 });
+
+test('the meta shard keeps three voters while a topic needs three nodes', () => {
+  const nodes = nodesWith('machine', 'abc').map((node) => ({ ...node, isActive: node.id !== 1 }));
+  expect(chooseVoters(nodes, ids(3), crowded(nodes, 1).state.topics())).toHaveLength(3);
+  expect(chooseVoters(nodes, ids(3), [])).toEqual([2, 3]);
+});

@@ -119,7 +119,10 @@ describe('peer calls', () => {
       code: 'INTERNAL',
       outcome: 'unknown',
     });
-    expect((await refused(caller.call(two, 5, [], clock.now() + 500))).message).toContain('kind 5');
+    expect(await refused(caller.call(two, 5, [], clock.now() + 500))).toMatchObject({
+      code: 'NOT_READY',
+      message: expect.stringContaining('kind 5'),
+    });
   });
 
   test('that were never sent were not applied; those that were lost are unknown', async () => {
