@@ -61,6 +61,8 @@ test('one survivor recovers the cluster, also after its own restart', async () =
   await command(cluster, `node add 4 --peer ${await cluster.launchNew()}`);
   await command(cluster, `node add 5 --peer ${await cluster.launchNew()} --wait`);
   await command(cluster, 'node list --wait');
+  expect((await attempt(cluster, 'doctor')).stdout).toContain('peers of node 1 names no other node');
+  await cluster.admin.describeCluster();
   await cluster.kill(cluster.node(1));
   expect(await check(cluster, 'orders', [before, after])).toEqual([]);
 }, 120_000);

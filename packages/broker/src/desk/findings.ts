@@ -71,6 +71,10 @@ export function* nodeFindings(
       'Keep all nodes running, so that it can copy the data. Then check its disk.',
     );
   }
+  if (health.hasStalePeers) {
+    const advice = 'Name the other nodes there, and restart it. With an empty disk it would not find them.';
+    yield finding(4, `The setting peers of node ${id} names no other node of the cluster.`, advice);
+  }
   const left = (certificateExpiresAt ?? Number.POSITIVE_INFINITY) - now;
   if (left < CERTIFICATE_MILLISECONDS) {
     const when = left > 0 ? `expires in ${about(left)}` : 'has expired';

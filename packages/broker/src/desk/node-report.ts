@@ -17,6 +17,8 @@ export interface NodeHealth {
   /** With less free space, the node refuses messages. */
   readonly freeBytesMin: number;
   readonly lastSyncMilliseconds: number;
+  /** The cluster has other nodes, but the setting `peers` names none of them. */
+  readonly hasStalePeers: boolean;
   readonly segmentsToRepair: number;
   /** Milliseconds since 1970; null without TLS. */
   readonly certificateExpiresAt: number | null;

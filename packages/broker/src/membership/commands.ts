@@ -134,13 +134,20 @@ export function dropLostNodes(
     if (to !== undefined) beginMove(tables, { ...command, shard, from: null, to });
   }
   tables.dropNodes(command.nodes, LOST_IDS);
-  for (const kind of ['replica', 'producer', 'subscription'] satisfies (keyof NextIds)[]) {
+  for (const kind of [
+    'replica',
+    'producer',
+    'subscription',
+    'repair',
+    'operation',
+    'epochOffset',
+  ] satisfies (keyof NextIds)[]) {
     tables.next[kind] += LOST_IDS;
   }
   return DONE;
 }
 
-/** Ends an earlier move of the shard, because its steps confirm other members. */
+/** Also ends any earlier move of the shard, which checked an outdated placement. */
 function beginMove(tables: MetaTables, command: Parameters<typeof moveReplica>[1]): void {
   const { shard, from, to, time } = command;
   const topic = tables.owners.get(shard)?.topic;

@@ -20,7 +20,6 @@ const LIST_MILLISECONDS = 1_000;
 /** What {@link MetaNodeAdmin} needs of its node. */
 export interface NodeAdminOptions extends RecoveryOptions {
   readonly leaders: LeaderDirectory;
-  readonly alive: (node: NodeId) => boolean;
   readonly catchUp: (deadline: number) => Promise<void>;
   readonly isSettled: () => boolean;
 }

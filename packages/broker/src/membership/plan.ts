@@ -105,9 +105,9 @@ function* movesOf(
 /** 2: the partition lacks a working replica. 1: the replica must leave its node. 0: it may stay. */
 function urgencyOf(from: PlannedNode | undefined, target: NodeId | undefined): number {
   if (from === undefined) return 2;
-  if (from.id === target) return !from.isActive || from.health === 'down' ? 2 : 0;
+  // A running move waits for all new replicas, also for those of an earlier move.
+  if (target !== undefined) return from.health === 'down' || (from.id === target && !from.isActive) ? 2 : 0;
   if (from.isActive) return 0;
-  if (target !== undefined) return from.health === 'down' ? 2 : 0;
   return from.health === 'up' ? 1 : 2;
 }
 
@@ -148,7 +148,7 @@ export function chooseVoters(
   topics: PlanFacts['topics'] = [],
 ): readonly NodeId[] {
   const candidates = new Set(nodes.filter((node) => takesReplicas(node) || current.includes(node.id)));
-  // While a drain can't end, the meta shard must not become weaker than the topics.
+  // A draining node stays a voter while the topics still need it.
   const active = nodes.filter(({ isActive }) => isActive).length;
   const size = Math.min(
     META_VOTERS_MAX,

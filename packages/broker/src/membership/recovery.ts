@@ -17,6 +17,9 @@ export interface RecoveryOptions {
   readonly state: MetaState;
   readonly ask: AskAgent;
   readonly submit: SubmitChecked;
+  /** All nodes that this one has heard of. Its meta state may be too old to know some. */
+  readonly knownNodes: () => readonly NodeId[];
+  readonly alive: (node: NodeId) => boolean;
   readonly token: () => string;
 }
 
@@ -43,8 +46,17 @@ export async function recoverCluster(
 ): Promise<readonly RecoveredShardInfo[]> {
   const { ask, clock, state, submit, token } = options;
   const lost = request.lostNodes as readonly NodeId[];
-  const found = await findRescues(options, lost);
-  if (!request.acceptDataLoss) return found.map((one) => infoOf(state, one));
+  const ofPartitions = () =>
+    findRescues(
+      options,
+      lost,
+      state
+        .topics()
+        .flatMap(placedPartitions)
+        .map(({ shard }) => shard),
+    );
+  const meta = await findRescues(options, lost, [META_SHARD]);
+  if (!request.acceptDataLoss) return [...meta, ...(await ofPartitions())].map((one) => infoOf(state, one));
   const force = async ({ shard, best, voters }: Rescue): Promise<void> => {
     if (best === undefined) return;
     const { done, reason } = await ask(
@@ -54,28 +66,28 @@ export async function recoverCluster(
     );
     if (!done) throw new RefusalError('NOT_READY', `${reason}; try again`, { outcome: 'unknown' });
   };
-  const meta = found.filter(({ shard }) => shard === META_SHARD);
   await Promise.all(meta.map(force));
   await submit({ type: 'dropLostNodes', nodes: lost, token: token(), time: clock.wallTime() }, deadline);
   // Only now this node certainly knows all partitions.
-  const partitions = await findRescues(options, lost);
+  const partitions = await ofPartitions();
   for (const rescue of partitions) await force(rescue);
   return [...meta, ...partitions].map((one) => infoOf(state, one));
 }
 
-async function findRescues(options: RecoveryOptions, lost: readonly NodeId[]): Promise<readonly Rescue[]> {
-  const { state } = options;
-  const partitions = state.topics().flatMap(placedPartitions);
-  const shards = [META_SHARD, ...partitions.map(({ shard }) => shard)];
+async function findRescues(
+  options: RecoveryOptions,
+  lost: readonly NodeId[],
+  shards: readonly ShardId[],
+): Promise<readonly Rescue[]> {
   const survivors = new Map<ShardId, Survivor[]>(shards.map((shard) => [shard, []]));
-  const answers = state.metaReplicas.map(({ node }) => survey(options, node, shards, lost.includes(node)));
+  const answers = options.knownNodes().map((node) => survey(options, node, shards, lost.includes(node)));
   for (const one of (await Promise.all(answers)).flat()) survivors.get(one.shard)?.push(one);
   return [...survivors].flatMap(([shard, left]) => rescueOf(shard, left) ?? []);
 }
 
 /** The replicas on a node. Refuses if the node is not in the state that the operator has named. */
 async function survey(
-  { ask, clock }: RecoveryOptions,
+  { alive, ask, clock, state }: RecoveryOptions,
   node: NodeId,
   shards: readonly ShardId[],
   isLost: boolean,
@@ -83,11 +95,15 @@ async function survey(
   const answer = await ask(node, { type: 'survey', shards }, clock.now() + ANSWER_MILLISECONDS).catch(
     () => null,
   );
-  if (isLost !== (answer === null)) {
+  if (isLost ? alive(node) : answer === null) {
     const reason = isLost ? 'answers, so it is not lost' : 'does not answer; start it, or name it as lost';
     throw new RefusalError('NODE_CONFLICT', `node ${node} ${reason}`);
   }
-  if (answer?.done === false) throw new RefusalError('NOT_READY', `node ${node}: ${answer.reason}`);
+  for (const shard of answer?.shards ?? []) {
+    const topic = state.shardOwner(shard)?.topic.name;
+    const what = topic === undefined ? 'the meta shard' : `topic "${topic}"`;
+    throw new RefusalError('NOT_READY', `node ${node} can't use a replica of ${what}; its log says why`);
+  }
   return (answer?.replicas ?? []).map((report) => ({ ...report, node }));
 }
 

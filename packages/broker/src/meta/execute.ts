@@ -24,5 +24,5 @@ export const isCommandType = (type: string): boolean => Object.hasOwn(COMMANDS, 
 export function executeCommand(tables: MetaTables, command: MetaCommand, index: Index): MetaResult {
   const { type, ...fields } = command;
   const execute = COMMANDS[type] as (tables: MetaTables, fields: object, index: Index) => MetaResult;
-  return execute(tables, fields, index);
+  return execute(tables, fields, (index + tables.next.epochOffset) as Index);
 }

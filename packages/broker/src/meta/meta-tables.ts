@@ -32,6 +32,8 @@ export interface NextIds {
   producer: number;
   subscription: number;
   repair: number;
+  /** A route's epoch is a log index plus this number. A recovery raises it. */
+  epochOffset: number;
 }
 
 /** The topic and partition that a shard belongs to. */
@@ -57,6 +59,7 @@ export class MetaTables {
     producer: 1,
     subscription: 1,
     repair: 1,
+    epochOffset: 0,
   };
   readonly nodes: Map<NodeId, NodeRecord> = new Map();
   readonly topics: Map<TopicId, TopicRecord> = new Map();

@@ -138,8 +138,9 @@ export class NodeAgent {
         return this.#survey(question.shards);
       case 'force': {
         const shard = this.#options.shard(question.shard);
-        if (shard?.status().term !== question.term) return pending(`shard ${question.shard} has changed`);
-        shard.force?.(question.voters);
+        if (shard?.force === undefined || shard.status().term !== question.term)
+          return pending(`shard ${question.shard} has changed`);
+        shard.force(question.voters);
         return done(`shard ${question.shard} has new voters`);
       }
       case 'converge':
@@ -153,10 +154,10 @@ export class NodeAgent {
     const replicas: ReplicaReport[] = [];
     for (const id of shards) {
       const shard = this.#options.shard(id);
-      if (shard === undefined) {
-        if (this.#options.holds(id)) return pending(`its replica of shard ${id} is not open`);
-        continue;
-      }
+      const isUnusable = shard === undefined ? this.#options.holds(id) : shard.status().awaitsImage;
+      if (isUnusable)
+        return { done: false, reason: 'a replica is closed, or has lost its state', shards: [id] };
+      if (shard === undefined) continue;
       const { replica, term, last, lastTerm, configuration } = shard.status();
       const parts = configuration.learners.map((learner) => {
         const { done = 0, total = 1 } = shard.copied?.(learner) ?? {};

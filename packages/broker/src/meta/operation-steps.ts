@@ -100,7 +100,10 @@ export class OperationSteps {
       for (const shard of this.#routesOf(operation.topic, operation.groups).keys())
         if (shard !== undefined) asked.push({ id: shard, asks: this.#options.leaders.leader(shard)?.node });
     }
-    if (operation.kind === 'moveReplica') asked.push({ id: operation.shard, asks: operation.to });
+    if (operation.kind === 'moveReplica') {
+      const replicas = this.#options.state.shardOwner(operation.shard)?.partition.replicas ?? [];
+      asked.push(...replicas.map(({ node }) => ({ id: operation.shard, asks: node })));
+    }
     const hindrances = asked.flatMap(({ id, asks }) => {
       if (asks === undefined) return [`${this.#nameOf(id as ShardId)} has no leader`];
       return this.#options.alive(asks) ? [] : [`node ${asks} does not answer`];

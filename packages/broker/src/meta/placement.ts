@@ -33,7 +33,7 @@ export type Placed = readonly { readonly node: NodeId }[];
  * Chooses nodes for `partitions` × `replicas`. The first node of each row is its preferred leader:
  * the node with the fewest preferred leaderships; the others are the nodes with the fewest
  * replicas. Ties go round the ring of node ids, so that the rows differ and the load of a lost
- * leader spreads over the others. Before all that, a row avoids machines and zones that it has.
+ * leader spreads over the others. Above all, a row prefers different machines and zones.
  *
  * @param nodes all candidates, at least `replicas`.
  * @param existing the partitions that exist already.

@@ -68,6 +68,8 @@ export interface MetaServiceOptions {
   readonly onReplaced: () => void;
   /** True while a peer's process answers; not asked about this node. */
   readonly peerUp: (node: NodeId) => boolean;
+  /** The members of the newest membership that this node has heard of. */
+  readonly knownNodes: () => readonly NodeId[];
   /** A random word. */
   readonly token: () => string;
   /** One line for the log. */
@@ -215,6 +217,19 @@ export class MetaService {
       }
     }
     return true;
+  }
+
+  /**
+   * True when data that was set aside can't be the last copy of anything. That data may belong to a
+   * replica that was leaving this node, so every partition must have a leader.
+   */
+  get isRepaired(): boolean {
+    const { leaders, state } = this.#options;
+    const partitions = state.topics().flatMap(placedPartitions);
+    return (
+      this.isWhole &&
+      partitions.every(({ shard, leaving }) => leaving === undefined && leaders.leader(shard) !== undefined)
+    );
   }
 
   /** Removes routes of a topic, each if it still has its epoch. Rejects as {@link client} does. */

@@ -5,9 +5,15 @@ import type { Security } from './security.ts';
 import { VERSION } from './version.ts';
 
 /** What the node reports of itself for an overview. */
-export function nodeHealth(config: NodeConfig, { store }: NodeStorage, { tls }: Security): NodeHealth {
+export function nodeHealth(
+  config: NodeConfig,
+  { store, membership }: NodeStorage,
+  { tls }: Security,
+): NodeHealth {
   const { freeBytes, journal, repairs } = store.statistics();
+  const others = (membership?.members ?? []).filter(({ id }) => id !== config.nodeId);
   return {
+    hasStalePeers: others.length > 0 && !others.some(({ id }) => config.peers.some((peer) => peer.id === id)),
     version: VERSION,
     httpAddress: config.listen.http,
     freeBytes,

@@ -174,13 +174,14 @@ export async function openShards(
     remove: (shard) => partitions.remove(shard),
     onReplaced: () => void storage.endReplaced().then(onFault, onFault),
     peerUp: (peer) => links.peerState(peer) === 'up',
+    knownNodes: () => [node, ...ground.members.peers()],
     token: ground.token,
     onEvent: (event) => log.info({ room: 'meta' }, event),
   });
   meta.start();
   stops.add('meta', () => meta.stop());
   const { clusterId, metaReplica } = part;
-  const isWhole = (): boolean => meta.isWhole;
+  const isWhole = (): boolean => meta.isRepaired;
   stops.add('set aside', await watchSetAside({ clock, log, storage, clusterId, metaReplica, isWhole }));
   return { host, faults, state, meta, partitions, administration, letters, clusterId: part.clusterId };
 }

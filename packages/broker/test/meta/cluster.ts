@@ -84,6 +84,7 @@ export class FakeCluster {
       state: this.meta.state(node),
       shard: (id) => (id === META_SHARD ? this.meta.shard(node) : this.#shard(node, id)),
       metaReplica: node as number as ReplicaId,
+      knownNodes: () => ids(nodes),
       highWatermark: () => 0,
       cluster: { id: 'c', nodes: ids(nodes) },
       registration: { clientAddress: `c${node}`, peerAddress: `p${node}`, pid: node, bootNumber: 1 },

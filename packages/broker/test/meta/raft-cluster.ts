@@ -191,6 +191,7 @@ export class RaftCluster {
       state,
       metaReplica,
       shard: (shard) => host.get(shard),
+      knownNodes: () => ids(this.#size),
       highWatermark: () => 0,
       cluster: { id: 'c', nodes: ids(this.#size) },
       registration: { clientAddress: `c${id}`, peerAddress: `p${id}`, pid: boot, bootNumber: boot },

@@ -76,3 +76,21 @@ test('a node that was cut off finds the nodes that joined meanwhile', () =>
     await simulation.settle();
     await simulation.check();
   }));
+
+test('a lost node that is added again keeps its old data while a partition has no other copy', () =>
+  simulate(async (simulation) => {
+    const { world } = simulation;
+    await world.call(({ meta }, end) =>
+      meta.admin.createTopic({ name: 'single', partitions: 3, replicas: 1 }, end),
+    );
+    world.kill(two);
+    await world.scheduler.sleep(3_000);
+    expect((await recover(simulation, 2)).shards).toMatchObject([{ topic: 'single', node: 0 }]);
+    await simulation.add(two);
+    simulation.start(two);
+    await world.scheduler.sleep(20_000);
+    expect(await world.nodes.get(two)?.storage.setAside()).toHaveLength(1);
+    await world.call(({ meta }, end) => meta.admin.deleteTopic('single', end));
+    await world.scheduler.sleep(5_000);
+    expect(await world.nodes.get(two)?.storage.setAside()).toHaveLength(0);
+  }));
