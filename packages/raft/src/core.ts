@@ -6,6 +6,7 @@ import { ZERO_INDEX } from './position.ts';
 import type { Progress } from './progress.ts';
 import type {
   Configuration,
+  EntriesWanted,
   Entry,
   Index,
   Message,
@@ -126,8 +127,8 @@ export class Core {
   snapshot: SnapshotMeta | null = null;
   readonly readOutcomes: ReadOutcome[] = [];
   readonly imagesWanted: Set<ReplicaId> = new Set();
-  /** First index of the open request to the log store; null: none is open. */
-  entriesWantedFrom: Index | null = null;
+  /** The open request to the log store; null: none is open. */
+  entriesWanted: EntriesWanted | null = null;
 
   constructor(config: RaftConfig, restored: Restored) {
     this.config = config;

@@ -204,19 +204,20 @@ export class Raft {
    */
   entriesRead(from: Index, previousTerm: Term, entries: readonly Entry[]): void {
     const core = this.#core;
-    if (core.entriesWantedFrom !== from) {
+    const wanted = core.entriesWanted;
+    if (wanted?.from !== from) {
       return;
     }
-    core.entriesWantedFrom = null;
+    core.entriesWanted = null;
     if (core.leading !== null) {
-      sendOldEntries(core, core.leading, previousTerm, entries, from);
+      sendOldEntries(core, core.leading, previousTerm, entries, wanted);
     }
   }
 
   /** Answers `entriesWanted` when the log store no longer has them: it now begins at `first`. */
   entriesCompacted(first: Index): void {
     const core = this.#core;
-    core.entriesWantedFrom = null;
+    core.entriesWanted = null;
     core.log.compactedTo(first);
     if (core.leading !== null) {
       wantImages(core, core.leading, first);

@@ -1,4 +1,5 @@
 import { advanceCommit } from './commitment.ts';
+import { isVoter } from './configuration.ts';
 import type { Core, Leading } from './core.ts';
 import { isDeferred, noteMatch } from './deferral.ts';
 import { invariant } from './invariant.ts';
@@ -97,34 +98,48 @@ export function reviewMembers(core: Core, leading: Leading): void {
   }
 }
 
-/** Next request for entries that left memory. Null if none are needed or a request is open. */
+/**
+ * Next request for entries that left memory. Null if none are needed or a request is open. Voters
+ * come first, and never wait for a learner's request. Then comes the learner that lacks least.
+ */
 export function wantEntries(core: Core, leading: Leading): EntriesWanted | null {
-  if (core.entriesWantedFrom !== null) {
-    return null;
-  }
-  let from: Index | null = null;
+  let voter: Progress | null = null;
+  let learner: Progress | null = null;
   for (const progress of leading.progress.values()) {
-    if (progress.wantsEntries && (from === null || progress.next < from)) {
-      from = progress.next;
+    if (!progress.wantsEntries) {
+      continue;
     }
+    if (isVoter(core.configuration, progress.replica)) {
+      if (voter === null || progress.next < voter.next) voter = progress;
+    } else if (learner === null || progress.next > learner.next) learner = progress;
   }
-  core.entriesWantedFrom = from;
-  return from === null ? null : { from, bytesMax: core.config.appendBytesMax };
+  const open = core.entriesWanted;
+  const bytesMax = core.config.appendBytesMax;
+  if (voter !== null && (open === null || open.learner !== undefined)) {
+    core.entriesWanted = { from: voter.next, bytesMax };
+  } else if (learner !== null && open === null) {
+    core.entriesWanted = { from: learner.next, bytesMax, learner: learner.replica };
+  }
+  return core.entriesWanted === open ? null : core.entriesWanted;
 }
 
-/** Sends entries that the log store has read to every member that waits for some of them. */
+/**
+ * Sends entries that the log store has read to every voter that waits for some of them. A learner
+ * gets only the entries that were read for it, so that the driver can count them.
+ */
 export function sendOldEntries(
   core: Core,
   leading: Leading,
   previousTerm: Term,
   entries: readonly Entry[],
-  from: Index,
+  { from, learner }: EntriesWanted,
 ): void {
   leading.sendDue = true;
   const usable = committedPrefix(core, from, entries);
   for (const progress of leading.progress.values()) {
     const skip = progress.next - from;
-    if (!progress.wantsEntries || skip < 0 || skip >= Math.max(usable.length, 1)) {
+    const isServed = progress.replica === learner || isVoter(core.configuration, progress.replica);
+    if (!isServed || !progress.wantsEntries || skip < 0 || skip >= Math.max(usable.length, 1)) {
       continue;
     }
     progress.wantsEntries = false;

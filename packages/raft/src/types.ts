@@ -193,6 +193,8 @@ export type ReadOutcome = ReadConfirmed | ReadDropped;
 export interface EntriesWanted {
   readonly from: Index;
   readonly bytesMax: number;
+  /** Set when the entries are for this learner. No commit waits for them, so the driver may. */
+  readonly learner?: ReplicaId;
 }
 
 /**
@@ -225,7 +227,10 @@ export interface Ready {
    * `snapshotReport`.
    */
   readonly imagesWanted: readonly ReplicaId[];
-  /** At most one request is open at a time; answer with `entriesRead`. */
+  /**
+   * At most one request is open at a time; answer with `entriesRead`. A request for voters replaces
+   * an open one for a learner, which then needs no answer.
+   */
   readonly entriesWanted: EntriesWanted | null;
   /** Set when term, role or leader changed since the last Ready. */
   readonly status: SoftStatus | null;
