@@ -19,6 +19,7 @@ export const defaultHostConfig: HostConfig = Object.freeze({
   inflightBytesMax: 8 * MEBIBYTE,
   uncommittedBytesMax: 32 * MEBIBYTE,
   cacheBytesMax: 128 * MEBIBYTE,
+  catchUpBytesPerSecondMax: 32 * MEBIBYTE,
 });
 
 /** A follower waits this long after its leader's node refused connections, then campaigns. */

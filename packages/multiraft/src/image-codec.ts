@@ -10,7 +10,7 @@ import {
   type SnapshotMeta,
   type Term,
 } from '@seriatim/raft';
-import { FRAME_IMAGE, type ShardId } from './ports.ts';
+import { FRAME_IMAGE, type LogPosition, type ShardId } from './ports.ts';
 
 const VERSION = 1;
 const OFFER = 1;
@@ -21,6 +21,7 @@ const RESULT = 5;
 const INQUIRY = 6;
 const RECORDS = 7;
 const REQUEST = 8;
+const STORED = 9;
 /** Transfer id of a request, which is sent before there is a transfer. */
 const NO_TRANSFER = 0;
 
@@ -59,6 +60,15 @@ export interface ImageAcknowledged {
   readonly transfer: number;
   readonly count: number;
 }
+/**
+ * The receiver has the records up to `last`, perhaps from an earlier transfer. It says so before
+ * each acknowledgement. Older nodes neither send nor read this frame; all records travel then.
+ */
+export interface ImageStored {
+  readonly type: 'stored';
+  readonly transfer: number;
+  readonly last: LogPosition;
+}
 /** The transfer ended: `ok` means that the receiver's state reaches the image's index, durably. */
 export interface ImageResult {
   readonly type: 'result';
@@ -86,6 +96,7 @@ export type ImageFrame =
   | ImageChunk
   | ImageEnd
   | ImageAcknowledged
+  | ImageStored
   | ImageResult
   | ImageInquiry
   | ImageRequest;
@@ -114,6 +125,11 @@ export function encodeImageFrame(frame: ImageFrame): readonly Uint8Array[] {
     case 'acknowledged':
       writeHead(writer, ACKNOWLEDGED, frame.transfer);
       writer.varint(frame.count);
+      break;
+    case 'stored':
+      writeHead(writer, STORED, frame.transfer);
+      writer.varint(frame.last.index);
+      writer.varint(frame.last.term);
       break;
     case 'inquiry':
       writeHead(writer, INQUIRY, frame.transfer);
@@ -177,6 +193,10 @@ function readBody(reader: ByteReader, type: number, transfer: number): ImageFram
       return { type: 'end', transfer, count: reader.varint() };
     case ACKNOWLEDGED:
       return { type: 'acknowledged', transfer, count: reader.varint() };
+    case STORED: {
+      const last = { index: reader.varint() as Index, term: reader.varint() as Term };
+      return { type: 'stored', transfer, last };
+    }
     case INQUIRY:
       return { type: 'inquiry', transfer, count: reader.varint() };
     case RESULT:

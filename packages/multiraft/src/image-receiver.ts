@@ -121,6 +121,8 @@ export class ImageReceiver {
     this.#then(transfer, async () => {
       if (frame.type === 'chunk') await transfer.writer.add(frame.chunk);
       else await transfer.writer.addRecords(frame.chunk);
+      const last = await transfer.writer.lastRecord();
+      if (last !== null) this.#send(from, { type: 'stored', transfer: frame.transfer, last });
       this.#send(from, { type: 'acknowledged', transfer: frame.transfer, count });
     });
   }
@@ -158,7 +160,9 @@ export class ImageReceiver {
   tick(): void {
     const now = this.#host.clock.now();
     for (const transfer of this.#transfers.values()) {
+      if (transfer.ending || transfer.over) continue;
       if (now - transfer.heardAt > SILENCE_MILLISECONDS_MAX) this.#drop(transfer);
+      else this.#yieldToCheckpoint(transfer);
     }
     for (const shard of this.#complete.keys()) this.#install(shard);
   }
@@ -191,6 +195,17 @@ export class ImageReceiver {
     const mayInstall = status.leader !== 0 || status.awaitsImage;
     const follows = status.role === 'follower' || status.role === 'learner';
     if (isNews(status, meta.index) && mayInstall && follows) runner.installImage(meta);
+  }
+
+  /**
+   * Interrupts a transfer for a checkpoint that is due. Otherwise the replica's old entries would
+   * keep the node's journal growing, perhaps for hours. The next transfer resumes this one.
+   */
+  #yieldToCheckpoint(transfer: Transfer): void {
+    const { runner } = transfer;
+    if (runner.awaitsImage || !this.#host.store.checkpointDue(runner.id)) return;
+    this.#drop(transfer);
+    void transfer.tail.then(() => this.#host.checkpoints.review(runner));
   }
 
   #find(from: NodeId, id: number): Transfer | undefined {

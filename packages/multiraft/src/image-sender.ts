@@ -10,16 +10,21 @@ import {
   type ImageFrame,
   type ImageRequest,
   type ImageResult,
+  type ImageStored,
 } from './image-codec.ts';
-import type { Clock, LogStore, NodeId, PeerTransport, ShardId } from './ports.ts';
+import type { Clock, LogPosition, LogStore, NodeId, PeerTransport, ShardId } from './ports.ts';
 import type { ShardRunner } from './shard-runner.ts';
+import type { Throttle } from './throttle.ts';
 
 /**
  * Most parts that were sent and not yet stored by the receiver: 1 MiB of the largest chunks, or
  * about 4 MiB of records.
  */
 const WINDOW_PARTS = 16;
-/** Images sent at the same time by one node; more wait for the core's next try. */
+/**
+ * Images that a node sends to voters at the same time; more wait for the core's next try. Learners
+ * have as many places of their own, because their transfers are slow.
+ */
 const TRANSFERS_MAX = 4;
 /** A transfer is given up after this much time without progress. */
 const SILENCE_MILLISECONDS_MAX = 10_000;
@@ -27,10 +32,10 @@ const SILENCE_MILLISECONDS_MAX = 10_000;
 /** After this long without an answer, the receiver is asked whether it still has the transfer. */
 const INQUIRY_MILLISECONDS = 500;
 
-/** A chunk of the image, or records below it. */
-interface Part {
+interface Parts {
   readonly type: 'chunk' | 'records';
-  readonly bytes: Uint8Array;
+  readonly source: AsyncIterator<Uint8Array>;
+  readonly imageIndex: Index;
 }
 
 interface Transfer {
@@ -43,11 +48,16 @@ interface Transfer {
    * Null: the leader's core asked for the transfer.
    */
   readonly asked: Index | null;
-  parts: AsyncIterator<Part> | null;
+  /** What is being sent: first the image's chunks, then the records up to its index. */
+  parts: Parts | null;
+  /** The last record that the receiver has; null: it told of none. */
+  lastRecord: LogPosition | null;
+  /** Cancels the wait of a throttled part. */
+  leaveThrottle: (() => void) | null;
   /** A frame that the transport did not take yet. */
   unsent: ImageFrame | null;
-  reading: boolean;
-  ended: boolean;
+  /** Where the next part is. `ended`: there is none. */
+  next: 'unread' | 'reading' | 'throttled' | 'ended';
   sent: number;
   stored: number;
   progressAt: number;
@@ -61,6 +71,7 @@ export interface ImageSenderHost {
   readonly transport: PeerTransport;
   readonly store: LogStore;
   readonly checkpoints: Checkpoints;
+  readonly throttle: Throttle;
   readonly random: () => number;
   /** True while an image for the replica here comes in, until it is installed. */
   readonly isReceiving: (shard: ShardId) => boolean;
@@ -90,7 +101,10 @@ export class ImageSender {
     for (const transfer of this.#transfers.values()) {
       if (transfer.runner === runner && transfer.to === to) return;
     }
-    if (node === undefined || this.#transfers.size >= TRANSFERS_MAX) {
+    const alike = [...this.#transfers.values()].filter(
+      (other) => isForLearner(other) === isForLearner({ runner, to }),
+    );
+    if (node === undefined || alike.length >= TRANSFERS_MAX) {
       runner.imageSent(to, false);
       return;
     }
@@ -102,8 +116,9 @@ export class ImageSender {
       asked,
       parts: null,
       unsent: null,
-      reading: false,
-      ended: false,
+      next: 'unread',
+      lastRecord: null,
+      leaveThrottle: null,
       sent: 0,
       stored: 0,
       progressAt: this.#host.clock.now(),
@@ -133,6 +148,13 @@ export class ImageSender {
     this.#pump(transfer);
   }
 
+  stored(from: NodeId, frame: ImageStored): void {
+    const transfer = this.#transfers.get(frame.transfer);
+    if (transfer === undefined || transfer.node !== from) return;
+    transfer.lastRecord = frame.last;
+    transfer.runner.catchUp.noteStored(transfer.to, frame.last.index);
+  }
+
   result(from: NodeId, frame: ImageResult): void {
     const transfer = this.#transfers.get(frame.transfer);
     if (transfer !== undefined && transfer.node === from) this.#finish(transfer, frame.ok);
@@ -140,15 +162,15 @@ export class ImageSender {
 
   /**
    * Continues the transfers that waited for the transport. Gives up those that are silent, closed,
-   * or no longer wanted because this replica stopped leading.
+   * or no longer wanted: this replica stopped leading, or the receiver was removed.
    */
   tick(): void {
     if (this.#transfers.size === 0) return;
     const now = this.#host.clock.now();
     for (const transfer of this.#transfers.values()) {
-      const { runner, progressAt, asked } = transfer;
-      const idle = now - progressAt > SILENCE_MILLISECONDS_MAX;
-      const isWanted = runner.soft.role === 'leader' || asked !== null;
+      const { runner, progressAt, asked, to } = transfer;
+      const idle = !waitsOnlyForThrottle(transfer) && now - progressAt > SILENCE_MILLISECONDS_MAX;
+      const isWanted = asked !== null || runner.status().progress.some(({ replica }) => replica === to);
       if (idle || runner.closed || !isWanted) this.#finish(transfer, false);
       else {
         this.#pump(transfer);
@@ -183,7 +205,11 @@ export class ImageSender {
       this.#finish(transfer, false);
       return;
     }
-    transfer.parts = partsOf(image.chunks, store.records(runner.id, image.meta.index));
+    transfer.parts = {
+      type: 'chunk',
+      source: image.chunks[Symbol.asyncIterator](),
+      imageIndex: image.meta.index,
+    };
     const { term, role } = runner.soft;
     const { meta } = image;
     transfer.unsent = {
@@ -205,39 +231,71 @@ export class ImageSender {
       transfer.unsent = null;
     }
     const { parts } = transfer;
-    if (transfer.over || transfer.reading || transfer.ended || parts === null) return;
-    if (transfer.sent - transfer.stored >= WINDOW_PARTS) return;
-    transfer.reading = true;
-    parts.next().then(
+    if (transfer.over || transfer.next !== 'unread' || parts === null) return;
+    // With its first acknowledgement, the receiver has told which records it kept.
+    const window = parts.type === 'records' && transfer.stored === 0 ? 1 : WINDOW_PARTS;
+    if (transfer.sent - transfer.stored >= window) return;
+    transfer.next = 'reading';
+    parts.source.next().then(
       (next) => {
-        transfer.reading = false;
-        if (next.done === true) {
-          transfer.ended = true;
-          transfer.unsent = { type: 'end', transfer: transfer.id, count: transfer.sent };
-        } else {
-          transfer.unsent = {
-            type: next.value.type,
-            transfer: transfer.id,
-            number: transfer.sent,
-            chunk: next.value.bytes,
-          };
-          transfer.sent += 1;
-        }
-        this.#pump(transfer);
+        if (transfer.over) return;
+        if (next.done === true) this.#endParts(transfer, parts);
+        else this.#sendPart(transfer, parts, next.value);
       },
       () => this.#finish(transfer, false),
     );
   }
 
+  #sendPart(transfer: Transfer, { type }: Parts, chunk: Uint8Array): void {
+    const send = (): void => {
+      if (waitsOnlyForThrottle(transfer)) transfer.progressAt = this.#host.clock.now();
+      transfer.unsent = { type, transfer: transfer.id, number: transfer.sent, chunk };
+      transfer.sent += 1;
+      transfer.next = 'unread';
+      this.#pump(transfer);
+    };
+    if (isForLearner(transfer)) {
+      transfer.next = 'throttled';
+      transfer.leaveThrottle = this.#host.throttle.take(chunk.length, send);
+    } else send();
+  }
+
+  #endParts(transfer: Transfer, { type, imageIndex }: Parts): void {
+    if (type === 'chunk') {
+      // The records may take hours. Without checkpoints, the journal would grow all that time.
+      this.#host.checkpoints.release(transfer.runner.id);
+      transfer.parts = { type: 'records', source: this.#records(transfer, imageIndex), imageIndex };
+      transfer.next = 'unread';
+    } else {
+      transfer.unsent = { type: 'end', transfer: transfer.id, count: transfer.sent };
+      transfer.next = 'ended';
+    }
+    this.#pump(transfer);
+  }
+
+  /** The records behind the receiver's last one, if this log has the same entry. Otherwise all. */
+  async *#records(transfer: Transfer, to: Index): AsyncGenerator<Uint8Array, void> {
+    const { store } = this.#host;
+    const { runner, lastRecord } = transfer;
+    let after: LogPosition | undefined;
+    if (lastRecord !== null) {
+      const own = await store.read(runner.id, lastRecord.index, 1);
+      if (own.type === 'entries' && own.entries[0]?.term === lastRecord.term) after = lastRecord;
+    }
+    yield* store.records(runner.id, to, after);
+  }
+
   /**
    * Asks whether the receiver still has the transfer. Waiting would not help: frames are lost with
-   * their connection, and a receiver that restarted knows no transfer.
+   * their connection, and a receiver that restarted knows no transfer. The question also keeps a
+   * throttled transfer alive at the receiver.
    */
   #inquire(transfer: Transfer, now: number): void {
-    if (transfer.over || transfer.unsent !== null || transfer.parts === null || transfer.reading) return;
+    if (transfer.over || transfer.unsent !== null || transfer.parts === null || transfer.next === 'reading')
+      return;
     if (now - Math.max(transfer.progressAt, transfer.inquiredAt) < INQUIRY_MILLISECONDS) return;
     transfer.inquiredAt = now;
-    const type = transfer.ended ? 'end' : 'inquiry';
+    const type = transfer.next === 'ended' ? 'end' : 'inquiry';
     const frame: ImageFrame = { type, transfer: transfer.id, count: transfer.sent };
     this.#host.transport.send(transfer.node, 'bulk', encodeImageFrame(frame));
   }
@@ -246,16 +304,18 @@ export class ImageSender {
     if (transfer.over) return;
     transfer.over = true;
     this.#transfers.delete(transfer.id);
-    this.#host.checkpoints.release(transfer.runner.id);
-    transfer.parts?.return?.().catch(() => undefined);
+    if (transfer.parts?.type !== 'records') this.#host.checkpoints.release(transfer.runner.id);
+    transfer.leaveThrottle?.();
+    transfer.parts?.source.return?.().catch(() => undefined);
     transfer.runner.imageSent(transfer.to, ok);
   }
 }
 
-async function* partsOf(
-  chunks: AsyncIterable<Uint8Array>,
-  records: AsyncIterable<Uint8Array>,
-): AsyncGenerator<Part, void> {
-  for await (const bytes of chunks) yield { type: 'chunk', bytes };
-  for await (const bytes of records) yield { type: 'records', bytes };
+function isForLearner({ runner, to }: Pick<Transfer, 'runner' | 'to'>): boolean {
+  return runner.status().configuration.learners.includes(to);
+}
+
+/** The receiver owes no answer, so this time is not its silence. */
+function waitsOnlyForThrottle({ next, sent, stored }: Transfer): boolean {
+  return next === 'throttled' && stored === sent;
 }

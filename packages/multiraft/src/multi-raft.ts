@@ -6,9 +6,8 @@ import { DiskStall } from './disk-stall.ts';
 import { EntryCache } from './entry-cache.ts';
 import { decodeHeartbeat } from './heartbeat-codec.ts';
 import { ticks, validateHostConfig } from './host-config.ts';
-import { decodeImageFrame, type ImageFrame } from './image-codec.ts';
-import { ImageReceiver } from './image-receiver.ts';
-import { ImageSender } from './image-sender.ts';
+import { decodeImageFrame } from './image-codec.ts';
+import { ImageTransfers } from './image-transfers.ts';
 import { loadImage } from './load-image.ts';
 import { LostStates } from './lost-states.ts';
 import { decodeRaftFrame, type RaftFrame } from './message-codec.ts';
@@ -28,6 +27,7 @@ import { Quiescence } from './quiescence.ts';
 import { replayLog } from './replay.ts';
 import type { RunnerHost } from './runner-host.ts';
 import { ShardRunner } from './shard-runner.ts';
+import { Throttle } from './throttle.ts';
 import type { HostConfig, HostOptions, Shard, ShardHost, ShardSpec } from './types.ts';
 
 /** Each shard is asked once in this many ticks whether it needs a checkpoint. */
@@ -45,6 +45,7 @@ export class MultiRaft implements ShardHost, RunnerHost {
   readonly clock: Clock;
   readonly store: LogStore;
   readonly cache: EntryCache;
+  readonly throttle: Throttle;
   readonly random: () => number;
   readonly #options: HostOptions;
   readonly #runners = new Map<ShardId, ShardRunner>();
@@ -54,8 +55,7 @@ export class MultiRaft implements ShardHost, RunnerHost {
   readonly #outbox: Outbox;
   readonly #stall: DiskStall;
   readonly #checkpoints: Checkpoints;
-  readonly #sender: ImageSender;
-  readonly #receiver: ImageReceiver;
+  readonly #images: ImageTransfers;
   readonly #lostStates: LostStates;
   readonly #quiescence: Quiescence;
   readonly #pulse: Pulse;
@@ -75,6 +75,7 @@ export class MultiRaft implements ShardHost, RunnerHost {
     this.clock = clock;
     this.store = store;
     this.cache = new EntryCache(config.cacheBytesMax);
+    this.throttle = new Throttle(clock, config.catchUpBytesPerSecondMax);
     this.random = options.random;
     this.#options = options;
     this.#heartbeatTicks = ticks(config.heartbeatMilliseconds, config);
@@ -82,11 +83,11 @@ export class MultiRaft implements ShardHost, RunnerHost {
     this.#outbox = new Outbox(transport, () => this.#stall.flushMilliseconds());
     const onFault = (runner: ShardRunner, error: unknown): void => this.fault(runner, error);
     this.#checkpoints = new Checkpoints(clock, store, onFault);
-    const shared = { clock, transport, store, checkpoints: this.#checkpoints };
-    const isReceiving = (shard: ShardId): boolean => this.#receiver.isReceiving(shard);
-    this.#sender = new ImageSender({ ...shared, random: options.random, isReceiving });
+    const shared = { clock, transport, store, checkpoints: this.#checkpoints, throttle: this.throttle };
+    const isReceiving = (shard: ShardId): boolean => this.#images.receiver.isReceiving(shard);
+    const find = (shard: ShardId): ShardRunner | undefined => this.#runners.get(shard);
+    this.#images = new ImageTransfers({ ...shared, random: options.random, isReceiving, find });
     this.#lostStates = new LostStates({ clock, store, isReceiving, onFault });
-    this.#receiver = new ImageReceiver({ ...shared, find: (shard) => this.#runners.get(shard) });
     this.#quiescence = new Quiescence({
       transport,
       random: options.random,
@@ -94,7 +95,7 @@ export class MultiRaft implements ShardHost, RunnerHost {
       idleTicks: ticks(config.quiescenceMilliseconds, config),
       // One heartbeat before the first replica may campaign.
       silenceTicks: ticks(config.electionTimeoutMilliseconds - config.heartbeatMilliseconds, config),
-      find: (shard) => this.#runners.get(shard),
+      find,
     });
     transport.onFrame((from, _channel, frame) => this.#receive(from, frame));
     transport.onPeerState((node, state) => this.#peerState(node, state));
@@ -210,7 +211,7 @@ export class MultiRaft implements ShardHost, RunnerHost {
 
   /** @internal */
   wantImage(runner: ShardRunner, to: ReplicaId): void {
-    this.#sender.start(runner, to, runner.spec.locate(to));
+    this.#images.sender.start(runner, to, runner.spec.locate(to));
   }
 
   /** @internal */
@@ -249,8 +250,7 @@ export class MultiRaft implements ShardHost, RunnerHost {
   }
 
   async #settle(runner: ShardRunner): Promise<void> {
-    this.#sender.abandon(runner);
-    await this.#receiver.abandon(runner);
+    await this.#images.abandon(runner);
     await this.#checkpoints.settled(runner.id);
   }
 
@@ -279,6 +279,7 @@ export class MultiRaft implements ShardHost, RunnerHost {
         this.fault(runner, error);
       }
     }
+    this.throttle.serve();
     this.#reviewCheckpoints(count);
     if (this.#ticksPassed % HOUSEKEEPING_TICKS < count) this.#keepHouse();
     // In the timer's own turn, so that the heartbeats of all shards leave in one frame.
@@ -297,8 +298,7 @@ export class MultiRaft implements ShardHost, RunnerHost {
   }
 
   #keepHouse(): void {
-    this.#sender.tick();
-    this.#receiver.tick();
+    this.#images.tick();
     this.#lostStates.tick();
     if (!this.#stall.takeHandover()) return;
     for (const runner of this.#runners.values()) {
@@ -340,7 +340,7 @@ export class MultiRaft implements ShardHost, RunnerHost {
         this.#read(decodeHeartbeat, frame, (heartbeat) => this.#quiescence.receive(from, heartbeat));
         return;
       case FRAME_IMAGE:
-        this.#read(decodeImageFrame, frame, (image) => this.#receiveImage(from, image));
+        this.#read(decodeImageFrame, frame, (image) => this.#images.receive(from, image));
       // Frames of other kinds are the broker's.
     }
   }
@@ -358,34 +358,7 @@ export class MultiRaft implements ShardHost, RunnerHost {
       const runner = this.#runners.get(shard);
       runner?.senders.set(message.from, from);
       runner?.receive(message);
-      if (runner?.awaitsImage === true) this.#receiver.request(from, runner);
-    }
-  }
-
-  #receiveImage(from: NodeId, frame: ImageFrame): void {
-    switch (frame.type) {
-      case 'offer':
-        this.#receiver.offer(from, frame);
-        return;
-      case 'chunk':
-      case 'records':
-        this.#receiver.chunk(from, frame);
-        return;
-      case 'end':
-        this.#receiver.end(from, frame);
-        return;
-      case 'inquiry':
-        this.#receiver.inquiry(from, frame);
-        return;
-      case 'request':
-        this.#sender.request(from, frame, this.#runners.get(frame.shard));
-        return;
-      case 'acknowledged':
-        this.#sender.acknowledged(from, frame);
-        return;
-      case 'result':
-        this.#sender.result(from, frame);
-        return;
+      if (runner?.awaitsImage === true) this.#images.receiver.request(from, runner);
     }
   }
 

@@ -66,6 +66,12 @@ export interface RecoveredShard {
   readonly lostTo: { readonly index: Index; readonly term: Term } | null;
 }
 
+/** A position of the log: index and term of the entry there; 0 and 0: its beginning. */
+export interface LogPosition {
+  readonly index: Index;
+  readonly term: Term;
+}
+
 export type EntriesRead =
   | { readonly type: 'entries'; readonly previousTerm: Term; readonly entries: readonly Entry[] }
   /** `from` is below the first index kept: an image is needed. */
@@ -127,9 +133,10 @@ export interface LogStore {
    * Reads the committed entries that are still kept, up to `to`, with their descriptions. A replica
    * that gets an image at `to` lacks them. They come in pieces for {@link ImageWriter.addRecords}.
    * Each piece follows the one before, unless something was removed meanwhile. If no replica can
-   * read some entries any more, a piece says which ones.
+   * read some entries any more, a piece says which ones. With `after`, a position of this log, they
+   * begin behind it.
    */
-  records(shard: ShardId, to: Index): AsyncIterable<Uint8Array>;
+  records(shard: ShardId, to: Index, after?: LogPosition): AsyncIterable<Uint8Array>;
   /**
    * Receives an image from another node. Add chunks and records, each in order, then call
    * `complete` to make it the shard's image.
@@ -147,11 +154,14 @@ export interface ImageWriter {
    * it rejects and changes nothing.
    */
   addRecords(piece: Uint8Array): Promise<void>;
+  /** The last record that is here, also from an earlier transfer; null: there is none. */
+  lastRecord(): Promise<LogPosition | null>;
   /**
    * The shard now starts from this image, and from the records that reach up to it. Durable when it
    * resolves.
    */
   complete(): Promise<void>;
+  /** Drops an incomplete image. Its records stay for the next one, while the shard lacks them. */
   abort(): Promise<void>;
 }
 

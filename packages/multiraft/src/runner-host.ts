@@ -2,6 +2,7 @@ import type { Message, ReplicaId } from '@seriatim/raft';
 import type { EntryCache } from './entry-cache.ts';
 import type { Clock, LogStore, NodeId } from './ports.ts';
 import type { ShardRunner } from './shard-runner.ts';
+import type { Throttle } from './throttle.ts';
 import type { HostConfig } from './types.ts';
 
 /** What a replica needs of its host. */
@@ -10,6 +11,8 @@ export interface RunnerHost {
   readonly clock: Clock;
   readonly store: LogStore;
   readonly cache: EntryCache;
+  /** Bounds what the node sends to learners that are far behind. */
+  readonly throttle: Throttle;
   readonly random: () => number;
   /** The replica has something to do: {@link ShardRunner.process} is called once, soon. */
   wake(runner: ShardRunner): void;

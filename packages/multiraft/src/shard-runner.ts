@@ -18,6 +18,7 @@ import {
   type Term,
 } from '@seriatim/raft';
 import { ApplyBacklog } from './apply-backlog.ts';
+import { CatchUp } from './catch-up.ts';
 import { raftConfig, ticks } from './host-config.ts';
 import { Inbox } from './inbox.ts';
 import { loadImage } from './load-image.ts';
@@ -25,9 +26,10 @@ import type { Leadership, NodeId, ShardId } from './ports.ts';
 import { Proposals } from './proposals.ts';
 import type { Agreement } from './quiescence.ts';
 import { Reads } from './reads.ts';
+import { RefusedMembers } from './refused-members.ts';
 import { restoredFrom } from './restored.ts';
 import type { RunnerHost } from './runner-host.ts';
-import type { Fate, Shard, ShardSpec } from './types.ts';
+import type { Copied, Fate, Shard, ShardSpec } from './types.ts';
 
 const CLOSED: ProposeResult = { type: 'refused', reason: 'notLeader', leader: NO_REPLICA };
 
@@ -36,6 +38,7 @@ export class ShardRunner implements Shard {
   readonly id: ShardId;
   readonly replica: ReplicaId;
   readonly spec: ShardSpec;
+  readonly catchUp: CatchUp;
   /** Set by the host while the replica waits for its turn. */
   waiting = false;
   /** Set by {@link Quiescence}, like `touchedAt`, the tick of the last call or message. */
@@ -48,6 +51,7 @@ export class ShardRunner implements Shard {
   readonly #inbox: Inbox;
   readonly #proposals = new Proposals();
   readonly #reads = new Reads();
+  readonly #refused = new RefusedMembers();
   readonly #confirmationTicks: number;
   #soft: SoftStatus;
   #confirmed = false;
@@ -58,7 +62,6 @@ export class ShardRunner implements Shard {
   readonly #backlog = new ApplyBacklog();
   #restoring = false;
   #skipTicks = 0;
-  #refused = new Set<ReplicaId>();
   #closed = false;
 
   constructor(host: RunnerHost, spec: ShardSpec) {
@@ -69,6 +72,7 @@ export class ShardRunner implements Shard {
     this.spec = { ...spec, locate: (replica) => spec.locate(replica) ?? this.senders.get(replica) };
     this.#host = host;
     this.#core = new Raft(raftConfig(config, spec, host.random), restored);
+    this.catchUp = new CatchUp(host, this.id, this.#core, (run) => this.#guard(run));
     this.#inbox = new Inbox(config.inboxMessagesMax, config.inboxBytesMax);
     this.#confirmationTicks = ticks(config.electionTimeoutMilliseconds / 2, config);
     this.#appliedIndex = restored.awaitsImage ? (0 as Index) : restored.snapshot.index;
@@ -164,6 +168,10 @@ export class ShardRunner implements Shard {
     return this.#core.status();
   }
 
+  copied(replica: ReplicaId): Copied | undefined {
+    return this.catchUp.copied(replica);
+  }
+
   /** Takes a message in; it is handled in this replica's next turn. */
   receive(message: Message): void {
     if (this.#closed || message.to !== this.replica) return;
@@ -239,17 +247,7 @@ export class ShardRunner implements Shard {
 
   /** Tells the core which members live on a node that refuses connections. */
   noteRefusedNodes(): void {
-    const { voters, outgoing, learners } = this.#core.status().configuration;
-    const refused = new Set<ReplicaId>();
-    for (const replica of [...voters, ...outgoing, ...learners]) {
-      const node = replica === this.replica ? undefined : this.spec.locate(replica);
-      if (node !== undefined && this.#host.isRefused(node)) refused.add(replica);
-    }
-    if (refused.size + this.#refused.size > 0) this.#host.touched(this);
-    for (const replica of this.#refused) if (!refused.has(replica)) this.#core.nodeRefused(replica, false);
-    for (const replica of refused) if (!this.#refused.has(replica)) this.#core.nodeRefused(replica, true);
-    this.#refused = refused;
-    if (this.#core.hasReady()) this.#host.wake(this);
+    this.#refused.review(this.#host, this, this.#core);
   }
 
   /** Stops at once; what is pending settles as unknown. */
@@ -258,6 +256,7 @@ export class ShardRunner implements Shard {
     this.#closed = true;
     this.#confirmed = false;
     this.#backlog.clear();
+    this.catchUp.cancel();
     this.#host.cache.remove(this);
     this.#proposals.abandon();
     this.#reads.abandon();
@@ -276,8 +275,7 @@ export class ShardRunner implements Shard {
     }
     if (ready.reads.length > 0) this.#reads.outcomes(ready.reads, this.#readable());
     for (const replica of ready.imagesWanted) this.#host.wantImage(this, replica);
-    if (ready.entriesWanted !== null)
-      this.#readEntries(ready.entriesWanted.from, ready.entriesWanted.bytesMax);
+    if (ready.entriesWanted !== null) this.catchUp.request(ready.entriesWanted);
   }
 
   #write(ready: Ready): void {
@@ -386,17 +384,6 @@ export class ShardRunner implements Shard {
     } catch (error) {
       this.#host.fault(this, error);
     }
-  }
-
-  #readEntries(from: Index, bytesMax: number): void {
-    this.#host.store.read(this.id, from, bytesMax).then(
-      (result) =>
-        this.#guard(() => {
-          if (result.type === 'entries') this.#core.entriesRead(from, result.previousTerm, result.entries);
-          else this.#core.entriesCompacted(result.first);
-        }),
-      (error: unknown) => this.#host.fault(this, error),
-    );
   }
 
   /** What reads may rely on: nothing while an image is being loaded. */

@@ -62,7 +62,17 @@ export interface Shard {
    */
   readonly campaign?: () => void;
   status(): RaftStatus;
-  copied?(replica: ReplicaId): { readonly done: number; readonly total: number } | undefined;
+  /**
+   * How far another member is, also while it receives an image. Undefined unless this replica leads
+   * and has such a member.
+   */
+  copied?(replica: ReplicaId): Copied | undefined;
+}
+
+/** A member has `done` of the `total` committed entries that its leader keeps. */
+export interface Copied {
+  readonly done: number;
+  readonly total: number;
 }
 
 /** How to open a replica. */
@@ -116,6 +126,11 @@ export interface HostConfig {
    * Most bytes of applied entries that all shards of the node together keep in memory (128 MiB).
    */
   readonly cacheBytesMax: number;
+  /**
+   * Most bytes per second that the node sends from its disk to all learners together: old entries,
+   * and images with their records (32 MiB).
+   */
+  readonly catchUpBytesPerSecondMax: number;
 }
 
 export interface HostOptions {

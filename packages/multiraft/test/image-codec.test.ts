@@ -23,6 +23,7 @@ const FRAMES: readonly ImageFrame[] = [
   { type: 'records', transfer: 5, number: 4, chunk: Uint8Array.from([4, 5]) },
   { type: 'end', transfer: 5, count: 4 },
   { type: 'acknowledged', transfer: 5, count: 4 },
+  { type: 'stored', transfer: 5, last: { index: 300 as Index, term: 2 as Term } },
   { type: 'inquiry', transfer: 5, count: 4 },
   { type: 'result', transfer: 5, ok: true },
 ];
@@ -39,7 +40,7 @@ describe('frames of images', () => {
       expect(() => decodeImageFrame(bytes.subarray(0, bytes.length - 1))).toThrow(DecodeError);
     }
     expect(() => decodeImageFrame(Uint8Array.from([2, 9, 1]))).toThrow(/version 9/);
-    expect(() => decodeImageFrame(Uint8Array.from([2, 1, 9, 0]))).toThrow(/type 9/);
+    expect(() => decodeImageFrame(Uint8Array.from([2, 1, 99, 0]))).toThrow(/type 99/);
   });
 
   it('are refused when a chunk does not have its checksum', () => {

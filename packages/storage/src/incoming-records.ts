@@ -1,4 +1,4 @@
-import { join } from 'node:path/posix';
+import { dirname, join } from 'node:path/posix';
 import type { ShardId } from '@seriatim/multiraft';
 import type { Index } from '@seriatim/raft';
 import { type FileSystem, StorageError } from './ports.ts';
@@ -8,17 +8,25 @@ import { readRecords } from './segment-reading.ts';
 import { removeSegmentDirectory } from './segment-recovery.ts';
 import { Serial } from './serial.ts';
 import { type LogPosition, ShardSegments, type ShardSegmentsOptions } from './shard-segments.ts';
-import { writeSmallFile } from './small-file.ts';
+import { readSmallFile, writeSmallFile } from './small-file.ts';
 
 /** Marks a directory that durably holds all records up to its image. */
 const WHOLE_FILE = 'whole';
+/** Holds the index of the first record that came. It shows whether the first segment is lost. */
+const FIRST_FILE = 'first';
 /** Bytes of this replica's own records that are copied at a time. */
 const PIECE_BYTES = 256 * 1024;
+
+/** Where the records of an interrupted transfer lie, and the index of its image. */
+export interface InterruptedTransfer {
+  readonly directory: string;
+  readonly base: Index;
+}
 
 /**
  * Stores the records that another replica sends with an image. They go to a segment directory of
  * their own, next to the shard's current one. It becomes the shard's directory when the image is
- * installed. Nothing is moved: at start, the index of the image tells which directory to use.
+ * installed. At start, the index of the image tells which directory to use.
  *
  * Call its methods one at a time. Disk faults go to `onFault` of the options.
  */
@@ -36,6 +44,38 @@ export class IncomingRecords {
     this.base = base;
     this.#own = own;
     this.#serial = new Serial(options.onFault);
+  }
+
+  /** The last record that is here; null: there is none. */
+  get last(): LogPosition | null {
+    const segments = this.#segments;
+    return segments === null ? null : { index: (segments.next - 1) as Index, term: segments.lastTerm };
+  }
+
+  /**
+   * Takes over the directory of an interrupted transfer. Its records are committed, so they are
+   * valid for any image and any sender.
+   */
+  resume(interrupted: string): Promise<void> {
+    const { files, directory } = this.#options;
+    return this.#serial.run(async () => {
+      // A file that can't be read only means that the records must come again.
+      const first = await readSmallFile(files, join(interrupted, FIRST_FILE)).catch(() => null);
+      if (first?.type !== 'found') return removeSegmentDirectory(files, interrupted);
+      if (interrupted !== directory) await files.rename(interrupted, directory);
+      await files.syncDirectory(dirname(directory));
+      this.#segments = await ShardSegments.resume(
+        this.#options,
+        Number(first.text) as Index,
+        this.base.index,
+      );
+    });
+  }
+
+  /** Makes the received records durable for {@link resume}, and closes their files. */
+  async suspend(): Promise<void> {
+    this.#segments?.closeNewest();
+    await this.#segments?.close();
   }
 
   /**
@@ -112,6 +152,8 @@ export class IncomingRecords {
     await this.#serial.run(async () => {
       await removeSegmentDirectory(files, directory);
       await files.makeDirectory(directory);
+      if (base.index < this.base.index)
+        await writeSmallFile(files, join(directory, FIRST_FILE), String(base.index + 1));
     });
     this.#segments = ShardSegments.after(this.#options, base);
     return this.#segments;
@@ -173,6 +215,27 @@ export async function currentDirectory(
     if ((await files.list(join(root, name))).includes(WHOLE_FILE)) return name;
   }
   return directoryName(shard);
+}
+
+/**
+ * Chooses from `names` the directory of a transfer that a stop interrupted: its image is beyond
+ * `image`. Removes its mark, or a later image of the replica itself would make it current.
+ */
+export async function interruptedDirectory(
+  files: FileSystem,
+  root: string,
+  names: readonly string[],
+  shard: ShardId,
+  image: Index,
+): Promise<InterruptedTransfer | null> {
+  for (const name of names) {
+    const { shard: owner, base } = ownerOfDirectory(name);
+    if (owner === shard && base > image) {
+      await unmark(files, join(root, name));
+      return { directory: join(root, name), base };
+    }
+  }
+  return null;
 }
 
 async function unmark(files: FileSystem, directory: string): Promise<void> {

@@ -3,6 +3,7 @@ import type {
   EntriesRead,
   EntryDescription,
   ImageWriter,
+  LogPosition,
   LogStore,
   ShardId,
   ShardWrite,
@@ -12,7 +13,8 @@ import type { StorageConfig } from './config.ts';
 import type { FreeSpaceStatus, FreeSpaceWatch } from './free-space.ts';
 import type { IdentityKeeper } from './identity.ts';
 import type { ImageStore } from './image-store.ts';
-import { beside, IncomingRecords } from './incoming-records.ts';
+import { IncomingImages } from './incoming-images.ts';
+import type { InterruptedTransfer } from './incoming-records.ts';
 import { invariant } from './invariant.ts';
 import type { Journal, JournalStatistics } from './journal.ts';
 import { askOthers, type ReplicaLinks } from './other-replicas.ts';
@@ -21,7 +23,6 @@ import { Scrub, type ScrubStep } from './scrub.ts';
 import type { Segment } from './segment.ts';
 import { copyRecords } from './segment-copy.ts';
 import { type SegmentReader, segmentReader } from './segment-reader.ts';
-import { endOffset } from './segment-reading.ts';
 import { type RepairStatistics, SegmentRepairs } from './segment-repairs.ts';
 import { ShardSegments, type ShardSegmentsOptions } from './shard-segments.ts';
 import { StoredShard } from './stored-shard.ts';
@@ -36,6 +37,7 @@ export interface NodeStoreParts {
   readonly images: ImageStore;
   readonly identity: IdentityKeeper;
   readonly shards: Map<ShardId, StoredShard>;
+  readonly interrupted: Map<ShardId, InterruptedTransfer>;
   /** Segments found damaged, missing, or without their index file. */
   readonly unsound: readonly { readonly shard: ShardId; readonly segment: Segment }[];
   /**
@@ -73,11 +75,7 @@ export class NodeStore implements LogStore {
   readonly #repairs: SegmentRepairs;
   readonly #scrub: Scrub;
   readonly #shards: Map<ShardId, StoredShard>;
-  /** Records that came with an image, until the image is installed. */
-  readonly #incoming = new Map<
-    ShardId,
-    { readonly records: IncomingRecords; readonly segments: ShardSegments }
-  >();
+  readonly #incoming: IncomingImages;
   readonly #journal: Journal;
   readonly #space: FreeSpaceWatch;
   #links: ReplicaLinks | null = null;
@@ -86,6 +84,7 @@ export class NodeStore implements LogStore {
   constructor(parts: NodeStoreParts) {
     this.#parts = parts;
     this.#shards = parts.shards;
+    this.#incoming = new IncomingImages(parts);
     this.identity = parts.identity;
     this.#journal = parts.newJournal(() => this.#reviewJournal());
     this.#space = parts.space;
@@ -152,12 +151,11 @@ export class NodeStore implements LogStore {
       `shard ${shard} is kept for replica ${stored.replica}, not ${replica}`,
     );
     if (reset !== null) {
-      const incoming = this.#incoming.get(shard);
+      const incoming = this.#incoming.take(shard);
       invariant(
         this.#imageIndex(shard) >= reset.index && incoming?.records.base.index === reset.index,
         `shard ${shard}: reset to ${reset.index} without its image`,
       );
-      this.#incoming.delete(shard);
       stored.reset(incoming.segments);
       this.#repairs.markMissing(shard, incoming.segments);
     }
@@ -194,6 +192,7 @@ export class NodeStore implements LogStore {
     const before = stored.segments.next;
     stored.segments.append(entries, describe);
     stored.committed(before);
+    this.#incoming.review(shard);
     this.#journal.noteCommit(shard, (stored.segments.next - 1) as Index);
   }
 
@@ -211,7 +210,7 @@ export class NodeStore implements LogStore {
     );
     const covered = stored.beginCover();
     await stored.segments.sync();
-    await this.#discardIncoming(shard);
+    await this.#incoming.discard(shard);
     const { first } = stored.segments;
     const endOffset = this.segments.endOffset(shard);
     const writer = this.#parts.images.write({ shard, replica, meta });
@@ -252,36 +251,19 @@ export class NodeStore implements LogStore {
     return read === null ? null : { meta: read.footer.meta, chunks: this.#watched(shard, read.chunks) };
   }
 
-  records(shard: ShardId, to: Index): AsyncIterable<Uint8Array> {
+  records(shard: ShardId, to: Index, after?: LogPosition): AsyncIterable<Uint8Array> {
     const stored = this.#shards.get(shard);
     invariant(stored !== undefined, `shard ${shard} is not stored here`);
-    return copyRecords(stored.segments, to, (from, bytesMax) =>
-      askOthers(this.#links, shard, { type: 'index', from, bytesMax }),
+    return copyRecords(
+      stored.segments,
+      to,
+      (from, bytesMax) => askOthers(this.#links, shard, { type: 'index', from, bytesMax }),
+      after,
     );
   }
 
   receiveImage(shard: ShardId, replica: ReplicaId, meta: SnapshotMeta): ImageWriter {
-    const { images, segmentOptions } = this.#parts;
-    const writer = images.write({ shard, replica, meta });
-    const own = (): ShardSegments | undefined => this.#shards.get(shard)?.segments;
-    const used = [own(), this.#incoming.get(shard)?.segments].map((kept) => kept?.options.directory);
-    const records = new IncomingRecords(beside(segmentOptions(shard, meta.index), used), meta, own);
-    return {
-      add: (chunk) => this.#guard(() => writer.add(chunk)),
-      addRecords: (piece) => records.add(piece),
-      complete: async () => {
-        const segments = await records.seal();
-        const { first } = segments;
-        const footer = { first, endOffset: endOffset(segments) };
-        await this.#guard(async () => images.adopt(await writer.complete(footer)));
-        await this.#discardIncoming(shard);
-        this.#incoming.set(shard, { records, segments });
-      },
-      abort: async () => {
-        await records.discard();
-        await this.#guard(() => writer.abort());
-      },
-    };
+    return this.#incoming.receive(shard, replica, meta);
   }
 
   async remove(shard: ShardId): Promise<void> {
@@ -289,7 +271,9 @@ export class NodeStore implements LogStore {
     this.#shards.delete(shard);
     await this.#journal.removeShard(shard);
     await this.#guard(() => this.#parts.images.remove(shard));
-    await this.#discardIncoming(shard);
+    await this.#incoming.discard(shard);
+    this.#incoming.review(shard);
+    await this.#incoming.settled();
     await stored?.segments.remove();
     await this.#releaseJournal();
   }
@@ -299,17 +283,11 @@ export class NodeStore implements LogStore {
     this.#space.close();
     await this.#scrub.close();
     await this.#repairs.close();
+    await this.#incoming.settled();
     const lastFrame = await this.#journal.close();
     for (const { segments } of this.#shards.values()) await segments.close();
     if (lastFrame !== null) await this.identity.update({ lastFrame });
     await this.#parts.unlock();
-  }
-
-  /** Removes records that came with an image which is not needed any more. */
-  async #discardIncoming(shard: ShardId): Promise<void> {
-    const incoming = this.#incoming.get(shard);
-    this.#incoming.delete(shard);
-    await incoming?.records.discard();
   }
 
   #scrubSteps(): ScrubStep[] {

@@ -41,15 +41,17 @@ export interface RecordPiece {
 /**
  * Yields pieces with all records up to `to` that are kept. They must already be in files. If a
  * segment is damaged, `fetch` gets the records from another replica. If that fails too, a piece
- * tells which entries are missing. Records that are removed meanwhile are left out.
+ * tells which entries are missing. Records that are removed meanwhile are left out, and so are
+ * those up to `after`.
  */
 export async function* copyRecords(
   shard: ShardSegments,
   to: Index,
   fetch: FetchRecords,
+  after?: LogPosition,
 ): AsyncGenerator<Uint8Array, void> {
-  let from = shard.first;
-  let previousTerm: Term | null = null;
+  let from = after === undefined ? shard.first : ((after.index + 1) as Index);
+  let previousTerm: Term | null = after?.term ?? null;
   while (from <= to) {
     const segment = shard.segments.find(({ index }) => index.last >= from);
     if (segment === undefined) return;

@@ -90,6 +90,23 @@ export async function recoverSegments(place: SegmentPlace, end: SegmentsEnd): Pr
   return { segments, unsound, damage };
 }
 
+/**
+ * Returns the closed segments that follow each other from the index `from` on, up to `to` at most.
+ * They are durable, because an index file is written after its segment's sync. Removes all others.
+ */
+export async function keepClosedSegments(place: SegmentPlace, from: Index, to: Index): Promise<Segment[]> {
+  const { files, directory } = place;
+  const kept: Segment[] = [];
+  for (const first of firstIndexes(await files.list(directory))) {
+    const follows = first === (kept.at(-1)?.index.last ?? from - 1) + 1;
+    const found = follows ? await byIndexFile(place, first, to) : null;
+    if (found?.damage === '') kept.push(found.segment);
+    else await removeSegmentFiles(files, directory, first);
+  }
+  await files.syncDirectory(directory);
+  return kept;
+}
+
 /** Removes a segment's file and its index file. */
 export async function removeSegmentFiles(files: FileSystem, directory: string, first: number): Promise<void> {
   await unlinkIfThere(files, join(directory, segmentName(first, INDEX_SUFFIX)));

@@ -1,5 +1,5 @@
 import { PartsWriter } from '@seriatim/bytes';
-import type { Clock, EntryDescription, ShardId } from '@seriatim/multiraft';
+import type { Clock, EntryDescription, LogPosition, ShardId } from '@seriatim/multiraft';
 import type { Entry, Index, Term } from '@seriatim/raft';
 import type { StorageConfig } from './config.ts';
 import { invariant } from './invariant.ts';
@@ -11,6 +11,7 @@ import {
   boundGaps,
   endBefore,
   gap,
+  keepClosedSegments,
   recoverSegments,
   removeSegmentDirectory,
   removeSegmentFiles,
@@ -31,11 +32,7 @@ export interface ShardSegmentsOptions {
   readonly onWritten: (bytes: number) => void;
 }
 
-/** A position of the log: index and term of the entry there; 0 and 0: its beginning. */
-export interface LogPosition {
-  readonly index: Index;
-  readonly term: Term;
-}
+export type { LogPosition };
 
 /**
  * A shard's committed entries on disk, in append-only files. They are written in pieces, later than
@@ -94,6 +91,15 @@ export class ShardSegments {
   }> {
     const { segments, unsound, damage } = await recoverSegments(placeOf(options), { ...base, endOffset });
     return { opened: new ShardSegments(options, base, segments), unsound, damage };
+  }
+
+  /** Continues behind the segments that {@link keepClosedSegments} leaves; null: it leaves none. */
+  static async resume(options: ShardSegmentsOptions, from: Index, to: Index): Promise<ShardSegments | null> {
+    const segments = await keepClosedSegments(placeOf(options), from, to);
+    const end = segments.at(-1)?.index;
+    return end === undefined
+      ? null
+      : new ShardSegments(options, { index: end.last, term: end.lastTerm }, segments);
   }
 
   /** Index of the next entry to be appended. */

@@ -5,7 +5,13 @@ import { type StorageConfig, storageConfig } from './config.ts';
 import { FreeSpaceWatch } from './free-space.ts';
 import type { IdentityKeeper } from './identity.ts';
 import { ImageStore } from './image-store.ts';
-import { currentDirectory, directoryName, ownerOfDirectory } from './incoming-records.ts';
+import {
+  currentDirectory,
+  directoryName,
+  type InterruptedTransfer,
+  interruptedDirectory,
+  ownerOfDirectory,
+} from './incoming-records.ts';
 import { Journal, type JournalOptions, removeLeftover } from './journal.ts';
 import type { JournalShardState } from './journal-format.ts';
 import { type ReplayedJournal, type ReplayedShard, replayJournal } from './journal-replay.ts';
@@ -36,6 +42,7 @@ export class StoreOpening {
   readonly #journals: string;
   /** The segment directory of each shard in the journal. */
   readonly #directories = new Map<ShardId, string>();
+  readonly #interrupted = new Map<ShardId, InterruptedTransfer>();
   #faulted = false;
   readonly #space: FreeSpaceWatch;
 
@@ -76,6 +83,7 @@ export class StoreOpening {
       images,
       identity: this.#keeper,
       shards: recovery.shards,
+      interrupted: this.#interrupted,
       unsound: recovery.unsound,
       clock: this.#options.clock,
       random: this.#options.random,
@@ -109,9 +117,13 @@ export class StoreOpening {
       const { shard } = found;
       const before = beforeJournal(found, images.newest(shard)?.meta.index ?? (0 as Index));
       this.#directories.set(shard, await currentDirectory(files, root, names, shard, before));
+      const interrupted = await interruptedDirectory(files, root, names, shard, before);
+      if (interrupted !== null) this.#interrupted.set(shard, interrupted);
     }
     for (const name of names) {
-      if (this.#directories.get(ownerOfDirectory(name).shard) === name) continue;
+      const { shard } = ownerOfDirectory(name);
+      if (this.#directories.get(shard) === name) continue;
+      if (this.#interrupted.get(shard)?.directory === join(root, name)) continue;
       await removeSegmentDirectory(files, join(root, name));
     }
   }

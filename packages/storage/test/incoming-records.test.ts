@@ -1,8 +1,8 @@
-import { readdirSync } from 'node:fs';
+import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { EntriesRead } from '@seriatim/multiraft';
 import type { Entry, Index, ReplicaId, SnapshotMeta, Term } from '@seriatim/raft';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import type { NodeStore } from '../src/node-store.ts';
 import {
   configuration,
@@ -145,25 +145,6 @@ describe('records that come with an image', () => {
     await again.store.close();
   });
 
-  test('leave nothing behind when the transfer is given up, or the process dies in it', async () => {
-    const leader = await leaderStore(temporaryDirectory());
-    const directory = temporaryDirectory();
-    const { store } = await openWhole(directory);
-    await write(store, entries(1, 3), { term: 1, replica: OTHER });
-    const [piece] = await pieces(leader, 91);
-    const given = store.receiveImage(SHARD, OTHER, meta(91));
-    await given.addRecords(piece ?? new Uint8Array());
-    await given.abort();
-    expect(readdirSync(join(directory, 'segments'))).not.toContain(`${SHARD}.91`);
-    await store.receiveImage(SHARD, OTHER, meta(91)).addRecords(piece ?? new Uint8Array());
-    await store.close();
-    const again = await openWhole(directory);
-    expect(readdirSync(join(directory, 'segments'))).not.toContain(`${SHARD}.91`);
-    expect(again.recovered[0]).toMatchObject({ image: null, first: 1 });
-    await leader.close();
-    await again.store.close();
-  });
-
   test.each([0, 1])(
     'leave out only segment %i when it is damaged where they come from: it is repaired later',
     async (damaged) => {
@@ -230,5 +211,64 @@ describe('records that come with an image', () => {
     );
     await leader.close();
     await store.close();
+  });
+});
+
+describe('records of an interrupted transfer', () => {
+  /** A restarted store that had received all records for an image at 91. */
+  async function interrupted(whileDown: (records: string) => void = () => {}) {
+    const leader = await leaderStore(temporaryDirectory());
+    const directory = temporaryDirectory();
+    const { store: before } = await openWhole(directory);
+    await write(before, entries(1, 3), { term: 1, replica: OTHER });
+    const writer = before.receiveImage(SHARD, OTHER, meta(91));
+    for (const piece of await pieces(leader, 91)) await writer.addRecords(piece);
+    await writer.abort();
+    await before.close();
+    const root = join(directory, 'segments');
+    whileDown(join(root, `${SHARD}.91`));
+    const { store, recovered } = await openWhole(directory);
+    expect(recovered[0]).toMatchObject({ image: null, first: 1 });
+    onTestFinished(() => leader.close().then(() => store.close()));
+    return { leader, store, root };
+  }
+
+  test.each([80, 91, 100])('serve an image at %i', async (index) => {
+    const { leader, store, root } = await interrupted();
+    const writer = store.receiveImage(SHARD, OTHER, meta(index));
+    const last = (await writer.lastRecord()) ?? undefined;
+    expect(last?.index).toBeGreaterThan(index < 91 ? 50 : 90);
+    for await (const piece of leader.records(SHARD, index as Index, last)) await writer.addRecords(piece);
+    await writer.complete();
+    // A replica that closes just now aborts its transfer too late.
+    await writer.abort();
+    await reset(store, index);
+    expect(await indexesFrom(store, 41)).toEqual(range(41, index));
+    await expect.poll(() => readdirSync(root)).toEqual([`${SHARD}.${index}`]);
+  });
+
+  test('are not used when their first segment is lost', async () => {
+    const { store } = await interrupted((records) => {
+      for (const name of readdirSync(records).sort().slice(0, 2)) rmSync(join(records, name));
+    });
+    expect(await store.receiveImage(SHARD, OTHER, meta(91)).lastRecord()).toBeNull();
+  });
+
+  test('lose the mark that a crash just before their image left', async () => {
+    const { root } = await interrupted((records) => writeFileSync(join(records, 'whole'), ''));
+    expect(readdirSync(join(root, `${SHARD}.91`))).not.toContain('whole');
+  });
+
+  test('are removed when the log reaches their image', async () => {
+    const { store, root } = await interrupted();
+    await write(store, entries(4, 91), { term: 1, replica: OTHER });
+    store.committed(SHARD, entries(1, 91), describeEntry);
+    await expect.poll(() => readdirSync(root)).toEqual([String(SHARD)]);
+  });
+
+  test('are removed with their shard', async () => {
+    const { store, root } = await interrupted();
+    await store.remove(SHARD);
+    expect(readdirSync(root)).toEqual([]);
   });
 });

@@ -60,6 +60,8 @@ export interface Settings {
   readonly raft: { readonly electionTimeoutMilliseconds: number; readonly heartbeatMilliseconds: number };
   /** Log entries that all shards of the node together keep in memory after they were applied. */
   readonly entryCacheBytesMax: number;
+  /** What the node sends from its disk to all new replicas together, until they vote. */
+  readonly catchUpBytesPerSecondMax: number;
   /** Time between two looks at what retention may remove. */
   readonly retentionCheckMilliseconds: number;
   /**
@@ -146,6 +148,7 @@ export const settingsSchema: z.ZodType<Settings> = z.strictObject({
     })
     .prefault({}),
   entryCacheBytesMax: whole(MEBIBYTE, 65_536 * MEBIBYTE).default(128 * MEBIBYTE),
+  catchUpBytesPerSecondMax: whole(MEBIBYTE, 65_536 * MEBIBYTE).default(32 * MEBIBYTE),
   retentionCheckMilliseconds: whole(100, 86_400_000).default(10_000),
   freeSpace: z
     .strictObject({

@@ -108,7 +108,12 @@ function openConsensus(
     transport: links,
     store: storage.store,
     random,
-    config: { ...defaultHostConfig, ...config.raft, cacheBytesMax: config.entryCacheBytesMax },
+    config: {
+      ...defaultHostConfig,
+      ...config.raft,
+      cacheBytesMax: config.entryCacheBytesMax,
+      catchUpBytesPerSecondMax: config.catchUpBytesPerSecondMax,
+    },
     onShardFault: (shard, error) => {
       faults.set(shard, error);
       log.error({ shard, err: error }, 'a shard was closed, the others go on');

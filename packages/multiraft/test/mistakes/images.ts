@@ -38,6 +38,7 @@ function receiving({ Checkpoints, ImageReceiver, decodeImageFrame }: Library) {
   const writer: ImageWriter = {
     add: (chunk) => step(`chunk ${chunk[0]}`),
     addRecords: (piece) => step(`records ${piece[0]}`),
+    lastRecord: async () => null,
     complete: () => step('complete'),
     abort: () => step('abort'),
   };

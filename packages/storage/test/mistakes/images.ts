@@ -158,14 +158,13 @@ export const imageMistakes: readonly Mistake[] = [
     mutants: [
       {
         file: 'node-store.ts',
-        find: '    await stored.segments.sync();\n    await this.#discardIncoming(shard);\n',
-        replace: '    await this.#discardIncoming(shard);\n    await stored.segments.sync();\n',
+        find: '    await stored.segments.sync();\n    await this.#incoming.discard(shard);\n',
+        replace: '    await this.#incoming.discard(shard);\n    await stored.segments.sync();\n',
       },
       {
-        file: 'node-store.ts',
+        file: 'incoming-images.ts',
         find: '        const segments = await records.seal();\n',
-        replace:
-          '        await this.#discardIncoming(shard);\n        const segments = await records.seal();\n',
+        replace: '        await this.discard(shard);\n        const segments = await records.seal();\n',
       },
     ],
   },

@@ -3,6 +3,7 @@ import type {
   EntriesRead,
   EntryDescription,
   ImageWriter,
+  LogPosition,
   LogStore,
   ShardId,
   ShardWrite,
@@ -77,14 +78,16 @@ export class ObservedStore implements LogStore {
   ): Promise<{ readonly meta: SnapshotMeta; readonly chunks: AsyncIterable<Uint8Array> } | null> {
     return this.#inner.image(shard);
   }
-  records(shard: ShardId, to: Index): AsyncIterable<Uint8Array> {
-    return this.#inner.records(shard, to);
+  records(shard: ShardId, to: Index, after?: LogPosition): AsyncIterable<Uint8Array> {
+    if (after !== undefined) this.#observer(shard).resumedTransfers += 1;
+    return this.#inner.records(shard, to, after);
   }
   receiveImage(shard: ShardId, replica: ReplicaId, meta: SnapshotMeta): ImageWriter {
     const writer = this.#inner.receiveImage(shard, replica, meta);
     return {
       add: (chunk) => writer.add(chunk),
       addRecords: (piece) => writer.addRecords(piece),
+      lastRecord: () => writer.lastRecord(),
       // It counts when the log was reset to it, durably.
       complete: () => writer.complete(),
       abort: () => writer.abort(),

@@ -150,6 +150,7 @@ export class PlainLogStore implements LogStore {
         chunks.push(chunk.slice());
       },
       addRecords: async () => undefined,
+      lastRecord: async () => null,
       complete: async () => {
         await this.#wait();
         this.#keepImage(shard, replica, { meta, chunks });

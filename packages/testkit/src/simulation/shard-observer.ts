@@ -32,6 +32,8 @@ const TERMS_MAX = 2 ** 20;
 export class ShardObserver {
   readonly shard: ShardId;
   readonly mirrors: Map<ReplicaId, ReplicaMirror> = new Map();
+  /** Image transfers that continued behind the records of an earlier one. */
+  resumedTransfers = 0;
   readonly #leaders = new Map<number, ReplicaId>();
   readonly #entries = new Map<number, KnownEntry>();
   /** By index, from the first apply anywhere: term, checksum and hash of the state. */

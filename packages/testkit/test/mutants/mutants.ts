@@ -182,8 +182,8 @@ export const mutants: readonly CoreMutant[] = [
     edits: [
       {
         file: 'multiraft/src/image-sender.ts',
-        find: "for await (const bytes of records) yield { type: 'records', bytes };",
-        replace: 'void records;',
+        find: 'yield* store.records(runner.id, to, after);',
+        replace: '',
       },
     ],
   },
