@@ -2,6 +2,7 @@
 import type { NodeId, ShardId } from '@seriatim/multiraft';
 import type { MembershipOperator } from './membership.ts';
 import { FAIR_WEATHER, type SimulatedNetwork } from './network.ts';
+import { hasPartialTransfer } from './node-storage.ts';
 import type { Random } from './random.ts';
 import type { Scheduler } from './scheduler.ts';
 import { FAST_DISK } from './simulated-disk.ts';
@@ -23,6 +24,8 @@ export interface FaultTargets {
 
 /** Longest sync of a slow disk. */
 const SYNC_MILLISECONDS_MAX = 2_000;
+/** Mean time between two looks for an image transfer. */
+const HUNT_MILLISECONDS = 300;
 
 type Fault = (targets: FaultTargets) => void;
 
@@ -51,6 +54,7 @@ const FAULTS: Readonly<Record<string, { readonly weight: number; readonly strike
   restoreOldCopy: { weight: 1, strike: restoreOldCopy },
   // Only where it is asked for: runs that lose a state every few seconds test little else.
   loseState: { weight: 0, strike: loseState },
+  longRetention: { weight: 0, strike: (targets) => retention(targets, 200) },
 };
 
 /** Strikes again and again until it is stopped. */
@@ -76,6 +80,15 @@ export class FaultInjector {
       this.struck[name] = (this.struck[name] ?? 0) + 1;
       FAULTS[name]?.strike(this.#targets);
       this.start();
+    });
+  }
+
+  /** From now on, also looks for image transfers and interrupts them. */
+  huntTransfers(): void {
+    later(this.#targets, this.#targets.random.exponential(HUNT_MILLISECONDS), () => {
+      if (this.#stopped) return;
+      interruptTransfer(this.#targets);
+      this.huntTransfers();
     });
   }
 
@@ -257,10 +270,24 @@ function transfer({ random, nodes, shards }: FaultTargets): void {
 }
 
 /** All replicas drop old entries, so that whoever is behind needs an image. */
-function retention({ random, nodes, shards }: FaultTargets): void {
+function retention({ random, nodes, shards }: FaultTargets, keptMax = 40): void {
   const shard = random.pick(shards);
-  const kept = random.below(40);
+  const kept = random.below(keptMax);
   for (const node of nodes) node.retain(shard, kept);
+}
+
+/** Breaks the link of a node that receives records, or crashes it or its leader. */
+function interruptTransfer(targets: FaultTargets): void {
+  const { random, nodes, shards, network } = targets;
+  for (const shard of shards) {
+    const receiver = nodes.find(({ host, disk }) => host !== null && hasPartialTransfer(disk, shard));
+    const leader = nodes.find((node) => node.machine(shard)?.leads === true);
+    if (receiver === undefined || leader === undefined || random.chance(0.5)) continue;
+    const node = random.pick([receiver, receiver, leader]);
+    if (random.chance(0.3)) network.reset(leader.id, receiver.id);
+    else node.crash(random.pick(['none', 'all', 'torn'] as const));
+    later(targets, random.between(20, 500), () => node.start());
+  }
 }
 
 function changeMembers({ random, shards, members }: FaultTargets): void {

@@ -64,6 +64,12 @@ export class DiskStorage implements NodeStorage {
   }
 }
 
+/** Whether a disk holds records of an image transfer that is not complete. */
+export function hasPartialTransfer(disk: SimulatedDisk, shard: ShardId): boolean {
+  const paths = disk.paths(`data/segments/${shard}.`);
+  return paths.some((path) => !paths.includes(path.replace(/[^/]*$/, 'whole')));
+}
+
 /** First entry from which on readers of a store get everything; null: there is none. */
 export function firstReadable(store: NodeStore, shard: ShardId): Index | null {
   let first: Index | null = null;

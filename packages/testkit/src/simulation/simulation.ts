@@ -5,7 +5,7 @@ import { FaultInjector, type FaultTargets, heal } from './faults.ts';
 import { LeaderWatch } from './leader-watch.ts';
 import { MembershipOperator } from './membership.ts';
 import { SimulatedNetwork } from './network.ts';
-import { DiskStorage } from './node-storage.ts';
+import { DiskStorage, hasPartialTransfer } from './node-storage.ts';
 import { Random } from './random.ts';
 import { Scheduler } from './scheduler.ts';
 import { ShardObserver } from './shard-observer.ts';
@@ -32,6 +32,8 @@ export interface SimulationOptions {
   readonly storage?: 'disk' | 'plain';
   /** One node also loses the state of a shard every few seconds, and keeps the end of its log. */
   readonly losesStates?: boolean;
+  /** Members change often, learners are throttled, and image transfers are interrupted. */
+  readonly slowCatchUp?: boolean;
 }
 
 /** What a run came to. `violation` is null when all guarantees held. */
@@ -46,6 +48,8 @@ export interface SimulationResult {
   /** Old entries that were read back from some store and were right. */
   readonly readBack: number;
   readonly memberChanges: number;
+  /** Image transfers that continued behind the records of an earlier one. */
+  readonly resumedTransfers: number;
   /** Replicas found quiescent, summed over regular looks. */
   readonly quiescent: number;
   /**
@@ -71,6 +75,7 @@ const CONFIG: HostConfig = {
   uncommittedBytesMax: 32_768,
   cacheBytesMax: 8_192,
 };
+const SLOW_CATCH_UP: HostConfig = { ...CONFIG, catchUpBytesPerSecondMax: 32_768 };
 /** Ten election timeouts. */
 const CONVERGE_MILLISECONDS_MAX = 10 * CONFIG.electionTimeoutMilliseconds;
 const STATUS_CHECK_MILLISECONDS = 300;
@@ -136,6 +141,7 @@ class Simulation {
     this.#leaders = new LeaderWatch(this.#nodes, network);
     this.#faults = new FaultInjector(this.#targets, options.faultMilliseconds ?? 1_200, {
       ...(options.losesStates === true ? { loseState: 4 } : {}),
+      ...(options.slowCatchUp === true ? { changeMembers: 15, retention: 1, longRetention: 15 } : {}),
     });
   }
 
@@ -149,6 +155,7 @@ class Simulation {
       this.#checkStatusRegularly();
       this.#workload.start(this.#shards);
       this.#faults.start();
+      if (this.#options.slowCatchUp === true) this.#faults.huntTransfers();
       await this.#scheduler.run((this.#options.seconds ?? 60) * 1_000);
       if (this.#violation === null) await this.#converge();
     } catch (error) {
@@ -170,6 +177,7 @@ class Simulation {
       reads: this.#workload.reads,
       readBack: this.#workload.readBack,
       memberChanges: this.#members.completed,
+      resumedTransfers: observers.reduce((sum, { resumedTransfers }) => sum + resumedTransfers, 0),
       quiescent: this.#quiescent,
       effects: this.#effects(),
       leaderlessMilliseconds: Math.round(this.#leaders.longest),
@@ -243,6 +251,8 @@ class Simulation {
       const [applied] = replicas.map(({ machine }) => machine?.appliedIndex ?? 0);
       if ((applied ?? 0) < this.#observer(shard).acknowledgedIndex)
         return `shard ${shard} lost acknowledged writes`;
+      const littered = this.#nodes.find(({ disk }) => hasPartialTransfer(disk, shard));
+      if (littered !== undefined) return `shard ${shard}: node ${littered.id} keeps an interrupted transfer`;
       const { keptFrom } = this.#observer(shard);
       for (const { node } of replicas) {
         const waiting = node.nodeStore?.statistics().repairs.waiting ?? 0;
@@ -280,7 +290,7 @@ class Simulation {
       disk,
       storage,
       random: random.fork('process'),
-      config: CONFIG,
+      config: this.#options.slowCatchUp === true ? SLOW_CATCH_UP : CONFIG,
       observer: (shard) => this.#observer(shard),
       nodes: this.#nodes,
       onReplaced: (shards) => {
