@@ -271,6 +271,10 @@ export const REQUEST_META_INDEX = 27;
  * Asks for committed records that are damaged on the asking node. The storage encodes the bodies.
  */
 export const REQUEST_RECORDS = 28;
+/** For backups: the commit indexes of a node's leaders, a shard's entries, and its state. */
+export const REQUEST_CUT = 60;
+export const REQUEST_SHARD_LOG = 61;
+export const REQUEST_SHARD_IMAGE = 62;
 /** Asks a node for its part of an overview. */
 export const REQUEST_REPORT = 29;
 

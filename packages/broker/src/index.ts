@@ -10,6 +10,13 @@ export { RealClock } from './node/real-clock.ts';
 export type { NodeOptions } from './node/shards.ts';
 export { type RunningNode, startNode } from './node/start.ts';
 
+// For `seriatim backup`.
+
+export { createBackup } from './backup/create.ts';
+export { restoreBackup } from './backup/restore.ts';
+export type { BackupSource } from './backup/shard-copier.ts';
+export { verifyBackup } from './backup/verify.ts';
+
 // What the rooms need of each other for subscriptions.
 
 export type * from './consume-contracts.ts';

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { Command, CommanderError, Help, InvalidArgumentError } from 'commander';
 import { addAccessCommands } from './access-program.ts';
+import { addBackupCommands } from './backup-program.ts';
 import { addCompletion } from './completion.ts';
 import { errorText } from './error-text.ts';
 import { addGroupCommands, addRepairCommands } from './group-program.ts';
@@ -86,6 +87,7 @@ function program(terminal: Terminal, failed: (ok: boolean) => void): Command {
   addSubscriptionCommands(root, leaf, terminal);
   addGroupCommands(root, leaf, terminal, failed);
   addRepairCommands(root, leaf, terminal, failed);
+  addBackupCommands(root, leaf, terminal, failed);
   addRouteCommands(root, leaf, terminal);
   addAccessCommands(root, leaf, terminal);
   const operation = root.command('operation').description('Show work on several partitions or nodes.');

@@ -26,7 +26,7 @@ const READ_BY_HAND = new Set(['OrderedProduceRequest', 'ProduceRequest', 'Ordere
 const root = new protobuf.Root();
 root.resolvePath = (_origin, path) => join(protoRoot, path);
 root.loadSync(
-  ['broker', 'subscription', 'access', 'desk', 'nodes'].map((name) => `seriatim/v1/${name}.proto`),
+  ['broker', 'subscription', 'access', 'desk', 'nodes', 'backup'].map((name) => `seriatim/v1/${name}.proto`),
   {
     alternateCommentMode: true,
   },

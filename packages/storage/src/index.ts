@@ -27,9 +27,11 @@ export {
 } from './open-node-store.ts';
 export type { ReplicaLinks } from './other-replicas.ts';
 export * from './ports.ts';
+export { decodePiece, encodePiece, type RecordPiece } from './segment-copy.ts';
 export type { SegmentRecord } from './segment-format.ts';
 export type { SegmentExtent, SegmentReader } from './segment-reader.ts';
 export type { BelowFirst, RecordsFound } from './segment-reading.ts';
 export type { RepairStatistics, Unreadable } from './segment-repairs.ts';
 export { listSetAside, removeSetAside, restoreSetAside, type SetAside } from './set-aside.ts';
 export { PagedMap, SharedPages } from './shared-pages.ts';
+export { readSmallFile, writeSmallFile } from './small-file.ts';

@@ -28,6 +28,7 @@ export interface JournalOptions {
   readonly salt: () => number;
   readonly onFault: (error: Error) => void;
   readonly onSync?: ((milliseconds: number) => void) | undefined;
+  readonly pause?: (() => Promise<void> | null) | undefined;
   readonly shards: ReadonlyMap<ShardId, JournalShardState>;
   readonly extents: readonly JournalFileExtent[];
   readonly nextFrame: number;
@@ -253,6 +254,8 @@ export class Journal {
     this.#bytes += bytes;
     file.extent.bytes += bytes;
     noteExtents(this.#extents, file.extent, touched);
+    const pause = this.#options.pause?.();
+    if (pause) await pause;
     if (switching) await this.#trimBefore(before);
     this.#prepareAhead(file);
     if (switching) this.#options.onFile();

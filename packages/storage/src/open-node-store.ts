@@ -35,6 +35,8 @@ export interface NodeStoreOptions {
   readonly onFault: (error: Error) => void;
   /** Called with the milliseconds of each durable write of the journal. */
   readonly onSync?: (milliseconds: number) => void;
+  /** While this returns a promise, the journal waits for it before it confirms a write. */
+  readonly pause?: () => Promise<void> | null;
   /** What differs from {@link defaultStorageConfig}. */
   readonly config?: Partial<StorageConfig>;
 }

@@ -135,7 +135,12 @@ function encodeMissing(head: SegmentHead, { index }: Segment): Uint8Array {
   return writer.raw(encodeSegmentHead(head)).raw(encodeSegmentHead(behind)).view();
 }
 
-function encodePiece(head: SegmentHead, records: readonly SegmentRecord[], dataBytes: number): Uint8Array {
+/** A piece with these records. `dataBytes`: about how many bytes their entries have. */
+export function encodePiece(
+  head: SegmentHead,
+  records: readonly SegmentRecord[],
+  dataBytes: number,
+): Uint8Array {
   const writer = new ByteWriter(SEGMENT_HEAD_BYTES + records.length * 80 + dataBytes);
   writer.raw(encodeSegmentHead(head));
   for (const { entry, description } of records) encodeSegmentRecord(writer, head.shard, entry, description);

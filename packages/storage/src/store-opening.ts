@@ -220,6 +220,7 @@ export class StoreOpening {
       salt: () => Math.floor(random() * 2 ** 32),
       onFault: (error) => this.#fault(error),
       onSync: this.#options.onSync,
+      pause: this.#options.pause,
       shards,
       extents: replayed.files,
       nextFrame: replayed.nextFrame,

@@ -101,4 +101,8 @@ export const CALL_RULES: { readonly [Name in MethodName]: CallRule<RequestOf<Nam
   RevokeIdentity: action(clusterAdmin),
   DescribeCaller: call(nothing),
   ListAuditEvents: call(clusterAdmin),
+
+  TakeCut: action(clusterAdmin),
+  ReadShardLog: call(clusterAdmin),
+  ReadShardImage: call(clusterAdmin),
 };

@@ -10,7 +10,14 @@ import { pauseUnless } from '../meta/deadline.ts';
 import type { ConsumeWire } from './consume-responses.ts';
 import type { ConsumeSession } from './consume-session.ts';
 import type { FrontDoor } from './front-door.ts';
-import { type Answers, type StreamName, type Streams, smallAnswers, smallStreams } from './small-calls.ts';
+import {
+  type Answers,
+  type BackupAnswers,
+  type StreamName,
+  type Streams,
+  smallAnswers,
+  smallStreams,
+} from './small-calls.ts';
 
 /** What one step of a stream may take, milliseconds. */
 const STEP_MILLISECONDS = 30_000;
@@ -27,6 +34,7 @@ export interface ApiOptions {
   readonly access: AccessAdmin;
   readonly desk: Desk;
   readonly nodes: MetaNodeAdmin;
+  readonly backup: BackupAnswers;
 }
 
 /**
@@ -40,7 +48,7 @@ export class Api {
 
   constructor(options: ApiOptions) {
     this.#options = options;
-    this.#answers = smallAnswers(options.door, options.access, options.desk, options.nodes);
+    this.#answers = smallAnswers(options.door, options.access, options.desk, options.nodes, options.backup);
     this.#streams = smallStreams(options.door, options.desk, () => options.clock.now() + STEP_MILLISECONDS);
   }
 

@@ -3,6 +3,7 @@
 import type { MethodDefinition } from '@grpc/grpc-js';
 import type {
   AccessMethod,
+  BackupMethod,
   BrokerMethod,
   DeskMethod,
   Methods,
@@ -42,13 +43,18 @@ type Stream<Method> =
 export type StreamName = 'Fetch' | 'ListRoutes' | 'ListParkedGroups' | 'WatchOverview';
 export type Streams = { readonly [Name in StreamName]: Stream<Methods[Name]> };
 
+/** Calls of the service Backup. */
+export type BackupAnswers = Answers<BackupMethod>;
+
 /** All unary calls. */
 export const smallAnswers = (
   door: FrontDoor,
   access: AccessAdmin,
   desk: Desk,
   nodes: MetaNodeAdmin,
+  backup: BackupAnswers,
 ): Answers => ({
+  ...backup,
   ...brokerAnswers(door),
   ...subscriptionAnswers(door),
   ...accessAnswers(access),

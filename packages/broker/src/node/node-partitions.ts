@@ -71,7 +71,7 @@ export class NodePartitions implements LocalPartitions {
     });
   }
 
-  get(shard: ShardId): Partition | undefined {
+  get(shard: ShardId): OpenPartition | undefined {
     return this.#open.get(shard);
   }
 

@@ -12,10 +12,12 @@ import {
   removeSetAside,
   type SetAside,
 } from '@seriatim/storage';
+import { WritePause } from '../backup/write-pause.ts';
 import type { Membership } from '../membership/membership.ts';
 import { type OwnIdentity, ownIdentity } from '../meta/formation.ts';
 import type { NodeConfig } from './config.ts';
 import type { Logger } from './log.ts';
+import { RealClock } from './real-clock.ts';
 
 /** What {@link openStorage} needs. */
 export interface StorageOptions {
@@ -31,11 +33,13 @@ export interface StorageOptions {
 export async function openStorage(options: StorageOptions): Promise<NodeStorage> {
   const { config, clock, log, onFault, onSync } = options;
   const directory = resolve(config.dataDirectory);
+  const pause = new WritePause(clock);
   const opened = await openNodeStore({
     directory,
     node: config.nodeId as NodeId,
     files: nodeFileSystem(),
     onSync,
+    pause: () => pause.current,
     lock: lockDirectory,
     clock,
     random: Math.random,
@@ -56,7 +60,7 @@ export async function openStorage(options: StorageOptions): Promise<NodeStorage>
     );
   const whole = opened.type === 'lost' ? await opened.startOver() : opened;
   for (const warning of whole.warnings) log.warn({ warning }, 'damage found on disk');
-  return new NodeStorage(directory, whole);
+  return new NodeStorage(directory, whole, nodeFileSystem(), pause);
 }
 
 /**
@@ -65,14 +69,21 @@ export async function openStorage(options: StorageOptions): Promise<NodeStorage>
  */
 export class NodeStorage {
   readonly directory: string;
+  readonly pause: WritePause;
   readonly #files: FileSystem;
   #opened: OpenedNodeStore;
   #recovered: readonly RecoveredShard[];
   /** True while the contents of the store are being set aside. They no longer count then. */
   #startsOver = false;
 
-  constructor(directory: string, opened: OpenedNodeStore, files: FileSystem = nodeFileSystem()) {
+  constructor(
+    directory: string,
+    opened: OpenedNodeStore,
+    files: FileSystem = nodeFileSystem(),
+    pause: WritePause = new WritePause(new RealClock()),
+  ) {
     this.#files = files;
+    this.pause = pause;
     this.directory = directory;
     this.#opened = opened;
     this.#recovered = opened.recovered;

@@ -5,6 +5,7 @@ import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { META_SHARD } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
+import { serveBackups } from '../backup/service.ts';
 import { Desk } from '../desk/desk.ts';
 import { Api } from '../front/api.ts';
 import type { FrontDoor } from '../front/front-door.ts';
@@ -111,7 +112,8 @@ async function openFront(
     submit,
     health: () => nodeHealth(config, storage, security),
   });
-  const api = new Api({ door, desk, clock, view: state, access: meta.access, nodes: meta.nodes });
+  const backup = serveBackups({ ...ports, view: state, partitions: shards.partitions, host, storage });
+  const api = new Api({ door, desk, backup, clock, view: state, access: meta.access, nodes: meta.nodes });
   const grpc = new GrpcServer({
     ...security,
     ...grpcSettings(config),

@@ -32,6 +32,7 @@ export function openAccess({
       access: {} as AccessAdmin,
       desk: {} as Desk,
       nodes: {} as MetaNodeAdmin,
+      backup: {} as never,
     }),
   };
 }

@@ -450,10 +450,42 @@ export const nodesService: NodesService = {
   RecoverCluster: smallMethod(NODES_SERVICE_NAME, 'RecoverCluster'),
 };
 
+/** Fully qualified name of the service, as health checks ask for it. */
+export const BACKUP_SERVICE_NAME = 'seriatim.v1.Backup';
+
+/**
+ * What `seriatim backup create` reads from a running cluster. Entries and images have the broker's
+ * own formats, which may change with its version. Any node answers. All calls need `admin:*`.
+ */
+export interface BackupService extends ServiceDefinition {
+  /**
+   * The commit index of every shard at one and the same moment. The nodes delay their writes
+   * meanwhile, for 250 ms at most. Refuses with NO_LEADER while a shard has no leader.
+   */
+  readonly TakeCut: MethodDefinition<TakeCutRequest, TakeCutResponse>;
+  /**
+   * Committed entries of a shard, about 1 MiB of them. Refuses with UNKNOWN_PARTITION if the shard
+   * was deleted, and with RECORDS_DAMAGED if no replica can read the entries.
+   */
+  readonly ReadShardLog: MethodDefinition<ReadShardLogRequest, ReadShardLogResponse>;
+  /** The state of a shard, page by page. */
+  readonly ReadShardImage: MethodDefinition<ReadShardImageRequest, ReadShardImageResponse>;
+}
+
+/** Any RPC of Backup. */
+export type BackupMethod = 'TakeCut' | 'ReadShardLog' | 'ReadShardImage';
+
+/** For clients, and for `server.addService`. */
+export const backupService: BackupService = {
+  TakeCut: smallMethod(BACKUP_SERVICE_NAME, 'TakeCut'),
+  ReadShardLog: smallMethod(BACKUP_SERVICE_NAME, 'ReadShardLog'),
+  ReadShardImage: smallMethod(BACKUP_SERVICE_NAME, 'ReadShardImage'),
+};
+
 /** The definition of every RPC, by its name. */
-export type Methods = Pick<BrokerService, BrokerMethod> & Pick<SubscriptionsService, SubscriptionsMethod> & Pick<AccessService, AccessMethod> & Pick<DeskService, DeskMethod> & Pick<NodesService, NodesMethod>;
+export type Methods = Pick<BrokerService, BrokerMethod> & Pick<SubscriptionsService, SubscriptionsMethod> & Pick<AccessService, AccessMethod> & Pick<DeskService, DeskMethod> & Pick<NodesService, NodesMethod> & Pick<BackupService, BackupMethod>;
 export type MethodName = keyof Methods;
-export const METHODS: Methods = { ...brokerService, ...subscriptionsService, ...accessService, ...deskService, ...nodesService };
+export const METHODS: Methods = { ...brokerService, ...subscriptionsService, ...accessService, ...deskService, ...nodesService, ...backupService };
 
 /** Request and response of each call that is neither a stream nor kept as bytes. */
 export interface SmallCalls {
@@ -499,6 +531,9 @@ export interface SmallCalls {
   readonly RemoveNode: [RemoveNodeRequest, RemoveNodeResponse];
   readonly FinishUpgrade: [FinishUpgradeRequest, FinishUpgradeResponse];
   readonly RecoverCluster: [RecoverClusterRequest, RecoverClusterResponse];
+  readonly TakeCut: [TakeCutRequest, TakeCutResponse];
+  readonly ReadShardLog: [ReadShardLogRequest, ReadShardLogResponse];
+  readonly ReadShardImage: [ReadShardImageRequest, ReadShardImageResponse];
 }
 
 /**
@@ -556,6 +591,9 @@ export const REQUEST_TYPES = {
   REMOVE_NODE: 53,
   FINISH_UPGRADE: 54,
   RECOVER_CLUSTER: 55,
+  TAKE_CUT: 60,
+  READ_SHARD_LOG: 61,
+  READ_SHARD_IMAGE: 62,
 } as const;
 
 // MessageStatus
@@ -2259,4 +2297,45 @@ export interface RecoveredShardInfo {
   readonly node: number;
   /** Messages below this offset are safe. Later ones may be lost. */
   readonly safeOffset: number;
+}
+
+export type TakeCutRequest = Record<never, never>;
+
+export interface TakeCutResponse {
+  readonly clusterId: string;
+  /** Milliseconds since 1970. */
+  readonly timeMs: number;
+  readonly positions: readonly ShardPosition[];
+}
+
+/** The last committed entry of a shard. */
+export interface ShardPosition {
+  readonly shard: number;
+  readonly index: number;
+  readonly term: number;
+}
+
+export interface ReadShardLogRequest {
+  readonly shard: number;
+  /** From 1. */
+  readonly firstIndex: number;
+  readonly lastIndex: number;
+}
+
+export interface ReadShardLogResponse {
+  /** Entries from `first_index` on. Empty if retention has removed that one. */
+  readonly piece: Uint8Array;
+}
+
+export interface ReadShardImageRequest {
+  readonly shard: number;
+  /** A random word of at most 64 characters, the same for all pages of an image. */
+  readonly reader: string;
+  /** Page 0 takes the image. Ask for each further page once, in order, within 30 s. */
+  readonly page: number;
+}
+
+export interface ReadShardImageResponse {
+  /** Empty if the leader does not have this page: begin again with page 0. */
+  readonly page: Uint8Array;
 }

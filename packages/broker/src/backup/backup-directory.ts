@@ -1,0 +1,135 @@
+import { createHash } from 'node:crypto';
+import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import type { ShardId } from '@seriatim/multiraft';
+import { lockDirectory, nodeFileSystem, readSmallFile, writeSmallFile } from '@seriatim/storage';
+import { joinParts, splitParts } from './parts.ts';
+
+const VERSION = 1;
+/** Only files with such names are ever removed. */
+const OWN_FILE = /^\d+-[0-9a-f]{64}\.(?:image|segment)(?:\.new)?$/;
+
+/** A backup can't be made, read or restored. The message says why, and what to do. */
+export class BackupError extends Error {
+  override readonly name = 'BackupError';
+}
+
+/** A file of a backup. Its name has the SHA-256 of its content. */
+export interface BackupFile {
+  readonly name: string;
+  readonly bytes: number;
+}
+
+/** A file with the entries of a partition up to `last`, as pieces. */
+export interface BackupSegment extends BackupFile {
+  readonly last: number;
+}
+
+/** A partition in a backup: its state at `index`, and the entries that retention kept then. */
+export interface PartitionCopy {
+  readonly shard: ShardId;
+  readonly index: number;
+  readonly term: number;
+  readonly image: BackupFile;
+  readonly segments: readonly BackupSegment[];
+  /** The last command. The next run checks with it that the cluster still has the same history. */
+  readonly probe: { readonly index: number; readonly hash: string } | null;
+}
+
+/** Says what belongs to a backup. */
+export interface Manifest {
+  readonly clusterId: string;
+  /** The moment of the cut, milliseconds since 1970. */
+  readonly timeMs: number;
+  /** The image of the meta shard. */
+  readonly meta: BackupFile;
+  readonly partitions: readonly PartitionCopy[];
+}
+
+/**
+ * The files of a backup: `manifest`, and in `shards/` files that never change. A run adds files,
+ * replaces the manifest in one step, and only then removes files.
+ */
+export class BackupDirectory {
+  readonly path: string;
+  readonly #manifest: string;
+  readonly #shards: string;
+
+  constructor(path: string) {
+    this.path = resolve(path);
+    this.#manifest = join(this.path, 'manifest');
+    this.#shards = join(this.path, 'shards');
+  }
+
+  /** Creates the directory and keeps other writers off. The returned function unlocks it. */
+  async lock(): Promise<() => Promise<void>> {
+    await mkdir(this.#shards, { recursive: true, mode: 0o700 });
+    return lockDirectory(this.#shards);
+  }
+
+  /** Null: no run has been completed here. */
+  async findManifest(): Promise<Manifest | null> {
+    const file = await readSmallFile(nodeFileSystem(), this.#manifest);
+    if (file.type === 'missing') return null;
+    if (file.type === 'damaged') {
+      throw new BackupError(`${this.#manifest} is damaged; use another backup, or another directory`);
+    }
+    const { version, ...manifest } = JSON.parse(file.text) as Manifest & { readonly version: number };
+    if (version === VERSION) return manifest;
+    throw new BackupError(`the backup has version ${version}, this program reads ${VERSION}: upgrade it`);
+  }
+
+  async manifest(): Promise<Manifest> {
+    const manifest = await this.findManifest();
+    if (manifest !== null) return manifest;
+    throw new BackupError(`${this.#manifest} is missing, so this directory holds no complete backup`);
+  }
+
+  /** Makes this the directory's backup, and removes the files that it does not need. */
+  async commit(manifest: Manifest): Promise<void> {
+    const files = nodeFileSystem();
+    await files.syncDirectory(this.#shards);
+    await writeSmallFile(files, this.#manifest, JSON.stringify({ version: VERSION, ...manifest }));
+    const needed = new Set(filesOf(manifest).map(({ name }) => name));
+    for (const name of await readdir(this.#shards)) {
+      if (OWN_FILE.test(name) && !needed.has(name)) await rm(join(this.#shards, name));
+    }
+  }
+
+  async write(shard: ShardId, kind: 'image' | 'segment', parts: readonly Uint8Array[]): Promise<BackupFile> {
+    const bytes = joinParts(parts);
+    const name = `${shard}-${sha256(bytes)}.${kind}`;
+    const path = join(this.#shards, name);
+    await writeFile(`${path}.new`, bytes, { flush: true });
+    await rename(`${path}.new`, path);
+    return { name, bytes: bytes.length };
+  }
+
+  /** Returns the parts of a file. Throws a {@link BackupError} unless it is as it was written. */
+  async read(file: BackupFile): Promise<Uint8Array[]> {
+    const path = join(this.#shards, file.name);
+    const bytes = await readFile(path).catch(({ code }: NodeJS.ErrnoException) => {
+      throw new BackupError(`${path} ${code === 'ENOENT' ? 'is missing' : `can't be read: ${code}`}`);
+    });
+    if (bytes.length !== file.bytes)
+      throw new BackupError(`${path} has ${bytes.length} bytes, not ${file.bytes}`);
+    if (!file.name.includes(sha256(bytes))) throw new BackupError(`${path} has a wrong checksum`);
+    return splitParts(bytes);
+  }
+
+  /** True if all of these files exist with their sizes. */
+  async has(files: readonly BackupFile[]): Promise<boolean> {
+    for (const { name, bytes } of files) {
+      if ((await stat(join(this.#shards, name)).catch(() => null))?.size !== bytes) return false;
+    }
+    return true;
+  }
+}
+
+export const filesOf = ({ meta, partitions }: Manifest): readonly BackupFile[] => [
+  meta,
+  ...partitions.flatMap(({ image, segments }) => [image, ...segments]),
+];
+
+export const sha256 = (content: Uint8Array | string): string =>
+  createHash('sha256').update(content).digest('hex');

@@ -1,0 +1,94 @@
+/** `seriatim backup create`. */
+import { META_SHARD, type ShardId } from '@seriatim/multiraft';
+import type { TakeCutResponse } from '@seriatim/protocol';
+import type { MetaState } from '../meta/state.ts';
+import { BackupDirectory, BackupError, filesOf, type PartitionCopy } from './backup-directory.ts';
+import { type BackupSource, ShardCopier } from './shard-copier.ts';
+import { shardNames } from './shard-names.ts';
+
+/** Cuts that one run may take. It needs another one when retention or a deletion has overtaken it. */
+const CUTS_MAX = 10;
+
+/** What a run did. */
+export interface CreatedBackup {
+  /** The backup has all that was acknowledged before this moment; milliseconds since 1970. */
+  readonly timeMs: number;
+  readonly topics: readonly string[];
+  readonly bytes: number;
+  readonly transferredBytes: number;
+}
+
+/**
+ * Brings the backup in a directory up to date. If it rejects, the earlier backup is still valid.
+ * `onPartition` gets the name of each partition before it is copied.
+ */
+export async function createBackup(
+  source: BackupSource,
+  path: string,
+  onPartition: (name: string) => void = () => {},
+): Promise<CreatedBackup> {
+  const directory = new BackupDirectory(path);
+  const unlock = await directory.lock();
+  try {
+    const earlier = await directory.findManifest();
+    const copies = new Map(earlier?.partitions.map((copy) => [copy.shard, copy]));
+    const copier = new ShardCopier(source, directory);
+    let missed: readonly string[] = [];
+    for (let cuts = 0; cuts < CUTS_MAX; cuts++) {
+      // The image comes first, so that it is not newer than the cut.
+      const state = await copier.meta();
+      const cut = await source('TakeCut', {});
+      const { clusterId, timeMs } = cut;
+      if (earlier !== null && earlier.clusterId !== clusterId) {
+        const other = `${directory.path} has a backup of cluster ${earlier.clusterId}, not of ${clusterId}`;
+        throw new BackupError(`${other}; use another directory`);
+      }
+      missed = await copyToCut({ copier, copies, onPartition }, state, cut);
+      if (missed.length > 0) continue;
+      const meta = await directory.write(META_SHARD, 'image', [...state.image()]);
+      const partitions = [...copies.values()].filter(({ shard }) => state.shardOwner(shard) !== undefined);
+      const manifest = { clusterId, timeMs, meta, partitions };
+      await directory.commit(manifest);
+      const bytes = filesOf(manifest).reduce((sum, file) => sum + file.bytes, 0);
+      const topics = state.topics().map(({ name }) => name);
+      return { timeMs, topics, bytes, transferredBytes: copier.transferredBytes };
+    }
+    throw new BackupError(
+      `entries of ${missed[0]} were removed before they were copied, in the last of ${CUTS_MAX} attempts; raise the retention, or use a faster link or disk`,
+    );
+  } finally {
+    await unlock();
+  }
+}
+
+interface Run {
+  readonly copier: ShardCopier;
+  /** The newest copy of each partition. */
+  readonly copies: Map<ShardId, PartitionCopy>;
+  readonly onPartition: (name: string) => void;
+}
+
+/** Brings the meta state and the copies to the cut. Returns the names of shards that missed it. */
+async function copyToCut(
+  { copier, copies, onPartition }: Run,
+  state: MetaState,
+  cut: TakeCutResponse,
+): Promise<readonly string[]> {
+  const positions = new Map(cut.positions.map((position) => [position.shard, position]));
+  if (!(await copier.advanceMeta(state, positions.get(META_SHARD)?.index ?? 0))) return ['the meta shard'];
+  const missed: string[] = [];
+  for (const [shard, name] of shardNames(state.topics())) {
+    if (shard === META_SHARD) continue;
+    onPartition(name);
+    const position = positions.get(shard);
+    const copy = position && (await copier.partition(position, copies.get(shard)).catch(unlessDeleted));
+    if (copy) copies.set(shard, copy);
+    if (!copy || copy.index !== position?.index) missed.push(name);
+  }
+  return missed;
+}
+
+function unlessDeleted(error: { readonly code?: string }): null {
+  if (error.code === 'UNKNOWN_PARTITION') return null;
+  throw error;
+}

@@ -1,0 +1,64 @@
+import type { Clock, StateMachine } from '@seriatim/multiraft';
+import { type ReadShardImageRequest, RefusalError } from '@seriatim/protocol';
+import { joinParts, splitParts } from './parts.ts';
+
+/** Chunks in a page. Each has at most 64 KiB. */
+const PAGE_CHUNKS = 8;
+/** Images that are read from a node at the same time. More are refused with OVERLOADED. */
+const READERS_MAX = 8;
+/** An image is dropped when nobody has asked for its next page for this long. */
+const IDLE_MILLISECONDS = 30_000;
+
+interface OpenImage {
+  readonly chunks: Iterator<Uint8Array>;
+  readonly nextPage: number;
+  readonly cancel: () => void;
+}
+
+/** Hands out images of running states. A page is a part that marks the last page, then chunks. */
+export class ImagePages {
+  readonly #clock: Clock;
+  readonly #open = new Map<string, OpenImage>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Returns no bytes for a page that is not the next one of its image. */
+  read(state: Pick<StateMachine, 'image'>, { shard, reader, page }: ReadShardImageRequest): Uint8Array {
+    const key = `${shard} ${reader}`;
+    const open = this.#open.get(key);
+    open?.cancel();
+    this.#open.delete(key);
+    if (page > 0 && open?.nextPage !== page) return new Uint8Array(0);
+    if (this.#open.size >= READERS_MAX) {
+      throw new RefusalError(
+        'OVERLOADED',
+        `${READERS_MAX} backups read from this node, its limit; try again`,
+      );
+    }
+    const chunks = open === undefined || page === 0 ? state.image()[Symbol.iterator]() : open.chunks;
+    const taken: Uint8Array[] = [];
+    while (taken.length < PAGE_CHUNKS) {
+      const next = chunks.next();
+      if (next.done === true) return joinParts([Uint8Array.of(1), ...taken]);
+      taken.push(next.value);
+    }
+    const cancel = this.#clock.after(IDLE_MILLISECONDS, () => this.#open.delete(key));
+    this.#open.set(key, { chunks, nextPage: page + 1, cancel });
+    return joinParts([Uint8Array.of(0), ...taken]);
+  }
+}
+
+/** Collects the chunks of an image. Returns null if the leader has dropped it or has changed. */
+export async function collectPages(
+  read: (page: number) => Promise<Uint8Array>,
+): Promise<Uint8Array[] | null> {
+  const image: Uint8Array[] = [];
+  for (let page = 0; ; page++) {
+    const [mark, ...chunks] = splitParts(await read(page));
+    if (mark === undefined) return null;
+    image.push(...chunks);
+    if (mark[0] === 1) return image;
+  }
+}

@@ -1,0 +1,114 @@
+/** The meta state of a restored cluster. It is pure, so that every node computes the same one. */
+import type { NodeId } from '@seriatim/multiraft';
+import type { Index } from '@seriatim/raft';
+import { readImage } from '../meta/image.ts';
+import { MetaTables } from '../meta/meta-tables.ts';
+import { placedPartitions, type TopicRecord } from '../meta/model.ts';
+import { form } from '../meta/node-commands.ts';
+import { placeReplicas } from '../meta/placement.ts';
+import { BackupError, sha256 } from './backup-directory.ts';
+
+/**
+ * The old cluster went on after the backup, and clients remember numbers from that time. So a
+ * restore skips this many terms and epochs of named producers.
+ */
+export const EPOCHS_SKIPPED = 1_000_000;
+/** The same for producer ids, and for indexes of the meta shard, which are route epochs. */
+const IDS_SKIPPED = 10_000_000_000;
+
+/** What is restored, and where. */
+export interface RestoreOrder {
+  /** Differs for any two backups. */
+  readonly backup: string;
+  /** Ascending. */
+  readonly nodes: readonly NodeId[];
+  /** Empty: all topics. */
+  readonly topics: readonly string[];
+}
+
+/** A meta state and its index. */
+export interface RestoredMeta {
+  readonly tables: MetaTables;
+  readonly index: Index;
+  /** What differs from the order or from the backup, a sentence each. */
+  readonly notes: readonly string[];
+}
+
+/**
+ * Keeps what belongs to the topics and to clients, and nothing about the old nodes. Like any new
+ * cluster, this one gets its feature level and its membership when all nodes have registered.
+ */
+export function restoredMeta(image: Iterable<Uint8Array>, order: RestoreOrder): RestoredMeta {
+  const steps = readImage(image);
+  let step = steps.next();
+  while (step.done !== true) step = steps.next();
+  const { tables: old, applied } = step.value;
+  const { backup, nodes } = order;
+  const tables = new MetaTables();
+  const notes: string[] = [];
+  Object.assign(tables.next, old.next, { producer: old.next.producer + IDS_SKIPPED });
+  for (const topic of chosenTopics(old, order.topics)) {
+    const { id, name, replicas } = topic;
+    tables.putTopic(placedAgain(tables, topic, nodes));
+    for (const one of old.subscriptions.of(id))
+      tables.subscriptions.restore(one, old.subscriptions.actions(one.id));
+    if (replicas > nodes.length)
+      notes.push(`The replicas of topic "${name}" go from ${replicas} to ${nodes.length}.`);
+    if (order.topics.length > 0 && !order.topics.includes(name)) {
+      notes.push(`Topic "${name}" is restored too, because it takes dead letters.`);
+    }
+  }
+  for (const [id, routes] of old.routes) if (tables.topics.has(id)) tables.routes.set(id, routes);
+  for (const operation of old.operations.values()) {
+    if (operation.kind === 'replaceReplicas' || operation.kind === 'moveReplica') continue;
+    if (tables.topics.has(operation.topic)) tables.putOperation(operation);
+  }
+  for (const [id, repair] of old.repairs) {
+    if (tables.subscriptions.get(repair.subscriptionId) !== undefined) tables.repairs.set(id, repair);
+  }
+  for (const [name, writer] of old.writers) {
+    tables.writers.set(name, { ...writer, epoch: writer.epoch + EPOCHS_SKIPPED, instance: '' });
+  }
+  tables.access = old.access;
+  // The new nodes count their starts from 1, so their audit events would look like repeated ones.
+  tables.access.batches.clear();
+  // Nodes that were restored differently get different ids, and refuse to work together.
+  const clusterId = sha256(JSON.stringify([backup, nodes, [...tables.topics.values()]])).slice(0, 32);
+  form(tables, { clusterId, nodes });
+  return { tables, index: (applied + IDS_SKIPPED) as Index, notes };
+}
+
+/** The named topics and their dead-letter topics, in the order of the backup. */
+function chosenTopics(old: MetaTables, names: readonly string[]): readonly TopicRecord[] {
+  const all = [...old.topics.values()];
+  if (names.length === 0) return all;
+  const unknown = names.find((name) => !old.topicsByName.has(name));
+  if (unknown !== undefined) {
+    throw new BackupError(
+      `the backup has no topic "${unknown}"; \`seriatim backup verify\` lists its topics`,
+    );
+  }
+  const chosen = new Set(all.filter(({ name }) => names.includes(name)).map(({ id }) => id));
+  for (const id of chosen) {
+    for (const { deadLetterTopic } of old.subscriptions.of(id))
+      if (deadLetterTopic !== null) chosen.add(deadLetterTopic);
+  }
+  return all.filter(({ id }) => chosen.has(id));
+}
+
+function placedAgain(tables: MetaTables, topic: TopicRecord, nodes: readonly NodeId[]): TopicRecord {
+  const count = Math.min(topic.replicas, nodes.length);
+  const existing = [...tables.partitions()].map(({ replicas }) => replicas);
+  const rows = placeReplicas(nodes, existing, placedPartitions(topic).length, count);
+  const placed = placedPartitions(topic).map(({ partition, shard }) => {
+    const replicas = (rows[partition] ?? []).map((node) => tables.newReplica(node));
+    return { partition, shard, replicas, founders: replicas.map(({ replica }) => replica) };
+  });
+  const open = topic.partitions.length;
+  return {
+    ...topic,
+    replicas: count,
+    partitions: placed.slice(0, open),
+    adding: topic.adding && placed.slice(open),
+  };
+}

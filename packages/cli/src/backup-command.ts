@@ -1,0 +1,76 @@
+/** `seriatim backup create`, `verify` and `restore`. */
+import { type BackupSource, createBackup, loadConfig, restoreBackup, verifyBackup } from '@seriatim/broker';
+import { Cluster } from '@seriatim/client';
+import { count, size } from '@seriatim/protocol/words';
+import { callOf, say, withClient } from './clients.ts';
+import { writeTable } from './table.ts';
+import { note, type Terminal, writeJson } from './terminal.ts';
+import { type CommonOptions, UsageError } from './usage.ts';
+
+const asOf = (timeMs: number): string => `as of ${new Date(timeMs).toISOString()}`;
+
+export async function create(terminal: Terminal, directory: string, options: CommonOptions): Promise<void> {
+  const created = await withClient(Cluster)(options, (cluster) => {
+    const source: BackupSource = (name, request) =>
+      cluster.retrying(name, callOf(options), ({ connection, timeoutMilliseconds }) =>
+        connection.call(name, request, timeoutMilliseconds),
+      );
+    return createBackup(source, directory, (name) => {
+      if (terminal.stderr.isTTY === true) note(terminal, `Copying ${name}`);
+    });
+  });
+  const { topics, timeMs, bytes, transferredBytes } = created;
+  const sizes = `The backup has ${size(bytes)}; this run transferred ${size(transferredBytes)}.`;
+  await say(
+    terminal,
+    options,
+    created,
+    `Backed up ${count(topics.length, 'topic')} ${asOf(timeMs)}. ${sizes}`,
+  );
+}
+
+/** Resolves with true if the backup is sound. */
+export async function verify(
+  terminal: Terminal,
+  directory: string,
+  options: { readonly json?: true },
+): Promise<boolean> {
+  const verified = await verifyBackup(directory);
+  const problems = verified.topics.flatMap((topic) => topic.problems);
+  if (options.json) await writeJson(terminal, verified);
+  else {
+    await writeTable(terminal, verified.topics, {
+      TOPIC: ({ name }) => name,
+      PARTITIONS: ({ partitions }) => partitions,
+      SUBSCRIPTIONS: ({ subscriptions }) => subscriptions,
+      MESSAGES: ({ messages }) => messages,
+      STATE: (topic) => (topic.problems.length === 0 ? 'sound' : 'damaged'),
+    });
+    const verdict =
+      problems.length === 0
+        ? 'sound.'
+        : 'damaged. Delete the damaged files and run `backup create` again, or restore only the sound topics.';
+    note(terminal, [...problems, `The backup ${asOf(verified.timeMs)} is ${verdict}`].join('\n'));
+  }
+  return problems.length === 0;
+}
+
+export async function restore(
+  terminal: Terminal,
+  directory: string,
+  options: { readonly config?: string; readonly topic?: readonly string[]; readonly json?: true },
+): Promise<void> {
+  const { env: environment } = terminal;
+  if ((options.config ?? environment['SERIATIM_CONFIG'] ?? environment['SERIATIM_NODE_ID']) === undefined) {
+    throw new UsageError('name the configuration of the new node with --config');
+  }
+  const config = loadConfig({
+    arguments: options.config === undefined ? [] : ['--config', options.config],
+    environment,
+  });
+  const restored = await restoreBackup(directory, config, options.topic ?? []);
+  if (options.json) return writeJson(terminal, restored);
+  const { topics, timeMs, clusterId, notes } = restored;
+  const done = `Restored ${count(topics.length, 'topic')} ${asOf(timeMs)} for node ${config.nodeId} of cluster ${clusterId}.`;
+  note(terminal, [...notes, done, 'Start the nodes when all of them are restored.'].join('\n'));
+}
