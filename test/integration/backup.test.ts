@@ -1,0 +1,259 @@
+/** Backs a secured cluster up, damages the backup, and restores it. Each test builds on the last. */
+import { randomBytes } from 'node:crypto';
+import {
+  appendFileSync,
+  cpSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
+import { join } from 'node:path';
+import { createBackup, verifyBackup } from '@seriatim/broker';
+import {
+  AccessAdmin,
+  type Cluster,
+  type ConsumedMessage,
+  OrderedProducer,
+  RejectMessage,
+  SubscriptionAdmin,
+} from '@seriatim/client';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { BackupDirectory, type PartitionCopy } from '../../packages/broker/src/backup/backup-directory.ts';
+import { until } from '../../scripts/lib/node-process.mjs';
+import { seriatim } from '../support/command.ts';
+import { ProcessCluster } from '../support/process-cluster.ts';
+import { checksums, messagesOf, newCluster, sourceOf } from '../support/restored-cluster.ts';
+import { TestSecurity } from '../support/test-security.ts';
+
+const GROUPS = Array.from({ length: 20 }, (_, at) => `g${at}`);
+const VALUE_BYTES = 1_000;
+const SMALL = 64 * 1024;
+let security: TestSecurity;
+let origin: ProcessCluster;
+let backup: string;
+let copies = 0;
+
+/** Sends a message to each group, `waves` times. */
+async function send(cluster: Cluster, topic: string, waves: number): Promise<void> {
+  const producer = new OrderedProducer({ cluster });
+  for (let wave = 0; wave < waves; wave++) {
+    await producer.sendOrderedMessages(
+      topic,
+      GROUPS.map((group) => ({ group, value: randomBytes(VALUE_BYTES) })),
+    );
+  }
+  await producer.close();
+}
+
+/** Handles `count` messages of the topic `orders`, and rejects those of the group `g0`. */
+async function consume(cluster: Cluster, subscription: string, count: number): Promise<ConsumedMessage[]> {
+  const consumer = cluster.consumer({ topic: 'orders', subscription });
+  const handled: ConsumedMessage[] = [];
+  await consumer.run((message) => {
+    if (handled.push(message) === count) consumer.stop();
+    if (message.group === 'g0') throw new RejectMessage('poison');
+  });
+  await consumer.close();
+  return handled;
+}
+
+const untilLetters = (cluster: Cluster, count: number) =>
+  until('the dead letters', 20_000, async () => (await messagesOf(cluster, 'letters')).length === count);
+
+async function create(): Promise<{ readonly transferredBytes: number }> {
+  vi.stubEnv('SERIATIM_TOKEN', security.admin.token).stubEnv(
+    'SERIATIM_TLS_AUTHORITY',
+    security.tls.authorityFile,
+  );
+  const { code, stdout, stderr } = await seriatim(
+    origin.endpoints.slice(0, 1),
+    'backup',
+    'create',
+    backup,
+    '--json',
+  );
+  vi.unstubAllEnvs();
+  expect(code, stderr).toBe(0);
+  return JSON.parse(stdout);
+}
+
+/** A copy of the backup, and the paths of some of its files. They belong to the topic `orders`. */
+async function copyOfBackup() {
+  const path = `${backup}-${++copies}`;
+  cpSync(backup, path, { recursive: true });
+  const {
+    meta,
+    partitions: [first],
+  } = await new BackupDirectory(path).manifest();
+  const file = (one?: { readonly name: string }): string => join(path, 'shards', one?.name ?? '');
+  return {
+    path,
+    manifest: join(path, 'manifest'),
+    meta: file(meta),
+    image: file(first?.image),
+    segment: file(first?.segments[0]),
+  };
+}
+
+/** What verify says is wrong. */
+const problemsOf = (path: string): Promise<string> =>
+  verifyBackup(path).then(({ topics }) => topics.flatMap(({ problems }) => problems).join(), String);
+
+function flip(file: string): void {
+  const bytes = readFileSync(file);
+  bytes.writeUInt8(bytes.readUInt8(bytes.length >> 1) ^ 1, bytes.length >> 1);
+  writeFileSync(file, bytes);
+}
+
+beforeAll(async () => {
+  security = await TestSecurity.create();
+  const settings = {
+    retentionCheckMilliseconds: 100,
+    storage: { segmentBytes: SMALL, imageAfterBytes: SMALL },
+  };
+  origin = await ProcessCluster.start({ security, settings });
+  backup = join(origin.directory, 'backup');
+  const { admin, cluster } = origin;
+  await admin.createTopic({ name: 'orders', partitions: 3 });
+  for (const name of ['letters', 'empty', 'short', 'doomed'])
+    await admin.createTopic({ name, partitions: 1 });
+  const subscriptions = new SubscriptionAdmin({ cluster });
+  await subscriptions.create({ topic: 'orders', name: 'parks' });
+  await subscriptions.create({
+    topic: 'orders',
+    name: 'skips',
+    poisonPolicy: 'skip',
+    deadLetterTopic: 'letters',
+  });
+  await new AccessAdmin({ cluster }).createToken({ name: 'shop', allow: ['produce:orders'] });
+  await send(cluster, 'orders', 20);
+  await admin.moveGroups('orders', GROUPS.slice(10), 1);
+  await consume(cluster, 'parks', 19 * 20 + 1);
+  await consume(cluster, 'skips', 20 * 20);
+  await untilLetters(cluster, 20);
+  // The logs get configurations, which name replicas that a restored cluster does not have.
+  await origin.kill(origin.node(3));
+  origin.node(3).wipe();
+  await origin.startAll();
+  await until('new replicas', 30_000, async () =>
+    (await admin.listOperations()).every(({ endedMs }) => endedMs > 0),
+  );
+});
+afterAll(async () => {
+  await origin?.destroy();
+  security?.destroy();
+});
+
+it('transfers only what is new, and keeps the earlier backup when a run breaks off', async () => {
+  const waveBytes = GROUPS.length * VALUE_BYTES;
+  expect((await create()).transferredBytes).toBeGreaterThan(20 * waveBytes);
+  const [before, files] = [await verifyBackup(backup), readdirSync(join(backup, 'shards')).length];
+  await send(origin.cluster, 'orders', 1);
+  const breaking = sourceOf(origin.cluster, () => {
+    if (readdirSync(join(backup, 'shards')).length > files) throw new Error('the link broke');
+  });
+  await expect(createBackup(breaking, backup)).rejects.toThrow('the link broke');
+  expect(await verifyBackup(backup)).toEqual(before);
+  expect((await create()).transferredBytes).toBeLessThan(2 * waveBytes);
+  const verified = await seriatim([], 'backup', 'verify', backup);
+  expect(verified).toMatchObject({ code: 0, stdout: expect.stringContaining('orders\t3\t2\t420\tsound') });
+});
+
+it('takes another cut when retention and a deletion overtake the copy', async () => {
+  const { admin, cluster } = origin;
+  await send(cluster, 'short', 5);
+  let last = '';
+  let cuts = 0;
+  const source = sourceOf(cluster, async (name) => {
+    if (last === 'TakeCut' && ++cuts === 1) {
+      await admin.deleteTopic('doomed');
+      await admin.alterTopic('short', { retentionBytes: SMALL });
+      await send(cluster, 'short', 30);
+      await until('retention', 20_000, async () => (await messagesOf(cluster, 'short')).length < 200);
+      await admin.alterTopic('short', { retentionBytes: 0 });
+    }
+    last = name;
+  });
+  expect((await createBackup(source, backup)).topics).toEqual(['orders', 'letters', 'empty', 'short']);
+  expect([cuts, await problemsOf(backup)]).toEqual([2, '']);
+});
+
+it.each(['manifest', 'meta', 'image', 'segment'] as const)(
+  'finds each kind of damage to the %s file',
+  async (kind) => {
+    const grow = (file: string) => appendFileSync(file, '\n');
+    for (const damage of [flip, grow, rmSync, truncateSync, (file: string) => truncateSync(file, 20)]) {
+      const copy = await copyOfBackup();
+      damage(copy[kind]);
+      expect(await problemsOf(copy.path)).toContain(copy[kind]);
+    }
+  },
+);
+
+it.each<[string, (copy: PartitionCopy) => PartitionCopy[], string]>([
+  ['lacks a partition', () => [], 'lacks shard'],
+  ['lacks the first segment', (copy) => [{ ...copy, segments: copy.segments.slice(1) }], 'lack entry 1'],
+  ['lacks the last segment', (copy) => [{ ...copy, segments: copy.segments.slice(0, -1) }], 'lack entry'],
+  ['names another index', (copy) => [{ ...copy, index: copy.index + 1 }], 'is at entry'],
+])('finds a manifest that %s', async (_what, change, problem) => {
+  const directory = new BackupDirectory((await copyOfBackup()).path);
+  const manifest = await directory.manifest();
+  const partitions = manifest.partitions.flatMap((copy, at) => (at === 0 ? change(copy) : copy));
+  await directory.commit({ ...manifest, partitions });
+  expect(await problemsOf(directory.path)).toContain(problem);
+});
+
+it('restores nothing from a damaged backup, and copies a deleted file again', async () => {
+  const { path, segment } = await copyOfBackup();
+  flip(segment);
+  const failure = { code: 1, stderr: expect.stringContaining(`${segment} has a wrong checksum`) };
+  expect(await seriatim([], 'backup', 'verify', path)).toMatchObject(failure);
+  const { nodes, restore } = await newCluster([1]);
+  expect(await restore(1, path)).toMatchObject(failure);
+  expect(readdirSync(nodes[0]?.directory ?? '')).toEqual(['lock']);
+  rmSync(segment);
+  await createBackup(sourceOf(origin.cluster), path);
+  expect(await problemsOf(path)).toBe('');
+});
+
+it('restores equal topics and subscriptions on four other nodes, one of them forgotten', async () => {
+  const { admin, cluster, start } = await newCluster([11, 12, 13, 14]);
+  await start([backup], [11, 12, 13]);
+  await until('new replicas', 30_000, async () =>
+    (await admin.listOperations()).every(({ endedMs }) => endedMs > 0),
+  );
+  expect(await checksums(cluster)).toEqual(await checksums(origin.cluster));
+  expect(await admin.listTopics()).toEqual(await origin.admin.listTopics());
+  const subscriptions = new SubscriptionAdmin({ cluster });
+  expect(await subscriptions.list()).toEqual(await new SubscriptionAdmin(origin).list());
+  expect(await subscriptions.explainGroup('orders', 'parks', 'g0')).toMatchObject({ state: 'parked' });
+  expect(await new AccessAdmin({ cluster }).list()).toMatchObject([{ name: 'shop' }]);
+  // The old cluster goes on, with new leaders.
+  await origin.killAll();
+  await origin.startAll();
+  const oldEpochs = (await consume(origin.cluster, 'parks', 19)).map(({ token }) => token.epoch);
+  for (const { sequence, token } of await consume(cluster, 'parks', 19)) {
+    expect(sequence).toBe(21);
+    expect(token.epoch).toBeGreaterThan(Math.max(...oldEpochs));
+  }
+  await expect(createBackup(sourceOf(cluster), backup)).rejects.toThrow('use another directory');
+});
+
+it('restores one topic with its dead letters, and tells two restores of it apart', async () => {
+  const [{ orders, letters }, again] = [await checksums(origin.cluster), `${backup}-again`];
+  for (const waves of [1, 20]) {
+    const { cluster, nodes, restore, start } = await newCluster([7]);
+    await start([backup, '--topic', 'orders']);
+    expect(await checksums(cluster)).toEqual({ orders, letters });
+    await send(cluster, 'orders', waves);
+    await consume(cluster, 'skips', 20 * (1 + waves));
+    await untilLetters(cluster, 21 + waves);
+    const { bytes, transferredBytes } = await createBackup(sourceOf(cluster), again);
+    expect(transferredBytes).toBeGreaterThan(0.9 * bytes);
+    await nodes[0]?.kill();
+    const refused = await restore(7, backup, '--topic', waves === 1 ? 'orders' : 'none');
+    expect(refused.stderr).toContain(waves === 1 ? 'restore into an empty directory' : 'no topic "none"');
+  }
+});
