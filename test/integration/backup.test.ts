@@ -50,6 +50,7 @@ async function send(cluster: Cluster, topic: string, waves: number): Promise<voi
 /** Handles `count` messages of the topic `orders`, and rejects those of the group `g0`. */
 async function consume(cluster: Cluster, subscription: string, count: number): Promise<ConsumedMessage[]> {
   const consumer = cluster.consumer({ topic: 'orders', subscription });
+  consumer.events.on('failed', () => {});
   const handled: ConsumedMessage[] = [];
   await consumer.run((message) => {
     if (handled.push(message) === count) consumer.stop();
@@ -230,6 +231,7 @@ it('restores equal topics and subscriptions on four other nodes, one of them for
   expect(await subscriptions.list()).toEqual(await new SubscriptionAdmin(origin).list());
   expect(await subscriptions.explainGroup('orders', 'parks', 'g0')).toMatchObject({ state: 'parked' });
   expect(await new AccessAdmin({ cluster }).list()).toMatchObject([{ name: 'shop' }]);
+  expect(await admin.capabilities()).toEqual(await origin.admin.capabilities());
   // The old cluster goes on, with new leaders.
   await origin.killAll();
   await origin.startAll();
