@@ -1,4 +1,4 @@
-/** Backs a secured cluster up, damages the backup, and restores it. Each test builds on the last. */
+/** Backs a secured cluster up, damages the backup, and restores it. The tests run in order. */
 import { randomBytes } from 'node:crypto';
 import {
   appendFileSync,

@@ -6,7 +6,7 @@ import { BackupDirectory, BackupError, filesOf, type PartitionCopy } from './bac
 import { type BackupSource, ShardCopier } from './shard-copier.ts';
 import { shardNames } from './shard-names.ts';
 
-/** Cuts that one run may take. It needs another one when retention or a deletion has overtaken it. */
+/** Cuts that one run may take. It needs another if retention or a deletion overtakes it. */
 const CUTS_MAX = 10;
 
 /** What a run did. */

@@ -100,7 +100,7 @@ async function install(
   );
 }
 
-/** Turns configurations into no-ops. A replica that replays the log must not find the old members. */
+/** Turns configurations into no-ops. A replayed log must not name the old members. */
 function withoutMembers({ head, records }: RecordPiece): Uint8Array {
   const noop = { type: 'noop', data: new Uint8Array(0) } as const;
   const kept = records.map((record) =>
