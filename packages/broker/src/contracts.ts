@@ -174,6 +174,8 @@ export interface OpenedWriter extends WriterView {
 /** The local replica of the meta state, read only. */
 export interface MetaView {
   readonly clusterId: string;
+  /** The last entry of the meta shard that this view shows. */
+  readonly appliedIndex: number;
   /** The feature level that all nodes of the cluster support. */
   readonly featureLevel: number;
   /** All producer ids that this replica knows to be given out are below this one. */

@@ -154,8 +154,8 @@ export class Admin extends ClusterClient {
   }
 
   async describeCluster(options: CallOptions = {}): Promise<DescribeClusterResponse> {
-    const description = await this.call('DescribeCluster', {}, options);
-    this.cluster.view.learn(description);
+    const description = await this.call('DescribeCluster', { nodesOnly: false }, options);
+    this.cluster.learn(description);
     return description;
   }
 

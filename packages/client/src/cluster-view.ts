@@ -14,7 +14,10 @@ export class ClusterView {
   readonly #addresses = new Map<number, string>();
   readonly #leaders = new Map<string, Map<number, KnownLeader>>();
   readonly #partitions = new Map<string, number>();
+  /** Addresses that nodes have advertised. A bootstrap address may be another name of a node. */
+  readonly #advertised = new Set<string>();
   #candidates: readonly string[];
+  #newest = { clusterId: '', metaIndex: 0 };
 
   /** `bootstrap`: addresses (host:port) to begin with, at least one. */
   constructor(bootstrap: readonly string[]) {
@@ -27,15 +30,32 @@ export class ClusterView {
     return this.#candidates;
   }
 
+  /** True if the address is a candidate, or an answer has named it as a leader. */
+  knows(address: string): boolean {
+    if (this.#candidates.includes(address)) return true;
+    for (const partitions of this.#leaders.values()) {
+      for (const leader of partitions.values()) if (leader.address === address) return true;
+    }
+    return false;
+  }
+
+  /**
+   * Makes the bootstrap addresses of removed nodes candidates again, as a last resort: new nodes
+   * may have them now. False if there are none.
+   */
+  restoreBootstrap(): boolean {
+    const removed = this.#bootstrap.filter((address) => !this.#candidates.includes(address));
+    for (const address of removed) this.#advertised.add(address);
+    this.#candidates = [...this.#candidates, ...removed];
+    return removed.length > 0;
+  }
+
   /**
    * Applies a node's description of the cluster. A partition's leader is replaced only by one of
    * the same or a later term.
    */
   learn(description: DescribeClusterResponse): void {
-    for (const node of description.nodes) {
-      if (node.address !== '') this.#addresses.set(node.id, node.address);
-    }
-    this.#candidates = [...new Set([...this.#addresses.values(), ...this.#bootstrap])];
+    this.#learnNodes(description);
     for (const { topic, partition, leader, term } of description.partitions) {
       this.#exists(topic, partition);
       const known = this.#leaders.get(topic)?.get(partition);
@@ -73,6 +93,36 @@ export class ClusterView {
   /** The advertised address of a node, where known. */
   address(node: number): string | undefined {
     return this.#addresses.get(node);
+  }
+
+  /**
+   * Every description adds nodes, but only the newest removes any. So a stale one can't take the
+   * current nodes away, and the client follows a recovered cluster whose index has gone back.
+   */
+  #learnNodes({ clusterId, metaIndex, nodes }: DescribeClusterResponse): void {
+    const listed = new Set<string>();
+    for (const { id, address } of nodes) {
+      if (address === '') continue;
+      listed.add(address);
+      this.#advertised.add(address);
+      this.#addresses.set(id, address);
+    }
+    if (listed.size === 0) return;
+    this.#candidates = [...new Set([...this.#advertised, ...this.#candidates])];
+    if (clusterId === this.#newest.clusterId) {
+      if (metaIndex < this.#newest.metaIndex) return;
+      for (const address of this.#advertised) if (!listed.has(address)) this.#forget(address);
+    }
+    this.#newest = { clusterId, metaIndex };
+  }
+
+  #forget(address: string): void {
+    this.#advertised.delete(address);
+    this.#candidates = this.#candidates.filter((candidate) => candidate !== address);
+    for (const [id, known] of this.#addresses) if (known === address) this.#addresses.delete(id);
+    for (const [topic, partitions] of this.#leaders) {
+      for (const partition of partitions.keys()) this.forgetLeader(topic, partition, address);
+    }
   }
 
   #exists(topic: string, partition: number): void {

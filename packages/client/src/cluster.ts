@@ -1,17 +1,21 @@
-import { type ErrorCode, RefusalError, timeOption } from '@seriatim/protocol';
+import { type DescribeClusterResponse, type ErrorCode, RefusalError, timeOption } from '@seriatim/protocol';
 import { Backoff, type BackoffConfig, DEFAULT_BACKOFF } from './backoff.ts';
 import { ClusterView } from './cluster-view.ts';
 import { Consumer, type ConsumerOptions } from './consumer/consumer.ts';
 import type { SecurityOptions } from './credentials.ts';
 import { isRetryable, limitDetails, SeriatimError, toSeriatimError, UnreachableError } from './error.ts';
 import { grpcTransport } from './grpc-transport.ts';
+import { discoverNodes } from './node-discovery.ts';
 import { NodeLink } from './node-link.ts';
 import type { BrokerConnection, BrokerTransport, ClientClock } from './ports.ts';
 import { systemClock } from './system-clock.ts';
 
 /** How to reach a cluster. */
 export interface ClusterOptions extends SecurityOptions {
-  /** Addresses (host:port) of some nodes; the client learns the others. At least one. */
+  /**
+   * Addresses (host:port) of some nodes, at least one. The client learns the others, and follows
+   * the cluster as nodes come and go.
+   */
   readonly endpoints: readonly string[];
   /** Pauses before a call is tried again. Default: 20 ms, doubling up to 200 ms. */
   readonly backoff?: BackoffConfig | undefined;
@@ -67,6 +71,7 @@ export class Cluster {
   readonly backoff: BackoffConfig;
   readonly #transport: BrokerTransport;
   readonly #links = new Map<string, NodeLink>();
+  readonly #stopDiscovery: () => void;
   #turn = 0;
   #refreshing: Promise<void> | null = null;
   #refreshedAt = Number.NEGATIVE_INFINITY;
@@ -88,6 +93,7 @@ export class Cluster {
     this.#transport = options.transport ?? grpcTransport(options);
     this.#owesNotice = options.quiet !== true;
     this.view = new ClusterView(options.endpoints);
+    this.#stopDiscovery = discoverNodes(this);
   }
 
   get closed(): boolean {
@@ -120,7 +126,17 @@ export class Cluster {
       if (link.usable) return link;
       if (soonest === undefined || link.pausedUntil < soonest.pausedUntil) soonest = link;
     }
-    return soonest as NodeLink;
+    return this.view.restoreBootstrap() ? this.pick() : (soonest as NodeLink);
+  }
+
+  /** Applies a node's description of the cluster, and closes the links to removed nodes. */
+  learn(description: DescribeClusterResponse): void {
+    this.view.learn(description);
+    for (const [address, link] of this.#links) {
+      if (this.view.knows(address)) continue;
+      this.#links.delete(address);
+      link.connection.close();
+    }
   }
 
   /**
@@ -141,7 +157,7 @@ export class Cluster {
     this.#refreshedAt = this.clock.now();
     const link = this.pick();
     try {
-      this.view.learn(await link.connection.call('DescribeCluster', {}, 1000));
+      this.learn(await link.connection.call('DescribeCluster', { nodesOnly: false }, 1000));
       link.succeeded();
     } catch (error) {
       if (error instanceof UnreachableError) link.failed();
@@ -225,6 +241,7 @@ export class Cluster {
   /** Closes all connections. Open calls fail. */
   close(): void {
     this.#closed = true;
+    this.#stopDiscovery();
     for (const link of this.#links.values()) link.connection.close();
     this.#links.clear();
   }

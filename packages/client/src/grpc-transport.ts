@@ -83,6 +83,8 @@ class GrpcConnection implements BrokerConnection {
   readonly #produceStream: ProduceStream;
   /** False after the node has refused OrderedProduceStream as unsupported. */
   #streams = true;
+  /** A closed channel would connect again if it were asked to. */
+  #closed = false;
 
   constructor(address: string, { metadata, channel }: Credentials) {
     const [credentials, options] = channel(address);
@@ -147,12 +149,13 @@ class GrpcConnection implements BrokerConnection {
   }
 
   close(): void {
+    this.#closed = true;
     this.#produceStream.close();
     this.#client.close();
   }
 
   ready(): boolean {
-    return this.#client.getChannel().getConnectivityState(true) === connectivityState.READY;
+    return this.#client.getChannel().getConnectivityState(!this.#closed) === connectivityState.READY;
   }
 
   #unary<Request, Response>(
@@ -222,7 +225,7 @@ class GrpcConnection implements BrokerConnection {
     const channel = this.#client.getChannel();
     const deadline = Date.now() + Math.min(timeoutMilliseconds, CONNECT_MILLISECONDS);
     for (;;) {
-      const state = channel.getConnectivityState(true);
+      const state = channel.getConnectivityState(!this.#closed);
       if (state === connectivityState.READY) return;
       const failed = state === connectivityState.TRANSIENT_FAILURE || state === connectivityState.SHUTDOWN;
       if (failed || Date.now() >= deadline) {

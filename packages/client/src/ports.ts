@@ -10,6 +10,11 @@ export interface ClientClock {
   random(): number;
   /** Runs `task` once after that many milliseconds; the returned function cancels it. */
   schedule(milliseconds: number, task: () => void): () => void;
+  /**
+   * Like `schedule`, but the process may end meanwhile. Without it, the client does no periodic
+   * work of its own, so a simulation can run until nothing is scheduled.
+   */
+  background?(milliseconds: number, task: () => void): () => void;
   /** Runs `task` in a later turn of the event loop, after what is ready now. */
   soon(task: () => void): void;
 }

@@ -11,6 +11,10 @@ export const systemClock: ClientClock = {
     const timer = setTimeout(task, Math.min(milliseconds, TIMER_MILLISECONDS_MAX));
     return () => clearTimeout(timer);
   },
+  background: (milliseconds, task) => {
+    const timer = setTimeout(task, milliseconds).unref();
+    return () => clearTimeout(timer);
+  },
   soon: (task) => {
     setImmediate(task);
   },

@@ -4,6 +4,7 @@ import { ClusterView } from '../src/cluster-view.ts';
 
 const description = (leader: number, term: number): DescribeClusterResponse => ({
   clusterId: 'c',
+  metaIndex: 1,
   nodes: [1, 2].map((id) => ({ id, address: `n:${id}`, alive: true, pid: id })),
   meta: null,
   partitions: [

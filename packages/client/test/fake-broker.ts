@@ -218,6 +218,7 @@ export class FakeBroker {
   describe(): DescribeClusterResponse {
     return {
       clusterId: 'fake',
+      metaIndex: 1,
       nodes: this.addresses.map((address, index) => ({
         id: index + 1,
         address,

@@ -69,7 +69,12 @@ export function smallMethod<Request, Response>(
       return refusal as Request;
     }
   };
-  return { ...loaded, requestDeserialize };
+  // An older node refuses a switch that it does not know, even if the switch is off.
+  const requestSerialize = (request: Request): Buffer => {
+    const fields = Object.entries(request as object).filter(([, value]) => value !== false);
+    return loaded.requestSerialize(Object.fromEntries(fields) as Request);
+  };
+  return { ...loaded, requestSerialize, requestDeserialize };
 }
 
 /** As {@link smallMethod}, but the responses stay bytes on both sides. */

@@ -29,14 +29,18 @@ import type { FrontPorts } from './ports.ts';
 const IN_FLIGHT_ENTRIES_MAX = 64;
 
 /** DescribeCluster. */
-export async function describeCluster(ports: FrontPorts): Promise<DescribeClusterResponse> {
+export async function describeCluster(
+  ports: FrontPorts,
+  nodesOnly: boolean,
+): Promise<DescribeClusterResponse> {
   const { view, leaders } = ports;
-  const topics = view.topics();
+  const topics = nodesOnly ? [] : view.topics();
   const shards = topics.flatMap((topic) => topic.partitions.map((partition) => partition.shard));
   const statuses = await partitionStatuses(ports, shards);
   const meta = leaders.leader(META_SHARD);
   return {
     clusterId: view.clusterId,
+    metaIndex: view.appliedIndex,
     nodes: view.nodes().map((node) => ({
       id: node.id,
       address: node.clientAddress,

@@ -173,8 +173,8 @@ export class FrontDoor {
     return describeTopic(this.#ports, request.name);
   }
 
-  async describeCluster(): Promise<DescribeClusterResponse> {
-    return describeCluster(this.#ports);
+  async describeCluster(nodesOnly = false): Promise<DescribeClusterResponse> {
+    return describeCluster(this.#ports, nodesOnly);
   }
 
   async getRoute(request: GetRouteRequest): Promise<GetRouteResponse> {

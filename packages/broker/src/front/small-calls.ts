@@ -73,8 +73,8 @@ export const smallStreams = (door: FrontDoor, desk: Desk, deadline: () => number
 /** Unary calls of the service Broker. */
 const brokerAnswers = (door: FrontDoor): Answers<BrokerMethod & keyof SmallCalls> => ({
   GetCapabilities: () => door.capabilities(),
-  DescribeCluster: async (_request, _deadline, caller) => {
-    const cluster = await door.describeCluster();
+  DescribeCluster: async (request, _deadline, caller) => {
+    const cluster = await door.describeCluster(request.nodesOnly);
     return { ...cluster, partitions: cluster.partitions.filter(({ topic }) => caller.sees(topic)) };
   },
   CreateTopic: (request, deadline) => door.createTopic(request, deadline),

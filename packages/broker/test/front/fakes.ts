@@ -335,9 +335,8 @@ export class FakeCluster {
 
   async #assign(groups: readonly Uint8Array[], deadline: number): Promise<void> {
     if (this.metaLeader === 0) {
-      await new Promise<void>((resolve) =>
-        this.clock.after(Math.max(0, deadline - this.clock.now()), resolve),
-      );
+      const left = Math.max(0, deadline - this.clock.now());
+      await new Promise<void>((resolve) => this.clock.after(left, resolve));
       throw new RefusalError('NO_META_LEADER', 'the meta shard has no leader');
     }
     await Promise.resolve();
@@ -362,6 +361,7 @@ export class FakeCluster {
   #view(): MetaView {
     return {
       clusterId: 'test',
+      appliedIndex: 1,
       featureLevel: 2,
       producersEnd: 1_000,
       nodes: () => [1, 2].map((id) => this.#node(id)),

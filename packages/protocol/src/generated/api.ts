@@ -747,7 +747,12 @@ export interface GetCapabilitiesResponse {
   readonly groupBytesMax: number;
 }
 
-export type DescribeClusterRequest = Record<never, never>;
+export interface DescribeClusterRequest {
+  /**
+   * True: leave the partitions out. The node then answers from its memory and asks no other node.
+   */
+  readonly nodesOnly: boolean;
+}
 
 export interface DescribeClusterResponse {
   /** Given when the cluster was formed; never changes. */
@@ -757,6 +762,11 @@ export interface DescribeClusterResponse {
   readonly meta: MetaInfo | null;
   /** The partitions of all topics, sorted by topic and number. */
   readonly partitions: readonly PartitionInfo[];
+  /**
+   * How much of the meta shard's log the answering node has applied. Of two lists of nodes, the one
+   * with the higher index is newer. Older nodes give 0.
+   */
+  readonly metaIndex: number;
 }
 
 export interface NodeInfo {
