@@ -11,7 +11,7 @@ import { sendPage } from './console-pages.ts';
 
 /** What the HTTP port serves, and to whom. */
 export interface HttpOptions {
-  /** Why the node can't serve; null: it can. */
+  /** Why the node is not ready; null: it is. */
   readonly notReady: () => string | null;
   readonly metrics: () => Promise<{ readonly contentType: string; readonly body: string }>;
   /** Null while the node starts. */
@@ -30,7 +30,7 @@ const REQUEST_MILLISECONDS = 60_000;
 const API_PREFIX = '/api/';
 
 /**
- * The HTTP port: the console, `/livez` (the process), `/readyz` (it can serve), `/metrics` and
+ * The HTTP port: the console, `/livez` (the process), `/readyz` (caught up), `/metrics` and
  * `/api/…`. On a secured node, the last two need credentials.
  */
 export class HttpServer {

@@ -20,6 +20,7 @@ import { nodeHealth } from './node-health.ts';
 import { openPage, type Page } from './node-page.ts';
 import { openStorage } from './open-storage.ts';
 import { openPeerLinks } from './peers.ts';
+import { watchReadiness } from './readiness.ts';
 import { openSecurity, type Security } from './security.ts';
 import {
   type Ground,
@@ -139,7 +140,7 @@ async function openFront(
   await untilReady(options, shards);
   security.guard.lookUpIn({ identities: () => state.access, catchUp: ports.catchUp });
   security.audit.storeWith((batch, events) => meta.access.record(batch, events));
-  page.notReady = null;
+  stops.add('readiness', watchReadiness(ports, meta, page, log));
   grpc.serve(true);
   log.info({ client: config.listen.client, bootNumber: storage.bootNumber, clusterId }, 'ready');
 }
