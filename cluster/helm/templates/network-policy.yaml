@@ -1,0 +1,15 @@
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ .Release.Name }}
+  labels: {{ include "seriatim.labels" . }}
+spec:
+  podSelector:
+    matchLabels: {{ include "seriatim.labels" . }}
+  policyTypes: [Ingress]
+  ingress:
+    - from:
+        - podSelector:
+            matchLabels: {{ include "seriatim.labels" . }}
+    - from: {{ toJson .Values.clientsFrom }}
+      ports: [{ port: client }, { port: http }]

@@ -1,0 +1,29 @@
+{{- $ports := include "seriatim.ports" . | fromYaml -}}
+# The way in for clients. They then connect to the pods by name.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ .Release.Name }}
+  labels: {{ include "seriatim.labels" . }}
+spec:
+  selector: {{ include "seriatim.labels" . }}
+  ports:
+    {{- range $name, $port := omit $ports "peer" }}
+    - { name: {{ $name }}, port: {{ $port }}, appProtocol: tcp }
+    {{- end }}
+---
+# Gives each pod its name.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "seriatim.headless" . }}
+  labels: {{ include "seriatim.labels" . }}
+spec:
+  clusterIP: None
+  # Nodes must reach each other before they can be ready.
+  publishNotReadyAddresses: true
+  selector: {{ include "seriatim.labels" . }}
+  ports:
+    {{- range $name, $port := $ports }}
+    - { name: {{ $name }}, port: {{ $port }}, appProtocol: tcp }
+    {{- end }}

@@ -1,0 +1,44 @@
+# docs/kubernetes.md explains how to install, scale and upgrade.
+
+# Build it with `npm run image`, and push it to your registry.
+image: seriatim:dev
+imagePullSecrets: []
+
+# Number of pods. Pod NAME-4 is node 4. Remove a node from the cluster before you lower this.
+nodes: 3
+# The first pods found the cluster, and later ones join it. Never change this after the install.
+founders: 3
+
+# The Secret with authority.pem, cluster-secret, admin-token, node-N.pem and node-N.key.
+# Default: NAME-credentials.
+credentialsSecret: ""
+
+storage:
+  size: 50Gi
+  # Default: the cluster's default class.
+  className: ""
+
+# There is no CPU limit, because a throttled leader delays all of its partitions.
+resources:
+  requests:
+    cpu: "1"
+    memory: 2Gi
+  limits:
+    memory: 2Gi
+
+# False lets pods share a machine, for a trial.
+onePerMachine: true
+nodeSelector: {}
+tolerations: []
+podAnnotations: {}
+
+# Who may reach the client port and the HTTP port: `from` of a NetworkPolicy. Empty: everyone.
+# Callers need credentials in any case.
+clientsFrom: []
+
+# The time that a node gets to hand its work over.
+shutdownSeconds: 10
+
+# Further settings of the nodes, as `env` of a container:
+#   - { name: SERIATIM_LOG_LEVEL, value: debug }
+env: []
