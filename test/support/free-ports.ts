@@ -6,12 +6,12 @@ import { type AddressInfo, createServer } from 'node:net';
  * differ; below the range that the kernel gives to outgoing connections, so that none of those
  * takes one while a node is down.
  */
-export async function freePorts(count: number): Promise<number[]> {
+export async function freePorts(count: number, draw: () => number = randomPort): Promise<number[]> {
   const ports: number[] = [];
   const servers: ReturnType<typeof createServer>[] = [];
   while (ports.length < count) {
     const server = createServer();
-    const candidate = 10_000 + Math.floor(Math.random() * 20_000);
+    const candidate = draw();
     server.listen({ port: candidate, host: '127.0.0.1', exclusive: true });
     try {
       await once(server, 'listening');
@@ -30,3 +30,13 @@ export async function freePorts(count: number): Promise<number[]> {
   );
   return ports;
 }
+
+/** The first of `count` free ports in a row. */
+export async function freePortRange(count: number): Promise<number> {
+  const first = randomPort();
+  let next = first;
+  await freePorts(count, () => next++);
+  return next === first + count ? first : freePortRange(count);
+}
+
+const randomPort = (): number => 10_000 + Math.floor(Math.random() * 20_000);

@@ -6,6 +6,9 @@ import { randomBytes } from 'node:crypto';
 import { link, mkdir, open, readFile, unlink } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
+/** Name of the secret's file in the data directory, when no other file is set. */
+export const SECRET_FILE = 'cluster-secret';
+
 /** Fewest characters of a secret. A shorter one could be guessed from a recorded handshake. */
 export const SECRET_CHARACTERS_MIN = 32;
 

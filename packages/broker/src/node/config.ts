@@ -148,7 +148,8 @@ function set(tree: Tree, path: readonly string[], value: unknown): void {
   at[path.at(-1) ?? ''] = value;
 }
 
-function validate(tree: Tree): NodeConfig {
+/** Checks settings, and fills in the defaults. Throws a {@link ConfigError}. */
+export function validate(tree: Tree): NodeConfig {
   const parsed = settingsSchema.safeParse(tree);
   if (!parsed.success) {
     const issue = parsed.error.issues[0];

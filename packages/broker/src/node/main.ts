@@ -7,9 +7,11 @@ import { ConfigError, loadConfig, type NodeConfig } from './config.ts';
 import { dump } from './dump.ts';
 import { NodeRemoved } from './known-members.ts';
 import { type Logger, openLog } from './log.ts';
+import { machineNodes } from './machine-nodes.ts';
 import { RealClock } from './real-clock.ts';
 import { restore } from './restore.ts';
 import { type RunningNode, startNode } from './start.ts';
+import { attachToSupervisor, supervise } from './supervisor.ts';
 import { VERSION } from './version.ts';
 
 const EXIT_FAILED = 1;
@@ -17,6 +19,7 @@ const EXIT_USAGE = 2;
 
 const USAGE = `seriatim-node ${VERSION}
   seriatim-node --config FILE [--node-id N] [--data-directory DIR] …   runs a node
+  seriatim-node --config FILE --processes N                            runs N nodes on this machine
   seriatim-node dump --journal|--segments|--image DIR                  shows the files of a stopped node
   seriatim-node restore-set-aside DIR [NUMBER]                         uses data again that a node set aside
 Every setting has a flag (--listen-client) and a variable (SERIATIM_LISTEN_CLIENT); a flag overrides the variable, and the variable overrides the file.
@@ -38,7 +41,8 @@ export async function main(args: readonly string[]): Promise<void> {
   }
   let config: NodeConfig;
   try {
-    config = loadConfig({ arguments: args, environment: process.env });
+    config = attachToSupervisor() ?? loadConfig({ arguments: args, environment: process.env });
+    if (config.processes !== undefined) return supervise(machineNodes(config));
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
     process.stderr.write(`seriatim-node: ${error.message}\n`);

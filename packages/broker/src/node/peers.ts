@@ -6,7 +6,7 @@ import { join, resolve } from 'node:path';
 import type { NodeId, PeerTransport } from '@seriatim/multiraft';
 import { formationAnswer } from '../meta/formation.ts';
 import { encodeFormationAnswer } from '../meta/forming.ts';
-import { openClusterSecret } from './cluster-secret.ts';
+import { openClusterSecret, SECRET_FILE } from './cluster-secret.ts';
 import { type NodeConfig, splitAddress } from './config.ts';
 import { descriptorLimits, openFilesMax } from './descriptors.ts';
 import type { Logger } from './log.ts';
@@ -14,9 +14,6 @@ import type { NodeStorage } from './open-storage.ts';
 import { defaultPeerLimits } from './peer-limits.ts';
 import { PeerLinks } from './peer-links.ts';
 import type { Security } from './security.ts';
-
-/** Name of the secret's file in the data directory, when no other file is set. */
-const SECRET_FILE = 'cluster-secret';
 
 /** What a node needs of its links. A simulation has its own. */
 export type Links = PeerTransport &

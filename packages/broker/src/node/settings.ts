@@ -27,6 +27,8 @@ export interface Settings {
   /** Nodes with the same label may fail together. The replicas of a partition avoid that. */
   readonly machine?: string | undefined;
   readonly zone?: string | undefined;
+  /** Runs this many nodes. The other settings then describe the first one. */
+  readonly processes?: number | undefined;
   /** Holds the secret that all nodes share; created if it does not exist. */
   readonly clusterSecretFile?: string | undefined;
   /** Files in PEM format. With them, all ports use TLS and all callers need credentials. */
@@ -115,9 +117,10 @@ export const settingsSchema: z.ZodType<Settings> = z.strictObject({
   peers: z
     .array(z.strictObject({ id: nodeId, address: addressSchema }))
     .min(1)
-    .max(NODES_MAX),
+    .max(NODES_MAX, `must be at most ${NODES_MAX} nodes`),
   machine: label.optional(),
   zone: label.optional(),
+  processes: whole(1, NODES_MAX).optional(),
   clusterSecretFile: z.string().min(1).optional(),
   tls: z.strictObject({ certificateFile: file, keyFile: file, authorityFile: file }).optional(),
   adminTokenFile: file.optional(),
