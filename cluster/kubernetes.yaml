@@ -1,3 +1,4 @@
+# Rendered from cluster/helm by `npx vitest run kubernetes --update`. See docs/kubernetes.md.
 ---
 # Source: seriatim/templates/network-policy.yaml
 apiVersion: networking.k8s.io/v1
@@ -15,7 +16,6 @@ spec:
             matchLabels: { app.kubernetes.io/name: seriatim, app.kubernetes.io/instance: "seriatim" }
     - from: []
       ports: [{ port: client }, { port: http }]
-
 ---
 # Source: seriatim/templates/disruption-budget.yaml
 apiVersion: policy/v1
@@ -58,7 +58,6 @@ spec:
     - { name: client, port: 7101, appProtocol: tcp }
     - { name: http, port: 7301, appProtocol: tcp }
     - { name: peer, port: 7201, appProtocol: tcp }
-
 ---
 # Source: seriatim/templates/stateful-set.yaml
 apiVersion: apps/v1
@@ -167,7 +166,7 @@ spec:
             # The Service drops the pod meanwhile. At SIGTERM, the node hands its leaderships over.
             preStop:
               sleep: { seconds: 5 }
-          resources: { "limits": { "memory": "2Gi" }, "requests": { "cpu": "1", "memory": "2Gi" } }
+          resources: {"limits":{"memory":"2Gi"},"requests":{"cpu":"1","memory":"2Gi"}}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
