@@ -299,6 +299,20 @@ test('a node that was down never accepts a revoked token, and never denies a new
   expect(await whoami(3, old)).toBe('UNAUTHENTICATED');
 });
 
+test('a caller cannot choose an expensive key exchange', async () => {
+  const shake = (ecdhCurve: string) => {
+    const socket = connectTls({
+      host: '127.0.0.1',
+      port: nodes.ports[0]?.http,
+      ca: security.read('authority.pem'),
+      ecdhCurve,
+    });
+    return once(socket, 'secureConnect').finally(() => socket.destroy());
+  };
+  for (const group of ['P-521', 'P-384', 'ffdhe8192']) await expect(shake(group)).rejects.toThrow();
+  await shake('P-521:P-256');
+});
+
 test('a node keeps its certificate if the new one is wrong', async () => {
   writeFileSync(security.file('node-1.pem'), security.read('node-2.pem'));
   await until('node 1 warns', 10_000, () => logOf(1).includes('lacks the name seriatim-node-1'));

@@ -12,6 +12,9 @@ export interface Certificates {
 
 /** The fastest first. */
 const CIPHERS = 'TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256';
+const HAS_ML_KEM = process.versions.openssl.localeCompare('3.5', 'en', { numeric: true }) >= 0;
+/** The caller chooses the key exchange. With P-521, a handshake would cost seven times as much. */
+const GROUPS = `${HAS_ML_KEM ? 'X25519MLKEM768:' : ''}X25519:P-256`;
 
 /** Reads the three files of a node, in PEM format. Throws if other nodes would refuse them. */
 export function parseCertificates(
@@ -31,7 +34,14 @@ export function parseCertificates(
     throw new Error('no authority in the authority file has signed the certificate');
   }
   if (!key.includes('PRIVATE KEY')) throw new Error('the key file holds no key');
-  const options: SecureContextOptions = { cert, key, ca, minVersion: 'TLSv1.3', ciphers: CIPHERS };
+  const options: SecureContextOptions = {
+    cert,
+    key,
+    ca,
+    minVersion: 'TLSv1.3',
+    ciphers: CIPHERS,
+    ecdhCurve: GROUPS,
+  };
   return { options, context: createSecureContext(options), expiresAt };
 }
 
