@@ -50,6 +50,13 @@ export function noteRefused(core: Core, replica: ReplicaId, refused: boolean): v
     const { min, max } = core.config.refusedCampaignTicks;
     const first = Math.max(min, core.config.heartbeatTicks + 1 - core.electionElapsed);
     planRefusedCampaign(core, first, Math.max(first, max));
+  } else if (core.leader === NO_REPLICA && replica === core.vote) {
+    // The candidate died before it could lead, for example during a leadership transfer.
+    const { min, max } = core.config.refusedCampaignTicks;
+    planRefusedCampaign(core, min, max);
+  }
+  if (core.leading?.transferee === replica) {
+    core.leading.transferee = NO_REPLICA;
   }
   const progress = core.leading?.progress.get(replica);
   if (progress?.state === 'replicate') {

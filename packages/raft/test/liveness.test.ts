@@ -269,3 +269,16 @@ describe('what a peer or a caller may get wrong', () => {
     expect(network.get(2).state).toEqual(['a']);
   });
 });
+
+test.each(['before', 'after'])('a shard goes on soon if a transfer target dies %s it gets votes', (when) => {
+  const network = new Network(3, { electionTimeoutTicks: 40, refusedCampaignTicks: { min: 2, max: 6 } });
+  network.elect(1).raft.transfer(replicaId(2));
+  network.cut([2]);
+  for (const to of when === 'after' ? [1, 3] : [])
+    exchange(network, network.get(to), voteRequest({ from: 2, to, term: 2 }, [1, 1], { transfer: true }));
+  network.settle();
+  expect(network.get(1).raft.status().role).toBe(when === 'after' ? 'follower' : 'leader');
+  for (const id of [1, 3]) network.get(id).raft.nodeRefused(replicaId(2), true);
+  network.tick(20, [1, 3]);
+  expect(network.leader()?.raft.propose(bytes('x')).type).toBe('accepted');
+});
