@@ -21,7 +21,6 @@ async function fill(cluster: ProcessCluster, prefix: string): Promise<Load> {
   );
   await load.stop();
   expect(load.failures).toEqual([]);
-  await command(cluster, 'status --wait');
   return load;
 }
 
@@ -49,6 +48,7 @@ test('a dead node is replaced, and it stays outside when it returns', async () =
 test('one survivor recovers the cluster, also after its own restart', async () => {
   const cluster = await start({ settings: { withoutMajority: true } });
   const before = await fill(cluster, 'a');
+  await command(cluster, 'status --wait');
   expect((await attempt(cluster, 'cluster recover --lost 2')).stderr).toContain('it is not lost');
   await cluster.killAll();
   cluster.launch(cluster.node(1));
@@ -57,7 +57,11 @@ test('one survivor recovers the cluster, also after its own restart', async () =
   expect(trial).toMatchObject({ code: 1, stderr: expect.stringContaining('NOTHING WAS CHANGED') });
   expect(await command(cluster, 'cluster recover --lost 2,3 --accept-data-loss')).toContain('orders/7');
   const after = await fill(cluster, 'b');
-  expect((await attempt(cluster, 'doctor')).stdout).toContain('too few replicas');
+  for (const line of ['doctor', 'status'])
+    expect(await attempt(cluster, line)).toMatchObject({
+      code: 1,
+      stdout: expect.stringContaining('too few replicas'),
+    });
   await command(cluster, `node add 4 --peer ${await cluster.launchNew()}`);
   await command(cluster, `node add 5 --peer ${await cluster.launchNew()} --wait`);
   await command(cluster, 'node list --wait');

@@ -40,11 +40,11 @@ export async function verify(
   if (options.json) await writeJson(terminal, verified);
   else {
     await writeTable(terminal, verified.topics, {
-      TOPIC: ({ name }) => name,
-      PARTITIONS: ({ partitions }) => partitions,
-      SUBSCRIPTIONS: ({ subscriptions }) => subscriptions,
-      MESSAGES: ({ messages }) => messages,
-      STATE: (topic) => (topic.problems.length === 0 ? 'sound' : 'damaged'),
+      Topic: ({ name }) => name,
+      Partitions: ({ partitions }) => partitions,
+      Subscriptions: ({ subscriptions }) => subscriptions,
+      Messages: ({ messages }) => messages,
+      State: (topic) => (topic.problems.length === 0 ? 'sound' : 'damaged'),
     });
     const verdict =
       problems.length === 0

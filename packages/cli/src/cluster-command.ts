@@ -11,14 +11,18 @@ import type { CommonOptions } from './usage.ts';
 interface TopicStatus {
   readonly name: string;
   readonly partitions: readonly PartitionInfo[];
+  /** A recovery has left some partitions with fewer replicas than the topic shall have. */
+  readonly lacksReplicas: boolean;
 }
+
+const TOO_FEW = ', too few replicas';
 
 const TOPICS: Columns<TopicStatus> = {
   Topic: ({ name }) => name,
   Messages: ({ partitions }) =>
     partitions.reduce((sum, { lowWatermark, highWatermark }) => sum + highWatermark - lowWatermark, 0),
   Groups: ({ partitions }) => partitions.reduce((sum, { groups }) => sum + groups, 0),
-  State: ({ partitions }) => health(partitions),
+  State: ({ partitions, lacksReplicas }) => health(partitions) + (lacksReplicas ? TOO_FEW : ''),
 };
 
 /** Pause between two looks of `--wait`. */
@@ -54,7 +58,7 @@ export function clusterStatus(terminal: Terminal, options: StatusOptions): Promi
     if (!status.isHealthy)
       note(
         terminal,
-        'Partitions with a leader still work. Start nodes that are down again.\nFor other causes, see "Runbooks" in docs/operations.md of Seriatim.',
+        'Only partitions with a leader work. Start nodes that are down again.\nFor other causes, run `npx seriatim doctor`, or see "Runbooks" in docs/operations.md of Seriatim.',
       );
     await noteParked(terminal, options).catch((error: Error) =>
       note(terminal, `Parked groups could not be counted: ${error.message}`),
@@ -92,9 +96,17 @@ async function statusOf(admin: Admin, options: CommonOptions): Promise<Status> {
   // Only the description of a topic says how far its replicas are.
   const names = [...new Set(cluster.partitions.map(({ topic }) => topic))];
   const described = await Promise.all(names.map((name) => admin.describeTopic(name, callOf(options))));
-  const topics = names.map((name, at) => ({ name, partitions: described[at]?.partitions ?? [] }));
+  const topics = names.map((name, at) => {
+    const { topic, partitions = [] } = described[at] ?? {};
+    return {
+      name,
+      partitions,
+      lacksReplicas: partitions.some(({ replicas }) => replicas.length < (topic?.replicas ?? 0)),
+    };
+  });
   const isHealthy =
     cluster.nodes.every(({ alive }) => alive) &&
+    !topics.some(({ lacksReplicas }) => lacksReplicas) &&
     // A new cluster has a leader before it lists any node.
     cluster.nodes.some(({ id }) => id === cluster.meta?.leader) &&
     topics.every(({ partitions }) => partitions.every((one) => one.leader !== 0 && lagOf(one) === ''));
@@ -121,9 +133,10 @@ async function writeStatus(
   const state = up === nodes.length ? `${count(up, 'node')} up` : `${up} of ${nodes.length} nodes up`;
   const lead = metaLeader === 0 ? ', the meta shard has no leader' : '';
   const partitionsState = health(topics.flatMap((topic) => topic.partitions));
+  const lack = topics.some(({ lacksReplicas }) => lacksReplicas) ? TOO_FEW : '';
   await writeSummary(
     terminal,
-    `${isHealthy ? 'Healthy' : 'NOT healthy'}: ${state}${lead}, ${partitionsState}`,
+    `${isHealthy ? 'Healthy' : 'NOT healthy'}: ${state}${lead}, ${partitionsState}${lack}`,
   );
 }
 

@@ -37,7 +37,9 @@ const SHARDS: Columns<RecoveredShardInfo> = {
   'Best replica': ({ node }) => (node === 0 ? 'none' : `node ${node}`),
   'May be lost': ({ topic, node, safeOffset }) => {
     if (topic === '') return 'the last changes to topics, routes and tokens';
-    return node === 0 ? 'EVERYTHING; delete the topic' : `messages from offset ${safeOffset} on`;
+    return node === 0
+      ? 'EVERYTHING; delete the topic'
+      : `any messages from offset ${safeOffset} on, where this copy ends`;
   },
 };
 
@@ -153,7 +155,7 @@ async function whenDone(
 function workOf({ nodes, settled }: ListNodesResponse): readonly string[] {
   const lines = nodes.flatMap(({ id, alive, state, peerAddress, movesLeft, copiedPercent, timeLeftMs }) => {
     if (!alive && (state === 'joining' || state === 'active'))
-      return `Node ${id} does not answer at ${peerAddress}.`;
+      return `Node ${id} does not answer at ${peerAddress}. If it runs, look for "peer not reached" in its log.`;
     if (movesLeft === 0) return [];
     const copied = copiedPercent > 0 ? `, the running ones at ${copiedPercent} %` : '';
     const time = timeLeftMs > 0 ? `, about ${about(timeLeftMs)}` : '';
@@ -161,7 +163,7 @@ function workOf({ nodes, settled }: ListNodesResponse): readonly string[] {
   });
   return lines.length > 0
     ? lines
-    : [settled ? 'All replicas are in place.' : 'The placement is not final yet.'];
+    : [settled ? 'No replica moves.' : 'Leaders or voters are changing, or the meta shard has no leader.'];
 }
 
 function upgradeOf({ nodes, featureLevel }: ListNodesResponse): string {

@@ -3,6 +3,7 @@
 import type { Finding, NodeSummary, SubscriptionSummary, TopicSummary } from '@seriatim/protocol';
 import { about, count, size } from '@seriatim/protocol/words';
 import type { TopicView } from '../contracts.ts';
+import type { MetaState } from '../meta/state.ts';
 import type { NodeHealth } from './node-report.ts';
 
 const SLOW_SYNC_MILLISECONDS = 500;
@@ -20,7 +21,19 @@ const finding = (runbook: number, problem: string, advice: string, critical = fa
   topic: '',
 });
 
-export function* clusterFindings(nodes: readonly NodeSummary[]): Generator<Finding> {
+export function* clusterFindings(nodes: readonly NodeSummary[], state: MetaState): Generator<Finding> {
+  for (const { id, address } of state.membership?.members ?? []) {
+    if (state.node(id) !== undefined) continue;
+    yield finding(
+      17,
+      `Node ${id} (${address}) was added, but has not joined.`,
+      'Start it, and read its log.',
+    );
+  }
+  if (state.featureLevel > 0 && state.nodes().every((node) => node.featureLevel > state.featureLevel)) {
+    const advice = 'When you trust the new version: npx seriatim cluster upgrade --finish';
+    yield finding(17, 'All nodes are upgraded, but the upgrade is not finished.', advice);
+  }
   if (nodes.some(({ leadsMeta }) => leadsMeta)) return;
   const problem = 'The cluster has no leader. New groups, repairs and changes to topics wait.';
   yield finding(5, problem, 'Start the nodes that are down, and check the network between the nodes.', true);

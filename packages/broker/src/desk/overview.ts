@@ -50,7 +50,7 @@ export function overviewOf(
     findings.push(...nodeFindings(summary, report, timeMs));
     return summary;
   });
-  findings.push(...clusterFindings(nodes));
+  findings.push(...clusterFindings(nodes, view));
   const subscriptions: SubscriptionSummary[] = [];
   const causes: Cause[] = [];
   const topics = view.topics().map((record): TopicSummary => {

@@ -96,7 +96,9 @@ async function survey(
     () => null,
   );
   if (isLost ? alive(node) : answer === null) {
-    const reason = isLost ? 'answers, so it is not lost' : 'does not answer; start it, or name it as lost';
+    const reason = isLost
+      ? 'answers, so it is not lost'
+      : 'does not answer; start it, or name all lost nodes (--lost)';
     throw new RefusalError('NODE_CONFLICT', `node ${node} ${reason}`);
   }
   for (const shard of answer?.shards ?? []) {
