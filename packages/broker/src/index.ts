@@ -3,6 +3,7 @@
 export type { ClusterSecret } from './node/cluster-secret.ts';
 export { ConfigError, loadConfig, type NodeConfig, settingNames } from './node/config.ts';
 export { type Logger, openLog } from './node/log.ts';
+export { machineNodes } from './node/machine-nodes.ts';
 export { main as runNode } from './node/main.ts';
 export { defaultPeerLimits, type PeerLimits } from './node/peer-limits.ts';
 export { PeerLinks, type PeerLinksOptions } from './node/peer-links.ts';

@@ -1,5 +1,12 @@
 /** `seriatim backup create`, `verify` and `restore`. */
-import { type BackupSource, createBackup, loadConfig, restoreBackup, verifyBackup } from '@seriatim/broker';
+import {
+  type BackupSource,
+  createBackup,
+  loadConfig,
+  machineNodes,
+  restoreBackup,
+  verifyBackup,
+} from '@seriatim/broker';
 import { Cluster } from '@seriatim/client';
 import { count, size } from '@seriatim/protocol/words';
 import { callOf, say, withClient } from './clients.ts';
@@ -58,7 +65,12 @@ export async function verify(
 export async function restore(
   terminal: Terminal,
   directory: string,
-  options: { readonly config?: string; readonly topic?: readonly string[]; readonly json?: true },
+  options: {
+    readonly config?: string;
+    readonly processes?: string;
+    readonly topic?: readonly string[];
+    readonly json?: true;
+  },
 ): Promise<void> {
   const { env: environment } = terminal;
   if ((options.config ?? environment['SERIATIM_CONFIG'] ?? environment['SERIATIM_NODE_ID']) === undefined) {
@@ -66,11 +78,17 @@ export async function restore(
   }
   const config = loadConfig({
     arguments: options.config === undefined ? [] : ['--config', options.config],
-    environment,
+    environment: {
+      ...environment,
+      SERIATIM_PROCESSES: options.processes ?? environment['SERIATIM_PROCESSES'],
+    },
   });
-  const restored = await restoreBackup(directory, config, options.topic ?? []);
-  if (options.json) return writeJson(terminal, restored);
-  const { topics, timeMs, clusterId, notes } = restored;
-  const done = `Restored ${count(topics.length, 'topic')} ${asOf(timeMs)} for node ${config.nodeId} of cluster ${clusterId}.`;
-  note(terminal, [...notes, done, 'Start the nodes when all of them are restored.'].join('\n'));
+  for (const node of machineNodes(config)) {
+    const restored = await restoreBackup(directory, node, options.topic ?? []);
+    const { topics, timeMs, clusterId, notes } = restored;
+    const done = `Restored ${count(topics.length, 'topic')} ${asOf(timeMs)} for node ${node.nodeId} of cluster ${clusterId}.`;
+    if (options.json) await writeJson(terminal, restored);
+    else note(terminal, [...notes, done].join('\n'));
+  }
+  if (!options.json) note(terminal, 'Start the nodes when all of them are restored.');
 }

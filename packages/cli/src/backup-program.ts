@@ -28,6 +28,7 @@ export function addBackupCommands(
     .command('restore <directory>')
     .description('Write the data of a new node. Do it for each node, before its first start.')
     .option('--config <file>', "the node's configuration; its SERIATIM_ variables count too")
+    .option('--processes <n>', 'as for seriatim-node: restore all nodes of this machine')
     .option('--topic <name>', 'only this topic; repeat it', (name, earlier: string[] = []) => [
       ...earlier,
       name,

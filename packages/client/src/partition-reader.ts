@@ -69,6 +69,7 @@ export class PartitionReader {
     const backoff = new Backoff(config, clock);
     let progressAt = clock.now();
     while (!this.#closed) {
+      if (this.#cluster.closed) throw new SeriatimError('CLOSED', 'the client is closed');
       const partition = this.#partition;
       const link = this.#cluster.pick(partition === undefined ? undefined : view.leader(topic, partition));
       const before = this.#next;

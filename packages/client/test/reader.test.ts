@@ -26,7 +26,7 @@ async function setUp(messages = 60, groups = 6) {
   const reader = new Reader({ cluster });
   const all = (options: Partial<ReadOptions>): Promise<StoredMessage[]> =>
     clock.until(collect(reader.read({ topic: 't', untilEnd: true, ...options })));
-  return { clock, broker, transport, producer, reader, all };
+  return { clock, cluster, broker, transport, producer, reader, all };
 }
 
 async function collect(messages: AsyncIterable<StoredMessage>): Promise<StoredMessage[]> {
@@ -42,6 +42,12 @@ const failure = (promise: Promise<unknown>): Promise<unknown> =>
   );
 
 describe('Reader', () => {
+  it('does not connect again after its cluster was closed', async () => {
+    const { all, cluster } = await setUp();
+    cluster.close();
+    expect(await failure(all({ partition: 0 }))).toMatchObject({ code: 'CLOSED' });
+  });
+
   it('merges all partitions, each in its order, with everything a message has', async () => {
     const { all } = await setUp();
     const messages = await all({});

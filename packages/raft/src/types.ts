@@ -193,7 +193,7 @@ export type ReadOutcome = ReadConfirmed | ReadDropped;
 export interface EntriesWanted {
   readonly from: Index;
   readonly bytesMax: number;
-  /** Set when the entries are for this learner. No commit waits for them, so the driver may. */
+  /** Set when the entries are for this learner. The driver may delay them. */
   readonly learner?: ReplicaId;
 }
 

@@ -38,7 +38,7 @@ export class IncomingImages {
     const records = new IncomingRecords(options, meta, own);
     const earlier = interrupted.get(shard);
     interrupted.delete(shard);
-    const resumed = this.settled().then(() => earlier && records.resume(earlier.directory));
+    const resumed = this.settled().then(() => earlier && records.resume(earlier));
     let isComplete = false;
     return {
       add: (chunk) => disk.run(() => writer.add(chunk)),

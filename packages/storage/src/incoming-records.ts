@@ -21,6 +21,11 @@ const PIECE_BYTES = 256 * 1024;
 export interface InterruptedTransfer {
   readonly directory: string;
   readonly base: Index;
+  /**
+   * An earlier process wrote the records, so they must be checked. That happens only once: it may
+   * take longer than a sender waits, and the next transfer must then succeed.
+   */
+  readonly isUnchecked?: boolean;
 }
 
 /**
@@ -56,7 +61,7 @@ export class IncomingRecords {
    * Takes over the directory of an interrupted transfer. Its records are committed, so they are
    * valid for any image and any sender.
    */
-  resume(interrupted: string): Promise<void> {
+  resume({ directory: interrupted, isUnchecked = false }: InterruptedTransfer): Promise<void> {
     const { files, directory } = this.#options;
     return this.#serial.run(async () => {
       // A file that can't be read only means that the records must come again.
@@ -68,6 +73,7 @@ export class IncomingRecords {
         this.#options,
         Number(first.text) as Index,
         this.base.index,
+        isUnchecked,
       );
     });
   }
@@ -232,7 +238,7 @@ export async function interruptedDirectory(
     const { shard: owner, base } = ownerOfDirectory(name);
     if (owner === shard && base > image) {
       await unmark(files, join(root, name));
-      return { directory: join(root, name), base };
+      return { directory: join(root, name), base, isUnchecked: true };
     }
   }
   return null;

@@ -93,14 +93,24 @@ export async function recoverSegments(place: SegmentPlace, end: SegmentsEnd): Pr
 /**
  * Returns the closed segments that follow each other from the index `from` on, up to `to` at most.
  * They are durable, because an index file is written after its segment's sync. Removes all others.
+ * With `checksRecords` it also reads them, and keeps only those before the first damage.
  */
-export async function keepClosedSegments(place: SegmentPlace, from: Index, to: Index): Promise<Segment[]> {
+export async function keepClosedSegments(
+  place: SegmentPlace,
+  from: Index,
+  to: Index,
+  checksRecords: boolean,
+): Promise<Segment[]> {
   const { files, directory } = place;
   const kept: Segment[] = [];
   for (const first of firstIndexes(await files.list(directory))) {
     const follows = first === (kept.at(-1)?.index.last ?? from - 1) + 1;
     const found = follows ? await byIndexFile(place, first, to) : null;
-    if (found?.damage === '') kept.push(found.segment);
+    const read =
+      found !== null && checksRecords
+        ? await byReading(place, first, found.segment.index.last, kept.at(-1))
+        : found;
+    if (found?.damage === '' && read?.damage === '') kept.push(found.segment);
     else await removeSegmentFiles(files, directory, first);
   }
   await files.syncDirectory(directory);

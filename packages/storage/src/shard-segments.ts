@@ -94,8 +94,13 @@ export class ShardSegments {
   }
 
   /** Continues behind the segments that {@link keepClosedSegments} leaves; null: it leaves none. */
-  static async resume(options: ShardSegmentsOptions, from: Index, to: Index): Promise<ShardSegments | null> {
-    const segments = await keepClosedSegments(placeOf(options), from, to);
+  static async resume(
+    options: ShardSegmentsOptions,
+    from: Index,
+    to: Index,
+    checksRecords: boolean,
+  ): Promise<ShardSegments | null> {
+    const segments = await keepClosedSegments(placeOf(options), from, to, checksRecords);
     const end = segments.at(-1)?.index;
     return end === undefined
       ? null

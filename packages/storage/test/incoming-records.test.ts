@@ -254,6 +254,16 @@ describe('records of an interrupted transfer', () => {
     expect(await store.receiveImage(SHARD, OTHER, meta(91)).lastRecord()).toBeNull();
   });
 
+  test('are not used when a byte has changed while the node was down', async () => {
+    const { store } = await interrupted((records) => {
+      const [first = ''] = readdirSync(records)
+        .filter((name) => name.endsWith('.segment'))
+        .sort();
+      flip(join(records, first), 200);
+    });
+    expect(await store.receiveImage(SHARD, OTHER, meta(91)).lastRecord()).toBeNull();
+  });
+
   test('lose the mark that a crash just before their image left', async () => {
     const { root } = await interrupted((records) => writeFileSync(join(records, 'whole'), ''));
     expect(readdirSync(join(root, `${SHARD}.91`))).not.toContain('whole');

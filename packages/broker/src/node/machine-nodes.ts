@@ -8,9 +8,13 @@ import { ConfigError, type NodeConfig, splitAddress, validate } from './config.t
  * The configurations of the `processes` nodes that one file stands for. The file describes the
  * first node of each machine; the others count ids and ports up. Throws a {@link ConfigError}.
  */
-export function machineNodes({ processes = 1, ...first }: NodeConfig): readonly NodeConfig[] {
+export function machineNodes({ processes, ...first }: NodeConfig): readonly NodeConfig[] {
   const { dataDirectory, tls } = first;
-  // The new nodes would not see that data, and could found an empty cluster beside it.
+  // With the wrong layout, nodes would not see the data, and could found an empty cluster.
+  if (processes === undefined) {
+    if (!existsSync(join(dataDirectory, `node-${first.nodeId}`, 'identity'))) return [first];
+    throw new ConfigError('processes', `${dataDirectory} holds several nodes; give --processes as before`);
+  }
   if (existsSync(join(dataDirectory, 'identity'))) {
     throw new ConfigError('processes', `${dataDirectory} holds a single node; give another dataDirectory`);
   }

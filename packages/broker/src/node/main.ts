@@ -42,7 +42,8 @@ export async function main(args: readonly string[]): Promise<void> {
   let config: NodeConfig;
   try {
     config = attachToSupervisor() ?? loadConfig({ arguments: args, environment: process.env });
-    if (config.processes !== undefined) return supervise(machineNodes(config));
+    const nodes = machineNodes(config);
+    if (config.processes !== undefined) return supervise(nodes);
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
     process.stderr.write(`seriatim-node: ${error.message}\n`);

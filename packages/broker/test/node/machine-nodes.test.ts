@@ -1,5 +1,7 @@
-import { hostname } from 'node:os';
-import { expect, it } from 'vitest';
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { hostname, tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
 import { loadConfig } from '../../src/node/config.ts';
 import { machineNodes } from '../../src/node/machine-nodes.ts';
 
@@ -36,4 +38,15 @@ it.each([
   ['--listen-http 127.0.0.1:65535', 'listen.http: must have a port up to 65535'],
 ])('refuses %s', (flags, message) => {
   expect(() => nodesOf(flags)).toThrow(message);
+});
+
+it('refuses a single node in the directory of several', () => {
+  const directory = mkdtempSync(join(tmpdir(), 'seriatim-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  mkdirSync(join(directory, 'node-21', 'identity'), { recursive: true });
+  const config = loadConfig({
+    arguments: `${FLAGS} --data-directory ${directory}`.split(' '),
+    environment: {},
+  });
+  expect(() => machineNodes({ ...config, processes: undefined })).toThrow('give --processes');
 });
