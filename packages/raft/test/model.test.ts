@@ -89,7 +89,7 @@ describe('random schedules', () => {
     const broken = await loadMutant(mutant);
     expect(() => {
       for (let seed = 1; seed <= 20; seed++) {
-        new Model(broken, { seed, events: 4_000, membership: seed % 2 === 0 }).run();
+        for (const membership of [false, true]) new Model(broken, { seed, events: 4_000, membership }).run();
       }
     }).toThrow();
   });
