@@ -120,12 +120,16 @@ export class NodeSimulation {
   async #changeAtRandom(): Promise<void> {
     await this.world.scheduler.sleep(100);
     const hasAll = await this.clients.consume('first');
+    const changes: Promise<unknown>[] = [];
     for (let step = 0; step < 16; step++) {
-      void this.#change().catch(ignoreRefusal);
+      changes.push(this.#change().catch(ignoreRefusal));
       await this.world.scheduler.sleep(this.#random.exponential(1_000));
       this.#disturb();
       if (step % 8 === 7) await this.settle();
     }
+    // A command that was delayed may begin further moves.
+    await Promise.all(changes);
+    await this.settle();
     await this.check();
     await this.until('the first consumer gets everything', hasAll);
   }
