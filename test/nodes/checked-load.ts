@@ -3,7 +3,12 @@ import { pause, until } from '../../scripts/lib/node-process.mjs';
 import type { ProcessCluster } from '../support/process-cluster.ts';
 
 const TOPIC = 'orders';
-const GROUPS = 1_000;
+/**
+ * `LOAD_GROUPS=1000` sends single messages instead of ten to each group. Six nodes and these
+ * clients can then use up two cores, and the gaps mostly show the wait for the CPU.
+ */
+const GROUPS = Number(process.env['LOAD_GROUPS'] ?? 100);
+const SEND_MESSAGES = 1_000;
 const VALUE_BYTES = 100;
 const TICK_MILLISECONDS = 20;
 
@@ -83,16 +88,15 @@ export class CheckedLoad {
     return { sent, perSecond, wrong: this.#wrong.slice(0, 10), redelivered: this.#redelivered, longestGapMs };
   }
 
-  /** Sends one message to each group. So a pause of any partition delays the answer. */
+  /** Sends to all groups in one call. So a pause of any partition delays the answer. */
   #send(producer: OrderedProducer): void {
-    this.#sent += GROUPS;
-    const value = Buffer.alloc(VALUE_BYTES);
-    value.writeUInt32LE(this.#sent / GROUPS);
+    const messages = Array.from({ length: SEND_MESSAGES }, () => {
+      const value = Buffer.allocUnsafe(VALUE_BYTES).fill(0);
+      value.writeUInt32LE(Math.floor(this.#sent / GROUPS) + 1);
+      return { group: `g-${this.#sent++ % GROUPS}`, value };
+    });
     const sending = producer
-      .send(
-        TOPIC,
-        Array.from({ length: GROUPS }, (_, at) => ({ group: `g-${at}`, value })),
-      )
+      .send(TOPIC, messages)
       .catch((error) => this.#wrong.push(`producer: ${error}`))
       .then(() => {
         this.#longestGap = Math.max(this.#longestGap, performance.now() - this.#acknowledgedAt);
