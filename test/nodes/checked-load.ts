@@ -4,7 +4,7 @@ import type { ProcessCluster } from '../support/process-cluster.ts';
 
 const TOPIC = 'orders';
 /**
- * `LOAD_GROUPS=1000` sends single messages instead of ten to each group. Six nodes and these
+ * `LOAD_GROUPS=1000` sends single messages instead of ten to each group. Five nodes and these
  * clients can then use up two cores, and the gaps mostly show the wait for the CPU.
  */
 const GROUPS = Number(process.env['LOAD_GROUPS'] ?? 100);

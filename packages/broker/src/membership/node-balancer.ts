@@ -9,7 +9,7 @@ import { chooseVoters, nextStep, type PlannedNode, type PlanStep } from './plan.
 
 /** A node gets replicas after it has been up for this long. */
 const UP_MILLISECONDS = 2_000;
-/** A move gets another target after its target has been down for this long. */
+/** A moving partition gives up a replica whose node has been down for this long. */
 const DOWN_MILLISECONDS = 60_000;
 const STEP_MILLISECONDS = 5_000;
 
