@@ -57,6 +57,13 @@ const logOf = (node: number): string => readFileSync(nodes.node(node).logFile, '
 const whoami = (node: number, token: string): Promise<string> =>
   callGrpc(nodes.endpoints[node - 1] ?? '', { token, tls: security.tls }, 'DescribeCaller', {});
 
+function isListening(port: number): Promise<boolean> {
+  const socket = connectTcp(port, '127.0.0.1');
+  return once(socket, 'connect')
+    .then(Boolean, () => false)
+    .finally(() => socket.destroy());
+}
+
 test('a producer, a consumer and an operator each work with one right', async () => {
   await access.allowCertificate({ name: 'shop', allow: ['produce:orders'] });
   const producer = new OrderedProducer(connect({ tls: await security.client('shop') }));
@@ -292,9 +299,12 @@ test('a node that was down never accepts a revoked token, and never denies a new
   await access.revoke('old');
   const fresh = await access.createToken({ name: 'fresh', allow: [] });
   nodes.launch(nodes.node(3));
-  for (let answer = ''; answer !== 'OK'; answer = await whoami(3, fresh)) {
-    expect(answer).not.toBe('UNAUTHENTICATED');
-    expect(await whoami(3, old)).not.toBe('OK');
+  // A gRPC client that found the port closed connects once more, even after `close`. Hundreds of
+  // them would be a flood. So the calls begin only when the port is open.
+  while (!(await isListening(nodes.ports[2]?.client ?? 0))) await pause(1);
+  for (let answer = 'NOT_READY'; answer !== 'OK'; answer = await whoami(3, fresh)) {
+    expect(answer).toBe('NOT_READY');
+    expect(['NOT_READY', 'UNAUTHENTICATED']).toContain(await whoami(3, old));
   }
   expect(await whoami(3, old)).toBe('UNAUTHENTICATED');
 });
