@@ -3,6 +3,8 @@ import { deepStrictEqual, ok, strictEqual } from 'node:assert';
 import { ByteWriter } from '@seriatim/bytes';
 import type { Clock, NodeId, ShardId } from '@seriatim/multiraft';
 import { isErrorCode, RefusalError } from '@seriatim/protocol';
+import type { ReplicaId } from '@seriatim/raft';
+import type { Membership } from '../../packages/broker/src/membership/membership.ts';
 import { decodeFormationAnswer, encodeFormationAnswer } from '../../packages/broker/src/meta/forming.ts';
 import { MetaFormatError } from '../../packages/broker/src/meta/json.ts';
 import * as handshake from '../../packages/broker/src/node/handshake.ts';
@@ -19,6 +21,12 @@ import { REFUSED, type Target, target } from './target.ts';
 
 const clock: Clock = { now: () => 0, wallTime: () => 0, after: () => () => {}, soon: () => {} };
 const body = Buffer.from('some body');
+const membership: Membership = {
+  clusterId: 'one',
+  version: 2,
+  founders: [PEER],
+  members: [{ id: PEER, address: 'a:1', state: 'active', votes: true, since: 1 as ReplicaId }],
+};
 const secret = Buffer.alloc(32, 7);
 const CHALLENGE_AT = 10;
 const SIGNATURE_BYTES = 32;
@@ -90,12 +98,17 @@ export const LINK_TARGETS: readonly Target[] = [
       encodeFormationAnswer({ type: 'empty' }),
       encodeFormationAnswer({ type: 'lost', clusterId: 'one' }),
       encodeFormationAnswer({ type: 'formed', clusterId: 'one', seen: 12 }),
+      encodeFormationAnswer({ type: 'formed', clusterId: 'one', seen: 12, membership }),
     ],
     refusal: MetaFormatError,
     decode: decodeFormationAnswer,
     check(answer) {
       if (answer.type !== 'empty') strictEqual(typeof answer.clusterId, 'string');
-      if (answer.type === 'formed') ok(isCount(answer.seen), 'the boot number is not a count');
+      if (answer.type !== 'formed') return;
+      ok(isCount(answer.seen), 'the boot number is not a count');
+      const { version, founders, members } = answer.membership ?? membership;
+      ok([version, ...founders, ...members.flatMap(({ id, since }) => [id, since])].every(isCount));
+      for (const { address } of members) strictEqual(typeof address, 'string');
     },
   }),
   target<Buffer[]>({

@@ -106,6 +106,7 @@ export const REPLICATION_TARGETS: readonly Target[] = [
     { type: 'records', transfer: 900, number: 2, chunk: data },
     { type: 'end', transfer: 900, count: 3 },
     { type: 'acknowledged', transfer: 900, count: 3 },
+    { type: 'stored', transfer: 900, last: { index: 8, term: 3 } },
     { type: 'inquiry', transfer: 900, count: 3 },
     { type: 'result', transfer: 900, ok: true },
     { type: 'request', shard, from: 1, index: 8 },

@@ -1,6 +1,7 @@
 /** Which nodes belong to the cluster, and which replicas each shard shall have. */
 import { META_SHARD, type NodeId, type ShardId } from '@seriatim/multiraft';
 import type { Configuration, ConfigurationChange, ReplicaId } from '@seriatim/raft';
+import { z } from 'zod';
 import type { ReplicaPlacement } from '../contracts.ts';
 import type { MetaState } from '../meta/state.ts';
 
@@ -31,6 +32,19 @@ export interface Membership {
   readonly founders: readonly NodeId[];
   readonly members: readonly Member[];
 }
+
+const count = z.int().min(0);
+const MEMBERSHIP_SHAPE = z.object({
+  clusterId: z.string(),
+  version: count,
+  founders: z.array(count),
+  members: z.array(
+    z.object({ id: count, address: z.string(), state: z.string(), votes: z.boolean(), since: count }),
+  ),
+});
+
+/** Checks what a peer has sent. A node stores it, so a wrong one would break every later start. */
+export const isMembership = (value: unknown): boolean => MEMBERSHIP_SHAPE.safeParse(value).success;
 
 export const memberOf = (membership: Membership | null, node: NodeId): Member | undefined =>
   membership?.members.find(({ id }) => id === node);

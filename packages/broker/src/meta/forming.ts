@@ -2,7 +2,7 @@
 
 import type { Clock, NodeId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
-import type { Membership } from '../membership/membership.ts';
+import { isMembership, type Membership } from '../membership/membership.ts';
 import { pauseUnless } from './deadline.ts';
 import {
   decideFormation,
@@ -116,7 +116,10 @@ export function decodeFormationAnswer(bytes: Uint8Array): FormationAnswer {
   if (answer?.type === 'empty') return answer;
   if (typeof answer?.clusterId === 'string') {
     if (answer.type === 'lost') return answer;
-    if (answer.type === 'formed' && Number.isSafeInteger(answer.seen) && answer.seen >= 0) return answer;
+    if (answer.type === 'formed' && Number.isSafeInteger(answer.seen) && answer.seen >= 0) {
+      const { membership = null } = answer;
+      if (membership === null || isMembership(membership)) return answer;
+    }
   }
   throw new MetaFormatError(`unknown formation answer "${answer?.type}": upgrade this node`);
 }
