@@ -54,7 +54,7 @@ export async function createBackup(
       return { timeMs, topics, bytes, transferredBytes: copier.transferredBytes };
     }
     throw new BackupError(
-      `entries of ${missed[0]} were removed before they were copied, in the last of ${CUTS_MAX} attempts; raise the retention, or use a faster link or disk`,
+      `the cluster changed too fast in ${CUTS_MAX} attempts, last in ${missed[0]}; raise the retention, stop deleting topics, or use a faster link or disk`,
     );
   } finally {
     await unlock();

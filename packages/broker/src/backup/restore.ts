@@ -14,7 +14,7 @@ import {
 } from '@seriatim/storage';
 import { firstMetaConfiguration } from '../meta/formation.ts';
 import { writeImage } from '../meta/image.ts';
-import type { NodeConfig } from '../node/config.ts';
+import { type NodeConfig, splitAddress } from '../node/config.ts';
 import { RealClock } from '../node/real-clock.ts';
 import { BackupDirectory, BackupError } from './backup-directory.ts';
 import { readPartition } from './partition-reading.ts';
@@ -47,7 +47,11 @@ export async function restoreBackup(
   if (!nodes.includes(node)) throw new BackupError(`\`peers\` must name all new nodes, also node ${node}`);
   const directory = new BackupDirectory(path);
   const manifest = await directory.manifest();
-  const order = { backup: JSON.stringify(manifest), nodes, topics };
+  // The nodes tell their labels only when they start. Nodes with the same host share a machine.
+  const labels = new Map(
+    config.peers.map(({ id, address }) => [id as NodeId, { machine: splitAddress(address).host }]),
+  );
+  const order = { backup: JSON.stringify(manifest), nodes, labels, topics };
   const { tables, index, notes } = restoredMeta(await directory.read(manifest.meta), order);
   await createStore(config, async (store) => {
     const meta = { index, term: 1 as Term, configuration: firstMetaConfiguration(nodes) };

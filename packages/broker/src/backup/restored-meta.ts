@@ -5,7 +5,8 @@ import { readImage } from '../meta/image.ts';
 import { MetaTables } from '../meta/meta-tables.ts';
 import { placedPartitions, type TopicRecord } from '../meta/model.ts';
 import { form } from '../meta/node-commands.ts';
-import { placeReplicas } from '../meta/placement.ts';
+import { type Labels, placeReplicas } from '../meta/placement.ts';
+import { isOpen } from '../meta/repair.ts';
 import { BackupError, sha256 } from './backup-directory.ts';
 
 /**
@@ -22,6 +23,8 @@ export interface RestoreOrder {
   readonly backup: string;
   /** Ascending. */
   readonly nodes: readonly NodeId[];
+  /** Where the nodes run, as far as a restore can tell. */
+  readonly labels: ReadonlyMap<NodeId, Labels>;
   /** Empty: all topics. */
   readonly topics: readonly string[];
 }
@@ -49,7 +52,7 @@ export function restoredMeta(image: Iterable<Uint8Array>, order: RestoreOrder): 
   Object.assign(tables.next, old.next, { producer: old.next.producer + IDS_SKIPPED });
   for (const topic of chosenTopics(old, order.topics)) {
     const { id, name, replicas } = topic;
-    tables.putTopic(placedAgain(tables, topic, nodes));
+    tables.putTopic(placedAgain(tables, topic, order));
     for (const one of old.subscriptions.of(id))
       tables.subscriptions.restore(one, old.subscriptions.actions(one.id));
     if (replicas > nodes.length)
@@ -64,7 +67,11 @@ export function restoredMeta(image: Iterable<Uint8Array>, order: RestoreOrder): 
     if (tables.topics.has(operation.topic)) tables.putOperation(operation);
   }
   for (const [id, repair] of old.repairs) {
-    if (tables.subscriptions.get(repair.subscriptionId) !== undefined) tables.repairs.set(id, repair);
+    if (tables.subscriptions.get(repair.subscriptionId) === undefined) continue;
+    // Somebody may have cancelled it after the backup, and a discard can't be undone.
+    const state = isOpen(repair.progress) ? 'paused' : repair.progress.state;
+    tables.repairs.set(id, { ...repair, progress: { ...repair.progress, state } });
+    if (state === 'paused') notes.push(`Repair ${id} is paused. Continue it or cancel it.`);
   }
   for (const [name, writer] of old.writers) {
     tables.writers.set(name, { ...writer, epoch: writer.epoch + EPOCHS_SKIPPED, instance: '' });
@@ -96,10 +103,10 @@ function chosenTopics(old: MetaTables, names: readonly string[]): readonly Topic
   return all.filter(({ id }) => chosen.has(id));
 }
 
-function placedAgain(tables: MetaTables, topic: TopicRecord, nodes: readonly NodeId[]): TopicRecord {
+function placedAgain(tables: MetaTables, topic: TopicRecord, { nodes, labels }: RestoreOrder): TopicRecord {
   const count = Math.min(topic.replicas, nodes.length);
   const existing = [...tables.partitions()].map(({ replicas }) => replicas);
-  const rows = placeReplicas(nodes, existing, placedPartitions(topic).length, count);
+  const rows = placeReplicas(nodes, existing, placedPartitions(topic).length, count, labels);
   const placed = placedPartitions(topic).map(({ partition, shard }) => {
     const replicas = (rows[partition] ?? []).map((node) => tables.newReplica(node));
     return { partition, shard, replicas, founders: replicas.map(({ replica }) => replica) };

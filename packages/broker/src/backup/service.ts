@@ -44,8 +44,10 @@ export function serveBackups(ports: BackupPorts): BackupAnswers {
     TakeCut: async (_request, deadline) => {
       await ports.catchUp(deadline);
       const nodes = view.nodes().map(({ id }) => id);
+      // Writes that are acknowledged while the cut is taken may be missing from it.
+      const timeMs = clock.wallTime();
       const positions = await takeCut({ clock, nodes, shards: shardNames(view.topics()), ask });
-      return { clusterId: view.clusterId, timeMs: clock.wallTime(), positions };
+      return { clusterId: view.clusterId, timeMs, positions };
     },
     ReadShardLog: async (request, deadline) => {
       const { firstIndex, lastIndex } = request;

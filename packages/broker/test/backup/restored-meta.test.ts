@@ -2,15 +2,53 @@ import type { NodeId } from '@seriatim/multiraft';
 import type { Index } from '@seriatim/raft';
 import { expect, it } from 'vitest';
 import { restoredMeta } from '../../src/backup/restored-meta.ts';
+import type { TopicId } from '../../src/contracts.ts';
+import { executeCommand } from '../../src/meta/execute.ts';
 import { writeImage } from '../../src/meta/image.ts';
 import { MetaTables } from '../../src/meta/meta-tables.ts';
+import type { Repair } from '../../src/meta/repair.ts';
+import { ids, topicCommand } from '../meta/fakes.ts';
+import { createCommand } from '../meta/subscription-command.ts';
 
-function restore(backup: string, nodes: readonly number[]) {
-  const old = new MetaTables();
+const START = { clientAddress: '', peerAddress: '', pid: 1, bootNumber: 1, featureLevel: 1 };
+
+/** The first digit of a node's id is its machine. */
+function restore(backup: string, numbers: readonly number[], old = new MetaTables()) {
+  const nodes = numbers as NodeId[];
+  const labels = new Map(nodes.map((id) => [id, { machine: String(id)[0] }]));
   old.writers.set('shop', { producerId: old.take('producer'), epoch: 3, instance: 'i', topic: 'orders' });
   old.access.batches.set(1, { bootNumber: 9, batch: 1 });
-  return restoredMeta(writeImage(old, 50 as Index), { backup, nodes: nodes as NodeId[], topics: [] });
+  return restoredMeta(writeImage(old, 50 as Index), { backup, nodes, labels, topics: [] });
 }
+
+function withTopic(): MetaTables {
+  const tables = new MetaTables();
+  for (const command of [
+    { type: 'form', clusterId: 'old', nodes: ids(3) } as const,
+    ...ids(3).map((id) => ({ type: 'registerNode', id, ...START }) as const),
+    topicCommand('orders', 8, 3),
+    createCommand(1 as TopicId, 'billing', 't'),
+  ])
+    executeCommand(tables, command, 1 as Index);
+  return tables;
+}
+
+it('puts the replicas of a partition on different machines', () => {
+  const { tables } = restore('a', [11, 12, 13, 21, 22, 23, 31, 32, 33], withTopic());
+  const machines = [...tables.partitions()].map(({ replicas }) =>
+    replicas.map(({ node }) => String(node)[0]),
+  );
+  expect(machines.map((row) => row.sort().join(''))).toEqual(Array(8).fill('123'));
+});
+
+it('pauses the repairs that ran, and says so', () => {
+  const old = withTopic();
+  for (const [id, state] of ['running', 'cancelled'].entries())
+    old.repairs.set(id, { id, subscriptionId: 1, progress: { state } } as Repair);
+  const { tables, notes } = restore('a', [1, 2, 3], old);
+  expect([...tables.repairs.values()].map(({ progress }) => progress.state)).toEqual(['paused', 'cancelled']);
+  expect(notes).toEqual(['Repair 0 is paused. Continue it or cancel it.']);
+});
 
 it('skips the numbers that the old cluster may have given out after the backup', () => {
   const { tables, index } = restore('a', [1]);
@@ -21,6 +59,6 @@ it('skips the numbers that the old cluster may have given out after the backup',
 
 it('gives the same cluster id only for the same backup and nodes', () => {
   const all = [restore('a', [1]), restore('a', [1]), restore('b', [1]), restore('a', [1, 2])];
-  const ids = all.map(({ tables }) => tables.clusterId);
-  expect(ids.map((id) => ids.indexOf(id))).toEqual([0, 0, 2, 3]);
+  const found = all.map(({ tables }) => tables.clusterId);
+  expect(found.map((id) => found.indexOf(id))).toEqual([0, 0, 2, 3]);
 });
