@@ -2,10 +2,11 @@ import { once } from 'node:events';
 import { type AddressInfo, connect as connectTcp, createServer } from 'node:net';
 import { connect } from 'node:tls';
 import { RealClock } from '@seriatim/broker';
-import { onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { AuditLog } from '../../packages/broker/src/access/audit-log.ts';
 import type { Certificates } from '../../packages/broker/src/access/certificates.ts';
 import { TlsGate } from '../../packages/broker/src/access/tls-gate.ts';
+import { ProcessCluster } from '../support/process-cluster.ts';
 import { TestSecurity } from '../support/test-security.ts';
 
 const BAD_RECORD = Buffer.concat([Buffer.from([0x17, 3, 3, 0, 32]), Buffer.alloc(32)]);
@@ -42,4 +43,21 @@ test('a bad record that arrives while the node closes a connection ends only tha
   });
   await once(socket, 'close');
   client.destroy();
+});
+
+test('the limit of connections also counts callers that never acknowledge the settings', async () => {
+  const security = await TestSecurity.create();
+  onTestFinished(() => security.destroy());
+  const settings = { limits: { clientConnectionsMax: 8 } };
+  const nodes = await ProcessCluster.start({ nodes: 1, security, settings });
+  onTestFinished(() => nodes.destroy());
+  const text = (value: string) => [value.length, ...Buffer.from(value)];
+  const header = [0, ...text('authorization'), ...text(`Bearer ${security.admin.token}`)];
+  const headersFrame = Buffer.from([0, 0, header.length, 1, 4, 0, 0, 0, 1, ...header]);
+  const target = { host: '127.0.0.1', port: nodes.ports[0]?.client, rejectUnauthorized: false };
+  const sockets = Array.from({ length: 30 }, () => connect(target).on('error', () => {}));
+  for (const socket of sockets)
+    socket.resume().write(Buffer.concat([Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'), headersFrame]));
+  // After 10 s, the node would close all of them anyway.
+  await expect.poll(() => sockets.filter(({ closed }) => !closed).length, { timeout: 8_000 }).toBe(8);
 });

@@ -146,7 +146,12 @@ export class ClientPort {
       const gate = this.#gate;
       if (gate === null) return this.#accept(socket);
       gate.accept(socket, async (secure) => {
-        if (await checkFirstCall(secure, gate, options)) this.#accept(secure);
+        // At each moment, either the gate or the table limits a connection.
+        const onAuthenticated = (): void => {
+          gate.authenticated(secure);
+          this.#table.take(secure);
+        };
+        if (await checkFirstCall(secure, onAuthenticated, options)) this.#accept(secure);
       });
     });
   }

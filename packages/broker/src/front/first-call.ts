@@ -3,7 +3,6 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { DecodeError } from '@seriatim/bytes';
 import type { FailureListener } from '@seriatim/protocol';
 import type { Guard } from '../access/guard.ts';
-import type { TlsGate } from '../access/tls-gate.ts';
 import { methodAt, refusalHeaders } from './call-headers.ts';
 import { EMPTY_SETTINGS, OpeningReader } from './opening-reader.ts';
 
@@ -21,7 +20,7 @@ const REFUSAL_MILLISECONDS = 2_000;
  */
 export async function checkFirstCall(
   socket: Socket,
-  gate: TlsGate,
+  onAuthenticated: () => void,
   { guard, onFailure }: { readonly guard: Guard; readonly onFailure: FailureListener },
 ): Promise<boolean> {
   const reader = new OpeningReader();
@@ -36,7 +35,7 @@ export async function checkFirstCall(
     setTimeout(() => socket.destroy(), REFUSAL_MILLISECONDS).unref();
     return false;
   }
-  gate.authenticated(socket);
+  onAuthenticated();
   const timer = setTimeout(() => socket.destroy(), ACKNOWLEDGE_MILLISECONDS);
   await readUntil(socket, reader, () => reader.isAcknowledged);
   // HTTP/2 bypasses the socket's queue. Node aborts if one of our writes is still under way.

@@ -37,7 +37,7 @@ export class HttpServer {
   readonly #options: HttpOptions;
   readonly #server: Server;
   readonly #table: ConnectionTable;
-  /** Connections with a request that waits for an earlier one. One more closes them. */
+  /** Connections with one queued request. A second queued request closes the connection. */
   readonly #waiting = new WeakSet<Socket>();
   readonly #gate: TlsGate | null;
 
