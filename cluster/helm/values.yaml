@@ -7,6 +7,7 @@ imagePullSecrets: []
 # Number of pods. Pod NAME-4 is node 4. Remove a node from the cluster before you lower this.
 nodes: 3
 # The first pods found the cluster, and later ones join it. Never change this after the install.
+# A cluster with one founder can't grow.
 founders: 3
 
 # The Secret with authority.pem, cluster-secret, admin-token, node-N.pem and node-N.key.

@@ -86,6 +86,7 @@ describe.runIf(provideTools())('the Helm chart', () => {
     );
     await plane.run('kubectl apply --dry-run=server --validate=strict -R -f', join(plane.directory, 'other'));
     await expect(plane.run(`${RENDER} --set nodes=2`)).rejects.toThrow('less than founders');
+    await expect(plane.run(`${RENDER} --set founders=1`)).rejects.toThrow('one founder');
     await expect(plane.run(`${RENDER} --set shutdownSeconds=61`)).rejects.toThrow('schema');
   });
 

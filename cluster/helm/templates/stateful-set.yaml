@@ -1,6 +1,9 @@
 {{- if and .Release.IsInstall (lt (int .Values.nodes) (int .Values.founders)) }}
 {{- fail "nodes is less than founders: a new cluster waits for all of its founders" }}
 {{- end }}
+{{- if and (eq (int .Values.founders) 1) (gt (int .Values.nodes) 1) }}
+{{- fail "a cluster with one founder can't grow: with a new volume, that pod would found a second cluster" }}
+{{- end }}
 {{- $ports := include "seriatim.ports" . | fromYaml }}
 {{- $domain := printf "%s.$(POD_NAMESPACE).svc" (include "seriatim.headless" .) }}
 {{- $peers := list }}
