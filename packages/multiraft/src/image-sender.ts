@@ -162,7 +162,8 @@ export class ImageSender {
 
   /**
    * Continues the transfers that waited for the transport. Gives up those that are silent, closed,
-   * or no longer wanted: this replica stopped leading, or the receiver was removed.
+   * or no longer wanted: this replica stopped leading, or the receiver was removed, or it is a
+   * learner that declines.
    */
   tick(): void {
     if (this.#transfers.size === 0) return;
@@ -170,7 +171,8 @@ export class ImageSender {
     for (const transfer of this.#transfers.values()) {
       const { runner, progressAt, asked, to } = transfer;
       const idle = !waitsOnlyForThrottle(transfer) && now - progressAt > SILENCE_MILLISECONDS_MAX;
-      const isWanted = asked !== null || runner.status().progress.some(({ replica }) => replica === to);
+      const member = runner.status().progress.find(({ replica }) => replica === to);
+      const isWanted = asked !== null || (member !== undefined && !(member.learner && member.declines));
       if (idle || runner.closed || !isWanted) this.#finish(transfer, false);
       else {
         this.#pump(transfer);

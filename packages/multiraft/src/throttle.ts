@@ -1,6 +1,6 @@
 import type { Clock } from './ports.ts';
 
-/** A throttle that is not used saves the bytes of at most this much time. */
+/** An idle throttle saves up credit for at most this time. */
 const BURST_MILLISECONDS = 100;
 
 interface Waiter {

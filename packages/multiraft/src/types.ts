@@ -49,7 +49,7 @@ export interface Shard {
   readonly force?: (voters: readonly ReplicaId[]) => void;
   /** Begins to transfer leadership to a voter. Returns null if the transfer began. */
   transfer(to: ReplicaId): Refusal | null;
-  /** True: leaders on other nodes must not transfer leadership to this replica. */
+  /** True: leaders on other nodes must not transfer leadership or a long log to this replica. */
   readonly decline?: (declines: boolean) => void;
   /**
    * True when this replica leads, its no-op is applied, and a quorum answered within half an

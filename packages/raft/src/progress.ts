@@ -39,7 +39,7 @@ export class Progress {
   heardAt: number;
   /** Highest confirmation round answered. */
   round = 0;
-  /** The member's last heartbeat answer asked not to make it leader. */
+  /** The member's last heartbeat answer declined; see {@link Raft.decline}. */
   declines = false;
   /** The quorum did not need the member's last answer, so its entries may wait. */
   spare = false;

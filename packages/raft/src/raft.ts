@@ -149,7 +149,10 @@ export class Raft {
     return beginTransfer(this.#core, to);
   }
 
-  /** True: leaders must not hand over to this replica. It still campaigns when nobody leads. */
+  /**
+   * True: leaders must not hand over to this replica. It still campaigns when nobody leads. As a
+   * learner, it gets no images and no entries that have left the leader's memory.
+   */
   decline(declines: boolean): void {
     this.#core.declines = declines;
   }

@@ -190,6 +190,8 @@ function sendNext(core: Core, leading: Leading, progress: Progress): boolean {
     return false;
   }
   if (progress.next < log.cacheFirst) {
+    // A long copy could fill the learner's disk, and nobody needs its answers.
+    if (progress.declines && !isVoter(core.configuration, progress.replica)) return false;
     if (progress.next < log.first) {
       wantImage(core, progress);
     } else {

@@ -35,6 +35,7 @@ export function statusOf(core: Core): RaftStatus {
       match: member.match,
       next: member.next,
       active: isActive(core, member),
+      declines: member.declines,
       learner:
         !configuration.voters.includes(member.replica) && !configuration.outgoing.includes(member.replica),
     })),

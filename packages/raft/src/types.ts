@@ -250,6 +250,8 @@ export interface ProgressStatus {
   readonly match: Index;
   readonly next: Index;
   readonly active: boolean;
+  /** See {@link Raft.decline}. */
+  readonly declines: boolean;
   readonly learner: boolean;
 }
 

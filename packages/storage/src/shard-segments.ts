@@ -93,7 +93,7 @@ export class ShardSegments {
     return { opened: new ShardSegments(options, base, segments), unsound, damage };
   }
 
-  /** Continues behind the segments that {@link keepClosedSegments} leaves; null: it leaves none. */
+  /** Appends after the segments that {@link keepClosedSegments} keeps. Null if it keeps none. */
   static async resume(
     options: ShardSegmentsOptions,
     from: Index,

@@ -36,6 +36,20 @@ describe.each(['entries', 'image'] as const)('a catch-up by %s', (by) => {
     expectAllRecords(cluster);
   });
 
+  test('waits while the disk of the learner is nearly full', async () => {
+    const cluster = await copying(by);
+    await cluster.run(2_000);
+    const learner = cluster.node(NEW).host?.get(SHARD);
+    learner?.decline?.(true);
+    await cluster.run(1_000);
+    const before = cluster.sentBytes;
+    await cluster.run(20_000);
+    expect([cluster.sentBytes, cluster.isLevel(NEW)]).toEqual([before, false]);
+    learner?.decline?.(false);
+    await cluster.catchUp(NEW);
+    expectAllRecords(cluster);
+  });
+
   test('does not slow a voter', async () => {
     const cluster = await copying(by, { rate: 500, shards: 5, kept: 20 });
     await cluster.run(1_000);

@@ -5,7 +5,7 @@ import { type MoveReplicaOperation, placedPartitions } from '../meta/model.ts';
 import type { MetaState } from '../meta/state.ts';
 import { countReplicas } from './plan.ts';
 
-/** So many of the last moves show how long a move takes. */
+/** The duration of a move is estimated from this many recent moves. */
 const SAMPLE_MOVES = 8;
 
 /** A running move. `copied` goes from 0 to 1. */

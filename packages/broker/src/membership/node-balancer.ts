@@ -31,7 +31,7 @@ export interface NodeBalancerOptions {
 export class NodeBalancer {
   readonly #options: NodeBalancerOptions;
   readonly #seen = new Map<NodeId, { readonly isUp: boolean; readonly since: number }>();
-  /** The nodes for which the last plan found no step. Planning again would only cost time. */
+  /** The states of the nodes when planning last found nothing to do. */
   #idleWith = '';
 
   constructor(options: NodeBalancerOptions) {

@@ -148,12 +148,11 @@ export function chooseVoters(
   topics: PlanFacts['topics'] = [],
 ): readonly NodeId[] {
   const candidates = new Set(nodes.filter((node) => takesReplicas(node) || current.includes(node.id)));
-  // A draining node stays a voter while the topics still need it.
-  const active = nodes.filter(({ isActive }) => isActive).length;
-  const size = Math.min(
-    META_VOTERS_MAX,
-    Math.max(active, ...new Set(topics.map(({ replicas }) => replicas))),
-  );
+  const active = nodes.filter(({ isActive }) => isActive);
+  const ready = active.filter((node) => candidates.has(node)).length;
+  // A draining node stays a voter while the topics need it, or while it is one of the last three.
+  const needed = [Math.min(active.length, 3), ...new Set(topics.map(({ replicas }) => replicas))];
+  const size = Math.min(META_VOTERS_MAX, Math.max(ready, ...needed));
   const chosen: PlannedNode[] = [];
   while (chosen.length < size) {
     const next = least(candidates, (node) => [
@@ -167,10 +166,12 @@ export function chooseVoters(
     candidates.delete(next);
     chosen.push(next);
   }
-  if (chosen.length === 0) return current;
   const three = chosen.slice(0, 3);
   const takesFive = chosen.length === META_VOTERS_MAX && !isLess(risksOf(three), risksOf(chosen));
-  return (takesFive ? chosen : three).map(({ id }) => id);
+  const voters = takesFive ? chosen : three;
+  // A starting node waits for a majority of the chosen voters, so that majority must be up.
+  const up = voters.filter(({ health }) => health === 'up').length;
+  return up * 2 > voters.length ? voters.map(({ id }) => id) : current;
 }
 
 /** Whether one machine has half of the voters or more, and whether one zone has. */

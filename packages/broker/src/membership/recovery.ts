@@ -3,7 +3,7 @@ import { type Clock, META_SHARD, type NodeId, type ShardId } from '@seriatim/mul
 import { type RecoverClusterRequest, type RecoveredShardInfo, RefusalError } from '@seriatim/protocol';
 import { quorumValue, type ReplicaId } from '@seriatim/raft';
 import type { SubmitChecked } from '../meta/client.ts';
-import { placedPartitions } from '../meta/model.ts';
+import { heldReplicas, placedPartitions } from '../meta/model.ts';
 import type { AskAgent, ReplicaReport } from '../meta/node-agent.ts';
 import { least } from '../meta/placement.ts';
 import type { MetaState } from '../meta/state.ts';
@@ -68,7 +68,7 @@ export async function recoverCluster(
   };
   await Promise.all(meta.map(force));
   await submit({ type: 'dropLostNodes', nodes: lost, token: token(), time: clock.wallTime() }, deadline);
-  // Only now this node certainly knows all partitions.
+  // This node's meta state is now current, so it knows every partition.
   const partitions = await ofPartitions();
   for (const rescue of partitions) await force(rescue);
   return [...meta, ...partitions].map((one) => infoOf(state, one));
@@ -99,14 +99,22 @@ async function survey(
     const reason = isLost
       ? 'answers, so it is not lost'
       : 'does not answer; start it, or name all lost nodes (--lost)';
-    throw new RefusalError('NODE_CONFLICT', `node ${node} ${reason}`);
+    const advice = 'If it has lost its data, stop it and name it as lost';
+    throw new RefusalError('NODE_CONFLICT', `node ${node} ${reason}. ${advice}`);
   }
   for (const shard of answer?.shards ?? []) {
     const topic = state.shardOwner(shard)?.topic.name;
     const what = topic === undefined ? 'the meta shard' : `topic "${topic}"`;
     throw new RefusalError('NOT_READY', `node ${node} can't use a replica of ${what}; its log says why`);
   }
-  return (answer?.replicas ?? []).map((report) => ({ ...report, node }));
+  return (answer?.replicas ?? []).flatMap((report) => (hasMoved(state, report) ? [] : { ...report, node }));
+}
+
+/** A node that was down may still have a replica that has moved away. It will delete that. */
+function hasMoved(state: MetaState, { shard, replica }: ReplicaReport): boolean {
+  const partition = state.shardOwner(shard)?.partition;
+  if (partition === undefined || replica >= state.nextReplica) return false;
+  return heldReplicas(partition).every((held) => held.replica !== replica);
 }
 
 /** Null if the survivors can elect a leader by themselves. */

@@ -90,7 +90,7 @@ export interface FormationFacts {
  * Decides.
  *
  * - An empty node needs the answer of every peer, since any of them may be the one that remembers
- *   it. With a membership it needs none: it asks for new replicas, whether it is new or not.
+ *   it. But if a peer reports a membership, the node asks for new replicas at once.
  * - A formed node needs a majority of formed meta voters. It also gives all other peers
  *   time to answer. An empty peer knows nothing and does not count.
  *

@@ -22,8 +22,6 @@ export interface Formed {
   readonly clusterId: string;
   /** The boot number to go on with: the node's own, or a higher one when it lost its identity. */
   readonly bootNumber: number;
-  /** Peers that were formed when this node asked. */
-  readonly formedPeers: readonly NodeId[];
 }
 
 /** What forming needs of its node. */
@@ -70,20 +68,18 @@ export async function formCluster(options: FormingOptions, signal: AbortSignal):
     const words = JSON.stringify(decision);
     if (words !== told) options.onDecision(decision);
     told = words;
-    const formedPeers = [...answers].filter(([, answer]) => answer.type === 'formed').map(([peer]) => peer);
     switch (decision.type) {
       case 'draw':
         return {
           type: 'started',
           clusterId: options.drawClusterId(),
           bootNumber: own.bootNumber,
-          formedPeers,
         };
       case 'start':
-        return { type: 'started', clusterId: decision.clusterId, bootNumber: own.bootNumber, formedPeers };
+        return { type: 'started', clusterId: decision.clusterId, bootNumber: own.bootNumber };
       case 'lostIdentity': {
         const { clusterId, bootNumber } = decision;
-        return { type: 'lostIdentity', clusterId, bootNumber, formedPeers };
+        return { type: 'lostIdentity', clusterId, bootNumber };
       }
       case 'wait':
       case 'notMember':

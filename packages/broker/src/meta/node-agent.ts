@@ -245,6 +245,8 @@ function behind(shard: Shard, replica: ReplicaId): string | null {
   const { commit, progress } = shard.status();
   const follower = progress.find((candidate) => candidate.replica === replica);
   if (follower === undefined || !follower.active) return `replica ${replica} does not answer`;
+  if (follower.learner && follower.declines && commit - follower.match > BEHIND_ENTRIES_MAX)
+    return `replica ${replica} waits for free disk space, or for its state`;
   if (follower.state === 'snapshot') return `replica ${replica} is receiving an image`;
   const entries = commit - follower.match;
   return entries > BEHIND_ENTRIES_MAX ? `replica ${replica} is ${entries} entries behind` : null;

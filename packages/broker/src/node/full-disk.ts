@@ -1,4 +1,4 @@
-import type { Clock, ShardHost } from '@seriatim/multiraft';
+import { type Clock, META_SHARD, type ShardHost } from '@seriatim/multiraft';
 import { handOver, isLed } from './hand-over.ts';
 import type { Logger } from './log.ts';
 
@@ -14,7 +14,7 @@ export interface FullDiskOptions {
 
 /**
  * Lets other nodes lead while this node's disk is nearly full, because it would refuse every
- * message. Looks every second until the returned function is called.
+ * message. New replicas stop copying. Looks every second until the returned function is called.
  */
 export function watchFullDisk({ host, clock, hasRoom, log }: FullDiskOptions): () => Promise<void> {
   let hadRoom = true;
@@ -25,7 +25,8 @@ export function watchFullDisk({ host, clock, hasRoom, log }: FullDiskOptions): (
     if (!isFull && !hadRoom) log.info('there is room for messages again');
     hadRoom = !isFull;
     for (const shard of host.shards()) {
-      shard.decline?.(isFull);
+      // A learner that declines can't catch up, but a node can't work without the meta state.
+      shard.decline?.(isFull && !(shard.id === META_SHARD && shard.status().role === 'learner'));
       if (isFull && isLed(shard)) handOver(shard);
     }
     cancel = clock.after(LOOK_MILLISECONDS, look);

@@ -82,3 +82,17 @@ test('the meta shard keeps three voters while a topic needs three nodes', () => 
   expect(chooseVoters(nodes, ids(3), crowded(nodes, 1).state.topics())).toHaveLength(3);
   expect(chooseVoters(nodes, ids(3), [])).toEqual([2, 3]);
 });
+
+test('the meta voters stay if the better ones would have no running majority', () => {
+  const nodes = nodesWith('zone', 'aabbc').map(
+    (node): PlannedNode => ({ ...node, isActive: node.id !== 3, health: node.id > 3 ? 'down' : 'up' }),
+  );
+  expect(chooseVoters(nodes, ids(5))).toEqual(ids(5));
+});
+
+test('a learner that is down does not keep a leaving node among the meta voters', () => {
+  const nodes = nodesWith('machine', 'abcdef').map(
+    (node): PlannedNode => ({ ...node, isActive: node.id !== 5, health: node.id > 4 ? 'down' : 'up' }),
+  );
+  expect(chooseVoters(nodes, ids(5))).toEqual([1, 2, 3]);
+});

@@ -94,3 +94,17 @@ test('a lost node that is added again keeps its old data while a partition has n
     await world.scheduler.sleep(5_000);
     expect(await world.nodes.get(two)?.storage.setAside()).toHaveLength(0);
   }));
+
+test('a recovery says what to do with nodes that run with empty disks', () =>
+  simulate(async (simulation) => {
+    const { world, clients } = simulation;
+    await clients.stop();
+    for (const node of [two, three]) world.erase(node);
+    for (const node of [two, three]) simulation.start(node);
+    await world.scheduler.sleep(5_000);
+    await expect(recover(simulation)).rejects.toThrow('If it has lost its data, stop it');
+    await expect(recover(simulation, 2, 3)).rejects.toThrow('If it has lost its data, stop it');
+    for (const node of [two, three]) world.kill(node);
+    await world.scheduler.sleep(5_000);
+    expect((await recover(simulation, 2, 3)).shards[0]).toMatchObject({ topic: '', node: 1 });
+  }));
