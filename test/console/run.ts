@@ -10,6 +10,7 @@ const SCREENS = [
   'group/orders/billing/order-12',
   'subscriptions',
   'cluster',
+  'topics',
   'topics/orders',
   'subscriptions/orders/billing',
 ];
@@ -52,6 +53,12 @@ try {
   await page.goto(address);
   await page.getByRole('button', { name: 'Discard' }).first().click();
   await shoot('dialog');
+  await page.goto(`${address}runbooks#16`);
+  await shoot('runbooks');
+  const error = { code: 'UNAUTHENTICATED', message: 'this cluster needs a token' };
+  await page.route('**/api/*', (route) => route.fulfill({ status: 401, json: { error } }));
+  await page.goto(address);
+  await shoot('sign-in');
   await incident.close();
 } finally {
   await browser.close();
