@@ -7,7 +7,7 @@ import {
   restoreBackup,
   verifyBackup,
 } from '@seriatim/broker';
-import { Cluster } from '@seriatim/client';
+import { Cluster, SeriatimError } from '@seriatim/client';
 import { count, size } from '@seriatim/protocol/words';
 import { callOf, say, withClient } from './clients.ts';
 import { writeTable } from './table.ts';
@@ -19,9 +19,11 @@ const asOf = (timeMs: number): string => `as of ${new Date(timeMs).toISOString()
 export async function create(terminal: Terminal, directory: string, options: CommonOptions): Promise<void> {
   const created = await withClient(Cluster)(options, (cluster) => {
     const source: BackupSource = (name, request) =>
-      cluster.retrying(name, callOf(options), ({ connection, timeoutMilliseconds }) =>
-        connection.call(name, request, timeoutMilliseconds),
-      );
+      cluster
+        .retrying(name, callOf(options), ({ connection, timeoutMilliseconds }) =>
+          connection.call(name, request, timeoutMilliseconds),
+        )
+        .catch(explainOldNode);
     return createBackup(source, directory, (name) => {
       if (terminal.stderr.isTTY === true) note(terminal, `Copying ${name}`);
     });
@@ -32,8 +34,15 @@ export async function create(terminal: Terminal, directory: string, options: Com
     terminal,
     options,
     created,
-    `Backed up ${count(topics.length, 'topic')} ${asOf(timeMs)}. ${sizes}`,
+    `Backed up ${count(topics.length, 'topic')} ${asOf(timeMs)}. ${sizes} To check its files: npx seriatim backup verify ${directory}`,
   );
+}
+
+function explainOldNode(error: unknown): never {
+  if (!(error instanceof SeriatimError) || error.code !== 'UNSUPPORTED') throw error;
+  throw new SeriatimError('UNSUPPORTED', 'a node is too old for backups; upgrade all nodes first', {
+    cause: error,
+  });
 }
 
 /** Resolves with true if the backup is sound. */
@@ -50,7 +59,7 @@ export async function verify(
       Topic: ({ name }) => name,
       Partitions: ({ partitions }) => partitions,
       Subscriptions: ({ subscriptions }) => subscriptions,
-      Messages: ({ messages }) => messages,
+      'Sound messages': ({ messages }) => messages,
       State: (topic) => (topic.problems.length === 0 ? 'sound' : 'damaged'),
     });
     const verdict =

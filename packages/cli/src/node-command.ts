@@ -87,7 +87,7 @@ export function changeNodes(terminal: Terminal, change: Change, options: NodeOpt
       terminal,
       options,
       change,
-      options.wait ? 'Done.' : 'To see the progress: npx seriatim node list',
+      options.wait ? 'Done. The change is complete.' : 'To see the progress: npx seriatim node list',
     );
   });
 }
@@ -163,7 +163,7 @@ function workOf({ nodes, settled }: ListNodesResponse): readonly string[] {
   });
   return lines.length > 0
     ? lines
-    : [settled ? 'No replica moves.' : 'Leaders or voters are changing, or the meta shard has no leader.'];
+    : [settled ? 'No replica moves.' : 'Waiting for an election, or for a change of the voters.'];
 }
 
 function upgradeOf({ nodes, featureLevel }: ListNodesResponse): string {

@@ -113,7 +113,8 @@ export class BackupDirectory {
     });
     if (bytes.length !== file.bytes)
       throw new BackupError(`${path} has ${bytes.length} bytes, not ${file.bytes}`);
-    if (!file.name.includes(sha256(bytes))) throw new BackupError(`${path} has a wrong checksum`);
+    if (!file.name.includes(sha256(bytes)))
+      throw new BackupError(`${path} has a wrong checksum, so it is damaged`);
     return splitParts(bytes);
   }
 

@@ -49,7 +49,7 @@ export function* nodeFindings(
     yield finding(
       1,
       `Node ${id} (${address}) does not answer.`,
-      'Partitions with a majority of replicas on other nodes go on, and lose nothing. Read the end of its log, and start it again with the same data.',
+      'Partitions with a majority of replicas on other nodes go on, and lose nothing. Read the end of its log, and start it again with the same data. If it can never return: npx seriatim node replace',
     );
     return;
   }

@@ -121,7 +121,7 @@ async function tellOfLoss({ storage, log, tell }: JoiningOptions): Promise<void>
 }
 
 function tellHowToJoin({ config, log, tell }: JoiningOptions): void {
-  const state = `this node was removed, is not added yet, or reaches none of its peers (check peers and the cluster secret). To add it: seriatim node add ${config.nodeId} --peer ${config.advertise.peer}`;
+  const state = `this node waits to be added: seriatim node add ${config.nodeId} --peer ${config.advertise.peer}. If you have done that, check its peers and its cluster secret. A node that was removed waits like this too`;
   log.warn(state);
   tell(state);
 }

@@ -3,6 +3,7 @@
  * the data of a stopped node.
  */
 
+import { FEATURE_LEVEL } from '../meta/model.ts';
 import { ConfigError, loadConfig, type NodeConfig } from './config.ts';
 import { dump } from './dump.ts';
 import { NodeRemoved } from './known-members.ts';
@@ -17,7 +18,8 @@ import { VERSION } from './version.ts';
 const EXIT_FAILED = 1;
 const EXIT_USAGE = 2;
 
-const USAGE = `seriatim-node ${VERSION}
+const PROGRAM = `seriatim-node ${VERSION} (feature level ${FEATURE_LEVEL})`;
+const USAGE = `${PROGRAM}
   seriatim-node --config FILE [--node-id N] [--data-directory DIR] …   runs a node
   seriatim-node --config FILE --processes N                            runs N nodes on this machine
   seriatim-node dump --journal|--segments|--image DIR                  shows the files of a stopped node
@@ -29,6 +31,10 @@ Every setting has a flag (--listen-client) and a variable (SERIATIM_LISTEN_CLIEN
 export async function main(args: readonly string[]): Promise<void> {
   if (args.includes('--help') || args.includes('-h')) {
     process.stdout.write(USAGE);
+    return;
+  }
+  if (args[0] === '--version') {
+    process.stdout.write(`${PROGRAM}\n`);
     return;
   }
   if (args[0] === 'dump') {
