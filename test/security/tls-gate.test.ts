@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { type AddressInfo, connect as connectTcp, createServer } from 'node:net';
+import { type AddressInfo, connect as connectTcp, createServer, type Server, Socket } from 'node:net';
 import { connect } from 'node:tls';
 import { RealClock } from '@seriatim/broker';
 import { expect, onTestFinished, test } from 'vitest';
@@ -11,26 +11,64 @@ import { TestSecurity } from '../support/test-security.ts';
 
 const BAD_RECORD = Buffer.concat([Buffer.from([0x17, 3, 3, 0, 32]), Buffer.alloc(32)]);
 
-// An uncaught exception fails the run.
-test('a bad record that arrives while the node closes a connection ends only that connection', async () => {
+async function openGate(): Promise<{
+  readonly gate: TlsGate;
+  readonly server: Server;
+  readonly port: number;
+}> {
   const security = await TestSecurity.create();
   onTestFinished(() => security.destroy());
   const clock = new RealClock();
   const options = { cert: security.read('node-1.pem'), key: security.read('node-1.key') };
+  const certificates = { options } as unknown as Certificates;
   const gate = new TlsGate(
     {
       clock,
-      certificates: () => ({ options }) as unknown as Certificates,
+      certificates: () => certificates,
       audit: new AuditLog(1, clock, () => {}),
       readsCertificateOf: () => false,
-      openFilesMax: 1_024,
+      openFilesMax: 16_384,
     },
     'test port',
   );
   const server = createServer().listen(0, '127.0.0.1');
-  onTestFinished(() => void server.close());
+  onTestFinished(() => {
+    gate.close();
+    server.close();
+  });
   await once(server, 'listening');
-  const client = connectTcp((server.address() as AddressInfo).port, '127.0.0.1');
+  return { gate, server, port: (server.address() as AddressInfo).port };
+}
+
+test('all connections without credentials together are read at 256 KiB a second', async () => {
+  const { gate, server, port } = await openGate();
+  let received = 0;
+  const count = ({ length }: Buffer): void => {
+    received += length;
+  };
+  server.on('connection', (socket) => gate.accept(socket, (secure) => secure.on('data', count)));
+  const start = performance.now();
+  for (let opened = 0; opened < 40; opened++) {
+    connect({ host: '127.0.0.1', port, rejectUnauthorized: false })
+      .on('error', () => {})
+      .write(Buffer.alloc(25 * 1024));
+  }
+  await expect.poll(() => received, { timeout: 30_000 }).toBe(1_000 * 1024);
+  // The first 256 KiB are a burst.
+  expect(performance.now() - start).toBeGreaterThan(2_800);
+});
+
+test('a connection ends when a new one comes from the same address and port', async () => {
+  const { gate } = await openGate();
+  const sockets = [new Socket(), new Socket()];
+  for (const socket of sockets) gate.accept(socket, () => {});
+  expect(sockets.map(({ destroyed }) => destroyed)).toEqual([true, false]);
+});
+
+// An uncaught exception fails the run.
+test('a bad record that arrives while the node closes a connection ends only that connection', async () => {
+  const { gate, server, port } = await openGate();
+  const client = connectTcp(port, '127.0.0.1');
   connect({ socket: client, rejectUnauthorized: false })
     .on('error', () => {})
     .write('x');

@@ -21,7 +21,7 @@ const GATHER_MILLISECONDS = 200;
 
 /**
  * Records administrative actions and refused access. Each event goes to the node's log at once, and
- * to the meta shard soon after. A flood of refusals fills neither of them.
+ * to the meta shard soon after. A flood of refusals causes a limited number of events each minute.
  */
 export class AuditLog {
   /** Refusals since the start, by action and code. */

@@ -15,7 +15,9 @@ export class FairSet<Item> {
 
   /** Adds an item. A full set evicts and returns the oldest item of the owner that has most. */
   add(owner: string, item: Item): Item | undefined {
-    this.#owners.set(owner, (this.#owners.get(owner) ?? new Set<Item>()).add(item));
+    const own = this.#owners.get(owner) ?? new Set<Item>();
+    if (own.has(item)) return undefined;
+    this.#owners.set(owner, own.add(item));
     if (++this.#size <= this.#sizeMax) return undefined;
     let largest = { owner, items: new Set<Item>() };
     for (const [one, items] of this.#owners)

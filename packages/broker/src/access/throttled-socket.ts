@@ -24,8 +24,8 @@ export class ThrottledSocket extends Duplex {
       .on('close', () => this.destroy());
   }
 
-  /** Passes on up to so many bytes. */
-  pass(bytesMax: number): void {
+  /** Passes on up to `bytesMax` bytes, and returns how many it has passed on. */
+  pass(bytesMax: number): number {
     const socket = this.tcp;
     const bytes: Buffer | null = socket.read(Math.min(bytesMax, socket.readableLength));
     this.passed += bytes?.length ?? 0;
@@ -33,6 +33,7 @@ export class ThrottledSocket extends Duplex {
     if (socket.readableLength === 0) socket.read();
     else this.#onBytes();
     if (bytes !== null) this.push(bytes);
+    return bytes?.length ?? 0;
   }
 
   /** Passes on everything from now on. */

@@ -9,9 +9,8 @@ import { containWriteErrors, ThrottledSocket, tcpSocketOf } from './throttled-so
 
 /** Handshakes per second that may end without valid credentials. Each costs about 2 ms of CPU. */
 const FAILURES_PER_SECOND_MAX = 50;
-/** Every 4 KiB sent without credentials counts as a failed handshake, up to a few. */
-const BYTES_PER_FAILURE = 4_096;
-const EXTRA_FAILURES_MAX = 4;
+/** Bytes per second that are read of such connections. Key updates cost 0.35 ms of CPU per KiB. */
+const BYTES_PER_SECOND_MAX: number = 256 * 1024;
 /** Most unauthenticated connections in each phase. Trusted addresses have as many again. */
 const CONNECTIONS_MAX = 128;
 /** Bytes that are read of an unauthenticated connection: in all, and at a time. */
@@ -21,7 +20,6 @@ const PIECE_BYTES = 2_048;
 const PASS_MILLISECONDS = 2;
 /** Addresses whose last connection authenticated. The oldest are forgotten. */
 const TRUSTED_ADDRESSES_MAX = 4_096;
-const DEBT_MILLISECONDS_MAX = 50;
 const HANDSHAKE_MILLISECONDS = 10_000;
 /** A connection must have authenticated within this time. */
 const AUTHENTICATE_MILLISECONDS = 60_000;
@@ -52,12 +50,14 @@ interface Unauthenticated {
   phase: Phase;
 }
 
-type Phases = Readonly<Record<Phase, FairSet<Unauthenticated>>>;
+/** `readable`: open connections whose bytes wait. */
+type Phases = Readonly<Record<Phase | 'readable', FairSet<Unauthenticated>>>;
 
 const phases = (sizeMax: number): Phases => ({
   silent: new FairSet(sizeMax),
   waiting: new FairSet(sizeMax),
   open: new FairSet(sizeMax),
+  readable: new FairSet(Number.POSITIVE_INFINITY),
 });
 
 /**
@@ -73,14 +73,14 @@ export class TlsGate {
   /** One asks for a client certificate, the other does not. */
   readonly #servers: { readonly asking: Server; readonly plain: Server };
   readonly #failures: TokenBucket;
+  readonly #bytes: TokenBucket;
   readonly #connections = new Map<string, Unauthenticated>();
   readonly #ranks: { readonly trusted: Phases; readonly others: Phases };
   readonly #trusted = new Set<string>();
   #certificates: Certificates | null = null;
   #cancelTurn: (() => void) | null = null;
-  /** Throttled connections whose bytes wait. */
-  readonly #readable = new Set<Unauthenticated>();
   #isPassing = false;
+  #cancelPause: (() => void) | null = null;
   readonly #port: string;
 
   /** `port` names the port in the audit log. `protocol` is its name for ALPN. */
@@ -91,6 +91,7 @@ export class TlsGate {
     const sizeMax = Math.min(CONNECTIONS_MAX, Math.ceil(options.openFilesMax / 128));
     this.#ranks = { trusted: phases(sizeMax), others: phases(sizeMax) };
     this.#failures = new TokenBucket(options.clock, FAILURES_PER_SECOND_MAX);
+    this.#bytes = new TokenBucket(options.clock, BYTES_PER_SECOND_MAX);
     this.#servers = {
       asking: this.#createServer(true, protocol),
       plain: this.#createServer(false, protocol),
@@ -117,6 +118,8 @@ export class TlsGate {
         onSecure(secure);
       },
     };
+    // A connection that is not read misses its reset, so the caller can use its port again.
+    this.#connections.get(key)?.socket.destroy();
     this.#connections.set(key, connection);
     socket.on('error', () => socket.destroy());
     socket.once('close', () => {
@@ -141,10 +144,12 @@ export class TlsGate {
     if (connection === undefined) return;
     this.#connections.delete(key);
     this.#leave(connection);
-    this.#readable.delete(connection);
     connection.cancelTimeout();
     connection.throttle?.free();
-    if (!connection.trusted) this.#failures.spend(-1);
+    if (!connection.trusted) {
+      this.#failures.spend(-1);
+      this.#bytes.spend(-(connection.throttle?.passed ?? 0));
+    }
     this.#trusted.delete(connection.address);
     this.#trusted.add(connection.address);
     const [oldest = ''] = this.#trusted;
@@ -155,6 +160,7 @@ export class TlsGate {
   /** Closes all unauthenticated connections. */
   close(): void {
     this.#cancelTurn?.();
+    this.#cancelPause?.();
     for (const { socket } of this.#connections.values()) socket.destroy();
     this.#connections.clear();
   }
@@ -182,23 +188,20 @@ export class TlsGate {
   #enter(connection: Unauthenticated, phase: Phase): void {
     this.#leave(connection);
     connection.phase = phase;
-    this.#setOf(connection).add(connection.address, connection)?.socket.destroy();
+    this.#rankOf(connection)[phase].add(connection.address, connection)?.socket.destroy();
   }
 
   #leave(connection: Unauthenticated): void {
-    this.#setOf(connection).delete(connection.address, connection);
+    const rank = this.#rankOf(connection);
+    for (const set of [rank[connection.phase], rank.readable]) set.delete(connection.address, connection);
   }
 
-  #setOf({ trusted, phase }: Unauthenticated): FairSet<Unauthenticated> {
-    return (trusted ? this.#ranks.trusted : this.#ranks.others)[phase];
+  #rankOf({ trusted }: Unauthenticated): Phases {
+    return trusted ? this.#ranks.trusted : this.#ranks.others;
   }
 
-  #failed({ address, socket }: Unauthenticated, wasSecure: boolean): void {
+  #failed({ address }: Unauthenticated, wasSecure: boolean): void {
     this.#trusted.delete(address);
-    // All addresses share the debt, so it must stay small.
-    if (this.#failures.waitMilliseconds < DEBT_MILLISECONDS_MAX) {
-      this.#failures.spend(Math.min(Math.floor(socket.bytesRead / BYTES_PER_FAILURE), EXTRA_FAILURES_MAX));
-    }
     if (wasSecure) return;
     const detail = 'the handshake failed: the caller must use TLS 1.3 and trust the authority of this node';
     this.#options.audit.refused({ who: '', address, action: this.#port, detail, code: 'UNAUTHENTICATED' });
@@ -235,30 +238,43 @@ export class TlsGate {
   }
 
   #passSoon(connection: Unauthenticated): void {
-    this.#readable.add(connection);
-    if (!this.#isPassing) this.#options.clock.soon(() => this.#pass());
-    this.#isPassing = true;
+    if (connection.socket.destroyed) return;
+    this.#rankOf(connection).readable.add(connection.address, connection);
+    this.#planPass();
   }
 
-  /** Connections take turns. One that has more bytes is added again, at the end. */
+  #planPass(): void {
+    const { clock } = this.#options;
+    const { trusted, others } = this.#ranks;
+    if (this.#isPassing || trusted.readable.size + others.readable.size === 0) return;
+    const wait = trusted.readable.size > 0 ? 0 : this.#bytes.waitMilliseconds;
+    this.#cancelPause?.();
+    this.#cancelPause = wait === 0 ? null : clock.after(wait, () => this.#planPass());
+    this.#isPassing = wait === 0;
+    if (this.#isPassing) clock.soon(() => this.#pass());
+  }
+
+  /** Addresses take turns. A connection that has more bytes is added again, at the end. */
   #pass(): void {
     const { clock } = this.#options;
-    const end = clock.now() + PASS_MILLISECONDS;
-    for (const connection of this.#readable) {
-      const { throttle } = connection;
-      this.#readable.delete(connection);
-      if (throttle?.destroyed === false && throttle.passed < BYTES_MAX) throttle.pass(PIECE_BYTES);
-      if (clock.now() >= end) break;
+    const { trusted, others } = this.#ranks;
+    for (const end = clock.now() + PASS_MILLISECONDS; clock.now() < end; ) {
+      const mayRead = this.#bytes.waitMilliseconds === 0;
+      const next = trusted.readable.take() ?? (mayRead ? others.readable.take() : undefined);
+      if (next === undefined) break;
+      if (next.throttle?.destroyed !== false || next.throttle.passed >= BYTES_MAX) continue;
+      const bytes = next.throttle.pass(PIECE_BYTES);
+      if (!next.trusted) this.#bytes.spend(bytes);
     }
-    this.#isPassing = this.#readable.size > 0;
-    if (this.#isPassing) clock.soon(() => this.#pass());
+    this.#isPassing = false;
+    this.#planPass();
   }
 }
 
 const hasBytes = (socket: Socket): Promise<boolean> =>
   new Promise((resolve) => socket.once('readable', () => resolve(socket.readableLength > 0)));
 
-/** The same for a TCP socket and for the TLS socket on top of it, and unique on a port. */
+/** The same for a TCP socket and for the TLS socket on top of it. */
 export const connectionKey = (
   socket: Pick<Socket, 'localAddress' | 'remoteAddress' | 'remotePort'>,
 ): string => `${socket.localAddress} ${socket.remoteAddress} ${socket.remotePort}`;
