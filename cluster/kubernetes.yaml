@@ -15,7 +15,7 @@ spec:
         - podSelector:
             matchLabels: { app.kubernetes.io/name: seriatim, app.kubernetes.io/instance: "seriatim" }
     - from: []
-      ports: [{ port: client }, { port: http }]
+      ports: [{ port: client }]
 ---
 # Source: seriatim/templates/disruption-budget.yaml
 apiVersion: policy/v1

@@ -33,9 +33,12 @@ nodeSelector: {}
 tolerations: []
 podAnnotations: {}
 
-# Who may reach the client port and the HTTP port: `from` of a NetworkPolicy. Empty: everyone.
+# Who may reach the client port: `from` of a NetworkPolicy. Empty: everyone.
 # Callers need credentials in any case.
 clientsFrom: []
+# Who may reach the HTTP port, for example Prometheus. Empty: only probes and `kubectl port-forward`.
+# Name only callers that you trust: a flood of this port makes the probes fail.
+httpFrom: []
 
 # The time that a node gets to hand its work over.
 shutdownSeconds: 10

@@ -81,7 +81,8 @@ describe.runIf(provideTools())('the Helm chart', () => {
     await plane.run(
       `helm template other cluster/helm --set nodes=5,onePerMachine=false,storage.className=fast
         --set credentialsSecret=own,nodeSelector.disk=ssd,tolerations[0].operator=Exists,podAnnotations.a=b
-        --set imagePullSecrets[0].name=own,clientsFrom[0].ipBlock.cidr=10.0.0.0/8 --output-dir`,
+        --set imagePullSecrets[0].name=own,clientsFrom[0].ipBlock.cidr=10.0.0.0/8
+        --set httpFrom[0].ipBlock.cidr=10.1.0.0/16 --output-dir`,
       join(plane.directory, 'other'),
     );
     await plane.run('kubectl apply --dry-run=server --validate=strict -R -f', join(plane.directory, 'other'));

@@ -12,4 +12,8 @@ spec:
         - podSelector:
             matchLabels: {{ include "seriatim.labels" . }}
     - from: {{ toJson .Values.clientsFrom }}
-      ports: [{ port: client }, { port: http }]
+      ports: [{ port: client }]
+    {{- with .Values.httpFrom }}
+    - from: {{ toJson . }}
+      ports: [{ port: http }]
+    {{- end }}
