@@ -86,7 +86,7 @@ describe('docs/operations.md', () => {
     const settings = ['topic', 'subscription'].map((of) => `packages/protocol/src/${of}-settings.ts`);
     const code = [...sources, ...settings].map(page).join('\n');
     const options = [...code.matchAll(/'(--[a-z-]+)/g)].flatMap((match) => match[1] ?? []);
-    const known = new Set(['--config', ...settingNames.map(({ flag }) => flag), ...options]);
+    const known = new Set(['--config', '--version', ...settingNames.map(({ flag }) => flag), ...options]);
     const named = text.match(/(?<=[\s`])--[a-z][a-z-]*/g) ?? [];
     expect(named.length).toBeGreaterThan(10);
     expect(named.filter((option) => !known.has(option))).toEqual([]);

@@ -149,10 +149,7 @@ export class Raft {
     return beginTransfer(this.#core, to);
   }
 
-  /**
-   * True: leaders must not hand over to this replica. It still campaigns when nobody leads. As a
-   * learner, it gets no images and no entries that have left the leader's memory.
-   */
+  /** True: leaders don't hand over to this replica, and a learner that is far behind stays so. */
   decline(declines: boolean): void {
     this.#core.declines = declines;
   }

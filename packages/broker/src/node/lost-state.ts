@@ -23,3 +23,11 @@ export function tellLostState(log: Logger, { topic, partition }: ShardOwner): vo
       `Otherwise the partition's messages are lost: "npx seriatim topic delete ${topic.name}", then create the topic anew, with more replicas`,
   );
 }
+
+/** Logs that the meta shard was opened without its state. */
+export function tellLostMetaState(log: Logger): void {
+  log.warn(
+    'the state of the meta shard is lost here: another node sends it. ' +
+      'A single node rebuilds it from its log; if that was trimmed, restore a backup',
+  );
+}

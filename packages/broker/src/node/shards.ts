@@ -21,7 +21,8 @@ import type { ClusterPart } from './joining.ts';
 import { KnownMembers } from './known-members.ts';
 import { SharedLeaderDirectory } from './leader-directory.ts';
 import type { Logger } from './log.ts';
-import { tellLostState } from './lost-state.ts';
+import { tellLostMetaState, tellLostState } from './lost-state.ts';
+import { trimMetaLog } from './meta-retention.ts';
 import { NodePartitions, type NodePartitionsOptions } from './node-partitions.ts';
 import { observedHost } from './observed-host.ts';
 import type { NodeStorage } from './open-storage.ts';
@@ -137,6 +138,7 @@ export async function openShards(
   const { host, faults } = openConsensus(options, stops, ground);
 
   const state = await openMeta(options, ground, host, part);
+  stops.add('meta retention', trimMetaLog(config, clock, storage.store.segments));
   const letters: Shards['letters'] = { writer: null };
   const partitions = localPartitions(options, ground, {
     host,
@@ -221,6 +223,7 @@ async function openMeta(
     locate: (replica) => state.metaNode(replica),
     recovered: storage.recovered.find(({ shard }) => shard === META_SHARD) ?? null,
   });
+  if (host.get(META_SHARD)?.status().awaitsImage === true) tellLostMetaState(log);
   return state;
 }
 
