@@ -57,7 +57,9 @@ export class SimulatedCluster {
       if (!isExpected) this.faults.push(`node ${node}: ${error.stack}`);
       if (!process.dead) this.kill(node);
     };
-    const config = broker.loadConfig({ arguments: flags, environment });
+    const loaded = broker.loadConfig({ arguments: flags, environment });
+    // Less than the settings allow, so that the nodes trim their short meta logs.
+    const config = { ...loaded, storage: { ...loaded.storage, segmentBytes: 256 } };
     const { signal } = new AbortController();
     this.#run(process, { config, clock: process.clock, log: this.#log(node), onFault, signal }).catch(
       onFault,
