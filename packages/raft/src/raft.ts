@@ -149,7 +149,7 @@ export class Raft {
     return beginTransfer(this.#core, to);
   }
 
-  /** True: leaders don't hand over to this replica, and a learner that is far behind stays so. */
+  /** True: leaders don't hand over to this replica. As a learner it gets no old entries. */
   decline(declines: boolean): void {
     this.#core.declines = declines;
   }

@@ -9,7 +9,7 @@ import { containWriteErrors, ThrottledSocket, tcpSocketOf } from './throttled-so
 
 /** Handshakes per second that may end without valid credentials. Each costs about 2 ms of CPU. */
 const FAILURES_PER_SECOND_MAX = 50;
-/** Bytes per second that are read of such connections. Key updates cost 0.35 ms of CPU per KiB. */
+/** Bytes per second that untrusted addresses may send. TLS key updates cost 0.35 ms per KiB. */
 const BYTES_PER_SECOND_MAX: number = 256 * 1024;
 /** Most unauthenticated connections in each phase. Trusted addresses have as many again. */
 const CONNECTIONS_MAX = 128;
@@ -118,7 +118,7 @@ export class TlsGate {
         onSecure(secure);
       },
     };
-    // A connection that is not read misses its reset, so the caller can use its port again.
+    // We don't notice the reset of a socket that we don't read. Close it when its port is reused.
     this.#connections.get(key)?.socket.destroy();
     this.#connections.set(key, connection);
     socket.on('error', () => socket.destroy());

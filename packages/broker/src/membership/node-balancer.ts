@@ -31,6 +31,7 @@ export interface NodeBalancerOptions {
 export class NodeBalancer {
   readonly #options: NodeBalancerOptions;
   readonly #seen = new Map<NodeId, { readonly isUp: boolean; readonly since: number }>();
+  readonly #full = new Set<NodeId>();
   /** The states of the nodes when planning last found nothing to do. */
   #idleWith = '';
 
@@ -53,6 +54,7 @@ export class NodeBalancer {
     const step = this.#nextStep(nodes);
     const stamp = { token: token(), time: clock.wallTime() };
     if (step !== undefined) await this.#submit({ ...step, ...stamp });
+    this.#watchDisks();
     await this.#arrangeMeta(membership, nodes);
   }
 
@@ -68,6 +70,17 @@ export class NodeBalancer {
       this.#hasWantedMembers() &&
       isSameSet(voters, chooseVoters(nodes, voters, state.topics()))
     );
+  }
+
+  /** Asks the targets of moves, and the nodes that were full, whether they have room. */
+  #watchDisks(): void {
+    const { ask, clock, state } = this.#options;
+    for (const node of new Set([...this.#full, ...state.replicaMoves().map(({ to }) => to)])) {
+      ask(node, { type: 'room' }, clock.now() + STEP_MILLISECONDS).then(
+        ({ done }) => (done ? this.#full.delete(node) : this.#full.add(node)),
+        () => this.#full.delete(node),
+      );
+    }
   }
 
   async #arrangeMeta({ version, members }: Membership, nodes: readonly PlannedNode[]): Promise<void> {
@@ -122,6 +135,7 @@ export class NodeBalancer {
         zone,
         isActive: member.state === 'active',
         health: healthOf(member.id),
+        isFull: this.#full.has(member.id),
       };
     });
   }

@@ -14,6 +14,8 @@ export interface PlannedNode extends Labels {
   readonly isActive: boolean;
   /** `unsure`: it has just come up or gone down. */
   readonly health: 'up' | 'unsure' | 'down';
+  /** Its disk is nearly full, so it copies no replicas. */
+  readonly isFull?: boolean;
 }
 
 /** What the plan looks at. */
@@ -46,7 +48,10 @@ export function nextStep(facts: PlanFacts): PlanStep | undefined {
   const nodes = new Map(facts.nodes.map((node) => [node.id, node]));
   const partitions = topics.flatMap(placedPartitions);
   // A move that is stuck must not block the others.
-  const running = [...moving].filter(([shard, to]) => isLed(shard) && nodes.get(to)?.health !== 'down');
+  const running = [...moving].filter(([shard, to]) => {
+    const target = nodes.get(to);
+    return isLed(shard) && target?.health !== 'down' && !target?.isFull;
+  });
   const inCluster = countReplicas(partitions);
   function* useful(): ReturnType<typeof movesOf> {
     for (const topic of topics) {
@@ -81,7 +86,9 @@ function* movesOf(
   { shard, replicas }: PartitionRecord,
 ): Generator<{ readonly move: Move; readonly cost: readonly number[] }> {
   const holders = replicas.flatMap(({ node }) => facts.nodes.get(node) ?? []);
-  const free = [...facts.nodes.values()].filter((node) => takesReplicas(node) && !holders.includes(node));
+  const free = [...facts.nodes.values()].filter(
+    (node) => takesReplicas(node) && !node.isFull && !holders.includes(node),
+  );
   if (free.length === 0) return;
   const isCalm = facts.target === undefined && holders.every(takesReplicas);
   const lacks = facts.target === undefined && holders.length < facts.wanted;
@@ -150,7 +157,7 @@ export function chooseVoters(
   const candidates = new Set(nodes.filter((node) => takesReplicas(node) || current.includes(node.id)));
   const active = nodes.filter(({ isActive }) => isActive);
   const ready = active.filter((node) => candidates.has(node)).length;
-  // A draining node stays a voter while the topics need it, or while it is one of the last three.
+  // A draining node stays a voter while the topics need it, or while a third voter is not up yet.
   const needed = [Math.min(active.length, 3), ...new Set(topics.map(({ replicas }) => replicas))];
   const size = Math.min(META_VOTERS_MAX, Math.max(ready, ...needed));
   const chosen: PlannedNode[] = [];

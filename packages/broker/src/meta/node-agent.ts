@@ -17,6 +17,8 @@ export type AgentQuestion =
   | { readonly type: 'transfer'; readonly shard: ShardId; readonly to: ReplicaId }
   /** Which of these shards have files or a replica here? */
   | { readonly type: 'holds'; readonly shards: readonly ShardId[] }
+  /** Has the disk room for more replicas? */
+  | { readonly type: 'room' }
   /** Report on the replicas of these shards here. */
   | { readonly type: 'survey'; readonly shards: readonly ShardId[] }
   /** Make these the only voters without asking a majority, if the replica is still in `term`. */
@@ -65,6 +67,7 @@ export interface NodeAgentOptions {
   /** True while the shard has a replica or files on this node. */
   readonly holds: (id: ShardId) => boolean;
   readonly highWatermark: (id: ShardId) => number;
+  readonly diskHasRoom: () => boolean;
   /** The members that a shard shall have, as this node's meta state says. */
   readonly wanted: (id: ShardId) => ConfigurationChange | null;
   /** Brings this node's meta state up to date. */
@@ -134,6 +137,8 @@ export class NodeAgent {
         const shards = question.shards.filter((shard) => this.#options.holds(shard));
         return { done: shards.length === 0, reason: `${shards.length} shards held`, shards };
       }
+      case 'room':
+        return this.#options.diskHasRoom() ? done('the disk has room') : pending('the disk is nearly full');
       case 'survey':
         return this.#survey(question.shards);
       case 'force': {

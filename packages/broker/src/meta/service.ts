@@ -54,6 +54,7 @@ export interface MetaServiceOptions {
   readonly shard: (id: ShardId) => Shard | undefined;
   /** The first offset that the local replica of a partition has not applied. */
   readonly highWatermark: (id: ShardId) => number;
+  readonly diskHasRoom: () => boolean;
   /** Replica id of this node in the meta shard. */
   readonly metaReplica: ReplicaId;
   readonly cluster: { readonly id: string; readonly nodes: readonly NodeId[] };

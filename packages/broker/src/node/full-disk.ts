@@ -21,7 +21,8 @@ export function watchFullDisk({ host, clock, hasRoom, log }: FullDiskOptions): (
   let cancel: () => void = () => {};
   const look = (): void => {
     const isFull = !hasRoom();
-    if (isFull && hadRoom) log.warn('the disk is nearly full: other nodes lead as far as they can');
+    if (isFull && hadRoom)
+      log.warn('the disk is nearly full: other nodes lead as far as they can, and new replicas here wait');
     if (!isFull && !hadRoom) log.info('there is room for messages again');
     hadRoom = !isFull;
     for (const shard of host.shards()) {

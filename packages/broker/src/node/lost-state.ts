@@ -27,7 +27,7 @@ export function tellLostState(log: Logger, { topic, partition }: ShardOwner): vo
 /** Logs that the meta shard was opened without its state. */
 export function tellLostMetaState(log: Logger): void {
   log.warn(
-    'the state of the meta shard is lost here: another node sends it. ' +
-      'A single node rebuilds it from its log; if that was trimmed, restore a backup',
+    'the state of the meta shard is lost here: this node waits for it from another node. ' +
+      'If it is the only node and does not become ready, restore a backup',
   );
 }

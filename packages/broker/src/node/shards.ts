@@ -162,6 +162,7 @@ export async function openShards(
     found,
     shard: (id) => host.get(id),
     highWatermark: (id) => partitions.get(id)?.highWatermark ?? 0,
+    diskHasRoom: () => storage.store.status() === 'ok',
     metaReplica: part.metaReplica,
     cluster: { id: part.clusterId, nodes: config.peers.map(({ id }) => id as NodeId) },
     registration: {

@@ -56,6 +56,15 @@ test('each topic spreads evenly to new nodes', () => {
     expect([...countReplicas(partitions).values()]).toEqual([6, 6, 6, 6, 6]);
 });
 
+test('moves to a full node do not block other moves, and it gets no more', () => {
+  const nodes = nodesWith('machine', 'abcde');
+  const { step } = crowded(nodes, 8);
+  const early = nodes.slice(0, 4);
+  expect([step(early), step(early), step()]).toMatchObject([{ to: 4 }, { to: 4 }, undefined]);
+  const later = nodes.map((node) => ({ ...node, isFull: node.id === 4 }));
+  expect([step(later), step(later), step(later)]).toMatchObject([{ to: 5 }, { to: 5 }, undefined]);
+});
+
 test('two replicas move at a time, and they come back if their target stays down', () => {
   const nodes = nodesWith('machine', 'abcd');
   const { state, step } = crowded(nodes, 8);

@@ -73,6 +73,7 @@ beforeEach(() => {
   const common = {
     clock,
     highWatermark: () => 0,
+    diskHasRoom: () => true,
     wanted: () => wanted,
     catchUp: async () => onCatchUp(),
     shard: (id: ShardId) => (id === SHARD ? shard.asShard() : undefined),

@@ -193,6 +193,7 @@ export class RaftCluster {
       shard: (shard) => host.get(shard),
       knownNodes: () => ids(this.#size),
       highWatermark: () => 0,
+      diskHasRoom: () => true,
       cluster: { id: 'c', nodes: ids(this.#size) },
       registration: { clientAddress: `c${id}`, peerAddress: `p${id}`, pid: boot, bootNumber: boot },
       found: new Map([...recovered].map(([shard, { replica }]) => [shard, replica])),

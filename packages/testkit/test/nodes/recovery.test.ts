@@ -1,5 +1,5 @@
 import type { NodeId } from '@seriatim/multiraft';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { NodeSimulation } from '../../src/nodes/node-simulation.ts';
 
 const [one, two, three, four, five] = [1, 2, 3, 4, 5] as [NodeId, NodeId, NodeId, NodeId, NodeId];
@@ -107,4 +107,22 @@ test('a recovery says what to do with nodes that run with empty disks', () =>
     for (const node of [two, three]) world.kill(node);
     await world.scheduler.sleep(5_000);
     expect((await recover(simulation, 2, 3)).shards[0]).toMatchObject({ topic: '', node: 1 });
+  }));
+
+test('a node gets no more replicas while its disk is nearly full', () =>
+  simulate(async (simulation) => {
+    const { world } = simulation;
+    await world.call(({ meta }, end) =>
+      meta.admin.createTopic({ name: 'many', partitions: 13, replicas: 3 }, end),
+    );
+    await simulation.add(four);
+    simulation.start(four);
+    await simulation.until('the node serves', () => world.nodes.has(four));
+    const { storage, partitions } = world.nodes.get(four) ?? expect.unreachable();
+    const status = vi.spyOn(storage.store, 'status').mockReturnValue('refuse');
+    await world.scheduler.sleep(60_000);
+    expect([...partitions.all()].length).toBeLessThanOrEqual(2);
+    status.mockRestore();
+    await world.scheduler.sleep(60_000);
+    expect([...partitions.all()]).toHaveLength(12);
   }));
