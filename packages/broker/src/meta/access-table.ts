@@ -6,6 +6,8 @@ import type { Identities, Identity } from '../access/identity.ts';
 const REVOKED_MAX = 1_000;
 /** Audit events of each kind that are kept. The identity with most events loses its oldest. */
 const EVENTS_MAX = 2_000;
+/** Evicting reads all events, so it waits until there are this many. */
+const STORED_EVENTS_MAX = 5_000;
 
 /** An identity that was revoked, and the random word of the request that did it. */
 interface Revocation extends Pick<Identity, 'name' | 'tokenHash' | 'createdMs'> {
@@ -33,13 +35,12 @@ export class AccessTable implements Identities {
   readonly batches: Map<number, BatchId>;
   readonly #byToken = new Map<string, Identity>();
   revoked: readonly Revocation[];
-  /** The oldest first. */
-  events: readonly AuditEvent[];
+  #events: AuditEvent[];
 
   constructor(document: AccessDocument = { identities: [], revoked: [], events: [], batches: [] }) {
     for (const identity of document.identities) this.add(identity);
     this.revoked = document.revoked;
-    this.events = document.events;
+    this.#events = [...document.events];
     this.batches = new Map(document.batches);
   }
 
@@ -66,15 +67,24 @@ export class AccessTable implements Identities {
     this.revoked = [...this.revoked, { name, tokenHash, createdMs, request }].slice(-REVOKED_MAX);
   }
 
-  record(events: readonly AuditEvent[]): void {
-    const all = [...this.events, ...events];
+  /** The oldest first. */
+  get events(): AuditEvent[] {
     const [actions, refusals] = [new FairSet<AuditEvent>(EVENTS_MAX), new FairSet<AuditEvent>(EVENTS_MAX)];
-    const evicted = new Set(all.map((event) => (event.refused ? refusals : actions).add(event.who, event)));
-    this.events = all.filter((event) => !evicted.has(event));
+    const evicted = new Set(this.#events.map((one) => (one.refused ? refusals : actions).add(one.who, one)));
+    return this.#events.filter((event) => !evicted.has(event));
+  }
+
+  record(events: readonly AuditEvent[]): void {
+    if (this.#events.push(...events) > STORED_EVENTS_MAX) this.#events = this.events;
   }
 
   document(): AccessDocument {
-    const { identities, revoked, events, batches } = this;
-    return { identities: [...identities.values()], revoked, events, batches: [...batches] };
+    const { identities, revoked, batches } = this;
+    return {
+      identities: [...identities.values()],
+      revoked,
+      events: [...this.#events],
+      batches: [...batches],
+    };
   }
 }

@@ -1,7 +1,8 @@
-import { NO_LIMITS } from '@seriatim/protocol';
+import { type AuditEvent, NO_LIMITS } from '@seriatim/protocol';
 import type { Index } from '@seriatim/raft';
 import { expect, test } from 'vitest';
 import { createIdentity, revokeIdentity } from '../../src/meta/access-commands.ts';
+import { AccessTable } from '../../src/meta/access-table.ts';
 import { writeImage } from '../../src/meta/image.ts';
 import { MetaTables } from '../../src/meta/meta-tables.ts';
 import { MetaState } from '../../src/meta/state.ts';
@@ -19,4 +20,15 @@ test.each(['hash', ''])('late copies of commands change nothing (token hash "%s"
   expect(state.access.withToken('other')).toEqual(second);
   expect(state.access.withToken(tokenHash)).toBeUndefined();
   expect(state.access.revokedName(tokenHash)).toBe('a');
+});
+
+test('audit events stay bounded, and are the same on a replica that began with an image', () => {
+  const event = (timeMs: number) => ({ timeMs, who: `${timeMs % 7}`, refused: true }) as AuditEvent;
+  const first = new AccessTable();
+  for (let at = 0; at < 3_000; at++) first.record([event(at)]);
+  const second = new AccessTable(first.document());
+  expect(first.events).toHaveLength(2_000);
+  for (let at = 3_000; at < 100_000; at++) for (const table of [first, second]) table.record([event(at)]);
+  expect(second.document()).toEqual(first.document());
+  expect(first.document().events.length).toBeLessThanOrEqual(5_000);
 });
