@@ -1,0 +1,182 @@
+/**
+ * Checks and copies what a caller passes. A public method runs its checks before its first `await`,
+ * and then uses only their results, so later changes of the caller's objects have no effect.
+ */
+import { SeriatimError } from './error.ts';
+
+/** Returns the value or a copy of it. Throws INVALID_ARGUMENT, with `field` in its details. */
+export type Check<T> = (value: unknown, field: string) => T;
+
+/** A check for each field of `T`. The compiler complains if one is missing. */
+export type Checks<T> = { readonly [Name in keyof Required<T>]: Check<T[Name]> };
+
+/** The longest time that a timer can wait: almost 25 days. */
+export const TIMER_MILLISECONDS_MAX = 2_147_483_647;
+/** Unknown names that one table warns about. It ignores further ones silently. */
+const WARNINGS_MAX = 32;
+/** Characters of a wrong text that an error repeats. */
+const SHOWN_CHARACTERS_MAX = 40;
+
+/** The error for a wrong argument. `problem` says what is wrong with it. */
+export const invalidArgument = (field: string, problem: string): SeriatimError =>
+  new SeriatimError('INVALID_ARGUMENT', `${field}: ${problem}`, { details: { field } });
+
+/** Accepts the values that pass `test`. `expected` completes the sentence "It is not …". */
+export function accepting<T>(expected: string, test: (value: unknown) => boolean): Check<T> {
+  return (value, field) => {
+    if (test(value)) return value as T;
+    throw invalidArgument(field, `${shown(value)} is not ${expected}`);
+  };
+}
+
+export const text: Check<string> = accepting('a string', (value) => typeof value === 'string');
+
+export const flag: Check<boolean> = accepting('true or false', (value) => typeof value === 'boolean');
+
+/** Accepts the signals of other realms and of polyfills too. */
+export const abortSignal: Check<AbortSignal> = accepting(
+  'an AbortSignal',
+  (value) => hasMethods(value, 'addEventListener', 'removeEventListener') && 'aborted' in value,
+);
+
+export const callback = <T>(): Check<T> => accepting('a function', (value) => typeof value === 'function');
+
+export const choice = <const T>(...choices: readonly T[]): Check<T> =>
+  accepting(`one of ${choices.join(', ')}`, (value) => choices.includes(value as T));
+
+export function wholeNumber(least = 0, most: number = Number.MAX_SAFE_INTEGER): Check<number> {
+  return accepting(
+    `a whole number from ${least} ${most === Number.MAX_SAFE_INTEGER ? 'on' : `to ${most}`}`,
+    (value) => Number.isSafeInteger(value) && (value as number) >= least && (value as number) <= most,
+  );
+}
+
+/**
+ * A time to wait. Longer times than a timer can wait, and Infinity, become
+ * {@link TIMER_MILLISECONDS_MAX}: a timer would fire at once for them.
+ */
+export function milliseconds(least = 0): Check<number> {
+  const check = accepting<number>(
+    `a number of milliseconds${Number.isFinite(least) ? ` from ${least} on` : ''}`,
+    (value) => typeof value === 'number' && value >= least,
+  );
+  return (value, field) => Math.min(check(value, field), TIMER_MILLISECONDS_MAX);
+}
+
+/** Also accepts `undefined` and `null`. Both mean that the value is absent. */
+export function optional<T>(check: Check<T>): Check<T | undefined> {
+  return (value, field) => (value === undefined || value === null ? undefined : check(value, field));
+}
+
+const array = accepting<readonly unknown[]>('an array', Array.isArray);
+
+/** Copies an array. Errors name an item as `field[index]`. */
+export function list<T>(item: Check<T>): Check<T[]> {
+  return (value, field) => Array.from(array(value, field), (one, index) => item(one, `${field}[${index}]`));
+}
+
+/** Accepts any object except an array, and does not copy it. */
+export const object: Check<Readonly<Record<string, unknown>>> = accepting(
+  'an object',
+  (value) => typeof value === 'object' && value !== null && !Array.isArray(value),
+);
+
+/**
+ * Copies an object that is nested in an argument. Errors name its fields as `field.name`. The copy
+ * leaves out absent fields, so it can be spread over defaults. An unknown field causes one warning,
+ * unless `ignored` lists it.
+ */
+export function nested<T>(checks: Checks<T>, ignored: readonly string[] = []): Check<T> {
+  const copy = copier(checks, ignored);
+  return (value, field) => copy(object(value, field), `${field}.`);
+}
+
+/** Like {@link nested}, for an object that is an argument itself: errors name its fields alone. */
+export function fields<T>(checks: Checks<T>, ignored: readonly string[] = []): Check<T> {
+  const copy = copier(checks, ignored);
+  return (value, field) => copy(object(value, field), '');
+}
+
+/** Like {@link fields}, for an argument that the caller may leave out. */
+export function options<T>(checks: Checks<T>, ignored: readonly string[] = []): Check<T> {
+  const check = fields(checks, ignored);
+  return (value, field) => check(value ?? {}, field);
+}
+
+/** True for an object that has all these methods. */
+export function hasMethods(value: unknown, ...names: readonly string[]): value is object {
+  if (typeof value !== 'object' || value === null) return false;
+  return names.every((name) => typeof Reflect.get(value, name) === 'function');
+}
+
+function copier<T>(
+  checks: Checks<T>,
+  ignored: readonly string[],
+): (given: Readonly<Record<string, unknown>>, prefix: string) => T {
+  const entries = Object.entries<Check<unknown>>(checks);
+  const known = Object.keys(checks);
+  const quiet = new Set([...known, ...ignored]);
+  const quietMax = quiet.size + WARNINGS_MAX;
+  return (given, prefix) => {
+    for (const name of Object.keys(given)) {
+      if (quiet.has(name) || quiet.size >= quietMax || given[name] === undefined) continue;
+      quiet.add(name);
+      process.emitWarning(
+        `the unknown option "${prefix}${name}" is ignored; the nearest known one is "${prefix}${nearest(name, known)}"`,
+        'SeriatimWarning',
+      );
+    }
+    const copy: Record<string, unknown> = {};
+    for (const [name, check] of entries) {
+      const value = check(given[name], prefix + name);
+      if (value !== undefined) copy[name] = value;
+    }
+    return copy as T;
+  };
+}
+
+/** The known name that is most like `name`. A name that begins like it wins: `timeout`, `lease`. */
+function nearest(name: string, known: readonly string[]): string | undefined {
+  const given = name.slice(0, SHOWN_CHARACTERS_MAX).toLowerCase();
+  const score = (candidate: string): number => {
+    const lower = candidate.toLowerCase();
+    return distance(given, lower.slice(0, given.length)) + distance(given, lower) / 4;
+  };
+  return known.toSorted((a, b) => score(a) - score(b))[0];
+}
+
+/** How many characters must be inserted, removed or replaced to turn one text into the other. */
+function distance(from: string, to: string): number {
+  let row = Array.from({ length: to.length + 1 }, (_, index) => index);
+  for (let line = 0; line < from.length; line++) {
+    const above = row;
+    let left = line + 1;
+    row = above.map((cost, index) => {
+      if (index === 0) return left;
+      const replaced = (above[index - 1] as number) + (from[line] === to[index - 1] ? 0 : 1);
+      left = Math.min(replaced, cost + 1, left + 1);
+      return left;
+    });
+  }
+  return row[to.length] as number;
+}
+
+/** Describes a value without running any of its code, and without the content of objects. */
+function shown(value: unknown): string {
+  switch (typeof value) {
+    case 'string':
+      return JSON.stringify(
+        value.length > SHOWN_CHARACTERS_MAX ? `${value.slice(0, SHOWN_CHARACTERS_MAX)}…` : value,
+      );
+    case 'bigint':
+      return `${value}n`;
+    case 'function':
+    case 'symbol':
+      return `a ${typeof value}`;
+    case 'object':
+      if (value === null) return 'null';
+      return Array.isArray(value) ? 'an array' : 'an object';
+    default:
+      return String(value);
+  }
+}
