@@ -8,9 +8,20 @@ import {
   type ListAuditEventsRequest,
   NO_LIMITS,
 } from '@seriatim/protocol';
-import { ClusterClient } from './cluster-client.ts';
+import {
+  type Check,
+  fields,
+  flag,
+  invalidArgument,
+  list,
+  object,
+  optional,
+  options as optionsOf,
+  wholeNumber,
+} from './arguments.ts';
+import { ClusterClient, callOptions } from './cluster-client.ts';
 import type { CallOptions } from './cluster-connection.ts';
-import { SeriatimError } from './error.ts';
+import { nameText, uint32 } from './request-checks.ts';
 
 /** An application or a person that gets rights. */
 export interface NewIdentity {
@@ -20,6 +31,26 @@ export interface NewIdentity {
   /** What it may use on each node. Default: no limits. */
   readonly limits?: Partial<IdentityLimits> | undefined;
 }
+
+/** Refuses an unknown or undefined limit too: a wrong limit must not become "no limit". */
+const LIMITS: Check<Partial<IdentityLimits>> = (value, field) =>
+  Object.fromEntries(
+    Object.entries(object(value, field)).map(([name, limit]) => {
+      if (Object.hasOwn(NO_LIMITS, name)) return [name, wholeNumber()(limit, `${field}.${name}`)];
+      throw invalidArgument(`${field}.${name}`, `it is not one of ${Object.keys(NO_LIMITS).join(', ')}`);
+    }),
+  );
+const NEW_IDENTITY = fields<NewIdentity>({
+  name: nameText,
+  allow: (value, field) => list(nameText)(value ?? [], field),
+  limits: optional(LIMITS),
+});
+const AUDIT_FILTER = optionsOf<Partial<ListAuditEventsRequest>>({
+  limit: optional(uint32()),
+  who: optional(nameText),
+  withoutActions: optional(flag),
+  withoutRefusals: optional(flag),
+});
 
 /** Manages who may do what. All calls except {@link caller} need the grant `admin:*`. */
 export class AccessAdmin extends ClusterClient {
@@ -39,17 +70,22 @@ export class AccessAdmin extends ClusterClient {
   }
 
   async list(options: CallOptions = {}): Promise<readonly IdentityInfo[]> {
-    return (await this.call('ListIdentities', {}, options)).identities;
+    return (await this.call('ListIdentities', {}, callOptions(options))).identities;
   }
 
   /** Removes an identity; the nodes close its connections. Throws UNKNOWN_IDENTITY. */
-  revoke(name: string, options: CallOptions = {}): Promise<void> {
-    return this.remove('RevokeIdentity', { name }, options, 'UNKNOWN_IDENTITY');
+  async revoke(name: string, options: CallOptions = {}): Promise<void> {
+    return this.remove(
+      'RevokeIdentity',
+      { name: nameText(name, 'name') },
+      callOptions(options),
+      'UNKNOWN_IDENTITY',
+    );
   }
 
   /** The identity of this client. */
-  caller(options: CallOptions = {}): Promise<DescribeCallerResponse> {
-    return this.call('DescribeCaller', {}, options);
+  async caller(options: CallOptions = {}): Promise<DescribeCallerResponse> {
+    return this.call('DescribeCaller', {}, callOptions(options));
   }
 
   /** Administrative actions and refused access, newest first. */
@@ -57,24 +93,17 @@ export class AccessAdmin extends ClusterClient {
     filter: Partial<ListAuditEventsRequest> = {},
     options: CallOptions = {},
   ): Promise<readonly AuditEvent[]> {
-    const request = { limit: 0, who: '', withoutActions: false, withoutRefusals: false, ...filter };
-    return (await this.call('ListAuditEvents', request, options)).events;
+    const given = AUDIT_FILTER(filter, 'filter');
+    const request = { limit: 0, who: '', withoutActions: false, withoutRefusals: false, ...given };
+    return (await this.call('ListAuditEvents', request, callOptions(options))).events;
   }
 
-  async #create(
-    { name, allow, limits = {} }: NewIdentity,
-    tokenHash: string,
-    options: CallOptions,
-  ): Promise<void> {
-    // A wrong limit must not become "no limit".
-    for (const [limit, value] of Object.entries(limits)) {
-      if (limit in NO_LIMITS && Number.isSafeInteger(value) && value >= 0) continue;
-      throw new SeriatimError('INVALID_ARGUMENT', `limits.${limit} is unknown, or not a whole number`);
-    }
+  async #create(identity: NewIdentity, tokenHash: string, options: CallOptions): Promise<void> {
+    const { name, allow, limits } = NEW_IDENTITY(identity, 'identity');
     await this.call(
       'CreateIdentity',
       { name, grants: allow, limits: { ...NO_LIMITS, ...limits }, tokenHash },
-      options,
+      callOptions(options),
     );
   }
 }

@@ -11,11 +11,22 @@ import {
   type Route,
   type TopicInfo,
   type TopicSettings,
+  topicSettingNamed,
   topicSettings,
 } from '@seriatim/protocol';
-import { ClusterClient, type CreateOptions, present, tellHint } from './cluster-client.ts';
+import { type Checks, fields, list, object, optional, text } from './arguments.ts';
+import {
+  beginNow,
+  ClusterClient,
+  type CreateOptions,
+  callOptions,
+  createOptions,
+  present,
+  tellHint,
+} from './cluster-client.ts';
 import type { CallOptions } from './cluster-connection.ts';
-import { SeriatimError } from './error.ts';
+import { SeriatimError, toSeriatimError } from './error.ts';
+import { nameText, partitionNumber, rounded, uint32, uint64 } from './request-checks.ts';
 
 /**
  * A topic to create. The broker uses its default for what is left out or 0: 8 partitions, and 3
@@ -37,6 +48,34 @@ export interface RouteFilter {
   readonly prefix?: string | undefined;
 }
 
+const amount = optional(rounded(uint64()));
+/** Other brokers write "no limit" as -1. */
+const retention: typeof amount = (value, field) => amount(value === -1 ? 0 : value, field);
+const partitionCount = optional(uint32('INVALID_PARTITION_COUNT'));
+const SETTINGS: Checks<Partial<TopicSettings>> = {
+  retentionMs: retention,
+  retentionBytes: retention,
+  groupsMax: optional(uint64()),
+  groupTtlMs: amount,
+  cleanupIntervalMs: amount,
+  autoBalance: optional(uint64()),
+};
+/** A described topic has an `id`, and may be passed back. */
+const NEW_TOPIC = fields<NewTopic>(
+  {
+    name: nameText,
+    partitions: partitionCount,
+    replicas: optional(uint32('INVALID_REPLICA_COUNT')),
+    ...SETTINGS,
+  },
+  ['id'],
+);
+const ROUTE_FILTER = fields<RouteFilter>({
+  topic: nameText,
+  partition: optional(partitionNumber),
+  prefix: optional(nameText),
+});
+
 /**
  * Describes and changes a cluster: its topics, routes and nodes. All calls retry until their
  * deadline and throw a {@link SeriatimError}.
@@ -49,55 +88,71 @@ export class Admin extends ClusterClient {
    * INVALID_REPLICA_COUNT.
    */
   async createTopic(topic: NewTopic, options: CreateOptions = {}): Promise<TopicInfo> {
-    const { name, partitions = 0, replicas = 0 } = topic;
-    const settings = topicSettings((setting) => topic[setting] ?? 0);
-    const answer = await this.call('CreateTopic', { name, partitions, replicas, ...settings }, options);
-    tellHint(answer.hint, options);
+    const given = NEW_TOPIC(topic, 'topic');
+    const call = createOptions(options);
+    const { name, partitions = 0, replicas = 0 } = given;
+    const settings = topicSettings((setting) => given[setting] ?? 0);
+    const answer = await this.call('CreateTopic', { name, partitions, replicas, ...settings }, call);
+    tellHint(answer.hint, call);
     return present(answer.topic, name);
   }
 
   async listTopics(options: CallOptions = {}): Promise<readonly TopicInfo[]> {
-    return (await this.call('ListTopics', {}, options)).topics;
+    return (await this.call('ListTopics', {}, callOptions(options))).topics;
   }
 
   /** Throws UNKNOWN_TOPIC. */
-  describeTopic(name: string, options: CallOptions = {}): Promise<DescribeTopicResponse> {
-    return this.call('DescribeTopic', { name }, options);
+  async describeTopic(name: string, options: CallOptions = {}): Promise<DescribeTopicResponse> {
+    return this.call('DescribeTopic', { name: nameText(name, 'name') }, callOptions(options));
   }
 
   /**
    * Changes some settings of a topic, or adds partitions. Resolves when new groups go to these.
-   * Throws UNKNOWN_TOPIC or INVALID_PARTITION_COUNT.
+   * `undefined` leaves a setting as it is. Throws UNKNOWN_TOPIC or INVALID_PARTITION_COUNT, and
+   * INVALID_REQUEST for an unknown setting.
    */
-  async alterTopic(
-    name: string,
-    { partitions = 0, ...changes }: TopicChanges,
-    options: CallOptions = {},
-  ): Promise<TopicInfo> {
-    const settings = Object.entries(changes).map(([key, value]) => ({ name: protoName(key), value }));
-    const { topic } = await this.call('AlterTopic', { name, settings, partitions }, options);
+  async alterTopic(name: string, changes: TopicChanges, options: CallOptions = {}): Promise<TopicInfo> {
+    const { partitions, ...settings } = object(changes, 'changes');
+    const request = {
+      name: nameText(name, 'name'),
+      partitions: partitionCount(partitions, 'partitions') ?? 0,
+      settings: Object.entries(settings)
+        .filter(([, value]) => value !== undefined)
+        .map(([key, value]) => ({
+          name: protoName(key),
+          value: SETTINGS[settingNamed(key)](value, key) ?? 0,
+        })),
+    };
+    const { topic } = await this.call('AlterTopic', request, callOptions(options));
     return present(topic, name);
   }
 
   /** Throws UNKNOWN_TOPIC. */
   async deleteTopic(name: string, options: CallOptions = {}): Promise<void> {
-    await this.remove('DeleteTopic', { name }, options, 'UNKNOWN_TOPIC');
+    await this.remove('DeleteTopic', { name: nameText(name, 'name') }, callOptions(options), 'UNKNOWN_TOPIC');
   }
 
   /** Gives the route of a group. Throws UNKNOWN_GROUP if it has none. */
   async getRoute(topic: string, group: string, options: CallOptions = {}): Promise<Route> {
-    const { route } = await this.call('GetRoute', { topic, group }, options);
+    const { route } = await this.call('GetRoute', groupIn(topic, group), callOptions(options));
     return present(route, group);
   }
 
   /**
    * Gives the routes of a topic one by one. If the stream breaks, it throws and does not resume.
    */
-  async *listRoutes(filter: RouteFilter): AsyncGenerator<Route, void, void> {
-    const { topic, partition, prefix = '' } = filter;
-    const request = { topic, partition: partition ?? 0, anyPartition: partition === undefined, prefix };
-    const pages = this.pages('ListRoutes', topic, {}, (connection) => connection.listRoutes(request));
-    for await (const { routes } of pages) yield* routes;
+  listRoutes(filter: RouteFilter): AsyncGenerator<Route, void, void> {
+    return beginNow(() => {
+      const { topic, partition, prefix = '' } = ROUTE_FILTER(filter, 'filter');
+      const request = { topic, partition: partition ?? 0, anyPartition: partition === undefined, prefix };
+      return this.items(
+        'ListRoutes',
+        topic,
+        {},
+        (node) => node.listRoutes(request),
+        (page) => page.routes,
+      );
+    });
   }
 
   /**
@@ -111,10 +166,16 @@ export class Admin extends ClusterClient {
     toPartition: number,
     options: CallOptions = {},
   ): Promise<number> {
+    const target = {
+      topic: nameText(topic, 'topic'),
+      toPartition: partitionNumber(toPartition, 'toPartition'),
+    };
+    const all = list(nameText)(groups, 'groups');
+    const call = callOptions(options);
     let moved = 0;
-    for (let from = 0; from < groups.length; from += MOVED_GROUPS_MAX) {
-      const some = groups.slice(from, from + MOVED_GROUPS_MAX);
-      const { movedGroups } = await this.call('MoveGroups', { topic, toPartition, groups: some }, options);
+    for (let from = 0; from < all.length; from += MOVED_GROUPS_MAX) {
+      const some = all.slice(from, from + MOVED_GROUPS_MAX);
+      const { movedGroups } = await this.call('MoveGroups', { ...target, groups: some }, call);
       moved += movedGroups;
     }
     return moved;
@@ -124,12 +185,16 @@ export class Admin extends ClusterClient {
    * Says what the partitions of a topic receive, which groups send most (up to 1,000), and which
    * moves would balance the load. Throws UNKNOWN_TOPIC.
    */
-  describeTraffic(
+  async describeTraffic(
     topic: string,
     topGroups: number,
     options: CallOptions = {},
   ): Promise<DescribeTrafficResponse> {
-    return this.call('DescribeTraffic', { topic, topGroups }, options);
+    const request = {
+      topic: nameText(topic, 'topic'),
+      topGroups: optional(uint32())(topGroups, 'topGroups') ?? 0,
+    };
+    return this.call('DescribeTraffic', request, callOptions(options));
   }
 
   /**
@@ -142,25 +207,26 @@ export class Admin extends ClusterClient {
     partition: number | null,
     options: CallOptions = {},
   ): Promise<void> {
-    const place = { partition: partition ?? 0, unpin: partition === null };
-    await this.call('PinGroup', { topic, group, ...place }, options);
+    const unpin = partition === null;
+    const place = { partition: unpin ? 0 : partitionNumber(partition, 'partition'), unpin };
+    await this.call('PinGroup', { ...groupIn(topic, group), ...place }, callOptions(options));
   }
 
   /**
    * Operations that concern several partitions or nodes: running ones, and some that ended lately.
    */
   async listOperations(options: CallOptions = {}): Promise<readonly OperationInfo[]> {
-    return (await this.call('ListOperations', {}, options)).operations;
+    return (await this.call('ListOperations', {}, callOptions(options))).operations;
   }
 
   async describeCluster(options: CallOptions = {}): Promise<DescribeClusterResponse> {
-    const description = await this.call('DescribeCluster', { nodesOnly: false }, options);
+    const description = await this.call('DescribeCluster', { nodesOnly: false }, callOptions(options));
     this.cluster.learn(description);
     return description;
   }
 
-  capabilities(options: CallOptions = {}): Promise<GetCapabilitiesResponse> {
-    return this.call('GetCapabilities', {}, options);
+  async capabilities(options: CallOptions = {}): Promise<GetCapabilitiesResponse> {
+    return this.call('GetCapabilities', {}, callOptions(options));
   }
 
   /**
@@ -168,11 +234,24 @@ export class Admin extends ClusterClient {
    * ORDERED_PRODUCE; older ones do not.
    */
   async supports(request: keyof typeof REQUEST_TYPES, options: CallOptions = {}): Promise<boolean> {
+    text(request, 'request');
     try {
       return (await this.capabilities(options)).requestTypes.includes(REQUEST_TYPES[request]);
     } catch (error) {
       if (error instanceof SeriatimError && error.code === 'UNSUPPORTED') return false;
       throw error;
     }
+  }
+}
+
+function groupIn(topic: string, group: string): { readonly topic: string; readonly group: string } {
+  return { topic: nameText(topic, 'topic'), group: nameText(group, 'group') };
+}
+
+function settingNamed(field: string): keyof TopicSettings {
+  try {
+    return topicSettingNamed(protoName(field));
+  } catch (error) {
+    throw toSeriatimError(error, { field });
   }
 }

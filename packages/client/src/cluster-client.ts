@@ -1,4 +1,17 @@
 import type { SmallCalls } from '@seriatim/protocol';
+import {
+  abortSignal,
+  accepting,
+  type Check,
+  type Checks,
+  callback,
+  fields,
+  hasMethods,
+  milliseconds,
+  object,
+  optional,
+  options as optionsOf,
+} from './arguments.ts';
 import { type CallOptions, ClusterConnection, type ClusterOptions } from './cluster-connection.ts';
 import { SeriatimError, type SeriatimErrorCode, toSeriatimError } from './error.ts';
 import type { BrokerConnection, IncomingStream } from './ports.ts';
@@ -10,6 +23,46 @@ export interface CreateOptions extends CallOptions {
    * how to change it. Default: a warning of the process, as `process.emitWarning` gives it.
    */
   readonly onHint?: ((hint: string) => void) | undefined;
+}
+
+/** The checks of {@link CallOptions}. A call whose time has run out still gets one attempt. */
+export const CALL_OPTIONS: Checks<CallOptions> = {
+  timeoutMilliseconds: optional(milliseconds(Number.NEGATIVE_INFINITY)),
+  signal: optional(abortSignal),
+};
+
+/** Makes a function that checks and copies the last argument of a call. */
+export function optionsReader<T>(checks: Checks<T>): (given: unknown) => T {
+  const check = optionsOf(checks);
+  return (given) => check(given, 'options');
+}
+
+export const callOptions: (given: unknown) => CallOptions = optionsReader(CALL_OPTIONS);
+
+export const createOptions: (given: unknown) => CreateOptions = optionsReader<CreateOptions>({
+  ...CALL_OPTIONS,
+  onHint: optional(callback()),
+});
+
+const SHARED: Check<{ readonly cluster: ClusterConnection }> = fields(
+  {
+    cluster: accepting<ClusterConnection>('a Cluster', (value) => hasMethods(value, 'retrying')),
+  },
+  ['endpoints'],
+);
+
+/**
+ * Runs `begin` now, although the body of a generator runs only at its first step. If `begin`
+ * throws, that step rejects.
+ */
+export function beginNow<T>(begin: () => AsyncGenerator<T, void, void>): AsyncGenerator<T, void, void> {
+  try {
+    return begin();
+  } catch (error) {
+    return (async function* () {
+      yield await Promise.reject<T>(error);
+    })();
+  }
 }
 
 /** Passes the broker's hint on, if it gave one. */
@@ -28,8 +81,10 @@ export abstract class ClusterClient {
   readonly #ownsCluster: boolean;
 
   constructor(options: ClusterOptions | { readonly cluster: ClusterConnection }) {
-    this.#ownsCluster = !('cluster' in options);
-    this.cluster = 'cluster' in options ? options.cluster : new ClusterConnection(options);
+    this.#ownsCluster = object(options, 'options')['cluster'] === undefined;
+    this.cluster = this.#ownsCluster
+      ? new ClusterConnection(options as ClusterOptions)
+      : SHARED(options, 'options').cluster;
   }
 
   /** Closes the cluster connection if this client opened it. */
@@ -91,21 +146,22 @@ export abstract class ClusterClient {
   }
 
   /**
-   * Gives the pages of a list. `options` apply only until the first page. If the stream breaks
-   * later, it throws.
+   * Gives the items of a list that comes in pages. `options` apply only until the first page. If
+   * the stream breaks later, it throws.
    */
-  protected async *pages<Page>(
+  protected async *items<Page, Item>(
     name: string,
     topic: string,
     options: CallOptions,
     open: (connection: BrokerConnection) => IncomingStream<Page>,
-  ): AsyncGenerator<Page, void, void> {
+    itemsOf: (page: Page) => readonly Item[],
+  ): AsyncGenerator<Item, void, void> {
     const { stream, first } = await this.cluster.retrying(name, options, async ({ connection }) => {
       const opened = open(connection);
       return { stream: opened, first: await opened.next() };
     });
     try {
-      for (let page = first; page !== null; page = await stream.next()) yield page;
+      for (let page = first; page !== null; page = await stream.next()) yield* itemsOf(page);
     } catch (error) {
       throw toSeriatimError(error, { topic });
     } finally {

@@ -4,9 +4,17 @@ import type {
   RecoveredShardInfo,
   SmallCalls,
 } from '@seriatim/protocol';
-import { ClusterClient } from './cluster-client.ts';
+import { fields, flag, list, text } from './arguments.ts';
+import { ClusterClient, callOptions } from './cluster-client.ts';
 import type { CallOptions } from './cluster-connection.ts';
 import { SeriatimError } from './error.ts';
+import { uint32 } from './request-checks.ts';
+
+const knownNode = uint32('UNKNOWN_NODE');
+const RECOVERY = fields<RecoverClusterRequest>({
+  lostNodes: list(knownNode),
+  acceptDataLoss: (value, field) => flag(value ?? false, field),
+});
 
 /**
  * Changes the nodes of a running cluster. A call only begins a change; {@link listNodes} shows its
@@ -14,33 +22,34 @@ import { SeriatimError } from './error.ts';
  */
 export class NodeAdmin extends ClusterClient {
   /** The nodes with their roles, versions and moves. */
-  listNodes(options: CallOptions = {}): Promise<ListNodesResponse> {
-    return this.call('ListNodes', {}, options);
+  async listNodes(options: CallOptions = {}): Promise<ListNodesResponse> {
+    return this.call('ListNodes', {}, callOptions(options));
   }
 
   /** Lets a node join. `peerAddress` is where other nodes reach it, as host:port. */
   async addNode(id: number, peerAddress: string, options: CallOptions = {}): Promise<void> {
-    await this.call('AddNode', { id, peerAddress }, options);
+    const request = { id: uint32()(id, 'id'), peerAddress: text(peerAddress, 'peerAddress') };
+    await this.call('AddNode', request, callOptions(options));
   }
 
   /** Moves all replicas off a node. */
   async drainNode(id: number, options: CallOptions = {}): Promise<void> {
-    await this.call('DrainNode', { id, cancel: false }, options);
+    await this.call('DrainNode', { id: knownNode(id, 'id'), cancel: false }, callOptions(options));
   }
 
   /** Makes a node active again that is drained, or not yet removed. */
   async cancelDrain(id: number, options: CallOptions = {}): Promise<void> {
-    await this.call('DrainNode', { id, cancel: true }, options);
+    await this.call('DrainNode', { id: knownNode(id, 'id'), cancel: true }, callOptions(options));
   }
 
   /** Drains a node, and removes it when it is empty. The node may be down. */
-  removeNode(id: number, options: CallOptions = {}): Promise<void> {
-    return this.remove('RemoveNode', { id }, options, 'UNKNOWN_NODE');
+  async removeNode(id: number, options: CallOptions = {}): Promise<void> {
+    return this.remove('RemoveNode', { id: knownNode(id, 'id') }, callOptions(options), 'UNKNOWN_NODE');
   }
 
   /** Raises the feature level and returns it. After this, no node can be downgraded. */
   async finishUpgrade(options: CallOptions = {}): Promise<number> {
-    return (await this.call('FinishUpgrade', {}, options)).featureLevel;
+    return (await this.call('FinishUpgrade', {}, callOptions(options))).featureLevel;
   }
 
   /**
@@ -51,10 +60,11 @@ export class NodeAdmin extends ClusterClient {
     request: RecoverClusterRequest,
     options: CallOptions = {},
   ): Promise<readonly RecoveredShardInfo[]> {
+    const recovery = RECOVERY(request, 'request');
     // A retry would not list the shards that the first attempt has recovered.
-    const asked = request.acceptDataLoss
-      ? this.once('RecoverCluster', request, options)
-      : this.call('RecoverCluster', request, options);
+    const asked = recovery.acceptDataLoss
+      ? this.once('RecoverCluster', recovery, callOptions(options))
+      : this.call('RecoverCluster', recovery, callOptions(options));
     return (await asked).shards;
   }
 

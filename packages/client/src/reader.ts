@@ -1,16 +1,19 @@
-import { ClusterClient } from './cluster-client.ts';
+import { accepting, fields, flag, invalidArgument, optional } from './arguments.ts';
+import { beginNow, CALL_OPTIONS, ClusterClient } from './cluster-client.ts';
 import { DEFAULT_TIMEOUT_MILLISECONDS } from './cluster-connection.ts';
 import { SeriatimError } from './error.ts';
 import { MergeQueue } from './merge-queue.ts';
 import { PartitionReader, type ReadFrom } from './partition-reader.ts';
 import type { StoredMessage } from './record.ts';
+import { nameText, partitionNumber } from './request-checks.ts';
 
 /** What to read. */
 export interface ReadOptions {
   readonly topic: string;
   /**
    * Default: all partitions, merged as their messages arrive. The order within each partition is
-   * kept.
+   * kept, but not that of a group that has moved: use `group` for that. Unless `untilEnd` is set,
+   * the read finds an added partition within about 5 s, and reads it from its first message.
    */
   readonly partition?: number | undefined;
   /**
@@ -36,10 +39,35 @@ export interface ReadOptions {
  * With 8 partitions, a slow reader holds about 16 MiB; further responses stay at the broker.
  */
 const RESPONSE_BYTES = 128 * 1024;
+/** Pause between two looks for added partitions. */
+const POLL_MILLISECONDS = 5_000;
+
+const READ = fields<ReadOptions>({
+  ...CALL_OPTIONS,
+  topic: nameText,
+  partition: optional(partitionNumber),
+  group: optional(nameText),
+  from: optional(
+    accepting(
+      'earliest, latest or an offset (a whole number from 0 on)',
+      (value) =>
+        value === 'earliest' || value === 'latest' || (Number.isSafeInteger(value) && (value as number) >= 0),
+    ),
+  ),
+  untilEnd: optional(flag),
+});
+
+/** Checks and copies the options of a read. */
+function readOptions(given: unknown): ReadOptions {
+  const options = READ(given, 'options');
+  if (typeof options.from !== 'number' || options.partition !== undefined) return options;
+  throw invalidArgument('from', 'an offset needs a partition');
+}
 
 type Item =
   | { readonly type: 'batch'; readonly batch: readonly StoredMessage[] }
   | { readonly type: 'end' }
+  | { readonly type: 'described'; readonly partitions: number }
   | { readonly type: 'error'; readonly error: unknown };
 
 /** Reads stored messages. After a fail-over it continues after the last message. */
@@ -48,19 +76,26 @@ export class Reader extends ClusterClient {
    * Gives one message after another: `for await (const message of reader.read({ topic }))`. Throws
    * a {@link SeriatimError}.
    */
-  async *read(options: ReadOptions): AsyncGenerator<StoredMessage, void, void> {
-    for await (const batch of this.readBatches(options)) yield* batch;
+  read(options: ReadOptions): AsyncGenerator<StoredMessage, void, void> {
+    return oneByOne(this.readBatches(options));
   }
 
   /**
    * Gives messages in batches, as they come from the broker. Each batch is from one partition. This
    * is faster than single messages.
    */
-  async *readBatches(options: ReadOptions): AsyncGenerator<readonly StoredMessage[], void, void> {
-    const { signal } = options;
-    const places = await this.#places(options);
+  readBatches(options: ReadOptions): AsyncGenerator<readonly StoredMessage[], void, void> {
+    return beginNow(() => this.#batches(readOptions(options)));
+  }
+
+  async *#batches(options: ReadOptions): AsyncGenerator<readonly StoredMessage[], void, void> {
+    const { signal, partition, group = '' } = options;
+    await this.cluster.refresh();
+    const isWholeTopic = partition === undefined && group === '';
+    const places = isWholeTopic ? await this.#partitions(options) : [partition];
     const queue = new MergeQueue<Item>();
-    const readers = places.map((partition) => this.#open(options, partition, queue));
+    const readers = places.map((place) => this.#open(options, place, queue));
+    const stopWatching = isWholeTopic && options.untilEnd !== true ? this.#watch(options, queue) : undefined;
     const abort = (): void => {
       const error = new SeriatimError('CANCELLED', 'cancelled by its signal', { cause: signal?.reason });
       void queue.put({ type: 'error', error });
@@ -68,14 +103,20 @@ export class Reader extends ClusterClient {
     if (signal?.aborted === true) abort();
     else signal?.addEventListener('abort', abort, { once: true });
     try {
-      for (let open = readers.length; open > 0; ) {
+      for (let ended = 0; ended < readers.length; ) {
         const item = await queue.take();
         if (item.type === 'error') throw item.error;
-        if (item.type === 'end') open--;
-        else yield item.batch;
+        if (item.type === 'end') ended++;
+        else if (item.type === 'batch') yield item.batch;
+        else {
+          // All messages of an added partition are later than the start of this read.
+          while (readers.length < item.partitions)
+            readers.push(this.#open({ ...options, from: 'earliest' }, readers.length, queue));
+        }
       }
     } finally {
       signal?.removeEventListener('abort', abort);
+      stopWatching?.();
       queue.close();
       for (const reader of readers) reader.close();
     }
@@ -100,23 +141,34 @@ export class Reader extends ClusterClient {
     return reader;
   }
 
-  /** Gives the partitions to read. Undefined: those that have messages of the group. */
-  async #places(options: ReadOptions): Promise<readonly (number | undefined)[]> {
-    const { topic, group, from = 'earliest' } = options;
-    if (typeof from === 'number' && !(Number.isSafeInteger(from) && from >= 0)) {
-      throw new SeriatimError(
-        'INVALID_ARGUMENT',
-        `from: ${from} is not an offset (a whole number from 0 on)`,
-      );
-    }
-    if (typeof from === 'number' && options.partition === undefined) {
-      throw new SeriatimError('INVALID_ARGUMENT', 'from: an offset needs a partition');
-    }
-    await this.cluster.refresh();
-    if (options.partition !== undefined) return [options.partition];
-    if (group !== undefined && group !== '') return [undefined];
-    const call = { timeoutMilliseconds: options.timeoutMilliseconds, signal: options.signal };
-    const { partitions } = await this.call('DescribeTopic', { name: topic }, call);
+  async #partitions({ topic, timeoutMilliseconds, signal }: ReadOptions): Promise<readonly number[]> {
+    const { partitions } = await this.call('DescribeTopic', { name: topic }, { timeoutMilliseconds, signal });
     return partitions.map(({ partition }) => partition);
   }
+
+  /**
+   * Reports the topic's number of partitions again and again, until the returned function is
+   * called. It leaves failures to the streams, which know whether the read can go on.
+   */
+  #watch({ topic }: ReadOptions, queue: MergeQueue<Item>): () => void {
+    const { clock } = this.cluster;
+    const stopped = new AbortController();
+    const { signal } = stopped;
+    const later = (): (() => void) =>
+      clock.background?.(POLL_MILLISECONDS, look) ?? clock.schedule(POLL_MILLISECONDS, look);
+    const look = async (): Promise<void> => {
+      const found = await this.#partitions({ topic, signal }).catch(() => []);
+      await queue.put({ type: 'described', partitions: found.length });
+      if (!(signal.aborted || this.cluster.closed)) cancel = later();
+    };
+    let cancel = later();
+    return () => {
+      stopped.abort();
+      cancel();
+    };
+  }
+}
+
+async function* oneByOne<T>(batches: AsyncIterable<readonly T[]>): AsyncGenerator<T, void, void> {
+  for await (const batch of batches) yield* batch;
 }

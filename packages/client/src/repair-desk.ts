@@ -1,7 +1,10 @@
 import type { Overview, RepairInfo } from '@seriatim/protocol';
-import { ClusterClient, present } from './cluster-client.ts';
+import { choice, fields, object, optional, options as optionsOf } from './arguments.ts';
+import { ClusterClient, callOptions, present } from './cluster-client.ts';
 import type { CallOptions } from './cluster-connection.ts';
-import { type ActorOptions, type GroupResolution, resolutionFields } from './subscription-admin.ts';
+import { type GroupResolution, RESOLUTION, resolutionFields } from './group-resolution.ts';
+import { nameText, uint32, uint64, word } from './request-checks.ts';
+import { type ActorOptions, actorOptions } from './subscription-admin.ts';
 
 /** Which parked groups to resolve, and how. */
 export interface NewRepair {
@@ -18,6 +21,22 @@ export interface NewRepair {
   readonly groupsMax?: number | undefined;
 }
 
+const count = optional(uint32());
+const NEW_REPAIR = fields<NewRepair>({
+  topic: nameText,
+  subscription: nameText,
+  cause: nameText,
+  resolution: RESOLUTION,
+  trial: count,
+  groupsPerSecond: count,
+  groupsMax: (value, field) => count(value === Number.POSITIVE_INFINITY ? 0 : value, field),
+});
+const ONLY = optionsOf<Partial<Pick<NewRepair, 'topic' | 'subscription'>>>(
+  { topic: optional(nameText), subscription: optional(nameText) },
+  ['cause', 'resolution', 'trial', 'groupsPerSecond', 'groupsMax'],
+);
+const STATE = word(choice('running', 'paused', 'cancelled'));
+
 /** Shows what is wrong with a cluster, and resolves many parked groups at once. */
 export class RepairDesk extends ClusterClient {
   /** Findings, nodes, topics, subscriptions and causes, as they were up to a few seconds ago. */
@@ -25,8 +44,11 @@ export class RepairDesk extends ClusterClient {
     only?: Pick<NewRepair, 'topic' | 'subscription'>,
     options: CallOptions = {},
   ): Promise<Overview> {
-    const request = { topic: only?.topic ?? '', name: only?.subscription ?? '' };
-    return present((await this.call('GetOverview', request, options)).overview, 'the overview');
+    const { topic = '', subscription: name = '' } = ONLY(only, 'only');
+    return present(
+      (await this.call('GetOverview', { topic, name }, callOptions(options))).overview,
+      'the overview',
+    );
   }
 
   /**
@@ -34,8 +56,9 @@ export class RepairDesk extends ClusterClient {
    * {@link repairs}. Throws GROUP_NOT_PARKED or REPAIR_CONFLICT.
    */
   async start(repair: NewRepair, options: ActorOptions = {}): Promise<RepairInfo> {
-    const { topic, subscription: name, cause, trial = 1, groupsPerSecond = 0, groupsMax = 0 } = repair;
-    const { who = '', why = '' } = options;
+    const given = NEW_REPAIR(repair, 'repair');
+    const { topic, subscription: name, cause, trial = 1, groupsPerSecond = 0, groupsMax = 0 } = given;
+    const { who = '', why = '', ...call } = actorOptions(options);
     const request = {
       topic,
       name,
@@ -45,23 +68,25 @@ export class RepairDesk extends ClusterClient {
       groupsMax,
       who,
       why,
-      ...resolutionFields('', repair.resolution),
+      ...resolutionFields('', given.resolution),
     };
-    return present((await this.once('StartRepair', request, options)).repair, 'the repair');
+    return present((await this.once('StartRepair', request, call)).repair, 'the repair');
   }
 
   /** Pauses, continues or cancels a repair. Throws UNKNOWN_REPAIR or REPAIR_CONFLICT. */
   async control(
-    { topic, id }: Pick<RepairInfo, 'topic' | 'id'>,
+    repair: Pick<RepairInfo, 'topic' | 'id'>,
     state: 'running' | 'paused' | 'cancelled',
     options: ActorOptions = {},
   ): Promise<void> {
-    const { who = '', why = '' } = options;
-    await this.call('ControlRepair', { topic, id, state, who, why }, options);
+    const { who = '', why = '', ...call } = actorOptions(options);
+    const { topic, id } = object(repair, 'repair');
+    const which = { topic: nameText(topic, 'topic'), id: uint64('UNKNOWN_REPAIR')(id, 'id') };
+    await this.call('ControlRepair', { ...which, state: STATE(state, 'state'), who, why }, call);
   }
 
   /** The open repairs and the last ones that ended, newest first. */
   async repairs(options: CallOptions = {}): Promise<readonly RepairInfo[]> {
-    return (await this.call('ListRepairs', {}, options)).repairs;
+    return (await this.call('ListRepairs', {}, callOptions(options))).repairs;
   }
 }

@@ -1,19 +1,33 @@
 import type {
+  ExplainGroupRequest,
   ParkedGroup,
   PartitionLag,
   PartitionReset,
-  ResolveGroupRequest,
   SubscriptionAction,
 } from '@seriatim/protocol';
-import { ClusterClient, type CreateOptions, present, tellHint } from './cluster-client.ts';
-import type { CallOptions } from './cluster-connection.ts';
-import { SeriatimError } from './error.ts';
+import { type Check, type Checks, flag, invalidArgument, optional, text } from './arguments.ts';
 import {
-  changedFields,
+  beginNow,
+  CALL_OPTIONS,
+  ClusterClient,
+  type CreateOptions,
+  callOptions,
+  createOptions,
+  optionsReader,
+  present,
+  tellHint,
+} from './cluster-client.ts';
+import type { CallOptions } from './cluster-connection.ts';
+import { type GroupResolution, RESOLUTION, resolutionFields } from './group-resolution.ts';
+import { nameText, uint32, uint64 } from './request-checks.ts';
+import {
+  alterRequest,
   createRequest,
   type GroupExplanation,
   type LaggingGroup,
+  NEW_SUBSCRIPTION,
   type NewSubscription,
+  START,
   type Subscription,
   type SubscriptionChanges,
   type SubscriptionStart,
@@ -46,23 +60,7 @@ export interface SubscriptionReset {
   readonly partitions: readonly PartitionReset[];
 }
 
-/** How a parked group continues. */
-export type GroupResolution =
-  /** Delivers the head again, and forgets its failures. */
-  | { readonly type: 'retry' }
-  /** Settles the head, and continues after it. */
-  | { readonly type: 'skip' }
-  /** Delivers this in place of the head, in this subscription only. */
-  | {
-      readonly type: 'replace';
-      readonly value: string | Uint8Array;
-      readonly key?: string | Uint8Array | undefined;
-      readonly headers?:
-        | readonly { readonly name: string; readonly value: string | Uint8Array }[]
-        | undefined;
-    }
-  /** Settles all stored messages of the group. */
-  | { readonly type: 'discard' };
+export type { GroupResolution };
 
 /** Options of {@link SubscriptionAdmin.resolveGroup}. */
 export interface ResolveOptions extends ActorOptions {
@@ -76,7 +74,32 @@ export interface ResolveOptions extends ActorOptions {
 /** Default number of groups in a description. */
 const TOP_GROUPS = 10;
 const ACTIONS_DEFAULT = 100;
-const RESOLUTIONS = ['retry', 'skip', 'replace', 'discard'] as const;
+
+/** The options of the method with this name. They are its argument at `Place`. */
+type OptionsOf<Name extends keyof SubscriptionAdmin, Place extends number> = NonNullable<
+  Parameters<SubscriptionAdmin[Name]>[Place]
+>;
+
+/** In a request, the empty name means all groups. A caller must not get that by mistake. */
+const oneGroup: Check<string> = (value, field) => {
+  if (value !== '') return nameText(value, field);
+  throw invalidArgument(field, 'it must not be empty; leave it out to mean the whole subscription');
+};
+const count = optional(uint32());
+const ACTOR: Checks<ActorOptions> = { ...CALL_OPTIONS, who: optional(text), why: optional(text) };
+export const actorOptions: (given: unknown) => ActorOptions = optionsReader(ACTOR);
+const describeOptions = optionsReader<OptionsOf<'describe', 2>>({ ...CALL_OPTIONS, topGroups: count });
+const resetOptions = optionsReader<OptionsOf<'reset', 3>>({ ...ACTOR, dryRun: optional(flag) });
+const pauseOptions = optionsReader<OptionsOf<'pause' | 'resume', 2>>({ ...ACTOR, group: optional(oneGroup) });
+const resolveOptions = optionsReader<ResolveOptions>({
+  ...ACTOR,
+  headSequence: optional(uint64('HEAD_CHANGED')),
+});
+const actionsOptions = optionsReader<OptionsOf<'actions', 2>>({
+  ...CALL_OPTIONS,
+  group: optional(nameText),
+  limit: count,
+});
 
 /**
  * Creates, describes and changes subscriptions. Calls retry until their deadline and throw a
@@ -92,14 +115,17 @@ export class SubscriptionAdmin extends ClusterClient {
    * it was created with another start.
    */
   async create(subscription: NewSubscription, options: CreateOptions = {}): Promise<Subscription> {
-    const answer = await this.call('CreateSubscription', createRequest(subscription), options);
-    tellHint(answer.hint, options);
-    return subscriptionOf(present(answer.subscription, subscription.name));
+    const request = createRequest(NEW_SUBSCRIPTION(subscription, 'subscription'));
+    const call = createOptions(options);
+    const answer = await this.call('CreateSubscription', request, call);
+    tellHint(answer.hint, call);
+    return subscriptionOf(present(answer.subscription, request.name));
   }
 
   /**
    * Changes some settings; consumers go on. `undefined` leaves a setting as it is, and 0 stands for
-   * its default. The policy `park` removes the dead-letter topic. Throws INVALID_SUBSCRIPTION.
+   * its default. The policy `park` removes the dead-letter topic. Throws INVALID_SUBSCRIPTION,
+   * and INVALID_REQUEST for an unknown setting.
    */
   async alter(
     topic: string,
@@ -107,16 +133,18 @@ export class SubscriptionAdmin extends ClusterClient {
     changes: SubscriptionChanges,
     options: ActorOptions = {},
   ): Promise<Subscription> {
-    const { who = '', why = '' } = options;
-    const subscription = createRequest({ ...changes, topic, name });
-    const changed = changedFields(changes);
-    const answer = await this.call('AlterSubscription', { subscription, changed, who, why }, options);
+    const { who = '', why = '', ...call } = actorOptions(options);
+    const request = { ...alterRequest(placeOf(topic, name), changes), who, why };
+    const answer = await this.call('AlterSubscription', request, call);
     return subscriptionOf(present(answer.subscription, name));
   }
 
   /** Lists the subscriptions of one topic, or of all topics. */
   async list(topic = '', options: CallOptions = {}): Promise<readonly Subscription[]> {
-    return (await this.call('ListSubscriptions', { topic }, options)).subscriptions.map(subscriptionOf);
+    const request = { topic: nameText(topic ?? '', 'topic') };
+    return (await this.call('ListSubscriptions', request, callOptions(options))).subscriptions.map(
+      subscriptionOf,
+    );
   }
 
   /**
@@ -128,8 +156,9 @@ export class SubscriptionAdmin extends ClusterClient {
     name: string,
     options: CallOptions & { readonly topGroups?: number | undefined } = {},
   ): Promise<SubscriptionDescription> {
-    const { topGroups = TOP_GROUPS } = options;
-    const answer = await this.call('DescribeSubscription', { topic, name, topGroups, quick: false }, options);
+    const { topGroups = TOP_GROUPS, ...call } = describeOptions(options);
+    const request = { ...placeOf(topic, name), topGroups, quick: false };
+    const answer = await this.call('DescribeSubscription', request, call);
     return {
       subscription: subscriptionOf(present(answer.subscription, name)),
       partitions: answer.partitions,
@@ -142,7 +171,12 @@ export class SubscriptionAdmin extends ClusterClient {
    * UNKNOWN_SUBSCRIPTION.
    */
   async delete(topic: string, name: string, options: CallOptions = {}): Promise<void> {
-    await this.remove('DeleteSubscription', { topic, name }, options, 'UNKNOWN_SUBSCRIPTION');
+    await this.remove(
+      'DeleteSubscription',
+      placeOf(topic, name),
+      callOptions(options),
+      'UNKNOWN_SUBSCRIPTION',
+    );
   }
 
   /**
@@ -155,11 +189,11 @@ export class SubscriptionAdmin extends ClusterClient {
     start: SubscriptionStart,
     options: ActorOptions & { readonly dryRun?: boolean | undefined } = {},
   ): Promise<SubscriptionReset> {
-    const { dryRun = false, who = '', why = '' } = options;
-    const request = { topic, name, ...startFields(start), dryRun, who, why };
+    const { dryRun = false, who = '', why = '', ...call } = resetOptions(options);
+    const request = { ...placeOf(topic, name), ...startFields(START(start, 'start')), dryRun, who, why };
     return dryRun
-      ? this.call('ResetSubscription', request, options)
-      : this.once('ResetSubscription', request, options);
+      ? this.call('ResetSubscription', request, call)
+      : this.once('ResetSubscription', request, call);
   }
 
   /**
@@ -172,9 +206,8 @@ export class SubscriptionAdmin extends ClusterClient {
     name: string,
     options: ActorOptions & { readonly group?: string | undefined } = {},
   ): Promise<void> {
-    const { who = '', why = '' } = options;
-    const group = groupOrAll(options.group);
-    await this.call('PauseSubscription', { topic, name, group, who, why }, options);
+    const { group = '', who = '', why = '', ...call } = pauseOptions(options);
+    await this.call('PauseSubscription', { ...placeOf(topic, name), group, who, why }, call);
   }
 
   /**
@@ -186,9 +219,8 @@ export class SubscriptionAdmin extends ClusterClient {
     name: string,
     options: ActorOptions & { readonly group?: string | undefined } = {},
   ): Promise<void> {
-    const { who = '', why = '' } = options;
-    const group = groupOrAll(options.group);
-    await this.call('ResumeSubscription', { topic, name, group, who, why }, options);
+    const { group = '', who = '', why = '', ...call } = pauseOptions(options);
+    await this.call('ResumeSubscription', { ...placeOf(topic, name), group, who, why }, call);
   }
 
   /**
@@ -202,9 +234,10 @@ export class SubscriptionAdmin extends ClusterClient {
     sequence: number,
     options: ActorOptions = {},
   ): Promise<number> {
-    const { who = '', why = '' } = options;
-    const request = { topic, name, group, sequence, who, why };
-    return (await this.once('RewindGroup', request, options)).repeatedMessages;
+    const { who = '', why = '', ...call } = actorOptions(options);
+    const head = uint64('SEQUENCE_OUT_OF_RANGE')(sequence, 'sequence');
+    const request = { ...groupIn(topic, name, group), sequence: head, who, why };
+    return (await this.once('RewindGroup', request, call)).repeatedMessages;
   }
 
   /** Explains the state of one group, and what happens next. Throws UNKNOWN_GROUP. */
@@ -214,7 +247,7 @@ export class SubscriptionAdmin extends ClusterClient {
     group: string,
     options: CallOptions = {},
   ): Promise<GroupExplanation> {
-    const answer = await this.call('ExplainGroup', { topic, name, group }, options);
+    const answer = await this.call('ExplainGroup', groupIn(topic, name, group), callOptions(options));
     return { ...answer, state: stateName(answer.state) };
   }
 
@@ -222,15 +255,22 @@ export class SubscriptionAdmin extends ClusterClient {
    * Gives the parked groups one by one. If the stream breaks, it throws and does not resume.
    * `timeoutMilliseconds` applies only until the first page.
    */
-  async *parkedGroups(
+  parkedGroups(
     topic: string,
     name: string,
     options: Pick<CallOptions, 'timeoutMilliseconds'> = {},
   ): AsyncGenerator<ParkedGroup, void, void> {
-    const pages = this.pages('ListParkedGroups', topic, options, (connection) =>
-      connection.listParkedGroups({ topic, name }),
-    );
-    for await (const { groups } of pages) yield* groups;
+    return beginNow(() => {
+      const request = placeOf(topic, name);
+      const call = callOptions(options);
+      return this.items(
+        'ListParkedGroups',
+        topic,
+        call,
+        (node) => node.listParkedGroups(request),
+        (page) => page.groups,
+      );
+    });
   }
 
   /**
@@ -245,17 +285,15 @@ export class SubscriptionAdmin extends ClusterClient {
     resolution: GroupResolution,
     options: ResolveOptions = {},
   ): Promise<{ readonly settled: number; readonly waiting: number }> {
-    const { who = '', why = '', headSequence = 0 } = options;
+    const { who = '', why = '', headSequence = 0, ...call } = resolveOptions(options);
     const request = {
-      topic,
-      name,
-      group,
+      ...groupIn(topic, name, group),
       headSequence,
       who,
       why,
-      ...resolutionFields(group, resolution),
+      ...resolutionFields(group, RESOLUTION(resolution, 'resolution')),
     };
-    const { settledMessages, waitingMessages } = await this.once('ResolveGroup', request, options);
+    const { settledMessages, waitingMessages } = await this.once('ResolveGroup', request, call);
     return { settled: settledMessages, waiting: waitingMessages };
   }
 
@@ -268,44 +306,16 @@ export class SubscriptionAdmin extends ClusterClient {
     name: string,
     options: CallOptions & { readonly group?: string | undefined; readonly limit?: number | undefined } = {},
   ): Promise<readonly SubscriptionAction[]> {
-    const { group = '', limit = ACTIONS_DEFAULT } = options;
-    return (await this.call('ListSubscriptionActions', { topic, name, group, limit }, options)).actions;
+    const { group = '', limit = ACTIONS_DEFAULT, ...call } = actionsOptions(options);
+    const request = { ...placeOf(topic, name), group, limit };
+    return (await this.call('ListSubscriptionActions', request, call)).actions;
   }
 }
 
-/**
- * In a request, the empty name means all groups. A caller that passes an empty name by mistake gets
- * an error.
- */
-function groupOrAll(group: string | undefined): string {
-  if (group !== '') return group ?? '';
-  throw new SeriatimError(
-    'INVALID_ARGUMENT',
-    'group: it must not be empty; leave it out to mean the whole subscription',
-  );
+function placeOf(topic: string, name: string): Pick<NewSubscription, 'topic' | 'name'> {
+  return { topic: nameText(topic, 'topic'), name: nameText(name, 'name') };
 }
 
-/** A resolution as requests have it. */
-export const resolutionFields = (
-  group: string,
-  resolution: GroupResolution,
-): Pick<ResolveGroupRequest, 'resolution' | 'replacement'> => ({
-  resolution: RESOLUTIONS.indexOf(resolution.type) + 1,
-  replacement: replacementOf(group, resolution),
-});
-
-function replacementOf(group: string, resolution: GroupResolution): ResolveGroupRequest['replacement'] {
-  if (resolution.type !== 'replace') return null;
-  const { key = '', value, headers = [] } = resolution;
-  return {
-    key: bytesOf(key),
-    value: bytesOf(value),
-    messageGroup: group,
-    producerTimestampMs: 0,
-    headers: headers.map((header) => ({ name: header.name, value: bytesOf(header.value) })),
-  };
-}
-
-function bytesOf(content: string | Uint8Array): Uint8Array {
-  return typeof content === 'string' ? Buffer.from(content, 'utf8') : content;
+function groupIn(topic: string, name: string, group: string): ExplainGroupRequest {
+  return { ...placeOf(topic, name), group: nameText(group, 'group') };
 }

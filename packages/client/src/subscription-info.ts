@@ -2,6 +2,7 @@
  * Types of subscriptions for users of the client. They have words where the protocol has numbers.
  */
 import {
+  type AlterSubscriptionRequest,
   type CreateSubscriptionRequest,
   type ExplainGroupResponse,
   type GroupLag,
@@ -10,7 +11,9 @@ import {
   protoName,
   type SubscriptionInfo,
 } from '@seriatim/protocol';
+import { accepting, type Check, type Checks, choice, fields, flag, object, optional } from './arguments.ts';
 import { SeriatimError } from './error.ts';
+import { nameText, rounded, uint32, uint64, word } from './request-checks.ts';
 
 /**
  * Where a subscription begins in every partition: at the first stored message, after the last one,
@@ -112,14 +115,51 @@ export interface GroupExplanation extends Omit<ExplainGroupResponse, 'state'> {
   readonly state: GroupState;
 }
 
+const PLACE = accepting<'earliest' | 'latest' | { readonly offset?: unknown; readonly time?: unknown }>(
+  'earliest, latest, { offset } or { time }',
+  (value) =>
+    value === 'earliest' ||
+    value === 'latest' ||
+    (typeof value === 'object' && value !== null && ('offset' in value || 'time' in value)),
+);
+const position = uint64('INVALID_ARGUMENT');
+
+/** Checks and copies a start. A time may be a Date, or the like from a library. */
+export const START: Check<SubscriptionStart> = (value, field) => {
+  const start = PLACE(value, field);
+  if (typeof start === 'string') return start;
+  if ('offset' in start) return { offset: position(start.offset, `${field}.offset`) };
+  const { time } = start;
+  const number = typeof time === 'object' && typeof time?.valueOf === 'function' ? time.valueOf() : time;
+  return { time: position(number, `${field}.time`) };
+};
+
+const duration = optional(rounded(uint32('INVALID_SUBSCRIPTION')));
+const SETTINGS: Checks<SubscriptionChanges> = {
+  maxDeliveries: optional(uint32('INVALID_SUBSCRIPTION')),
+  poisonPolicy: optional(word(choice(...POISON_POLICIES))),
+  deadLetterTopic: optional(nameText),
+  leaseMilliseconds: duration,
+  retainUnread: optional(flag),
+  backoffMilliseconds: duration,
+  backoffMaxMilliseconds: duration,
+};
+const CHANGES = fields(SETTINGS);
+
+/** Checks and copies a subscription to create. A described one may be passed back. */
+export const NEW_SUBSCRIPTION: Check<NewSubscription> = fields<NewSubscription>(
+  { topic: nameText, name: nameText, start: optional(START), ...SETTINGS },
+  ['id', 'generation', 'paused', 'ready'],
+);
+
 /** The fields of a request that say where a subscription begins. */
 export function startFields(
   start: SubscriptionStart,
 ): Pick<CreateSubscriptionRequest, 'start' | 'startOffset' | 'startTimeMs'> {
   if (start === 'earliest') return { start: 0, startOffset: 0, startTimeMs: 0 };
   if (start === 'latest') return { start: 1, startOffset: 0, startTimeMs: 0 };
-  if ('offset' in start) return { start: 2, startOffset: natural('offset', start.offset), startTimeMs: 0 };
-  return { start: 3, startOffset: 0, startTimeMs: natural('time', Number(start.time)) };
+  if ('offset' in start) return { start: 2, startOffset: start.offset, startTimeMs: 0 };
+  return { start: 3, startOffset: 0, startTimeMs: Number(start.time) };
 }
 
 /** Makes the request that creates a subscription. 0 stands for the broker's default. */
@@ -139,10 +179,18 @@ export function createRequest(subscription: NewSubscription): CreateSubscription
   };
 }
 
-/** The proto file's names of the settings that are given: `leaseMilliseconds` is `lease_ms`. */
-export function changedFields(changes: SubscriptionChanges): readonly string[] {
-  const given = Object.entries(changes).filter(([, value]) => value !== undefined);
-  return given.map(([name]) => protoName(name.replace('Milliseconds', 'Ms')));
+/** Checks the changes, and makes their request. `null` stands for the default of a setting. */
+export function alterRequest(
+  place: Pick<NewSubscription, 'topic' | 'name'>,
+  changes: SubscriptionChanges,
+): Pick<AlterSubscriptionRequest, 'subscription' | 'changed'> {
+  const given = Object.entries(object(changes, 'changes')).filter(([, value]) => value !== undefined);
+  const changed = given.map(([field]) => {
+    if (Object.hasOwn(SETTINGS, field)) return protoName(field.replace('Milliseconds', 'Ms'));
+    const message = `a subscription has no setting "${field}" to change; it has ${Object.keys(SETTINGS).join(', ')}`;
+    throw new SeriatimError('INVALID_REQUEST', message, { details: { field } });
+  });
+  return { subscription: createRequest({ ...CHANGES(changes, 'changes'), ...place }), changed };
 }
 
 /** Turns the broker's answer into a {@link Subscription}. */
@@ -182,9 +230,4 @@ function startOf({ start, startOffset, startTimeMs }: SubscriptionInfo): Subscri
     default:
       return 'earliest';
   }
-}
-
-function natural(what: string, value: number): number {
-  if (Number.isSafeInteger(value) && value >= 0) return value;
-  throw new SeriatimError('INVALID_ARGUMENT', `${what}: ${value} is not a whole number from 0 on`);
 }

@@ -1,4 +1,5 @@
 import type { EventEmitter } from 'node:events';
+import { callback } from '../arguments.ts';
 import type { ConsumedMessage } from '../consumer/consumed-message.ts';
 import type { Consumer, RunOptions } from '../consumer/consumer.ts';
 import type { ConsumerEvents } from '../consumer/consumer-events.ts';
@@ -30,7 +31,8 @@ export class TypedConsumer<Value> {
    * schema never reaches the handler. It is rejected, and the schema's issues are the reason. If
    * the schema throws, the message fails and comes again.
    */
-  run(handler: (message: TypedMessage<Value>) => unknown, options?: RunOptions): Promise<void> {
+  async run(handler: (message: TypedMessage<Value>) => unknown, options?: RunOptions): Promise<void> {
+    callback()(handler, 'handler');
     return this.#consumer.run(async (message) => {
       const result = await readValue(this.#schema, message.value);
       if (result.issues !== undefined) throw new RejectMessage(describeIssues(result.issues));

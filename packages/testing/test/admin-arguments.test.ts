@@ -1,0 +1,87 @@
+import { Admin, Reader, SubscriptionAdmin } from '@seriatim/client';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { TestBroker } from '../src/index.ts';
+
+let broker: TestBroker;
+let admin: Admin;
+let subscriptions: SubscriptionAdmin;
+let warnings: unknown[][];
+
+beforeEach(async () => {
+  warnings = vi.spyOn(process, 'emitWarning').mockImplementation(() => {}).mock.calls;
+  broker = await TestBroker.start();
+  admin = new Admin({ cluster: broker.cluster });
+  subscriptions = new SubscriptionAdmin({ cluster: broker.cluster });
+  await admin.createTopic({ name: 't', partitions: 1, retentionMs: 60_000 });
+  await subscriptions.create({ topic: 't', name: 's', maxDeliveries: 9 });
+});
+
+afterEach(async () => {
+  await broker.close();
+  vi.restoreAllMocks();
+});
+
+/** What a program without types may pass. */
+const untyped = (value: unknown): never => value as never;
+const topic = (fields: object) => admin.createTopic({ name: 'new', partitions: 1, ...fields });
+const subscription = (fields: object) => subscriptions.create({ topic: 't', name: 'new', ...fields });
+
+describe('wrong arguments of administrative calls', () => {
+  it.each<[string, string, () => Promise<unknown>]>([
+    ['name', 'INVALID_ARGUMENT', () => topic({ name: 42 })],
+    ['retentionMs', 'INVALID_ARGUMENT', () => topic({ retentionMs: '7d' })],
+    ['retentionMs', 'INVALID_ARGUMENT', () => topic({ retentionMs: 0.5 })],
+    ['retentionMs', 'INVALID_ARGUMENT', () => admin.alterTopic('t', { retentionMs: Number.NaN })],
+    ['retainUnread', 'INVALID_ARGUMENT', () => subscription({ retainUnread: 'false' })],
+    ['start.time', 'INVALID_ARGUMENT', () => subscription({ start: { time: null } })],
+    ['partition', 'INVALID_ARGUMENT', () => admin.pinGroup('t', 'g', untyped(undefined))],
+    ['options', 'INVALID_ARGUMENT', () => subscriptions.pause('t', 's', untyped('one-group'))],
+    ['from', 'INVALID_ARGUMENT', () => new Reader(broker).read({ topic: 't', from: untyped('last') }).next()],
+    ['partitions', 'INVALID_PARTITION_COUNT', () => topic({ partitions: -1 })],
+    ['partitions', 'INVALID_PARTITION_COUNT', () => topic({ partitions: 2 ** 32 + 2 })],
+    ['maxDeliveries', 'INVALID_SUBSCRIPTION', () => subscription({ maxDeliveries: -1 })],
+    ['toPartition', 'UNKNOWN_PARTITION', () => admin.moveGroups('t', ['g'], -1)],
+    ['poisonPolicy', 'INVALID_REQUEST', () => subscription({ poisonPolicy: 'drop' })],
+    ['group', 'INVALID_REQUEST', () => admin.getRoute('t', `${'x'.repeat(50)}\ud800`)],
+    ['replicas', 'INVALID_REQUEST', () => admin.alterTopic('t', untyped({ replicas: 1 }))],
+    ['leaseMs', 'INVALID_REQUEST', () => subscriptions.alter('t', 's', untyped({ leaseMs: 5000 }))],
+  ])('names %s with %s (%#)', async (field, code, call) => {
+    await expect(call()).rejects.toMatchObject({ code, outcome: 'not-applied', details: { field } });
+  });
+
+  it('warns once about a misspelt option', async () => {
+    await subscription({ retainUnraed: true });
+    await subscription({ retainUnraed: true });
+    expect(warnings).toEqual([[expect.stringMatching(/"retainUnraed".*"retainUnread"/), 'SeriatimWarning']]);
+  });
+});
+
+describe('loose arguments whose meaning is clear', () => {
+  it('creates a described topic and subscription again, without a warning', async () => {
+    const [described] = await admin.listTopics();
+    expect(await topic({ ...described, name: 'copy' })).toMatchObject({ retentionMs: 60_000 });
+    const [listed] = await subscriptions.list('t');
+    expect(await subscription({ ...listed, topic: 'copy' })).toMatchObject({ maxDeliveries: 9 });
+    expect(warnings).toEqual([]);
+  });
+
+  it('takes digits, bigints, computed times, null, and -1 for unlimited retention', async () => {
+    const given = { partitions: '2', retentionBytes: 2n ** 31n, groupTtlMs: 1e6 / 3, groupsMax: null };
+    expect(await topic({ ...given, retentionMs: -1 })).toMatchObject({
+      partitions: 2,
+      retentionBytes: 2 ** 31,
+      groupTtlMs: 333_333,
+      groupsMax: 2_000_000,
+      retentionMs: 0,
+    });
+  });
+
+  it('leaves an undefined setting as it is, and sets a null one to its default', async () => {
+    const retention = async (retentionMs: unknown) =>
+      (await admin.alterTopic('t', untyped({ retentionMs, groupsMax: 5 }))).retentionMs;
+    expect([await retention(undefined), await retention(null)]).toEqual([60_000, 0]);
+    const deliveries = async (maxDeliveries: unknown) =>
+      (await subscriptions.alter('t', 's', untyped({ maxDeliveries, retainUnread: true }))).maxDeliveries;
+    expect([await deliveries(undefined), await deliveries(null)]).toEqual([9, 5]);
+  });
+});
