@@ -1,5 +1,6 @@
 import { ClusterConnection } from './cluster-connection.ts';
-import { Consumer, type ConsumerOptions } from './consumer/consumer.ts';
+import { Consumer } from './consumer/consumer.ts';
+import type { ConsumerOptions } from './consumer/consumer-options.ts';
 import type { StandardSchema } from './typed/standard-schema.ts';
 import { TypedTopic } from './typed/typed-topic.ts';
 

@@ -8,7 +8,7 @@ export { Cluster } from './cluster.ts';
 export type { CreateOptions } from './cluster-client.ts';
 export { type CallOptions, type ClusterOptions, DEFAULT_TIMEOUT_MILLISECONDS } from './cluster-connection.ts';
 export type { ConsumedMessage, NackOptions } from './consumer/consumed-message.ts';
-export { Consumer, type ConsumerOptions, type RunOptions } from './consumer/consumer.ts';
+export { Consumer } from './consumer/consumer.ts';
 export { type ConsumerConfig, DEFAULT_CONSUMER_CONFIG } from './consumer/consumer-config.ts';
 export type {
   ConsumerEvents,
@@ -17,7 +17,9 @@ export type {
   LeaseLostEvent,
   ParkedEvent,
   RefusedEvent,
+  SlowEvent,
 } from './consumer/consumer-events.ts';
+export type { ConsumerOptions, RunOptions } from './consumer/consumer-options.ts';
 export { type FakeMessage, fakeMessage } from './consumer/fake-message.ts';
 export { type MessageHandler, RejectMessage } from './consumer/handler-pool.ts';
 export type { LeaseToken } from './consumer/lease.ts';
@@ -72,6 +74,7 @@ export type { TypedStoredMessage, TypedTopic } from './typed/typed-topic.ts';
 
 // For the other packages of this repository: the interfaces that a simulation implements.
 
+export * as argumentChecks from './arguments.ts';
 export { UnreachableError } from './error.ts';
 export { NodeAdmin } from './node-admin.ts';
 export type {

@@ -1,5 +1,5 @@
 import { CONSUME_CREDIT_BYTES_MAX, CONSUME_CREDIT_MESSAGES_MAX } from '@seriatim/protocol';
-import { SeriatimError } from '../error.ts';
+import { type Check, type Checks, optional, TIMER_MILLISECONDS_MAX, wholeNumber } from '../arguments.ts';
 
 /** Limits of a consumer. All are whole numbers; times are at most 2^31 - 1, the limit of timers. */
 export interface ConsumerConfig {
@@ -57,32 +57,16 @@ export const DEFAULT_CONSUMER_CONFIG: ConsumerConfig = Object.freeze({
   timeoutMilliseconds: 0,
 });
 
-const FROM_ZERO: readonly string[] = ['groupMessagesMax', 'lingerMilliseconds', 'timeoutMilliseconds'];
-const TIME_MAX = 2_147_483_647;
-const MOST: Readonly<Record<string, number>> = {
-  creditMessages: CONSUME_CREDIT_MESSAGES_MAX,
-  creditBytes: CONSUME_CREDIT_BYTES_MAX,
-  groupMessagesMax: CONSUME_CREDIT_MESSAGES_MAX,
-  unansweredRowsMax: 524_288,
-};
+const count = (least: number, most: number): Check<number | undefined> => optional(wholeNumber(least, most));
 
-/**
- * Combines `options` with the defaults. Throws INVALID_ARGUMENT with the name of an invalid option.
- */
-export function consumerConfigOf(options: Partial<ConsumerConfig>): ConsumerConfig {
-  const config: Record<string, number> = { ...DEFAULT_CONSUMER_CONFIG };
-  for (const name of Object.keys(DEFAULT_CONSUMER_CONFIG)) {
-    const given = options[name as keyof ConsumerConfig];
-    if (given === undefined) continue;
-    const least = FROM_ZERO.includes(name) ? 0 : 1;
-    const most = MOST[name] ?? (name.endsWith('Milliseconds') ? TIME_MAX : Number.MAX_SAFE_INTEGER);
-    if (!(Number.isSafeInteger(given) && given >= least && given <= most)) {
-      throw new SeriatimError(
-        'INVALID_ARGUMENT',
-        `${name}: ${given} is not a whole number from ${least} to ${most}`,
-      );
-    }
-    config[name] = given;
-  }
-  return Object.freeze(config) as unknown as ConsumerConfig;
-}
+/** The range of each limit. */
+export const CONSUMER_CONFIG_CHECKS: Checks<Partial<ConsumerConfig>> = {
+  creditMessages: count(1, CONSUME_CREDIT_MESSAGES_MAX),
+  creditBytes: count(1, CONSUME_CREDIT_BYTES_MAX),
+  groupMessagesMax: count(0, CONSUME_CREDIT_MESSAGES_MAX),
+  lingerMilliseconds: count(0, TIMER_MILLISECONDS_MAX),
+  unansweredRowsMax: count(1, 524_288),
+  takeWithinMilliseconds: count(1, TIMER_MILLISECONDS_MAX),
+  pollMilliseconds: count(1, TIMER_MILLISECONDS_MAX),
+  timeoutMilliseconds: count(0, TIMER_MILLISECONDS_MAX),
+};

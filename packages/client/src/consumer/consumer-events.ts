@@ -7,7 +7,7 @@ import type { SeriatimError } from '../error.ts';
 
 /**
  * Events of {@link Consumer.events}, with their arguments. The consumer writes a line to stderr for
- * each of the first four, unless the application listens to it.
+ * each of the first six, unless the application listens to it.
  */
 export interface ConsumerEvents {
   /** The consumer has its first connection, or one again after `disconnected`. */
@@ -18,12 +18,14 @@ export interface ConsumerEvents {
   failed: [FailedEvent];
   /** A message was rejected, or failed too often. Its group waits until an operator resolves it. */
   parked: [ParkedEvent];
+  /** A handler has run for `handlerWarningMilliseconds` of {@link Consumer.run}, and still runs. */
+  slow: [SlowEvent];
+  /** Retention removed messages of a group before this subscription delivered them. */
+  fellBehind: [FellBehindEvent];
   /** The leader of a partition serves this consumer. */
   attached: [{ readonly topic: string; readonly partition: number; readonly address: string }];
   /** The leader no longer serves this consumer, which looks for the next leader. */
   detached: [{ readonly topic: string; readonly partition: number; readonly address: string }];
-  /** Retention removed messages of a group before this subscription delivered them. */
-  fellBehind: [FellBehindEvent];
   /**
    * The consumer lost the lease of a group with unsettled messages. They are delivered again, to
    * this or another consumer.
@@ -44,6 +46,12 @@ export interface FailedEvent {
   readonly attempt: number;
   /** What the handler threw. */
   readonly error: unknown;
+}
+
+/** A message whose handler still runs. */
+export interface SlowEvent extends Omit<FailedEvent, 'error'> {
+  /** How long the handler has run. */
+  readonly milliseconds: number;
 }
 
 /** A message that stops its group. */

@@ -1,46 +1,35 @@
 import { EventEmitter } from 'node:events';
-import { type ConsumeEvent, SETTLEMENT_KIND_ACK, TOPIC_NAME } from '@seriatim/protocol';
+import { type ConsumeEvent, SETTLEMENT_KIND_ACK } from '@seriatim/protocol';
+import { callback, TIMER_MILLISECONDS_MAX } from '../arguments.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { SeriatimError } from '../error.ts';
 import { randomWord } from '../random-word.ts';
 import type { ConsumedMessage } from './consumed-message.ts';
-import { type ConsumerConfig, consumerConfigOf } from './consumer-config.ts';
+import { DEFAULT_CONSUMER_CONFIG } from './consumer-config.ts';
 import { type ConsumerEvents, lostChannel, refusedChannel, streamErrorChannel } from './consumer-events.ts';
+import {
+  CLOSE_OPTIONS,
+  type CloseOptions,
+  CONSUMER_OPTIONS,
+  type ConsumerOptions,
+  RUN_OPTIONS,
+  type RunOptions,
+} from './consumer-options.ts';
 import { ConsumerStreams } from './consumer-streams.ts';
 import type { Delivery } from './delivery.ts';
 import { Demand } from './demand.ts';
 import { EventReporter } from './event-reporter.ts';
 import { HandlerPool, type MessageHandler } from './handler-pool.ts';
+import { HandlerWatch } from './handler-watch.ts';
 import { Intake } from './intake.ts';
 import type { Lease } from './lease.ts';
 import { LeaseKeeper } from './lease-keeper.ts';
 import { LeaseRegistry } from './lease-registry.ts';
 import { BatchIterator, type ConsumedBatch, MessageIterator } from './message-iterator.ts';
+import { Pulse } from './pulse.ts';
 import { endsLease, kindName, type SentRow, settles } from './settlement-ledger.ts';
 import type { ConsumerStreamsListener } from './stream-contracts.ts';
 import { SuspectGate } from './suspect-gate.ts';
-
-/** What to consume, and limits that differ from `DEFAULT_CONSUMER_CONFIG`. */
-export interface ConsumerOptions extends Partial<ConsumerConfig> {
-  readonly topic: string;
-  /** An existing subscription of the topic. */
-  readonly subscription: string;
-  /** The consumer's name, for people: 1 to 128 of [A-Za-z0-9._-]. Default: a random name. */
-  readonly name?: string | undefined;
-}
-
-/** Options of {@link Consumer.run}. */
-export interface RunOptions {
-  /** How many handlers run at the same time, each for another group. At least 1. Default: 16. */
-  readonly concurrency?: number | undefined;
-  /** Closes the consumer when it aborts. Default: none. */
-  readonly signal?: AbortSignal | undefined;
-  /**
-   * How long closing the consumer may take, in milliseconds. Set it a little below the time that
-   * your platform gives a process to end. Infinity: no limit. Default: 10,000.
-   */
-  readonly closeMilliseconds?: number | undefined;
-}
 
 const DEFAULT_CONCURRENCY = 16;
 const DEFAULT_CLOSE_MILLISECONDS = 10_000;
@@ -66,7 +55,9 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
   readonly #suspects: SuspectGate;
   readonly #streams: ConsumerStreams;
   readonly #keeper: LeaseKeeper;
+  readonly #pulse: Pulse;
   #taking = false;
+  #watch: HandlerWatch | null = null;
   #pool: HandlerPool | null = null;
   #closing: Promise<void> | null = null;
   #closeMilliseconds = DEFAULT_CLOSE_MILLISECONDS;
@@ -75,22 +66,19 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
   #unclean: SeriatimError | null = null;
 
   constructor(cluster: ClusterConnection, options: ConsumerOptions) {
-    const { topic, subscription } = options;
+    const { topic, subscription, name: given, ...limits } = CONSUMER_OPTIONS(options, 'options');
+    const config = { ...DEFAULT_CONSUMER_CONFIG, ...limits };
     const { clock } = cluster;
     const session = randomWord(clock);
-    const name = options.name ?? `consumer-${session.slice(0, 8)}`;
-    for (const [what, text] of Object.entries({ topic, subscription, name })) {
-      if (typeof text === 'string' && TOPIC_NAME.test(text)) continue;
-      throw new SeriatimError('INVALID_ARGUMENT', `${what}: "${text}" is not 1 to 128 of [A-Za-z0-9._-]`);
-    }
-    const config = consumerConfigOf(options);
+    const name = given ?? `consumer-${session.slice(0, 8)}`;
     this.topic = topic;
     this.subscription = subscription;
     this.name = name;
     this.#cluster = cluster;
     this.#reporter = new EventReporter(this.events, clock, name);
     const demand = new Demand(config.creditMessages);
-    this.#intake = new Intake(clock, demand);
+    this.#pulse = new Pulse(clock);
+    this.#intake = new Intake(clock, demand, this.#pulse);
     this.#suspects = new SuspectGate(this.#intake);
     const identity = {
       topic,
@@ -100,7 +88,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
       groupMessagesMax: config.groupMessagesMax,
     };
     this.#streams = new ConsumerStreams(cluster, config, identity, this.#leases, demand, this.#listener());
-    this.#keeper = new LeaseKeeper(clock, config, this.#leases, this.#intake);
+    this.#keeper = new LeaseKeeper(config, this.#leases, this.#intake);
   }
 
   /**
@@ -136,28 +124,29 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
    * - If it throws a {@link RejectMessage}, the message is not tried again.
    *
    * The consumer extends the lease while the handler runs. If the lease is lost anyway, the
-   * message's signal aborts.
+   * message's signal aborts. A handler that blocks the event loop keeps its lease for at least two
+   * thirds of the subscription's lease time.
    *
    * Resolves after {@link close}. Throws a {@link SeriatimError} if the consumer can't continue,
    * and DEADLINE if handlers or answers were missing when the time for closing was over. It waits
    * for running handlers first, but no longer than {@link close} does.
    */
   async run(handler: MessageHandler, options: RunOptions = {}): Promise<void> {
-    const { concurrency = DEFAULT_CONCURRENCY, signal } = options;
-    const { closeMilliseconds = DEFAULT_CLOSE_MILLISECONDS } = options;
-    if (!(Number.isSafeInteger(concurrency) && concurrency >= 1)) {
-      throw new SeriatimError(
-        'INVALID_ARGUMENT',
-        `concurrency: ${concurrency} is not a whole number from 1 on`,
-      );
-    }
-    this.#closeMilliseconds = timeLimit('closeMilliseconds', closeMilliseconds);
+    callback()(handler, 'handler');
+    const {
+      concurrency = DEFAULT_CONCURRENCY,
+      signal,
+      closeMilliseconds = DEFAULT_CLOSE_MILLISECONDS,
+      ...times
+    } = RUN_OPTIONS(options, 'options');
     this.#begin();
+    this.#closeMilliseconds = closeMilliseconds;
     this.#keeper.handled = true;
     const abort = (): void => void this.close();
     if (signal?.aborted === true) abort();
     else signal?.addEventListener('abort', abort, { once: true });
-    this.#pool = new HandlerPool(this.#intake, handler, concurrency, (event) =>
+    this.#watch = new HandlerWatch(this.#cluster.clock, times, (event) => this.#reporter.tell('slow', event));
+    this.#pool = new HandlerPool(this.#intake, handler, this.#watch, concurrency, (event) =>
       this.#reporter.tell('failed', event),
     );
     await this.#pool.finished;
@@ -206,10 +195,10 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
    *
    * May be called again. Rejects with INVALID_ARGUMENT if the limit is not a number from 0 on.
    */
-  close(options: { readonly timeoutMilliseconds?: number | undefined } = {}): Promise<void> {
-    const { timeoutMilliseconds = this.#closeMilliseconds } = options;
+  close(options: CloseOptions = {}): Promise<void> {
     try {
-      this.#closing ??= this.#close(timeLimit('timeoutMilliseconds', timeoutMilliseconds));
+      const { timeoutMilliseconds = this.#closeMilliseconds } = CLOSE_OPTIONS(options, 'options');
+      this.#closing ??= this.#close(timeoutMilliseconds);
     } catch (error) {
       return Promise.reject(error);
     }
@@ -235,7 +224,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
     this.stop();
     let cancel = (): void => {};
     const late = new Promise<void>((resolve) => {
-      if (timeoutMilliseconds === Number.POSITIVE_INFINITY) return;
+      if (timeoutMilliseconds === TIMER_MILLISECONDS_MAX) return;
       const giveUp = (): void => {
         this.#unclean = uncleanEnd(timeoutMilliseconds, this.#pool?.working ?? 0);
         resolve();
@@ -262,8 +251,24 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
     }
     this.#taking = true;
     this.#intake.touch();
-    this.#keeper.start();
+    this.#pulse.start({
+      beat: (now) => this.#beat(now),
+      stalled: (now, milliseconds) => {
+        this.#keeper.look(now, milliseconds);
+        this.#streams.flush();
+      },
+      recovered: (now) => {
+        this.#watch?.look(now);
+        this.#intake.wakeUp();
+      },
+    });
     this.#streams.start();
+  }
+
+  #beat(now: number): void {
+    this.#keeper.look(now, 0);
+    // What a handler waits for may have arrived during a stall.
+    if (!this.#pulse.stalled) this.#watch?.look(now);
   }
 
   /**
@@ -272,7 +277,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
    */
   #shut(code: string): void {
     this.#intake.close();
-    this.#keeper.stop();
+    this.#pulse.stop();
     this.#streams.cancel();
     for (const lease of [...this.#leases.all(), ...this.#leases.failing]) {
       if (lease.ackTo > lease.ackedTo) this.#lost(lease, 'LEASE_LOST');
@@ -371,11 +376,6 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
       lease.over();
     }
   }
-}
-
-function timeLimit(name: string, milliseconds: number): number {
-  if (typeof milliseconds === 'number' && milliseconds >= 0) return milliseconds;
-  throw new SeriatimError('INVALID_ARGUMENT', `${name}: ${String(milliseconds)} is not a number from 0 on`);
 }
 
 function uncleanEnd(milliseconds: number, handlers: number): SeriatimError {

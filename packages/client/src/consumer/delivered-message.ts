@@ -3,13 +3,14 @@ import {
   type DecodedMessage,
   decodeMessage,
   type Header,
+  NACK_BACKOFF,
   SETTLEMENT_KIND_NACK,
   SETTLEMENT_KIND_REJECT,
 } from '@seriatim/protocol';
 import type { ConsumedMessage, NackOptions } from './consumed-message.ts';
 import type { DeliveredRun } from './delivery.ts';
 import type { Failure, LeaseToken } from './lease.ts';
-import { detailedReasonOf, extension, nackDelay } from './settlement-input.ts';
+import { detailedReasonOf, extension, NACK_OPTIONS } from './settlement-input.ts';
 import { settleChannel, tracedSettlement } from './traced-steps.ts';
 
 /** A message of a delivered run. Its content is decoded on first access. */
@@ -102,11 +103,11 @@ export class DeliveredMessage implements ConsumedMessage {
   }
 
   nack(options: NackOptions = {}): boolean {
-    const { delay, reason = '' } = options;
+    const { delay = NACK_BACKOFF, reason = '' } = NACK_OPTIONS(options, 'options');
     return this.#fail('nack', {
       kind: SETTLEMENT_KIND_NACK,
       sequence: this.sequence,
-      milliseconds: nackDelay(delay),
+      milliseconds: delay,
       reason: detailedReasonOf(reason),
     });
   }
@@ -118,7 +119,12 @@ export class DeliveredMessage implements ConsumedMessage {
   }
 
   extend(milliseconds = 0): boolean {
-    return this.#run.lease.extend(extension(milliseconds));
+    return this.#run.lease.extend(extension(milliseconds, 'milliseconds'));
+  }
+
+  /** Aborts the message's signal. Not for applications. */
+  interrupt(reason: unknown): void {
+    this.#run.lease.interrupt(reason);
   }
 
   #tracedAck(): boolean {

@@ -1,6 +1,6 @@
 import type { EventEmitter } from 'node:events';
 import type { ClientClock } from '../ports.ts';
-import type { ConsumerEvents, FailedEvent, ParkedEvent } from './consumer-events.ts';
+import type { ConsumerEvents, ParkedEvent } from './consumer-events.ts';
 import { reasonOf } from './settlement-input.ts';
 
 /** Lines that one consumer writes in {@link PERIOD_MILLISECONDS}. */
@@ -17,6 +17,10 @@ const LINES: {
   failed: (event) => `${messageOf(event)} failed, attempt ${event.attempt}: ${reasonOf(event.error)}`,
   parked: (event) =>
     `${messageOf(event)} is parked, and its group waits for an operator: ${event.reason.split('\n')[0]}`,
+  slow: (event) =>
+    `the handler of ${messageOf(event)} has run for ${event.milliseconds} ms, and its group waits; handlerTimeoutMilliseconds sets a limit`,
+  fellBehind: ({ topic, group, firstSequence, lastSequence }) =>
+    `retention removed messages ${firstSequence} to ${lastSequence} of group "${group}" in topic ${topic} before they were handled`,
 };
 
 /**
@@ -67,6 +71,6 @@ export class EventReporter {
   }
 }
 
-function messageOf({ topic, group, sequence }: FailedEvent | ParkedEvent): string {
+function messageOf({ topic, group, sequence }: Pick<ParkedEvent, 'topic' | 'group' | 'sequence'>): string {
   return `message ${sequence} of group "${group}" in topic ${topic}`;
 }

@@ -2,6 +2,7 @@ import type { ConsumedMessage } from './consumed-message.ts';
 import type { FailedEvent } from './consumer-events.ts';
 import type { DeliveredMessage } from './delivered-message.ts';
 import type { DeliveredRun, Delivery } from './delivery.ts';
+import type { HandlerWatch } from './handler-watch.ts';
 import type { Intake } from './intake.ts';
 import type { Lease } from './lease.ts';
 import { reasonOf } from './settlement-input.ts';
@@ -43,6 +44,7 @@ interface Lane {
 export class HandlerPool {
   readonly #intake: Intake;
   readonly #handler: MessageHandler;
+  readonly #watch: HandlerWatch;
   readonly #concurrency: number;
   readonly #onFailed: (event: FailedEvent) => void;
   readonly #lanes = new Map<string, Lane>();
@@ -57,12 +59,14 @@ export class HandlerPool {
   constructor(
     intake: Intake,
     handler: MessageHandler,
+    watch: HandlerWatch,
     concurrency: number,
     onFailed: (event: FailedEvent) => void,
   ) {
     this.#intake = intake;
     this.#onFailed = onFailed;
     this.#handler = handler;
+    this.#watch = watch;
     this.#concurrency = concurrency;
     this.finished = new Promise((resolve) => {
       this.#resolve = resolve;
@@ -108,7 +112,7 @@ export class HandlerPool {
     // A turn of synchronous handlers ends inside this loop and calls this method again.
     if (this.#pumping) return;
     this.#pumping = true;
-    while (!this.#intake.over && this.#working < this.#concurrency) {
+    while (this.#working < this.#concurrency && this.#intake.open) {
       const lane = this.#ready.shift();
       if (lane === undefined) break;
       this.#working++;
@@ -123,7 +127,7 @@ export class HandlerPool {
 
   /** Handles messages of one group, up to `turn`. Synchronous handlers cost no promise. */
   #work(lane: Lane, turn: number): void {
-    for (let left = turn; left > 0 && !this.#intake.over; left--) {
+    for (let left = turn; left > 0 && this.#intake.open; left--) {
       const taken = next(lane, this.#intake.touch());
       if (taken === null) break;
       let working: Promise<void> | null;
@@ -154,9 +158,9 @@ export class HandlerPool {
   }
 
   /** Returns null if the handler has already ended. */
-  #call(message: ConsumedMessage): Promise<void> | null {
+  #call(message: DeliveredMessage): Promise<void> | null {
     const result = this.#handler(message);
-    return isPromise(result) ? Promise.resolve(result) : null;
+    return isPromise(result) ? this.#watch.watch(message, result) : null;
   }
 
   #tracedCall(message: DeliveredMessage): Promise<void> | null {

@@ -1,6 +1,7 @@
 import type { ClientClock } from '../ports.ts';
 import type { Delivery } from './delivery.ts';
 import type { Demand } from './demand.ts';
+import type { Pulse } from './pulse.ts';
 
 /**
  * The queue of messages that arrived and were not taken, in order of arrival. The granted credit
@@ -10,6 +11,7 @@ export class Intake {
   /** What the application asks of the brokers. */
   readonly demand: Demand;
   readonly #clock: ClientClock;
+  readonly #pulse: Pulse;
   #queue: Delivery[] = [];
   #head = 0;
   /** Deliveries that go before all others. */
@@ -18,7 +20,8 @@ export class Intake {
   #over = false;
   #takenAt: number;
 
-  constructor(clock: ClientClock, demand: Demand) {
+  constructor(clock: ClientClock, demand: Demand, pulse: Pulse) {
+    this.#pulse = pulse;
     this.demand = demand;
     this.#clock = clock;
     this.#takenAt = clock.now();
@@ -42,6 +45,11 @@ export class Intake {
   /** True after {@link close}: nothing more is given, even if messages are left. */
   get over(): boolean {
     return this.#over;
+  }
+
+  /** True if the application may get a message now. {@link wakeUp} is called when it may again. */
+  get open(): boolean {
+    return !this.#over && !this.#pulse.stalled;
   }
 
   put(delivery: Delivery): void {

@@ -1,23 +1,21 @@
-import type { ClientClock } from '../ports.ts';
 import type { ConsumerConfig } from './consumer-config.ts';
 import type { Intake } from './intake.ts';
 import type { Lease } from './lease.ts';
 import type { LeaseRegistry } from './lease-registry.ts';
 
-/** How often to look for groups that wait too long. */
-const LOOK_MILLISECONDS = 100;
 /** How often to look at all leases before the first message tells how long they last. */
 const FIRST_PASS_MILLISECONDS = 250;
+const PASSES_PER_LEASE = 32;
+const PASS_MILLISECONDS_MAX = 10_000;
 
 /**
  * Keeps the leases that are in use, and gives back groups that would wait too long for a handler.
  *
  * In use are leases with a running handler, and those with waiting messages while the application
- * takes messages. It looks at them three times per lease time, and extends each lease before half
- * of its time is over.
+ * takes messages. It extends each lease before a third of its time is over. So a handler that
+ * blocks the event loop has the other two thirds.
  */
 export class LeaseKeeper {
-  readonly #clock: ClientClock;
   readonly #config: ConsumerConfig;
   readonly #leases: LeaseRegistry;
   readonly #intake: Intake;
@@ -26,32 +24,26 @@ export class LeaseKeeper {
    * loop extends their leases itself.
    */
   handled = false;
-  #cancel: (() => void) | null = null;
+  /** The shortest lease time at the last pass; 0: there was no lease. */
+  #shortest = 0;
   #passAt = 0;
   /** True if groups waited too long at the last look. */
   #wasSlow = false;
 
-  constructor(clock: ClientClock, config: ConsumerConfig, leases: LeaseRegistry, intake: Intake) {
-    this.#clock = clock;
+  constructor(config: ConsumerConfig, leases: LeaseRegistry, intake: Intake) {
     this.#config = config;
     this.#leases = leases;
     this.#intake = intake;
   }
 
-  start(): void {
-    this.#cancel ??= this.#clock.schedule(LOOK_MILLISECONDS, () => this.#look());
-  }
-
-  stop(): void {
-    this.#cancel?.();
-    this.#cancel = null;
-  }
-
-  #look(): void {
-    const now = this.#clock.now();
-    this.#giveBack(now);
-    if (now >= this.#passAt) this.#passAt = now + this.#extend(now);
-    this.#cancel = this.#clock.schedule(LOOK_MILLISECONDS, () => this.#look());
+  /**
+   * Call this regularly. `stallMilliseconds`: how long the event loop was blocked just before.
+   * Leases that arrived meanwhile are that much older than they seem, so it extends them too.
+   */
+  look(now: number, stallMilliseconds: number): void {
+    if (stallMilliseconds === 0) this.#giveBack(now);
+    const all = stallMilliseconds * PASSES_PER_LEASE > this.#shortest;
+    if (all || now >= this.#passAt) this.#extend(now, all);
   }
 
   /**
@@ -79,18 +71,20 @@ export class LeaseKeeper {
     return surplus;
   }
 
-  /** Extends the leases that are in use. Returns the milliseconds until the next pass. */
-  #extend(now: number): number {
+  /** Extends the leases that are in use: `all` of them, or those that are due. */
+  #extend(now: number, all: boolean): void {
     const taking = now - this.#intake.takenAt < this.#config.takeWithinMilliseconds;
     for (const lease of this.#leases.overdue(now)) lease.expire();
     let shortest = 0;
     for (const lease of this.#leases.all()) {
       const { leaseMilliseconds } = lease;
       if (shortest === 0 || leaseMilliseconds < shortest) shortest = leaseMilliseconds;
-      if (lease.stream === null || lease.ended || lease.settled || !lease.isDue(now)) continue;
-      if ((this.handled && lease.inHand) || (taking && lease.taken < lease.last)) lease.extend(0);
+      if (lease.stream === null || lease.ended || lease.settled || !(all || lease.isDue(now))) continue;
+      if (taking && !lease.inHand && lease.isOver(now)) lease.expire();
+      else if ((this.handled && lease.inHand) || (taking && lease.taken < lease.last)) lease.extend(0);
     }
-    const pause = shortest === 0 ? FIRST_PASS_MILLISECONDS : Math.max(1, Math.floor(shortest / 3));
-    return Math.min(pause, 10_000);
+    this.#shortest = shortest;
+    const pause = shortest === 0 ? FIRST_PASS_MILLISECONDS : shortest / PASSES_PER_LEASE;
+    this.#passAt = now + Math.min(pause, PASS_MILLISECONDS_MAX);
   }
 }

@@ -255,12 +255,14 @@ export class Lease {
    */
   renewed(now: number, milliseconds = 0): void {
     if (milliseconds > 0) this.#wanted = 0;
+    // The broker refuses a renewal that comes too late, so no waiting message may begin.
+    if (now > this.deadline && this.taken < this.last) return;
     this.deadline = Math.max(this.deadline, now + (milliseconds || this.leaseMilliseconds));
   }
 
-  /** True if at most five sixths of the subscription's lease time are left. */
+  /** True if at most three quarters of the subscription's lease time are left. */
   isDue(now: number): boolean {
-    return (this.deadline - now) * 6 <= this.leaseMilliseconds * 5;
+    return (this.deadline - now) * 4 <= this.leaseMilliseconds * 3;
   }
 
   /**
@@ -309,6 +311,12 @@ export class Lease {
     this.#reason = code;
     if (this.#controller !== null) this.#abort(this.#controller);
     if (this.trial !== null) this.#endTrial();
+  }
+
+  /** Aborts the signal that the application has. If the lease goes on, it gets a new signal. */
+  interrupt(reason: unknown): void {
+    this.#controller?.abort(reason);
+    if (!this.#ended) this.#controller = null;
   }
 
   /** The broker answered settlements up to `sequence`. */

@@ -26,7 +26,7 @@ export abstract class TakingIterator<T> implements AsyncIterableIterator<T, unde
 
   next(): Promise<IteratorResult<T, undefined>> {
     if (this.#over) return Promise.resolve(DONE);
-    const value = this.intake.over ? null : this.take();
+    const value = this.intake.open ? this.take() : null;
     if (value !== null) return Promise.resolve({ done: false, value });
     return this.#later();
   }
@@ -60,7 +60,7 @@ export abstract class TakingIterator<T> implements AsyncIterableIterator<T, unde
       }
       this.wait();
       await new Promise<void>((resolve) => this.intake.onArrival(resolve));
-      const value = this.#over || this.intake.over ? null : this.take();
+      const value = !this.#over && this.intake.open ? this.take() : null;
       if (value !== null) return { done: false, value };
     }
   }

@@ -3,8 +3,10 @@
  * of range.
  */
 import { Buffer } from 'node:buffer';
-import { LEASE_MILLISECONDS_MAX, NACK_BACKOFF, NACK_DELAY_MILLISECONDS_MAX } from '@seriatim/protocol';
-import { SeriatimError } from '../error.ts';
+import { inspect, types } from 'node:util';
+import { LEASE_MILLISECONDS_MAX, NACK_DELAY_MILLISECONDS_MAX } from '@seriatim/protocol';
+import { type Check, options, wholeNumber } from '../arguments.ts';
+import type { NackOptions } from './consumed-message.ts';
 
 /** Maximum bytes of UTF-8 that a broker keeps of a reason. */
 const REASON_BYTES_MAX = 1_024;
@@ -12,15 +14,17 @@ const STACK_LINES_MAX = 3;
 /** A reason names this many causes of an error, and leaves out deeper ones. */
 const CAUSES_MAX = 3;
 
-/** Milliseconds of a nack. Throws INVALID_ARGUMENT. */
-export function nackDelay(delay: number | undefined): number {
-  return delay === undefined ? NACK_BACKOFF : whole('delay', delay, NACK_DELAY_MILLISECONDS_MAX);
-}
+const NO_TEXT = 'a value that has no text';
 
-/** Milliseconds of an extension. Throws INVALID_ARGUMENT. */
-export function extension(milliseconds: number): number {
-  return whole('milliseconds', milliseconds, LEASE_MILLISECONDS_MAX);
-}
+const delay = wholeNumber(0, NACK_DELAY_MILLISECONDS_MAX);
+
+export const NACK_OPTIONS: Check<NackOptions> = options<NackOptions>({
+  delay: (value, field) => (value === undefined ? value : delay(value, field)),
+  reason: (value) => value,
+});
+
+/** Milliseconds of an extension. */
+export const extension: Check<number> = wholeNumber(0, LEASE_MILLISECONDS_MAX);
 
 /**
  * Turns any value into a reason, and cuts it between characters if it is too long. Never throws.
@@ -37,7 +41,7 @@ export function reasonOf(value: unknown): string {
 /** Like {@link reasonOf}. An error also gets its name and its first stack lines. */
 export function detailedReasonOf(value: unknown): string {
   try {
-    if (!(value instanceof Error)) return reasonOf(value);
+    if (!isError(value)) return reasonOf(value);
     const name = value.name === 'Error' ? '' : `${value.name}: `;
     const frames = String(value.stack)
       .split('\n')
@@ -51,20 +55,27 @@ export function detailedReasonOf(value: unknown): string {
 /** The text of an error includes its causes, because "fetch failed" alone explains nothing. */
 function textOf(value: unknown, causesLeft = CAUSES_MAX): string {
   try {
-    if (!(value instanceof Error)) return String(value);
+    if (!isError(value)) return textOfOther(value);
     const text = String(value.message);
     const cause: unknown = value.cause ?? (value instanceof AggregateError ? value.errors[0] : undefined);
-    if (!(cause instanceof Error) || causesLeft === 0) return text;
+    if (!isError(cause) || causesLeft === 0) return text;
     const more = textOf(cause, causesLeft - 1);
     if (text.includes(more)) return text;
     return text === '' ? more : `${text}: ${more}`;
   } catch {
-    return 'a value that has no text';
+    return NO_TEXT;
   }
 }
 
-function whole(name: string, value: number, most: number): number {
-  if (Number.isSafeInteger(value) && value >= 0 && value <= most) return value;
-  const what = typeof value === 'number' ? value : typeof value;
-  throw new SeriatimError('INVALID_ARGUMENT', `${name}: ${what} is not a whole number from 0 to ${most}`);
+/** Also true for an error of another realm, such as the sandbox of a test runner. */
+const isError = (value: unknown): value is Error => value instanceof Error || types.isNativeError(value);
+
+/** Many libraries throw plain objects. Their `message` says most, if they have one. */
+function textOfOther(value: unknown): string {
+  if (typeof value !== 'object' || value === null) return String(value);
+  if ('message' in value && typeof value.message === 'string') return value.message;
+  const text = 'toString' in value ? String(value) : '[object Object]';
+  if (!text.includes('[object ')) return text;
+  if (Object.keys(value).length === 0) return NO_TEXT;
+  return inspect(value, { breakLength: Number.POSITIVE_INFINITY, compact: true, depth: 1 });
 }

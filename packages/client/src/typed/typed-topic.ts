@@ -3,7 +3,7 @@ import { Admin, type NewTopic } from '../admin.ts';
 import { accepting, invalidArgument, object } from '../arguments.ts';
 import type { Cluster } from '../cluster.ts';
 import { beginNow } from '../cluster-client.ts';
-import type { ConsumerOptions } from '../consumer/consumer.ts';
+import type { ConsumerOptions } from '../consumer/consumer-options.ts';
 import { SeriatimError } from '../error.ts';
 import type { ProducerConfig } from '../producer-config.ts';
 import { Reader, type ReadOptions } from '../reader.ts';

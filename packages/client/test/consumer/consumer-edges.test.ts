@@ -162,6 +162,7 @@ describe('leases', () => {
       clock.standStill(2_500);
     });
     await clock.pass(10);
+    await clock.pass(0);
     expect(seen).toEqual(['1.1']);
     expect(lost).toEqual(['g0 LEASE_EXPIRED']);
     await clock.pass(3_000);

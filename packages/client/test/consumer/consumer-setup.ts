@@ -1,6 +1,7 @@
 import { Cluster } from '../../src/cluster.ts';
 import type { ConsumedMessage } from '../../src/consumer/consumed-message.ts';
-import type { Consumer, ConsumerOptions } from '../../src/consumer/consumer.ts';
+import type { Consumer } from '../../src/consumer/consumer.ts';
+import type { ConsumerOptions } from '../../src/consumer/consumer-options.ts';
 import { FakeBroker } from '../fake-broker.ts';
 import { FakeTransport } from '../fake-transport.ts';
 import { TestClock } from '../test-clock.ts';

@@ -6,7 +6,7 @@ import {
   SETTLEMENT_KIND_NACK,
   SETTLEMENT_KIND_REJECT,
 } from '@seriatim/protocol';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import type { ConsumedMessage } from '../../src/consumer/consumed-message.ts';
 import type { LeaseLostEvent, RefusedEvent } from '../../src/consumer/consumer-events.ts';
 import { failure } from '../producer-setup.ts';
@@ -225,6 +225,17 @@ describe('Consumer, message by message', () => {
     });
     await clock.pass(5);
     expect(told).toEqual([{ topic: 't', group: 'g', ...numbers }]);
+    member.events.removeAllListeners('fellBehind');
+    const lines = vi.spyOn(console, 'error').mockImplementation(() => {});
+    subscriptions.streams[0]?.tell({
+      kind: CONSUME_EVENT_KIND_FELL_BEHIND,
+      group: 'g',
+      ...nothing,
+      ...numbers,
+    });
+    await clock.pass(5);
+    expect(lines.mock.calls).toEqual([[expect.stringContaining('removed messages 3 to 9 of group "g"')]]);
+    lines.mockRestore();
     await clock.until(member.close());
   });
 

@@ -147,8 +147,9 @@ describe('Consumer.run', () => {
     await clock.pass(19_000);
     expect(lost).toEqual([]);
     const extensions = subscriptions.rows.filter(({ kind }) => kind === SETTLEMENT_KIND_EXTEND);
-    expect(extensions.length).toBeGreaterThanOrEqual(2 * 6);
-    expect(extensions.length).toBeLessThanOrEqual(2 * 20);
+    // Each lease is extended after a quarter to a third of its time.
+    expect(extensions.length).toBeGreaterThanOrEqual(2 * 19);
+    expect(extensions.length).toBeLessThanOrEqual(2 * 25);
     await clock.pass(30_000);
     expect(subscriptions.settled(0, 'g0') + subscriptions.settled(0, 'g1')).toBe(4);
     await clock.until(member.close());

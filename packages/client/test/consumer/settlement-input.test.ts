@@ -1,3 +1,4 @@
+import { runInNewContext } from 'node:vm';
 import { expect, it } from 'vitest';
 import { reasonOf } from '../../src/consumer/settlement-input.ts';
 
@@ -7,4 +8,12 @@ it('names the causes of an error once', () => {
   const circle = new Error('again');
   circle.cause = circle;
   expect(reasonOf(circle)).toBe('again');
+});
+
+it('shows what a thrown value says, whatever it is', () => {
+  expect(reasonOf({ message: 'no such customer', status: 404 })).toBe('no such customer');
+  expect(reasonOf({ status: 429, body: { retry: true } })).toBe('{ status: 429, body: { retry: true } }');
+  expect(reasonOf([{ field: 'cents' }])).toBe("[ { field: 'cents' } ]");
+  expect(reasonOf(new URL('http://shop.test/orders'))).toBe('http://shop.test/orders');
+  expect(reasonOf(runInNewContext('new Error("a", { cause: new Error("b") })'))).toBe('a: b');
 });

@@ -5,13 +5,14 @@ import { DeliveredRun } from '../../src/consumer/delivery.ts';
 import { Demand } from '../../src/consumer/demand.ts';
 import { Intake } from '../../src/consumer/intake.ts';
 import { Lease, type LeaseStream } from '../../src/consumer/lease.ts';
+import { Pulse } from '../../src/consumer/pulse.ts';
 import { SuspectGate } from '../../src/consumer/suspect-gate.ts';
 
 const MESSAGE = Buffer.from([0x7a, 1, 0x61]);
 
 function setUp() {
   const clock = { now: () => 0, random: () => 0.5, schedule: () => () => {}, soon: () => {} };
-  const intake = new Intake(clock, new Demand(10));
+  const intake = new Intake(clock, new Demand(10), new Pulse(clock));
   const gate = new SuspectGate(intake);
   const account = new CreditAccount({ demand: { messages: 10 }, bytes: 1_000, streams: 1 });
   account.grant();

@@ -1,0 +1,74 @@
+import { describe, expect, it } from 'vitest';
+import type { ConsumedMessage } from '../../src/consumer/consumed-message.ts';
+import type { Consumer } from '../../src/consumer/consumer.ts';
+import { losses, setUp } from './consumer-setup.ts';
+
+type Work = (message: ConsumedMessage) => void;
+
+const WAYS: Record<string, (consumer: Consumer, work: Work) => Promise<void>> = {
+  'a plain handler': (consumer, work) => consumer.run(work),
+  'an async handler': (consumer, work) => consumer.run(async (message) => work(message)),
+  'a loop': async (consumer, work) => {
+    for await (const message of consumer) {
+      work(message);
+      message.ack();
+    }
+  },
+};
+
+describe.each(Object.entries(WAYS))('%s that blocks the event loop', (_name, consume) => {
+  it.each([1_500, 5_000, 20_000])('for %i ms runs once under a lease of 30 s', async (milliseconds) => {
+    const { clock, subscriptions, consumer, publish } = setUp();
+    publish(48, 16);
+    const member = consumer();
+    const lost = losses(member);
+    const handled: ConsumedMessage[] = [];
+    const unacknowledged: string[] = [];
+    const end = consume(member, (message) => {
+      for (const { partition, group, sequence } of handled) {
+        if (subscriptions.settled(partition, group) < sequence) unacknowledged.push(group);
+      }
+      clock.standStill(milliseconds);
+      if (handled.push(message) === 48) member.stop();
+    });
+    await clock.until(end, 2_000_000);
+    await clock.until(member.close());
+    expect(new Set(handled.map(({ group, sequence }) => `${group} ${sequence}`)).size).toBe(48);
+    expect({ lost, unacknowledged }).toEqual({ lost: [], unacknowledged: [] });
+  });
+});
+
+it.each([0, 4_000, 7_000, 9_000, 14_000])(
+  'leaves a blocking handler two thirds of a lease that waited %i ms',
+  async (waited) => {
+    const { clock, subscriptions, consumer, publish } = setUp(1);
+    publish(2, 1);
+    const member = consumer();
+    const lost = losses(member);
+    const end = member.run(async (message) => {
+      await clock.sleep(waited);
+      clock.standStill(20_000);
+      if (message.sequence === 2) member.stop();
+    });
+    await clock.until(end);
+    expect({ lost, settled: subscriptions.settled(0, 'g0') }).toEqual({ lost: [], settled: 2 });
+  },
+);
+
+it('begins no message of a lease that ended during a stall, though its acknowledgement left', async () => {
+  const { clock, subscriptions, consumer, publish } = setUp(1);
+  subscriptions.answerMilliseconds = 'never';
+  publish(3, 1);
+  const member = consumer();
+  const seen: number[] = [];
+  void member.run((message) => {
+    if (seen.push(message.sequence) > 1) return;
+    clock.standStill(31_000);
+    message.ack();
+    void member.flush();
+  });
+  await clock.pass(10);
+  await clock.pass(300);
+  expect(seen).toEqual([1]);
+  member.abort();
+});
