@@ -1,4 +1,4 @@
-import { SeriatimError } from '@seriatim/client';
+import { argumentChecks as checks, SeriatimError } from '@seriatim/client';
 import { type ErrorCode, isErrorCode, METHODS, type SmallCalls } from '@seriatim/protocol';
 
 /**
@@ -18,21 +18,34 @@ export interface FaultOptions {
 /** What happens to a call. */
 export type Fault = { readonly type: 'refuse'; readonly code: ErrorCode } | { readonly type: 'lose answer' };
 
+const CODE = checks.accepting(
+  'an error code of the broker, such as OVERLOADED',
+  (value) => typeof value === 'string' && isErrorCode(value),
+);
+const FAULT_OPTIONS = checks.options<FaultOptions>({
+  call: checks.optional(
+    checks.accepting('a call that can get a fault, such as OrderedProduce or CreateTopic', (value) =>
+      Object.entries(METHODS).some(
+        ([name, { responseStream }]) => name === value && !responseStream && name !== 'DescribeCluster',
+      ),
+    ),
+  ),
+  times: checks.optional(
+    checks.accepting(
+      'a whole number from 1 on, or Infinity',
+      (value) => typeof value === 'number' && value >= 1 && Math.trunc(value) === value,
+    ),
+  ),
+});
+
 /** The faults that wait for their calls, in the order in which the test added them. */
 export class Faults {
   readonly #waiting = new Set<{ readonly fault: Fault; readonly call: CallName; left: number }>();
 
   /** Returns a function that removes the fault. Throws INVALID_ARGUMENT. */
-  add(fault: Fault, { call = 'OrderedProduce', times = 1 }: FaultOptions): () => void {
-    if (fault.type === 'refuse' && !isErrorCode(fault.code)) {
-      throw invalid(`code: "${fault.code}" is not an error code of the broker, such as OVERLOADED`);
-    }
-    if (!Object.hasOwn(METHODS, call) || METHODS[call].responseStream || `${call}` === 'DescribeCluster') {
-      throw invalid(`call: "${call}" can't get a fault; use one such as OrderedProduce or CreateTopic`);
-    }
-    if (!((Number.isInteger(times) && times >= 1) || times === Number.POSITIVE_INFINITY)) {
-      throw invalid(`times: ${times} is not a whole number from 1 on, or Infinity`);
-    }
+  add(fault: Fault, options: FaultOptions): () => void {
+    if (fault.type === 'refuse') CODE(fault.code, 'code');
+    const { call = 'OrderedProduce', times = 1 } = FAULT_OPTIONS(options, 'options');
     const entry = { fault, call, left: times };
     this.#waiting.add(entry);
     return () => void this.#waiting.delete(entry);

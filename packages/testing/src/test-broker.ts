@@ -5,6 +5,7 @@ import {
   type ClusterOptions,
   type Consumer,
   type ConsumerOptions,
+  argumentChecks as checks,
   Reader,
   type StoredMessage,
   SubscriptionAdmin,
@@ -37,6 +38,15 @@ export interface ParkedTestGroup extends ParkedGroup {
 const DEFAULT_HANDLER_MILLISECONDS_MAX = 2_000;
 /** After `close`, clients have this much time to notice it, in milliseconds. */
 const LAST_MILLISECONDS = 60_000;
+
+const START_OPTIONS = checks.options<TestBrokerOptions>({
+  handlerMillisecondsMax: checks.optional(checks.milliseconds()),
+});
+const TIME = checks.accepting<number | string>(
+  'a time such as 500ms, 30s or 7d',
+  (value) => ['number', 'string'].includes(typeof value) && readTimeOption(`${value}`) !== undefined,
+);
+const CONSUMER = checks.accepting('a consumer', (value) => checks.hasMethods(value, 'abort'));
 
 /**
  * A broker in the memory of a test. It runs the code of a real node, without ports and files.
@@ -87,10 +97,7 @@ export class TestBroker {
 
   /** Starts an empty broker. Brokers share nothing, so each test can have its own. */
   static async start(options: TestBrokerOptions = {}): Promise<TestBroker> {
-    const { handlerMillisecondsMax = DEFAULT_HANDLER_MILLISECONDS_MAX } = options;
-    if (!(typeof handlerMillisecondsMax === 'number' && handlerMillisecondsMax >= 0)) {
-      throw invalid(`handlerMillisecondsMax: ${handlerMillisecondsMax} is not a number from 0 on`);
-    }
+    const { handlerMillisecondsMax = DEFAULT_HANDLER_MILLISECONDS_MAX } = START_OPTIONS(options, 'options');
     const broker = new TestBroker(handlerMillisecondsMax);
     await broker.#startNode();
     return broker;
@@ -111,9 +118,7 @@ export class TestBroker {
    * for the handlers that run before and meanwhile. So `advance(0)` handles what is ready now.
    */
   async advance(time: number | string): Promise<void> {
-    const milliseconds = readTimeOption(String(time));
-    if (milliseconds === undefined) throw invalid(`time: "${time}" is not a time such as 500ms, 30s or 7d`);
-    await this.#pacer.advance(milliseconds);
+    await this.#pacer.advance(readTimeOption(`${TIME(time, 'time')}`) as number);
   }
 
   /**
@@ -148,6 +153,8 @@ export class TestBroker {
    * delivered again. Throws INVALID_ARGUMENT if no consumer holds the group.
    */
   async expireLease(topic: string, subscription: string, group: string): Promise<void> {
+    checks.text(subscription, 'subscription');
+    checks.text(group, 'group');
     const { id } = (await this.#subscriptions.describe(topic, subscription)).subscription;
     await this.#clock.still();
     for (const dispatcher of this.#running().dispatchers()) {
@@ -166,6 +173,7 @@ export class TestBroker {
    * consumers can take its groups.
    */
   async crashConsumer(consumer: Pick<Consumer, 'abort'>): Promise<void> {
+    CONSUMER(consumer, 'consumer');
     consumer.abort();
     await this.advance(defaultSubscriptionLimits.resumeMilliseconds);
   }
@@ -195,10 +203,11 @@ export class TestBroker {
    * each group is in its order. Throws UNKNOWN_TOPIC.
    */
   async messages(topic: string, group?: string): Promise<StoredMessage[]> {
+    const only = checks.optional(checks.text)(group, 'group');
     await this.#clock.still();
     const messages: StoredMessage[] = [];
     for await (const message of new Reader({ cluster: this.#own }).read({ topic, untilEnd: true })) {
-      if (group === undefined || message.group === group) messages.push(message);
+      if (only === undefined || message.group === only) messages.push(message);
     }
     return messages.sort(inGroupOrder);
   }

@@ -56,6 +56,27 @@ describe('wrong arguments of administrative calls', () => {
   });
 });
 
+describe('wrong arguments of the test broker', () => {
+  const wrong = [Symbol('wrong'), Object.create(null), ['5'], Number.NaN, true].map(untyped);
+
+  it.each<[string, (value: never) => unknown]>([
+    ['handlerMillisecondsMax', (value) => TestBroker.start({ handlerMillisecondsMax: value })],
+    ['time', (value) => broker.advance(value)],
+    ['code', async (value) => broker.failNext(value)],
+    ['call', async (value) => broker.failNext('OVERLOADED', { call: value })],
+    ['times', async (value) => broker.loseAnswer({ times: value })],
+    ['topic', (value) => broker.expireLease(value, 's', 'g')],
+    ['subscription', (value) => broker.expireLease('t', value, 'g')],
+    ['group', (value) => broker.expireLease('t', 's', value)],
+    ['consumer', (value) => broker.crashConsumer(value)],
+    ['topic', (value) => broker.messages(value)],
+    ['group', (value) => broker.messages('t', value)],
+  ])('names %s (%#)', async (field, call) => {
+    for (const value of wrong)
+      await expect(call(value)).rejects.toMatchObject({ code: 'INVALID_ARGUMENT', details: { field } });
+  });
+});
+
 describe('loose arguments whose meaning is clear', () => {
   it('creates a described topic and subscription again, without a warning', async () => {
     const [described] = await admin.listTopics();
