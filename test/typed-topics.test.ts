@@ -116,15 +116,30 @@ it('keeps the order of calls if the schema is slower for earlier ones, also at c
     return turns !== 20;
   });
   const { orders, producer } = await setUp(slow);
-  const sent = Promise.allSettled([30, 20, 10, 0].map((value) => producer.send({ group: 'a', value })));
+  const sent = Promise.allSettled([30, 10, 20, 0].map((value) => producer.send({ group: 'a', value })));
   await producer.close();
-  expect((await sent).map(({ status }) => status)).toEqual([
-    'fulfilled',
-    'rejected',
-    'fulfilled',
-    'fulfilled',
+  expect(await sent).toMatchObject([
+    { value: { sequence: 1 } },
+    { value: { sequence: 2 } },
+    { reason: { code: 'INVALID_MESSAGE' } },
+    { reason: { code: 'EARLIER_FAILED' } },
   ]);
-  expect(await readAll(orders)).toEqual([30, 10, 0]);
+  expect(await readAll(orders)).toEqual([30, 10]);
+});
+
+it.each([
+  ['refuses', z.number().positive()],
+  ['throws for', z.number().refine((value) => value > 0 || JSON.parse('{'))],
+])('lets no send overtake a value that the schema %s', async (_name, schema) => {
+  const { orders, producer } = await setUp(schema);
+  const codes: string[] = [];
+  const send = (value: number) => producer.send({ group: 'a', value }).catch(({ code }) => codes.push(code));
+  await Promise.all([1, 0, 2].map(send));
+  await send(3);
+  expect([codes, await readAll(orders)]).toEqual([
+    ['INVALID_MESSAGE', 'EARLIER_FAILED'],
+    [1, 3],
+  ]);
 });
 
 it('limits the wait for a schema that hangs, and other groups go on', async () => {

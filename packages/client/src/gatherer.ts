@@ -1,4 +1,6 @@
-import type { OrderedMessage, Receipt } from './message.ts';
+import { EncodedMessages } from './encoded-messages.ts';
+import type { Receipt } from './message.ts';
+import type { MessageInput } from './message-input.ts';
 import type { ClientClock } from './ports.ts';
 import type { ProducerConfig } from './producer-config.ts';
 import { SendCall, type Waiter } from './send-call.ts';
@@ -6,8 +8,8 @@ import type { SendQueue } from './send-queue.ts';
 
 /** Messages of one topic that are sent together. */
 interface Gathered {
-  readonly messages: OrderedMessage[];
-  readonly waiters: Waiter[];
+  readonly messages: EncodedMessages;
+  readonly waiters: Waiter<Receipt>[];
   bytes: number;
   cancel: () => void;
 }
@@ -28,16 +30,14 @@ export class Gatherer {
     this.#calls = calls;
   }
 
-  add(topic: string, message: OrderedMessage, bytes: number): Promise<Receipt> {
-    const gathered = this.#open.get(topic) ?? this.#begin(topic);
-    return new Promise((resolve, reject) => {
-      gathered.messages.push(message);
-      gathered.waiters.push({ resolve, reject });
-      gathered.bytes += bytes;
-      const { lingerMessagesMax, lingerBytesMax } = this.#config;
-      if (gathered.messages.length >= lingerMessagesMax || gathered.bytes >= lingerBytesMax)
-        this.flush(topic);
-    });
+  /** Copies a message of `size` bytes without its group. */
+  add(topic: string, message: MessageInput, size: number, waiter: Waiter<Receipt>): void {
+    const gathered = this.#open.get(topic) ?? this.#begin(topic, size);
+    gathered.messages.add(message, size);
+    gathered.waiters.push(waiter);
+    gathered.bytes += size;
+    const { lingerMessagesMax, lingerBytesMax } = this.#config;
+    if (gathered.waiters.length >= lingerMessagesMax || gathered.bytes >= lingerBytesMax) this.flush(topic);
   }
 
   /**
@@ -52,20 +52,22 @@ export class Gatherer {
     const { messages, waiters, bytes } = gathered;
     const { timeoutMilliseconds } = this.#config;
     const deadline = this.#clock.now() + timeoutMilliseconds;
-    const order = { topic, messages, groups: messages, bytes, deadline, timeoutMilliseconds, waiters };
-    try {
-      this.#calls.enter(new SendCall(order));
-    } catch (error) {
-      for (const { reject } of waiters) reject(error);
-    }
+    const { groups } = messages;
+    const order = { topic, groups, messages, bytes, deadline, timeoutMilliseconds, waiters };
+    this.#calls.enter(new SendCall(order, this.#calls));
   }
 
   flushAll(): void {
     for (const topic of [...this.#open.keys()]) this.flush(topic);
   }
 
-  #begin(topic: string): Gathered {
-    const gathered: Gathered = { messages: [], waiters: [], bytes: 0, cancel: () => {} };
+  #begin(topic: string, size: number): Gathered {
+    const gathered: Gathered = {
+      messages: new EncodedMessages(1, size),
+      waiters: [],
+      bytes: 0,
+      cancel: () => {},
+    };
     this.#open.set(topic, gathered);
     const flush = (): void => {
       if (this.#open.get(topic) === gathered) this.flush(topic);

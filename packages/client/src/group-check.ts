@@ -1,17 +1,30 @@
 import { Buffer } from 'node:buffer';
 import { SeriatimError } from './error.ts';
 
-/** Throws INVALID_GROUP if no broker accepts the group of the message at `index`. */
-export function checkGroup(group: string | undefined, index: number, limit: number): void {
+/** Throws INVALID_GROUP if no broker accepts the group of the `item` at `index`. */
+export function checkGroup(group: string | undefined, index: number, limit: number, item = 'message'): void {
   const problem = groupProblem(group, limit);
   if (problem === null) return;
-  throw new SeriatimError(
-    'INVALID_GROUP',
-    `message ${index}: the message group ${problem}; nothing was sent`,
-    {
-      details: { index, group, limit },
-    },
-  );
+  const message = `${item} ${index}: the message group ${problem}; nothing was sent`;
+  throw new SeriatimError('INVALID_GROUP', message, { details: { index, field: 'group', group, limit } });
+}
+
+/** Gives each valid group of a refused call once. `messages` may be anything. */
+export function validGroups(messages: unknown, limit: number): string[] {
+  const groups = new Set<string>();
+  for (const index of attempt(() => (Array.isArray(messages) ? Object.keys(messages) : [])) ?? []) {
+    const group = attempt(() => Reflect.get(messages as object, index).group as string);
+    if (groupProblem(group, limit) === null) groups.add(group as string);
+  }
+  return [...groups];
+}
+
+function attempt<Value>(read: () => Value): Value | undefined {
+  try {
+    return read();
+  } catch {
+    return undefined;
+  }
 }
 
 /** Says what is wrong with the name of a group; null if it is valid. */

@@ -52,11 +52,12 @@ export function abandonLane(lane: Lane, reason: FailureReason | null): void {
     for (const segment of segments) {
       const { abandoned } = segment.call;
       if (abandoned === null || segment.answered) continue;
-      dropped = lateError(abandoned, reason, continues, lane);
-      failSegment(segment, dropped);
+      const error = lateError(abandoned, reason, continues, lane);
+      failSegment(segment, error);
+      if ((segment.behind ?? lane.first)?.call.abandoned === null) run.givenUp ??= error;
     }
-    if (continues) dropped = null;
-    else {
+    if (!continues) {
+      dropped = run.givenUp;
       lane.run = null;
       lane.nextSequence = run.firstSequence;
     }
@@ -64,9 +65,9 @@ export function abandonLane(lane: Lane, reason: FailureReason | null): void {
   const all = dropped !== null;
   const behind = lane.takeFrom((segment) => all || segment.call.abandoned !== null);
   for (const segment of behind) {
-    const { abandoned } = segment.call;
+    const { abandoned, refusal, held } = segment.call;
     if (abandoned === null) continue;
-    const error = lateError(abandoned, reason, false, lane);
+    const error = refusal ?? lateError(abandoned, held ? null : reason, false, lane);
     failSegment(segment, error);
     dropped ??= error;
   }
@@ -85,9 +86,25 @@ export function returnRun(run: Run): void {
   lane.identity = null;
   lane.spoiledIdentity = run.identity;
   lane.renewed = true;
-  for (const segment of segmentsOf(run).reverse()) {
+  const segments = segmentsOf(run);
+  if (run.givenUp !== null) {
+    const error = new GroupHaltedError(run.givenUp);
+    for (const segment of segments.slice(segments.findIndex(({ answered }) => answered)))
+      failSegment(segment, error);
+    failWaiting(lane, error);
+  }
+  for (const segment of segments.reverse()) {
     if (!segment.answered) lane.putFirst(segment);
   }
+}
+
+/** Ends a run whose calls were all given up, and that the group does not have. */
+export function dropRun(run: Run): void {
+  const { lane, givenUp } = run;
+  lane.run = null;
+  // The next run takes the same sequence, so the broker refuses an attempt that arrives after it.
+  lane.nextSequence = run.firstSequence;
+  if (givenUp !== null) failWaiting(lane, new GroupHaltedError(givenUp));
 }
 
 function failSegment(segment: Segment, error: SeriatimError): void {

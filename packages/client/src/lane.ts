@@ -7,7 +7,7 @@
 import type { Buffer } from 'node:buffer';
 import type { ReachedLimit } from '@seriatim/protocol';
 import { encodeGroupField } from '@seriatim/protocol';
-import type { GroupHaltedError } from './error.ts';
+import type { GroupHaltedError, SeriatimError } from './error.ts';
 import type { TopicLanes } from './lane-queue.ts';
 import type { SendCall } from './send-call.ts';
 
@@ -55,8 +55,17 @@ export interface Run {
    */
   unknown: boolean;
   attempts: number;
-  /** Monotonic milliseconds of the first attempt. */
+  /** Monotonic milliseconds of the first attempt that may have stored the run. */
   firstSentAt: number;
+  /** True if the last attempt could not store the run; see `late-retry.ts`. */
+  probing: boolean;
+  /** Until then a retry needs no probe; monotonic milliseconds. */
+  safeUntil: number;
+  /**
+   * The error of a call in this run that was given up while later messages waited. They fail too,
+   * unless the run is stored.
+   */
+  givenUp: SeriatimError | null;
   /** Group sequence that its first message must get; 0: any. */
   readonly expected: number;
   /** True if the run has a request of its own, so that its failure does not affect other runs. */
@@ -125,7 +134,7 @@ export class Lane {
 
   /** True if the lane has something to send now. */
   get ready(): boolean {
-    return this.run === null ? this.first !== null : !this.run.inFlight;
+    return this.run === null ? this.first?.call.held === false : !this.run.inFlight;
   }
 
   get idle(): boolean {

@@ -9,10 +9,14 @@ import {
   WireWriter,
   writeProduceRequest,
 } from '@seriatim/protocol';
+import { abortSignal, optional, options as optionsOf, wholeNumber } from './arguments.ts';
 import { ClusterClient } from './cluster-client.ts';
 import type { CallOptions } from './cluster-connection.ts';
 import { toSeriatimError } from './error.ts';
-import { sendChannel, tracedSend } from './traced-send.ts';
+import { type MessageInput, readMessages } from './message-input.ts';
+import { topicName } from './producer-core.ts';
+import { optionalTimeout } from './send-intake.ts';
+import { sendChannel, traceSend } from './traced-send.ts';
 
 /**
  * Where the messages of one call are stored: from `baseOffset` on, without gaps, in the order of
@@ -27,6 +31,12 @@ export interface PartitionReceipt {
 }
 
 const NO_GROUP: Buffer = Buffer.alloc(0);
+const WITHOUT_GROUP = { shared: { group: undefined } };
+const partitionNumber = wholeNumber(0, 0xffff_ffff);
+const callOptions = optionsOf<CallOptions>({
+  timeoutMilliseconds: optionalTimeout,
+  signal: optional(abortSignal),
+});
 
 /**
  * Sends messages without a group to a named partition, each call as one request: all of it is
@@ -34,29 +44,37 @@ const NO_GROUP: Buffer = Buffer.alloc(0);
  * are certainly not stored.
  */
 export class PartitionProducer extends ClusterClient {
-  /** Throws a SeriatimError; with outcome `unknown` the messages may be stored. */
-  send(
+  /**
+   * Copies the messages before it returns. Throws a SeriatimError; with outcome `unknown` the
+   * messages may be stored.
+   */
+  async send(
     topic: string,
     partition: number,
     messages: readonly MessageContent[],
     options: CallOptions = {},
   ): Promise<PartitionReceipt> {
-    if (!sendChannel.hasSubscribers) return this.#send(topic, partition, messages, options);
-    return tracedSend({
-      topic,
-      messages,
-      groupAt: () => undefined,
-      messageBytesMax: DEFAULT_LIMITS.messageBytesMax,
-      oneRequest: true,
-      send: (copies) => this.#send(topic, partition, copies, options),
-      outcomeAt: ({ baseOffset }, index) => ({ partition, offset: baseOffset + index }),
-    });
+    topicName(topic, 'topic');
+    partitionNumber(partition, 'partition');
+    const limits = callOptions(options, 'options');
+    const isIterable = typeof messages === 'object' && Symbol.iterator in Object(messages);
+    const copies = readMessages(isIterable ? [...messages] : messages, WITHOUT_GROUP);
+    if (!sendChannel.hasSubscribers) return this.#send(topic, partition, copies, limits);
+    const trace = traceSend(topic, copies, DEFAULT_LIMITS.messageBytesMax, true);
+    try {
+      const receipt = await this.#send(topic, partition, trace.messages, limits);
+      trace.end((index) => ({ partition, offset: receipt.baseOffset + index }));
+      return receipt;
+    } catch (error) {
+      trace.end(() => ({ error }));
+      throw error;
+    }
   }
 
   async #send(
     topic: string,
     partition: number,
-    messages: readonly MessageContent[],
+    messages: readonly MessageInput[],
     options: CallOptions,
   ): Promise<PartitionReceipt> {
     const writer = new WireWriter(4096);

@@ -1,5 +1,18 @@
 import { DEFAULT_LIMITS, type ProduceLimits } from '@seriatim/protocol';
-import { SeriatimError } from './error.ts';
+import {
+  accepting,
+  type Check,
+  type Checks,
+  choice,
+  fields,
+  flag,
+  hasMethods,
+  invalidArgument,
+  optional,
+  options,
+  wholeNumber,
+} from './arguments.ts';
+import type { ClusterConnection, ClusterOptions } from './cluster-connection.ts';
 
 /** Limits of a producer. */
 export interface ProducerConfig {
@@ -13,8 +26,9 @@ export interface ProducerConfig {
    */
   readonly producerName: string | null;
   /**
-   * Minimum time that brokers remember an unused group. A run is retried for at most half of this
-   * time, because the broker could forget the producer. Default: 86,400,000, which is 24 hours.
+   * The producer retries a message whose outcome is unknown for at most half of this time. It need
+   * not match the topic's setting: no retry stores a message twice. Default: 86,400,000, which is
+   * 24 hours.
    */
   readonly groupTtlMilliseconds: number;
   /**
@@ -95,31 +109,59 @@ export const DEFAULT_PRODUCER_CONFIG: ProducerConfig = Object.freeze({
   groupBytesMax: DEFAULT_LIMITS.groupBytesMax,
 } satisfies ProducerConfig & Partial<ProduceLimits>);
 
-const CHOICES: Readonly<Record<string, readonly unknown[]>> = { whenFull: ['wait', 'refuse'] };
+const count = optional(wholeNumber(1));
+const CONFIG_CHECKS = {
+  ...Object.fromEntries(Object.keys(DEFAULT_PRODUCER_CONFIG).map((name) => [name, count])),
+  lingerMilliseconds: optional(wholeNumber(0)),
+  idempotent: optional(flag),
+  whenFull: optional(choice('wait', 'refuse')),
+  producerName: optional(
+    accepting('a name', (name) => typeof name === 'string' && name !== '' && name.isWellFormed()),
+  ),
+} as Checks<Partial<ProducerConfig>>;
 
-/**
- * Combines `options` with the defaults. Throws INVALID_ARGUMENT with the name of an invalid option.
- */
-export function producerConfigOf(options: Partial<ProducerConfig>): ProducerConfig {
-  const config: Record<string, unknown> = { ...DEFAULT_PRODUCER_CONFIG };
-  for (const name of Object.keys(DEFAULT_PRODUCER_CONFIG)) {
-    const given = options[name as keyof ProducerConfig];
-    if (given === undefined) continue;
-    const least = name === 'lingerMilliseconds' ? 0 : 1;
-    if (typeof given === 'number' && !(Number.isSafeInteger(given) && given >= least)) {
-      throw new SeriatimError('INVALID_ARGUMENT', `${name}: ${given} is not a whole number from ${least} on`);
-    }
-    const choices = CHOICES[name];
-    if (choices !== undefined && !choices.includes(given)) {
-      throw new SeriatimError('INVALID_ARGUMENT', `${name}: ${given} is none of ${choices.join(', ')}`);
-    }
-    config[name] = given;
+/** The cluster connection checks these. */
+const passed = <T>(value: unknown): T => value as T;
+const CONNECTION_CHECKS: Checks<ClusterOptions> = {
+  endpoints: passed,
+  backoff: passed,
+  quiet: passed,
+  transport: passed,
+  clock: passed,
+  token: passed,
+  tls: passed,
+};
+
+type Shared = { readonly cluster?: ClusterConnection | undefined };
+const sharedCluster: Check<ClusterConnection> = accepting('a Cluster', (given) =>
+  hasMethods(given, 'retrying', 'pick'),
+);
+const configOptions = options(CONFIG_CHECKS);
+const producerOptions = fields<Partial<ProducerConfig> & ClusterOptions & Shared>({
+  ...CONFIG_CHECKS,
+  ...CONNECTION_CHECKS,
+  cluster: optional(sharedCluster),
+});
+
+/** Combines limits with the defaults. Throws INVALID_ARGUMENT with the name of an invalid one. */
+export function producerConfigOf(given: unknown): ProducerConfig {
+  const config = { ...DEFAULT_PRODUCER_CONFIG, ...configOptions(given, 'options') };
+  if (config.producerName !== null && !config.idempotent) {
+    throw invalidArgument('producerName', 'it needs an idempotent producer');
   }
-  if (config['producerName'] === '' || (config['producerName'] !== null && config['idempotent'] === false)) {
-    throw new SeriatimError(
-      'INVALID_ARGUMENT',
-      'producerName: it must not be empty, and needs an idempotent producer',
-    );
-  }
-  return Object.freeze(config) as unknown as ProducerConfig;
+  return Object.freeze(config);
+}
+
+/** Splits a producer's options into its limits and its way to the cluster. */
+export function producerOptionsOf(
+  given: unknown,
+): Shared & { readonly config: ProducerConfig; readonly connection: ClusterOptions } {
+  const { cluster, ...rest } = producerOptions(given, 'options');
+  const part = (checks: object): unknown =>
+    Object.fromEntries(Object.entries(rest).filter(([name]) => name in checks));
+  return {
+    cluster,
+    config: producerConfigOf(part(CONFIG_CHECKS)),
+    connection: part(CONNECTION_CHECKS) as ClusterOptions,
+  };
 }

@@ -1,7 +1,7 @@
 import type { EventEmitter } from 'node:events';
 import type { ClusterConnection } from './cluster-connection.ts';
 import { GroupHaltedError, type SeriatimError } from './error.ts';
-import type { Lane, Run, RunRefusal } from './lane.ts';
+import { type Lane, type Run, type RunRefusal, segmentsOf } from './lane.ts';
 import { abandonLane, type FailureReason, failRun, failWaiting } from './lane-failure.ts';
 import { TopicLanes } from './lane-queue.ts';
 import type { ProducerConfig } from './producer-config.ts';
@@ -17,6 +17,8 @@ export class ProducerLanes {
   readonly #config: ProducerConfig;
   readonly #events: EventEmitter<ProducerEvents>;
   readonly #onReady: () => void;
+  /** Adds the messages that still linger, so that they fail together with the ones before them. */
+  readonly beforeFailure: () => void;
   /** The last error that kept lanes from getting an identity, or null. */
   obstacle: FailureReason | null = null;
   /** Set after a newer instance of the named producer took over. */
@@ -30,11 +32,13 @@ export class ProducerLanes {
     config: ProducerConfig,
     events: EventEmitter<ProducerEvents>,
     onReady: () => void,
+    beforeFailure: () => void,
   ) {
     this.#cluster = cluster;
     this.#config = config;
     this.#events = events;
     this.#onReady = onReady;
+    this.beforeFailure = beforeFailure;
   }
 
   topic(name: string): TopicLanes {
@@ -52,8 +56,8 @@ export class ProducerLanes {
     const { groups } = call.order;
     const topic = this.topic(call.order.topic);
     let lane: Lane | null = null;
-    for (let index = 0; index < call.messages.length; index++) {
-      const group = typeof groups === 'string' ? groups : (groups[index] as { readonly group: string }).group;
+    for (let index = 0; index < call.length; index++) {
+      const group = groups[index] as string;
       if (lane === null || lane.group !== group) lane = topic.lane(group);
       if (lane.halted !== null) call.failed(index, lane.halted);
       else {
@@ -74,8 +78,23 @@ export class ProducerLanes {
     this.#onReady();
   }
 
+  /** Lets the lanes of a call go on after it was held. */
+  release(call: SendCall): void {
+    for (const lane of this.#lanesOf(call)) this.ready(lane);
+  }
+
+  /** True if no earlier call of its groups waits for its result. */
+  isNext(call: SendCall): boolean {
+    return this.#lanesOf(call).every(
+      ({ run, first }) =>
+        (first === null || first.call.number >= call.number) &&
+        (run === null || segmentsOf(run).every(({ answered }) => answered)),
+    );
+  }
+
   /** Fails a run that was refused for good. */
   fail(run: Run, refusal: RunRefusal): void {
+    this.beforeFailure();
     const error = failRun(run, refusal);
     // After a SEQUENCE_CONFLICT the caller knows the current sequence and can continue. A producer
     // that is not idempotent keeps no order.
@@ -109,15 +128,30 @@ export class ProducerLanes {
     return true;
   }
 
-  /** Fails the messages of calls that were given up. */
-  abandon(): void {
-    for (const topic of this.topics.values()) {
-      for (const lane of topic.lanes.values()) {
+  /** Fails the messages of calls that were given up: in the lanes of `call`, or in all. */
+  abandon(call?: SendCall): void {
+    this.beforeFailure();
+    const all = [...this.topics.values()].map(({ lanes }) => lanes.values());
+    for (const lanes of call === undefined ? all : [this.#lanesOf(call)]) {
+      for (const lane of lanes) {
         if (lane.idle) continue;
-        abandonLane(lane, lane.run?.refusal ?? topic.queue(lane.partition).refusal ?? this.obstacle);
+        abandonLane(lane, lane.run?.refusal ?? lane.topic.queue(lane.partition).refusal ?? this.obstacle);
         this.ready(lane);
       }
     }
+  }
+
+  /** Forgets the lanes that only a refused call has used. */
+  forgetUnused(call: SendCall): void {
+    for (const lane of this.#lanesOf(call)) {
+      const isNew = lane.identity === null && lane.spoiledIdentity === null && lane.halted === null;
+      if (isNew && lane.idle && !lane.queued) lane.topic.lanes.delete(lane.group);
+    }
+  }
+
+  #lanesOf({ order }: SendCall): Lane[] {
+    const lanes = this.topics.get(order.topic)?.lanes;
+    return [...new Set(order.groups)].flatMap((group) => lanes?.get(group) ?? []);
   }
 
   /**

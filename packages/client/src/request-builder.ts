@@ -1,7 +1,9 @@
 import type { Buffer } from 'node:buffer';
-import { encodeMessage, messageSize, type WireWriter, writeOrderedProduceRequest } from '@seriatim/protocol';
+import { writeOrderedProduceRequest } from '@seriatim/protocol';
+import type { EncodedMessages, MessageWriter } from './encoded-messages.ts';
 import type { Lane, ProducerIdentity, Run, Segment } from './lane.ts';
 import type { LaneQueue, TopicLanes } from './lane-queue.ts';
+import { needsProbe, PROBE_SEQUENCE } from './late-retry.ts';
 import type { NodeLink } from './node-link.ts';
 import type { ProducerConfig } from './producer-config.ts';
 
@@ -18,20 +20,22 @@ export interface BuiltRequest {
   /** The earliest deadline of its calls that has not passed, monotonic milliseconds. */
   readonly deadline: number;
   /** Owns the memory of `bytes`, and can be reused after the request has ended. */
-  readonly writer: WireWriter;
+  readonly writer: MessageWriter;
 }
+
+const expectedOf = ({ probing, expected }: Run): number => (probing ? PROBE_SEQUENCE : expected);
 
 /** Combines runs of many lanes into one request of about `requestBytesTarget` bytes. */
 export class RequestBuilder {
   readonly #config: ProducerConfig;
-  readonly #writer: WireWriter;
+  readonly #writer: MessageWriter;
   readonly #now: number;
   readonly #runs: Run[] = [];
   #messages = 0;
   #deadline = Number.POSITIVE_INFINITY;
 
   /** `now`: monotonic milliseconds. */
-  constructor(config: ProducerConfig, writer: WireWriter, now: number) {
+  constructor(config: ProducerConfig, writer: MessageWriter, now: number) {
     this.#config = config;
     this.#writer = writer;
     this.#now = now;
@@ -76,7 +80,9 @@ export class RequestBuilder {
       if (deadline < this.#deadline && deadline > this.#now) this.#deadline = deadline;
     }
     run.inFlight = true;
-    if (run.attempts++ === 0) run.firstSentAt = this.#now;
+    run.attempts++;
+    if (!run.unknown) run.firstSentAt = this.#now;
+    run.probing = needsProbe(run, this.#now);
     lane.run = run;
     return true;
   }
@@ -96,7 +102,7 @@ export class RequestBuilder {
     let last: Segment | null = null;
     let count = 0;
     const expectation = lane.first?.call.order.expectedSequence;
-    while (lane.first !== null) {
+    while (lane.first !== null && !lane.first.call.held) {
       if (count > 0 && (expectation ?? lane.first.call.order.expectedSequence) !== undefined) break;
       const taken = this.#encode(lane, lane.first, count === 0);
       if (taken === 0) break;
@@ -117,6 +123,9 @@ export class RequestBuilder {
       firstSequence,
       expected: expectation === undefined ? 0 : expectation + 1,
       firstSentAt: 0,
+      probing: false,
+      safeUntil: Number.NEGATIVE_INFINITY,
+      givenUp: null,
       count,
       first,
       start,
@@ -135,7 +144,8 @@ export class RequestBuilder {
    * Returns their number.
    */
   #encode(lane: Lane, segment: Segment, force: boolean): number {
-    const { messages, order } = segment.call;
+    const { order } = segment.call;
+    const messages = order.messages as EncodedMessages;
     const whole = order.expectedSequence !== undefined;
     const writer = this.#writer;
     const { groupField } = lane;
@@ -144,11 +154,9 @@ export class RequestBuilder {
     while (taken < segment.count) {
       const must = whole || (force && taken === 0);
       if (this.full && !must) break;
-      const message = messages[index];
-      if (message === undefined) break;
-      const size = messageSize(message, groupField.length);
+      const size = messages.size(index) + groupField.length;
       if (writer.length + size > this.#config.requestBytesTarget && writer.length > 0 && !must) break;
-      encodeMessage(writer, message, groupField, size);
+      messages.copy(index, groupField, writer);
       this.#messages++;
       if (++taken < segment.count) index = segment.call.next(index);
     }
@@ -166,7 +174,7 @@ export class RequestBuilder {
       producerEpoch,
       runLengths: idempotent ? runs.map((run) => run.count) : [],
       runSequences: idempotent ? runs.map((run) => run.firstSequence) : [],
-      runExpectedSequences: runs.some((run) => run.expected > 0) ? runs.map((run) => run.expected) : [],
+      runExpectedSequences: runs.some((run) => expectedOf(run) > 0) ? runs.map(expectedOf) : [],
     });
     return {
       topic,

@@ -1,4 +1,5 @@
 import { decodeOrderedProduceResponse, type OrderedProduceResponse, RefusalError } from '@seriatim/protocol';
+import { TIMER_MILLISECONDS_MAX } from './arguments.ts';
 import { UnreachableError } from './error.ts';
 import type { ClientClock } from './ports.ts';
 import { answerChannel, requestChannel } from './producer-events.ts';
@@ -26,6 +27,7 @@ export async function exchange(
   const timeout = Math.min(
     Math.max(ATTEMPT_MILLISECONDS_MIN, request.deadline - start),
     attemptTimeoutMilliseconds,
+    TIMER_MILLISECONDS_MAX,
   );
   const answer = await link.connection.orderedProduce(bytes, timeout).catch(refusalOf);
   const error = answer instanceof RefusalError ? answer : null;

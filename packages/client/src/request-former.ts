@@ -1,5 +1,5 @@
-import { WireWriter } from '@seriatim/protocol';
 import type { ClusterConnection } from './cluster-connection.ts';
+import { MessageWriter } from './encoded-messages.ts';
 import type { Lane, ProducerIdentity } from './lane.ts';
 import type { LaneOpener } from './lane-opener.ts';
 import type { LaneQueue, TopicLanes } from './lane-queue.ts';
@@ -33,7 +33,7 @@ export class RequestFormer {
   readonly #opener: LaneOpener | null;
   /** Number of requests in flight to each node. */
   readonly #requests = new Map<NodeLink, number>();
-  readonly #writers: WireWriter[] = [];
+  readonly #writers: MessageWriter[] = [];
   #identity: ProducerIdentity | null = null;
   #bytesInFlight = 0;
   #turn = 0;
@@ -118,7 +118,7 @@ export class RequestFormer {
     const underWay = this.#requests.get(link) ?? 0;
     if (!link.usable || underWay >= requestsPerNodeMax) return null;
     if (this.#bytesInFlight > 0 && this.#bytesInFlight + requestBytesTarget > inFlightBytesMax) return null;
-    const writer = this.#writers.pop() ?? new WireWriter(LARGE_REQUEST.bytes);
+    const writer = this.#writers.pop() ?? new MessageWriter(LARGE_REQUEST.bytes);
     const now = this.#cluster.clock.now();
     const builder = new RequestBuilder(this.#config, writer, now);
     const together =
@@ -181,17 +181,14 @@ export class RequestFormer {
     return used;
   }
 
-  /**
-   * Fails a run whose first attempt is older than half of the group's time to live. The broker may
-   * soon forget this producer, and a retry could then store the run twice.
-   */
+  /** Fails a run whose outcome has been unknown for longer than the producer retries. */
   #expires({ run }: Lane): boolean {
-    if (run === null || run.attempts === 0) return false;
+    if (run === null || !run.unknown) return false;
     const limit = this.#config.groupTtlMilliseconds / 2;
     if (this.#cluster.clock.now() - run.firstSentAt <= limit) return false;
     const { code, message } = run.refusal ?? { code: 'DEADLINE', message: 'no answer' };
     const text = `${message}; it is not retried later than ${limit} ms after its first attempt`;
-    this.#lanes.fail(run, { code, message: text, notApplied: !run.unknown });
+    this.#lanes.fail(run, { code, message: text, notApplied: false });
     return true;
   }
 

@@ -1,4 +1,4 @@
-import type { MessageContent } from '@seriatim/protocol';
+import type { EncodedMessages } from './encoded-messages.ts';
 import type { SeriatimError } from './error.ts';
 import type { Receipt } from './message.ts';
 
@@ -40,7 +40,7 @@ export class SendResult implements Iterable<Receipt | SeriatimError> {
 
   /** Number of messages in the call. */
   get length(): number {
-    return this.#call.messages.length;
+    return this.#call.length;
   }
 
   /** Number of stored messages, duplicates included. */
@@ -75,18 +75,29 @@ export class SendResult implements Iterable<Receipt | SeriatimError> {
   }
 }
 
-/** The promise functions of one message of a call. */
-export interface Waiter {
-  readonly resolve: (receipt: Receipt) => void;
+/** The promise functions of a caller. */
+export interface Waiter<Result> {
+  readonly resolve: (result: Result) => void;
   readonly reject: (error: unknown) => void;
+}
+
+/** What a call needs of its queue. */
+export interface CallOwner {
+  /** Gives each call a higher number than the calls before it. */
+  nextNumber(): number;
+  /** Runs `tell` soon, after the reports of earlier calls and messages that fail together. */
+  report(call: SendCall, index: number, tell: () => void): void;
+  /** Fails the remaining messages of a call that has sent nothing. */
+  refuseNow(call: SendCall, error: SeriatimError): void;
 }
 
 /** The content and limits of a call. */
 export interface SendOrder {
   readonly topic: string;
-  readonly messages: readonly MessageContent[];
-  /** Each message's group, or one for all. */
-  readonly groups: string | readonly { readonly group: string }[];
+  /** Each message's group. A call that was refused at once has one entry for each of its groups. */
+  readonly groups: readonly string[];
+  /** Null if the call was refused at once. */
+  readonly messages: EncodedMessages | null;
   /** Monotonic milliseconds. */
   readonly deadline: number;
   readonly timeoutMilliseconds: number;
@@ -97,7 +108,9 @@ export interface SendOrder {
   /**
    * One for each message. It is called as soon as its message is settled, before the whole call is.
    */
-  readonly waiters?: readonly Waiter[] | undefined;
+  readonly waiters?: readonly Waiter<Receipt>[] | undefined;
+  /** It is called when all messages are settled. */
+  readonly waiter?: Waiter<SendResult> | undefined;
 }
 
 /**
@@ -105,26 +118,46 @@ export interface SendOrder {
  */
 export class SendCall {
   readonly order: SendOrder;
-  readonly messages: readonly MessageContent[];
+  readonly number: number;
+  /** Number of messages. */
+  readonly length: number;
   readonly result: Promise<SendResult>;
   readonly failures: SendFailure[] = [];
   duplicates = 0;
   /** Set when the call is given up, with the reason. */
   abandoned: SeriatimError | null = null;
+  /** Why the client itself refuses the call. The caller may not know it yet. */
+  refusal: SeriatimError | null = null;
+  /** True until an asynchronous schema has accepted the messages. */
+  validating = false;
+  /** True until the producer has room for the call. */
+  waitsForRoom = false;
+  readonly #owner: CallOwner;
   readonly #rows: number[];
   #pending: number;
   #resolve: (result: SendResult) => void = NOBODY;
 
-  constructor(order: SendOrder) {
+  constructor(order: SendOrder, owner: CallOwner) {
+    const count = order.groups.length;
     this.order = order;
-    this.messages = order.messages;
-    const count = order.messages.length;
+    this.number = owner.nextNumber();
+    this.length = count;
+    this.#owner = owner;
     this.#rows = new Array<number>(count * ROW).fill(PENDING);
     this.#pending = count;
     this.result = new Promise((resolve) => {
       this.#resolve = resolve;
     });
-    if (count === 0) this.#resolve(new SendResult(this));
+    if (count === 0) this.#finish();
+  }
+
+  /** True while the call keeps its place in its lanes, but must not be sent. */
+  get held(): boolean {
+    return this.waitsForRoom || this.validating || this.refusal !== null;
+  }
+
+  get settled(): boolean {
+    return this.#pending === 0;
   }
 
   /** The index of the next message in the same list. It has no meaning for a list's last one. */
@@ -146,17 +179,20 @@ export class SendCall {
     if (--this.#pending === 0) this.#finish();
   }
 
-  failed(index: number, error: SeriatimError): void {
+  failed(index: number, reason: SeriatimError): void {
+    const error = this.refusal ?? reason;
     this.#rows[index * ROW + STATUS] = FAILED;
     this.failures.push({ index, error });
-    this.order.waiters?.[index]?.reject(error);
+    const waiter = this.order.waiters?.[index];
+    if (waiter !== undefined) this.#owner.report(this, index, () => waiter.reject(error));
     if (--this.#pending === 0) this.#finish();
+    else if (this.validating || this.refusal !== null) this.#owner.refuseNow(this, error);
   }
 
   at(index: number): Receipt | SeriatimError {
     const status = this.#rows[index * ROW + STATUS];
     if (status === undefined)
-      throw new RangeError(`there is no message ${index}; the call has ${this.messages.length}`);
+      throw new RangeError(`there is no message ${index}; the call has ${this.length}`);
     if (status === FAILED) {
       return this.#failure(index);
     }
@@ -170,7 +206,14 @@ export class SendCall {
 
   #finish(): void {
     if (this.failures.length > 1) this.failures.sort((a, b) => a.index - b.index);
-    this.#resolve(new SendResult(this));
+    const result = new SendResult(this);
+    const { refusal } = this;
+    const { waiter } = this.order;
+    if (this.failures.length === 0) waiter?.resolve(result);
+    else if (waiter !== undefined) {
+      this.#owner.report(this, 0, () => (refusal === null ? waiter.resolve(result) : waiter.reject(refusal)));
+    }
+    this.#resolve(result);
   }
 
   /**

@@ -1,9 +1,11 @@
 import type { EventEmitter } from 'node:events';
 import type { ClusterConnection } from './cluster-connection.ts';
 import { SeriatimError } from './error.ts';
+import { Gatherer } from './gatherer.ts';
 import { IdentitySource } from './identity-source.ts';
 import type { ProducerIdentity } from './lane.ts';
 import { type GroupPosition, LaneOpener } from './lane-opener.ts';
+import { groupLifetime, needsLifetime } from './late-retry.ts';
 import type { ProducerConfig } from './producer-config.ts';
 import type { ProducerEvents } from './producer-events.ts';
 import { ProducerLanes } from './producer-lanes.ts';
@@ -16,7 +18,7 @@ import { Settlement } from './settlement.ts';
 /**
  * Runs a producer. Each message takes these steps, one module each:
  *
- * 1. accept: {@link SendQueue} lets a call in when the limits allow it.
+ * 1. accept: {@link SendQueue} lets a call in, and holds it back until the limits allow it.
  * 2. lane: {@link ProducerLanes} puts each message behind the others of its group.
  * 3. request: {@link RequestFormer} makes requests from the lanes that can be sent.
  * 4. answer: {@link exchange} sends a request and gives the answer or the error.
@@ -28,6 +30,7 @@ import { Settlement } from './settlement.ts';
 export class SendLoop {
   readonly calls: SendQueue;
   readonly lanes: ProducerLanes;
+  readonly gatherer: Gatherer;
   readonly #cluster: ClusterConnection;
   readonly #config: ProducerConfig;
   readonly #identities: IdentitySource;
@@ -41,8 +44,15 @@ export class SendLoop {
     const { producerName } = config;
     this.#cluster = cluster;
     this.#config = config;
-    this.lanes = new ProducerLanes(cluster, config, events, () => this.#wake());
+    this.lanes = new ProducerLanes(
+      cluster,
+      config,
+      events,
+      () => this.#wake(),
+      () => this.gatherer.flushAll(),
+    );
     this.calls = new SendQueue(config, cluster.clock, this.lanes);
+    this.gatherer = new Gatherer(config, cluster.clock, this.calls);
     this.#identities = new IdentitySource(cluster, config, this.lanes, events);
     this.#opener =
       producerName === null ? null : new LaneOpener(cluster, this.lanes, this.#identities, producerName);
@@ -99,7 +109,9 @@ export class SendLoop {
 
   async #perform(request: BuiltRequest): Promise<void> {
     const answer = await exchange(request, this.#cluster.clock, this.#config.attemptTimeoutMilliseconds);
-    this.#settlement.settle(request, answer);
+    const lifetime = needsLifetime(request, answer) ? await groupLifetime(request) : null;
+    this.#settlement.settle(request, answer, lifetime);
+    this.calls.reviewRefused();
     this.#former.done(request, !(answer instanceof Error));
     this.#wake();
   }

@@ -11,7 +11,8 @@ import {
 import type { ClusterConnection } from './cluster-connection.ts';
 import { UnreachableError } from './error.ts';
 import type { Run, RunRefusal, Segment } from './lane.ts';
-import { abandonLane, returnRun } from './lane-failure.ts';
+import { abandonLane, dropRun, returnRun } from './lane-failure.ts';
+import { isAwaited, judgeRetry } from './late-retry.ts';
 import type { ProducerConfig } from './producer-config.ts';
 import { type ProducerEvents, retryChannel } from './producer-events.ts';
 import type { ProducerLanes } from './producer-lanes.ts';
@@ -51,13 +52,18 @@ export class Settlement {
     this.#events = events;
   }
 
-  settle(request: BuiltRequest, answer: OrderedProduceResponse | RefusalError): void {
+  /** `lifetime`: the result of `groupLifetime`, if a probe needs it. */
+  settle(
+    request: BuiltRequest,
+    answer: OrderedProduceResponse | RefusalError,
+    lifetime: number | null,
+  ): void {
     if (answer instanceof RefusalError) this.#failed(request, answer);
-    else this.#answered(request, answer);
+    else this.#answered(request, answer, lifetime);
     for (const { lane } of request.runs) this.#lanes.ready(lane);
   }
 
-  #answered(request: BuiltRequest, response: OrderedProduceResponse): void {
+  #answered(request: BuiltRequest, response: OrderedProduceResponse, lifetime: number | null): void {
     const { topic, queues, runs } = request;
     const { view } = this.#cluster;
     for (const { partition, leader } of response.partitionResponses) {
@@ -79,7 +85,8 @@ export class Settlement {
           view.learnLeader(topic.name, error.partition, error.leaderAddress);
           if (error.leaderAddress === '') void this.#cluster.refresh();
         }
-        this.#refused(request, run, error ?? NO_REASON);
+        if (run.probing && error?.code === 'SEQUENCE_CONFLICT') this.#missing(request, run, lifetime);
+        else this.#refused(request, run, error ?? NO_REASON);
       }
       first += run.count;
     }
@@ -108,7 +115,22 @@ export class Settlement {
     }
   }
 
+  /** Handles a probe's answer that the group does not have the run. */
+  #missing(request: BuiltRequest, run: Run, lifetime: number | null): void {
+    // The partition has answered, so its lanes need no pause.
+    for (const queue of request.queues) queue.succeeded();
+    if (!isAwaited(run)) {
+      if (run.givenUp !== null) this.#lanes.beforeFailure();
+      dropRun(run);
+      return;
+    }
+    const verdict = judgeRetry(run, lifetime, this.#cluster.clock.now());
+    if (typeof verdict === 'number') run.safeUntil = verdict;
+    else this.#refused(request, run, verdict);
+  }
+
   #refused(request: BuiltRequest, run: Run, refusal: RunRefusal): void {
+    if (run.givenUp !== null) this.#lanes.beforeFailure();
     const { lane } = run;
     const verdict = judge(run, refusal, this.#config.idempotent);
     run.unknown ||= !refusal.notApplied;

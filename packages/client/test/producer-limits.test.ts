@@ -84,8 +84,8 @@ describe('OrderedProducer: limits', () => {
       [producer.sendSingleOrderedMessage('', 'a', undefined, 'x'), 'INVALID_ARGUMENT'],
       [producer.sendMessageGroupBatch('t', 'a', [{ value: 5 as never }]), 'INVALID_ARGUMENT'],
     ] as const;
-    for (const [promise, code] of cases)
-      expect(await failure(promise)).toMatchObject({ code, outcome: 'not-applied' });
+    const errors = await clock.until(Promise.all(cases.map(([promise]) => failure(promise))));
+    expect(errors).toMatchObject(cases.map(([, code]) => ({ code, outcome: 'not-applied' })));
     expect(broker.requests).toHaveLength(0);
     expect(() => setUp({ requestsPerNodeMax: 0 })).toThrow(/requestsPerNodeMax: 0/);
     expect(await clock.until(producer.sendOrderedMessages('t', []))).toEqual([]);

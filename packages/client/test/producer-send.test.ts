@@ -294,7 +294,8 @@ describe('OrderedProducer and servers without ordered produce', () => {
 
 it('refuses an option that does not exist', async () => {
   const options = { timeoutMilliseconds: 1_000, delay: 5_000 };
-  await expect(setUp().producer.send('t', { group: 'g', value: 'v' }, options)).rejects.toThrow(
+  const { clock, producer } = setUp();
+  await expect(clock.until(producer.send('t', { group: 'g', value: 'v' }, options))).rejects.toThrow(
     'delay: no such option',
   );
 });

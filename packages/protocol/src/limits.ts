@@ -41,6 +41,12 @@ export const WRITER_INSTANCE_BYTES_MAX = 64;
 /** Maximum number of groups in one OpenWriterRequest. */
 export const OPEN_WRITER_GROUPS_MAX = 4096;
 
+/**
+ * A topic that is nearly full ends groups before their time to live, but only after this many
+ * milliseconds without a message. Producers rely on it when they retry.
+ */
+export const GROUP_IDLE_MILLISECONDS_MIN: number = 10 * 60_000;
+
 /** Longest topic name, in characters of {@link TOPIC_NAME}. */
 export const TOPIC_NAME_LENGTH_MAX = 128;
 /** Pattern of a topic name. Names of subscriptions and consumers have the same pattern. */

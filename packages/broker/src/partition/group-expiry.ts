@@ -4,7 +4,7 @@
  * moved away. Only the partition's leader does this.
  */
 import type { Clock } from '@seriatim/multiraft';
-import { RefusalError, type TopicSettings } from '@seriatim/protocol';
+import { GROUP_IDLE_MILLISECONDS_MIN, RefusalError, type TopicSettings } from '@seriatim/protocol';
 import type { OldRoute } from '../contracts.ts';
 import type { GroupRoute, PartitionMoves, Remainder } from '../move-contracts.ts';
 import { timeSlices } from '../time-slices.ts';
@@ -28,8 +28,6 @@ const LOOK_MILLISECONDS_MAX = 10_000;
  * for longest first.
  */
 const NEARLY_FULL = 0.9;
-/** A group stays this long even then, because its producers may repeat a message. */
-const IDLE_MILLISECONDS_MIN = 10 * 60_000;
 /** Exactness of the time that groups may stay when the topic is nearly full. */
 const IDLE_STEPS = 64;
 
@@ -128,24 +126,24 @@ export class GroupExpiry {
     const { clock, settings, state } = this.#options;
     const { groupTtlMs } = settings();
     let surplus = this.#surplus;
-    if (surplus <= 0 || groupTtlMs <= IDLE_MILLISECONDS_MIN) return groupTtlMs;
-    const step = (groupTtlMs - IDLE_MILLISECONDS_MIN) / IDLE_STEPS;
+    if (surplus <= 0 || groupTtlMs <= GROUP_IDLE_MILLISECONDS_MIN) return groupTtlMs;
+    const step = (groupTtlMs - GROUP_IDLE_MILLISECONDS_MIN) / IDLE_STEPS;
     const now = clock.wallTime();
-    const isUnused = this.#unused(IDLE_MILLISECONDS_MIN);
+    const isUnused = this.#unused(GROUP_IDLE_MILLISECONDS_MIN);
     /** How many groups are unused for each time. */
     const counts = new Array<number>(IDLE_STEPS + 1).fill(0);
     await timeSlices(clock).each(
       () => state.records.end,
       (group) => {
         if (!isUnused(group)) return;
-        const idle = now - state.records.lastTimestamp(group) - IDLE_MILLISECONDS_MIN;
+        const idle = now - state.records.lastTimestamp(group) - GROUP_IDLE_MILLISECONDS_MIN;
         const at = Math.min(IDLE_STEPS, Math.max(0, Math.floor(idle / step)));
         counts[at] = (counts[at] ?? 0) + 1;
       },
     );
     let at = IDLE_STEPS;
     for (surplus -= counts[at] ?? 0; surplus > 0 && at > 0; surplus -= counts[at] ?? 0) at--;
-    return IDLE_MILLISECONDS_MIN + at * step;
+    return GROUP_IDLE_MILLISECONDS_MIN + at * step;
   }
 
   /** Whether a group may end now, if nobody has used it for so many milliseconds. */

@@ -1,4 +1,5 @@
 /** Converts values of a typed topic to JSON and back. */
+import { isMap, isSet, isUint8Array } from 'node:util/types';
 import { reasonOf } from '../consumer/settlement-input.ts';
 import type { SchemaIssue, SchemaResult, StandardSchema } from './standard-schema.ts';
 
@@ -38,7 +39,7 @@ export function writeValue(value: unknown): SchemaResult<string> {
 function refuseLoss(this: Record<string, unknown>, key: string, value: unknown): unknown {
   // `value` is the result of `toJSON`, which a Buffer has.
   const given = this[key];
-  if (given instanceof Map || given instanceof Set || given instanceof Uint8Array) {
+  if (typeof given === 'object' && (isMap(given) || isSet(given) || isUint8Array(given))) {
     throw new TypeError(`JSON has no ${given.constructor.name}`);
   }
   if (typeof value === 'number' && !Number.isFinite(value)) throw new TypeError(`JSON has no ${value}`);

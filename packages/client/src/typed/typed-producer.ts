@@ -1,15 +1,16 @@
 import type { EventEmitter } from 'node:events';
 import type { ClusterConnection } from '../cluster-connection.ts';
+import { reasonOf } from '../consumer/settlement-input.ts';
 import { SeriatimError } from '../error.ts';
 import type { GroupPosition } from '../lane-opener.ts';
 import type { OrderedMessage, Receipt } from '../message.ts';
-import type { ClientClock } from '../ports.ts';
-import { type GroupSendOptions, OrderedProducer, type SendOptions } from '../producer.ts';
+import type { MessageInput } from '../message-input.ts';
 import { type ProducerConfig, producerConfigOf } from '../producer-config.ts';
+import { ProducerCore, receiptOf, receiptsOf, type TimeLimit } from '../producer-core.ts';
 import type { ProducerEvents } from '../producer-events.ts';
-import { CallOrder } from './call-order.ts';
+import type { GroupSendOptions, Objection, SendOptions } from '../send-intake.ts';
 import { describeIssues, readValue, writeValue } from './json-value.ts';
-import type { SchemaIssue, StandardSchema } from './standard-schema.ts';
+import type { SchemaIssue, SchemaResult, StandardSchema } from './standard-schema.ts';
 
 const JSON_HINT = ' (values travel as JSON, so the schema must accept a Date as a string, for example)';
 
@@ -22,13 +23,9 @@ export interface TypedOrderedMessage<Value> extends Omit<OrderedMessage, 'value'
 export class TypedProducer<Value> {
   /** Events of this producer; see {@link ProducerEvents}. */
   readonly events: EventEmitter<ProducerEvents>;
-  readonly #producer: OrderedProducer;
+  readonly #core: ProducerCore;
   readonly #topic: string;
   readonly #schema: StandardSchema<Value, unknown>;
-  readonly #clock: ClientClock;
-  readonly #timeoutMilliseconds: number;
-  readonly #order = new CallOrder();
-  #closed = false;
 
   /** Use {@link TypedTopic.producer} to create one. */
   constructor(
@@ -37,10 +34,8 @@ export class TypedProducer<Value> {
     topic: string,
     schema: StandardSchema<Value, unknown>,
   ) {
-    this.#producer = new OrderedProducer({ ...config, cluster });
-    this.events = this.#producer.events;
-    this.#clock = cluster.clock;
-    this.#timeoutMilliseconds = producerConfigOf(config).timeoutMilliseconds;
+    this.#core = new ProducerCore(cluster, producerConfigOf(config), false);
+    this.events = this.#core.events;
     this.#topic = topic;
     this.#schema = schema;
   }
@@ -48,79 +43,51 @@ export class TypedProducer<Value> {
   /**
    * Sends one message or an array, as {@link OrderedProducer.send} does. If a value does not fit
    * the schema, the call sends nothing and throws INVALID_MESSAGE. The error's `details` then have
-   * the `index` of the message and the schema's `issues`. The timeout applies to the validation,
-   * and then again to the sending. If a call times out, is cancelled or is refused by the broker,
-   * later calls of its groups that are not sent yet may fail with EARLIER_FAILED.
+   * the `index` of the message and the schema's `issues`. The timeout includes the validation.
+   * Calls of the same groups that were made before the error arrives fail with EARLIER_FAILED.
    */
   send(messages: readonly TypedOrderedMessage<Value>[], options?: SendOptions): Promise<readonly Receipt[]>;
   send(message: TypedOrderedMessage<Value>, options?: GroupSendOptions): Promise<Receipt>;
-  async send(
+  send(
     given: TypedOrderedMessage<Value> | readonly TypedOrderedMessage<Value>[],
     options?: GroupSendOptions,
   ): Promise<Receipt | readonly Receipt[]> {
-    if (this.#closed) throw new SeriatimError('CLOSED', 'the producer is closed');
-    const list = [given].flat();
-    const copy = options && { ...options };
-    const { signal, timeoutMilliseconds = this.#timeoutMilliseconds } = copy ?? {};
-    const order = this.#order;
-    const call = order.add(new Set(list.map((message) => message?.group)));
-    const abort = (): void =>
-      order.fail(call, new SeriatimError('CANCELLED', 'cancelled before it was sent'));
-    const cancelTimer = this.#clock.schedule(timeoutMilliseconds, () => {
-      const message = `not validated within ${timeoutMilliseconds} ms; nothing was sent`;
-      order.fail(call, new SeriatimError('DEADLINE', message));
-    });
-    try {
-      if (signal?.aborted === true) abort();
-      else signal?.addEventListener('abort', abort);
-      const checked = Promise.all(list.map((message, index) => this.#encode(message, index)));
-      const ready = await Promise.race([call.removed, Promise.all([checked, call.turn])]);
-      if (ready === undefined || call.error !== undefined) throw call.error;
-      cancelTimer();
-      const [messages] = ready;
-      const receipts = Array.isArray(given)
-        ? this.#producer.send(this.#topic, messages, copy)
-        : this.#producer.send(this.#topic, messages[0] as OrderedMessage, copy);
-      order.remove(call);
-      return await receipts;
-    } catch (error) {
-      if (error instanceof SeriatimError && error.code !== 'INVALID_MESSAGE') order.fail(call, error);
-      throw error;
-    } finally {
-      order.remove(call);
-      cancelTimer();
-      signal?.removeEventListener('abort', abort);
-    }
+    const isList = Array.isArray(given);
+    const values: unknown[] = [];
+    return this.#core.send<Receipt | readonly Receipt[]>(
+      {
+        topic: this.#topic,
+        messages: isList ? given : [given],
+        options,
+        gathers: !isList && options === undefined,
+        convert: (value) => {
+          values.push(value);
+          return jsonOf(value);
+        },
+        validate: (messages) => this.#validate(messages, values),
+      },
+      isList ? receiptsOf : receiptOf,
+    );
   }
 
   /** See {@link OrderedProducer.positions}. */
   positions(groups: readonly string[], options?: TimeLimit): Promise<readonly GroupPosition[]> {
-    return this.#producer.positions(this.#topic, groups, options);
+    return this.#core.positions(this.#topic, groups, options);
   }
 
   /** See {@link OrderedProducer.resumeGroup}. */
   resumeGroup(group: string): boolean {
-    if (!this.#producer.resumeGroup(this.#topic, group)) return false;
-    this.#order.failGroup(group, new SeriatimError('EARLIER_FAILED', 'the group was halted'));
-    return true;
+    return this.#core.resumeGroup(this.#topic, group);
   }
 
   /** Resolves when each message of earlier calls is stored or has failed. */
-  async flush(): Promise<void> {
-    await this.#order.done();
-    await this.#producer.flush();
+  flush(): Promise<void> {
+    return this.#core.flush();
   }
 
-  /** Waits until earlier calls are validated, and then closes as {@link OrderedProducer.close}. */
-  async close(options?: TimeLimit): Promise<void> {
-    this.#closed = true;
-    // A call whose validation ends after the limit fails with CLOSED.
-    let cancel = (): void => {};
-    const late = new Promise<void>((resolve) => {
-      cancel = this.#clock.schedule(options?.timeoutMilliseconds ?? this.#timeoutMilliseconds, resolve);
-    });
-    await Promise.race([this.#order.done(), late]).finally(cancel);
-    await this.#producer.close(options);
+  /** See {@link OrderedProducer.close}. It also waits for calls that are not validated yet. */
+  close(options?: TimeLimit): Promise<void> {
+    return this.#core.close(options);
   }
 
   /** `await using`: as {@link close}. */
@@ -129,25 +96,59 @@ export class TypedProducer<Value> {
   }
 
   /**
-   * Validates what consumers will see: the value as it is read back from JSON. For example, a
-   * Date arrives as a string.
+   * Validates what consumers will see: the values as they are read back from JSON. For example, a
+   * Date arrives as a string. The result is a promise only if the schema is asynchronous.
    */
-  async #encode(message: TypedOrderedMessage<Value>, index: number): Promise<OrderedMessage> {
-    const json = writeValue(message?.value);
-    if (json.issues !== undefined) throw refusal(index, json.issues);
-    const encoded = { ...message, value: json.value };
-    const { issues } = await readValue(this.#schema, json.value);
-    if (issues === undefined) return encoded;
-    const fitsAsGiven = async () =>
-      (await this.#schema['~standard'].validate(message.value)).issues === undefined;
-    const isFromJson = await fitsAsGiven().catch(() => false);
-    throw refusal(index, issues, isFromJson ? JSON_HINT : '');
+  #validate(messages: readonly MessageInput[], values: readonly unknown[]): Objection | Promise<Objection> {
+    const objections = messages.map(({ value }, index) =>
+      withResult(
+        () => readValue(this.#schema, value),
+        ({ issues }) => (issues === undefined ? null : this.#misfit(values[index], index, issues)),
+        (cause) => {
+          const message = `message ${index}: the schema threw: ${reasonOf(cause)}; nothing was sent`;
+          return new SeriatimError('INVALID_MESSAGE', message, { details: { index }, cause });
+        },
+      ),
+    );
+    const first = (all: readonly Objection[]): Objection => all.find((one) => one !== null) ?? null;
+    return objections.some((one) => one instanceof Promise)
+      ? Promise.all(objections).then(first)
+      : first(objections as Objection[]);
+  }
+
+  /** Makes the error for a value whose JSON does not fit. It says so if the value itself fits. */
+  #misfit(value: unknown, index: number, issues: readonly SchemaIssue[]): Objection | Promise<Objection> {
+    const refusal = (hint: string): SeriatimError => {
+      const message = `message ${index}: ${describeIssues(issues)}${hint}; nothing was sent`;
+      return new SeriatimError('INVALID_MESSAGE', message, { details: { index, issues } });
+    };
+    return withResult(
+      () => this.#schema['~standard'].validate(value),
+      (result) => refusal(result.issues === undefined ? JSON_HINT : ''),
+      () => refusal(''),
+    );
   }
 }
 
-type TimeLimit = Pick<SendOptions, 'timeoutMilliseconds'>;
+function jsonOf(value: unknown): string {
+  const json = writeValue(value);
+  if (json.issues === undefined) return json.value;
+  throw new SeriatimError('INVALID_MESSAGE', describeIssues(json.issues), {
+    details: { issues: json.issues },
+  });
+}
 
-function refusal(index: number, issues: readonly SchemaIssue[], hint = ''): SeriatimError {
-  const message = `message ${index}: ${describeIssues(issues)}${hint}; nothing was sent`;
-  return new SeriatimError('INVALID_MESSAGE', message, { details: { index, issues } });
+/** Runs a schema and judges its result, at once unless the schema is asynchronous. */
+function withResult(
+  validate: () => SchemaResult<unknown> | Promise<SchemaResult<unknown>>,
+  judge: (result: SchemaResult<unknown>) => Objection | Promise<Objection>,
+  onError: (error: unknown) => Objection,
+): Objection | Promise<Objection> {
+  try {
+    const result = validate();
+    // A promise from another realm is no instance of Promise.
+    return 'then' in result ? Promise.resolve(result).then(judge).catch(onError) : judge(result);
+  } catch (error) {
+    return onError(error);
+  }
 }

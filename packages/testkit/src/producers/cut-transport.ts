@@ -219,6 +219,7 @@ async function small<Name extends keyof SmallCalls>(
     GetCapabilities: () => door.capabilities(),
     DescribeCluster: () => door.describeCluster(),
     DescribeTopic: (topic) => door.describeTopic(topic),
+    ListTopics: () => door.listTopics(),
     InitProducer: () => door.initProducer(deadline),
     OpenWriter: (opening) => door.openWriter(opening, deadline),
   };

@@ -1,0 +1,79 @@
+/**
+ * Keeps a late retry from storing a run twice.
+ *
+ * A group that ends forgets its writers. It then refuses every run except one with sequence 1,
+ * which looks like the first attempt of a new writer. So the retry of such a run begins as a probe:
+ * it expects a sequence that no group has. The broker gives the original receipt if it has the run,
+ * and otherwise stores nothing. The run is then sent again only if the topic's settings show that
+ * no group can have ended since the first attempt.
+ */
+import {
+  GROUP_IDLE_MILLISECONDS_MIN,
+  type OrderedProduceResponse,
+  type RefusalError,
+  type TopicInfo,
+} from '@seriatim/protocol';
+import { type Run, type RunRefusal, segmentsOf } from './lane.ts';
+import type { BuiltRequest } from './request-builder.ts';
+
+/** The group sequence that a probe expects. */
+export const PROBE_SEQUENCE: number = Number.MAX_SAFE_INTEGER;
+/** How long the producer relies on a topic's settings. An operator may change them. */
+const SETTINGS_MILLISECONDS = 10_000;
+/** Timeout of the request for the settings. */
+const ATTEMPT_MILLISECONDS = 1000;
+
+/** True if the next attempt must not store the run. */
+export function needsProbe(run: Run, now: number): boolean {
+  return run.unknown && run.firstSequence === 1 && (now >= run.safeUntil || !isAwaited(run));
+}
+
+/** True if a caller still waits for a message of the run. */
+export function isAwaited(run: Run): boolean {
+  return segmentsOf(run).some(({ answered }) => !answered);
+}
+
+/** True if a probe of the request may have found no run, and a caller waits for that run. */
+export function needsLifetime(
+  { runs }: BuiltRequest,
+  answer: OrderedProduceResponse | RefusalError,
+): boolean {
+  if (answer instanceof Error || !answer.partitionErrors.some(({ code }) => code === 'SEQUENCE_CONFLICT'))
+    return false;
+  return runs.some((run) => run.probing && isAwaited(run));
+}
+
+/**
+ * Asks the node that has just answered how many milliseconds the topic keeps a group at least.
+ * Resolves with null if the node does not say.
+ */
+export async function groupLifetime({ link, topic }: BuiltRequest): Promise<number | null> {
+  const answer = await link.connection.call('ListTopics', {}, ATTEMPT_MILLISECONDS).catch(() => null);
+  const info = answer?.topics.find(({ name }) => name === topic.name);
+  return info === undefined ? null : lifetimeOf(info);
+}
+
+/**
+ * Judges a run that its probe did not find. Gives the time until which the run may be sent again,
+ * or the reason why it may not.
+ */
+export function judgeRetry(run: Run, lifetime: number | null, now: number): number | RunRefusal {
+  if (lifetime === null) {
+    return { code: 'NOT_READY', message: "the node did not give the topic's settings", notApplied: true };
+  }
+  // The other half is for the retry's way to the broker, and for clocks that differ.
+  const end = run.firstSentAt + lifetime / 2;
+  if (now < end) return Math.min(end, now + SETTINGS_MILLISECONDS);
+  const message =
+    `an attempt got no answer ${Math.round(now - run.firstSentAt)} ms ago, and the topic may end a group after ` +
+    `${lifetime} ms; the message may have been stored and removed since, so it is not sent again`;
+  return { code: 'WRITER_UNKNOWN', message, notApplied: true };
+}
+
+/** A group stays until retention has removed its messages, and until it has been idle for long. */
+function lifetimeOf({ retentionMs, retentionBytes, groupTtlMs }: TopicInfo): number {
+  // A node that names no time to live never ends a group.
+  if (groupTtlMs === 0) return Number.POSITIVE_INFINITY;
+  const stored = retentionBytes > 0 ? 0 : retentionMs || Number.POSITIVE_INFINITY;
+  return Math.max(stored, Math.min(groupTtlMs, GROUP_IDLE_MILLISECONDS_MIN));
+}

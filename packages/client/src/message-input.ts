@@ -1,0 +1,127 @@
+/**
+ * Reads the messages that a caller passes. It reads each field once, so a getter can't give one
+ * value to the check and another to the encoder. The copies still share the caller's bytes: encode
+ * them before the call returns.
+ */
+import { Buffer } from 'node:buffer';
+import { isSet, isUint8Array } from 'node:util/types';
+import { DEFAULT_LIMITS, type MessageContent } from '@seriatim/protocol';
+import { accepting, list, object } from './arguments.ts';
+import { reasonOf } from './consumer/settlement-input.ts';
+import { SeriatimError } from './error.ts';
+
+/** A message whose content has the right types. Its group is not checked yet. */
+export interface MessageInput extends MessageContent {
+  readonly group: string | undefined;
+}
+
+/** What replaces a field of the caller's messages. */
+export interface MessageOverrides {
+  /** One group for all messages. */
+  readonly shared?: { readonly group: string | undefined } | undefined;
+  /** Turns a value into its content. Throws a SeriatimError. */
+  readonly convert?: ((value: unknown) => string) | undefined;
+}
+
+type Header = NonNullable<MessageContent['headers']>[number];
+
+const CONTENT = 'bytes or a well-formed string';
+const array = accepting<readonly unknown[]>('an array', Array.isArray);
+const content = accepting<string | Uint8Array>(CONTENT, isContent);
+const valueContent = accepting<string | Uint8Array>(`${CONTENT}; use JSON.stringify for objects`, isContent);
+const headerName = accepting<string>('a well-formed string', isText);
+const time = accepting<number | Date>(
+  'a time in milliseconds',
+  (given) => (typeof given === 'number' || given instanceof Date) && Number.isSafeInteger(Math.trunc(+given)),
+);
+const headerList = list<Header>((given, field) => {
+  const { name, value } = object(given, field);
+  return { name: headerName(name, `${field}.name`), value: content(value, `${field}.value`) };
+});
+
+/** Throws a SeriatimError with the `index` of the message and the `field` in its details. */
+export function readMessages(given: unknown, overrides: MessageOverrides): MessageInput[] {
+  const all = Array.isArray(given) ? given : array(given, 'messages');
+  const messages = new Array<MessageInput>(all.length);
+  for (let index = 0; index < messages.length; index++) {
+    try {
+      messages[index] = readMessage(all[index], overrides);
+    } catch (error) {
+      throw messageError(error, index);
+    }
+  }
+  return messages;
+}
+
+/** Gives the error for an argument whose getter threw. A SeriatimError stays as it is. */
+export function unreadable(error: unknown, field: string): SeriatimError {
+  if (error instanceof SeriatimError) return error;
+  const message = `${field}: reading it failed: ${reasonOf(error)}`;
+  return new SeriatimError('INVALID_ARGUMENT', message, { details: { field }, cause: error });
+}
+
+/** Says why no broker accepts these headers; null if they are valid. */
+export function headersProblem(headers: readonly Header[]): string | null {
+  const { headersMax, headerNameBytesMax } = DEFAULT_LIMITS;
+  if (headers.length > headersMax) return `too many headers: ${headers.length} (limit ${headersMax})`;
+  for (const { name } of headers) {
+    const bytes = Buffer.byteLength(name);
+    if (bytes === 0 || bytes > headerNameBytesMax) {
+      return `a header name has ${bytes} bytes (1 to ${headerNameBytesMax})`;
+    }
+  }
+  return null;
+}
+
+/** True for what can be stored as it is. Bytes may come from another realm, as they do in Jest. */
+export function isContent(given: unknown): given is string | Uint8Array {
+  return isText(given) || (isUint8Array(given) && (given.length > 0 || isAttached(given)));
+}
+
+/** UTF-8 would replace half a surrogate pair with another character. */
+function isText(given: unknown): given is string {
+  return typeof given === 'string' && given.isWellFormed();
+}
+
+function isRecord(given: unknown): given is Readonly<Record<string, unknown>> {
+  return typeof given === 'object' && given !== null && !Array.isArray(given);
+}
+
+/** Bytes that were transferred to another thread look empty, but their methods throw. */
+function isAttached(bytes: Uint8Array): boolean {
+  try {
+    bytes.at(0);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+function readMessage(given: unknown, { shared, convert }: MessageOverrides): MessageInput {
+  // Right arguments skip the general checks, which cost as much as encoding a small message.
+  const message = isRecord(given) ? given : object(given, 'message');
+  const { key, value, producerTimestamp, headers } = message;
+  return {
+    group: (shared ?? message).group as string | undefined,
+    key: key === undefined || isContent(key) ? key : content(key, 'key'),
+    value: convert?.(value) ?? (isContent(value) ? value : valueContent(value, 'value')),
+    producerTimestamp:
+      producerTimestamp === undefined || producerTimestamp === null
+        ? undefined
+        : Math.trunc(+time(producerTimestamp, 'producerTimestamp')),
+    headers: headers === undefined ? headers : readHeaders(headers),
+  };
+}
+
+function readHeaders(given: unknown): Header[] {
+  const headers = headerList(isSet(given) ? [...given] : given, 'headers');
+  const problem = headersProblem(headers);
+  if (problem === null) return headers;
+  throw new SeriatimError('INVALID_MESSAGE', `headers: ${problem}`, { details: { field: 'headers' } });
+}
+
+function messageError(error: unknown, index: number): SeriatimError {
+  const { code, message, details, cause } = unreadable(error, 'message');
+  const text = `message ${index}: ${message}; nothing was sent`;
+  return new SeriatimError(code, text, { details: { ...details, index }, cause });
+}

@@ -1,0 +1,95 @@
+import type { TopicInfo } from '@seriatim/protocol';
+import { expect, it } from 'vitest';
+import { failure, setUp } from './producer-setup.ts';
+
+const MINUTE = 60_000;
+
+/** The first attempt meets `fate`. Then the producer is cut off until `reconnect`. */
+function setUpCut(fate: 'answer lost' | 'request lost', settings: Partial<TopicInfo>, options = {}) {
+  const backoff = { firstMilliseconds: 5_000, maxMilliseconds: 5_000 };
+  const parts = setUp({ partitions: 1, timeoutMilliseconds: 60 * MINUTE, quiet: true, backoff, ...options });
+  const { broker, transport, producer } = parts;
+  Object.assign(broker.topic('t').info, settings);
+  const fates = [fate];
+  transport.fate = () => fates.shift() ?? 'refused';
+  return {
+    ...parts,
+    send: (value: string) => producer.send('t', { group: 'a', value }),
+    reconnect: () => void Object.assign(transport, { fate: () => 'ok' }),
+    endGroup: () => broker.topic('t').groups.delete('a'),
+    stored: () => broker.partition('t', 0).records.map(({ message }) => `${message.value}`),
+  };
+}
+
+it.each([
+  ['its time to live', { retentionMs: 3_000, groupTtlMs: 6_000 }, 10_000, {}],
+  ['a full topic', { retentionMs: 5 * MINUTE }, 9 * MINUTE, {}],
+  ['retention by size', { retentionMs: 600 * MINUTE, retentionBytes: 1_000_000 }, 9 * MINUTE, {}],
+  [
+    'its time to live, for a named producer',
+    { retentionMs: 3_000, groupTtlMs: 6_000 },
+    10_000,
+    { producerName: 'p' },
+  ],
+])(
+  'does not send a message again if %s may have ended the group',
+  async (_name, settings, outage, options) => {
+    const { clock, send, reconnect, endGroup, stored } = setUpCut('answer lost', settings, options);
+    const sent = failure(send('charge'));
+    await clock.pass(outage);
+    endGroup();
+    reconnect();
+    expect(await clock.until(sent)).toMatchObject({
+      code: 'WRITER_UNKNOWN',
+      outcome: 'unknown',
+      message: expect.stringContaining('the topic may end a group after'),
+    });
+    expect(stored()).toEqual(['charge']);
+  },
+);
+
+it('gives the original receipt however late, while the group lives', async () => {
+  const { clock, send, reconnect } = setUpCut('answer lost', { retentionMs: 3_000, groupTtlMs: 6_000 });
+  const sent = send('charge');
+  await clock.pass(MINUTE);
+  reconnect();
+  expect(await clock.until(sent)).toMatchObject({ sequence: 1, duplicate: true });
+});
+
+it.each([
+  ['keeps its messages for ever', { retentionMs: 0, groupTtlMs: 1_000 }, 9 * MINUTE],
+  ['keeps its messages for long', { retentionMs: 60 * MINUTE }, 9 * MINUTE],
+  ['keeps its groups for long', { retentionMs: 1_000 }, 4 * MINUTE],
+])('stores a lost message after an outage if the topic %s', async (_name, settings, outage) => {
+  const { clock, send, reconnect, stored } = setUpCut('request lost', settings);
+  const sent = Promise.all([send('1'), send('2')]);
+  await clock.pass(outage);
+  reconnect();
+  await clock.until(sent);
+  expect(stored()).toEqual(['1', '2']);
+});
+
+it('does not store a message again after its timeout, and the group goes on', async () => {
+  const { clock, send, reconnect, endGroup, stored } = setUpCut(
+    'answer lost',
+    {},
+    { timeoutMilliseconds: 20_000 },
+  );
+  expect(await clock.until(failure(send('charge')))).toMatchObject({ outcome: 'unknown' });
+  endGroup();
+  const next = send('next');
+  reconnect();
+  await clock.until(next);
+  expect(stored()).toEqual(['charge', 'next']);
+});
+
+it('fails a send that waited behind a message that timed out and is not stored', async () => {
+  const { clock, producer, send, reconnect, stored } = setUpCut('request lost', {});
+  const first = failure(producer.send('t', { group: 'a', value: '1' }, { timeoutMilliseconds: 1_000 }));
+  await clock.pass(100);
+  const second = failure(send('2'));
+  await clock.until(first);
+  reconnect();
+  expect(await clock.until(second)).toMatchObject({ code: 'EARLIER_FAILED' });
+  expect(stored()).toEqual([]);
+});
