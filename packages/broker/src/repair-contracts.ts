@@ -11,6 +11,17 @@ export type CauseFigures = Omit<Cause, 'topic' | 'subscription'>;
 export interface SubscriptionFigures extends Omit<SubscriptionSummary, 'topic' | 'name' | 'paused'> {
   readonly id: number;
   readonly causes: readonly CauseFigures[];
+  /** Absent if no group is stuck, and in the reports of older nodes. */
+  readonly stuck?: StuckGroups | undefined;
+}
+
+/** Groups whose consumers keep extending their leases, and settle nothing. */
+export interface StuckGroups {
+  readonly groups: number;
+  /** The one that has been stuck longest, its consumer, and for how long. */
+  readonly group: string;
+  readonly consumer: string;
+  readonly milliseconds: number;
 }
 
 /** A parked group, as a repair found it at its start. */

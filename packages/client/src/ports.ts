@@ -10,6 +10,8 @@ export type TimerKind = 'pause' | 'check';
 
 /** Time and random numbers. */
 export interface ClientClock {
+  /** True if time may jump ahead. A late timer then does not show that the process stood still. */
+  readonly jumps?: boolean;
   /** Monotonic milliseconds. */
   now(): number;
   /** At least 0, below 1. */

@@ -270,6 +270,7 @@ class OwningCluster extends Cluster {
 }
 
 const clientClock = (clock: VirtualClock, random: () => number): ClientClock => ({
+  jumps: true,
   now: () => clock.now(),
   random,
   schedule: (milliseconds, task, kind) => clock.after(milliseconds, task, kind === 'pause'),

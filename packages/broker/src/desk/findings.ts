@@ -4,6 +4,7 @@ import type { Finding, NodeSummary, SubscriptionSummary, TopicSummary } from '@s
 import { about, count, size } from '@seriatim/protocol/words';
 import type { TopicView } from '../contracts.ts';
 import type { MetaState } from '../meta/state.ts';
+import type { StuckGroups } from '../repair-contracts.ts';
 import type { NodeHealth } from './node-report.ts';
 
 const SLOW_SYNC_MILLISECONDS = 500;
@@ -128,7 +129,7 @@ export function* topicFindings(
   }
 }
 
-export function* subscriptionFindings(summary: SubscriptionSummary): Generator<Finding> {
+export function* subscriptionFindings(summary: SubscriptionSummary, stuck?: StuckGroups): Generator<Finding> {
   const { topic, name, groupsParked, parkedMessages, oldestUnsettledMs, lost } = summary;
   const subject = `Subscription ${name} of ${topic}`;
   const waiting = summary.unsettled - parkedMessages;
@@ -145,6 +146,13 @@ export function* subscriptionFindings(summary: SubscriptionSummary): Generator<F
       6,
       `${subject} has lost ${count(lost, 'message')} to retention.`,
       'Add consumers, lengthen the retention, or set --retain-unread. This count stays until a reset.',
+    );
+  }
+  if (stuck !== undefined) {
+    yield finding(
+      6,
+      `${subject} has ${count(stuck.groups, 'stuck group')}. Consumer ${stuck.consumer} has held ${JSON.stringify(stuck.group)} for ${about(stuck.milliseconds)} without an acknowledgement.`,
+      'Its handler may hang. Restart that consumer, and set handlerTimeoutMilliseconds. If handlers need that long, raise the lease time of the subscription.',
     );
   }
   if (waiting <= 0) return;

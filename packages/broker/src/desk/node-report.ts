@@ -3,7 +3,7 @@ import { addCause, largestCauses } from '../causes.ts';
 import { replicaInfos } from '../front/describe.ts';
 import type { FrontPorts } from '../front/ports.ts';
 import { partitionStatus } from '../partition/index.ts';
-import type { SubscriptionFigures } from '../repair-contracts.ts';
+import type { StuckGroups, SubscriptionFigures } from '../repair-contracts.ts';
 import { timeSlices } from '../time-slices.ts';
 
 /** Most causes of one subscription in a report. */
@@ -82,5 +82,11 @@ function add(a: SubscriptionFigures, b: SubscriptionFigures): SubscriptionFigure
     storedPerSecond: a.storedPerSecond + b.storedPerSecond,
     settledPerSecond: a.settledPerSecond + b.settledPerSecond,
     causes: largestCauses(causes.values(), CAUSES_MAX),
+    stuck: addStuck(a.stuck, b.stuck),
   };
+}
+
+function addStuck(a: StuckGroups | undefined, b: StuckGroups | undefined): StuckGroups | undefined {
+  if (a === undefined || b === undefined) return a ?? b;
+  return { ...(a.milliseconds >= b.milliseconds ? a : b), groups: a.groups + b.groups };
 }

@@ -64,7 +64,7 @@ export function overviewOf(
     };
     const found = [...topicFindings(summary, record)];
     for (const { id: subscription, name, paused } of view.subscriptions(id)) {
-      const sum = figures.get(subscription) ?? NO_FIGURES;
+      const { stuck, ...sum } = figures.get(subscription) ?? NO_FIGURES;
       const rates = {
         storedPerSecond: Math.round(sum.storedPerSecond),
         settledPerSecond: Math.round(sum.settledPerSecond),
@@ -72,7 +72,7 @@ export function overviewOf(
       const one = Object.assign({ topic, name, paused }, sum, rates);
       subscriptions.push(one);
       causes.push(...sum.causes.map((cause) => ({ ...cause, topic, subscription: name })));
-      found.push(...subscriptionFindings(one));
+      found.push(...subscriptionFindings(one, stuck));
     }
     findings.push(...found.map((one) => ({ ...one, topic })));
     return summary;

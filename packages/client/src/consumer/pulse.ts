@@ -37,7 +37,7 @@ export class Pulse {
 
   /** True while the application must not get a message. */
   get stalled(): boolean {
-    return this.#clock.now() - this.#dueAt > LATE_MILLISECONDS;
+    return this.#clock.now() - this.#dueAt > LATE_MILLISECONDS && this.#clock.jumps !== true;
   }
 
   /** Does nothing if it has started. */

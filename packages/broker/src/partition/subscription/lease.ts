@@ -13,6 +13,8 @@ export class Lease {
   readonly since: number;
   /** Monotonic milliseconds at which it ends by itself. */
   deadline = 0;
+  /** Milliseconds since 1970 at which it began, or its holder last acknowledged a message. */
+  progressAt: number;
   /** Neighbours among the leases of the usual length; null at the ends. */
   before: Lease | null = null;
   after: Lease | null = null;
@@ -36,6 +38,7 @@ export class Lease {
     this.holder = holder;
     this.counter = counter;
     this.since = since;
+    this.progressAt = since;
   }
 
   /** The holder's stream broke: its session may resume the lease. */

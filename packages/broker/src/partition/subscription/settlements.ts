@@ -125,6 +125,7 @@ export class Settlements {
     if (group.inFlightMessages === 0) {
       groups.free(group);
     } else {
+      lease.progressAt = groups.options.clock.wallTime();
       groups.renew(lease);
       groups.clearBehind(group);
       groups.offer(group);

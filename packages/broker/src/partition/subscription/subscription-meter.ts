@@ -1,6 +1,7 @@
 import { addCause, largestCauses } from '../../causes.ts';
 import type { CauseFigures, SubscriptionFigures } from '../../repair-contracts.ts';
 import { eachParked } from './parked-groups.ts';
+import { stuckGroups } from './stuck-groups.ts';
 import type { SubscriptionDispatcher } from './subscription-dispatcher.ts';
 import { subscriptionLag } from './subscription-lag.ts';
 
@@ -50,6 +51,7 @@ export class SubscriptionMeter {
       storedPerSecond: rate(now.stored - last.stored),
       settledPerSecond: rate(now.done - last.done),
       causes: largestCauses(causes.values(), CAUSES_MAX),
+      stuck: stuckGroups(dispatcher),
     };
   }
 
