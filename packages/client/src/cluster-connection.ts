@@ -1,33 +1,23 @@
 import { type DescribeClusterResponse, type ErrorCode, RefusalError, timeOption } from '@seriatim/protocol';
 import { Backoff, type BackoffConfig, DEFAULT_BACKOFF } from './backoff.ts';
+import { ClusterIdentity } from './cluster-identity.ts';
+import { CLUSTER_OPTIONS, type ClusterOptions } from './cluster-options.ts';
 import { ClusterView } from './cluster-view.ts';
-import type { SecurityOptions } from './credentials.ts';
-import { isRetryable, limitDetails, SeriatimError, toSeriatimError, UnreachableError } from './error.ts';
+import {
+  isRetryable,
+  limitDetails,
+  replacedCluster,
+  SeriatimError,
+  toSeriatimError,
+  UnreachableError,
+} from './error.ts';
 import { grpcTransport } from './grpc-transport.ts';
 import { discoverNodes } from './node-discovery.ts';
 import { NodeLink } from './node-link.ts';
 import type { BrokerConnection, BrokerTransport, ClientClock } from './ports.ts';
 import { systemClock } from './system-clock.ts';
 
-/** How to reach a cluster. */
-export interface ClusterOptions extends SecurityOptions {
-  /**
-   * Addresses (host:port) of some nodes, at least one. The client learns the others, and follows
-   * the cluster as nodes come and go.
-   */
-  readonly endpoints: readonly string[];
-  /** Pauses before a call is tried again. Default: 20 ms, doubling up to 200 ms. */
-  readonly backoff?: BackoffConfig | undefined;
-  /**
-   * If the first call reaches no node for 3 s, the client writes one line to stderr. True turns
-   * this line off. Default: false.
-   */
-  readonly quiet?: boolean | undefined;
-  /** For simulations. Default: gRPC. */
-  readonly transport?: BrokerTransport | undefined;
-  /** For simulations. Default: the system's clock. */
-  readonly clock?: ClientClock | undefined;
-}
+export type { ClusterOptions };
 
 /** Limits of one call. */
 export interface CallOptions {
@@ -65,6 +55,7 @@ export class ClusterConnection {
   readonly clock: ClientClock;
   readonly view: ClusterView;
   readonly backoff: BackoffConfig;
+  readonly identity: ClusterIdentity;
   readonly #transport: BrokerTransport;
   readonly #links = new Map<string, NodeLink>();
   readonly #stopDiscovery: () => void;
@@ -75,20 +66,17 @@ export class ClusterConnection {
   /** True while the client may still warn that no node answers. */
   #owesNotice: boolean;
 
-  constructor(options: ClusterOptions) {
-    if (options.endpoints.length === 0) {
-      throw new SeriatimError('INVALID_ARGUMENT', 'endpoints: none given; at least one host:port is needed');
-    }
-    for (const endpoint of options.endpoints) {
-      if (!/^.+:\d{1,5}$/.test(endpoint)) {
-        throw new SeriatimError('INVALID_ARGUMENT', `endpoints: "${endpoint}" is not host:port`);
-      }
-    }
+  constructor(given: ClusterOptions) {
+    const options = CLUSTER_OPTIONS(given, 'options');
     this.clock = options.clock ?? systemClock;
     this.backoff = options.backoff ?? DEFAULT_BACKOFF;
     this.#transport = options.transport ?? grpcTransport(options);
     this.#owesNotice = options.quiet !== true;
     this.view = new ClusterView(options.endpoints);
+    this.identity = new ClusterIdentity(this, () => {
+      this.#closeLinks();
+      this.view.clear();
+    });
     this.#stopDiscovery = discoverNodes(this);
   }
 
@@ -100,8 +88,9 @@ export class ClusterConnection {
   link(address: string): NodeLink {
     let link = this.#links.get(address);
     if (link === undefined) {
-      link = new NodeLink(address, this.#transport.connect(address), this.clock);
-      this.#links.set(address, link);
+      link = new NodeLink(address, this.#transport.connect(address, this.identity), this.clock);
+      if (this.#closed) link.connection.close();
+      else this.#links.set(address, link);
     }
     return link;
   }
@@ -178,9 +167,12 @@ export class ClusterConnection {
     const backoff = new Backoff(this.backoff, this.clock);
     let target = preferred;
     let earlierUnknown = false;
+    let { generation } = this.identity;
     let hints = 0;
     for (;;) {
-      this.#requireOpen(signal);
+      this.#requireOpen(signal, earlierUnknown);
+      if (earlierUnknown && generation !== this.identity.generation) throw replacedCluster('unknown');
+      generation = this.identity.generation;
       const remaining = Math.max(1, deadline - this.clock.now());
       const link = this.pick(target);
       target = undefined;
@@ -194,11 +186,11 @@ export class ClusterConnection {
         this.#owesNotice = false;
         return result;
       } catch (error) {
-        this.#requireOpen(signal);
+        earlierUnknown ||= !(error instanceof RefusalError) || error.outcome === 'unknown';
+        this.#requireOpen(signal, earlierUnknown);
         if (!(error instanceof RefusalError)) throw toSeriatimError(error);
         if (error instanceof UnreachableError) link.failed();
         else this.#owesNotice = false;
-        earlierUnknown ||= error.outcome === 'unknown';
         if (!isRetryable(error.code)) throw gaveUp(what, error, earlierUnknown, 0);
         target = hintOf(error);
         const follows = target !== undefined && target !== link.address && hints < HINTS_IN_A_ROW_MAX;
@@ -230,6 +222,10 @@ export class ClusterConnection {
   close(): void {
     this.#closed = true;
     this.#stopDiscovery();
+    this.#closeLinks();
+  }
+
+  #closeLinks(): void {
     for (const link of this.#links.values()) link.connection.close();
     this.#links.clear();
   }
@@ -239,8 +235,9 @@ export class ClusterConnection {
     console.error(`seriatim: no answer from ${this.view.candidates.join(', ')}, trying again`);
   }
 
-  #requireOpen(signal: AbortSignal | undefined): void {
-    if (this.#closed) throw new SeriatimError('CLOSED', 'the client is closed');
+  #requireOpen(signal: AbortSignal | undefined, earlierUnknown: boolean): void {
+    const outcome = earlierUnknown ? 'unknown' : 'not-applied';
+    if (this.#closed) throw new SeriatimError('CLOSED', 'the client is closed', { outcome });
     if (signal?.aborted === true) {
       throw new SeriatimError('CANCELLED', 'cancelled by its signal', {
         outcome: 'unknown',

@@ -10,24 +10,37 @@ interface KnownLeader {
  * out of date, a request takes one more hop, but stays correct.
  */
 export class ClusterView {
-  readonly #bootstrap: readonly string[];
+  /** The bootstrap addresses, which the application gave. */
+  readonly endpoints: readonly string[];
   readonly #addresses = new Map<number, string>();
   readonly #leaders = new Map<string, Map<number, KnownLeader>>();
   readonly #partitions = new Map<string, number>();
   /** Addresses that nodes have advertised. A bootstrap address may be another name of a node. */
   readonly #advertised = new Set<string>();
   #candidates: readonly string[];
-  #newest = { clusterId: '', metaIndex: 0 };
+  #newestIndex = 0;
 
   /** `bootstrap`: addresses (host:port) to begin with, at least one. */
   constructor(bootstrap: readonly string[]) {
-    this.#bootstrap = [...new Set(bootstrap)];
-    this.#candidates = this.#bootstrap;
+    this.endpoints = [...new Set(bootstrap)];
+    this.#candidates = this.endpoints;
   }
 
   /** Every address worth trying: those that the nodes advertise first, then the bootstrap ones. */
   get candidates(): readonly string[] {
     return this.#candidates;
+  }
+
+  /** True if a node has advertised this address. */
+  advertises(address: string): boolean {
+    return this.#advertised.has(address);
+  }
+
+  /** Forgets everything but the bootstrap addresses. */
+  clear(): void {
+    for (const known of [this.#addresses, this.#leaders, this.#partitions, this.#advertised]) known.clear();
+    this.#candidates = this.endpoints;
+    this.#newestIndex = 0;
   }
 
   /** True if the address is a candidate, or an answer has named it as a leader. */
@@ -44,7 +57,7 @@ export class ClusterView {
    * may have them now. False if there are none.
    */
   restoreBootstrap(): boolean {
-    const removed = this.#bootstrap.filter((address) => !this.#candidates.includes(address));
+    const removed = this.endpoints.filter((address) => !this.#candidates.includes(address));
     for (const address of removed) this.#advertised.add(address);
     this.#candidates = [...this.#candidates, ...removed];
     return removed.length > 0;
@@ -99,7 +112,7 @@ export class ClusterView {
    * Every description adds nodes, but only the newest removes any. So a stale one can't take the
    * current nodes away, and the client follows a recovered cluster whose index has gone back.
    */
-  #learnNodes({ clusterId, metaIndex, nodes }: DescribeClusterResponse): void {
+  #learnNodes({ metaIndex, nodes }: DescribeClusterResponse): void {
     const listed = new Set<string>();
     for (const { id, address } of nodes) {
       if (address === '') continue;
@@ -109,11 +122,9 @@ export class ClusterView {
     }
     if (listed.size === 0) return;
     this.#candidates = [...new Set([...this.#advertised, ...this.#candidates])];
-    if (clusterId === this.#newest.clusterId) {
-      if (metaIndex < this.#newest.metaIndex) return;
-      for (const address of this.#advertised) if (!listed.has(address)) this.#forget(address);
-    }
-    this.#newest = { clusterId, metaIndex };
+    if (metaIndex < this.#newestIndex) return;
+    for (const address of this.#advertised) if (!listed.has(address)) this.#forget(address);
+    this.#newestIndex = metaIndex;
   }
 
   #forget(address: string): void {

@@ -37,7 +37,11 @@ export class GrpcConsumeCall implements ConsumeCall {
       this.#opened = opened;
       if (this.#over) opened();
       // The connection may have ended while this call waited for its turn.
-      else options.connected().then(() => this.#start(options), fail);
+      else
+        options
+          .connected()
+          .then(() => this.#start(options))
+          .catch(fail);
     };
     options.connected().then(() => options.openings.enter(begin), fail);
   }

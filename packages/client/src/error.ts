@@ -72,6 +72,10 @@ export class GroupHaltedError extends SeriatimError {
 /** No broker answered: the connection failed, or the attempt timed out. */
 export class UnreachableError extends RefusalError {}
 
+/** The error of work that began in one cluster, after the client has started afresh in another. */
+export const replacedCluster = (outcome: Outcome): SeriatimError =>
+  new SeriatimError('WRONG_CLUSTER', 'this began in a cluster that a new one has replaced', { outcome });
+
 /** The details of LIMIT_EXCEEDED: `limit` and `retryAfterMs`. Empty for other errors. */
 export const limitDetails = ({ reached }: Partial<Pick<RefusalError, 'reached'>>): ErrorDetails =>
   reached === undefined ? {} : { limit: reached.name, retryAfterMs: reached.retryAfterMs };

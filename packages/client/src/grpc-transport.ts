@@ -1,9 +1,9 @@
 /** Implements {@link BrokerTransport} with gRPC. */
 
 import type { Buffer } from 'node:buffer';
+import type { Socket } from 'node:net';
 import {
-  type ChannelOptions,
-  Client,
+  type ClientDuplexStream,
   type ClientReadableStream,
   connectivityState,
   type Metadata,
@@ -12,7 +12,10 @@ import {
 import type { SmallCalls } from '@seriatim/protocol';
 import {
   brokerService,
+  CLUSTER_HEADER,
   CODE_TRAILER,
+  type DescribeClusterRequest,
+  type DescribeClusterResponse,
   type FetchRequest,
   fromServiceError,
   GRPC_MESSAGE_BYTES_MAX,
@@ -28,33 +31,19 @@ import {
 import { GrpcConsumeCall } from './consume-call.ts';
 import { type Credentials, credentialsOf, type SecurityOptions } from './credentials.ts';
 import { UnreachableError } from './error.ts';
+import { GrpcStream } from './grpc-stream.ts';
+import { NodeChannel } from './node-channel.ts';
+import { describeNodes } from './node-discovery.ts';
 import type {
   BrokerConnection,
   BrokerTransport,
   ConsumeCall,
   ConsumeListener,
+  ExpectedCluster,
   IncomingStream,
 } from './ports.ts';
 import { ProduceStream } from './produce-stream.ts';
 import { StreamOpenings } from './stream-openings.ts';
-
-const CHANNEL_OPTIONS: ChannelOptions = {
-  // With these pings, the client notices a frozen node within 1.5 s. Shorter times would break
-  // connections to nodes that are only busy, and with them all their streams.
-  'grpc.keepalive_time_ms': 500,
-  'grpc.keepalive_timeout_ms': 1000,
-  // The client itself retries, because gRPC does not know the sequences of the messages.
-  'grpc.enable_retries': 0,
-  'grpc.initial_reconnect_backoff_ms': 100,
-  'grpc.max_reconnect_backoff_ms': 1000,
-  'grpc.max_receive_message_length': GRPC_MESSAGE_BYTES_MAX,
-  'grpc.max_send_message_length': GRPC_MESSAGE_BYTES_MAX,
-  // With the default of 64 KiB, a Fetch response would stop in the middle.
-  'grpc-node.flow_control_window': 1024 * 1024,
-  // Channelz keeps counters that nobody reads.
-  'grpc.enable_channelz': 0,
-  'grpc.use_local_subchannel_pool': 1,
-};
 
 const SMALL: {
   readonly [Name in keyof SmallCalls]: MethodDefinition<SmallCalls[Name][0], SmallCalls[Name][1]>;
@@ -62,6 +51,9 @@ const SMALL: {
 
 /** A call fails if there is no connection after this time. Then certainly nothing was sent. */
 const CONNECT_MILLISECONDS = 1000;
+const CONNECT_STEP_MILLISECONDS = 250;
+/** How long a stream waits for a node to name its cluster. */
+const PREPARE_MILLISECONDS = 10_000;
 
 /**
  * Requests up to this size share a stream. A larger request has a call of its own: its many
@@ -72,29 +64,28 @@ const STREAMED_BYTES_MAX = 16 * 1024;
 /** Connects over gRPC. Throws INVALID_ARGUMENT if the token or a file can't be used. */
 export function grpcTransport(options: SecurityOptions): BrokerTransport {
   const credentials = credentialsOf(options);
-  return { connect: (address) => new GrpcConnection(address, credentials) };
+  return { connect: (address, cluster) => new GrpcConnection(address, credentials, cluster) };
 }
 
 class GrpcConnection implements BrokerConnection {
   readonly #address: string;
-  readonly #client: Client;
+  readonly #channel: NodeChannel;
+  readonly #cluster: ExpectedCluster | undefined;
   readonly #metadata: Metadata;
   readonly #openings = new StreamOpenings();
   readonly #produceStream: ProduceStream;
-  /** False after the node has refused OrderedProduceStream as unsupported. */
+  /** False after a node has refused OrderedProduceStream as unsupported. */
   #streams = true;
-  /** A closed channel would connect again if it were asked to. */
-  #closed = false;
+  /** The socket over which a node of the expected cluster has answered. */
+  #confirmed: Socket | null | undefined = null;
 
-  constructor(address: string, { metadata, channel }: Credentials) {
-    const [credentials, options] = channel(address);
-    this.#metadata = metadata;
+  constructor(address: string, credentials: Credentials, cluster: ExpectedCluster | undefined) {
     this.#address = address;
-    this.#client = new Client(address, credentials, { ...CHANNEL_OPTIONS, ...options });
-    const { path, requestSerialize, responseDeserialize } = brokerService.OrderedProduceStream;
+    this.#cluster = cluster;
+    this.#metadata = credentials.metadata.clone();
+    this.#channel = new NodeChannel(address, credentials);
     this.#produceStream = new ProduceStream({
-      open: () =>
-        this.#client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, this.#metadata),
+      open: () => this.#duplex(brokerService.OrderedProduceStream),
       translate: (error) => this.#translate(error),
     });
   }
@@ -105,18 +96,19 @@ class GrpcConnection implements BrokerConnection {
     timeoutMilliseconds: number,
     signal?: AbortSignal,
   ): Promise<SmallCalls[Name][1]> {
-    return this.#unary(SMALL[name], request, timeoutMilliseconds, signal);
+    if (name !== 'DescribeCluster') return this.#unary(SMALL[name], request, timeoutMilliseconds, signal);
+    return this.#describe(request as DescribeClusterRequest, timeoutMilliseconds, signal);
   }
 
   orderedProduce(request: Buffer, timeoutMilliseconds: number): Promise<Buffer> {
-    const alone = (): Promise<Buffer> =>
-      this.#unary(brokerService.OrderedProduce, request, timeoutMilliseconds);
-    if (!this.#streams || request.length > STREAMED_BYTES_MAX || !this.ready()) return alone();
+    if (!this.#streams || request.length > STREAMED_BYTES_MAX || !this.#usable) {
+      return this.#unary(brokerService.OrderedProduce, request, timeoutMilliseconds);
+    }
     return this.#produceStream.call(request, timeoutMilliseconds).catch((error: unknown) => {
       if (!(error instanceof RefusalError) || error.code !== 'UNSUPPORTED') throw error;
       // An older node does not know the stream, so it has not seen the request.
       this.#streams = false;
-      return alone();
+      return this.orderedProduce(request, timeoutMilliseconds);
     });
   }
 
@@ -137,25 +129,70 @@ class GrpcConnection implements BrokerConnection {
   }
 
   consume(listener: ConsumeListener): ConsumeCall {
-    const { path, requestSerialize, responseDeserialize } = subscriptionsService.Consume;
     return new GrpcConsumeCall({
       listener,
-      connected: () => this.#connected(CONNECT_MILLISECONDS),
+      connected: () => this.#prepare(PREPARE_MILLISECONDS),
       openings: this.#openings,
-      open: () =>
-        this.#client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, this.#metadata),
+      open: () => this.#duplex(subscriptionsService.Consume),
       translate: (error) => this.#translate(error),
     });
   }
 
   close(): void {
-    this.#closed = true;
     this.#produceStream.close();
-    this.#client.close();
+    this.#channel.close();
   }
 
   ready(): boolean {
-    return this.#client.getChannel().getConnectivityState(!this.#closed) === connectivityState.READY;
+    return this.#channel.state() === connectivityState.READY;
+  }
+
+  /** True if a call needs no {@link prepare}. */
+  get #usable(): boolean {
+    return this.ready() && (this.#cluster === undefined || this.#confirmed === this.#channel.socket);
+  }
+
+  /** The headers of a call. They name the cluster as soon as it is known. */
+  get #headers(): Metadata {
+    const id = this.#cluster?.id ?? '';
+    if (id !== '') this.#metadata.set(CLUSTER_HEADER, id);
+    return this.#metadata;
+  }
+
+  /**
+   * Connects, and asks a new socket which cluster it leads to. So another cluster never sees a
+   * message, even if its nodes are too old to check the header. No error here has an unknown
+   * outcome, because the caller's request is not sent yet.
+   */
+  async #prepare(timeoutMilliseconds: number, signal?: AbortSignal): Promise<void> {
+    if (this.#usable) return;
+    if (this.#cluster === undefined) return this.#connected(timeoutMilliseconds);
+    try {
+      await describeNodes(this, timeoutMilliseconds, signal);
+    } catch (error) {
+      if (!(error instanceof RefusalError) || error.outcome === 'not-applied') throw error;
+      const Refusal = error instanceof UnreachableError ? UnreachableError : RefusalError;
+      throw new Refusal(error.code, error.message, { cause: error });
+    }
+  }
+
+  async #describe(
+    request: DescribeClusterRequest,
+    timeoutMilliseconds: number,
+    signal: AbortSignal | undefined,
+  ): Promise<DescribeClusterResponse> {
+    const deadline = Date.now() + timeoutMilliseconds;
+    if (!this.ready()) await this.#connected(timeoutMilliseconds);
+    const { socket } = this.#channel;
+    const description = await this.#send(METHODS.DescribeCluster, request, deadline, signal);
+    const { clusterId } = description;
+    // A node that has just started may not know its cluster yet.
+    if (this.#cluster === undefined || clusterId === '') return description;
+    if (this.#channel.closed) throw new UnreachableError('SHUTTING_DOWN', 'the connection was closed');
+    if (this.#cluster.id !== '' && this.#cluster.id !== clusterId) throw this.#wrongCluster();
+    this.#cluster.confirmed(clusterId);
+    this.#confirmed = socket;
+    return description;
   }
 
   #unary<Request, Response>(
@@ -165,8 +202,10 @@ class GrpcConnection implements BrokerConnection {
     signal?: AbortSignal,
   ): Promise<Response> {
     const deadline = Date.now() + timeoutMilliseconds;
-    if (this.ready()) return this.#send(method, request, deadline, signal);
-    return this.#connected(timeoutMilliseconds).then(() => this.#send(method, request, deadline, signal));
+    if (this.#usable) return this.#send(method, request, deadline, signal);
+    return this.#prepare(timeoutMilliseconds, signal).then(() =>
+      this.#send(method, request, deadline, signal),
+    );
   }
 
   #send<Request, Response>(
@@ -176,44 +215,53 @@ class GrpcConnection implements BrokerConnection {
     signal: AbortSignal | undefined,
   ): Promise<Response> {
     return new Promise((resolve, reject) => {
-      let abort: (() => void) | undefined;
-      const call = this.#client.makeUnaryRequest(
-        method.path,
-        method.requestSerialize,
-        method.responseDeserialize,
-        request,
-        this.#metadata,
-        { deadline },
-        (error, response) => {
-          if (abort !== undefined) signal?.removeEventListener('abort', abort);
-          if (error === null && response !== undefined) resolve(response);
-          else reject(this.#translate(error));
-        },
+      const bytes = serialize(method, request);
+      const abort = (): void => call.cancel();
+      const call = this.#channel.start((client) =>
+        client.makeUnaryRequest(
+          method.path,
+          () => bytes,
+          method.responseDeserialize,
+          request,
+          this.#headers,
+          { deadline },
+          (error, response) => {
+            signal?.removeEventListener('abort', abort);
+            if (error === null && response !== undefined) resolve(response);
+            else reject(this.#translate(error));
+          },
+        ),
       );
-      if (signal === undefined) return;
-      abort = () => call.cancel();
-      if (signal.aborted) abort();
-      else signal.addEventListener('abort', abort, { once: true });
+      if (signal?.aborted === true) abort();
+      else signal?.addEventListener('abort', abort, { once: true });
     });
+  }
+
+  #duplex(method: MethodDefinition<Buffer, Buffer>): ClientDuplexStream<Buffer, Buffer> {
+    const { path, requestSerialize, responseDeserialize } = method;
+    return this.#channel.start((client) =>
+      client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, this.#headers),
+    );
   }
 
   #stream<Request, Response>(
     method: MethodDefinition<Request, Response>,
     request: Request,
   ): IncomingStream<Response> {
-    const open = (): ClientReadableStream<Response> =>
-      this.#client.makeServerStreamRequest(
-        method.path,
-        method.requestSerialize,
-        method.responseDeserialize,
-        request,
-        this.#metadata,
+    const open = async (): Promise<ClientReadableStream<Response>> => {
+      const bytes = serialize(method, request);
+      await this.#prepare(PREPARE_MILLISECONDS);
+      return this.#channel.start((client) =>
+        client.makeServerStreamRequest(
+          method.path,
+          () => bytes,
+          method.responseDeserialize,
+          request,
+          this.#headers,
+        ),
       );
-    return new GrpcStream(
-      () => this.#connected(CONNECT_MILLISECONDS),
-      open,
-      (error) => this.#translate(error),
-    );
+    };
+    return new GrpcStream(open, (error) => this.#translate(error));
   }
 
   /**
@@ -222,81 +270,57 @@ class GrpcConnection implements BrokerConnection {
    * could not say whether it was sent.
    */
   async #connected(timeoutMilliseconds: number): Promise<void> {
-    const channel = this.#client.getChannel();
-    const deadline = Date.now() + Math.min(timeoutMilliseconds, CONNECT_MILLISECONDS);
-    for (;;) {
-      const state = channel.getConnectivityState(!this.#closed);
+    for (let left = Math.min(timeoutMilliseconds, CONNECT_MILLISECONDS); ; ) {
+      const state = this.#channel.state();
       if (state === connectivityState.READY) return;
-      const failed = state === connectivityState.TRANSIENT_FAILURE || state === connectivityState.SHUTDOWN;
-      if (failed || Date.now() >= deadline) {
-        const reason = state === connectivityState.TRANSIENT_FAILURE ? await this.#tlsFailure(deadline) : '';
+      const failed = state === connectivityState.TRANSIENT_FAILURE;
+      if (failed || state === connectivityState.SHUTDOWN || left <= 0) {
+        const reason = failed ? await this.#failure(Date.now() + left) : '';
         throw new UnreachableError('PEER_UNREACHABLE', `cannot connect to ${this.#address}${reason}`);
       }
-      await new Promise<void>((resolve) => channel.watchConnectivityState(state, deadline, () => resolve()));
+      const since = performance.now();
+      await this.#channel.changed(state, Math.min(left, CONNECT_STEP_MILLISECONDS));
+      // Time in which this process stood still does not count against the node.
+      left -= Math.min(performance.now() - since, CONNECT_STEP_MILLISECONDS);
     }
   }
 
-  /** Says why a handshake failed, if one did. gRPC tells that only in the error of a call. */
-  async #tlsFailure(deadline: number): Promise<string> {
+  /** Says why a name or a handshake failed, if one did. gRPC tells that only in a call's error. */
+  async #failure(deadline: number): Promise<string> {
     const text = await this.#send(METHODS.GetCapabilities, {}, deadline, undefined).then(() => '', String);
+    if (text.includes('Name resolution failed')) return ': the name is not known';
     const [, reason = ''] = /Last error: (?:Error: )?(.*?)(?:\. Resolution note|$)/s.exec(text) ?? [];
     return /certificate|SSL|TLS/.test(reason) ? `: ${reason.trim()}` : '';
   }
 
   #translate(error: unknown): RefusalError {
+    if (error === null) {
+      const message = `${this.#address}: the call ended without an answer`;
+      return new UnreachableError('PEER_UNREACHABLE', message, { outcome: 'unknown' });
+    }
     if (!isServiceError(error)) {
-      const text = error instanceof Error ? error.message : 'the call ended without an answer';
-      return new RefusalError('INTERNAL', `${this.#address}: ${text}`, { outcome: 'unknown', cause: error });
+      return new RefusalError('INTERNAL', `${this.#address}: ${error}`, { outcome: 'unknown', cause: error });
     }
     const refusal = fromServiceError(error);
+    if (refusal.code === 'WRONG_CLUSTER') return this.#wrongCluster();
     if (error.metadata.get(CODE_TRAILER).length > 0) return refusal;
     const { code, message, outcome, cause } = refusal;
     return new UnreachableError(code, `${this.#address}: ${message}`, { outcome, cause });
   }
+
+  /** For the client, another cluster's node is as good as none. */
+  #wrongCluster(): UnreachableError {
+    this.#confirmed = null;
+    if (!this.#channel.closed) this.#cluster?.refused(this.#address);
+    const message = `${this.#address} is not a node of cluster ${this.#cluster?.id}; check the endpoints, and the addresses that the nodes advertise`;
+    return new UnreachableError('WRONG_CLUSTER', message);
+  }
 }
 
-class GrpcStream<T> implements IncomingStream<T> {
-  readonly #connected: () => Promise<void>;
-  readonly #open: () => ClientReadableStream<T>;
-  readonly #translate: (error: unknown) => RefusalError;
-  #call: ClientReadableStream<T> | null = null;
-  #responses: AsyncIterator<T> | null = null;
-  #cancelled = false;
-
-  constructor(
-    connected: () => Promise<void>,
-    open: () => ClientReadableStream<T>,
-    translate: (error: unknown) => RefusalError,
-  ) {
-    this.#connected = connected;
-    this.#open = open;
-    this.#translate = translate;
-  }
-
-  async next(): Promise<T | null> {
-    this.#responses ??= await this.#start();
-    if (this.#cancelled) return null;
-    try {
-      const step = await this.#responses.next();
-      return step.done === true ? null : step.value;
-    } catch (error) {
-      throw this.#translate(error);
-    }
-  }
-
-  cancel(): void {
-    this.#cancelled = true;
-    this.#call?.cancel();
-  }
-
-  async #start(): Promise<AsyncIterator<T>> {
-    await this.#connected();
-    const call = this.#open();
-    this.#call = call;
-    // Prevents an uncaught error between two `next` calls. The stream keeps the error for the next
-    // call.
-    call.on('error', () => {});
-    if (this.#cancelled) call.cancel();
-    return call[Symbol.asyncIterator]();
-  }
+/** gRPC's own refusal of a large request looks like a cut connection, whose outcome is unknown. */
+function serialize<Request, Response>(method: MethodDefinition<Request, Response>, request: Request): Buffer {
+  const bytes = method.requestSerialize(request);
+  if (bytes.length <= GRPC_MESSAGE_BYTES_MAX) return bytes;
+  const message = `the request has ${bytes.length} bytes, the limit is ${GRPC_MESSAGE_BYTES_MAX}; nothing was sent`;
+  throw new RefusalError('BATCH_TOO_LARGE', message);
 }

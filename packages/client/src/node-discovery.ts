@@ -50,12 +50,17 @@ async function round(cluster: DiscoveredCluster): Promise<void> {
   }
 }
 
-async function describeNodes(connection: BrokerConnection): Promise<DescribeClusterResponse> {
+/** Asks a node for its cluster and the cluster's nodes. */
+export async function describeNodes(
+  connection: BrokerConnection,
+  timeoutMilliseconds: number = ANSWER_MILLISECONDS,
+  signal?: AbortSignal,
+): Promise<DescribeClusterResponse> {
   try {
-    return await connection.call('DescribeCluster', { nodesOnly: true }, ANSWER_MILLISECONDS);
+    return await connection.call('DescribeCluster', { nodesOnly: true }, timeoutMilliseconds, signal);
   } catch (error) {
     if (!(error instanceof RefusalError) || error.code !== 'INVALID_REQUEST') throw error;
     // An older node refuses the field.
-    return connection.call('DescribeCluster', { nodesOnly: false }, ANSWER_MILLISECONDS);
+    return connection.call('DescribeCluster', { nodesOnly: false }, timeoutMilliseconds, signal);
   }
 }

@@ -9,7 +9,7 @@ import {
 } from '@seriatim/protocol';
 import { Backoff } from './backoff.ts';
 import type { ClusterConnection } from './cluster-connection.ts';
-import { isRetryable, SeriatimError, toSeriatimError, UnreachableError } from './error.ts';
+import { isRetryable, replacedCluster, SeriatimError, toSeriatimError, UnreachableError } from './error.ts';
 import type { IncomingStream } from './ports.ts';
 import { messagesOf, type StoredMessage } from './record.ts';
 
@@ -51,6 +51,8 @@ export class PartitionReader {
   #routeEpoch = 0;
   /** The next offset to read; undefined until it is known. */
   #next: number | undefined;
+  /** The cluster's generation at the first response. Offsets mean nothing in another cluster. */
+  #generation: number | undefined;
 
   constructor(cluster: ClusterConnection, read: PartitionRead) {
     this.#cluster = cluster;
@@ -64,17 +66,20 @@ export class PartitionReader {
    * SeriatimError.
    */
   async run(sink: (batch: readonly StoredMessage[]) => Promise<void>): Promise<void> {
-    const { clock, view, backoff: config } = this.#cluster;
+    const { clock, view, identity, backoff: config } = this.#cluster;
     const { topic, timeoutMilliseconds } = this.#read;
     const backoff = new Backoff(config, clock);
     let progressAt = clock.now();
     while (!this.#closed) {
       if (this.#cluster.closed) throw new SeriatimError('CLOSED', 'the client is closed');
+      const { generation } = identity;
+      if (generation !== (this.#generation ?? generation)) throw replacedCluster('not-applied');
       const partition = this.#partition;
       const link = this.#cluster.pick(partition === undefined ? undefined : view.leader(topic, partition));
       const before = this.#next;
       try {
         await this.#drain(link.connection.fetch(this.#request()), sink, () => {
+          this.#generation = generation;
           link.succeeded();
           backoff.succeeded();
           progressAt = clock.now();

@@ -83,10 +83,20 @@ export interface BrokerConnection {
   close(): void;
 }
 
+/** The cluster that a connection must lead to. Its calls to any other fail with WRONG_CLUSTER. */
+export interface ExpectedCluster {
+  /** Empty until the first node has named it. */
+  readonly id: string;
+  /** A node of this cluster has answered. */
+  confirmed(id: string): void;
+  /** The node at this address belongs to another cluster. */
+  refused(address: string): void;
+}
+
 /**
  * Opens connections. An address is host:port. `connect` never fails, but calls on the connection
  * may.
  */
 export interface BrokerTransport {
-  connect(address: string): BrokerConnection;
+  connect(address: string, cluster?: ExpectedCluster): BrokerConnection;
 }

@@ -14,7 +14,12 @@ const SWEEP_MILLISECONDS = 100;
  */
 const GRACE_MILLISECONDS = 50;
 
-const NEVER_OPENED: ReadonlySet<string> = new Set(['UNSUPPORTED', 'UNAUTHENTICATED', 'LIMIT_EXCEEDED']);
+const NEVER_OPENED: ReadonlySet<string> = new Set([
+  'UNSUPPORTED',
+  'UNAUTHENTICATED',
+  'LIMIT_EXCEEDED',
+  'WRONG_CLUSTER',
+]);
 
 interface OpenCall {
   readonly resolve: (response: Buffer) => void;

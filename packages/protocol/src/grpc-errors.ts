@@ -6,6 +6,8 @@
 import { Metadata, type ServiceError, type StatusObject, status } from '@grpc/grpc-js';
 import { ERRORS, type ErrorCode, isErrorCode, type Outcome, RefusalError } from './errors.ts';
 
+/** Header with the id of the cluster that a call is meant for. */
+export const CLUSTER_HEADER = 'seriatim-cluster';
 /** Trailer with the {@link ErrorCode}. */
 export const CODE_TRAILER = 'seriatim-code';
 /** Trailer with the {@link Outcome}. */
@@ -53,25 +55,19 @@ export function toServiceError(error: unknown): GrpcFailure {
 }
 
 /**
- * The error code for a status without trailers. In that case gRPC itself failed the call, not a
- * broker.
+ * The error code for a status without a code that this version knows. gRPC or a proxy made it, or a
+ * newer node.
  */
-const BARE: Readonly<Partial<Record<status, ErrorCode>>> = {
+const BY_STATUS: Readonly<Partial<Record<status, ErrorCode>>> = {
   [status.CANCELLED]: 'SHUTTING_DOWN', // forceShutdown of a draining node
   [status.UNAVAILABLE]: 'PEER_UNREACHABLE',
-  [status.INTERNAL]: 'PEER_UNREACHABLE', // a broken HTTP/2 stream: a broker's own INTERNAL has trailers
-  [status.UNKNOWN]: 'PEER_UNREACHABLE',
   [status.DEADLINE_EXCEEDED]: 'DEADLINE',
-  [status.RESOURCE_EXHAUSTED]: 'BATCH_TOO_LARGE', // over the transport's message limit
+  [status.RESOURCE_EXHAUSTED]: 'OVERLOADED', // ENHANCE_YOUR_CALM, or the rate limit of a proxy
   [status.INVALID_ARGUMENT]: 'INVALID_REQUEST',
+  [status.UNAUTHENTICATED]: 'UNAUTHENTICATED',
+  [status.PERMISSION_DENIED]: 'PERMISSION_DENIED',
   [status.UNIMPLEMENTED]: 'UNSUPPORTED',
 };
-/** Statuses without trailers that mean that the broker's handler never ran. */
-const NEVER_RAN: ReadonlySet<status> = new Set([
-  status.RESOURCE_EXHAUSTED,
-  status.INVALID_ARGUMENT,
-  status.UNIMPLEMENTED,
-]);
 
 /** True for the errors that grpc-js gives to a caller. */
 export function isServiceError(error: unknown): error is ServiceError {
@@ -83,16 +79,22 @@ const trailer = (error: ServiceError, name: string): string | undefined => {
   return typeof value === 'string' ? value : undefined;
 };
 
+function codeOf(error: ServiceError): ErrorCode {
+  const named = trailer(error, CODE_TRAILER);
+  if (named !== undefined) return isErrorCode(named) ? named : (BY_STATUS[error.code] ?? 'INTERNAL');
+  // gRPC also makes this status of the 404 with which a proxy says that it has no route yet.
+  const fromGrpcServer = trailer(error, 'content-type')?.startsWith('application/grpc') === true;
+  if (error.code === status.UNIMPLEMENTED && !fromGrpcServer) return 'PEER_UNREACHABLE';
+  return BY_STATUS[error.code] ?? 'PEER_UNREACHABLE';
+}
+
 /**
- * Turns a failed call into a {@link RefusalError}. Without trailers the outcome is `unknown`,
- * unless the status shows that no handler ran.
+ * Turns a failed call into a {@link RefusalError}. The outcome is `unknown` unless a node said
+ * otherwise: gRPC and proxies produce every status, also after the node has applied the request.
  */
 export function fromServiceError(error: ServiceError): RefusalError {
-  const named = trailer(error, CODE_TRAILER);
-  const code = named !== undefined && isErrorCode(named) ? named : (BARE[error.code] ?? 'INTERNAL');
-  const said = trailer(error, OUTCOME_TRAILER);
-  const outcome: Outcome =
-    said === 'not-applied' || (said === undefined && NEVER_RAN.has(error.code)) ? 'not-applied' : 'unknown';
+  const code = codeOf(error);
+  const outcome: Outcome = trailer(error, OUTCOME_TRAILER) === 'not-applied' ? 'not-applied' : 'unknown';
   const name = trailer(error, LIMIT_TRAILER);
   return new RefusalError(code, error.details, {
     reached:

@@ -158,12 +158,33 @@ describe('error table', () => {
     [status.UNAVAILABLE, 'PEER_UNREACHABLE', 'unknown'],
     [status.CANCELLED, 'SHUTTING_DOWN', 'unknown'],
     [status.DEADLINE_EXCEEDED, 'DEADLINE', 'unknown'],
-    [status.RESOURCE_EXHAUSTED, 'BATCH_TOO_LARGE', 'not-applied'],
-    [status.UNIMPLEMENTED, 'UNSUPPORTED', 'not-applied'],
-    [status.DATA_LOSS, 'INTERNAL', 'unknown'],
+    [status.RESOURCE_EXHAUSTED, 'OVERLOADED', 'unknown'],
+    [status.INVALID_ARGUMENT, 'INVALID_REQUEST', 'unknown'],
+    [status.UNAUTHENTICATED, 'UNAUTHENTICATED', 'unknown'],
+    [status.PERMISSION_DENIED, 'PERMISSION_DENIED', 'unknown'],
+    [status.UNIMPLEMENTED, 'PEER_UNREACHABLE', 'unknown'],
+    [status.UNKNOWN, 'PEER_UNREACHABLE', 'unknown'],
+    [status.NOT_FOUND, 'PEER_UNREACHABLE', 'unknown'],
+    [status.ALREADY_EXISTS, 'PEER_UNREACHABLE', 'unknown'],
+    [status.FAILED_PRECONDITION, 'PEER_UNREACHABLE', 'unknown'],
+    [status.ABORTED, 'PEER_UNREACHABLE', 'unknown'],
+    [status.OUT_OF_RANGE, 'PEER_UNREACHABLE', 'unknown'],
+    [status.INTERNAL, 'PEER_UNREACHABLE', 'unknown'],
+    [status.DATA_LOSS, 'PEER_UNREACHABLE', 'unknown'],
   ])('reads a bare status %i as %s, %s', (code, named, outcome) => {
     const bare = Object.assign(new Error('x'), { code, details: 'x', metadata: new Metadata() });
     expect(fromServiceError(bare)).toMatchObject({ code: named, outcome });
+  });
+
+  it.each([
+    [status.UNIMPLEMENTED, 'content-type', 'application/grpc+proto', 'UNSUPPORTED'],
+    [status.FAILED_PRECONDITION, 'seriatim-code', 'OF_A_LATER_VERSION', 'INTERNAL'],
+    [status.UNAVAILABLE, 'seriatim-code', 'OF_A_LATER_VERSION', 'PEER_UNREACHABLE'],
+  ])('reads status %i with %s %s as %s', (code, name, value, named) => {
+    const metadata = new Metadata();
+    metadata.set(name, value);
+    const error = Object.assign(new Error('x'), { code, details: 'x', metadata });
+    expect(fromServiceError(error)).toMatchObject({ code: named, outcome: 'unknown' });
   });
 });
 

@@ -80,7 +80,10 @@ export interface LeaseLostEvent {
   readonly partition: number;
   readonly group: string;
   readonly routeEpoch: number;
-  /** LEASE_EXPIRED, LEASE_TAKEN, GROUP_PARKED, GENERATION_CHANGED, GROUP_REWOUND or LEASE_LOST. */
+  /**
+   * LEASE_EXPIRED, LEASE_TAKEN, GROUP_PARKED, GENERATION_CHANGED, GROUP_REWOUND, WRONG_CLUSTER or
+   * LEASE_LOST.
+   */
   readonly code: string;
 }
 

@@ -50,6 +50,8 @@ export class ConsumerStreams implements NodeStreamListener {
   readonly #search: Backoff;
   #cancelPass: (() => void) | null = null;
   #passAt = Number.POSITIVE_INFINITY;
+  /** The generation of the cluster that gave the leases. */
+  #generation = 0;
   #started = false;
   #closed = false;
   #onLeft: (() => void) | null = null;
@@ -102,10 +104,7 @@ export class ConsumerStreams implements NodeStreamListener {
   /** Ends every stream at once. */
   cancel(): void {
     this.#stop();
-    for (const node of this.#nodes) {
-      node.stream?.cancel();
-      node.stream = null;
-    }
+    this.#nodes.cancel();
     this.#leftWhenQuiet();
   }
 
@@ -204,6 +203,7 @@ export class ConsumerStreams implements NodeStreamListener {
         this.#reportLoss();
       }
     }
+    this.#generation = this.#cluster.identity.generation;
     await this.#pass();
   }
 
@@ -212,10 +212,10 @@ export class ConsumerStreams implements NodeStreamListener {
     this.#cancelPass?.();
     this.#cancelPass = null;
     this.#passAt = Number.POSITIVE_INFINITY;
-    if (this.#closed) return;
+    if (this.#closed || this.#startsAfresh()) return;
     if (!this.#cluster.closed) this.#openMissing();
     await this.#cluster.refresh();
-    if (this.#closed) return;
+    if (this.#closed || this.#startsAfresh()) return;
     if (!this.#cluster.closed) this.#openMissing();
     this.#reportLoss();
     const late = this.#health.late(this.#cluster, this.#nodes.up);
@@ -224,6 +224,16 @@ export class ConsumerStreams implements NodeStreamListener {
       this.#search.succeeded();
       this.#passWithin(this.#config.pollMilliseconds, 'check');
     } else this.#passWithin(this.#search.failed());
+  }
+
+  /** In a new cluster, the old leases would settle other messages. So they end here. */
+  #startsAfresh(): boolean {
+    if (this.#generation === this.#cluster.identity.generation) return false;
+    this.#nodes.cancel();
+    for (const lease of [...this.#leases.all()]) this.#listener.lost(lease, 'WRONG_CLUSTER');
+    this.#moved.clear();
+    void this.#find();
+    return true;
   }
 
   /** The partitions that a stream is attached to. */

@@ -70,6 +70,14 @@ export class StreamNodes implements Iterable<StreamNode> {
     return node;
   }
 
+  /** Ends every stream at once. */
+  cancel(): void {
+    for (const node of this.#nodes.values()) {
+      node.stream?.cancel();
+      node.stream = null;
+    }
+  }
+
   /** Forgets the nodes that have no stream and no messages here, unless they are `wanted`. */
   keep(wanted: ReadonlySet<string>): void {
     for (const [address, { stream, account }] of this.#nodes) {

@@ -1,0 +1,84 @@
+import { RefusalError } from '@seriatim/protocol';
+import type { ClusterView } from './cluster-view.ts';
+import { UnreachableError } from './error.ts';
+import { describeNodes } from './node-discovery.ts';
+import type { NodeLink } from './node-link.ts';
+import type { ClientClock, ExpectedCluster } from './ports.ts';
+
+/**
+ * How long the client waits for silent endpoints of its cluster while another endpoint leads to a
+ * new cluster. Its own nodes may only be restarting.
+ */
+const PATIENCE_MILLISECONDS = 10_000;
+
+/** What the identity needs from a cluster connection. */
+interface IdentifiedCluster {
+  readonly clock: ClientClock;
+  readonly view: ClusterView;
+  readonly closed: boolean;
+  link(address: string): NodeLink;
+}
+
+/**
+ * Which cluster the client belongs to: the first one that answered at an endpoint. It changes only
+ * when an endpoint leads to another cluster, and no node of the client's own cluster answers.
+ */
+export class ClusterIdentity implements ExpectedCluster {
+  id = '';
+  /** Counts the changes of the cluster. What the client learned before a change means nothing. */
+  generation = 0;
+  readonly #cluster: IdentifiedCluster;
+  readonly #startAfresh: () => void;
+  #asking = false;
+  /** When the client first found only another cluster; monotonic milliseconds. */
+  #aloneSince: number | null = null;
+
+  /** `startAfresh` must close all connections, and forget all nodes. */
+  constructor(cluster: IdentifiedCluster, startAfresh: () => void) {
+    this.#cluster = cluster;
+    this.#startAfresh = startAfresh;
+  }
+
+  confirmed(id: string): void {
+    this.id = id;
+    this.#aloneSince = null;
+  }
+
+  refused(address: string): void {
+    if (this.#asking || !this.#cluster.view.endpoints.includes(address)) return;
+    this.#asking = true;
+    void this.#reconsider().finally(() => {
+      this.#asking = false;
+    });
+  }
+
+  async #reconsider(): Promise<void> {
+    const { view, clock } = this.#cluster;
+    const addresses = [...new Set([...view.endpoints, ...view.candidates])];
+    const answers = await Promise.all(addresses.map((address) => this.#ask(address)));
+    const endpointsWith = (answer: string): string[] =>
+      view.endpoints.filter((address) => answers[addresses.indexOf(address)] === answer);
+    const [other] = endpointsWith('other');
+    if (other === undefined || answers.includes('own') || this.#cluster.closed) return;
+    this.#aloneSince ??= clock.now();
+    const mayReturn = endpointsWith('silent').some((address) => view.advertises(address));
+    if (mayReturn && clock.now() - this.#aloneSince < PATIENCE_MILLISECONDS) return;
+    process.emitWarning(
+      `cluster ${this.id} does not answer, and ${other} leads to a new cluster; the client starts afresh there`,
+      { type: 'SeriatimWarning', code: 'SERIATIM_NEW_CLUSTER' },
+    );
+    this.confirmed('');
+    this.generation++;
+    this.#startAfresh();
+  }
+
+  async #ask(address: string): Promise<'own' | 'other' | 'silent'> {
+    try {
+      await describeNodes(this.#cluster.link(address).connection);
+      return 'own';
+    } catch (error) {
+      if (error instanceof RefusalError && error.code === 'WRONG_CLUSTER') return 'other';
+      return error instanceof UnreachableError ? 'silent' : 'own';
+    }
+  }
+}

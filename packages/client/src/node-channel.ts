@@ -1,0 +1,191 @@
+import type { EventEmitter } from 'node:events';
+import type { Socket } from 'node:net';
+import { type ChannelCredentials, type ChannelOptions, Client, connectivityState } from '@grpc/grpc-js';
+import { GRPC_MESSAGE_BYTES_MAX } from '@seriatim/protocol';
+import { TIMER_MILLISECONDS_MAX } from './arguments.ts';
+import type { Credentials } from './credentials.ts';
+import { UnreachableError } from './error.ts';
+
+/**
+ * Times are counted in looks, not on a clock. A process that stood still therefore reads what
+ * arrived meanwhile before it blames the node.
+ */
+const LOOK_MILLISECONDS = 100;
+/**
+ * A socket with open calls is given up after this many looks without a received byte. A shorter
+ * time would break connections to nodes that are only busy, and with them all their streams.
+ */
+const SILENT_LOOKS_MAX = 12;
+/**
+ * After this many looks without a connection, the channel dials afresh. The system would wait for
+ * minutes for an address that a restarted node has left. The number doubles, for slow networks.
+ */
+const DIAL_LOOKS = { first: 20, max: 80 };
+
+const CHANNEL_OPTIONS: ChannelOptions = {
+  // Pings make a healthy node send bytes. Their answers may wait behind data, so they have no
+  // time limit.
+  'grpc.keepalive_time_ms': 300,
+  'grpc.keepalive_timeout_ms': TIMER_MILLISECONDS_MAX,
+  // The client itself retries, because gRPC does not know the sequences of the messages.
+  'grpc.enable_retries': 0,
+  'grpc.initial_reconnect_backoff_ms': 100,
+  'grpc.max_reconnect_backoff_ms': 1000,
+  'grpc.dns_min_time_between_resolutions_ms': 500,
+  'grpc.service_config_disable_resolution': 1,
+  'grpc.max_receive_message_length': GRPC_MESSAGE_BYTES_MAX,
+  // With the default of 64 KiB, a Fetch response would stop in the middle.
+  'grpc-node.flow_control_window': 1024 * 1024,
+  // Channelz keeps counters that nobody reads.
+  'grpc.enable_channelz': 0,
+  'grpc.use_local_subchannel_pool': 1,
+};
+
+/** Addresses of this machine. No proxy could reach them. */
+const LOCAL = /^(?:dns:\/*)?(?:(?:.+\.)?localhost\.?|127(?:\.\d+){3}|0\.0\.0\.0|\[::1?\]):\d+$/i;
+
+interface WatchedSocket {
+  readonly socket: Socket;
+  calls: number;
+  bytesRead: number;
+  silentLooks: number;
+}
+
+/**
+ * The gRPC channel to one address. It gives up a socket over which nothing arrives, as with a
+ * frozen node. Any byte counts as life, so a slow link may take its time.
+ */
+export class NodeChannel {
+  readonly #address: string;
+  readonly #credentials: Credentials;
+  /** Oldest first. An older socket may still carry calls after a proxy has asked for a new one. */
+  #sockets: WatchedSocket[] = [];
+  #client: Client;
+  #dialLooks = 0;
+  #dialLooksMax = DIAL_LOOKS.first;
+  #timer: NodeJS.Timeout | null = null;
+  #closed = false;
+
+  constructor(address: string, credentials: Credentials) {
+    this.#address = address;
+    this.#credentials = credentials;
+    this.#client = this.#dial();
+  }
+
+  get closed(): boolean {
+    return this.#closed;
+  }
+
+  /** The socket that new calls use. Another socket may lead to another node. */
+  get socket(): Socket | undefined {
+    return this.#sockets.at(-1)?.socket;
+  }
+
+  /** Starts to connect, unless the channel is connected or closed. */
+  state(): connectivityState {
+    const state = this.#client.getChannel().getConnectivityState(!this.#closed);
+    if (state !== connectivityState.READY) this.#watch();
+    return state;
+  }
+
+  /** Resolves when the state is no longer `state`, or after `milliseconds`. */
+  changed(state: connectivityState, milliseconds: number): Promise<void> {
+    return new Promise((resolve) =>
+      this.#client.getChannel().watchConnectivityState(state, Date.now() + milliseconds, () => resolve()),
+    );
+  }
+
+  /** Starts a call, and watches its socket until the call ends. */
+  start<Call extends EventEmitter>(open: (client: Client) => Call): Call {
+    if (this.#closed) throw new UnreachableError('SHUTTING_DOWN', 'the connection was closed');
+    const call = open(this.#client);
+    const watched = this.#sockets.at(-1);
+    if (watched === undefined) return call;
+    watched.calls++;
+    call.once('status', () => {
+      if (--watched.calls === 0) watched.silentLooks = 0;
+    });
+    this.#watch();
+    return call;
+  }
+
+  close(): void {
+    this.#closed = true;
+    this.#hangUp();
+  }
+
+  #dial(): Client {
+    const [credentials, options] = this.#credentials.channel(this.#address);
+    const proxy = LOCAL.test(this.#address) ? { 'grpc.enable_http_proxy': 0 } : {};
+    const observed = observeSockets(credentials, (socket) => {
+      // gRPC does not cancel the connection attempts of a closed channel.
+      if (this.#closed || client !== this.#client) socket.destroy();
+      else this.#add(socket);
+    });
+    const client = new Client(this.#address, observed, { ...CHANNEL_OPTIONS, ...options, ...proxy });
+    return client;
+  }
+
+  #add(socket: Socket): void {
+    this.#sockets.push({ socket, calls: 0, bytesRead: 0, silentLooks: 0 });
+    socket.once('close', () => {
+      this.#sockets = this.#sockets.filter((one) => one.socket !== socket);
+    });
+  }
+
+  /** Open calls go on. gRPC would keep a socket whose handshake never ends. */
+  #hangUp(): void {
+    const connecting = this.#client.getChannel().getConnectivityState(false) !== connectivityState.READY;
+    this.#client.close();
+    for (const { socket, calls } of this.#sockets) if (connecting && calls === 0) socket.destroy();
+  }
+
+  #watch(): void {
+    this.#timer ??= setTimeout(() => this.#look(), LOOK_MILLISECONDS).unref();
+  }
+
+  #look(): void {
+    this.#timer = null;
+    for (const watched of this.#sockets) {
+      const { socket, calls, bytesRead } = watched;
+      if (calls === 0) continue;
+      watched.bytesRead = socket.bytesRead;
+      watched.silentLooks = watched.bytesRead === bytesRead ? watched.silentLooks + 1 : 0;
+      if (watched.silentLooks >= SILENT_LOOKS_MAX) socket.destroy();
+      else this.#watch();
+    }
+    this.#lookAtDial();
+  }
+
+  #lookAtDial(): void {
+    const state = this.#client.getChannel().getConnectivityState(false);
+    if (state === connectivityState.READY) this.#dialLooksMax = DIAL_LOOKS.first;
+    if (state !== connectivityState.CONNECTING && state !== connectivityState.TRANSIENT_FAILURE) {
+      this.#dialLooks = 0;
+    } else if (++this.#dialLooks < this.#dialLooksMax) this.#watch();
+    else {
+      this.#dialLooks = 0;
+      this.#dialLooksMax = Math.min(this.#dialLooksMax * 2, DIAL_LOOKS.max);
+      this.#hangUp();
+      this.#client = this.#dial();
+    }
+  }
+}
+
+/** grpc-js shows its TCP sockets only to the connector of a channel's credentials. */
+function observeSockets(
+  credentials: ChannelCredentials,
+  onSocket: (socket: Socket) => void,
+): ChannelCredentials {
+  const createConnector = credentials._createSecureConnector.bind(credentials);
+  credentials._createSecureConnector = (...given) => {
+    const connector = createConnector(...given);
+    const connect = connector.connect.bind(connector);
+    connector.connect = (socket) => {
+      onSocket(socket);
+      return connect(socket);
+    };
+    return connector;
+  };
+  return credentials;
+}
