@@ -39,7 +39,7 @@ export const HTTP_TARGETS: readonly Target[] = [
     decode: (bytes) => {
       const reader = new OpeningReader();
       const answered = reader.push(bytes.subarray(0, 40)).length + reader.push(bytes.subarray(40)).length;
-      return reader.headers === null
+      return (reader.nextCall()?.headers ?? null) === null
         ? REFUSED
         : { answered, replayed: reader.replay().length, isAcknowledged: reader.isAcknowledged };
     },

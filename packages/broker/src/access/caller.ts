@@ -16,12 +16,24 @@ export class Caller {
   readonly #address: string;
   readonly #quota: Quota;
   readonly #audit: AuditLog;
+  readonly #ends = new Set<() => void>();
 
   constructor(identity: Identity, address: string, quota: Quota, audit: AuditLog) {
     this.identity = identity;
     this.#address = address;
     this.#quota = quota;
     this.#audit = audit;
+  }
+
+  /** Runs `end` if the credentials end during a call. Call the returned function after the call. */
+  onRevoked(end: () => void): () => void {
+    this.#ends.add(end);
+    return () => this.#ends.delete(end);
+  }
+
+  /** Ends its calls. */
+  revoke(): void {
+    for (const end of this.#ends) end();
   }
 
   /** True if listings show the topic to this caller. */

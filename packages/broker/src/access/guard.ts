@@ -52,7 +52,8 @@ interface Admission {
 
 /**
  * Finds out who calls. It checks credentials once for each connection. It closes a connection whose
- * token was revoked or whose certificate has expired, and so ends its streams.
+ * token was revoked or whose certificate has expired, and so ends its streams. If other callers
+ * share the connection, it ends only the calls of that one.
  */
 export class Guard {
   readonly #options: GuardOptions;
@@ -188,8 +189,12 @@ export class Guard {
 
   #look(): void {
     for (const [socket, admissions] of this.#admitted) {
-      for (const { caller, credentials } of admissions.values()) {
-        if (!isSame(caller.identity, this.#find(credentials))) socket.destroy();
+      for (const [header, { caller, credentials, release }] of admissions) {
+        if (isSame(caller.identity, this.#find(credentials))) continue;
+        admissions.delete(header);
+        release();
+        if (admissions.size === 0) socket.destroy();
+        else caller.revoke();
       }
     }
     for (const [name, { identity }] of this.#quotas) if (!this.#exists(identity)) this.#quotas.delete(name);

@@ -1,31 +1,51 @@
 import { constants, type ServerHttp2Stream } from 'node:http2';
 import type { Clock } from '@seriatim/multiraft';
 
-/** A request that has not arrived as a whole after this time is cancelled, milliseconds. */
-const REQUEST_MILLISECONDS = 60_000;
-const LOOK_MILLISECONDS = 5_000;
+/**
+ * A stream must begin its first request within this time, milliseconds. A connection with an open
+ * stream is never closed for a new one, so silent streams could lock everybody out.
+ */
+const FIRST_BYTE_MILLISECONDS = 5_000;
+/** A request is cancelled when no more of it has come for this time, milliseconds. */
+const SILENT_MILLISECONDS = 60_000;
+/**
+ * While other requests of its connection arrive, a request may be waiting behind them. It then gets
+ * this long instead, milliseconds. A connection's window of 8 MiB takes 262 s at 256 kbit/s.
+ */
+const BEHIND_OTHERS_MILLISECONDS = 300_000;
+const LOOK_MILLISECONDS = 1_000;
 /** Before each message gRPC sends one byte of flags and four of length. */
-const HEAD_BYTES = 5;
+export const HEAD_BYTES = 5;
 /**
  * Above the limit, the oldest requests are reset until the others hold only this part of it. So an
  * attacker must send an eighth of the limit to cause the next walk through all requests.
  */
 const KEPT_PART = 7 / 8;
 
+/** When the last bytes of any request came on a connection. */
+export interface Inflow {
+  heardAt: number;
+}
+
 interface Arriving {
   readonly stream: ServerHttp2Stream;
-  readonly since: number;
+  readonly connection: Inflow;
   bytes: number;
+  heardAt: number;
+  /** How long it may be silent, milliseconds. */
+  patience: number;
 }
 
 /**
- * Limits the memory of requests that are still arriving. grpc-js buffers them without a limit.
+ * Limits the memory of requests that are still arriving, and ends those that stand still. grpc-js
+ * buffers them without a limit. A request may take any time as long as its bytes move.
  */
 export class ArrivingRequests {
   readonly #clock: Clock;
   readonly #bytesMax: number;
   /** The oldest first. */
-  readonly #arriving = new Map<ServerHttp2Stream, Arriving>();
+  readonly #arriving = new Set<Arriving>();
+  readonly #evicted = new WeakSet<ServerHttp2Stream>();
   #bytes = 0;
   #cancelLook: () => void = () => {};
 
@@ -35,30 +55,52 @@ export class ArrivingRequests {
   }
 
   /** Counts the bytes of a call with one request until the client has sent all of them. */
-  watch(stream: ServerHttp2Stream): void {
-    this.#change(stream, 0);
-    stream.on('data', (chunk: Buffer) => this.#change(stream, chunk.length));
-    stream.once('end', () => this.#arrived(stream)).once('close', () => this.#arrived(stream));
+  watch(stream: ServerHttp2Stream, connection: Inflow): void {
+    const request = this.#begin(stream, connection, SILENT_MILLISECONDS);
+    stream.on('data', (chunk: Buffer) => this.#heard(request, request.bytes + chunk.length));
+    stream.once('end', () => this.#arrived(request)).once('close', () => this.#arrived(request));
   }
 
-  /** The same for a call with a stream of requests, which may stay open between them. */
-  watchEach(stream: ServerHttp2Stream): void {
+  /**
+   * The same for a call with a stream of requests, which may stay open between them. After the
+   * first one, a request may be silent for `patience` milliseconds.
+   */
+  watchEach(stream: ServerHttp2Stream, connection: Inflow, patience: number = SILENT_MILLISECONDS): void {
     const message = new MessageBytes();
+    const request = this.#begin(stream, connection, FIRST_BYTE_MILLISECONDS);
     stream.on('data', (chunk: Buffer) => {
-      if (message.push(chunk)) this.#arrived(stream);
-      const counted = this.#arriving.get(stream)?.bytes ?? 0;
-      if (message.bytes > 0) this.#change(stream, message.bytes - counted);
+      request.patience = Math.max(request.patience, SILENT_MILLISECONDS);
+      if (message.push(chunk)) {
+        this.#arrived(request);
+        request.patience = patience;
+      }
+      this.#heard(request, message.bytes);
     });
-    stream.once('close', () => this.#arrived(stream));
+    stream.once('close', () => this.#arrived(request));
   }
 
-  /** From now on, cancels requests that take too long to arrive. */
+  /** Counts a request that waits for its handler, until the returned function is called. */
+  hold(stream: ServerHttp2Stream, bytes: number): () => void {
+    const request = { stream, connection: { heardAt: 0 }, bytes: 0, heardAt: 0, patience: Infinity };
+    this.#heard(request, bytes);
+    return () => this.#arrived(request);
+  }
+
+  /** True if the call is about to be reset for lack of memory. Its request must not be applied. */
+  isEvicted(stream: ServerHttp2Stream): boolean {
+    return this.#evicted.has(stream);
+  }
+
+  /** From now on, ends requests that stand still. */
   start(): void {
     const now = this.#clock.now();
-    for (const { stream, since } of this.#arriving.values()) {
-      if (now - since < REQUEST_MILLISECONDS) break;
-      this.#arrived(stream);
-      stream.close(constants.NGHTTP2_CANCEL);
+    for (const request of this.#arriving) {
+      const { stream, connection, heardAt, patience } = request;
+      if (now - heardAt < patience) continue;
+      if (now - connection.heardAt < patience && now - heardAt < BEHIND_OTHERS_MILLISECONDS) continue;
+      this.#arrived(request);
+      const isUnused = patience === FIRST_BYTE_MILLISECONDS;
+      stream.close(isUnused ? constants.NGHTTP2_REFUSED_STREAM : constants.NGHTTP2_CANCEL);
     }
     this.#cancelLook = this.#clock.after(LOOK_MILLISECONDS, () => this.start());
   }
@@ -67,30 +109,39 @@ export class ArrivingRequests {
     this.#cancelLook();
   }
 
-  #change(stream: ServerHttp2Stream, bytes: number): void {
-    if (stream.closed) return;
-    const request = this.#arriving.get(stream) ?? { stream, since: this.#clock.now(), bytes: 0 };
-    this.#arriving.set(stream, request);
-    request.bytes += bytes;
-    this.#bytes += bytes;
-    if (this.#bytes <= this.#bytesMax) return;
-    this.#makeRoom();
+  #begin(stream: ServerHttp2Stream, connection: Inflow, patience: number): Arriving {
+    const request = { stream, connection, bytes: 0, heardAt: this.#clock.now(), patience };
+    if (!stream.closed) this.#arriving.add(request);
+    return request;
+  }
+
+  /** The request has `bytes` now. */
+  #heard(request: Arriving, bytes: number): void {
+    request.heardAt = request.connection.heardAt = this.#clock.now();
+    if (bytes === 0 || request.stream.closed || this.#evicted.has(request.stream)) return;
+    this.#arriving.add(request);
+    this.#bytes += bytes - request.bytes;
+    request.bytes = bytes;
+    if (this.#bytes > this.#bytesMax) this.#makeRoom();
   }
 
   /** Resets the oldest requests that hold memory. */
   #makeRoom(): void {
-    for (const { stream, bytes } of this.#arriving.values()) {
+    for (const request of this.#arriving) {
+      const { stream, bytes } = request;
       if (bytes === 0) continue;
-      this.#arrived(stream);
+      this.#arrived(request);
+      this.#evicted.add(stream);
       // gRPC reports this as UNAVAILABLE, so the client may retry the call.
       this.#clock.soon(() => stream.close(constants.NGHTTP2_REFUSED_STREAM));
       if (this.#bytes <= this.#bytesMax * KEPT_PART) return;
     }
   }
 
-  #arrived(stream: ServerHttp2Stream): void {
-    this.#bytes -= this.#arriving.get(stream)?.bytes ?? 0;
-    this.#arriving.delete(stream);
+  #arrived(request: Arriving): void {
+    this.#arriving.delete(request);
+    this.#bytes -= request.bytes;
+    request.bytes = 0;
   }
 }
 

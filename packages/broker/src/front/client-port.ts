@@ -6,16 +6,26 @@ import {
   type ServerHttp2Stream,
 } from 'node:http2';
 import { createServer, type Socket, type Server as TcpServer } from 'node:net';
-import { type ConnectionInjector, type Metadata, type Server, ServerCredentials } from '@grpc/grpc-js';
+import type { Readable } from 'node:stream';
+import {
+  type ConnectionInjector,
+  type Metadata,
+  type Server,
+  ServerCredentials,
+  type ServerInterceptingCallInterface,
+} from '@grpc/grpc-js';
 import type { Clock } from '@seriatim/multiraft';
-import { type FailureListener, RefusalError, toRefusal } from '@seriatim/protocol';
+import { type FailureListener, RefusalError, SUBSCRIPTION_SETTINGS, toRefusal } from '@seriatim/protocol';
 import type { Caller } from '../access/caller.ts';
 import type { Guard } from '../access/guard.ts';
 import { connectionKey, TlsGate, type TlsOptions } from '../access/tls-gate.ts';
 import { type ConnectionLimits, ConnectionTable } from '../connection-table.ts';
-import { ArrivingRequests } from './arriving-requests.ts';
+import { ArrivingRequests, type Inflow } from './arriving-requests.ts';
 import { methodAt, refuseCall } from './call-headers.ts';
+import { CancelBudget, FloodingAddresses, RESET_OPTIONS } from './cancel-budget.ts';
+import { CompressedRequests } from './compressed-requests.ts';
 import { checkFirstCall } from './first-call.ts';
+import { type Keepalive, Pings } from './pings.ts';
 
 /**
  * Bytes that a client may send ahead in one stream, and in one connection. HTTP/2's default of 64
@@ -23,28 +33,17 @@ import { checkFirstCall } from './first-call.ts';
  */
 const STREAM_WINDOW_BYTES: number = 1024 * 1024;
 const CONNECTION_WINDOW_BYTES: number = 8 * 1024 * 1024;
-/**
- * Calls per second that a connection may reset within {@link YOUNG_MILLISECONDS} of opening them.
- */
-const CANCELS_PER_SECOND_MAX = 100;
-/** A connection's young calls are checked each time it has opened this many. */
-const CALLS_PER_LOOK = 16;
-const YOUNG_MILLISECONDS = 250;
-/**
- * A client that resets too many calls loses its connection. Its address then gets new connections
- * only this far apart, milliseconds.
- */
-const SUSPECT_PAUSE_MILLISECONDS = 250;
-/**
- * No connection waits longer than this. Other clients may share the address, and they give up after
- * a second.
- */
-const SUSPECT_WAIT_MILLISECONDS_MAX = 500;
-/** How long such an address is remembered, milliseconds. */
-const SUSPECT_MILLISECONDS = 10_000;
-/** A connection is closed after this many calls without valid credentials. */
+/** A connection may begin with this many resets. No client has as many before it hears from us. */
+const FIRST_RESETS_MAX = 100;
+/** A connection that has never shown valid credentials is retired after this many refused calls. */
 const UNAUTHENTICATED_CALLS_MAX = 64;
-const LOOK_MILLISECONDS = 1_000;
+/**
+ * The system probes a connection that has been quiet for this time, milliseconds. A host answers
+ * even while its process is blocked, so only the connections of dead hosts end.
+ */
+const TCP_KEEPALIVE_MILLISECONDS = 5_000;
+/** The longest lease, and so the longest time for which a consumer may be silent, milliseconds. */
+export const SILENT_CONSUMER_MILLISECONDS: number = SUBSCRIPTION_SETTINGS.leaseMs.max;
 /**
  * Header that tells the handlers of grpc-js which HTTP/2 stream is theirs. It overwrites a header
  * of the same name from the client.
@@ -58,30 +57,29 @@ export interface ClientPortOptions {
   readonly connections: ConnectionLimits;
   /** Most bytes of requests that are still arriving. Above it, the oldest are reset. */
   readonly arrivingBytesMax: number;
+  readonly keepalive: Keepalive;
   readonly guard: Guard;
   readonly tls: TlsOptions | null;
   readonly onFailure: FailureListener;
 }
 
-interface Connection {
+interface Connection extends Inflow {
   readonly socket: Socket;
-  /** Null before the session begins, and once it is about to be destroyed. */
-  session: Http2Session | null;
-  /**
-   * Calls that were open and younger than {@link YOUNG_MILLISECONDS} at the last look, and those
-   * opened since.
-   */
-  young: Call[];
+  readonly cancels: CancelBudget;
+  readonly pings: Pings;
   /** Calls whose credentials were refused. */
   unidentified: number;
-  opened: number;
-  cancels: number;
-  cancelsSince: number;
 }
 
 interface Call {
   readonly stream: ServerHttp2Stream;
-  readonly since: number;
+  readonly caller: Caller;
+  readonly connection: Connection;
+}
+
+/** A call as the handlers of grpc-js see it. */
+interface GrpcCall {
+  readonly metadata: Metadata;
 }
 
 /**
@@ -98,36 +96,42 @@ export class ClientPort {
   readonly #listener: TcpServer;
   readonly #table: ConnectionTable;
   /** By remote address and port, as long as they are open. */
-  readonly #connections = new Map<string, Connection>();
-  readonly #ofSession = new WeakMap<Http2Session, Connection>();
-  readonly #calls = new Map<string, { readonly stream: ServerHttp2Stream; readonly caller: Caller }>();
+  readonly #sockets = new Map<string, Socket>();
+  readonly #connections = new WeakMap<Http2Session, Connection>();
+  readonly #calls = new Map<string, Call>();
   readonly #gate: TlsGate | null;
   readonly #arriving: ArrivingRequests;
-  /**
-   * Addresses that flooded us: when their next connection may begin, and until when they are
-   * remembered.
-   */
-  readonly #suspects = new Map<string, { next: number; until: number }>();
+  readonly #compressed: CompressedRequests;
+  readonly #flooding: FloodingAddresses;
   #lastCall = 0;
-  #lookedAt = Number.POSITIVE_INFINITY;
-  /** How late the last look was, milliseconds. */
-  #late = 0;
-  #cancelLook: () => void = () => {};
 
   constructor(options: ClientPortOptions) {
     this.#options = options;
     this.#table = new ConnectionTable(options.connections);
     this.#arriving = new ArrivingRequests(options.clock, options.arrivingBytesMax);
+    this.#compressed = new CompressedRequests(this.#arriving);
+    this.#flooding = new FloodingAddresses(options.clock);
+    // grpc-js creates its HTTP/2 server from these private options.
+    Object.assign(options.grpc['commonServerOptions'], RESET_OPTIONS);
     this.#injector = options.grpc.createConnectionInjector(ServerCredentials.createInsecure());
     const http2 = http2ServerOf(options.grpc);
     http2.updateSettings({ initialWindowSize: STREAM_WINDOW_BYTES });
     http2.on('session', (session) => {
       session.setLocalWindowSize(CONNECTION_WINDOW_BYTES);
       outliveStreams(session);
-      const connection = this.#connections.get(connectionKey(session.socket));
-      if (connection === undefined) return;
-      connection.session = session;
-      this.#ofSession.set(session, connection);
+      const socket = this.#sockets.get(connectionKey(session.socket));
+      if (socket === undefined) return;
+      const { clock } = options;
+      const address = socket.remoteAddress ?? '';
+      const pings = new Pings(session, clock);
+      session.once('close', pings.keepAlive(options.keepalive));
+      this.#connections.set(session, {
+        socket,
+        cancels: new CancelBudget(session, clock, () => this.#flooding.retired(address)),
+        pings,
+        unidentified: 0,
+        heardAt: Number.NEGATIVE_INFINITY,
+      });
     });
     const answers = http2.listeners('stream');
     http2.removeAllListeners('stream');
@@ -135,25 +139,28 @@ export class ClientPort {
       // An error that nobody listens to would end the process.
       stream.on('error', () => {});
       // Calls that had arrived before their connection was closed still come here.
-      const connection = stream.session === undefined ? undefined : this.#ofSession.get(stream.session);
-      if (connection === undefined || connection.session === null) return;
+      const connection = stream.session === undefined ? undefined : this.#connections.get(stream.session);
+      if (connection === undefined || !connection.cancels.takes(stream)) return;
       void this.#admit(stream, headers, connection, () => {
         for (const answer of answers) answer.call(http2, stream, headers, ...rest);
       });
     });
     this.#gate = options.tls === null ? null : new TlsGate(options.tls, 'client port', 'h2');
-    this.#listener = createServer({ noDelay: true }, (socket) => {
-      const gate = this.#gate;
-      if (gate === null) return this.#accept(socket);
-      gate.accept(socket, async (secure) => {
-        // At each moment, either the gate or the table limits a connection.
-        const onAuthenticated = (): void => {
-          gate.authenticated(secure);
-          this.#table.take(secure);
-        };
-        if (await checkFirstCall(secure, onAuthenticated, options)) this.#accept(secure);
-      });
-    });
+    this.#listener = createServer(
+      { noDelay: true, keepAlive: true, keepAliveInitialDelay: TCP_KEEPALIVE_MILLISECONDS },
+      (socket) => {
+        const gate = this.#gate;
+        if (gate === null) return this.#accept(socket);
+        gate.accept(socket, async (secure) => {
+          // At each moment, either the gate or the table limits a connection.
+          const onAuthenticated = (): void => {
+            gate.authenticated(secure);
+            this.#table.take(secure);
+          };
+          if (await checkFirstCall(secure, onAuthenticated, options)) this.#accept(secure);
+        });
+      },
+    );
   }
 
   /** Rejects when the address is taken. Resolves with the port. */
@@ -163,7 +170,6 @@ export class ClientPort {
       this.#listener.listen(port, host, () => {
         this.#listener.off('error', reject);
         const bound = this.#listener.address();
-        this.#look();
         this.#arriving.start();
         resolve(typeof bound === 'object' && bound !== null ? bound.port : port);
       });
@@ -172,7 +178,6 @@ export class ClientPort {
 
   /** Takes no more connections; those that are there stay. */
   close(): void {
-    this.#cancelLook();
     this.#arriving.stop();
     this.#gate?.close();
     this.#listener.close();
@@ -182,60 +187,72 @@ export class ClientPort {
    * Ends a call without waiting for its client to read. gRPC reports this as UNAVAILABLE, so the
    * client may retry the call.
    */
-  reset(metadata: Metadata): void {
-    const [id] = metadata.get(STREAM_HEADER);
-    this.#calls.get(String(id))?.stream.close(constants.NGHTTP2_REFUSED_STREAM);
+  reset(call: GrpcCall): void {
+    this.#find(call)?.stream.close(constants.NGHTTP2_REFUSED_STREAM);
   }
 
-  /** Who made a call. Throws if the client has cancelled it meanwhile. */
-  callerOf({ metadata }: { readonly metadata: Metadata }): Caller {
-    const caller = this.#calls.get(String(metadata.get(STREAM_HEADER)[0]))?.caller;
-    if (caller === undefined) throw new RefusalError('DEADLINE', 'the client has cancelled the call');
-    return caller;
+  /** Who made a call. Throws if the client has cancelled it meanwhile, or the port has reset it. */
+  callerOf(call: GrpcCall): Caller {
+    return this.#require(call).caller;
+  }
+
+  /** The pings of a call's connection. Throws as {@link callerOf} does. */
+  pingsOf(call: GrpcCall): Pings {
+    return this.#require(call).connection.pings;
+  }
+
+  /** Inflates the requests of a call within the memory limit. `call` must be the innermost one. */
+  inflate(call: ServerInterceptingCallInterface, requestStream: boolean): void {
+    this.#compressed.watch(call, requestStream);
+  }
+
+  /** Tells the port of each request that the handler of a stream takes. */
+  follow(call: GrpcCall & Readable): void {
+    const stream = this.#find(call)?.stream;
+    if (stream !== undefined) call.on('data', () => this.#compressed.taken(stream));
+  }
+
+  #find({ metadata }: GrpcCall): Call | undefined {
+    return this.#calls.get(String(metadata.get(STREAM_HEADER)[0]));
+  }
+
+  #require(call: GrpcCall): Call {
+    const found = this.#find(call);
+    if (found === undefined) throw new RefusalError('DEADLINE', 'the client has cancelled the call');
+    if (!this.#arriving.isEvicted(found.stream)) return found;
+    throw new RefusalError(
+      'OVERLOADED',
+      'too many requests are arriving; nothing was applied, try again later',
+    );
   }
 
   #accept(socket: Socket): void {
     if (!this.#table.take(socket)) return;
     const key = connectionKey(socket);
-    const { clock } = this.#options;
-    const connection: Connection = {
-      socket,
-      session: null,
-      young: [],
-      unidentified: 0,
-      opened: 0,
-      cancels: 0,
-      cancelsSince: clock.now(),
-    };
-    this.#connections.set(key, connection);
+    this.#sockets.set(key, socket);
     socket.once('close', () => {
-      if (this.#connections.get(key) === connection) this.#connections.delete(key);
+      if (this.#sockets.get(key) === socket) this.#sockets.delete(key);
     });
     socket.on('error', () => socket.destroy());
     const begin = (): void =>
       socket.readableLength > 0
         ? this.#begin(socket)
         : void socket.once('readable', () => this.#begin(socket));
-    const suspect = this.#suspects.get(socket.remoteAddress ?? '');
-    if (suspect === undefined) {
-      begin();
-      return;
-    }
-    const now = clock.now();
-    const next = Math.max(suspect.next + SUSPECT_PAUSE_MILLISECONDS, now);
-    suspect.next = Math.min(next, now + SUSPECT_WAIT_MILLISECONDS_MAX);
-    clock.after(suspect.next - now, begin);
+    const wait = this.#flooding.nextTurn(socket.remoteAddress ?? '');
+    if (wait === 0) begin();
+    else this.#options.clock.after(wait, begin);
   }
 
   /**
    * Hands a connection to gRPC once its first bytes have arrived, so that a silent one costs only
    * its socket. One packet can open and cancel hundreds of calls, and Node creates an object for
-   * each. So the resets are counted in the raw bytes first.
+   * each. So the resets are counted in the raw bytes first. With TLS, the client has heard from us
+   * and shown credentials by now.
    */
   #begin(socket: Socket): void {
     const first: Buffer | null = socket.read();
     if (first === null) return;
-    if (resetsIn(first) > CANCELS_PER_SECOND_MAX) {
+    if (this.#gate === null && resetsIn(first) > FIRST_RESETS_MAX) {
       socket.destroy();
       return;
     }
@@ -252,87 +269,42 @@ export class ClientPort {
   ): Promise<void> {
     const { clock, guard, onFailure } = this.#options;
     const { socket } = connection;
-    const since = clock.now();
-    if (++connection.opened % CALLS_PER_LOOK === 0) this.#countCancels(connection, since);
-    connection.young.push({ stream, since });
-    if (connection.unidentified > UNAUTHENTICATED_CALLS_MAX) return this.#cutOff(connection);
     const { name, requestStream, responseStream } = methodAt(headers[':path']);
     try {
-      const caller = await guard.identify(socket, headers.authorization, name);
-      // One packet can open and cancel hundreds of calls. Wait a turn, so that these never reach
-      // grpc-js.
+      // One packet can open and cancel hundreds of calls. Wait a turn, so that these cost little.
       await new Promise<void>((resolve) => clock.soon(resolve));
+      if (stream.destroyed || stream.closed) return;
+      const caller = await guard.identify(socket, headers.authorization, name);
       if (stream.destroyed || stream.closed) return;
       const release = caller.hold(name, responseStream ? 'streams' : 'requestsInFlight');
       const id = String(++this.#lastCall);
       headers[STREAM_HEADER] = id;
-      this.#calls.set(id, { stream, caller });
+      this.#calls.set(id, { stream, caller, connection });
       this.#table.began(socket);
+      const forget = caller.onRevoked(() => stream.close(constants.NGHTTP2_CANCEL));
       stream.once('close', () => {
         this.#calls.delete(id);
         this.#table.ended(socket);
+        forget();
         release();
       });
     } catch (error) {
-      if (toRefusal(error).code === 'UNAUTHENTICATED') connection.unidentified++;
+      // A proxy's connection also carries the calls of good clients.
+      const isStranger = toRefusal(error).code === 'UNAUTHENTICATED' && !guard.knows(socket);
+      if (isStranger && ++connection.unidentified > UNAUTHENTICATED_CALLS_MAX) connection.cancels.retire();
       onFailure(name, error);
-      return clock.soon(() => refuseCall(stream, error));
+      return clock.soon(() => {
+        // Many clients reset a call that is answered before they have sent all of it.
+        if (!stream.closed && stream.state.remoteClose === 0) connection.cancels.count();
+        refuseCall(stream, error);
+      });
     }
     answer();
-    if (requestStream) this.#arriving.watchEach(stream);
-    else this.#arriving.watch(stream);
-  }
-
-  /**
-   * Called when calls open, since thousands of them can arrive in one packet, long before any
-   * `close` event. A client that cancels older calls does not flood the node, because its open
-   * calls are limited.
-   */
-  #countCancels(connection: Connection, now: number): void {
-    const { session } = connection;
-    const young = connection.young.filter(({ since }) => now - since < YOUNG_MILLISECONDS);
-    connection.young = young.filter(({ stream }) => !stream.closed);
-    connection.cancels += young.filter(({ stream }) => wasReset(stream)).length;
-    if (now - connection.cancelsSince > 1_000) {
-      // If the process stood still, calls of all that time come at once.
-      const late = Math.max(0, this.#late, now - this.#lookedAt - LOOK_MILLISECONDS);
-      connection.cancels = (-CANCELS_PER_SECOND_MAX * late) / 1_000;
-      connection.cancelsSince = now;
-    }
-    if (connection.cancels <= CANCELS_PER_SECOND_MAX || session === null || session.destroyed) return;
-    const address = connection.socket.remoteAddress ?? '';
-    const next = this.#suspects.get(address)?.next ?? now;
-    this.#suspects.set(address, { next, until: now + SUSPECT_MILLISECONDS });
-    this.#cutOff(connection);
-  }
-
-  #cutOff(connection: Connection): void {
-    const { session } = connection;
-    // Node ignores a code that comes without an error.
-    const error = new Error('the client floods the node with calls');
-    // Destroy the session, not only the socket: it would still handle calls that have arrived. Do
-    // it in a later turn: Node 20 hangs if a session is destroyed while it reports a closed stream.
-    connection.session = null;
-    this.#options.clock.soon(() => session?.destroy(error, constants.NGHTTP2_ENHANCE_YOUR_CALM));
-  }
-
-  /** Notices whether the process stood still, and forgets old suspects. */
-  #look(): void {
-    const { clock } = this.#options;
-    const now = clock.now();
-    this.#late = now - this.#lookedAt - LOOK_MILLISECONDS;
-    this.#lookedAt = now;
-    for (const [address, { until }] of this.#suspects) if (until < now) this.#suspects.delete(address);
-    this.#cancelLook = clock.after(LOOK_MILLISECONDS, () => this.#look());
+    if (!requestStream) this.#arriving.watch(stream, connection);
+    else if (name === 'Consume') this.#arriving.watchEach(stream, connection, SILENT_CONSUMER_MILLISECONDS);
+    else this.#arriving.watchEach(stream, connection);
   }
 }
-
-/**
- * True if the client has reset a call. It may use any code, even that of success. `aborted` then
- * shows that the answer was not complete.
- */
-const wasReset = ({ closed, aborted, rstCode }: ServerHttp2Stream): boolean =>
-  closed && (aborted || rstCode !== constants.NGHTTP2_NO_ERROR);
 
 /**
  * Node 20 aborts if it collects a session's native part before that of a stream with unfinished

@@ -27,8 +27,9 @@ import type { Guard } from '../access/guard.ts';
 import type { TlsOptions } from '../access/tls-gate.ts';
 import type { ConnectionLimits } from '../connection-table.ts';
 import type { Api, ProduceName } from './api.ts';
-import { ClientPort } from './client-port.ts';
+import { ClientPort, SILENT_CONSUMER_MILLISECONDS } from './client-port.ts';
 import { serveConsumeStream } from './consume-stream.ts';
+import type { Keepalive } from './pings.ts';
 import { serveProduceStream } from './produce-stream.ts';
 import { serveResponseStream } from './response-stream.ts';
 import type { StreamName } from './small-calls.ts';
@@ -53,10 +54,10 @@ export interface GrpcLimits {
    */
   readonly deadlineMilliseconds: { readonly max: number; readonly default: number };
   /**
-   * A client that is silent for `time` is pinged. It is disconnected if it does not answer within
-   * `timeout`, milliseconds (10,000 and 5,000).
+   * The node pings a client after each `time`, so that proxies keep a quiet connection. It closes
+   * the connection if no answer comes within `timeout`, milliseconds (30,000 and an hour).
    */
-  readonly keepaliveMilliseconds: { readonly time: number; readonly timeout: number };
+  readonly keepaliveMilliseconds: Keepalive;
 }
 
 /** Limits of a server with default settings. */
@@ -66,7 +67,7 @@ export const defaultGrpcLimits: GrpcLimits = {
   connections: { connectionsMax: 4_096, descriptorMax: Number.POSITIVE_INFINITY },
   streamsPerConnectionMax: 1_024,
   deadlineMilliseconds: { max: 60_000, default: 30_000 },
-  keepaliveMilliseconds: { time: 10_000, timeout: 5_000 },
+  keepaliveMilliseconds: { time: 30_000, timeout: SILENT_CONSUMER_MILLISECONDS },
 };
 
 /** What the server needs. */
@@ -84,13 +85,6 @@ export interface GrpcServerOptions {
 
 /** A client gets this long to take the final status of a stream, milliseconds. */
 const STREAM_END_MILLISECONDS = 250;
-
-/**
- * A client that opens a stream must send the first request within this time, milliseconds. A
- * connection with an open stream is never closed for a new one, so silent streams could lock
- * everybody out.
- */
-const FIRST_REQUEST_MILLISECONDS = 5_000;
 
 /**
  * Serves the API over gRPC, with health checks and reflection. Produce requests, consumer
@@ -121,9 +115,12 @@ export class GrpcServer {
       // Channelz keeps counters that nobody reads.
       'grpc.enable_channelz': 0,
       'grpc.max_concurrent_streams': limits.streamsPerConnectionMax,
-      'grpc.keepalive_time_ms': limits.keepaliveMilliseconds.time,
-      'grpc.keepalive_timeout_ms': limits.keepaliveMilliseconds.timeout,
-      interceptors: [typedStatusInterceptor],
+      interceptors: [
+        (method, call) => {
+          this.#port.inflate(call, method.requestStream);
+          return typedStatusInterceptor(method, call);
+        },
+      ],
     });
     const names = Object.keys(METHODS) as MethodName[];
     this.#server.addService(METHODS, Object.fromEntries(names.map((name) => [name, this.#handlerOf(name)])));
@@ -134,6 +131,7 @@ export class GrpcServer {
       clock: options.clock,
       connections: limits.connections,
       arrivingBytesMax: limits.requestBytesInFlightMax,
+      keepalive: limits.keepaliveMilliseconds,
       guard: options.guard,
       tls: options.tls,
       onFailure: options.onFailure,
@@ -210,8 +208,8 @@ export class GrpcServer {
       case 'Consume':
       case 'OrderedProduceStream':
         return duplexHandler<Buffer, Buffer>((call) => {
-          const work = name === 'Consume' ? this.#consumeStream(call) : this.#produceStream(call);
-          return this.#counted(this.#heard(call, work));
+          this.#port.follow(call);
+          return this.#counted(name === 'Consume' ? this.#consumeStream(call) : this.#produceStream(call));
         }, onFailure);
       case 'OrderedProduce':
       case 'Produce':
@@ -231,6 +229,7 @@ export class GrpcServer {
 
   async #consumeStream(stream: ServerDuplexStream<Buffer, Buffer>): Promise<void> {
     const caller = this.#port.callerOf(stream);
+    const pings = this.#port.pingsOf(stream);
     const controller = new AbortController();
     this.#streams.add(controller);
     try {
@@ -239,7 +238,7 @@ export class GrpcServer {
         signal: controller.signal,
         unsent: this.#unsent,
         onStalled: () => this.#resetSoon(stream),
-        open: (wire) => this.#options.api.consume(caller, wire),
+        open: (wire) => pings.open(wire, (guarded) => this.#options.api.consume(caller, guarded)),
       });
     } finally {
       this.#streams.delete(controller);
@@ -270,19 +269,6 @@ export class GrpcServer {
       });
     } finally {
       this.#streams.delete(controller);
-    }
-  }
-
-  /** Resets a stream whose client sends no request. */
-  async #heard(stream: ServerDuplexStream<Buffer, Buffer>, work: Promise<void>): Promise<void> {
-    const cancel = this.#options.clock.after(FIRST_REQUEST_MILLISECONDS, () =>
-      this.#port.reset(stream.metadata),
-    );
-    stream.once('data', cancel);
-    try {
-      await work;
-    } finally {
-      cancel();
     }
   }
 
@@ -352,7 +338,7 @@ export class GrpcServer {
    * The client gets the status only after it has read all earlier responses. If it does not read,
    * reset the stream.
    */
-  #resetSoon({ metadata }: { readonly metadata: Metadata }): void {
-    this.#options.clock.after(STREAM_END_MILLISECONDS, () => this.#port.reset(metadata));
+  #resetSoon(call: { readonly metadata: Metadata }): void {
+    this.#options.clock.after(STREAM_END_MILLISECONDS, () => this.#port.reset(call));
   }
 }

@@ -6,6 +6,7 @@ import { ERRORS, RefusalError, requestFromJson, responseToJson } from '@seriatim
 import type { Caller } from '../access/caller.ts';
 import type { Api } from './api.ts';
 import type { StreamName } from './small-calls.ts';
+import { slowLinkMilliseconds } from './unsent-bytes.ts';
 
 /** Largest request. A message of the default maximum size fits, in Base64. */
 const BODY_BYTES_MAX: number = 2 * 1024 * 1024;
@@ -14,7 +15,7 @@ const BYTES_IN_FLIGHT_MAX: number = 32 * 1024 * 1024;
 /** Such a request always has room. So nobody can keep operators out with large ones. */
 const SMALL_BYTES_MAX: number = 8 * 1024;
 const RESPONSE_BYTES_MAX: number = 64 * 1024;
-/** What a call may take, and how long a stream waits for its reader. */
+/** What a call may take, and how long a stream waits for its reader beyond a slow link's time. */
 const CALL_MILLISECONDS = 30_000;
 
 const HTTP_STATUS: Readonly<Partial<Record<status, number>>> = {
@@ -106,7 +107,8 @@ export class HttpApi {
       const line = this.#lines.get(one as object) ?? Buffer.from(`${responseToJson(name, one)}\n`);
       this.#lines.set(one as object, line);
       if (response.write(line)) continue;
-      const cancel = this.#clock.after(CALL_MILLISECONDS, () => response.destroy());
+      const patience = CALL_MILLISECONDS + slowLinkMilliseconds(response.writableLength);
+      const cancel = this.#clock.after(patience, () => response.destroy());
       await once(response, 'drain', { signal }).catch(() => controller.abort());
       cancel();
     }

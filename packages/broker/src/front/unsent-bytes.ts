@@ -11,12 +11,15 @@ const STREAM_BYTES_MAX: number = 512 * 1024;
 const RESPONSE_BYTES_MIN: number = 16 * 1024;
 /**
  * While the memory is used up, a stream ends when a response has waited this long for its client,
- * milliseconds.
+ * milliseconds. The time that its bytes need on a slow link is added.
  */
 const STALLED_MILLISECONDS = 10_000;
-/** The same while twice the limit is in use, so that all streams wait. */
+/** The same while twice the limit is in use, so that all streams wait. Nothing is added. */
 const STALLED_MILLISECONDS_MIN = 1_000;
 const LOOK_MILLISECONDS = 1_000;
+
+/** Time that `bytes` need on the slowest link that a node serves: 256 kbit/s, less overhead. */
+export const slowLinkMilliseconds = (bytes: number): number => bytes / 25;
 
 /** The unsent bytes of all streams of a node, and their limit. */
 export class UnsentBytes {
@@ -52,10 +55,10 @@ export class UnsentBytes {
 
   /**
    * Opens the outlet of one stream. `onStalled` must end the stream. Call {@link Outlet.close} in
-   * every case.
+   * every case. `patience` is how long its client may take nothing, milliseconds.
    */
-  open(onStalled: (refusal: RefusalError) => void): Outlet {
-    const outlet = new Outlet(this, this.#clock, onStalled);
+  open(onStalled: (refusal: RefusalError) => void, patience: number = STALLED_MILLISECONDS): Outlet {
+    const outlet = new Outlet(this, this.#clock, onStalled, patience);
     this.#outlets.add(outlet);
     return outlet;
   }
@@ -77,15 +80,30 @@ export class UnsentBytes {
     this.#cancelLook ??= this.#clock.after(LOOK_MILLISECONDS, () => {
       this.#cancelLook = null;
       if (!this.full) return;
-      const milliseconds = this.share === 0 ? STALLED_MILLISECONDS_MIN : STALLED_MILLISECONDS;
-      for (const outlet of [...this.#outlets]) outlet.endIfStalled(milliseconds);
+      this.#endStalled();
       this.#endStalledLater();
     });
+  }
+
+  #endStalled(): void {
+    const outlets = [...this.#outlets].sort((one, other) => one.patience - other.patience);
+    const isStuck = this.share === 0;
+    // An outlet may close in a later turn.
+    let left = this.#bytes;
+    for (const outlet of outlets) {
+      // A patient stream is ended early only if the others can't go on without that.
+      const isEarly = isStuck && (outlet.patience <= STALLED_MILLISECONDS || left >= 2 * this.#bytesMax);
+      const { bytes, patience } = outlet;
+      const milliseconds = isEarly ? STALLED_MILLISECONDS_MIN : patience + slowLinkMilliseconds(bytes);
+      if (outlet.endIfStalled(Math.round(milliseconds))) left -= bytes;
+    }
   }
 }
 
 /** What one stream has unsent. */
 export class Outlet {
+  /** How long its client may take nothing while the memory is used up, milliseconds. */
+  readonly patience: number;
   readonly #all: UnsentBytes;
   readonly #clock: Clock;
   readonly #onStalled: (refusal: RefusalError) => void;
@@ -103,12 +121,16 @@ export class Outlet {
   #waiting: { readonly below: () => boolean; readonly resolve: () => void } | null = null;
   #closed = false;
 
-  constructor(all: UnsentBytes, clock: Clock, onStalled: (refusal: RefusalError) => void) {
+  constructor(all: UnsentBytes, clock: Clock, onStalled: (refusal: RefusalError) => void, patience: number) {
+    this.patience = patience;
     this.#all = all;
     this.#clock = clock;
     this.#onStalled = onStalled;
   }
 
+  get bytes(): number {
+    return this.#bytes;
+  }
   /** Most bytes of the next response. */
   get responseBytesMax(): number {
     return Math.max(RESPONSE_BYTES_MIN, this.#share);
@@ -163,11 +185,13 @@ export class Outlet {
     waiting.resolve();
   }
 
-  endIfStalled(milliseconds: number): void {
+  /** Returns true if it has ended the stream. */
+  endIfStalled(milliseconds: number): boolean {
     const [oldest] = this.#unsent.values();
-    if (oldest === undefined || this.#clock.now() - oldest < milliseconds) return;
+    if (oldest === undefined || this.#clock.now() - oldest < milliseconds) return false;
     const message = `the client has not taken ${this.#bytes} bytes, the oldest of them for ${milliseconds} ms, and other streams need the memory; open the stream again when it can read`;
     this.#onStalled(new RefusalError('OVERLOADED', message));
+    return true;
   }
 
   #change(bytes: number): void {

@@ -23,10 +23,12 @@ export interface HttpOptions {
 }
 
 /**
- * A request must have arrived within this time. A full port closes idle connections sooner; a
+ * The headers must have arrived within this time. A full port closes idle connections sooner; a
  * shorter time would only make many clients connect again and again.
  */
-const REQUEST_MILLISECONDS = 60_000;
+const HEADERS_MILLISECONDS = 60_000;
+/** The same for the whole request. The largest one takes 66 s at 256 kbit/s. */
+const REQUEST_MILLISECONDS = 90_000;
 const API_PREFIX = '/api/';
 
 /**
@@ -45,7 +47,7 @@ export class HttpServer {
     this.#options = options;
     this.#table = new ConnectionTable(options.connections);
     this.#gate = options.tls === null ? null : new TlsGate(options.tls, 'HTTP port', 'http/1.1');
-    const timeouts = { requestTimeout: REQUEST_MILLISECONDS, headersTimeout: REQUEST_MILLISECONDS };
+    const timeouts = { requestTimeout: REQUEST_MILLISECONDS, headersTimeout: HEADERS_MILLISECONDS };
     this.#server = createServer(
       { ...timeouts, IncomingMessage: requestClass(options.guard) },
       (request, response) => void this.#answer(request, response),
@@ -119,6 +121,8 @@ export class HttpServer {
     if (!socket.destroyed) this.#table.take(socket);
     this.#table.began(socket);
     response.once('close', () => this.#table.ended(socket));
+    const forget = caller.onRevoked(() => response.destroy());
+    response.once('close', forget);
     return caller;
   }
 

@@ -4,6 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { ArrivingRequests, MessageBytes } from '../../src/front/arriving-requests.ts';
 import { defaultGrpcLimits, GrpcServer } from '../../src/front/grpc-server.ts';
 import { ManualClock, settle } from '../meta/fakes.ts';
+import { ManualClock as JumpingClock } from '../node/manual-clock.ts';
 import { FakeCluster } from './fakes.ts';
 import { openAccess } from './open-access.ts';
 
@@ -68,7 +69,7 @@ describe('the limit of bytes that arrive', () => {
   const watched = (requests: ArrivingRequests, count: number): FakeStream[] =>
     Array.from({ length: count }, () => {
       const stream = new FakeStream();
-      requests.watch(stream as unknown as ServerHttp2Stream);
+      requests.watch(stream as unknown as ServerHttp2Stream, { heardAt: 0 });
       return stream;
     });
 
@@ -93,6 +94,58 @@ describe('the limit of bytes that arrive', () => {
     expect(small.map(({ closed }) => closed)).toEqual([...Array(7).fill(true), false, false]);
     expect(large?.closed).toBe(false);
   });
+});
+
+describe.each(['watch', 'watchEach'] as const)('the time of a request under %s', (watch) => {
+  function begin() {
+    const clock = new JumpingClock();
+    const requests = new ArrivingRequests(clock, Number.POSITIVE_INFINITY);
+    requests.start();
+    const connection = { heardAt: Number.NEGATIVE_INFINITY };
+    const [moving, waiting] = [new FakeStream(), new FakeStream()];
+    for (const stream of [moving, waiting])
+      requests[watch](stream as unknown as ServerHttp2Stream, connection);
+    moving.emit('data', Buffer.of(0, 1, 0, 0, 0));
+    /** 256 kbit/s. */
+    const move = (seconds: number): void => {
+      for (let second = 0; second < seconds; second++) {
+        moving.send(32_000);
+        clock.advance(1_000);
+      }
+    };
+    return { clock, moving, waiting, move };
+  }
+
+  test('has no limit while its bytes move, and ends a minute after the last ones', () => {
+    const { clock, moving, move } = begin();
+    move(400);
+    clock.advance(58_000);
+    expect(moving.closed).toBe(false);
+    clock.advance(2_000);
+    expect(moving.closed).toBe(true);
+  });
+
+  test('is five minutes while it waits behind another request of its connection', () => {
+    const { waiting, move } = begin();
+    move(299);
+    expect(waiting.closed).toBe(false);
+    move(2);
+    expect(waiting.closed).toBe(true);
+  });
+});
+
+test('a stream is given its own patience only after a complete request', () => {
+  const clock = new JumpingClock();
+  const requests = new ArrivingRequests(clock, 1_000);
+  requests.start();
+  const streams = [1, 6].map((bytes) => {
+    const stream = new FakeStream();
+    requests.watchEach(stream as unknown as ServerHttp2Stream, { heardAt: 0 }, 600_000);
+    stream.send(bytes);
+    return stream;
+  });
+  clock.advance(599_000);
+  expect(streams.map(({ closed }) => closed)).toEqual([true, false]);
 });
 
 describe('the bytes of a message', () => {

@@ -1,25 +1,25 @@
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants } from 'node:http2';
 import { connect as connectTcp } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { CANCELS_MAX, CANCELS_PER_SECOND } from '../../src/front/cancel-budget.ts';
 import { defaultGrpcLimits, GrpcServer } from '../../src/front/grpc-server.ts';
 import { FakeCluster } from './fakes.ts';
 import { openAccess } from './open-access.ts';
 import { orders } from './wrong-requests.ts';
 
+const SOON = { timeout: 10_000 };
 const UNSENT_BYTES_MAX = 64 * 1024;
 const cluster = new FakeCluster(1, 1);
 /**
  * Time stands still for the server: however slow the machine is, all calls of a test come at once.
  */
 let time = cluster.clock.now();
-/** Timers that are set while this is true end at once. */
-let hurried = false;
 const server = new GrpcServer({
   ...openAccess(cluster),
   clock: {
     now: () => time,
     wallTime: () => cluster.clock.wallTime(),
-    after: (milliseconds, run) => cluster.clock.after(hurried ? 0 : milliseconds, run),
+    after: (milliseconds, run) => cluster.clock.after(milliseconds, run),
     soon: (run) => cluster.clock.soon(run),
   },
   listen: { host: '127.0.0.1', port: 0 },
@@ -59,36 +59,49 @@ test('lets a client send a megabyte before it hears from the server', async () =
   client.destroy();
 });
 
-test('closes a connection that cancels hundreds of calls as soon as it has opened them, and no other', async () => {
-  const [good, bad] = [await session(), await session()];
-  const closed = new Promise((resolve) => bad.once('close', resolve));
-  // Readers at the end of a partition stay open until they are cancelled.
-  for (let opened = 0; opened < 500 && !bad.destroyed; opened++) {
-    const stream = call(bad, 'Fetch', READ_LATEST);
-    await new Promise((resolve) => stream.once('response', resolve).once('close', resolve));
-    stream.close(constants.NGHTTP2_CANCEL);
-  }
-  await closed;
-  const answer = call(good, 'ListTopics');
-  const status = await new Promise((resolve) =>
-    answer.once('response', (headers) => resolve(headers[':status'])),
-  );
-  expect(status).toBe(200);
-  good.destroy();
+const statusOf = (stream: ClientHttp2Stream): Promise<unknown> =>
+  new Promise((resolve) => stream.once('response', (headers) => resolve(headers[':status'])));
+
+/** Opens readers at the end of a partition, which stay open until they are cancelled. */
+async function readers(on: ClientHttp2Session, count: number): Promise<ClientHttp2Stream[]> {
+  const streams = Array.from({ length: count }, () => call(on, 'Fetch', READ_LATEST));
+  await Promise.all(streams.map(statusOf));
+  return streams;
+}
+
+/** Opens calls and resets all of them at once. Resolves when the node has read the resets. */
+async function cancel(on: ClientHttp2Session, count: number, code = constants.NGHTTP2_CANCEL): Promise<void> {
+  const before = server.callsInFlight;
+  for (const stream of await readers(on, count)) stream.close(code);
+  await expect.poll(() => server.callsInFlight, SOON).toBeLessThanOrEqual(before);
+}
+
+test('keeps a connection that cancels hundreds of calls at once, and then some each second', async () => {
+  const client = await session();
+  await cancel(client, CANCELS_MAX);
+  time += 2_000;
+  await cancel(client, 2 * CANCELS_PER_SECOND);
+  expect(await statusOf(call(client, 'ListTopics'))).toBe(200);
+  expect(client.closed).toBe(false);
+  client.destroy();
 });
 
-test.each([constants.NGHTTP2_NO_ERROR, constants.NGHTTP2_REFUSED_STREAM])(
-  'closes a connection that resets its calls with code %i beside one that stays open',
+test.each([constants.NGHTTP2_CANCEL, constants.NGHTTP2_NO_ERROR, constants.NGHTTP2_REFUSED_STREAM])(
+  'retires a connection that resets too many calls with code %i, and keeps its other call',
   async (code) => {
-    const bad = await session();
-    const closed = new Promise((resolve) => bad.once('close', resolve));
-    call(bad, 'Fetch', READ_LATEST);
-    for (let opened = 0; opened < 200 && !bad.destroyed; opened++) {
-      const stream = call(bad, 'Fetch', READ_LATEST);
-      await new Promise((resolve) => stream.once('response', resolve).once('close', resolve));
-      stream.close(code);
-    }
-    await closed;
+    await expect.poll(() => server.callsInFlight, SOON).toBe(0);
+    const [good, hasty] = [await session(), await session()];
+    const codes: number[] = [];
+    hasty.on('goaway', (sent) => codes.push(sent));
+    const [kept] = await readers(hasty, 1);
+    // More than nghttp2 allows by itself.
+    await cancel(hasty, 1_020, code);
+    await expect.poll(() => codes[0], SOON).toBe(constants.NGHTTP2_NO_ERROR);
+    expect(await statusOf(call(good, 'ListTopics'))).toBe(200);
+    expect([kept?.closed, good.closed, codes.filter(Boolean)]).toEqual([false, false, []]);
+    await expect.poll(() => server.callsInFlight, SOON).toBe(1);
+    hasty.destroy();
+    good.destroy();
   },
 );
 
@@ -148,10 +161,7 @@ test('goes on after thousands of cancelled calls in a few packets, again and aga
 const OPENING_BYTES = 24 + 9;
 const PING = Buffer.from([0, 0, 8, 6, 0, 0, 0, 0, 0, ...Buffer.alloc(8)]);
 
-test.each([
-  ['keeps a client whose cancelled calls piled up while the process stood still', 5_000, 'answered'],
-  ['closes a connection that sends as many cancelled calls at once', 0, 'closed'],
-])('%s', async (_name, milliseconds, outcome) => {
+test('keeps a client whose cancelled calls piled up while the process stood still', async () => {
   const socket = connectTcp({ host: '127.0.0.1', port });
   const closed = new Promise((resolve) => socket.once('close', () => resolve('closed')));
   const answered = () => new Promise((resolve) => socket.once('data', () => resolve('answered')));
@@ -159,15 +169,22 @@ test.each([
   const bytes = flood(300);
   socket.write(bytes.subarray(0, OPENING_BYTES));
   await answered();
-  time += milliseconds;
+  time += 5_000;
   socket.write(bytes.subarray(OPENING_BYTES));
-  let last: unknown;
-  for (let ping = 0; ping < 20 && last !== 'closed'; ping++) {
+  for (let ping = 0; ping < 20; ping++) {
     socket.write(PING);
-    last = await Promise.race([closed, answered()]);
+    expect(await Promise.race([closed, answered()])).toBe('answered');
   }
-  expect(last).toBe(outcome);
   socket.destroy();
+});
+
+test('closes a connection that floods it with cancelled calls after its first packet', async () => {
+  const socket = connectTcp({ host: '127.0.0.1', port }).on('error', () => undefined);
+  const bytes = flood(3_000);
+  socket.write(bytes.subarray(0, OPENING_BYTES));
+  await new Promise((resolve) => socket.once('data', resolve));
+  socket.write(bytes.subarray(OPENING_BYTES));
+  await expect.poll(() => socket.closed, SOON).toBe(true);
 });
 
 test('survives a client that cancels calls while it leaves responses unread', async () => {
@@ -178,13 +195,9 @@ test('survives a client that cancels calls while it leaves responses unread', as
   const bad = await session();
   for (let unread = 0; unread < 3; unread++) call(bad, 'Fetch', READ_EARLIEST);
   await expect.poll(() => server.unsentBytes).toBeGreaterThan(0);
-  const closed = new Promise((resolve) => bad.once('close', resolve));
-  for (let opened = 0; opened < 500 && !bad.destroyed; opened++) {
-    const stream = call(bad, 'Fetch', READ_LATEST);
-    await new Promise((resolve) => stream.once('response', resolve).once('close', resolve));
-    stream.close(constants.NGHTTP2_CANCEL);
-  }
-  await closed;
+  await cancel(bad, CANCELS_MAX + 1);
+  await expect.poll(() => bad.closed, SOON).toBe(true);
+  bad.destroy();
   const good = await session();
   await new Promise((resolve) => call(good, 'ListTopics').once('response', resolve));
   good.destroy();
@@ -203,11 +216,11 @@ test('a silent connection stays while the port has room', async () => {
 test('resets a stream whose client opens it and sends no request', async () => {
   const client = await session();
   const head = { ':method': 'POST', ':path': '/seriatim.v1.Broker/OrderedProduceStream' };
-  hurried = true;
   const silent = client.request({ ...head, 'content-type': 'application/grpc', te: 'trailers' });
   silent.on('error', () => undefined);
+  await expect.poll(() => server.callsInFlight, SOON).toBe(1);
+  time += 5_000;
   await new Promise((resolve) => silent.once('close', resolve));
-  hurried = false;
   expect(silent.rstCode).toBe(constants.NGHTTP2_REFUSED_STREAM);
   client.destroy();
 });

@@ -16,11 +16,11 @@ async function isDone(promise: Promise<void>): Promise<boolean> {
 }
 
 /** A stream whose client has read enough to be given large responses. */
-const open = (unsent: UnsentBytes, ended: string[] = [], name = ''): Outlet => {
+const open = (unsent: UnsentBytes, ended: string[] = [], name = '', patience?: number): Outlet => {
   const outlet = unsent.open((refusal: RefusalError) => {
     ended.push(`${name} ${refusal.code}`);
     outlet.close();
-  });
+  }, patience);
   for (let taken = 0; taken < 5; taken++) outlet.add(1)();
   return outlet;
 };
@@ -128,10 +128,34 @@ test('a client that takes a tiny response now and then does not keep the memory'
   const tiny = [slow.add(10), slow.add(10)];
   slow.add(1024 * KIBIBYTE);
   for (const sent of tiny) {
-    clock.advance(9_000);
+    clock.advance(27_000);
     sent();
   }
   expect(ended).toEqual(['slow OVERLOADED']);
+});
+
+test('a response has the time that it needs at 256 kbit/s, also while the memory is used up', () => {
+  const clock = new ManualClock();
+  const unsent = new UnsentBytes(clock, 1024 * KIBIBYTE);
+  const ended: string[] = [];
+  open(unsent, ended, 'slow').add(1024 * KIBIBYTE);
+  clock.advance(40_000);
+  expect(ended).toEqual([]);
+  clock.advance(13_000);
+  expect(ended).toEqual(['slow OVERLOADED']);
+});
+
+test('a patient stream ends early only when ending the others leaves all streams waiting', () => {
+  const clock = new ManualClock();
+  const unsent = new UnsentBytes(clock, 1024 * KIBIBYTE);
+  const ended: string[] = [];
+  open(unsent, ended, 'first', 600_000).add(1024 * KIBIBYTE);
+  open(unsent, ended, 'reader').add(1024 * KIBIBYTE);
+  clock.advance(300_000);
+  expect(ended).toEqual(['reader OVERLOADED']);
+  open(unsent, ended, 'second', 600_000).add(1024 * KIBIBYTE);
+  clock.advance(2_000);
+  expect(ended).toEqual(['reader OVERLOADED', 'first OVERLOADED']);
 });
 
 test('what is written to a stream that is over does not count', () => {
