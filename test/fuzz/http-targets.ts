@@ -1,5 +1,5 @@
 /** What we decode of HTTP ourselves. Node's own parsers read the rest. */
-import { deepStrictEqual, ok } from 'node:assert';
+import { deepStrictEqual, ok, strictEqual } from 'node:assert';
 import { DecodeError } from '@seriatim/bytes';
 import { type MethodName, RefusalError, requestFromJson } from '@seriatim/protocol';
 import { OpeningReader } from '../../packages/broker/src/front/opening-reader.ts';
@@ -12,7 +12,7 @@ const REQUESTS: readonly (readonly [MethodName, object])[] = [
   ['Fetch', { group: 'a long name, so that many changes hit it', untilEnd: true }],
 ];
 
-/** The preface, an acknowledgement of settings, a ping, and the headers of a call. */
+/** The preface, an acknowledgement of settings, a ping, and the headers of two calls. */
 const OPENING = Buffer.concat([
   Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'),
   ...[
@@ -20,8 +20,12 @@ const OPENING = Buffer.concat([
     '0000080600000000000102030405060708',
     '00001b010400000001',
     '838784418cf1e3c2e5f23a6ba0ab90f4ff57084265617265722078',
+    '000005010400000003',
+    '838784bfbe',
   ].map((hex) => Buffer.from(hex, 'hex')),
 ]);
+
+const RESET_BYTES = 13;
 
 /** Throws unless the request has each value that the JSON gave. */
 function checkSame(given: unknown, read: unknown): void {
@@ -39,9 +43,14 @@ export const HTTP_TARGETS: readonly Target[] = [
     decode: (bytes) => {
       const reader = new OpeningReader();
       const answered = reader.push(bytes.subarray(0, 40)).length + reader.push(bytes.subarray(40)).length;
-      return (reader.nextCall()?.headers ?? null) === null
-        ? REFUSED
-        : { answered, replayed: reader.replay().length, isAcknowledged: reader.isAcknowledged };
+      const replayed = reader.replay().length;
+      let calls = 0;
+      for (let call = reader.nextCall(); call?.headers; call = reader.nextCall()) {
+        reader.refuse(call, Buffer.alloc(0));
+        calls++;
+      }
+      strictEqual(reader.replay().length, replayed + calls * RESET_BYTES);
+      return calls === 0 ? REFUSED : { answered, replayed, isAcknowledged: reader.isAcknowledged };
     },
     check: ({ answered, replayed, isAcknowledged }, bytes) => {
       ok(bytes.subarray(0, 24).equals(OPENING.subarray(0, 24)));

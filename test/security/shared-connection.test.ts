@@ -107,7 +107,7 @@ test('hundreds of refused calls leave the connection to its good callers', async
 });
 
 test('a revocation ends only the calls of its token', async () => {
-  const access = new AccessAdmin(nodes);
+  const access = new AccessAdmin({ cluster: nodes.cluster });
   const token = await access.createToken({ name: 'leaver', allow: ['consume:t'] });
   const session = open();
   const [kept, revoked] = [await follow(session, good), await follow(session, token)];
@@ -118,4 +118,27 @@ test('a revocation ends only the calls of its token', async () => {
     'OK',
     false,
   ]);
+});
+
+test('a client gets signs of life while its request arrives', async () => {
+  const session = open();
+  await ask(session, good);
+  const head = {
+    ':method': 'POST',
+    ':path': '/seriatim.v1.Broker/OrderedProduce',
+    authorization: `Bearer ${good}`,
+  };
+  const stream = session.request({ ...head, 'content-type': 'application/grpc' }).on('error', () => {});
+  stream.write(Buffer.of(0, 0, 64, 0, 0));
+  let sent = 0;
+  // The window that the node has granted, apart from the few bytes before this upload.
+  const granted = async (): Promise<number> => {
+    const now = (session.state.remoteWindowSize ?? 0) + sent;
+    await new Promise((resolve) => stream.write(Buffer.alloc(500), resolve));
+    sent += 500;
+    return now;
+  };
+  await granted();
+  const before = await granted();
+  await expect.poll(granted, { timeout: 10_000 }).toBeGreaterThan(before + 2);
 });

@@ -26,13 +26,13 @@ import { CancelBudget, FloodingAddresses, RESET_OPTIONS } from './cancel-budget.
 import { CompressedRequests } from './compressed-requests.ts';
 import { checkFirstCall } from './first-call.ts';
 import { type Keepalive, Pings } from './pings.ts';
+import { SignsOfLife } from './signs-of-life.ts';
 
 /**
- * Bytes that a client may send ahead in one stream, and in one connection. HTTP/2's default of 64
- * KiB would limit an upload to 6 MB/s at a round trip of 10 ms.
+ * Bytes that a client may send ahead in one stream. HTTP/2's default of 64 KiB would limit an
+ * upload to 6 MB/s at a round trip of 10 ms.
  */
 const STREAM_WINDOW_BYTES: number = 1024 * 1024;
-const CONNECTION_WINDOW_BYTES: number = 8 * 1024 * 1024;
 /** A connection may begin with this many resets. No client has as many before it hears from us. */
 const FIRST_RESETS_MAX = 100;
 /** A connection that has never shown valid credentials is retired after this many refused calls. */
@@ -103,6 +103,7 @@ export class ClientPort {
   readonly #arriving: ArrivingRequests;
   readonly #compressed: CompressedRequests;
   readonly #flooding: FloodingAddresses;
+  readonly #signs: SignsOfLife;
   #lastCall = 0;
 
   constructor(options: ClientPortOptions) {
@@ -110,6 +111,7 @@ export class ClientPort {
     this.#table = new ConnectionTable(options.connections);
     this.#arriving = new ArrivingRequests(options.clock, options.arrivingBytesMax);
     this.#compressed = new CompressedRequests(this.#arriving);
+    this.#signs = new SignsOfLife(options.clock);
     this.#flooding = new FloodingAddresses(options.clock);
     // grpc-js creates its HTTP/2 server from these private options.
     Object.assign(options.grpc['commonServerOptions'], RESET_OPTIONS);
@@ -117,12 +119,12 @@ export class ClientPort {
     const http2 = http2ServerOf(options.grpc);
     http2.updateSettings({ initialWindowSize: STREAM_WINDOW_BYTES });
     http2.on('session', (session) => {
-      session.setLocalWindowSize(CONNECTION_WINDOW_BYTES);
       outliveStreams(session);
       const socket = this.#sockets.get(connectionKey(session.socket));
       if (socket === undefined) return;
       const { clock } = options;
       const address = socket.remoteAddress ?? '';
+      this.#signs.watch(session, socket);
       const pings = new Pings(session, clock);
       session.once('close', pings.keepAlive(options.keepalive));
       this.#connections.set(session, {
@@ -171,6 +173,7 @@ export class ClientPort {
         this.#listener.off('error', reject);
         const bound = this.#listener.address();
         this.#arriving.start();
+        this.#signs.start();
         resolve(typeof bound === 'object' && bound !== null ? bound.port : port);
       });
     });
@@ -179,6 +182,7 @@ export class ClientPort {
   /** Takes no more connections; those that are there stay. */
   close(): void {
     this.#arriving.stop();
+    this.#signs.stop();
     this.#gate?.close();
     this.#listener.close();
   }

@@ -11,7 +11,7 @@ export interface ConsumeStreamOptions {
   readonly open: (wire: ConsumeWire) => ConsumeSession;
   /** Aborted with the refusal that ends the stream when the node shuts down. */
   readonly signal: AbortSignal;
-  readonly unsent: UnsentBytes;
+  readonly unsent: Pick<UnsentBytes, 'open'>;
   /**
    * Called when the client does not read. Its stream must be reset if it does not take the refusal
    * soon.

@@ -236,7 +236,7 @@ export class GrpcServer {
       await serveConsumeStream({
         stream,
         signal: controller.signal,
-        unsent: this.#unsent,
+        unsent: { open: (onStalled) => this.#unsent.open(onStalled, SILENT_CONSUMER_MILLISECONDS) },
         onStalled: () => this.#resetSoon(stream),
         open: (wire) => pings.open(wire, (guarded) => this.#options.api.consume(caller, guarded)),
       });
