@@ -13,6 +13,7 @@ import {
   text,
 } from './arguments.ts';
 import type { BackoffConfig } from './backoff.ts';
+import type { ClusterConnection } from './cluster-connection.ts';
 import type { SecurityOptions, TlsFiles } from './credentials.ts';
 import type { BrokerTransport, ClientClock } from './ports.ts';
 
@@ -62,5 +63,10 @@ export const CLUSTER_CHECKS: Checks<ClusterOptions> = {
   token: optional(text),
   tls: optional((value, field) => (typeof value === 'boolean' ? value : tlsFiles(value, field))),
 };
+
+/** Accepts a cluster of another copy of this library too. */
+export const sharedCluster: Check<ClusterConnection> = accepting('a Cluster', (value) =>
+  hasMethods(value, 'retrying'),
+);
 
 export const CLUSTER_OPTIONS: Check<ClusterOptions> = fields(CLUSTER_CHECKS);

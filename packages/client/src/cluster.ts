@@ -1,8 +1,12 @@
+import { options as optionsOf } from './arguments.ts';
 import { ClusterConnection } from './cluster-connection.ts';
 import { Consumer } from './consumer/consumer.ts';
 import type { ConsumerOptions } from './consumer/consumer-options.ts';
 import type { StandardSchema } from './typed/standard-schema.ts';
 import { TypedTopic } from './typed/typed-topic.ts';
+
+/** The topic checks its schema. */
+const TOPIC_OPTIONS = optionsOf<{ readonly schema: unknown }>({ schema: (value) => value });
 
 /**
  * The connections to a cluster's nodes, and what is known about the cluster. Producers, consumers,
@@ -26,6 +30,7 @@ export class Cluster extends ClusterConnection {
     name: string,
     options: { readonly schema: StandardSchema<Input, Output> },
   ): TypedTopic<Input, Output> {
-    return new TypedTopic(this, name, options?.schema);
+    const { schema } = TOPIC_OPTIONS(options, 'options');
+    return new TypedTopic(this, name, schema as StandardSchema<Input, Output>);
   }
 }

@@ -2,6 +2,7 @@ import { EventEmitter } from 'node:events';
 import { type ConsumeEvent, SETTLEMENT_KIND_ACK } from '@seriatim/protocol';
 import { callback, TIMER_MILLISECONDS_MAX } from '../arguments.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
+import { sharedCluster } from '../cluster-options.ts';
 import { SeriatimError } from '../error.ts';
 import { randomWord } from '../random-word.ts';
 import type { ConsumedMessage } from './consumed-message.ts';
@@ -68,7 +69,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
   constructor(cluster: ClusterConnection, options: ConsumerOptions) {
     const { topic, subscription, name: given, ...limits } = CONSUMER_OPTIONS(options, 'options');
     const config = { ...DEFAULT_CONSUMER_CONFIG, ...limits };
-    const { clock } = cluster;
+    const { clock } = sharedCluster(cluster, 'cluster');
     const session = randomWord(clock);
     const name = given ?? `consumer-${session.slice(0, 8)}`;
     this.topic = topic;

@@ -3,10 +3,13 @@ import {
   encodeConsumeResponse,
   encodeGroupField,
   encodeMessage,
+  type MessageContent,
   messageSize,
   WireWriter,
 } from '@seriatim/protocol';
+import { fields, optional, text, wholeNumber } from '../arguments.ts';
 import type { OrderedMessage } from '../message.ts';
+import { type MessageInput, readMessages } from '../message-input.ts';
 import type { ConsumedMessage } from './consumed-message.ts';
 import { CreditAccount } from './credit.ts';
 import { DeliveredMessage } from './delivered-message.ts';
@@ -29,14 +32,37 @@ export interface FakeMessage extends OrderedMessage {
   readonly timestamp?: number | undefined;
 }
 
+const number = optional(wholeNumber());
+const PLACE = fields<Omit<FakeMessage, keyof MessageContent>>(
+  {
+    group: text,
+    topic: optional(text),
+    partition: number,
+    offset: number,
+    sequence: number,
+    attempt: number,
+    timestamp: number,
+  },
+  ['key', 'value', 'headers', 'producerTimestamp'],
+);
+
 /**
  * Makes a message without a broker, to test a handler. It behaves as a delivered one: it can be
  * settled once, and `settled` then says so.
  *
  *     await handler(fakeMessage({ group: 'order-17', value: 'paid' }));
  */
-export function fakeMessage(message: FakeMessage): ConsumedMessage {
-  const { topic = 'test', partition = 0, offset = 0, sequence = 1, attempt = 1, group } = message;
+export function fakeMessage(given: FakeMessage): ConsumedMessage {
+  const {
+    topic = 'test',
+    partition = 0,
+    offset = 0,
+    sequence = 1,
+    attempt = 1,
+    ...rest
+  } = PLACE(given, 'message');
+  const { group, timestamp = Date.now() } = rest;
+  const message = readMessages([given], {})[0] as MessageInput;
   const groupField = encodeGroupField(group);
   const writer = new WireWriter(64);
   encodeMessage(writer, message, groupField, messageSize(message, groupField.length));
@@ -46,7 +72,7 @@ export function fakeMessage(message: FakeMessage): ConsumedMessage {
     runOffsets: [offset],
     runSequences: [sequence],
     runRouteEpochs: [1],
-    runTimestampsMs: [message.timestamp ?? Date.now()],
+    runTimestampsMs: [timestamp],
     runAttempts: [attempt],
     runTokenCounters: [1],
     suspectRuns: [],
