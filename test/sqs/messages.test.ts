@@ -36,6 +36,20 @@ async function elsewhere(
 }
 
 describe('sending', () => {
+  it('stores the messages behind one that is too large for the cluster', async () => {
+    const queue = await TestQueue.create(sqs);
+    const Entries = ['x'.repeat(1_048_570), 'next'].map((MessageBody, index) => ({
+      Id: `${index}`,
+      MessageBody,
+      MessageGroupId: 'g',
+      MessageDeduplicationId: `${index}`,
+    }));
+    expect(await sqs.sendMessageBatch({ QueueUrl: queue.QueueUrl, Entries })).toMatchObject({
+      Failed: [{ Id: '0', Code: 'InvalidParameterValue' }],
+      Successful: [{ Id: '1' }],
+    });
+  });
+
   it('keeps body, attributes and ids', async () => {
     const queue = await TestQueue.create(sqs);
     const MessageAttributes = {

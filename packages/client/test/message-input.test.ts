@@ -7,7 +7,7 @@ import { PartitionProducer } from '../src/partition-producer.ts';
 import { failure, setUp } from './producer-setup.ts';
 
 const FITS = {
-  '~standard': { version: 1, vendor: 'test', validate: async (value: unknown) => ({ value }) },
+  '~standard': { version: 1, validate: async (value: unknown) => ({ value }) },
 } as const;
 
 /** Every way to send one message to the only partition. */

@@ -1,5 +1,7 @@
 import { Buffer } from 'node:buffer';
 import { expect, it } from 'vitest';
+import { Cluster } from '../src/cluster.ts';
+import type { SeriatimError } from '../src/error.ts';
 import type { OrderedProducer } from '../src/producer.ts';
 import type { SendResult } from '../src/send-call.ts';
 import { setUp } from './producer-setup.ts';
@@ -132,3 +134,56 @@ it('fails the sends behind one that was cancelled in flight and then turns out n
   await clock.until(Promise.all([first, second]));
   expect(ends).toEqual(['0 stored', '1 CANCELLED', '2 EARLIER_FAILED']);
 });
+
+/** A call of the seeded test. `seenAt` is the number of calls that were made before its end. */
+interface Made {
+  readonly group: string;
+  error?: SeriatimError;
+  seenAt?: number;
+}
+
+it.each([1, 2, 3, 4, 5, 6, 7, 8])(
+  'lets no send overtake a failed one, whatever fails (seed %i)',
+  async (seed) => {
+    const { clock, broker, transport } = setUp({ seed });
+    const pick = <T>(...all: T[]): T => all[Math.floor(clock.random() * all.length)] as T;
+    const validate = (value: unknown) => {
+      const result = clock.random() < 0.03 ? { issues: [{ message: 'no' }] } : { value };
+      return clock.random() < 0.3 ? clock.sleep(pick(0, 5, 50)).then(() => result) : result;
+    };
+    const producer = new Cluster({ endpoints: ['n:1'], transport, clock, quiet: true })
+      .topic('t', { schema: { '~standard': { version: 1, validate } } })
+      .producer({
+        pendingMessagesMax: 8,
+        waitingMessagesMax: 8,
+        lingerMilliseconds: pick(0, 10),
+        attemptTimeoutMilliseconds: 300,
+      });
+    transport.fate = () => (clock.random() < 0.8 ? 'ok' : pick('refused', 'request lost', 'answer lost'));
+    const made: Made[] = [];
+    const ends: Promise<unknown>[] = [];
+    for (let value = 0; value < 300; value++) {
+      const call: Made = { group: pick('a', 'b', 'c', `new${value >> 3}`) };
+      made.push(call);
+      const cancel = new AbortController();
+      if (clock.random() < 0.1) clock.schedule(pick(0, 1, 20), () => cancel.abort());
+      const options = pick(undefined, undefined, {
+        signal: cancel.signal,
+        timeoutMilliseconds: pick(30, 5_000),
+      });
+      const message = { group: call.group, value, key: (clock.random() < 0.03 ? 5 : 'k') as string };
+      const sent = clock.random() < 0.2 ? producer.send([message], options) : producer.send(message, options);
+      ends.push(sent.catch((error) => Object.assign(call, { error, seenAt: made.length })));
+      if (clock.random() < 0.4) await clock.pass(pick(0, 2, 40));
+    }
+    await clock.until(Promise.all(ends));
+    await clock.pass(5_000);
+    for (const [value, { group, error, seenAt = 0 }] of made.entries()) {
+      const stored = broker.topic('t').groups.has(group) ? broker.group('t', group).map(Number) : [];
+      expect(stored).toEqual([...new Set(stored)].sort((a, b) => a - b));
+      if (error?.outcome !== 'unknown') expect(stored.includes(value)).toBe(error === undefined);
+      if (!stored.includes(value)) expect(stored.filter((one) => one > value && one < seenAt)).toEqual([]);
+    }
+    expect(made.filter(({ error }) => error === undefined).length).toBeGreaterThan(10);
+  },
+);

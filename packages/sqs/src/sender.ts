@@ -6,7 +6,7 @@ import {
   Reader,
   SeriatimError,
 } from '@seriatim/client';
-import { type ErrorCode, RefusalError } from '@seriatim/protocol';
+import { type ErrorCode, encodeGroupField, messageSize, RefusalError } from '@seriatim/protocol';
 import { DeduplicationWindow, type Place, WINDOW_MILLISECONDS } from './deduplication-window.ts';
 import { DEDUPLICATION_HEADER, headerText, type OutgoingMessage } from './message-format.ts';
 import { SqsError } from './sqs-error.ts';
@@ -72,6 +72,7 @@ export class Sender {
   #sendOne({ message, deduplicationId }: OutgoingMessage): Promise<Place> {
     const { group } = message;
     return this.#window.once(this.#key(group, deduplicationId), async () => {
+      requireSize(message);
       const producer = this.#refusingGroups.has(group) ? this.#unnamed : this.#named;
       try {
         return await producer.send(this.#topic, message);
@@ -143,4 +144,15 @@ export class Sender {
   #key(group: string, id: string): string {
     return this.perGroup ? `${id} ${group}` : id;
   }
+}
+
+/** The producer would refuse the message too, but with it the later ones of its group. */
+function requireSize(message: OutgoingMessage['message']): void {
+  const { messageBytesMax } = DEFAULT_PRODUCER_CONFIG;
+  const bytes = messageSize(message, encodeGroupField(message.group).length);
+  if (bytes <= messageBytesMax) return;
+  throw new SeriatimError(
+    'MESSAGE_TOO_LARGE',
+    `${bytes} bytes with its group and ids (limit ${messageBytesMax})`,
+  );
 }

@@ -1020,6 +1020,9 @@ export interface OpenWriterResponse {
  *   other runs in the request may differ.
  *
  * The broker then stores each run once, and answers a retry with the original receipt.
+ *
+ * A group that has ended takes the retry of a run with sequence 1 for a first attempt. To ask for
+ * the receipt without that risk, repeat the run with 2^53 - 1 in `run_expected_sequences`.
  */
 export interface OrderedProduceRequest {
   readonly topic: string;
