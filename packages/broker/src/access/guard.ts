@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import type { Clock } from '@seriatim/multiraft';
-import { hashToken, IDENTITY_NAME, NO_LIMITS, RefusalError } from '@seriatim/protocol';
+import { CLUSTER_HEADER, hashToken, IDENTITY_NAME, NO_LIMITS, RefusalError } from '@seriatim/protocol';
 import type { AuditLog } from './audit-log.ts';
 import { Caller } from './caller.ts';
 import { BOOTSTRAP_NAME, type Identities, type Identity } from './identity.ts';
@@ -56,6 +56,8 @@ interface Admission {
  * share the connection, it ends only the calls of that one.
  */
 export class Guard {
+  /** The id of this node's cluster. It is set before the node serves its first call. */
+  clusterId = '';
   readonly #options: GuardOptions;
   /** The callers of each connection, by their header `authorization`. A proxy may have several. */
   readonly #admitted = new Map<Socket, Map<string, Admission>>();
@@ -91,9 +93,18 @@ export class Guard {
 
   /**
    * The caller of a call. Rejects with UNAUTHENTICATED, LIMIT_EXCEEDED (connections), or NOT_READY
-   * if this node may not have heard of the identity yet.
+   * if this node may not have heard of the identity yet. Before that, it rejects with WRONG_CLUSTER
+   * if the call names another `cluster`: its credentials are not meant for this one.
    */
-  async identify(socket: Socket, authorization: string | undefined, action: string): Promise<Caller> {
+  async identify(
+    socket: Socket,
+    authorization: string | undefined,
+    action: string,
+    cluster: unknown = '',
+  ): Promise<Caller> {
+    if (cluster !== '' && this.clusterId !== '' && cluster !== this.clusterId) {
+      throw new RefusalError('WRONG_CLUSTER', `this node is not in the cluster that ${CLUSTER_HEADER} names`);
+    }
     const { audit, clock, secured } = this.#options;
     const header = secured ? (authorization ?? '') : '';
     const known = this.#admitted.get(socket)?.get(header);

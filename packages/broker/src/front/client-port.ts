@@ -15,7 +15,13 @@ import {
   type ServerInterceptingCallInterface,
 } from '@grpc/grpc-js';
 import type { Clock } from '@seriatim/multiraft';
-import { type FailureListener, RefusalError, SUBSCRIPTION_SETTINGS, toRefusal } from '@seriatim/protocol';
+import {
+  CLUSTER_HEADER,
+  type FailureListener,
+  RefusalError,
+  SUBSCRIPTION_SETTINGS,
+  toRefusal,
+} from '@seriatim/protocol';
 import type { Caller } from '../access/caller.ts';
 import type { Guard } from '../access/guard.ts';
 import { connectionKey, TlsGate, type TlsOptions } from '../access/tls-gate.ts';
@@ -37,6 +43,8 @@ const STREAM_WINDOW_BYTES: number = 1024 * 1024;
 const FIRST_RESETS_MAX = 100;
 /** A connection that has never shown valid credentials is retired after this many refused calls. */
 const UNAUTHENTICATED_CALLS_MAX = 64;
+/** Refusals that come before a caller has shown valid credentials. */
+const STRANGER_CODES: readonly string[] = ['UNAUTHENTICATED', 'WRONG_CLUSTER'];
 /**
  * The system probes a connection that has been quiet for this time, milliseconds. A host answers
  * even while its process is blocked, so only the connections of dead hosts end.
@@ -278,7 +286,7 @@ export class ClientPort {
       // One packet can open and cancel hundreds of calls. Wait a turn, so that these cost little.
       await new Promise<void>((resolve) => clock.soon(resolve));
       if (stream.destroyed || stream.closed) return;
-      const caller = await guard.identify(socket, headers.authorization, name);
+      const caller = await guard.identify(socket, headers.authorization, name, headers[CLUSTER_HEADER]);
       if (stream.destroyed || stream.closed) return;
       const release = caller.hold(name, responseStream ? 'streams' : 'requestsInFlight');
       const id = String(++this.#lastCall);
@@ -294,7 +302,7 @@ export class ClientPort {
       });
     } catch (error) {
       // A proxy's connection also carries the calls of good clients.
-      const isStranger = toRefusal(error).code === 'UNAUTHENTICATED' && !guard.knows(socket);
+      const isStranger = STRANGER_CODES.includes(toRefusal(error).code) && !guard.knows(socket);
       if (isStranger && ++connection.unidentified > UNAUTHENTICATED_CALLS_MAX) connection.cancels.retire();
       onFailure(name, error);
       return clock.soon(() => {

@@ -2,7 +2,7 @@ import type { Socket } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
 import { DecodeError } from '@seriatim/bytes';
 import type { Clock } from '@seriatim/multiraft';
-import { type FailureListener, RefusalError } from '@seriatim/protocol';
+import { CLUSTER_HEADER, type FailureListener, RefusalError } from '@seriatim/protocol';
 import type { Guard } from '../access/guard.ts';
 import { methodAt, refusalHeaders } from './call-headers.ts';
 import {
@@ -74,7 +74,7 @@ async function refuseUntilValid(
   reader: OpeningReader,
   { clock, guard, onFailure }: FirstCallOptions,
 ): Promise<boolean> {
-  const refusals = new Map<string | undefined, Refusal>();
+  const refusals = new Map<string, Refusal>();
   const refuse = (call: OpeningCall, name: string, { error, block }: Refusal): void => {
     onFailure(name, error);
     if (socket.writable) socket.write(reader.refuse(call, block));
@@ -95,12 +95,14 @@ async function refuseUntilValid(
       return false;
     }
     const authorization = call.headers.get('authorization');
-    let refusal = refusals.get(authorization);
+    const cluster = call.headers.get(CLUSTER_HEADER);
+    const key = JSON.stringify([authorization, cluster]);
+    let refusal = refusals.get(key);
     if (refusal === undefined || refusal.until < clock.now()) {
       if (++checks > CHECKS_MAX) return false;
-      refusal = await guard.identify(socket, authorization, name).then(() => undefined, refusalOf);
+      refusal = await guard.identify(socket, authorization, name, cluster).then(() => undefined, refusalOf);
       if (refusal === undefined) return true;
-      refusals.set(authorization, refusal);
+      refusals.set(key, refusal);
     }
     refuse(call, name, refusal);
     timeout ??= AbortSignal.timeout(REFUSED_MILLISECONDS);

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer, IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { isIP, type Socket } from 'node:net';
-import { type FailureListener, METHODS, RefusalError, toRefusal } from '@seriatim/protocol';
+import { CLUSTER_HEADER, type FailureListener, METHODS, RefusalError, toRefusal } from '@seriatim/protocol';
 import type { Caller } from '../access/caller.ts';
 import type { Guard } from '../access/guard.ts';
 import { TlsGate, type TlsOptions } from '../access/tls-gate.ts';
@@ -116,7 +116,12 @@ export class HttpServer {
     response: ServerResponse,
     action: string,
   ): Promise<Caller> {
-    const caller = await this.#options.guard.identify(socket, headers.authorization, action);
+    const caller = await this.#options.guard.identify(
+      socket,
+      headers.authorization,
+      action,
+      headers[CLUSTER_HEADER],
+    );
     this.#gate?.authenticated(socket);
     if (!socket.destroyed) this.#table.take(socket);
     this.#table.began(socket);
