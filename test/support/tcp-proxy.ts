@@ -1,4 +1,7 @@
 import { connect, createServer, type Server, type Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+const PIECE_BYTES = 8_192;
 
 /**
  * What a {@link TcpProxy} does with bytes. `swallowing answers`: requests arrive, answers do not.
@@ -21,6 +24,10 @@ export class TcpProxy {
   readonly #pairs = new Set<readonly [Socket, Socket]>();
   readonly #delay: number;
   #mode: ProxyMode = 'open';
+  /** Speed of each connection, in each direction. */
+  bytesPerSecond: number = Number.POSITIVE_INFINITY;
+  /** When the bytes that were passed to a socket will all have arrived. */
+  readonly #busyUntil = new WeakMap<Socket, Promise<void>>();
 
   private constructor(server: Server, port: number, delay: number) {
     this.#server = server;
@@ -86,7 +93,19 @@ export class TcpProxy {
 
   /** Timers of the same length fire in the order they were set, so the bytes keep theirs. */
   #pass(bytes: Buffer, to: Socket): void {
-    if (this.#delay === 0) to.write(bytes);
+    if (Number.isFinite(this.bytesPerSecond)) this.#trickle(bytes, to);
+    else if (this.#delay === 0) to.write(bytes);
     else setTimeout(() => to.write(bytes), this.#delay);
+  }
+
+  #trickle(bytes: Buffer, to: Socket): void {
+    const send = async (): Promise<void> => {
+      for (let at = 0; at < bytes.length && !to.destroyed; at += PIECE_BYTES) {
+        const piece = bytes.subarray(at, at + PIECE_BYTES);
+        await sleep((piece.length / this.bytesPerSecond) * 1_000);
+        to.write(piece);
+      }
+    };
+    this.#busyUntil.set(to, (this.#busyUntil.get(to) ?? Promise.resolve()).then(send));
   }
 }
