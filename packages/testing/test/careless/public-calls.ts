@@ -1,0 +1,285 @@
+/** A correct call of each public method, with every argument and option that it has. */
+import * as client from '@seriatim/client';
+import { content, SCHEMA, type Scene } from './scene.ts';
+
+/** The arguments in their order, by the names that errors give them. */
+export type Arguments = Readonly<Record<string, unknown>>;
+
+export interface PublicCall {
+  readonly given: (scene: Scene) => Arguments;
+  /** It returns no promise and no iterator, so it throws at once. */
+  readonly throws?: true;
+  /** What the broker of the scene answers to the correct call. Default: success. */
+  readonly refusal?: string;
+}
+
+export interface Subject {
+  readonly make: (scene: Scene) => object | Promise<object>;
+  /** By the name of the method. A function alone stands for `{ given }`. */
+  readonly calls: Readonly<Record<string, PublicCall | PublicCall['given']>>;
+}
+
+const none = (): Arguments => ({});
+const now = (given: PublicCall['given']): PublicCall => ({ given, throws: true });
+const refused = (refusal: string, given: PublicCall['given']): PublicCall => ({ given, refusal });
+
+const limit = () => ({ timeoutMilliseconds: 5_000 });
+const call = () => ({ ...limit(), signal: new AbortController().signal });
+const actor = () => ({ ...call(), who: 'me', why: 'test' });
+const onlyOptions = (): Arguments => ({ options: call() });
+const topic = 't';
+const place = { topic, name: 's' };
+const group = { ...place, group: 'g' };
+const message = () => ({ group: 'g', ...content() });
+const groupOptions = () => ({ ...call(), expectedSequence: 1 });
+const topicSettings = () => ({
+  partitions: 2,
+  retentionMs: 1e9,
+  retentionBytes: 1e9,
+  groupsMax: 100,
+  groupTtlMs: 1e9,
+  cleanupIntervalMs: 1e6,
+  autoBalance: 0,
+});
+const subscriptionSettings = () => ({
+  maxDeliveries: 3,
+  poisonPolicy: 'park',
+  deadLetterTopic: '',
+  leaseMilliseconds: 5_000,
+  retainUnread: true,
+  backoffMilliseconds: 10,
+  backoffMaxMilliseconds: 100,
+});
+const replacement = () => {
+  const { key, value, headers } = content();
+  return { type: 'replace', key, value, headers };
+};
+const identity = (): Arguments => ({
+  identity: { name: 'app', allow: ['produce:t'], limits: { connections: 5 } },
+  options: call(),
+});
+const reading = () => ({ partition: 0, group: 'g', from: 0, untilEnd: true, ...call() });
+const producerConfig = () => ({ ...client.DEFAULT_PRODUCER_CONFIG, producerName: 'named' });
+const consuming = () => ({ ...client.DEFAULT_CONSUMER_CONFIG, subscription: 's', name: 'worker' });
+const node = (): Arguments => ({ id: 9, options: call() });
+
+const CLOSING = { close: () => ({ options: limit() }), 'Symbol.asyncDispose': none };
+const RUNNING = {
+  ...CLOSING,
+  abort: none,
+  run: () => {
+    const handled = new AbortController();
+    const options = { concurrency: 2, signal: handled.signal, closeMilliseconds: 1_000 };
+    return { handler: () => handled.abort(), options };
+  },
+};
+const SETTLING = {
+  ack: none,
+  ackAndWait: none,
+  nack: now(() => ({ options: { delay: 10, reason: 'failed' } })),
+  reject: now(() => ({ reason: 'failed' })),
+  extend: now(() => ({ milliseconds: 1_000 })),
+};
+
+const connecting = ({ clientOptions: { endpoints, clock, transport } }: Scene) => ({
+  endpoints: [...endpoints],
+  backoff: { ...client.DEFAULT_BACKOFF },
+  quiet: true,
+  token: 'secret',
+  // As instances, they count as one value each.
+  clock: Object.create(clock as object),
+  transport: Object.create(transport as object),
+});
+const sharing = now(({ cluster }) => ({ options: { cluster } }));
+const owning = now((scene) => ({ options: connecting(scene) }));
+
+/** The functions and constructors that the package exports. */
+export const EXPORTS: Subject['calls'] = {
+  Cluster: owning,
+  Admin: owning,
+  Reader: owning,
+  AccessAdmin: sharing,
+  NodeAdmin: sharing,
+  RepairDesk: sharing,
+  SubscriptionAdmin: sharing,
+  PartitionProducer: sharing,
+  OrderedProducer: now(({ cluster }) => ({ options: { cluster, ...producerConfig() } })),
+  Consumer: now(({ cluster }) => ({ cluster, options: { topic, ...consuming() } })),
+  fakeMessage: now(() => ({
+    message: { ...message(), topic, partition: 1, offset: 2, sequence: 3, attempt: 4, timestamp: 5 },
+  })),
+};
+
+export const SUBJECTS: Readonly<Record<string, Subject>> = {
+  Cluster: {
+    make: ({ clientOptions }) => new client.Cluster(clientOptions),
+    calls: {
+      consumer: now(() => ({ options: { topic, ...consuming() } })),
+      topic: now(() => ({ topic, options: { schema: SCHEMA } })),
+      close: none,
+    },
+  },
+  OrderedProducer: {
+    make: ({ producer }) => producer,
+    calls: {
+      send: () => ({ topic, message: message() }),
+      'send with options': () => ({ topic, message: message(), options: groupOptions() }),
+      'send of a list': () => ({ topic, messages: [message(), message()], options: call() }),
+      sendOrderedMessages: () => ({ topic, messages: [message(), message()], options: call() }),
+      sendSettled: () => ({ topic, messages: [message(), message()], options: call() }),
+      sendSingleOrderedMessage: () => {
+        const { key, value } = content();
+        return { topic, group: 'g', key, value, options: groupOptions() };
+      },
+      sendMessageGroupBatch: () => ({ topic, group: 'g', messages: [content()], options: groupOptions() }),
+      resumeGroup: now(() => ({ topic, group: 'g' })),
+      whenRoom: none,
+      flush: none,
+      abort: none,
+      ...CLOSING,
+    },
+  },
+  'OrderedProducer with a name': {
+    make: ({ cluster }) => new client.OrderedProducer({ cluster, producerName: 'named' }),
+    calls: { positions: () => ({ topic, groups: ['g'], options: limit() }) },
+  },
+  PartitionProducer: {
+    make: ({ cluster }) => new client.PartitionProducer({ cluster }),
+    calls: { send: () => ({ topic, partition: 0, messages: [content()], options: call() }), close: none },
+  },
+  TypedTopic: {
+    make: ({ typed }) => typed,
+    calls: {
+      create: () => ({ settings: { ...topicSettings(), replicas: 1 } }),
+      createSubscription: () => ({ name: 'new', settings: { ...subscriptionSettings(), start: 'latest' } }),
+      producer: now(() => ({ config: producerConfig() })),
+      consumer: now(() => ({ options: consuming() })),
+      read: () => ({ options: reading() }),
+      parse: () => ({ message: { value: content().value } }),
+    },
+  },
+  TypedProducer: {
+    make: ({ typed }) => typed.producer({ producerName: 'named' }),
+    calls: {
+      send: () => ({ message: { ...message(), value: { value: 1 } }, options: groupOptions() }),
+      'send of a list': () => ({ messages: [{ ...message(), value: { value: 1 } }], options: call() }),
+      positions: () => ({ groups: ['g'], options: limit() }),
+      resumeGroup: now(() => ({ group: 'g' })),
+      flush: none,
+      ...CLOSING,
+    },
+  },
+  Consumer: {
+    make: (scene) => scene.consumer(),
+    calls: { ...RUNNING, batches: none, 'Symbol.asyncIterator': none, flush: none, stop: none },
+  },
+  TypedConsumer: { make: (scene) => scene.own(scene.typed.consumer({ subscription: 's' })), calls: RUNNING },
+  ConsumedMessage: { make: (scene) => scene.message(), calls: SETTLING },
+  TypedMessage: { make: (scene) => scene.typedMessage(), calls: SETTLING },
+  ConsumedBatch: { make: (scene) => scene.batch(), calls: { ack: none, 'Symbol.iterator': none } },
+  Reader: {
+    make: ({ cluster }) => new client.Reader({ cluster }),
+    calls: {
+      read: () => ({ options: { topic, ...reading() } }),
+      readBatches: () => ({ options: { topic, ...reading() } }),
+      close: none,
+    },
+  },
+  Admin: {
+    make: ({ cluster }) => new client.Admin({ cluster }),
+    calls: {
+      createTopic: () => ({
+        topic: { name: 'new', replicas: 1, ...topicSettings() },
+        options: { ...call(), onHint: () => {} },
+      }),
+      listTopics: onlyOptions,
+      describeTopic: () => ({ name: topic, options: call() }),
+      alterTopic: () => ({ name: topic, changes: topicSettings(), options: call() }),
+      deleteTopic: () => ({ name: topic, options: call() }),
+      getRoute: () => ({ topic, group: 'g', options: call() }),
+      listRoutes: () => ({ filter: { topic, partition: 0, prefix: 'g' } }),
+      moveGroups: () => ({ topic, groups: ['g'], toPartition: 0, options: call() }),
+      describeTraffic: () => ({ topic, topGroups: 5, options: call() }),
+      pinGroup: () => ({ topic, group: 'g', partition: 0, options: call() }),
+      listOperations: onlyOptions,
+      describeCluster: onlyOptions,
+      capabilities: onlyOptions,
+      supports: () => ({ request: 'FETCH', options: call() }),
+      close: none,
+    },
+  },
+  SubscriptionAdmin: {
+    make: ({ cluster }) => new client.SubscriptionAdmin({ cluster }),
+    calls: {
+      create: () => ({
+        subscription: { topic, name: 'new', start: { offset: 0 }, ...subscriptionSettings() },
+        options: { ...call(), onHint: () => {} },
+      }),
+      alter: () => ({ ...place, changes: subscriptionSettings(), options: actor() }),
+      list: () => ({ topic, options: call() }),
+      describe: () => ({ ...place, options: { ...call(), topGroups: 5 } }),
+      delete: () => ({ ...place, options: call() }),
+      reset: () => ({ ...place, start: { time: 5 }, options: { ...actor(), dryRun: false } }),
+      pause: () => ({ ...place, options: { ...actor(), group: 'g' } }),
+      resume: () => ({ ...place, options: { ...actor(), group: 'g' } }),
+      rewindGroup: () => ({ ...group, sequence: 1, options: actor() }),
+      explainGroup: () => ({ ...group, options: call() }),
+      parkedGroups: () => ({ ...place, options: limit() }),
+      resolveGroup: refused('GROUP_NOT_PARKED', () => ({
+        ...group,
+        resolution: replacement(),
+        options: { ...actor(), headSequence: 1 },
+      })),
+      actions: () => ({ ...place, options: { ...call(), group: 'g', limit: 5 } }),
+      close: none,
+    },
+  },
+  AccessAdmin: {
+    make: ({ cluster }) => new client.AccessAdmin({ cluster }),
+    calls: {
+      createToken: identity,
+      allowCertificate: identity,
+      list: onlyOptions,
+      revoke: refused('UNKNOWN_IDENTITY', () => ({ name: 'app', options: call() })),
+      caller: onlyOptions,
+      audit: () => ({
+        filter: { limit: 5, who: 'app', withoutActions: true, withoutRefusals: false },
+        options: call(),
+      }),
+      close: none,
+    },
+  },
+  NodeAdmin: {
+    make: ({ cluster }) => new client.NodeAdmin({ cluster }),
+    calls: {
+      listNodes: onlyOptions,
+      addNode: refused('INVALID_REQUEST', () => ({ id: 9, peerAddress: 'no port', options: call() })),
+      drainNode: refused('UNKNOWN_NODE', node),
+      cancelDrain: refused('UNKNOWN_NODE', node),
+      removeNode: refused('UNKNOWN_NODE', node),
+      finishUpgrade: onlyOptions,
+      recover: () => ({ request: { lostNodes: [9], acceptDataLoss: false }, options: call() }),
+      close: none,
+    },
+  },
+  RepairDesk: {
+    make: ({ cluster }) => new client.RepairDesk({ cluster }),
+    calls: {
+      overview: () => ({ only: { topic, subscription: 's' }, options: call() }),
+      start: refused('GROUP_NOT_PARKED', () => ({
+        repair: {
+          ...{ topic, subscription: 's', cause: 'all', resolution: replacement() },
+          ...{ trial: 1, groupsPerSecond: 5, groupsMax: 5 },
+        },
+        options: actor(),
+      })),
+      control: refused('UNKNOWN_REPAIR', () => ({
+        repair: { topic, id: 1 },
+        state: 'paused',
+        options: actor(),
+      })),
+      repairs: onlyOptions,
+      close: none,
+    },
+  },
+};
