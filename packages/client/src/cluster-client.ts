@@ -1,18 +1,16 @@
 import type { SmallCalls } from '@seriatim/protocol';
 import {
   abortSignal,
-  accepting,
-  type Check,
   type Checks,
   callback,
   fields,
-  hasMethods,
   milliseconds,
   object,
   optional,
   options as optionsOf,
 } from './arguments.ts';
 import { type CallOptions, ClusterConnection, type ClusterOptions } from './cluster-connection.ts';
+import { CLUSTER_CHECKS, sharedCluster } from './cluster-options.ts';
 import { SeriatimError, type SeriatimErrorCode, toSeriatimError } from './error.ts';
 import type { BrokerConnection, IncomingStream } from './ports.ts';
 
@@ -44,12 +42,7 @@ export const createOptions: (given: unknown) => CreateOptions = optionsReader<Cr
   onHint: optional(callback()),
 });
 
-const SHARED: Check<{ readonly cluster: ClusterConnection }> = fields(
-  {
-    cluster: accepting<ClusterConnection>('a Cluster', (value) => hasMethods(value, 'retrying')),
-  },
-  ['endpoints'],
-);
+const SHARED = fields({ cluster: sharedCluster }, Object.keys(CLUSTER_CHECKS));
 
 /**
  * Runs `begin` now, although the body of a generator runs only at its first step. If `begin`
