@@ -9,8 +9,10 @@ import type { ProducerEvents } from './producer-events.ts';
 import type { ProducerLanes } from './producer-lanes.ts';
 import { randomWord } from './random-word.ts';
 
+type IssuedIdentity = Omit<ProducerIdentity, 'generation'>;
+
 /** Not idempotent: the broker keeps no sequence of these messages. */
-const ANONYMOUS: ProducerIdentity = { producerId: 0, epoch: 0 };
+const ANONYMOUS: IssuedIdentity = { producerId: 0, epoch: 0 };
 /**
  * Timeout of one request for an id, and how long it is retried before the producer checks whether
  * it still needs one.
@@ -20,7 +22,7 @@ const ROUND_MILLISECONDS = 5000;
 
 /**
  * Gets the producer's identity when it is first needed, and a new one when a lane can't continue
- * with it. The identity of a named producer is never replaced.
+ * with it. The identity of a named producer is replaced only in a new cluster.
  */
 export class IdentitySource {
   readonly #cluster: ClusterConnection;
@@ -50,7 +52,12 @@ export class IdentitySource {
     this.#instance = randomWord(cluster.clock);
   }
 
+  /** Null until the current cluster has given one. */
   get current(): ProducerIdentity | null {
+    if (this.#current !== null && this.#current.generation !== this.#cluster.identity.generation) {
+      this.#current = null;
+      this.#newestEpoch = 0;
+    }
     return this.#current;
   }
 
@@ -59,12 +66,12 @@ export class IdentitySource {
    * never will be.
    */
   async whenKnown(deadline: number): Promise<ProducerIdentity> {
-    while (this.#current === null) {
+    while (this.current === null) {
       const error = await this.renew(null);
       const over = this.#cluster.closed || this.#cluster.clock.now() >= deadline;
       if (error !== null && (over || !error.retryable)) throw error;
     }
-    return this.#current;
+    return this.current;
   }
 
   /**
@@ -72,8 +79,8 @@ export class IdentitySource {
    * error, or null. Only one request is in flight at a time.
    */
   renew(spoiled: ProducerIdentity | null): Promise<SeriatimError | null> {
-    const keeps = this.#config.producerName !== null || this.#current !== spoiled;
-    if (this.#current !== null && keeps) return Promise.resolve(null);
+    const keeps = this.#config.producerName !== null || this.current !== spoiled;
+    if (this.current !== null && keeps) return Promise.resolve(null);
     this.#asking ??= this.#replace().finally(() => {
       this.#asking = null;
     });
@@ -82,10 +89,11 @@ export class IdentitySource {
 
   async #replace(): Promise<SeriatimError | null> {
     try {
+      const { generation } = this.#cluster.identity;
       const identity = await this.#ask();
-      this.#current = identity;
+      this.#current = { ...identity, generation };
       this.#lanes.obstacle = null;
-      if (identity !== ANONYMOUS) this.#events.emit('identity', identity);
+      if (identity !== ANONYMOUS && this.current !== null) this.#events.emit('identity', identity);
       return null;
     } catch (error) {
       const failure = toSeriatimError(error);
@@ -94,7 +102,7 @@ export class IdentitySource {
     }
   }
 
-  async #ask(): Promise<ProducerIdentity> {
+  async #ask(): Promise<IssuedIdentity> {
     const { idempotent, producerName } = this.#config;
     const supported =
       producerName === null
@@ -110,7 +118,7 @@ export class IdentitySource {
     return known;
   }
 
-  #init(): Promise<ProducerIdentity> {
+  #init(): Promise<IssuedIdentity> {
     const limits = { timeoutMilliseconds: ROUND_MILLISECONDS };
     return this.#cluster.retrying('InitProducer', limits, async ({ connection }) => {
       try {
@@ -127,7 +135,7 @@ export class IdentitySource {
    * Takes the name over from the newest instance. A partition that can't be fenced now is fenced
    * when the producer asks for its first group there.
    */
-  async #open(producerName: string): Promise<ProducerIdentity> {
+  async #open(producerName: string): Promise<IssuedIdentity> {
     const limits = { timeoutMilliseconds: ROUND_MILLISECONDS };
     const question = { producerName, epoch: 0, producerId: 0, groups: [], instance: this.#instance };
     return this.#cluster.retrying('OpenWriter', limits, async ({ connection }) => {

@@ -7,7 +7,13 @@ import {
 } from '@seriatim/protocol';
 import { Backoff } from './backoff.ts';
 import type { ClusterConnection } from './cluster-connection.ts';
-import { isRetryable, SeriatimError, type SeriatimErrorCode, toSeriatimError } from './error.ts';
+import {
+  isRetryable,
+  replacedCluster,
+  SeriatimError,
+  type SeriatimErrorCode,
+  toSeriatimError,
+} from './error.ts';
 import type { IdentitySource } from './identity-source.ts';
 import type { Lane, ProducerIdentity } from './lane.ts';
 import type { TopicLanes } from './lane-queue.ts';
@@ -47,8 +53,8 @@ export class LaneOpener {
   readonly #identities: IdentitySource;
   readonly #producerName: string;
   readonly #waiting = new Map<TopicLanes, Set<Lane>>();
-  /** Topics for which all partitions were asked to fence older processes. */
-  readonly #fenced = new Set<string>();
+  /** Topics for which all partitions were asked to fence, with the cluster's generation then. */
+  readonly #fenced = new Map<string, number>();
   readonly #backoff: Backoff;
 
   constructor(
@@ -113,7 +119,15 @@ export class LaneOpener {
       else if (lanes.push(lane) === GROUPS_MAX) break;
     }
     const identity = this.#identities.current;
-    if (lanes.length === 0 || identity === null) return 0;
+    if (lanes.length === 0) return 0;
+    if (identity === null) {
+      // The cluster is new. The send loop gets an identity, and opens these lanes again.
+      for (const lane of lanes) {
+        waiting.delete(lane);
+        this.#lanes.ready(lane);
+      }
+      return 0;
+    }
     const groups = lanes.map(({ group }) => group);
     let answer: OpenWriterResponse;
     try {
@@ -157,7 +171,7 @@ export class LaneOpener {
   /** With `strict` it throws errors of single partitions, after retries if they are retryable. */
   async #ask(
     topic: string,
-    { producerId, epoch }: ProducerIdentity,
+    { producerId, epoch, generation }: ProducerIdentity,
     groups: readonly string[],
     timeoutMilliseconds: number,
     strict: boolean,
@@ -165,10 +179,11 @@ export class LaneOpener {
     const writer = { producerName: this.#producerName, producerId, epoch, instance: '', previousEpoch: 0 };
     const request = { ...writer, topic, groups };
     const limits = { timeoutMilliseconds };
-    const fence = this.#fenced.has(topic) ? [] : [{ ...request, groups: [] }];
+    const fence = this.#fenced.get(topic) === generation ? [] : [{ ...request, groups: [] }];
     let last: OpenWriterResponse | null = null;
     for (const one of [...fence, request]) {
       last = await this.#cluster.retrying('OpenWriter', limits, async ({ connection }) => {
+        if (generation !== this.#cluster.identity.generation) throw replacedCluster('not-applied');
         const answer = await connection.call(
           'OpenWriter',
           one,
@@ -180,7 +195,7 @@ export class LaneOpener {
         return answer;
       });
     }
-    this.#fenced.add(topic);
+    this.#fenced.set(topic, generation);
     return last as OpenWriterResponse;
   }
 }

@@ -31,6 +31,8 @@ export interface Segment {
 export interface ProducerIdentity {
   readonly producerId: number;
   readonly epoch: number;
+  /** The client's cluster generation when it asked. The identity means nothing in another one. */
+  readonly generation: number;
 }
 
 /** Messages of a lane that were put into a request together. */
@@ -55,6 +57,8 @@ export interface Run {
    */
   unknown: boolean;
   attempts: number;
+  /** Number of attempts that ran out of time. */
+  timeouts: number;
   /** Monotonic milliseconds of the first attempt that may have stored the run. */
   firstSentAt: number;
   /** True if the last attempt could not store the run; see `late-retry.ts`. */

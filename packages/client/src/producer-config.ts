@@ -1,18 +1,17 @@
 import { DEFAULT_LIMITS, type ProduceLimits } from '@seriatim/protocol';
 import {
   accepting,
-  type Check,
   type Checks,
   choice,
   fields,
   flag,
-  hasMethods,
   invalidArgument,
   optional,
   options,
   wholeNumber,
 } from './arguments.ts';
 import type { ClusterConnection, ClusterOptions } from './cluster-connection.ts';
+import { CLUSTER_CHECKS, sharedCluster } from './cluster-options.ts';
 
 /** Limits of a producer. */
 export interface ProducerConfig {
@@ -53,8 +52,8 @@ export interface ProducerConfig {
   /** Maximum bytes of requests in flight to all nodes. Default: 8,388,608. */
   readonly inFlightBytesMax: number;
   /**
-   * Timeout of one attempt. After it the run is sent again, perhaps to another node.
-   * Default: 10,000.
+   * Timeout of one attempt. After it the run is sent again, perhaps to another node, and gets twice
+   * the time. Default: 10,000.
    */
   readonly attemptTimeoutMilliseconds: number;
   /**
@@ -120,22 +119,12 @@ const CONFIG_CHECKS = {
   ),
 } as Checks<Partial<ProducerConfig>>;
 
-/** The cluster connection checks these. */
-const passed = <T>(value: unknown): T => value as T;
-const CONNECTION_CHECKS: Checks<ClusterOptions> = {
-  endpoints: passed,
-  backoff: passed,
-  quiet: passed,
-  transport: passed,
-  clock: passed,
-  token: passed,
-  tls: passed,
-};
+/** The cluster connection checks these, and a producer with a shared cluster needs none. */
+const CONNECTION_CHECKS = Object.fromEntries(
+  Object.keys(CLUSTER_CHECKS).map((name) => [name, (value: unknown) => value]),
+) as unknown as Checks<ClusterOptions>;
 
 type Shared = { readonly cluster?: ClusterConnection | undefined };
-const sharedCluster: Check<ClusterConnection> = accepting('a Cluster', (given) =>
-  hasMethods(given, 'retrying', 'pick'),
-);
 const configOptions = options(CONFIG_CHECKS);
 const producerOptions = fields<Partial<ProducerConfig> & ClusterOptions & Shared>({
   ...CONFIG_CHECKS,

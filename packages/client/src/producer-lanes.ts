@@ -1,9 +1,10 @@
 import type { EventEmitter } from 'node:events';
 import type { ClusterConnection } from './cluster-connection.ts';
-import { GroupHaltedError, type SeriatimError } from './error.ts';
+import { GroupHaltedError, replacedCluster, type SeriatimError } from './error.ts';
 import { type Lane, type Run, type RunRefusal, segmentsOf } from './lane.ts';
-import { abandonLane, type FailureReason, failRun, failWaiting } from './lane-failure.ts';
+import { abandonLane, dropRun, type FailureReason, failRun, failWaiting, returnRun } from './lane-failure.ts';
 import { TopicLanes } from './lane-queue.ts';
+import { isAwaited } from './late-retry.ts';
 import type { ProducerConfig } from './producer-config.ts';
 import { haltedChannel, type ProducerEvents } from './producer-events.ts';
 import type { SendCall } from './send-call.ts';
@@ -100,6 +101,20 @@ export class ProducerLanes {
     // that is not idempotent keeps no order.
     if (this.#config.idempotent && refusal.code !== 'SEQUENCE_CONFLICT') this.halt(run.lane, error);
     if (refusal.code === 'PRODUCER_FENCED' && this.#config.producerName !== null) this.fence(error);
+  }
+
+  /**
+   * Ends a run that waits for its retry if a new cluster has replaced the one that gave its
+   * identity. The new cluster may give the same id to another producer. The group is not halted.
+   */
+  endIfOutdated(run: Run): void {
+    if (run.inFlight || run.identity.generation === this.#cluster.identity.generation) return;
+    this.beforeFailure();
+    const { code, message } = replacedCluster('unknown');
+    if (!run.unknown) returnRun(run);
+    else if (isAwaited(run)) failRun(run, { code, message, notApplied: false });
+    else dropRun(run);
+    run.lane.renewed = false;
   }
 
   /** Fails the waiting messages of a lane. The lane takes no more messages until it is resumed. */

@@ -19,6 +19,8 @@ export interface BuiltRequest {
   readonly bytes: Buffer;
   /** The earliest deadline of its calls that has not passed, monotonic milliseconds. */
   readonly deadline: number;
+  /** Time for this attempt, unless the deadline comes first. */
+  readonly attemptMilliseconds: number;
   /** Owns the memory of `bytes`, and can be reused after the request has ended. */
   readonly writer: MessageWriter;
 }
@@ -32,6 +34,7 @@ export class RequestBuilder {
   readonly #now: number;
   readonly #runs: Run[] = [];
   #messages = 0;
+  #attemptMilliseconds: number;
   #deadline = Number.POSITIVE_INFINITY;
 
   /** `now`: monotonic milliseconds. */
@@ -39,6 +42,7 @@ export class RequestBuilder {
     this.#config = config;
     this.#writer = writer;
     this.#now = now;
+    this.#attemptMilliseconds = config.attemptTimeoutMilliseconds;
     writer.reset();
   }
 
@@ -78,6 +82,12 @@ export class RequestBuilder {
       // A run is sent until its outcome is known, also after its call was given up.
       const { deadline } = segment.call.order;
       if (deadline < this.#deadline && deadline > this.#now) this.#deadline = deadline;
+    }
+    if (run.timeouts > 0) {
+      // A slow link may need more time than one attempt has.
+      const doubled = this.#config.attemptTimeoutMilliseconds * 2 ** run.timeouts;
+      const allowed = Math.min(doubled, run.first.call.order.timeoutMilliseconds);
+      this.#attemptMilliseconds = Math.max(this.#attemptMilliseconds, allowed);
     }
     run.inFlight = true;
     run.attempts++;
@@ -133,6 +143,7 @@ export class RequestBuilder {
       bytes: null,
       unknown: false,
       attempts: 0,
+      timeouts: 0,
       alone: false,
       inFlight: false,
       refusal: null,
@@ -184,6 +195,7 @@ export class RequestBuilder {
       messages: this.#messages,
       bytes: this.#writer.take(),
       deadline: this.#deadline,
+      attemptMilliseconds: this.#attemptMilliseconds,
       writer: this.#writer,
     };
   }

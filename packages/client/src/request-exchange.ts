@@ -15,7 +15,6 @@ const ATTEMPT_MILLISECONDS_MIN = 250;
 export async function exchange(
   request: BuiltRequest,
   clock: ClientClock,
-  attemptTimeoutMilliseconds: number,
 ): Promise<OrderedProduceResponse | RefusalError> {
   const { link, messages, bytes, runs } = request;
   const { address } = link;
@@ -26,7 +25,7 @@ export async function exchange(
   }
   const timeout = Math.min(
     Math.max(ATTEMPT_MILLISECONDS_MIN, request.deadline - start),
-    attemptTimeoutMilliseconds,
+    request.attemptMilliseconds,
     TIMER_MILLISECONDS_MAX,
   );
   const answer = await link.connection.orderedProduce(bytes, timeout).catch(refusalOf);

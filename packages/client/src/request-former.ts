@@ -172,6 +172,7 @@ export class RequestFormer {
     while (!builder.full && builder.bytes < bytesMax) {
       const lane = queue.shift();
       if (lane === undefined) break;
+      if (lane.run !== null) this.#lanes.endIfOutdated(lane.run);
       if (lane.partition !== queue.partition) this.#lanes.ready(lane);
       else if (!lane.ready || this.#expires(lane) || this.#opens(lane)) continue;
       else if (this.#hasIdentity(lane) && builder.add(lane)) used = true;

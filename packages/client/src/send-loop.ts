@@ -32,7 +32,6 @@ export class SendLoop {
   readonly lanes: ProducerLanes;
   readonly gatherer: Gatherer;
   readonly #cluster: ClusterConnection;
-  readonly #config: ProducerConfig;
   readonly #identities: IdentitySource;
   readonly #opener: LaneOpener | null;
   readonly #former: RequestFormer;
@@ -43,7 +42,6 @@ export class SendLoop {
   constructor(cluster: ClusterConnection, config: ProducerConfig, events: EventEmitter<ProducerEvents>) {
     const { producerName } = config;
     this.#cluster = cluster;
-    this.#config = config;
     this.lanes = new ProducerLanes(
       cluster,
       config,
@@ -108,7 +106,7 @@ export class SendLoop {
   }
 
   async #perform(request: BuiltRequest): Promise<void> {
-    const answer = await exchange(request, this.#cluster.clock, this.#config.attemptTimeoutMilliseconds);
+    const answer = await exchange(request, this.#cluster.clock);
     const lifetime = needsLifetime(request, answer) ? await groupLifetime(request) : null;
     this.#settlement.settle(request, answer, lifetime);
     this.calls.reviewRefused();

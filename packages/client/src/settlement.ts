@@ -135,6 +135,7 @@ export class Settlement {
     const verdict = judge(run, refusal, this.#config.idempotent);
     run.unknown ||= !refusal.notApplied;
     run.refusal = refusal;
+    if (refusal.code === 'DEADLINE') run.timeouts++;
     if (verdict === 'fail') this.#lanes.fail(run, refusal);
     else if (verdict === 'renew') returnRun(run);
     else {
