@@ -27,6 +27,8 @@ export interface Delivery {
    * have made an earlier consumer die or hang.
    */
   readonly suspectRuns: number[];
+  /** The first so many runs are of quiet groups. */
+  readonly quietRuns: number;
   readonly generation: number;
   readonly tokenEpoch: number;
   readonly leaseMilliseconds: number;
@@ -51,6 +53,8 @@ export interface SettlementColumns {
   readonly tokenCounters: number[];
   readonly sequences: number[];
   readonly milliseconds: number[];
+  /** The group's new limit of unsettled messages; 0 or missing: no change. */
+  readonly groupMessages?: number[];
   /** One for each NACK and REJECT, in order. */
   readonly reasons: readonly string[];
 }
@@ -107,6 +111,15 @@ export interface ConsumerSink {
    */
   readonly creditMessages: number;
   readonly creditBytes: number;
+  /** True if the scan is to read past the backlog of busy groups to find quiet ones. */
+  readonly seeksQuiet?: boolean;
+  /** True if a quiet group may have one message, even without other credit. */
+  readonly hasReserve?: boolean;
+  /**
+   * Limit of unsettled messages for a group that has none of its own. 0 or missing: the consumer
+   * takes no turns, and no such limit counts.
+   */
+  readonly groupMessages?: number;
   /** False while the stream's write buffer is full. The partition treats that as no credit. */
   readonly writable: boolean;
   /** Sends a delivery and subtracts its messages and bytes from the credit. */

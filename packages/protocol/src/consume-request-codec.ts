@@ -36,6 +36,7 @@ export const decodeConsumeRequest: (bytes: Buffer) => ConsumeRequest = strictDec
     checkSettlements(request);
     atMost('credit_messages', request.creditMessages, CONSUME_CREDIT_MESSAGES_MAX);
     atMost('withdraw_messages', request.withdrawMessages, CONSUME_CREDIT_MESSAGES_MAX);
+    atMost('reserved_messages', request.reservedMessages, CONSUME_CREDIT_MESSAGES_MAX);
     atMost('credit_bytes', request.creditBytes, CONSUME_CREDIT_BYTES_MAX);
     return request;
   },
@@ -63,6 +64,7 @@ function checkSettlements(request: ConsumeRequest): void {
     request.settleSequences,
     settleMilliseconds,
   ]);
+  if (request.settleGroupMessages.length > 0) parallel('settle', settleKinds, [request.settleGroupMessages]);
   let reasons = 0;
   for (let row = 0; row < settleKinds.length; row++) {
     const kind = settleKinds[row] as number;

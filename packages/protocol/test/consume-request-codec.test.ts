@@ -21,6 +21,10 @@ const NOTHING: ConsumeRequest = {
   settleReasons: [],
   leave: false,
   withdrawMessages: 0,
+  groupMessages: 0,
+  reservedMessages: 0,
+  seeksQuiet: false,
+  settleGroupMessages: [],
 };
 
 const natural = fc.nat({ max: Number.MAX_SAFE_INTEGER });
@@ -83,6 +87,10 @@ const anyRequest: fc.Arbitrary<ConsumeRequest> = fc
           },
     creditMessages: messages,
     creditBytes: bytes,
+    groupMessages: withdrawMessages,
+    reservedMessages: messages,
+    seeksQuiet: announces,
+    settleGroupMessages: leave ? [] : rows.map(({ partition }) => partition),
     settleKinds: rows.map(({ kind }) => kind),
     settlePartitions: rows.map(({ partition }) => partition),
     settleTokenEpochs: rows.map(({ epoch }) => epoch),
@@ -181,7 +189,7 @@ describe('consume request codec', () => {
     expect(refused({ settleKinds: many })).toContain('more than 65536 values');
     expect(refused({ settleKinds: new Array<number>(CONSUME_ROWS_MAX * 10 + 1).fill(0) })).toContain('65536');
     expect(refusal(Buffer.from([0x22, 1, 0x80, 0x10, 5]))).toContain("runs over its field's end");
-    expect(refusal(Buffer.from([0x68, 1]))).toContain('field 13');
+    expect(refusal(Buffer.from([0x88, 1, 1]))).toContain('field 17');
     expect(refusal(Buffer.from([0x10, 1, 0x10, 1]))).toContain('field creditMessages is given twice');
     expect(refusal(Buffer.from([0x15, 1, 0, 0, 0]))).toContain('field creditMessages');
     expect(refusal(Buffer.from([0x52, 2, 0xff, 0xfe]))).toContain('not UTF-8');

@@ -1,3 +1,4 @@
+export { backlog, FairnessLoad, type Mix, placesLate, quietP99 } from './consumers/fairness-load.ts';
 export { type DeployReport, type HandledMessage, judgeDeploy, type StoredAt } from './deploy-history.ts';
 export {
   checkHandled,

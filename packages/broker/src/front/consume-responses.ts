@@ -55,6 +55,7 @@ export class ConsumeResponses {
       runAttempts: delivery.runAttempts,
       runTokenCounters: delivery.runTokenCounters,
       suspectRuns: delivery.suspectRuns,
+      quietRuns: delivery.quietRuns,
       generation: delivery.generation,
       tokenEpoch: delivery.tokenEpoch,
       leaseMilliseconds: delivery.leaseMilliseconds,

@@ -1,6 +1,4 @@
 import {
-  CONSUME_CREDIT_BYTES_MAX,
-  CONSUME_CREDIT_MESSAGES_MAX,
   CONSUME_EVENT_KIND_ATTACHED,
   CONSUME_EVENT_KIND_DRAINING,
   CONSUME_EVENT_KIND_LEADER_CHANGED,
@@ -16,6 +14,7 @@ import {
 } from '@seriatim/protocol';
 import type { ConsumerEvent, ConsumerIdentity, Delivery, ResumedLease } from '../consume-contracts.ts';
 import type { PartitionView, TopicId, TopicView } from '../contracts.ts';
+import { ConsumeCredit } from './consume-credit.ts';
 import { leasesToResume } from './consume-open.ts';
 import { ConsumeResponses, type ConsumeWire, consumeEvent } from './consume-responses.ts';
 import { AbsentError, leaderAddress } from './look-up.ts';
@@ -50,6 +49,7 @@ export interface ConsumeCounters {
  * across the stream, so one number says up to where they are answered.
  */
 export class ConsumeSession implements ConsumerStream {
+  readonly credit: ConsumeCredit;
   readonly #ports: FrontPorts;
   readonly #counters: ConsumeCounters;
   /** Throws if the caller may not consume the topic. */
@@ -60,19 +60,9 @@ export class ConsumeSession implements ConsumerStream {
   /** Partitions of the topic that the consumer knows, or was told of by this stream. */
   #knownPartitions = 0;
   #leases = new Map<number, ResumedLease[]>();
-  #creditMessages = 0;
-  #creditBytes = 0;
-  /** The highest values that the credit has had. */
-  #creditMessagesTop = 0;
-  #creditBytesTop = 0;
-  /** The client counts bytes as this node does. */
-  #exactBytes = false;
-  #draining = false;
   /** The stream is about to end, so further requests are ignored. */
   #leaving = false;
   #over = false;
-  /** Which attachment is offered new credit first: each has its turn. */
-  #turn = 0;
   #cancelLook: () => void = () => {};
 
   constructor(
@@ -83,6 +73,7 @@ export class ConsumeSession implements ConsumerStream {
   ) {
     this.#admit = admit;
     this.#ports = ports;
+    this.credit = new ConsumeCredit(ports.clock);
     this.#counters = counters;
     this.#responses = new ConsumeResponses(ports.clock, wire, (rows) => {
       counters.refusedSettlements += rows;
@@ -90,12 +81,6 @@ export class ConsumeSession implements ConsumerStream {
     counters.streams++;
   }
 
-  get creditMessages(): number {
-    return this.#draining ? 0 : this.#creditMessages;
-  }
-  get creditBytes(): number {
-    return this.#creditBytes;
-  }
   get writable(): boolean {
     return !this.#responses.full && !this.#over;
   }
@@ -113,7 +98,7 @@ export class ConsumeSession implements ConsumerStream {
   /** The connection takes more responses again. */
   drained(): void {
     this.#responses.full = false;
-    this.#offerCredit();
+    this.credit.offer();
   }
 
   /**
@@ -131,17 +116,13 @@ export class ConsumeSession implements ConsumerStream {
 
   /** The node shuts down: the consumer is told, and gets a moment to leave. */
   shutDown(refusal: unknown): void {
-    if (this.#over || this.#draining) return;
-    this.#draining = true;
+    if (this.#over || this.credit.draining) return;
+    this.credit.draining = true;
     this.#responses.event({ kind: CONSUME_EVENT_KIND_DRAINING });
     this.#ports.clock.after(DRAIN_MILLISECONDS, () => this.#end(refusal));
   }
 
   deliver(partition: number, delivery: Delivery): void {
-    this.#creditMessages -= delivery.messages;
-    // Negative after a message that was larger than the remaining credit. Later grants make up for
-    // it.
-    this.#creditBytes -= delivery.bodyBytes;
     this.#counters.delivered += delivery.messages;
     this.#responses.deliver(partition, delivery);
   }
@@ -157,7 +138,7 @@ export class ConsumeSession implements ConsumerStream {
   }
 
   attached(partition: number, awaitsResume: boolean): void {
-    this.#responses.event({ kind: CONSUME_EVENT_KIND_ATTACHED, partition, awaitsResume });
+    this.#responses.event({ kind: CONSUME_EVENT_KIND_ATTACHED, partition, awaitsResume, takesTurns: true });
   }
 
   refused(partition: number, refusal: unknown, leases: readonly ResumedLease[]): void {
@@ -183,8 +164,8 @@ export class ConsumeSession implements ConsumerStream {
         request.open === null ? 'the first request has no open' : 'open comes with the first request only';
       throw new RefusalError('INVALID_REQUEST', `ConsumeRequest: ${what}`);
     }
-    this.#creditMessages -= request.withdrawMessages;
-    this.#grant(request.creditMessages, request.creditBytes);
+    // Before the settlements, which would wake their own partitions ahead of the others.
+    this.credit.grant(request);
     if (request.open !== null) {
       try {
         this.#open(request.open);
@@ -196,24 +177,6 @@ export class ConsumeSession implements ConsumerStream {
     }
     this.#settle(request);
     if (request.leave) void this.#leave();
-    else if (request.creditMessages > 0 || request.creditBytes > 0) this.#offerCredit();
-  }
-
-  #grant(messages: number, bytes: number): void {
-    this.#creditMessages += messages;
-    this.#creditBytes += bytes;
-    // The client has granted the credit of all messages again, so their bytes are free too. Restore
-    // them all, even if the client counted fewer bytes than this node.
-    if (!this.#exactBytes && this.#creditMessages >= this.#creditMessagesTop && messages > 0)
-      this.#creditBytes = Math.max(this.#creditBytes, this.#creditBytesTop);
-    this.#creditMessagesTop = Math.max(this.#creditMessagesTop, this.#creditMessages);
-    this.#creditBytesTop = Math.max(this.#creditBytesTop, this.#creditBytes);
-    if (this.#creditMessages <= CONSUME_CREDIT_MESSAGES_MAX && this.#creditBytes <= CONSUME_CREDIT_BYTES_MAX)
-      return;
-    throw new RefusalError(
-      'INVALID_REQUEST',
-      `credit of ${this.#creditMessages} messages and ${this.#creditBytes} bytes is unused; the limits are ${CONSUME_CREDIT_MESSAGES_MAX} and ${CONSUME_CREDIT_BYTES_MAX}`,
-    );
   }
 
   #open(open: ConsumeOpen): void {
@@ -227,7 +190,7 @@ export class ConsumeSession implements ConsumerStream {
     checkName('consumer', open.consumer, TOPIC_NAME, '1 to 128 of [A-Za-z0-9._-]');
     checkName('session', open.session, /^[A-Za-z0-9-]{8,64}$/, '8 to 64 of [A-Za-z0-9-]');
     const { consumer, session, announces, exactBytes, groupMessagesMax } = open;
-    this.#exactBytes = exactBytes;
+    this.credit.exactBytes = exactBytes;
     this.#leases = leasesToResume(topic, open);
     this.#opened = {
       topic: topic.id,
@@ -321,6 +284,7 @@ export class ConsumeSession implements ConsumerStream {
         request.settleTokenCounters[row] as number,
         request.settleSequences[row] as number,
         request.settleMilliseconds[row] as number,
+        request.settleGroupMessages[row] ?? 0,
         reason,
       );
     }
@@ -341,13 +305,6 @@ export class ConsumeSession implements ConsumerStream {
     if (this.#over) return;
     this.#responses.tell();
     this.#end(null);
-  }
-
-  /** Offers new credit to all attachments, each time starting with another one. */
-  #offerCredit(): void {
-    const consumers = [...this.#consumers.values()];
-    const first = this.#turn++;
-    for (let at = 0; at < consumers.length; at++) consumers[(first + at) % consumers.length]?.creditGranted();
   }
 
   /**

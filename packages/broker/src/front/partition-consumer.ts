@@ -10,11 +10,11 @@ import type {
   SettlementColumns,
 } from '../consume-contracts.ts';
 import type { Partition } from '../partition-contract.ts';
+import type { ConsumeCredit, CreditTaker } from './consume-credit.ts';
 
 /** The stream of a {@link PartitionConsumer}, which hears what happens at the partition. */
 export interface ConsumerStream {
-  readonly creditMessages: number;
-  readonly creditBytes: number;
+  readonly credit: ConsumeCredit;
   readonly writable: boolean;
   deliver(partition: number, delivery: Delivery): void;
   settled(partition: number, row: number, refused: readonly number[], codes: readonly ErrorCode[]): void;
@@ -31,7 +31,8 @@ const NOTHING: LastAnswers = { durable: true, refused: [], codes: [] };
  * Connects a consumer's stream to one partition. It is attached while this node leads that
  * partition.
  */
-export class PartitionConsumer implements ConsumerSink {
+export class PartitionConsumer implements ConsumerSink, CreditTaker {
+  portion: number = Number.POSITIVE_INFINITY;
   readonly #stream: ConsumerStream;
   readonly #partition: Partition;
   readonly #identity: ConsumerIdentity;
@@ -45,6 +46,7 @@ export class PartitionConsumer implements ConsumerSink {
     tokenCounters: [] as number[],
     sequences: [] as number[],
     milliseconds: [] as number[],
+    groupMessages: [] as number[],
     reasons: [] as string[],
   } satisfies SettlementColumns;
   /**
@@ -70,10 +72,19 @@ export class PartitionConsumer implements ConsumerSink {
   }
 
   get creditMessages(): number {
-    return this.#stream.creditMessages;
+    return Math.min(this.portion, this.#stream.credit.messages);
   }
   get creditBytes(): number {
-    return this.#stream.creditBytes;
+    return this.#stream.credit.bytes;
+  }
+  get seeksQuiet(): boolean {
+    return this.#stream.credit.seeksQuiet;
+  }
+  get hasReserve(): boolean {
+    return this.#stream.credit.hasReserve;
+  }
+  get groupMessages(): number {
+    return this.#stream.credit.groupMessages;
   }
   get writable(): boolean {
     return this.#stream.writable;
@@ -116,6 +127,7 @@ export class PartitionConsumer implements ConsumerSink {
     tokenCounter: number,
     sequence: number,
     milliseconds: number,
+    groupMessages: number,
     reason: string | null,
   ): void {
     const rows = this.#rows;
@@ -126,6 +138,7 @@ export class PartitionConsumer implements ConsumerSink {
     rows.tokenCounters.push(tokenCounter);
     rows.sequences.push(sequence);
     rows.milliseconds.push(milliseconds);
+    rows.groupMessages.push(groupMessages);
     if (reason !== null) rows.reasons.push(reason);
   }
 
@@ -142,6 +155,7 @@ export class PartitionConsumer implements ConsumerSink {
       rows.tokenCounters,
       rows.sequences,
       rows.milliseconds,
+      rows.groupMessages,
       rows.reasons,
     ]) {
       column.length = 0;
@@ -159,12 +173,14 @@ export class PartitionConsumer implements ConsumerSink {
   async close(how: 'clean' | 'broken'): Promise<LastAnswers> {
     this.#closed = how;
     this.#stopListening();
+    this.#stream.credit.leave(this);
     const attachment = this.#attachment;
     this.#attachment = null;
     return attachment === null ? NOTHING : attachment.detach(how);
   }
 
   deliver(delivery: Delivery): void {
+    this.#stream.credit.spend(this, delivery.messages, delivery.bodyBytes);
     this.#stream.deliver(this.#partition.partition, delivery);
   }
 
@@ -173,7 +189,10 @@ export class PartitionConsumer implements ConsumerSink {
   }
 
   event(event: ConsumerEvent): void {
-    if (event.type === 'leadership-ended') this.#attachment = null;
+    if (event.type === 'leadership-ended') {
+      this.#attachment = null;
+      this.#stream.credit.leave(this);
+    }
     this.#stream.event(this.#partition.partition, event);
   }
 
@@ -184,6 +203,8 @@ export class PartitionConsumer implements ConsumerSink {
       return;
     }
     this.#attachment = attachment;
+    this.portion = Number.POSITIVE_INFINITY;
+    this.#stream.credit.join(this);
     this.#stream.attached(this.#partition.partition, attachment.awaitsResume);
   }
 }

@@ -102,6 +102,8 @@ describe("a consumer's stream", () => {
     session.drained();
     expect(first.sink.writable).toBe(true);
     send({ creditMessages: 7 });
+    expect([first.sink.creditMessages, second.sink.creditMessages]).toEqual([4, 4]);
+    await turn();
     expect(first.sink.creditMessages).toBe(7);
     expect([first.granted, second.granted].every((count) => count > 0)).toBe(true);
     const [sent] = responses.filter(({ runLengths }) => runLengths.length > 0);

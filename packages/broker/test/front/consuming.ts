@@ -24,6 +24,10 @@ export const NOTHING: ConsumeRequest = {
   settleReasons: [],
   leave: false,
   withdrawMessages: 0,
+  groupMessages: 0,
+  reservedMessages: 0,
+  seeksQuiet: false,
+  settleGroupMessages: [],
 };
 export const OPEN = {
   topic: 'orders',

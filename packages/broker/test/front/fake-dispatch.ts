@@ -112,6 +112,7 @@ export function delivery(sequence: number, count: number, counter = 1): Delivery
     runAttempts: [1],
     runTokenCounters: [counter],
     suspectRuns: [],
+    quietRuns: 0,
     generation: 1,
     tokenEpoch: 4,
     leaseMilliseconds: 30_000,

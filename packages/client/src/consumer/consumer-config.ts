@@ -4,10 +4,10 @@ import { type Check, type Checks, optional, TIMER_MILLISECONDS_MAX, wholeNumber 
 /** Limits of a consumer. All are whole numbers; times are at most 2^31 - 1, the limit of timers. */
 export interface ConsumerConfig {
   /**
-   * Maximum number of messages that brokers may send before the application takes them. All streams
-   * share it evenly. {@link Consumer.batches} asks for all of it. {@link Consumer.run} and a loop
-   * over messages ask only for what they can begin at once, and for what they handle in 100 ms.
-   * Default: 32,768.
+   * Maximum number of messages that brokers may send before the application takes them. All
+   * partitions share it evenly. {@link Consumer.batches} asks for all of it. {@link Consumer.run}
+   * and a loop over messages ask only for what they can begin at once, and for what they handle in
+   * 100 ms. Default: 32,768.
    */
   readonly creditMessages: number;
   /**

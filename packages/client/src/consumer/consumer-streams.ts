@@ -260,19 +260,19 @@ export class ConsumerStreams implements NodeStreamListener {
   #openMissing(): void {
     const { view, clock } = this.#cluster;
     const { topic } = this.#identity;
-    const wanted = new Set<string>();
+    const wanted = new Map<string, number>();
     const again = new Set<string>();
     for (let partition = 0; partition < view.partitions(topic); partition++) {
       const leader = view.leader(topic, partition);
       if (leader === undefined) continue;
-      wanted.add(leader);
+      wanted.set(leader, (wanted.get(leader) ?? 0) + 1);
       if (this.#moved.has(partition) || this.#leases.hasUnnamed(partition)) again.add(leader);
     }
     const now = clock.now();
-    const due = [...wanted].map((address) => this.#nodes.at(address)).filter((node) => node.retryAt <= now);
+    this.#nodes.share(wanted);
+    const due = [...this.#nodes].filter((node) => wanted.has(node.address) && node.retryAt <= now);
     const opening = due.filter((node) => node.stream === null || again.has(node.address));
     for (const node of opening) this.#open(node);
-    this.#nodes.keep(wanted);
   }
 
   #open(node: StreamNode): void {

@@ -77,7 +77,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
     this.name = name;
     this.#cluster = cluster;
     this.#reporter = new EventReporter(this.events, clock, name);
-    const demand = new Demand(config.creditMessages);
+    const demand = new Demand(config.creditMessages, config.creditBytes);
     this.#pulse = new Pulse(clock);
     this.#intake = new Intake(clock, demand, this.#pulse);
     this.#suspects = new SuspectGate(this.#intake);

@@ -1,10 +1,17 @@
 /** How the consumer's credit is divided. */
 export interface CreditShares {
   /** How many messages may be on their way or wait for a handler, over all streams. */
-  readonly demand: { readonly messages: number };
+  readonly demand: {
+    readonly messages: number;
+    /** More credit of each stream, which only quiet groups may use. */
+    readonly reservedMessages?: number;
+    readonly seeksQuiet?: boolean;
+    /** Messages that a new group gets at a time. */
+    readonly groupMessages?: number;
+  };
   /** How many bytes may be on their way or in memory, over all streams. */
   readonly bytes: number;
-  /** Number of streams that share the credit. */
+  /** This stream has one of so many equal parts; it need not be a whole number. */
   readonly streams: number;
 }
 
@@ -17,11 +24,17 @@ const TOP_UP_PART = 4;
  * message may exceed it; the free bytes are then negative until it is taken.
  */
 export class CreditAccount {
+  /** True if the node of the current stream knows reserved credit and limits for groups. */
+  takesTurns = false;
   readonly #shares: CreditShares;
   #grantedMessages = 0;
   #grantedBytes = 0;
   #waitingMessages = 0;
   #waitingBytes = 0;
+  /** The waiting messages that go before all others. */
+  #waitingFirst = 0;
+  #reserved = 0;
+  #seeksQuiet = false;
   /** True from {@link onDue} until the next {@link look}. */
   #told = false;
   /** Called when the node has to be told of another credit. */
@@ -36,8 +49,26 @@ export class CreditAccount {
     return this.#waitingBytes > 0;
   }
 
+  /** How much of the granted credit only quiet groups may use. */
+  get reservedMessages(): number {
+    return this.#reserved;
+  }
+
+  /** True if the node is to read past the backlog for quiet groups. */
+  get seeksQuiet(): boolean {
+    return this.#seeksQuiet;
+  }
+
+  /** Messages that a new group gets at a time; 0: no limit. */
+  get groupMessages(): number {
+    return this.takesTurns ? (this.#shares.demand.groupMessages ?? 0) : 0;
+  }
+
   /** A new stream begins without credit. */
   reset(): void {
+    this.takesTurns = false;
+    this.#reserved = 0;
+    this.#seeksQuiet = false;
     this.#grantedMessages = 0;
     this.#grantedBytes = 0;
     this.#told = false;
@@ -48,6 +79,11 @@ export class CreditAccount {
     this.#grantedBytes -= bytes;
     this.#waitingMessages += messages;
     this.#waitingBytes += bytes;
+  }
+
+  /** So many more of the waiting messages go before all others; negative: fewer. */
+  wentFirst(messages: number): void {
+    this.#waitingFirst += messages;
   }
 
   /**
@@ -74,6 +110,8 @@ export class CreditAccount {
 
   get due(): boolean {
     const messages = this.#lackingMessages();
+    if (this.#reserved !== this.#toReserve || this.#seeksQuiet !== this.#toSeek) return true;
+    if (messages > 0 && this.#grantedMessages < this.#reserved) return true;
     const share = this.#share(this.#shares.demand.messages);
     if (messages !== 0 && Math.abs(messages) * TOP_UP_PART >= share) return true;
     const bytes = this.#lackingBytes();
@@ -84,9 +122,19 @@ export class CreditAccount {
   grant(): { readonly messages: number; readonly bytes: number } {
     const messages = this.#lackingMessages();
     const bytes = Math.max(0, this.#lackingBytes());
+    this.#reserved = this.#toReserve;
+    this.#seeksQuiet = this.#toSeek;
     this.#grantedMessages += messages;
     this.#grantedBytes += bytes;
     return { messages, bytes };
+  }
+
+  get #toSeek(): boolean {
+    return this.takesTurns && this.#shares.demand.seeksQuiet === true;
+  }
+
+  get #toReserve(): number {
+    return this.takesTurns ? (this.#shares.demand.reservedMessages ?? 0) : 0;
   }
 
   #share(all: number): number {
@@ -95,7 +143,7 @@ export class CreditAccount {
 
   #lackingMessages(): number {
     const free = this.#share(this.#shares.demand.messages) - this.#waitingMessages;
-    return Math.max(0, free) - this.#grantedMessages;
+    return Math.max(0, free) + Math.max(0, this.#toReserve - this.#waitingFirst) - this.#grantedMessages;
   }
 
   #lackingBytes(): number {

@@ -18,12 +18,17 @@ export class DeliveredRun {
   readonly sequence: number;
   readonly attempt: number;
   readonly timestamp: number;
+  /** The size of its first message. */
+  readonly messageBytes: number;
+  /** Its group has few messages, and has had no turn since it was drained. */
+  readonly quiet: boolean;
   /** The next run of the same lease. */
   next: DeliveredRun | null = null;
   readonly #account: CreditAccount;
   #next = 0;
   /** True while its messages count as waiting for the application. */
   #waits = true;
+  #first = false;
   #released = false;
 
   constructor(
@@ -41,6 +46,8 @@ export class DeliveredRun {
     this.sequence = response.runSequences[run] ?? 0;
     this.attempt = response.runAttempts[run] ?? 1;
     this.timestamp = response.runTimestampsMs[run] ?? 0;
+    this.messageBytes = bytesOf(response, row, 1);
+    this.quiet = run < response.quietRuns;
     this.#account = account;
   }
 
@@ -50,14 +57,24 @@ export class DeliveredRun {
 
   /** Number of messages that are not taken yet. */
   get left(): number {
-    return this.lease.ended ? 0 : this.length - this.#next;
+    return this.lease.ended || this.lease.shed ? 0 : this.length - this.#next;
+  }
+
+  /** True if its node keeps to {@link Lease.groupMessages}. */
+  get takesTurns(): boolean {
+    return this.#account.takesTurns;
+  }
+
+  /** It goes before the runs of busy groups, and uses reserved credit while it waits. */
+  goFirst(): void {
+    this.#first = true;
+    this.lease.kept = true;
+    this.#account.wentFirst(this.length);
   }
 
   /** Its group has its turn, so the messages no longer wait for a handler. */
   begin(): void {
-    if (!this.#waits) return;
-    this.#waits = false;
-    this.#account.released(this.length, 0);
+    if (this.#waits) this.#account.released(this.#endWait(), 0);
   }
 
   /**
@@ -81,9 +98,15 @@ export class DeliveredRun {
   #release(): void {
     if (this.#released) return;
     this.#released = true;
-    const messages = this.#waits ? this.length : 0;
+    this.#account.released(this.#endWait(), bytesOf(this.response, this.row, this.length));
+  }
+
+  /** Returns how many messages counted as waiting. */
+  #endWait(): number {
+    if (!this.#waits) return 0;
     this.#waits = false;
-    this.#account.released(messages, bytesOf(this.response, this.row, this.length));
+    if (this.#first) this.#account.wentFirst(-this.length);
+    return this.length;
   }
 }
 
@@ -96,6 +119,8 @@ export interface Delivery {
    * {@link SuspectGate}.
    */
   readonly suspect: boolean;
+  /** The runs are of quiet groups, and go before those that wait already. */
+  readonly first?: boolean;
 }
 
 /** Bytes of messages as credit counts them: each with its tag and length. */

@@ -1,3 +1,5 @@
+import { HandlerPace } from './handler-pace.ts';
+
 /** The shortest time over which the speed is measured. */
 const MEASURE_MILLISECONDS = 10;
 /** The consumer keeps as many messages in stock as it handles in this time. */
@@ -11,6 +13,7 @@ const SURPLUS_PART = 3;
  * what would only wait here.
  */
 export class Demand {
+  readonly pace: HandlerPace;
   readonly #messagesMax: number;
   #free = 0;
   #stock = 0;
@@ -20,13 +23,29 @@ export class Demand {
   /** Called when the demand may have changed. */
   onChange: () => void = () => {};
 
-  /** It never wants more than `messagesMax`. */
-  constructor(messagesMax: number) {
+  /** It never wants more than `messagesMax`, apart from the messages reserved for quiet groups. */
+  constructor(messagesMax: number, bytesMax: number = Number.POSITIVE_INFINITY) {
+    this.pace = new HandlerPace(bytesMax);
     this.#messagesMax = messagesMax;
   }
 
   get messages(): number {
     return this.#over ? 0 : Math.min(this.#messagesMax, this.#free + this.#stock);
+  }
+
+  /** Credit of each node that only quiet groups may use. */
+  get reservedMessages(): number {
+    return this.#over ? 0 : this.pace.reservedMessages;
+  }
+
+  /** True if the brokers are to read past the backlog for quiet groups. */
+  get seeksQuiet(): boolean {
+    return this.pace.seeksQuiet;
+  }
+
+  /** Messages that a new group gets at a time; 0: no limit. */
+  get groupMessages(): number {
+    return this.pace.groupMessages;
   }
 
   /** Maximum number of messages that may wait for a handler. The consumer gives the rest back. */

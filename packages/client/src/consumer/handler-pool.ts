@@ -2,9 +2,9 @@ import type { ConsumedMessage } from './consumed-message.ts';
 import type { FailedEvent } from './consumer-events.ts';
 import type { DeliveredMessage } from './delivered-message.ts';
 import type { DeliveredRun, Delivery } from './delivery.ts';
+import { type HandlerPace, smoothed, WAITING_MILLISECONDS_MAX } from './handler-pace.ts';
 import type { HandlerWatch } from './handler-watch.ts';
 import type { Intake } from './intake.ts';
-import type { Lease } from './lease.ts';
 import { reasonOf } from './settlement-input.ts';
 import { processChannel, tracedHandler } from './traced-steps.ts';
 
@@ -24,6 +24,10 @@ export type MessageHandler = (message: ConsumedMessage) => void | Promise<void>;
 
 /** How many messages of one group are handled in a row before another group has its turn. */
 const TURN_MESSAGES = 64;
+/** A turn also ends with the first message that ends after this time. */
+const TURN_MILLISECONDS = 200;
+/** A handler that still runs counts for the pace of its group from this time on. */
+const LONG_MILLISECONDS = 100;
 
 /**
  * The waiting runs of one group. If the group was lost and leased again, the runs of the new lease
@@ -32,8 +36,13 @@ const TURN_MESSAGES = 64;
 interface Lane {
   readonly key: string;
   readonly runs: DeliveredRun[];
-  /** Lease of the message that was taken last. */
-  lease: Lease | null;
+  /** Run of the message that was taken last. */
+  run: DeliveredRun | null;
+  /** When its turn began, and its current handler; monotonic milliseconds. */
+  turnAt: number;
+  begunAt: number;
+  /** Mean time of its handlers; negative: not known. */
+  milliseconds: number;
   /** True if the lane is in the ready queue, or has its turn. */
   queued: boolean;
   /** True while a handler works on it. */
@@ -48,7 +57,10 @@ export class HandlerPool {
   readonly #concurrency: number;
   readonly #onFailed: (event: FailedEvent) => void;
   readonly #lanes = new Map<string, Lane>();
-  #ready: Lane[] = [];
+  readonly #pace: HandlerPace;
+  /** Suspects and quiet groups. They get the next free handler, and end the turns of others. */
+  readonly #first: Lane[] = [];
+  readonly #ready: Lane[] = [];
   #working = 0;
   #pumping = false;
   #resolve: () => void = () => {};
@@ -68,6 +80,9 @@ export class HandlerPool {
     this.#handler = handler;
     this.#watch = watch;
     this.#concurrency = concurrency;
+    this.#pace = intake.demand.pace;
+    this.#pace.usePool(concurrency);
+    this.#pace.onLook = (now) => this.#shed(now);
     this.finished = new Promise((resolve) => {
       this.#resolve = resolve;
     });
@@ -93,18 +108,32 @@ export class HandlerPool {
 
   #enter(delivery: Delivery): void {
     for (const run of delivery.runs) {
-      const { key } = run.lease;
+      const { key, shed } = run.lease;
+      if (shed) {
+        // This returns its credit.
+        run.take(this.#intake.takenAt);
+        continue;
+      }
       let lane = this.#lanes.get(key);
       if (lane === undefined) {
-        lane = { key, runs: [], lease: null, queued: false, busy: false };
+        lane = {
+          key,
+          runs: [],
+          run: null,
+          turnAt: 0,
+          begunAt: 0,
+          milliseconds: -1,
+          queued: false,
+          busy: false,
+        };
         this.#lanes.set(key, lane);
       }
       lane.runs.push(run);
       if (lane.busy) run.begin();
       if (lane.queued) continue;
       lane.queued = true;
-      if (delivery.suspect) this.#ready.unshift(lane);
-      else this.#ready.push(lane);
+      if (delivery.suspect) this.#first.unshift(lane);
+      else (delivery.first === true ? this.#first : this.#ready).push(lane);
     }
   }
 
@@ -113,11 +142,12 @@ export class HandlerPool {
     if (this.#pumping) return;
     this.#pumping = true;
     while (this.#working < this.#concurrency && this.#intake.open) {
-      const lane = this.#ready.shift();
+      const lane = this.#first.shift() ?? this.#ready.shift();
       if (lane === undefined) break;
       this.#working++;
       lane.busy = true;
       for (const run of lane.runs) run.begin();
+      lane.turnAt = this.#intake.touch();
       this.#work(lane, TURN_MESSAGES);
     }
     this.#pumping = false;
@@ -128,27 +158,32 @@ export class HandlerPool {
   /** Handles messages of one group, up to `turn`. Synchronous handlers cost no promise. */
   #work(lane: Lane, turn: number): void {
     for (let left = turn; left > 0 && this.#intake.open; left--) {
-      const taken = next(lane, this.#intake.touch());
+      const now = this.#intake.takenAt;
+      const isOver = this.#first.length > 0 || now - lane.turnAt > TURN_MILLISECONDS;
+      if ((isOver || lane.run?.lease.shed === true) && left < TURN_MESSAGES) break;
+      const taken = next(lane, now);
       if (taken === null) break;
+      lane.begunAt = now;
+      this.#pace.began(lane.run?.quiet === true);
       let working: Promise<void> | null;
       try {
         working = processChannel.hasSubscribers ? this.#tracedCall(taken) : this.#call(taken);
       } catch (error) {
-        this.#failed(taken, error);
+        this.#failed(lane, taken, error);
         continue;
       }
       if (working === null) {
-        this.#handled(taken);
+        this.#handled(lane, taken);
         continue;
       }
       const rest = left - 1;
       working.then(
         () => {
-          this.#handled(taken);
+          this.#handled(lane, taken);
           this.#work(lane, rest);
         },
         (error: unknown) => {
-          this.#failed(taken, error);
+          this.#failed(lane, taken, error);
           this.#work(lane, rest);
         },
       );
@@ -167,13 +202,13 @@ export class HandlerPool {
     return tracedHandler(message.subscription, message, () => this.#call(message));
   }
 
-  #handled(message: ConsumedMessage): void {
-    this.#intake.demand.finished();
+  #handled(lane: Lane, message: ConsumedMessage): void {
+    this.#measure(lane);
     message.ack();
   }
 
-  #failed(message: ConsumedMessage, error: unknown): void {
-    this.#intake.demand.finished();
+  #failed(lane: Lane, message: ConsumedMessage, error: unknown): void {
+    this.#measure(lane);
     const { topic, partition, group, sequence, attempt } = message;
     this.#onFailed({ topic, partition, group, sequence, attempt, error });
     // The handler has settled the message itself, or the lease is lost.
@@ -183,10 +218,40 @@ export class HandlerPool {
     else message.nack({ reason: error instanceof Error && error.name !== 'Error' ? error : reasonOf(error) });
   }
 
+  /** A handler has ended. Its time decides how many messages the broker gives at a time. */
+  #measure(lane: Lane): void {
+    this.#intake.demand.finished();
+    const milliseconds = this.#intake.touch() - lane.begunAt;
+    const { lease, messageBytes } = lane.run as DeliveredRun;
+    lane.milliseconds = smoothed(lane.milliseconds, milliseconds);
+    lease.groupMessages = this.#pace.messagesFor(lane.milliseconds, messageBytes, this.#lanes.size);
+    this.#pace.ended(milliseconds);
+    this.#pace.limitGroups(messageBytes, this.#lanes.size);
+  }
+
+  /**
+   * Drops the waiting messages of groups that have become slow, because they fill the credit of all
+   * groups. Such a group is given back when its handler ends, and comes again in small parts.
+   */
+  #shed(now: number): void {
+    for (const { busy, run, runs, begunAt, milliseconds } of this.#lanes.values()) {
+      if (!busy || run === null || !run.takesTurns || run.lease.shed) continue;
+      const { lease } = run;
+      const each = Math.max(milliseconds, now - begunAt < LONG_MILLISECONDS ? 0 : now - begunAt);
+      if ((lease.last - lease.taken) * each <= WAITING_MILLISECONDS_MAX) continue;
+      lease.shed = true;
+      // The extension tells the broker the new limit, so that it sends no more.
+      lease.groupMessages = 1;
+      lease.extend(0);
+      while (runs[0]?.lease === lease) runs.shift()?.take(now);
+    }
+  }
+
   #endTurn(lane: Lane): void {
     this.#working--;
     lane.busy = false;
-    if (this.#intake.over) lane.lease?.release();
+    const lease = lane.run?.lease;
+    if (this.#intake.over || lease?.shed === true) lease?.release();
     if (lane.runs.length > 0) this.#ready.push(lane);
     else {
       lane.queued = false;
@@ -207,7 +272,7 @@ function next(lane: Lane, now: number): DeliveredMessage | null {
       lane.runs.shift();
     }
     if (message === null) continue;
-    lane.lease = run.lease;
+    lane.run = run;
     return message;
   }
 }

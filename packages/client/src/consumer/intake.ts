@@ -53,7 +53,7 @@ export class Intake {
   }
 
   put(delivery: Delivery): void {
-    this.#queue.push(delivery);
+    (delivery.first === true ? this.#first : this.#queue).push(delivery);
     this.wakeUp();
   }
 

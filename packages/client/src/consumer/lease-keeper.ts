@@ -7,6 +7,8 @@ import type { LeaseRegistry } from './lease-registry.ts';
 const FIRST_PASS_MILLISECONDS = 250;
 const PASSES_PER_LEASE = 32;
 const PASS_MILLISECONDS_MAX = 10_000;
+/** How many of the groups that were given back are remembered. */
+const GIVEN_BACK_MAX = 1_024;
 
 /**
  * Keeps the leases that are in use, and gives back groups that would wait too long for a handler.
@@ -29,6 +31,10 @@ export class LeaseKeeper {
   #passAt = 0;
   /** True if groups waited too long at the last look. */
   #wasSlow = false;
+  /** Keys of groups that were given back lately. */
+  readonly #givenBack = new Set<string>();
+  /** When the leases that keep their place are given back after all; monotonic milliseconds. */
+  readonly #keptUntil = new WeakMap<Lease, number>();
 
   constructor(config: ConsumerConfig, leases: LeaseRegistry, intake: Intake) {
     this.#config = config;
@@ -53,22 +59,40 @@ export class LeaseKeeper {
   #giveBack(now: number): void {
     const { demand } = this.#intake;
     demand.measure(now);
-    const surplus = this.#surplus(demand.waitingMax);
-    if (this.#wasSlow) for (const lease of surplus) lease.release();
+    demand.pace.look(now);
+    demand.onChange();
+    const surplus = this.#surplus(demand.waitingMax, now);
+    for (const lease of this.#wasSlow ? surplus : []) {
+      if (this.#givenBack.size >= GIVEN_BACK_MAX) this.#givenBack.clear();
+      this.#givenBack.add(lease.key);
+      lease.release();
+    }
     this.#wasSlow = surplus.length > 0;
   }
 
   /** The leases that wait behind at least `most` messages of other groups. */
-  #surplus(most: number): Lease[] {
+  #surplus(most: number, now: number): Lease[] {
     const surplus: Lease[] = [];
     if (most >= this.#config.creditMessages) return surplus;
     let waiting = 0;
     for (const lease of this.#leases.all()) {
       if (lease.ended || lease.inHand || lease.settled) continue;
-      if (waiting >= most) surplus.push(lease);
-      else waiting += lease.last - lease.taken;
+      if (waiting < most) waiting += lease.last - lease.taken;
+      else if (!this.#keeps(lease, now)) surplus.push(lease);
     }
     return surplus;
+  }
+
+  /**
+   * A quiet group keeps its place. So does a group that came again after it was given back: no
+   * other consumer took it, and it could lose each time to the groups of a nearer node.
+   */
+  #keeps(lease: Lease, now: number): boolean {
+    lease.kept ||= this.#givenBack.delete(lease.key);
+    if (!lease.kept) return false;
+    const until = this.#keptUntil.get(lease) ?? now + this.#intake.demand.pace.keptMilliseconds;
+    this.#keptUntil.set(lease, until);
+    return now < until;
   }
 
   /** Extends the leases that are in use: `all` of them, or those that are due. */

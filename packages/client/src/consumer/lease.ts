@@ -101,6 +101,12 @@ export class Lease {
   trial: Trial | null = null;
   /** Last sequence that the application took. */
   taken: number;
+  /** How many unsettled messages the broker is to give of this group; 0: not known yet. */
+  groupMessages = 0;
+  /** True if its waiting messages were dropped. It is given back when its handler ends. */
+  shed = false;
+  /** True if it keeps its place for long, although it waits for a handler. */
+  kept = false;
   /** The subscription's name. */
   subscription = '';
   /** Of the subscription. A reset ends the lease. */

@@ -1,8 +1,10 @@
 import type { SeriatimError } from '../error.ts';
 import type { ConsumedMessage } from './consumed-message.ts';
 import type { DeliveredMessage } from './delivered-message.ts';
-import type { Delivery } from './delivery.ts';
+import type { DeliveredRun, Delivery } from './delivery.ts';
+import { WAITING_MILLISECONDS_MAX } from './handler-pace.ts';
 import type { Intake } from './intake.ts';
+import type { Lease } from './lease.ts';
 import { receiveChannel, settleChannel } from './traced-steps.ts';
 
 const DONE: IteratorResult<never, undefined> = { done: true, value: undefined };
@@ -68,15 +70,22 @@ export abstract class TakingIterator<T> implements AsyncIterableIterator<T, unde
 
 /** Gives one message after another. It waits only between deliveries. */
 export class MessageIterator extends TakingIterator<ConsumedMessage> {
-  #delivery: Delivery | null = null;
-  #run = 0;
+  /** The deliveries that it has begun: an ordinary one, and one that goes before it. */
+  #usual: Cursor | null = null;
+  #first: Cursor | null = null;
+  /** The lease of the message that the loop works on, and when the loop got that. */
+  #lease: Lease | null = null;
+  #begunAt = 0;
+  #milliseconds = -1;
 
   protected override wait(): void {
     this.intake.demand.ready(1);
   }
 
   protected override take(): ConsumedMessage | null {
-    const message = this.#next();
+    const now = this.intake.touch();
+    this.#ended(now);
+    const message = this.#next(now);
     if (message === null) return null;
     this.intake.demand.finished();
     this.intake.demand.ready(0);
@@ -84,27 +93,56 @@ export class MessageIterator extends TakingIterator<ConsumedMessage> {
     return message;
   }
 
-  #next(): DeliveredMessage | null {
-    const first = this.intake.takeFirst()?.runs[0]?.take(this.intake.touch()) ?? null;
-    if (first !== null) return first;
+  /** The loop is done with its message. If it has become slow, the rest of the group goes back. */
+  #ended(now: number): void {
+    const lease = this.#lease;
+    if (lease === null) return;
+    this.#lease = null;
+    const took = now - this.#begunAt;
+    this.intake.demand.pace.ended(took);
+    // One long step may be a pause of the process, so it takes two in a row.
+    const milliseconds = Math.min(took, this.#milliseconds);
+    this.#milliseconds = took;
+    if ((lease.last - lease.taken - 1) * milliseconds > WAITING_MILLISECONDS_MAX) lease.release();
+  }
+
+  #next(now: number): DeliveredMessage | null {
     for (;;) {
-      this.#delivery ??= this.intake.take();
-      if (this.#delivery === null) return null;
-      const { runs } = this.#delivery;
-      while (this.#run < runs.length) {
-        const message = runs[this.#run]?.take(this.intake.touch()) ?? null;
-        if (message !== null) return message;
-        this.#run++;
+      this.#first ??= cursorOf(this.intake.takeFirst());
+      if (this.#first === null) this.#usual ??= cursorOf(this.intake.take());
+      const cursor = this.#first ?? this.#usual;
+      if (cursor === null) return null;
+      for (const { runs } = cursor.delivery; cursor.run < runs.length; cursor.run++) {
+        const run = runs[cursor.run] as DeliveredRun;
+        const message = run.take(now);
+        if (message === null) continue;
+        this.#lease = run.lease;
+        this.#begunAt = now;
+        this.intake.demand.pace.began(run.quiet);
+        return message;
       }
-      this.#delivery = null;
-      this.#run = 0;
+      if (cursor === this.#first) this.#first = null;
+      else this.#usual = null;
     }
   }
 
   protected override leave(): void {
-    if (this.#delivery !== null) this.intake.putBack(this.#delivery);
-    this.#delivery = null;
+    this.#ended(this.intake.touch());
+    for (const cursor of [this.#usual, this.#first])
+      if (cursor !== null) this.intake.putBack(cursor.delivery);
+    this.#usual = null;
+    this.#first = null;
   }
+}
+
+/** A delivery, and the index of the run that is being taken. */
+interface Cursor {
+  readonly delivery: Delivery;
+  run: number;
+}
+
+function cursorOf(delivery: Delivery | null): Cursor | null {
+  return delivery === null ? null : { delivery, run: 0 };
 }
 
 /** Messages of one partition that arrived together, sorted into groups. */

@@ -110,7 +110,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     if (this.#over) return;
     this.#leaving = true;
     const settle = this.#ledger.take(this.#options.clock.now());
-    this.#call.send(encodeConsumeRequest({ ...settle, leave: true }));
+    this.#call.send(encodeConsumeRequest({ ...settle, settleGroupMessages: [], leave: true }));
   }
 
   /** Ends the stream at once. The listener is not called again. */
@@ -150,19 +150,24 @@ export class NodeStream implements LeaseStream, ConsumeListener {
 
   #tell(event: ConsumeEvent): void {
     const { partition, tokenEpoch, tokenCounter } = event;
+    if (event.takesTurns) this.#options.account.takesTurns = true;
     if (event.kind !== CONSUME_EVENT_KIND_BEGUN) this.#options.listener.event(this, event);
     else this.#options.leases.find(partition, tokenEpoch, tokenCounter)?.trial?.begun();
   }
 
-  /** Delivers each suspect separately, because it waits for its turn. */
-  #deliver({ partition, suspectRuns }: DecodedConsumeResponse, runs: readonly DeliveredRun[]): void {
-    const { listener } = this.#options;
-    if (suspectRuns.length === 0) {
-      listener.delivered({ partition, runs, suspect: false });
-      return;
-    }
-    const others = runs.filter((_run, at) => !suspectRuns.includes(at));
-    if (others.length > 0) listener.delivered({ partition, runs: others, suspect: false });
+  /** Delivers each suspect separately, because it waits for its turn. Quiet groups may go first. */
+  #deliver(
+    { partition, suspectRuns, quietRuns }: DecodedConsumeResponse,
+    runs: readonly DeliveredRun[],
+  ): void {
+    const { listener, account } = this.#options;
+    const others = suspectRuns.length === 0 ? runs : runs.filter((_run, at) => !suspectRuns.includes(at));
+    const first = quietRuns > 0 && account.reservedMessages > 0 ? others.filter((run) => run.quiet) : [];
+    for (const run of first) run.goFirst();
+    if (first.length > 0) listener.delivered({ partition, runs: first, suspect: false, first: true });
+    if (others.length > first.length)
+      listener.delivered({ partition, runs: others.slice(first.length), suspect: false });
+    if (suspectRuns.length === 0) return;
     for (const run of runs)
       if (!others.includes(run)) listener.delivered({ partition, runs: [run], suspect: true });
   }
@@ -281,16 +286,21 @@ export class NodeStream implements LeaseStream, ConsumeListener {
   #send(open: ConsumeOpen | null): boolean {
     const { account, clock } = this.#options;
     const settle = this.#ledger.take(clock.now());
-    const credit = account.look() ? account.grant() : { messages: 0, bytes: 0 };
-    const rows = settle.settleKinds.length;
-    if (open === null && rows + credit.bytes === 0 && credit.messages === 0) return false;
+    const isDue = account.look();
+    const credit = isDue ? account.grant() : { messages: 0, bytes: 0 };
+    if (open === null && settle.settleKinds.length === 0 && !isDue) return false;
+    const { reservedMessages, seeksQuiet, groupMessages } = account;
     this.#call.send(
       encodeConsumeRequest({
         open,
         creditMessages: Math.max(0, credit.messages),
         withdrawMessages: Math.max(0, -credit.messages),
         creditBytes: credit.bytes,
+        reservedMessages,
+        seeksQuiet,
+        groupMessages,
         ...settle,
+        settleGroupMessages: groupMessages === 0 ? [] : settle.settleGroupMessages,
         leave: false,
       }),
     );

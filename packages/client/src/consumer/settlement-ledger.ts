@@ -30,6 +30,7 @@ export interface SettleColumns {
   readonly settleSequences: number[];
   readonly settleMilliseconds: number[];
   readonly settleReasons: string[];
+  readonly settleGroupMessages: number[];
 }
 
 /**
@@ -179,6 +180,7 @@ export class SettlementLedger {
     columns.settleTokenCounters.push(lease.tokenCounter);
     columns.settleSequences.push(row.sequence);
     columns.settleMilliseconds.push(row.milliseconds);
+    columns.settleGroupMessages.push(lease.groupMessages);
     if (isFailure(kind)) columns.settleReasons.push(row.reason);
   }
 }
@@ -192,6 +194,7 @@ function emptyColumns(): SettleColumns {
     settleSequences: [],
     settleMilliseconds: [],
     settleReasons: [],
+    settleGroupMessages: [],
   };
 }
 

@@ -1,6 +1,6 @@
 import { Backoff } from '../backoff.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
-import { CreditAccount, type CreditShares } from './credit.ts';
+import { CreditAccount } from './credit.ts';
 import type { Demand } from './demand.ts';
 import type { NodeStream } from './node-stream.ts';
 
@@ -8,6 +8,8 @@ import type { NodeStream } from './node-stream.ts';
 export interface StreamNode {
   readonly address: string;
   readonly account: CreditAccount;
+  /** The node has one of `streams` equal parts of the credit. */
+  readonly shares: { streams: number };
   readonly backoff: Backoff;
   stream: NodeStream | null;
   /** Monotonic milliseconds before which no stream is opened. */
@@ -20,18 +22,14 @@ export interface StreamNode {
 export class StreamNodes implements Iterable<StreamNode> {
   readonly #cluster: ClusterConnection;
   readonly #nodes = new Map<string, StreamNode>();
-  readonly #shares: CreditShares;
+  readonly #demand: Demand;
+  readonly #creditBytes: number;
 
   constructor(cluster: ClusterConnection, demand: Demand, creditBytes: number) {
     this.#cluster = cluster;
+    this.#demand = demand;
+    this.#creditBytes = creditBytes;
     const nodes = this.#nodes;
-    this.#shares = {
-      demand,
-      bytes: creditBytes,
-      get streams() {
-        return nodes.size;
-      },
-    };
     demand.onChange = () => {
       for (const { account } of nodes.values()) account.check();
     };
@@ -57,9 +55,11 @@ export class StreamNodes implements Iterable<StreamNode> {
   at(address: string): StreamNode {
     let node = this.#nodes.get(address);
     if (node === undefined) {
+      const shares = { demand: this.#demand, bytes: this.#creditBytes, streams: this.#nodes.size + 1 };
       node = {
         address,
-        account: new CreditAccount(this.#shares),
+        shares,
+        account: new CreditAccount(shares),
         backoff: new Backoff(this.#cluster.backoff, this.#cluster.clock),
         stream: null,
         retryAt: 0,
@@ -78,10 +78,17 @@ export class StreamNodes implements Iterable<StreamNode> {
     }
   }
 
-  /** Forgets the nodes that have no stream and no messages here, unless they are `wanted`. */
-  keep(wanted: ReadonlySet<string>): void {
+  /**
+   * Divides the credit by the number of partitions that each node leads, so that all partitions
+   * move equally fast. Forgets the other nodes, if they have no stream and no messages here.
+   */
+  share(wanted: ReadonlyMap<string, number>): void {
+    for (const address of wanted.keys()) this.at(address);
     for (const [address, { stream, account }] of this.#nodes) {
       if (stream === null && !wanted.has(address) && !account.waits) this.#nodes.delete(address);
     }
+    const weightOf = ({ address }: StreamNode): number => wanted.get(address) ?? 1;
+    const all = [...this].reduce((sum, node) => sum + weightOf(node), 0);
+    for (const node of this) node.shares.streams = all / weightOf(node);
   }
 }

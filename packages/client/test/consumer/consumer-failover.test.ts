@@ -318,6 +318,7 @@ describe('Consumer, after a change of leader', () => {
       tokenEpoch: 0,
       tokenCounter: 0,
       awaitsResume: false,
+      takesTurns: false,
       firstSequence: 0,
     };
     const event = { ...nothing, lastSequence: 0, leaderAddress: '', code: '' };

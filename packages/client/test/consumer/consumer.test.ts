@@ -216,7 +216,14 @@ describe('Consumer, message by message', () => {
     void loop.next();
     await clock.pass(200);
     const numbers = { partition: 0, routeEpoch: 7, firstSequence: 3, lastSequence: 9 };
-    const nothing = { tokenEpoch: 0, tokenCounter: 0, leaderAddress: '', code: '', awaitsResume: false };
+    const nothing = {
+      tokenEpoch: 0,
+      tokenCounter: 0,
+      leaderAddress: '',
+      code: '',
+      awaitsResume: false,
+      takesTurns: false,
+    };
     subscriptions.streams[0]?.tell({
       kind: CONSUME_EVENT_KIND_FELL_BEHIND,
       group: 'g',

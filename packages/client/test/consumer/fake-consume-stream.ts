@@ -164,6 +164,7 @@ export const EVENT = {
   tokenEpoch: 0,
   tokenCounter: 0,
   awaitsResume: false,
+  takesTurns: false,
   firstSequence: 0,
   lastSequence: 0,
   leaderAddress: '',

@@ -1449,6 +1449,29 @@ export interface ConsumeRequest {
    * may be on their way.
    */
   readonly withdrawMessages: number;
+  /**
+   * The fields from here on keep busy groups from delaying others. Send them only after an ATTACHED
+   * event with `takes_turns`. Each request states them anew.
+   *
+   * Maximum number of unsettled messages of a group that no row has set a limit for. 0: none, and
+   * the limits of rows do not count either.
+   */
+  readonly groupMessages: number;
+  /**
+   * The last so many messages of the credit are only for quiet groups (see `quiet_runs`), one each,
+   * and only when no consumer has other credit. They may take the byte credit to 4 MiB below zero.
+   */
+  readonly reservedMessages: number;
+  /**
+   * Maximum number of unsettled messages of the row's group from now on; 0: no change. It may be
+   * left out for all rows.
+   */
+  readonly settleGroupMessages: readonly number[];
+  /**
+   * The broker reads past the backlog of busy groups to find quiet ones. It then needs more time to
+   * read that backlog.
+   */
+  readonly seeksQuiet: boolean;
 }
 
 /**
@@ -1570,6 +1593,11 @@ export interface ConsumeResponse {
    * Generation of the subscription. It rises with each reset, and is the first part of all tokens.
    */
   readonly generation: number;
+  /**
+   * The first so many runs are of quiet groups: they have at most 4 unsettled messages, and have
+   * had no lease since they were drained.
+   */
+  readonly quietRuns: number;
 }
 
 export interface ConsumeEvent {
@@ -1600,6 +1628,8 @@ export interface ConsumeEvent {
    * for the consumer to name its leases. Open the stream again, even if there is nothing to name.
    */
   readonly awaitsResume: boolean;
+  /** ATTACHED: the node knows the fields of ConsumeRequest from `group_messages` on. */
+  readonly takesTurns: boolean;
 }
 
 export interface CreateSubscriptionRequest {

@@ -322,6 +322,10 @@ export function writeConsumeRequest(writer: WireWriter, from: Fields<ConsumeRequ
   if (from.settleReasons?.length) for (const one of from.settleReasons) stringItem(writer, 10, one);
   writer.varintField(11, from.leave ? 1 : 0);
   writer.varintField(12, from.withdrawMessages ?? 0);
+  writer.varintField(13, from.groupMessages ?? 0);
+  writer.varintField(14, from.reservedMessages ?? 0);
+  writer.packedField(15, from.settleGroupMessages ?? NONE);
+  writer.varintField(16, from.seeksQuiet ? 1 : 0);
 }
 
 /** Reads ConsumeRequest. Throws a RangeError where the bytes are none. */
@@ -338,6 +342,10 @@ export function readConsumeRequest(reader: WireReader): ConsumeRequest {
   const settleReasons: string[] = [];
   let leave: boolean = false;
   let withdrawMessages: number = 0;
+  let groupMessages: number = 0;
+  let reservedMessages: number = 0;
+  const settleGroupMessages: number[] = [];
+  let seeksQuiet: boolean = false;
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -353,10 +361,14 @@ export function readConsumeRequest(reader: WireReader): ConsumeRequest {
       case 82: settleReasons.push(reader.string()); break;
       case 88: leave = reader.varint() !== 0; break;
       case 96: withdrawMessages = reader.varint(); break;
+      case 104: groupMessages = reader.varint(); break;
+      case 112: reservedMessages = reader.varint(); break;
+      case 122: case 120: reader.repeated(tag & 7, settleGroupMessages); break;
+      case 128: seeksQuiet = reader.varint() !== 0; break;
       default: reader.skip(tag & 7);
     }
   }
-  return { open, creditMessages, creditBytes, settleKinds, settlePartitions, settleTokenEpochs, settleTokenCounters, settleSequences, settleMilliseconds, settleReasons, leave, withdrawMessages };
+  return { open, creditMessages, creditBytes, settleKinds, settlePartitions, settleTokenEpochs, settleTokenCounters, settleSequences, settleMilliseconds, settleReasons, leave, withdrawMessages, groupMessages, reservedMessages, settleGroupMessages, seeksQuiet };
 }
 
 /** Appends the fields of ConsumeOpen. */
@@ -440,6 +452,7 @@ export function writeConsumeResponse(writer: WireWriter, from: Fields<ConsumeRes
   if (from.events?.length) for (const one of from.events) messageField(writer, 14, one, writeConsumeEvent);
   writer.packedField(16, from.suspectRuns ?? NONE);
   writer.varintField(17, from.generation ?? 0);
+  writer.varintField(18, from.quietRuns ?? 0);
 }
 
 /** {@link ConsumeResponse} as read. */
@@ -463,6 +476,7 @@ export function readConsumeResponse(reader: WireReader): DecodedConsumeResponse 
   const events: ConsumeEvent[] = [];
   const suspectRuns: number[] = [];
   let generation: number = 0;
+  let quietRuns: number = 0;
   const messageStarts: number[] = [];
   const messageEnds: number[] = [];
   while (!reader.done) {
@@ -491,10 +505,11 @@ export function readConsumeResponse(reader: WireReader): DecodedConsumeResponse 
       case 114: events.push(readConsumeEvent(innerReader(reader))); break;
       case 130: case 128: reader.repeated(tag & 7, suspectRuns); break;
       case 136: generation = reader.varint(); break;
+      case 144: quietRuns = reader.varint(); break;
       default: reader.skip(tag & 7);
     }
   }
-  return { partition, runLengths, runOffsets, runSequences, runRouteEpochs, runTimestampsMs, runAttempts, runTokenCounters, tokenEpoch, leaseMilliseconds, settledRows, refusedRows, refusedCodes, events, suspectRuns, generation, bytes: reader.bytes, messageStarts, messageEnds };
+  return { partition, runLengths, runOffsets, runSequences, runRouteEpochs, runTimestampsMs, runAttempts, runTokenCounters, tokenEpoch, leaseMilliseconds, settledRows, refusedRows, refusedCodes, events, suspectRuns, generation, quietRuns, bytes: reader.bytes, messageStarts, messageEnds };
 }
 
 /** The bytes of ConsumeResponse. `messages` holds its messages as they are stored: tag, length, bytes. */
@@ -516,6 +531,7 @@ function writeConsumeEvent(writer: WireWriter, from: Fields<ConsumeEvent>): void
   writer.stringField(9, from.leaderAddress ?? '');
   writer.stringField(10, from.code ?? '');
   writer.varintField(11, from.awaitsResume ? 1 : 0);
+  writer.varintField(12, from.takesTurns ? 1 : 0);
 }
 
 /** Reads ConsumeEvent. Throws a RangeError where the bytes are none. */
@@ -531,6 +547,7 @@ function readConsumeEvent(reader: WireReader): ConsumeEvent {
   let leaderAddress: string = '';
   let code: string = '';
   let awaitsResume: boolean = false;
+  let takesTurns: boolean = false;
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -545,8 +562,9 @@ function readConsumeEvent(reader: WireReader): ConsumeEvent {
       case 74: leaderAddress = reader.string(); break;
       case 82: code = reader.string(); break;
       case 88: awaitsResume = reader.varint() !== 0; break;
+      case 96: takesTurns = reader.varint() !== 0; break;
       default: reader.skip(tag & 7);
     }
   }
-  return { kind, partition, group, routeEpoch, tokenEpoch, tokenCounter, firstSequence, lastSequence, leaderAddress, code, awaitsResume };
+  return { kind, partition, group, routeEpoch, tokenEpoch, tokenCounter, firstSequence, lastSequence, leaderAddress, code, awaitsResume, takesTurns };
 }

@@ -44,6 +44,12 @@ export class ActiveGroup {
   lease: Lease | null = null;
   /** It is in the queue of ready groups, or in its holder's. */
   queued = false;
+  /** A lease has ended while more messages waited. */
+  hadTurn = false;
+  /** Its last holder gave it back, so it keeps its place ahead of the groups that came later. */
+  returned = false;
+  /** Unsettled messages that a consumer that takes turns gets of it; 0: as of a new group. */
+  turnMessages = 0;
   /** Messages that retention removed and that no holder was told about yet. */
   gap: { readonly first: number; readonly last: number } | null = null;
 

@@ -25,6 +25,7 @@ export interface SettlementRow {
   tokenCounter: number;
   sequence: number;
   milliseconds: number;
+  groupMessages: number;
   reason: string;
 }
 
@@ -68,6 +69,8 @@ export class ConsumerAttachment implements Attachment {
    * - `left`: Nothing is sent any more.
    */
   phase: 'attaching' | 'attached' | 'active' | 'left' = 'attaching';
+  /** The high watermark when it was attached. */
+  readonly #cameAt: number;
   #answeredNumber = 0;
   #rowsAnswered = 0;
   // One row object, overwritten by each row, because rows come for each message.
@@ -78,6 +81,7 @@ export class ConsumerAttachment implements Attachment {
     tokenCounter: 0,
     sequence: 0,
     milliseconds: 0,
+    groupMessages: 0,
     reason: '',
   };
   #deferred: SettlementRow[] = [];
@@ -100,6 +104,7 @@ export class ConsumerAttachment implements Attachment {
     replaced: (reason: RefusalError) => void,
   ) {
     this.dispatcher = dispatcher;
+    this.#cameAt = dispatcher.options.state.nextOffset;
     this.identity = identity;
     this.sink = sink;
     this.replaced = replaced;
@@ -113,6 +118,23 @@ export class ConsumerAttachment implements Attachment {
   get hasCredit(): boolean {
     const { sink } = this;
     return this.phase === 'active' && sink.writable && sink.creditMessages > 0 && sink.creditBytes > 0;
+  }
+
+  /** A quiet group may be delivered to it now, even without other credit. */
+  get hasReserve(): boolean {
+    return this.phase === 'active' && this.sink.writable && this.sink.hasReserve === true;
+  }
+
+  /**
+   * True if the scan is to search for quiet groups. A consumer asks only after a slow handler has
+   * ended. Messages that come during its first handlers must not wait for that.
+   */
+  get seeksQuiet(): boolean {
+    const { seeksQuiet, hasReserve, groupMessages } = this.sink;
+    if (seeksQuiet === true) return true;
+    return (
+      hasReserve === true && groupMessages === 1 && this.dispatcher.options.state.nextOffset > this.#cameAt
+    );
   }
 
   get awaitsResume(): boolean {
@@ -141,6 +163,7 @@ export class ConsumerAttachment implements Attachment {
       row.tokenCounter = columns.tokenCounters[at] as number;
       row.sequence = columns.sequences[at] as number;
       row.milliseconds = columns.milliseconds[at] as number;
+      row.groupMessages = columns.groupMessages?.[at] ?? 0;
       row.reason =
         kind === SETTLEMENT_KIND_NACK || kind === SETTLEMENT_KIND_REJECT
           ? (columns.reasons[reasonAt++] ?? '')

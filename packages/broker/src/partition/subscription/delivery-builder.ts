@@ -80,6 +80,11 @@ export class DeliveryBuilder {
     this.bytesLeft -= end - start;
   }
 
+  /** Says that all runs so far are of quiet groups. */
+  markQuiet(): void {
+    this.#draft.quietRuns = this.#draft.runLengths.length;
+  }
+
   finish(fields: Pick<Delivery, 'generation' | 'tokenEpoch' | 'leaseMilliseconds'>): Delivery {
     this.#flush();
     return Object.assign(this.#draft, fields);
@@ -103,6 +108,7 @@ function emptyDelivery(): Draft {
     runAttempts: [],
     runTokenCounters: [],
     suspectRuns: [],
+    quietRuns: 0,
     generation: 0,
     tokenEpoch: 0,
     leaseMilliseconds: 0,

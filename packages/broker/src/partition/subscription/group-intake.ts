@@ -2,6 +2,7 @@ import { ByteWriter } from '@seriatim/bytes';
 import { cutBefore, cutFrom, type RecordRun } from '../run-cursor.ts';
 import type { ActiveGroup } from './active-group.ts';
 import type { GroupQueues } from './group-queues.ts';
+import { isQuiet } from './ready-groups.ts';
 import { isDense, passRemoved } from './removed-records.ts';
 import { NO_RUN } from './run-pool.ts';
 import { FLAG_BEHIND, FLAG_REPLACED, FLAG_SUSPECT, FLAGS_BLOCKING } from './subscription-rows.ts';
@@ -19,8 +20,11 @@ export class GroupIntake {
     this.#groups = groups;
   }
 
-  /** Takes a run at the scan position, and moves the position after it. */
-  scanned(run: RecordRun): void {
+  /**
+   * Takes a run at the scan position, and moves the position after it. With `onlyQuiet`, a busy
+   * group reads the run later through its index.
+   */
+  scanned(run: RecordRun, onlyQuiet: boolean): void {
     const { window, limits } = this.#groups.options;
     const end = run.offset + run.count;
     const group = this.#groups.active.get(run.key) ?? this.#meet(run);
@@ -29,13 +33,15 @@ export class GroupIntake {
       return;
     }
     this.#position(group, run);
-    const isFull = group.readAheadMessages >= limits.groupReadAheadMax;
+    const isPassed = onlyQuiet && !isQuiet(this.#groups.options, group);
+    const isFull = isPassed || group.readAheadMessages >= limits.groupReadAheadMax;
     if (isFull || group.lease?.paused === true || this.#leavesGap(group, run)) {
       // The group reads on through its index later: when its holder has taken or settled these
       // messages, or when the group is resumed.
       this.#groups.markBehind(group);
       group.phase = 'catchUp';
       this.#pass(end);
+      if (isPassed) this.#groups.readOn(group);
       return;
     }
     cutBefore(run, group.readFrom);

@@ -5,7 +5,7 @@ import { DelayHeap } from './delay-heap.ts';
 import { KeyQueue } from './key-queue.ts';
 import { Lease } from './lease.ts';
 import { LeaseDeadlines } from './lease-deadlines.ts';
-import { NumberQueue } from './number-queue.ts';
+import { isQuiet, ReadyGroups } from './ready-groups.ts';
 import { missesRemoved } from './removed-records.ts';
 import { NO_RUN, type RunPool } from './run-pool.ts';
 import { FLAG_BEHIND, FLAG_PAUSED, FLAG_REWOUND, FLAG_SUSPECT, FLAGS_BLOCKING } from './subscription-rows.ts';
@@ -31,9 +31,8 @@ export interface GroupQueuesOptions extends UncommittedProgressOptions {
 export class GroupQueues {
   readonly options: GroupQueuesOptions;
   readonly active: Map<number, ActiveGroup> = new Map();
-  /** Free groups with messages read ahead, by arrival. */
-  readonly ready: NumberQueue = new NumberQueue();
-  /** Groups to be read by their index, by arrival. */
+  readonly ready: ReadyGroups = new ReadyGroups();
+  /** Groups to be read by their index, by arrival; those that were given back first. */
   readonly toRead: KeyQueue = new KeyQueue();
   /** Suspects that no consumer holds, by arrival. */
   readonly suspects: KeyQueue = new KeyQueue();
@@ -74,11 +73,13 @@ export class GroupQueues {
   }
 
   /** Messages that the group's holder may be given beyond what it has. */
-  roomOf({ lease, inFlightMessages }: ActiveGroup): number {
+  roomOf({ lease, inFlightMessages, turnMessages }: ActiveGroup): number {
     const alone = lease !== null && lease.suspect !== 'no';
     const { groupInFlightMax } = this.options.limits;
     const wanted = alone ? 1 : lease?.holder.identity.groupMessagesMax || groupInFlightMax;
-    return Math.min(wanted, groupInFlightMax) - inFlightMessages;
+    const usual = lease?.holder.sink.groupMessages ?? 0;
+    const turn = usual === 0 ? wanted : turnMessages || usual;
+    return Math.min(wanted, turn, groupInFlightMax) - inFlightMessages;
   }
 
   /** The group's name; empty for messages without a group. */
@@ -113,7 +114,7 @@ export class GroupQueues {
       }
     }
     group.phase = 'reading';
-    this.toRead.push(group.key);
+    this.toRead.push(group.key, group.returned);
   }
 
   /** Gives the group to a consumer, with a lease of the subscription's usual length. */
@@ -121,6 +122,7 @@ export class GroupQueues {
     const { clock, nextCounter } = this.options;
     const lease = new Lease(group, holder, nextCounter(), clock.wallTime());
     group.lease = lease;
+    group.returned = false;
     // The group may still be in the queue of ready groups. Its place there is ignored now.
     group.queued = false;
     holder.pace.took(clock.now());
@@ -315,6 +317,7 @@ export class GroupQueues {
     if (this.isBlocked(group.key)) {
       this.leaveToIndex(group);
     } else {
+      group.hadTurn = true;
       this.offer(group);
       this.retire(group);
     }
@@ -328,7 +331,7 @@ export class GroupQueues {
   #queueReady(group: ActiveGroup): void {
     if (group.queued || this.options.heldBack(group)) return;
     group.queued = true;
-    this.ready.push(group.key);
+    this.ready.push(group, isQuiet(this.options, group));
   }
 
   #queueFor({ group, holder, counter }: Lease): void {

@@ -1,27 +1,35 @@
 import { NumberQueue } from './number-queue.ts';
 
-/** Keys of groups, first in, first out. One that waits already is not added again. */
+/**
+ * Keys of groups, first in, first out, but urgent ones before the others. One that waits already is
+ * not added again.
+ */
 export class KeyQueue {
   readonly #queue = new NumberQueue();
+  readonly #urgent = new NumberQueue();
   readonly #keys = new Set<number>();
 
   get length(): number {
-    return this.#queue.length;
+    return this.#keys.size;
+  }
+
+  get hasUrgent(): boolean {
+    return this.#urgent.length > 0;
   }
 
   has(key: number): boolean {
     return this.#keys.has(key);
   }
 
-  push(key: number): void {
+  push(key: number, urgent = false): void {
     if (this.#keys.has(key)) return;
     this.#keys.add(key);
-    this.#queue.push(key);
+    (urgent ? this.#urgent : this.#queue).push(key);
   }
 
   /** -1: empty. */
   shift(): number {
-    const key = this.#queue.shift();
+    const key = (this.hasUrgent ? this.#urgent : this.#queue).shift();
     if (key >= 0) this.#keys.delete(key);
     return key;
   }

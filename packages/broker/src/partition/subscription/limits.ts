@@ -10,6 +10,15 @@ export const defaultSubscriptionLimits = {
    */
   readAheadBytesMax: 2_097_152,
   /**
+   * The same bytes while the scan passes busy groups to find a quiet one, or a group that was given
+   * back is read again. At this limit both wait.
+   */
+  searchBytesMax: 16_777_216,
+  /** Groups that wait to be read through their index. At this limit the search waits too. */
+  searchGroupsMax: 16_384,
+  /** A group with more unsettled messages is busy. */
+  quietMessagesMax: 4,
+  /**
    * Messages that are read ahead for one group. At this limit the group is behind, and reads the
    * others later through its index.
    */

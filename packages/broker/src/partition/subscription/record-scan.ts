@@ -37,6 +37,8 @@ export interface RecordScanOptions {
  * synchronous step.
  */
 export class RecordScan {
+  /** True if a consumer asks for the search for quiet groups. Set it before each step. */
+  seeksQuiet = false;
   readonly #options: RecordScanOptions;
   readonly #runs = new RunCursor();
   #scanReading = false;
@@ -55,8 +57,8 @@ export class RecordScan {
   /** Makes one step of the scan. Returns true if it moved and may move again at once. */
   step(): boolean {
     const { groups, log } = this.#options;
-    const { state, window, limits } = groups.options;
-    if (this.#scanReading || groups.readAheadBytes >= limits.readAheadBytesMax) return false;
+    const { state, window } = groups.options;
+    if (this.#scanReading || (this.#isFull && !this.#searches)) return false;
     if (window.end < state.lowWatermark) {
       this.#scanReading = true;
       void this.#passRemoved();
@@ -71,18 +73,33 @@ export class RecordScan {
     }
     for (const entry of found.entries) {
       this.#scanEntry(entry);
-      if (groups.readAheadBytes >= limits.readAheadBytesMax) return false;
+      if (this.#isFull && !this.#searches) return false;
     }
     return true;
   }
 
+  get #isFull(): boolean {
+    const { groups } = this.#options;
+    return groups.readAheadBytes >= groups.options.limits.readAheadBytesMax;
+  }
+
+  /** True while reading goes on with a full read-ahead, because no quiet group is ready. */
+  get #searches(): boolean {
+    if (!this.seeksQuiet) return false;
+    const { ready, toRead, readAheadBytes, options } = this.#options.groups;
+    const { searchBytesMax, searchGroupsMax } = options.limits;
+    return ready.quietLength === 0 && readAheadBytes < searchBytesMax && toRead.length < searchGroupsMax;
+  }
+
   /** True if a group waits to be read, and the limits allow it. */
   get canReadGroups(): boolean {
-    const { groups } = this.#options;
-    const { limits } = groups.options;
-    const room =
-      this.#groupsReading < limits.catchUpReadsMax && groups.readAheadBytes < limits.readAheadBytesMax;
-    return room && groups.toRead.length > 0;
+    const { toRead, ready, readAheadBytes, options } = this.#options.groups;
+    const { catchUpReadsMax, searchBytesMax } = options.limits;
+    if (toRead.length === 0 || this.#groupsReading >= catchUpReadsMax) return false;
+    // A group that was given back must not wait for the younger messages that fill the read-ahead.
+    const isDue =
+      toRead.hasUrgent && ready.returnedLength < catchUpReadsMax && readAheadBytes < searchBytesMax;
+    return isDue || !this.#isFull;
   }
 
   /**
@@ -148,7 +165,7 @@ export class RecordScan {
       if (run.offset + run.count <= window.end || run.offset >= state.nextOffset) continue;
       count(run.count);
       cutBefore(run, window.end);
-      intake.scanned(run);
+      intake.scanned(run, this.seeksQuiet && this.#isFull);
     }
   }
 
@@ -256,9 +273,9 @@ export class RecordScan {
     const { groups, intake } = this.#options;
     const group = this.#waiting(run.key);
     if (group === null) return;
-    const isFull =
-      groups.readAheadBytes >= groups.options.limits.readAheadBytesMax ||
-      groups.roomOf(group) <= group.readAheadMessages;
+    const { searchBytesMax, readAheadBytesMax } = groups.options.limits;
+    const bytesMax = group.returned && group.readAheadMessages === 0 ? searchBytesMax : readAheadBytesMax;
+    const isFull = groups.readAheadBytes >= bytesMax || groups.roomOf(group) <= group.readAheadMessages;
     if (isFull || !intake.continues(group, run)) {
       sharing.delete(group);
       return;

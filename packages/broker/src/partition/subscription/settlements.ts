@@ -11,10 +11,13 @@ import type { ActiveGroup } from './active-group.ts';
 import type { ConsumerAttachment, SettlementResult, SettlementRow } from './consumer-attachment.ts';
 import type { GroupQueues } from './group-queues.ts';
 import type { Lease } from './lease.ts';
+import { isQuiet } from './ready-groups.ts';
 import { FLAG_DEAD_LETTERING, FLAG_PARKED, FLAG_SUSPECT } from './subscription-rows.ts';
 
 /** SKIP in the API's PoisonPolicy. */
 const POLICY_SKIP = 1;
+/** A busy group that is given back loses its place if so many groups wait to be read. */
+const RETURNED_BUSY_MAX = 128;
 
 /**
  * Applies the settlement rows of consumers: checks who may settle, settles messages, and handles
@@ -35,6 +38,7 @@ export class Settlements {
     const lease = this.#groups.leases.get(row.tokenCounter);
     const valid = row.tokenEpoch === this.#groups.options.tokenEpoch && lease?.holder === consumer;
     if (lease === undefined || !valid) return 'LEASE_LOST';
+    if (row.groupMessages > 0) lease.group.turnMessages = row.groupMessages;
     switch (row.kind) {
       case SETTLEMENT_KIND_ACK:
         return this.#ack(lease, row.sequence);
@@ -47,9 +51,7 @@ export class Settlements {
       case SETTLEMENT_KIND_BEGIN:
         return this.#begin(lease);
       case SETTLEMENT_KIND_RELEASE:
-        this.#groups.leaveToIndex(lease.group);
-        this.#groups.wake(lease.group.key);
-        return null;
+        return this.#release(lease.group);
       default:
         return 'INVALID_REQUEST';
     }
@@ -102,6 +104,21 @@ export class Settlements {
     progress.rows.setFlags(row, progress.rows.flags(row) | FLAG_SUSPECT);
     progress.touch(key);
     groups.wake(key);
+  }
+
+  /** Frees a group that was given back. It keeps its place, and what is known of its pace. */
+  #release(group: ActiveGroup): null {
+    const groups = this.#groups;
+    const { key, hadTurn, turnMessages } = group;
+    groups.leaveToIndex(group);
+    // A suspect is read only when a consumer takes it.
+    const isSuspect = (groups.options.progress.rows.flagsOf(key) & FLAG_SUSPECT) !== 0;
+    // Many busy groups read faster if they wait for each other, and share their reads.
+    const waits = groups.toRead.length >= RETURNED_BUSY_MAX && !isQuiet(groups.options, group);
+    const again = isSuspect || waits ? null : groups.createFromRow(key);
+    if (again !== null) Object.assign(again, { hadTurn, turnMessages, returned: true });
+    groups.wake(key);
+    return null;
   }
 
   #begin(lease: Lease): null {

@@ -45,12 +45,33 @@ export class Turns {
       if (consumer.more.length === 0 || consumer.left) wanting.delete(consumer);
       else if (consumer.hasCredit && this.#deliver(consumer, 0)) delivered = true;
     }
+    return this.#useReserves(consumers) || delivered;
+  }
+
+  /** Gives quiet groups to consumers that have only reserved credit, the fastest one first. */
+  #useReserves(consumers: readonly ConsumerAttachment[]): boolean {
+    const { ready } = this.#groups;
+    if (ready.quietLength === 0 || consumers.some((consumer) => consumer.hasCredit)) return false;
+    const speed = ({ sink }: ConsumerAttachment): number => sink.groupMessages ?? 0;
+    let delivered = false;
+    while (ready.quietLength > 0) {
+      let best: ConsumerAttachment | null = null;
+      for (let at = 0; at < consumers.length; at++) {
+        const consumer = consumers[(this.#next + at) % consumers.length] as ConsumerAttachment;
+        if (consumer.hasReserve && (best === null || speed(consumer) > speed(best))) best = consumer;
+      }
+      if (best === null) break;
+      this.#next++;
+      this.#builder.begin(1, 1);
+      if (this.#lease(ready.shift(true), best, 1)) this.#builder.markQuiet();
+      if (this.#send(best)) delivered = true;
+    }
     return delivered;
   }
 
   #deliver(consumer: ConsumerAttachment, share: number): boolean {
     const { sink, more } = consumer;
-    const { active, leases, ready, options } = this.#groups;
+    const { leases, ready, options } = this.#groups;
     const builder = this.#builder;
     builder.begin(sink.creditMessages, Math.min(sink.creditBytes, options.limits.deliveryBytesMax));
     // Nobody else gets a suspect that this consumer holds, so it must not wait behind other groups.
@@ -58,12 +79,10 @@ export class Turns {
     // New groups come next and share the credit, because the consumer handles groups in parallel.
     const most = Math.ceil(sink.creditMessages / GROUPS_TOGETHER);
     let given = 0;
-    while (given < share && !builder.full) {
-      const key = ready.shift();
-      if (key < 0) break;
-      const group = active.get(key);
-      if (group === undefined || group.lease !== null || !group.queued) continue;
-      this.#take(this.#groups.grantLease(group, consumer), most);
+    for (let quiet = true; given < share && !builder.full && ready.length > 0; ) {
+      quiet &&= ready.nextIsQuiet;
+      if (!this.#lease(ready.shift(), consumer, most)) continue;
+      if (quiet) builder.markQuiet();
       given++;
     }
     // Each new group may have joined this queue. So look at more leases than that, even without
@@ -74,6 +93,21 @@ export class Turns {
       if (builder.full) more.push(lease.counter);
       else this.#takeMore(lease);
     }
+    return this.#send(consumer);
+  }
+
+  /** Leases a ready group, and adds up to `most` of its messages. False: it is no longer ready. */
+  #lease(key: number, consumer: ConsumerAttachment, most: number): boolean {
+    const group = this.#groups.active.get(key);
+    if (group === undefined || group.lease !== null || !group.queued) return false;
+    this.#take(this.#groups.grantLease(group, consumer), most);
+    return true;
+  }
+
+  /** Returns false if the delivery is empty. */
+  #send({ sink }: ConsumerAttachment): boolean {
+    const { options } = this.#groups;
+    const builder = this.#builder;
     if (builder.empty) return false;
     const { applied, tokenEpoch } = options;
     const { leaseMilliseconds } = options.settings();

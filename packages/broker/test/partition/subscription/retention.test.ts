@@ -56,7 +56,7 @@ describe('a subscription and retention', () => {
     const setup = await subscribed({}, { groupInFlightMax: 2, groupReadAheadMax: 2 }, { tailBytesMax: 10 });
     for (const words of ['a1 a2', 'a3 a4', 'a5', 'a6', 'b1']) await produce(setup, words);
     const one = await consumer(setup, 'one');
-    expect(one.contents()).toEqual(['a:1', 'a:2', 'b:1']);
+    expect(one.contents()).toEqual(['b:1', 'a:1', 'a:2']);
     await remove(setup, 5);
     one.ackAll();
     await turn(setup);
@@ -128,7 +128,7 @@ describe('a subscription and retention', () => {
     expect(await lag(setup)).toMatchObject({ lost: 3, unsettled: 0 });
     await produce(setup, 'a6');
     await settleAll(setup, one);
-    expect(one.contents()).toEqual(['a:1', 'a:2', 'b:1', 'a:6']);
+    expect(one.contents()).toEqual(['b:1', 'a:1', 'a:2', 'a:6']);
     expect(await lag(setup)).toMatchObject({ lost: 3, unsettled: 0 });
   });
 

@@ -1,0 +1,121 @@
+import type { Clock } from '@seriatim/multiraft';
+import {
+  CONSUME_CREDIT_BYTES_MAX,
+  CONSUME_CREDIT_MESSAGES_MAX,
+  type ConsumeRequest,
+  RefusalError,
+} from '@seriatim/protocol';
+
+/** Quiet groups get reserved credit until the credit of bytes is this far below zero. */
+const OVERDRAFT_BYTES = 4 * 1024 * 1024;
+
+/** A partition that shares the credit. */
+export interface CreditTaker {
+  /** Messages that it may still take before the others had their part. */
+  portion: number;
+  creditGranted(): void;
+}
+
+/** The credit of one consumer's stream. The partitions that this node leads share it. */
+export class ConsumeCredit {
+  bytes = 0;
+  /** As in the consumer's last request. */
+  reservedMessages = 0;
+  groupMessages = 0;
+  seeksQuiet = false;
+  /** The client counts bytes as this node does. */
+  exactBytes = false;
+  /** The node shuts down, and sends no more messages. */
+  draining = false;
+  readonly #clock: Clock;
+  /** In the order in which they get new credit. */
+  readonly #takers = new Set<CreditTaker>();
+  #messages = 0;
+  /** The highest values that the credit has had. */
+  #messagesTop = 0;
+  #bytesTop = 0;
+  #offering = false;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Messages that any group may take. */
+  get messages(): number {
+    return this.draining ? 0 : this.#messages - this.reservedMessages;
+  }
+
+  /** True if a quiet group may have one message, even without other credit. */
+  get hasReserve(): boolean {
+    return this.reservedMessages > 0 && this.#messages > 0 && this.bytes > -OVERDRAFT_BYTES && !this.draining;
+  }
+
+  join(taker: CreditTaker): void {
+    this.#takers.add(taker);
+  }
+
+  leave(taker: CreditTaker): void {
+    this.#takers.delete(taker);
+  }
+
+  /** Applies a request. Throws INVALID_REQUEST if too much credit is unused. */
+  grant(request: ConsumeRequest): void {
+    const more =
+      request.creditMessages > 0 ||
+      request.creditBytes > 0 ||
+      request.reservedMessages !== this.reservedMessages ||
+      request.seeksQuiet !== this.seeksQuiet;
+    this.reservedMessages = request.reservedMessages;
+    this.seeksQuiet = request.seeksQuiet;
+    this.groupMessages = request.groupMessages;
+    this.#messages += request.creditMessages - request.withdrawMessages;
+    this.bytes += request.creditBytes;
+    // The client has granted the credit of all messages again, so their bytes are free too. Restore
+    // them all, even if the client counted fewer bytes than this node.
+    if (!this.exactBytes && this.#messages >= this.#messagesTop && request.creditMessages > 0)
+      this.bytes = Math.max(this.bytes, this.#bytesTop);
+    this.#messagesTop = Math.max(this.#messagesTop, this.#messages);
+    this.#bytesTop = Math.max(this.#bytesTop, this.bytes);
+    if (this.#messages > CONSUME_CREDIT_MESSAGES_MAX || this.bytes > CONSUME_CREDIT_BYTES_MAX) {
+      throw new RefusalError(
+        'INVALID_REQUEST',
+        `credit of ${this.#messages} messages and ${this.bytes} bytes is unused; the limits are ${CONSUME_CREDIT_MESSAGES_MAX} and ${CONSUME_CREDIT_BYTES_MAX}`,
+      );
+    }
+    if (more && !request.leave) this.offer();
+  }
+
+  /** The bytes become negative after a message that is larger than the rest. Grants repay that. */
+  spend(taker: CreditTaker, messages: number, bytes: number): void {
+    this.#messages -= messages;
+    this.bytes -= bytes;
+    taker.portion -= messages;
+    // It stays in front if the credit ran out before it had its portion.
+    if (taker.portion > 0 && this.messages <= 0) return;
+    if (this.#takers.delete(taker)) this.#takers.add(taker);
+  }
+
+  /**
+   * Offers each partition an equal portion. The one that has waited longest chooses first. When all
+   * had their chance, those that used their portion may have the rest.
+   */
+  offer(): void {
+    const shared = this.#takers.size > 1;
+    const portion = shared
+      ? Math.ceil(Math.max(1, this.messages) / this.#takers.size)
+      : Number.POSITIVE_INFINITY;
+    for (const taker of this.#takers) {
+      taker.portion = portion;
+      taker.creditGranted();
+    }
+    if (!shared || this.#offering) return;
+    this.#offering = true;
+    this.#clock.soon(() => {
+      this.#offering = false;
+      for (const taker of this.#takers) {
+        if (taker.portion <= 0 && this.messages > 0) taker.creditGranted();
+        taker.portion = Number.POSITIVE_INFINITY;
+      }
+    });
+  }
+}

@@ -1,0 +1,39 @@
+import { Cluster } from '@seriatim/client';
+import { CutTransport, clientClock, NO_CUTS } from '../producers/cut-transport.ts';
+import { addressOf, SimulatedBrokers, SUBSCRIPTION, TOPIC } from '../producers/simulated-brokers.ts';
+import { Random } from '../simulation/random.ts';
+import { Scheduler } from '../simulation/scheduler.ts';
+import { SimulatedProcess } from '../simulation/simulated-process.ts';
+import { FairnessLoad, type FairnessReport, type Mix } from './fairness-load.ts';
+
+const MIX_MILLISECONDS_MAX = 600_000;
+
+/** Runs a mix in virtual time. `nodes` says how many nodes lead the topic's three partitions. */
+export async function simulateFairness(mix: Mix, nodes: 1 | 3, seed = 1): Promise<FairnessReport> {
+  const scheduler = new Scheduler();
+  const random = new Random(`fairness/${seed}`);
+  const brokers = new SimulatedBrokers(scheduler, random);
+  await brokers.start();
+  const logs = brokers.topic.partitions.map(({ shard }) => brokers.logs.get(shard));
+  while (new Set(logs.map((log) => log?.leader?.owner)).size !== nodes) random.pick(logs)?.elect();
+  let processes = 1_000;
+  const connect = (): Cluster => {
+    const process = new SimulatedProcess(scheduler, processes++, 1);
+    return new Cluster({
+      endpoints: [...brokers.nodes.keys()].map(addressOf),
+      clock: clientClock(process, random),
+      transport: new CutTransport(scheduler, random, brokers, process, () => NO_CUTS),
+    });
+  };
+  const world = {
+    topic: TOPIC,
+    subscription: SUBSCRIPTION,
+    connect,
+    now: () => scheduler.now,
+    sleep: (milliseconds: number) => scheduler.sleep(milliseconds),
+    random: () => random.next(),
+  };
+  const running = new FairnessLoad(world, mix).run();
+  await scheduler.finish(running, MIX_MILLISECONDS_MAX);
+  return running;
+}
