@@ -214,7 +214,11 @@ describe.runIf(hasBrowser())('the console', () => {
   });
 
   test('shows hostile names, values and reasons as text, also on a phone', async () => {
-    await new SubscriptionAdmin(nodes).create({ topic: 'notes', name: 'x', start: 'latest' });
+    await new SubscriptionAdmin({ cluster: nodes.cluster }).create({
+      topic: 'notes',
+      name: 'x',
+      start: 'latest',
+    });
     const consumer = nodes.cluster.consumer({ topic: 'notes', subscription: 'x' });
     void consumer.run((message) => void message.reject(HOSTILE));
     onTestFinished(() => consumer.close());

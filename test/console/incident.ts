@@ -34,7 +34,7 @@ export class Incident {
 
   private constructor(nodes: ProcessCluster, topic: string) {
     this.topic = topic;
-    this.#desk = new RepairDesk(nodes);
+    this.#desk = new RepairDesk({ cluster: nodes.cluster });
     this.#consumer = nodes.cluster.consumer({ topic, subscription: this.subscription, name: 'billing-1' });
     this.#consumer.events.on('parked', () => {});
     void this.#consumer.run((message) => this.#bill(message));
@@ -43,7 +43,7 @@ export class Incident {
   /** Resolves when all orders are parked. */
   static async start(nodes: ProcessCluster, topic: string, orders: number): Promise<Incident> {
     await nodes.admin.createTopic({ name: topic });
-    await new SubscriptionAdmin(nodes).create({ topic, name: 'billing' });
+    await new SubscriptionAdmin({ cluster: nodes.cluster }).create({ topic, name: 'billing' });
     const incident = new Incident(nodes, topic);
     const producer = new OrderedProducer({ cluster: nodes.cluster });
     for (const event of ['created', 'paid', 'packed', 'shipped']) {

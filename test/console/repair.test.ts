@@ -11,7 +11,7 @@ let subscriptions: SubscriptionAdmin;
 
 beforeAll(async () => {
   nodes = await ProcessCluster.start();
-  [desk, subscriptions] = [new RepairDesk(nodes), new SubscriptionAdmin(nodes)];
+  [desk, subscriptions] = [new RepairDesk({ cluster: nodes.cluster }), new SubscriptionAdmin(nodes)];
 });
 afterAll(() => nodes.destroy());
 

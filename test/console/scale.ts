@@ -63,7 +63,7 @@ try {
     );
   }
   for (let at = 1; at < 200; at++)
-    await new SubscriptionAdmin(nodes).create({ topic: 'orders', name: `other-${at}` });
+    await new SubscriptionAdmin({ cluster: nodes.cluster }).create({ topic: 'orders', name: `other-${at}` });
   incident.isFixed = () => true;
   console.log(`CPU of the nodes without a page: ${await cpuPercents()}`);
   const address = `http://127.0.0.1:${nodes.ports[0]?.http}/`;

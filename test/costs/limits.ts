@@ -36,13 +36,17 @@ const nodes = await ProcessCluster.start({ security });
 try {
   for (const name of ['others', 'hasty']) await nodes.admin.createTopic({ name });
   const limits = { messagesPerSecond: LIMIT_PER_SECOND };
-  const token = await new AccessAdmin(nodes).createToken({ name: 'hasty', allow: ['produce:hasty'], limits });
+  const token = await new AccessAdmin({ cluster: nodes.cluster }).createToken({
+    name: 'hasty',
+    allow: ['produce:hasty'],
+    limits,
+  });
   const hasty = fork(new URL('hasty-client.ts', import.meta.url), [
     JSON.stringify([nodes.endpoints[0], { token, tls: security.tls }]),
   ]);
   const ended = new AbortController();
   hasty.once('exit', () => ended.abort());
-  const producer = new OrderedProducer(nodes);
+  const producer = new OrderedProducer({ cluster: nodes.cluster });
   // Round 0 is the warm-up.
   for (let round = 0; round <= ROUNDS; round++) {
     for (const { order, latencies, results } of round % 2 === 0 ? cases : cases.toReversed()) {

@@ -50,7 +50,7 @@ async function command(line: string): Promise<void> {
 
 try {
   await nodes.admin.createTopic({ name: 'orders' });
-  await new SubscriptionAdmin(nodes).create({ topic: 'orders', name: 'billing' });
+  await new SubscriptionAdmin({ cluster: nodes.cluster }).create({ topic: 'orders', name: 'billing' });
   const victim = await nodes.metaLeader();
   const address = `http://127.0.0.1:${nodes.ports[victim.id % 3]?.http}/`;
   consumer.events.on('parked', () => {});
@@ -76,7 +76,7 @@ try {
   await Promise.all([flow('packed', ORDERS - 1), pause(500).then(() => nodes.kill(victim))]);
   await flow('shipped', ORDERS - 1);
   console.log(`\n4. The console explains what is wrong: ${address}`);
-  const { causes, findings } = await new RepairDesk(nodes).overview();
+  const { causes, findings } = await new RepairDesk({ cluster: nodes.cluster }).overview();
   for (const { problem } of findings) console.log(`   ${problem}`);
   for (const { id, text } of causes) console.log(`   Cause ${id}: ${text}`);
   await pause(READING_MILLISECONDS);

@@ -43,7 +43,7 @@ export class CheckedLoad {
 
   static async start(nodes: ProcessCluster, perSecond: number): Promise<CheckedLoad> {
     await nodes.admin.createTopic({ name: TOPIC });
-    await new SubscriptionAdmin(nodes).create({ topic: TOPIC, name: 'check' });
+    await new SubscriptionAdmin({ cluster: nodes.cluster }).create({ topic: TOPIC, name: 'check' });
     const load = new CheckedLoad(nodes.endpoints, perSecond);
     await pause(3_000);
     // The first messages wait for their routes, and for code that is not compiled yet.

@@ -8,7 +8,7 @@ import { startReady } from './operator.ts';
 test('3 nodes become 5, then 3 new ones, under load and with a kill in each phase', async () => {
   const cluster = await ProcessCluster.start();
   onTestFinished(() => cluster.destroy());
-  const admin = new NodeAdmin(cluster);
+  const admin = new NodeAdmin({ cluster: cluster.cluster });
   const load = await CheckedLoad.start(cluster, 20_000);
   const phase = async (victim: NodeProcess, goal: string): Promise<void> => {
     await until('a replica moves', 60_000, async () =>

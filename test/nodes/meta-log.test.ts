@@ -18,7 +18,7 @@ test('the meta log stays small, and a node without its state gets that from the 
   const nodes = await ProcessCluster.start({ settings: { storage, retentionCheckMilliseconds: 200 } });
   onTestFinished(() => nodes.destroy());
   await nodes.admin.createTopic({ name: 'orders' });
-  const producer = new OrderedProducer(nodes);
+  const producer = new OrderedProducer({ cluster: nodes.cluster });
   // The names of these groups fill 30 segments.
   for (let round = 0; round < 100; round++) {
     const groups = Array.from({ length: 100 }, (_, at) => `${round}-${at}-`.padEnd(200, 'x'));

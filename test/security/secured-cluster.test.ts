@@ -31,8 +31,8 @@ const clients: Cluster[] = [];
 beforeAll(async () => {
   security = await TestSecurity.create();
   nodes = await ProcessCluster.start({ security });
-  access = new AccessAdmin(nodes);
-  subscriptions = new SubscriptionAdmin(nodes);
+  access = new AccessAdmin({ cluster: nodes.cluster });
+  subscriptions = new SubscriptionAdmin({ cluster: nodes.cluster });
   for (const name of ['orders', 'secrets']) {
     await nodes.admin.createTopic({ name, partitions: 1 });
     await subscriptions.create({ topic: name, name: 'billing' });
