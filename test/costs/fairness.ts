@@ -55,7 +55,7 @@ try {
     if (!name.includes(chosen)) continue;
     const names = { topic: `mix-${number}`, subscription: 'all' };
     await nodes.admin.createTopic({ name: names.topic, partitions: Number(partitions) });
-    await new SubscriptionAdmin(nodes).create({
+    await new SubscriptionAdmin({ cluster: nodes.cluster }).create({
       topic: names.topic,
       name: names.subscription,
       start: 'earliest',
