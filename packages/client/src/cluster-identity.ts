@@ -6,7 +6,7 @@ import type { NodeLink } from './node-link.ts';
 import type { ClientClock, ExpectedCluster } from './ports.ts';
 
 /**
- * How long the client waits for silent endpoints of its cluster while another endpoint leads to a
+ * How long the client waits for silent endpoints while another endpoint leads to a
  * new cluster. Its own nodes may only be restarting.
  */
 const PATIENCE_MILLISECONDS = 10_000;
@@ -61,7 +61,7 @@ export class ClusterIdentity implements ExpectedCluster {
     const [other] = endpointsWith('other');
     if (other === undefined || answers.includes('own') || this.#cluster.closed) return;
     this.#aloneSince ??= clock.now();
-    const mayReturn = endpointsWith('silent').some((address) => view.advertises(address));
+    const mayReturn = endpointsWith('silent').length > 0;
     if (mayReturn && clock.now() - this.#aloneSince < PATIENCE_MILLISECONDS) return;
     process.emitWarning(
       `cluster ${this.id} does not answer, and ${other} leads to a new cluster; the client starts afresh there`,

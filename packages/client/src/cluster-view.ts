@@ -31,11 +31,6 @@ export class ClusterView {
     return this.#candidates;
   }
 
-  /** True if a node has advertised this address. */
-  advertises(address: string): boolean {
-    return this.#advertised.has(address);
-  }
-
   /** Forgets everything but the bootstrap addresses. */
   clear(): void {
     for (const known of [this.#addresses, this.#leaders, this.#partitions, this.#advertised]) known.clear();

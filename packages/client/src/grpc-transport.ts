@@ -1,7 +1,6 @@
 /** Implements {@link BrokerTransport} with gRPC. */
 
 import type { Buffer } from 'node:buffer';
-import type { Socket } from 'node:net';
 import {
   type ClientDuplexStream,
   type ClientReadableStream,
@@ -76,8 +75,8 @@ class GrpcConnection implements BrokerConnection {
   readonly #produceStream: ProduceStream;
   /** False after a node has refused OrderedProduceStream as unsupported. */
   #streams = true;
-  /** The socket over which a node of the expected cluster has answered. */
-  #confirmed: Socket | null | undefined = null;
+  /** The channel's count of sockets when a node of the expected cluster last answered. */
+  #confirmed: number | null = null;
 
   constructor(address: string, credentials: Credentials, cluster: ExpectedCluster | undefined) {
     this.#address = address;
@@ -149,7 +148,7 @@ class GrpcConnection implements BrokerConnection {
 
   /** True if a call needs no {@link prepare}. */
   get #usable(): boolean {
-    return this.ready() && (this.#cluster === undefined || this.#confirmed === this.#channel.socket);
+    return this.ready() && (this.#cluster === undefined || this.#confirmed === this.#channel.sockets);
   }
 
   /** The headers of a call. They name the cluster as soon as it is known. */
@@ -183,7 +182,7 @@ class GrpcConnection implements BrokerConnection {
   ): Promise<DescribeClusterResponse> {
     const deadline = Date.now() + timeoutMilliseconds;
     if (!this.ready()) await this.#connected(timeoutMilliseconds);
-    const { socket } = this.#channel;
+    const { sockets } = this.#channel;
     const description = await this.#send(METHODS.DescribeCluster, request, deadline, signal);
     const { clusterId } = description;
     // A node that has just started may not know its cluster yet.
@@ -191,7 +190,7 @@ class GrpcConnection implements BrokerConnection {
     if (this.#channel.closed) throw new UnreachableError('SHUTTING_DOWN', 'the connection was closed');
     if (this.#cluster.id !== '' && this.#cluster.id !== clusterId) throw this.#wrongCluster();
     this.#cluster.confirmed(clusterId);
-    this.#confirmed = socket;
+    this.#confirmed = sockets;
     return description;
   }
 

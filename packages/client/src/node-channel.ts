@@ -12,7 +12,7 @@ import { UnreachableError } from './error.ts';
  */
 const LOOK_MILLISECONDS = 100;
 /**
- * A socket with open calls is given up after this many looks without a received byte. A shorter
+ * While calls are open, a socket is given up after this many looks without a byte. A shorter
  * time would break connections to nodes that are only busy, and with them all their streams.
  */
 const SILENT_LOOKS_MAX = 12;
@@ -46,7 +46,6 @@ const LOCAL = /^(?:dns:\/*)?(?:(?:.+\.)?localhost\.?|127(?:\.\d+){3}|0\.0\.0\.0|
 
 interface WatchedSocket {
   readonly socket: Socket;
-  calls: number;
   bytesRead: number;
   silentLooks: number;
 }
@@ -56,10 +55,13 @@ interface WatchedSocket {
  * frozen node. Any byte counts as life, so a slow link may take its time.
  */
 export class NodeChannel {
+  /** Counts the sockets so far. A new one may lead to another node. */
+  sockets = 0;
   readonly #address: string;
   readonly #credentials: Credentials;
-  /** Oldest first. An older socket may still carry calls after a proxy has asked for a new one. */
+  /** gRPC may dial several addresses of a name, and does not say which socket it uses. */
   #sockets: WatchedSocket[] = [];
+  #calls = 0;
   #client: Client;
   #dialLooks = 0;
   #dialLooksMax = DIAL_LOOKS.first;
@@ -76,11 +78,6 @@ export class NodeChannel {
     return this.#closed;
   }
 
-  /** The socket that new calls use. Another socket may lead to another node. */
-  get socket(): Socket | undefined {
-    return this.#sockets.at(-1)?.socket;
-  }
-
   /** Starts to connect, unless the channel is connected or closed. */
   state(): connectivityState {
     const state = this.#client.getChannel().getConnectivityState(!this.#closed);
@@ -95,16 +92,12 @@ export class NodeChannel {
     );
   }
 
-  /** Starts a call, and watches its socket until the call ends. */
+  /** Starts a call, and watches the sockets until the call ends. */
   start<Call extends EventEmitter>(open: (client: Client) => Call): Call {
     if (this.#closed) throw new UnreachableError('SHUTTING_DOWN', 'the connection was closed');
     const call = open(this.#client);
-    const watched = this.#sockets.at(-1);
-    if (watched === undefined) return call;
-    watched.calls++;
-    call.once('status', () => {
-      if (--watched.calls === 0) watched.silentLooks = 0;
-    });
+    this.#calls++;
+    call.once('status', () => this.#calls--);
     this.#watch();
     return call;
   }
@@ -127,17 +120,18 @@ export class NodeChannel {
   }
 
   #add(socket: Socket): void {
-    this.#sockets.push({ socket, calls: 0, bytesRead: 0, silentLooks: 0 });
+    this.sockets++;
+    this.#sockets.push({ socket, bytesRead: 0, silentLooks: 0 });
     socket.once('close', () => {
       this.#sockets = this.#sockets.filter((one) => one.socket !== socket);
     });
   }
 
-  /** Open calls go on. gRPC would keep a socket whose handshake never ends. */
+  /** The calls of a ready channel go on. gRPC would keep a socket whose handshake never ends. */
   #hangUp(): void {
     const connecting = this.#client.getChannel().getConnectivityState(false) !== connectivityState.READY;
     this.#client.close();
-    for (const { socket, calls } of this.#sockets) if (connecting && calls === 0) socket.destroy();
+    if (connecting) for (const { socket } of this.#sockets) socket.destroy();
   }
 
   #watch(): void {
@@ -146,14 +140,13 @@ export class NodeChannel {
 
   #look(): void {
     this.#timer = null;
-    for (const watched of this.#sockets) {
-      const { socket, calls, bytesRead } = watched;
-      if (calls === 0) continue;
+    for (const watched of this.#calls > 0 ? this.#sockets : []) {
+      const { socket, bytesRead } = watched;
       watched.bytesRead = socket.bytesRead;
       watched.silentLooks = watched.bytesRead === bytesRead ? watched.silentLooks + 1 : 0;
       if (watched.silentLooks >= SILENT_LOOKS_MAX) socket.destroy();
-      else this.#watch();
     }
+    if (this.#calls > 0) this.#watch();
     this.#lookAtDial();
   }
 

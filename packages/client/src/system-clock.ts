@@ -1,7 +1,5 @@
+import { TIMER_MILLISECONDS_MAX } from './arguments.ts';
 import type { ClientClock } from './ports.ts';
-
-/** Maximum of setTimeout, which turns a longer time into 1 ms. */
-const TIMER_MILLISECONDS_MAX = 2_147_483_647;
 
 /** The time and random numbers of this process. */
 export const systemClock: ClientClock = {

@@ -55,7 +55,7 @@ it('never adopts a cluster that answers only at an advertised address', async ()
 });
 
 it('starts afresh at once when its only node is replaced, and says so', async () => {
-  const { cluster, running, deleted, warnings, remove } = await setUp(['n:1', 'n:2', 'n:3'], ['n:1']);
+  const { cluster, running, deleted, warnings, remove } = await setUp(['n:1'], ['n:1']);
   running.set('n:1', 'new');
   await remove(2_000);
   expect(deleted).toEqual(['new']);
@@ -82,6 +82,15 @@ it('waits 10 s for its silent endpoints before it starts afresh', async () => {
   running.delete('n:2');
   await remove(15_000);
   expect(deleted).toEqual(['own', 'own', 'other']);
+});
+
+it('also waits for an endpoint that no node advertises, such as a tunnel', async () => {
+  const { cluster, running, deleted, remove } = await setUp(['tunnel:1', 'n:2'], ['tunnel:1']);
+  cluster.view.clear();
+  running.delete('tunnel:1');
+  running.set('n:2', 'other');
+  await remove(9_000);
+  expect(deleted).toEqual([]);
 });
 
 it('does not repeat in a new cluster what the old one may have done', async () => {

@@ -68,6 +68,31 @@ describe('a connection', () => {
     expect(await outcomeOf(connection, 600_000)).toBe('PEER_UNREACHABLE unknown');
   });
 
+  it('gives a silent node up although each call is short', async () => {
+    const { server, freeze } = forwarder((await fakeNode()).port);
+    const connection = open(`127.0.0.1:${await listen(server)}`);
+    await expect.poll(() => outcomeOf(connection)).toBe('ok');
+    freeze();
+    await expect.poll(() => outcomeOf(connection, 300), { timeout: 20_000 }).toBe('ok');
+  });
+
+  it('gives a silent node up whose name has a second address that never answered', async () => {
+    const { server, freeze } = forwarder((await fakeNode()).port);
+    const slow = createServer(
+      (socket) => void once(silent, 'connection').then(() => server.emit('connection', socket)),
+    );
+    const silent = createServer();
+    const port = await listen(slow);
+    await listen(silent, '127.0.0.2', port);
+    const addresses = ['127.0.0.1', '127.0.0.2'].map((address) => ({ address, family: 4 }));
+    vi.spyOn(dns, 'lookup').mockResolvedValue(addresses as never);
+    for (const name of ['grpc_proxy', 'https_proxy', 'http_proxy']) vi.stubEnv(name, '');
+    const connection = open(`node.test:${port}`);
+    await expect.poll(() => outcomeOf(connection)).toBe('ok');
+    freeze();
+    expect(await outcomeOf(connection, 600_000)).toBe('PEER_UNREACHABLE unknown');
+  });
+
   it('keeps a call whose node answers pings, also after this process stood still', async () => {
     const { broker, port } = await fakeNode();
     const connection = open(`127.0.0.1:${port}`);
