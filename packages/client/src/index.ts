@@ -7,7 +7,7 @@ export { type BackoffConfig, DEFAULT_BACKOFF } from './backoff.ts';
 export { Cluster } from './cluster.ts';
 export type { CreateOptions } from './cluster-client.ts';
 export { type CallOptions, type ClusterOptions, DEFAULT_TIMEOUT_MILLISECONDS } from './cluster-connection.ts';
-export type { ConsumedMessage, NackOptions } from './consumer/consumed-message.ts';
+export type { ConsumedMessage, LeaseToken, NackOptions } from './consumer/consumed-message.ts';
 export { Consumer } from './consumer/consumer.ts';
 export { type ConsumerConfig, DEFAULT_CONSUMER_CONFIG } from './consumer/consumer-config.ts';
 export type {
@@ -22,7 +22,6 @@ export type {
 export type { ConsumerOptions, RunOptions } from './consumer/consumer-options.ts';
 export { type FakeMessage, fakeMessage } from './consumer/fake-message.ts';
 export { type MessageHandler, RejectMessage } from './consumer/handler-pool.ts';
-export type { LeaseToken } from './consumer/lease.ts';
 export type { ConsumedBatch } from './consumer/message-iterator.ts';
 export type { SecurityOptions, TlsFiles } from './credentials.ts';
 export { type ErrorDetails, GroupHaltedError, SeriatimError, type SeriatimErrorCode } from './error.ts';

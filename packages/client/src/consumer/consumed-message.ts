@@ -1,5 +1,17 @@
 import type { StoredMessage } from '../record.ts';
-import type { LeaseToken } from './lease.ts';
+
+/**
+ * The fencing token of a lease. To compare two tokens of a group, compare the generations first,
+ * then the route epochs, then the epochs, then the counters. The later token is higher.
+ */
+export interface LeaseToken {
+  /** It rises when the subscription is reset. */
+  readonly generation: number;
+  /** It rises when the group moves to another partition, or ends and begins again. */
+  readonly routeEpoch: number;
+  readonly epoch: number;
+  readonly counter: number;
+}
 
 /** How a message failed. */
 export interface NackOptions {
@@ -26,8 +38,9 @@ export interface ConsumedMessage extends StoredMessage {
    */
   readonly token: LeaseToken;
   /**
-   * Aborts if the lease ends before the message is settled. Another consumer may then get the
-   * message, and settling it here does nothing.
+   * Aborts when the lease is lost or fails, or when the handler reaches its time limit. Another
+   * consumer may then get the message, and settling it here does nothing. The messages of one lease
+   * share a signal, so remove your listener when you have settled the message.
    */
   readonly signal: AbortSignal;
   /** True if the message is acknowledged, or its lease has ended. */

@@ -146,10 +146,15 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
     const abort = (): void => void this.close();
     if (signal?.aborted === true) abort();
     else signal?.addEventListener('abort', abort, { once: true });
-    this.#watch = new HandlerWatch(this.#cluster.clock, times, (event) => this.#reporter.tell('slow', event));
-    this.#pool = new HandlerPool(this.#intake, handler, this.#watch, concurrency, (event) =>
-      this.#reporter.tell('failed', event),
-    );
+    this.#watch = new HandlerWatch(times, (event) => this.#reporter.tell('slow', event));
+    this.#pool = new HandlerPool({
+      intake: this.#intake,
+      clock: this.#cluster.clock,
+      watch: this.#watch,
+      handler,
+      concurrency,
+      onFailed: (event) => this.#reporter.tell('failed', event),
+    });
     await this.#pool.finished;
     signal?.removeEventListener('abort', abort);
     if (this.#failure !== null) throw this.#failure;
@@ -257,6 +262,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
       stalled: (now, milliseconds) => {
         this.#keeper.look(now, milliseconds);
         this.#streams.flush();
+        this.#pool?.stalled(milliseconds);
       },
       recovered: (now) => {
         this.#watch?.look(now);

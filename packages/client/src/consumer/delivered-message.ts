@@ -7,9 +7,9 @@ import {
   SETTLEMENT_KIND_NACK,
   SETTLEMENT_KIND_REJECT,
 } from '@seriatim/protocol';
-import type { ConsumedMessage, NackOptions } from './consumed-message.ts';
+import type { ConsumedMessage, LeaseToken, NackOptions } from './consumed-message.ts';
 import type { DeliveredRun } from './delivery.ts';
-import type { Failure, LeaseToken } from './lease.ts';
+import type { Failure } from './lease.ts';
 import { detailedReasonOf, extension, NACK_OPTIONS } from './settlement-input.ts';
 import { settleChannel, tracedSettlement } from './traced-steps.ts';
 
@@ -18,6 +18,7 @@ export class DeliveredMessage implements ConsumedMessage {
   readonly #run: DeliveredRun;
   readonly #step: number;
   #content: DecodedMessage | null = null;
+  #interrupted: AbortSignal | null = null;
 
   constructor(run: DeliveredRun, step: number) {
     this.#run = run;
@@ -66,7 +67,7 @@ export class DeliveredMessage implements ConsumedMessage {
   }
 
   get signal(): AbortSignal {
-    return this.#run.lease.signal;
+    return this.#interrupted ?? this.#run.lease.signal;
   }
 
   get settled(): boolean {
@@ -124,6 +125,7 @@ export class DeliveredMessage implements ConsumedMessage {
 
   /** Aborts the message's signal. Not for applications. */
   interrupt(reason: unknown): void {
+    this.#interrupted = this.signal;
     this.#run.lease.interrupt(reason);
   }
 

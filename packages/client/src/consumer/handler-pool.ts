@@ -1,3 +1,4 @@
+import type { ClientClock } from '../ports.ts';
 import type { ConsumedMessage } from './consumed-message.ts';
 import type { FailedEvent } from './consumer-events.ts';
 import type { DeliveredMessage } from './delivered-message.ts';
@@ -6,6 +7,7 @@ import { type HandlerPace, smoothed, WAITING_MILLISECONDS_MAX } from './handler-
 import type { HandlerWatch } from './handler-watch.ts';
 import type { Intake } from './intake.ts';
 import { reasonOf } from './settlement-input.ts';
+import { StartRamp } from './start-ramp.ts';
 import { processChannel, tracedHandler } from './traced-steps.ts';
 
 /** A handler throws this if a message can never be handled, however often it is tried. */
@@ -49,6 +51,17 @@ interface Lane {
   busy: boolean;
 }
 
+/** What a pool needs. */
+export interface HandlerPoolOptions {
+  readonly intake: Intake;
+  readonly clock: ClientClock;
+  readonly watch: HandlerWatch;
+  readonly handler: MessageHandler;
+  readonly concurrency: number;
+  /** Told what a handler throws. */
+  readonly onFailed: (event: FailedEvent) => void;
+}
+
 /** Runs a handler for messages: in parallel across groups, one after the other inside a group. */
 export class HandlerPool {
   readonly #intake: Intake;
@@ -58,6 +71,7 @@ export class HandlerPool {
   readonly #onFailed: (event: FailedEvent) => void;
   readonly #lanes = new Map<string, Lane>();
   readonly #pace: HandlerPace;
+  readonly #ramp: StartRamp;
   /** Suspects and quiet groups. They get the next free handler, and end the turns of others. */
   readonly #first: Lane[] = [];
   readonly #ready: Lane[] = [];
@@ -67,19 +81,13 @@ export class HandlerPool {
   /** Resolves when the intake is over and the last handler has ended, or on {@link abandon}. */
   readonly finished: Promise<void>;
 
-  /** `onFailed` is told what a handler throws. */
-  constructor(
-    intake: Intake,
-    handler: MessageHandler,
-    watch: HandlerWatch,
-    concurrency: number,
-    onFailed: (event: FailedEvent) => void,
-  ) {
+  constructor({ intake, clock, watch, handler, concurrency, onFailed }: HandlerPoolOptions) {
     this.#intake = intake;
     this.#onFailed = onFailed;
     this.#handler = handler;
     this.#watch = watch;
     this.#concurrency = concurrency;
+    this.#ramp = new StartRamp(clock, () => this.#pump());
     this.#pace = intake.demand.pace;
     this.#pace.usePool(concurrency);
     this.#pace.onLook = (now) => this.#shed(now);
@@ -97,6 +105,11 @@ export class HandlerPool {
   /** Ends the wait for handlers that still run. */
   abandon(): void {
     this.#resolve();
+  }
+
+  /** The event loop was blocked for that long. */
+  stalled(milliseconds: number): void {
+    this.#ramp.stalled(milliseconds);
   }
 
   #arrived(): void {
@@ -137,13 +150,17 @@ export class HandlerPool {
     }
   }
 
+  /** True if a group waits, and a handler is free. */
+  get #mayStart(): boolean {
+    return this.#working < this.#concurrency && this.#first.length + this.#ready.length > 0;
+  }
+
   #pump(): void {
     // A turn of synchronous handlers ends inside this loop and calls this method again.
     if (this.#pumping) return;
     this.#pumping = true;
-    while (this.#working < this.#concurrency && this.#intake.open) {
-      const lane = this.#first.shift() ?? this.#ready.shift();
-      if (lane === undefined) break;
+    while (this.#mayStart && this.#intake.open && this.#ramp.take()) {
+      const lane = (this.#first.shift() ?? this.#ready.shift()) as Lane;
       this.#working++;
       lane.busy = true;
       for (const run of lane.runs) run.begin();
@@ -151,6 +168,7 @@ export class HandlerPool {
       this.#work(lane, TURN_MESSAGES);
     }
     this.#pumping = false;
+    if (!this.#mayStart) this.#ramp.rest();
     this.#intake.demand.ready(this.#concurrency - this.#working);
     if (this.#intake.over && this.#working === 0) this.#resolve();
   }
@@ -176,26 +194,31 @@ export class HandlerPool {
         this.#handled(lane, taken);
         continue;
       }
-      const rest = left - 1;
-      working.then(
-        () => {
-          this.#handled(lane, taken);
-          this.#work(lane, rest);
-        },
-        (error: unknown) => {
-          this.#failed(lane, taken, error);
-          this.#work(lane, rest);
-        },
-      );
+      this.#await(lane, taken, working, left - 1);
       return;
     }
     this.#endTurn(lane);
   }
 
+  /** Goes on with the `rest` of the turn when the handler has ended, or was given up. */
+  #await(lane: Lane, message: DeliveredMessage, working: Promise<void>, rest: number): void {
+    const fail = (error: unknown): void => {
+      if (!this.#watch.end(running)) return;
+      this.#failed(lane, message, error);
+      this.#work(lane, rest);
+    };
+    const running = this.#watch.begin(message, lane.begunAt, fail);
+    working.then(() => {
+      if (!this.#watch.end(running)) return;
+      this.#handled(lane, message);
+      this.#work(lane, rest);
+    }, fail);
+  }
+
   /** Returns null if the handler has already ended. */
   #call(message: DeliveredMessage): Promise<void> | null {
     const result = this.#handler(message);
-    return isPromise(result) ? this.#watch.watch(message, result) : null;
+    return isPromise(result) ? Promise.resolve(result) : null;
   }
 
   #tracedCall(message: DeliveredMessage): Promise<void> | null {
@@ -249,6 +272,7 @@ export class HandlerPool {
 
   #endTurn(lane: Lane): void {
     this.#working--;
+    if (this.#intake.open) this.#ramp.ended();
     lane.busy = false;
     const lease = lane.run?.lease;
     if (this.#intake.over || lease?.shed === true) lease?.release();

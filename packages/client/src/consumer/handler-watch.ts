@@ -1,64 +1,64 @@
 import { SeriatimError } from '../error.ts';
-import type { ClientClock } from '../ports.ts';
 import type { SlowEvent } from './consumer-events.ts';
 import type { RunOptions } from './consumer-options.ts';
 import type { DeliveredMessage } from './delivered-message.ts';
 
 const DEFAULT_WARNING_MILLISECONDS = 60_000;
 
-interface RunningHandler {
+/** A handler whose promise is pending. */
+export interface RunningHandler {
   readonly message: DeliveredMessage;
+  /** Monotonic milliseconds. */
   readonly since: number;
-  readonly fail: (error: SeriatimError) => void;
+  /** Ends the wait for the handler. It must call {@link HandlerWatch.end}. */
+  readonly fail: (error: unknown) => void;
+  /** Its place in the watch; -1 after its end. */
+  place: number;
   warned: boolean;
 }
 
 /** Reports handlers that run for long, and gives up those that pass the time limit. */
 export class HandlerWatch {
-  readonly #clock: ClientClock;
-  readonly #times: RunOptions;
+  readonly #warning: number;
+  readonly #limit: number;
   readonly #onSlow: (event: SlowEvent) => void;
-  readonly #running = new Set<RunningHandler>();
+  /** Not a Set: adding and deleting there costs more than a fast handler. */
+  readonly #running: RunningHandler[] = [];
 
-  constructor(clock: ClientClock, times: RunOptions, onSlow: (event: SlowEvent) => void) {
-    this.#clock = clock;
-    this.#times = times;
+  constructor(options: RunOptions, onSlow: (event: SlowEvent) => void) {
+    this.#warning = options.handlerWarningMilliseconds ?? DEFAULT_WARNING_MILLISECONDS;
+    this.#limit = options.handlerTimeoutMilliseconds ?? 0;
     this.#onSlow = onSlow;
   }
 
-  /** Settles as the handler's `result` does, or rejects with DEADLINE at the time limit. */
-  watch(message: DeliveredMessage, result: PromiseLike<void>): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const fail = (error: unknown): void => {
-        this.#running.delete(running);
-        reject(error);
-      };
-      const running = { message, since: this.#clock.now(), fail, warned: false };
-      this.#running.add(running);
-      Promise.resolve(result).then(() => {
-        this.#running.delete(running);
-        resolve();
-      }, fail);
-    });
+  begin(message: DeliveredMessage, since: number, fail: RunningHandler['fail']): RunningHandler {
+    const running = { message, since, fail, place: this.#running.length, warned: false };
+    this.#running.push(running);
+    return running;
+  }
+
+  /** Returns false if the handler was given up before. */
+  end(running: RunningHandler): boolean {
+    if (running.place < 0) return false;
+    const last = this.#running.pop() as RunningHandler;
+    if (last !== running) this.#running[running.place] = last;
+    last.place = running.place;
+    running.place = -1;
+    return true;
   }
 
   /** Call this regularly. `now`: monotonic milliseconds. */
   look(now: number): void {
-    const {
-      handlerWarningMilliseconds: warning = DEFAULT_WARNING_MILLISECONDS,
-      handlerTimeoutMilliseconds: limit = 0,
-    } = this.#times;
-    for (const running of this.#running) {
+    for (const running of [...this.#running]) {
       const milliseconds = Math.round(now - running.since);
-      const { topic, partition, group, sequence, attempt } = running.message;
-      if (limit > 0 && milliseconds >= limit) {
-        const error = new SeriatimError('DEADLINE', `the handler did not end within ${limit} ms`, {
-          outcome: 'unknown',
-        });
-        running.fail(error);
+      if (this.#limit > 0 && milliseconds >= this.#limit) {
+        const text = `the handler did not end within ${this.#limit} ms`;
+        const error = new SeriatimError('DEADLINE', text, { outcome: 'unknown' });
         running.message.interrupt(error);
-      } else if (warning > 0 && milliseconds >= warning && !running.warned) {
+        running.fail(error);
+      } else if (this.#warning > 0 && milliseconds >= this.#warning && !running.warned) {
         running.warned = true;
+        const { topic, partition, group, sequence, attempt } = running.message;
         this.#onSlow({ topic, partition, group, sequence, attempt, milliseconds });
       }
     }

@@ -1,19 +1,7 @@
+import { setMaxListeners } from 'node:events';
 import { SETTLEMENT_KIND_RELEASE } from '@seriatim/protocol';
 import { SeriatimError } from '../error.ts';
 import type { DeliveredRun } from './delivery.ts';
-
-/**
- * The fencing token of a lease. To compare two tokens of a group, compare the generations first,
- * then the route epochs, then the epochs, then the counters. The later token is higher.
- */
-export interface LeaseToken {
-  /** It rises when the subscription is reset. */
-  readonly generation: number;
-  /** It rises when the group moves to another partition, or ends and begins again. */
-  readonly routeEpoch: number;
-  readonly epoch: number;
-  readonly counter: number;
-}
 
 /** A settlement that ends its lease. */
 export interface Failure {
@@ -182,7 +170,11 @@ export class Lease {
    * access, because it costs more than a message.
    */
   get signal(): AbortSignal {
-    this.#controller ??= new AbortController();
+    if (this.#controller === null) {
+      this.#controller = new AbortController();
+      // The handler of each message may add a listener.
+      setMaxListeners(0, this.#controller.signal);
+    }
     if (this.#ended && !this.#controller.signal.aborted) this.#abort(this.#controller);
     return this.#controller.signal;
   }

@@ -1,4 +1,5 @@
 import { afterEach, expect, it, vi } from 'vitest';
+import type { ConsumedMessage } from '../../src/consumer/consumed-message.ts';
 import { setUp } from './consumer-setup.ts';
 
 afterEach(() => void vi.restoreAllMocks());
@@ -91,4 +92,19 @@ it('does not fail a handler whose answer came while the process stood still', as
   await clock.pass(500);
   expect(subscriptions.group(0, 'g0')).toMatchObject({ settled: 1, failures: 0 });
   await clock.until(Promise.all([member.close(), end]));
+});
+
+it('shows the reason to a handler that reads its signal only after the time limit', async () => {
+  const { clock, consumer, publish } = setUp(1);
+  publish(1, 1);
+  const member = consumer();
+  const codes: unknown[] = [];
+  const slow = async (message: ConsumedMessage): Promise<void> => {
+    await clock.sleep(2_000);
+    codes.push(message.signal.reason?.code);
+  };
+  void member.run(slow, { handlerTimeoutMilliseconds: 1_000 });
+  await clock.pass(2_500);
+  expect(codes).toEqual(['DEADLINE']);
+  member.abort();
 });

@@ -8,6 +8,11 @@ type Work = (message: ConsumedMessage) => void;
 const WAYS: Record<string, (consumer: Consumer, work: Work) => Promise<void>> = {
   'a plain handler': (consumer, work) => consumer.run(work),
   'an async handler': (consumer, work) => consumer.run(async (message) => work(message)),
+  'a handler that first awaits a promise': (consumer, work) =>
+    consumer.run(async (message) => {
+      await Promise.resolve();
+      work(message);
+    }),
   'a loop': async (consumer, work) => {
     for await (const message of consumer) {
       work(message);
@@ -16,7 +21,7 @@ const WAYS: Record<string, (consumer: Consumer, work: Work) => Promise<void>> = 
   },
 };
 
-describe.each(Object.entries(WAYS))('%s that blocks the event loop', (_name, consume) => {
+describe.each(Object.entries(WAYS))('blocking the event loop in %s', (_name, consume) => {
   it.each([1_500, 5_000, 20_000])('for %i ms runs once under a lease of 30 s', async (milliseconds) => {
     const { clock, subscriptions, consumer, publish } = setUp();
     publish(48, 16);
@@ -54,6 +59,25 @@ it.each([0, 4_000, 7_000, 9_000, 14_000])(
     expect({ lost, settled: subscriptions.settled(0, 'g0') }).toEqual({ lost: [], settled: 2 });
   },
 );
+
+it('gets through handlers that wait for I/O and then block, although the first ones outlast the lease', async () => {
+  const { clock, subscriptions, consumer, publish } = setUp(1);
+  subscriptions.maxDeliveries = 100;
+  publish(32, 16);
+  const member = consumer();
+  let calls = 0;
+  const end = member.run(async () => {
+    await clock.sleep(5);
+    clock.standStill(2_500);
+    calls++;
+  });
+  await clock.pass(200_000);
+  expect(Array.from({ length: 16 }, (_, group) => subscriptions.settled(0, `g${group}`))).toEqual(
+    Array(16).fill(2),
+  );
+  expect(calls).toBeLessThanOrEqual(32 + 16);
+  await clock.until(Promise.all([member.close(), end]));
+});
 
 it('begins no message of a lease that ended during a stall, though its acknowledgement left', async () => {
   const { clock, subscriptions, consumer, publish } = setUp(1);
