@@ -128,16 +128,17 @@ it('keeps the order of calls if the schema is slower for earlier ones, also at c
 });
 
 it.each([
-  ['refuses', z.number().positive()],
-  ['throws for', z.number().refine((value) => value > 0 || JSON.parse('{'))],
-])('lets no send overtake a value that the schema %s', async (_name, schema) => {
+  ['refuses', z.number().positive(), 'INVALID_MESSAGE'],
+  ['throws for', z.number().refine((value) => value > 0 || JSON.parse('{')), 'SyntaxError'],
+])('lets no send overtake a value that the schema %s', async (_name, schema, first) => {
   const { orders, producer } = await setUp(schema);
   const codes: string[] = [];
-  const send = (value: number) => producer.send({ group: 'a', value }).catch(({ code }) => codes.push(code));
+  const send = (value: number) =>
+    producer.send({ group: 'a', value }).catch(({ code, name }) => codes.push(code ?? name));
   await Promise.all([1, 0, 2].map(send));
   await send(3);
   expect([codes, await readAll(orders)]).toEqual([
-    ['INVALID_MESSAGE', 'EARLIER_FAILED'],
+    [first, 'EARLIER_FAILED'],
     [1, 3],
   ]);
 });

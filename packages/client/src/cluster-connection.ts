@@ -59,6 +59,7 @@ export class ClusterConnection {
   readonly #transport: BrokerTransport;
   readonly #links = new Map<string, NodeLink>();
   readonly #stopDiscovery: () => void;
+  readonly #closeListeners = new Set<() => void>();
   #turn = 0;
   #refreshing: Promise<void> | null = null;
   #refreshedAt = Number.NEGATIVE_INFINITY;
@@ -218,9 +219,17 @@ export class ClusterConnection {
     });
   }
 
+  /** Calls `listener` when {@link close} begins. Returns a function that removes it. */
+  onClose(listener: () => void): () => void {
+    this.#closeListeners.add(listener);
+    return () => void this.#closeListeners.delete(listener);
+  }
+
   /** Closes all connections. Open calls fail. */
   close(): void {
     this.#closed = true;
+    for (const listener of this.#closeListeners) listener();
+    this.#closeListeners.clear();
     this.#stopDiscovery();
     this.#closeLinks();
   }

@@ -30,6 +30,10 @@ export class Gatherer {
     this.#calls = calls;
   }
 
+  get empty(): boolean {
+    return this.#open.size === 0;
+  }
+
   /** Copies a message of `size` bytes without its group. */
   add(topic: string, message: MessageInput, size: number, waiter: Waiter<Receipt>): void {
     const gathered = this.#open.get(topic) ?? this.#begin(topic, size);

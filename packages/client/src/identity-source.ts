@@ -1,6 +1,7 @@
 import type { EventEmitter } from 'node:events';
 import { RefusalError } from '@seriatim/protocol';
 import type { ClusterConnection } from './cluster-connection.ts';
+import { emitSafely } from './emit-safely.ts';
 import { type SeriatimError, toSeriatimError } from './error.ts';
 import { Features } from './features.ts';
 import type { ProducerIdentity } from './lane.ts';
@@ -93,7 +94,7 @@ export class IdentitySource {
       const identity = await this.#ask();
       this.#current = { ...identity, generation };
       this.#lanes.obstacle = null;
-      if (identity !== ANONYMOUS && this.current !== null) this.#events.emit('identity', identity);
+      if (identity !== ANONYMOUS && this.current !== null) emitSafely(this.#events, 'identity', identity);
       return null;
     } catch (error) {
       const failure = toSeriatimError(error);

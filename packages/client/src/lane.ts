@@ -72,8 +72,12 @@ export interface Run {
   givenUp: SeriatimError | null;
   /** Group sequence that its first message must get; 0: any. */
   readonly expected: number;
-  /** True if the run has a request of its own, so that its failure does not affect other runs. */
-  alone: boolean;
+  /** The run shares no larger request, so that a failure affects fewer runs. 0: it goes alone. */
+  requestBytesMax: number;
+  /** Number of attempts that no node answered; see `unanswered-run.ts`. */
+  losses: number;
+  /** Number of such attempts in a row that only this run can have caused. */
+  futileAttempts: number;
   inFlight: boolean;
   /** Why the last attempt failed. */
   refusal: RunRefusal | null;

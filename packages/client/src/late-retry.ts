@@ -55,7 +55,8 @@ export async function groupLifetime({ link, topic }: BuiltRequest): Promise<numb
 
 /**
  * Judges a run that its probe did not find. Gives the time until which the run may be sent again,
- * or the reason why it may not.
+ * or the reason why it may not. Its `notApplied` describes only the probe: the run stays `unknown`,
+ * and so does the outcome that the caller sees.
  */
 export function judgeRetry(run: Run, lifetime: number | null, now: number): number | RunRefusal {
   if (lifetime === null) {

@@ -6,7 +6,7 @@
 import { Buffer } from 'node:buffer';
 import { isSet, isUint8Array } from 'node:util/types';
 import { DEFAULT_LIMITS, type MessageContent } from '@seriatim/protocol';
-import { accepting, list, object } from './arguments.ts';
+import { accepting, list, object, text } from './arguments.ts';
 import { reasonOf } from './consumer/settlement-input.ts';
 import { SeriatimError } from './error.ts';
 
@@ -25,32 +25,31 @@ export interface MessageOverrides {
 
 type Header = NonNullable<MessageContent['headers']>[number];
 
-const CONTENT = 'bytes or a well-formed string';
+const CONTENT = 'bytes or a string';
+const warnedFields = new Set<string>();
 const array = accepting<readonly unknown[]>('an array', Array.isArray);
 const content = accepting<string | Uint8Array>(CONTENT, isContent);
 const valueContent = accepting<string | Uint8Array>(`${CONTENT}; use JSON.stringify for objects`, isContent);
-const headerName = accepting<string>('a well-formed string', isText);
 const time = accepting<number | Date>(
   'a time in milliseconds',
   (given) => (typeof given === 'number' || given instanceof Date) && Number.isSafeInteger(Math.trunc(+given)),
 );
 const headerList = list<Header>((given, field) => {
   const { name, value } = object(given, field);
-  return { name: headerName(name, `${field}.name`), value: content(value, `${field}.value`) };
+  return { name: text(name, `${field}.name`), value: content(value, `${field}.value`) };
 });
 
 /** Throws a SeriatimError with the `index` of the message and the `field` in its details. */
 export function readMessages(given: unknown, overrides: MessageOverrides): MessageInput[] {
-  const all = Array.isArray(given) ? given : array(given, 'messages');
-  const messages = new Array<MessageInput>(all.length);
-  for (let index = 0; index < messages.length; index++) {
-    try {
-      messages[index] = readMessage(all[index], overrides);
-    } catch (error) {
-      throw messageError(error, index);
-    }
+  let index = -1;
+  try {
+    const all = Array.isArray(given) ? given : array(given, 'messages');
+    const messages = new Array<MessageInput>(all.length);
+    for (index = 0; index < messages.length; index++) messages[index] = readMessage(all[index], overrides);
+    return messages;
+  } catch (error) {
+    throw index < 0 ? unreadable(error, 'messages') : messageError(error, index);
   }
-  return messages;
 }
 
 /** Gives the error for an argument whose getter threw. A SeriatimError stays as it is. */
@@ -75,12 +74,7 @@ export function headersProblem(headers: readonly Header[]): string | null {
 
 /** True for what can be stored as it is. Bytes may come from another realm, as they do in Jest. */
 export function isContent(given: unknown): given is string | Uint8Array {
-  return isText(given) || (isUint8Array(given) && (given.length > 0 || isAttached(given)));
-}
-
-/** UTF-8 would replace half a surrogate pair with another character. */
-function isText(given: unknown): given is string {
-  return typeof given === 'string' && given.isWellFormed();
+  return typeof given === 'string' || (isUint8Array(given) && (given.length > 0 || isAttached(given)));
 }
 
 function isRecord(given: unknown): given is Readonly<Record<string, unknown>> {
@@ -100,7 +94,10 @@ function isAttached(bytes: Uint8Array): boolean {
 function readMessage(given: unknown, { shared, convert }: MessageOverrides): MessageInput {
   // Right arguments skip the general checks, which cost as much as encoding a small message.
   const message = isRecord(given) ? given : object(given, 'message');
-  const { key, value, producerTimestamp, headers } = message;
+  const { key, value, producerTimestamp, headers, expectedSequence, delay } = message;
+  // Other fields are no mistake: a consumed message has many, and a search for them would be slow.
+  if (expectedSequence !== undefined) warnOnce('expectedSequence', 'pass it in the options of the call');
+  if (delay !== undefined) warnOnce('delay', 'the broker has no delayed messages');
   return {
     group: (shared ?? message).group as string | undefined,
     key: key === undefined || isContent(key) ? key : content(key, 'key'),
@@ -113,6 +110,12 @@ function readMessage(given: unknown, { shared, convert }: MessageOverrides): Mes
   };
 }
 
+function warnOnce(field: string, advice: string): void {
+  if (warnedFields.has(field)) return;
+  warnedFields.add(field);
+  process.emitWarning(`the field "${field}" of a message is ignored; ${advice}`, 'SeriatimWarning');
+}
+
 function readHeaders(given: unknown): Header[] {
   const headers = headerList(isSet(given) ? [...given] : given, 'headers');
   const problem = headersProblem(headers);
@@ -122,6 +125,6 @@ function readHeaders(given: unknown): Header[] {
 
 function messageError(error: unknown, index: number): SeriatimError {
   const { code, message, details, cause } = unreadable(error, 'message');
-  const text = `message ${index}: ${message}; nothing was sent`;
-  return new SeriatimError(code, text, { details: { ...details, index }, cause });
+  const problem = `message ${index}: ${message}; nothing was sent`;
+  return new SeriatimError(code, problem, { details: { ...details, index }, cause });
 }

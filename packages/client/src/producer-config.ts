@@ -1,6 +1,7 @@
 import { DEFAULT_LIMITS, type ProduceLimits } from '@seriatim/protocol';
 import {
   accepting,
+  type Check,
   type Checks,
   choice,
   fields,
@@ -108,10 +109,16 @@ export const DEFAULT_PRODUCER_CONFIG: ProducerConfig = Object.freeze({
   groupBytesMax: DEFAULT_LIMITS.groupBytesMax,
 } satisfies ProducerConfig & Partial<ProduceLimits>);
 
-const count = optional(wholeNumber(1));
+/** Also takes a number as digits, as an environment variable gives it. */
+export function orDigits(check: Check<number>): Check<number> {
+  return (value, field) =>
+    check(typeof value === 'string' && /^\d+$/.test(value) ? Number(value) : value, field);
+}
+
+const count = optional(orDigits(wholeNumber(1)));
 const CONFIG_CHECKS = {
   ...Object.fromEntries(Object.keys(DEFAULT_PRODUCER_CONFIG).map((name) => [name, count])),
-  lingerMilliseconds: optional(wholeNumber(0)),
+  lingerMilliseconds: optional(orDigits(wholeNumber(0))),
   idempotent: optional(flag),
   whenFull: optional(choice('wait', 'refuse')),
   producerName: optional(

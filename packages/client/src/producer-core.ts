@@ -47,6 +47,7 @@ export class ProducerCore {
   send<Result>(given: SendArguments, resultOf: (result: SendResult) => Result): Promise<Result> {
     return new Promise((resolve, reject) => {
       this.#requireOpen(given.topic);
+      this.loop.watchCluster();
       this.#intake.take(given, resultOf, { resolve: resolve as (result: unknown) => void, reject });
     });
   }
@@ -84,8 +85,7 @@ export class ProducerCore {
 
   abort(): void {
     this.#closed = true;
-    this.loop.gatherer.flushAll();
-    this.loop.calls.abandonAll(new SeriatimError('CLOSED', 'the producer was closed'));
+    this.loop.abandon('the producer was closed');
     this.#shut();
   }
 
@@ -96,6 +96,7 @@ export class ProducerCore {
 
   #requireOpen(topic: string): void {
     if (this.#closed) throw new SeriatimError('CLOSED', 'the producer is closed');
+    if (this.#cluster.closed) throw new SeriatimError('CLOSED', 'the cluster is closed');
     if (this.loop.lanes.fenced !== null) throw this.loop.lanes.fenced;
     topicName(topic, 'topic');
   }

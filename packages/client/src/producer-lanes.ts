@@ -1,5 +1,6 @@
 import type { EventEmitter } from 'node:events';
 import type { ClusterConnection } from './cluster-connection.ts';
+import { emitSafely } from './emit-safely.ts';
 import { GroupHaltedError, replacedCluster, type SeriatimError } from './error.ts';
 import { type Lane, type Run, type RunRefusal, segmentsOf } from './lane.ts';
 import { abandonLane, dropRun, type FailureReason, failRun, failWaiting, returnRun } from './lane-failure.ts';
@@ -122,7 +123,7 @@ export class ProducerLanes {
     lane.halted = new GroupHaltedError(error);
     failWaiting(lane, error);
     const event = { topic: lane.topic.name, group: lane.group, error };
-    this.#events.emit('halted', event);
+    emitSafely(this.#events, 'halted', event);
     if (haltedChannel.hasSubscribers) haltedChannel.publish(event);
   }
 
@@ -130,7 +131,7 @@ export class ProducerLanes {
   fence(error: SeriatimError): void {
     if (this.fenced !== null) return;
     this.fenced = error;
-    this.#events.emit('fenced', { error });
+    emitSafely(this.#events, 'fenced', { error });
     this.#onReady();
   }
 
@@ -139,7 +140,7 @@ export class ProducerLanes {
     const lane = this.topics.get(topic)?.lanes.get(group);
     if (lane === undefined || lane.halted === null) return false;
     lane.halted = null;
-    this.#events.emit('resumed', { topic, group });
+    emitSafely(this.#events, 'resumed', { topic, group });
     return true;
   }
 

@@ -34,6 +34,8 @@ export class RequestBuilder {
   readonly #now: number;
   readonly #runs: Run[] = [];
   #messages = 0;
+  /** The target size, or less if one of its runs demands that. */
+  #bytesMax: number;
   #attemptMilliseconds: number;
   #deadline = Number.POSITIVE_INFINITY;
 
@@ -43,6 +45,7 @@ export class RequestBuilder {
     this.#writer = writer;
     this.#now = now;
     this.#attemptMilliseconds = config.attemptTimeoutMilliseconds;
+    this.#bytesMax = config.requestBytesTarget;
     writer.reset();
   }
 
@@ -56,9 +59,7 @@ export class RequestBuilder {
 
   /** True if no more messages fit into the request. */
   get full(): boolean {
-    if (this.#runs[0]?.alone === true) return true;
-    const { requestBytesTarget, requestMessagesMax } = this.#config;
-    return this.#writer.length >= requestBytesTarget || this.#messages >= requestMessagesMax;
+    return this.#writer.length >= this.#bytesMax || this.#messages >= this.#config.requestMessagesMax;
   }
 
   /**
@@ -68,12 +69,12 @@ export class RequestBuilder {
   add(lane: Lane): boolean {
     const identity = lane.run?.identity ?? lane.identity;
     if (identity === null || (this.#runs[0]?.identity ?? identity) !== identity) return false;
-    if (lane.run?.alone === true && !this.empty) return false;
     if (lane.run === null && !this.empty && !this.#fitsWhole(lane)) return false;
     const run = lane.run ?? this.#newRun(lane);
     if (run.bytes !== null) {
-      const fits = this.#writer.length + run.bytes.length <= this.#config.requestBytesTarget;
-      if (!(fits || this.empty)) return false;
+      const bytesMax = Math.min(this.#bytesMax, run.requestBytesMax);
+      if (this.#writer.length + run.bytes.length > bytesMax && !this.empty) return false;
+      this.#bytesMax = bytesMax;
       this.#writer.raw(run.bytes);
       this.#messages += run.count;
     }
@@ -102,7 +103,7 @@ export class RequestBuilder {
    */
   #fitsWhole({ first }: Lane): boolean {
     if (first === null || first.call.order.expectedSequence === undefined) return true;
-    return this.#writer.length + first.call.order.bytes <= this.#config.requestBytesTarget;
+    return this.#writer.length + first.call.order.bytes <= this.#bytesMax;
   }
 
   /** Makes a run of the lane's waiting messages, of which there is at least one. */
@@ -144,7 +145,9 @@ export class RequestBuilder {
       unknown: false,
       attempts: 0,
       timeouts: 0,
-      alone: false,
+      requestBytesMax: this.#config.requestBytesTarget,
+      losses: 0,
+      futileAttempts: 0,
       inFlight: false,
       refusal: null,
     };
@@ -166,7 +169,7 @@ export class RequestBuilder {
       const must = whole || (force && taken === 0);
       if (this.full && !must) break;
       const size = messages.size(index) + groupField.length;
-      if (writer.length + size > this.#config.requestBytesTarget && writer.length > 0 && !must) break;
+      if (writer.length + size > this.#bytesMax && writer.length > 0 && !must) break;
       messages.copy(index, groupField, writer);
       this.#messages++;
       if (++taken < segment.count) index = segment.call.next(index);

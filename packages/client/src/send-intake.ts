@@ -1,12 +1,18 @@
-import { encodeGroupField, messageSize } from '@seriatim/protocol';
+import {
+  DEFAULT_LIMITS,
+  encodeGroupField,
+  GRPC_MESSAGE_BYTES_MAX,
+  messageSize,
+  varintSize,
+} from '@seriatim/protocol';
 import { abortSignal, invalidArgument, milliseconds, object, optional, wholeNumber } from './arguments.ts';
 import { EncodedMessages } from './encoded-messages.ts';
-import { SeriatimError } from './error.ts';
+import { SeriatimError, toSeriatimError } from './error.ts';
 import { checkGroup, validGroups } from './group-check.ts';
 import type { Receipt } from './message.ts';
 import { type MessageInput, type MessageOverrides, readMessages, unreadable } from './message-input.ts';
 import type { ClientClock } from './ports.ts';
-import type { ProducerConfig } from './producer-config.ts';
+import { orDigits, type ProducerConfig } from './producer-config.ts';
 import { SendCall, SendResult, type Waiter } from './send-call.ts';
 import type { SendLoop } from './send-loop.ts';
 import { type SendTrace, sendChannel, traceSend } from './traced-send.ts';
@@ -46,10 +52,15 @@ export interface SendArguments extends MessageOverrides {
 /** Why a call must not be sent; null if it may. */
 export type Objection = SeriatimError | null;
 
+/** An objection because the caller's own validator threw. The caller gets the `cause` instead. */
+export class ValidatorError extends SeriatimError {}
+
 /** Maximum bytes of one call. Its copy lies in one buffer. */
 const CALL_BYTES_MAX = 2 ** 31;
 /** More than the bytes of a group's tag and length. */
 const GROUP_FRAMING_BYTES = 8;
+/** More than the bytes of a request with one run, without its messages and its topic's name. */
+const ENVELOPE_BYTES = 48;
 const NO_OPTIONS: GroupSendOptions = {};
 const OPTION_NAMES: readonly string[] = ['timeoutMilliseconds', 'signal', 'expectedSequence'];
 const optionalSignal = optional(abortSignal);
@@ -57,7 +68,7 @@ const sequence = wholeNumber();
 
 /** Checks a timeout. One that is computed from a deadline may have passed already. */
 export const optionalTimeout: (value: unknown, field: string) => number | undefined = optional(
-  milliseconds(Number.NEGATIVE_INFINITY),
+  orDigits(milliseconds(Number.NEGATIVE_INFINITY)),
 );
 
 /** The exact size of each message without its group, and their sum. */
@@ -100,7 +111,7 @@ export class SendIntake {
       if (options.signal?.aborted === true)
         throw new SeriatimError('CANCELLED', 'cancelled before it was sent');
       const sizes = this.#measure(messages, given);
-      if (options.expectedSequence !== undefined) this.#checkOneRequest(messages);
+      if (options.expectedSequence !== undefined) this.#checkOneRun(topic, messages, sizes);
       const objection = given.validate?.(messages) ?? null;
       if (objection instanceof SeriatimError) throw objection;
       if (given.gathers === true && objection === null) {
@@ -127,7 +138,7 @@ export class SendIntake {
       if (objection !== null) this.#loop.calls.holdUntil(call, objection);
       if (messages.length > 0) this.#loop.calls.enter(call);
     } catch (error) {
-      const refusal = unreadable(error, 'messages');
+      const refusal = toSeriatimError(error);
       const groups = validGroups(given.shared ? [given.shared] : given.messages, this.#config.groupBytesMax);
       const end = ending(waiter, trace, resultOf);
       if (groups.length === 0) end.reject(refusal);
@@ -184,16 +195,21 @@ export class SendIntake {
   }
 
   /** The messages of a call with an expected sequence form one run, so they need one request. */
-  #checkOneRequest(messages: readonly MessageInput[]): void {
+  #checkOneRun(topic: string, messages: readonly MessageInput[], sizes: Sizes): void {
     const { idempotent, requestBytesTarget, requestMessagesMax } = this.#config;
     const refuse = (what: string): SeriatimError =>
       invalidArgument('expectedSequence', `${what}; nothing was sent`);
-    const bytes = messages.reduce((sum, { key, value }) => sum + value.length + (key?.length ?? 0), 0);
     if (!idempotent)
       throw refuse('it needs an idempotent producer, which can recognise its own messages in a retry');
-    if (bytes > requestBytesTarget) {
-      throw refuse(`${bytes} bytes do not fit into one request of ${requestBytesTarget}`);
-    }
+    const group = messages[0]?.group ?? '';
+    if (messages.some((message) => message.group !== group)) throw refuse('it needs messages of one group');
+    const groupBytes = encodeGroupField(group).length;
+    let bytes = ENVELOPE_BYTES + topic.length;
+    for (const size of sizes.each) bytes += 1 + varintSize(size + groupBytes) + size + groupBytes;
+    // A target above the brokers' default limit shows that they have a higher one.
+    const { requestBytesMax } = DEFAULT_LIMITS;
+    const limit = requestBytesTarget > requestBytesMax ? GRPC_MESSAGE_BYTES_MAX : requestBytesMax;
+    if (bytes > limit) throw refuse(`${bytes} bytes do not fit into one request of ${limit}`);
     if (messages.length > requestMessagesMax) {
       throw refuse(`${messages.length} messages do not fit into one request of ${requestMessagesMax}`);
     }
@@ -244,7 +260,7 @@ function ending(
     },
     reject(error) {
       trace?.end(() => ({ error }));
-      waiter.reject(error);
+      waiter.reject(error instanceof ValidatorError ? error.cause : error);
     },
   };
 }

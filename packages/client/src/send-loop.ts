@@ -14,6 +14,7 @@ import { exchange } from './request-exchange.ts';
 import { RequestFormer } from './request-former.ts';
 import { SendQueue } from './send-queue.ts';
 import { Settlement } from './settlement.ts';
+import { countFutileAttempt, isOrphan } from './unanswered-run.ts';
 
 /**
  * Runs a producer. Each message takes these steps, one module each:
@@ -36,6 +37,7 @@ export class SendLoop {
   readonly #opener: LaneOpener | null;
   readonly #former: RequestFormer;
   readonly #settlement: Settlement;
+  #unwatch: (() => void) | null = null;
   #scheduled = false;
   #cancelTimer: () => void = () => {};
 
@@ -68,8 +70,26 @@ export class SendLoop {
     return this.#opener.positions(topic, groups, timeoutMilliseconds);
   }
 
+  /** Call it before each send, so that closing the cluster ends the send. */
+  watchCluster(): void {
+    this.#unwatch ??= this.#cluster.onClose(() => this.abandon('the cluster was closed'));
+  }
+
+  /** Fails all pending messages with CLOSED. */
+  abandon(reason: string): void {
+    this.gatherer.flushAll();
+    this.calls.abandonAll(new SeriatimError('CLOSED', reason));
+  }
+
   close(): void {
     this.#cancelTimer();
+    this.#stopWatching();
+  }
+
+  /** A shared cluster must not keep an unused producer in memory. */
+  #stopWatching(): void {
+    this.#unwatch?.();
+    this.#unwatch = null;
   }
 
   /**
@@ -90,6 +110,7 @@ export class SendLoop {
     this.#cancelTimer();
     if (this.lanes.fenced !== null) this.calls.abandonAll(this.lanes.fenced);
     if (closed) return;
+    if (this.calls.empty && this.gatherer.empty) this.#stopWatching();
     const identity = this.#identities.current;
     if (identity === null) {
       void this.#identify(null);
@@ -108,6 +129,7 @@ export class SendLoop {
   async #perform(request: BuiltRequest): Promise<void> {
     const answer = await exchange(request, this.#cluster.clock);
     const lifetime = needsLifetime(request, answer) ? await groupLifetime(request) : null;
+    if (answer instanceof Error && isOrphan(request)) await countFutileAttempt(request, answer);
     this.#settlement.settle(request, answer, lifetime);
     this.calls.reviewRefused();
     this.#former.done(request, !(answer instanceof Error));

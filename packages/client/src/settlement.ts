@@ -9,6 +9,7 @@ import {
   RefusalError,
 } from '@seriatim/protocol';
 import type { ClusterConnection } from './cluster-connection.ts';
+import { emitSafely } from './emit-safely.ts';
 import { UnreachableError } from './error.ts';
 import type { Run, RunRefusal, Segment } from './lane.ts';
 import { abandonLane, dropRun, returnRun } from './lane-failure.ts';
@@ -18,6 +19,7 @@ import { type ProducerEvents, retryChannel } from './producer-events.ts';
 import type { ProducerLanes } from './producer-lanes.ts';
 import type { BuiltRequest } from './request-builder.ts';
 import { judge } from './run-verdict.ts';
+import { countLosses, FUTILE_ATTEMPTS_MAX } from './unanswered-run.ts';
 
 /** Refusals that concern the caller, not a message. */
 const ACCESS_CODES: ReadonlySet<string> = new Set(['UNAUTHENTICATED', 'PERMISSION_DENIED']);
@@ -75,6 +77,7 @@ export class Settlement {
     let first = 0;
     for (const run of runs) {
       run.inFlight = false;
+      run.futileAttempts = 0;
       const status = response.statuses[first];
       const error = errors.get(first);
       if (status === MESSAGE_STATUS_STORED || status === MESSAGE_STATUS_DUPLICATE)
@@ -102,6 +105,7 @@ export class Settlement {
         this.#cluster.view.forgetLeader(topic.name, partition, link.address);
       }
     }
+    countLosses(request, error);
     if (reached === undefined) void this.#cluster.refresh();
     for (const run of runs) {
       run.inFlight = false;
@@ -109,7 +113,7 @@ export class Settlement {
       // and only the run with that message fails.
       const shared = runs.length > 1 && refusal.notApplied && !ACCESS_CODES.has(code);
       if (shared && judge(run, refusal, this.#config.idempotent) === 'fail') {
-        run.alone = true;
+        run.requestBytesMax = 0;
         run.bytes ??= copyOf(request.bytes, run);
       } else this.#refused(request, run, refusal);
     }
@@ -136,7 +140,7 @@ export class Settlement {
     run.unknown ||= !refusal.notApplied;
     run.refusal = refusal;
     if (refusal.code === 'DEADLINE') run.timeouts++;
-    if (verdict === 'fail') this.#lanes.fail(run, refusal);
+    if (verdict === 'fail' || run.futileAttempts >= FUTILE_ATTEMPTS_MAX) this.#lanes.fail(run, refusal);
     else if (verdict === 'renew') returnRun(run);
     else {
       // The request's memory is reused, so a run that is sent again needs its own copy.
@@ -152,7 +156,7 @@ export class Settlement {
     if (!retryChannel.hasSubscribers && this.#events.listenerCount('retry') === 0) return;
     const { group, partition } = lane;
     const event = { topic: lane.topic.name, group, partition, attempts, code, message };
-    this.#events.emit('retry', event);
+    emitSafely(this.#events, 'retry', event);
     retryChannel.publish(event);
   }
 }

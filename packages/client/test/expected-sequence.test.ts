@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { OrderedProducer, type ProducerOptions } from '../src/producer.ts';
 import type { Fate } from './fake-transport.ts';
-import { failure, setUp } from './producer-setup.ts';
+import { failure, messagesOf, setUp } from './producer-setup.ts';
 
 describe('OrderedProducer: expectedSequence', () => {
   it('lets one of two writers win and tells the other the current sequence', async () => {
@@ -72,12 +72,27 @@ describe('OrderedProducer: expectedSequence', () => {
     expect(broker.topic('t').groups.get('a')?.lastSequence).toBe(0);
   });
 
+  it('refuses several groups, and stores nothing', async () => {
+    const { broker, clock, producer } = setUp();
+    const sent = failure(producer.send('t', messagesOf(2, 2), { expectedSequence: 0 } as never));
+    expect(await clock.until(sent)).toMatchObject({ details: { field: 'expectedSequence' } });
+    expect(broker.requests).toEqual([]);
+  });
+
+  it("counts all bytes against a broker's limit, and does not halt the group", async () => {
+    const { clock, producer } = setUp();
+    const message = { value: 'x', headers: [{ name: 'h', value: '漢'.repeat(300_000) }] };
+    const send = (count: number) =>
+      producer.sendMessageGroupBatch('t', 'a', new Array(count).fill(message), { expectedSequence: 0 });
+    expect(await clock.until(failure(send(5)))).toMatchObject({ details: { field: 'expectedSequence' } });
+    expect(await clock.until(send(4))).toHaveLength(4);
+  });
+
   it('refuses what it can not keep', async () => {
-    const { clock, producer } = setUp({ requestBytesTarget: 100 });
+    const { clock, producer } = setUp();
     const sent = (value: string, expectedSequence: number) =>
       clock.until(failure(producer.send('t', { group: 'a', value }, { expectedSequence })));
     expect(await sent('x', -1)).toMatchObject({ code: 'INVALID_ARGUMENT' });
-    expect(await sent('x'.repeat(101), 1)).toMatchObject({ code: 'INVALID_ARGUMENT' });
     const careless = setUp({ idempotent: false });
     const error = failure(careless.producer.send('t', { group: 'a', value: 'x' }, { expectedSequence: 0 }));
     expect(await careless.clock.until(error)).toMatchObject({ code: 'INVALID_ARGUMENT' });

@@ -29,7 +29,6 @@ export interface DecodedMessage {
 }
 
 const NONE: Buffer = Buffer.alloc(0);
-const NO_HEADERS: readonly Header[] = [];
 const TAG_MESSAGES = 0x7a;
 
 /**
@@ -119,19 +118,17 @@ export function decodeMessage(bytes: Buffer, start: number, end: number, knownGr
   let value = NONE;
   let group = knownGroup;
   let producerTimestamp = 0;
-  let headers: Header[] | undefined;
+  const headers: Header[] = [];
   while (!reader.done) {
     const tag = reader.varint();
     if (tag === 0x0a) key = reader.delimited();
     else if (tag === 0x12) value = reader.delimited();
     else if (tag === 0x1a && knownGroup === '') group = reader.string();
     else if (tag === 0x20) producerTimestamp = reader.roundedInt64();
-    else if (tag === 0x2a) {
-      headers ??= [];
-      headers.push(decodeHeader(innerReader(reader)));
-    } else reader.skip(tag & 7);
+    else if (tag === 0x2a) headers.push(decodeHeader(innerReader(reader)));
+    else reader.skip(tag & 7);
   }
-  return { key, value, group, producerTimestamp, headers: headers ?? NO_HEADERS };
+  return { key, value, group, producerTimestamp, headers };
 }
 
 function decodeHeader(reader: WireReader): Header {

@@ -1,4 +1,5 @@
 import type { EventEmitter } from 'node:events';
+import { emitSafely } from '../emit-safely.ts';
 import type { ClientClock } from '../ports.ts';
 import type { ConsumerEvents, ParkedEvent } from './consumer-events.ts';
 import { reasonOf } from './settlement-input.ts';
@@ -28,30 +29,20 @@ const LINES: {
  * line to stderr instead.
  */
 export class EventReporter {
-  readonly #emitter: EventEmitter;
+  readonly #emitter: EventEmitter<ConsumerEvents>;
   readonly #clock: ClientClock;
   readonly #consumer: string;
   #periodEnds = 0;
   #lines = 0;
 
   constructor(emitter: EventEmitter<ConsumerEvents>, clock: ClientClock, consumer: string) {
-    this.#emitter = emitter as EventEmitter;
+    this.#emitter = emitter;
     this.#clock = clock;
     this.#consumer = consumer;
   }
 
-  /**
-   * Emits an event. If a listener throws, its error becomes an uncaught exception outside of this
-   * call. So it can't disturb streams and leases.
-   */
   tell<Name extends keyof ConsumerEvents>(name: Name, event: ConsumerEvents[Name][0]): void {
-    try {
-      if (!this.#emitter.emit(name, event)) this.#write(LINES[name]?.(event));
-    } catch (error) {
-      queueMicrotask(() => {
-        throw error;
-      });
-    }
+    if (!emitSafely(this.#emitter, name, event)) this.#write(LINES[name]?.(event));
   }
 
   /** Above the limit, it says once how many lines it has left out. */

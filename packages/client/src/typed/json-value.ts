@@ -1,5 +1,13 @@
 /** Converts values of a typed topic to JSON and back. */
-import { isMap, isSet, isUint8Array } from 'node:util/types';
+import {
+  isBoxedPrimitive,
+  isDate,
+  isMap,
+  isNativeError,
+  isSet,
+  isTypedArray,
+  isUint8Array,
+} from 'node:util/types';
 import { reasonOf } from '../consumer/settlement-input.ts';
 import type { SchemaIssue, SchemaResult, StandardSchema } from './standard-schema.ts';
 
@@ -39,11 +47,27 @@ export function writeValue(value: unknown): SchemaResult<string> {
 function refuseLoss(this: Record<string, unknown>, key: string, value: unknown): unknown {
   // `value` is the result of `toJSON`, which a Buffer has.
   const given = this[key];
-  if (typeof given === 'object' && (isMap(given) || isSet(given) || isUint8Array(given))) {
-    throw new TypeError(`JSON has no ${given.constructor.name}`);
+  if (typeof given === 'object' && given !== null) {
+    if (isCollection(given)) throw new TypeError(`JSON has no ${given.constructor.name}`);
+    if (value === null && isDate(given)) throw new TypeError('JSON has no invalid Date');
+  }
+  if (typeof value === 'object' && value !== null && hidesContent(value)) {
+    throw new TypeError(`JSON has no ${tagOf(value)}`);
   }
   if (typeof value === 'number' && !Number.isFinite(value)) throw new TypeError(`JSON has no ${value}`);
   return value;
+}
+
+const isCollection = (value: object): boolean => isMap(value) || isSet(value) || isUint8Array(value);
+
+const tagOf = (value: object): string => Object.prototype.toString.call(value).slice('[object '.length, -1);
+
+/** True for an Error, and for built-in objects without fields: a Blob, a Promise, a RegExp. */
+function hidesContent(value: object): boolean {
+  if (Object.getPrototypeOf(value) === Object.prototype || Array.isArray(value)) return false;
+  if (isNativeError(value)) return !Object.keys(value).includes('message');
+  if (tagOf(value) === 'Object' || isBoxedPrimitive(value) || isTypedArray(value)) return false;
+  return Object.keys(value).length === 0;
 }
 
 /** Describes issues for people: `the value does not fit the schema: items.0.price: Required`. */

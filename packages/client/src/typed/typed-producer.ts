@@ -8,7 +8,7 @@ import type { MessageInput } from '../message-input.ts';
 import { type ProducerConfig, producerConfigOf } from '../producer-config.ts';
 import { ProducerCore, receiptOf, receiptsOf, type TimeLimit } from '../producer-core.ts';
 import type { ProducerEvents } from '../producer-events.ts';
-import type { GroupSendOptions, Objection, SendOptions } from '../send-intake.ts';
+import { type GroupSendOptions, type Objection, type SendOptions, ValidatorError } from '../send-intake.ts';
 import { describeIssues, readValue, writeValue } from './json-value.ts';
 import type { SchemaIssue, SchemaResult, StandardSchema } from './standard-schema.ts';
 
@@ -43,8 +43,9 @@ export class TypedProducer<Value> {
   /**
    * Sends one message or an array, as {@link OrderedProducer.send} does. If a value does not fit
    * the schema, the call sends nothing and throws INVALID_MESSAGE. The error's `details` then have
-   * the `index` of the message and the schema's `issues`. The timeout includes the validation.
-   * Calls of the same groups that were made before the error arrives fail with EARLIER_FAILED.
+   * the `index` of the message and the schema's `issues`. If the schema throws, the call throws
+   * that error. The timeout includes the validation. Calls of the same groups that were made before
+   * the error arrives fail with EARLIER_FAILED.
    */
   send(messages: readonly TypedOrderedMessage<Value>[], options?: SendOptions): Promise<readonly Receipt[]>;
   send(message: TypedOrderedMessage<Value>, options?: GroupSendOptions): Promise<Receipt>;
@@ -106,7 +107,7 @@ export class TypedProducer<Value> {
         ({ issues }) => (issues === undefined ? null : this.#misfit(values[index], index, issues)),
         (cause) => {
           const message = `message ${index}: the schema threw: ${reasonOf(cause)}; nothing was sent`;
-          return new SeriatimError('INVALID_MESSAGE', message, { details: { index }, cause });
+          return new ValidatorError('INVALID_MESSAGE', message, { details: { index }, cause });
         },
       ),
     );

@@ -27,6 +27,7 @@ const INTERNAL = [
   'learn',
   'refresh',
   'retrying',
+  'onClose',
   'sleep',
   'interrupt',
 ];
