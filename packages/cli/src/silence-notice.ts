@@ -52,6 +52,11 @@ async function obstacleAt(endpoint: string, options: CommonOptions): Promise<str
     else obstacle = `${endpoint} needs TLS: give --tls-authority FILE, or --tls.`;
     socket.end();
   });
-  socket.on('error', () => socket.destroy()).once('timeout', () => socket.destroy());
+  socket.once('timeout', () => {
+    // A slow handshake does not show that TLS is missing.
+    if (obstacle?.endsWith('with TLS.') === true) obstacle = '';
+    socket.destroy();
+  });
+  socket.on('error', () => socket.destroy());
   return new Promise((resolve) => socket.resume().once('close', () => resolve(obstacle)));
 }

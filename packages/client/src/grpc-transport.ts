@@ -310,7 +310,11 @@ class GrpcConnection implements BrokerConnection {
   /** For the client, another cluster's node is as good as none. */
   #wrongCluster(): UnreachableError {
     this.#confirmed = null;
-    if (!this.#channel.closed) this.#cluster?.refused(this.#address);
+    if (!this.#channel.closed) {
+      // The name may point to the right node by now.
+      this.#channel.redial();
+      this.#cluster?.refused(this.#address);
+    }
     const message = `${this.#address} is not a node of cluster ${this.#cluster?.id}; check the endpoints, and the addresses that the nodes advertise`;
     return new UnreachableError('WRONG_CLUSTER', message);
   }

@@ -5,17 +5,13 @@ import { GRPC_MESSAGE_BYTES_MAX } from '@seriatim/protocol';
 import { TIMER_MILLISECONDS_MAX } from './arguments.ts';
 import type { Credentials } from './credentials.ts';
 import { UnreachableError } from './error.ts';
+import { SocketWatch } from './socket-watch.ts';
 
 /**
  * Times are counted in looks, not on a clock. A process that stood still therefore reads what
  * arrived meanwhile before it blames the node.
  */
 const LOOK_MILLISECONDS = 100;
-/**
- * While calls are open, a socket is given up after this many looks without a byte. A shorter
- * time would break connections to nodes that are only busy, and with them all their streams.
- */
-const SILENT_LOOKS_MAX = 12;
 /**
  * After this many looks without a connection, the channel dials afresh. The system would wait for
  * minutes for an address that a restarted node has left. The number doubles, for slow networks.
@@ -41,17 +37,11 @@ const CHANNEL_OPTIONS: ChannelOptions = {
   'grpc.use_local_subchannel_pool': 1,
 };
 
-/** Addresses of this machine. No proxy could reach them. */
+/** Loopback addresses. No proxy could reach them. */
 const LOCAL = /^(?:dns:\/*)?(?:(?:.+\.)?localhost\.?|127(?:\.\d+){3}|0\.0\.0\.0|\[::1?\]):\d+$/i;
 
-interface WatchedSocket {
-  readonly socket: Socket;
-  bytesRead: number;
-  silentLooks: number;
-}
-
 /**
- * The gRPC channel to one address. It gives up a socket over which nothing arrives, as with a
+ * The gRPC channel to one address. It gives up a socket on which nothing moves, as with a
  * frozen node. Any byte counts as life, so a slow link may take its time.
  */
 export class NodeChannel {
@@ -60,7 +50,7 @@ export class NodeChannel {
   readonly #address: string;
   readonly #credentials: Credentials;
   /** gRPC may dial several addresses of a name, and does not say which socket it uses. */
-  #sockets: WatchedSocket[] = [];
+  #sockets: SocketWatch[] = [];
   #calls = 0;
   #client: Client;
   #dialLooks = 0;
@@ -102,6 +92,13 @@ export class NodeChannel {
     return call;
   }
 
+  /** Makes the next call look the name up and connect again. */
+  redial(): void {
+    this.#dialLooks = 0;
+    this.#hangUp();
+    this.#client = this.#dial();
+  }
+
   close(): void {
     this.#closed = true;
     this.#hangUp();
@@ -121,7 +118,7 @@ export class NodeChannel {
 
   #add(socket: Socket): void {
     this.sockets++;
-    this.#sockets.push({ socket, bytesRead: 0, silentLooks: 0 });
+    this.#sockets.push(new SocketWatch(socket));
     socket.once('close', () => {
       this.#sockets = this.#sockets.filter((one) => one.socket !== socket);
     });
@@ -140,12 +137,7 @@ export class NodeChannel {
 
   #look(): void {
     this.#timer = null;
-    for (const watched of this.#calls > 0 ? this.#sockets : []) {
-      const { socket, bytesRead } = watched;
-      watched.bytesRead = socket.bytesRead;
-      watched.silentLooks = watched.bytesRead === bytesRead ? watched.silentLooks + 1 : 0;
-      if (watched.silentLooks >= SILENT_LOOKS_MAX) socket.destroy();
-    }
+    for (const watch of this.#calls > 0 ? this.#sockets : []) if (!watch.look()) watch.socket.destroy();
     if (this.#calls > 0) this.#watch();
     this.#lookAtDial();
   }
@@ -157,10 +149,8 @@ export class NodeChannel {
       this.#dialLooks = 0;
     } else if (++this.#dialLooks < this.#dialLooksMax) this.#watch();
     else {
-      this.#dialLooks = 0;
       this.#dialLooksMax = Math.min(this.#dialLooksMax * 2, DIAL_LOOKS.max);
-      this.#hangUp();
-      this.#client = this.#dial();
+      this.redial();
     }
   }
 }

@@ -7,6 +7,7 @@ import type { NodeLink } from './node-link.ts';
 import type { ProducerConfig } from './producer-config.ts';
 import type { ProducerLanes } from './producer-lanes.ts';
 import { type BuiltRequest, RequestBuilder } from './request-builder.ts';
+import { SendWindow } from './send-window.ts';
 
 /** How often to check for a connected node while there is none. */
 const CONNECT_POLL_MILLISECONDS = 20;
@@ -34,6 +35,7 @@ export class RequestFormer {
   /** Number of requests in flight to each node. */
   readonly #requests = new Map<NodeLink, number>();
   readonly #writers: MessageWriter[] = [];
+  readonly #window: SendWindow;
   #identity: ProducerIdentity | null = null;
   #bytesInFlight = 0;
   #turn = 0;
@@ -51,6 +53,7 @@ export class RequestFormer {
     this.#config = config;
     this.#lanes = lanes;
     this.#opener = opener;
+    this.#window = new SendWindow(config.attemptTimeoutMilliseconds);
   }
 
   /** Gives all requests that can be sent now. New runs use `identity`. */
@@ -69,9 +72,10 @@ export class RequestFormer {
     }
   }
 
-  /** Notes that a request has ended. If `reusable`, its memory serves the next requests. */
-  done(request: BuiltRequest, reusable: boolean): void {
+  /** Notes that a request has ended. If it was `answered`, its memory serves the next requests. */
+  done(request: BuiltRequest, answered: boolean, milliseconds: number): void {
     const { link, queues, bytes, writer } = request;
+    this.#window.ended(this.#bytesInFlight, milliseconds, answered);
     this.#bytesInFlight -= bytes.length;
     this.#requests.set(link, (this.#requests.get(link) ?? 1) - 1);
     for (const queue of queues) {
@@ -79,7 +83,7 @@ export class RequestFormer {
       if (queue.gathering?.request === request) queue.gathering = null;
     }
     // After a failure grpc-js may still hold the bytes.
-    if (reusable && this.#writers.length < SPARE_WRITERS) this.#writers.push(writer);
+    if (answered && this.#writers.length < SPARE_WRITERS) this.#writers.push(writer);
   }
 
   /**
@@ -116,7 +120,8 @@ export class RequestFormer {
     const leader = this.#leader(topic, queue);
     const link = leader ?? this.#cluster.pick();
     const underWay = this.#requests.get(link) ?? 0;
-    if (!link.usable || underWay >= requestsPerNodeMax) return null;
+    if (!link.usable || underWay >= requestsPerNodeMax || !this.#window.allows(this.#bytesInFlight))
+      return null;
     if (this.#bytesInFlight > 0 && this.#bytesInFlight + requestBytesTarget > inFlightBytesMax) return null;
     const writer = this.#writers.pop() ?? new MessageWriter(LARGE_REQUEST.bytes);
     const now = this.#cluster.clock.now();

@@ -127,12 +127,14 @@ export class SendLoop {
   }
 
   async #perform(request: BuiltRequest): Promise<void> {
-    const answer = await exchange(request, this.#cluster.clock);
+    const { clock } = this.#cluster;
+    const began = clock.now();
+    const answer = await exchange(request, clock);
     const lifetime = needsLifetime(request, answer) ? await groupLifetime(request) : null;
     if (answer instanceof Error && isOrphan(request)) await countFutileAttempt(request, answer);
     this.#settlement.settle(request, answer, lifetime);
     this.calls.reviewRefused();
-    this.#former.done(request, !(answer instanceof Error));
+    this.#former.done(request, !(answer instanceof Error), clock.now() - began);
     this.#wake();
   }
 

@@ -116,6 +116,22 @@ describe('a connection', () => {
     await expect.poll(() => outcomeOf(connection), { timeout: 20_000 }).toBe('ok');
   });
 
+  it('looks a name up again that led to another cluster', async () => {
+    const [own, other] = [await fakeNode(), await fakeNode()];
+    vi.spyOn(other.broker, 'describe').mockReturnValue({ ...own.broker.describe(), clusterId: 'other' });
+    const port = await listen(forwarder(own.port).server);
+    await listen(forwarder(other.port).server, '127.0.0.2', port);
+    let address = '127.0.0.2';
+    vi.spyOn(dns, 'lookup').mockImplementation(async () => [{ address, family: 4 }] as never);
+    for (const name of ['grpc_proxy', 'https_proxy', 'http_proxy']) vi.stubEnv(name, '');
+    const expected = { id: own.broker.describe().clusterId, confirmed: () => {}, refused: () => {} };
+    const connection = grpcTransport({}).connect(`node.test:${port}`, expected);
+    ends.push(() => connection.close());
+    await expect.poll(() => outcomeOf(connection)).toBe('WRONG_CLUSTER not-applied');
+    address = '127.0.0.1';
+    await expect.poll(() => outcomeOf(connection)).toBe('ok');
+  });
+
   it('uses the proxy of the environment only for other machines', async () => {
     const asked: unknown[] = [];
     const proxy = createHttpServer().on('connect', ({ url }, socket) => {
