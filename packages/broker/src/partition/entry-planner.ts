@@ -29,6 +29,8 @@ export interface GroupChange {
   readonly closingNames: readonly string[];
   /** Numbers for groups that arrive, see {@link EntryPlanner.takeNumbers}. */
   readonly arriving: readonly number[];
+  /** The fences that arriving groups bring along. They hold for all groups of the partition. */
+  readonly fences?: readonly (readonly [producerId: number, epoch: number])[];
 }
 
 /**
@@ -98,13 +100,15 @@ export class EntryPlanner {
   }
 
   /** A command is proposed: nothing more is planned for the groups that it closes. */
-  change({ closing, closingNames }: GroupChange): void {
+  change({ closing, closingNames, fences = [] }: GroupChange): void {
+    for (const [producerId, epoch] of fences) this.#fences.raise(producerId, epoch);
     count(this.#judge.closing, closing, 1);
     count(this.#judge.closingNames, closingNames, 1);
   }
 
   /** The command is applied. Numbers that are free now can be given again. */
-  changed({ closing, closingNames, arriving }: GroupChange): void {
+  changed({ closing, closingNames, arriving, fences = [] }: GroupChange): void {
+    for (const [producerId, epoch] of fences) this.#fences.release(producerId, epoch);
     count(this.#judge.closing, closing, -1);
     count(this.#judge.closingNames, closingNames, -1);
     this.#release(closing);

@@ -25,3 +25,17 @@ it('gives a number once, although two commands in flight have closed its last gr
   planner.changed(change);
   expect(add('b')).toBe(1);
 });
+
+it('refuses an epoch below a fence that an install in flight brings along', () => {
+  const planner = new EntryPlanner(new PartitionState({ tailBytesMax: 1_000 }));
+  planner.start();
+  planner.change({ closing: [], closingNames: [], arriving: [], fences: [[3, 20]] });
+  const stored = [19, 20].map((epoch) => {
+    const runs = [{ group: `group of ${epoch}`, sequence: 1, values: ['1'] }];
+    const pending = new PendingBatch(batch(runs, { id: 3, epoch }), 9, 9, () => {});
+    planner.begin(1);
+    planner.plan(pending);
+    return pending.stored;
+  });
+  expect(stored).toEqual([0, 1]);
+});

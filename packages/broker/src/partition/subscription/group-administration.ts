@@ -226,9 +226,10 @@ export class GroupAdministration implements PartitionAdministration {
       await proposed((settle) =>
         leader.changeGroups((planner) => {
           const arriving = planner.takeNumbers(sealed.groups.length);
-          const data = encodeInstall(installationOf(state, routeEpoch, sealed, arriving));
+          const installation = installationOf(state, routeEpoch, sealed, arriving);
           const closingNames = sealed.groups.map((group) => nameKey(Buffer.from(group, 'utf8')));
-          return { data, change: { closing: [], closingNames, arriving } };
+          const change = { closing: [], closingNames, arriving, fences: installation.fences };
+          return { data: encodeInstall(installation), change };
         }, settle),
       );
       requireInstalled(state, routeEpoch, sealed.groups);
