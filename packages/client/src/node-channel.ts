@@ -18,6 +18,14 @@ const LOOK_MILLISECONDS = 100;
  */
 const DIAL_LOOKS = { first: 20, max: 80 };
 
+/**
+ * If the node answers this soon after a socket was given up, the link only had a long pause. The
+ * channel then waits twice as long, for some time.
+ */
+const FALSE_ALARM_MILLISECONDS = 2_000;
+const PATIENCE_MAX = 8;
+const PATIENT_MILLISECONDS = 120_000;
+
 const CHANNEL_OPTIONS: ChannelOptions = {
   // Pings make a healthy node send bytes. Their answers may wait behind data, so they have no
   // time limit.
@@ -52,6 +60,10 @@ export class NodeChannel {
   /** gRPC may dial several addresses of a name, and does not say which socket it uses. */
   #sockets: SocketWatch[] = [];
   #calls = 0;
+  /** The count of sockets when one was given up; null once the channel is connected again. */
+  #givenUp: number | null = null;
+  #gaveUpAt = Number.NEGATIVE_INFINITY;
+  #patience = 1;
   #client: Client;
   #dialLooks = 0;
   #dialLooksMax = DIAL_LOOKS.first;
@@ -137,9 +149,25 @@ export class NodeChannel {
 
   #look(): void {
     this.#timer = null;
-    for (const watch of this.#calls > 0 ? this.#sockets : []) if (!watch.look()) watch.socket.destroy();
-    if (this.#calls > 0) this.#watch();
+    if (this.#calls > 0) this.#lookAtSockets();
     this.#lookAtDial();
+  }
+
+  #lookAtSockets(): void {
+    const now = performance.now();
+    const since = now - this.#gaveUpAt;
+    if (since > PATIENT_MILLISECONDS) this.#patience = 1;
+    if (this.#givenUp !== null && this.sockets > this.#givenUp && this.state() === connectivityState.READY) {
+      this.#givenUp = null;
+      if (since < FALSE_ALARM_MILLISECONDS) this.#patience = Math.min(this.#patience * 2, PATIENCE_MAX);
+    }
+    for (const watch of this.#sockets) {
+      if (watch.look(this.#patience)) continue;
+      watch.socket.destroy();
+      this.#givenUp = this.sockets;
+      this.#gaveUpAt = now;
+    }
+    this.#watch();
   }
 
   #lookAtDial(): void {

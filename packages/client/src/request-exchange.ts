@@ -7,6 +7,8 @@ import type { BuiltRequest } from './request-builder.ts';
 
 /** A call that is about to time out must not spoil the attempt for the others in its request. */
 const ATTEMPT_MILLISECONDS_MIN = 250;
+/** A larger request gets the time of one attempt for each of these parts. */
+const ATTEMPT_BYTES: number = 512 * 1024;
 
 /**
  * Sends a request. Resolves with the response, which has a status for each message, or with the
@@ -25,7 +27,7 @@ export async function exchange(
   }
   const timeout = Math.min(
     Math.max(ATTEMPT_MILLISECONDS_MIN, request.deadline - start),
-    request.attemptMilliseconds,
+    request.attemptMilliseconds * Math.max(1, Math.round(bytes.length / ATTEMPT_BYTES)),
     TIMER_MILLISECONDS_MAX,
   );
   const answer = await link.connection.orderedProduce(bytes, timeout).catch(refusalOf);

@@ -32,8 +32,11 @@ export class SocketWatch {
     this.socket = socket;
   }
 
-  /** Call this at fixed intervals while an answer is expected. False if the socket is dead. */
-  look(): boolean {
+  /**
+   * Call this at fixed intervals while an answer is expected. False if the socket is dead.
+   * `patience` multiplies the usual limit.
+   */
+  look(patience = 1): boolean {
     const handle: Handle | null = Reflect.get(this.socket, '_handle');
     const { bytesWritten: written = 0, writeQueueSize: queued = 0 } = handle ?? {};
     const read = this.socket.bytesRead;
@@ -42,6 +45,9 @@ export class SocketWatch {
     if (wrote && queued > 0 && written === this.#written) this.#pauseLooks = this.#silentLooks;
     if (wrote || read > this.#read) this.#silentLooks = 0;
     [this.#read, this.#written, this.#queued] = [read, written, queued];
-    return this.#silentLooks < Math.max(SILENT_LOOKS_MAX, queued > 0 ? PAUSES_MAX * this.#pauseLooks : 0);
+    return (
+      this.#silentLooks <
+      Math.max(SILENT_LOOKS_MAX * patience, queued > 0 ? PAUSES_MAX * this.#pauseLooks : 0)
+    );
   }
 }
