@@ -53,8 +53,8 @@ export interface ProducerConfig {
   /** Maximum bytes of requests in flight to all nodes. Default: 8,388,608. */
   readonly inFlightBytesMax: number;
   /**
-   * Timeout of one attempt. After it the run is sent again, perhaps to another node, and gets twice
-   * the time. Default: 10,000.
+   * Timeout of one attempt. After it the run is sent again with twice the time, perhaps to another
+   * node. A request of more than 512 KiB gets more time, in proportion. Default: 10,000.
    */
   readonly attemptTimeoutMilliseconds: number;
   /**

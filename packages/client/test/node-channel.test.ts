@@ -93,6 +93,28 @@ describe('a connection', () => {
     expect(await outcomeOf(connection, 600_000)).toBe('PEER_UNREACHABLE unknown');
   });
 
+  it('gets an answer over a link whose pauses are longer than its first limit', async () => {
+    const { port } = await fakeNode();
+    const pausing = createServer((near) => {
+      const far = connect(port, '127.0.0.1').on('error', () => {});
+      near
+        .on('close', () => far.destroy())
+        .pipe(far)
+        .pipe(near);
+      near.on('data', (bytes) => {
+        if (bytes.length < 10_000 || far.isPaused()) return;
+        far.unpipe().pause();
+        setTimeout(() => far.pipe(near), 1_800);
+      });
+    });
+    const connection = open(`127.0.0.1:${await listen(pausing)}`);
+    const ask = () =>
+      connection
+        .call('GetRoute', { topic: 'x'.repeat(12_000), group: 'g' }, 60_000)
+        .catch(({ code }) => code);
+    await expect.poll(ask, { timeout: 30_000 }).toBe('UNKNOWN_TOPIC');
+  });
+
   it('keeps a call whose node answers pings, also after this process stood still', async () => {
     const { broker, port } = await fakeNode();
     const connection = open(`127.0.0.1:${port}`);
