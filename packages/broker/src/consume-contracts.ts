@@ -120,6 +120,8 @@ export interface ConsumerSink {
    * takes no turns, and no such limit counts.
    */
   readonly groupMessages?: number;
+  /** How long it goes without credit: this time or last time, whichever is longer. Missing: 0. */
+  readonly busyMilliseconds?: number;
   /** False while the stream's write buffer is full. The partition treats that as no credit. */
   readonly writable: boolean;
   /** Sends a delivery and subtracts its messages and bytes from the credit. */

@@ -35,6 +35,9 @@ export class ConsumeCredit {
   #messagesTop = 0;
   #bytesTop = 0;
   #offering = false;
+  /** Monotonic milliseconds since which only reserved credit is left; null: there is other credit. */
+  #busySince: number | null = null;
+  #lastBusyMilliseconds = 0;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -48,6 +51,14 @@ export class ConsumeCredit {
   /** True if a quiet group may have one message, even without other credit. */
   get hasReserve(): boolean {
     return this.reservedMessages > 0 && this.#messages > 0 && this.bytes > -OVERDRAFT_BYTES && !this.draining;
+  }
+
+  /** How long the consumer goes without credit: this time or last time, whichever is longer. */
+  get busyMilliseconds(): number {
+    // A consumer may never have given any.
+    this.#noteBusy();
+    const now = this.#clock.now();
+    return Math.max(this.#lastBusyMilliseconds, now - (this.#busySince ?? now));
   }
 
   join(taker: CreditTaker): void {
@@ -82,6 +93,7 @@ export class ConsumeCredit {
         `credit of ${this.#messages} messages and ${this.bytes} bytes is unused; the limits are ${CONSUME_CREDIT_MESSAGES_MAX} and ${CONSUME_CREDIT_BYTES_MAX}`,
       );
     }
+    this.#noteBusy();
     if (more && !request.leave) this.offer();
   }
 
@@ -90,6 +102,7 @@ export class ConsumeCredit {
     this.#messages -= messages;
     this.bytes -= bytes;
     taker.portion -= messages;
+    this.#noteBusy();
     // It stays in front if the credit ran out before it had its portion.
     if (taker.portion > 0 && this.messages <= 0) return;
     if (this.#takers.delete(taker)) this.#takers.add(taker);
@@ -117,5 +130,14 @@ export class ConsumeCredit {
         taker.portion = Number.POSITIVE_INFINITY;
       }
     });
+  }
+
+  #noteBusy(): void {
+    if (this.messages <= 0 || this.bytes <= 0) {
+      this.#busySince ??= this.#clock.now();
+    } else if (this.#busySince !== null) {
+      this.#lastBusyMilliseconds = this.#clock.now() - this.#busySince;
+      this.#busySince = null;
+    }
   }
 }

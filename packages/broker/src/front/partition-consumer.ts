@@ -86,6 +86,9 @@ export class PartitionConsumer implements ConsumerSink, CreditTaker {
   get groupMessages(): number {
     return this.#stream.credit.groupMessages;
   }
+  get busyMilliseconds(): number {
+    return this.#stream.credit.busyMilliseconds;
+  }
   get writable(): boolean {
     return this.#stream.writable;
   }

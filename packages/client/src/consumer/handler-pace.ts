@@ -1,5 +1,5 @@
 /** A group gets as many messages at a time as a handler does in this time, and one more. */
-const TURN_MILLISECONDS = 100;
+const DELIVERED_WORK_MILLISECONDS = 100;
 /** Handlers that take less than this for a message get all that the credit allows. */
 const BULK_MILLISECONDS = 0.5;
 /** More messages of one group than a broker gives. */
@@ -15,10 +15,35 @@ const BRISK_MILLISECONDS = 5;
 const RESERVED_MESSAGES = 2;
 /** After this many quiet messages in a row for each handler, quiet groups no longer go first. */
 const QUIET_IN_A_ROW_MAX = 8;
-/** A group that must not lose its place waits at least this long before it is given back. */
-const KEPT_MILLISECONDS = 10_000;
-/** With long handlers, it waits for this many of them instead. */
-const KEPT_HANDLER_TIMES = 8;
+/** The handlers are overdue if none has begun for this long, and for so many handler times. */
+const OVERDUE_MILLISECONDS = 300;
+const OVERDUE_HANDLER_TIMES = 2;
+/** They are overdue again each time that their standstill has doubled, or has grown by this. */
+const OVERDUE_AGAIN_MILLISECONDS = 10_000;
+
+/**
+ * What the last looks have found.
+ *
+ * - `fast`: The handlers take almost no time. No credit is reserved.
+ * - `unsure`: They are brisk, or have paused, or the first ones still run. Credit is reserved.
+ * - `slowing`: Slow handlers have ended, for the first time.
+ * - `slow`: The next look has found nothing faster. The brokers search for quiet groups.
+ */
+type Speed = 'fast' | 'unsure' | 'slowing' | 'slow';
+
+/** The speed after a look at which the handlers still run, and after one at which slow ones ended. */
+const AFTER_NO_END: Record<Speed, Speed> = {
+  fast: 'unsure',
+  unsure: 'unsure',
+  slowing: 'slow',
+  slow: 'slow',
+};
+const AFTER_SLOW_END: Record<Speed, Speed> = {
+  fast: 'slowing',
+  unsure: 'slowing',
+  slowing: 'slow',
+  slow: 'slow',
+};
 
 /** A group is given back if a handler would need longer than this for its waiting messages. */
 export const WAITING_MILLISECONDS_MAX = 1_000;
@@ -35,6 +60,8 @@ export function smoothed(mean: number, value: number): number {
 export class HandlerPace {
   /** Messages that a new group gets at a time; 0: the consumer sets no limit. */
   groupMessages = 0;
+  /** True if the last look has found the handlers overdue. No group keeps its place then. */
+  overdue = false;
   /** Called with each {@link look}. */
   onLook: (now: number) => void = () => {};
   readonly #creditBytes: number;
@@ -44,10 +71,10 @@ export class HandlerPace {
   /** Messages that were handled since the pace was last judged, and the time that they took. */
   #handled = 0;
   #milliseconds = 0;
-  /** How many looks in a row have found the handlers slow. */
-  #slowLooks = 0;
-  /** False if the handlers that ended last were slow. The first ones may only wait for a start. */
-  #wasFast = true;
+  #speed: Speed = 'fast';
+  /** The first look after a handler last began; null: it is still to come. */
+  #stillSince: number | null = null;
+  #overdueAt = 0;
   #quietInARow = Number.POSITIVE_INFINITY;
 
   constructor(creditBytes: number) {
@@ -56,7 +83,7 @@ export class HandlerPace {
 
   /** Not 0 while busy groups keep handlers for long enough to delay a quiet one. */
   get reservedMessages(): number {
-    return this.#slowLooks > 0 && this.#quietInARow < QUIET_IN_A_ROW_MAX * this.#handlers
+    return this.#speed !== 'fast' && this.#quietInARow < QUIET_IN_A_ROW_MAX * this.#handlers
       ? RESERVED_MESSAGES
       : 0;
   }
@@ -66,12 +93,7 @@ export class HandlerPace {
    * more to read, so a pause of fast handlers is not enough.
    */
   get seeksQuiet(): boolean {
-    return this.#slowLooks > 1 && this.reservedMessages > 0;
-  }
-
-  /** How long a group that must not lose its place waits for a handler before it is given back. */
-  get keptMilliseconds(): number {
-    return Math.max(KEPT_MILLISECONDS, this.#mean * KEPT_HANDLER_TIMES);
+    return this.#speed === 'slow' && this.reservedMessages > 0;
   }
 
   /**
@@ -86,6 +108,7 @@ export class HandlerPace {
   /** The application begins a message. */
   began(quiet: boolean): void {
     this.#running++;
+    this.#stillSince = null;
     this.#quietInARow = quiet ? this.#quietInARow + 1 : 0;
   }
 
@@ -106,25 +129,33 @@ export class HandlerPace {
   messagesFor(milliseconds: number, bytes: number, groups: number): number {
     if (milliseconds < BULK_MILLISECONDS) return UNLIMITED_MESSAGES;
     const byBytes = Math.floor(this.#creditBytes / (BYTES_PART * groups * bytes));
-    return 1 + Math.min(Math.round(TURN_MILLISECONDS / milliseconds), byBytes);
+    return 1 + Math.min(Math.round(DELIVERED_WORK_MILLISECONDS / milliseconds), byBytes);
   }
 
   /** Judges the pace since the last look. `now`: monotonic milliseconds. */
   look(now: number): void {
     if (this.#handled === 0) {
-      if (this.#running > 0) this.#slowLooks = this.#wasFast ? this.#slowLooks || 1 : this.#slowLooks + 1;
+      if (this.#running > 0) this.#speed = AFTER_NO_END[this.#speed];
     } else if (this.#milliseconds < this.#handled * BULK_MILLISECONDS) {
-      this.#slowLooks = 0;
-      this.#wasFast = true;
+      this.#speed = 'fast';
     } else if (this.#milliseconds >= EVIDENCE_MILLISECONDS) {
       // Handlers that compute wait for each other, so a busy process makes them look slower.
       const isBrisk =
         this.#handled > BRISK_MESSAGES && this.#milliseconds < this.#handled * BRISK_MILLISECONDS;
-      this.#slowLooks = this.#wasFast || isBrisk ? 1 : this.#slowLooks + 1;
-      this.#wasFast = isBrisk;
+      this.#speed = isBrisk ? 'unsure' : AFTER_SLOW_END[this.#speed];
     }
     this.#handled = 0;
     this.#milliseconds = 0;
+    this.#judgeStandstill(now);
     this.onLook(now);
+  }
+
+  #judgeStandstill(now: number): void {
+    if (this.#stillSince === null) {
+      this.#stillSince = now;
+      this.#overdueAt = now + Math.max(OVERDUE_MILLISECONDS, this.#mean * OVERDUE_HANDLER_TIMES);
+    }
+    this.overdue = now >= this.#overdueAt;
+    if (this.overdue) this.#overdueAt = now + Math.min(now - this.#stillSince, OVERDUE_AGAIN_MILLISECONDS);
   }
 }

@@ -27,7 +27,7 @@ export type MessageHandler = (message: ConsumedMessage) => void | Promise<void>;
 /** How many messages of one group are handled in a row before another group has its turn. */
 const TURN_MESSAGES = 64;
 /** A turn also ends with the first message that ends after this time. */
-const TURN_MILLISECONDS = 200;
+const TURN_MILLISECONDS_MAX = 200;
 /** A handler that still runs counts for the pace of its group from this time on. */
 const LONG_MILLISECONDS = 100;
 
@@ -177,7 +177,7 @@ export class HandlerPool {
   #work(lane: Lane, turn: number): void {
     for (let left = turn; left > 0 && this.#intake.open; left--) {
       const now = this.#intake.takenAt;
-      const isOver = this.#first.length > 0 || now - lane.turnAt > TURN_MILLISECONDS;
+      const isOver = this.#first.length > 0 || now - lane.turnAt > TURN_MILLISECONDS_MAX;
       if ((isOver || lane.run?.lease.shed === true) && left < TURN_MESSAGES) break;
       const taken = next(lane, now);
       if (taken === null) break;

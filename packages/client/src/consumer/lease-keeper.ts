@@ -33,8 +33,6 @@ export class LeaseKeeper {
   #wasSlow = false;
   /** Keys of groups that were given back lately. */
   readonly #givenBack = new Set<string>();
-  /** When the leases that keep their place are given back after all; monotonic milliseconds. */
-  readonly #keptUntil = new WeakMap<Lease, number>();
 
   constructor(config: ConsumerConfig, leases: LeaseRegistry, intake: Intake) {
     this.#config = config;
@@ -61,8 +59,8 @@ export class LeaseKeeper {
     demand.measure(now);
     demand.pace.look(now);
     demand.onChange();
-    const surplus = this.#surplus(demand.waitingMax, now);
-    for (const lease of this.#wasSlow ? surplus : []) {
+    const surplus = this.#surplus(demand.waitingMax);
+    for (const lease of this.#wasSlow || demand.pace.overdue ? surplus : []) {
       if (this.#givenBack.size >= GIVEN_BACK_MAX) this.#givenBack.clear();
       this.#givenBack.add(lease.key);
       lease.release();
@@ -71,28 +69,26 @@ export class LeaseKeeper {
   }
 
   /** The leases that wait behind at least `most` messages of other groups. */
-  #surplus(most: number, now: number): Lease[] {
+  #surplus(most: number): Lease[] {
     const surplus: Lease[] = [];
     if (most >= this.#config.creditMessages) return surplus;
     let waiting = 0;
     for (const lease of this.#leases.all()) {
       if (lease.ended || lease.inHand || lease.settled) continue;
       if (waiting < most) waiting += lease.last - lease.taken;
-      else if (!this.#keeps(lease, now)) surplus.push(lease);
+      else if (!this.#keeps(lease)) surplus.push(lease);
     }
     return surplus;
   }
 
   /**
    * A quiet group keeps its place. So does a group that came again after it was given back: no
-   * other consumer took it, and it could lose each time to the groups of a nearer node.
+   * other consumer took it, and it could lose each time to the groups of a nearer node. When the
+   * handlers are overdue, the leader gets the chance to find a better consumer for both.
    */
-  #keeps(lease: Lease, now: number): boolean {
+  #keeps(lease: Lease): boolean {
     lease.kept ||= this.#givenBack.delete(lease.key);
-    if (!lease.kept) return false;
-    const until = this.#keptUntil.get(lease) ?? now + this.#intake.demand.pace.keptMilliseconds;
-    this.#keptUntil.set(lease, until);
-    return now < until;
+    return lease.kept && !this.#intake.demand.pace.overdue;
   }
 
   /** Extends the leases that are in use: `all` of them, or those that are due. */

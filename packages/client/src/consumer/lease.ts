@@ -93,7 +93,7 @@ export class Lease {
   groupMessages = 0;
   /** True if its waiting messages were dropped. It is given back when its handler ends. */
   shed = false;
-  /** True if it keeps its place for long, although it waits for a handler. */
+  /** True if it may wait for a handler until the handlers are overdue. */
   kept = false;
   /** The subscription's name. */
   subscription = '';

@@ -35,6 +35,21 @@ describe('HandlerPace', () => {
     expect(pace).toMatchObject({ reservedMessages: 0, seeksQuiet: false });
   });
 
+  it.each([
+    [10, [300, 600, 1_200, 2_400, 4_800, 9_600, 19_200, 29_200]],
+    [4_000, [8_000, 16_000, 26_000]],
+  ])('is overdue ever more rarely when handlers of %i ms hang', (milliseconds, times) => {
+    const pace = new HandlerPace(CREDIT_BYTES);
+    handle(pace, 1, milliseconds);
+    pace.began(false);
+    const overdue: number[] = [];
+    for (let now = 0; now < 30_000; now += 100) {
+      pace.look(now);
+      if (pace.overdue) overdue.push(now);
+    }
+    expect(overdue).toEqual(times);
+  });
+
   it('asks for no search while its first handler runs', () => {
     const pace = new HandlerPace(CREDIT_BYTES);
     pace.began(false);

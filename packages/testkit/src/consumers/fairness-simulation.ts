@@ -4,12 +4,21 @@ import { addressOf, SimulatedBrokers, SUBSCRIPTION, TOPIC } from '../producers/s
 import { Random } from '../simulation/random.ts';
 import { Scheduler } from '../simulation/scheduler.ts';
 import { SimulatedProcess } from '../simulation/simulated-process.ts';
-import { FairnessLoad, type FairnessReport, type Mix } from './fairness-load.ts';
+import { FairnessLoad, type FairnessReport, type FairnessWorld, type Mix } from './fairness-load.ts';
 
 const MIX_MILLISECONDS_MAX = 600_000;
 
 /** Runs a mix in virtual time. `nodes` says how many nodes lead the topic's three partitions. */
-export async function simulateFairness(mix: Mix, nodes: 1 | 3, seed = 1): Promise<FairnessReport> {
+export function simulateFairness(mix: Mix, nodes: 1 | 3, seed = 1): Promise<FairnessReport> {
+  return inVirtualTime((world) => new FairnessLoad(world, mix).run(), nodes, seed);
+}
+
+/** Runs any load in the world of {@link simulateFairness}. */
+export async function inVirtualTime<T>(
+  load: (world: FairnessWorld) => Promise<T>,
+  nodes: 1 | 3,
+  seed = 1,
+): Promise<T> {
   const scheduler = new Scheduler();
   const random = new Random(`fairness/${seed}`);
   const brokers = new SimulatedBrokers(scheduler, random);
@@ -33,7 +42,7 @@ export async function simulateFairness(mix: Mix, nodes: 1 | 3, seed = 1): Promis
     sleep: (milliseconds: number) => scheduler.sleep(milliseconds),
     random: () => random.next(),
   };
-  const running = new FairnessLoad(world, mix).run();
+  const running = load(world);
   await scheduler.finish(running, MIX_MILLISECONDS_MAX);
   return running;
 }

@@ -17,6 +17,9 @@ import { NumberQueue } from './number-queue.ts';
 import { Pace } from './pace.ts';
 import type { SubscriptionDispatcher } from './subscription-dispatcher.ts';
 
+/** `run` asks for turns of this length until its first handler has ended. */
+const FIRST_TURN_MESSAGES = 1;
+
 /** One settlement row; overwritten by the next one. */
 export interface SettlementRow {
   number: number;
@@ -71,6 +74,8 @@ export class ConsumerAttachment implements Attachment {
   phase: 'attaching' | 'attached' | 'active' | 'left' = 'attaching';
   /** The high watermark when it was attached. */
   readonly #cameAt: number;
+  /** Monotonic milliseconds since which its write buffer was found full; null: it was not. */
+  #unwritableSince: number | null = null;
   #answeredNumber = 0;
   #rowsAnswered = 0;
   // One row object, overwritten by each row, because rows come for each message.
@@ -132,9 +137,24 @@ export class ConsumerAttachment implements Attachment {
   get seeksQuiet(): boolean {
     const { seeksQuiet, hasReserve, groupMessages } = this.sink;
     if (seeksQuiet === true) return true;
+    const mayBeInFirstHandlers = hasReserve === true && groupMessages === FIRST_TURN_MESSAGES;
+    return mayBeInFirstHandlers && this.dispatcher.options.state.nextOffset > this.#cameAt;
+  }
+
+  /** True if its handlers are slow enough for groups to take turns. */
+  get takesTurns(): boolean {
+    const { groupMessages = 0, seeksQuiet = false } = this.sink;
     return (
-      hasReserve === true && groupMessages === 1 && this.dispatcher.options.state.nextOffset > this.#cameAt
+      seeksQuiet || (groupMessages > 0 && groupMessages < this.dispatcher.options.limits.groupInFlightMax)
     );
+  }
+
+  /** How long it is likely to go without credit. A full write buffer counts as no credit. */
+  get busyMilliseconds(): number {
+    const { writable, busyMilliseconds = 0 } = this.sink;
+    const now = this.dispatcher.options.clock.now();
+    this.#unwritableSince = writable ? null : (this.#unwritableSince ?? now);
+    return Math.max(busyMilliseconds, now - (this.#unwritableSince ?? now));
   }
 
   get awaitsResume(): boolean {
@@ -147,6 +167,7 @@ export class ConsumerAttachment implements Attachment {
 
   creditGranted(): void {
     this.stalled = false;
+    if (this.sink.writable) this.#unwritableSince = null;
     if (!this.left) this.dispatcher.wake();
   }
 

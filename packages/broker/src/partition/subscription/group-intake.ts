@@ -2,7 +2,7 @@ import { ByteWriter } from '@seriatim/bytes';
 import { cutBefore, cutFrom, type RecordRun } from '../run-cursor.ts';
 import type { ActiveGroup } from './active-group.ts';
 import type { GroupQueues } from './group-queues.ts';
-import { isQuiet } from './ready-groups.ts';
+import { hasFewMessages } from './ready-groups.ts';
 import { isDense, passRemoved } from './removed-records.ts';
 import { NO_RUN } from './run-pool.ts';
 import { FLAG_BEHIND, FLAG_REPLACED, FLAG_SUSPECT, FLAGS_BLOCKING } from './subscription-rows.ts';
@@ -21,8 +21,8 @@ export class GroupIntake {
   }
 
   /**
-   * Takes a run at the scan position, and moves the position after it. With `onlyQuiet`, a busy
-   * group reads the run later through its index.
+   * Takes a run at the scan position, and moves the position after it. With `onlyQuiet`, a group
+   * with many messages reads the run later through its index.
    */
   scanned(run: RecordRun, onlyQuiet: boolean): void {
     const { window, limits } = this.#groups.options;
@@ -33,7 +33,7 @@ export class GroupIntake {
       return;
     }
     this.#position(group, run);
-    const isPassed = onlyQuiet && !isQuiet(this.#groups.options, group);
+    const isPassed = onlyQuiet && !hasFewMessages(this.#groups.options, group);
     const isFull = isPassed || group.readAheadMessages >= limits.groupReadAheadMax;
     if (isFull || group.lease?.paused === true || this.#leavesGap(group, run)) {
       // The group reads on through its index later: when its holder has taken or settled these
@@ -58,9 +58,10 @@ export class GroupIntake {
    * the rest.
    *
    * Returns false, and takes nothing, if retention removed messages before the run. The group
-   * reports them when it has settled what it has.
+   * reports them when it has settled what it has. Also returns false if it takes only a part of the
+   * run, because the group would have more than `messagesMax` read ahead.
    */
-  readByIndex(group: ActiveGroup, run: RecordRun): boolean {
+  readByIndex(group: ActiveGroup, run: RecordRun, messagesMax: number): boolean {
     const { state, window } = this.#groups.options;
     cutFrom(run, window.end);
     // An entry may begin below the low watermark. The scan counts these messages as lost.
@@ -70,8 +71,11 @@ export class GroupIntake {
     if (this.#leavesGap(group, run)) return false;
     cutBefore(run, group.readFrom);
     if (group.empty) this.#replaceHead(group, run);
+    const room = Math.max(0, messagesMax - group.readAheadMessages);
+    const fits = run.count <= room;
+    if (!fits) cutFrom(run, run.offset + room);
     if (run.count > 0) this.#push(group, run);
-    return true;
+    return fits;
   }
 
   /** True when the run holds the message that the group needs next: its sequences are dense. */

@@ -13,13 +13,19 @@ export class ReadyGroups {
   readonly #quiet = { returned: new NumberQueue(), others: new NumberQueue() };
   readonly #busy = { returned: new NumberQueue(), others: new NumberQueue() };
   #quietInARow = 0;
+  /** How many groups have left this queue. */
+  turns = 0;
 
   get length(): number {
-    return this.quietLength + this.#busyLength;
+    return this.quietLength + this.busyLength;
   }
 
   get quietLength(): number {
     return this.#quiet.returned.length + this.#quiet.others.length;
+  }
+
+  get busyLength(): number {
+    return this.#busy.returned.length + this.#busy.others.length;
   }
 
   get returnedLength(): number {
@@ -28,7 +34,7 @@ export class ReadyGroups {
 
   /** True if {@link shift} gives a quiet group. */
   get nextIsQuiet(): boolean {
-    return this.quietLength > 0 && (this.#quietInARow < QUIET_IN_A_ROW_MAX || this.#busyLength === 0);
+    return this.quietLength > 0 && (this.#quietInARow < QUIET_IN_A_ROW_MAX || this.busyLength === 0);
   }
 
   push({ key, returned }: ActiveGroup, quiet: boolean): void {
@@ -39,21 +45,23 @@ export class ReadyGroups {
   /** Takes the next quiet or busy group; -1: there is none. */
   shift(quiet: boolean = this.nextIsQuiet): number {
     const { returned, others } = quiet ? this.#quiet : this.#busy;
-    this.#quietInARow = quiet && this.#busyLength > 0 ? this.#quietInARow + 1 : 0;
+    this.#quietInARow = quiet && this.busyLength > 0 ? this.#quietInARow + 1 : 0;
+    this.turns++;
     return (returned.length > 0 ? returned : others).shift();
-  }
-
-  get #busyLength(): number {
-    return this.#busy.returned.length + this.#busy.others.length;
   }
 }
 
 /** True if the group has few unsettled messages, and has had no turn since it was drained. */
-export function isQuiet(
+export function isQuiet(options: GroupQueuesOptions, group: ActiveGroup): boolean {
+  return !group.hadTurn && hasFewMessages(options, group);
+}
+
+/** True if the group has no more unsettled messages than a quiet one may have. */
+export function hasFewMessages(
   { state, limits }: GroupQueuesOptions,
-  { key, settled, hadTurn }: ActiveGroup,
+  { key, settled }: ActiveGroup,
 ): boolean {
   // The sequences of messages without a group are offsets, so this counts too many of them.
   const last = key === 0 ? state.nextOffset : state.records.lastSequence(key - 1);
-  return !hadTurn && last - settled <= limits.quietMessagesMax;
+  return last - settled <= limits.quietMessagesMax;
 }

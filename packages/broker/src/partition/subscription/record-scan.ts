@@ -3,6 +3,7 @@ import { EVERY_GROUP, type LogReader } from '../log-reader.ts';
 import type { EntriesFound } from '../record-source.ts';
 import { cutBefore, type RecordRun, RunCursor } from '../run-cursor.ts';
 import type { ActiveGroup } from './active-group.ts';
+import type { ConsumerAttachment } from './consumer-attachment.ts';
 import type { GroupIntake } from './group-intake.ts';
 import type { GroupQueues } from './group-queues.ts';
 import { countRemoved } from './removed-records.ts';
@@ -17,6 +18,8 @@ const RETRY_MILLISECONDS = 100;
 const STEP_BYTES = 256 * 1024;
 /** Each read from disk opens and closes a file, so the scan reads for several deliveries. */
 const DELIVERIES_PER_SCAN_READ = 4;
+/** Reads for turns stop at 1/TURNS_PART of `searchBytesMax`. The rest is for quiet groups. */
+const TURNS_PART = 2;
 
 /** What reading needs. */
 export interface RecordScanOptions {
@@ -37,10 +40,14 @@ export interface RecordScanOptions {
  * synchronous step.
  */
 export class RecordScan {
-  /** True if a consumer asks for the search for quiet groups. Set it before each step. */
-  seeksQuiet = false;
   readonly #options: RecordScanOptions;
   readonly #runs = new RunCursor();
+  #seeksQuiet = false;
+  #takesTurns = false;
+  /** So many of the groups that wait to be read belong to the current round of turns. */
+  #roundGroups = 0;
+  /** The round ends when the ready groups have had this many turns. */
+  #roundEnd = 0;
   #scanReading = false;
   #groupsReading = 0;
   #ended = false;
@@ -52,6 +59,12 @@ export class RecordScan {
   /** Ignores the results of all reads from now on. */
   end(): void {
     this.#ended = true;
+  }
+
+  /** Notes what the consumers need. Call it before the steps. */
+  serve(consumers: readonly ConsumerAttachment[]): void {
+    this.#seeksQuiet = consumers.some((consumer) => consumer.seeksQuiet);
+    this.#takesTurns = consumers.some((consumer) => consumer.takesTurns);
   }
 
   /** Makes one step of the scan. Returns true if it moved and may move again at once. */
@@ -85,7 +98,7 @@ export class RecordScan {
 
   /** True while reading goes on with a full read-ahead, because no quiet group is ready. */
   get #searches(): boolean {
-    if (!this.seeksQuiet) return false;
+    if (!this.#seeksQuiet) return false;
     const { ready, toRead, readAheadBytes, options } = this.#options.groups;
     const { searchBytesMax, searchGroupsMax } = options.limits;
     return ready.quietLength === 0 && readAheadBytes < searchBytesMax && toRead.length < searchGroupsMax;
@@ -99,7 +112,30 @@ export class RecordScan {
     // A group that was given back must not wait for the younger messages that fill the read-ahead.
     const isDue =
       toRead.hasUrgent && ready.returnedLength < catchUpReadsMax && readAheadBytes < searchBytesMax;
-    return isDue || !this.#isFull;
+    return isDue || !this.#isFull || (this.#roundGroups > 0 && this.#readsTurns);
+  }
+
+  /** True if a full read-ahead may grow by one turn of a group. */
+  get #readsTurns(): boolean {
+    const { readAheadBytes, options } = this.#options.groups;
+    return this.#takesTurns && readAheadBytes * TURNS_PART < options.limits.searchBytesMax;
+  }
+
+  /**
+   * Slow handlers may keep the read-ahead full for hours. So each time that the busy groups in it
+   * have had a turn, those that wait to be read get one too. They come together, to share reads.
+   */
+  #beginRound(): void {
+    const { ready, toRead } = this.#options.groups;
+    if (this.#roundGroups > 0 || toRead.length === 0 || ready.turns < this.#roundEnd) return;
+    this.#roundGroups = toRead.length;
+    this.#roundEnd = ready.turns + Math.max(1, ready.busyLength);
+  }
+
+  /** How many messages a group may read ahead through its index now. */
+  #messagesMax({ located, turnMessages }: ActiveGroup): number {
+    if (!this.#takesTurns || !this.#isFull || !located) return Number.POSITIVE_INFINITY;
+    return Math.max(turnMessages, this.#options.groups.options.limits.quietMessagesMax);
   }
 
   /**
@@ -110,7 +146,9 @@ export class RecordScan {
     const { groups, log } = this.#options;
     const { deliveryBytesMax } = groups.options.limits;
     let gave = false;
+    this.#beginRound();
     while (this.canReadGroups) {
+      if (this.#roundGroups > 0) this.#roundGroups--;
       const group = this.#begin(groups.toRead.shift());
       if (group === null) continue;
       const found = log.readMemory(group.readFrom, deliveryBytesMax, group.key);
@@ -165,7 +203,7 @@ export class RecordScan {
       if (run.offset + run.count <= window.end || run.offset >= state.nextOffset) continue;
       count(run.count);
       cutBefore(run, window.end);
-      intake.scanned(run, this.seeksQuiet && this.#isFull);
+      intake.scanned(run, this.#seeksQuiet && this.#isFull);
     }
   }
 
@@ -253,16 +291,17 @@ export class RecordScan {
     const { window, pool } = groups.options;
     const run = this.#runs;
     const sharing = new Set<ActiveGroup>();
+    let whole = true;
     pool.passed(entry.data);
     for (run.open(entry); run.next(); ) {
       if (run.offset >= window.end) break;
       if (run.key !== group.key && !groups.toRead.has(run.key)) continue;
       count(run.count);
       if (run.key !== group.key) this.#share(run, sharing);
-      else if (!intake.readByIndex(group, run)) return false;
+      else whole &&= intake.readByIndex(group, run, this.#messagesMax(group));
     }
     for (const other of sharing) other.readFrom = Math.min(run.entryEnd, window.end);
-    return true;
+    return whole;
   }
 
   /**
@@ -275,19 +314,20 @@ export class RecordScan {
     if (group === null) return;
     const { searchBytesMax, readAheadBytesMax } = groups.options.limits;
     const bytesMax = group.returned && group.readAheadMessages === 0 ? searchBytesMax : readAheadBytesMax;
-    const isFull = groups.readAheadBytes >= bytesMax || groups.roomOf(group) <= group.readAheadMessages;
+    const hasBytes = groups.readAheadBytes < bytesMax || this.#readsTurns;
+    const isFull = !hasBytes || groups.roomOf(group) <= group.readAheadMessages;
     if (isFull || !intake.continues(group, run)) {
       sharing.delete(group);
       return;
     }
-    intake.readByIndex(group, run);
+    if (intake.readByIndex(group, run, this.#messagesMax(group))) sharing.add(group);
+    else sharing.delete(group);
     groups.offer(group);
-    sharing.add(group);
   }
 
   /**
    * Ends a read of a group. If the group has reached the scan position, the scan brings its next
-   * messages. `whole` is false if the read stopped at a gap.
+   * messages. `whole` is false if the read stopped at a gap, or after a turn.
    */
   #readDone(group: ActiveGroup, reached: number, whole: boolean): void {
     const { groups } = this.#options;

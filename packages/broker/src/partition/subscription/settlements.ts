@@ -109,14 +109,18 @@ export class Settlements {
   /** Frees a group that was given back. It keeps its place, and what is known of its pace. */
   #release(group: ActiveGroup): null {
     const groups = this.#groups;
-    const { key, hadTurn, turnMessages } = group;
+    const { key } = group;
     groups.leaveToIndex(group);
     // A suspect is read only when a consumer takes it.
     const isSuspect = (groups.options.progress.rows.flagsOf(key) & FLAG_SUSPECT) !== 0;
     // Many busy groups read faster if they wait for each other, and share their reads.
     const waits = groups.toRead.length >= RETURNED_BUSY_MAX && !isQuiet(groups.options, group);
     const again = isSuspect || waits ? null : groups.createFromRow(key);
-    if (again !== null) Object.assign(again, { hadTurn, turnMessages, returned: true });
+    if (again !== null) {
+      again.hadTurn = group.hadTurn;
+      again.turnMessages = group.turnMessages;
+      again.returned = true;
+    }
     groups.wake(key);
     return null;
   }

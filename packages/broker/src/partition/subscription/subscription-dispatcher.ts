@@ -281,7 +281,7 @@ export class SubscriptionDispatcher {
 
   #work(): void {
     let rounds = 0;
-    this.#scan.seeksQuiet = this.#consumers.some((consumer) => consumer.seeksQuiet);
+    this.#scan.serve(this.#consumers);
     for (; rounds < ROUNDS_MAX; rounds++) {
       const moved = this.#scan.step();
       const read = this.#scan.readGroups();

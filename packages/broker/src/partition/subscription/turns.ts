@@ -7,6 +7,9 @@ import { giveSuspects } from './suspects.ts';
 
 /** A new group gets at most 1/16 of a consumer's credit, but at least one message. */
 const GROUPS_TOGETHER = 16;
+/** A reserve is not used if its consumer is busy so many times as long as another, plus this time. */
+const BUSIER_TIMES = 2;
+const BUSIER_MILLISECONDS = 50;
 
 /**
  * Delivers messages to consumers with credit, in turns: more of the groups that they hold, and
@@ -48,23 +51,24 @@ export class Turns {
     return this.#useReserves(consumers) || delivered;
   }
 
-  /** Gives quiet groups to consumers that have only reserved credit, the fastest one first. */
+  /**
+   * Gives quiet groups to consumers that have only reserved credit, the least busy one first. A
+   * group stays here if another consumer is likely to have a free handler much sooner.
+   */
   #useReserves(consumers: readonly ConsumerAttachment[]): boolean {
     const { ready } = this.#groups;
     if (ready.quietLength === 0 || consumers.some((consumer) => consumer.hasCredit)) return false;
-    const speed = ({ sink }: ConsumerAttachment): number => sink.groupMessages ?? 0;
+    if (!consumers.some((consumer) => consumer.hasReserve)) return false;
+    const busy = consumers.map((consumer) => ({ consumer, milliseconds: consumer.busyMilliseconds }));
+    busy.sort((a, b) => a.milliseconds - b.milliseconds);
+    const most = (busy[0]?.milliseconds ?? 0) * BUSIER_TIMES + BUSIER_MILLISECONDS;
     let delivered = false;
-    while (ready.quietLength > 0) {
-      let best: ConsumerAttachment | null = null;
-      for (let at = 0; at < consumers.length; at++) {
-        const consumer = consumers[(this.#next + at) % consumers.length] as ConsumerAttachment;
-        if (consumer.hasReserve && (best === null || speed(consumer) > speed(best))) best = consumer;
+    for (const { consumer, milliseconds } of busy) {
+      while (milliseconds <= most && consumer.hasReserve && ready.quietLength > 0) {
+        this.#builder.begin(1, 1);
+        if (this.#lease(ready.shift(true), consumer, 1)) this.#builder.markQuiet();
+        if (this.#send(consumer)) delivered = true;
       }
-      if (best === null) break;
-      this.#next++;
-      this.#builder.begin(1, 1);
-      if (this.#lease(ready.shift(true), best, 1)) this.#builder.markQuiet();
-      if (this.#send(best)) delivered = true;
     }
     return delivered;
   }

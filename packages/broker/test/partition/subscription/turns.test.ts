@@ -32,6 +32,17 @@ describe('turns', () => {
     expect(one.contents()).toEqual(['a:1', 'a:2', 'b:1', 'b:2']);
   });
 
+  it('go to a busy group that waits to be read, while quiet groups fill the read-ahead', async () => {
+    const setup = await subscribed({}, { readAheadBytesMax: 200, groupReadAheadMax: 2 });
+    const one = Object.assign(await consumer(setup, 'one', 0), { groupMessages: 1 });
+    for (let entry = 0; entry < 12; entry++) await produce(setup, 'z1');
+    for (const group of 'abcdefghijklmnopqrstuvwxyABCDEFGHIJKLMNOPQRSTUVWXYZ')
+      await produce(setup, `${group}1`);
+    await takeSingly(setup, one, 45);
+    const places = one.contents().flatMap((content, place) => (content.startsWith('z') ? [place] : []));
+    expect(places).toEqual([0, 9, 18, 27, 36]);
+  });
+
   it('come first to a group that was given back, even with a full read-ahead', async () => {
     const setup = await subscribed({}, { readAheadBytesMax: 40 });
     const one = await consumer(setup, 'one', 1);
@@ -59,6 +70,17 @@ describe('reserved credit', () => {
     const free = await consumer(setup, 'free', 2);
     await produce(setup, 'a1 b1 c1');
     expect([free.contents(), busy.contents()]).toEqual([['a:1', 'b:1'], ['c:1']]);
+  });
+
+  it('is not used while another consumer is likely to be free much sooner', async () => {
+    const setup = await subscribed();
+    const hung = Object.assign(await consumer(setup, 'hung', 0), reserving, { busyMilliseconds: 1_000 });
+    const other = Object.assign(await consumer(setup, 'other', 0), { busyMilliseconds: 150 });
+    await produce(setup, 'a1');
+    expect(hung.contents()).toEqual([]);
+    other.busyMilliseconds = 600;
+    await produce(setup, 'b1');
+    expect(hung.contents()).toEqual(['a:1', 'b:1']);
   });
 
   it('finds a quiet group behind a backlog that it does not keep in memory', async () => {
