@@ -35,7 +35,7 @@ export class ConsumeCredit {
   #messagesTop = 0;
   #bytesTop = 0;
   #offering = false;
-  /** Monotonic milliseconds since which only reserved credit is left; null: there is other credit. */
+  /** Monotonic milliseconds since which at most reserved credit is left; null: more is left. */
   #busySince: number | null = null;
   #lastBusyMilliseconds = 0;
 
@@ -125,11 +125,22 @@ export class ConsumeCredit {
     this.#offering = true;
     this.#clock.soon(() => {
       this.#offering = false;
+      this.#rotate();
       for (const taker of this.#takers) {
         if (taker.portion <= 0 && this.messages > 0) taker.creditGranted();
         taker.portion = Number.POSITIVE_INFINITY;
       }
     });
+  }
+
+  /**
+   * If all had their portion, another one is first next time. The consumer gives back what came
+   * last, so a fixed order would slow the last partition.
+   */
+  #rotate(): void {
+    for (const { portion } of this.#takers) if (portion > 0) return;
+    const [first] = this.#takers;
+    if (first !== undefined && this.#takers.delete(first)) this.#takers.add(first);
   }
 
   #noteBusy(): void {

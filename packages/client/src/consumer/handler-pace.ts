@@ -31,7 +31,7 @@ const OVERDUE_AGAIN_MILLISECONDS = 10_000;
  */
 type Speed = 'fast' | 'unsure' | 'slowing' | 'slow';
 
-/** The speed after a look at which the handlers still run, and after one at which slow ones ended. */
+/** The speed after a look at which the handlers still run, or at which slow ones have ended. */
 const AFTER_NO_END: Record<Speed, Speed> = {
   fast: 'unsure',
   unsure: 'unsure',

@@ -155,8 +155,8 @@ export const modelMutants: readonly Mutant[] = [
     edits: [
       {
         file: `${DISPATCH}/record-scan.ts`,
-        find: 'sharing.delete(group);',
-        replace: '',
+        find: 'sharing.delete(group);\n      return;',
+        replace: 'return;',
       },
     ],
   },

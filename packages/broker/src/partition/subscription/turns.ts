@@ -7,7 +7,7 @@ import { giveSuspects } from './suspects.ts';
 
 /** A new group gets at most 1/16 of a consumer's credit, but at least one message. */
 const GROUPS_TOGETHER = 16;
-/** A reserve is not used if its consumer is busy so many times as long as another, plus this time. */
+/** No reserve is used of a consumer that is busy so many times as long as another, plus this. */
 const BUSIER_TIMES = 2;
 const BUSIER_MILLISECONDS = 50;
 
