@@ -17,7 +17,7 @@ describe('a rolling deploy repeats no message and lets no group wait for a secon
   it.each([1, 2, 3, 4, 5, 6])('with seed %i', (seed) => expectSmooth({ seed }));
 
   // With these seeds, workers reach the new leader just before it leads.
-  it.each([4, 8, 13, 23, 26, 42])('while leaders change, with seed %i', (seed) =>
+  it.each([4, 8, 13, 23, 25, 42])('while leaders change, with seed %i', (seed) =>
     expectSmooth({ seed, leadersChange: true }),
   );
 });
