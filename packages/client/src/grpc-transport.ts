@@ -148,7 +148,7 @@ class GrpcConnection implements BrokerConnection {
 
   /** True if a call needs no {@link prepare}. */
   get #usable(): boolean {
-    return this.ready() && (this.#cluster === undefined || this.#confirmed === this.#channel.sockets);
+    return this.ready() && (this.#cluster === undefined || this.#confirmed === this.#channel.socketCount);
   }
 
   /** The headers of a call. They name the cluster as soon as it is known. */
@@ -182,7 +182,7 @@ class GrpcConnection implements BrokerConnection {
   ): Promise<DescribeClusterResponse> {
     const deadline = Date.now() + timeoutMilliseconds;
     if (!this.ready()) await this.#connected(timeoutMilliseconds);
-    const { sockets } = this.#channel;
+    const { socketCount } = this.#channel;
     const description = await this.#send(METHODS.DescribeCluster, request, deadline, signal);
     const { clusterId } = description;
     // A node that has just started may not know its cluster yet.
@@ -190,7 +190,7 @@ class GrpcConnection implements BrokerConnection {
     if (this.#channel.closed) throw new UnreachableError('SHUTTING_DOWN', 'the connection was closed');
     if (this.#cluster.id !== '' && this.#cluster.id !== clusterId) throw this.#wrongCluster();
     this.#cluster.confirmed(clusterId);
-    this.#confirmed = sockets;
+    this.#confirmed = socketCount;
     return description;
   }
 
@@ -311,8 +311,7 @@ class GrpcConnection implements BrokerConnection {
   #wrongCluster(): UnreachableError {
     this.#confirmed = null;
     if (!this.#channel.closed) {
-      // The name may point to the right node by now.
-      this.#channel.redial();
+      this.#channel.leave();
       this.#cluster?.refused(this.#address);
     }
     const message = `${this.#address} is not a node of cluster ${this.#cluster?.id}; check the endpoints, and the addresses that the nodes advertise`;

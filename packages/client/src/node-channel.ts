@@ -17,6 +17,8 @@ const LOOK_MILLISECONDS = 100;
  * minutes for an address that a restarted node has left. The number doubles, for slow networks.
  */
 const DIAL_LOOKS = { first: 20, max: 80 };
+/** A wrong node is left at most this often. */
+const LEAVE_MILLISECONDS = 1_000;
 
 /**
  * If the node answers this soon after a socket was given up, the link only had a long pause. The
@@ -54,7 +56,7 @@ const LOCAL = /^(?:dns:\/*)?(?:(?:.+\.)?localhost\.?|127(?:\.\d+){3}|0\.0\.0\.0|
  */
 export class NodeChannel {
   /** Counts the sockets so far. A new one may lead to another node. */
-  sockets = 0;
+  socketCount = 0;
   readonly #address: string;
   readonly #credentials: Credentials;
   /** gRPC may dial several addresses of a name, and does not say which socket it uses. */
@@ -65,6 +67,7 @@ export class NodeChannel {
   #gaveUpAt = Number.NEGATIVE_INFINITY;
   #patience = 1;
   #client: Client;
+  #dialledAt = Number.NEGATIVE_INFINITY;
   #dialLooks = 0;
   #dialLooksMax = DIAL_LOOKS.first;
   #timer: NodeJS.Timeout | null = null;
@@ -104,8 +107,14 @@ export class NodeChannel {
     return call;
   }
 
-  /** Makes the next call look the name up and connect again. */
-  redial(): void {
+  /** Leaves a node that is the wrong one. The next call looks the name up and connects again. */
+  leave(): void {
+    const isDue = performance.now() - this.#dialledAt >= LEAVE_MILLISECONDS;
+    if (isDue && this.state() === connectivityState.READY) this.#redial();
+  }
+
+  #redial(): void {
+    this.#dialledAt = performance.now();
     this.#dialLooks = 0;
     this.#hangUp();
     this.#client = this.#dial();
@@ -129,7 +138,7 @@ export class NodeChannel {
   }
 
   #add(socket: Socket): void {
-    this.sockets++;
+    this.socketCount++;
     this.#sockets.push(new SocketWatch(socket));
     socket.once('close', () => {
       this.#sockets = this.#sockets.filter((one) => one.socket !== socket);
@@ -157,14 +166,18 @@ export class NodeChannel {
     const now = performance.now();
     const since = now - this.#gaveUpAt;
     if (since > PATIENT_MILLISECONDS) this.#patience = 1;
-    if (this.#givenUp !== null && this.sockets > this.#givenUp && this.state() === connectivityState.READY) {
+    if (
+      this.#givenUp !== null &&
+      this.socketCount > this.#givenUp &&
+      this.state() === connectivityState.READY
+    ) {
       this.#givenUp = null;
       if (since < FALSE_ALARM_MILLISECONDS) this.#patience = Math.min(this.#patience * 2, PATIENCE_MAX);
     }
     for (const watch of this.#sockets) {
       if (watch.look(this.#patience)) continue;
       watch.socket.destroy();
-      this.#givenUp = this.sockets;
+      this.#givenUp = this.socketCount;
       this.#gaveUpAt = now;
     }
     this.#watch();
@@ -178,7 +191,7 @@ export class NodeChannel {
     } else if (++this.#dialLooks < this.#dialLooksMax) this.#watch();
     else {
       this.#dialLooksMax = Math.min(this.#dialLooksMax * 2, DIAL_LOOKS.max);
-      this.redial();
+      this.#redial();
     }
   }
 }

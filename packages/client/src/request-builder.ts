@@ -39,13 +39,13 @@ export class RequestBuilder {
   #attemptMilliseconds: number;
   #deadline = Number.POSITIVE_INFINITY;
 
-  /** `now`: monotonic milliseconds. */
-  constructor(config: ProducerConfig, writer: MessageWriter, now: number) {
+  /** `now`: monotonic milliseconds. `bytesMax` may lower the target size. */
+  constructor(config: ProducerConfig, writer: MessageWriter, now: number, bytesMax: number) {
     this.#config = config;
     this.#writer = writer;
     this.#now = now;
     this.#attemptMilliseconds = config.attemptTimeoutMilliseconds;
-    this.#bytesMax = config.requestBytesTarget;
+    this.#bytesMax = Math.min(config.requestBytesTarget, bytesMax);
     writer.reset();
   }
 

@@ -120,12 +120,12 @@ export class RequestFormer {
     const leader = this.#leader(topic, queue);
     const link = leader ?? this.#cluster.pick();
     const underWay = this.#requests.get(link) ?? 0;
-    if (!link.usable || underWay >= requestsPerNodeMax || !this.#window.allows(this.#bytesInFlight))
-      return null;
+    const bytesMax = this.#window.requestBytesMax(this.#bytesInFlight, queue.inFlight === 0);
+    if (!link.usable || underWay >= requestsPerNodeMax || bytesMax === 0) return null;
     if (this.#bytesInFlight > 0 && this.#bytesInFlight + requestBytesTarget > inFlightBytesMax) return null;
     const writer = this.#writers.pop() ?? new MessageWriter(LARGE_REQUEST.bytes);
     const now = this.#cluster.clock.now();
-    const builder = new RequestBuilder(this.#config, writer, now);
+    const builder = new RequestBuilder(this.#config, writer, now, bytesMax);
     const together =
       leader === undefined
         ? [queue]

@@ -1,5 +1,6 @@
 /** A producer may always have this many bytes in flight, and one more request. */
 const BYTES_MIN: number = 256 * 1024;
+const SMALL_BYTES_MAX: number = 4 * 1024;
 /** A request is quick if it takes less than this part of an attempt's timeout. */
 const QUICK_PART = 4;
 
@@ -15,9 +16,13 @@ export class SendWindow {
     this.#quickMilliseconds = attemptTimeoutMilliseconds / QUICK_PART;
   }
 
-  /** True if another request may begin. */
-  allows(bytesInFlight: number): boolean {
-    return bytesInFlight < this.#bytes;
+  /**
+   * How large the next request may be; 0: it must wait. A partition that `isIdle` may always send a
+   * little, so that a stuck request does not stop all others.
+   */
+  requestBytesMax(bytesInFlight: number, isIdle: boolean): number {
+    if (bytesInFlight < this.#bytes) return Number.POSITIVE_INFINITY;
+    return isIdle ? SMALL_BYTES_MAX : 0;
   }
 
   /** A request has ended after `milliseconds`. `bytesInFlight` includes it. */

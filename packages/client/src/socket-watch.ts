@@ -40,7 +40,8 @@ export class SocketWatch {
     const handle: Handle | null = Reflect.get(this.socket, '_handle');
     const { bytesWritten: written = 0, writeQueueSize: queued = 0 } = handle ?? {};
     const read = this.socket.bytesRead;
-    const wrote = this.#queued > 0 && written - queued > this.#written - this.#queued;
+    const [flushed, flushedBefore] = [written - queued, this.#written - this.#queued];
+    const wrote = this.#queued > 0 && flushed > flushedBefore;
     this.#silentLooks++;
     if (wrote && queued > 0 && written === this.#written) this.#pauseLooks = this.#silentLooks;
     if (wrote || read > this.#read) this.#silentLooks = 0;

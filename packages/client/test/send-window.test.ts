@@ -48,3 +48,19 @@ it('has many requests in flight on a fast link', async () => {
   expect(failures).toBe(0);
   expect(together).toBeGreaterThanOrEqual(6);
 });
+
+it('sends to other partitions while a large request is stuck', async () => {
+  const clock = new TestClock();
+  const broker = new FakeBroker(['n:1']);
+  for (const topic of ['stuck', 'other']) broker.createTopic(topic, 1);
+  const direct = new FakeTransport(broker, clock).connect('n:1');
+  const orderedProduce = (request: Buffer, timeout: number): Promise<Buffer> =>
+    request.includes('stuck') ? new Promise(() => {}) : direct.orderedProduce(request, timeout);
+  const transport = { connect: () => ({ ...direct, orderedProduce }) };
+  const producer = new OrderedProducer({ endpoints: ['n:1'], clock, transport });
+  void producer.send('stuck', { group: 'g', value: Buffer.alloc(600_000) });
+  await clock.pass(100);
+  expect(await clock.until(producer.send('other', { group: 'g', value: 'x' }), 100)).toMatchObject({
+    sequence: 1,
+  });
+});

@@ -214,8 +214,8 @@ export class ClientPort {
   }
 
   /** Inflates the requests of a call within the memory limit. `call` must be the innermost one. */
-  inflate(call: ServerInterceptingCallInterface, requestStream: boolean): void {
-    this.#compressed.watch(call, requestStream);
+  inflate(call: ServerInterceptingCallInterface, isFollowed: boolean): void {
+    this.#compressed.watch(call, isFollowed);
   }
 
   /** Tells the port of each request that the handler of a stream takes. */
@@ -263,7 +263,7 @@ export class ClientPort {
    */
   #begin(socket: Socket): void {
     const first: Buffer | null = socket.read();
-    if (first === null) return;
+    if (first === null || socket.destroyed) return;
     if (this.#gate === null && resetsIn(first) > FIRST_RESETS_MAX) {
       socket.destroy();
       return;

@@ -45,8 +45,8 @@ export class CompressedRequests {
     this.#arriving = arriving;
   }
 
-  /** Takes over a call that names an encoding. For a stream of requests, call {@link taken}. */
-  watch(call: ServerInterceptingCallInterface, requestStream: boolean): void {
+  /** Takes over a call that names an encoding. If it `isFollowed`, call {@link taken}. */
+  watch(call: ServerInterceptingCallInterface, isFollowed: boolean): void {
     const inner = call as unknown as InnerCall;
     const { stream } = inner;
     const zlib = ENCODINGS.get(inner.incomingEncoding);
@@ -64,10 +64,12 @@ export class CompressedRequests {
     });
     // The handler of a single request starts when that is inflated and the client has ended.
     const releaseIfComplete = (): void => {
-      if (!requestStream && stream.readableEnded && jobs.size === 0) releaseAll();
+      if (!isFollowed && stream.readableEnded && jobs.size === 0) releaseAll();
     };
     stream.once('end', releaseIfComplete);
     inner.decompressMessage = (message, encoding) => {
+      // Reflection takes each request of its stream at once.
+      if (!isFollowed && jobs.size === 0) releaseAll();
       const body = message.subarray(HEAD_BYTES);
       const small = encoding === 'identity' ? body : inflateSmall(zlib.now, body);
       const held = { release: this.#arriving.hold(stream, (small ?? body).length) };

@@ -27,6 +27,7 @@ import type { Guard } from '../access/guard.ts';
 import type { TlsOptions } from '../access/tls-gate.ts';
 import type { ConnectionLimits } from '../connection-table.ts';
 import type { Api, ProduceName } from './api.ts';
+import { methodAt } from './call-headers.ts';
 import { ClientPort, SILENT_CONSUMER_MILLISECONDS } from './client-port.ts';
 import { serveConsumeStream } from './consume-stream.ts';
 import type { Keepalive } from './pings.ts';
@@ -117,7 +118,7 @@ export class GrpcServer {
       'grpc.max_concurrent_streams': limits.streamsPerConnectionMax,
       interceptors: [
         (method, call) => {
-          this.#port.inflate(call, method.requestStream);
+          this.#port.inflate(call, methodAt(method.path).requestStream);
           return typedStatusInterceptor(method, call);
         },
       ],

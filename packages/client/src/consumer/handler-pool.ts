@@ -272,7 +272,7 @@ export class HandlerPool {
 
   #endTurn(lane: Lane): void {
     this.#working--;
-    if (this.#intake.open) this.#ramp.ended();
+    this.#ramp.ended(!this.#intake.open);
     lane.busy = false;
     const lease = lane.run?.lease;
     if (this.#intake.over || lease?.shed === true) lease?.release();

@@ -1,8 +1,9 @@
 import type { ClientClock } from '../ports.ts';
 
-/** After a stall of this length, handlers start {@link CAREFUL_STEP_MILLISECONDS} apart. */
+/** After handlers have blocked for this long, the next few start one by one, with pauses. */
 const LONG_STALL_MILLISECONDS = 1_000;
 const CAREFUL_STEP_MILLISECONDS = 100;
+const CAREFUL_STEPS = 10;
 
 /**
  * Spreads the starts of handlers over turns of the event loop: one, two, four, and so on. A handler
@@ -16,8 +17,10 @@ export class StartRamp {
   #allowed = 1;
   #step = 1;
   #planned = false;
-  /** True from a long stall until a handler ends without one. */
-  #careful = false;
+  /** Steps with a pause that are left. A handler that ends without a stall ends them. */
+  #carefulSteps = 0;
+  /** True if a handler has ended in the current stall. */
+  #blocked = false;
 
   /** `onMore` is called when more handlers may start. */
   constructor(clock: ClientClock, onMore: () => void) {
@@ -27,24 +30,30 @@ export class StartRamp {
 
   /** True if a handler may start now. Otherwise it plans the next step. */
   take(): boolean {
-    if (this.#allowed > 0) return this.#allowed-- > 0;
+    if (this.#allowed > 0) {
+      this.#allowed--;
+      return true;
+    }
     if (this.#planned) return false;
     this.#planned = true;
     const next = (): void => {
       this.#planned = false;
-      this.#step = this.#careful ? 1 : this.#step * 2;
+      this.#step = this.#carefulSteps > 0 ? 1 : this.#step * 2;
+      this.#carefulSteps = Math.max(0, this.#carefulSteps - 1);
       this.#allowed = this.#step;
       this.#onMore();
     };
-    if (this.#careful) this.#clock.schedule(CAREFUL_STEP_MILLISECONDS, next, 'pause');
+    if (this.#carefulSteps > 0) this.#clock.schedule(CAREFUL_STEP_MILLISECONDS, next, 'pause');
     else this.#clock.soon(next);
     return false;
   }
 
-  /** A handler has ended, and has not blocked. Another one may take its place at once. */
-  ended(): void {
+  /** A handler has ended. Unless that was `inStall`, another one may take its place at once. */
+  ended(inStall: boolean): void {
+    this.#blocked = inStall;
+    if (inStall) return;
     this.#allowed ||= 1;
-    this.#careful = false;
+    this.#carefulSteps = 0;
   }
 
   /** No handler waits for its start. */
@@ -54,7 +63,8 @@ export class StartRamp {
   }
 
   stalled(milliseconds: number): void {
-    this.#careful ||= milliseconds >= LONG_STALL_MILLISECONDS;
+    if (this.#blocked && milliseconds >= LONG_STALL_MILLISECONDS) this.#carefulSteps = CAREFUL_STEPS;
+    this.#blocked = false;
     this.#step = 1;
     this.#allowed = 1;
   }

@@ -96,3 +96,17 @@ it('begins no message of a lease that ended during a stall, though its acknowled
   expect(seen).toEqual([1]);
   member.abort();
 });
+
+it('starts all its handlers at once after a stall that no handler caused', async () => {
+  const { clock, consumer, publish } = setUp(1);
+  const member = consumer();
+  let started = 0;
+  void member.run(() => new Promise(() => started++), { concurrency: 100 });
+  await clock.pass(200);
+  clock.standStill(5_000);
+  await clock.pass(500);
+  publish(100, 100);
+  await clock.pass(200);
+  expect(started).toBe(100);
+  member.abort();
+});
