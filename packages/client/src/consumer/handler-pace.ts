@@ -62,6 +62,8 @@ export class HandlerPace {
   groupMessages = 0;
   /** True if the last look has found the handlers overdue. No group keeps its place then. */
   overdue = false;
+  /** When a look last found that fast handlers had all stopped; monotonic milliseconds. */
+  pausedAt: number = Number.NEGATIVE_INFINITY;
   /** Called with each {@link look}. */
   onLook: (now: number) => void = () => {};
   readonly #creditBytes: number;
@@ -135,6 +137,7 @@ export class HandlerPace {
   /** Judges the pace since the last look. `now`: monotonic milliseconds. */
   look(now: number): void {
     if (this.#handled === 0) {
+      if (this.#running > 0 && this.#speed === 'fast' && this.#mean >= 0) this.pausedAt = now;
       if (this.#running > 0) this.#speed = AFTER_NO_END[this.#speed];
     } else if (this.#milliseconds < this.#handled * BULK_MILLISECONDS) {
       this.#speed = 'fast';

@@ -246,9 +246,11 @@ export class HandlerPool {
     this.#intake.demand.finished();
     const milliseconds = this.#intake.touch() - lane.begunAt;
     const { lease, messageBytes } = lane.run as DeliveredRun;
+    this.#pace.ended(milliseconds);
+    // A pause of all handlers says nothing about this group.
+    if (lane.begunAt <= this.#pace.pausedAt && !lease.shed) return;
     lane.milliseconds = smoothed(lane.milliseconds, milliseconds);
     lease.groupMessages = this.#pace.messagesFor(lane.milliseconds, messageBytes, this.#lanes.size);
-    this.#pace.ended(milliseconds);
     this.#pace.limitGroups(messageBytes, this.#lanes.size);
   }
 
@@ -257,6 +259,8 @@ export class HandlerPool {
    * groups. Such a group is given back when its handler ends, and comes again in small parts.
    */
   #shed(now: number): void {
+    // Without a free handler, the credit would be of no use to other groups.
+    if (this.#working >= this.#concurrency) return;
     for (const { busy, run, runs, begunAt, milliseconds } of this.#lanes.values()) {
       if (!busy || run === null || !run.takesTurns || run.lease.shed) continue;
       const { lease } = run;

@@ -81,6 +81,22 @@ describe.each([1, 3] as const)('with the leaders on %i nodes', (nodes) => {
     }),
   );
 
+  it('a pause of all handlers makes the consumer give back none of their groups', () =>
+    run(async (script, { now, sleep }) => {
+      const groups = names('bulk', 2);
+      await script.send(groups, 500);
+      const resumeAt = now() + 3_000;
+      const signals: AbortSignal[] = [];
+      script.consume(2, ({ sequence, signal }) => {
+        if (sequence !== 200) return 0;
+        signals.push(signal);
+        return resumeAt - now();
+      });
+      await sleep(4_000);
+      expect(script.calls).toHaveLength(1_000);
+      expect(signals.map(({ aborted }) => aborted)).toEqual([false, false]);
+    }));
+
   /** 60 busy groups have twice as much as the leaders read ahead. A round of turns takes 3 s. */
   async function startBusy(script: Script, handlers = 4): Promise<void> {
     for (const group of names('busy', 60)) await script.send([group], 200, 1_000);
