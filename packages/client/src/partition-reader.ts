@@ -1,4 +1,5 @@
 import type { Buffer } from 'node:buffer';
+import { markAsUntransferable } from 'node:worker_threads';
 import {
   decodeFetchResponse,
   FETCH_FROM_EARLIEST,
@@ -123,6 +124,8 @@ export class PartitionReader {
         const bytes = await this.#inTime(stream);
         if (bytes === null || this.#closed) return;
         onResponse();
+        // All values are views of these bytes. A transfer to a thread would empty them.
+        markAsUntransferable(bytes.buffer);
         const response = decodeFetchResponse(bytes);
         const batch = messagesOf(this.#read.topic, response);
         const last = batch.at(-1);

@@ -46,6 +46,8 @@ it.each([
   ['ArrayBuffer', new ArrayBuffer(2)],
   ['DataView', new DataView(new ArrayBuffer(2))],
   ['Blob', new Blob(['ab'])],
+  ['Uint8ClampedArray', new Uint8ClampedArray(2)],
+  ['NaN', Object(Number.NaN)],
   ['Promise', Promise.resolve(1)],
   ['RegExp', /a/],
   ['URLSearchParams', new URLSearchParams('a=1')],

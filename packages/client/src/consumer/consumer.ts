@@ -125,8 +125,8 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
    * - If it throws a {@link RejectMessage}, the message is not tried again.
    *
    * The consumer extends the lease while the handler runs. If the lease is lost anyway, the
-   * message's signal aborts. A handler that blocks the event loop keeps its lease for at least two
-   * thirds of the subscription's lease time.
+   * message's signal aborts. A handler that blocks the event loop keeps its lease for two thirds
+   * of the subscription's lease time, unless its connection breaks.
    *
    * Resolves after {@link close}. Throws a {@link SeriatimError} if the consumer can't continue,
    * and DEADLINE if handlers or answers were missing when the time for closing was over. It waits

@@ -84,6 +84,8 @@ export class DeliveredRun {
    */
   take(now: number): DeliveredMessage | null {
     if (this.left > 0 && this.lease.isOver(now)) this.lease.expire();
+    // Another consumer may be far ahead in this group by now.
+    if (this.left > 0 && now >= this.lease.doubtfulAt) this.lease.release();
     if (this.left === 0) {
       this.#release();
       return null;

@@ -1,6 +1,6 @@
 import type { ConsumerConfig } from './consumer-config.ts';
 import type { Intake } from './intake.ts';
-import type { Lease } from './lease.ts';
+import { type Lease, RESUME_MILLISECONDS } from './lease.ts';
 import type { LeaseRegistry } from './lease-registry.ts';
 
 /** How often to look at all leases before the first message tells how long they last. */
@@ -45,6 +45,12 @@ export class LeaseKeeper {
    * Leases that arrived meanwhile are that much older than they seem, so it extends them too.
    */
   look(now: number, stallMilliseconds: number): void {
+    // A stream may have broken at the start of the stall.
+    const doubtfulAt = now - stallMilliseconds + RESUME_MILLISECONDS;
+    for (const partition of this.#leases.homelessPartitions) {
+      for (const lease of this.#leases.homeless(partition))
+        lease.doubtfulAt = Math.min(lease.doubtfulAt, doubtfulAt);
+    }
     if (stallMilliseconds === 0) this.#giveBack(now);
     const all = stallMilliseconds * PASSES_PER_LEASE > this.#shortest;
     if (all || now >= this.#passAt) this.#extend(now, all);

@@ -36,7 +36,7 @@ export interface Trial {
  * Milliseconds after a broken stream or a leader change, until the broker may give a lease to
  * others.
  */
-const RESUME_MILLISECONDS = 2_000;
+export const RESUME_MILLISECONDS = 2_000;
 
 interface Watcher {
   readonly sequence: number;
@@ -63,6 +63,8 @@ export class Lease {
   stream: LeaseStream | null = null;
   /** The stream whose `open` names the lease, until that stream answers. */
   named: LeaseStream | null = null;
+  /** While it has no stream: from when another consumer may have the group; monotonic. */
+  doubtfulAt: number = Number.POSITIVE_INFINITY;
   /** Last sequence that arrived. */
   last: number;
   /**
@@ -287,6 +289,7 @@ export class Lease {
     const { stream, failure } = this;
     const left = Math.max(this.#wanted, Math.ceil(this.deadline - now));
     this.deadline = now + this.leaseMilliseconds;
+    this.doubtfulAt = Number.POSITIVE_INFINITY;
     if (stream === null) return;
     if (this.trial !== null) stream.begin(this);
     if (left > this.leaseMilliseconds) {

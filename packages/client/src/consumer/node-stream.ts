@@ -1,4 +1,5 @@
 import type { Buffer } from 'node:buffer';
+import { markAsUntransferable } from 'node:worker_threads';
 import {
   CONSUME_EVENT_KIND_BEGUN,
   type ConsumeEvent,
@@ -121,6 +122,8 @@ export class NodeStream implements LeaseStream, ConsumeListener {
 
   response(bytes: Buffer): void {
     if (this.#over) return;
+    // The values of many groups are views of these bytes. A transfer to a thread would empty all.
+    markAsUntransferable(bytes.buffer);
     const response = this.#readable(() => decodeConsumeResponse(bytes));
     if (response !== null) this.#take(response);
   }

@@ -4,9 +4,11 @@ import {
   isDate,
   isMap,
   isNativeError,
+  isNumberObject,
   isSet,
   isTypedArray,
   isUint8Array,
+  isUint8ClampedArray,
 } from 'node:util/types';
 import { reasonOf } from '../consumer/settlement-input.ts';
 import type { SchemaIssue, SchemaResult, StandardSchema } from './standard-schema.ts';
@@ -54,11 +56,13 @@ function refuseLoss(this: Record<string, unknown>, key: string, value: unknown):
   if (typeof value === 'object' && value !== null && hidesContent(value)) {
     throw new TypeError(`JSON has no ${tagOf(value)}`);
   }
-  if (typeof value === 'number' && !Number.isFinite(value)) throw new TypeError(`JSON has no ${value}`);
+  const isNumber = typeof value === 'number' || (typeof value === 'object' && isNumberObject(value));
+  if (isNumber && !Number.isFinite(Number(value))) throw new TypeError(`JSON has no ${value}`);
   return value;
 }
 
-const isCollection = (value: object): boolean => isMap(value) || isSet(value) || isUint8Array(value);
+const isCollection = (value: object): boolean =>
+  isMap(value) || isSet(value) || isUint8Array(value) || isUint8ClampedArray(value);
 
 const tagOf = (value: object): string => Object.prototype.toString.call(value).slice('[object '.length, -1);
 

@@ -33,6 +33,24 @@ describe('Consumer.run', () => {
     for (let group = 0; group < 6; group++) expect(subscriptions.settled(group % 3, `g${group}`)).toBe(10);
   });
 
+  it('keeps the values of other groups when a handler transfers the memory of its own', async () => {
+    const { clock, subscriptions, consumer } = setUp(1);
+    for (const group of ['a', 'b']) subscriptions.publish(0, group, 'x'.repeat(20_000));
+    const member = consumer();
+    const lengths: number[] = [];
+    void member.run(({ value }) => {
+      lengths.push(value.length);
+      try {
+        structuredClone(value, { transfer: [value.buffer as ArrayBuffer] });
+      } catch {
+        // Node 20 copies the bytes; later versions refuse.
+      }
+    });
+    await clock.pass(50);
+    expect(lengths).toEqual([20_000, 20_000]);
+    member.abort();
+  });
+
   it('needs no promise of a handler', async () => {
     const { clock, subscriptions, consumer, publish } = setUp(1);
     publish(500, 5);
