@@ -1,5 +1,6 @@
 import type { EventEmitter } from 'node:events';
 import type { Socket } from 'node:net';
+import { setTimeout } from 'node:timers';
 import { type ChannelCredentials, type ChannelOptions, Client, connectivityState } from '@grpc/grpc-js';
 import { GRPC_MESSAGE_BYTES_MAX } from '@seriatim/protocol';
 import { TIMER_MILLISECONDS_MAX } from './arguments.ts';
@@ -31,7 +32,7 @@ const PATIENT_MILLISECONDS = 120_000;
 const CHANNEL_OPTIONS: ChannelOptions = {
   // Pings make a healthy node send bytes. Their answers may wait behind data, so they have no
   // time limit.
-  'grpc.keepalive_time_ms': 300,
+  'grpc.keepalive_time_ms': 400,
   'grpc.keepalive_timeout_ms': TIMER_MILLISECONDS_MAX,
   // The client itself retries, because gRPC does not know the sequences of the messages.
   'grpc.enable_retries': 0,
@@ -70,7 +71,6 @@ export class NodeChannel {
   #dialledAt = Number.NEGATIVE_INFINITY;
   #dialLooks = 0;
   #dialLooksMax = DIAL_LOOKS.first;
-  #timer: NodeJS.Timeout | null = null;
   #closed = false;
 
   constructor(address: string, credentials: Credentials) {
@@ -153,14 +153,13 @@ export class NodeChannel {
   }
 
   #watch(): void {
-    this.#timer ??= setTimeout(() => this.#look(), LOOK_MILLISECONDS).unref();
+    lookSoon(this.#look);
   }
 
-  #look(): void {
-    this.#timer = null;
+  readonly #look = (): void => {
     if (this.#calls > 0) this.#lookAtSockets();
     this.#lookAtDial();
-  }
+  };
 
   #lookAtSockets(): void {
     const now = performance.now();
@@ -194,6 +193,20 @@ export class NodeChannel {
       this.#redial();
     }
   }
+}
+
+/** All channels share one timer, because waking the process costs more than the looks. */
+const dueLooks = new Set<() => void>();
+
+function lookSoon(look: () => void): void {
+  if (dueLooks.size === 0) setTimeout(lookNow, LOOK_MILLISECONDS).unref();
+  dueLooks.add(look);
+}
+
+function lookNow(): void {
+  const looks = [...dueLooks];
+  dueLooks.clear();
+  for (const look of looks) look();
 }
 
 /** grpc-js shows its TCP sockets only to the connector of a channel's credentials. */

@@ -299,6 +299,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
       connected: (address) => this.#reporter.tell('connected', { topic, subscription, address }),
       disconnected: (error) => this.#reporter.tell('disconnected', { topic, subscription, error }),
       delivered: (delivery: Delivery) => {
+        this.#pulse.leaseMilliseconds = delivery.runs[0]?.lease.leaseMilliseconds ?? 0;
         if (!this.#intake.over) this.#suspects.add(delivery);
         else for (const { lease } of delivery.runs) lease.release();
       },

@@ -1,8 +1,12 @@
 import type { ClientClock } from '../ports.ts';
 
 const BEAT_MILLISECONDS = 100;
-/** A beat that is later than this shows that something blocked the event loop. */
-const LATE_MILLISECONDS = 50;
+/**
+ * A beat shows a stall if it is late by this part of a lease time, and by at least the minimum. On
+ * a busy machine most beats are a little late, and holding messages back would only add to that.
+ */
+const LATE_PART = 64;
+const LATE_MILLISECONDS_MIN = 50;
 /** Each of the two steps after a stall takes this part of the stall, up to the limit. */
 const STEP_PART = 100;
 const STEP_MILLISECONDS_MAX = 50;
@@ -25,10 +29,13 @@ export interface PulseListener {
  * them. Otherwise handlers that compute would run back to back, and no acknowledgement would leave.
  */
 export class Pulse {
+  /** The subscription's lease time; 0: not known yet. */
+  leaseMilliseconds = 0;
   readonly #clock: ClientClock;
   #listener: PulseListener | null = null;
   /** When the next beat is due. It stays in the past until the consumer has recovered. */
   #dueAt = Number.POSITIVE_INFINITY;
+  #late = LATE_MILLISECONDS_MIN;
   #cancel: () => void = () => {};
 
   constructor(clock: ClientClock) {
@@ -37,7 +44,7 @@ export class Pulse {
 
   /** True while the application must not get a message. */
   get stalled(): boolean {
-    return this.#clock.now() - this.#dueAt > LATE_MILLISECONDS && this.#clock.jumps !== true;
+    return this.#clock.now() - this.#dueAt > this.#late && this.#clock.jumps !== true;
   }
 
   /** Does nothing if it has started. */
@@ -54,6 +61,7 @@ export class Pulse {
   }
 
   #next(): void {
+    this.#late = Math.max(LATE_MILLISECONDS_MIN, this.leaseMilliseconds / LATE_PART);
     this.#dueAt = this.#clock.now() + BEAT_MILLISECONDS;
     this.#cancel = this.#clock.schedule(BEAT_MILLISECONDS, () => {
       if (this.stalled) this.#recover();
