@@ -127,7 +127,7 @@ export class RequestFormer {
     const now = this.#cluster.clock.now();
     const builder = new RequestBuilder(this.#config, writer, now, bytesMax);
     const together =
-      leader === undefined
+      leader === undefined || Number.isFinite(bytesMax)
         ? [queue]
         : queues.filter((one) => !one.empty && one.open && this.#leader(topic, one) === leader);
     const used = this.#fill(together, builder);

@@ -64,3 +64,31 @@ it('sends to other partitions while a large request is stuck', async () => {
     sequence: 1,
   });
 });
+
+it('gives the room beside a stuck request to the idle partition, not to the stuck one', async () => {
+  const clock = new TestClock();
+  const broker = new FakeBroker(['n:1']);
+  broker.createTopic('t', 2);
+  const direct = new FakeTransport(broker, clock).connect('n:1');
+  const orderedProduce = (request: Buffer, timeout: number): Promise<Buffer> =>
+    request.length > 100_000 ? new Promise(() => {}) : direct.orderedProduce(request, timeout);
+  const producer = new OrderedProducer({
+    endpoints: ['n:1'],
+    clock,
+    transport: { connect: () => ({ ...direct, orderedProduce }) },
+  });
+  const groups = Array.from({ length: 16 }, (_, index) => `g${index}`);
+  const receipts = await clock.until(
+    producer.send(
+      't',
+      groups.map((group) => ({ group, value: '' })),
+    ),
+  );
+  const [stuck = [], idle = []] = [0, 1].map((partition) =>
+    groups.filter((_, index) => receipts[index]?.partition === partition),
+  );
+  for (const group of stuck) void producer.send('t', { group, value: Buffer.alloc(600_000) });
+  await clock.pass(100);
+  const sent = producer.send('t', { group: idle[0] as string, value: 'x' });
+  expect(await clock.until(sent, 100)).toMatchObject({ partition: 1, sequence: 2 });
+});

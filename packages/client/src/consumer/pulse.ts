@@ -2,11 +2,12 @@ import type { ClientClock } from '../ports.ts';
 
 const BEAT_MILLISECONDS = 100;
 /**
- * A beat shows a stall if it is late by this part of a lease time, and by at least the minimum. On
+ * A beat shows a stall if it is late by this part of a lease time, within these two limits. On
  * a busy machine most beats are a little late, and holding messages back would only add to that.
  */
 const LATE_PART = 64;
 const LATE_MILLISECONDS_MIN = 50;
+const LATE_MILLISECONDS_MAX = 500;
 /** Each of the two steps after a stall takes this part of the stall, up to the limit. */
 const STEP_PART = 100;
 const STEP_MILLISECONDS_MAX = 50;
@@ -61,7 +62,8 @@ export class Pulse {
   }
 
   #next(): void {
-    this.#late = Math.max(LATE_MILLISECONDS_MIN, this.leaseMilliseconds / LATE_PART);
+    const late = Math.min(LATE_MILLISECONDS_MAX, this.leaseMilliseconds / LATE_PART);
+    this.#late = Math.max(LATE_MILLISECONDS_MIN, late);
     this.#dueAt = this.#clock.now() + BEAT_MILLISECONDS;
     this.#cancel = this.#clock.schedule(BEAT_MILLISECONDS, () => {
       if (this.stalled) this.#recover();

@@ -111,22 +111,27 @@ it('starts all its handlers at once after a stall that no handler caused', async
   member.abort();
 });
 
-it('begins no further message of a group whose stream broke during a long stall', async () => {
-  const { clock, subscriptions, consumer, publish } = setUp(1);
-  publish(3, 1);
-  const member = consumer();
-  const seen: number[] = [];
-  void member.run(({ sequence }) => {
-    if (seen.push(sequence) > 1) return;
-    subscriptions.down.add('n:1');
-    subscriptions.breakNode('n:1');
-    clock.standStill(6_000);
-  });
-  await clock.pass(10);
-  await clock.pass(1_000);
-  expect(seen).toEqual([1]);
-  subscriptions.down.delete('n:1');
-  await clock.pass(5_000);
-  expect(subscriptions.settled(0, 'g0')).toBe(3);
-  member.abort();
-});
+it.each([30_000, 600_000])(
+  'begins no message whose stream broke in a stall, with a lease of %i',
+  async (lease) => {
+    const { clock, subscriptions, consumer, publish } = setUp(1);
+    subscriptions.leaseMilliseconds = lease;
+    publish(3, 1);
+    const member = consumer();
+    const seen: number[] = [];
+    void member.run(async ({ sequence }) => {
+      if (seen.push(sequence) > 1) return;
+      await clock.sleep(150);
+      subscriptions.down.add('n:1');
+      subscriptions.breakNode('n:1');
+      clock.standStill(6_000);
+    });
+    await clock.pass(200);
+    await clock.pass(1_000);
+    expect(seen).toEqual([1]);
+    subscriptions.down.delete('n:1');
+    await clock.pass(5_000);
+    expect(subscriptions.settled(0, 'g0')).toBe(3);
+    member.abort();
+  },
+);
