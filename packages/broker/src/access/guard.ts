@@ -38,6 +38,15 @@ export interface IdentitySource {
   readonly catchUp: (deadline: number) => Promise<void>;
 }
 
+/**
+ * The ids of a node's cluster. Clients know the one in the meta state, which is empty until the
+ * node has caught up. The one on disk differs from it after `restore-set-aside`.
+ */
+export interface OwnCluster {
+  readonly state: { readonly clusterId: string };
+  readonly storedId: string;
+}
+
 /** What a caller has shown. `fault` says why it can't be valid. */
 type Credentials =
   | { readonly type: 'token'; readonly hash: string }
@@ -56,8 +65,8 @@ interface Admission {
  * share the connection, it ends only the calls of that one.
  */
 export class Guard {
-  /** The id of this node's cluster. It is set before the node serves its first call. */
-  clusterId = '';
+  /** It is set before the node serves its first call. */
+  cluster: OwnCluster | null = null;
   readonly #options: GuardOptions;
   /** The callers of each connection, by their header `authorization`. A proxy may have several. */
   readonly #admitted = new Map<Socket, Map<string, Admission>>();
@@ -102,9 +111,7 @@ export class Guard {
     action: string,
     cluster: unknown = '',
   ): Promise<Caller> {
-    if (cluster !== '' && this.clusterId !== '' && cluster !== this.clusterId) {
-      throw new RefusalError('WRONG_CLUSTER', `this node is not in the cluster that ${CLUSTER_HEADER} names`);
-    }
+    if (cluster !== '') this.#requireCluster(cluster);
     const { audit, clock, secured } = this.#options;
     const header = secured ? (authorization ?? '') : '';
     const known = this.#admitted.get(socket)?.get(header);
@@ -120,6 +127,14 @@ export class Guard {
     const { who, detail } = this.#explain(credentials);
     audit.refused({ who, address, action, detail, code: 'UNAUTHENTICATED' });
     throw new RefusalError('UNAUTHENTICATED', detail);
+  }
+
+  #requireCluster(named: unknown): void {
+    if (this.cluster === null) return;
+    const { state, storedId } = this.cluster;
+    if (named === (state.clusterId || storedId)) return;
+    if (state.clusterId === '') throw new RefusalError('NOT_READY', 'this node is starting; try again');
+    throw new RefusalError('WRONG_CLUSTER', `this node is not in the cluster that ${CLUSTER_HEADER} names`);
   }
 
   #admit(

@@ -104,7 +104,7 @@ async function openFront(
   const { door, ports } = openDoor(options, ground, shards, (milliseconds) =>
     page.metrics?.produced(milliseconds),
   );
-  security.guard.clusterId = clusterId;
+  security.guard.cluster = { state, storedId: clusterId };
   const api = openApi(ground, shards, { door, ports }, () => nodeHealth(config, storage, security));
   const grpc = new GrpcServer({
     ...security,
