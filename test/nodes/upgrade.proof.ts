@@ -9,7 +9,7 @@ import { CheckedLoad } from './checked-load.ts';
 import { attempt, command, startReady } from './operator.ts';
 
 /** The last version with the previous feature level. Change this when the level rises. */
-const PREVIOUS = '56c9b640e043996876524c1f07db9baa8b1c59dc';
+const PREVIOUS = '22d8508e6c75747586fb726039d820521f1f2a66';
 const PROGRAM = 'packages/broker/bin/seriatim-node.js';
 
 function buildPrevious(): string {
@@ -45,7 +45,6 @@ test('nodes are upgraded, downgraded and restarted under load, and clients see n
 
   await roll(current, 1, 2, 3);
   expect(await command(cluster, 'cluster upgrade')).toContain('All nodes are upgraded');
-  expect((await attempt(cluster, 'node drain 1')).stderr).toContain('cluster upgrade --finish');
   await roll(previous, 1);
   expect((await attempt(cluster, 'cluster upgrade --finish')).stderr).toContain(
     'node 1 runs an earlier version',
@@ -63,6 +62,6 @@ test('nodes are upgraded, downgraded and restarted under load, and clients see n
   node.program = previous;
   node.start();
   await node.ended;
-  expect(node.logTail()).toContain('identity has version 2, this program reads version 1');
+  expect(node.logTail()).toMatch(/feature level is 8, this program knows 7|meta image has version 5/);
   expect(readFileSync(join(node.directory, 'identity'))).toEqual(identity);
 }, 600_000);

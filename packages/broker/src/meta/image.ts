@@ -9,10 +9,12 @@ import type { Index } from '@seriatim/raft';
 import { AccessTable } from './access-table.ts';
 import { checkVersion, MetaFormatError, parseJson, toJson } from './json.ts';
 import { MetaTables } from './meta-tables.ts';
+import { SAFEGUARDS_LEVEL } from './model.ts';
 import { RouteTable } from './route-table.ts';
 
-const VERSION = 4;
+const VERSION = 5;
 /** Written until an upgrade is finished, so that the earlier program can still read the image. */
+const VERSION_WITHOUT_SAFEGUARDS = 4;
 const VERSION_WITHOUT_MEMBERSHIP = 3;
 /** Version, document's bytes, document's chunks. */
 const HEAD_BYTES = 9;
@@ -30,7 +32,7 @@ export function writeImage(tables: MetaTables, applied: Index): Iterable<Uint8Ar
   }
   const head = new Uint8Array(HEAD_BYTES);
   const view = new DataView(head.buffer);
-  view.setUint8(0, tables.membership === null ? VERSION_WITHOUT_MEMBERSHIP : VERSION);
+  view.setUint8(0, versionOf(tables));
   view.setUint32(1, document.length, true);
   view.setUint32(5, chunks.length, true);
   chunks.unshift(head);
@@ -38,6 +40,11 @@ export function writeImage(tables: MetaTables, applied: Index): Iterable<Uint8Ar
     chunks,
     ...[...tables.topics.keys()].map((topic) => tables.routes.get(topic)?.image() ?? []),
   ]);
+}
+
+function versionOf({ featureLevel, membership }: MetaTables): number {
+  if (membership === null) return VERSION_WITHOUT_MEMBERSHIP;
+  return featureLevel < SAFEGUARDS_LEVEL ? VERSION_WITHOUT_SAFEGUARDS : VERSION;
 }
 
 function* inOrder(parts: readonly Iterable<Uint8Array>[]): Generator<Uint8Array> {
@@ -53,7 +60,9 @@ export function* readImage(
 ): Generator<void, { readonly tables: MetaTables; readonly applied: Index }> {
   const iterator = chunks[Symbol.iterator]();
   const head = take(iterator);
-  if (head[0] !== VERSION_WITHOUT_MEMBERSHIP) checkVersion('meta image', head[0], VERSION);
+  if (head[0] !== VERSION_WITHOUT_MEMBERSHIP && head[0] !== VERSION_WITHOUT_SAFEGUARDS) {
+    checkVersion('meta image', head[0], VERSION);
+  }
   if (head.length !== HEAD_BYTES) throw new MetaFormatError(`meta image: its head has ${head.length} bytes`);
   const view = new DataView(head.buffer, head.byteOffset, head.byteLength);
   const document = new Uint8Array(view.getUint32(1, true));

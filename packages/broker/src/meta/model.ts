@@ -22,7 +22,7 @@ import type { TrafficLoads } from './route-table.ts';
  * The newest format and behaviour that this program knows. A new cluster begins at this level. An
  * upgraded one gets it when an operator finishes the upgrade.
  */
-export const FEATURE_LEVEL = 7;
+export const FEATURE_LEVEL = 8;
 /** Every node knows the commands and images of subscriptions. */
 export const SUBSCRIPTIONS_LEVEL = 2;
 /** Every node knows topics that get more partitions, groups that move, and loads of partitions. */
@@ -35,6 +35,8 @@ export const ACCESS_LEVEL = 5;
 export const REPAIRS_LEVEL = 6;
 /** Every node knows nodes that join and leave, labels, and replicas that move. */
 export const NODES_LEVEL = 7;
+/** Every node knows the commands and calls that guard against losses and leftovers. */
+export const SAFEGUARDS_LEVEL = 8;
 /** Most partitions of one topic. */
 export const PARTITIONS_MAX = 1024;
 /** Partitions of a topic for which none are asked. */

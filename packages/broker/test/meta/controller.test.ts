@@ -34,8 +34,25 @@ describe('controller', () => {
       '2 c2',
       '3 c3',
     ]);
-    expect(state.featureLevel).toBe(7);
+    expect(state.featureLevel).toBe(8);
     expect(cluster.services.every(({ ready }) => ready)).toBe(true);
+  });
+
+  test('leaves the feature level of an upgraded cluster to the operator', async () => {
+    const upgraded = new FakeCluster(3);
+    upgraded.meta.lead(1);
+    const nodes = [1, 2, 3] as NodeId[];
+    upgraded.meta.apply({ type: 'form', clusterId: 'c', nodes });
+    for (const id of nodes) {
+      const start = { clientAddress: '', peerAddress: '', pid: id, bootNumber: 0, featureLevel: 7 };
+      upgraded.meta.apply({ type: 'registerNode', id, ...start });
+    }
+    upgraded.meta.apply({ type: 'raiseFeatureLevel', level: 7 });
+    for (const service of upgraded.services) service.start();
+    await upgraded.clock.advance(5_000);
+    const state = upgraded.meta.state(2);
+    expect(state.nodes().map(({ featureLevel }) => featureLevel)).toEqual([8, 8, 8]);
+    expect(state.featureLevel).toBe(7);
   });
 
   test('a topic is created through any node; the answer comes when every partition has a leader', async () => {

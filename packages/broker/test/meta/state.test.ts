@@ -252,7 +252,7 @@ describe('image', () => {
     chunks[0]?.fill(9, 0, 1);
     expect(() => copy.restore(chunks)).toThrow(MetaFormatError);
     chunks[0]?.fill(2, 0, 1);
-    expect(() => copy.restore(chunks)).toThrow('has version 2, this build reads 4: an older');
+    expect(() => copy.restore(chunks)).toThrow('has version 2, this build reads 5: an older');
     expect(() => copy.restore([])).toThrow(MetaFormatError);
   });
 
