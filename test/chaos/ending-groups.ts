@@ -53,15 +53,17 @@ export class EndingGroups {
 
   /**
    * Returns the failures that are problems. One kind is not: an attempt to send a message got no
-   * answer, and its group ended before the next attempt. Then nobody knows whether the message was
-   * stored, and the producer stops. Such a group is not judged.
+   * answer, and its group may have ended before the next attempt. Then nobody knows whether the
+   * message was stored, and the producer stops. Such a group is not judged. A producer stops its
+   * first send to a group after half of the time to live, because the broker can't tell.
    */
   judgeFailures(failures: readonly SendFailure[]): SendFailure[] {
     const unknown = new Set<string>();
-    return failures.filter(({ at, group, error }) => {
+    return failures.filter(({ at, group, id, error }) => {
       const last = this.#messages.get(this.stored.get(group)?.at(-1) ?? '');
       const mayHaveEnded = last !== undefined && at - last.at >= this.#ttlMilliseconds;
-      if (error.code === 'WRITER_UNKNOWN' && mayHaveEnded) unknown.add(group);
+      const isLate = at - (this.#messages.get(id)?.at ?? at) >= this.#ttlMilliseconds / 2;
+      if (error.code === 'WRITER_UNKNOWN' && (mayHaveEnded || isLate)) unknown.add(group);
       if (unknown.has(group)) this.stored.delete(group);
       return !unknown.has(group);
     });
