@@ -10,8 +10,10 @@ beforeAll(async () => {
 afterAll(() => cluster?.destroy());
 
 it('replaces 50 workers, ten of them slow, without handling a message twice', async () => {
-  const options = { workers: 50, steps: 10, slowWorkers: 10, messagesPerSecond: 200, groups: 1_000 };
-  const deploy = new RollingDeploy(cluster, options);
+  // At 200 messages a second, the workers wait for one of two cores most of the time, and a long
+  // wait says nothing about the broker. The deploy simulation has that rate, in virtual time.
+  const load = { messagesPerSecond: 40, messagesMin: 2_000, groups: 1_000 };
+  const deploy = new RollingDeploy(cluster, { workers: 50, steps: 10, slowWorkers: 10, ...load });
   const report = await deploy.run();
   console.log(JSON.stringify({ ...report, disturbances: deploy.disturbances }));
   expect(report.stored).toBeGreaterThan(2_000);

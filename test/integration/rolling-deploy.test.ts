@@ -10,7 +10,14 @@ beforeAll(async () => {
 afterAll(() => cluster?.destroy());
 
 it('replaces workers, some of them slow, without handling a message twice', async () => {
-  const options = { workers: 4, steps: 2, slowWorkers: 1, messagesPerSecond: 100, groups: 60 };
+  const options = {
+    workers: 4,
+    steps: 2,
+    slowWorkers: 1,
+    messagesPerSecond: 100,
+    messagesMin: 200,
+    groups: 60,
+  };
   const report = await new RollingDeploy(cluster, options).run();
   expect(report.stored).toBeGreaterThan(200);
   expect(report.handled).toBe(report.stored);

@@ -28,6 +28,8 @@ export interface DeployOptions {
   /** How many of them become slow before they are replaced. */
   readonly slowWorkers: number;
   readonly messagesPerSecond: number;
+  /** More messages than this arrive, even if the workers are replaced sooner. */
+  readonly messagesMin: number;
   readonly groups: number;
 }
 
@@ -65,7 +67,7 @@ export class RollingDeploy {
   }
 
   async #deploy(): Promise<void> {
-    const { workers, slowWorkers, steps } = this.#options;
+    const { workers, slowWorkers, steps, messagesMin } = this.#options;
     const { admin, cluster } = this.#cluster;
     mkdirSync(this.#directory);
     await admin.createTopic({ name: TOPIC, partitions: 8, replicas: 3 });
@@ -84,12 +86,7 @@ export class RollingDeploy {
       ends.push(...leaving.map((worker) => this.#stop(worker)));
     }
     await Promise.all(ends);
-    // On a fast machine too, messages arrive for at least one second per step.
-    await until(
-      'enough messages',
-      60_000,
-      () => this.#stored.length > steps * this.#options.messagesPerSecond,
-    );
+    await until('enough messages', 60_000, () => this.#stored.length > messagesMin);
     this.#producing = false;
     await producing;
     await until('everything is handled', 20_000, () => this.#handled().length >= this.#stored.length);
