@@ -1,6 +1,8 @@
 import * as broker from '@seriatim/broker/rooms';
 import type { NodeId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
+import type { StorageConfig } from '@seriatim/storage';
+import type { ReachedNode } from '../producers/broker-node.ts';
 import { addressOf } from '../producers/simulated-brokers.ts';
 import { SimulatedNetwork } from '../simulation/network.ts';
 import { DiskStorage } from '../simulation/node-storage.ts';
@@ -11,11 +13,15 @@ import { SimulatedFileSystem } from '../simulation/simulated-file-system.ts';
 import { SimulatedProcess } from '../simulation/simulated-process.ts';
 
 /** A node whose front door is open. */
-export interface ServingNode extends broker.Shards {
+export interface ServingNode extends broker.Shards, ReachedNode {
   readonly node: NodeId;
-  readonly process: SimulatedProcess;
   readonly storage: broker.NodeStorage;
-  readonly door: broker.FrontDoor;
+}
+
+/** Changes to limits that a node has no settings for. */
+export interface Tuning {
+  readonly raft?: { readonly tickMilliseconds: number };
+  readonly storage?: Partial<StorageConfig>;
 }
 
 export const peerAddressOf = (node: number): string => `broker${node}:7201`;
@@ -32,9 +38,12 @@ export class SimulatedCluster {
   readonly #random: Random;
   readonly #disks = new Map<NodeId, SimulatedDisk>();
   readonly #storages = new Map<NodeId, broker.NodeStorage>();
+  readonly #clockErrors = new Map<NodeId, number>();
+  readonly #tuning: Tuning;
   #starts = 0;
 
-  constructor(random: Random) {
+  constructor(random: Random, tuning: Tuning = {}) {
+    this.#tuning = tuning;
     this.#random = random;
     this.network = new SimulatedNetwork(this.scheduler, random.fork('network'));
   }
@@ -42,7 +51,7 @@ export class SimulatedCluster {
   /** Starts a node unless it runs. `peers` and `flags` are its settings. */
   start(node: NodeId, peers: readonly number[], flags: readonly string[] = []): void {
     if (this.processes.has(node)) return;
-    const process = new SimulatedProcess(this.scheduler, ++this.#starts, 1);
+    const process = new SimulatedProcess(this.scheduler, ++this.#starts, 1, this.#clockErrors.get(node));
     this.processes.set(node, process);
     this.note(`node ${node} starts`);
     const environment = {
@@ -59,7 +68,11 @@ export class SimulatedCluster {
     };
     const loaded = broker.loadConfig({ arguments: flags, environment });
     // Less than the settings allow, so that the nodes trim their short meta logs.
-    const config = { ...loaded, storage: { ...loaded.storage, segmentBytes: 256 } };
+    const config = {
+      ...loaded,
+      storage: { ...loaded.storage, segmentBytes: 256 },
+      raft: { ...loaded.raft, ...this.#tuning.raft },
+    };
     const { signal } = new AbortController();
     this.#run(process, { config, clock: process.clock, log: this.#log(node), onFault, signal }).catch(
       onFault,
@@ -82,6 +95,20 @@ export class SimulatedCluster {
     this.#disks.delete(node);
   }
 
+  /** Makes a node's wall clock wrong by so many milliseconds, also after a restart. */
+  setClockError(node: NodeId, milliseconds: number): void {
+    this.processes.get(node)?.jump(milliseconds - (this.#clockErrors.get(node) ?? 0));
+    this.#clockErrors.set(node, milliseconds);
+  }
+
+  disk(node: NodeId): SimulatedDisk {
+    const disk =
+      this.#disks.get(node) ??
+      new SimulatedDisk(this.scheduler, this.#random.fork(this.#starts).fork('disk'));
+    this.#disks.set(node, disk);
+    return disk;
+  }
+
   note(event: string): void {
     this.events.push(`${Math.round(this.scheduler.now)} ${event}`);
   }
@@ -98,9 +125,11 @@ export class SimulatedCluster {
   async #run(process: SimulatedProcess, options: broker.NodeOptions): Promise<void> {
     const node = options.config.nodeId as NodeId;
     const random = this.#random.fork(process.id);
-    const disk = this.#disks.get(node) ?? new SimulatedDisk(this.scheduler, random.fork('disk'));
-    this.#disks.set(node, disk);
-    const { nodeStore } = await new DiskStorage(disk, random, node).open(process, options.onFault);
+    const disk = this.disk(node);
+    const { nodeStore } = await new DiskStorage(disk, random, node, this.#tuning.storage).open(
+      process,
+      options.onFault,
+    );
     const storage = new broker.NodeStorage('/data', nodeStore, new SimulatedFileSystem(disk, process));
     this.#storages.set(node, storage);
     const stops = new broker.StopList(() => {});
@@ -112,8 +141,15 @@ export class SimulatedCluster {
     });
     const part = await broker.takePart({ ...options, ...ground, tell: () => {} }, options.signal);
     const shards = await broker.openShards(options, stops, ground, part);
-    const { door } = broker.openDoor(options, ground, shards);
-    if (!process.dead) this.nodes.set(node, { ...shards, node, process, storage, door });
+    const front = broker.openDoor(options, ground, shards);
+    const { config, clock } = options;
+    const api = broker.openApi(ground, shards, front, () =>
+      broker.nodeHealth(config, storage, { tls: null }),
+    );
+    const audit = new broker.AuditLog(node, clock, () => {});
+    const caller = new broker.Caller(broker.ANYBODY, '', new broker.Quota(clock, broker.ANYBODY), audit);
+    const answer: ServingNode['answer'] = (name, request, end) => api.answer(name, caller, request, end);
+    if (!process.dead) this.nodes.set(node, { ...shards, node, process, storage, door: front.door, answer });
   }
 
   /** Like real links, these connect only nodes that know each other. */

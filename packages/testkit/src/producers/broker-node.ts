@@ -22,13 +22,21 @@ import {
   serveAdministration,
 } from '@seriatim/broker/rooms';
 import { META_SHARD, type NodeId, type PeerTransport, type ShardId } from '@seriatim/multiraft';
+import type { SmallCalls } from '@seriatim/protocol';
 import { DEFAULT_LIMITS } from '@seriatim/protocol';
 import type { Entry, ReplicaId } from '@seriatim/raft';
 import type { SimulatedProcess } from '../simulation/simulated-process.ts';
 import type { LogReplica, ReplicatedLog } from './replicated-log.ts';
 
 /** What a client's connection needs of a node. */
-export type ReachedNode = Pick<BrokerNode, 'door' | 'process'>;
+export type ReachedNode = Pick<BrokerNode, 'door' | 'process'> & {
+  /** A whole node answers every call. */
+  readonly answer?: <Name extends keyof SmallCalls>(
+    name: Name,
+    request: SmallCalls[Name][0],
+    deadline: number,
+  ) => Promise<SmallCalls[Name][1]>;
+};
 
 /** What a node is started with. */
 export interface BrokerNodeOptions {

@@ -89,7 +89,11 @@ export class CutTransport implements BrokerTransport {
     return {
       ready: () => broker() !== undefined,
       call: (name, request, timeout) =>
-        this.#call(broker, timeout, (to, deadline) => small(to, name, request, deadline)),
+        this.#call(
+          broker,
+          timeout,
+          (to, deadline) => to.answer?.(name, request, deadline) ?? small(to, name, request, deadline),
+        ),
       orderedProduce: produce,
       produce,
       fetch: () => {

@@ -30,8 +30,10 @@ export class DiskStorage implements NodeStorage {
   readonly #disk: SimulatedDisk;
   readonly #random: Random;
   readonly #node: NodeId;
+  readonly #config: Partial<StorageConfig>;
 
-  constructor(disk: SimulatedDisk, random: Random, node: NodeId) {
+  constructor(disk: SimulatedDisk, random: Random, node: NodeId, config: Partial<StorageConfig> = {}) {
+    this.#config = { ...CONFIG, ...config };
     this.#disk = disk;
     this.#random = random;
     this.#node = node;
@@ -50,7 +52,7 @@ export class DiskStorage implements NodeStorage {
       clock: process.clock,
       random: () => this.#random.next(),
       onFault,
-      config: CONFIG,
+      config: this.#config,
     });
     if (opened.type === 'lost' && !this.#disk.isSpoiled) {
       throw new Error(`node ${this.#node} lost its data: ${opened.reason}`);

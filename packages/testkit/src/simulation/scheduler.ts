@@ -51,6 +51,7 @@ export class Scheduler {
   #instantBegan = 0;
   #afterEvent: () => void = () => undefined;
   #stopped = false;
+  #frozen: Promise<void> | null = null;
 
   /** Milliseconds since the simulation began. */
   get now(): number {
@@ -106,6 +107,18 @@ export class Scheduler {
     this.#stopped = true;
   }
 
+  /** Runs no event until the returned function is called. For code that waits for real files. */
+  freeze(): () => void {
+    let thaw = (): void => {};
+    this.#frozen = new Promise((resolve) => {
+      thaw = resolve;
+    });
+    return () => {
+      this.#frozen = null;
+      thaw();
+    };
+  }
+
   /** Runs all events up to this time. Rejects with what an event threw. */
   run(until: number): Promise<void> {
     this.#stopped = false;
@@ -115,6 +128,10 @@ export class Scheduler {
       const step = (): void => {
         planned -= 1;
         if (over) return;
+        if (this.#frozen !== null) {
+          if (planned === 0) void this.#frozen.then(plan);
+          return;
+        }
         try {
           if (this.#stopped || !this.#step(until)) {
             over = true;

@@ -15,9 +15,11 @@ export async function buildProgram(file: string, mutant: Mutant | null, entry: s
   const edits: Plugin = {
     name: 'mutant',
     setup({ onLoad, onResolve }) {
-      // The simulation brings its own key-value store.
+      // A bundle can't load LevelDB, which only locks directories against other processes.
       onResolve({ filter: /^level$/ }, () => ({ path: 'level', namespace: 'empty' }));
-      onLoad({ filter: /.*/, namespace: 'empty' }, () => ({ contents: 'export const Level = null;' }));
+      onLoad({ filter: /.*/, namespace: 'empty' }, () => ({
+        contents: 'export class Level { open() {} async close() {} }',
+      }));
       onLoad({ filter: /packages\/[^/]+\/src\/.*\.ts$/ }, async ({ path }) => {
         let contents = await readFile(path, 'utf8');
         for (const [n, edit] of (mutant?.edits ?? []).entries()) {

@@ -1,0 +1,194 @@
+/** What applications and operators do. An action may be refused; the run then goes on. */
+
+import { backUp } from './backups.ts';
+import { SUBSCRIPTION, unlessRefused } from './clients.ts';
+import { type Command, REPLACEMENT } from './delivery-checker.ts';
+import { DEAD_LETTERS, isRemoved, ORDERS, type Stored } from './ledger.ts';
+import type { Scene } from './scene.ts';
+
+/** `group` is drawn for each step. */
+export type Action = (scene: Scene, group: string) => unknown;
+
+type Resolution = 'retry' | 'skip' | 'replace' | 'discard';
+
+const WORK = [ORDERS, SUBSCRIPTION] as const;
+const PARTITIONS_MAX = 3;
+
+export const ACTIONS: Readonly<Record<string, Action>> = {
+  send: (scene, group) => scene.begin(scene.send(group, ['sound', scene.random.pick(['sound', 'flaky'])])),
+  poison: (scene, group) => scene.begin(scene.send(group, ['poison', 'sound'])),
+  refusedFirstSend: ({ clients, now }) =>
+    clients.producer.send(ORDERS, { group: `new ${Math.round(now)}`, value: '' }, { expectedSequence: 7 }),
+  wait: (scene) => scene.sleep(scene.random.between(1_000, 3_000)),
+
+  move: async (scene, group) =>
+    scene.begin(scene.clients.admin.moveGroups(ORDERS, [group], await anyPartition(scene))),
+  pin: async (scene, group) =>
+    scene.begin(
+      scene.clients.admin.pinGroup(
+        ORDERS,
+        group,
+        scene.random.chance(0.6) ? await anyPartition(scene) : null,
+      ),
+    ),
+  rebalance: async ({ clients: { admin } }) => {
+    await admin.alterTopic(ORDERS, { autoBalance: 1 });
+    for (const { group, toPartition } of (await admin.describeTraffic(ORDERS, 10)).moves)
+      await admin.moveGroups(ORDERS, [group], toPartition);
+  },
+  addPartition: async ({ clients: { admin } }) => {
+    const { length } = (await admin.describeTopic(ORDERS)).partitions;
+    await admin.alterTopic(ORDERS, { partitions: Math.min(length + 1, PARTITIONS_MAX) });
+  },
+
+  retentionByAge: (scene) => retain(scene, ORDERS, scene.random.pick([500, 2_000, 3_600_000])),
+  retentionBySize: (scene) => retain(scene, ORDERS, 0, scene.random.pick([0, 1, 3_000])),
+  letterRetention: (scene) => retain(scene, DEAD_LETTERS, scene.random.pick([500, 2_000, 3_600_000])),
+  groupExpiry: ({ clients, random }) =>
+    clients.admin.alterTopic(random.pick([ORDERS, DEAD_LETTERS]), {
+      ...QUICK_EXPIRY,
+      groupsMax: random.pick([0, 0, 4]),
+    }),
+  alterSubscription: ({ clients, random }) =>
+    clients.subscriptions.alter(...WORK, {
+      maxDeliveries: random.pick([1, 2, 5]),
+      leaseMilliseconds: random.pick([1_000, 30_000]),
+      retainUnread: random.chance(0.3),
+    }),
+  deadLetters: (scene) =>
+    scene.command({ type: 'policy', group: null }, () =>
+      scene.clients.subscriptions.alter(
+        ...WORK,
+        scene.random.chance(0.7) ? SKIP_POLICY : { poisonPolicy: 'park' },
+      ),
+    ),
+
+  pause: async (scene, group) => {
+    const { state } = await scene.clients.subscriptions.explainGroup(...WORK, group);
+    const asked = scene.now;
+    const pause = (why: string) => scene.clients.subscriptions.pause(...WORK, { group, why });
+    // Only these states show that the group is not paused yet, so that the pause gets an entry.
+    await (['drained', 'ready', 'held'].includes(state) ? listed(scene, group, pause) : pause(''));
+    scene.checker.waits('paused', group, asked);
+  },
+  resume: (scene, group) => resume(scene, group),
+  pauseAll: async (scene) => {
+    const asked = scene.now;
+    await scene.clients.subscriptions.pause(...WORK);
+    scene.checker.waits('paused', null, asked);
+  },
+  resumeAll: (scene) => resume(scene, null),
+  explain: (scene, group) => parkedHead(scene, group),
+  retry: (scene, group) => resolve(scene, group, 'retry'),
+  skip: (scene, group) => resolve(scene, group, 'skip'),
+  replace: (scene, group) => resolve(scene, group, 'replace'),
+  discard: (scene, group) => resolve(scene, group, 'discard'),
+  repair: (scene) => repair(scene, scene.random.pick(['retry', 'skip', 'replace', 'discard'])),
+  rewind: (scene, group) => {
+    const sequence = Math.max(1, (scene.ledger.of(group).at(-1)?.sequence ?? 0) - scene.random.below(4));
+    return scene.command({ type: 'rewind', group }, () =>
+      listed(scene, group, (why) =>
+        scene.clients.subscriptions.rewindGroup(...WORK, group, sequence, { why }),
+      ),
+    );
+  },
+  reset: (scene) => {
+    const start = scene.random.pick(['earliest', 'earliest', 'latest'] as const);
+    const type = start === 'latest' ? 'resetToLatest' : 'reset';
+    return scene.command({ type, group: null }, () => scene.clients.subscriptions.reset(...WORK, start));
+  },
+  listActions: (scene, group) => checkActionList(scene, group),
+  backup: (scene) => backUp(scene),
+};
+
+export const QUICK_EXPIRY = { groupTtlMs: 500, cleanupIntervalMs: 500 } as const;
+export const SKIP_POLICY = { poisonPolicy: 'skip', deadLetterTopic: DEAD_LETTERS } as const;
+
+/** Changes a topic's retention. The earlier settings may be in force until this is confirmed. */
+export async function retain(
+  scene: Scene,
+  topic: string,
+  retentionMs: number,
+  retentionBytes = 0,
+): Promise<void> {
+  const { retentions } = scene.ledger;
+  const earlier = retentions.filter((one) => one.topic === topic);
+  const call = { from: scene.now, until: Number.POSITIVE_INFINITY };
+  retentions.push({ ...call, topic, retentionMs, retentionBytes });
+  await scene.within(call, scene.clients.admin.alterTopic(topic, { retentionMs, retentionBytes }));
+  for (const one of earlier) one.until = Math.min(one.until, call.until);
+}
+
+export function resume(scene: Scene, group: string | null): Promise<void> {
+  const options = { group: group ?? undefined };
+  return scene.command({ type: 'resume', group }, () => scene.clients.subscriptions.resume(...WORK, options));
+}
+
+export async function resolve(scene: Scene, group: string, type: Resolution): Promise<void> {
+  const head = await parkedHead(scene, group);
+  if (head === undefined) return;
+  const messages = scene.ledger.of(group);
+  const asked = scene.now;
+  await scene.command({ type, group, head }, () =>
+    listed(scene, group, (why) =>
+      scene.clients.subscriptions.resolveGroup(...WORK, group, resolutionOf(type), {
+        why,
+        headSequence: head.sequence,
+      }),
+    ),
+  );
+  const settled = { retry: [], replace: [], skip: [head], discard: messages.slice(messages.indexOf(head)) };
+  for (const message of settled[type]) scene.checker.settled(message, asked);
+}
+
+/** A group's list has each action, while the last message before that action is stored. */
+export async function checkActionList(scene: Scene, group: string): Promise<void> {
+  const actions = await scene.clients.subscriptions.actions(...WORK, { group });
+  for (const { why, message } of scene.listed) {
+    if (message.group === group && !isRemoved(message) && !actions.some((action) => action.why === why))
+      scene.world.faults.push(`action list: "${why}" is missing for ${group}`);
+  }
+}
+
+async function parkedHead(scene: Scene, group: string): Promise<Stored | undefined> {
+  const asked = scene.now;
+  const explanation = await scene.clients.subscriptions.explainGroup(...WORK, group);
+  scene.world.note(`${group} is ${explanation.state} behind #${explanation.settledSequence}`);
+  const head = scene.checker.explained(explanation);
+  if (explanation.state !== 'parked') return undefined;
+  scene.checker.waits('parked', group, asked, head);
+  return head;
+}
+
+async function repair(scene: Scene, type: Resolution): Promise<void> {
+  const { desk } = scene.clients;
+  // A repair whose start has no answer may run until the end.
+  const command: Command = { type, group: null, from: scene.now, until: Number.POSITIVE_INFINITY };
+  scene.checker.commands.push(command);
+  const request = { topic: ORDERS, subscription: SUBSCRIPTION, cause: 'all', resolution: resolutionOf(type) };
+  const started = await desk.start({ ...request, trial: scene.random.below(2) }).catch((error) => {
+    if (error.outcome !== 'unknown')
+      scene.checker.commands.splice(scene.checker.commands.indexOf(command), 1);
+    throw error;
+  });
+  const control = async (): Promise<void> => {
+    for (const state of ['paused', 'running', 'cancelled'] as const) {
+      await scene.sleep(scene.random.exponential(700));
+      await desk.control(started, state).catch(unlessRefused);
+    }
+  };
+  scene.begin(control());
+}
+
+async function listed(scene: Scene, group: string, act: (why: string) => Promise<unknown>): Promise<void> {
+  const why = `action at ${Math.round(scene.now)}`;
+  const message = scene.ledger.of(group).at(-1);
+  await act(why);
+  if (message !== undefined) scene.listed.push({ why, message });
+}
+
+async function anyPartition({ clients, random }: Scene): Promise<number> {
+  return random.pick((await clients.admin.describeTopic(ORDERS)).partitions).partition;
+}
+
+const resolutionOf = (type: Resolution) => (type === 'replace' ? { type, value: REPLACEMENT } : { type });

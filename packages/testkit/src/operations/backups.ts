@@ -1,0 +1,111 @@
+/** Backups of a simulated cluster. They use real files, so virtual time stops while they do. */
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { type BackupSource, createBackup, loadConfig, restoreBackup, verifyBackup, type OpenPartition } from '@seriatim/broker/rooms';
+import type { NodeId } from '@seriatim/multiraft';
+import { peerAddressOf } from '../nodes/simulated-cluster.ts';
+import type { SimulatedDisk } from '../simulation/simulated-disk.ts';
+import { DEAD_LETTERS, isRemoved, nameOf, ORDERS, readMessages, type Stored } from './ledger.ts';
+import type { Scene } from './scene.ts';
+
+const NODE = 1 as NodeId;
+const BLOCK = Buffer.alloc(64 * 1024);
+
+/** A scene's directory, and the messages that its newest backup must have. */
+const backups = new WeakMap<Scene, { readonly path: string; messages: readonly Stored[] | null }>();
+
+/** Brings the scene's backup up to date, and verifies it. */
+export async function backUp(scene: Scene): Promise<void> {
+  const { scheduler, faults } = scene.world;
+  const backup = backups.get(scene) ?? {
+    path: mkdtempSync(join(tmpdir(), 'seriatim-simulation-')),
+    messages: null,
+  };
+  backups.set(scene, backup);
+  const stored = [ORDERS, DEAD_LETTERS].flatMap((topic) => scene.ledger.all(topic));
+  let thaw = scheduler.freeze();
+  const source: BackupSource = (name, request) => {
+    thaw();
+    return scene.clients.cluster
+      .retrying(name, {}, ({ connection, timeoutMilliseconds }) =>
+        connection.call(name, request, timeoutMilliseconds),
+      )
+      .finally(() => {
+        thaw = scheduler.freeze();
+      });
+  };
+  try {
+    await createBackup(source, join(backup.path, 'backup'));
+    backup.messages = stored.filter((message) => !isRemoved(message));
+    for (const { name, problems, messages } of (await verifyBackup(join(backup.path, 'backup'))).topics) {
+      const needed = backup.messages.filter(({ topic }) => topic === name).length;
+      if (problems.length > 0 || messages < needed)
+        faults.push(`backup: it has ${messages} of ${needed} messages of ${name}; ${problems}`);
+    }
+  } finally {
+    thaw();
+  }
+}
+
+/**
+ * Replaces the cluster with one node that is restored from the newest backup, and checks its
+ * messages. Returns false if there is no backup.
+ */
+export async function restore(scene: Scene): Promise<boolean> {
+  const { world } = scene;
+  const { path, messages = null } = backups.get(scene) ?? {};
+  if (path === undefined || messages === null) return false;
+  world.scheduler.onEvent(() => {});
+  for (const node of [...world.processes.keys(), NODE]) world.erase(node);
+  const thaw = world.scheduler.freeze();
+  const flags = [
+    `--node-id=${NODE}`,
+    `--data-directory=${path}/data`,
+    `--peers=${NODE}=${peerAddressOf(NODE)}`,
+  ];
+  await restoreBackup(join(path, 'backup'), loadConfig({ arguments: flags, environment: {} }), []).finally(
+    thaw,
+  );
+  copyFiles(path, 'data', world.disk(NODE));
+  // The node keeps expired messages until they are compared.
+  world.start(NODE, [NODE], ['--retention-check-milliseconds=600000']);
+  await scene.until('restore', async () => {
+    const node = world.nodes.get(NODE);
+    if (node?.meta.ready !== true) return 'the node is not ready';
+    for (const message of messages) {
+      const shard = node.state.topic(message.topic)?.partitions[message.partition]?.shard;
+      const replica: OpenPartition | undefined = shard && node.partitions.get(shard);
+      const [read] = replica === undefined ? [] : await readMessages(replica, message.offset);
+      if (read?.value !== message.value || read.sequence !== message.sequence)
+        return `${nameOf(message)} is lost`;
+    }
+    return undefined;
+  });
+  world.kill(NODE);
+  return true;
+}
+
+export function removeBackup(scene: Scene): void {
+  const backup = backups.get(scene);
+  if (backup !== undefined) rmSync(backup.path, { recursive: true, force: true });
+}
+
+function copyFiles(root: string, path: string, disk: SimulatedDisk): void {
+  if (statSync(join(root, path)).isDirectory()) {
+    disk.makeDirectory(path);
+    for (const name of readdirSync(join(root, path)).sort())
+      if (name !== 'lock') copyFiles(root, `${path}/${name}`, disk);
+    return;
+  }
+  const bytes = readFileSync(join(root, path));
+  const file = disk.createFile(path);
+  file.extend(bytes.length);
+  // A journal file is mostly zeros, which need no memory on a simulated disk.
+  for (let at = 0; at < bytes.length; at += BLOCK.length) {
+    const block = bytes.subarray(at, at + BLOCK.length);
+    if (!block.equals(BLOCK)) file.write(at, block);
+  }
+  file.sync();
+  disk.syncNames(dirname(path));
+}

@@ -1,0 +1,67 @@
+import {
+  Admin,
+  Cluster,
+  type ConsumedMessage,
+  NodeAdmin,
+  OrderedProducer,
+  RepairDesk,
+  SeriatimError,
+  SubscriptionAdmin,
+} from '@seriatim/client';
+import type { NodeId } from '@seriatim/multiraft';
+import type { SimulatedCluster } from '../nodes/simulated-cluster.ts';
+import { CutTransport, clientClock, NO_CUTS } from '../producers/cut-transport.ts';
+import { addressOf } from '../producers/simulated-brokers.ts';
+import type { Random } from '../simulation/random.ts';
+import { SimulatedProcess } from '../simulation/simulated-process.ts';
+import { ORDERS } from './ledger.ts';
+
+export const SUBSCRIPTION = 'work';
+
+const REPORTED_EVENTS = ['connected', 'disconnected', 'failed', 'parked', 'slow', 'fellBehind'] as const;
+
+/** A process with the SDK's clients. */
+export class Clients {
+  readonly process: SimulatedProcess;
+  readonly cluster: Cluster;
+  readonly producer: OrderedProducer;
+  readonly admin: Admin;
+  readonly subscriptions: SubscriptionAdmin;
+  readonly nodes: NodeAdmin;
+  readonly desk: RepairDesk;
+  readonly #world: SimulatedCluster;
+
+  constructor(world: SimulatedCluster, random: Random) {
+    this.#world = world;
+    this.process = new SimulatedProcess(world.scheduler, 0, 1);
+    const cluster = new Cluster({
+      endpoints: ([1, 2, 3, 4] as NodeId[]).map(addressOf),
+      clock: clientClock(this.process, random),
+      transport: new CutTransport(world.scheduler, random, world, this.process, () => NO_CUTS),
+      quiet: true,
+    });
+    this.cluster = cluster;
+    this.producer = new OrderedProducer({ cluster });
+    this.admin = new Admin({ cluster });
+    this.subscriptions = new SubscriptionAdmin({ cluster });
+    this.nodes = new NodeAdmin({ cluster });
+    this.desk = new RepairDesk({ cluster });
+  }
+
+  /** Consumes the subscription until the process is killed. */
+  consume(handle: (message: ConsumedMessage) => void): void {
+    const consumer = this.cluster.consumer({ topic: ORDERS, subscription: SUBSCRIPTION, name: 'worker' });
+    for (const event of REPORTED_EVENTS) consumer.events.on(event, () => {});
+    const run = async (): Promise<void> => {
+      for await (const message of consumer) handle(message);
+    };
+    run().catch((error: Error) => this.#world.faults.push(`consumer: ${error.stack}`));
+  }
+}
+
+/** Turns a refusal into `undefined`. A bug of the broker, or of the caller, stays an error. */
+export function unlessRefused(error: unknown): undefined {
+  if (error instanceof SeriatimError && !['INTERNAL', 'INVALID_ARGUMENT'].includes(error.code))
+    return undefined;
+  throw error;
+}

@@ -1,0 +1,185 @@
+import type { OpenPartition } from '@seriatim/broker/rooms';
+import { ByteReader } from '@seriatim/bytes';
+import type { NodeId } from '@seriatim/multiraft';
+import { decodeMessage, type TopicSettings } from '@seriatim/protocol';
+import type { ServingNode, SimulatedCluster } from '../nodes/simulated-cluster.ts';
+import type { Knowledge, Period } from './knowledge.ts';
+
+export const ORDERS = 'orders';
+export const DEAD_LETTERS = 'dead';
+
+/** A message that a partition has committed. */
+export interface Stored {
+  readonly topic: string;
+  readonly partition: number;
+  readonly offset: number;
+  readonly group: string;
+  readonly sequence: number;
+  /** It begins with a number that rises with each message sent. */
+  readonly value: string;
+  /** For a dead letter: the message that failed. */
+  readonly origin: Stored | undefined;
+  readonly storedAt: number;
+  /** No correct stamp is earlier. */
+  readonly stampedAfter: number;
+  removedAt: number;
+}
+
+/** What the first replica that applied an entry did. */
+export type Change = 'message' | 'letter' | 'removal' | 'groupEnd';
+
+/** The retention settings of a topic, and when they may have been in force. */
+export interface Retention extends Period, Pick<TopicSettings, 'retentionMs' | 'retentionBytes'> {
+  readonly topic: string;
+}
+
+interface Log {
+  readonly messages: Stored[];
+  appliedIndex: number;
+  nextOffset: number;
+  lowWatermark: number;
+  groups: number;
+  reading: Promise<void>;
+}
+
+/**
+ * Follows what the partitions commit and remove, by reading the replica that is furthest ahead. It
+ * checks that messages are stored once and in order, and that none is removed before its time.
+ */
+export class Ledger {
+  readonly retentions: Retention[] = [];
+  onChange: (change: Change, node: NodeId) => void = () => {};
+  onStored: (message: Stored) => void = () => {};
+  /** Called for messages that went by their age. */
+  onExpired: (message: Stored) => void = () => {};
+  readonly #world: SimulatedCluster;
+  readonly #knowledge: Knowledge;
+  readonly #logs = new Map<string, Log>();
+  readonly #known = new WeakMap<OpenPartition, { readonly topic: string; readonly log: Log }>();
+  readonly #groups = new Map<string, Stored[]>();
+
+  constructor(world: SimulatedCluster, knowledge: Knowledge) {
+    this.#world = world;
+    this.#knowledge = knowledge;
+    world.scheduler.onEvent(() => {
+      for (const node of world.nodes.values())
+        for (const replica of node.partitions.all()) this.#follow(node, replica as OpenPartition);
+    });
+  }
+
+  at(topic: string, partition: number, offset: number): Stored | undefined {
+    return this.#logs.get(`${topic}/${partition}`)?.messages[offset];
+  }
+
+  /** The messages of a group in their order, removed ones included. */
+  of(group: string, topic: string = ORDERS): readonly Stored[] {
+    return this.#groups.get(`${topic}/${group}`) ?? [];
+  }
+
+  all(topic: string): Stored[] {
+    return [...this.#groups.values()].flat().filter((message) => message.topic === topic);
+  }
+
+  #follow(node: ServingNode, replica: OpenPartition): void {
+    const known = this.#known.get(replica) ?? this.#meet(node, replica);
+    const { appliedIndex, nextOffset, lowWatermark, names } = replica.state;
+    if (known === undefined || appliedIndex <= known.log.appliedIndex) return;
+    const { topic, log } = known;
+    const changes: Change[] = [];
+    if (nextOffset > log.nextOffset) changes.push(topic === ORDERS ? 'message' : 'letter');
+    if (lowWatermark > log.lowWatermark) changes.push('removal');
+    if (names.size < log.groups) changes.push('groupEnd');
+    const removedFrom = log.lowWatermark;
+    Object.assign(log, { appliedIndex, nextOffset, lowWatermark, groups: names.size });
+    if (changes.length === 0) return;
+    log.reading = log.reading
+      .then(async () => {
+        while (log.messages.length < nextOffset) await this.#read(topic, replica, log);
+        for (const message of log.messages.slice(removedFrom, lowWatermark)) this.#remove(message);
+        for (const change of changes) this.onChange(change, node.node);
+      })
+      .catch((error: Error) => void this.#world.faults.push(`ledger: ${error.stack}`));
+  }
+
+  #meet({ state }: ServingNode, replica: OpenPartition): { topic: string; log: Log } | undefined {
+    const topic = state.topicById(replica.topic)?.name;
+    if (topic === undefined) return undefined;
+    const key = `${topic}/${replica.partition}`;
+    const empty = { appliedIndex: 0, nextOffset: 0, lowWatermark: 0, groups: 0 };
+    const log = this.#logs.get(key) ?? { ...empty, messages: [], reading: Promise.resolve() };
+    this.#logs.set(key, log);
+    this.#known.set(replica, { topic, log });
+    return { topic, log };
+  }
+
+  async #read(topic: string, replica: OpenPartition, log: Log): Promise<void> {
+    const { now: storedAt, horizon: stampedAfter } = this.#knowledge;
+    for (const { headers, ...read } of await readMessages(replica, log.messages.length)) {
+      const header = (name: string): number =>
+        Number(headers.find((one) => one.name === `seriatim-dead-letter-${name}`)?.value.toString());
+      const origin = this.at(ORDERS, header('partition'), header('offset'));
+      const message = { ...read, topic, origin, storedAt, stampedAfter, removedAt: Number.POSITIVE_INFINITY };
+      log.messages.push(message);
+      this.#store(message);
+    }
+  }
+
+  #store(message: Stored): void {
+    const key = `${message.topic}/${message.group}`;
+    const earlier = this.#groups.get(key) ?? [];
+    const last = earlier.at(-1);
+    this.#world.note(`stored ${nameOf(message)}`);
+    const beginsAgain = message.sequence === 1 && earlier.every(isRemoved);
+    if (!beginsAgain && message.sequence !== (last?.sequence ?? 0) + 1)
+      this.#fail(`order: ${nameOf(message)} is stored after sequence ${last?.sequence}`);
+    if (message.topic === ORDERS && numberOf(message) <= (last === undefined ? 0 : numberOf(last)))
+      this.#fail(`stored once: ${nameOf(message)} is stored twice, or after a later message`);
+    this.onStored(message);
+    this.#groups.set(key, [...earlier, message]);
+  }
+
+  #remove(message: Stored): void {
+    const { now, horizon } = this.#knowledge;
+    message.removedAt = now;
+    this.#world.note(`removed ${nameOf(message)}`);
+    const possible = this.retentions.filter(
+      ({ topic, until }) => topic === message.topic && until >= horizon,
+    );
+    if (possible.some(({ retentionBytes }) => retentionBytes > 0)) return;
+    if (possible.some(({ retentionMs }) => retentionMs > 0 && message.stampedAfter + retentionMs <= now))
+      this.onExpired(message);
+    else
+      this.#fail(`too early: ${nameOf(message)} is removed after ${Math.round(now - message.storedAt)} ms`);
+  }
+
+  #fail(violation: string): void {
+    this.#world.faults.push(violation);
+  }
+}
+
+type ReadMessage = Pick<Stored, 'partition' | 'offset' | 'group' | 'sequence' | 'value'> &
+  Pick<ReturnType<typeof decodeMessage>, 'headers'>;
+
+/** Reads at least one message of a replica, from this offset on. */
+export async function readMessages(replica: OpenPartition, from: number): Promise<ReadMessage[]> {
+  const { body, runLengths, runSequences } = await replica.read(from as never, 1024 * 1024, null);
+  const bytes = Buffer.concat(body);
+  const reader = new ByteReader(bytes);
+  const sequences = runLengths.flatMap((length, run) =>
+    Array.from({ length }, (_, at) => (runSequences[run] ?? 0) + at),
+  );
+  if (sequences.length === 0) throw new Error(`offset ${from} can't be read`);
+  return sequences.map((sequence, at) => {
+    reader.u8();
+    const message = Buffer.from(reader.delimited());
+    const { group, value, headers } = decodeMessage(message, 0, message.length);
+    return { partition: replica.partition, offset: from + at, group, sequence, value: `${value}`, headers };
+  });
+}
+
+export const isRemoved = ({ removedAt }: Stored): boolean => Number.isFinite(removedAt);
+
+const numberOf = ({ value }: Stored): number => Number.parseInt(value, 10);
+
+export const nameOf = ({ topic, partition, offset, group, sequence, value }: Stored): string =>
+  `${group} #${sequence} "${value.trim()}" at ${topic}/${partition}/${offset}`;

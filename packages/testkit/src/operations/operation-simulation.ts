@@ -1,0 +1,215 @@
+import type { OpenPartition } from '@seriatim/broker/rooms';
+import { isLower } from '../handled-history.ts';
+import type { ServingNode } from '../nodes/simulated-cluster.ts';
+import { Random } from '../simulation/random.ts';
+import {
+  ACTIONS,
+  type Action,
+  checkActionList,
+  QUICK_EXPIRY,
+  resolve,
+  resume,
+  retain,
+  SKIP_POLICY,
+} from './actions.ts';
+import { removeBackup, restore } from './backups.ts';
+import { Clients, SUBSCRIPTION, unlessRefused } from './clients.ts';
+import { FAULTS } from './faults.ts';
+import { DEAD_LETTERS, nameOf, ORDERS } from './ledger.ts';
+import { Scene } from './scene.ts';
+
+const TABLE: Readonly<Record<string, Action>> = { ...ACTIONS, ...FAULTS };
+const STEPS = 40;
+/** Mean pause between two steps. */
+const STEP_MILLISECONDS = 150;
+const RUN_MILLISECONDS_MAX = 900_000;
+
+/** What one run did. */
+export interface OperationResult {
+  /** Empty if all checks passed. */
+  readonly violations: readonly string[];
+  readonly events: readonly string[];
+  /** Equal for equal runs. */
+  readonly trace: string;
+  /** How often each action ran without a refusal, and what was stored. */
+  readonly counts: Readonly<Record<string, number>>;
+}
+
+/**
+ * Runs one seed: a cluster of one or three nodes, and random steps from a random subset of the
+ * actions and faults. `actions` replaces that subset. Then everything is settled and expires.
+ */
+export async function simulateOperations(
+  seed: number,
+  actions?: readonly string[],
+): Promise<OperationResult> {
+  const random = new Random(`operations ${seed}`);
+  const scene = new Scene(random, random.pick([1, 3]));
+  const { scheduler, faults, events } = scene.world;
+  const counts: Record<string, number> = {};
+  const count = (name: string, more = 1): void => {
+    counts[name] = (counts[name] ?? 0) + more;
+  };
+  const run = async (): Promise<void> => {
+    await form(scene);
+    await takeSteps(scene, actions ?? drawActions(random), count);
+    await settle(scene);
+    await expire(scene);
+    if (faults.length === 0 && random.chance(0.25) && (await checkRestore(scene))) count('restore');
+  };
+  await scheduler
+    .finish(run(), RUN_MILLISECONDS_MAX)
+    .catch((error: Error) => faults.push(error.message))
+    .finally(() => removeBackup(scene));
+  count('messages', scene.ledger.all(ORDERS).length);
+  count('letters', scene.ledger.all(DEAD_LETTERS).length);
+  count('virtualSeconds', Math.round(scene.now / 1_000));
+  return { violations: faults, events, trace: scheduler.trace, counts };
+}
+
+/** With a few actions at a time, each meets the others more often than with all of them. */
+function drawActions(random: Random): string[] {
+  const part = random.pick([0.2, 0.4]);
+  const actions = Object.keys(ACTIONS).filter(() => random.chance(part));
+  const faults = Object.keys(FAULTS).filter(() => random.chance(part / 2));
+  return ['send', 'poison', ...actions, ...actions, ...faults];
+}
+
+async function form(scene: Scene): Promise<void> {
+  const { random, clients } = scene;
+  for (const node of scene.founders) scene.start(node);
+  scene.supervise();
+  await scene.until('start', async () =>
+    (await clients.nodes.listNodes()).featureLevel > 0 ? undefined : 'no cluster',
+  );
+  for (const [name, partitions] of [
+    [ORDERS, 2],
+    [DEAD_LETTERS, 1],
+  ] as const)
+    await clients.admin.createTopic({ name, partitions, ...(random.chance(0.5) ? QUICK_EXPIRY : {}) });
+  const policy = random.chance(0.3) ? SKIP_POLICY : {};
+  await clients.subscriptions.create({
+    topic: ORDERS,
+    name: SUBSCRIPTION,
+    backoffMilliseconds: 50,
+    ...policy,
+  });
+  for (let left = 1 + random.below(2); left > 0; left--) scene.addConsumer();
+}
+
+async function takeSteps(
+  scene: Scene,
+  names: readonly string[],
+  count: (name: string) => void,
+): Promise<void> {
+  const { random, world } = scene;
+  for (let step = 0; step < STEPS && world.faults.length === 0; step++) {
+    const [name, group] = [random.pick(names), random.pick(scene.groups)];
+    const action = TABLE[name];
+    if (action === undefined) throw new Error(`"${name}" is none of ${Object.keys(TABLE).join(', ')}`);
+    world.note(`> ${name} ${group}`);
+    try {
+      await action(scene, group);
+      count(name);
+    } catch (error) {
+      unlessRefused(error);
+      world.note(`${name} is refused: ${error}`);
+    }
+    await scene.sleep(random.exponential(STEP_MILLISECONDS));
+  }
+  scene.ledger.onChange = () => {};
+  await Promise.all(scene.pending);
+}
+
+/** Lets every group go on, until the subscription is done with each message. */
+async function settle(scene: Scene): Promise<void> {
+  const { ledger, checker, clients, groups } = scene;
+  scene.world.note('> settle');
+  for (const group of groups) await checkActionList(scene, group).catch(unlessRefused);
+  scene.handlersFail = false;
+  await scene.until('no loss', async () => {
+    const { subscription, partitions } = await clients.subscriptions.describe(ORDERS, SUBSCRIPTION);
+    if (subscription.paused) await resume(scene, null);
+    for (const group of groups) {
+      await resume(scene, group).catch(unlessRefused);
+      await resolve(scene, group, 'retry').catch(unlessRefused);
+    }
+    const open = ledger.all(ORDERS).find((message) => !checker.isDone(message, subscription.generation));
+    if (open !== undefined) return `${nameOf(open)} is not handled`;
+    const busy = partitions.find(({ code, unsettled }) => code !== '' || unsettled > 0);
+    return busy && `the subscription is not done: ${JSON.stringify(busy)}`;
+  });
+}
+
+/** Lets everything expire. No node may keep anything of a group. */
+async function expire(scene: Scene): Promise<void> {
+  const { clients } = scene;
+  scene.world.note('> expire');
+  await scene.until('expiry', async () => {
+    for (const topic of [ORDERS, DEAD_LETTERS]) {
+      await retain(scene, topic, 500);
+      await clients.admin.alterTopic(topic, QUICK_EXPIRY);
+    }
+    return undefined;
+  });
+  await scene.until('left over', () => [...scene.world.nodes.values()].flatMap(leftovers)[0]);
+  await scene.until('nodes', async () =>
+    (await clients.nodes.listNodes()).settled ? undefined : 'replicas still move',
+  );
+}
+
+function leftovers({ node, state, partitions }: ServingNode): string[] {
+  const found: (readonly [number, string])[] = state.topics().map(({ id, name }) => [state.routeCount(id), `routes of ${name}`] as const);
+  for (const { topic, partition, state: replica } of partitions.all() as Iterable<OpenPartition>) {
+    const place = `${state.topicById(topic)?.name}/${partition}`;
+    found.push([replica.nextOffset - replica.lowWatermark, `messages in ${place}`]);
+    found.push([replica.names.size, `group records in ${place}`]);
+    for (const { rows, floor } of replica.subscriptions.all()) {
+      // A row that says nothing only waits for the next sweep.
+      const kept = Array.from({ length: rows.count }, (_, row) => row).filter(
+        (row) => !rows.saysNothing(row, floor),
+      );
+      found.push([kept.length, `rows in ${place}`]);
+    }
+  }
+  return found.filter(([count]) => count > 0).map(([count, what]) => `node ${node} has ${count} ${what}`);
+}
+
+/** A restored cluster has the backup's messages, gives higher tokens, and can end every group. */
+async function checkRestore(scene: Scene): Promise<boolean> {
+  const { world, checker, groups } = scene;
+  scene.stopSupervising();
+  for (const { process } of [scene.clients, ...scene.consumers]) process.kill();
+  if (!(await restore(scene))) return false;
+  scene.start(1 as ServingNode['node'], [1]);
+  const clients = new Clients(world, scene.random.fork('restored'));
+  scene.clients = clients;
+  const { subscriptions, producer } = clients;
+  const waiting = new Set(groups);
+  clients.consume((message) => {
+    const { group, token, value } = message;
+    const highest = checker.highestToken(group);
+    if (highest !== undefined && !isLower(highest, token))
+      world.faults.push(
+        `tokens: ${group} has ${JSON.stringify(token)} after the restore, ${JSON.stringify(highest)} before`,
+      );
+    if (`${value}` === 'last') waiting.delete(group);
+    message.ack();
+  });
+  await retain(scene, ORDERS, 0);
+  await clients.admin.alterTopic(ORDERS, { groupsMax: 0 });
+  await producer.send(
+    ORDERS,
+    groups.map((group) => ({ group, value: 'last' })),
+  );
+  await scene.until('restore', async () => {
+    await subscriptions.resume(ORDERS, SUBSCRIPTION);
+    for (const group of groups) {
+      await subscriptions.resume(ORDERS, SUBSCRIPTION, { group }).catch(unlessRefused);
+      await subscriptions.resolveGroup(ORDERS, SUBSCRIPTION, group, { type: 'retry' }).catch(unlessRefused);
+    }
+    return waiting.size > 0 ? `${[...waiting]} get no messages` : undefined;
+  });
+  await expire(scene);
+  return true;
+}
