@@ -16,8 +16,11 @@ export function softStatus(core: Core): SoftStatus {
 export function statusOf(core: Core): RaftStatus {
   const { log, configuration } = core;
   const progress = [...(core.leading?.progress.values() ?? [])];
+  // No spread of `softStatus`: with it, V8 takes many times as long to build this object.
   return {
-    ...softStatus(core),
+    role: roleOf(core),
+    term: core.term,
+    leader: core.leader,
     replica: core.id,
     vote: core.vote,
     commit: log.commit,
