@@ -2,7 +2,14 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { type BackupSource, createBackup, loadConfig, restoreBackup, verifyBackup, type OpenPartition } from '@seriatim/broker/rooms';
+import {
+  type BackupSource,
+  createBackup,
+  loadConfig,
+  type OpenPartition,
+  restoreBackup,
+  verifyBackup,
+} from '@seriatim/broker/rooms';
 import type { NodeId } from '@seriatim/multiraft';
 import { peerAddressOf } from '../nodes/simulated-cluster.ts';
 import type { SimulatedDisk } from '../simulation/simulated-disk.ts';

@@ -172,7 +172,7 @@ export class DeliveryChecker {
       this.#faults.push(`retention: ${nameOf(message)} is removed although its group is ${wait.type}`);
   }
 
-  /** Consumers may handle what they got before a pause. Nodes learn late of a subscription's pause. */
+  /** Consumers may handle what they got before a pause. Nodes learn late of a pause of all. */
   #stops({ group, since }: Wait, message: Stored): boolean {
     return since < (group === null ? message.stampedAfter : message.storedAt);
   }

@@ -41,8 +41,8 @@ export const FAULTS: Readonly<Record<string, Action>> = {
     scene.begin(scene.sleep(duration(scene)).then(() => scene.consumers.length < 2 && scene.addConsumer()));
   },
   clockJump: (scene) => {
-    const { random, world } = scene;
-    const [node, error] = [anyNode(scene), random.pick(CLOCK_ERRORS) * random.pick([-1, 1])];
+    const { random, world, badClock: node } = scene;
+    const error = random.pick(CLOCK_ERRORS) * random.pick([-1, 1]);
     alone(scene, 'clock', async () => {
       world.note(`the clock of node ${node} is wrong by ${error} ms`);
       world.setClockError(node, error);
@@ -60,7 +60,8 @@ export const FAULTS: Readonly<Record<string, Action>> = {
       // Nodes look at their free space every 2 s.
       scene.checker.fullDisks.push({ ...period, until: period.until + 2_000 });
       scene.knowledge.trouble(period.until - period.from);
-      disk.capacityBytes = disk.usedBytes + REFUSE_BYTES + scene.random.pick([-1, 1_000, 30_000]);
+      disk.capacityBytes =
+        disk.usedBytes + REFUSE_BYTES + scene.random.pick([-1_500_000, -1, 1_000, 30_000]);
       await scene.sleep(period.until - period.from);
       disk.capacityBytes = capacityBytes;
     });

@@ -159,7 +159,9 @@ async function expire(scene: Scene): Promise<void> {
 }
 
 function leftovers({ node, state, partitions }: ServingNode): string[] {
-  const found: (readonly [number, string])[] = state.topics().map(({ id, name }) => [state.routeCount(id), `routes of ${name}`] as const);
+  const found: (readonly [number, string])[] = state
+    .topics()
+    .map(({ id, name }) => [state.routeCount(id), `routes of ${name}`] as const);
   for (const { topic, partition, state: replica } of partitions.all() as Iterable<OpenPartition>) {
     const place = `${state.topicById(topic)?.name}/${partition}`;
     found.push([replica.nextOffset - replica.lowWatermark, `messages in ${place}`]);

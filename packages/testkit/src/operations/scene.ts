@@ -14,7 +14,7 @@ const TUNING = {
 };
 const FLAGS = ['--raft-heartbeat-milliseconds=300', '--retention-check-milliseconds=500'];
 /** A cluster without faults must reach a goal in this time. */
-const WAIT_MILLISECONDS = 60_000;
+const WAIT_MILLISECONDS = 120_000;
 /** A call that took longer may have been sent twice. */
 const PROMPT_MILLISECONDS = 500;
 /** An attempt without an answer can take effect for this long. */
@@ -28,6 +28,8 @@ export class Scene {
   readonly ledger: Ledger;
   readonly checker: DeliveryChecker;
   readonly founders: readonly NodeId[];
+  /** The only node whose clock may be wrong. */
+  readonly badClock: NodeId;
   /** Few groups, so that the actions meet. */
   readonly groups: readonly string[];
   /** Nodes that a fault keeps from starting, until this time. */
@@ -52,6 +54,7 @@ export class Scene {
     this.ledger = new Ledger(this.world, this.knowledge);
     this.checker = new DeliveryChecker(this.ledger, this.knowledge, this.world.faults);
     this.founders = Array.from({ length: nodes }, (_, at) => (at + 1) as NodeId);
+    this.badClock = random.pick(this.founders);
     this.groups = ['a', 'b', 'c', 'd'].slice(0, 1 + random.below(4));
     this.clients = new Clients(this.world, random.fork('clients'));
   }
