@@ -137,6 +137,28 @@ groups:
             {{ $value }}.
           runbook_url: docs/operations.md#7-a-group-is-parked
 
+      # Retention by age waits for parked and paused groups, so the topic grows. A full disk ends that.
+      - alert: SeriatimRetentionWaits
+        expr: sum by (job, topic, subscription) (seriatim_retention_overdue) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Subscription {{ $labels.subscription }} keeps messages of topic {{ $labels.topic }} beyond the
+            retention: {{ $value | humanize }}.
+          runbook_url: docs/operations.md#7-a-group-is-parked
+
+      # The size limit waits for nobody. At 1 it removes the messages of parked and paused groups.
+      - alert: SeriatimWaitingNearSizeLimit
+        expr: max by (job, topic, subscription) (seriatim_retention_size_ratio) >= 0.5
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: >-
+            Waiting messages of subscription {{ $labels.subscription }} are at
+            {{ $value | humanizePercentage }} of the size limit of topic {{ $labels.topic }}.
+          runbook_url: docs/operations.md#7-a-group-is-parked
+
       # Good disks need 1 to 20 ms. The average ignores single slow syncs.
       - alert: SeriatimSlowSync
         expr: |

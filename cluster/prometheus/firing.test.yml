@@ -202,6 +202,31 @@ tests:
               summary: "Parked groups in subscription billing of topic orders: 3."
               runbook_url: docs/operations.md#7-a-group-is-parked
 
+  - name: a parked group that outlasts the retention, and comes near the size limit
+    interval: 1m
+    input_series:
+      - series: 'seriatim_retention_overdue{job="seriatim", instance="1", topic="orders", subscription="billing"}'
+        values: "0 0 40x20"
+      - series: 'seriatim_retention_size_ratio{job="seriatim", instance="1", topic="orders", subscription="billing"}'
+        values: "0.25x9 0.75x10"
+    alert_rule_test:
+      - alertname: SeriatimRetentionWaits
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: seriatim, topic: orders, subscription: billing }
+            exp_annotations:
+              summary: "Subscription billing keeps messages of topic orders beyond the retention: 40."
+              runbook_url: docs/operations.md#7-a-group-is-parked
+      - alertname: SeriatimWaitingNearSizeLimit
+        eval_time: 8m
+      - alertname: SeriatimWaitingNearSizeLimit
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: seriatim, topic: orders, subscription: billing }
+            exp_annotations:
+              summary: Waiting messages of subscription billing are at 75% of the size limit of topic orders.
+              runbook_url: docs/operations.md#7-a-group-is-parked
+
   - name: a disk that needs 250 ms for a sync
     interval: 1m
     input_series:

@@ -205,6 +205,16 @@ export interface SubscriptionStanding {
   readonly lost: number;
   /** Groups that wait for an operator. */
   readonly parked: number;
+  /** Absent if retention keeps nothing for an operator. */
+  readonly kept?: KeptMessages | undefined;
+}
+
+/** How near a partition's limits are to the oldest message that waits for an operator. */
+export interface KeptMessages {
+  /** Messages from that one on that are older than the topic's retention. */
+  readonly overdue: number;
+  /** The bytes from that message on, as a part of the size limit. From 1 on it may be removed. */
+  readonly sizeRatio: number;
 }
 
 /**

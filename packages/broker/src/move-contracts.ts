@@ -40,9 +40,12 @@ export interface PartitionMoves {
   /**
    * Says what is left here of groups that moved away, in the order asked. `generation` is that of
    * the subscription. With null in place of a subscription, the answer is never `settled`.
+   *
+   * With `waitedSince` (milliseconds since 1970), `unsettled` means that the group waits for an
+   * operator, or may have done so since then. Older nodes ignore it, and so keep more messages.
    */
   remainders(
-    subscription: { readonly id: SubscriptionId; readonly generation: number } | null,
+    subscription: { readonly id: SubscriptionId; readonly generation: number; readonly waitedSince?: number } | null,
     groups: readonly GroupRoute[],
     deadline: number,
   ): Promise<readonly Remainder[]>;

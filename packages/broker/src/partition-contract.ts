@@ -9,7 +9,7 @@ import type {
   WriterOpening,
   WriterPosition,
 } from './contracts.ts';
-import type { PartitionAdministration } from './subscription-contracts.ts';
+import type { PartitionAdministration, SubscriptionId } from './subscription-contracts.ts';
 
 /** A partition's replica on this node. */
 export interface Partition {
@@ -55,6 +55,27 @@ export interface Partition {
   group(name: string): GroupStatus | null;
   /** Groups that have a record here, without those that moved away. */
   groupCount(): number;
+  /**
+   * Counts what retention would remove now after a change, and changes nothing. Refuses if this
+   * replica does not lead.
+   */
+  previewRetention(change: RetentionChange): Promise<RetentionPreview>;
+}
+
+/** The topic's limits after a change; 0: none. */
+export interface RetentionChange {
+  readonly retentionMs: number;
+  readonly retentionBytes: number;
+  /** A subscription that gives up `retainUnread`; 0: none. */
+  readonly subscription: number;
+  /** That subscription is deleted. */
+  readonly deleted: boolean;
+}
+
+/** The messages that retention would remove, and how many of them are not settled. */
+export interface RetentionPreview {
+  readonly messages: number;
+  readonly unsettled: readonly { readonly subscription: SubscriptionId; readonly messages: number }[];
 }
 
 /** A group's time in one partition, from one move to the next. */

@@ -1,5 +1,6 @@
 /** What the repair desk needs of partitions. */
 import type { Cause, SubscriptionSummary } from '@seriatim/protocol';
+import type { KeptMessages } from './consume-contracts.ts';
 
 /** Stands for every cause. */
 export const ALL_CAUSES = 'all';
@@ -13,6 +14,8 @@ export interface SubscriptionFigures extends Omit<SubscriptionSummary, 'topic' |
   readonly causes: readonly CauseFigures[];
   /** Absent if no group is stuck, and in the reports of older nodes. */
   readonly stuck?: StuckGroups | undefined;
+  /** Absent if retention keeps nothing for an operator, and in the reports of older nodes. */
+  readonly kept?: KeptMessages | undefined;
 }
 
 /** Groups whose consumers keep extending their leases, and settle nothing. */

@@ -80,6 +80,8 @@ export interface SubscriptionDefinitions {
   subscriptionById(id: SubscriptionId): SubscriptionView | undefined;
   /** True if the subscription was deleted. False if this replica has not heard of it yet. */
   wasDeleted(id: SubscriptionId): boolean;
+  /** The actions on the whole subscription, the oldest first. */
+  subscriptionActions(id: SubscriptionId): readonly ActionRecord[];
   /**
    * Calls `listener` after a topic's subscription was created, made ready, altered, paused, reset
    * or deleted.

@@ -2,6 +2,7 @@
 
 import type { Finding, NodeSummary, SubscriptionSummary, TopicSummary } from '@seriatim/protocol';
 import { about, count, size } from '@seriatim/protocol/words';
+import type { KeptMessages } from '../consume-contracts.ts';
 import type { TopicView } from '../contracts.ts';
 import type { MetaState } from '../meta/state.ts';
 import type { StuckGroups } from '../repair-contracts.ts';
@@ -13,6 +14,9 @@ const OLD_MESSAGE_MILLISECONDS: number = 10 * 60_000;
 /** A disk is nearly full with this many times the free space that the node needs. */
 const DISK_FACTOR = 4;
 const GROUPS_PART = 0.8;
+/** Parts of the size limit behind a waiting message. Messages are removed from 1 on. */
+const SIZE_RATIO_WARNING = 0.5;
+const SIZE_RATIO_CRITICAL = 0.9;
 
 const finding = (runbook: number, problem: string, advice: string, critical = false): Finding => ({
   critical,
@@ -171,5 +175,27 @@ export function* subscriptionFindings(summary: SubscriptionSummary, stuck?: Stuc
       `${backlog}. The oldest has waited ${about(oldestUnsettledMs)}.`,
       'Look at its slowest groups, or add consumers.',
     );
+  }
+}
+
+/** Warns before the size limit or a full disk removes messages that wait for an operator. */
+export function* retentionFindings(
+  { topic, name }: Pick<SubscriptionSummary, 'topic' | 'name'>,
+  kept: KeptMessages | undefined,
+): Generator<Finding> {
+  const { overdue = 0, sizeRatio = 0 } = kept ?? {};
+  const subject = `Subscription ${name} of ${topic}`;
+  const advice = 'Resolve its parked groups, end its pauses, and let its consumers catch up.';
+  if (sizeRatio >= SIZE_RATIO_WARNING) {
+    yield finding(
+      7,
+      `${subject} has waiting messages at ${Math.floor(sizeRatio * 100)} % of the size limit. From 100 % on, retention removes them.`,
+      `${advice} Or raise the limit: npx seriatim topic alter ${topic} --retention-bytes SIZE`,
+      sizeRatio >= SIZE_RATIO_CRITICAL,
+    );
+  }
+  if (overdue > 0) {
+    const problem = `${subject} keeps ${count(overdue, 'message')} beyond the retention. A full disk would remove them.`;
+    yield finding(7, problem, advice);
   }
 }

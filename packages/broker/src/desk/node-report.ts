@@ -1,5 +1,6 @@
 import type { NodeId } from '@seriatim/multiraft';
 import { addCause, largestCauses } from '../causes.ts';
+import type { KeptMessages } from '../consume-contracts.ts';
 import { replicaInfos } from '../front/describe.ts';
 import type { FrontPorts } from '../front/ports.ts';
 import { partitionStatus } from '../partition/index.ts';
@@ -83,10 +84,16 @@ function add(a: SubscriptionFigures, b: SubscriptionFigures): SubscriptionFigure
     settledPerSecond: a.settledPerSecond + b.settledPerSecond,
     causes: largestCauses(causes.values(), CAUSES_MAX),
     stuck: addStuck(a.stuck, b.stuck),
+    kept: addKept(a.kept, b.kept),
   };
 }
 
 function addStuck(a: StuckGroups | undefined, b: StuckGroups | undefined): StuckGroups | undefined {
   if (a === undefined || b === undefined) return a ?? b;
   return { ...(a.milliseconds >= b.milliseconds ? a : b), groups: a.groups + b.groups };
+}
+
+function addKept(a: KeptMessages | undefined, b: KeptMessages | undefined): KeptMessages | undefined {
+  if (a === undefined || b === undefined) return a ?? b;
+  return { overdue: a.overdue + b.overdue, sizeRatio: Math.max(a.sizeRatio, b.sizeRatio) };
 }

@@ -8,7 +8,7 @@ import type {
 } from '@seriatim/protocol';
 import type { MetaState } from '../meta/state.ts';
 import type { SubscriptionFigures } from '../repair-contracts.ts';
-import { clusterFindings, nodeFindings, subscriptionFindings, topicFindings } from './findings.ts';
+import { clusterFindings, nodeFindings, retentionFindings, subscriptionFindings, topicFindings } from './findings.ts';
 import { type NodeReport, sumFigures } from './node-report.ts';
 
 const NO_FIGURES: SubscriptionFigures = {
@@ -64,7 +64,7 @@ export function overviewOf(
     };
     const found = [...topicFindings(summary, record)];
     for (const { id: subscription, name, paused } of view.subscriptions(id)) {
-      const { stuck, ...sum } = figures.get(subscription) ?? NO_FIGURES;
+      const { stuck, kept, ...sum } = figures.get(subscription) ?? NO_FIGURES;
       const rates = {
         storedPerSecond: Math.round(sum.storedPerSecond),
         settledPerSecond: Math.round(sum.settledPerSecond),
@@ -72,7 +72,7 @@ export function overviewOf(
       const one = Object.assign({ topic, name, paused }, sum, rates);
       subscriptions.push(one);
       causes.push(...sum.causes.map((cause) => ({ ...cause, topic, subscription: name })));
-      found.push(...subscriptionFindings(one, stuck));
+      found.push(...subscriptionFindings(one, stuck), ...retentionFindings(one, kept));
     }
     findings.push(...found.map((one) => ({ ...one, topic })));
     return summary;

@@ -45,6 +45,7 @@ export interface NodePartitionsOptions {
   /** See PartitionOptions. */
   readonly definitions?: SubscriptionDefinitions | undefined;
   readonly deadLetters?: DeadLetterWriter | undefined;
+  readonly catchUp?: ((deadline: number) => Promise<void>) | undefined;
 }
 
 /**
@@ -94,6 +95,7 @@ export class NodePartitions implements LocalPartitions {
       topic: wanted.topic.id,
       definitions: this.#options.definitions,
       deadLetters: this.#options.deadLetters,
+      catchUp: this.#options.catchUp,
       source: sourceOf(shard),
       config: this.#config,
       removeRoutes: (routes) => removeRoutes(wanted.topic.id, routes),

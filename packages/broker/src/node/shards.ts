@@ -151,6 +151,7 @@ export async function openShards(
     letters,
     removeRoutes: (topic, routes) => meta.removeRoutes(topic, routes),
     administration: () => administration,
+    catchUp: (deadline) => meta.current.catchUp(deadline),
   });
   stops.add('partitions', () => partitions.closeAll());
   const administration = new LeaderAdministration({ node, clock, leaders, partitions, calls });
@@ -236,9 +237,9 @@ function localPartitions(
   { config, clock }: NodeOptions,
   { storage, clocks }: Ground,
   shards: Pick<Shards, 'host' | 'state' | 'letters'> &
-    Pick<NodePartitionsOptions, 'recovered' | 'removeRoutes' | 'administration'>,
+    Pick<NodePartitionsOptions, 'recovered' | 'removeRoutes' | 'administration' | 'catchUp'>,
 ): NodePartitions {
-  const { host, state, letters, recovered, removeRoutes, administration } = shards;
+  const { host, state, letters, recovered, removeRoutes, administration, catchUp } = shards;
   return new NodePartitions({
     clock,
     host,
@@ -250,6 +251,7 @@ function localPartitions(
     recovered,
     removeRoutes,
     administration,
+    catchUp,
     locate: (shard, replica) => state.partitionNode(shard, replica),
     sourceOf: (shard) => segmentSource(storage.store.segments, shard),
     removeFiles: (shard) => storage.store.remove(shard),

@@ -31,21 +31,36 @@ export function addSubscriptionMetrics(pulled: PulledMetrics, sources: Subscript
     'seriatim_subscription_unsettled',
     'Messages not settled in partitions led here.',
     sources,
-    'unsettled',
+    ({ unsettled }) => unsettled,
   );
   addStanding(
     pulled,
     'seriatim_subscription_lost',
     'Messages that retention removed before they were settled, in partitions led here.',
     sources,
-    'lost',
+    ({ lost }) => lost,
   );
   addStanding(
     pulled,
     'seriatim_parked_groups',
     'Message groups that wait for an operator, in partitions led here.',
     sources,
-    'parked',
+    ({ parked }) => parked,
+  );
+  addStanding(
+    pulled,
+    'seriatim_retention_overdue',
+    'Messages that outlast the retention because the subscription waits for an operator, in partitions led here.',
+    sources,
+    ({ kept }) => kept?.overdue ?? 0,
+  );
+  addStanding(
+    pulled,
+    'seriatim_retention_size_ratio',
+    'Bytes behind the oldest message that waits for an operator, as a part of the size limit; the highest of the partitions led here.',
+    sources,
+    ({ kept }) => kept?.sizeRatio ?? 0,
+    Math.max,
   );
   pulled.gauge('seriatim_consume_streams', "Consumers' streams that are open.", [], () => [
     [{}, consumed().streams],
@@ -67,19 +82,20 @@ export function addSubscriptionMetrics(pulled: PulledMetrics, sources: Subscript
   );
 }
 
-/** A figure of each subscription, summed over the partitions that this node leads. */
+/** A figure of each subscription, combined over the partitions that this node leads. */
 function addStanding(
   pulled: PulledMetrics,
   name: string,
   help: string,
   { view, partitions, definitions }: SubscriptionSources,
-  figure: Exclude<keyof SubscriptionStanding, 'subscription'>,
+  figure: (standing: SubscriptionStanding) => number,
+  combine = (a: number, b: number): number => a + b,
 ): void {
   pulled.gauge(name, help, ['topic', 'subscription'], () => {
     const sums = new Map<SubscriptionId, number>();
     for (const partition of partitions.all()) {
       for (const standing of partition.dispatch.standings()) {
-        sums.set(standing.subscription, (sums.get(standing.subscription) ?? 0) + standing[figure]);
+        sums.set(standing.subscription, combine(sums.get(standing.subscription) ?? 0, figure(standing)));
       }
     }
     return [...sums].flatMap(([id, sum]): Sample[] => {

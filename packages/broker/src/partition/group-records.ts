@@ -83,6 +83,11 @@ export class GroupRecords {
     return this.#stays.get(group) ?? [];
   }
 
+  /** The groups that have {@link stays}. */
+  *moved(): Generator<number> {
+    for (const [group] of this.#stays.entries()) yield group;
+  }
+
   /** The partition that stored a sequence before the group moved here; -1: this one did. */
   earlierPartition(group: number, sequence: number): number {
     return this.stays(group).find(({ lastSequence }) => sequence <= lastSequence)?.partition ?? -1;

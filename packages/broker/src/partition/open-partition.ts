@@ -12,9 +12,8 @@ import type {
   WriterPosition,
 } from '../contracts.ts';
 import type { PartitionMoves } from '../move-contracts.ts';
-import type { GroupStatus, Partition, RecordStretch, StayStatus } from '../partition-contract.ts';
+import type { GroupStatus, Partition, RecordStretch, RetentionChange, RetentionPreview, StayStatus } from '../partition-contract.ts';
 import type { SubscriptionDefinitions } from '../subscription-contracts.ts';
-import { encodeRemoveBefore } from './command.ts';
 import { defaultPartitionConfig, type PartitionConfig } from './config.ts';
 import { GroupExpiry } from './group-expiry.ts';
 import { stayOf } from './group-stay.ts';
@@ -22,11 +21,10 @@ import { LogReader } from './log-reader.ts';
 import { PartitionLeader } from './partition-leader.ts';
 import { PartitionState } from './partition-state.ts';
 import type { RecordSource } from './record-source.ts';
-import { decideRetention } from './retention.ts';
+import { RetentionCheck } from './retention-check.ts';
 import { readStretch } from './stretch-reader.ts';
 import { GroupAdministration } from './subscription/group-administration.ts';
 import { defaultSubscriptionLimits, type SubscriptionLimits } from './subscription/limits.ts';
-import { neededFrom } from './subscription/needed-records.ts';
 import { PartitionSubscriptions } from './subscription/partition-subscriptions.ts';
 import { WatermarkWaiters } from './watermark-waiters.ts';
 import { WriterOpener } from './writer-opener.ts';
@@ -63,6 +61,11 @@ export interface PartitionOptions {
    * DISK_FULL.
    */
   readonly diskHasRoom: () => boolean;
+  /**
+   * Resolves when `settings` and `definitions` are current, or rejects with a RefusalError.
+   * Retention by age waits for that. Default: they always are.
+   */
+  readonly catchUp?: ((deadline: number) => Promise<void>) | undefined;
   /** Opens the shard around the state machine: `spec => host.open(...)`. */
   readonly openShard: (stateMachine: StateMachine) => Promise<Shard>;
   /** Default: there are no subscriptions. */
@@ -78,6 +81,7 @@ const NO_SUBSCRIPTIONS: SubscriptionDefinitions = {
   subscription: () => undefined,
   subscriptionById: () => undefined,
   wasDeleted: () => false,
+  subscriptionActions: () => [],
   onSubscriptionChange: () => {},
 };
 const noMoves = (): never => {
@@ -115,10 +119,10 @@ class LocalPartition implements OpenPartition {
   readonly #leader: PartitionLeader;
   readonly #opener: WriterOpener;
   readonly #expiry: GroupExpiry;
+  readonly #retention: RetentionCheck;
   #shard: Shard | null = null;
   #leadership: Leadership | null = null;
   #cancelRetention: () => void = () => {};
-  #removalProposed = false;
   #closed = false;
 
   constructor(options: PartitionOptions) {
@@ -170,6 +174,12 @@ class LocalPartition implements OpenPartition {
       partition: options.partition,
       movesOf: options.movesOf ?? noMoves,
     });
+    this.#retention = this.#retain(options, shard);
+    this.#listen();
+  }
+
+  #listen(): void {
+    const { source } = this.#options;
     this.state.listen({
       advanced: () => {
         this.#waiters.advanced(this.state.nextOffset);
@@ -204,6 +214,19 @@ class LocalPartition implements OpenPartition {
       state: this.state,
       limits: options.subscriptionLimits ?? defaultSubscriptionLimits,
       movesOf: options.movesOf ?? noMoves,
+      keptFor: (subscription) => this.#retention.keptFor(subscription),
+    });
+  }
+
+  #retain(options: PartitionOptions, shard: Pick<Shard, 'propose'>): RetentionCheck {
+    return new RetentionCheck({
+      ...options,
+      shard,
+      state: this.state,
+      subscriptions: this.#subscriptions,
+      definitions: options.definitions ?? NO_SUBSCRIPTIONS,
+      catchUp: options.catchUp ?? (async () => {}),
+      goesBack: () => this.administration.goesBack,
     });
   }
 
@@ -296,6 +319,10 @@ class LocalPartition implements OpenPartition {
     return this.state.names.size - this.state.former.size;
   }
 
+  previewRetention(change: RetentionChange): Promise<RetentionPreview> {
+    return this.#retention.preview(change);
+  }
+
   close(): void {
     this.#closed = true;
     this.#cancelRetention();
@@ -309,29 +336,8 @@ class LocalPartition implements OpenPartition {
   #scheduleRetention(): void {
     if (this.#closed) return;
     this.#cancelRetention = this.#options.clock.after(this.#config.retentionIntervalMilliseconds, () => {
-      this.#retain();
+      void this.#retention.run();
       this.#scheduleRetention();
     });
-  }
-
-  /**
-   * Proposes to remove what retention no longer keeps. If Raft refuses, the next check tries again.
-   */
-  #retain(): void {
-    if (this.#removalProposed || this.#leadership?.confirmed !== true) return;
-    this.#subscriptions.dropDeleted();
-    // A rewind or a new start is pending, so retention must keep older records.
-    if (this.administration.goesBack) return;
-    const { clock, source, clockTrusted, settings, definitions } = this.#options;
-    const { state } = this;
-    const wallTime = clock.wallTime();
-    const needed = neededFrom(definitions ?? NO_SUBSCRIPTIONS, state.subscriptions);
-    const cut = decideRetention(source.segments(), settings(), clockTrusted() ? wallTime : null, needed);
-    if (cut.lowWatermark <= state.lowWatermark && cut.firstIndex <= state.firstIndex) return;
-    const command = encodeRemoveBefore({ timestamp: wallTime, ...cut });
-    const result = this.shard.propose(command, () => {
-      this.#removalProposed = false;
-    });
-    this.#removalProposed = result.type === 'accepted';
   }
 }

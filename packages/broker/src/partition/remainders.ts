@@ -1,6 +1,7 @@
 import type { GroupRoute, PartitionMoves, Remainder } from '../move-contracts.ts';
 import { groupAt } from './former-groups.ts';
 import type { PartitionState } from './partition-state.ts';
+import { hasWaited } from './subscription/needed-records.ts';
 import { FLAG_BEHIND, FLAGS_BLOCKING } from './subscription/subscription-rows.ts';
 import type { SubscriptionProgress } from './subscription/subscription-state.ts';
 
@@ -18,6 +19,10 @@ export function remainderOf(
   { group: name, routeEpoch }: GroupRoute,
 ): Remainder {
   const group = groupAt(state, Buffer.from(name, 'utf8'), routeEpoch);
+  if (subscription?.waitedSince !== undefined) {
+    const { id, waitedSince } = subscription;
+    return hasWaited(state.subscriptions.get(id), group, waitedSince) ? 'unsettled' : 'settled';
+  }
   if (group < 0) return 'nothing';
   const last = state.records.lastOffset(group);
   if (last < state.lowWatermark && !inUse(group)) return 'nothing';

@@ -1,5 +1,6 @@
 import type { TopicId } from '../../src/contracts.ts';
 import type {
+  ActionRecord,
   SubscriptionDefinitions,
   SubscriptionId,
   SubscriptionView,
@@ -29,6 +30,7 @@ export function definition(id: number, settings: Partial<SubscriptionView> = {})
 
 /** Definitions that a test changes by hand. */
 export class FakeDefinitions implements SubscriptionDefinitions {
+  readonly actions: ActionRecord[] = [];
   readonly #views = new Map<SubscriptionId, SubscriptionView>();
   readonly #deleted = new Set<number>();
   readonly #listeners: ((topic: TopicId) => void)[] = [];
@@ -60,6 +62,9 @@ export class FakeDefinitions implements SubscriptionDefinitions {
   }
   wasDeleted(id: SubscriptionId): boolean {
     return this.#deleted.has(id) && !this.#views.has(id);
+  }
+  subscriptionActions(): readonly ActionRecord[] {
+    return this.actions;
   }
   onSubscriptionChange(listener: (topic: TopicId) => void): void {
     this.#listeners.push(listener);

@@ -88,6 +88,8 @@ describe('retention of a partition', () => {
     endOfOlder: (timestamp: number) => (lastTimestamp < timestamp ? nextOffset : -1),
   });
 
+  const checked = () => new Promise(setImmediate);
+
   async function withSegments(): Promise<Setup> {
     const setup = await leading();
     for (let n = 0; n < 3; n++) store(setup, [`${n}`]);
@@ -100,13 +102,16 @@ describe('retention of a partition', () => {
     const setup = await withSegments();
     setup.settings = { ...DEFAULT_TOPIC_SETTINGS, retentionMs: 600, retentionBytes: 0 };
     setup.clock.advance(10_000);
+    await checked();
     setup.clock.advance(10_000);
+    await checked();
     expect(setup.shard.log.filter((entry) => entry.data[1] === COMMAND_REMOVE_BEFORE)).toHaveLength(1);
     expect(setup.partition.lowWatermark).toBe(0);
     setup.shard.commit();
     expect(setup.partition.lowWatermark).toBe(1);
     expect(setup.source.removed).toEqual([3]);
     setup.clock.advance(20_000);
+    await checked();
     expect(setup.shard.log.length).toBe(setup.shard.committed);
     await expect(setup.partition.read(at(0), 10, null)).rejects.toMatchObject({
       code: 'OFFSET_OUT_OF_RANGE',
@@ -118,9 +123,11 @@ describe('retention of a partition', () => {
     setup.clockTrusted = false;
     setup.settings = { ...DEFAULT_TOPIC_SETTINGS, retentionMs: 600, retentionBytes: 0 };
     setup.clock.advance(10_000);
+    await checked();
     expect(setup.shard.log.length).toBe(setup.shard.committed);
     setup.settings = { ...DEFAULT_TOPIC_SETTINGS, retentionMs: 600, retentionBytes: 100 };
     setup.clock.advance(10_000);
+    await checked();
     setup.shard.commit();
     expect(setup.partition.lowWatermark).toBe(2);
   });
@@ -131,6 +138,7 @@ describe('retention of a partition', () => {
     setup.settings = { ...DEFAULT_TOPIC_SETTINGS, retentionMs: 1, retentionBytes: 1 };
     const length = setup.shard.log.length;
     setup.clock.advance(20_000);
+    await checked();
     expect(setup.shard.log.length).toBe(length);
     setup.partition.close();
     expect(setup.clock.timers).toBe(0);

@@ -1,4 +1,4 @@
-import { DEFAULT_TOPIC_SETTINGS, type TopicSettings } from '@seriatim/protocol';
+import { DEFAULT_TOPIC_SETTINGS, RefusalError, type TopicSettings } from '@seriatim/protocol';
 import type { DeadLetter, DeadLetterResult } from '../../src/consume-contracts.ts';
 import type { AppendAnswer, AppendReceipt, OldRoute, TopicId } from '../../src/contracts.ts';
 import { defaultPartitionConfig, type PartitionConfig } from '../../src/partition/config.ts';
@@ -31,6 +31,8 @@ export interface Setup {
   routesFail: Error | null;
   clockTrusted: boolean;
   diskHasRoom: boolean;
+  /** False: the node can't confirm that its settings and definitions are current. */
+  isCurrent: boolean;
 }
 
 /** A partition on a shard that a test drives by hand. */
@@ -58,6 +60,7 @@ export async function setUp(
     routesFail: null as Error | null,
     clockTrusted: true,
     diskHasRoom: true,
+    isCurrent: true,
   };
   const partition = await openPartition({
     shard: 7 as FakeShard['id'],
@@ -72,6 +75,9 @@ export async function setUp(
     },
     clockTrusted: () => holder.clockTrusted,
     diskHasRoom: () => holder.diskHasRoom,
+    catchUp: async () => {
+      if (!holder.isCurrent) throw new RefusalError('NOT_READY', 'meta has no leader');
+    },
     openShard: (machine) => {
       found.shard = new FakeShard(machine);
       return Promise.resolve(found.shard);

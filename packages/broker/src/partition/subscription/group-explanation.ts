@@ -11,9 +11,19 @@ import {
   GROUP_STATE_READY,
   GROUP_STATE_WAITING_FOR_HOLDER,
 } from '@seriatim/protocol';
+import { count } from '@seriatim/protocol/words';
 import type { GroupExplanation } from '../../subscription-contracts.ts';
 import { lastSequence, standingOf, stateOf } from './group-standing.ts';
+import { isHeadGone } from './removed-records.ts';
 import type { SubscriptionDispatcher } from './subscription-dispatcher.ts';
+import type { Row } from './subscription-rows.ts';
+
+/** A failed head, and which messages retention removed with it; empty: it is stored. */
+interface FailedHead {
+  readonly message: Uint8Array;
+  readonly removed: string;
+}
+const NO_HEAD: FailedHead = { message: new Uint8Array(0), removed: '' };
 
 /** See PartitionAdministration.explain. */
 export async function explain(dispatcher: SubscriptionDispatcher, key: number): Promise<GroupExplanation> {
@@ -23,6 +33,7 @@ export async function explain(dispatcher: SubscriptionDispatcher, key: number): 
   const mayBeDrained = key === 0 && stateOf(dispatcher, key, row) === GROUP_STATE_READY;
   if (mayBeDrained && (await dispatcher.options.log.head(key, row.next)) === null)
     row = { ...row, settled: lastSequence(dispatcher, key) };
+  const head = row.failures === 0 ? NO_HEAD : await headOf(dispatcher, key, row);
   const state = stateOf(dispatcher, key, row);
   const group = dispatcher.groups.active.get(key);
   const detail =
@@ -43,16 +54,31 @@ export async function explain(dispatcher: SubscriptionDispatcher, key: number): 
     deliveredSequence: lease === null ? 0 : Math.max(lease.group.lastFound, lease.resumedTo),
     untilMs: untilOf(dispatcher, key, state),
     why: detail?.reason ?? '',
-    headMessage: row.failures === 0 ? new Uint8Array(0) : await headOf(dispatcher, key, row.next),
-    next: nextOf(dispatcher, state),
+    headMessage: head.message,
+    next: head.removed === '' ? nextOf(dispatcher, state) : nextAfterRemoval(dispatcher, state, head.removed),
   };
 }
 
-/** The message that consumers get as the group's head; empty if it can't be read now. */
-async function headOf({ options }: SubscriptionDispatcher, key: number, offset: number): Promise<Uint8Array> {
-  const replacement = options.applied.rows.replacements.get(key);
-  const head = replacement === undefined ? await options.log.head(key, offset).catch(() => null) : null;
-  return replacement ?? head?.message ?? new Uint8Array(0);
+/** The message that consumers get as the group's head. It is empty if it can't be read now. */
+async function headOf(dispatcher: SubscriptionDispatcher, key: number, row: Row): Promise<FailedHead> {
+  const { applied, log, state } = dispatcher.options;
+  const first = await log.head(key, row.next).catch(() => undefined);
+  if (first === undefined || !isHeadGone(key, row, first, state.lowWatermark)) {
+    return { message: applied.rows.replacements.get(key) ?? first?.message ?? NO_HEAD.message, removed: '' };
+  }
+  const last = first === null ? lastSequence(dispatcher, key) : first.sequence - 1;
+  const later = key === 0 ? 0 : last - row.settled - 1;
+  return { ...NO_HEAD, removed: later > 0 ? `the failed message and ${count(later, 'later one')}` : 'the failed message' };
+}
+
+function nextAfterRemoval(dispatcher: SubscriptionDispatcher, state: number, removed: string): string {
+  const next =
+    state === GROUP_STATE_PARKED
+      ? 'The group waits for an operator. Retry and skip both continue with its next stored message.'
+      : state === GROUP_STATE_PAUSED
+        ? nextOf(dispatcher, state)
+        : 'The group continues with its next stored message.';
+  return `Retention removed ${removed}. ${next}`;
 }
 
 /** When the state ends by itself, milliseconds since 1970; 0: it does not. */

@@ -64,8 +64,8 @@ export class GroupIntake {
   readByIndex(group: ActiveGroup, run: RecordRun, messagesMax: number): boolean {
     const { state, window } = this.#groups.options;
     cutFrom(run, window.end);
-    // An entry may begin below the low watermark. The scan counts these messages as lost.
-    if (!isDense(this.#groups, run.key)) cutBefore(run, state.lowWatermark);
+    // Memory and segments may still have records below the low watermark.
+    cutBefore(run, state.lowWatermark);
     if (run.count === 0 || run.offset + run.count <= group.readFrom) return true;
     this.#position(group, run);
     if (this.#leavesGap(group, run)) return false;

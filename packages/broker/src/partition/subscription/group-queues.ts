@@ -43,6 +43,8 @@ export class GroupQueues {
   readonly leases: Map<number, Lease> = new Map();
   readonly deadlines: LeaseDeadlines = new LeaseDeadlines();
   readAheadBytes = 0;
+  /** The consumer that is told of removed messages of a group without a holder. */
+  witness: ConsumerAttachment | null = null;
 
   constructor(options: GroupQueuesOptions) {
     this.options = options;
@@ -162,14 +164,15 @@ export class GroupQueues {
     holder.event({ type: 'lease-lost', group: this.name(key), routeEpoch, tokenEpoch, tokenCounter, reason });
   }
 
-  /** Tells the holder, if there is one, which messages of the group retention removed. */
-  tellGap(group: ActiveGroup): void {
+  /** Tells the holder, or else `other`, which messages of the group retention removed. */
+  tellGap(group: ActiveGroup, other: ConsumerAttachment | null = null): void {
     const { gap, lease, key, routeEpoch } = group;
-    if (gap === null || lease === null || lease.waiting) return;
+    const consumer = lease?.holder ?? other;
+    if (gap === null || consumer === null || lease?.waiting === true) return;
     group.gap = null;
     const { first: firstSequence, last: lastSequence } = gap;
     const name = this.name(key);
-    lease.holder.event({ type: 'fell-behind', group: name, routeEpoch, firstSequence, lastSequence });
+    consumer.event({ type: 'fell-behind', group: name, routeEpoch, firstSequence, lastSequence });
   }
 
   /**

@@ -1,19 +1,23 @@
 /** Finds the records that retention must keep, because a subscription has not settled them. */
-import type { SubscriptionDefinitions, SubscriptionId } from '../../subscription-contracts.ts';
-import { FLAG_BEHIND } from './subscription-rows.ts';
+import type { ActionRecord, SubscriptionDefinitions, SubscriptionId } from '../../subscription-contracts.ts';
+import { FLAG_BEHIND, FLAGS_BLOCKING } from './subscription-rows.ts';
 import type { SubscriptionProgress, SubscriptionsState } from './subscription-state.ts';
 
 /**
  * Returns the first offset that a subscription with `retainUnread` has not settled, as far as its
  * progress is replicated. Infinity: there is none. If this node does not know the definition of a
- * subscription yet, it assumes `retainUnread`.
+ * subscription yet, it assumes `retainUnread`. The subscription `except` does not count.
  */
-export function neededFrom(definitions: SubscriptionDefinitions, state: SubscriptionsState): number {
+export function neededFrom(
+  definitions: SubscriptionDefinitions,
+  state: SubscriptionsState,
+  except = 0,
+): number {
   let needed = Number.POSITIVE_INFINITY;
   for (const progress of state.all()) {
     const id = progress.id as SubscriptionId;
     const retains = definitions.subscriptionById(id)?.retainUnread ?? !definitions.wasDeleted(id);
-    if (retains) needed = Math.min(needed, firstUnsettled(progress));
+    if (retains && id !== except) needed = Math.min(needed, firstUnsettled(progress));
   }
   return needed;
 }
@@ -25,4 +29,20 @@ function firstUnsettled({ floor, rows }: SubscriptionProgress): number {
     if ((rows.flags(row) & FLAG_BEHIND) !== 0) first = Math.min(first, rows.next(row));
   }
   return first;
+}
+
+/** When an operator last let messages continue, milliseconds since 1970; -Infinity: never. */
+export function continuedAt(actions: readonly Pick<ActionRecord, 'action' | 'time'>[]): number {
+  const last = actions.findLast(({ action }) => /^(resume|rewind|resolve-)/.test(action));
+  return last?.time ?? Number.NEGATIVE_INFINITY;
+}
+
+/**
+ * True if a group waits here for an operator, or may have done so until `since` or later. `group`
+ * is -1 if the partition has forgotten it.
+ */
+export function hasWaited(progress: SubscriptionProgress | undefined, group: number, since: number): boolean {
+  if (progress === undefined) return false;
+  const isBlocked = group >= 0 && (progress.rows.flagsOf(group + 1) & FLAGS_BLOCKING) !== 0;
+  return isBlocked || continuedAt(progress.actions) >= since;
 }

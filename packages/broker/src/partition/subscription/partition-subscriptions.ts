@@ -5,6 +5,7 @@ import type {
   ConsumerIdentity,
   ConsumerSink,
   DeadLetterWriter,
+  KeptMessages,
   PartitionDispatch,
   ResumedLease,
   SubscriptionStanding,
@@ -38,6 +39,8 @@ export interface PartitionSubscriptionsOptions {
   readonly deadLetters: DeadLetterWriter;
   /** The leader of any partition of the topic. */
   readonly movesOf: (partition: number) => Pick<PartitionMoves, 'remainders'>;
+  /** What retention keeps because a subscription waits for an operator. */
+  readonly keptFor: (subscription: number) => KeptMessages | undefined;
 }
 
 /**
@@ -69,13 +72,13 @@ export class PartitionSubscriptions implements PartitionDispatch {
     if (!this.#leads) return;
     for (const [id, dispatcher] of this.#dispatchers) {
       const { parked } = dispatcher.progress.rows;
-      yield { subscription: id as SubscriptionId, ...dispatcher.totals, parked };
+      yield { subscription: id as SubscriptionId, ...dispatcher.totals, parked, kept: this.#options.keptFor(id) };
     }
   }
 
   async figures(): Promise<readonly SubscriptionFigures[]> {
     const figures: SubscriptionFigures[] = [];
-    for (const dispatcher of this.#dispatchers.values()) figures.push(await this.#meter.figures(dispatcher));
+    for (const [id, dispatcher] of this.#dispatchers) figures.push({ ...(await this.#meter.figures(dispatcher)), kept: this.#options.keptFor(id) });
     return figures;
   }
 

@@ -16,15 +16,17 @@ export async function positionPreview(
   const { state, clock, log } = dispatcher.options;
   const { rows } = dispatcher.progress;
   const { floor } = dispatcher.window;
-  let from = floor;
+  let [from, ahead] = [floor, floor];
   await timeSlices(clock).each(
     () => rows.count,
     (row) => {
       if ((rows.flags(row) & FLAG_BEHIND) !== 0) from = Math.min(from, rows.next(row));
+      ahead = Math.max(ahead, rows.next(row));
     },
   );
-  const counted = { skipped: 0 };
-  await log.findRun(EVERY_GROUP, from, to, (run) => {
+  // From `ahead` on nothing is settled, so a long backlog is counted without reading it.
+  const counted = { skipped: Math.max(0, to - Math.max(ahead, state.lowWatermark)) };
+  await log.findRun(EVERY_GROUP, from, Math.min(to, ahead), (run) => {
     const row = rows.find(run.key);
     const open = row >= 0 && rows.routeEpoch(row) === run.routeEpoch ? rows.next(row) : floor;
     const unsettled = run.offset + run.count - Math.max(run.offset, open);

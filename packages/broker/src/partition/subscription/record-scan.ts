@@ -6,7 +6,7 @@ import type { ActiveGroup } from './active-group.ts';
 import type { ConsumerAttachment } from './consumer-attachment.ts';
 import type { GroupIntake } from './group-intake.ts';
 import type { GroupQueues } from './group-queues.ts';
-import { countRemoved } from './removed-records.ts';
+import { countRemoved, dropRemoved } from './removed-records.ts';
 import { FLAG_SUSPECT } from './subscription-rows.ts';
 
 /**
@@ -48,6 +48,8 @@ export class RecordScan {
   #roundGroups = 0;
   /** The round ends when the ready groups have had this many turns. */
   #roundEnd = 0;
+  /** No message below this offset is read ahead. */
+  #droppedTo = 0;
   #scanReading = false;
   #groupsReading = 0;
   #ended = false;
@@ -61,8 +63,16 @@ export class RecordScan {
     this.#ended = true;
   }
 
-  /** Notes what the consumers need. Call it before the steps. */
+  /**
+   * Notes what the consumers need, and drops what retention removed since it was read. Call it
+   * before the steps and any delivery.
+   */
   serve(consumers: readonly ConsumerAttachment[]): void {
+    const { groups } = this.#options;
+    const { lowWatermark } = groups.options.state;
+    groups.witness = consumers.find(({ left }) => !left) ?? null;
+    if (this.#droppedTo < lowWatermark) dropRemoved(groups);
+    this.#droppedTo = lowWatermark;
     this.#seeksQuiet = consumers.some((consumer) => consumer.seeksQuiet);
     this.#takesTurns = consumers.some((consumer) => consumer.takesTurns);
   }

@@ -1,8 +1,8 @@
-/** Counts the messages that retention removed before they were settled. */
-import type { LogReader } from '../log-reader.ts';
+/** Handles the messages that retention removed before they were settled. */
+import type { Head, LogReader } from '../log-reader.ts';
 import type { ActiveGroup } from './active-group.ts';
 import type { GroupQueues } from './group-queues.ts';
-import { FLAG_BEHIND } from './subscription-rows.ts';
+import { FLAG_BEHIND, type Row } from './subscription-rows.ts';
 
 /**
  * Counts the messages that a subscription loses because retention removed everything up to a point
@@ -90,5 +90,27 @@ export function missesRemoved(groups: GroupQueues, group: ActiveGroup): boolean 
   if (last >= Math.max(window.end, state.lowWatermark)) return true;
   const lastSequence = key === 0 ? last + 1 : state.records.lastSequence(key - 1);
   if (lastSequence > settled) passRemoved(groups, group, lastSequence + 1, last + 1);
+  // The group has nothing to deliver, so it may get no holder to tell.
+  groups.tellGap(group, groups.witness);
   return false;
+}
+
+/** Drops what was read ahead of groups whose next message retention has removed. */
+export function dropRemoved(groups: GroupQueues): void {
+  const { pool, state } = groups.options;
+  for (const group of groups.active.values()) {
+    if (group.readAheadMessages === 0) continue;
+    if ((pool.offset[group.readAhead.first] as number) >= state.lowWatermark) continue;
+    groups.dropReadAhead(group);
+    groups.readOn(group);
+  }
+}
+
+/**
+ * True if retention removed the head of a group. `first` is the group's first stored message from
+ * `row.next` on. Messages without a group have gaps in their sequences even without retention.
+ */
+export function isHeadGone(key: number, row: Row, first: Head | null, lowWatermark: number): boolean {
+  if (first === null) return true;
+  return first.sequence !== row.settled + 1 && (key !== 0 || row.next < lowWatermark);
 }

@@ -28,6 +28,9 @@ class World {
   #consumer: FakeConsumer | null = null;
   #sent: { readonly row: number; readonly offset: number }[] = [];
   #names = 0;
+  readonly #noted = new WeakSet<object>();
+  /** The low watermark at the last look. */
+  #removedTo = 0;
 
   constructor(setup: Setup, groups: readonly string[]) {
     this.setup = setup;
@@ -141,7 +144,13 @@ class World {
   /** Notes what the consumer got, and which of its settlements are durable. */
   #note(): void {
     const current = this.#consumer;
-    for (const { offset } of current?.all ?? []) this.#delivered.add(offset);
+    for (const message of current?.all ?? []) {
+      if (this.#noted.has(message)) continue;
+      this.#noted.add(message);
+      this.#delivered.add(message.offset);
+      expect(message.offset, 'a removed message was delivered').toBeGreaterThanOrEqual(this.#removedTo);
+    }
+    this.#removedTo = this.setup.partition.lowWatermark;
     for (const { row, offset } of this.#sent) {
       if (row <= (current?.answered ?? 0) && current?.refused.has(row) === false) this.#settled.add(offset);
     }

@@ -1,0 +1,174 @@
+import type { Clock, Shard } from '@seriatim/multiraft';
+import { RefusalError } from '@seriatim/protocol';
+import type { KeptMessages } from '../consume-contracts.ts';
+import type { RetentionChange, RetentionPreview } from '../partition-contract.ts';
+import type { SubscriptionDefinitions, SubscriptionId } from '../subscription-contracts.ts';
+import { encodeRemoveBefore } from './command.ts';
+import type { PartitionState } from './partition-state.ts';
+import type { RecordSource } from './record-source.ts';
+import {
+  decideRetention,
+  keptMessages,
+  type RetentionCut,
+  type RetentionLimits,
+  yieldToDisk,
+} from './retention.ts';
+import { neededFrom } from './subscription/needed-records.ts';
+import type { PartitionSubscriptions } from './subscription/partition-subscriptions.ts';
+import { positionPreview } from './subscription/position-preview.ts';
+import type { SubscriptionDispatcher } from './subscription/subscription-dispatcher.ts';
+import { WaitingGroups } from './subscription/waiting-groups.ts';
+
+/** After an operator's action, consumers have one retention period, and at least this long. */
+const GRACE_MILLISECONDS_MIN = 60_000;
+const CATCH_UP_MILLISECONDS = 2_000;
+/**
+ * Waiting messages yield to a disk that has been full for this long. So a leader whose own disk is
+ * the only full one has time to hand over.
+ */
+const FULL_MILLISECONDS_MIN = 5_000;
+
+/** What retention works with. See PartitionOptions. */
+export interface RetentionCheckOptions {
+  readonly clock: Clock;
+  readonly shard: Pick<Shard, 'propose'>;
+  readonly state: PartitionState;
+  readonly source: Pick<RecordSource, 'segments'>;
+  readonly subscriptions: PartitionSubscriptions;
+  readonly definitions: SubscriptionDefinitions;
+  readonly settings: () => RetentionLimits;
+  readonly clockTrusted: () => boolean;
+  readonly diskHasRoom: () => boolean;
+  readonly catchUp: (deadline: number) => Promise<void>;
+  /** True while a rewind or a new start is pending. It needs older records. */
+  readonly goesBack: () => boolean;
+}
+
+/** Applies the topic's retention while this replica leads, and says what other limits would do. */
+export class RetentionCheck {
+  readonly #options: RetentionCheckOptions;
+  readonly #waiting = new WeakMap<SubscriptionDispatcher, WaitingGroups>();
+  readonly #kept = new Map<number, KeptMessages>();
+  #phase: 'idle' | 'asking' | 'proposed' = 'idle';
+  /** Monotonic milliseconds since which each check has found the disk full. */
+  #fullSince = Number.POSITIVE_INFINITY;
+
+  constructor(options: RetentionCheckOptions) {
+    this.#options = options;
+  }
+
+  /** What the last run kept for a subscription that waits for an operator. */
+  keptFor(subscription: number): KeptMessages | undefined {
+    return this.#kept.get(subscription);
+  }
+
+  /** Proposes to remove what retention no longer keeps. If Raft refuses, the next run tries again. */
+  async run(): Promise<void> {
+    const { clock, diskHasRoom, settings, subscriptions } = this.#options;
+    const isFull = subscriptions.leads && !diskHasRoom();
+    this.#fullSince = isFull ? Math.min(this.#fullSince, clock.now()) : Number.POSITIVE_INFINITY;
+    if (this.#phase !== 'idle') return;
+    if (subscriptions.leads) subscriptions.dropDeleted();
+    const { retentionMs, retentionBytes } = settings();
+    if (!subscriptions.leads || (retentionMs === 0 && retentionBytes === 0)) {
+      this.#kept.clear();
+      return;
+    }
+    this.#phase = 'asking';
+    await this.#refresh(settings());
+    const isCurrent = this.#removes(this.#cut(settings(), clock.wallTime())) && (await this.#catchUp());
+    this.#phase = 'idle';
+    if (subscriptions.leads) this.#apply(isCurrent);
+  }
+
+  /** See Partition.previewRetention. */
+  async preview(change: RetentionChange): Promise<RetentionPreview> {
+    const { clock, state, subscriptions } = this.#options;
+    await subscriptions.confirm();
+    await this.#refresh(change);
+    const { lowWatermark } = this.#cut(change, clock.wallTime(), change);
+    const messages = Math.max(0, lowWatermark - state.lowWatermark);
+    const unsettled: RetentionPreview['unsettled'][number][] = [];
+    for (const dispatcher of this.#staying(change)) {
+      const { skippedMessages } = await positionPreview(dispatcher, lowWatermark);
+      unsettled.push({ subscription: dispatcher.options.applied.id as SubscriptionId, messages: skippedMessages });
+    }
+    // Another leader may have settled or stored messages meanwhile.
+    await subscriptions.confirm();
+    return { messages, unsettled };
+  }
+
+  /** Decides and proposes in one step, so that no group is parked or paused in between. */
+  #apply(isCurrent: boolean): void {
+    const { clock, clockTrusted, goesBack, settings, shard, source, state } = this.#options;
+    const timestamp = clock.wallTime();
+    const limits = settings();
+    const segments = source.segments();
+    const needed = neededFrom(this.#options.definitions, state.subscriptions);
+    this.#kept.clear();
+    for (const dispatcher of this.#staying()) {
+      const from = this.#waitingOf(dispatcher).firstOffset(this.#graceStart(limits));
+      if (from >= needed) continue;
+      this.#kept.set(dispatcher.options.applied.id, keptMessages(segments, limits, timestamp, from));
+    }
+    const cut = this.#cut(limits, isCurrent && clockTrusted() ? timestamp : null);
+    if (goesBack() || !this.#removes(cut)) return;
+    const result = shard.propose(encodeRemoveBefore({ timestamp, ...cut }), () => {
+      this.#phase = 'idle';
+    });
+    if (result.type === 'accepted') this.#phase = 'proposed';
+  }
+
+  #cut(limits: RetentionLimits, wallTime: number | null, change?: RetentionChange): RetentionCut {
+    const { clock, definitions, source, state } = this.#options;
+    const segments = source.segments();
+    const since = this.#graceStart(limits);
+    let waiting = Number.POSITIVE_INFINITY;
+    for (const one of this.#staying(change)) waiting = Math.min(waiting, this.#waitingOf(one).firstOffset(since));
+    if (clock.now() - this.#fullSince >= FULL_MILLISECONDS_MIN)
+      waiting = yieldToDisk(segments, limits, wallTime, waiting);
+    const needed = neededFrom(definitions, state.subscriptions, change?.subscription);
+    return decideRetention(segments, limits, wallTime, needed, waiting);
+  }
+
+  #removes({ lowWatermark, firstIndex }: RetentionCut): boolean {
+    const { state } = this.#options;
+    return lowWatermark > state.lowWatermark || firstIndex > state.firstIndex;
+  }
+
+  /** The dispatchers of all subscriptions, except one that `change` deletes. */
+  #staying(change?: RetentionChange): SubscriptionDispatcher[] {
+    const deleted = change?.deleted === true ? change.subscription : 0;
+    const { state, subscriptions } = this.#options;
+    return [...state.subscriptions.all()].flatMap(({ id }) =>
+      id === deleted ? [] : (subscriptions.dispatcher(id as SubscriptionId) ?? []),
+    );
+  }
+
+  #waitingOf(dispatcher: SubscriptionDispatcher): WaitingGroups {
+    const waiting = this.#waiting.get(dispatcher) ?? new WaitingGroups(dispatcher);
+    this.#waiting.set(dispatcher, waiting);
+    return waiting;
+  }
+
+  #graceStart({ retentionMs }: RetentionLimits): number {
+    return this.#options.clock.wallTime() - Math.max(retentionMs, GRACE_MILLISECONDS_MIN);
+  }
+
+  async #refresh(limits: RetentionLimits): Promise<void> {
+    const since = this.#graceStart(limits);
+    await Promise.all(this.#staying().map((one) => this.#waitingOf(one).refresh(since)));
+  }
+
+  /** False if this node may have missed a pause or a longer retention. Age does not count then. */
+  async #catchUp(): Promise<boolean> {
+    const { catchUp, clock } = this.#options;
+    try {
+      await catchUp(clock.now() + CATCH_UP_MILLISECONDS);
+      return true;
+    } catch (error) {
+      if (error instanceof RefusalError) return false;
+      throw error;
+    }
+  }
+}
