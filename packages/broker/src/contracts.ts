@@ -279,6 +279,8 @@ export const REQUEST_SHARD_LOG = 61;
 export const REQUEST_SHARD_IMAGE = 62;
 /** Asks a node for its part of an overview. */
 export const REQUEST_REPORT = 29;
+/** What retention would remove in a partition, both ways as JSON. From feature level 8 on. */
+export const REQUEST_RETENTION_PREVIEW = 47;
 
 /** What to change of a topic. Without `partitions`, or with 0, their number stays. */
 export interface TopicChanges extends Partial<TopicSettings> {

@@ -45,7 +45,11 @@ export interface PartitionMoves {
    * operator, or may have done so since then. Older nodes ignore it, and so keep more messages.
    */
   remainders(
-    subscription: { readonly id: SubscriptionId; readonly generation: number; readonly waitedSince?: number } | null,
+    subscription: {
+      readonly id: SubscriptionId;
+      readonly generation: number;
+      readonly waitedSince?: number;
+    } | null,
     groups: readonly GroupRoute[],
     deadline: number,
   ): Promise<readonly Remainder[]>;

@@ -9,6 +9,8 @@ export async function main(): Promise<void> {
     stdout: process.stdout,
     stderr: process.stderr,
     env: process.env,
+    // A script that runs in a terminal often redirects only one of the three.
+    ask: process.stdout.isTTY && process.stderr.isTTY && process.stdin.isTTY ? ask : undefined,
     onInterrupt: (task) => {
       process.once('SIGINT', task);
       process.once('SIGTERM', task);
@@ -18,4 +20,14 @@ export async function main(): Promise<void> {
       };
     },
   });
+}
+
+/** Reads one line. Ctrl-C and Ctrl-D give an empty answer. */
+async function ask(question: string): Promise<string> {
+  const { createInterface } = await import('node:readline');
+  const lines = createInterface({ input: process.stdin, output: process.stderr });
+  return new Promise<string>((resolve) => {
+    lines.once('close', () => resolve(''));
+    lines.question(question, resolve);
+  }).finally(() => lines.close());
 }

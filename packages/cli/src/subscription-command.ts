@@ -9,8 +9,9 @@ import type {
 import type { PartitionLag, PartitionReset, SubscriptionAction } from '@seriatim/protocol';
 import { about, count, fromNow, span } from '@seriatim/protocol/words';
 import { type ActorCommandOptions, actorOf, callOf, say, withSubscriptions } from './clients.ts';
+import { confirmRemoval } from './removal-notice.ts';
 import { type Columns, writeFields, writeSummary, writeTable } from './table.ts';
-import { note, type Terminal, write, writeJson } from './terminal.ts';
+import { type ConfirmOptions, confirm, note, type Terminal, write, writeJson } from './terminal.ts';
 import { type CommonOptions, UsageError } from './usage.ts';
 
 /** Options of `subscription pause` and `resume`. */
@@ -102,10 +103,11 @@ export async function createSubscription(
 export async function alterSubscription(
   terminal: Terminal,
   place: { readonly topic: string; readonly name: string; readonly changes: SubscriptionChanges },
-  options: ActorCommandOptions,
+  options: ActorCommandOptions & ConfirmOptions,
 ): Promise<void> {
   const { topic, name, changes } = place;
   if (Object.keys(changes).length === 0) throw new UsageError('name at least one thing to change');
+  if (changes.retainUnread === false) await confirmRemoval(terminal, { topic, subscription: name }, options);
   const altered = await withSubscriptions(options, (admin) =>
     admin.alter(topic, name, changes, actorOf(terminal, options)),
   );
@@ -202,8 +204,10 @@ export async function deleteSubscription(
   terminal: Terminal,
   topic: string,
   name: string,
-  options: CommonOptions,
+  options: CommonOptions & ConfirmOptions,
 ): Promise<void> {
+  const effect = `This deletes subscription ${name} of ${topic} with its progress and its parked groups.`;
+  await confirmRemoval(terminal, { topic, subscription: name, deleted: true }, options, effect);
   await withSubscriptions(options, (admin) => admin.delete(topic, name, callOf(options)));
   await say(terminal, options, { deleted: name }, `subscription ${name} of ${topic} deleted`);
 }
@@ -214,13 +218,20 @@ export async function deleteSubscription(
 export async function resetSubscription(
   terminal: Terminal,
   place: { readonly topic: string; readonly name: string; readonly from: SubscriptionStart },
-  options: ActorCommandOptions & { readonly dryRun: boolean },
+  options: ActorCommandOptions & ConfirmOptions & { readonly dryRun: boolean },
 ): Promise<void> {
   const { topic, name, from } = place;
   const { dryRun } = options;
-  const reset = await withSubscriptions(options, (admin) =>
-    admin.reset(topic, name, from, { ...actorOf(terminal, options), dryRun }),
-  );
+  const call = (dryRun: boolean) =>
+    withSubscriptions(options, (admin) =>
+      admin.reset(topic, name, from, { ...actorOf(terminal, options), dryRun }),
+    );
+  await confirm(terminal, options, async () => {
+    const { partitions = [] } = dryRun ? {} : await call(true);
+    const skipped = partitions.reduce((total, { skippedMessages }) => total + skippedMessages, 0);
+    return skipped === 0 ? '' : `This leaves out ${count(skipped, 'message')} that ${name} has not settled.`;
+  });
+  const reset = await call(dryRun);
   if (options.json) {
     await writeJson(terminal, { ...reset, dryRun });
     return;

@@ -4,7 +4,7 @@ import { SUBSCRIPTION_SETTINGS, type SubscriptionSetting } from '@seriatim/proto
 import { type Command, InvalidArgumentError } from 'commander';
 import { PLACES, placeOf } from './place.ts';
 import { addSettings } from './setting-options.ts';
-import type { Terminal } from './terminal.ts';
+import { type Terminal, YES } from './terminal.ts';
 import { type Leaf, WHY, wholeNumber } from './usage.ts';
 
 const LAG_WORDS = `
@@ -31,7 +31,7 @@ function addDefinitions(subscription: Command, leaf: Leaf, terminal: Terminal): 
     'create <topic> <name>',
     'Create a subscription, and wait until each partition has stored its start.',
   ).option('--from <place>', PLACES, placeOf, 'earliest');
-  const settings = addSettings(create, SUBSCRIPTION_SETTINGS);
+  const settings = addSettings(create, SUBSCRIPTION_SETTINGS, terminal);
   create.action(async (topic, name, options) =>
     (await commands()).createSubscription(
       terminal,
@@ -44,9 +44,10 @@ function addDefinitions(subscription: Command, leaf: Leaf, terminal: Terminal): 
     'alter <topic> <name>',
     'Change settings of a subscription. The others stay as they are, and consumers go on.',
   );
-  const changes = addSettings(alter, SUBSCRIPTION_SETTINGS);
+  const changes = addSettings(alter, SUBSCRIPTION_SETTINGS, terminal);
   alter
     .option('--no-retain-unread', 'let retention remove messages that are not settled')
+    .option(...YES)
     .option(...WHY)
     .action(async (topic, name, options) =>
       (await commands()).alterSubscription(terminal, { topic, name, changes: changesOf(changes()) }, options),
@@ -59,9 +60,11 @@ function addDefinitions(subscription: Command, leaf: Leaf, terminal: Terminal): 
     .action(async (topic, name, options) =>
       (await commands()).describeSubscription(terminal, { topic, name }, options),
     );
-  leaf(subscription, 'delete <topic> <name>', 'Delete a subscription with its progress.').action(
-    async (topic, name, options) => (await commands()).deleteSubscription(terminal, topic, name, options),
-  );
+  leaf(subscription, 'delete <topic> <name>', 'Delete a subscription with its progress.')
+    .option(...YES)
+    .action(async (topic, name, options) =>
+      (await commands()).deleteSubscription(terminal, topic, name, options),
+    );
   leaf(
     subscription,
     'actions <topic> <name>',
@@ -98,6 +101,7 @@ function addPositions(subscription: Command, leaf: Leaf, terminal: Terminal): vo
   )
     .requiredOption('--from <place>', PLACES, placeOf)
     .option('--dry-run', 'only show what would be delivered again or skipped', false)
+    .option(...YES)
     .option(...WHY)
     .action(async (topic, name, options) =>
       (await commands()).resetSubscription(terminal, { topic, name, from: options.from }, options),

@@ -10,6 +10,33 @@ export interface Terminal {
    * cancels that.
    */
   readonly onInterrupt?: ((task: () => void) => () => void) | undefined;
+  /** Asks the user, and resolves with the answer. Absent if nobody can answer, as in a script. */
+  readonly ask?: ((question: string) => Promise<string>) | undefined;
+}
+
+/** The option of commands that {@link confirm}. */
+export const YES = ['-y, --yes', "don't ask first; without a terminal the command never asks"] as const;
+
+/** What {@link YES} adds to a command's options. */
+export interface ConfirmOptions {
+  readonly yes?: boolean;
+}
+
+/**
+ * Asks before a command destroys something, and throws unless the user agrees. `effect` says what
+ * would happen, or is empty if no question is needed. It is called only if somebody can be asked.
+ */
+export async function confirm(
+  terminal: Terminal,
+  { yes }: ConfirmOptions,
+  effect: () => string | Promise<string>,
+): Promise<void> {
+  if (terminal.ask === undefined || yes === true) return;
+  const text = await effect();
+  if (text === '') return;
+  note(terminal, text);
+  if (!/^y(es)?$/i.test((await terminal.ask('Continue? [y/N] ')).trim()))
+    throw new Error('nothing was changed');
 }
 
 /**

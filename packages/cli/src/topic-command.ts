@@ -2,8 +2,9 @@ import type { NewTopic, TopicChanges } from '@seriatim/client';
 import type { PartitionInfo, TopicInfo } from '@seriatim/protocol';
 import { count, size, span } from '@seriatim/protocol/words';
 import { callOf, say, withAdmin } from './clients.ts';
+import { confirmRemoval, storedText } from './removal-notice.ts';
 import { type Columns, writeSummary, writeTable } from './table.ts';
-import { note, type Terminal, write, writeJson } from './terminal.ts';
+import { type ConfirmOptions, confirm, note, type Terminal, write, writeJson } from './terminal.ts';
 import { type CommonOptions, UsageError } from './usage.ts';
 
 const TOPICS: Columns<TopicInfo> = {
@@ -44,9 +45,12 @@ export async function alterTopic(
   terminal: Terminal,
   name: string,
   changes: TopicChanges,
-  options: CommonOptions,
+  options: CommonOptions & ConfirmOptions,
 ): Promise<void> {
   if (Object.keys(changes).length === 0) throw new UsageError('name at least one thing to change');
+  const { retentionMs, retentionBytes } = changes;
+  if (retentionMs || retentionBytes)
+    await confirmRemoval(terminal, { topic: name, retentionMs, retentionBytes }, options);
   const altered = await withAdmin(options, (admin) => admin.alterTopic(name, changes, callOf(options)));
   if (options.json) await writeJson(terminal, altered);
   else await writeTable(terminal, [altered], TOPICS);
@@ -85,7 +89,15 @@ export async function describeTopic(terminal: Terminal, name: string, options: C
 }
 
 /** `topic delete` */
-export async function deleteTopic(terminal: Terminal, name: string, options: CommonOptions): Promise<void> {
+export async function deleteTopic(
+  terminal: Terminal,
+  name: string,
+  options: CommonOptions & ConfirmOptions,
+): Promise<void> {
+  await confirm(terminal, options, async () => {
+    const described = await withAdmin(options, (admin) => admin.describeTopic(name, callOf(options)));
+    return `This deletes topic ${name} with ${storedText(described)} and all its subscriptions.`;
+  });
   await withAdmin(options, (admin) => admin.deleteTopic(name, callOf(options)));
   await say(terminal, options, { deleted: name }, `topic ${name} deleted`);
 }

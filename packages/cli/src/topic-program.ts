@@ -3,7 +3,7 @@ import type { TopicChanges } from '@seriatim/client';
 import { TOPIC_SETTINGS } from '@seriatim/protocol/settings';
 import type { Command } from 'commander';
 import { addSettings } from './setting-options.ts';
-import type { Terminal } from './terminal.ts';
+import { type Terminal, YES } from './terminal.ts';
 import { type Leaf, wholeNumber } from './usage.ts';
 
 const commands = () => import('./topic-command.ts');
@@ -18,7 +18,7 @@ export function addTopicCommands(root: Command, leaf: Leaf, terminal: Terminal):
       'copies of each partition; it takes 3 to survive the loss of a node (default: 3, or the number of nodes)',
       wholeNumber(0),
     );
-  const settings = addSettings(create, TOPIC_SETTINGS);
+  const settings = addSettings(create, TOPIC_SETTINGS, terminal);
   create.action(async (name, options) => {
     const { partitions, replicas } = options;
     const made = { name, partitions, replicas, ...(settings() as TopicChanges) };
@@ -29,8 +29,8 @@ export function addTopicCommands(root: Command, leaf: Leaf, terminal: Terminal):
     'alter <topic>',
     'Change settings of a topic, or add partitions. The others stay as they are.',
   ).option('--partitions <n>', 'number of partitions, not fewer than now, up to 1024', wholeNumber(1));
-  const changes = addSettings(alter, TOPIC_SETTINGS);
-  alter.action(async (name, options) => {
+  const changes = addSettings(alter, TOPIC_SETTINGS, terminal);
+  alter.option(...YES).action(async (name, options) => {
     const { partitions } = options;
     const changed = { ...(changes() as TopicChanges), ...(partitions && { partitions }) };
     return (await commands()).alterTopic(terminal, name, changed, options);
@@ -43,7 +43,7 @@ export function addTopicCommands(root: Command, leaf: Leaf, terminal: Terminal):
     'describe <topic>',
     'Show the partitions of a topic, and which replicas are behind and why.',
   ).action(async (name, options) => (await commands()).describeTopic(terminal, name, options));
-  leaf(topic, 'delete <topic>', 'Delete a topic with all its messages.').action(async (name, options) =>
-    (await commands()).deleteTopic(terminal, name, options),
-  );
+  leaf(topic, 'delete <topic>', 'Delete a topic with all its messages.')
+    .option(...YES)
+    .action(async (name, options) => (await commands()).deleteTopic(terminal, name, options));
 }

@@ -39,7 +39,7 @@ export { DEFAULT_PRODUCER_CONFIG, type ProducerConfig } from './producer-config.
 export type { ProducerEvents, RetryEvent } from './producer-events.ts';
 export { Reader, type ReadOptions } from './reader.ts';
 export type { StoredMessage } from './record.ts';
-export { type NewRepair, RepairDesk } from './repair-desk.ts';
+export { type NewRepair, RepairDesk, type RetentionChange } from './repair-desk.ts';
 export type { SendFailure, SendResult } from './send-call.ts';
 export {
   type ActorOptions,

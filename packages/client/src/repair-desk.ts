@@ -1,5 +1,5 @@
-import type { Overview, RepairInfo } from '@seriatim/protocol';
-import { choice, fields, object, optional, options as optionsOf } from './arguments.ts';
+import type { Overview, PreviewRetentionResponse, RepairInfo } from '@seriatim/protocol';
+import { choice, fields, flag, object, optional, options as optionsOf } from './arguments.ts';
 import { ClusterClient, callOptions, present } from './cluster-client.ts';
 import type { CallOptions } from './cluster-connection.ts';
 import { type GroupResolution, RESOLUTION, resolutionFields } from './group-resolution.ts';
@@ -21,6 +21,25 @@ export interface NewRepair {
   readonly groupsMax?: number | undefined;
 }
 
+/** A topic's retention after a change. */
+export interface RetentionChange {
+  readonly topic: string;
+  /** Both limits as they would be; 0: none. */
+  readonly retentionMs: number;
+  readonly retentionBytes: number;
+  /** A subscription that gives up `retainUnread` with the change. */
+  readonly subscription?: string | undefined;
+  /** The change deletes that subscription. */
+  readonly deleted?: boolean | undefined;
+}
+
+const RETENTION_CHANGE = fields<RetentionChange>({
+  topic: nameText,
+  retentionMs: uint64(),
+  retentionBytes: uint64(),
+  subscription: optional(nameText),
+  deleted: optional(flag),
+});
 const count = optional(uint32());
 const NEW_REPAIR = fields<NewRepair>({
   topic: nameText,
@@ -83,6 +102,18 @@ export class RepairDesk extends ClusterClient {
     const { topic, id } = object(repair, 'repair');
     const which = { topic: nameText(topic, 'topic'), id: uint64('UNKNOWN_REPAIR')(id, 'id') };
     await this.call('ControlRepair', { ...which, state: STATE(state, 'state'), who, why }, call);
+  }
+
+  /**
+   * Counts the messages that retention would remove at once after a change, and changes nothing.
+   * Throws UNSUPPORTED below feature level 8.
+   */
+  async previewRetention(
+    change: RetentionChange,
+    options: CallOptions = {},
+  ): Promise<PreviewRetentionResponse> {
+    const { subscription = '', deleted = false, ...limits } = RETENTION_CHANGE(change, 'change');
+    return this.call('PreviewRetention', { ...limits, subscription, deleted }, callOptions(options));
   }
 
   /** The open repairs and the last ones that ended, newest first. */

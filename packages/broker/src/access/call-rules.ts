@@ -88,6 +88,7 @@ export const CALL_RULES: { readonly [Name in MethodName]: CallRule<RequestOf<Nam
   ControlRepair: action(onTopic('resolve')),
   ListRepairs: call(nothing),
   FindOffset: call(onTopic('consume')),
+  PreviewRetention: call(onTopic('admin')),
 
   ListNodes: call(clusterAdmin),
   AddNode: action(clusterAdmin),

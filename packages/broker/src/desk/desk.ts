@@ -4,6 +4,8 @@ import {
   type FindOffsetRequest,
   type GetOverviewRequest,
   type Overview,
+  type PreviewRetentionRequest,
+  type PreviewRetentionResponse,
   RefusalError,
   type RepairInfo,
   type StartRepairRequest,
@@ -13,6 +15,7 @@ import { allows } from '@seriatim/protocol/grants';
 import type { Identity } from '../access/identity.ts';
 import { largestCauses } from '../causes.ts';
 import { type NodeView, REQUEST_REPORT } from '../contracts.ts';
+import { serveLeader } from '../front/leader-call.ts';
 import { requirePartition, requireTopic } from '../front/look-up.ts';
 import type { FrontPorts } from '../front/ports.ts';
 import { requireSubscription } from '../front/subscription-requests.ts';
@@ -21,6 +24,7 @@ import { parseAnswer, toJson } from '../meta/json.ts';
 import { type NodeHealth, type NodeReport, reportOf } from './node-report.ts';
 import { overviewOf } from './overview.ts';
 import { controlRepair, listRepairs, type RepairPorts, startRepair } from './repair-front.ts';
+import { previewRetention, RETENTION_PREVIEW } from './retention-preview.ts';
 
 /** Time between two overviews of a stream: while a repair runs, and otherwise. */
 const REPAIRING_MILLISECONDS = 1_000;
@@ -50,6 +54,7 @@ export class Desk {
     this.#ports = ports;
     const ownReport = shared(clock, () => reportOf(ports, health()));
     calls.handle(REQUEST_REPORT, async () => [toJson(await ownReport())]);
+    serveLeader(ports, RETENTION_PREVIEW);
     const ask = async ({ id }: NodeView): Promise<NodeReport[]> => {
       if (id === node) return [await ownReport()];
       try {
@@ -115,6 +120,10 @@ export class Desk {
 
   repairs(identity: Identity): RepairInfo[] {
     return listRepairs(this.#ports.view).filter(({ topic }) => maySee(identity, topic));
+  }
+
+  previewRetention(request: PreviewRetentionRequest, deadline: number): Promise<PreviewRetentionResponse> {
+    return previewRetention(this.#ports, request, deadline);
   }
 
   findOffset({ topic, partition, timeMs }: FindOffsetRequest, deadline: number): Promise<number> {

@@ -8,7 +8,13 @@ import type {
 } from '@seriatim/protocol';
 import type { MetaState } from '../meta/state.ts';
 import type { SubscriptionFigures } from '../repair-contracts.ts';
-import { clusterFindings, nodeFindings, retentionFindings, subscriptionFindings, topicFindings } from './findings.ts';
+import {
+  clusterFindings,
+  nodeFindings,
+  retentionFindings,
+  subscriptionFindings,
+  topicFindings,
+} from './findings.ts';
 import { type NodeReport, sumFigures } from './node-report.ts';
 
 const NO_FIGURES: SubscriptionFigures = {

@@ -127,6 +127,7 @@ const deskAnswers = (desk: Desk): Answers<DeskMethod & keyof SmallCalls> => ({
   ControlRepair: (request, deadline) => desk.controlRepair(request, deadline).then(() => ({})),
   ListRepairs: async (_request, _deadline, { identity }) => ({ repairs: desk.repairs(identity) }),
   FindOffset: async (request, deadline) => ({ offset: await desk.findOffset(request, deadline) }),
+  PreviewRetention: (request, deadline) => desk.previewRetention(request, deadline),
 });
 
 /** Calls of the service Nodes. */

@@ -12,7 +12,14 @@ import type {
   WriterPosition,
 } from '../contracts.ts';
 import type { PartitionMoves } from '../move-contracts.ts';
-import type { GroupStatus, Partition, RecordStretch, RetentionChange, RetentionPreview, StayStatus } from '../partition-contract.ts';
+import type {
+  GroupStatus,
+  Partition,
+  RecordStretch,
+  RetentionChange,
+  RetentionPreview,
+  StayStatus,
+} from '../partition-contract.ts';
 import type { SubscriptionDefinitions } from '../subscription-contracts.ts';
 import { defaultPartitionConfig, type PartitionConfig } from './config.ts';
 import { GroupExpiry } from './group-expiry.ts';

@@ -62,7 +62,7 @@ export class RetentionCheck {
     return this.#kept.get(subscription);
   }
 
-  /** Proposes to remove what retention no longer keeps. If Raft refuses, the next run tries again. */
+  /** Proposes to remove what retention no longer keeps. If Raft refuses, a later run does. */
   async run(): Promise<void> {
     const { clock, diskHasRoom, settings, subscriptions } = this.#options;
     const isFull = subscriptions.leads && !diskHasRoom();
@@ -91,7 +91,10 @@ export class RetentionCheck {
     const unsettled: RetentionPreview['unsettled'][number][] = [];
     for (const dispatcher of this.#staying(change)) {
       const { skippedMessages } = await positionPreview(dispatcher, lowWatermark);
-      unsettled.push({ subscription: dispatcher.options.applied.id as SubscriptionId, messages: skippedMessages });
+      unsettled.push({
+        subscription: dispatcher.options.applied.id as SubscriptionId,
+        messages: skippedMessages,
+      });
     }
     // Another leader may have settled or stored messages meanwhile.
     await subscriptions.confirm();
@@ -124,7 +127,8 @@ export class RetentionCheck {
     const segments = source.segments();
     const since = this.#graceStart(limits);
     let waiting = Number.POSITIVE_INFINITY;
-    for (const one of this.#staying(change)) waiting = Math.min(waiting, this.#waitingOf(one).firstOffset(since));
+    for (const one of this.#staying(change))
+      waiting = Math.min(waiting, this.#waitingOf(one).firstOffset(since));
     if (clock.now() - this.#fullSince >= FULL_MILLISECONDS_MIN)
       waiting = yieldToDisk(segments, limits, wallTime, waiting);
     const needed = neededFrom(definitions, state.subscriptions, change?.subscription);

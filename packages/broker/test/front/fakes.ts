@@ -139,11 +139,11 @@ export class FakePartition {
         }),
       group: (name) => {
         const lastSequence = this.sequences.get(name);
-        return lastSequence === undefined
-          ? null
-          : { routeEpoch: 1, lastSequence, lastOffset: 0, lastTimestamp: 5 };
+        if (lastSequence === undefined) return null;
+        return { routeEpoch: 1, lastSequence, lastOffset: 0, lastTimestamp: 5 };
       },
       groupCount: () => this.sequences.size,
+      previewRetention: () => Promise.reject(new Error('this fake has no retention')),
       stay: () => ({ isOver: false, earlier: [] }),
       dispatch: this.dispatch,
       get administration(): never {

@@ -393,10 +393,16 @@ export interface DeskService extends ServiceDefinition {
    * NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_PARTITION. UNAVAILABLE: NO_LEADER, NOT_LEADER.
    */
   readonly FindOffset: MethodDefinition<FindOffsetRequest, FindOffsetResponse>;
+  /**
+   * Counts the messages that retention would remove at once after a change. It changes nothing.
+   * NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION. UNAVAILABLE: NO_LEADER, NOT_LEADER.
+   * UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
+   */
+  readonly PreviewRetention: MethodDefinition<PreviewRetentionRequest, PreviewRetentionResponse>;
 }
 
 /** Any RPC of Desk. */
-export type DeskMethod = 'GetOverview' | 'WatchOverview' | 'StartRepair' | 'ControlRepair' | 'ListRepairs' | 'FindOffset';
+export type DeskMethod = 'GetOverview' | 'WatchOverview' | 'StartRepair' | 'ControlRepair' | 'ListRepairs' | 'FindOffset' | 'PreviewRetention';
 
 /** For clients, and for `server.addService`. */
 export const deskService: DeskService = {
@@ -406,6 +412,7 @@ export const deskService: DeskService = {
   ControlRepair: smallMethod(DESK_SERVICE_NAME, 'ControlRepair'),
   ListRepairs: smallMethod(DESK_SERVICE_NAME, 'ListRepairs'),
   FindOffset: smallMethod(DESK_SERVICE_NAME, 'FindOffset'),
+  PreviewRetention: smallMethod(DESK_SERVICE_NAME, 'PreviewRetention'),
 };
 
 /** Fully qualified name of the service, as health checks ask for it. */
@@ -527,6 +534,7 @@ export interface SmallCalls {
   readonly ControlRepair: [ControlRepairRequest, ControlRepairResponse];
   readonly ListRepairs: [ListRepairsRequest, ListRepairsResponse];
   readonly FindOffset: [FindOffsetRequest, FindOffsetResponse];
+  readonly PreviewRetention: [PreviewRetentionRequest, PreviewRetentionResponse];
   readonly ListNodes: [ListNodesRequest, ListNodesResponse];
   readonly AddNode: [AddNodeRequest, AddNodeResponse];
   readonly DrainNode: [DrainNodeRequest, DrainNodeResponse];
@@ -587,6 +595,7 @@ export const REQUEST_TYPES = {
   CONTROL_REPAIR: 44,
   LIST_REPAIRS: 45,
   FIND_OFFSET: 46,
+  PREVIEW_RETENTION: 47,
   LIST_NODES: 50,
   ADD_NODE: 51,
   DRAIN_NODE: 52,
@@ -2244,6 +2253,29 @@ export interface FindOffsetRequest {
 
 export interface FindOffsetResponse {
   readonly offset: number;
+}
+
+export interface PreviewRetentionRequest {
+  readonly topic: string;
+  /** The topic's limits after the change, as in TopicInfo. 0: no limit. */
+  readonly retentionMs: number;
+  readonly retentionBytes: number;
+  /** A subscription that gives up `retain_unread` with the change. Empty: none. */
+  readonly subscription: string;
+  /** The change deletes that subscription, so retention does not wait for its groups either. */
+  readonly deleted: boolean;
+}
+
+export interface PreviewRetentionResponse {
+  /** Stored messages that would be removed. */
+  readonly messages: number;
+  /** The subscriptions that have not settled some of them. */
+  readonly unsettled: readonly UnsettledMessages[];
+}
+
+export interface UnsettledMessages {
+  readonly subscription: string;
+  readonly messages: number;
 }
 
 export type ListNodesRequest = Record<never, never>;

@@ -278,6 +278,10 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
         state: 'paused',
         options: actor(),
       })),
+      previewRetention: () => ({
+        change: { topic, retentionMs: 1, retentionBytes: 1, subscription: 's', deleted: false },
+        options: call(),
+      }),
       repairs: onlyOptions,
       close: none,
     },

@@ -34,6 +34,7 @@ import { keyOf } from './group-standing.ts';
 import { type PartitionSubscriptions, unknown } from './partition-subscriptions.ts';
 import { positionPreview } from './position-preview.ts';
 import { proposed } from './proposed.ts';
+import { isHeadGone } from './removed-records.ts';
 import { startOffset } from './start-offset.ts';
 import { encodePosition } from './subscription-command.ts';
 import type { SubscriptionDispatcher } from './subscription-dispatcher.ts';
@@ -293,14 +294,15 @@ export class GroupAdministration implements PartitionAdministration {
     const row = rows.row(at);
     const detail = rows.details.get(key);
     // List the group even if its head can't be read now.
-    const head = await this.#options.log.head(key, row.next).catch(() => null);
+    const head = await this.#options.log.head(key, row.next).catch(() => undefined);
+    const isGone = head !== undefined && isHeadGone(key, row, head, this.#options.state.lowWatermark);
     const last = key === 0 ? row.settled + 1 : this.#options.state.records.lastSequence(key - 1);
     return {
       group: dispatcher.groups.name(key),
       routeEpoch: row.routeEpoch,
       headSequence: row.settled + 1,
-      headOffset: head?.offset ?? row.next,
-      waiting: Math.max(0, last - row.settled),
+      headOffset: isGone ? row.next : (head?.offset ?? row.next),
+      waiting: Math.max(0, last - (isGone ? (head?.sequence ?? last + 1) - 1 : row.settled)),
       failures: row.failures,
       reason: detail?.reason ?? '',
       sinceMs: detail?.time ?? 0,

@@ -68,7 +68,10 @@ async function headOf(dispatcher: SubscriptionDispatcher, key: number, row: Row)
   }
   const last = first === null ? lastSequence(dispatcher, key) : first.sequence - 1;
   const later = key === 0 ? 0 : last - row.settled - 1;
-  return { ...NO_HEAD, removed: later > 0 ? `the failed message and ${count(later, 'later one')}` : 'the failed message' };
+  return {
+    ...NO_HEAD,
+    removed: later > 0 ? `the failed message and ${count(later, 'later one')}` : 'the failed message',
+  };
 }
 
 function nextAfterRemoval(dispatcher: SubscriptionDispatcher, state: number, removed: string): string {

@@ -9,6 +9,7 @@ import {
   type Outcome,
   outcomeOf,
   outOfRange,
+  removedOf,
   waiting,
 } from './group-outcome.ts';
 import { lastSequence, look, routeEpochOf, standingBy } from './group-standing.ts';
@@ -122,7 +123,9 @@ export class GroupOperator {
       const message = 'the group was not used for long and has ended; its next message begins it anew';
       throw new RefusalError('UNKNOWN_GROUP', message);
     }
-    return { settled: outcome.settled, waiting: waiting(dispatcher, key, outcome.row) };
+    // Removed messages are not delivered, so they do not wait.
+    const left = Math.max(0, waiting(dispatcher, key, outcome.row) - removedOf(operation, before));
+    return { settled: outcome.settled, waiting: left };
   }
 
   #propose({ dispatcher, key, action }: Operation, before: Row, outcome: Outcome): Promise<void> {

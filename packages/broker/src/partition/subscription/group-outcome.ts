@@ -6,6 +6,7 @@ import { RefusalError } from '@seriatim/protocol';
 import type { GroupAction } from '../../subscription-contracts.ts';
 import type { Head } from '../log-reader.ts';
 import { lastSequence, type Seen } from './group-standing.ts';
+import { isHeadGone } from './removed-records.ts';
 import type { SubscriptionDispatcher } from './subscription-dispatcher.ts';
 import {
   FLAG_BEHIND,
@@ -118,9 +119,7 @@ function resolution(
   const flags = before.flags & ~FLAG_PARKED;
   const again = { failures: 0, delay: 0 };
   // Retention removed the head. The next message has not failed, so it is delivered.
-  // Messages without a group have gaps in their sequences even without retention.
-  const isGap = operation.key === 0 && before.next >= operation.dispatcher.options.state.lowWatermark;
-  const isGone = head === null || (head.sequence !== headSequence && !isGap);
+  const isGone = isHeadGone(operation.key, before, head, operation.dispatcher.options.state.lowWatermark);
   const retried = { row: { ...before, ...again, flags }, settled: 0, reopened: 0 };
   switch (action.type) {
     case 'retry':
@@ -130,7 +129,7 @@ function resolution(
         throw new RefusalError('HEAD_CHANGED', 'retention removed the head; use retry to continue after it');
       return { ...retried, row: { ...retried.row, flags: flags | FLAG_REPLACED } };
     case 'skip': {
-      if (isGone) return retried;
+      if (isGone || head === null) return retried;
       const row = { ...before, ...again, flags: flags & ~FLAGS_OF_HEAD };
       const settled = { settled: head.sequence, next: head.offset + 1 };
       return { row: { ...row, ...settled }, settled: 1, reopened: 0 };
@@ -154,6 +153,12 @@ function discarded({ dispatcher, key, ungrouped }: Operation, row: Row): Outcome
   const { to, messages } = ungrouped ?? { to: row.next, messages: 0 };
   const flags = to < nextOffset ? row.flags : row.flags & ~FLAG_BEHIND;
   return { row: { ...row, settled: to, next: to, flags }, settled: messages, reopened: 0 };
+}
+
+/** How many unsettled messages of a resolved group retention has removed. */
+export function removedOf({ key, action, seen }: Operation, before: Row): number {
+  if (key === 0 || seen === null || !isResolution(action)) return 0;
+  return (seen.head?.sequence ?? seen.last + 1) - 1 - before.settled;
 }
 
 /**

@@ -72,13 +72,19 @@ export class PartitionSubscriptions implements PartitionDispatch {
     if (!this.#leads) return;
     for (const [id, dispatcher] of this.#dispatchers) {
       const { parked } = dispatcher.progress.rows;
-      yield { subscription: id as SubscriptionId, ...dispatcher.totals, parked, kept: this.#options.keptFor(id) };
+      yield {
+        subscription: id as SubscriptionId,
+        ...dispatcher.totals,
+        parked,
+        kept: this.#options.keptFor(id),
+      };
     }
   }
 
   async figures(): Promise<readonly SubscriptionFigures[]> {
     const figures: SubscriptionFigures[] = [];
-    for (const [id, dispatcher] of this.#dispatchers) figures.push({ ...(await this.#meter.figures(dispatcher)), kept: this.#options.keptFor(id) });
+    for (const [id, dispatcher] of this.#dispatchers)
+      figures.push({ ...(await this.#meter.figures(dispatcher)), kept: this.#options.keptFor(id) });
     return figures;
   }
 

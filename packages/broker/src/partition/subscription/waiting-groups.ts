@@ -30,7 +30,7 @@ interface Waiting {
  */
 export class WaitingGroups {
   readonly #dispatcher: SubscriptionDispatcher;
-  /** Offsets of heads by key. A row has only the end of what is settled, which may be much older. */
+  /** Offsets of heads by key. A row has only the end of what is settled, which may be older. */
   #heads = new Map<number, { readonly from: number; readonly offset: number }>();
   /** Route epochs, by key, of moved groups that no earlier partition holds up for an operator. */
   #free = new Map<number, number>();

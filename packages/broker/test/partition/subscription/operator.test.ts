@@ -98,11 +98,11 @@ describe("an operator's action", () => {
       const setup = await parked(found);
       await remove(setup, 2);
       const [group] = await listParked(setup);
-      expect(group).toMatchObject({ headSequence: 1, waiting: 3 });
+      expect(group).toMatchObject({ headSequence: 1, headOffset: 1, waiting: 2 });
       const replacement = new Uint8Array(8);
       const replace = { type: 'replace', headSequence: 1, replacement, ...ACTOR } as const;
       await expect(act(setup, 'b', replace)).rejects.toMatchObject({ code: 'HEAD_CHANGED' });
-      expect(await act(setup, 'b', { type, headSequence: 1, ...ACTOR })).toMatchObject({ settled: 0 });
+      expect(await act(setup, 'b', { type, headSequence: 1, ...ACTOR })).toEqual({ settled: 0, waiting: 2 });
       expect(found.consumer?.contents().slice(-2)).toEqual(['b:2', 'b:3']);
       expect(found.consumer?.events).toContainEqual(
         expect.objectContaining({ type: 'fell-behind', group: 'b', firstSequence: 1, lastSequence: 1 }),

@@ -11,11 +11,17 @@ const ANY_HEAD = { headSequence: 0, who: '', why: '' };
 
 /** Raises the low watermark. Memory and segments still have the records. */
 async function hide(setup: Setup, lowWatermark: number): Promise<void> {
-  setup.shard.propose(encodeRemoveBefore({ timestamp: setup.clock.wall, lowWatermark, firstIndex: 0 }), () => {});
+  setup.shard.propose(
+    encodeRemoveBefore({ timestamp: setup.clock.wall, lowWatermark, firstIndex: 0 }),
+    () => {},
+  );
   await turn(setup);
 }
 
-async function ask<T>(setup: Setup, call: (at: Setup['partition']['administration'], deadline: number) => Promise<T>): Promise<T> {
+async function ask<T>(
+  setup: Setup,
+  call: (at: Setup['partition']['administration'], deadline: number) => Promise<T>,
+): Promise<T> {
   const answer = call(setup.partition.administration, setup.clock.time + 1_000);
   await turn(setup);
   return answer;
@@ -29,7 +35,10 @@ async function rejected(settings: Parameters<typeof subscribed>[0] = {}) {
   const one = await consumer(setup, 'one');
   for (const message of one.open.slice(0, 1)) one.reject(message);
   await progress(setup);
-  const gaps = () => one.events.flatMap((event) => (event.type === 'fell-behind' ? [[event.firstSequence, event.lastSequence]] : []));
+  const gaps = () =>
+    one.events.flatMap((event) =>
+      event.type === 'fell-behind' ? [[event.firstSequence, event.lastSequence]] : [],
+    );
   return { setup, one, gaps, again: () => one.contents().slice(3) };
 }
 
@@ -60,7 +69,10 @@ describe('a failed message that retention removed', () => {
   });
 
   it('is not delivered in place of its dead letter', async () => {
-    const { setup, again } = await rejected({ poisonPolicy: POISON_POLICY_SKIP, deadLetterTopic: 2 as TopicId });
+    const { setup, again } = await rejected({
+      poisonPolicy: POISON_POLICY_SKIP,
+      deadLetterTopic: 2 as TopicId,
+    });
     await hide(setup, 1);
     await pass(setup, 200);
     expect(again()).toEqual(['a:2', 'a:3']);
@@ -79,5 +91,8 @@ it('does not deliver messages that were read ahead before retention removed them
     await progress(setup);
   }
   expect(one.contents().sort()).toEqual(['a:1', 'a:3', 'c:2']);
-  expect(await ask(setup, (at, deadline) => at.lag(ID, 0, deadline))).toMatchObject({ lost: 3, unsettled: 0 });
+  expect(await ask(setup, (at, deadline) => at.lag(ID, 0, deadline))).toMatchObject({
+    lost: 3,
+    unsettled: 0,
+  });
 });

@@ -14,7 +14,7 @@ const RETRY = { type: 'retry', headSequence: 0, ...ACTOR } as const;
 const RETENTION = 100_000;
 const MEBIBYTE = 1024 * 1024;
 
-/** Gives each stored message a closed segment, and the topic a retention that all of them exceed. */
+/** Gives each stored message a closed segment, and makes it older than the retention. */
 function outlast(setup: Setup, bytes = 100): void {
   const lastTimestamp = setup.clock.wall - RETENTION - 1;
   setup.source.list = Array.from({ length: setup.partition.highWatermark }, (_, offset) => ({
@@ -132,7 +132,13 @@ describe('retention by age', () => {
     outlast(setup);
     expect(await checked(setup, 2 * RETENTION)).toBe(0);
     setup.definitions.change(1, { paused: false });
-    setup.definitions.actions.push({ time: setup.clock.wall, action: 'resume', group: '', sequence: 0, ...ACTOR });
+    setup.definitions.actions.push({
+      time: setup.clock.wall,
+      action: 'resume',
+      group: '',
+      sequence: 0,
+      ...ACTOR,
+    });
     expect(await checked(setup, RETENTION - 5_000)).toBe(0);
     expect(await checked(setup)).toBe(2);
   });

@@ -1,0 +1,77 @@
+/** Says what a change would let retention remove at once, and asks before that happens. */
+import { RepairDesk, type RetentionChange, SeriatimError } from '@seriatim/client';
+import type { DescribeTopicResponse, PreviewRetentionResponse } from '@seriatim/protocol';
+import { count } from '@seriatim/protocol/words';
+import { withAdmin, withClient } from './clients.ts';
+import { type ConfirmOptions, confirm, note, type Terminal } from './terminal.ts';
+import type { CommonOptions } from './usage.ts';
+
+/** The count must not hold up a command for long: the change may be what ends a full disk. */
+const COUNT_MILLISECONDS_MAX = 5_000;
+
+/** Limits that are absent stay as they are. */
+type Change = Pick<RetentionChange, 'topic' | 'subscription' | 'deleted'> & {
+  readonly retentionMs?: number | undefined;
+  readonly retentionBytes?: number | undefined;
+};
+
+/**
+ * Writes what the change removes to stderr. On a terminal it asks, and throws unless the user
+ * agrees. `effect` is one more thing to ask about. A count that fails does not stop the command.
+ */
+export async function confirmRemoval(
+  terminal: Terminal,
+  change: Change,
+  options: CommonOptions & ConfirmOptions,
+  effect = '',
+): Promise<void> {
+  const removal = await removalOf(change, options);
+  if (removal !== '' && (terminal.ask === undefined || options.yes === true)) note(terminal, removal);
+  await confirm(terminal, options, () => `${effect}\n${removal}`.trim());
+}
+
+/** The messages that a topic has. If a partition has no leader, there may be more. */
+export function storedText({ partitions }: DescribeTopicResponse): string {
+  const stored = partitions.reduce((sum, one) => sum + one.highWatermark - one.lowWatermark, 0);
+  return `${partitions.some(({ leader }) => leader === 0) ? 'at least ' : ''}${count(stored, 'message')}`;
+}
+
+/** Empty: the change removes nothing at once. */
+async function removalOf(change: Change, options: CommonOptions): Promise<string> {
+  const call = { timeoutMilliseconds: Math.min(options.timeout, COUNT_MILLISECONDS_MAX) };
+  let described: DescribeTopicResponse | undefined;
+  try {
+    described = await withAdmin(options, (admin) => admin.describeTopic(change.topic, call));
+    const { retentionMs: msBefore = 0, retentionBytes: bytesBefore = 0 } = described.topic ?? {};
+    const { retentionMs = msBefore, retentionBytes = bytesBefore, subscription } = change;
+    const tightens = isTighter(retentionMs, msBefore) || isTighter(retentionBytes, bytesBefore);
+    const releases = subscription !== undefined && retentionMs + retentionBytes > 0;
+    if (!tightens && !releases) return '';
+    const preview = await withClient(RepairDesk)(options, (desk) =>
+      desk.previewRetention({ ...change, retentionMs, retentionBytes }, call),
+    );
+    const matters = tightens ? preview.messages > 0 : preview.unsettled.length > 0;
+    return matters ? previewText(change.topic, preview) : '';
+  } catch (error) {
+    if (!(error instanceof SeriatimError)) throw error;
+    // The command itself reports a wrong name. Few deletions let retention remove anything.
+    if (/^(UNKNOWN|INVALID)_/.test(error.code) || change.deleted === true) return '';
+    if (described?.partitions.every((one) => one.leader !== 0 && one.highWatermark === one.lowWatermark))
+      return '';
+    const stored = described === undefined ? '' : ` It has ${storedText(described)}.`;
+    const reason = error.code === 'UNSUPPORTED' ? 'before its upgrade is finished' : `now (${error.code})`;
+    return `Warning: this change may remove messages of topic ${change.topic} at once, settled or not.${stored} The cluster can't count them ${reason}.`;
+  }
+}
+
+const isTighter = (limit: number, before: number): boolean => limit > 0 && (before === 0 || limit < before);
+
+function previewText(topic: string, { messages, unsettled }: PreviewRetentionResponse): string {
+  return [
+    `Warning: this change removes ${count(messages, 'message')} of topic ${topic} at once.`,
+    ...unsettled.map(
+      (one) =>
+        `Subscription ${one.subscription} has not settled ${one.messages.toLocaleString('en')} of them.`,
+    ),
+  ].join('\n');
+}
