@@ -44,6 +44,11 @@ export interface Identity {
    * old ones aside.
    */
   readonly isReplaced?: boolean;
+  /**
+   * The directory comes from the release that kept images in LevelDB. That program would miss the
+   * image files and give up its replicas, so it must not start here again.
+   */
+  readonly isConverted?: boolean;
   /** The nodes of the cluster, in the broker's own form. */
   readonly membership?: unknown;
   /** Highest boot number seen of each peer. */
@@ -73,7 +78,8 @@ export async function readIdentity(files: FileSystem, directory: string): Promis
 
 /** Replaces the identity; durable when it resolves. */
 export function writeIdentity(files: FileSystem, directory: string, identity: Identity): Promise<void> {
-  const version = identity.membership === undefined ? VERSION_WITHOUT_MEMBERSHIP : IDENTITY_VERSION;
+  const mayGoBack = identity.membership === undefined && !identity.isConverted;
+  const version = mayGoBack ? VERSION_WITHOUT_MEMBERSHIP : IDENTITY_VERSION;
   return writeSmallFile(files, join(directory, IDENTITY_FILE), JSON.stringify({ version, ...identity }));
 }
 

@@ -7,11 +7,11 @@ import { crc32 } from '@seriatim/bytes';
 import type { ShardId } from '@seriatim/multiraft';
 import { Level } from 'level';
 import type { IdentityKeeper } from './identity.ts';
-import { ImageFileWriter } from './image-file.ts';
+import { ImageFileWriter, imageNameOf } from './image-file.ts';
 import { chunkKey, decodeFooter, type ImageFooter } from './image-format.ts';
 import { namesIn } from './journal-scan.ts';
 import { moveTogether } from './moves.ts';
-import type { FileSystem } from './ports.ts';
+import { type FileSystem, StorageError } from './ports.ts';
 import { beginSetAside, IMAGES_DIRECTORY } from './set-aside.ts';
 
 type Store = Level<Uint8Array, Uint8Array>;
@@ -32,6 +32,8 @@ export async function convertLevelImages(
   const images = join(directory, IMAGES_DIRECTORY);
   const names = (await namesIn(files, images)) ?? [];
   if (!names.some((name) => name === 'CURRENT' || name.startsWith('MANIFEST-'))) return [];
+  // The earlier program creates an empty database beside the image files before it refuses them.
+  if (names.some((name) => imageNameOf(name) !== null)) return [];
   const converted = join(directory, CONVERTED_DIRECTORY);
   for (const name of (await namesIn(files, converted)) ?? []) await files.unlink(join(converted, name));
   await files.makeDirectory(converted);
@@ -39,6 +41,7 @@ export async function convertLevelImages(
   const damage = names.includes('CURRENT')
     ? await copyImages(images, files, converted)
     : [`${images}: the file CURRENT is missing`];
+  await keeper.update({ isConverted: true });
   const aside = await beginSetAside(files, directory, keeper.current);
   const moves = [
     { from: IMAGES_DIRECTORY, to: join(aside, IMAGES_DIRECTORY) },
@@ -65,9 +68,7 @@ async function copyImages(from: string, files: FileSystem, to: string): Promise<
         );
     }
   } catch (error) {
-    const reason = damageOf(error);
-    if (reason === null) throw error;
-    damage.push(`${from}: ${reason}`);
+    damage.push(`${from}: ${damageOf(error, from)}`);
   } finally {
     await store.close();
   }
@@ -91,13 +92,16 @@ async function copyImage(store: Store, footer: ImageFooter, files: FileSystem, t
 }
 
 /**
- * Returns LevelDB's description of damage to its files. Returns null for any other failure, for
- * example when another process uses them.
+ * Returns LevelDB's description of damaged or missing files. Throws for any other failure, such as
+ * a full disk or a missing permission: the images are sound then, and the next start copies them.
  */
-function damageOf(error: unknown): string | null {
-  const { code, message, cause } = error as LevelError;
-  const found = cause ?? { code, message };
-  return found.code === 'LEVEL_CORRUPTION' || found.code === 'LEVEL_IO_ERROR' ? found.message : null;
+function damageOf(error: unknown, directory: string): string {
+  if (error instanceof StorageError) throw error;
+  const { code, message } = (error as LevelError).cause ?? (error as LevelError);
+  const isMissing = code === 'LEVEL_IO_ERROR' && /No such file|cannot find/.test(message);
+  if (code === 'LEVEL_CORRUPTION' || isMissing) return message;
+  const what = code === 'LEVEL_LOCKED' ? 'another process uses it; stop that one first' : message;
+  throw new StorageError('io', `${directory} can't be converted: ${what}`, error);
 }
 
 interface LevelError {
