@@ -8,6 +8,7 @@ import type { Index } from '@seriatim/raft';
 import type { TopicId } from '../contracts.ts';
 import { isCommandType, type MetaCommand, type MetaResult } from './execute.ts';
 import { checkVersion, MetaFormatError, parseAnswer, parseJson, toJson } from './json.ts';
+import { fromLegacyCommand, LEGACY_COMMAND_VERSION } from './legacy.ts';
 import type { GroupColumns } from './model.ts';
 
 /** Rises when a known command gets another meaning or further fields. */
@@ -42,8 +43,10 @@ export function encodeCommand(command: MetaCommand): Uint8Array {
 export function decodeCommand(bytes: Uint8Array): MetaCommand {
   checkVersion('meta command', bytes[0], VERSION);
   switch (bytes[1]) {
-    case FORM_JSON:
-      return decodeFields(bytes.subarray(HEADER_BYTES));
+    case FORM_JSON: {
+      const command = decodeFields(bytes.subarray(HEADER_BYTES));
+      return bytes[0] === LEGACY_COMMAND_VERSION ? fromLegacyCommand(command) : command;
+    }
     case FORM_ASSIGN_ROUTES:
       return { type: 'assignRoutes', topics: decodeColumns(bytes) };
     default:

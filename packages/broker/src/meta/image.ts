@@ -8,6 +8,7 @@ import { TOPIC_SETTINGS, topicSettings } from '@seriatim/protocol';
 import type { Index } from '@seriatim/raft';
 import { AccessTable } from './access-table.ts';
 import { checkVersion, MetaFormatError, parseJson, toJson } from './json.ts';
+import { fromLegacyDocument, isLegacyImage } from './legacy.ts';
 import { MetaTables } from './meta-tables.ts';
 import { SAFEGUARDS_LEVEL } from './model.ts';
 import { RouteTable } from './route-table.ts';
@@ -60,9 +61,7 @@ export function* readImage(
 ): Generator<void, { readonly tables: MetaTables; readonly applied: Index }> {
   const iterator = chunks[Symbol.iterator]();
   const head = take(iterator);
-  if (head[0] !== VERSION_WITHOUT_MEMBERSHIP && head[0] !== VERSION_WITHOUT_SAFEGUARDS) {
-    checkVersion('meta image', head[0], VERSION);
-  }
+  checkVersion('meta image', head[0], VERSION);
   if (head.length !== HEAD_BYTES) throw new MetaFormatError(`meta image: its head has ${head.length} bytes`);
   const view = new DataView(head.buffer, head.byteOffset, head.byteLength);
   const document = new Uint8Array(view.getUint32(1, true));
@@ -76,7 +75,7 @@ export function* readImage(
   }
   if (at !== document.length) throw new MetaFormatError('meta image: its document is too short');
   const content = parseJson<Document>(document, 'meta image');
-  const tables = readDocument(content);
+  const tables = readDocument(isLegacyImage(head[0]) ? fromLegacyDocument(content) : content);
   for (const topic of tables.topics.values()) {
     const routes = new RouteTable(topic.partitions.length, topic.groupsMax, topic.traffic);
     yield* routes.load(iterator);

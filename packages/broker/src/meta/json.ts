@@ -18,15 +18,14 @@ export class MetaFormatError extends RefusalError {
 }
 
 /**
- * Throws {@link MetaFormatError} unless `found`, a version byte, is the one that this build writes.
+ * Throws {@link MetaFormatError} unless `found`, a version byte, is from 1 to `newest`. Every build
+ * reads all earlier versions.
  */
-export function checkVersion(what: string, found: number | undefined, written: number): void {
-  if (found === written) return;
-  const reason =
-    found !== undefined && found < written
-      ? 'an older build wrote it, and only that one can read it'
-      : 'upgrade this node';
-  throw new MetaFormatError(`${what} has version ${found ?? 'none'}, this build reads ${written}: ${reason}`);
+export function checkVersion(what: string, found: number | undefined, newest: number): void {
+  if (found !== undefined && found >= 1 && found <= newest) return;
+  throw new MetaFormatError(
+    `${what} has version ${found ?? 'none'}, this build reads 1 to ${newest}: upgrade this node`,
+  );
 }
 
 /** UTF-8 JSON of a value. */

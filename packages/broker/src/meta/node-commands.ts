@@ -88,12 +88,14 @@ export function raiseFeatureLevel(tables: MetaTables, { level }: { readonly leve
   return DONE;
 }
 
-/** Hands out a producer id. `count` is always 1. It stays because older builds read it. */
+/** Hands out `count` producer ids in a row. Only the release with feature level 2 took several. */
 export function reserveProducerIds(
   tables: MetaTables,
-  _command: { readonly count: 1 },
+  { count }: { readonly count: number },
 ): { readonly type: 'producerIds'; readonly first: number } {
-  return { type: 'producerIds', first: tables.take('producer') };
+  const first = tables.next.producer;
+  tables.next.producer += count;
+  return { type: 'producerIds', first };
 }
 
 /** A node's new replica of the meta shard, and where all replicas of that shard are. */

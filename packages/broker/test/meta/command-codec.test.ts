@@ -73,14 +73,6 @@ describe('command codec', () => {
     for (const bytes of bad) expect(() => decodeCommand(bytes)).toThrow(MetaFormatError);
   });
 
-  test('says of a command of an older build that this one can not read it', () => {
-    const bytes = encodeCommand({ type: 'reserveProducerIds', count: 1 });
-    bytes[0] = 1;
-    expect(() => decodeCommand(bytes)).toThrow(
-      'meta command has version 1, this build reads 2: an older build',
-    );
-  });
-
   test('refuses columns that are cut or changed, and never reads outside', () => {
     const good = encodeCommand({
       type: 'assignRoutes',

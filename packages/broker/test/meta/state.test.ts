@@ -251,8 +251,8 @@ describe('image', () => {
     expect(() => copy.restore([...chunks, new Uint8Array(1)])).toThrow(MetaFormatError);
     chunks[0]?.fill(9, 0, 1);
     expect(() => copy.restore(chunks)).toThrow(MetaFormatError);
-    chunks[0]?.fill(2, 0, 1);
-    expect(() => copy.restore(chunks)).toThrow('has version 2, this build reads 5: an older');
+    chunks[0]?.fill(0, 0, 1);
+    expect(() => copy.restore(chunks)).toThrow('has version 0, this build reads 1 to');
     expect(() => copy.restore([])).toThrow(MetaFormatError);
   });
 

@@ -10,7 +10,7 @@ import { openStorage } from '../../src/node/open-storage.ts';
 import { RealClock } from '../../src/node/real-clock.ts';
 import { startNode } from '../../src/node/start.ts';
 
-it('a node does not start, and says why, when an older build wrote its data', async () => {
+it('a node does not start, and says why, when a newer build wrote its data', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'seriatim-node-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const any = '127.0.0.1:0';
@@ -30,7 +30,7 @@ it('a node does not start, and says why, when an older build wrote its data', as
   const storage = await openStorage({ ...options, onSync: () => {} });
   await storage.takePart('c', 1);
   const term = 1 as Term;
-  const command = Buffer.from([1, 1, ...Buffer.from('{"type":"reserveProducerIds","count":1}')]);
+  const command = Buffer.from([99, 1, ...Buffer.from('{"type":"reserveProducerIds","count":1}')]);
   const write = {
     shard: META_SHARD,
     replica: 1 as ReplicaId,
@@ -42,6 +42,6 @@ it('a node does not start, and says why, when an older build wrote its data', as
   await storage.store.close();
 
   await expect(startNode({ ...options, signal: AbortSignal.timeout(10_000) })).rejects.toThrow(
-    'meta command has version 1, this build reads 2: an older build wrote it, and only that one can read it',
+    'meta command has version 99, this build reads 1 to 2: upgrade this node',
   );
 });
