@@ -1,0 +1,80 @@
+/**
+ * What a cluster's answers say about its data. The nodes of a release and today's nodes must give
+ * the same ones. So this names its fields, and uses no call that the recorded release lacks.
+ */
+import { createHash } from 'node:crypto';
+import { AccessAdmin, Admin, type Cluster, SubscriptionAdmin } from '@seriatim/client';
+import { GROUPS, LEVEL_WITH_EXTRAS, messagesOf } from './scenario.ts';
+
+/** One line of text for each subject. */
+export type Contents = Record<string, string>;
+
+/** The contents of a cluster whose data comes from a release with feature level `level`. */
+export async function contentsOf(cluster: Cluster, level: number): Promise<Contents> {
+  const admin = new Admin({ cluster });
+  const contents: Contents = {};
+  for (const topic of await admin.listTopics()) {
+    const { name } = topic;
+    const { partitions } = await admin.describeTopic(name);
+    contents[name] = line(topic, 'id', 'partitions', 'retentionMs', 'retentionBytes');
+    contents[`${name} partitions`] = lines(partitions, 'lowWatermark', 'highWatermark', 'groups');
+    const messages = await messagesOf(cluster, name);
+    const stored = lines(messages, 'partition', 'offset', 'group', 'sequence', 'routeEpoch', 'timestamp');
+    const sent = lines(messages, 'key', 'value', 'headers', 'producerTimestamp');
+    contents[`${name} messages`] = `${messages.length}, ${checksum(stored + sent)}`;
+    const routes = await all(admin.listRoutes({ topic: name }));
+    const sorted = routes.map((route) => line(route, 'group', 'partition', 'epoch', 'pinned')).sort();
+    contents[`${name} routes`] = `${routes.length}, ${checksum(sorted.join())}`;
+    if (level < LEVEL_WITH_EXTRAS) continue;
+    contents[`${name} settings`] = line(topic, 'groupsMax', 'groupTtlMs', 'cleanupIntervalMs');
+  }
+  if (level >= LEVEL_WITH_EXTRAS) {
+    const identities = await new AccessAdmin({ cluster }).list();
+    contents['identities'] = lines(identities, 'name', 'grants', 'certificate', 'createdMs');
+  }
+  return { ...contents, ...(await subscriptionContents(new SubscriptionAdmin({ cluster }))) };
+}
+
+async function subscriptionContents(admin: SubscriptionAdmin): Promise<Contents> {
+  const contents: Contents = {};
+  for (const subscription of await admin.list()) {
+    const { topic, name } = subscription;
+    const about = `${topic}/${name}`;
+    const { partitions } = await admin.describe(topic, name);
+    contents[about] = line(subscription, 'id', 'generation', 'start', 'paused', 'ready', 'retainUnread');
+    contents[`${about} policy`] = line(subscription, 'maxDeliveries', 'poisonPolicy', 'deadLetterTopic');
+    const times = ['leaseMilliseconds', 'backoffMilliseconds', 'backoffMaxMilliseconds'] as const;
+    contents[`${about} times`] = line(subscription, ...times);
+    contents[`${about} progress`] = lines(partitions, 'unsettled', 'groupsParked', 'lost');
+    const groups = await Promise.all(GROUPS.map((group) => admin.explainGroup(topic, name, group)));
+    contents[`${about} settled`] = groups
+      .map((one) => `${one.settledSequence}/${one.lastSequence}`)
+      .join(' ');
+    contents[`${about} failures`] = groups.map(({ failures }) => failures).join(' ');
+    const paused = groups.filter(({ state }) => state === 'paused');
+    contents[`${about} paused`] = paused.map(({ group }) => group).join(' ');
+    for (const parked of await all(admin.parkedGroups(topic, name))) {
+      const fields = ['headSequence', 'headOffset', 'waiting', 'failures', 'reason', 'sinceMs'] as const;
+      contents[`${about} parked ${parked.group}`] = line(parked, ...fields);
+    }
+    const actions = (await admin.actions(topic, name))
+      .map((action) => line(action, 'timeMs', 'action', 'group', 'sequence', 'who', 'why'))
+      .sort();
+    contents[`${about} actions`] = `${actions.length}, ${checksum(actions.join())}`;
+  }
+  return contents;
+}
+
+const line = <T>(from: T, ...names: (keyof T & string)[]): string =>
+  names.map((name) => `${name}=${JSON.stringify(from[name]).replaceAll('"', '')}`).join(' ');
+
+const lines = <T>(rows: readonly T[], ...names: (keyof T & string)[]): string =>
+  rows.map((row) => line(row, ...names)).join('; ');
+
+const checksum = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 16);
+
+async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
+  const found: T[] = [];
+  for await (const item of items) found.push(item);
+  return found;
+}
