@@ -261,6 +261,8 @@ export interface DeadLetter {
   readonly producerId: number;
   /** The producer's sequence in the group; it follows that of the previous letter. */
   readonly producerSequence: number;
+  /** Store nothing. A letter that would be stored is refused with SEQUENCE_CONFLICT. */
+  readonly probe?: boolean;
   /**
    * Original Message, without tag and length. The writer adds the headers `seriatim-dead-letter-…`.
    */

@@ -21,6 +21,8 @@ export const DEAD_LETTER_HEADER = 'seriatim-dead-letter-';
 export const UNGROUPED_DEAD_LETTERS = 'seriatim-ungrouped-';
 /** The producers of dead letters are never taken over. */
 const EPOCH = 1;
+/** A probe expects this group sequence, which no group has. */
+const PROBE_SEQUENCE = Number.MAX_SAFE_INTEGER;
 
 /** What writing needs. */
 export interface DeadLettersOptions {
@@ -87,6 +89,7 @@ function encodeLetter(letter: DeadLetter, target: string, topic: string, subscri
     producerEpoch: EPOCH,
     runLengths: [1],
     runSequences: [letter.producerSequence],
+    runExpectedSequences: letter.probe === true ? [PROBE_SEQUENCE] : [],
   });
   bytesField(request, 15, message.take());
   return request.take();

@@ -14,11 +14,8 @@ const RETRY_MILLISECONDS = 200;
 /** Time for one attempt, milliseconds. */
 const ATTEMPT_MILLISECONDS = 5_000;
 
-/**
- * Letters of one group that may be stored although the group's row does not count them. Each takes
- * a round trip once, when the group's next letter is written.
- */
-const UNCOUNTED_MAX = 1_000;
+/** A topic that refuses all sequences up to this one has displaced the producer. */
+const SEQUENCE_MAX = 2 ** 40;
 /** The dead-letter topic refuses a letter with these codes if it expects another sequence. */
 const UNEXPECTED: readonly ErrorCode[] = ['WRITER_UNKNOWN', 'SEQUENCE_GAP'];
 
@@ -27,7 +24,8 @@ const POLICY_GONE = Symbol('the subscription parks now');
 
 /** The result of writing a letter, and the producer's sequence that it had. */
 interface Written {
-  readonly result: DeadLetterResult;
+  /** `recount`: nothing was stored, and `sequence` is that of the topic's last letter. */
+  readonly result: DeadLetterResult | { readonly type: 'recount' };
   readonly sequence: number;
 }
 const NOT_WRITTEN: Written = { result: { type: 'retry' }, sequence: 0 };
@@ -48,6 +46,11 @@ export interface DeadLetterSenderOptions {
  * 1. A row is applied that marks the head.
  * 2. The subscription's own producer writes the letter.
  * 3. A row settles the head.
+ *
+ * A letter is only ever stored with the sequence after the count in the applied row. So every
+ * leader repeats the same letter. If the topic expects another sequence, a row corrects the count
+ * first. That happens when the topic has forgotten the group, or has letters of it from another
+ * partition or an earlier epoch.
  *
  * Each group has at most one letter in progress.
  */
@@ -124,27 +127,59 @@ export class DeadLetterSender {
     if (isLetter) this.#hindrance = written.result.type === 'retry' ? (written.result.code ?? null) : null;
     if (letter === HEAD_GONE) this.#dropHead(key, row);
     else if (letter === POLICY_GONE) this.#park(key, row, rows.details.get(key)?.reason ?? '');
+    else if (written.result.type === 'recount') this.#recount(key, row, written.sequence);
     else if (isLetter && written.result.type !== 'retry') this.#finish(key, row, letter, written);
     else clock.after(RETRY_MILLISECONDS, () => this.#ended || this.add(key));
     this.#next();
   }
 
-  /**
-   * Tries the possible sequences until the letter is accepted, or is refused for another reason.
-   */
+  /** Writes the letter, or finds the sequence that the topic expects in place of its own. */
   async #attempt(letter: DeadLetter): Promise<Written> {
-    const { writer, dispatcher } = this.#options;
-    let written = NOT_WRITTEN;
-    for (const sequence of sequencesOf(letter)) {
-      if (this.#ended) return NOT_WRITTEN;
-      const deadline = dispatcher.options.clock.now() + ATTEMPT_MILLISECONDS;
-      const result = await writer.write({ ...letter, producerSequence: sequence }, deadline);
-      written = { result, sequence };
-      if (result.type !== 'refused' || !UNEXPECTED.includes(result.code)) return written;
-      // The topic expects a lower sequence than this, and all of those were tried.
-      if (result.code === 'SEQUENCE_GAP' && sequence > letter.producerSequence) return written;
+    const sequence = letter.producerSequence;
+    // After a recount, the topic may come to expect this sequence again. A late write with it would
+    // then be a second letter. So only a leader that is confirmed after a probe sends it.
+    let result = await this.#send({ ...letter, probe: sequence > 1 });
+    if (wouldStore(result)) {
+      if (!(await this.#leads())) return NOT_WRITTEN;
+      result = await this.#send(letter);
     }
-    return written;
+    return isUnexpected(result) ? this.#search(letter) : { result, sequence };
+  }
+
+  /** Finds the sequence that the topic expects with probes: it doubles, then it bisects. */
+  async #search(letter: DeadLetter): Promise<Written> {
+    let low = 0;
+    let high = Number.POSITIVE_INFINITY;
+    while (high - low > 1) {
+      const sequence = Math.min(Math.max(1, low * 2), Math.floor((low + high) / 2));
+      const result = await this.#send({ ...letter, producerSequence: sequence, probe: true });
+      if (wouldStore(result)) return { result: { type: 'recount' }, sequence: sequence - 1 };
+      if (!isUnexpected(result) || sequence >= SEQUENCE_MAX) return { result, sequence };
+      if (result.type === 'refused' && result.code === 'SEQUENCE_GAP') high = sequence;
+      else low = sequence;
+    }
+    // The topic changed during the search.
+    return NOT_WRITTEN;
+  }
+
+  async #send(letter: DeadLetter): Promise<DeadLetterResult> {
+    const { writer, dispatcher } = this.#options;
+    if (this.#ended) return { type: 'retry' };
+    return writer.write(letter, dispatcher.options.clock.now() + ATTEMPT_MILLISECONDS);
+  }
+
+  #leads(): Promise<boolean> {
+    const { shard } = this.#options.dispatcher.options;
+    return new Promise((resolve) => (this.#ended ? resolve(false) : shard.read(resolve)));
+  }
+
+  /** Corrects the group's count of letters. The letter is written when that row is applied. */
+  #recount(key: number, begun: Row, letters: number): void {
+    if (!this.#isAt(key, begun)) return;
+    const { progress } = this.#options.dispatcher;
+    progress.rows.setDeadLetters(progress.rows.find(key), letters);
+    progress.touch(key);
+    this.add(key);
   }
 
   /** Builds the letter for a group's head. Returns null if that is not possible now. */
@@ -219,6 +254,9 @@ export class DeadLetterSender {
     rows.setFlags(row, rows.flags(row) & ~FLAG_DEAD_LETTERING);
     rows.setDeadLetters(row, sequence);
     progress.skipHead(key, letter.origin);
+    // Replicas list an action when they see the flag rise. So they must see it fall before the next
+    // head fails.
+    progress.flushAll();
     groups.wake(key);
     dispatcher.wake();
   }
@@ -235,15 +273,8 @@ export class DeadLetterSender {
   }
 }
 
-/**
- * Returns the sequences that a letter may have, the most likely one first. Normally it is the one
- * after the group's last letter. It is 1 if the dead-letter topic has forgotten the group. It is a
- * later one if other letters were not counted here: the group had them in another partition, or
- * they were in progress when the subscription was reset. None is left out, because the letter
- * itself may be stored already.
- */
-function* sequencesOf({ producerSequence: next }: DeadLetter): Generator<number> {
-  yield next;
-  if (next !== 1) yield 1;
-  for (let more = 1; more <= UNCOUNTED_MAX; more++) yield next + more;
-}
+const wouldStore = (result: DeadLetterResult): boolean =>
+  result.type === 'refused' && result.code === 'SEQUENCE_CONFLICT';
+
+const isUnexpected = (result: DeadLetterResult): boolean =>
+  result.type === 'refused' && UNEXPECTED.includes(result.code);

@@ -119,7 +119,7 @@ async function resultOf(
   planned: PlannedGroup,
 ): Promise<GroupResult> {
   const row = await standingOf(dispatcher, key);
-  if (row.deadLetters > planned.deadLetters)
+  if (row.deadLetters !== planned.deadLetters)
     return { type: 'failed', reason: 'it went to the dead-letter topic' };
   if (row.settled >= planned.goalSequence) return SUCCEEDED;
   const [reason = ''] = (dispatcher.progress.rows.details.get(key)?.reason ?? '').split('\n');

@@ -30,6 +30,10 @@ function fail(one: FakeConsumer, content: string, reason = 'poison'): void {
 const places = (setup: Setup) =>
   setup.letters.map(({ group, producerSequence, origin }) => [group, producerSequence, origin.sequence]);
 
+async function passInSteps(setup: Setup): Promise<void> {
+  for (let step = 0; step < 10; step++) await pass(setup, 50);
+}
+
 /** A dead-letter topic that takes the letters of one producer as RunJudge would. */
 class LetterTopic {
   /** Producer's sequence, group and sequence of each. */
@@ -40,7 +44,7 @@ class LetterTopic {
     this.#last = null;
   }
 
-  judge(letter: DeadLetter): DeadLetterResult {
+  judge({ probe, ...letter }: DeadLetter): DeadLetterResult {
     const last = this.#last;
     const expected = (last?.producerSequence ?? 0) + 1;
     const { producerSequence: sequence, group, origin } = letter;
@@ -51,6 +55,7 @@ class LetterTopic {
         code: last !== null && sequence > expected ? 'SEQUENCE_GAP' : 'WRITER_UNKNOWN',
       };
     }
+    if (probe === true) return { type: 'refused', code: 'SEQUENCE_CONFLICT' };
     this.#last = letter;
     this.stored.push(`${sequence}: ${group}${origin.sequence}`);
     return { type: 'stored' };
@@ -207,13 +212,13 @@ describe('a head that goes to the dead-letter topic', () => {
     setup.judgeLetter = (letter) => topic.judge(letter);
     await turn(setup);
     fail(one, 'a:1');
-    await pass(setup, 500);
+    await passInSteps(setup);
     fail(one, 'a:2');
-    await pass(setup, 500);
+    await passInSteps(setup);
     expect(topic.stored).toEqual(['1: a1', '2: a2']);
     topic.forget();
     fail(one, 'a:3');
-    await pass(setup, 500);
+    await passInSteps(setup);
     expect(topic.stored).toEqual(['1: a1', '2: a2', '1: a3']);
     setup.shard.lose();
     await turn(setup);
@@ -222,8 +227,46 @@ describe('a head that goes to the dead-letter topic', () => {
     const two = await consumer(setup, 'two');
     await pass(setup, 3_000);
     fail(two, 'a:4');
-    await pass(setup, 500);
+    await passInSteps(setup);
     expect(topic.stored).toEqual(['1: a1', '2: a2', '1: a3', '2: a4']);
+  });
+
+  it('is stored once if the topic forgot the group, and the leader falls before it knows of the letter', async () => {
+    const setup = await subscribed(SKIP);
+    const topic = new LetterTopic();
+    setup.judgeLetter = (letter) => topic.judge(letter);
+    await produce(setup, 'a1 a2');
+    const one = await consumer(setup, 'one');
+    fail(one, 'a:1');
+    await passInSteps(setup);
+    topic.forget();
+    setup.judgeLetter = (letter) => {
+      const result = topic.judge(letter);
+      return result.type === 'stored' ? { type: 'retry' } : result;
+    };
+    fail(one, 'a:2');
+    await passInSteps(setup);
+    expect(topic.stored).toEqual(['1: a1', '1: a2']);
+    setup.judgeLetter = (letter) => topic.judge(letter);
+    await nextLeader(setup);
+    await passInSteps(setup);
+    expect(topic.stored).toEqual(['1: a1', '1: a2']);
+    expect(setup.partition.state.subscriptions.get(1)?.done).toBe(2);
+  });
+
+  it('follows thousands of letters of an earlier epoch after a few probes', async () => {
+    const setup = await subscribed(SKIP);
+    const topic = new LetterTopic();
+    setup.judgeLetter = (letter) => {
+      for (let sequence = topic.stored.length + 1; sequence <= 5_000; sequence++)
+        topic.judge({ ...letter, producerSequence: sequence, reason: 'earlier' });
+      return topic.judge(letter);
+    };
+    await produce(setup, 'a1');
+    fail(await consumer(setup, 'one'), 'a:1');
+    await passInSteps(setup);
+    expect(topic.stored.slice(5_000)).toEqual(['5001: a1']);
+    expect(setup.letters.length).toBeLessThan(32);
   });
 
   it('is another one after a reset in which the first was stored', async () => {
@@ -242,7 +285,7 @@ describe('a head that goes to the dead-letter topic', () => {
     setup.judgeLetter = (letter) => topic.judge(letter);
     await turn(setup);
     fail(one, 'a:2');
-    await pass(setup, 500);
+    await passInSteps(setup);
     expect(topic.stored).toEqual(['1: a1', '2: a2']);
     await progress(setup);
     expect(setup.partition.state.subscriptions.get(1)).toMatchObject({ floor: 2, done: 2 });
