@@ -2,12 +2,19 @@
  * What the partitions of a topic are asked when groups move from one to another. See
  * docs/decisions/020-moves.md for the whole way.
  */
-import type { SubscriptionId } from './subscription-contracts.ts';
+import type { Actor, SubscriptionId } from './subscription-contracts.ts';
 
 /** A group by name, in one epoch of its route. */
 export interface GroupRoute {
   readonly group: string;
   readonly routeEpoch: number;
+}
+
+/** One stay of a group in a partition, and how many messages the group got there. */
+export interface StaySize {
+  readonly partition: number;
+  readonly routeEpoch: number;
+  readonly messages: number;
 }
 
 /** What the old partition gives the new one. Only partitions read the bytes. */
@@ -53,4 +60,19 @@ export interface PartitionMoves {
     groups: readonly GroupRoute[],
     deadline: number,
   ): Promise<readonly Remainder[]>;
+  /**
+   * The stays of each group, the present one last. None: the group is not in this partition now.
+   * Since feature level 8.
+   */
+  stays(groups: readonly string[], deadline: number): Promise<readonly (readonly StaySize[])[]>;
+  /**
+   * Settles all messages of a stay here without delivery, and returns their number. The group must
+   * still wait for an earlier partition. May be repeated. Since feature level 8.
+   */
+  discardStay(
+    subscription: { readonly id: SubscriptionId; readonly generation: number },
+    route: GroupRoute,
+    actor: Actor,
+    deadline: number,
+  ): Promise<number>;
 }

@@ -3,6 +3,7 @@ import { RefusalError } from '@seriatim/protocol';
 import type { ReplicaId } from '@seriatim/raft';
 import type { DeadLetterWriter } from '../consume-contracts.ts';
 import type { MetaView, OldRoute, TopicId, TopicView } from '../contracts.ts';
+import { SAFEGUARDS_LEVEL } from '../meta/model.ts';
 import type { PartitionMoves } from '../move-contracts.ts';
 import {
   defaultPartitionConfig,
@@ -103,6 +104,15 @@ export class NodePartitions implements LocalPartitions {
         const row = view.findRoute(wanted.topic.id, name, 0, name.length);
         return row < 0 ? 0 : view.routeEpoch(wanted.topic.id, row);
       },
+      routePartitionOf: (name) => {
+        const row = view.findRoute(wanted.topic.id, name, 0, name.length);
+        return row < 0 ? -1 : view.routePartition(wanted.topic.id, row);
+      },
+      routes: {
+        count: () => view.loads(wanted.topic.id)[partition] ?? 0,
+        list: () => view.routes(wanted.topic.id, partition),
+      },
+      hasSafeguards: () => view.featureLevel >= SAFEGUARDS_LEVEL,
       routeCount: () => view.routeCount(wanted.topic.id),
       movesOf: (partition) => this.#movesOf(wanted.topic.id, partition),
       onCleanup: (milliseconds) => {

@@ -14,10 +14,12 @@
  * | 4 forget | v groups, each (v group number, v route epoch, v last sequence) |
  * | 5 seal, 6 install | see group-move.ts |
  * | 7 to 10 | see subscription/subscription-command.ts |
+ * | 11 end | as forget; since feature level 8 |
  *
  * After an openWriter command, the log has no append of this producer with a lower epoch. A forget
  * command removes a group only if its epoch and last sequence are still the same, and no
- * subscription needs it.
+ * subscription needs it. It also spares a group that had a dead letter, or that a kept action
+ * names. An end command removes such a group too.
  *
  * An append command has a header and a body:
  * - u32 header length, from byte 0 to the body
@@ -67,6 +69,8 @@ export interface RemoveBefore {
 
 /** Kind: groups end, see {@link GroupEnd}. */
 export const COMMAND_FORGET = 4;
+/** Kind: groups end, also those that only their past would keep. */
+export const COMMAND_END = 11;
 
 /** A group as it stood when its end was proposed: it ends only if nothing came since. */
 export interface GroupEnd {
@@ -121,10 +125,10 @@ export function decodeOpenWriter(data: Uint8Array): OpenWriter {
 }
 
 /** The command's bytes. */
-export function encodeForget(groups: readonly GroupEnd[]): Uint8Array {
+export function encodeForget(groups: readonly GroupEnd[], kind: number = COMMAND_FORGET): Uint8Array {
   const writer = new ByteWriter(16 + groups.length * 16);
   writer.u8(COMMAND_VERSION);
-  writer.u8(COMMAND_FORGET);
+  writer.u8(kind);
   writer.varint(groups.length);
   for (const { group, routeEpoch, lastSequence } of groups) {
     writer.varint(group);

@@ -61,6 +61,15 @@ export function groupAt(
   return former.of(nameKey(name)).find(isOfEpoch) ?? -1;
 }
 
+/** Numbers of all stays of a group in this partition, the oldest first. */
+export function groupNumbers(
+  { names, former }: { readonly names: KeyTable; readonly former: FormerGroups },
+  group: string,
+): readonly number[] {
+  const name = Buffer.from(group, 'utf8');
+  return [...former.of(nameKey(name)), names.find(name, 0, name.length)].filter((number) => number >= 0);
+}
+
 /** A group's name with one character per byte: different names give different keys. */
 export function nameKey(bytes: Uint8Array, start = 0, end: number = bytes.length): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start).toString('latin1');

@@ -8,13 +8,14 @@ import { GROUP_IDLE_MILLISECONDS_MIN, RefusalError, type TopicSettings } from '@
 import type { OldRoute } from '../contracts.ts';
 import type { GroupRoute, PartitionMoves, Remainder } from '../move-contracts.ts';
 import { timeSlices } from '../time-slices.ts';
-import { encodeForget, type GroupEnd } from './command.ts';
+import { COMMAND_END, COMMAND_FORGET, encodeForget, type GroupEnd } from './command.ts';
 import type { PartitionLeader } from './partition-leader.ts';
 import type { PartitionState } from './partition-state.ts';
+import type { UnusedRoutes } from './unused-routes.ts';
 
 /** Groups that one command ends. Applying it takes about 1 ms. */
 const GROUPS_AT_ONCE = 512;
-/** Most old routes that wait to be removed. More are dropped: whoever uses one reports it again. */
+/** Most old routes that wait to be removed. More are dropped: the next round finds them again. */
 const ROUTES_WAITING_MAX = 100_000;
 /** Pause before the next attempt to remove routes, milliseconds. */
 const RETRY_MILLISECONDS = 500;
@@ -41,6 +42,9 @@ export interface GroupExpiryOptions {
   readonly routeCount: () => number;
   /** False while the times of messages can not be compared with this node's clock. */
   readonly clockTrusted: () => boolean;
+  /** True when every node knows {@link COMMAND_END}. */
+  readonly knowsEnd: () => boolean;
+  readonly unusedRoutes: Pick<UnusedRoutes, 'search'>;
   /** True while a consumer or an operator works on a group. */
   readonly inUse: (group: number) => boolean;
   /** Epoch of a group's route in the topic's table, as this node knows it; 0: it has none. */
@@ -56,7 +60,7 @@ export interface GroupExpiryOptions {
 /**
  * Ends unused groups in two steps. First the partition forgets the group and refuses its old route
  * for ever. Then the route is removed. Each step may run twice. If a leader dies between them, the
- * group's next message is refused here, and that removes the route.
+ * next leader's round finds the route, see {@link UnusedRoutes}.
  */
 export class GroupExpiry {
   readonly #options: GroupExpiryOptions;
@@ -91,7 +95,7 @@ export class GroupExpiry {
     if (this.#stopped) return;
     const left = this.#lastRound + settings().cleanupIntervalMs - clock.now();
     this.#cancel = clock.after(Math.min(Math.max(left, 1), LOOK_MILLISECONDS_MAX), () => {
-      const isDue = this.#surplus > 0 || clock.now() - this.#lastRound >= settings().cleanupIntervalMs;
+      const isDue = this.#excess > 0 || clock.now() - this.#lastRound >= settings().cleanupIntervalMs;
       void (isDue ? this.#round() : Promise.resolve()).then(() => this.#runLater());
     });
   }
@@ -101,6 +105,8 @@ export class GroupExpiry {
     const began = clock.now();
     this.#lastRound = began;
     if (!leader.leads) return;
+    // Routes that wait for their removal would be found again.
+    if (!this.#isRemoving) await this.#options.unusedRoutes.search();
     const unused: number[] = [];
     const idle = await this.#idleLimit();
     const isUnused = this.#unused(idle);
@@ -115,17 +121,17 @@ export class GroupExpiry {
     onRound(clock.now() - began);
   }
 
-  /** How many groups of this partition should end, because the topic is nearly full. */
-  get #surplus(): number {
-    const { routeCount, settings, state } = this.#options;
-    return state.names.size * (1 - (NEARLY_FULL * settings().groupsMax) / Math.max(1, routeCount()));
+  /** The part of the groups that should end, because the topic is nearly full. */
+  get #excess(): number {
+    const { routeCount, settings } = this.#options;
+    return 1 - (NEARLY_FULL * settings().groupsMax) / Math.max(1, routeCount());
   }
 
   /** Returns for how long a group has to be unused, in milliseconds, before it may end. */
   async #idleLimit(): Promise<number> {
     const { clock, settings, state } = this.#options;
     const { groupTtlMs } = settings();
-    let surplus = this.#surplus;
+    let surplus = state.names.size * this.#excess;
     if (surplus <= 0 || groupTtlMs <= GROUP_IDLE_MILLISECONDS_MIN) return groupTtlMs;
     const step = (groupTtlMs - GROUP_IDLE_MILLISECONDS_MIN) / IDLE_STEPS;
     const now = clock.wallTime();
@@ -151,7 +157,7 @@ export class GroupExpiry {
     const { clock, clockTrusted, inUse, state } = this.#options;
     if (!clockTrusted()) return () => false;
     const idleSince = clock.wallTime() - idleMilliseconds;
-    const isNeeded = state.subscriptions.needed();
+    const isNeeded = state.subscriptions.needed(!this.#options.knowsEnd());
     return (group) =>
       state.names.has(group) &&
       state.records.lastOffset(group) < state.lowWatermark &&
@@ -199,7 +205,7 @@ export class GroupExpiry {
 
   /** Returns false if this replica may not lead any more. */
   async #end(groups: readonly number[], idleMilliseconds: number): Promise<boolean> {
-    const { leader, state } = this.#options;
+    const { knowsEnd, leader, state } = this.#options;
     const { names, records } = state;
     const ends: GroupEnd[] = [];
     const routes: OldRoute[] = [];
@@ -211,7 +217,7 @@ export class GroupExpiry {
     if (ends.length === 0) return true;
     const change = { closing: ends.map(({ group }) => group), closingNames: [], arriving: [] };
     const isApplied = await new Promise<boolean>((resolve) => {
-      const command = { data: encodeForget(ends), change };
+      const command = { data: encodeForget(ends, knowsEnd() ? COMMAND_END : COMMAND_FORGET), change };
       const result = leader.changeGroups(
         () => command,
         (fate) => resolve(fate.type === 'applied'),

@@ -133,13 +133,14 @@ export function sealedRecords(
   state: PartitionState,
   partition: number,
   routes: readonly GroupRoute[],
+  isPaused: (group: number) => boolean,
 ): SealedGroups {
   const writer = new ByteWriter(1024 + routes.length * 256);
   for (const _ of state.fences.write(writer));
   for (const { group, routeEpoch } of routes) {
     const number = groupAt(state, Buffer.from(group, 'utf8'), routeEpoch);
     const record = new ByteWriter(256);
-    if (number >= 0) state.records.write(number, partition, record);
+    if (number >= 0) state.records.write(number, partition, record, isPaused(number));
     writer.delimited(record.view());
   }
   return { groups: routes.map(({ group }) => group), records: writer.copy() };

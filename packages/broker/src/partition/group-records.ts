@@ -88,6 +88,17 @@ export class GroupRecords {
     for (const [group] of this.#stays.entries()) yield group;
   }
 
+  /** The group's stay in this partition. Without messages it ends before its first sequence. */
+  presentStay(group: number, partition: number): Stay {
+    const firstSequence = (this.stays(group).at(-1)?.lastSequence ?? 0) + 1;
+    return {
+      partition,
+      routeEpoch: this.routeEpoch(group),
+      firstSequence,
+      lastSequence: this.lastSequence(group),
+    };
+  }
+
   /** The partition that stored a sequence before the group moved here; -1: this one did. */
   earlierPartition(group: number, sequence: number): number {
     return this.stays(group).find(({ lastSequence }) => sequence <= lastSequence)?.partition ?? -1;
@@ -195,16 +206,15 @@ export class GroupRecords {
 
   /**
    * Writes a group's record for the partition that it moves to: v last sequence, v last time stamp,
-   * its stays, its inline writer as {@link WRITER_STRIDE} v, its other writers.
+   * its stays, its inline writer as {@link WRITER_STRIDE} v, its other writers. A stay without
+   * messages is left out, unless the group `isPaused` here: later partitions must then wait for it.
    */
-  write(group: number, partition: number, writer: ByteWriter): void {
-    const lastSequence = this.lastSequence(group);
+  write(group: number, partition: number, writer: ByteWriter, isPaused = false): void {
     const stays = this.stays(group);
-    const firstSequence = (stays.at(-1)?.lastSequence ?? 0) + 1;
-    const here = { partition, routeEpoch: this.routeEpoch(group), firstSequence, lastSequence };
-    writer.varint(lastSequence);
+    const here = this.presentStay(group, partition);
+    writer.varint(here.lastSequence);
     writer.varint(this.lastTimestamp(group));
-    writeStays(writer, lastSequence < firstSequence ? stays : [...stays, here]);
+    writeStays(writer, isPaused || here.lastSequence >= here.firstSequence ? [...stays, here] : stays);
     const inline = this.#at(group) + INLINE_WRITER;
     for (let field = 0; field < WRITER_STRIDE; field++) {
       writer.varint(this.#page(group)[inline + field] as number);

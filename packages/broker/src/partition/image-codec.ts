@@ -10,7 +10,8 @@
  * - v groups with stays, each v group, v stays, each (v partition, v route epoch, v first
  *   sequence, v last sequence)
  * - since version 2: v fenced producers, each v id, v epoch
- * - since version 3: the subscriptions (SubscriptionsState.write)
+ * - since version 3: the subscriptions (SubscriptionsState.write); since version 6 their actions
+ *   have the names of ended groups
  *
  * Replicas with the same applied index write the same image. So its checksum is the hash of the
  * applied state.
@@ -20,10 +21,10 @@ import type { KeySnapshot, KeyTable } from '@seriatim/storage';
 import { FormerGroups, nameKey } from './former-groups.ts';
 import { GroupRecords } from './group-records.ts';
 import { mustHold } from './shard-fault.ts';
-import { SubscriptionsState } from './subscription/subscription-state.ts';
+import { ENDED_NAMES_SINCE, SubscriptionsState } from './subscription/subscription-state.ts';
 import { WriterFences } from './writer-fences.ts';
 
-const IMAGE_VERSION = 5;
+const IMAGE_VERSION = 6;
 /** The first image version that has the part. In an older image the part is empty. */
 const FENCES_SINCE = 2;
 const SUBSCRIPTIONS_SINCE = 3;
@@ -59,7 +60,10 @@ export function* writeImage(
   subscriptions: SubscriptionsState,
 ): Generator<Uint8Array> {
   const writer = new ByteWriter(IMAGE_CHUNK_BYTES_MAX);
-  writer.u8(IMAGE_VERSION);
+  // Groups with actions end only from feature level 8 on. Before, a program of level 7 must be able
+  // to read the image.
+  const version = subscriptions.hasEndedNames ? ENDED_NAMES_SINCE : FORMER_GROUPS_SINCE;
+  writer.u8(version);
   writer.varint(numbers.appliedIndex);
   writer.varint(numbers.nextOffset);
   writer.varint(numbers.lowWatermark);
@@ -80,7 +84,7 @@ export function* writeImage(
   yield* records.rowBytes();
   for (const _ of records.writeExtras(writer)) if (writer.length >= CUT_BYTES) yield* cut(writer);
   for (const _ of fences.write(writer)) if (writer.length >= CUT_BYTES) yield* cut(writer);
-  for (const _ of subscriptions.write(writer)) if (writer.length >= CUT_BYTES) yield* cut(writer);
+  for (const _ of subscriptions.write(writer, version)) if (writer.length >= CUT_BYTES) yield* cut(writer);
   yield* cut(writer);
 }
 

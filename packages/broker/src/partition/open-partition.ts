@@ -33,6 +33,7 @@ import { readStretch } from './stretch-reader.ts';
 import { GroupAdministration } from './subscription/group-administration.ts';
 import { defaultSubscriptionLimits, type SubscriptionLimits } from './subscription/limits.ts';
 import { PartitionSubscriptions } from './subscription/partition-subscriptions.ts';
+import { type PartitionRoutes, UnusedRoutes } from './unused-routes.ts';
 import { WatermarkWaiters } from './watermark-waiters.ts';
 import { WriterOpener } from './writer-opener.ts';
 
@@ -52,6 +53,12 @@ export interface PartitionOptions {
   readonly removeRoutes?: ((routes: readonly OldRoute[]) => Promise<void>) | undefined;
   /** Epoch of a group's route, as this node knows it; 0: it has none, which is the default. */
   readonly routeEpochOf?: ((name: Uint8Array) => number) | undefined;
+  /** Partition of a group's route, as this node knows it; -1: it has none, which is the default. */
+  readonly routePartitionOf?: ((name: Uint8Array) => number) | undefined;
+  /** The routes that lead to this partition. Default: none. */
+  readonly routes?: PartitionRoutes | undefined;
+  /** True when the cluster has the feature level of safeguards. Default: false. */
+  readonly hasSafeguards?: (() => boolean) | undefined;
   /** Groups of the topic that have a route. Default: none. */
   readonly routeCount?: (() => number) | undefined;
   /** The leader of any partition of the topic, for groups that move. Default: none can be asked. */
@@ -94,6 +101,7 @@ const NO_SUBSCRIPTIONS: SubscriptionDefinitions = {
 const noMoves = (): never => {
   throw new RefusalError('NOT_READY', 'other partitions can not be asked here');
 };
+const NO_ROUTES: PartitionRoutes = { count: () => 0, list: () => [] };
 const NO_DEAD_LETTERS: DeadLetterWriter = { write: () => Promise.resolve({ type: 'retry' }) };
 
 /** An open partition. The node that opened it closes it. */
@@ -156,7 +164,11 @@ class LocalPartition implements OpenPartition {
     const { state } = this;
     const onOldRoutes = (routes: readonly OldRoute[]): void => this.#expiry.removeRoutes(routes);
     this.#leader = new PartitionLeader({ shard, state, clock, config, diskHasRoom, onOldRoutes });
-    this.#opener = new WriterOpener({ state, leader: this.#leader, clock, onOldRoutes });
+    const { hasSafeguards = () => false, routes = NO_ROUTES } = options;
+    const unusedRoutes = new UnusedRoutes({ clock, state, leader: this.#leader, routes, onOldRoutes });
+    // A first message by such a route may be in the log behind the producer's fence.
+    const close = (old: readonly OldRoute[]): void => void unusedRoutes.close(old);
+    this.#opener = new WriterOpener({ state, leader: this.#leader, clock, onOldRoutes: close });
     this.#subscriptions = this.#subscribe(options, shard);
     this.#expiry = new GroupExpiry({
       clock,
@@ -164,6 +176,8 @@ class LocalPartition implements OpenPartition {
       leader: this.#leader,
       settings: options.settings,
       clockTrusted: options.clockTrusted,
+      knowsEnd: hasSafeguards,
+      unusedRoutes,
       inUse: (group) => this.#subscriptions.uses(group),
       routeEpochOf: options.routeEpochOf ?? (() => 0),
       routeCount: options.routeCount ?? (() => 0),
@@ -179,6 +193,8 @@ class LocalPartition implements OpenPartition {
       subscriptions: this.#subscriptions,
       leader: this.#leader,
       partition: options.partition,
+      hasSafeguards,
+      routePartitionOf: options.routePartitionOf ?? (() => -1),
       movesOf: options.movesOf ?? noMoves,
     });
     this.#retention = this.#retain(options, shard);

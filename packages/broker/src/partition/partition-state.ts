@@ -5,6 +5,7 @@ import { KeyTable } from '@seriatim/storage';
 import { AppendHeader } from './append-header.ts';
 import {
   COMMAND_APPEND,
+  COMMAND_END,
   COMMAND_FORGET,
   COMMAND_OPEN_WRITER,
   COMMAND_REMOVE_BEFORE,
@@ -233,7 +234,8 @@ export class PartitionState implements StateMachine {
         return;
       }
       case COMMAND_FORGET:
-        this.#applyForget(decodeForget(entry.data));
+      case COMMAND_END:
+        this.#applyForget(decodeForget(entry.data), kind === COMMAND_FORGET);
         return;
       case COMMAND_SEAL:
         this.#highestForgotten = Math.max(this.#highestForgotten, applySeal(this, decodeSeal(entry.data)));
@@ -338,24 +340,24 @@ export class PartitionState implements StateMachine {
     );
   }
 
-  #applyForget(ends: readonly GroupEnd[]): void {
-    const forgotten: number[] = [];
+  #applyForget(ends: readonly GroupEnd[], byPast: boolean): void {
+    const forgotten = new Map<number, string>();
     const { names, records } = this;
-    const isNeeded = this.subscriptions.needed();
+    const isNeeded = this.subscriptions.needed(byPast);
     for (const { group, routeEpoch, lastSequence } of ends) {
       const isUnchanged =
         names.has(group) &&
         records.routeEpoch(group) === routeEpoch &&
         records.lastSequence(group) === lastSequence;
       if (!isUnchanged || isNeeded(group)) continue;
+      forgotten.set(group, Buffer.from(names.view(group)).toString('utf8'));
       names.remove(group);
       this.former.remove(group);
       records.remove(group);
-      this.subscriptions.forget(group);
       this.#highestForgotten = Math.max(this.#highestForgotten, routeEpoch);
-      forgotten.push(group);
     }
-    for (const listener of this.#listeners) listener.forgotten?.(forgotten);
+    this.subscriptions.forget(forgotten);
+    for (const listener of this.#listeners) listener.forgotten?.([...forgotten.keys()]);
   }
 
   #applySubscription(kind: number, data: Uint8Array): void {

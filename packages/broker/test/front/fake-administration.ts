@@ -134,6 +134,12 @@ export class FakeAdministration implements PartitionAdministration {
   async waitsFor() {
     return this.#answer(this.earlier);
   }
+  async stays() {
+    return [];
+  }
+  async discardStay() {
+    return 0;
+  }
   quickLag = this.lag;
 
   async plan() {

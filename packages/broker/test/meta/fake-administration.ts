@@ -78,6 +78,8 @@ export class FakeAdministration implements AdministrationCaller {
         this.#requireLeader(shard);
         return [];
       },
+      stays: refuse,
+      discardStay: refuse,
       quickLag: refuse,
       plan: refuse,
       repair: refuse,

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { AppendHeader } from '../../src/partition/append-header.ts';
-import { COMMAND_APPEND, COMMAND_FORGET, encodeRemoveBefore } from '../../src/partition/command.ts';
+import { COMMAND_APPEND, COMMAND_END, encodeRemoveBefore } from '../../src/partition/command.ts';
 import { PartitionState } from '../../src/partition/partition-state.ts';
 import { batch, contents } from './batches.ts';
 import { replay, type Setup, settle, setUp } from './setup.ts';
@@ -73,7 +73,7 @@ function checkLog(setup: Setup): { readonly ended: number; readonly reused: numb
   let ended = 0;
   for (const { type, data } of setup.shard.log.slice(0, setup.shard.committed)) {
     if (type !== 'command') continue;
-    if (data[1] === COMMAND_FORGET) ended++;
+    if (data[1] === COMMAND_END) ended++;
     if (data[1] !== COMMAND_APPEND) continue;
     header.read(data);
     for (let at = 0; at < header.newGroups; at++) {

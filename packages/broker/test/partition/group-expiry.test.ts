@@ -1,7 +1,7 @@
 import { RefusalError } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
 import type { AppendAnswer } from '../../src/contracts.ts';
-import { COMMAND_FORGET, encodeRemoveBefore } from '../../src/partition/command.ts';
+import { COMMAND_END, encodeRemoveBefore } from '../../src/partition/command.ts';
 import { PartitionState } from '../../src/partition/partition-state.ts';
 import { batch } from './batches.ts';
 import { receipt, replay, type Setup, settle, setUp } from './setup.ts';
@@ -170,7 +170,7 @@ describe('a group stays', () => {
     setup.clockTrusted = true;
     setup.shard.lose();
     await pass(setup, TTL + 3_000);
-    expect(setup.shard.log.filter(({ data }) => data[1] === COMMAND_FORGET)).toEqual([]);
+    expect(setup.shard.log.filter(({ data }) => data[1] === COMMAND_END)).toEqual([]);
   });
 
   it('when a message comes just before its end', async () => {
@@ -179,14 +179,14 @@ describe('a group stays', () => {
     const answer = setup.partition.append(batch([{ group: 'a', routeEpoch: 1, values: ['late'] }]), 99_999);
     setup.clock.turn();
     // Proposed, and not committed before the end of both groups is proposed as well.
-    for (let step = 0; step < 20 && setup.shard.log.at(-1)?.data[1] !== COMMAND_FORGET; step++) {
+    for (let step = 0; step < 20 && setup.shard.log.at(-1)?.data[1] !== COMMAND_END; step++) {
       setup.clock.wall += 100;
       setup.clock.advance(100);
       await settle();
       setup.clock.turn();
       await settle();
     }
-    expect(setup.shard.log.at(-1)?.data[1]).toBe(COMMAND_FORGET);
+    expect(setup.shard.log.at(-1)?.data[1]).toBe(COMMAND_END);
     const refused = setup.partition.append(batch([{ group: 'b', routeEpoch: 1, values: ['x'] }]), 99_999);
     setup.clock.turn();
     setup.shard.commit();

@@ -46,6 +46,7 @@ export class MovingTopic {
         {
           partition,
           movesOf: (other) => topic.moves(other),
+          routePartitionOf: (name) => topic.routes.get(Buffer.from(name).toString('utf8'))?.partition ?? -1,
           routeEpochOf: (name) => topic.routes.get(Buffer.from(name).toString('utf8'))?.epoch ?? 0,
         },
       );

@@ -30,6 +30,7 @@ export interface Setup {
   /** Not null: removing routes fails with it. */
   routesFail: Error | null;
   clockTrusted: boolean;
+  hasSafeguards: boolean;
   diskHasRoom: boolean;
   /** False: the node can't confirm that its settings and definitions are current. */
   isCurrent: boolean;
@@ -42,7 +43,7 @@ export async function setUp(
   settings: Partial<TopicSettings> = {},
   others: Pick<
     Parameters<typeof openPartition>[0],
-    'partition' | 'movesOf' | 'routeEpochOf' | 'routeCount'
+    'partition' | 'movesOf' | 'routeEpochOf' | 'routeCount' | 'routePartitionOf' | 'routes'
   > = {
     partition: 0,
   },
@@ -59,6 +60,7 @@ export async function setUp(
     removedRoutes: [] as OldRoute[],
     routesFail: null as Error | null,
     clockTrusted: true,
+    hasSafeguards: true,
     diskHasRoom: true,
     isCurrent: true,
   };
@@ -74,6 +76,7 @@ export async function setUp(
       holder.removedRoutes.push(...routes);
     },
     clockTrusted: () => holder.clockTrusted,
+    hasSafeguards: () => holder.hasSafeguards,
     diskHasRoom: () => holder.diskHasRoom,
     catchUp: async () => {
       if (!holder.isCurrent) throw new RefusalError('NOT_READY', 'meta has no leader');

@@ -32,6 +32,8 @@ const METHODS = [
   'repair',
   'offsetAt',
   'quickLag',
+  'stays',
+  'discardStay',
 ] as const;
 /** Names of fields that are bytes. */
 const BYTES: readonly string[] = ['replacement', 'records', 'headMessage'];
@@ -63,6 +65,8 @@ export function remoteAdministration(shard: ShardId, send: AdministrationTranspo
     seal: call('seal'),
     install: call('install'),
     remainders: call('remainders'),
+    stays: call('stays'),
+    discardStay: call('discardStay'),
     traffic: call('traffic'),
     plan: call('plan'),
     repair: call('repair'),

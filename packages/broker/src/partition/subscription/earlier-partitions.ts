@@ -49,7 +49,7 @@ export class EarlierPartitions {
   }
 
   /** True while nobody may get the group here. */
-  holdsBack({ key }: ActiveGroup): boolean {
+  holdsBack({ key }: Pick<ActiveGroup, 'key'>): boolean {
     if (key === 0 || this.#passed.has(key)) return false;
     if (this.#waiting.has(key)) return true;
     const stays = this.#options.groups.options.state.records.stays(key - 1);

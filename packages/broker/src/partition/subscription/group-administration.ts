@@ -1,10 +1,11 @@
 import type { Clock, Shard } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import type { Offset } from '../../contracts.ts';
-import type { GroupRoute, PartitionMoves, Remainder, SealedGroups } from '../../move-contracts.ts';
+import type { GroupRoute, PartitionMoves, Remainder, SealedGroups, StaySize } from '../../move-contracts.ts';
 import type { GroupResult, PartitionPlan, PlannedGroup } from '../../repair-contracts.ts';
 import type {
   ActionRecord,
+  Actor,
   GroupAction,
   GroupActionResult,
   GroupExplanation,
@@ -20,7 +21,7 @@ import type {
 } from '../../subscription-contracts.ts';
 import { timeSlices } from '../../time-slices.ts';
 import { byLoad, type PartitionTraffic, SETTLED_MILLISECONDS } from '../../traffic.ts';
-import { nameKey } from '../former-groups.ts';
+import { groupAt, groupNumbers, nameKey } from '../former-groups.ts';
 import { encodeInstall, encodeSeal, installationOf, requireInstalled, sealedRecords } from '../group-move.ts';
 import type { LogReader } from '../log-reader.ts';
 import type { PartitionLeader } from '../partition-leader.ts';
@@ -31,6 +32,7 @@ import { explain } from './group-explanation.ts';
 import { GroupOperator } from './group-operator.ts';
 import { planRepair, repairGroups } from './group-repair.ts';
 import { keyOf } from './group-standing.ts';
+import { LaterStays, staysOf } from './later-stays.ts';
 import { type PartitionSubscriptions, unknown } from './partition-subscriptions.ts';
 import { positionPreview } from './position-preview.ts';
 import { proposed } from './proposed.ts';
@@ -39,7 +41,7 @@ import { startOffset } from './start-offset.ts';
 import { encodePosition } from './subscription-command.ts';
 import type { SubscriptionDispatcher } from './subscription-dispatcher.ts';
 import { subscriptionLag } from './subscription-lag.ts';
-import { FLAG_PARKED } from './subscription-rows.ts';
+import { FLAG_PARKED, FLAG_PAUSED } from './subscription-rows.ts';
 
 /** Parked groups in one answer. */
 const PARKED_MAX = 1_000;
@@ -55,8 +57,10 @@ export interface GroupAdministrationOptions {
   readonly leader: Pick<PartitionLeader, 'changeGroups'>;
   /** This partition's number in the topic. */
   readonly partition: number;
+  readonly hasSafeguards: () => boolean;
+  readonly routePartitionOf: (name: Uint8Array) => number;
   /** The leader of any partition of the topic. */
-  readonly movesOf: (partition: number) => Pick<PartitionMoves, 'remainders'>;
+  readonly movesOf: (partition: number) => PartitionMoves;
 }
 
 /**
@@ -66,13 +70,15 @@ export interface GroupAdministrationOptions {
 export class GroupAdministration implements PartitionAdministration {
   readonly #options: GroupAdministrationOptions;
   readonly #operator: GroupOperator;
+  readonly #later: LaterStays;
   readonly #openedAt: number;
   #goingBack = 0;
 
   constructor(options: GroupAdministrationOptions) {
     this.#options = options;
     this.#openedAt = options.clock.now();
-    this.#operator = new GroupOperator(options);
+    this.#later = new LaterStays({ ...options, isKnown: options.hasSafeguards });
+    this.#operator = new GroupOperator({ ...options, later: this.#later });
   }
 
   /** True while a rewind or a new start is pending. Retention must then keep older records. */
@@ -124,9 +130,12 @@ export class GroupAdministration implements PartitionAdministration {
   }
 
   explain(subscription: SubscriptionId, group: string, deadline: number): Promise<GroupExplanation> {
-    return this.#by(deadline, () => {
+    return this.#by(deadline, async () => {
       const dispatcher = this.#dispatcher(subscription);
-      return explain(dispatcher, this.#key(dispatcher, group));
+      const key = this.#key(dispatcher, group);
+      const explanation = await explain(dispatcher, key);
+      const later = (await this.#later.messages([key])).get(key) ?? 0;
+      return { ...explanation, lastSequence: explanation.lastSequence + later };
     });
   }
 
@@ -147,9 +156,11 @@ export class GroupAdministration implements PartitionAdministration {
         },
       );
       const found: ParkedGroupStatus[] = [];
-      for (const key of new Set(keys.take())) {
+      const parked = [...new Set(keys.take())];
+      const later = await this.#later.messages(parked);
+      for (const key of parked) {
         const status = await this.#parkedStatus(dispatcher, key);
-        if (status !== null) found.push(status);
+        if (status !== null) found.push({ ...status, waiting: status.waiting + (later.get(key) ?? 0) });
       }
       return found;
     });
@@ -196,8 +207,8 @@ export class GroupAdministration implements PartitionAdministration {
     return this.#by(deadline, async () => {
       const { state, movesOf } = this.#options;
       const { id, generation } = this.#dispatcher(subscription).options.applied;
-      const name = Buffer.from(group, 'utf8');
-      const known = state.names.find(name, 0, name.length);
+      // The group may be on its way to yet another partition.
+      const known = groupNumbers(state, group).at(-1) ?? -1;
       const about = { id: id as SubscriptionId, generation };
       for (const { partition: earlier, routeEpoch } of known < 0 ? [] : state.records.stays(known)) {
         const [left] = await movesOf(earlier).remainders(about, [{ group, routeEpoch }], deadline);
@@ -217,7 +228,7 @@ export class GroupAdministration implements PartitionAdministration {
           settle,
         ),
       );
-      return sealedRecords(state, partition, groups);
+      return sealedRecords(state, partition, groups, (group) => this.#isPaused(group + 1));
     });
   }
 
@@ -245,8 +256,31 @@ export class GroupAdministration implements PartitionAdministration {
     return this.#by(deadline, async () => {
       const { state, subscriptions } = this.#options;
       const inUse = (group: number): boolean => subscriptions.uses(group);
-      return groups.map((route) => remainderOf({ state, inUse }, subscription, route));
+      const dispatcher = subscription === null ? undefined : subscriptions.dispatcher(subscription.id);
+      // A pause or a rewind that is not committed yet must hold the group back too.
+      const isActedOn = ({ group, routeEpoch }: GroupRoute): boolean =>
+        dispatcher !== undefined &&
+        this.#operator.isActing(dispatcher, groupAt(state, Buffer.from(group, 'utf8'), routeEpoch) + 1);
+      return groups.map((route) =>
+        isActedOn(route) ? 'unsettled' : remainderOf({ state, inUse }, subscription, route),
+      );
     });
+  }
+
+  stays(groups: readonly string[], deadline: number): Promise<readonly (readonly StaySize[])[]> {
+    const { partition, state } = this.#options;
+    return this.#by(deadline, async () => groups.map((group) => staysOf(state, partition, group)));
+  }
+
+  discardStay(
+    { id, generation }: { readonly id: SubscriptionId; readonly generation: number },
+    route: GroupRoute,
+    actor: Actor,
+    deadline: number,
+  ): Promise<number> {
+    return this.#by(deadline, () =>
+      this.#operator.discardStay(this.#dispatcher(id), generation, route, actor),
+    );
   }
 
   traffic(groupsMax: number, deadline: number): Promise<PartitionTraffic> {
@@ -274,14 +308,15 @@ export class GroupAdministration implements PartitionAdministration {
   ): Promise<readonly ActionRecord[]> {
     return this.#by(deadline, async () => {
       const dispatcher = this.#dispatcher(subscription);
-      const key = group === null ? -1 : keyOf(dispatcher, group);
       const found: ActionRecord[] = [];
       const { actions } = dispatcher.options.applied;
       for (let at = actions.length - 1; at >= 0 && found.length < limit; at--) {
         const kept = actions[at];
-        if (kept === undefined || (group !== null && kept.key !== key)) continue;
-        const { time, action, sequence, who, why } = kept;
-        found.push({ time, action, group: dispatcher.groups.name(kept.key), sequence, who, why });
+        if (kept === undefined) continue;
+        const { time, action, key, ended, sequence, who, why } = kept;
+        // Each stay of a group has its own key, so only the name finds all of its actions.
+        const name = ended ?? dispatcher.groups.name(key);
+        if (group === null || name === group) found.push({ time, action, group: name, sequence, who, why });
       }
       return found;
     });
@@ -307,6 +342,15 @@ export class GroupAdministration implements PartitionAdministration {
       reason: detail?.reason ?? '',
       sinceMs: detail?.time ?? 0,
     };
+  }
+
+  /** True if any subscription has paused the group, or has proposed to. */
+  #isPaused(key: number): boolean {
+    const { state, subscriptions } = this.#options;
+    return [...state.subscriptions.all()].some(({ id, rows }) => {
+      const proposedFlags = subscriptions.dispatcher(id as SubscriptionId)?.progress.rows.flagsOf(key) ?? 0;
+      return ((rows.flagsOf(key) | proposedFlags) & FLAG_PAUSED) !== 0;
+    });
   }
 
   #dispatcher(subscription: SubscriptionId): SubscriptionDispatcher {

@@ -1,8 +1,11 @@
 import type { Clock, Shard } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
-import type { GroupAction, GroupActionResult } from '../../subscription-contracts.ts';
+import type { GroupRoute } from '../../move-contracts.ts';
+import type { Actor, GroupAction, GroupActionResult } from '../../subscription-contracts.ts';
+import { groupAt } from '../former-groups.ts';
 import type { Head } from '../log-reader.ts';
 import {
+  discarded,
   isResolution,
   isSeen,
   type Operation,
@@ -13,6 +16,7 @@ import {
   waiting,
 } from './group-outcome.ts';
 import { lastSequence, look, routeEpochOf, standingBy } from './group-standing.ts';
+import type { LaterStays } from './later-stays.ts';
 import { proposed } from './proposed.ts';
 import { ACTION_NAMES, encodeAction } from './subscription-command.ts';
 import type { SubscriptionDispatcher } from './subscription-dispatcher.ts';
@@ -31,6 +35,7 @@ const LOOKS_MAX = 20;
 export interface GroupOperatorOptions {
   readonly shard: Pick<Shard, 'propose'>;
   readonly clock: Clock;
+  readonly later: LaterStays;
 }
 
 /**
@@ -66,17 +71,82 @@ export class GroupOperator {
     }
   }
 
+  /** See PartitionMoves.discardStay. */
+  async discardStay(
+    dispatcher: SubscriptionDispatcher,
+    generation: number,
+    { group, routeEpoch }: GroupRoute,
+    actor: Actor,
+  ): Promise<number> {
+    const { applied, state } = dispatcher.options;
+    if (applied.generation !== generation) {
+      throw new RefusalError('SUBSCRIPTION_NOT_READY', 'the subscription is being reset; try again');
+    }
+    const key = groupAt(state, Buffer.from(group, 'utf8'), routeEpoch) + 1;
+    if (key === 0) return 0;
+    const action = { ...actor, type: 'discard', headSequence: 0 } as const;
+    const operation: Operation = { dispatcher, key, action, target: null, seen: null, ungrouped: null };
+    return this.#whenSeen(operation, async (before) => {
+      requireServing(dispatcher);
+      if (routeEpochOf(dispatcher, key) !== routeEpoch) return 0;
+      if (before.settled >= lastSequence(dispatcher, key)) return 0;
+      const isHeld = (dispatcher.groups.active.get(key)?.lease ?? null) !== null;
+      if (isHeld || !dispatcher.earlier.holdsBack({ key })) {
+        throw new RefusalError('HEAD_CHANGED', 'the group went on during the discard; look again');
+      }
+      const outcome = discarded(operation, before);
+      await this.#propose(operation, before, outcome);
+      return outcome.settled;
+    });
+  }
+
   async #act(
     dispatcher: SubscriptionDispatcher,
     key: number,
     action: GroupAction,
   ): Promise<GroupActionResult> {
+    const { later } = this.#options;
     const target = action.type === 'rewind' ? await this.#target(dispatcher, key, action.sequence) : null;
     const operation: Operation = { dispatcher, key, action, target, seen: null, ungrouped: null };
+    const result = await this.#whenSeen(operation, (before) =>
+      action.type === 'discard' && later.has(key)
+        ? this.#discardMoved(operation, before)
+        : this.#decide(operation, before),
+    );
+    if (action.type === 'discard' || !isResolution(action) || !later.has(key)) return result;
+    return { ...result, waiting: result.waiting + ((await later.messages([key])).get(key) ?? 0) };
+  }
+
+  /**
+   * Discards a group that has moved away. Its later stays go first: nobody gets their messages
+   * while the group is parked here. So after a failure the group is still parked, and can be
+   * discarded again.
+   */
+  async #discardMoved(operation: Operation, parked: Row): Promise<GroupActionResult> {
+    const { dispatcher, key, action } = operation;
+    requireServing(dispatcher);
+    // This throws if the group is not parked as the operator saw it.
+    outcomeOf(operation, parked);
+    let settled = 0;
+    try {
+      await this.#options.later.discard(dispatcher, key, action, (messages) => {
+        settled += messages;
+      });
+      const here = await this.#whenSeen(operation, (before) => this.#decide(operation, before));
+      return { ...here, settled: settled + here.settled };
+    } catch (error) {
+      if (settled === 0 || !(error instanceof RefusalError)) throw error;
+      const message = `${error.message}; ${settled} later messages of the group were discarded before that`;
+      throw new RefusalError(error.code, message, { outcome: 'unknown' });
+    }
+  }
+
+  /** Reads what the action needs, then calls `decide` with the group's row. */
+  async #whenSeen<T>(operation: Operation, decide: (before: Row) => Promise<T>): Promise<T> {
     for (let looks = 0; looks < LOOKS_MAX; looks++) {
-      const before = standingBy(dispatcher, key, operation.seen);
+      const before = standingBy(operation.dispatcher, operation.key, operation.seen);
       // Everything up to the proposal is synchronous, so the group can't change in between.
-      if (before !== null && isSeen(operation, before)) return this.#decide(operation, before);
+      if (before !== null && isSeen(operation, before)) return await decide(before);
       await this.#look(operation, before);
     }
     throw new RefusalError('OVERLOADED', 'the group changes faster than it can be read; try again');
@@ -107,8 +177,7 @@ export class GroupOperator {
 
   async #decide(operation: Operation, before: Row): Promise<GroupActionResult> {
     const { dispatcher, key } = operation;
-    if (dispatcher.ended)
-      throw new RefusalError('NOT_LEADER', 'leadership was lost or the subscription was reset; try again');
+    requireServing(dispatcher);
     if (hasMovedOn(operation, before)) {
       const message = 'the subscription works on this group in another partition now; try again';
       throw new RefusalError('STALE_ROUTE', message);
@@ -156,6 +225,11 @@ export class GroupOperator {
     dispatcher.takeRow(key, outcome.row, { rewound: type === 'rewind', replacement, totals });
     return committed;
   }
+}
+
+function requireServing({ ended }: SubscriptionDispatcher): void {
+  if (!ended) return;
+  throw new RefusalError('NOT_LEADER', 'leadership was lost or the subscription was reset; try again');
 }
 
 /**

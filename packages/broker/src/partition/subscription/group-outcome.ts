@@ -139,8 +139,8 @@ function resolution(
   }
 }
 
-/** Settles all stored messages of the group. */
-function discarded({ dispatcher, key, ungrouped }: Operation, row: Row): Outcome {
+/** Settles all messages that this partition stores of the group. */
+export function discarded({ dispatcher, key, ungrouped }: Operation, row: Row): Outcome {
   const { records, nextOffset } = dispatcher.options.state;
   if (key !== 0) {
     const settled = lastSequence(dispatcher, key);

@@ -10,11 +10,18 @@ import {
   GROUP_STATE_READY,
   GROUP_STATE_WAITING_FOR_HOLDER,
 } from '@seriatim/protocol';
-import { nameKey } from '../former-groups.ts';
+import { groupNumbers } from '../former-groups.ts';
 import type { Head } from '../log-reader.ts';
 import { isSettled } from '../remainders.ts';
 import type { SubscriptionDispatcher } from './subscription-dispatcher.ts';
-import { FLAG_DEAD_LETTERING, FLAG_PARKED, FLAG_PAUSED, NO_ROW, type Row } from './subscription-rows.ts';
+import {
+  FLAG_DEAD_LETTERING,
+  FLAG_PARKED,
+  FLAG_PAUSED,
+  FLAGS_BLOCKING,
+  NO_ROW,
+  type Row,
+} from './subscription-rows.ts';
 
 /**
  * Key of a group's name; -1: the partition does not know it. The empty name stands for messages
@@ -23,11 +30,13 @@ import { FLAG_DEAD_LETTERING, FLAG_PARKED, FLAG_PAUSED, NO_ROW, type Row } from 
  */
 export function keyOf(dispatcher: SubscriptionDispatcher, name: string): number {
   if (name === '') return 0;
-  const bytes = Buffer.from(name, 'utf8');
   const { state, applied } = dispatcher.options;
-  const stays = [...state.former.of(nameKey(bytes)), state.names.find(bytes, 0, bytes.length)];
-  const known = stays.filter((group) => group >= 0);
-  const group = known.find((stay) => !isSettled(state, applied, stay)) ?? known.at(-1) ?? -1;
+  const known = groupNumbers(state, name);
+  // Nobody waits for messages that retention removed, unless an operator holds the group up.
+  const isOpen = (stay: number): boolean =>
+    (applied.rows.flagsOf(stay + 1) & FLAGS_BLOCKING) !== 0 ||
+    (state.records.lastOffset(stay) >= state.lowWatermark && !isSettled(state, applied, stay));
+  const group = known.find(isOpen) ?? known.at(-1) ?? -1;
   return group < 0 ? -1 : group + 1;
 }
 

@@ -25,6 +25,7 @@ import type { SubscriptionLimits } from './limits.ts';
 import { encodePosition } from './subscription-command.ts';
 import { SubscriptionDispatcher } from './subscription-dispatcher.ts';
 import { SubscriptionMeter } from './subscription-meter.ts';
+import { hasWork } from './subscription-state.ts';
 
 /** What a partition's subscriptions need. */
 export interface PartitionSubscriptionsOptions {
@@ -167,7 +168,7 @@ export class PartitionSubscriptions implements PartitionDispatch {
       const { groups, options, progress } = dispatcher;
       const row = progress.rows.find(key);
       const isKnown = groups.active.has(key) || groups.delays.get(key) !== undefined;
-      if (isKnown || (row >= 0 && !progress.rows.saysNothing(row, options.applied.floor))) return true;
+      if (isKnown || (row >= 0 && hasWork(progress.rows, row, options.applied.floor))) return true;
     }
     return false;
   }

@@ -244,6 +244,7 @@ export class SubscriptionRows {
     if (row < 0) return;
     this.setRow(row, NO_ROW);
     this.details.delete(key);
+    this.replacements.delete(key);
     this.delayedAt.delete(key);
   }
 

@@ -16,6 +16,7 @@ import {
   readTotals,
 } from './subscription-command.ts';
 import {
+  FLAG_BEHIND,
   FLAG_PARKED,
   FLAG_REPLACED,
   FLAGS_BLOCKING,
@@ -32,10 +33,16 @@ import {
 const ACTIONS_KEPT = 1000;
 /** The first image version that has `tokenEpochMin` and `start` of {@link SubscriptionProgress}. */
 const GENERATION_START_SINCE = 4;
+/** The first image version that has the names of ended groups in the actions. */
+export const ENDED_NAMES_SINCE = 6;
+/** Key of a kept action whose group has ended. */
+const ENDED = -1;
 
 /** What was done to a group; `key` as in {@link SubscriptionRows}, `sequence` its head before. */
 export interface KeptAction extends Omit<ActionRecord, 'group'> {
   readonly key: number;
+  /** The group's name, if it has ended. No group has `key` then. */
+  readonly ended?: string;
 }
 
 /** One subscription. */
@@ -134,21 +141,34 @@ export class SubscriptionsState {
   }
 
   /**
-   * Returns a function that is true for each group that must stay, because a subscription uses its
-   * row or lists an action on it.
+   * Returns a function that is true for each group that must stay, because a subscription has work
+   * left with it. With `byPast`, a count of dead letters or a kept action keeps a group too.
    */
-  needed(): (group: number) => boolean {
+  needed(byPast: boolean): (group: number) => boolean {
     const subscriptions = [...this.#subscriptions.values()];
-    const acted = new Set(subscriptions.flatMap(({ actions }) => actions.map(({ key }) => key)));
+    const acted = new Set(
+      byPast ? subscriptions.flatMap(({ actions }) => actions.map(({ key }) => key)) : [],
+    );
     return (group) => {
       const key = group + 1;
-      return acted.has(key) || subscriptions.some((subscription) => isInUse(subscription, key));
+      return acted.has(key) || subscriptions.some((subscription) => isInUse(subscription, key, byPast));
     };
   }
 
-  /** Forgets where a group stood that nobody needs. */
-  forget(group: number): void {
-    for (const { rows } of this.#subscriptions.values()) rows.clear(group + 1);
+  /** Forgets where ended groups stood. Their actions stay, with the names that `groups` gives. */
+  forget(groups: ReadonlyMap<number, string>): void {
+    for (const subscription of this.#subscriptions.values()) {
+      for (const group of groups.keys()) subscription.rows.clear(group + 1);
+      subscription.actions = subscription.actions.map((action) => {
+        const ended = groups.get(action.key - 1);
+        return ended === undefined ? action : { ...action, key: ENDED, ended };
+      });
+    }
+  }
+
+  /** True if an image needs the version {@link ENDED_NAMES_SINCE}. */
+  get hasEndedNames(): boolean {
+    return [...this.all()].some(({ actions }) => actions.some(({ key }) => key === ENDED));
   }
 
   copy(): SubscriptionsState {
@@ -159,13 +179,14 @@ export class SubscriptionsState {
     return copy;
   }
 
-  *write(writer: ByteWriter): Generator<void> {
+  /** `version`: of the image. */
+  *write(writer: ByteWriter, version: number): Generator<void> {
     writer.varint(this.#epochBase);
     writer.varint(this.#lastTerm);
     writer.varint(this.#subscriptions.size);
     for (const id of [...this.#subscriptions.keys()].sort((a, b) => a - b)) {
       const subscription = this.#subscriptions.get(id);
-      if (subscription !== undefined) yield* writeSubscription(writer, subscription);
+      if (subscription !== undefined) yield* writeSubscription(writer, subscription, version);
     }
   }
 
@@ -246,9 +267,14 @@ export class SubscriptionsState {
   }
 }
 
-function isInUse({ rows, floor }: SubscriptionProgress, key: number): boolean {
+/** True if the subscription or an operator has something left to do with the group of a row. */
+export function hasWork(rows: SubscriptionRows, row: number, floor: number): boolean {
+  return rows.next(row) > floor || (rows.flags(row) & (FLAG_BEHIND | FLAGS_BLOCKING)) !== 0;
+}
+
+function isInUse({ rows, floor }: SubscriptionProgress, key: number, byPast: boolean): boolean {
   const row = rows.find(key);
-  return row >= 0 && !rows.saysNothing(row, floor);
+  return row >= 0 && (byPast ? !rows.saysNothing(row, floor) : hasWork(rows, row, floor));
 }
 
 /**
@@ -315,7 +341,11 @@ function applyRow(
   return key;
 }
 
-function* writeSubscription(writer: ByteWriter, subscription: SubscriptionProgress): Generator<void> {
+function* writeSubscription(
+  writer: ByteWriter,
+  subscription: SubscriptionProgress,
+  version: number,
+): Generator<void> {
   writer.varint(subscription.id);
   writer.varint(subscription.generation);
   writer.varint(subscription.tokenEpochMin);
@@ -330,7 +360,8 @@ function* writeSubscription(writer: ByteWriter, subscription: SubscriptionProgre
   writer.varint(subscription.actions.length);
   for (const action of subscription.actions) {
     writer.varint(action.time);
-    writer.varint(action.key);
+    if (version >= ENDED_NAMES_SINCE) writer.string(action.ended ?? '');
+    if (action.ended === undefined) writer.varint(action.key);
     writer.varint(action.sequence);
     for (const text of [action.action, action.who, action.why]) writeBytes(writer, Buffer.from(text, 'utf8'));
     yield;
@@ -351,11 +382,12 @@ function* readSubscription(reader: ByteReader, version: number): Generator<void,
   subscription.rows = yield* SubscriptionRows.read(reader);
   for (let left = reader.varint(); left > 0; left--) {
     const time = reader.varint();
-    const key = reader.varint();
+    const ended = version >= ENDED_NAMES_SINCE ? readText(reader) : '';
+    const group = ended === '' ? { key: reader.varint() } : { key: ENDED, ended };
     const sequence = reader.varint();
     const action = readText(reader);
     const who = readText(reader);
-    subscription.actions.push({ time, key, sequence, action, who, why: readText(reader) });
+    subscription.actions.push({ time, ...group, sequence, action, who, why: readText(reader) });
   }
   return subscription;
 }

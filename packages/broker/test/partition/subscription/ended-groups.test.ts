@@ -1,10 +1,12 @@
 /** Subscriptions while groups end, and others get their numbers. */
 import type { TopicSettings } from '@seriatim/protocol';
 import { expect, it } from 'vitest';
-import { COMMAND_FORGET } from '../../../src/partition/command.ts';
+import type { TopicId } from '../../../src/contracts.ts';
+import { COMMAND_END } from '../../../src/partition/command.ts';
+import { PartitionState } from '../../../src/partition/partition-state.ts';
 import type { SubscriptionId } from '../../../src/subscription-contracts.ts';
 import { store } from '../appending.ts';
-import { type Setup, settle } from '../setup.ts';
+import { replay, type Setup, settle } from '../setup.ts';
 import { FakeConsumer } from './fake-consumer.ts';
 import { consumer, nextLeader, pass, produce, progress, remove, subscribed, turn } from './subscribed.ts';
 
@@ -92,12 +94,12 @@ it('refuses an action on a group that ends just before it', async () => {
   await progress(setup);
   await remove(setup, 1);
   // Its end is proposed, and not committed yet.
-  for (let step = 0; step < 200 && shard.log.at(-1)?.data[1] !== COMMAND_FORGET; step++) {
+  for (let step = 0; step < 200 && shard.log.at(-1)?.data[1] !== COMMAND_END; step++) {
     clock.wall += 100;
     clock.advance(100);
     await settle();
   }
-  expect(shard.log.at(-1)?.data[1]).toBe(COMMAND_FORGET);
+  expect(shard.log.at(-1)?.data[1]).toBe(COMMAND_END);
   const action = { type: 'pause', who: 'me', why: 'repair' } as const;
   const paused = partition.administration.act(1 as SubscriptionId, 'a', action, clock.time + 1_000);
   const refused = expect(paused).rejects.toMatchObject({ code: 'UNKNOWN_GROUP', outcome: 'not-applied' });
@@ -130,4 +132,35 @@ it('keeps a group that is paused, however long nobody uses it', async () => {
   expect(partition.groupCount()).toBe(2);
   await produce(setup, 'a2');
   expect(first.contents()).toEqual(['a:1', 'b:1']);
+});
+
+it('ends a group with a dead letter only from feature level 8 on, and keeps its actions by name', async () => {
+  const setup = await withExpiry({ maxDeliveries: 1, poisonPolicy: 1, deadLetterTopic: 5 as TopicId });
+  setup.hasSafeguards = false;
+  const { state } = setup.partition;
+  const first = await consumer(setup, 'first');
+  await produce(setup, 'a1');
+  for (const message of first.open) first.nack(message, 0, 'bad');
+  await passLong(setup, 500);
+  await remove(setup, 1);
+  await passLong(setup, 8_000);
+  const version = (): number | undefined => [...state.image()][0]?.[0];
+  expect([setup.partition.groupCount(), version()]).toEqual([1, 5]);
+  setup.hasSafeguards = true;
+  await passLong(setup, 2_000);
+  expect([setup.partition.groupCount(), version()]).toEqual([0, 6]);
+  // This group gets the number of a.
+  await store(setup, [{ group: 'b', routeEpoch: 2, values: [':1'] }], NOBODY);
+  const copy = new PartitionState({ tailBytesMax: 10 });
+  copy.restore([...state.image()]);
+  expect([copy.hash(), replay(setup.shard).hash()]).toEqual([state.hash(), state.hash()]);
+  expect(copy.subscriptions.get(1)?.actions).toEqual(state.subscriptions.get(1)?.actions);
+  const listed = setup.partition.administration.actions(
+    1 as SubscriptionId,
+    null,
+    9,
+    setup.clock.time + 1_000,
+  );
+  await turn(setup);
+  expect(await listed).toMatchObject([{ action: 'dead-letter', group: 'a' }]);
 });

@@ -68,6 +68,8 @@ export class ModelOperator {
       shard.commit();
       await settle();
     }
+    // The oracle must hear the answers to earlier actions before it hears of the reset.
+    await settle();
     const generation = ++this.#generation;
     definitions.change(SUBSCRIPTION, { generation });
     const start = { operation: 1, floor: 0, done: 0 };
