@@ -1,5 +1,6 @@
 /** What applications and operators do. An action may be refused; the run then goes on. */
 
+import type { SubscriptionChanges } from '@seriatim/client';
 import { backUp } from './backups.ts';
 import { SUBSCRIPTION, unlessRefused } from './clients.ts';
 import { type Command, REPLACEMENT } from './delivery-checker.ts';
@@ -102,7 +103,7 @@ export const ACTIONS: Readonly<Record<string, Action>> = {
 };
 
 export const QUICK_EXPIRY = { groupTtlMs: 500, cleanupIntervalMs: 500 } as const;
-export const SKIP_POLICY = { poisonPolicy: 'skip', deadLetterTopic: DEAD_LETTERS } as const;
+export const SKIP_POLICY: SubscriptionChanges = { poisonPolicy: 'skip', deadLetterTopic: DEAD_LETTERS };
 
 /** Changes a topic's retention. The earlier settings may be in force until this is confirmed. */
 export async function retain(
