@@ -30,7 +30,8 @@ export function requestRead(core: Core, id: number): Refusal | null {
 /** Sends a heartbeat to every member and asks for the confirmation of a new round. */
 export function beginRound(core: Core, leading: Leading): void {
   leading.round++;
-  leading.roundJoinable = true;
+  // Sending the heartbeats ends this. A leader without other members sends none.
+  leading.roundJoinable = leading.progress.size > 0;
   if (leading.roundStarts.at(-1)?.tick !== core.now) {
     leading.roundStarts.push({ round: leading.round, tick: core.now });
   }

@@ -127,6 +127,14 @@ describe('time', () => {
     expect(leader.raft.confirmedWithin(1)).toBe(true);
   });
 
+  test('a leader without other members stays confirmed while it is idle', () => {
+    const network = new Network(1);
+    const { raft } = network.elect(1);
+    raft.paused();
+    for (let tick = 0; tick < 20; tick++) raft.tick();
+    expect(raft.confirmedWithin(2)).toBe(true);
+  });
+
   test('a pause restarts a follower’s timer and a leader’s review of its members', () => {
     const network = new Network(3);
     network.elect(1);
