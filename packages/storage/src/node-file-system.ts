@@ -2,7 +2,8 @@
  * {@link FileSystem} for real files, through `node:fs`. Only this file translates errors of
  * `node:fs`.
  */
-import { constants, writev } from 'node:fs';
+import { execFile } from 'node:child_process';
+import { constants, type StatsFs, writev } from 'node:fs';
 import fs from 'node:fs/promises';
 import { dirname } from 'node:path';
 import {
@@ -17,6 +18,10 @@ const ZERO_PIECE_BYTES = 1024 * 1024;
 const zeros = Buffer.alloc(ZERO_PIECE_BYTES);
 /** Most parts of one writev (IOV_MAX on Linux). */
 const PARTS_MAX = 1_024;
+const USUAL_BLOCK_BYTES = 4_096;
+const STAT_MILLISECONDS = 5_000;
+/** Size of a block, by directory. It is asked once, because that starts a process. */
+const blockBytes = new Map<string, number>();
 
 /** The machine's files. */
 export function nodeFileSystem(): FileSystem {
@@ -30,12 +35,32 @@ export function nodeFileSystem(): FileSystem {
     makeDirectory: (directory) => translated(`make ${directory}`, () => makeDirectory(directory)),
     removeDirectory: (directory) => translated(`remove ${directory}`, () => fs.rmdir(directory)),
     syncDirectory: (directory) => translated(`sync ${directory}`, () => syncDirectory(directory)),
-    freeBytes: (directory) =>
-      translated(`free space of ${directory}`, async () => {
-        const { bavail, bsize } = await fs.statfs(directory);
-        return bavail * bsize;
-      }),
+    freeBytes: (directory) => translated(`free space of ${directory}`, () => freeBytes(directory)),
   };
+}
+
+/**
+ * Linux counts blocks in `frsize`. `bsize` is the best size of a transfer: 1 MiB on virtiofs, whose
+ * blocks have 4 KiB. Node 20 does not report `frsize`, so `stat` tells it where the two may differ.
+ */
+async function freeBytes(directory: string): Promise<number> {
+  const { bavail, bsize, frsize }: StatsFs & { frsize?: number } = await fs.statfs(directory);
+  if (frsize) return bavail * frsize;
+  if (process.platform !== 'linux' || bsize <= USUAL_BLOCK_BYTES) return bavail * bsize;
+  const unit = blockBytes.get(directory) ?? (await askBlockBytes(directory));
+  if (unit !== null) blockBytes.set(directory, unit);
+  // Too little free space refuses messages, too much lets the disk run full.
+  return bavail * (unit ?? USUAL_BLOCK_BYTES);
+}
+
+/** Null if the program `stat` is missing, or gives no answer. */
+function askBlockBytes(directory: string): Promise<number | null> {
+  return new Promise((resolve) => {
+    const args = ['-f', '-c', '%S', '--', directory];
+    execFile('stat', args, { timeout: STAT_MILLISECONDS }, (error, text) =>
+      resolve(error === null && Number(text) > 0 ? Number(text) : null),
+    );
+  });
 }
 
 async function open(path: string, mode: OpenMode): Promise<OpenFile> {
@@ -157,6 +182,8 @@ async function makeDirectory(directory: string): Promise<void> {
 }
 
 async function syncDirectory(directory: string): Promise<void> {
+  // Windows refuses to sync a directory with EPERM.
+  if (process.platform === 'win32') return;
   const handle = await fs.open(directory, 'r');
   try {
     await handle.sync();
