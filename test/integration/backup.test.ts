@@ -206,7 +206,7 @@ it.each<[string, (copy: PartitionCopy) => PartitionCopy[], string]>([
   expect(await problemsOf(directory.path)).toContain(problem);
 });
 
-it('restores nothing from a damaged backup, and copies a deleted file again', async () => {
+it('restores nothing from a damaged backup, and replaces a damaged file', async () => {
   const { path, segment } = await copyOfBackup();
   flip(segment);
   const failure = { code: 1, stderr: expect.stringContaining(`${segment} has a wrong checksum`) };
@@ -214,9 +214,24 @@ it('restores nothing from a damaged backup, and copies a deleted file again', as
   const { nodes, restore } = await newCluster([1]);
   expect(await restore(1, path)).toMatchObject(failure);
   expect(readdirSync(nodes[0]?.directory ?? '')).toEqual(['lock']);
-  rmSync(segment);
-  await createBackup(sourceOf(origin.cluster), path);
+  const { repaired } = await createBackup(sourceOf(origin.cluster), path);
+  expect(repaired).toEqual([expect.stringContaining(segment)]);
   expect(await problemsOf(path)).toBe('');
+});
+
+it.each<[string, (copy: PartitionCopy) => Partial<PartitionCopy>]>([
+  ['more entries', ({ index }) => ({ index: index + 1_000 })],
+  ['another last command', ({ probe }) => ({ probe: probe && { ...probe, hash: 'other' } })],
+])('leaves a backup alone that has %s than the cluster', async (_what, change) => {
+  const directory = new BackupDirectory((await copyOfBackup()).path);
+  const manifest = await directory.manifest();
+  const changed = {
+    ...manifest,
+    partitions: manifest.partitions.map((copy) => ({ ...copy, ...change(copy) })),
+  };
+  await directory.commit(changed);
+  await expect(createBackup(sourceOf(origin.cluster), directory.path)).rejects.toThrow('another history');
+  expect(await directory.manifest()).toEqual(changed);
 });
 
 it('restores equal topics and subscriptions on four other nodes, one of them forgotten', async () => {
@@ -245,15 +260,18 @@ it('restores equal topics and subscriptions on four other nodes, one of them for
 
 it('restores one topic with its dead letters, and tells two restores of it apart', async () => {
   const [{ orders, letters }, again] = [await checksums(origin.cluster), `${backup}-again`];
+  let generation = 1_000;
   for (const waves of [1, 20]) {
     const { cluster, nodes, restore, start } = await newCluster([7]);
     await start([backup, '--topic', 'orders']);
     expect(await checksums(cluster)).toEqual({ orders, letters });
     await send(cluster, 'orders', waves);
-    await consume(cluster, 'skips', 20 * (1 + waves));
+    const [first] = await consume(cluster, 'skips', 20 * (1 + waves));
+    expect(first?.token.generation).toBeGreaterThan(generation);
+    generation = first?.token.generation ?? 0;
     await untilLetters(cluster, 21 + waves);
-    const { bytes, transferredBytes } = await createBackup(sourceOf(cluster), again);
-    expect(transferredBytes).toBeGreaterThan(0.9 * bytes);
+    const creating = createBackup(sourceOf(cluster), again);
+    await (waves === 1 ? creating : expect(creating).rejects.toThrow('was recovered or restored'));
     await nodes[0]?.kill();
     const refused = await restore(7, backup, '--topic', waves === 1 ? 'orders' : 'none');
     expect(refused.stderr).toContain(waves === 1 ? 'restore into an empty directory' : 'no topic "none"');

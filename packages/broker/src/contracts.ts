@@ -180,6 +180,8 @@ export interface MetaView {
   readonly featureLevel: number;
   /** All producer ids that this replica knows to be given out are below this one. */
   readonly producersEnd: number;
+  /** Added to the generation in each fencing token. A recovery and a restore raise it. */
+  readonly generationOffset?: number;
   nodes(): readonly NodeView[];
   node(id: NodeId): NodeView | undefined;
   topics(): readonly TopicView[];

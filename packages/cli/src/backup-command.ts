@@ -28,7 +28,8 @@ export async function create(terminal: Terminal, directory: string, options: Com
       if (terminal.stderr.isTTY === true) note(terminal, `Copying ${name}`);
     });
   });
-  const { topics, timeMs, bytes, transferredBytes } = created;
+  const { topics, timeMs, bytes, transferredBytes, repaired } = created;
+  for (const damage of repaired) note(terminal, `${damage}. Its partition was copied again.`);
   const sizes = `The backup has ${size(bytes)}; this run transferred ${size(transferredBytes)}.`;
   await say(
     terminal,
@@ -65,7 +66,7 @@ export async function verify(
     const verdict =
       problems.length === 0
         ? 'sound.'
-        : 'damaged. Delete the damaged files and run `backup create` again, or restore only the sound topics.';
+        : 'damaged. Run `backup create` again to replace the damaged files, or restore only the sound topics.';
     note(terminal, [...problems, `The backup ${asOf(verified.timeMs)} is ${verdict}`].join('\n'));
   }
   return problems.length === 0;

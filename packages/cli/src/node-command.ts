@@ -123,7 +123,7 @@ export function recoverCluster(
     note(
       terminal,
       acceptDataLoss
-        ? 'RECOVERED. ACKNOWLEDGED MESSAGES MAY BE LOST, and settled ones may come again.\nRestart all clients, and add new nodes. Never start a lost node with its old data.'
+        ? 'RECOVERED. ACKNOWLEDGED MESSAGES MAY BE LOST, and settled ones may come again.\nRestart all clients, add new nodes, and back up into a new directory. Never start a lost node with its old data.'
         : 'NOTHING WAS CHANGED. If the lost nodes can start again, start them: that loses nothing.\nOtherwise make sure that they stay off, and repeat this with --accept-data-loss.',
     );
     return acceptDataLoss && shards.every(({ node }) => node !== 0);
@@ -163,7 +163,11 @@ function workOf({ nodes, settled }: ListNodesResponse): readonly string[] {
   });
   return lines.length > 0
     ? lines
-    : [settled ? 'No replica moves.' : 'Waiting for an election, or for a change of the voters.'];
+    : [
+        settled
+          ? 'No replica moves.'
+          : 'Waiting for an election, a change of the voters, or a node that is being filled.',
+      ];
 }
 
 function upgradeOf({ nodes, featureLevel }: ListNodesResponse): string {

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import type { ShardId } from '@seriatim/multiraft';
 import { lockDirectory, nodeFileSystem, readSmallFile, writeSmallFile } from '@seriatim/storage';
@@ -13,6 +13,12 @@ const OWN_FILE = /^\d+-[0-9a-f]{64}\.(?:image|segment)(?:\.new)?$/;
 export class BackupError extends Error {
   override readonly name = 'BackupError';
 }
+
+/** Refuses to replace a backup whose messages the cluster may no longer have. */
+export const otherHistory = (path: string, why: string): BackupError =>
+  new BackupError(
+    `${path} holds another history of this cluster: ${why}. It may have the only copy of some messages; keep it, and use another directory`,
+  );
 
 /** A file of a backup. Its name has the SHA-256 of its content. */
 export interface BackupFile {
@@ -54,6 +60,8 @@ export class BackupDirectory {
   readonly path: string;
   readonly #manifest: string;
   readonly #shards: string;
+  /** Names of the files that this object has written, or has read without damage. */
+  readonly #sound = new Set<string>();
 
   constructor(path: string) {
     this.path = resolve(path);
@@ -102,6 +110,7 @@ export class BackupDirectory {
     const path = join(this.#shards, name);
     await writeFile(`${path}.new`, bytes, { flush: true });
     await rename(`${path}.new`, path);
+    this.#sound.add(name);
     return { name, bytes: bytes.length };
   }
 
@@ -115,15 +124,19 @@ export class BackupDirectory {
       throw new BackupError(`${path} has ${bytes.length} bytes, not ${file.bytes}`);
     if (!file.name.includes(sha256(bytes)))
       throw new BackupError(`${path} has a wrong checksum, so it is damaged`);
+    this.#sound.add(file.name);
     return splitParts(bytes);
   }
 
-  /** True if all of these files exist with their sizes. */
-  async has(files: readonly BackupFile[]): Promise<boolean> {
-    for (const { name, bytes } of files) {
-      if ((await stat(join(this.#shards, name)).catch(() => null))?.size !== bytes) return false;
+  /** Says what is wrong with the first of these files that is damaged; null: all are sound. */
+  async findDamage(files: readonly BackupFile[]): Promise<string | null> {
+    try {
+      for (const file of files) if (!this.#sound.has(file.name)) await this.read(file);
+      return null;
+    } catch (error) {
+      if (error instanceof BackupError) return error.message;
+      throw error;
     }
-    return true;
   }
 }
 

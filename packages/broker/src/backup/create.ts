@@ -1,8 +1,15 @@
 /** `seriatim backup create`. */
 import { META_SHARD, type ShardId } from '@seriatim/multiraft';
 import type { TakeCutResponse } from '@seriatim/protocol';
-import type { MetaState } from '../meta/state.ts';
-import { BackupDirectory, BackupError, filesOf, type PartitionCopy } from './backup-directory.ts';
+import { MetaState } from '../meta/state.ts';
+import {
+  BackupDirectory,
+  BackupError,
+  filesOf,
+  type Manifest,
+  otherHistory,
+  type PartitionCopy,
+} from './backup-directory.ts';
 import { type BackupSource, ShardCopier } from './shard-copier.ts';
 import { shardNames } from './shard-names.ts';
 
@@ -16,10 +23,13 @@ export interface CreatedBackup {
   readonly topics: readonly string[];
   readonly bytes: number;
   readonly transferredBytes: number;
+  /** What was damaged in the earlier backup. The run has copied those partitions again. */
+  readonly repaired: readonly string[];
 }
 
 /**
  * Brings the backup in a directory up to date. If it rejects, the earlier backup is still valid.
+ * It rejects if the directory holds another cluster, or another history of this one.
  * `onPartition` gets the name of each partition before it is copied.
  */
 export async function createBackup(
@@ -32,6 +42,7 @@ export async function createBackup(
   try {
     const earlier = await directory.findManifest();
     const copies = new Map(earlier?.partitions.map((copy) => [copy.shard, copy]));
+    const requireSameHistory = await historyCheck(directory, earlier);
     const copier = new ShardCopier(source, directory);
     let missed: readonly string[] = [];
     for (let cuts = 0; cuts < CUTS_MAX; cuts++) {
@@ -39,11 +50,7 @@ export async function createBackup(
       const state = await copier.meta();
       const cut = await source('TakeCut', {});
       const { clusterId, timeMs } = cut;
-      if (earlier !== null && earlier.clusterId !== clusterId) {
-        const other = `${directory.path} has a backup of cluster ${earlier.clusterId}, not of ${clusterId}`;
-        throw new BackupError(`${other}; use another directory`);
-      }
-      missed = await copyToCut({ copier, copies, onPartition }, state, cut);
+      missed = await copyToCut({ copier, copies, onPartition, requireSameHistory }, state, cut);
       if (missed.length > 0) continue;
       const meta = await directory.write(META_SHARD, 'image', [...state.image()]);
       const partitions = [...copies.values()].filter(({ shard }) => state.shardOwner(shard) !== undefined);
@@ -51,7 +58,7 @@ export async function createBackup(
       await directory.commit(manifest);
       const bytes = filesOf(manifest).reduce((sum, file) => sum + file.bytes, 0);
       const topics = state.topics().map(({ name }) => name);
-      return { timeMs, topics, bytes, transferredBytes: copier.transferredBytes };
+      return { timeMs, topics, bytes, transferredBytes: copier.transferredBytes, repaired: copier.damage };
     }
     throw new BackupError(
       `the cluster changed too fast in ${CUTS_MAX} attempts, last in ${missed[0]}; raise the retention, stop deleting topics, or use a faster link or disk`,
@@ -61,21 +68,49 @@ export async function createBackup(
   }
 }
 
+/**
+ * Returns a function that throws unless a meta state continues that of the earlier backup. It finds
+ * a recovery or a restore also after retention has removed the entries that would show it.
+ */
+async function historyCheck(
+  directory: BackupDirectory,
+  earlier: Manifest | null,
+): Promise<(state: MetaState) => void> {
+  if (earlier === null) return () => {};
+  const { path } = directory;
+  // Without a sound image, only the logs of the partitions can show another history.
+  const before = (await directory.findDamage([earlier.meta])) === null ? new MetaState() : null;
+  before?.restore(await directory.read(earlier.meta));
+  return ({ clusterId, history, appliedIndex, nextShard }) => {
+    if (clusterId !== earlier.clusterId) {
+      const other = `${path} has a backup of cluster ${earlier.clusterId}, not of ${clusterId}`;
+      throw new BackupError(`${other}; use another directory`);
+    }
+    if (before === null) return;
+    if (history !== before.history) throw otherHistory(path, 'the cluster was recovered or restored');
+    if (appliedIndex < before.appliedIndex || nextShard < before.nextShard) {
+      throw otherHistory(path, 'the cluster has gone back to an older state');
+    }
+  };
+}
+
 interface Run {
   readonly copier: ShardCopier;
   /** The newest copy of each partition. */
   readonly copies: Map<ShardId, PartitionCopy>;
   readonly onPartition: (name: string) => void;
+  readonly requireSameHistory: (state: MetaState) => void;
 }
 
 /** Brings the meta state and the copies to the cut. Returns the names of shards that missed it. */
 async function copyToCut(
-  { copier, copies, onPartition }: Run,
+  { copier, copies, onPartition, requireSameHistory }: Run,
   state: MetaState,
   cut: TakeCutResponse,
 ): Promise<readonly string[]> {
   const positions = new Map(cut.positions.map((position) => [position.shard, position]));
   if (!(await copier.advanceMeta(state, positions.get(META_SHARD)?.index ?? 0))) return ['the meta shard'];
+  requireSameHistory(state);
   const missed: string[] = [];
   for (const [shard, name] of shardNames(state.topics())) {
     if (shard === META_SHARD) continue;

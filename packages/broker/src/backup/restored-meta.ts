@@ -76,6 +76,8 @@ export function restoredMeta(image: Iterable<Uint8Array>, order: RestoreOrder): 
   for (const [name, writer] of old.writers) {
     tables.writers.set(name, { ...writer, epoch: writer.epoch + EPOCHS_SKIPPED, instance: '' });
   }
+  tables.generationOffset = old.generationOffset;
+  tables.isRestored = true;
   tables.access = old.access;
   // The new nodes count their starts from 1, so their audit events would look like repeated ones.
   tables.access.batches.clear();

@@ -4,7 +4,13 @@ import type { BackupMethod, ShardPosition, SmallCalls } from '@seriatim/protocol
 import { decodePiece } from '@seriatim/storage';
 import { MetaState } from '../meta/state.ts';
 import { PartitionState } from '../partition/partition-state.ts';
-import { type BackupDirectory, BackupError, type PartitionCopy, sha256 } from './backup-directory.ts';
+import {
+  type BackupDirectory,
+  BackupError,
+  otherHistory,
+  type PartitionCopy,
+  sha256,
+} from './backup-directory.ts';
 import { collectPages } from './image-pages.ts';
 
 /** A segment of a backup ends at this size, and at the end of a run. */
@@ -28,6 +34,8 @@ type CopiedLog = Omit<PartitionCopy, 'image'>;
 export class ShardCopier {
   /** Bytes of entries and images that came from the cluster. */
   transferredBytes = 0;
+  /** Damage in the earlier backup that made this copier begin a partition anew. */
+  readonly damage: string[] = [];
   readonly #source: BackupSource;
   readonly #directory: BackupDirectory;
 
@@ -80,15 +88,21 @@ export class ShardCopier {
   }
 
   /**
-   * True if a copy has all its files, and its log is the beginning of the cluster's. After a
-   * recovery or a second restore, a cluster may have other entries at the same indexes.
+   * True if a copy is sound, and its log is the beginning of the cluster's. Throws if the cluster
+   * lacks entries of the copy, or has others at the same indexes.
    */
   async #continues(copy: PartitionCopy, { index, term }: ShardPosition): Promise<boolean> {
     const { shard, image, segments, probe } = copy;
-    if (copy.index > index || (copy.index === index && copy.term !== term)) return false;
-    if (probe === null || !(await this.#directory.has([image, ...segments]))) return false;
+    const differs = () =>
+      otherHistory(this.#directory.path, `the log of shard ${shard} does not continue the copy`);
+    if (copy.index > index || (copy.index === index && copy.term !== term)) throw differs();
+    if (probe === null) return false;
     const entry = (await this.#read(shard, probe.index, probe.index))?.entries[0];
-    return entry !== undefined && sha256(entry.data) === probe.hash;
+    if (entry === undefined) return false;
+    if (sha256(entry.data) !== probe.hash) throw differs();
+    const damage = await this.#directory.findDamage([image, ...segments]);
+    if (damage !== null) this.damage.push(damage);
+    return damage === null;
   }
 
   /** Adds the entries up to `end`, and applies those that `state` lacks. Null: some are gone. */

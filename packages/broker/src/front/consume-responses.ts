@@ -44,7 +44,7 @@ export class ConsumeResponses {
     this.#onRefused = onRefused;
   }
 
-  deliver(partition: number, delivery: Delivery): void {
+  deliver(partition: number, delivery: Delivery, generationOffset: number): void {
     const columns = {
       partition,
       runLengths: delivery.runLengths,
@@ -56,7 +56,7 @@ export class ConsumeResponses {
       runTokenCounters: delivery.runTokenCounters,
       suspectRuns: delivery.suspectRuns,
       quietRuns: delivery.quietRuns,
-      generation: delivery.generation,
+      generation: delivery.generation + generationOffset,
       tokenEpoch: delivery.tokenEpoch,
       leaseMilliseconds: delivery.leaseMilliseconds,
     };

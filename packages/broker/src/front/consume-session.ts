@@ -124,7 +124,7 @@ export class ConsumeSession implements ConsumerStream {
 
   deliver(partition: number, delivery: Delivery): void {
     this.#counters.delivered += delivery.messages;
-    this.#responses.deliver(partition, delivery);
+    this.#responses.deliver(partition, delivery, this.#ports.view.generationOffset ?? 0);
   }
 
   settled(partition: number, row: number, refused: readonly number[], codes: readonly ErrorCode[]): void {

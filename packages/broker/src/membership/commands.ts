@@ -8,6 +8,9 @@ import { type Member, memberOf, NODES_MAX } from './membership.ts';
 /** Lost nodes may have given out ids that no other node knows. New ids skip this many. */
 const LOST_IDS = 1_000_000;
 
+/** Fencing tokens skip at least this many generations, even if the clock is behind. */
+const LOST_GENERATIONS = 1_000;
+
 /** Lets a node join. The node then asks for replicas, like one that has lost its disk. */
 export function addNode(
   tables: MetaTables,
@@ -144,6 +147,17 @@ export function dropLostNodes(
   ] satisfies (keyof NextIds)[]) {
     tables.next[kind] += LOST_IDS;
   }
+  return DONE;
+}
+
+/**
+ * Lifts all fencing tokens above those of a history that is lost. That history may have moved
+ * groups and reset subscriptions, so only the first part of a token can do it. The time orders two
+ * histories that know nothing of each other, such as two restores of one backup.
+ */
+export function raiseTokens(tables: MetaTables, { time }: { readonly time: number }): Done {
+  tables.generationOffset = Math.max((tables.generationOffset ?? 0) + LOST_GENERATIONS, Math.floor(time));
+  tables.isRestored = undefined;
   return DONE;
 }
 

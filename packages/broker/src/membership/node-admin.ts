@@ -83,7 +83,10 @@ export class MetaNodeAdmin {
   async setState(id: number, state: Member['state'], deadline: number): Promise<void> {
     await this.#options.catchUp(deadline);
     this.#requireLevel();
-    if (state !== 'active') this.#requireMajorities(id);
+    if (state !== 'active') {
+      this.#requireMajorities(id);
+      this.#requireOthersFilled(id);
+    }
     await this.#options.submit({ type: 'setNodeState', node: id as NodeId, state }, deadline);
   }
 
@@ -120,17 +123,33 @@ export class MetaNodeAdmin {
   /** A replica can't be copied without a majority, and it may hold the last copy of messages. */
   #requireMajorities(id: number): void {
     const { alive, leaders, state } = this.#options;
+    const filling = state.fillingNodes();
     for (const topic of state.topics()) {
       for (const { partition, shard, replicas } of placedPartitions(topic)) {
         const leader = leaders.leader(shard)?.node;
         if (replicas.every(({ node }) => node !== id) || (leader !== undefined && alive(leader))) continue;
-        if (replicas.filter(({ node }) => alive(node)).length * 2 > replicas.length) continue;
+        const whole = replicas.filter(({ node }) => alive(node) && !filling.includes(node));
+        if (whole.length * 2 > replicas.length) continue;
         throw new RefusalError(
           'NODE_CONFLICT',
           `partition ${partition} of topic "${topic.name}" has no majority, so node ${id} may have its last safe replica; start the nodes that are down, or see: seriatim cluster recover --help`,
         );
       }
     }
+  }
+
+  /**
+   * A node that lost its disk lacks copies until it is filled, so no running node may leave before.
+   * A node that is down may leave, because its replicas help nobody.
+   */
+  #requireOthersFilled(id: number): void {
+    const { alive, state } = this.#options;
+    const filling = state.fillingNodes().find((node) => node !== id && alive(node));
+    if (filling === undefined || !alive(id as NodeId)) return;
+    throw new RefusalError(
+      'NODE_CONFLICT',
+      `node ${filling} lost its data and is still being filled, so node ${id} is needed; wait with: seriatim node list --wait`,
+    );
   }
 
   /** Asks the leaders how far the running moves are. */

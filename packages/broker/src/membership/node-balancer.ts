@@ -58,9 +58,10 @@ export class NodeBalancer {
     await this.#arrangeMeta(membership, nodes);
   }
 
-  /** True when nothing moves, and nothing will move while the same nodes are up. */
+  /** True when nothing moves or is filled, and nothing will move while the same nodes are up. */
   isSettled(): boolean {
     const { state } = this.#options;
+    if (state.fillingNodes().some((node) => this.#options.alive(node))) return false;
     if (state.membership === null) return true;
     const nodes = this.#nodes((id) => (this.#isUp(id) ? 'up' : 'down'));
     const voters = this.#voters();

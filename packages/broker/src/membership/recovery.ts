@@ -3,7 +3,7 @@ import { type Clock, META_SHARD, type NodeId, type ShardId } from '@seriatim/mul
 import { type RecoverClusterRequest, type RecoveredShardInfo, RefusalError } from '@seriatim/protocol';
 import { quorumValue, type ReplicaId } from '@seriatim/raft';
 import type { SubmitChecked } from '../meta/client.ts';
-import { heldReplicas, placedPartitions } from '../meta/model.ts';
+import { heldReplicas, placedPartitions, SAFEGUARDS_LEVEL } from '../meta/model.ts';
 import type { AskAgent, ReplicaReport } from '../meta/node-agent.ts';
 import { least } from '../meta/placement.ts';
 import type { MetaState } from '../meta/state.ts';
@@ -68,7 +68,12 @@ export async function recoverCluster(
   };
   await Promise.all(meta.map(force));
   await submit({ type: 'dropLostNodes', nodes: lost, token: token(), time: clock.wallTime() }, deadline);
-  // This node's meta state is now current, so it knows every partition.
+  // This node's meta state is now current, so it knows the feature level and every partition.
+  if (state.featureLevel >= SAFEGUARDS_LEVEL) {
+    await submit({ type: 'raiseTokens', time: clock.wallTime() }, deadline);
+    // Each node must have the new tokens before a partition delivers again from an older state.
+    await Promise.all(state.nodes().map(({ id }) => ask(id, { type: 'catchUp' }, deadline)));
+  }
   const partitions = await ofPartitions();
   for (const rescue of partitions) await force(rescue);
   return [...meta, ...partitions].map((one) => infoOf(state, one));

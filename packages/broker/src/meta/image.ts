@@ -101,6 +101,8 @@ function documentOf(tables: MetaTables, applied: Index) {
     featureLevel,
     metaReplicas,
     membership: tables.membership,
+    generationOffset: tables.generationOffset,
+    isRestored: tables.isRestored,
     next,
     access: tables.access.document(),
     repairs: [...tables.repairs.values()],
@@ -120,6 +122,8 @@ function readDocument(document: Document): MetaTables {
   tables.clusterId = document.clusterId;
   tables.featureLevel = document.featureLevel;
   tables.metaReplicas = document.metaReplicas;
+  tables.generationOffset = document.generationOffset;
+  tables.isRestored = document.isRestored;
   // Older images have no membership, no repairs and no access table.
   tables.membership = document.membership ?? null;
   for (const repair of document.repairs ?? []) tables.repairs.set(repair.id, repair);

@@ -51,6 +51,10 @@ export class MetaTables {
   metaReplicas: readonly ReplicaPlacement[] = [];
   /** Null below the feature level that lets nodes change. */
   membership: Membership | null = null;
+  /** Fencing tokens add this to their generation. Only a recovery or a restore sets it. */
+  generationOffset: number | undefined;
+  /** Set by a restore, until the first node has registered and raised the fencing tokens. */
+  isRestored: true | undefined;
   readonly next: NextIds = {
     topic: 1,
     shard: FIRST_SHARD,

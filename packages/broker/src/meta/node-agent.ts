@@ -19,6 +19,8 @@ export type AgentQuestion =
   | { readonly type: 'holds'; readonly shards: readonly ShardId[] }
   /** Has the disk room for more replicas? */
   | { readonly type: 'room' }
+  /** Bring the meta state up to date. Needs feature level 8. */
+  | { readonly type: 'catchUp' }
   /** Report on the replicas of these shards here. */
   | { readonly type: 'survey'; readonly shards: readonly ShardId[] }
   /** Make these the only voters without asking a majority, if the replica is still in `term`. */
@@ -113,6 +115,7 @@ export class NodeAgent {
    * no later leader can act on an older one.
    */
   async #answerIfCurrent(question: AgentQuestion, deadline: number): Promise<AgentAnswer> {
+    if (question.type === 'catchUp') await this.#options.catchUp(deadline);
     if (question.type !== 'converge') return this.answer(question);
     const { catchUp, clock, wanted } = this.#options;
     const shard = this.#options.shard(question.shard);
@@ -139,6 +142,8 @@ export class NodeAgent {
       }
       case 'room':
         return this.#options.diskHasRoom() ? done('the disk has room') : pending('the disk is nearly full');
+      case 'catchUp':
+        return done('the meta state is current');
       case 'survey':
         return this.#survey(question.shards);
       case 'force': {

@@ -6,6 +6,7 @@
 import { META_SHARD, type NodeId, type ShardId } from '@seriatim/multiraft';
 import type { ReplicaId } from '@seriatim/raft';
 import type { ReplicaPlacement } from '../contracts.ts';
+import { raiseTokens } from '../membership/commands.ts';
 import { META_VOTERS_MAX, memberOf } from '../membership/membership.ts';
 import { MetaFormatError } from './json.ts';
 import type { MetaTables } from './meta-tables.ts';
@@ -34,8 +35,15 @@ export function form(
   return DONE;
 }
 
-/** Records a node's addresses and its start. Refuses a start that is older than the one known. */
-export function registerNode(tables: MetaTables, node: NodeRecord): Done | Refused {
+/**
+ * Records a node's addresses and its start. Refuses a start that is older than the one known.
+ * The nodes of a restored cluster add `restoredAt`. A node serves only after it has applied its
+ * registration, so none hands out a fencing token before they are raised.
+ */
+export function registerNode(
+  tables: MetaTables,
+  { restoredAt, ...node }: NodeRecord & { readonly restoredAt?: number | undefined },
+): Done | Refused {
   const { id, bootNumber } = node;
   if (id < 1 || id > NODE_ID_MAX) {
     return refused('INVALID_REQUEST', `node id ${id}; allowed are 1 to ${NODE_ID_MAX}`);
@@ -59,6 +67,10 @@ export function registerNode(tables: MetaTables, node: NodeRecord): Done | Refus
     if (member.address !== node.peerAddress) tables.changeMember(id, { address: node.peerAddress });
   }
   tables.nodes.set(id, node);
+  // With a feature level, nodes of an earlier program have formed the cluster without this step.
+  if (restoredAt !== undefined && tables.isRestored && tables.featureLevel === 0) {
+    raiseTokens(tables, { time: restoredAt });
+  }
   return DONE;
 }
 

@@ -8,7 +8,7 @@ import type { NodeRecord } from './model.ts';
 /** What {@link registerNode} needs. */
 export interface RegistrationOptions {
   readonly clock: Clock;
-  readonly node: NodeRecord;
+  readonly node: NodeRecord & { readonly restoredAt?: number | undefined };
   readonly submit: Submit;
   /** Told why it is not done yet. */
   readonly onWait: (reason: string) => void;

@@ -24,7 +24,7 @@ import { Controller } from './controller.ts';
 import { campaignFirst } from './first-campaign.ts';
 import { MetaLeader } from './meta-leader.ts';
 import { FEATURE_LEVEL, type NodeRecord, placedPartitions } from './model.ts';
-import { NodeAgent } from './node-agent.ts';
+import { type AskAgent, NodeAgent } from './node-agent.ts';
 import { OperationAdmin } from './operation-admin.ts';
 import { OperationDriver } from './operation-driver.ts';
 import { OperationSteps } from './operation-steps.ts';
@@ -98,6 +98,7 @@ export class MetaService {
   readonly access: MetaAccessAdmin;
   readonly nodes: MetaNodeAdmin;
   readonly watcher: PlacementWatcher;
+  readonly ask: AskAgent;
   readonly #options: MetaServiceOptions;
   readonly #controller: Controller;
   readonly #driver: OperationDriver;
@@ -126,6 +127,7 @@ export class MetaService {
     const { administration, cluster } = options;
     const steps = new OperationSteps({ clock, state, leaders, administration, submit, ask, alive });
     this.client = client;
+    this.ask = ask;
     this.watcher = watcher;
     this.router = new Router(state);
     this.assigner = new GatheringRouteAssigner({ clock, view: state, submit });
@@ -173,12 +175,13 @@ export class MetaService {
    * Call it once the local replica of the meta shard is open.
    */
   start(): void {
-    const { clock, node, onEvent, registration } = this.#options;
+    const { clock, node, onEvent, registration, state } = this.#options;
     const { signal } = this.#stopping;
     this.watcher.start();
+    const restoredAt = state.isRestored ? clock.wallTime() : undefined;
     const registering = {
       clock,
-      node: { id: node, ...registration, featureLevel: FEATURE_LEVEL },
+      node: { id: node, ...registration, featureLevel: FEATURE_LEVEL, restoredAt },
       submit: this.client.submit.bind(this.client),
       onWait: (reason: string) => onEvent(`this node is not registered yet: ${reason}`),
     };

@@ -193,6 +193,17 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
   get producersEnd(): number {
     return this.#tables.next.producer;
   }
+  get generationOffset(): number {
+    return this.#tables.generationOffset ?? 0;
+  }
+  /** True from a restore until the fencing tokens are raised. */
+  get isRestored(): boolean {
+    return this.#tables.isRestored === true;
+  }
+  /** Changes with each recovery and each restore. */
+  get history(): string {
+    return `${this.#tables.next.epochOffset} ${this.generationOffset}`;
+  }
   /** Null below the feature level that lets nodes change. */
   get membership(): Membership | null {
     return this.#tables.membership;
@@ -205,6 +216,12 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
   replicaMoves(): readonly MoveReplicaOperation[] {
     return this.operations().flatMap((one) =>
       one.kind === 'moveReplica' && one.state === 'running' ? one : [],
+    );
+  }
+  /** Nodes that lost their disks, and are still being filled. */
+  fillingNodes(): readonly NodeId[] {
+    return this.operations().flatMap((one) =>
+      one.kind === 'replaceReplicas' && one.state === 'running' ? one.node : [],
     );
   }
   /** The next replica id: those below it were given out. */

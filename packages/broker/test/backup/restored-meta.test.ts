@@ -62,3 +62,18 @@ it('gives the same cluster id only for the same backup and nodes', () => {
   const found = all.map(({ tables }) => tables.clusterId);
   expect(found.map((id) => found.indexOf(id))).toEqual([0, 0, 2, 3]);
 });
+
+it('raises the fencing tokens once, by the time of the first registration', () => {
+  const offsetAfter = (times: readonly number[], generationOffset?: number, featureLevel = 0) => {
+    const { tables } = restore('a', [1], Object.assign(new MetaTables(), { generationOffset }));
+    tables.featureLevel = featureLevel;
+    for (const restoredAt of times)
+      executeCommand(tables, { type: 'registerNode', id: 1, ...START, restoredAt } as never, 1 as Index);
+    expect(tables.nodes.get(1 as NodeId)).not.toHaveProperty('restoredAt');
+    return tables.generationOffset;
+  };
+  expect(offsetAfter([5_000, 9_000])).toBe(5_000);
+  expect(offsetAfter([5_000], 70_000)).toBe(71_000);
+  // An earlier program has started this cluster, and some of its nodes may still run.
+  expect(offsetAfter([5_000], undefined, 7)).toBeUndefined();
+});

@@ -5,7 +5,7 @@ import type { StoredMessage } from '../record.ts';
  * then the route epochs, then the epochs, then the counters. The later token is higher.
  */
 export interface LeaseToken {
-  /** It rises when the subscription is reset. */
+  /** It rises with each reset. After a recovery or a restore it needs more than 32 bits. */
   readonly generation: number;
   /** It rises when the group moves to another partition, or ends and begins again. */
   readonly routeEpoch: number;

@@ -1599,7 +1599,8 @@ export interface ConsumeResponse {
    */
   readonly suspectRuns: readonly number[];
   /**
-   * Generation of the subscription. It rises with each reset, and is the first part of all tokens.
+   * The first part of all tokens. It rises with each reset of the subscription, and with each
+   * recovery or restore of the cluster.
    */
   readonly generation: number;
   /**
@@ -2285,7 +2286,9 @@ export interface ListNodesResponse {
   readonly nodes: readonly NodeDetails[];
   /** The formats and commands that the cluster uses. */
   readonly featureLevel: number;
-  /** True when no replica moves, and none will move while the same nodes are up. */
+  /**
+   * True when no replica moves or is being filled, and none will move while the same nodes are up.
+   */
   readonly settled: boolean;
 }
 
