@@ -11,6 +11,7 @@ import {
 } from './image-codec.ts';
 import type { Clock, ImageWriter, LogStore, NodeId, PeerTransport, ShardId } from './ports.ts';
 import type { ShardRunner } from './shard-runner.ts';
+import type { Intake } from './types.ts';
 
 /** A transfer is given up after this much time without a frame. */
 const SILENCE_MILLISECONDS_MAX = 30_000;
@@ -38,6 +39,7 @@ export interface ImageReceiverHost {
   readonly transport: PeerTransport;
   readonly store: LogStore;
   readonly checkpoints: Checkpoints;
+  readonly intake?: Intake | undefined;
   find(shard: ShardId): ShardRunner | undefined;
 }
 
@@ -111,6 +113,11 @@ export class ImageReceiver {
   chunk(from: NodeId, frame: ImageChunk): void {
     const transfer = this.#expect(from, frame.transfer);
     if (transfer === undefined) return;
+    const { shard } = transfer.offer;
+    if (frame.type === 'records' && this.#host.intake?.takesRecords(shard, frame.chunk.length) === false) {
+      this.#drop(transfer);
+      return;
+    }
     if (frame.number !== transfer.expected) {
       this.#drop(transfer);
       return;

@@ -69,7 +69,7 @@ export class MultiRaft implements ShardHost, RunnerHost {
   #stopped = false;
 
   constructor(options: HostOptions) {
-    const { config, clock, transport, store } = options;
+    const { config, clock, transport, store, intake } = options;
     validateHostConfig(config);
     this.config = Object.freeze({ ...config });
     this.clock = clock;
@@ -86,7 +86,7 @@ export class MultiRaft implements ShardHost, RunnerHost {
     const shared = { clock, transport, store, checkpoints: this.#checkpoints, throttle: this.throttle };
     const isReceiving = (shard: ShardId): boolean => this.#images.receiver.isReceiving(shard);
     const find = (shard: ShardId): ShardRunner | undefined => this.#runners.get(shard);
-    this.#images = new ImageTransfers({ ...shared, random: options.random, isReceiving, find });
+    this.#images = new ImageTransfers({ ...shared, intake, random: options.random, isReceiving, find });
     this.#lostStates = new LostStates({ clock, store, isReceiving, onFault });
     this.#quiescence = new Quiescence({
       transport,
@@ -356,9 +356,12 @@ export class MultiRaft implements ShardHost, RunnerHost {
     this.#stall.heard(from, flushMilliseconds);
     for (const { shard, message } of items) {
       const runner = this.#runners.get(shard);
-      runner?.senders.set(message.from, from);
-      runner?.receive(message);
-      if (runner?.awaitsImage === true) this.#images.receiver.request(from, runner);
+      if (runner === undefined) continue;
+      runner.senders.set(message.from, from);
+      if (message.type === 'appendRequest' && this.#options.intake?.takesAppend(runner, message) === false)
+        continue;
+      runner.receive(message);
+      if (runner.awaitsImage) this.#images.receiver.request(from, runner);
     }
   }
 

@@ -1,5 +1,6 @@
 /** What a node does with its shards: the surface of {@link MultiRaft}. */
 import type {
+  AppendRequest,
   Configuration,
   ConfigurationChange,
   Index,
@@ -133,11 +134,21 @@ export interface HostConfig {
   readonly catchUpBytesPerSecondMax: number;
 }
 
+/** Decides what a node stores of the entries that other nodes send. Senders try again later. */
+export interface Intake {
+  /** False: the request is dropped. */
+  takesAppend(shard: Shard, request: AppendRequest): boolean;
+  /** Asked for each piece of the records that come with an image. False: the transfer ends. */
+  takesRecords(shard: ShardId, bytes: number): boolean;
+}
+
 export interface HostOptions {
   readonly node: NodeId;
   readonly clock: Clock;
   readonly transport: PeerTransport;
   readonly store: LogStore;
+  /** Default: the node takes everything. */
+  readonly intake?: Intake | undefined;
   /** Uniform in [0, 1), seeded by the caller. */
   readonly random: () => number;
   readonly config: HostConfig;

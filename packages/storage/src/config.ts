@@ -1,6 +1,9 @@
 /** Limits and times of a node's storage. All bytes and milliseconds are whole numbers. */
 export interface StorageConfig {
-  /** Size of a journal file. A file is larger only if a single flush is. */
+  /**
+   * Size of a journal file. A file is larger only if a single flush is. On a disk that is nearly
+   * full, files are smaller.
+   */
   readonly journalFileBytes: number;
   /**
    * Limit for all journal files together. Above it, shards that need the oldest file write an
@@ -30,7 +33,7 @@ export interface StorageConfig {
   readonly rebuildBytesMax: number;
   /** Below this much free space the status is `refuse`. */
   readonly freeBytesRefuse: number;
-  /** Below this much free space the status is `stop`, and `onFault` tells the node to end. */
+  /** Below this much free space the status is `stop`. */
   readonly freeBytesStop: number;
   /** Time between two checks of the free space. */
   readonly freeCheckMilliseconds: number;
@@ -45,7 +48,7 @@ export interface StorageConfig {
 const KIB = 1_024;
 const MIB = 1_024 * KIB;
 /** Room for the head, one frame, and the empty frame that proves it. */
-const JOURNAL_FILE_BYTES_MIN = 4 * KIB;
+export const JOURNAL_FILE_BYTES_MIN: number = 4 * KIB;
 
 /** The default configuration of a node. */
 export const defaultStorageConfig: StorageConfig = Object.freeze({

@@ -1,9 +1,9 @@
 /** Compares the free space of a node's disk with two limits. */
 import type { Clock } from '@seriatim/multiraft';
 import type { StorageConfig } from './config.ts';
-import { type FileSystem, StorageError } from './ports.ts';
+import type { FileSystem } from './ports.ts';
 
-/** `refuse`: accept no new records. `stop`: the node must end. */
+/** `refuse`: accept no new records. `stop`: copy none from other replicas either. */
 export type FreeSpaceStatus = 'ok' | 'refuse' | 'stop';
 
 /** Checks the free space every few seconds, and after many written bytes. */
@@ -19,6 +19,7 @@ export class FreeSpaceWatch {
   #looking = false;
   #cancel: () => void = () => {};
   #closed = false;
+  #onLook: () => void = () => {};
 
   constructor(
     files: FileSystem,
@@ -43,8 +44,9 @@ export class FreeSpaceWatch {
     return this.#free;
   }
 
-  /** Checks the free space now and regularly from then on. */
-  async start(): Promise<void> {
+  /** Checks the free space now and regularly from then on. Calls `onLook` after each check. */
+  async start(onLook: () => void): Promise<void> {
+    this.#onLook = onLook;
     await this.#look();
   }
 
@@ -72,17 +74,13 @@ export class FreeSpaceWatch {
     this.#looking = false;
     if (this.#closed) return;
     this.#judge();
+    this.#onLook();
     this.#cancel = this.#clock.after(this.#config.freeCheckMilliseconds, () => void this.#look());
   }
 
   #judge(): void {
     const { freeBytesRefuse, freeBytesStop } = this.#config;
     if (this.#free >= freeBytesRefuse) this.#status = 'ok';
-    else if (this.#free >= freeBytesStop) this.#status = 'refuse';
-    else {
-      this.#status = 'stop';
-      const text = `${this.#directory}: ${this.#free} bytes are free, but the node needs ${freeBytesStop}: free some space and start it again`;
-      this.#onFault(new StorageError('noSpace', text));
-    }
+    else this.#status = this.#free >= freeBytesStop ? 'refuse' : 'stop';
   }
 }

@@ -23,6 +23,8 @@ export interface WritableJournalFile {
   /** The same file, for writes that must be on disk when they resolve. */
   readonly durable: OpenFile;
   readonly salt: number;
+  /** The size that it was created with. */
+  readonly bytes: number;
 }
 
 /** What a new file is made of. */
@@ -53,7 +55,7 @@ export async function createJournalFile(
   await files.rename(temporary, path);
   await files.syncDirectory(directory);
   const durable = await files.open(path, 'durable');
-  return { extent: { file, bytes: FRAME_ALIGNMENT, highest: new Map() }, handle, durable, salt };
+  return { extent: { file, bytes: FRAME_ALIGNMENT, highest: new Map() }, handle, durable, salt, bytes };
 }
 
 /** Closes both handles of a file. */

@@ -56,6 +56,8 @@ export interface JournalStatistics {
  * Large entries are not copied. The journal never retries: it stops at the first failure.
  */
 export class Journal {
+  /** Size of new files. A larger file is used only up to this size. */
+  fileBytesMax: number;
   readonly #options: JournalOptions;
   readonly #ledger: JournalLedger;
   readonly #extents: JournalFileExtent[];
@@ -75,6 +77,7 @@ export class Journal {
 
   constructor(options: JournalOptions) {
     this.#options = options;
+    this.fileBytesMax = options.config.journalFileBytes;
     this.#extents = options.extents.map((extent) => ({ ...extent }));
     this.#nextFrame = options.nextFrame;
     this.#nextFile = options.nextFile;
@@ -269,7 +272,7 @@ export class Journal {
    */
   #isFull(file: WritableJournalFile, bodyBytes: number): boolean {
     const end = file.extent.bytes + frameBytes(bodyBytes);
-    return end + FRAME_ALIGNMENT > this.#options.config.journalFileBytes;
+    return end + FRAME_ALIGNMENT > Math.min(file.bytes, this.fileBytesMax);
   }
 
   async #takeFile(): Promise<WritableJournalFile> {
@@ -281,12 +284,12 @@ export class Journal {
   }
 
   #create(): Promise<WritableJournalFile> {
-    const { files, directory, journal, config, salt } = this.#options;
+    const { files, directory, journal, salt } = this.#options;
     const made: JournalFileOptions = {
       files,
       directory,
       journal,
-      bytes: config.journalFileBytes,
+      bytes: this.fileBytesMax,
       salt: salt(),
     };
     return createJournalFile(made, this.#nextFile++);
@@ -294,7 +297,7 @@ export class Journal {
 
   /** Makes the next file while this one fills, so that no flush waits for it. */
   #prepareAhead(file: WritableJournalFile): void {
-    if (this.#coming !== null || file.extent.bytes * 2 < this.#options.config.journalFileBytes) return;
+    if (this.#coming !== null || file.extent.bytes * 2 < Math.min(file.bytes, this.fileBytesMax)) return;
     const coming = this.#create();
     coming.catch((error: unknown) => this.#fail(error));
     this.#coming = coming;

@@ -17,6 +17,7 @@ import { IncomingImages } from './incoming-images.ts';
 import type { InterruptedTransfer } from './incoming-records.ts';
 import { invariant } from './invariant.ts';
 import type { Journal, JournalStatistics } from './journal.ts';
+import { journalLimits } from './journal-limits.ts';
 import { askOthers, type ReplicaLinks } from './other-replicas.ts';
 import { decodeQuestion, encodeAnswer } from './record-exchange.ts';
 import { Scrub, type ScrubStep } from './scrub.ts';
@@ -91,19 +92,25 @@ export class NodeStore implements LogStore {
     const find = (shard: ShardId): ShardSegments | undefined => this.#shards.get(shard)?.segments;
     const { clock, fault, unsound } = parts;
     this.#repairs = new SegmentRepairs({ clock, find, onFault: fault });
-    this.segments = segmentReader(find, this.#repairs, (shard, index) => this.#removeBefore(shard, index));
+    const remove = (shard: ShardId, index: Index): void => this.#removeBefore(shard, index);
+    this.segments = segmentReader(
+      find,
+      this.#repairs,
+      remove,
+      (shard) => this.#shards.get(shard)?.canEndNewest,
+    );
     for (const { shard, segment } of unsound) this.#repairs.mark(shard, segment);
     this.#scrub = new Scrub({ ...parts, steps: () => this.#scrubSteps(), onFault: fault });
   }
 
   /** Begins the journal's new file and the watch over free space. */
   async start(): Promise<void> {
+    await this.#space.start(() => this.#reviewJournal());
     await this.#journal.start();
-    await this.#space.start();
     this.#scrub.start();
   }
 
-  /** Whether the disk has enough room. If not, the node refuses new records or stops. */
+  /** Whether the disk has enough room. The store itself writes on until the disk refuses. */
   status(): FreeSpaceStatus {
     return this.#space.status;
   }
@@ -190,7 +197,7 @@ export class NodeStore implements LogStore {
     const stored = this.#shards.get(shard);
     invariant(stored !== undefined, `shard ${shard} is not stored here`);
     const before = stored.segments.next;
-    stored.segments.append(entries, describe);
+    stored.append(entries, describe);
     stored.committed(before);
     this.#incoming.review(shard);
     this.#journal.noteCommit(shard, (stored.segments.next - 1) as Index);
@@ -238,6 +245,7 @@ export class NodeStore implements LogStore {
     if (stored === undefined || stored.segments.next - 1 <= this.#coveredByImage(stored)) return false;
     return (
       stored.isPressed ||
+      stored.awaitsRemoval ||
       stored.hasDamagedImage ||
       stored.uncoveredBytes >= this.#parts.config.checkpointBytes
     );
@@ -339,7 +347,10 @@ export class NodeStore implements LogStore {
     if (stored === undefined) return;
     stored.removeBelow = Math.max(stored.removeBelow, index) as Index;
     const limit = Math.min(stored.removeBelow, this.#imageIndex(shard) + 1) as Index;
-    void stored.segments.removeBefore(limit);
+    // A full replica can't wait for the entry that would begin its next segment.
+    const goesWhole = this.status() === 'stop' && stored.removeBelow >= stored.segments.next;
+    if (goesWhole) stored.segments.closeNewest();
+    void stored.segments.removeBefore(limit, goesWhole ? 0 : 1);
   }
 
   async #releaseJournal(): Promise<void> {
@@ -349,8 +360,10 @@ export class NodeStore implements LogStore {
 
   /** Shrinks a journal that is too large: asks for images, and copies old uncommitted entries. */
   #reviewJournal(): void {
-    const { journalBytesMax } = this.#parts.config;
-    if (this.#journal.fileBytes <= journalBytesMax) return;
+    const { config } = this.#parts;
+    const { fileBytes, totalBytes } = journalLimits(config, this.#space.freeBytes);
+    this.#journal.fileBytesMax = fileBytes;
+    if (this.#journal.fileBytes <= totalBytes) return;
     for (const shard of this.#journal.holdsOldest((held) => this.#coveredTo(held))) {
       const stored = this.#shards.get(shard);
       if (stored === undefined) continue;
@@ -359,7 +372,7 @@ export class NodeStore implements LogStore {
         continue;
       }
       const bytes = stored.waiting.reduce((sum, { data }) => sum + data.length, 0);
-      if (bytes * 2 < journalBytesMax)
+      if (bytes * 2 < totalBytes)
         this.#journal.copyForward(shard, stored.waiting, () => void this.#releaseJournal());
     }
   }

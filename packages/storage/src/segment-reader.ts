@@ -17,8 +17,10 @@ export interface SegmentExtent {
   /** Highest time stamp in it, milliseconds since 1970; -1: none. */
   readonly lastTimestamp: number;
   readonly bytes: number;
-  /** Nothing is written to it any more; only such a segment can be removed. */
+  /** Nothing is written to it any more. */
   readonly closed: boolean;
+  /** It is closed, or the next entry can close it: see {@link SegmentReader.removeBefore}. */
+  readonly isRemovable: boolean;
   /** See {@link SegmentIndex.endOfOlder}. */
   endOfOlder(timestamp: number): number;
 }
@@ -62,8 +64,9 @@ export interface SegmentReader {
   segments(shard: ShardId): readonly SegmentExtent[];
   /**
    * Removes closed segments that lie completely below `index`. Segments that the shard's image does
-   * not cover are removed after a later image. May be called again with the same or a lower index.
-   * The newest segment always stays.
+   * not cover are removed after the next image, which is then due. May be called again with the
+   * same or a lower index. If the entry at `index` is still to be appended, it begins a new
+   * segment. The newest segment stays, unless the disk is below its lower floor.
    */
   removeBefore(shard: ShardId, index: Index): void;
   /**
@@ -82,6 +85,7 @@ export function segmentReader(
   find: (shard: ShardId) => ShardSegments | undefined,
   repairs: SegmentRepairs,
   remove: (shard: ShardId, index: Index) => void,
+  canEndNewest: (shard: ShardId) => boolean | undefined,
 ): SegmentReader {
   const none = { type: 'records', records: [], previousTerm: 0 as Term } as const;
   return {
@@ -99,7 +103,8 @@ export function segmentReader(
       if (found?.type === 'unreadable') return found;
       return found?.type === 'records' ? (found.records[0]?.description?.offset ?? -1) : -1;
     },
-    segments: (shard) => withShard(find(shard), extentsOf, []),
+    segments: (shard) =>
+      withShard(find(shard), (found) => extentsOf(found, canEndNewest(shard) === true), []),
     removeBefore: remove,
     expect: (shard, first, endOffset) => {
       const missing = find(shard)?.expect(first, endOffset);
@@ -112,7 +117,7 @@ function withShard<T>(segments: ShardSegments | undefined, read: (segments: Shar
   return segments === undefined ? none : read(segments);
 }
 
-function extentsOf(shard: ShardSegments): SegmentExtent[] {
+function extentsOf(shard: ShardSegments, canEndNewest: boolean): SegmentExtent[] {
   return shard.segments.map(({ index, closed }) => ({
     firstIndex: index.head.first,
     lastIndex: index.last,
@@ -122,6 +127,7 @@ function extentsOf(shard: ShardSegments): SegmentExtent[] {
     lastTimestamp: index.lastTimestamp,
     bytes: index.bytes,
     closed,
+    isRemovable: closed || canEndNewest,
     endOfOlder: (timestamp) => index.endOfOlder(timestamp),
   }));
 }

@@ -167,12 +167,17 @@ export class ShardSegments {
     });
   }
 
-  /** Removes closed segments that end below `index`, but never the newest. */
-  async removeBefore(index: Index): Promise<number> {
+  /** Removes closed segments that end below `index`, but the newest only if `kept` is 0. */
+  async removeBefore(index: Index, kept: 0 | 1 = 1): Promise<number> {
     const removed: Segment[] = [];
     for (;;) {
       const oldest = this.segments[0];
-      if (oldest === undefined || this.segments.length < 2 || !oldest.closed || oldest.index.last >= index)
+      if (
+        oldest === undefined ||
+        this.segments.length <= kept ||
+        !oldest.closed ||
+        oldest.index.last >= index
+      )
         break;
       this.segments.shift();
       removed.push(oldest);

@@ -1,8 +1,11 @@
 /** One shard in a {@link NodeStore}: which parts of its log lie where. */
-import type { ShardId } from '@seriatim/multiraft';
+import type { EntryDescription, ShardId } from '@seriatim/multiraft';
 import type { Entry, Index, ReplicaId, Term } from '@seriatim/raft';
 import { invariant } from './invariant.ts';
 import type { ShardSegments } from './shard-segments.ts';
+
+/** Retention may end a growing segment that has this part of its full size. */
+const EARLY_END_PART = 64;
 
 /**
  * Entries up to `segments.next - 1` are committed, and are in segments or their tail. Later entries
@@ -54,6 +57,35 @@ export class StoredShard {
   /** Entries that are only in the journal. */
   get waiting(): readonly Entry[] {
     return this.#waiting;
+  }
+
+  /** True if a segment is no longer needed, and only waits for an image that covers it. */
+  get awaitsRemoval(): boolean {
+    const [oldest] = this.segments.segments;
+    return oldest?.closed === true && oldest.index.last < this.removeBelow;
+  }
+
+  /**
+   * True if removing the newest segment is worth an image, and the next entry is not written yet.
+   * If that entry is the command to remove, every replica ends its segment just before it.
+   */
+  get canEndNewest(): boolean {
+    const { options, segments } = this.segments;
+    const bytes = segments.at(-1)?.index.bytes ?? 0;
+    return this.#waiting.length === 0 && bytes * EARLY_END_PART >= options.config.segmentBytes;
+  }
+
+  /** Appends committed entries. A new segment begins at `removeBelow`, so that the old can go. */
+  append(entries: readonly Entry[], describe: (entry: Entry) => EntryDescription | null): void {
+    const { segments, removeBelow } = this;
+    const first = entries[0]?.index ?? 0;
+    if (removeBelow < segments.next || removeBelow >= first + entries.length) {
+      segments.append(entries, describe);
+      return;
+    }
+    segments.append(entries.slice(0, removeBelow - first), describe);
+    segments.closeNewest();
+    segments.append(entries.slice(removeBelow - first), describe);
   }
 
   /** Bytes written and not covered by an image. */

@@ -1,4 +1,4 @@
-import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ShardId } from '@seriatim/multiraft';
 import type { Index, ReplicaId, Term } from '@seriatim/raft';
@@ -282,20 +282,22 @@ describe('NodeStore with damage', () => {
     store.committed(SHARD, entries(51, 60, 100), describeEntry);
   }
 
-  test('stops below the lower floor of free space and says so, refuses below the upper one', async () => {
+  test('says below which floor of free space it is, and works on with small journal files', async () => {
     const directory = temporaryDirectory();
-    const refusing = await openWhole(directory, { config: { ...smallConfig, freeBytesRefuse: 2 ** 52 } });
+    const config = {
+      ...smallConfig,
+      journalFileBytes: 2 ** 20,
+      journalBytesMax: 2 ** 22,
+      freeBytesRefuse: 2 ** 52,
+    };
+    const refusing = await openWhole(directory, { config });
     expect(refusing.store.status()).toBe('refuse');
     await refusing.store.close();
-    const faults: Error[] = [];
-    const stopping = await openWhole(directory, {
-      config: { ...smallConfig, freeBytesRefuse: 2 ** 52, freeBytesStop: 2 ** 51 },
-      onFault: (error) => faults.push(error),
-    });
-    expect(stopping.store.status()).toBe('stop');
-    await expect.poll(() => faults.length).toBe(1);
-    expect(faults[0]).toMatchObject({ code: 'noSpace' });
-    await stopping.store.close();
+    const { store } = await openWhole(directory, { config: { ...config, freeBytesStop: 2 ** 51 } });
+    expect(store.status()).toBe('stop');
+    await store.close();
+    const journal = join(directory, 'journal');
+    expect(Math.max(...readdirSync(journal).map((name) => statSync(join(journal, name)).size))).toBe(2 ** 15);
   });
 });
 

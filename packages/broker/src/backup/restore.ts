@@ -92,7 +92,13 @@ async function install(
   const writer = store.receiveImage(shard, replica, meta);
   try {
     for (const chunk of image) await writer.add(chunk);
-    for await (const piece of pieces) await writer.addRecords(withoutMembers(piece));
+    for await (const piece of pieces) {
+      if (store.status() === 'stop') {
+        const free = `${store.statistics().freeBytes} bytes are free, less than freeSpace.runBytesMin`;
+        throw new BackupError(`${free}; free some space, or restore fewer topics`);
+      }
+      await writer.addRecords(withoutMembers(piece));
+    }
   } catch (error) {
     await writer.abort();
     throw error;

@@ -64,6 +64,17 @@ export function serveBackups(ports: BackupPorts): BackupAnswers {
   };
 }
 
+/** True if retention has removed a partition's entry at `index`, as its confirmed leader says. */
+export async function isRemovedAtLeader(
+  ports: Omit<CallPorts, 'partitions'>,
+  shard: ShardId,
+  index: number,
+  deadline: number,
+): Promise<boolean> {
+  const request: ReadShardLogRequest = { shard, firstIndex: index, lastIndex: index };
+  return (await callLeader(ports, shard, REQUEST_SHARD_LOG, [toJson(request)], deadline)).length === 0;
+}
+
 function serveCuts({ node, clock, calls, host, storage: { pause } }: BackupPorts): CutOptions['ask'] {
   const here = (step: CutStep, deadline: number) => answerCut({ clock, host, pause }, step, deadline);
   calls.handle(REQUEST_CUT, async (_from, body, deadline) => {
@@ -108,6 +119,7 @@ async function readLog(ports: BackupPorts, request: ReadShardLogRequest): Promis
   const read = await storage.store.read(shard, first, PIECE_BYTES);
   if (read.type === 'compacted') {
     const kept = partitions.get(shard)?.state.firstIndex;
+    if (kept === undefined && shard !== META_SHARD) throw notLeader(ports, shard);
     if (kept === undefined || first < kept) return new Uint8Array(0);
     const name = shardNames(view.topics()).get(shard);
     throw new RefusalError('RECORDS_DAMAGED', `no replica that answers can read entry ${first} of ${name}`);

@@ -66,7 +66,7 @@ function replicaOf({ node, partitions }: CallPorts, shard: ShardId): Partition {
  * {@link PeerCalls.call} does.
  */
 export async function callLeader(
-  ports: CallPorts,
+  ports: Omit<CallPorts, 'partitions'>,
   shard: ShardId,
   kind: number,
   parts: readonly Uint8Array[],
@@ -83,7 +83,7 @@ export async function callLeader(
  * {@link HANDOVER_MILLISECONDS} later. The caller may then ask the new leader.
  */
 function untilReplaced(
-  { leaders, clock }: CallPorts,
+  { leaders, clock }: Pick<CallPorts, 'leaders' | 'clock'>,
   shard: ShardId,
   leader: NodeId,
   answer: Promise<Uint8Array>,

@@ -36,8 +36,8 @@ export interface NodePartitionsOptions {
   /** Removes a closed shard's files. */
   readonly removeFiles: (shard: ShardId) => Promise<void>;
   readonly clockTrusted: () => boolean;
-  /** False: appends are refused until there is more room on the disk. */
-  readonly diskHasRoom: () => boolean;
+  /** False: appends are refused until there is more room on the disks. */
+  readonly diskHasRoom: (shard: ShardId) => boolean;
   readonly retentionMs: number;
   /** Removes routes of a topic, each if it still has its epoch. */
   readonly removeRoutes?: ((topic: TopicId, routes: readonly OldRoute[]) => Promise<void>) | undefined;
@@ -92,7 +92,7 @@ export class NodePartitions implements LocalPartitions {
       partition,
       clock,
       clockTrusted,
-      diskHasRoom,
+      diskHasRoom: () => diskHasRoom(shard),
       topic: wanted.topic.id,
       definitions: this.#options.definitions,
       deadLetters: this.#options.deadLetters,

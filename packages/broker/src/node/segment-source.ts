@@ -33,11 +33,15 @@ export function segmentSource(reader: SegmentReader, shard: ShardId): RecordSour
       let nextOffset = 0;
       return reader.segments(shard).map((extent) => {
         nextOffset = Math.max(nextOffset, extent.endOffset);
-        return { ...extent, nextOffset };
+        return { ...extent, nextOffset, closed: extent.isRemovable };
       });
     },
     removeBefore: (firstIndex) => reader.removeBefore(shard, firstIndex as Index),
-    expect: (firstIndex, endOffset) => reader.expect(shard, firstIndex as Index, endOffset),
+    expect: (firstIndex, endOffset) => {
+      reader.expect(shard, firstIndex as Index, endOffset);
+      // The node may have ended between the image and the removal that waited for it.
+      reader.removeBefore(shard, firstIndex as Index);
+    },
   };
 }
 

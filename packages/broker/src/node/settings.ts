@@ -68,7 +68,7 @@ export interface Settings {
   readonly retentionCheckMilliseconds: number;
   /**
    * Free space on the disk of the data directory. Below `produceBytesMin` messages are refused;
-   * below `runBytesMin` the node stops.
+   * below `runBytesMin` the node copies no more messages.
    */
   readonly freeSpace: { readonly produceBytesMin: number; readonly runBytesMin: number };
   /** Sizes of a partition's files, and how they are checked for damage while nobody writes them. */

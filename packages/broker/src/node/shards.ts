@@ -8,7 +8,7 @@ import {
   type ShardId,
 } from '@seriatim/multiraft';
 import { DEFAULT_LIMITS } from '@seriatim/protocol';
-import { serveBackups } from '../backup/service.ts';
+import { isRemovedAtLeader, serveBackups } from '../backup/service.ts';
 import type { DeadLetterWriter } from '../consume-contracts.ts';
 import { Desk } from '../desk/desk.ts';
 import type { NodeHealth } from '../desk/node-report.ts';
@@ -21,6 +21,7 @@ import { MetaService } from '../meta/service.ts';
 import { MetaState } from '../meta/state.ts';
 import type { AdministrationCaller } from '../subscription-contracts.ts';
 import { type NodeConfig, splitAddress } from './config.ts';
+import { FullDiskWatch } from './full-disk.ts';
 import type { ClusterPart } from './joining.ts';
 import { KnownMembers } from './known-members.ts';
 import { SharedLeaderDirectory } from './leader-directory.ts';
@@ -33,6 +34,7 @@ import type { NodeStorage } from './open-storage.ts';
 import { defaultPeerCallLimits, FramedPeerCalls } from './peer-calls.ts';
 import { PeerClocks } from './peer-clocks.ts';
 import type { Links } from './peers.ts';
+import { RecordGate } from './record-gate.ts';
 import { replicaLinks, serveRecords } from './replica-links.ts';
 import { segmentSource } from './segment-source.ts';
 import { watchSetAside } from './set-aside-watch.ts';
@@ -112,6 +114,7 @@ function openConsensus(
     clock,
     transport: links,
     store: storage.store,
+    intake: new RecordGate(clock, () => storage.store.status() === 'stop'),
     random,
     config: {
       ...defaultHostConfig,
@@ -152,6 +155,7 @@ export async function openShards(
     removeRoutes: (topic, routes) => meta.removeRoutes(topic, routes),
     administration: () => administration,
     catchUp: (deadline) => meta.current.catchUp(deadline),
+    diskHasRoom: (shard) => disks.hasRoom(shard),
   });
   stops.add('partitions', () => partitions.closeAll());
   const administration = new LeaderAdministration({ node, clock, leaders, partitions, calls });
@@ -191,12 +195,34 @@ export async function openShards(
     token: ground.token,
     onEvent: (event) => log.info({ room: 'meta' }, event),
   });
+  const disks = watchDisks(options, stops, ground, { host, state, meta });
   meta.start();
   stops.add('meta', () => meta.stop());
   const { clusterId, metaReplica } = part;
   const isWhole = (): boolean => meta.isRepaired;
   stops.add('set aside', await watchSetAside({ clock, log, storage, clusterId, metaReplica, isWhole }));
   return { host, faults, state, meta, partitions, administration, letters, clusterId: part.clusterId };
+}
+
+function watchDisks(
+  { config, clock, log }: NodeOptions,
+  stops: StopList,
+  { storage: { store }, calls, leaders }: Ground,
+  { host, state, meta }: Pick<Shards, 'host' | 'state' | 'meta'>,
+): FullDiskWatch {
+  const ports = { node: config.nodeId as NodeId, clock, calls, leaders };
+  const disks = new FullDiskWatch({
+    host,
+    clock,
+    store,
+    log,
+    locate: (shard, replica) => state.partitionNode(shard, replica),
+    hasRoom: async (node, deadline) => (await meta.ask(node, { type: 'room' }, deadline)).done,
+    isRemoved: (shard, index, deadline) => isRemovedAtLeader(ports, shard, index, deadline),
+  });
+  disks.start();
+  stops.add('full disk', () => disks.stop());
+  return disks;
 }
 
 async function openMeta(
@@ -237,9 +263,9 @@ function localPartitions(
   { config, clock }: NodeOptions,
   { storage, clocks }: Ground,
   shards: Pick<Shards, 'host' | 'state' | 'letters'> &
-    Pick<NodePartitionsOptions, 'recovered' | 'removeRoutes' | 'administration' | 'catchUp'>,
+    Pick<NodePartitionsOptions, 'recovered' | 'removeRoutes' | 'administration' | 'catchUp' | 'diskHasRoom'>,
 ): NodePartitions {
-  const { host, state, letters, recovered, removeRoutes, administration, catchUp } = shards;
+  const { host, state, letters, recovered, removeRoutes, administration, catchUp, diskHasRoom } = shards;
   return new NodePartitions({
     clock,
     host,
@@ -256,7 +282,7 @@ function localPartitions(
     sourceOf: (shard) => segmentSource(storage.store.segments, shard),
     removeFiles: (shard) => storage.store.remove(shard),
     clockTrusted: () => clocks.trusted(),
-    diskHasRoom: () => storage.store.status() === 'ok',
+    diskHasRoom,
     retentionMs: config.retentionCheckMilliseconds,
   });
 }

@@ -5,10 +5,11 @@ import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { META_SHARD } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
+import { nodeFileSystem } from '@seriatim/storage';
 import type { FrontDoor } from '../front/front-door.ts';
 import { GrpcServer } from '../front/grpc-server.ts';
 import { HttpApi } from '../front/http-api.ts';
-import { watchFullDisk } from './full-disk.ts';
+import { keepReserve, releaseReserve } from './disk-reserve.ts';
 import { grpcSettings } from './grpc-settings.ts';
 import { handOverLeaderships } from './hand-over.ts';
 import { takePart } from './joining.ts';
@@ -77,11 +78,13 @@ async function openMachine(
   security: Security,
 ): Promise<Machine> {
   const { config, log } = options;
+  await releaseReserve(nodeFileSystem(), config.dataDirectory);
   const storage = await openStorage({
     ...options,
     onSync: (milliseconds) => page.metrics?.synced(milliseconds),
   });
   stops.add('storage', () => storage.store.close());
+  if (storage.store.status() === 'ok') await keepReserve(nodeFileSystem(), config.dataDirectory);
   const pidFile = join(config.dataDirectory, PID_FILE);
   await writeFile(pidFile, `${process.pid}\n`);
   stops.add('pid file', () => rm(pidFile, { force: true }));
@@ -117,8 +120,6 @@ async function openFront(
   page.metrics = openMetrics(options, ground, shards, door, grpc);
   await grpc.listen();
   stops.add('grpc', () => grpc.close());
-  const hasRoom = (): boolean => storage.store.status() === 'ok';
-  stops.add('full disk', watchFullDisk({ host, clock, log, hasRoom }));
   stops.add('clients', async () => {
     grpc.serve(false);
     page.notReady = 'the node is shutting down';

@@ -109,7 +109,7 @@ export class PartitionLeader {
     if (!this.#leadership.leads) return Promise.resolve(notLeader());
     if (!this.#diskHasRoom()) {
       const message =
-        "the disk of the partition's leader is nearly full; free space there, or stop that node so that another one leads";
+        "the disks of the partition's leader, or of most of its replicas, are nearly full; free space, delete a topic, or shorten a retention";
       return Promise.resolve(appendRefusal('DISK_FULL', message));
     }
     const bytesMax = this.#config.unansweredBytesMax;

@@ -1,9 +1,9 @@
-import type { Shard, ShardHost } from '@seriatim/multiraft';
+import type { Shard, ShardHost, ShardId } from '@seriatim/multiraft';
 import { expect, test } from 'vitest';
-import { watchFullDisk } from '../../src/node/full-disk.ts';
+import { type FullDiskOptions, FullDiskWatch } from '../../src/node/full-disk.ts';
 import { ManualClock } from './manual-clock.ts';
 
-test('a node without room for messages hands its shards over and takes none, until there is room', async () => {
+test('a node without room for messages hands its shards over and takes none, until there is room', () => {
   const clock = new ManualClock();
   const told: string[] = [];
   const progress = [{ replica: 2, match: 5, active: true }];
@@ -19,7 +19,9 @@ test('a node without room for messages hands its shards over and takes none, unt
   const host = { shards: () => [shard] } as unknown as ShardHost;
   const log = { warn: () => told.push('full'), info: () => told.push('room') } as never;
   let room = true;
-  const stop = watchFullDisk({ host, clock, hasRoom: () => room, log });
+  const store = { status: () => (room ? 'ok' : 'refuse') };
+  const watch = new FullDiskWatch({ host, clock, store, log } as unknown as FullDiskOptions);
+  watch.start();
   expect(told.splice(0)).toEqual(['accept']);
   room = false;
   clock.advance(1_000);
@@ -27,7 +29,27 @@ test('a node without room for messages hands its shards over and takes none, unt
   room = true;
   clock.advance(1_000);
   expect(told.splice(0)).toEqual(['room', 'accept']);
-  await stop();
+  watch.stop();
   clock.advance(10_000);
   expect(told).toEqual([]);
 });
+
+test.each([true, false])(
+  'a follower that declines counts as short only if it says so: %s',
+  async (isFull) => {
+    const clock = new ManualClock();
+    const progress = [{ replica: 2, active: true, declines: true }];
+    const shard = { id: 5, status: () => ({ configuration: { voters: [1, 2], outgoing: [] }, progress }) };
+    const watch = new FullDiskWatch({
+      clock,
+      host: { shards: () => [shard] },
+      store: { status: () => 'ok' },
+      locate: () => 2,
+      hasRoom: async () => !isFull,
+    } as unknown as FullDiskOptions);
+    watch.start();
+    await Promise.resolve();
+    clock.advance(1_000);
+    expect(watch.hasRoom(5 as ShardId)).toBe(!isFull);
+  },
+);

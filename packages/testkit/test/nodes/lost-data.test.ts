@@ -13,6 +13,7 @@ test('fencing tokens rise after a recovery that has lost a move', () =>
       const cluster = connect();
       await new OrderedProducer({ cluster }).send('moving', { group: 'g', value: 'x' });
       const consumer = cluster.consumer({ topic: 'moving', subscription: 's' });
+      consumer.events.on('connected', () => {});
       const tokens: LeaseToken[] = [];
       await consumer.run(({ token }) => {
         tokens.push(token);

@@ -1,0 +1,24 @@
+/** A file that holds back the space that a start needs, for the day when the disk has none left. */
+import { join } from 'node:path';
+import { type FileSystem, StorageError } from '@seriatim/storage';
+
+const RESERVE_FILE = 'reserve';
+/** Room for the lock, the identity, and the first small files of the journal. */
+const RESERVE_BYTES = 8 * 1024 * 1024;
+
+/** Gives the reserve up if the disk has less free space than that. Call it before any write. */
+export async function releaseReserve(files: FileSystem, directory: string): Promise<void> {
+  try {
+    if ((await files.freeBytes(directory)) < RESERVE_BYTES) await files.unlink(join(directory, RESERVE_FILE));
+  } catch (error) {
+    if (!(error instanceof StorageError && error.code === 'notFound')) throw error;
+  }
+}
+
+/** Creates or completes the reserve. Call it only while the disk has room. */
+export async function keepReserve(files: FileSystem, directory: string): Promise<void> {
+  const path = join(directory, RESERVE_FILE);
+  const exists = (await files.list(directory)).includes(RESERVE_FILE);
+  const file = await (exists ? files.open(path, 'readWrite') : files.create(path));
+  await file.preallocate(RESERVE_BYTES).finally(() => file.close());
+}
