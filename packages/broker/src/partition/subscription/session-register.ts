@@ -21,15 +21,23 @@ export class SessionRegister {
   /** Sessions whose removal is not applied yet. A session is here once for each removal. */
   readonly #going: string[] = [];
   readonly #queue: Telling[] = [];
+  /**
+   * The token epoch that must be in the log before a consumer sees it, or 0. Replicas may differ in
+   * their count of resets, because images of the release with feature level 2 lack it. The log then
+   * lifts all to this epoch, so that the next leader's is higher.
+   */
+  #untoldEpoch: number;
   #pausing = false;
   #ended = false;
 
   constructor(options: SubscriptionDispatcherOptions) {
     this.#options = options;
+    this.#untoldEpoch = options.state.subscriptions.hasCountedResets ? options.tokenEpoch : 0;
   }
 
-  /** True if the replicated state has the session, and no removal is in progress. */
+  /** True if the replicated state has the session and the token epoch, and no removal runs. */
   isKnown(session: string): boolean {
+    if (this.#untoldEpoch > 0) return false;
     return this.#options.applied.sessions.has(session) && !this.#going.includes(session);
   }
 
@@ -59,9 +67,19 @@ export class SessionRegister {
 
   #tell(attached: readonly string[], gone: readonly string[]): Promise<boolean> {
     const { id, generation } = this.#options.applied;
-    const data = encodeSessions({ subscription: id, generation, attached, gone });
+    const data = encodeSessions({
+      subscription: id,
+      generation,
+      attached,
+      gone,
+      tokenEpoch: this.#untoldEpoch,
+    });
     return new Promise((resolve) => {
-      this.#queue.push({ data, told: resolve });
+      const told = (applied: boolean): void => {
+        if (applied) this.#untoldEpoch = 0;
+        resolve(applied);
+      };
+      this.#queue.push({ data, told });
       this.#propose();
     });
   }

@@ -6,7 +6,8 @@
  * - 8 progress: v time, v subscription, v generation, *standing*
  * - 9 group action: v time, v subscription, v generation, u8 action, v head before, text who, text
  *   why, bytes replacement, *standing* of one row
- * - 10 sessions: v subscription, v generation, v attached, each text; v gone, each text
+ * - 10 sessions: v subscription, v generation, v attached, each text; v gone, each text; then
+ *   optionally v token epoch (see SessionRegister). Earlier releases ignore that number.
  *
  * A *standing* is: v floor, v done, v lost, v rows, then each row:
  * - v key (group number + 1, or 0 without a group), v route epoch, v settled sequence, v next
@@ -82,6 +83,8 @@ export interface Sessions {
   readonly generation: number;
   readonly attached: readonly string[];
   readonly gone: readonly string[];
+  /** Of the dispatcher that proposes the command; 0: not given. */
+  readonly tokenEpoch: number;
 }
 
 function begin(kind: number): ByteWriter {
@@ -181,6 +184,7 @@ export function encodeSessions(sessions: Sessions): Uint8Array {
     writer.varint(list.length);
     for (const session of list) writeText(writer, session);
   }
+  if (sessions.tokenEpoch > 0) writer.varint(sessions.tokenEpoch);
   return writer.copy();
 }
 
@@ -192,7 +196,7 @@ export function decodeSessions(data: Uint8Array): Sessions {
   for (let left = reader.varint(); left > 0; left--) attached.push(readText(reader));
   const gone: string[] = [];
   for (let left = reader.varint(); left > 0; left--) gone.push(readText(reader));
-  return { subscription, generation, attached, gone };
+  return { subscription, generation, attached, gone, tokenEpoch: reader.done ? 0 : reader.varint() };
 }
 
 export function readHead(reader: ByteReader): CommandHead {

@@ -106,6 +106,10 @@ export class SubscriptionsState {
     return this.#epochBase + this.#lastTerm;
   }
 
+  get hasCountedResets(): boolean {
+    return this.#epochBase > 0;
+  }
+
   get(id: number): SubscriptionProgress | undefined {
     return this.#subscriptions.get(id);
   }
@@ -198,6 +202,8 @@ export class SubscriptionsState {
     for (let left = reader.varint(); left > 0; left--) {
       const subscription = yield* readSubscription(reader, version);
       state.#subscriptions.set(subscription.id, subscription);
+      // Such an image has not counted the resets, but a replica that applies the log does.
+      if (version < GENERATION_START_SINCE) state.#epochBase += subscription.generation - 1;
     }
     return state;
   }
@@ -259,6 +265,7 @@ export class SubscriptionsState {
 
   #applySessions(data: Uint8Array): void {
     const command = decodeSessions(data);
+    this.#epochBase = Math.max(this.#epochBase, command.tokenEpoch - this.#lastTerm);
     const subscription = this.#subscriptions.get(command.subscription);
     // After a reset the leader waits anew for each session, which may have come back already.
     if (subscription?.generation !== command.generation) return;

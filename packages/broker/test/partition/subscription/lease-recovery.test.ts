@@ -123,9 +123,10 @@ describe('a consumer that is being attached', () => {
     await settle();
     expect(setup.shard.log.length).toBeGreaterThan(reset);
     setup.shard.commit(reset);
-    await one.attach(setup.partition);
+    const again = one.attach(setup.partition);
+    await settle();
     await turn(setup);
-    await pinned.done;
+    await Promise.all([again, pinned.done]);
     expect([...(setup.partition.state.subscriptions.get(1)?.sessions ?? [])]).toEqual(['session-one']);
   });
 
