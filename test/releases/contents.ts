@@ -47,14 +47,12 @@ async function subscriptionContents(admin: SubscriptionAdmin): Promise<Contents>
     contents[`${about} times`] = line(subscription, ...times);
     contents[`${about} progress`] = lines(partitions, 'unsettled', 'groupsParked', 'lost');
     const groups = await Promise.all(GROUPS.map((group) => admin.explainGroup(topic, name, group)));
-    contents[`${about} settled`] = groups
-      .map((one) => `${one.settledSequence}/${one.lastSequence}`)
-      .join(' ');
+    contents[`${about} settled`] = groups.map(({ settledSequence }) => settledSequence).join(' ');
     contents[`${about} failures`] = groups.map(({ failures }) => failures).join(' ');
     const paused = groups.filter(({ state }) => state === 'paused');
     contents[`${about} paused`] = paused.map(({ group }) => group).join(' ');
     for (const parked of await all(admin.parkedGroups(topic, name))) {
-      const fields = ['headSequence', 'headOffset', 'waiting', 'failures', 'reason', 'sinceMs'] as const;
+      const fields = ['headSequence', 'headOffset', 'failures', 'reason', 'sinceMs'] as const;
       contents[`${about} parked ${parked.group}`] = line(parked, ...fields);
     }
     const actions = (await admin.actions(topic, name))
