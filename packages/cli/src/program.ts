@@ -5,6 +5,7 @@ import { addBackupCommands } from './backup-program.ts';
 import { addCompletion } from './completion.ts';
 import { errorText } from './error-text.ts';
 import { addGroupCommands, addRepairCommands } from './group-program.ts';
+import { addLegacyOptions } from './legacy.ts';
 import { addMessageCommands } from './message-program.ts';
 import { addNodeCommands } from './node-program.ts';
 import { addRouteCommands } from './route-program.ts';
@@ -121,6 +122,7 @@ function program(terminal: Terminal, failed: (ok: boolean) => void): Command {
     )
     .option('--data <directory>', 'keep the data in this directory')
     .action(async (options) => (await import('./dev-command.ts')).runDevelopmentNode(terminal, options));
+  addLegacyOptions(root);
   addCompletion(root, terminal);
   return root;
 }

@@ -26,13 +26,14 @@ import {
 } from './cluster-client.ts';
 import type { CallOptions } from './cluster-connection.ts';
 import { SeriatimError, toSeriatimError } from './error.ts';
+import { type LegacyRetentionOption, withOldOption } from './legacy.ts';
 import { nameText, partitionNumber, rounded, uint32, uint64 } from './request-checks.ts';
 
 /**
  * A topic to create. The broker uses its default for what is left out or 0: 8 partitions, and 3
  * replicas, or fewer if the cluster has fewer nodes.
  */
-export type NewTopic = Partial<CreateTopicRequest> & Pick<CreateTopicRequest, 'name'>;
+export type NewTopic = Partial<CreateTopicRequest> & Pick<CreateTopicRequest, 'name'> & LegacyRetentionOption;
 
 /** What to change of a topic; 0 stands for the default of a setting. */
 export interface TopicChanges extends Partial<TopicSettings> {
@@ -61,15 +62,16 @@ const SETTINGS: Checks<Partial<TopicSettings>> = {
   autoBalance: optional(uint64()),
 };
 /** A described topic has an `id`, and may be passed back. */
-const NEW_TOPIC = fields<NewTopic>(
+const TOPIC_FIELDS = fields<Omit<NewTopic, keyof LegacyRetentionOption>>(
   {
     name: nameText,
     partitions: partitionCount,
     replicas: optional(uint32('INVALID_REPLICA_COUNT')),
     ...SETTINGS,
   },
-  ['id'],
+  ['id', 'retentionMilliseconds'],
 );
+const NEW_TOPIC = withOldOption(TOPIC_FIELDS, 'retentionMilliseconds', 'retentionMs', retention);
 const ROUTE_FILTER = fields<RouteFilter>({
   topic: nameText,
   partition: optional(partitionNumber),

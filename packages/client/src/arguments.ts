@@ -2,6 +2,7 @@
  * Checks and copies what a caller passes. A public method runs its checks before its first `await`,
  * and then uses only their results, so later changes of the caller's objects have no effect.
  */
+import { isSet } from 'node:util/types';
 import { SeriatimError } from './error.ts';
 
 /** Returns the value or a copy of it. Throws INVALID_ARGUMENT, with `field` in its details. */
@@ -31,7 +32,22 @@ export function accepting<T>(expected: string, test: (value: unknown) => boolean
 
 export const text: Check<string> = accepting('a string', (value) => typeof value === 'string');
 
-export const flag: Check<boolean> = accepting('true or false', (value) => typeof value === 'boolean');
+/** Numbers come from databases, texts from environment variables. */
+const TRUE: readonly unknown[] = [true, 1, '1', 'true'];
+const flagValue = accepting('true or false', (value) => value === false || value === 0 || isTrue(value));
+
+export const isTrue = (value: unknown): boolean => TRUE.includes(value);
+
+export const flag: Check<boolean> = (value, field) => isTrue(flagValue(value, field));
+
+/** Turns digits, as an environment variable gives them, into a number. Other values stay. */
+export const fromDigits = (value: unknown): unknown =>
+  typeof value === 'string' && /^\d+$/.test(value) ? Number(value) : value;
+
+/** Also takes a number as digits. */
+export function orDigits(check: Check<number>): Check<number> {
+  return (value, field) => check(fromDigits(value), field);
+}
 
 /** Accepts the signals of other realms and of polyfills too. */
 export const abortSignal: Check<AbortSignal> = accepting(
@@ -70,9 +86,10 @@ export function optional<T>(check: Check<T>): Check<T | undefined> {
 
 const array = accepting<readonly unknown[]>('an array', Array.isArray);
 
-/** Copies an array. Errors name an item as `field[index]`. */
+/** Copies an array or a set. Errors name an item as `field[index]`. */
 export function list<T>(item: Check<T>): Check<T[]> {
-  return (value, field) => Array.from(array(value, field), (one, index) => item(one, `${field}[${index}]`));
+  return (value, field) =>
+    Array.from(isSet(value) ? value : array(value, field), (one, index) => item(one, `${field}[${index}]`));
 }
 
 /** Accepts any object except an array, and does not copy it. */
@@ -97,10 +114,14 @@ export function fields<T>(checks: Checks<T>, ignored: readonly string[] = []): C
   return (value, field) => copy(object(value, field), '');
 }
 
-/** Like {@link fields}, for an argument that the caller may leave out. */
+/**
+ * Like {@link fields}, for an argument that the caller may leave out. The name of a signal counts
+ * as left out: `process.on` passes it to a bound `close`.
+ */
 export function options<T>(checks: Checks<T>, ignored: readonly string[] = []): Check<T> {
   const check = fields(checks, ignored);
-  return (value, field) => check(value ?? {}, field);
+  const isSignal = (value: unknown): boolean => typeof value === 'string' && /^SIG[A-Z\d]+$/.test(value);
+  return (value, field) => check(isSignal(value) ? {} : (value ?? {}), field);
 }
 
 /** True for an object that has all these methods. */

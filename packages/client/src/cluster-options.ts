@@ -6,13 +6,15 @@ import {
   flag,
   hasMethods,
   invalidArgument,
+  isTrue,
   list,
   milliseconds,
   nested,
   optional,
+  orDigits,
   text,
 } from './arguments.ts';
-import type { BackoffConfig } from './backoff.ts';
+import { type BackoffConfig, DEFAULT_BACKOFF } from './backoff.ts';
 import type { ClusterConnection } from './cluster-connection.ts';
 import type { SecurityOptions, TlsFiles } from './credentials.ts';
 import type { BrokerTransport, ClientClock } from './ports.ts';
@@ -41,6 +43,9 @@ const addresses = list(
   accepting<string>('host:port', (value) => typeof value === 'string' && /^.+:\d{1,5}$/.test(value)),
 );
 
+const pause = optional(orDigits(milliseconds()));
+const backoff = nested<Partial<BackoffConfig>>({ firstMilliseconds: pause, maxMilliseconds: pause });
+
 const tlsFiles = nested<TlsFiles>({
   authorityFile: optional(text),
   certificateFile: optional(text),
@@ -54,14 +59,12 @@ export const CLUSTER_CHECKS: Checks<ClusterOptions> = {
     if (endpoints.length > 0) return endpoints;
     throw invalidArgument(field, 'none given; at least one host:port is needed');
   },
-  backoff: optional(
-    nested<BackoffConfig>({ firstMilliseconds: milliseconds(), maxMilliseconds: milliseconds() }),
-  ),
+  backoff: optional((value, field) => ({ ...DEFAULT_BACKOFF, ...backoff(value, field) })),
   quiet: optional(flag),
   transport: optional(accepting('a transport', (value) => hasMethods(value, 'connect'))),
   clock: optional(accepting('a clock', (value) => hasMethods(value, 'now', 'random', 'schedule', 'soon'))),
   token: optional(text),
-  tls: optional((value, field) => (typeof value === 'boolean' ? value : tlsFiles(value, field))),
+  tls: optional((value, field) => value !== false && (isTrue(value) || tlsFiles(value, field))),
 };
 
 /** Accepts a cluster of another copy of this library too. */

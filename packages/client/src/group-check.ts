@@ -1,5 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { SeriatimError } from './error.ts';
+import { groupOf } from './legacy.ts';
 
 /** Throws INVALID_GROUP if no broker accepts the group of the `item` at `index`. */
 export function checkGroup(group: string | undefined, index: number, limit: number, item = 'message'): void {
@@ -13,7 +14,7 @@ export function checkGroup(group: string | undefined, index: number, limit: numb
 export function validGroups(messages: unknown, limit: number): string[] {
   const groups = new Set<string>();
   for (const index of attempt(() => (Array.isArray(messages) ? Object.keys(messages) : [])) ?? []) {
-    const group = attempt(() => Reflect.get(messages as object, index).group as string);
+    const group = attempt(() => groupOf(Reflect.get(messages as object, index)) as string);
     if (groupProblem(group, limit) === null) groups.add(group as string);
   }
   return [...groups];

@@ -26,6 +26,7 @@ export type { ConsumedBatch } from './consumer/message-iterator.ts';
 export type { SecurityOptions, TlsFiles } from './credentials.ts';
 export { type ErrorDetails, GroupHaltedError, SeriatimError, type SeriatimErrorCode } from './error.ts';
 export type { GroupPosition } from './lane-opener.ts';
+export type { HoldLostEvent, HoldToken } from './legacy.ts';
 export type { OrderedMessage, Receipt } from './message.ts';
 export { PartitionProducer, type PartitionReceipt } from './partition-producer.ts';
 export type { ReadFrom } from './partition-reader.ts';

@@ -3,12 +3,14 @@
  * value to the check and another to the encoder. The copies still share the caller's bytes: encode
  * them before the call returns.
  */
+
 import { Buffer } from 'node:buffer';
-import { isSet, isUint8Array } from 'node:util/types';
+import { isUint8Array } from 'node:util/types';
 import { DEFAULT_LIMITS, type MessageContent } from '@seriatim/protocol';
-import { accepting, list, object, text } from './arguments.ts';
+import { accepting, fromDigits, list, object, text } from './arguments.ts';
 import { reasonOf } from './consumer/settlement-input.ts';
 import { SeriatimError } from './error.ts';
+import { groupOf, oldTimestampOf } from './legacy.ts';
 
 /** A message whose content has the right types. Its group is not checked yet. */
 export interface MessageInput extends MessageContent {
@@ -94,18 +96,25 @@ function isAttached(bytes: Uint8Array): boolean {
 function readMessage(given: unknown, { shared, convert }: MessageOverrides): MessageInput {
   // Right arguments skip the general checks, which cost as much as encoding a small message.
   const message = isRecord(given) ? given : object(given, 'message');
-  const { key, value, producerTimestamp, headers, expectedSequence, delay } = message;
+  const {
+    key,
+    value,
+    producerTimestamp = oldTimestampOf(message),
+    headers,
+    expectedSequence,
+    delay,
+  } = message;
   // Other fields are no mistake: a consumed message has many, and a search for them would be slow.
   if (expectedSequence !== undefined) warnOnce('expectedSequence', 'pass it in the options of the call');
   if (delay !== undefined) warnOnce('delay', 'the broker has no delayed messages');
   return {
-    group: (shared ?? message).group as string | undefined,
+    group: (shared === undefined ? groupOf(message) : shared.group) as string | undefined,
     key: key === undefined || isContent(key) ? key : content(key, 'key'),
     value: convert?.(value) ?? (isContent(value) ? value : valueContent(value, 'value')),
     producerTimestamp:
       producerTimestamp === undefined || producerTimestamp === null
         ? undefined
-        : Math.trunc(+time(producerTimestamp, 'producerTimestamp')),
+        : Math.trunc(+time(fromDigits(producerTimestamp), 'producerTimestamp')),
     headers: headers === undefined ? headers : readHeaders(headers),
   };
 }
@@ -117,7 +126,7 @@ function warnOnce(field: string, advice: string): void {
 }
 
 function readHeaders(given: unknown): Header[] {
-  const headers = headerList(isSet(given) ? [...given] : given, 'headers');
+  const headers = headerList(given, 'headers');
   const problem = headersProblem(headers);
   if (problem === null) return headers;
   throw new SeriatimError('INVALID_MESSAGE', `headers: ${problem}`, { details: { field: 'headers' } });

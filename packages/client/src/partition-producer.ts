@@ -9,10 +9,11 @@ import {
   WireWriter,
   writeProduceRequest,
 } from '@seriatim/protocol';
-import { abortSignal, optional, options as optionsOf, wholeNumber } from './arguments.ts';
+import { abortSignal, fromDigits, optional, options as optionsOf, wholeNumber } from './arguments.ts';
 import { ClusterClient } from './cluster-client.ts';
 import type { CallOptions } from './cluster-connection.ts';
 import { toSeriatimError } from './error.ts';
+import type { LegacyContent } from './legacy.ts';
 import { type MessageInput, readMessages } from './message-input.ts';
 import { topicName } from './producer-core.ts';
 import { optionalTimeout } from './send-intake.ts';
@@ -51,19 +52,19 @@ export class PartitionProducer extends ClusterClient {
   async send(
     topic: string,
     partition: number,
-    messages: readonly MessageContent[],
+    messages: readonly (MessageContent | LegacyContent)[],
     options: CallOptions = {},
   ): Promise<PartitionReceipt> {
     topicName(topic, 'topic');
-    partitionNumber(partition, 'partition');
+    const number = partitionNumber(fromDigits(partition), 'partition');
     const limits = callOptions(options, 'options');
     const isIterable = typeof messages === 'object' && Symbol.iterator in Object(messages);
     const copies = readMessages(isIterable ? [...messages] : messages, WITHOUT_GROUP);
-    if (!sendChannel.hasSubscribers) return this.#send(topic, partition, copies, limits);
+    if (!sendChannel.hasSubscribers) return this.#send(topic, number, copies, limits);
     const trace = traceSend(topic, copies, DEFAULT_LIMITS.messageBytesMax, true);
     try {
-      const receipt = await this.#send(topic, partition, trace.messages, limits);
-      trace.end((index) => ({ partition, offset: receipt.baseOffset + index }));
+      const receipt = await this.#send(topic, number, trace.messages, limits);
+      trace.end((index) => ({ partition: number, offset: receipt.baseOffset + index }));
       return receipt;
     } catch (error) {
       trace.end(() => ({ error }));

@@ -1,7 +1,6 @@
 import { DEFAULT_LIMITS, type ProduceLimits } from '@seriatim/protocol';
 import {
   accepting,
-  type Check,
   type Checks,
   choice,
   fields,
@@ -9,13 +8,15 @@ import {
   invalidArgument,
   optional,
   options,
+  orDigits,
   wholeNumber,
 } from './arguments.ts';
 import type { ClusterConnection, ClusterOptions } from './cluster-connection.ts';
 import { CLUSTER_CHECKS, sharedCluster } from './cluster-options.ts';
+import { type LegacyProducerOption, withOldField } from './legacy.ts';
 
 /** Limits of a producer. */
-export interface ProducerConfig {
+export interface ProducerConfig extends LegacyProducerOption {
   /** Time for a call to be settled, retries included. Default: 30,000. */
   readonly timeoutMilliseconds: number;
   /** Use a producer id and sequences, so that no retry stores a message twice. Default: true. */
@@ -86,34 +87,34 @@ export interface ProducerConfig {
 }
 
 /** The defaults. */
-export const DEFAULT_PRODUCER_CONFIG: ProducerConfig = Object.freeze({
-  timeoutMilliseconds: 30_000,
-  idempotent: true,
-  producerName: null,
-  groupTtlMilliseconds: 24 * 60 * 60 * 1000,
-  lingerMilliseconds: 0,
-  lingerMessagesMax: 8_192,
-  lingerBytesMax: 256 * 1024,
-  requestBytesTarget: 512 * 1024,
-  requestMessagesMax: 16_384,
-  requestsPerNodeMax: 4,
-  inFlightBytesMax: 8 * 1024 * 1024,
-  attemptTimeoutMilliseconds: 10_000,
-  lanesMax: 1_000_000,
-  pendingMessagesMax: 1_000_000,
-  pendingBytesMax: 64 * 1024 * 1024,
-  whenFull: 'wait',
-  waitingMessagesMax: 1_000_000,
-  waitingBytesMax: 64 * 1024 * 1024,
-  messageBytesMax: DEFAULT_LIMITS.messageBytesMax,
-  groupBytesMax: DEFAULT_LIMITS.groupBytesMax,
-} satisfies ProducerConfig & Partial<ProduceLimits>);
-
-/** Also takes a number as digits, as an environment variable gives it. */
-export function orDigits(check: Check<number>): Check<number> {
-  return (value, field) =>
-    check(typeof value === 'string' && /^\d+$/.test(value) ? Number(value) : value, field);
-}
+export const DEFAULT_PRODUCER_CONFIG: ProducerConfig = Object.freeze(
+  withOldField(
+    {
+      timeoutMilliseconds: 30_000,
+      idempotent: true,
+      producerName: null,
+      groupTtlMilliseconds: 24 * 60 * 60 * 1000,
+      lingerMilliseconds: 0,
+      lingerMessagesMax: 8_192,
+      lingerBytesMax: 256 * 1024,
+      requestBytesTarget: 512 * 1024,
+      requestMessagesMax: 16_384,
+      requestsPerNodeMax: 4,
+      inFlightBytesMax: 8 * 1024 * 1024,
+      attemptTimeoutMilliseconds: 10_000,
+      lanesMax: 1_000_000,
+      pendingMessagesMax: 1_000_000,
+      pendingBytesMax: 64 * 1024 * 1024,
+      whenFull: 'wait',
+      waitingMessagesMax: 1_000_000,
+      waitingBytesMax: 64 * 1024 * 1024,
+      messageBytesMax: DEFAULT_LIMITS.messageBytesMax,
+      groupBytesMax: DEFAULT_LIMITS.groupBytesMax,
+    } satisfies ProducerConfig & Partial<ProduceLimits>,
+    'withoutOrdered',
+    'refuse',
+  ),
+);
 
 const count = optional(orDigits(wholeNumber(1)));
 const CONFIG_CHECKS = {
@@ -132,12 +133,15 @@ const CONNECTION_CHECKS = Object.fromEntries(
 ) as unknown as Checks<ClusterOptions>;
 
 type Shared = { readonly cluster?: ClusterConnection | undefined };
-const configOptions = options(CONFIG_CHECKS);
-const producerOptions = fields<Partial<ProducerConfig> & ClusterOptions & Shared>({
-  ...CONFIG_CHECKS,
-  ...CONNECTION_CHECKS,
-  cluster: optional(sharedCluster),
-});
+const configOptions = options(CONFIG_CHECKS, ['withoutOrdered']);
+const producerOptions = fields<Partial<ProducerConfig> & ClusterOptions & Shared>(
+  {
+    ...CONFIG_CHECKS,
+    ...CONNECTION_CHECKS,
+    cluster: optional(sharedCluster),
+  },
+  ['withoutOrdered'],
+);
 
 /** Combines limits with the defaults. Throws INVALID_ARGUMENT with the name of an invalid one. */
 export function producerConfigOf(given: unknown): ProducerConfig {

@@ -2,6 +2,7 @@ import type { EventEmitter } from 'node:events';
 import type { MessageContent } from '@seriatim/protocol';
 import { ClusterConnection, type ClusterOptions } from './cluster-connection.ts';
 import type { GroupPosition } from './lane-opener.ts';
+import type { LegacyContent, LegacyMessage } from './legacy.ts';
 import type { OrderedMessage, Receipt } from './message.ts';
 import { type ProducerConfig, producerOptionsOf } from './producer-config.ts';
 import { ProducerCore, receiptOf, receiptsOf, type TimeLimit } from './producer-core.ts';
@@ -43,6 +44,8 @@ export class OrderedProducer {
     this.events = this.#core.events;
   }
 
+  /** @deprecated Name the field `group`. */
+  send(topic: string, message: LegacyMessage, options?: GroupSendOptions): Promise<Receipt>;
   /**
    * Sends one message, or an array of messages of any groups. Do not await each call before the
    * next: the producer combines overlapping calls into few requests (see
@@ -58,7 +61,7 @@ export class OrderedProducer {
   send(topic: string, message: OrderedMessage, options?: GroupSendOptions): Promise<Receipt>;
   send(
     topic: string,
-    message: OrderedMessage | readonly OrderedMessage[],
+    message: OrderedMessage | LegacyMessage | readonly OrderedMessage[],
     options?: GroupSendOptions,
   ): Promise<Receipt | readonly Receipt[]> {
     if (Array.isArray(message)) return this.sendOrderedMessages(topic, message, options);
@@ -68,6 +71,12 @@ export class OrderedProducer {
     );
   }
 
+  /** @deprecated Name the field `group`. */
+  sendOrderedMessages(
+    topic: string,
+    messages: readonly LegacyMessage[],
+    options?: SendOptions,
+  ): Promise<readonly Receipt[]>;
   /**
    * Sends messages of any groups. When all are stored, it resolves with their receipts, in the
    * order of `messages`. Throws the first failed message's {@link SeriatimError}, whose
@@ -76,8 +85,9 @@ export class OrderedProducer {
   sendOrderedMessages(
     topic: string,
     messages: readonly OrderedMessage[],
-    options: SendOptions = {},
-  ): Promise<readonly Receipt[]> {
+    options?: SendOptions,
+  ): Promise<readonly Receipt[]>;
+  sendOrderedMessages(topic: string, messages: unknown, options?: SendOptions): Promise<readonly Receipt[]> {
     return this.#core.send({ topic, messages, options }, receiptsOf);
   }
 
@@ -96,22 +106,21 @@ export class OrderedProducer {
   sendMessageGroupBatch(
     topic: string,
     messageGroup: string,
-    messages: readonly MessageContent[],
+    messages: readonly (MessageContent | LegacyContent)[],
     options: GroupSendOptions = {},
   ): Promise<readonly Receipt[]> {
     return this.#core.send({ topic, messages, options, shared: { group: messageGroup } }, receiptsOf);
   }
 
+  /** @deprecated Name the field `group`. */
+  sendSettled(topic: string, messages: readonly LegacyMessage[], options?: SendOptions): Promise<SendResult>;
   /**
    * The fastest way to send many messages. It resolves when each message is stored or has failed,
    * and gives the results of all. It throws only if nothing was sent: for example because a message
    * is too large, or the producer is full or closed.
    */
-  sendSettled(
-    topic: string,
-    messages: readonly OrderedMessage[],
-    options: SendOptions = {},
-  ): Promise<SendResult> {
+  sendSettled(topic: string, messages: readonly OrderedMessage[], options?: SendOptions): Promise<SendResult>;
+  sendSettled(topic: string, messages: unknown, options?: SendOptions): Promise<SendResult> {
     return this.#core.send({ topic, messages, options }, (result) => result);
   }
 

@@ -1,8 +1,9 @@
 import type { Buffer } from 'node:buffer';
 import { type DecodedFetchResponse, decodeMessage, type Header } from '@seriatim/protocol';
+import type { LegacyRouteEpoch } from './legacy.ts';
 
 /** A message that was read from a partition. */
-export interface StoredMessage {
+export interface StoredMessage extends LegacyRouteEpoch {
   readonly topic: string;
   readonly partition: number;
   readonly offset: number;
@@ -37,19 +38,27 @@ export function messagesOf(topic: string, response: DecodedFetchResponse): Store
     const count = response.runLengths[run] as number;
     const first = runOffsets[run] ?? response.baseOffset + row;
     const sequence = response.runSequences[run] ?? 0;
+    const routeEpoch = response.runRouteEpochs[run] ?? 0;
     for (let step = 0; step < count; step++, row++) {
       const start = messageStarts[row];
       const end = messageEnds[row];
       if (start === undefined || end === undefined)
         throw new RangeError(`run ${run} has fewer messages than ${count}`);
+      // Naming the fields is faster than a spread.
+      const { key, value, group, producerTimestamp, headers } = decodeMessage(bytes, start, end);
       stored.push({
         topic,
         partition,
         offset: first + step,
         sequence: sequence === 0 ? 0 : sequence + step,
-        routeEpoch: response.runRouteEpochs[run] ?? 0,
+        routeEpoch,
+        life: routeEpoch,
         timestamp: response.runTimestampsMs[run] ?? 0,
-        ...decodeMessage(bytes, start, end),
+        key,
+        value,
+        group,
+        producerTimestamp,
+        headers,
       });
     }
   }

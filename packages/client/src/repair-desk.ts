@@ -3,7 +3,7 @@ import { choice, fields, flag, object, optional, options as optionsOf } from './
 import { ClusterClient, callOptions, present } from './cluster-client.ts';
 import type { CallOptions } from './cluster-connection.ts';
 import { type GroupResolution, RESOLUTION, resolutionFields } from './group-resolution.ts';
-import { nameText, uint32, uint64, word } from './request-checks.ts';
+import { nameText, rounded, uint32, uint64, word } from './request-checks.ts';
 import { type ActorOptions, actorOptions } from './subscription-admin.ts';
 
 /** Which parked groups to resolve, and how. */
@@ -47,7 +47,7 @@ const NEW_REPAIR = fields<NewRepair>({
   cause: nameText,
   resolution: RESOLUTION,
   trial: count,
-  groupsPerSecond: count,
+  groupsPerSecond: optional(rounded(uint32())),
   groupsMax: (value, field) => count(value === Number.POSITIVE_INFINITY ? 0 : value, field),
 });
 const ONLY = optionsOf<Partial<Pick<NewRepair, 'topic' | 'subscription'>>>(

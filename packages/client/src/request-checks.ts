@@ -4,7 +4,7 @@
  * The broker checks its own limits.
  */
 import { isUint8Array } from 'node:util/types';
-import { accepting, type Check, text, wholeNumber } from './arguments.ts';
+import { accepting, type Check, fromDigits, text, wholeNumber } from './arguments.ts';
 import { SeriatimError, type SeriatimErrorCode } from './error.ts';
 
 const UINT32_MAX = 0xffff_ffff;
@@ -32,8 +32,18 @@ export function word<T>(check: Check<T>): Check<T> {
 
 const wellFormed = word(accepting<string>('valid Unicode', (value) => (value as string).isWellFormed()));
 
-/** A name. Half of a surrogate pair has no UTF-8 form, so it would turn into another name. */
-export const nameText: Check<string> = (value, field) => wellFormed(text(value, field), field);
+const isId = (value: unknown): boolean => Number.isSafeInteger(value) || typeof value === 'bigint';
+
+/**
+ * A name; a whole number stands for its digits. Half of a surrogate pair has no UTF-8 form, so it
+ * would turn into another name.
+ */
+export const nameText: Check<string> = (value, field) =>
+  isId(value) ? `${value}` : wellFormed(text(value, field), field);
+
+/** A text for people. It may be given as an id or as an error. */
+export const remark: Check<string> = (value, field) =>
+  isId(value) || value instanceof Error ? `${value}` : text(value, field);
 
 /**
  * A 64-bit field. It also takes a bigint, or digits from an environment variable. `code` is the
@@ -46,8 +56,7 @@ export function uint64(
   const isWhole = (value: unknown): boolean => typeof value === 'number' && Math.trunc(value) === value;
   const check = refusedAs(code, isWhole, wholeNumber(0, most));
   return (value, field) => {
-    const isDigits = typeof value === 'bigint' || (typeof value === 'string' && /^\d+$/.test(value));
-    return check(isDigits ? Number(value) : value, field);
+    return check(typeof value === 'bigint' ? Number(value) : fromDigits(value), field);
   };
 }
 

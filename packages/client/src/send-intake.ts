@@ -5,14 +5,22 @@ import {
   messageSize,
   varintSize,
 } from '@seriatim/protocol';
-import { abortSignal, invalidArgument, milliseconds, object, optional, wholeNumber } from './arguments.ts';
+import {
+  abortSignal,
+  invalidArgument,
+  milliseconds,
+  object,
+  optional,
+  orDigits,
+  wholeNumber,
+} from './arguments.ts';
 import { EncodedMessages } from './encoded-messages.ts';
 import { SeriatimError, toSeriatimError } from './error.ts';
 import { checkGroup, validGroups } from './group-check.ts';
 import type { Receipt } from './message.ts';
 import { type MessageInput, type MessageOverrides, readMessages, unreadable } from './message-input.ts';
 import type { ClientClock } from './ports.ts';
-import { orDigits, type ProducerConfig } from './producer-config.ts';
+import type { ProducerConfig } from './producer-config.ts';
 import { SendCall, SendResult, type Waiter } from './send-call.ts';
 import type { SendLoop } from './send-loop.ts';
 import { type SendTrace, sendChannel, traceSend } from './traced-send.ts';

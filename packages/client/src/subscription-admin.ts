@@ -5,7 +5,7 @@ import type {
   PartitionReset,
   SubscriptionAction,
 } from '@seriatim/protocol';
-import { type Check, type Checks, flag, invalidArgument, optional, text } from './arguments.ts';
+import { type Check, type Checks, flag, invalidArgument, optional } from './arguments.ts';
 import {
   beginNow,
   CALL_OPTIONS,
@@ -19,7 +19,8 @@ import {
 } from './cluster-client.ts';
 import type { CallOptions } from './cluster-connection.ts';
 import { type GroupResolution, RESOLUTION, resolutionFields } from './group-resolution.ts';
-import { nameText, uint32, uint64 } from './request-checks.ts';
+import { type LegacyRouteEpoch, withLife } from './legacy.ts';
+import { nameText, remark, uint32, uint64 } from './request-checks.ts';
 import {
   alterRequest,
   createRequest,
@@ -86,7 +87,7 @@ const oneGroup: Check<string> = (value, field) => {
   throw invalidArgument(field, 'it must not be empty; leave it out to mean the whole subscription');
 };
 const count = optional(uint32());
-const ACTOR: Checks<ActorOptions> = { ...CALL_OPTIONS, who: optional(text), why: optional(text) };
+const ACTOR: Checks<ActorOptions> = { ...CALL_OPTIONS, who: optional(remark), why: optional(remark) };
 export const actorOptions: (given: unknown) => ActorOptions = optionsReader(ACTOR);
 const describeOptions = optionsReader<OptionsOf<'describe', 2>>({ ...CALL_OPTIONS, topGroups: count });
 const resetOptions = optionsReader<OptionsOf<'reset', 3>>({ ...ACTOR, dryRun: optional(flag) });
@@ -248,7 +249,7 @@ export class SubscriptionAdmin extends ClusterClient {
     options: CallOptions = {},
   ): Promise<GroupExplanation> {
     const answer = await this.call('ExplainGroup', groupIn(topic, name, group), callOptions(options));
-    return { ...answer, state: stateName(answer.state) };
+    return withLife({ ...answer, state: stateName(answer.state) });
   }
 
   /**
@@ -259,7 +260,7 @@ export class SubscriptionAdmin extends ClusterClient {
     topic: string,
     name: string,
     options: Pick<CallOptions, 'timeoutMilliseconds'> = {},
-  ): AsyncGenerator<ParkedGroup, void, void> {
+  ): AsyncGenerator<ParkedGroup & LegacyRouteEpoch, void, void> {
     return beginNow(() => {
       const request = placeOf(topic, name);
       const call = callOptions(options);
@@ -268,7 +269,7 @@ export class SubscriptionAdmin extends ClusterClient {
         topic,
         call,
         (node) => node.listParkedGroups(request),
-        (page) => page.groups,
+        (page) => page.groups.map(withLife),
       );
     });
   }

@@ -1,6 +1,7 @@
 /**
  * Types of subscriptions for users of the client. They have words where the protocol has numbers.
  */
+
 import {
   type AlterSubscriptionRequest,
   type CreateSubscriptionRequest,
@@ -13,6 +14,13 @@ import {
 } from '@seriatim/protocol';
 import { accepting, type Check, type Checks, choice, fields, flag, object, optional } from './arguments.ts';
 import { SeriatimError } from './error.ts';
+import {
+  type LegacyLease,
+  type LegacyLeaseOption,
+  type LegacyRouteEpoch,
+  withOldField,
+  withOldOption,
+} from './legacy.ts';
 import { nameText, rounded, uint32, uint64, word } from './request-checks.ts';
 
 /**
@@ -50,7 +58,7 @@ const GROUP_STATES: readonly GroupState[] = [
 ];
 
 /** A subscription to create. Times are in milliseconds. */
-export interface NewSubscription {
+export interface NewSubscription extends LegacyLeaseOption {
   readonly topic: string;
   /** 1 to 128 of letters, digits, dot, underscore, hyphen. */
   readonly name: string;
@@ -81,10 +89,10 @@ export interface NewSubscription {
 }
 
 /** Settings of a subscription to change. Only a reset changes its start. */
-export type SubscriptionChanges = Omit<NewSubscription, 'topic' | 'name' | 'start'>;
+export type SubscriptionChanges = Omit<NewSubscription, 'topic' | 'name' | 'start' | keyof LegacyLeaseOption>;
 
 /** An existing subscription. */
-export interface Subscription {
+export interface Subscription extends LegacyLease {
   readonly topic: string;
   readonly name: string;
   readonly id: number;
@@ -111,7 +119,7 @@ export interface LaggingGroup extends Omit<GroupLag, 'state'> {
 }
 
 /** The state of a group, and what happens next. Times are in milliseconds since 1970, or 0. */
-export interface GroupExplanation extends Omit<ExplainGroupResponse, 'state'> {
+export interface GroupExplanation extends Omit<ExplainGroupResponse, 'state'>, LegacyRouteEpoch {
   readonly state: GroupState;
 }
 
@@ -147,9 +155,14 @@ const SETTINGS: Checks<SubscriptionChanges> = {
 const CHANGES = fields(SETTINGS);
 
 /** Checks and copies a subscription to create. A described one may be passed back. */
-export const NEW_SUBSCRIPTION: Check<NewSubscription> = fields<NewSubscription>(
-  { topic: nameText, name: nameText, start: optional(START), ...SETTINGS },
-  ['id', 'generation', 'paused', 'ready'],
+export const NEW_SUBSCRIPTION: Check<NewSubscription> = withOldOption(
+  fields<Omit<NewSubscription, keyof LegacyLeaseOption>>(
+    { topic: nameText, name: nameText, start: optional(START), ...SETTINGS },
+    ['id', 'generation', 'paused', 'ready', 'holdMilliseconds'],
+  ),
+  'holdMilliseconds',
+  'leaseMilliseconds',
+  duration,
 );
 
 /** The fields of a request that say where a subscription begins. */
@@ -196,7 +209,7 @@ export function alterRequest(
 /** Turns the broker's answer into a {@link Subscription}. */
 export function subscriptionOf(info: SubscriptionInfo): Subscription {
   const { topic, name, id, generation, maxDeliveries, deadLetterTopic, retainUnread, paused, ready } = info;
-  return {
+  const subscription = {
     topic,
     name,
     id,
@@ -212,6 +225,7 @@ export function subscriptionOf(info: SubscriptionInfo): Subscription {
     paused,
     ready,
   };
+  return withOldField(subscription, 'holdMilliseconds', info.leaseMs);
 }
 
 /** Gives the word for a state. A state that this version does not know becomes `ready`. */

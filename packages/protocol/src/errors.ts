@@ -75,6 +75,8 @@ const CODES = {
   RECORDS_DAMAGED: ['DATA_LOSS', false],
   UNSUPPORTED: ['UNIMPLEMENTED', false],
   INTERNAL: ['INTERNAL', false],
+  /** @deprecated The old name of LEASE_LOST. No node sends it. */
+  HOLD_LOST: ['FAILED_PRECONDITION', false],
 } as const;
 
 export type ErrorCode = keyof typeof CODES;

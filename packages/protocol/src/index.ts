@@ -2,6 +2,7 @@
 
 export * from './errors.ts';
 export * from './generated/api.ts';
+export * from './legacy.ts';
 export * from './limits.ts';
 export * from './settings.ts';
 

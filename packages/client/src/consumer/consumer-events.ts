@@ -2,14 +2,16 @@
  * The events of a consumer: for its owner, and as diagnostics channels for tools that observe the
  * process.
  */
+
 import { type Channel, channel } from 'node:diagnostics_channel';
 import type { SeriatimError } from '../error.ts';
+import type { LegacyEvents, LegacyRouteEpoch } from '../legacy.ts';
 
 /**
  * Events of {@link Consumer.events}, with their arguments. The consumer writes a line to stderr for
  * each of the first six, unless the application listens to it.
  */
-export interface ConsumerEvents {
+export interface ConsumerEvents extends LegacyEvents {
   /** The consumer has its first connection, or one again after `disconnected`. */
   connected: [{ readonly topic: string; readonly subscription: string; readonly address: string }];
   /** The consumer has had no connection for a second, and keeps trying. `error` is the last one. */
@@ -65,7 +67,7 @@ export interface ParkedEvent {
 }
 
 /** Messages that retention removed before delivery. */
-export interface FellBehindEvent {
+export interface FellBehindEvent extends LegacyRouteEpoch {
   readonly topic: string;
   readonly partition: number;
   readonly group: string;

@@ -4,6 +4,7 @@ import { callback, TIMER_MILLISECONDS_MAX } from '../arguments.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { sharedCluster } from '../cluster-options.ts';
 import { SeriatimError } from '../error.ts';
+import { codeFor, holdLostOf, withLife } from '../legacy.ts';
 import { randomWord } from '../random-word.ts';
 import type { ConsumedMessage } from './consumed-message.ts';
 import { DEFAULT_CONSUMER_CONFIG } from './consumer-config.ts';
@@ -306,14 +307,10 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
       attached: (partition, address) => this.#reporter.tell('attached', { topic, partition, address }),
       detached: (partition, address) => this.#reporter.tell('detached', { topic, partition, address }),
       fellBehind: ({ partition, group, routeEpoch, firstSequence, lastSequence }: ConsumeEvent) =>
-        this.#reporter.tell('fellBehind', {
-          topic,
-          partition,
-          group,
-          routeEpoch,
-          firstSequence,
-          lastSequence,
-        }),
+        this.#reporter.tell(
+          'fellBehind',
+          withLife({ topic, partition, group, routeEpoch, firstSequence, lastSequence }),
+        ),
       lost: (lease, code) => this.#lost(lease, code),
       expired: (lease) => this.#expired(lease),
       refused: (sent, code) => this.#refused(sent, code),
@@ -358,19 +355,22 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
     // answer.
     const open = lease.ended ? lease.ackTo : lease.last;
     const told = lease.toldLost || lease.ackedTo >= open;
-    lease.end(code);
+    lease.lostCode = codeFor(this.events, 'LEASE_LOST');
+    lease.end(codeFor(this.events, code));
     if (told) return;
     lease.toldLost = true;
     const { topic, partition, group, routeEpoch } = lease;
-    const event = { topic, partition, group, routeEpoch, code };
+    const event = withLife({ topic, partition, group, routeEpoch, code });
     this.#reporter.tell('leaseLost', event);
+    this.#reporter.tell('holdLost', holdLostOf(event));
     if (lostChannel.hasSubscribers) lostChannel.publish(event);
   }
 
   #refused({ lease, kind, sequence }: SentRow, code: string): void {
     const { topic, partition, group } = lease;
     if (settles(kind) || code !== 'LEASE_LOST') {
-      const event = { topic, partition, group, sequence, kind: kindName(kind), code };
+      const told = codeFor(this.events, code);
+      const event = { topic, partition, group, sequence, kind: kindName(kind), code: told };
       this.#reporter.tell('refused', event);
       if (refusedChannel.hasSubscribers) refusedChannel.publish(event);
     }

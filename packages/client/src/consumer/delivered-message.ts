@@ -45,6 +45,10 @@ export class DeliveredMessage implements ConsumedMessage {
     return this.#run.lease.routeEpoch;
   }
 
+  get life(): number {
+    return this.routeEpoch;
+  }
+
   get offset(): number {
     return this.#run.offset + this.#step;
   }

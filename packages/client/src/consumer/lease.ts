@@ -1,6 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import { SETTLEMENT_KIND_RELEASE } from '@seriatim/protocol';
-import { SeriatimError } from '../error.ts';
+import { SeriatimError, type SeriatimErrorCode } from '../error.ts';
 import type { DeliveredRun } from './delivery.ts';
 
 /** A settlement that ends its lease. */
@@ -117,6 +117,8 @@ export class Lease {
   #ended = false;
   #controller: AbortController | null = null;
   #reason = 'LEASE_LOST';
+  /** The code of the error that aborts the signal. */
+  lostCode = 'LEASE_LOST';
   #watchers: Watcher[] = [];
 
   /**
@@ -382,10 +384,8 @@ export class Lease {
   }
 
   #abort(controller: AbortController): void {
-    controller.abort(
-      new SeriatimError('LEASE_LOST', `the lease of group "${this.group}" ended: ${this.#reason}`, {
-        details: { group: this.group, partition: this.partition, code: this.#reason },
-      }),
-    );
+    const message = `the lease of group "${this.group}" ended: ${this.#reason}`;
+    const details = { group: this.group, partition: this.partition, code: this.#reason };
+    controller.abort(new SeriatimError(this.lostCode as SeriatimErrorCode, message, { details }));
   }
 }

@@ -62,7 +62,7 @@ function withValue<Value>(message: ConsumedMessage, value: Value): TypedMessage<
   const { topic, partition, offset, group, sequence, routeEpoch, attempt } = message;
   const { timestamp, key, producerTimestamp, headers } = message;
   return {
-    ...{ topic, partition, offset, group, sequence, routeEpoch, attempt },
+    ...{ topic, partition, offset, group, sequence, routeEpoch, life: routeEpoch, attempt },
     ...{ timestamp, key, value, producerTimestamp, headers },
     get token() {
       return message.token;

@@ -94,7 +94,7 @@ export class TypedTopic<Input, Output = Input> {
    * Gives the value of a message from an untyped consumer or reader. Throws INVALID_MESSAGE if it
    * does not fit. The error's `details` then have the message's place and the schema's `issues`.
    */
-  async parse(stored: StoredMessage): Promise<Output> {
+  async parse(stored: Omit<StoredMessage, 'life'>): Promise<Output> {
     object(stored, 'message');
     const { value, group, sequence, partition, offset } = stored;
     const result = await readValue(this.#schema, textOrBytes(value, 'value'));

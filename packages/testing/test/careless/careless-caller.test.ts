@@ -79,7 +79,10 @@ describe('a value of a wrong type fails its call alone, and the error names the 
     // `send` takes one message or a list.
     const alsoRight = (path: Path) =>
       one.method === 'send' && /^messages?$/.test(path.join()) ? (['array', 'object', 'bytes'] as const) : [];
-    const values = fc.tuple(...paths.map((path) => wrongAt(one.given(scene), path, alsoRight(path))));
+    const takesIds = /^(\w*Admin|RepairDesk|Reader|TypedTopic: (create|read))/.test(one.title);
+    const values = fc.tuple(
+      ...paths.map((path) => wrongAt(one.given(scene), path, alsoRight(path), takesIds)),
+    );
     let sent = 0;
     const neighbour = () => scene.producer.send('t', { group: 'neighbour', ...content() });
     const round = async (wrong: readonly unknown[]): Promise<void> => {

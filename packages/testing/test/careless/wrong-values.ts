@@ -62,11 +62,23 @@ const valueAt = (given: unknown, path: Path): unknown =>
   path.reduce((outer, key) => Reflect.get(outer as object, key), given);
 
 /** Values whose type is wrong at this place. */
-export function wrongAt(given: Arguments, path: Path, alsoRight: readonly Kind[]): fc.Arbitrary<unknown> {
+export function wrongAt(
+  given: Arguments,
+  path: Path,
+  alsoRight: readonly Kind[],
+  takesIds: boolean,
+): fc.Arbitrary<unknown> {
   const kind = kindOf(valueAt(given, path));
   const right = [kind, ...(ALSO_RIGHT[kind] ?? []), ...alsoRight];
   const wrong = Object.entries(VALUES).filter(([name]) => !right.includes(name as Kind));
-  return fc.oneof(...wrong.map(([, values]): fc.Arbitrary<unknown> => values));
+  // A flag may be 0 or 1, and in some calls a whole number stands for a name.
+  const isRight = (value: unknown): boolean =>
+    kind === 'boolean'
+      ? value === 0 || value === 1
+      : kind === 'string' && takesIds && Number.isSafeInteger(value);
+  return fc
+    .oneof(...wrong.map(([, values]): fc.Arbitrary<unknown> => values))
+    .filter((value) => !isRight(value));
 }
 
 export function replaced(given: Arguments, path: Path, value: unknown): Arguments {
