@@ -1,0 +1,39 @@
+/**
+ * Each folder holds a program and a shell script that were written for one release, and ran on it.
+ * Never change them: add a folder for each new release.
+ */
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { ProcessCluster } from '../support/process-cluster.ts';
+import { repository } from '../support/source-files.ts';
+
+let cluster: ProcessCluster;
+
+beforeAll(async () => {
+  cluster = await ProcessCluster.start({ nodes: 1 });
+});
+afterAll(() => cluster.destroy());
+
+async function run(command: string, release: string, file: string): Promise<object> {
+  const env = {
+    ...process.env,
+    SERIATIM_ENDPOINTS: cluster.endpoints.join(','),
+    SERIATIM: join(repository, 'packages/cli/bin/seriatim.js'),
+  };
+  const path = join(repository, 'test/compatibility', release, file);
+  const options = { env, cwd: cluster.directory, timeout: 90_000 };
+  const { stdout, stderr } = await promisify(execFile)(command, [path], options);
+  return { stdout, warnings: stderr.match(/.*warning.*/gi) };
+}
+
+describe.for(['level-2', 'level-7'])('what was written for the release of %s', (release) => {
+  it('runs as a program, without a warning', async () => {
+    expect(await run(process.execPath, release, 'program.mjs')).toEqual({ stdout: 'done\n', warnings: null });
+  });
+
+  it('runs as a shell script, without a warning', async () => {
+    expect(await run('sh', release, 'script.sh')).toEqual({ stdout: 'done\n', warnings: null });
+  });
+});
