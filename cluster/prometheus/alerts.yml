@@ -203,3 +203,14 @@ groups:
         annotations:
           summary: The certificate of node {{ $labels.instance }} has less than 14 days left.
           runbook_url: docs/operations.md#15-a-certificate-expires-soon
+
+      - alert: SeriatimClockWrong
+        expr: >-
+          abs(seriatim_clock_offset_seconds) > 10
+          or seriatim_clock_disputed == 1
+          or seriatim_clock_jump_seconds != 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: Node {{ $labels.instance }} sees a wrong clock. Messages may stay longer than their retention.
+          runbook_url: docs/operations.md#18-a-clock-is-wrong

@@ -295,3 +295,30 @@ tests:
               summary: The certificate of node 1 has less than 14 days left.
               runbook_url: docs/operations.md#15-a-certificate-expires-soon
       - { alertname: SeriatimCertificateExpiring, eval_time: 21m, exp_alerts: [] }
+
+  - name: a clock that is behind, one without a majority, and one that jumped
+    interval: 1m
+    input_series:
+      - series: 'seriatim_clock_offset_seconds{job="seriatim", instance="1"}'
+        values: "0.2x4 -3600x10"
+      - series: 'seriatim_clock_disputed{job="seriatim", instance="2"}'
+        values: "0x4 1x10"
+      - series: 'seriatim_clock_jump_seconds{job="seriatim", instance="3"}'
+        values: "0x4 691200x10"
+    alert_rule_test:
+      - { alertname: SeriatimClockWrong, eval_time: 4m, exp_alerts: [] }
+      - alertname: SeriatimClockWrong
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: seriatim, instance: "1" }
+            exp_annotations:
+              summary: Node 1 sees a wrong clock. Messages may stay longer than their retention.
+              runbook_url: docs/operations.md#18-a-clock-is-wrong
+          - exp_labels: { severity: warning, job: seriatim, instance: "2" }
+            exp_annotations:
+              summary: Node 2 sees a wrong clock. Messages may stay longer than their retention.
+              runbook_url: docs/operations.md#18-a-clock-is-wrong
+          - exp_labels: { severity: warning, job: seriatim, instance: "3" }
+            exp_annotations:
+              summary: Node 3 sees a wrong clock. Messages may stay longer than their retention.
+              runbook_url: docs/operations.md#18-a-clock-is-wrong

@@ -177,14 +177,19 @@ export const LINK_TARGETS: readonly Target[] = [
     samples: [frame(FRAME_TIME).f64(1.7e12).view()],
     decode(bytes) {
       const link = new FakeLink();
-      const clocks = new PeerClocks(link, clock, () => []);
+      const clocks = new PeerClocks({
+        node: 0 as NodeId,
+        links: link,
+        clock,
+        isTrusted: false,
+        onHeard: () => {},
+      });
       link.deliver(bytes);
-      const skew = clocks.skewMilliseconds();
-      return skew === 0 ? REFUSED : skew;
+      return [...clocks.read()].find(([node]) => node !== 0)?.[1] ?? REFUSED;
     },
-    check(skew, bytes) {
-      ok(Number.isFinite(skew), 'the skew is not finite');
-      strictEqual(skew, bytes.readDoubleLE(1) / 2);
+    check(time, bytes) {
+      ok(Number.isSafeInteger(time) && time >= 0, 'this is no time');
+      strictEqual(time, bytes.readDoubleLE(1));
     },
   }),
 ];

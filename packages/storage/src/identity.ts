@@ -51,6 +51,8 @@ export interface Identity {
   readonly isConverted?: boolean;
   /** The nodes of the cluster, in the broker's own form. */
   readonly membership?: unknown;
+  /** What the node's clock showed last, in the broker's own form. */
+  readonly time?: unknown;
   /** Highest boot number seen of each peer. */
   readonly peers: Readonly<Record<string, number>>;
 }

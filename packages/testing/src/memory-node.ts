@@ -98,6 +98,8 @@ function nodeOptions(time: VirtualClock, killed: AbortSignal): broker.NodeOption
     SERIATIM_ADVERTISE_CLIENT: NODE_ADDRESS,
     SERIATIM_ADVERTISE_PEER: 'test-broker:7201',
     SERIATIM_PEERS: '1=test-broker:7201',
+    // All virtual time counts as age, also across a restart.
+    SERIATIM_TRUST_CLOCK: 'true',
   };
   // A fault is a bug of the broker. It becomes an uncaught exception, so that the test fails.
   const onFault = (error: Error): void =>

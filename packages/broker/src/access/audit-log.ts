@@ -27,7 +27,7 @@ export class AuditLog {
   /** Refusals since the start, by action and code. */
   readonly counts: Map<string, { readonly action: string; readonly code: string; count: number }> = new Map();
   readonly #node: number;
-  readonly #clock: Clock;
+  #clock: Clock;
   readonly #log: (event: AuditEvent) => void;
   readonly #repeats = new Map<string, { readonly occurrence: Occurrence; count: number }>();
   readonly #pending = { actions: [] as AuditEvent[], refusals: [] as AuditEvent[] };
@@ -41,6 +41,11 @@ export class AuditLog {
     this.#node = node;
     this.#clock = clock;
     this.#log = log;
+  }
+
+  /** Takes the time of later events from this clock. */
+  stampWith(clock: Clock): void {
+    this.#clock = clock;
   }
 
   /** Stores the waiting events, and all later ones. */

@@ -5,6 +5,7 @@ import { about, count, size } from '@seriatim/protocol/words';
 import type { KeptMessages } from '../consume-contracts.ts';
 import type { TopicView } from '../contracts.ts';
 import type { MetaState } from '../meta/state.ts';
+import { aheadOrBehind, type ClockHealth, SKEW_MILLISECONDS_MAX } from '../node-time.ts';
 import type { StuckGroups } from '../repair-contracts.ts';
 import type { NodeHealth } from './node-report.ts';
 
@@ -93,6 +94,7 @@ export function* nodeFindings(
     const advice = 'Name the other nodes there, and restart it. With an empty disk it would not find them.';
     yield finding(4, `The setting peers of node ${id} names no other node of the cluster.`, advice);
   }
+  if (health.clock !== undefined) yield* clockFindings(id, health.clock);
   const left = (certificateExpiresAt ?? Number.POSITIVE_INFINITY) - now;
   if (left < CERTIFICATE_MILLISECONDS) {
     const when = left > 0 ? `expires in ${about(left)}` : 'has expired';
@@ -101,6 +103,24 @@ export function* nodeFindings(
       `The certificate of node ${id} ${when}.`,
       'Replace its files; it needs no restart.',
       left <= 0,
+    );
+  }
+}
+
+function* clockFindings(node: number, { offset, isDisputed, jump }: ClockHealth): Generator<Finding> {
+  const advice = 'Set the clock of each machine, and check its time service.';
+  if (isDisputed) {
+    const problem = `Node ${node} finds no majority of clocks that agree. It removes nothing by age.`;
+    yield finding(18, problem, advice);
+  }
+  if (Math.abs(offset) > SKEW_MILLISECONDS_MAX) {
+    yield finding(18, `The clock of node ${node} is ${aheadOrBehind(offset)}. The node ignores it.`, advice);
+  }
+  if (jump !== 0) {
+    yield finding(
+      18,
+      `The time of node ${node} jumped in the last hour, and is now ${aheadOrBehind(jump)}.`,
+      'Check its clock. Retention does not count the jump, so messages may stay longer.',
     );
   }
 }

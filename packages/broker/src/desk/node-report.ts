@@ -3,6 +3,7 @@ import { addCause, largestCauses } from '../causes.ts';
 import type { KeptMessages } from '../consume-contracts.ts';
 import { replicaInfos } from '../front/describe.ts';
 import type { FrontPorts } from '../front/ports.ts';
+import type { ClockHealth } from '../node-time.ts';
 import { partitionStatus } from '../partition/index.ts';
 import type { StuckGroups, SubscriptionFigures } from '../repair-contracts.ts';
 import { timeSlices } from '../time-slices.ts';
@@ -23,6 +24,8 @@ export interface NodeHealth {
   readonly segmentsToRepair: number;
   /** Milliseconds since 1970; null without TLS. */
   readonly certificateExpiresAt: number | null;
+  /** Nodes of earlier releases do not report it. */
+  readonly clock?: ClockHealth;
 }
 
 /** A node's part of an overview: its health, and the partitions that it leads. */

@@ -16,6 +16,7 @@ import type { StorageStatistics } from '@seriatim/storage';
 import { Counter, collectDefaultMetrics, Histogram, Registry } from 'prom-client';
 import type { LeaderDirectory } from '../contracts.ts';
 import type { ProduceCounters } from '../front/produce.ts';
+import type { ClockHealth } from '../node-time.ts';
 import type { LocalPartitions } from '../partition-contract.ts';
 import { timeSlices } from '../time-slices.ts';
 import { type Labels, PulledMetrics, type Sample } from './pulled-metrics.ts';
@@ -26,6 +27,7 @@ import { addSubscriptionMetrics, type SubscriptionSources } from './subscription
 export interface MetricSources extends SubscriptionSources {
   readonly security: Security;
   readonly clock: Clock;
+  readonly clockHealth: () => ClockHealth;
   readonly leaders: Pick<LeaderDirectory, 'leader'>;
   readonly host: ShardHost;
   readonly partitions: LocalPartitions & { readonly cleanupMilliseconds: number };
@@ -75,6 +77,7 @@ export class NodeMetrics {
     this.#shards(sources);
     this.#traffic(sources);
     this.#access(sources);
+    this.#time(sources);
     addSubscriptionMetrics(this.#pulled, sources);
   }
 
@@ -229,6 +232,27 @@ export class NodeMetrics {
       'seriatim_pauses_total',
       'Times this process was paused since its start.',
       () => host.pauses().count,
+    );
+  }
+
+  #time({ clockHealth }: MetricSources): void {
+    this.#pulled.gauge(
+      'seriatim_clock_offset_seconds',
+      "How far the machine's clock is ahead of the time that the node uses.",
+      [],
+      () => [[{}, clockHealth().offset / 1_000]],
+    );
+    this.#pulled.gauge(
+      'seriatim_clock_disputed',
+      'Whether the clocks of the nodes differ, and no majority of them agrees.',
+      [],
+      () => [[{}, Number(clockHealth().isDisputed)]],
+    );
+    this.#pulled.gauge(
+      'seriatim_clock_jump_seconds',
+      'How far the time of the node jumped ahead in the last hour; 0: it did not.',
+      [],
+      () => [[{}, clockHealth().jump / 1_000]],
     );
   }
 

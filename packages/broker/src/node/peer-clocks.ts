@@ -1,72 +1,88 @@
 import { ByteReader, ByteWriter } from '@seriatim/bytes';
 import { type Clock, FRAME_BROKER, type NodeId, type PeerTransport } from '@seriatim/multiraft';
+import { SKEW_MILLISECONDS_MAX } from '../node-time.ts';
 
 /** Kind of a frame that says what time it is at the sender. */
 export const FRAME_TIME: number = FRAME_BROKER + 3;
-/** Farthest that this node's clock may be from the median. */
-export const SKEW_MILLISECONDS_MAX = 10_000;
 
-const TELL_MILLISECONDS = 5_000;
 /** What a peer said counts for this long. */
 const FRESH_MILLISECONDS = 20_000;
+/** A jump of the machine's clock is believed when it has lasted this long. */
+const SUSPICION_MILLISECONDS = 60_000;
 const FRAME_BYTES = 9;
 
-interface Heard {
-  readonly offset: number;
-  readonly at: number;
+/** What {@link PeerClocks} needs of its node. */
+export interface PeerClocksOptions {
+  readonly node: NodeId;
+  readonly links: PeerTransport;
+  /** The machine's clock. */
+  readonly clock: Clock;
+  /** True: a jump of the machine's clock is believed at once. */
+  readonly isTrusted: boolean;
+  /** Called when a peer has told its time. */
+  readonly onHeard: () => void;
 }
 
 /**
- * Compares this node's wall clock with its peers'. Decisions by age (retention, expiry) wait while
- * this clock is more than {@link SKEW_MILLISECONDS_MAX} from the median. One wrong clock must not
- * throw records away.
+ * Reads the clocks of this node and its peers. A reading is an *origin*: what that clock showed
+ * when this node's monotonic clock was at 0. So a jump of this node's wall clock changes no reading
+ * of a peer.
  */
 export class PeerClocks {
-  readonly #transport: PeerTransport;
-  readonly #clock: Clock;
-  readonly #peers: () => Iterable<NodeId>;
-  readonly #heard = new Map<NodeId, Heard>();
-  #cancel: (() => void) | null = null;
+  readonly #options: PeerClocksOptions;
+  readonly #heard = new Map<NodeId, { readonly origin: number; readonly at: number }>();
+  /** The origin of the machine's clock, without a jump that is under suspicion. */
+  #own: number;
+  #jumpedAt: number | null = null;
 
-  constructor(transport: PeerTransport, clock: Clock, peers: () => Iterable<NodeId>) {
-    this.#transport = transport;
-    this.#clock = clock;
-    this.#peers = peers;
-    transport.onFrame((from, _channel, frame) => {
+  constructor(options: PeerClocksOptions) {
+    const { clock, links, onHeard } = options;
+    this.#options = options;
+    this.#own = clock.wallTime() - clock.now();
+    links.onFrame((from, _channel, frame) => {
       if (frame[0] !== FRAME_TIME || frame.length !== FRAME_BYTES) return;
-      const offset = new ByteReader(frame, 1).f64() - clock.wallTime();
-      if (Number.isFinite(offset)) this.#heard.set(from, { offset, at: clock.now() });
+      const time = new ByteReader(frame, 1).f64();
+      if (!Number.isSafeInteger(time) || time < 0) return;
+      this.#heard.set(from, { origin: time - clock.now(), at: clock.now() });
+      onHeard();
     });
+    links.onPeerState((peer, state) => (state === 'up' ? this.tell(peer) : this.#heard.delete(peer)));
   }
 
-  /** Tells the peers the time now and again, until {@link stop}. */
-  start(): void {
-    const frame = new ByteWriter(FRAME_BYTES).u8(FRAME_TIME).f64(this.#clock.wallTime()).view();
-    for (const peer of this.#peers()) this.#transport.send(peer, 'control', [frame]);
-    this.#cancel = this.#clock.after(TELL_MILLISECONDS, () => this.start());
+  tell(peer: NodeId): void {
+    const { clock, links } = this.#options;
+    const time = Math.round(this.#own + clock.now());
+    links.send(peer, 'control', [new ByteWriter(FRAME_BYTES).u8(FRAME_TIME).f64(time).view()]);
   }
 
-  stop(): void {
-    this.#cancel?.();
-    this.#cancel = null;
+  /** The origins of this node's clock, and of the peers that were heard lately. */
+  read(): ReadonlyMap<NodeId, number> {
+    const { clock, isTrusted, node } = this.#options;
+    const now = clock.now();
+    const origins = new Map<NodeId, number>();
+    for (const [peer, { origin, at }] of this.#heard) {
+      if (now - at <= FRESH_MILLISECONDS) origins.set(peer, origin);
+    }
+    const shown = clock.wallTime() - now;
+    const isPlausible = [this.#own, ...origins.values()].some((origin) => agree(origin, shown));
+    this.#jumpedAt ??= now;
+    if (isPlausible || isTrusted || now - this.#jumpedAt >= SUSPICION_MILLISECONDS) {
+      this.#own = shown;
+      this.#jumpedAt = null;
+    }
+    return origins.set(node, this.#own);
   }
+}
 
-  /**
-   * How far the median clock is ahead of this node's clock, milliseconds. The median covers this
-   * node and the peers heard lately.
-   */
-  skewMilliseconds(): number {
-    const since = this.#clock.now() - FRESH_MILLISECONDS;
-    const offsets = [0];
-    for (const { offset, at } of this.#heard.values()) if (at >= since) offsets.push(offset);
-    offsets.sort((left, right) => left - right);
-    const middle = Math.floor(offsets.length / 2);
-    const upper = offsets[middle] ?? 0;
-    return offsets.length % 2 === 1 ? upper : ((offsets[middle - 1] ?? 0) + upper) / 2;
-  }
+export function agree(one: number, other: number): boolean {
+  return Math.abs(one - other) <= SKEW_MILLISECONDS_MAX;
+}
 
-  /** True while decisions by age are safe. */
-  trusted(): boolean {
-    return Math.abs(this.skewMilliseconds()) <= SKEW_MILLISECONDS_MAX;
-  }
+/** Returns the readings that are part of any `majority` readings that all agree, sorted. */
+export function agreeing(readings: Iterable<number>, majority: number): readonly number[] {
+  const sorted = [...readings].sort((a, b) => a - b);
+  const beginsMajority = (low: number, at: number): boolean =>
+    agree(low, sorted[at + majority - 1] ?? Number.POSITIVE_INFINITY);
+  const first = sorted.findIndex(beginsMajority);
+  return first < 0 ? [] : sorted.slice(first, sorted.findLastIndex(beginsMajority) + majority);
 }

@@ -43,6 +43,8 @@ export interface Settings {
   readonly insecure: boolean;
   /** Lets the node start while most other nodes are gone, for a recovery. */
   readonly withoutMajority: boolean;
+  /** Counts jumps of the clock, and the time that the node was stopped, as age of messages. */
+  readonly trustClock?: boolean | undefined;
   readonly limits: {
     readonly messageBytesMax: number;
     readonly requestBytesMax: number;
@@ -133,6 +135,7 @@ export const settingsSchema: z.ZodType<Settings> = z.strictObject({
     .optional(),
   insecure: z.boolean().default(false),
   withoutMajority: z.boolean().default(false),
+  trustClock: z.boolean().default(false),
   limits: z
     .strictObject({
       messageBytesMax: whole(1, 4 * MEBIBYTE).default(MEBIBYTE),

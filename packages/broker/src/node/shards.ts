@@ -28,22 +28,24 @@ import { SharedLeaderDirectory } from './leader-directory.ts';
 import type { Logger } from './log.ts';
 import { tellLostMetaState, tellLostState } from './lost-state.ts';
 import { trimMetaLog } from './meta-retention.ts';
+import { NodeClock } from './node-clock.ts';
 import { NodePartitions, type NodePartitionsOptions } from './node-partitions.ts';
 import { observedHost } from './observed-host.ts';
 import type { NodeStorage } from './open-storage.ts';
 import { defaultPeerCallLimits, FramedPeerCalls } from './peer-calls.ts';
-import { PeerClocks } from './peer-clocks.ts';
 import type { Links } from './peers.ts';
 import { RecordGate } from './record-gate.ts';
 import { replicaLinks, serveRecords } from './replica-links.ts';
 import { segmentSource } from './segment-source.ts';
 import { watchSetAside } from './set-aside-watch.ts';
 import type { StopList } from './stop-list.ts';
+import { timeStore } from './time-store.ts';
 import { VERSION } from './version.ts';
 
 /** What a start is given. */
 export interface NodeOptions {
   readonly config: NodeConfig;
+  /** The machine's clock. What stamps, removes or expires uses the clock of the {@link Ground}. */
   readonly clock: Clock;
   readonly log: Logger;
   /** A fault after which the node must not go on: the process ends. */
@@ -67,26 +69,25 @@ export interface Ground extends Machine {
   readonly members: KnownMembers;
   readonly calls: FramedPeerCalls;
   readonly leaders: SharedLeaderDirectory;
-  readonly clocks: PeerClocks;
+  readonly clock: NodeClock;
 }
 
 export function openGround(options: NodeOptions, stops: StopList, machine: Machine): Ground {
-  const { config, clock } = options;
+  const { config, log } = options;
   const { links } = machine;
   const node = config.nodeId as NodeId;
   const members = new KnownMembers({ ...options, ...machine });
+  const isTrusted = config.trustClock === true;
+  const clock = new NodeClock({ node, links, clock: options.clock, log, members, isTrusted });
   const calls = new FramedPeerCalls(links, clock, defaultPeerCallLimits);
   stops.add('peer calls', () => calls.close());
   const leaders = new SharedLeaderDirectory(node, links, clock, () => members.peers());
   leaders.start();
   stops.add('leader directory', () => leaders.stop());
-  const clocks = new PeerClocks(links, clock, () => members.peers());
-  clocks.start();
-  stops.add('peer clocks', () => clocks.stop());
   const watching = new AbortController();
   void members.watch(() => leaders.isConnected(META_SHARD), watching.signal);
   stops.add('members', () => watching.abort());
-  return { ...machine, members, calls, leaders, clocks };
+  return { ...machine, members, calls, leaders, clock };
 }
 
 /** The replicated part: consensus, the meta shard, the partitions placed here. */
@@ -103,11 +104,13 @@ export interface Shards {
   readonly clusterId: string;
 }
 
-function openConsensus(
-  { config, clock, log }: NodeOptions,
+async function openConsensus(
+  { config, log }: NodeOptions,
   stops: StopList,
-  { storage, links, leaders, random }: Ground,
-): Pick<Shards, 'host' | 'faults'> {
+  { clock, storage, links, leaders, random }: Ground,
+): Promise<Pick<Shards, 'host' | 'faults'>> {
+  stops.add('clock', () => clock.stop());
+  await clock.start(timeStore(storage));
   const faults = new Map<ShardId, Error>();
   const raft = new MultiRaft({
     node: config.nodeId as NodeId,
@@ -137,12 +140,12 @@ export async function openShards(
   ground: Ground,
   part: ClusterPart,
 ): Promise<Shards> {
-  const { config, clock, log, onFault } = options;
-  const { storage, links, calls, leaders } = ground;
+  const { config, log, onFault } = options;
+  const { clock, storage, links, calls, leaders } = ground;
   const node = config.nodeId as NodeId;
   const recovered = new Map(storage.recovered.map((shard) => [shard.shard, shard]));
   const found = new Map([...recovered].map(([shard, { replica }]) => [shard, replica]));
-  const { host, faults } = openConsensus(options, stops, ground);
+  const { host, faults } = await openConsensus(options, stops, ground);
 
   const state = await openMeta(options, ground, host, part);
   stops.add('meta retention', trimMetaLog(config, clock, storage.store.segments));
@@ -205,9 +208,9 @@ export async function openShards(
 }
 
 function watchDisks(
-  { config, clock, log }: NodeOptions,
+  { config, log }: NodeOptions,
   stops: StopList,
-  { storage: { store }, calls, leaders }: Ground,
+  { clock, storage: { store }, calls, leaders }: Ground,
   { host, state, meta }: Pick<Shards, 'host' | 'state' | 'meta'>,
 ): FullDiskWatch {
   const ports = { node: config.nodeId as NodeId, clock, calls, leaders };
@@ -226,8 +229,8 @@ function watchDisks(
 }
 
 async function openMeta(
-  { config, clock, log }: NodeOptions,
-  { storage, links, calls, leaders, members }: Ground,
+  { config, log }: NodeOptions,
+  { clock, storage, links, calls, leaders, members }: Ground,
   host: ShardHost,
   part: ClusterPart,
 ): Promise<MetaState> {
@@ -260,8 +263,8 @@ async function openMeta(
 }
 
 function localPartitions(
-  { config, clock }: NodeOptions,
-  { storage, clocks }: Ground,
+  { config }: NodeOptions,
+  { storage, clock }: Ground,
   shards: Pick<Shards, 'host' | 'state' | 'letters'> &
     Pick<NodePartitionsOptions, 'recovered' | 'removeRoutes' | 'administration' | 'catchUp' | 'diskHasRoom'>,
 ): NodePartitions {
@@ -281,7 +284,7 @@ function localPartitions(
     locate: (shard, replica) => state.partitionNode(shard, replica),
     sourceOf: (shard) => segmentSource(storage.store.segments, shard),
     removeFiles: (shard) => storage.store.remove(shard),
-    clockTrusted: () => clocks.trusted(),
+    clockTrusted: () => clock.isAgreed,
     diskHasRoom,
     retentionMs: config.retentionCheckMilliseconds,
   });
@@ -289,8 +292,8 @@ function localPartitions(
 
 /** Opens the front door. `onProduced` gets the duration of each produce request. */
 export function openDoor(
-  { config, clock }: NodeOptions,
-  { links, calls, leaders }: Ground,
+  { config }: NodeOptions,
+  { clock, links, calls, leaders }: Ground,
   shards: Shards,
   onProduced: (milliseconds: number) => void = () => {},
 ): { readonly door: FrontDoor; readonly ports: FrontPorts } {
@@ -326,13 +329,13 @@ export function openDoor(
 
 /** Puts all services behind the checks of the API. `health` is the node's report of itself. */
 export function openApi(
-  { storage }: Ground,
+  { clock, storage }: Ground,
   { host, state: view, meta, partitions }: Shards,
   { door, ports }: ReturnType<typeof openDoor>,
   health: () => NodeHealth,
 ): Api {
   const submit = meta.client.submitChecked.bind(meta.client);
-  const desk = new Desk({ ...ports, view, submit, health });
+  const desk = new Desk({ ...ports, view, submit, health: () => ({ ...health(), clock: clock.health() }) });
   const backup = serveBackups({ ...ports, view, partitions, host, storage });
   return new Api({ door, desk, backup, clock: ports.clock, view, access: meta.access, nodes: meta.nodes });
 }

@@ -56,6 +56,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
     const security = await openSecurity(options, stops);
     const page = await openPage(options, stops, security);
     const ground = openGround(options, stops, await openMachine(options, stops, page, security));
+    security.audit.stampWith(ground.clock);
     page.notReady = 'the node waits for the other nodes; its log says which ones it has not reached, and why';
     const tell = (state: string): void => {
       page.notReady = state;
@@ -139,13 +140,14 @@ async function openFront(
 
 function openMetrics(
   { clock }: NodeOptions,
-  { security, storage, links, leaders, members }: Ground & { readonly security: Security },
+  { clock: time, security, storage, links, leaders, members }: Ground & { readonly security: Security },
   { host, state, meta, partitions }: Shards,
   door: FrontDoor,
   grpc: GrpcServer,
 ): NodeMetrics {
   return new NodeMetrics({
     clock,
+    clockHealth: () => time.health(),
     view: state,
     leaders,
     host,

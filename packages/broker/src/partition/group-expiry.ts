@@ -7,8 +7,10 @@ import type { Clock } from '@seriatim/multiraft';
 import { GROUP_IDLE_MILLISECONDS_MIN, RefusalError, type TopicSettings } from '@seriatim/protocol';
 import type { OldRoute } from '../contracts.ts';
 import type { GroupRoute, PartitionMoves, Remainder } from '../move-contracts.ts';
+import { timeAgo } from '../node-time.ts';
 import { timeSlices } from '../time-slices.ts';
 import { COMMAND_END, COMMAND_FORGET, encodeForget, type GroupEnd } from './command.ts';
+import { FutureStamps } from './future-stamps.ts';
 import type { PartitionLeader } from './partition-leader.ts';
 import type { PartitionState } from './partition-state.ts';
 import type { UnusedRoutes } from './unused-routes.ts';
@@ -65,6 +67,7 @@ export interface GroupExpiryOptions {
 export class GroupExpiry {
   readonly #options: GroupExpiryOptions;
   readonly #oldRoutes: OldRoute[] = [];
+  readonly #futureStamps: FutureStamps;
   #isRemoving = false;
   #lastRound = 0;
   #cancel: () => void = () => {};
@@ -72,6 +75,7 @@ export class GroupExpiry {
 
   constructor(options: GroupExpiryOptions) {
     this.#options = options;
+    this.#futureStamps = new FutureStamps(options.clock);
   }
 
   start(): void {
@@ -156,12 +160,18 @@ export class GroupExpiry {
   #unused(idleMilliseconds: number): (group: number) => boolean {
     const { clock, clockTrusted, inUse, state } = this.#options;
     if (!clockTrusted()) return () => false;
-    const idleSince = clock.wallTime() - idleMilliseconds;
+    const idleSince = timeAgo(clock, idleMilliseconds);
+    const idleBelow = this.#futureStamps.olderBelow(idleMilliseconds, state.nextOffset);
+    const now = clock.wallTime();
+    const isIdle = (stamp: number, offset: number): boolean =>
+      stamp > now ? offset >= 0 && offset < idleBelow : stamp < idleSince;
     const isNeeded = state.subscriptions.needed(!this.#options.knowsEnd());
     return (group) =>
       state.names.has(group) &&
       state.records.lastOffset(group) < state.lowWatermark &&
-      (state.former.has(group) ? this.#hasMoved(group) : state.records.lastTimestamp(group) < idleSince) &&
+      (state.former.has(group)
+        ? this.#hasMoved(group)
+        : isIdle(state.records.lastTimestamp(group), state.records.lastOffset(group))) &&
       !isNeeded(group) &&
       !inUse(group);
   }

@@ -65,10 +65,7 @@ export interface PartitionOptions {
   readonly movesOf?: ((partition: number) => PartitionMoves) | undefined;
   /** Called after each search for unused groups with its duration in milliseconds. */
   readonly onCleanup?: ((milliseconds: number) => void) | undefined;
-  /**
-   * False while this node's clock is more than 10 s away from the median of its peers. Retention
-   * then ignores age.
-   */
+  /** False while no majority of the nodes agrees on the time. Retention then ignores age. */
   readonly clockTrusted: () => boolean;
   /**
    * False while this node's disk is too full for new records. Appends are then refused with

@@ -1,6 +1,7 @@
 import type { Clock, Fate, Leadership, Shard } from '@seriatim/multiraft';
 import { NO_REPLICA, type ProposeResult, type Refusal } from '@seriatim/raft';
 import type { AppendAnswer, AppendBatch, OldRoute } from '../contracts.ts';
+import { canStamp } from '../node-time.ts';
 import { encodeOpenWriter } from './command.ts';
 import type { PartitionConfig } from './config.ts';
 import { EntryPlanner, type GroupChange, type PlannedEntry } from './entry-planner.ts';
@@ -107,6 +108,10 @@ export class PartitionLeader {
     if (this.#closed)
       return Promise.resolve(appendRefusal('SHUTTING_DOWN', 'this node has closed the partition'));
     if (!this.#leadership.leads) return Promise.resolve(notLeader());
+    if (!canStamp(this.#clock)) {
+      const message = "the partition's leader does not know the time yet; try again";
+      return Promise.resolve(appendRefusal('NOT_READY', message));
+    }
     if (!this.#diskHasRoom()) {
       const message =
         "the disks of the partition's leader, or of most of its replicas, are nearly full; free space, delete a topic, or shorten a retention";

@@ -1,9 +1,11 @@
 import type { Clock, Shard } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import type { KeptMessages } from '../consume-contracts.ts';
+import { timeAgo } from '../node-time.ts';
 import type { RetentionChange, RetentionPreview } from '../partition-contract.ts';
 import type { SubscriptionDefinitions, SubscriptionId } from '../subscription-contracts.ts';
 import { encodeRemoveBefore } from './command.ts';
+import { FutureStamps } from './future-stamps.ts';
 import type { PartitionState } from './partition-state.ts';
 import type { RecordSource } from './record-source.ts';
 import {
@@ -49,12 +51,14 @@ export class RetentionCheck {
   readonly #options: RetentionCheckOptions;
   readonly #waiting = new WeakMap<SubscriptionDispatcher, WaitingGroups>();
   readonly #kept = new Map<number, KeptMessages>();
+  readonly #futureStamps: FutureStamps;
   #phase: 'idle' | 'asking' | 'proposed' = 'idle';
   /** Monotonic milliseconds since which each check has found the disk full. */
   #fullSince = Number.POSITIVE_INFINITY;
 
   constructor(options: RetentionCheckOptions) {
     this.#options = options;
+    this.#futureStamps = new FutureStamps(options.clock);
   }
 
   /** What the last run kept for a subscription that waits for an operator. */
@@ -76,7 +80,7 @@ export class RetentionCheck {
     }
     this.#phase = 'asking';
     await this.#refresh(settings());
-    const isCurrent = this.#removes(this.#cut(settings(), clock.wallTime())) && (await this.#catchUp());
+    const isCurrent = this.#removes(this.#cut(settings(), this.#ageTime())) && (await this.#catchUp());
     this.#phase = 'idle';
     if (subscriptions.leads) this.#apply(isCurrent);
   }
@@ -112,9 +116,9 @@ export class RetentionCheck {
     for (const dispatcher of this.#staying()) {
       const from = this.#waitingOf(dispatcher).firstOffset(this.#graceStart(limits));
       if (from >= needed) continue;
-      this.#kept.set(dispatcher.options.applied.id, keptMessages(segments, limits, timestamp, from));
+      this.#kept.set(dispatcher.options.applied.id, keptMessages(segments, limits, this.#ageTime(), from));
     }
-    const cut = this.#cut(limits, isCurrent && clockTrusted() ? timestamp : null);
+    const cut = this.#cut(limits, isCurrent && clockTrusted() ? this.#ageTime() : null);
     if (goesBack() || !this.#removes(cut)) return;
     const result = shard.propose(encodeRemoveBefore({ timestamp, ...cut }), () => {
       this.#phase = 'idle';
@@ -124,7 +128,7 @@ export class RetentionCheck {
 
   #cut(limits: RetentionLimits, wallTime: number | null, change?: RetentionChange): RetentionCut {
     const { clock, definitions, source, state } = this.#options;
-    const segments = source.segments();
+    const segments = this.#futureStamps.correct(source.segments(), limits.retentionMs);
     const since = this.#graceStart(limits);
     let waiting = Number.POSITIVE_INFINITY;
     for (const one of this.#staying(change))
@@ -155,8 +159,14 @@ export class RetentionCheck {
     return waiting;
   }
 
+  /** The present, less the jumps of the clock within the topic's retention. */
+  #ageTime(): number {
+    const { retentionMs } = this.#options.settings();
+    return timeAgo(this.#options.clock, retentionMs) + retentionMs;
+  }
+
   #graceStart({ retentionMs }: RetentionLimits): number {
-    return this.#options.clock.wallTime() - Math.max(retentionMs, GRACE_MILLISECONDS_MIN);
+    return timeAgo(this.#options.clock, Math.max(retentionMs, GRACE_MILLISECONDS_MIN));
   }
 
   async #refresh(limits: RetentionLimits): Promise<void> {

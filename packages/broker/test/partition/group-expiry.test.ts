@@ -154,6 +154,17 @@ describe('a topic that is nearly full', () => {
   });
 });
 
+describe('a group with a stamp from the future', () => {
+  it('ends when this replica has seen it unused for long enough', async () => {
+    const setup = await withOldGroups();
+    setup.clock.wall -= 1e10;
+    await pass(setup, TTL);
+    expect(setup.partition.groupCount()).toBe(2);
+    await pass(setup, 3_000);
+    expect(setup.partition.groupCount()).toBe(0);
+  });
+});
+
 describe('a group stays', () => {
   it('while one of its messages is stored', async () => {
     const setup = await withOldGroups();

@@ -122,7 +122,7 @@ export class GroupQueues {
   /** Gives the group to a consumer, with a lease of the subscription's usual length. */
   grantLease(group: ActiveGroup, holder: ConsumerAttachment): Lease {
     const { clock, nextCounter } = this.options;
-    const lease = new Lease(group, holder, nextCounter(), clock.wallTime());
+    const lease = new Lease(group, holder, nextCounter(), clock);
     group.lease = lease;
     group.returned = false;
     // The group may still be in the queue of ready groups. Its place there is ignored now.

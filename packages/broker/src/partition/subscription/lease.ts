@@ -1,3 +1,4 @@
+import type { Clock } from '@seriatim/multiraft';
 import type { ResumedLease } from '../../consume-contracts.ts';
 import type { ActiveGroup } from './active-group.ts';
 import type { ConsumerAttachment } from './consumer-attachment.ts';
@@ -13,7 +14,7 @@ export class Lease {
   readonly since: number;
   /** Monotonic milliseconds at which it ends by itself. */
   deadline = 0;
-  /** Milliseconds since 1970 at which it began, or its holder last acknowledged a message. */
+  /** Monotonic milliseconds at which it began, or its holder last acknowledged a message. */
   progressAt: number;
   /** Neighbours among the leases of the usual length; null at the ends. */
   before: Lease | null = null;
@@ -33,12 +34,12 @@ export class Lease {
   /** What the holder named when it resumed; null: it did not. */
   resumed: ResumedLease | null = null;
 
-  constructor(group: ActiveGroup, holder: ConsumerAttachment, counter: number, since: number) {
+  constructor(group: ActiveGroup, holder: ConsumerAttachment, counter: number, clock: Clock) {
     this.group = group;
     this.holder = holder;
     this.counter = counter;
-    this.since = since;
-    this.progressAt = since;
+    this.since = clock.wallTime();
+    this.progressAt = clock.now();
   }
 
   /** The holder's stream broke: its session may resume the lease. */

@@ -146,7 +146,7 @@ export class Settlements {
     if (group.inFlightMessages === 0) {
       groups.free(group);
     } else {
-      lease.progressAt = groups.options.clock.wallTime();
+      lease.progressAt = groups.options.clock.now();
       groups.renew(lease);
       groups.clearBehind(group);
       groups.offer(group);

@@ -7,7 +7,7 @@ const STUCK_MILLISECONDS_MIN = 60_000;
 
 /** Finds the groups whose handlers seem to hang. */
 export function stuckGroups({ groups, options }: SubscriptionDispatcher): StuckGroups | undefined {
-  const now = options.clock.wallTime();
+  const now = options.clock.now();
   const limit = Math.max(STUCK_MILLISECONDS_MIN, 2 * options.settings().leaseMilliseconds);
   let count = 0;
   let longest: Lease | undefined;
@@ -19,5 +19,10 @@ export function stuckGroups({ groups, options }: SubscriptionDispatcher): StuckG
   if (longest === undefined) return undefined;
   const { group, holder, progressAt } = longest;
   const { consumer } = holder.identity;
-  return { groups: count, group: groups.name(group.key), consumer, milliseconds: now - progressAt };
+  return {
+    groups: count,
+    group: groups.name(group.key),
+    consumer,
+    milliseconds: Math.round(now - progressAt),
+  };
 }

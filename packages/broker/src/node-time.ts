@@ -1,0 +1,41 @@
+/** What a node's parts ask of its time, beyond the {@link Clock} port. */
+import type { Clock } from '@seriatim/multiraft';
+import { about } from '@seriatim/protocol/words';
+
+/** Clocks that differ by no more than this agree. */
+export const SKEW_MILLISECONDS_MAX = 10_000;
+
+/** The clock of a node. A part that runs without a node gets a plain clock, and believes it. */
+export interface NodeTime extends Clock {
+  /** False while a stamp could be too old. */
+  readonly canStamp: boolean;
+  /** See {@link timeAgo}. */
+  ago(milliseconds: number): number;
+}
+
+/** How a node's clock is doing. All times are milliseconds. */
+export interface ClockHealth {
+  /** How far the machine's clock is ahead of the time that the node uses. */
+  readonly offset: number;
+  /** The node hears other clocks, and no majority of them agrees. */
+  readonly isDisputed: boolean;
+  /** How far the node's time jumped ahead in the last hour. Negative: back; 0: it did not. */
+  readonly jump: number;
+}
+
+/**
+ * Returns a time such that all lower stamps are older than `milliseconds`. Use it for everything
+ * that removes by age. It leaves out the jumps of the clock, which a subtraction would count.
+ */
+export function timeAgo(clock: Clock | NodeTime, milliseconds: number): number {
+  return 'ago' in clock ? clock.ago(milliseconds) : clock.wallTime() - milliseconds;
+}
+
+export function canStamp(clock: Clock | NodeTime): boolean {
+  return !('canStamp' in clock) || clock.canStamp;
+}
+
+/** Writes the difference of two clocks: `8 days ahead`. */
+export function aheadOrBehind(milliseconds: number): string {
+  return `${about(Math.abs(milliseconds))} ${milliseconds > 0 ? 'ahead' : 'behind'}`;
+}

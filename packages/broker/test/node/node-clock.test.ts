@@ -1,0 +1,231 @@
+import type { NodeId } from '@seriatim/multiraft';
+import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
+import { nodeFindings } from '../../src/desk/findings.ts';
+import { FRAME_TIME } from '../../src/node/peer-clocks.ts';
+import { TimeGaps } from '../../src/node/time-gaps.ts';
+import { ClockCluster, type ClockNode } from './clock-cluster.ts';
+
+const MINUTE = 60_000;
+const HOUR = 60 * MINUTE;
+const DAY = 24 * HOUR;
+const YEAR = 365 * DAY;
+
+async function setUp(count: number) {
+  const cluster = await new ClockCluster(count).start();
+  await cluster.pass(2_000);
+  const [one, two, three] = cluster.nodes as [ClockNode, ClockNode, ClockNode];
+  return { cluster, one, two, three };
+}
+
+/** Gives a node the frame of a peer, as every release writes it. */
+function tell(node: ClockNode, from: number, time: number): void {
+  const frame = Buffer.alloc(9, FRAME_TIME);
+  frame.writeDoubleLE(time, 1);
+  node.hear(from as NodeId, 'control', frame);
+}
+
+function problems({ id, clock }: ClockNode): string[] {
+  const health = { freeBytes: 1, freeBytesMin: 0, certificateExpiresAt: null, clock: clock.health() };
+  return [...nodeFindings({ id } as never, health as never, 0)].map(({ problem }) => problem);
+}
+
+describe('one wrong clock of three', () => {
+  test.each([
+    [8 * DAY, '8 days ahead'],
+    [-8 * DAY, '8 days behind'],
+  ])('is ignored from the first moment, and reported (%d)', async (error, words) => {
+    const { cluster, one, two } = await setUp(3);
+    one.wallError = error;
+    for (const wait of [0, 7_000, 5 * MINUTE]) {
+      await cluster.pass(wait);
+      expect(cluster.nodes.map((node) => node.error)).toEqual([0, 0, 0]);
+      expect(one.clock.ago(HOUR)).toBe(cluster.now - HOUR);
+    }
+    expect(one.warnings).toEqual([`the clock of this machine is ${words}; the node ignores it`]);
+    expect(problems(one)).toEqual([`The clock of node 1 is ${words}. The node ignores it.`]);
+    expect(problems(two)).toEqual([]);
+    one.wallError = 0;
+    expect(problems(one)).toEqual([]);
+  });
+
+  test('stamps nothing at its start until it has heard a peer', async () => {
+    const { cluster, one } = await setUp(3);
+    one.kill();
+    one.wallError = -YEAR;
+    cluster.isSilent = true;
+    await one.start();
+    await cluster.pass(MINUTE);
+    expect([one.clock.canStamp, one.clock.isAgreed]).toEqual([false, false]);
+    tell(one, 2, cluster.now);
+    expect([one.clock.canStamp, one.clock.isAgreed, one.error]).toEqual([true, false, 0]);
+    tell(one, 3, cluster.now);
+    expect(one.clock.ago(HOUR)).toBe(cluster.now - HOUR);
+  });
+
+  test('stays outvoted while another node is down', async () => {
+    const { cluster, one, two, three } = await setUp(3);
+    one.wallError = YEAR;
+    await cluster.pass(2 * MINUTE);
+    three.kill();
+    await cluster.pass(2 * MINUTE);
+    expect([one.error, two.error, one.clock.isAgreed, two.clock.isAgreed]).toEqual([0, 0, false, false]);
+    expect(problems(two)).toEqual([
+      'Node 2 finds no majority of clocks that agree. It removes nothing by age.',
+    ]);
+  });
+
+  test('catches up at once after its machine was suspended', async () => {
+    const { cluster, one } = await setUp(3);
+    one.monotonicError = -DAY;
+    await cluster.pass(1_000);
+    expect(one.error).toBe(0);
+  });
+});
+
+describe('frames', () => {
+  test('that were held up set no stamp back, and make no message older', async () => {
+    const { cluster, one } = await setUp(3);
+    for (const peer of [2, 3]) tell(one, peer, cluster.now - HOUR);
+    expect(one.error).toBe(0);
+    expect(one.clock.ago(0)).toBe(cluster.now - HOUR);
+    await cluster.pass(1_000);
+    expect(one.clock.ago(0)).toBe(cluster.now);
+  });
+
+  test('count for 20 s, so earlier releases tell their time often enough', async () => {
+    const { cluster, one } = await setUp(3);
+    cluster.isSilent = true;
+    await cluster.pass(15_000);
+    expect(one.clock.isAgreed).toBe(true);
+    await cluster.pass(10_000);
+    expect([one.clock.isAgreed, one.clock.canStamp, one.error]).toEqual([false, true, 0]);
+  });
+
+  test.each([Number.NaN, 1e300, -1])('with %d as the time are ignored', async (time) => {
+    const { cluster, one } = await setUp(2);
+    tell(one, 2, time);
+    expect(one.clock.ago(0)).toBe(cluster.now);
+  });
+});
+
+test('two nodes that disagree stamp with the later time, and remove nothing', async () => {
+  const { cluster, one, two } = await setUp(2);
+  one.wallError = -DAY;
+  await cluster.pass(5 * MINUTE);
+  expect([one.error, two.error]).toEqual([0, 0]);
+  expect(two.clock.ago(0)).toBe(0);
+  expect(two.warnings).toEqual([expect.stringContaining('no majority')]);
+});
+
+describe('a single node', () => {
+  test('ignores a short jump, and follows a lasting one without counting it', async () => {
+    const { cluster, one } = await setUp(1);
+    const stamp = one.clock.wallTime();
+    one.wallError = YEAR;
+    await cluster.pass(50_000);
+    expect(one.error).toBe(0);
+    await cluster.pass(HOUR - 50_000);
+    expect(one.error).toBe(YEAR);
+    expect(one.clock.ago(HOUR)).toBe(stamp);
+    expect(problems(one)).toEqual([
+      expect.stringMatching(/jumped in the last hour, and is now 365 days ahead/),
+    ]);
+    await cluster.pass(2 * MINUTE);
+    expect(problems(one)).toEqual([]);
+  });
+
+  test('counts no jump of its monotonic clock', async () => {
+    const { cluster, one } = await setUp(1);
+    one.monotonicError = YEAR;
+    expect(one.clock.ago(HOUR)).toBe(cluster.now - HOUR);
+  });
+
+  test('counts no small steps that add up', async () => {
+    const { cluster, one } = await setUp(1);
+    const stamp = one.clock.wallTime();
+    for (let step = 0; step < 100; step++) {
+      one.wallError += 9_000;
+      await cluster.pass(1_000);
+    }
+    expect(one.clock.ago(100_000)).toBe(stamp);
+  });
+
+  test('stamps only after it has stored a step back', async () => {
+    const { cluster, one } = await setUp(1);
+    one.wallError = -YEAR;
+    cluster.time.advance(2 * MINUTE);
+    expect([one.error, one.clock.canStamp]).toEqual([-YEAR, false]);
+    await cluster.pass(0);
+    expect(one.clock.canStamp).toBe(true);
+  });
+
+  test('begins at its newest record if it has stored no time', async () => {
+    const cluster = new ClockCluster(1);
+    const [one] = cluster.nodes as [ClockNode];
+    one.newestStamp = cluster.now - YEAR;
+    await cluster.start();
+    expect(one.clock.ago(HOUR)).toBe(one.newestStamp - HOUR);
+  });
+});
+
+test.each([
+  ['a single node', 1, false, false, false],
+  ['a single node that trusts its clock', 1, false, true, true],
+  ['nodes on one host', 3, true, false, false],
+  ['nodes on different hosts', 3, false, false, true],
+])('a stop of %s counts only if the time is certain', async (_name, count, sharesHost, isTrusted, counts) => {
+  const { cluster, one } = await setUp(count);
+  const stoppedAt = cluster.now;
+  for (const node of cluster.nodes) await node.clock.stop();
+  for (const node of cluster.nodes) node.kill();
+  await cluster.pass(8 * DAY);
+  cluster.sharesHost = sharesHost;
+  one.isTrusted = isTrusted;
+  await cluster.start();
+  expect(one.error).toBe(0);
+  expect(one.clock.ago(HOUR)).toBe((counts ? cluster.now : stoppedAt) - HOUR);
+  expect(problems(one)).toHaveLength(counts ? 0 : 1);
+});
+
+test('a node that is stopped every night keeps few gaps, and loses none of its running time', () => {
+  const gaps = new TimeGaps([]);
+  for (let day = 0; day < 100; day++) gaps.step(day * DAY + HOUR, (day + 1) * DAY);
+  expect(gaps.all).toHaveLength(32);
+  expect(gaps.before(100 * DAY, 101 * HOUR)).toBe(-HOUR);
+  for (let hours = 1; hours <= 100; hours++) {
+    expect(gaps.before(100 * DAY, hours * HOUR)).toBeLessThanOrEqual((100 - hours) * DAY);
+  }
+});
+
+test('with any one clock wrong, no node takes a stamp of any node for older than it is', async () => {
+  const size = fc.constantFrom(2_000, 9_000, 30_000, HOUR, YEAR);
+  const error = size.chain((max) => fc.integer({ min: -max, max }));
+  const event = fc.record({
+    error: fc.option(error, { freq: 2 }),
+    toggled: fc.option(fc.nat(4), { freq: 2 }),
+    wait: fc.constantFrom(0, 400, 7_000, 45_000, 90_000),
+  });
+  const events = fc.array(event, { minLength: 20, maxLength: 30 });
+  const property = fc.asyncProperty(fc.constantFrom(1, 2, 3, 5), error, events, async (count, first, all) => {
+    const cluster = new ClockCluster(count);
+    const [wrong] = cluster.nodes as [ClockNode];
+    wrong.wallError = first;
+    await cluster.start();
+    const stamps: { readonly stamp: number; readonly at: number }[] = [];
+    for (const { error, toggled, wait } of all) {
+      wrong.wallError = error ?? wrong.wallError;
+      const node = toggled === null ? undefined : cluster.nodes[toggled % count];
+      await (node?.isUp ? node.kill() : node?.start());
+      await cluster.pass(wait);
+      const clocks = cluster.nodes.flatMap(({ isUp, clock }) => (isUp ? clock : []));
+      for (const clock of clocks)
+        if (clock.canStamp) stamps.push({ stamp: clock.wallTime(), at: cluster.now });
+      const early = stamps.filter(({ stamp, at }) =>
+        clocks.some((clock) => stamp < clock.ago(cluster.now - at + 1_000)),
+      );
+      expect(early).toEqual([]);
+    }
+  });
+  await fc.assert(property, { seed: 1, numRuns: 100 });
+});
