@@ -63,6 +63,7 @@ export class Journal {
   readonly #extents: JournalFileExtent[];
   #current: WritableJournalFile | null = null;
   #coming: Promise<WritableJournalFile> | null = null;
+  #releasing: Promise<number> = Promise.resolve(0);
   #nextFrame: number;
   #nextFile: number;
   readonly #filling = new PartsWriter();
@@ -156,7 +157,13 @@ export class Journal {
    * Removes the oldest files that no shard needs: all their entries are at or below `coveredTo`.
    * Resolves with the number of removed files.
    */
-  async release(coveredTo: (shard: ShardId) => Index): Promise<number> {
+  release(coveredTo: (shard: ShardId) => Index): Promise<number> {
+    // One at a time, so that a crash leaves no gap between the files.
+    this.#releasing = this.#releasing.then(() => this.#release(coveredTo));
+    return this.#releasing;
+  }
+
+  async #release(coveredTo: (shard: ShardId) => Index): Promise<number> {
     let released = 0;
     while (this.#extents.length > 1 && this.holdsOldest(coveredTo).length === 0 && !this.#isOver()) {
       const oldest = this.#extents.shift();
@@ -197,7 +204,8 @@ export class Journal {
   #enqueue(durable: () => void): void {
     if (this.#isOver()) return;
     this.#waiting.push(durable);
-    if (this.#state !== 'idle') return;
+    // Before the start there is no file. The first flush then takes the write.
+    if (this.#state !== 'idle' || this.#current === null) return;
     this.#state = 'scheduled';
     // The host hands over the writes of all shards in one step, so there is nothing to wait for.
     void Promise.resolve().then(() => this.#flush(false));
@@ -256,6 +264,8 @@ export class Journal {
     this.#flushes++;
     this.#bytes += bytes;
     file.extent.bytes += bytes;
+    // Only now may the earlier files go, because this one has the state of every shard.
+    if (switching) this.#extents.push(file.extent);
     noteExtents(this.#extents, file.extent, touched);
     const pause = this.#options.pause?.();
     if (pause) await pause;
@@ -279,7 +289,6 @@ export class Journal {
     const file = await (this.#coming ?? this.#create());
     this.#coming = null;
     this.#current = file;
-    this.#extents.push(file.extent);
     return file;
   }
 

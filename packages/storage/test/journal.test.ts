@@ -111,6 +111,49 @@ describe('Journal', () => {
     expect(replayed.shards.get(SHARD)?.entries[0]?.index).toBeLessThanOrEqual(51);
   });
 
+  test('keeps a write from before its start for its first frame', async () => {
+    const directory = temporaryDirectory();
+    const journal = new Journal(optionsFor(directory));
+    const early = put(journal, entries(1, 2));
+    await Promise.resolve();
+    await Promise.all([journal.start(), early]);
+    await journal.close();
+    expect(await listJournalFiles(files, directory)).toEqual([1]);
+    expect(picture(await replay(directory))).toMatch(/^7 1 3 2 /);
+  });
+
+  test('removes one file at a time, also if it is asked twice', async () => {
+    const removing = { now: 0, most: 0 };
+    const unlink = (path: string): Promise<void> => {
+      if (!path.endsWith('.journal')) return files.unlink(path);
+      removing.most = Math.max(removing.most, ++removing.now);
+      return files.unlink(path).finally(() => removing.now--);
+    };
+    const journal = await begin(temporaryDirectory(), { files: { ...files, unlink } });
+    for (let i = 1; i <= 30; i++) await put(journal, entries(i, i, 400));
+    await Promise.all([journal.release(() => 30 as Index), journal.release(() => 30 as Index)]);
+    await journal.close();
+    expect([removing.most, journal.statistics().files]).toEqual([1, 1]);
+  });
+
+  test('keeps its last file until the next one has a durable frame', async () => {
+    const released: number[] = [];
+    const open: typeof files.open = async (path, mode) => {
+      const file = await files.open(path, mode);
+      if (mode !== 'durable' || !path.endsWith(journalFileName(2))) return file;
+      const write = file.write.bind(file);
+      file.write = async (position, parts) => {
+        if (position === FRAME_ALIGNMENT) released.push(await journal.release(() => 30 as Index));
+        return write(position, parts);
+      };
+      return file;
+    };
+    const journal = await begin(temporaryDirectory(), { files: { ...files, open } });
+    for (let i = 1; i <= 30; i++) await put(journal, entries(i, i, 400));
+    await journal.close();
+    expect(released).toEqual([0]);
+  });
+
   test('goes on when an old file is gone by the time that nothing needs it', async () => {
     const directory = temporaryDirectory();
     const journal = await begin(directory);
