@@ -43,7 +43,7 @@ export const ACTIONS: Readonly<Record<string, Action>> = {
   },
 
   retentionByAge: (scene) => retain(scene, ORDERS, scene.random.pick([500, 2_000, 3_600_000])),
-  retentionBySize: (scene) => retain(scene, ORDERS, 0, scene.random.pick([0, 1, 3_000])),
+  retentionBySize: (scene) => retain(scene, ORDERS, 0, scene.random.pick([0, 1, 8_000])),
   letterRetention: (scene) => retain(scene, DEAD_LETTERS, scene.random.pick([500, 2_000, 3_600_000])),
   groupExpiry: ({ clients, random }) =>
     clients.admin.alterTopic(random.pick([ORDERS, DEAD_LETTERS]), {

@@ -6,6 +6,9 @@ import { DEAD_LETTERS, isRemoved, type Ledger, nameOf, ORDERS, type Stored } fro
 /** The value that operators put in the place of a failed message. */
 export const REPLACEMENT = 'replacement';
 
+/** When a group may go on, retention by age still keeps its messages for this long. */
+const GRACE_MILLISECONDS = 60_000;
+
 /** A command that may have taken effect. `group` null: it concerns all groups. */
 export interface Command extends Period {
   readonly type:
@@ -28,7 +31,7 @@ interface Wait {
   readonly type: 'parked' | 'paused';
   readonly group: string | null;
   readonly since: number;
-  /** Messages below this sequence are settled. */
+  /** The failed message of a parked group. */
   readonly head: Stored | undefined;
 }
 
@@ -76,7 +79,8 @@ export class DeliveryChecker {
       .find((one) => one === message || !this.isDone(one, token.generation));
     if (before !== message) fail('order', `before #${before?.sequence}`);
     if (message.removedAt < this.#knowledge.horizon) fail('removed', 'although it is removed');
-    if (this.#waitsOf(group).some((wait) => wait.type === 'paused' && this.#stops(wait, message)))
+    const pauses = this.#waits.filter((wait) => wait.type === 'paused' && (wait.group ?? group) === group);
+    if (pauses.some((wait) => this.#stops(wait, message) && this.#endOf(wait) === undefined))
       fail('paused', 'although its group is paused');
     const { settled } = handling;
     if (settled !== undefined && isLower(settled.token, token) && !this.#mayRepeat(group, settled.at))
@@ -99,7 +103,7 @@ export class DeliveryChecker {
   /** The broker has confirmed that the group waits. The request began at `asked`. */
   waits(type: Wait['type'], group: string | null, asked: number, head?: Stored): void {
     const wait = { type, group, since: this.#knowledge.now, head };
-    if (!this.#isOver({ ...wait, since: asked })) this.#waits.push(wait);
+    if (this.#endOf({ ...wait, since: asked }) === undefined) this.#waits.push(wait);
   }
 
   /** Checks an explanation, and returns the failed message. */
@@ -119,12 +123,18 @@ export class DeliveryChecker {
 
   /** True if the subscription may go on behind this message. */
   isDone(message: Stored, generation: number): boolean {
+    return (
+      this.#handling(message).acknowledgedIn.has(generation) ||
+      isRemoved(message) ||
+      this.#mayBeDropped(message)
+    );
+  }
+
+  #mayBeDropped(message: Stored): boolean {
     const { group, storedAt } = message;
     const mayDiscard = ({ until, head }: Command): boolean =>
       storedAt <= until && (head !== undefined || this.#ledger.of(group).some((one) => this.#hasFailed(one)));
     return (
-      this.#handling(message).acknowledgedIn.has(generation) ||
-      isRemoved(message) ||
       this.#ledger.of(group, DEAD_LETTERS).some(({ origin }) => origin === message) ||
       this.#commandsOn(group, 'skip').some(this.#mayResolve(message)) ||
       this.#commandsOn(group, 'discard').some(mayDiscard) ||
@@ -163,13 +173,19 @@ export class DeliveryChecker {
   }
 
   #checkExpiry(message: Stored): void {
-    const { horizon } = this.#knowledge;
-    if (message.topic !== ORDERS || this.fullDisks.some(({ until }) => until >= horizon)) return;
-    const wait = this.#waitsOf(message.group).find(
-      (one) => one.since < horizon && (this.#stops(one, message) || this.#isBehind(one.head, message)),
-    );
+    const { horizon, now } = this.#knowledge;
+    const { topic, group, storedAt } = message;
+    if (topic !== ORDERS || this.fullDisks.some(({ until }) => until >= horizon)) return;
+    if (this.#handling(message).acknowledgedIn.size > 0 || this.#mayBeDropped(message)) return;
+    const wait = this.#waits.find((one) => {
+      const end = this.#endOf(one);
+      const keeps = end === undefined || (storedAt < end.from && now < end.from + GRACE_MILLISECONDS);
+      const isReset = this.#commandsOn(group, 'reset').some(({ until }) => until > one.since);
+      const waited = this.#stops(one, message) || this.#isBehind(one.head, message);
+      return (one.group ?? group) === group && one.since < horizon && waited && keeps && !isReset;
+    });
     if (wait !== undefined)
-      this.#faults.push(`retention: ${nameOf(message)} is removed although its group is ${wait.type}`);
+      this.#faults.push(`retention: ${nameOf(message)} is removed although its group was ${wait.type}`);
   }
 
   /** Consumers may handle what they got before a pause. Nodes learn late of a pause of all. */
@@ -182,17 +198,14 @@ export class DeliveryChecker {
     return head !== undefined && messages.indexOf(head) <= messages.indexOf(message);
   }
 
-  #waitsOf(group: string): Wait[] {
-    return this.#waits.filter((wait) => (wait.group ?? group) === group && !this.#isOver(wait));
-  }
-
-  #isOver({ type, group, since }: Wait): boolean {
+  /** The first command that may have ended a wait. */
+  #endOf({ type, group, since }: Wait): Command | undefined {
     const endsIt = (command: Command): boolean => {
       if (command.type === 'resume') return type === 'paused' && command.group === group;
       if (command.type.startsWith('reset')) return true;
       return type === 'parked' && command.type !== 'policy' && (command.group ?? group) === group;
     };
-    return this.commands.some((command) => command.until > since && endsIt(command));
+    return this.commands.find((command) => command.until > since && endsIt(command));
   }
 
   #mayRepeat(group: string, since: number): boolean {

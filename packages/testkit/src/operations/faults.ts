@@ -40,13 +40,19 @@ export const FAULTS: Readonly<Record<string, Action>> = {
     scene.consumers.shift()?.process.kill();
     scene.begin(scene.sleep(duration(scene)).then(() => scene.consumers.length < 2 && scene.addConsumer()));
   },
+  consumersAway: (scene) =>
+    alone(scene, 'consumers', async () => {
+      for (const { process } of scene.consumers.splice(0)) process.kill();
+      await scene.sleep(scene.random.between(3_000, 6_000));
+      scene.addConsumer();
+    }),
   clockJump: (scene) => {
     const { random, world, badClock: node } = scene;
     const error = random.pick(CLOCK_ERRORS) * random.pick([-1, 1]);
     alone(scene, 'clock', async () => {
       world.note(`the clock of node ${node} is wrong by ${error} ms`);
       world.setClockError(node, error);
-      await scene.sleep(random.exponential(4_000));
+      await scene.sleep(random.chance(0.1) ? 70_000 : random.exponential(4_000));
       world.note(`the clock of node ${node} is right`);
       world.setClockError(node, 0);
     });
@@ -60,8 +66,7 @@ export const FAULTS: Readonly<Record<string, Action>> = {
       // Nodes look at their free space every 2 s.
       scene.checker.fullDisks.push({ ...period, until: period.until + 2_000 });
       scene.knowledge.trouble(period.until - period.from);
-      disk.capacityBytes =
-        disk.usedBytes + REFUSE_BYTES + scene.random.pick([-1_500_000, -1, 1_000, 30_000]);
+      disk.capacityBytes = disk.usedBytes + REFUSE_BYTES + scene.random.pick([-1_500_000, -1, 1_000, 30_000]);
       await scene.sleep(period.until - period.from);
       disk.capacityBytes = capacityBytes;
     });

@@ -87,6 +87,7 @@ async function form(scene: Scene): Promise<void> {
     [DEAD_LETTERS, 1],
   ] as const)
     await clients.admin.createTopic({ name, partitions, ...(random.chance(0.5) ? QUICK_EXPIRY : {}) });
+  for (const topic of [ORDERS, DEAD_LETTERS]) await retain(scene, topic, 3_600_000);
   const policy = random.chance(0.3) ? SKIP_POLICY : {};
   await clients.subscriptions.create({
     topic: ORDERS,

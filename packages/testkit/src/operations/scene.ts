@@ -10,7 +10,7 @@ import { Ledger, ORDERS, type Stored } from './ledger.ts';
 /** Idle nodes cost most of a run, so they tick and beat less often than by default. */
 const TUNING = {
   raft: { tickMilliseconds: 100 },
-  storage: { segmentBytes: 2_048, scrubIntervalMilliseconds: 600_000 },
+  storage: { scrubIntervalMilliseconds: 600_000 },
 };
 const FLAGS = ['--raft-heartbeat-milliseconds=300', '--retention-check-milliseconds=500'];
 /** A cluster without faults must reach a goal in this time. */
@@ -128,7 +128,7 @@ export class Scene {
 
   /** Sends messages to a group, and holds their receipts against the ledger. */
   async send(group: string, kinds: readonly ('sound' | 'flaky' | 'poison')[]): Promise<void> {
-    const messages = kinds.map((kind) => ({ group, value: `${++this.#sent} ${kind}`.padEnd(200) }));
+    const messages = kinds.map((kind) => ({ group, value: `${++this.#sent} ${kind}`.padEnd(600) }));
     const { producer } = this.clients;
     producer.resumeGroup(ORDERS, group);
     for (const [at, { partition, offset, sequence }] of (await producer.send(ORDERS, messages)).entries()) {

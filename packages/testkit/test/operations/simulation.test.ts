@@ -1,0 +1,15 @@
+import { expect, test } from 'vitest';
+import { simulateOperations } from '../../src/operations/operation-simulation.ts';
+
+test.each([1, 2, 3, 4])('seed %d: all features together break no rule, and leave nothing', async (seed) => {
+  const { violations, counts } = await simulateOperations(seed);
+  expect(violations).toEqual([]);
+  expect(counts['messages']).toBeGreaterThan(0);
+});
+
+test('a seed takes the same course each time, also with backups on real files', async () => {
+  const run = () => simulateOperations(5, ['send', 'backup', 'kill', 'move']);
+  const [first, second] = [await run(), await run()];
+  expect(first.counts['backup']).toBeGreaterThan(0);
+  expect(second.trace).toBe(first.trace);
+});
