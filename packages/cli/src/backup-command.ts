@@ -29,7 +29,7 @@ export async function create(terminal: Terminal, directory: string, options: Com
     });
   });
   const { topics, timeMs, bytes, transferredBytes, repaired } = created;
-  for (const damage of repaired) note(terminal, `${damage}. Its partition was copied again.`);
+  for (const damage of repaired) note(terminal, `${damage}. This run has replaced it.`);
   const sizes = `The backup has ${size(bytes)}; this run transferred ${size(transferredBytes)}.`;
   await say(
     terminal,

@@ -16,6 +16,7 @@ export class FreeSpaceWatch {
   #status: FreeSpaceStatus = 'ok';
   #free = Number.POSITIVE_INFINITY;
   #written = 0;
+  #claimed = 0;
   #looking = false;
   #cancel: () => void = () => {};
   #closed = false;
@@ -55,6 +56,16 @@ export class FreeSpaceWatch {
     if (this.#written >= this.#config.freeCheckBytes) void this.#look();
   }
 
+  /**
+   * True if there is room for a write that is optional. Between two checks, such writes together
+   * get half of the free space above `spareBytes`.
+   */
+  claim(bytes: number, spareBytes: number): boolean {
+    const fits = 2 * (this.#claimed + bytes) <= this.#free - spareBytes;
+    if (fits) this.#claimed += bytes;
+    return fits;
+  }
+
   close(): void {
     this.#closed = true;
     this.#cancel();
@@ -72,6 +83,7 @@ export class FreeSpaceWatch {
       return;
     }
     this.#looking = false;
+    this.#claimed = 0;
     if (this.#closed) return;
     this.#judge();
     this.#onLook();

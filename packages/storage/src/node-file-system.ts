@@ -22,6 +22,10 @@ const USUAL_BLOCK_BYTES = 4_096;
 const STAT_MILLISECONDS = 5_000;
 /** Size of a block, by directory. It is asked once, because that starts a process. */
 const blockBytes = new Map<string, number>();
+/** After a failure, `stat` runs again only at one of this many checks. */
+const CHECKS_PER_STAT = 100;
+/** Checks without an answer of `stat`, by directory. */
+const unanswered = new Map<string, number>();
 
 /** The machine's files. */
 export function nodeFileSystem(): FileSystem {
@@ -47,10 +51,25 @@ async function freeBytes(directory: string): Promise<number> {
   const { bavail, bsize, frsize }: StatsFs & { frsize?: number } = await fs.statfs(directory);
   if (frsize) return bavail * frsize;
   if (process.platform !== 'linux' || bsize <= USUAL_BLOCK_BYTES) return bavail * bsize;
-  const unit = blockBytes.get(directory) ?? (await askBlockBytes(directory));
-  if (unit !== null) blockBytes.set(directory, unit);
+  return bavail * (blockBytes.get(directory) ?? (await findBlockBytes(directory)));
+}
+
+async function findBlockBytes(directory: string): Promise<number> {
+  const checks = unanswered.get(directory) ?? 0;
+  const unit = checks % CHECKS_PER_STAT === 0 ? await askBlockBytes(directory) : null;
+  if (unit !== null) {
+    blockBytes.set(directory, unit);
+    return unit;
+  }
+  unanswered.set(directory, checks + 1);
+  if (checks === 0) {
+    process.emitWarning(
+      `the program "stat" did not tell the block size of ${directory}, so its free space may show far too low; install coreutils`,
+      'SeriatimWarning',
+    );
+  }
   // Too little free space refuses messages, too much lets the disk run full.
-  return bavail * (unit ?? USUAL_BLOCK_BYTES);
+  return USUAL_BLOCK_BYTES;
 }
 
 /** Null if the program `stat` is missing, or gives no answer. */

@@ -81,6 +81,7 @@ export class NodeStore implements LogStore {
   readonly #space: FreeSpaceWatch;
   #links: ReplicaLinks | null = null;
   #journalBytesSeen = 0;
+  #hasStarted = false;
 
   constructor(parts: NodeStoreParts) {
     this.#parts = parts;
@@ -107,6 +108,7 @@ export class NodeStore implements LogStore {
   async start(): Promise<void> {
     await this.#space.start(() => this.#reviewJournal());
     await this.#journal.start();
+    this.#hasStarted = true;
     this.#scrub.start();
   }
 
@@ -363,7 +365,7 @@ export class NodeStore implements LogStore {
     const { config } = this.#parts;
     const { fileBytes, totalBytes } = journalLimits(config, this.#space.freeBytes);
     this.#journal.fileBytesMax = fileBytes;
-    if (this.#journal.fileBytes <= totalBytes) return;
+    if (!this.#hasStarted || this.#journal.fileBytes <= totalBytes) return;
     for (const shard of this.#journal.holdsOldest((held) => this.#coveredTo(held))) {
       const stored = this.#shards.get(shard);
       if (stored === undefined) continue;
@@ -371,8 +373,10 @@ export class NodeStore implements LogStore {
         stored.isPressed = true;
         continue;
       }
+      // An image will cover committed entries, and a full disk needs its last room for that.
+      if (this.status() === 'stop' && stored.segments.next <= stored.recoveredCommit) continue;
       const bytes = stored.waiting.reduce((sum, { data }) => sum + data.length, 0);
-      if (bytes * 2 < totalBytes)
+      if (bytes * 2 < totalBytes && this.#space.claim(bytes, 2 * fileBytes))
         this.#journal.copyForward(shard, stored.waiting, () => void this.#releaseJournal());
     }
   }

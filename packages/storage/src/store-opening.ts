@@ -157,6 +157,7 @@ export class StoreOpening {
       // Entries from the segments replaced a damaged image, so a new image is needed.
       stored.isPressed = lostTo !== null || entries.length > found.entries.length;
       const commit = Math.max(segments.next - 1, Math.min(found.commit, found.last)) as Index;
+      stored.recoveredCommit = commit;
       const { first } = segments;
       const usable = lostTo === null ? image : null;
       recovery.recovered.push({ shard, replica, hardState, image: usable, entries, first, commit, lostTo });

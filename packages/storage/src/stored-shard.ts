@@ -35,6 +35,8 @@ export class StoredShard {
   isPressed = false;
   /** The image is damaged. A new one at the same index may replace it. */
   hasDamagedImage = false;
+  /** Commit index that the start found. Entries up to it wait until the shard has applied them. */
+  recoveredCommit = 0 as Index;
 
   constructor(shard: ShardId, replica: ReplicaId, segments: ShardSegments, waiting: readonly Entry[]) {
     this.shard = shard;

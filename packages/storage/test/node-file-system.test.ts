@@ -27,9 +27,12 @@ test.runIf(process.platform === 'linux')(
     const unit = Number(execFileSync('stat', ['-f', '-c', '%S', directory]));
     expect(await nodeFileSystem().freeBytes(directory)).toBe(10 * unit);
     vi.stubEnv('PATH', other);
+    const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
     expect(await nodeFileSystem().freeBytes(other)).toBe(40_960);
     writeFileSync(join(other, 'stat'), '#!/bin/sh\necho 131072\n', { mode: 0o755 });
+    for (let check = 1; check < 100; check++) expect(await nodeFileSystem().freeBytes(other)).toBe(40_960);
     expect(await nodeFileSystem().freeBytes(other)).toBe(1_310_720);
+    expect(warn.mock.calls).toEqual([[expect.stringContaining(other), 'SeriatimWarning']]);
   },
 );
 

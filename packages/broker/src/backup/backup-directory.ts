@@ -42,6 +42,13 @@ export interface PartitionCopy {
   readonly probe: { readonly index: number; readonly hash: string } | null;
 }
 
+/** How far a meta state has come, and in which history. */
+export interface MetaPosition {
+  readonly history: string;
+  readonly appliedIndex: number;
+  readonly nextShard: number;
+}
+
 /** Says what belongs to a backup. */
 export interface Manifest {
   readonly clusterId: string;
@@ -49,6 +56,8 @@ export interface Manifest {
   readonly timeMs: number;
   /** The image of the meta shard. */
   readonly meta: BackupFile;
+  /** Repeats what `meta` says, in case that gets damaged. Programs of feature level 7 omit it. */
+  readonly metaPosition?: MetaPosition | undefined;
   readonly partitions: readonly PartitionCopy[];
 }
 

@@ -7,6 +7,7 @@ import {
   BackupError,
   filesOf,
   type Manifest,
+  type MetaPosition,
   otherHistory,
   type PartitionCopy,
 } from './backup-directory.ts';
@@ -23,7 +24,7 @@ export interface CreatedBackup {
   readonly topics: readonly string[];
   readonly bytes: number;
   readonly transferredBytes: number;
-  /** What was damaged in the earlier backup. The run has copied those partitions again. */
+  /** What was damaged in the earlier backup. The run has copied those shards again. */
   readonly repaired: readonly string[];
 }
 
@@ -42,8 +43,8 @@ export async function createBackup(
   try {
     const earlier = await directory.findManifest();
     const copies = new Map(earlier?.partitions.map((copy) => [copy.shard, copy]));
-    const requireSameHistory = await historyCheck(directory, earlier);
     const copier = new ShardCopier(source, directory);
+    const requireSameHistory = await historyCheck(directory, earlier, copier.damage);
     let missed: readonly string[] = [];
     for (let cuts = 0; cuts < CUTS_MAX; cuts++) {
       // The image comes first, so that it is not newer than the cut.
@@ -54,7 +55,9 @@ export async function createBackup(
       if (missed.length > 0) continue;
       const meta = await directory.write(META_SHARD, 'image', [...state.image()]);
       const partitions = [...copies.values()].filter(({ shard }) => state.shardOwner(shard) !== undefined);
-      const manifest = { clusterId, timeMs, meta, partitions };
+      const { history, appliedIndex, nextShard } = state;
+      const metaPosition = { history, appliedIndex, nextShard };
+      const manifest = { clusterId, timeMs, meta, metaPosition, partitions };
       await directory.commit(manifest);
       const bytes = filesOf(manifest).reduce((sum, file) => sum + file.bytes, 0);
       const topics = state.topics().map(({ name }) => name);
@@ -70,28 +73,40 @@ export async function createBackup(
 
 /**
  * Returns a function that throws unless a meta state continues that of the earlier backup. It finds
- * a recovery or a restore also after retention has removed the entries that would show it.
+ * a recovery or a restore also after retention has removed the entries that would show it. If the
+ * earlier meta image is damaged, it adds that to `damage`.
  */
 async function historyCheck(
   directory: BackupDirectory,
   earlier: Manifest | null,
+  damage: string[],
 ): Promise<(state: MetaState) => void> {
   if (earlier === null) return () => {};
   const { path } = directory;
-  // Without a sound image, only the logs of the partitions can show another history.
-  const before = (await directory.findDamage([earlier.meta])) === null ? new MetaState() : null;
-  before?.restore(await directory.read(earlier.meta));
+  const problem = await directory.findDamage([earlier.meta]);
+  if (problem !== null && earlier.metaPosition === undefined) {
+    throw new BackupError(
+      `${problem}. Only that file tells whether the cluster still has the history of this backup; keep the backup, and use another directory`,
+    );
+  }
+  if (problem !== null) damage.push(problem);
+  const before = earlier.metaPosition ?? positionOf(await directory.read(earlier.meta));
   return ({ clusterId, history, appliedIndex, nextShard }) => {
     if (clusterId !== earlier.clusterId) {
       const other = `${path} has a backup of cluster ${earlier.clusterId}, not of ${clusterId}`;
       throw new BackupError(`${other}; use another directory`);
     }
-    if (before === null) return;
     if (history !== before.history) throw otherHistory(path, 'the cluster was recovered or restored');
     if (appliedIndex < before.appliedIndex || nextShard < before.nextShard) {
       throw otherHistory(path, 'the cluster has gone back to an older state');
     }
   };
+}
+
+function positionOf(image: readonly Uint8Array[]): MetaPosition {
+  const state = new MetaState();
+  state.restore(image);
+  return state;
 }
 
 interface Run {

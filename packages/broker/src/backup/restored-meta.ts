@@ -16,6 +16,8 @@ import { BackupError, sha256 } from './backup-directory.ts';
 export const EPOCHS_SKIPPED = 1_000_000;
 /** The same for producer ids, and for indexes of the meta shard, which are route epochs. */
 const IDS_SKIPPED = 10_000_000_000;
+/** Raise this when a restore writes another state from the same backup. */
+const RESTORE_FORMAT = 2;
 
 /** What is restored, and where. */
 export interface RestoreOrder {
@@ -82,7 +84,8 @@ export function restoredMeta(image: Iterable<Uint8Array>, order: RestoreOrder): 
   // The new nodes count their starts from 1, so their audit events would look like repeated ones.
   tables.access.batches.clear();
   // Nodes that were restored differently get different ids, and refuse to work together.
-  const clusterId = sha256(JSON.stringify([backup, nodes, [...tables.topics.values()]])).slice(0, 32);
+  const restored = [RESTORE_FORMAT, backup, nodes, [...tables.topics.values()]];
+  const clusterId = sha256(JSON.stringify(restored)).slice(0, 32);
   form(tables, { clusterId, nodes });
   return { tables, index: (applied + IDS_SKIPPED) as Index, notes };
 }

@@ -34,7 +34,7 @@ type CopiedLog = Omit<PartitionCopy, 'image'>;
 export class ShardCopier {
   /** Bytes of entries and images that came from the cluster. */
   transferredBytes = 0;
-  /** Damage in the earlier backup that made this copier begin a partition anew. */
+  /** Damage in the earlier backup that made this run copy a shard anew. */
   readonly damage: string[] = [];
   readonly #source: BackupSource;
   readonly #directory: BackupDirectory;

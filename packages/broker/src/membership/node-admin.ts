@@ -9,6 +9,7 @@ import {
 import type { LeaderDirectory } from '../contracts.ts';
 import { FEATURE_LEVEL, heldReplicas, NODE_ID_MAX, NODES_LEVEL, placedPartitions } from '../meta/model.ts';
 import { addressSchema } from '../node/settings.ts';
+import { fillingNodes, majorityCheck } from './filling.ts';
 import { type Member, memberOf, wantedMembers } from './membership.ts';
 import { type MoveProgress, progressOfNodes } from './move-progress.ts';
 import { countReplicas } from './plan.ts';
@@ -122,14 +123,10 @@ export class MetaNodeAdmin {
 
   /** A replica can't be copied without a majority, and it may hold the last copy of messages. */
   #requireMajorities(id: number): void {
-    const { alive, leaders, state } = this.#options;
-    const filling = state.fillingNodes();
-    for (const topic of state.topics()) {
+    const hasMajority = majorityCheck(this.#options);
+    for (const topic of this.#options.state.topics()) {
       for (const { partition, shard, replicas } of placedPartitions(topic)) {
-        const leader = leaders.leader(shard)?.node;
-        if (replicas.every(({ node }) => node !== id) || (leader !== undefined && alive(leader))) continue;
-        const whole = replicas.filter(({ node }) => alive(node) && !filling.includes(node));
-        if (whole.length * 2 > replicas.length) continue;
+        if (replicas.every(({ node }) => node !== id) || hasMajority(shard)) continue;
         throw new RefusalError(
           'NODE_CONFLICT',
           `partition ${partition} of topic "${topic.name}" has no majority, so node ${id} may have its last safe replica; start the nodes that are down, or see: seriatim cluster recover --help`,
@@ -143,9 +140,8 @@ export class MetaNodeAdmin {
    * A node that is down may leave, because its replicas help nobody.
    */
   #requireOthersFilled(id: number): void {
-    const { alive, state } = this.#options;
-    const filling = state.fillingNodes().find((node) => node !== id && alive(node));
-    if (filling === undefined || !alive(id as NodeId)) return;
+    const filling = fillingNodes(this.#options).find((node) => node !== id);
+    if (filling === undefined || !this.#options.alive(id as NodeId)) return;
     throw new RefusalError(
       'NODE_CONFLICT',
       `node ${filling} lost its data and is still being filled, so node ${id} is needed; wait with: seriatim node list --wait`,

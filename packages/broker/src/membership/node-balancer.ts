@@ -4,6 +4,7 @@ import type { Submit } from '../meta/client.ts';
 import type { MetaCommand } from '../meta/execute.ts';
 import type { AskAgent } from '../meta/node-agent.ts';
 import type { MetaState } from '../meta/state.ts';
+import { fillingNodes } from './filling.ts';
 import { hasMembers, isSameSet, type Membership, wantedMembers } from './membership.ts';
 import { chooseVoters, nextStep, type PlannedNode, type PlanStep } from './plan.ts';
 
@@ -61,7 +62,7 @@ export class NodeBalancer {
   /** True when nothing moves or is filled, and nothing will move while the same nodes are up. */
   isSettled(): boolean {
     const { state } = this.#options;
-    if (state.fillingNodes().some((node) => this.#options.alive(node))) return false;
+    if (fillingNodes(this.#options).length > 0) return false;
     if (state.membership === null) return true;
     const nodes = this.#nodes((id) => (this.#isUp(id) ? 'up' : 'down'));
     const voters = this.#voters();

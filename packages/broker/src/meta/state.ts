@@ -218,10 +218,12 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
       one.kind === 'moveReplica' && one.state === 'running' ? one : [],
     );
   }
-  /** Nodes that lost their disks, and are still being filled. */
-  fillingNodes(): readonly NodeId[] {
+  /** Replicas that a node lost with its disk, and does not have again yet. */
+  unfilledReplicas(): readonly { readonly node: NodeId; readonly shard: ShardId }[] {
     return this.operations().flatMap((one) =>
-      one.kind === 'replaceReplicas' && one.state === 'running' ? one.node : [],
+      one.kind === 'replaceReplicas' && one.state === 'running'
+        ? one.replacements.flatMap(({ done, shard }) => (done ? [] : { node: one.node, shard }))
+        : [],
     );
   }
   /** The next replica id: those below it were given out. */

@@ -75,6 +75,22 @@ export class FullDiskWatch {
     return this.#options.store.status() === 'ok' && !this.#short.has(shard);
   }
 
+  /**
+   * False if so many replicas of a partition that is led here lack room that the others are no
+   * majority. A node that is down counts as one with room, because it may be back soon.
+   */
+  majorityHasRoom(shard: ShardId): boolean {
+    const { host, locate, store } = this.#options;
+    const status = host.get(shard)?.status();
+    if (status === undefined) return true;
+    const hasRoom = (voter: ReplicaId): boolean => {
+      if (voter === status.replica) return store.status() === 'ok';
+      const node = locate(shard, voter);
+      return node === undefined || !this.#fullNodes.has(node);
+    };
+    return quorumValue(status.configuration, (voter) => Number(hasRoom(voter))) > 0;
+  }
+
   /** A follower declines for other reasons too, so only its node can say that its disk is full. */
   #reviewFollowers(): void {
     const { clock, hasRoom, host } = this.#options;

@@ -38,6 +38,8 @@ export interface NodePartitionsOptions {
   readonly clockTrusted: () => boolean;
   /** False: appends are refused until there is more room on the disks. */
   readonly diskHasRoom: (shard: ShardId) => boolean;
+  /** See PartitionOptions. */
+  readonly majorityHasRoom?: ((shard: ShardId) => boolean) | undefined;
   readonly retentionMs: number;
   /** Removes routes of a topic, each if it still has its epoch. */
   readonly removeRoutes?: ((topic: TopicId, routes: readonly OldRoute[]) => Promise<void>) | undefined;
@@ -85,7 +87,7 @@ export class NodePartitions implements LocalPartitions {
   async open(wanted: WantedReplica): Promise<void> {
     const { clock, host, view, sourceOf, recovered, clockTrusted, diskHasRoom, locate } = this.#options;
     const { shard, partition } = wanted.partition;
-    const { removeRoutes = async () => {} } = this.#options;
+    const { removeRoutes = async () => {}, majorityHasRoom = diskHasRoom } = this.#options;
     const found = recovered.get(shard) ?? null;
     const opened = await openPartition({
       shard,
@@ -93,6 +95,7 @@ export class NodePartitions implements LocalPartitions {
       clock,
       clockTrusted,
       diskHasRoom: () => diskHasRoom(shard),
+      majorityHasRoom: () => majorityHasRoom(shard),
       topic: wanted.topic.id,
       definitions: this.#options.definitions,
       deadLetters: this.#options.deadLetters,

@@ -159,6 +159,7 @@ export async function openShards(
     administration: () => administration,
     catchUp: (deadline) => meta.current.catchUp(deadline),
     diskHasRoom: (shard) => disks.hasRoom(shard),
+    majorityHasRoom: (shard) => disks.majorityHasRoom(shard),
   });
   stops.add('partitions', () => partitions.closeAll());
   const administration = new LeaderAdministration({ node, clock, leaders, partitions, calls });
@@ -266,7 +267,8 @@ function localPartitions(
   { config }: NodeOptions,
   { storage, clock }: Ground,
   shards: Pick<Shards, 'host' | 'state' | 'letters'> &
-    Pick<NodePartitionsOptions, 'recovered' | 'removeRoutes' | 'administration' | 'catchUp' | 'diskHasRoom'>,
+    Pick<NodePartitionsOptions, 'recovered' | 'removeRoutes' | 'administration' | 'catchUp'> &
+    Pick<NodePartitionsOptions, 'diskHasRoom' | 'majorityHasRoom'>,
 ): NodePartitions {
   const { host, state, letters, recovered, removeRoutes, administration, catchUp, diskHasRoom } = shards;
   return new NodePartitions({
@@ -286,6 +288,7 @@ function localPartitions(
     removeFiles: (shard) => storage.store.remove(shard),
     clockTrusted: () => clock.isAgreed,
     diskHasRoom,
+    majorityHasRoom: shards.majorityHasRoom,
     retentionMs: config.retentionCheckMilliseconds,
   });
 }

@@ -9,7 +9,7 @@ import { nodeFileSystem } from '@seriatim/storage';
 import type { FrontDoor } from '../front/front-door.ts';
 import { GrpcServer } from '../front/grpc-server.ts';
 import { HttpApi } from '../front/http-api.ts';
-import { keepReserve, releaseReserve } from './disk-reserve.ts';
+import { keepReserveWhenRoom, releaseReserve } from './disk-reserve.ts';
 import { grpcSettings } from './grpc-settings.ts';
 import { handOverLeaderships } from './hand-over.ts';
 import { takePart } from './joining.ts';
@@ -78,14 +78,21 @@ async function openMachine(
   page: Page,
   security: Security,
 ): Promise<Machine> {
-  const { config, log } = options;
+  const { clock, config, log } = options;
   await releaseReserve(nodeFileSystem(), config.dataDirectory);
   const storage = await openStorage({
     ...options,
     onSync: (milliseconds) => page.metrics?.synced(milliseconds),
   });
   stops.add('storage', () => storage.store.close());
-  if (storage.store.status() === 'ok') await keepReserve(nodeFileSystem(), config.dataDirectory);
+  const stopReserving = await keepReserveWhenRoom({
+    files: nodeFileSystem(),
+    directory: config.dataDirectory,
+    clock,
+    hasRoom: () => storage.store.status() === 'ok',
+    onFailure: (error) => log.warn({ err: error }, 'no space is reserved for a start on a full disk'),
+  });
+  stops.add('reserve', stopReserving);
   const pidFile = join(config.dataDirectory, PID_FILE);
   await writeFile(pidFile, `${process.pid}\n`);
   stops.add('pid file', () => rm(pidFile, { force: true }));

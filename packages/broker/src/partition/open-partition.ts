@@ -73,6 +73,11 @@ export interface PartitionOptions {
    */
   readonly diskHasRoom: () => boolean;
   /**
+   * False while appends would be refused even if all nodes ran. Only then does retention give up
+   * waiting messages. Default: `diskHasRoom`.
+   */
+  readonly majorityHasRoom?: (() => boolean) | undefined;
+  /**
    * Resolves when `settings` and `definitions` are current, or rejects with a RefusalError.
    * Retention by age waits for that. Default: they always are.
    */
@@ -245,6 +250,7 @@ class LocalPartition implements OpenPartition {
       state: this.state,
       subscriptions: this.#subscriptions,
       definitions: options.definitions ?? NO_SUBSCRIPTIONS,
+      diskHasRoom: options.majorityHasRoom ?? options.diskHasRoom,
       catchUp: options.catchUp ?? (async () => {}),
       goesBack: () => this.administration.goesBack,
     });

@@ -114,7 +114,7 @@ export class PartitionLeader {
     }
     if (!this.#diskHasRoom()) {
       const message =
-        "the disks of the partition's leader, or of most of its replicas, are nearly full; free space, delete a topic, or shorten a retention";
+        "the disk of the partition's leader, or of a replica that its majority needs, is nearly full; start the nodes that are down, free space, delete a topic, or shorten a retention";
       return Promise.resolve(appendRefusal('DISK_FULL', message));
     }
     const bytesMax = this.#config.unansweredBytesMax;

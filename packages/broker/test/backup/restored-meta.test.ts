@@ -1,6 +1,7 @@
 import type { NodeId } from '@seriatim/multiraft';
 import type { Index } from '@seriatim/raft';
 import { expect, it } from 'vitest';
+import { sha256 } from '../../src/backup/backup-directory.ts';
 import { restoredMeta } from '../../src/backup/restored-meta.ts';
 import type { TopicId } from '../../src/contracts.ts';
 import { executeCommand } from '../../src/meta/execute.ts';
@@ -61,6 +62,11 @@ it('gives the same cluster id only for the same backup and nodes', () => {
   const all = [restore('a', [1]), restore('a', [1]), restore('b', [1]), restore('a', [1, 2])];
   const found = all.map(({ tables }) => tables.clusterId);
   expect(found.map((id) => found.indexOf(id))).toEqual([0, 0, 2, 3]);
+});
+
+it('gives another cluster id than a program of feature level 7, which raises no tokens', () => {
+  const atLevel7 = sha256(JSON.stringify(['a', [1], []])).slice(0, 32);
+  expect(restore('a', [1]).tables.clusterId).not.toBe(atLevel7);
 });
 
 it('raises the fencing tokens once, by the time of the first registration', () => {

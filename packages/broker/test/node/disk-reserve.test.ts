@@ -3,7 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { nodeFileSystem } from '@seriatim/storage';
 import { expect, onTestFinished, test } from 'vitest';
-import { keepReserve, releaseReserve } from '../../src/node/disk-reserve.ts';
+import { keepReserve, keepReserveWhenRoom, releaseReserve } from '../../src/node/disk-reserve.ts';
+import { ManualClock } from './manual-clock.ts';
 
 test('the reserve stays until the disk has no room for a start', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'seriatim-reserve-'));
@@ -18,4 +19,24 @@ test('the reserve stays until the disk has no room for a start', async () => {
   await releaseReserve(full, directory);
   await releaseReserve(full, directory);
   expect(readdirSync(directory)).toEqual([]);
+});
+
+test('a node that started on a full disk makes its reserve when there is room again', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'seriatim-reserve-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const clock = new ManualClock();
+  let room = false;
+  const stop = await keepReserveWhenRoom({
+    files: nodeFileSystem(),
+    directory,
+    clock,
+    hasRoom: () => room,
+    onFailure: (error) => expect.unreachable(String(error)),
+  });
+  clock.advance(10_000);
+  expect(readdirSync(directory)).toEqual([]);
+  room = true;
+  clock.advance(2_000);
+  await stop();
+  expect(statSync(join(directory, 'reserve')).size).toBe(8 * 1024 * 1024);
 });

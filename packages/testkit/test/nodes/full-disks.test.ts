@@ -2,6 +2,7 @@
 import type { OpenPartition } from '@seriatim/broker/rooms';
 import { OrderedProducer, type SeriatimError } from '@seriatim/client';
 import type { NodeId } from '@seriatim/multiraft';
+import { requestFromJson } from '@seriatim/protocol';
 import { expect, test } from 'vitest';
 import { onThreeNodes } from '../support/node-scenario.ts';
 
@@ -79,6 +80,25 @@ test('one short replica refuses nothing until another one is down', () =>
     expect(await send(60)).toBeNull();
     world.kill(2 as NodeId);
     expect(await send(60)).toBe('DISK_FULL');
+  }));
+
+test('waiting messages yield to a majority of short replicas, but not to a node that is down', () =>
+  simulate(async ({ leaveFree, replicaOn, retain, send, simulation, world }) => {
+    const [two, three] = [2, 3] as [NodeId, NodeId];
+    const request = requestFromJson('CreateSubscription', '{"topic":"big","name":"s"}');
+    await world.call(({ door }, end) => door.subscriptions.create(request as never, end));
+    const pause = requestFromJson('PauseSubscription', '{"topic":"big","name":"s"}');
+    await world.call(({ door }, end) => door.subscriptions.pause(pause as never, true, end));
+    await send(20);
+    await retain({ retentionMs: 1_000 });
+    leaveFree(1, 1_500 * KIB);
+    await world.scheduler.sleep(5_000);
+    world.kill(two);
+    await world.scheduler.sleep(30_000);
+    expect([await send(1), replicaOn(three).lowWatermark]).toEqual(['DISK_FULL', 0]);
+    leaveFree(two, 1_500 * KIB);
+    simulation.start(two);
+    await simulation.until('retention removes', () => replicaOn(three).lowWatermark > 0);
   }));
 
 test.each(['a shorter retention', 'a deletion'])('nodes below the lower floor start, and take %s', (cure) =>

@@ -68,10 +68,31 @@ test('while a wiped node is being filled, the cluster is not settled and no othe
     world.erase(two);
     await world.scheduler.sleep(3_000);
     simulation.start(two);
-    while (state.fillingNodes().length === 0) await world.scheduler.sleep(1);
+    while (state.unfilledReplicas().length === 0) await world.scheduler.sleep(1);
     world.disk(two).stall(5_000);
     expect((await meta.nodes.list()).settled).toBe(false);
     await expect(leave()).rejects.toThrow('node 2 lost its data and is still being filled');
     await simulation.settle();
     await leave();
+  }));
+
+test('a partition that was lost with a disk keeps no other node from leaving', () =>
+  onThreeNodes(async (simulation) => {
+    const { world } = simulation;
+    await simulation.add(four);
+    await simulation.settle();
+    await world.call(({ meta }, end) => meta.admin.createTopic({ name: 'lone', partitions: 1, replicas: 1 }, end));
+    await simulation.settle();
+    const placed = await world.call(async ({ state }) => state.topic('lone')?.partitions[0]);
+    const wiped = placed?.replicas[0]?.node ?? expect.unreachable();
+    const other = wiped === one ? two : one;
+    const { meta, process, state } = world.nodes.get(other) ?? expect.unreachable();
+    world.erase(wiped);
+    await world.scheduler.sleep(3_000);
+    simulation.start(wiped);
+    await world.scheduler.sleep(30_000);
+    expect(state.unfilledReplicas()).toEqual([{ node: wiped, shard: placed?.shard }]);
+    expect((await meta.nodes.list()).settled).toBe(true);
+    await meta.nodes.setState(other, 'draining', process.clock.now() + 5_000);
+    await world.call(({ meta }, end) => meta.admin.deleteTopic('lone', end));
   }));

@@ -1,0 +1,56 @@
+import { mkdtempSync, readdirSync, rmSync, truncateSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { META_SHARD } from '@seriatim/multiraft';
+import type { Index } from '@seriatim/raft';
+import { expect, it, onTestFinished } from 'vitest';
+import { BackupDirectory } from '../../src/backup/backup-directory.ts';
+import { createBackup } from '../../src/backup/create.ts';
+import { joinParts } from '../../src/backup/parts.ts';
+import type { BackupSource } from '../../src/backup/shard-copier.ts';
+import { verifyBackup } from '../../src/backup/verify.ts';
+import { writeImage } from '../../src/meta/image.ts';
+import { MetaTables } from '../../src/meta/meta-tables.ts';
+
+/** A cluster without topics at a meta index. A recovery has set `generationOffset`. */
+function clusterAt(index: number, generationOffset?: number): BackupSource {
+  const tables = Object.assign(new MetaTables(), { clusterId: 'shop', generationOffset });
+  const answers: Record<string, unknown> = {
+    ReadShardImage: { page: joinParts([Uint8Array.of(1), ...writeImage(tables, index as Index)]) },
+    TakeCut: { clusterId: 'shop', timeMs: 1, positions: [{ shard: META_SHARD, index }] },
+  };
+  return async (name) => answers[name] as never;
+}
+
+async function backupAt50(featureLevel: 7 | 8) {
+  const path = mkdtempSync(join(tmpdir(), 'seriatim-backup-'));
+  onTestFinished(() => rmSync(path, { recursive: true }));
+  await createBackup(clusterAt(50), path);
+  const directory = new BackupDirectory(path);
+  const manifest = await directory.manifest();
+  if (featureLevel === 7) await directory.commit({ ...manifest, metaPosition: undefined });
+  return { path, metaFile: join(path, 'shards', manifest.meta.name) };
+}
+
+it('knows another history although the meta image is damaged, and repairs the same one', async () => {
+  const { path, metaFile } = await backupAt50(8);
+  truncateSync(metaFile, 20);
+  await expect(createBackup(clusterAt(60, 5_000), path)).rejects.toThrow('was recovered or restored');
+  await expect(createBackup(clusterAt(40), path)).rejects.toThrow('gone back to an older state');
+  expect((await createBackup(clusterAt(60), path)).repaired).toEqual([expect.stringContaining(metaFile)]);
+  expect(await verifyBackup(path)).toEqual({ timeMs: 1, topics: [] });
+});
+
+it('continues a backup of feature level 7 only in the same history', async () => {
+  const { path } = await backupAt50(7);
+  await expect(createBackup(clusterAt(60, 5_000), path)).rejects.toThrow('was recovered or restored');
+  expect((await createBackup(clusterAt(60), path)).repaired).toEqual([]);
+});
+
+it('leaves a backup of feature level 7 alone if its meta image is damaged', async () => {
+  const { path, metaFile } = await backupAt50(7);
+  truncateSync(metaFile, 20);
+  const files = readdirSync(join(path, 'shards'));
+  await expect(createBackup(clusterAt(60), path)).rejects.toThrow('keep the backup');
+  expect(readdirSync(join(path, 'shards'))).toEqual(files);
+});
