@@ -11,7 +11,7 @@ import { newCluster } from '../support/restored-cluster.ts';
 import { unpack } from './archive.ts';
 import { type Contents, contentsOf } from './contents.ts';
 import { ReleaseCluster } from './release-cluster.ts';
-import { goOn, LEVEL_WITH_EXTRAS } from './scenario.ts';
+import { goOn, LEVEL_WITH_EXTRAS, THOUSAND_YEARS } from './scenario.ts';
 
 /** What the nodes of a release answered. */
 interface Recorded {
@@ -53,6 +53,11 @@ test.each(RELEASES)('the data of $commit opens whole, and its cluster goes on', 
   const refilled = new Cluster({ endpoints: endpoints.slice(0, 1), quiet: true });
   onTestFinished(() => refilled.close());
   expect(await contentsOf(refilled, level)).toEqual(contents);
+  if (level < LEVEL_WITH_EXTRAS) {
+    // That release never ended a group.
+    const topics = await new Admin({ cluster: refilled }).listTopics();
+    expect([...new Set(topics.map(({ groupTtlMs }) => groupTtlMs))]).toEqual([THOUSAND_YEARS]);
+  }
   expect(await goOn(refilled)).toEqual(afterwards);
 
   const backup = await seriatim(endpoints.slice(0, 1), 'backup', 'create', join(directory, 'backup'));

@@ -20,7 +20,7 @@ const FAILING = ['parked', 'replaced', 'skipped', 'discarded'];
 /** Each group is named after what happens to it in the subscription `billing`. */
 export const GROUPS: readonly string[] = ['healthy', 'paused', 'rewound', ...FAILING];
 /** The data gets old, and no message may go. */
-const THOUSAND_YEARS = 1_000 * 365 * 86_400_000;
+export const THOUSAND_YEARS: number = 1_000 * 365 * 86_400_000;
 const ACTOR = { who: 'ann', why: 'ticket 7' };
 
 /** Creates a topic and uses it. */

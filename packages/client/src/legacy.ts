@@ -1,6 +1,6 @@
 /**
- * Names of an earlier release, which keep working. Where a caller gives both names, the old one
- * wins: it may have been added to a copy of a result, which has the new one.
+ * Names of an earlier release, which keep working. Where a caller gives both names of an option, the
+ * old one wins: it may have been added to a copy of a result, which has the new one.
  */
 import type { EventEmitter } from 'node:events';
 import type { MessageContent } from '@seriatim/protocol';
@@ -54,16 +54,23 @@ export interface LegacyMessage extends LegacyContent {
   readonly messageGroup: string;
 }
 
-type Given = { readonly [Name in 'group' | 'messageGroup' | 'timestamp']?: unknown };
+type Given = { readonly [Name in 'group' | 'messageGroup' | 'timestamp' | 'life']?: unknown };
 
-/** The group of a message that a caller passes. */
-export const groupOf = (message: Given): unknown => message.messageGroup || message.group;
+/**
+ * The group of a message that a caller passes. Beside `group`, `messageGroup` is a field of the
+ * application, unless it was added to a copy of a stored message.
+ */
+export function groupOf(message: Given): unknown {
+  const { group, messageGroup } = message;
+  return messageGroup && (!group || message.life !== undefined) ? messageGroup : group;
+}
 
 /** The producer's time stamp under its old name. Beside `group`, `timestamp` means another time. */
 export function oldTimestampOf(message: Given): number | undefined {
   const { timestamp } = message;
   if (timestamp === undefined || !Number.isSafeInteger(timestamp)) return undefined;
-  return message.messageGroup || message.group === undefined ? (timestamp as number) : undefined;
+  const group = groupOf(message);
+  return group === undefined || group === message.messageGroup ? (timestamp as number) : undefined;
 }
 
 /** Lets `check` take the option `name` under its `old` name too. `check` must ignore that one. */
@@ -89,8 +96,19 @@ export function withOldField<T extends object, Name extends string, const Value>
   return Object.defineProperty(result, name, { value }) as T & Record<Name, Value>;
 }
 
-export const withLife = <T extends { readonly routeEpoch: number }>(result: T): T & LegacyRouteEpoch =>
-  withOldField(result, 'life', result.routeEpoch);
+/** Copies leave the old name out. Otherwise it would win against a changed `leaseMilliseconds`. */
+export function withHold<T extends { leaseMilliseconds: number }>(result: T): T & LegacyLease {
+  return Object.defineProperty(result, 'holdMilliseconds', {
+    get: () => result.leaseMilliseconds,
+    set: (milliseconds: number) => {
+      result.leaseMilliseconds = milliseconds;
+    },
+  }) as T & LegacyLease;
+}
+
+export function withLife<T extends { readonly routeEpoch: number }>(result: T): T & LegacyRouteEpoch {
+  return { ...result, life: result.routeEpoch };
+}
 
 const oldCode = (code: string): string => code.replace(/^LEASE_/, 'HOLD_');
 

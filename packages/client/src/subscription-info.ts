@@ -18,7 +18,7 @@ import {
   type LegacyLease,
   type LegacyLeaseOption,
   type LegacyRouteEpoch,
-  withOldField,
+  withHold,
   withOldOption,
 } from './legacy.ts';
 import { nameText, rounded, uint32, uint64, word } from './request-checks.ts';
@@ -225,7 +225,7 @@ export function subscriptionOf(info: SubscriptionInfo): Subscription {
     paused,
     ready,
   };
-  return withOldField(subscription, 'holdMilliseconds', info.leaseMs);
+  return withHold(subscription);
 }
 
 /** Gives the word for a state. A state that this version does not know becomes `ready`. */

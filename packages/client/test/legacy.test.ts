@@ -1,6 +1,7 @@
 /** The programs in test/compatibility use each old name against a node. These are the edges. */
 import { describe, expect, it } from 'vitest';
 import { Cluster } from '../src/cluster.ts';
+import { withHold } from '../src/legacy.ts';
 import { readMessages } from '../src/message-input.ts';
 import { NEW_SUBSCRIPTION } from '../src/subscription-info.ts';
 import { setUp as setUpConsumer, take } from './consumer/consumer-setup.ts';
@@ -9,7 +10,8 @@ import { failure, setUp } from './producer-setup.ts';
 describe('a message with old field names', () => {
   it.for([
     [{ messageGroup: 'old', timestamp: 1 }, 'old', 1],
-    [{ group: 'read', messageGroup: 'old' }, 'old', undefined],
+    [{ group: 'read', life: 1, messageGroup: 'old', timestamp: 1 }, 'old', 1],
+    [{ group: 'new', messageGroup: 'own', timestamp: 1 }, 'new', undefined],
     [{ group: 'new', messageGroup: '' }, 'new', undefined],
     [{ group: 'new', timestamp: 1 }, 'new', undefined],
     [{ messageGroup: 'old', timestamp: 1, producerTimestamp: 2 }, 'old', 2],
@@ -50,6 +52,25 @@ it.for([
     await clock.until(member.close());
   },
 );
+
+it.for(['nack', 'abort'] as const)('a listener of holdLost gets the old code after %s', async (end) => {
+  const { clock, consumer, publish } = setUpConsumer(1);
+  publish(1, 1);
+  const member = consumer();
+  member.events.on('holdLost', () => {});
+  const [message] = await clock.until(take(member, 1));
+  if (end === 'nack') message?.nack();
+  else member.abort();
+  expect(message?.signal.reason.code).toBe('HOLD_LOST');
+  await clock.until(member.close());
+});
+
+it.for(['leaseMilliseconds', 'holdMilliseconds'])('takes a subscription whose %s was changed', (name) => {
+  const described = withHold({ topic: 't', name: 's', leaseMilliseconds: 30_000 });
+  for (const changed of [{ ...described, [name]: 5_000 }, Object.assign(described, { [name]: 5_000 })]) {
+    expect(NEW_SUBSCRIPTION(changed, 'subscription').leaseMilliseconds).toBe(5_000);
+  }
+});
 
 describe('loose values that a release took', () => {
   it('may be a set of endpoints, and half of a back-off', () => {

@@ -15,7 +15,7 @@ export const isLegacyImage = (version: number | undefined): boolean => version =
 export function fromLegacyCommand(command: MetaCommand): MetaCommand {
   switch (command.type) {
     case 'createTopic':
-      return renamed(command);
+      return legacyTopic(command);
     case 'createSubscription':
       return { ...command, settings: renamed(command.settings) };
     default:
@@ -29,9 +29,16 @@ export function fromLegacyDocument<
 >(document: Document): Document {
   return {
     ...document,
-    topics: document.topics.map(({ token: _, ...topic }: { token?: string }) => renamed(topic)),
+    topics: document.topics.map(({ token: _, ...topic }: { token?: string }) => legacyTopic(topic)),
     subscriptions: document.subscriptions.map(renamed),
   };
+}
+
+/** That release never ended a group, and its applications rely on their sequences: 1,000 years. */
+const GROUP_TTL_MILLISECONDS = 1_000 * 365 * 86_400_000;
+
+function legacyTopic<Fields extends object>(fields: Fields): Fields {
+  return { ...renamed(fields), groupTtlMs: GROUP_TTL_MILLISECONDS };
 }
 
 const NAMES: Readonly<Record<string, string>> = {

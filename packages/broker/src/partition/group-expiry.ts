@@ -4,7 +4,7 @@
  * moved away. Only the partition's leader does this.
  */
 import type { Clock } from '@seriatim/multiraft';
-import { GROUP_IDLE_MILLISECONDS_MIN, RefusalError, type TopicSettings } from '@seriatim/protocol';
+import { DEFAULT_TOPIC_SETTINGS, GROUP_IDLE_MILLISECONDS_MIN, RefusalError, type TopicSettings } from '@seriatim/protocol';
 import type { OldRoute } from '../contracts.ts';
 import type { GroupRoute, PartitionMoves, Remainder } from '../move-contracts.ts';
 import { timeAgo } from '../node-time.ts';
@@ -137,9 +137,17 @@ export class GroupExpiry {
     const { groupTtlMs } = settings();
     let surplus = state.names.size * this.#excess;
     if (surplus <= 0 || groupTtlMs <= GROUP_IDLE_MILLISECONDS_MIN) return groupTtlMs;
-    const step = (groupTtlMs - GROUP_IDLE_MILLISECONDS_MIN) / IDLE_STEPS;
     const now = clock.wallTime();
     const isUnused = this.#unused(GROUP_IDLE_MILLISECONDS_MIN);
+    // Steps of a very long time to live would be too wide to tell the groups apart.
+    let longest = DEFAULT_TOPIC_SETTINGS.groupTtlMs;
+    await timeSlices(clock).each(
+      () => (groupTtlMs > longest ? state.records.end : 0),
+      (group) => {
+        if (isUnused(group)) longest = Math.max(longest, now - state.records.lastTimestamp(group) + 1);
+      },
+    );
+    const step = (Math.min(groupTtlMs, longest) - GROUP_IDLE_MILLISECONDS_MIN) / IDLE_STEPS;
     /** How many groups are unused for each time. */
     const counts = new Array<number>(IDLE_STEPS + 1).fill(0);
     await timeSlices(clock).each(

@@ -42,6 +42,7 @@ test('an image of a cluster that never had a subscription is read', () => {
     ...topic,
     retentionMs: 7_000,
     retentionBytes: 8,
+    groupTtlMs: 1_000 * 365 * 86_400_000,
   });
   expect(tables.topicsByName.get('orders')).not.toHaveProperty('token');
   expect(tables.next).toMatchObject({ producer: 1_001, repair: 1, epochOffset: 0 });

@@ -118,11 +118,12 @@ describe('a group that nobody uses', () => {
 
 describe('a topic that is nearly full', () => {
   const MINUTE = 60_000;
+  const DAY = 24 * 60 * MINUTE;
   const count = 20;
 
   /** Groups that were used one minute after the other, while their topic has `groupsMax`. */
-  async function full(groupsMax: number): Promise<Setup> {
-    const settings = { groupTtlMs: 24 * 60 * MINUTE, cleanupIntervalMs: 60 * MINUTE, groupsMax };
+  async function full(groupsMax: number, groupTtlMs = DAY): Promise<Setup> {
+    const settings = { groupTtlMs, cleanupIntervalMs: 60 * MINUTE, groupsMax };
     const setup = await setUp({}, {}, settings, { partition: 0, routeCount: () => count });
     setup.shard.leadConfirmed();
     for (let at = 0; at < count; at++) {
@@ -133,8 +134,8 @@ describe('a topic that is nearly full', () => {
     return setup;
   }
 
-  it('ends the groups first that are unused for longest', async () => {
-    const setup = await full(count);
+  it.for([1, 365_000])('ends the longest unused groups first, with a TTL of %i days', async (days) => {
+    const setup = await full(count, days * DAY);
     setup.clock.wall += 23 * 60 * MINUTE;
     await pass(setup, 11_000);
     const ended = names(setup);

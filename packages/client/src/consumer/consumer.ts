@@ -52,7 +52,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
   readonly events: EventEmitter<ConsumerEvents> = new EventEmitter();
   readonly #cluster: ClusterConnection;
   readonly #reporter: EventReporter;
-  readonly #leases = new LeaseRegistry();
+  readonly #leases = new LeaseRegistry((code) => codeFor(this.events, code));
   readonly #intake: Intake;
   readonly #suspects: SuspectGate;
   readonly #streams: ConsumerStreams;
@@ -355,8 +355,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
     // answer.
     const open = lease.ended ? lease.ackTo : lease.last;
     const told = lease.toldLost || lease.ackedTo >= open;
-    lease.lostCode = codeFor(this.events, 'LEASE_LOST');
-    lease.end(codeFor(this.events, code));
+    lease.end(code);
     if (told) return;
     lease.toldLost = true;
     const { topic, partition, group, routeEpoch } = lease;

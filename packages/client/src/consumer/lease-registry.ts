@@ -12,6 +12,12 @@ export class LeaseRegistry {
   readonly #homeless = new Map<number, Map<string, Lease>>();
   /** Leases whose failure was sent and not answered. */
   readonly failing: Set<Lease> = new Set();
+  /** Gives the name by which the application knows a code of these leases. */
+  readonly codeName: ((code: string) => string) | undefined;
+
+  constructor(codeName?: (code: string) => string) {
+    this.codeName = codeName;
+  }
 
   /** Finds the lease with a token, if a stream has it. */
   find(partition: number, epoch: number, counter: number): Lease | undefined {

@@ -114,16 +114,17 @@ export class Lease {
   /** Milliseconds of a requested extension that was not sent yet. */
   #wanted = 0;
   readonly #onExpired: (lease: Lease) => void;
+  readonly #codeName: (code: string) => string;
   #ended = false;
   #controller: AbortController | null = null;
   #reason = 'LEASE_LOST';
   /** The code of the error that aborts the signal. */
-  lostCode = 'LEASE_LOST';
+  #lostCode = 'LEASE_LOST';
   #watchers: Watcher[] = [];
 
   /**
    * `first` is the sequence of the first message of the lease. `onExpired` is called when its time
-   * is over by the local clock.
+   * is over by the local clock. `codeName` gives the name by which the application knows a code.
    */
   constructor(
     topic: string,
@@ -132,6 +133,7 @@ export class Lease {
     routeEpoch: number,
     first: number,
     onExpired: (lease: Lease) => void,
+    codeName: (code: string) => string = (code) => code,
   ) {
     this.topic = topic;
     this.partition = partition;
@@ -144,6 +146,7 @@ export class Lease {
     this.ackSent = first - 1;
     this.ackedTo = first - 1;
     this.#onExpired = onExpired;
+    this.#codeName = codeName;
   }
 
   /** True after the lease failed or was lost. Its messages can no longer be settled. */
@@ -311,7 +314,8 @@ export class Lease {
   end(code: string): void {
     if (this.#ended) return;
     this.#ended = true;
-    this.#reason = code;
+    this.#reason = this.#codeName(code);
+    this.#lostCode = this.#codeName('LEASE_LOST');
     if (this.#controller !== null) this.#abort(this.#controller);
     if (this.trial !== null) this.#endTrial();
   }
@@ -386,6 +390,6 @@ export class Lease {
   #abort(controller: AbortController): void {
     const message = `the lease of group "${this.group}" ended: ${this.#reason}`;
     const details = { group: this.group, partition: this.partition, code: this.#reason };
-    controller.abort(new SeriatimError(this.lostCode as SeriatimErrorCode, message, { details }));
+    controller.abort(new SeriatimError(this.#lostCode as SeriatimErrorCode, message, { details }));
   }
 }

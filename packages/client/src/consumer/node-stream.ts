@@ -249,7 +249,8 @@ export class NodeStream implements LeaseStream, ConsumeListener {
       let lease = leases.find(partition, tokenEpoch, counter);
       if (lease === undefined) {
         const routeEpoch = response.runRouteEpochs[run] ?? 0;
-        lease = new Lease(topic, partition, groupAt(response, row), routeEpoch, first, this.#onExpired);
+        const group = groupAt(response, row);
+        lease = new Lease(topic, partition, group, routeEpoch, first, this.#onExpired, leases.codeName);
         leases.attach(lease, this, tokenEpoch, counter);
         lease.subscription = this.#options.subscription;
         lease.generation = response.generation;
