@@ -196,8 +196,8 @@ export interface MetaView {
   findRoute(topic: TopicId, bytes: Uint8Array, start: number, end: number): number;
   routePartition(topic: TopicId, row: number): number;
   routeEpoch(topic: TopicId, row: number): number;
-  /** A topic's routes, or those that lead to one partition, read lazily. */
-  routes(topic: TopicId, partition?: number): Iterable<Pick<Route, 'group' | 'partition' | 'epoch'>>;
+  /** A topic's routes, read lazily. */
+  routes(topic: TopicId): Iterable<Pick<Route, 'group' | 'partition' | 'epoch'>>;
   routeCount(topic: TopicId): number;
   /** Groups per partition of a topic. */
   loads(topic: TopicId): readonly number[];

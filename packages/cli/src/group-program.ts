@@ -1,6 +1,6 @@
 /** The commands `group …`, `repair …` and `doctor`, with their arguments and options. */
 import { type Command, Option } from 'commander';
-import { confirm, type Terminal, YES } from './terminal.ts';
+import { note, type Terminal } from './terminal.ts';
 import { type Leaf, UsageError, WHY, wholeNumber } from './usage.ts';
 
 const commands = () => import('./group-command.ts');
@@ -60,14 +60,13 @@ export function addGroupCommands(
     .option('--rate <n/s>', 'with --cause: groups per second (default: 50/s)', rate)
     .option('--detach', "with --cause: don't wait for the end")
     .option('--head <sequence>', 'only if the failed message has this sequence', wholeNumber(1))
-    .option(...YES)
     .option(...WHY)
     .action(async (topic, subscription, group, options) => {
       if ([group, options.all, options.cause].filter((given) => given !== undefined).length !== 1)
         throw new UsageError('give either a group or --all or --cause');
       const groups = group === undefined ? 'the parked groups' : `group ${JSON.stringify(group)}`;
-      if (options.discard && !options.all)
-        await confirm(terminal, options, () => `This gives up all waiting messages of ${groups}.`);
+      if (options.discard && !options.all && terminal.ask !== undefined)
+        note(terminal, `This gives up all waiting messages of ${groups}.`);
       if (options.cause !== undefined)
         return failed(await (await repairs()).repairCause(terminal, { topic, subscription }, options));
       if ((options.trial ?? options.rate ?? options.detach) !== undefined)

@@ -2,8 +2,8 @@
 import { RepairDesk, type RetentionChange, SeriatimError } from '@seriatim/client';
 import type { DescribeTopicResponse, PreviewRetentionResponse } from '@seriatim/protocol';
 import { count } from '@seriatim/protocol/words';
-import { withAdmin, withClient } from './clients.ts';
-import { type ConfirmOptions, confirm, note, type Terminal } from './terminal.ts';
+import { withAdmin, withClient, withSubscriptions } from './clients.ts';
+import { type ConfirmOptions, confirm, mayAsk, note, type Terminal } from './terminal.ts';
 import type { CommonOptions } from './usage.ts';
 
 /** The count must not hold up a command for long: the change may be what ends a full disk. */
@@ -15,19 +15,25 @@ type Change = Pick<RetentionChange, 'topic' | 'subscription' | 'deleted'> & {
   readonly retentionBytes?: number | undefined;
 };
 
+interface Removal {
+  readonly text: string;
+  /** True if messages that are not settled are at stake. */
+  readonly asks: boolean;
+}
+
 /**
- * Writes what the change removes to stderr. On a terminal it asks, and throws unless the user
- * agrees. `effect` is one more thing to ask about. A count that fails does not stop the command.
+ * Writes what the change removes to stderr. If some of that is not settled, it asks on a terminal,
+ * and throws unless the user agrees. A count that fails does not stop a script.
  */
 export async function confirmRemoval(
   terminal: Terminal,
   change: Change,
   options: CommonOptions & ConfirmOptions,
-  effect = '',
 ): Promise<void> {
   const removal = await removalOf(change, options);
-  if (removal !== '' && (terminal.ask === undefined || options.yes === true)) note(terminal, removal);
-  await confirm(terminal, options, () => `${effect}\n${removal}`.trim());
+  if (removal === null) return;
+  if (removal.asks && mayAsk(terminal, options)) await confirm(terminal, options, () => removal.text);
+  else note(terminal, removal.text);
 }
 
 /** The messages that a topic has. If a partition has no leader, there may be more. */
@@ -36,8 +42,8 @@ export function storedText({ partitions }: DescribeTopicResponse): string {
   return `${partitions.some(({ leader }) => leader === 0) ? 'at least ' : ''}${count(stored, 'message')}`;
 }
 
-/** Empty: the change removes nothing at once. */
-async function removalOf(change: Change, options: CommonOptions): Promise<string> {
+/** Null: the change removes nothing at once. */
+async function removalOf(change: Change, options: CommonOptions): Promise<Removal | null> {
   const call = { timeoutMilliseconds: Math.min(options.timeout, COUNT_MILLISECONDS_MAX) };
   let described: DescribeTopicResponse | undefined;
   try {
@@ -46,21 +52,29 @@ async function removalOf(change: Change, options: CommonOptions): Promise<string
     const { retentionMs = msBefore, retentionBytes = bytesBefore, subscription } = change;
     const tightens = isTighter(retentionMs, msBefore) || isTighter(retentionBytes, bytesBefore);
     const releases = subscription !== undefined && retentionMs + retentionBytes > 0;
-    if (!tightens && !releases) return '';
+    if (!tightens && !releases) return null;
     const preview = await withClient(RepairDesk)(options, (desk) =>
       desk.previewRetention({ ...change, retentionMs, retentionBytes }, call),
     );
-    const matters = tightens ? preview.messages > 0 : preview.unsettled.length > 0;
-    return matters ? previewText(change.topic, preview) : '';
+    const text = previewText(change.topic, preview);
+    if (preview.unsettled.length > 0) return { text, asks: true };
+    if (!tightens || preview.messages === 0) return null;
+    // In a topic without subscriptions, nobody has settled anything.
+    const subscriptions = await withSubscriptions(options, (admin) => admin.list(change.topic, call));
+    return { text, asks: subscriptions.length === 0 };
   } catch (error) {
     if (!(error instanceof SeriatimError)) throw error;
-    // The command itself reports a wrong name. Few deletions let retention remove anything.
-    if (/^(UNKNOWN|INVALID)_/.test(error.code) || change.deleted === true) return '';
+    // The command itself reports a wrong name.
+    if (/^(UNKNOWN|INVALID)_/.test(error.code)) return null;
+    const deletes = change.deleted === true;
+    if (deletes && described === undefined) return null;
     if (described?.partitions.every((one) => one.leader !== 0 && one.highWatermark === one.lowWatermark))
-      return '';
+      return null;
     const stored = described === undefined ? '' : ` It has ${storedText(described)}.`;
     const reason = error.code === 'UNSUPPORTED' ? 'before its upgrade is finished' : `now (${error.code})`;
-    return `Warning: this change may remove messages of topic ${change.topic} at once, settled or not.${stored} The cluster can't count them ${reason}.`;
+    const text = `Warning: this change may remove messages of topic ${change.topic} at once, settled or not.${stored} The cluster can't count them ${reason}.`;
+    // Few deletions of a subscription let retention remove anything.
+    return { text, asks: !deletes };
   }
 }
 

@@ -11,7 +11,7 @@ import { about, count, fromNow, span } from '@seriatim/protocol/words';
 import { type ActorCommandOptions, actorOf, callOf, say, withSubscriptions } from './clients.ts';
 import { confirmRemoval } from './removal-notice.ts';
 import { type Columns, writeFields, writeSummary, writeTable } from './table.ts';
-import { type ConfirmOptions, confirm, note, type Terminal, write, writeJson } from './terminal.ts';
+import { type ConfirmOptions, note, type Terminal, write, writeJson } from './terminal.ts';
 import { type CommonOptions, UsageError } from './usage.ts';
 
 /** Options of `subscription pause` and `resume`. */
@@ -207,7 +207,8 @@ export async function deleteSubscription(
   options: CommonOptions & ConfirmOptions,
 ): Promise<void> {
   const effect = `This deletes subscription ${name} of ${topic} with its progress and its parked groups.`;
-  await confirmRemoval(terminal, { topic, subscription: name, deleted: true }, options, effect);
+  if (terminal.ask !== undefined) note(terminal, effect);
+  await confirmRemoval(terminal, { topic, subscription: name, deleted: true }, options);
   await withSubscriptions(options, (admin) => admin.delete(topic, name, callOf(options)));
   await say(terminal, options, { deleted: name }, `subscription ${name} of ${topic} deleted`);
 }
@@ -218,20 +219,13 @@ export async function deleteSubscription(
 export async function resetSubscription(
   terminal: Terminal,
   place: { readonly topic: string; readonly name: string; readonly from: SubscriptionStart },
-  options: ActorCommandOptions & ConfirmOptions & { readonly dryRun: boolean },
+  options: ActorCommandOptions & { readonly dryRun: boolean },
 ): Promise<void> {
   const { topic, name, from } = place;
   const { dryRun } = options;
-  const call = (dryRun: boolean) =>
-    withSubscriptions(options, (admin) =>
-      admin.reset(topic, name, from, { ...actorOf(terminal, options), dryRun }),
-    );
-  await confirm(terminal, options, async () => {
-    const { partitions = [] } = dryRun ? {} : await call(true);
-    const skipped = partitions.reduce((total, { skippedMessages }) => total + skippedMessages, 0);
-    return skipped === 0 ? '' : `This leaves out ${count(skipped, 'message')} that ${name} has not settled.`;
-  });
-  const reset = await call(dryRun);
+  const reset = await withSubscriptions(options, (admin) =>
+    admin.reset(topic, name, from, { ...actorOf(terminal, options), dryRun }),
+  );
   if (options.json) {
     await writeJson(terminal, { ...reset, dryRun });
     return;

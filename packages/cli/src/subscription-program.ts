@@ -101,7 +101,6 @@ function addPositions(subscription: Command, leaf: Leaf, terminal: Terminal): vo
   )
     .requiredOption('--from <place>', PLACES, placeOf)
     .option('--dry-run', 'only show what would be delivered again or skipped', false)
-    .option(...YES)
     .option(...WHY)
     .action(async (topic, name, options) =>
       (await commands()).resetSubscription(terminal, { topic, name, from: options.from }, options),

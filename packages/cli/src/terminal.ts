@@ -15,26 +15,31 @@ export interface Terminal {
 }
 
 /** The option of commands that {@link confirm}. */
-export const YES = ['-y, --yes', "don't ask first; without a terminal the command never asks"] as const;
+export const YES = ['-y, --yes', "don't ask first; or set SERIATIM_YES=1"] as const;
 
 /** What {@link YES} adds to a command's options. */
 export interface ConfirmOptions {
   readonly yes?: boolean;
+  readonly json?: boolean;
+}
+
+/** False if nobody can answer, or if the caller is a script that has inherited a terminal. */
+export function mayAsk({ ask, env }: Terminal, { yes, json }: ConfirmOptions): boolean {
+  const agreed = yes === true || !/^(|0|false)$/i.test(env['SERIATIM_YES'] ?? '');
+  return ask !== undefined && json !== true && !agreed;
 }
 
 /**
- * Asks before a command destroys something, and throws unless the user agrees. `effect` says what
- * would happen, or is empty if no question is needed. It is called only if somebody can be asked.
+ * Asks before a command removes messages, and throws unless the user agrees. `effect` says what
+ * would happen. It is called only if the command {@link mayAsk}.
  */
 export async function confirm(
   terminal: Terminal,
-  { yes }: ConfirmOptions,
+  options: ConfirmOptions,
   effect: () => string | Promise<string>,
 ): Promise<void> {
-  if (terminal.ask === undefined || yes === true) return;
-  const text = await effect();
-  if (text === '') return;
-  note(terminal, text);
+  if (terminal.ask === undefined || !mayAsk(terminal, options)) return;
+  note(terminal, await effect());
   if (!/^y(es)?$/i.test((await terminal.ask('Continue? [y/N] ')).trim()))
     throw new Error('nothing was changed');
 }

@@ -24,7 +24,12 @@ const REMOVAL =
  * Runs a command against a topic with 1,500 messages and a day of retention. With an `answer` it
  * runs on a terminal. Without a `preview` the node is too old to know that call.
  */
-async function seriatim(line: string, preview: PreviewRetentionResponse | null = REMOVES, answer?: string) {
+async function seriatim(
+  line: string,
+  preview: PreviewRetentionResponse | null = REMOVES,
+  answer?: string,
+  variables: Record<string, string> = {},
+) {
   const changes: string[] = [];
   const previews: PreviewRetentionRequest[] = [];
   const topic = { name: 't', retentionMs: DAY };
@@ -45,7 +50,9 @@ async function seriatim(line: string, preview: PreviewRetentionResponse | null =
   const subscription = { topic: 't', name: 's' };
   server.addService(subscriptionsService, {
     DescribeSubscription: unaryHandler(async () => ({ subscription })),
-    ListSubscriptions: unaryHandler(async () => ({ subscriptions: [subscription] })),
+    ListSubscriptions: unaryHandler(async (request: { topic: string }) => ({
+      subscriptions: request.topic === 'unread' ? [] : [subscription],
+    })),
     AlterSubscription: change('alter', { subscription }),
     DeleteSubscription: change('delete'),
     ResetSubscription: change('reset', { partitions: [{ skippedMessages: 3 }] }),
@@ -66,7 +73,7 @@ async function seriatim(line: string, preview: PreviewRetentionResponse | null =
     stderr.write(question);
     return answer ?? '';
   };
-  const env = { SERIATIM_ENDPOINTS: `127.0.0.1:${port}` };
+  const env = { SERIATIM_ENDPOINTS: `127.0.0.1:${port}`, ...variables };
   const code = await run(line.split(' '), {
     stdout,
     stderr,
@@ -114,8 +121,6 @@ describe('on a terminal', () => {
       'subscription delete t s',
       `This deletes subscription s of t with its progress and its parked groups.\n${REMOVAL}`,
     ],
-    ['subscription reset t s --from latest', 'This leaves out 3 messages that s has not settled.\n'],
-    ['group resolve t s g --discard', 'This gives up all waiting messages of group "g".\n'],
   ])('%s asks first, unless --yes is given', async (line, effect) => {
     expect(await seriatim(line, REMOVES, '')).toMatchObject({
       code: 1,
@@ -124,6 +129,35 @@ describe('on a terminal', () => {
     });
     for (const done of [await seriatim(line, REMOVES, 'y'), await seriatim(`${line} --yes`, REMOVES, 'n')])
       expect([done.code, done.changes.length]).toEqual([0, 1]);
+  });
+
+  it.each([
+    ['topic delete t --json', {}, ''],
+    ['topic delete t', { SERIATIM_YES: '1' }, ''],
+    ['topic alter t --retention 1h --json', {}, REMOVAL],
+    ['topic alter t --retention 1h', { SERIATIM_YES: '1' }, REMOVAL],
+  ])('%s with %o does not ask', async (line, variables, err) => {
+    expect(await seriatim(line, REMOVES, 'n', variables)).toMatchObject({ code: 0, err });
+  });
+
+  it.each([
+    ['topic alter t --retention 1h', 'removes 5 messages of topic t'],
+    ['subscription delete t s', 'This deletes subscription s'],
+    ['subscription reset t s --from latest', '3 are left out'],
+    ['group resolve t s g --discard', 'This gives up all waiting messages of group "g"'],
+  ])('%s removes nothing unsettled, so it only says what it does', async (line, notice) => {
+    const { code, err } = await seriatim(line, { messages: 5, unsettled: [] }, 'n');
+    expect([code, err]).toEqual([0, expect.stringContaining(notice)]);
+  });
+
+  it('the messages of a topic without subscriptions are not settled', async () => {
+    const done = await seriatim('topic alter unread --retention 1h', { messages: 5, unsettled: [] }, 'n');
+    expect(done).toMatchObject({ code: 1, changes: [] });
+  });
+
+  it('the deletion of a subscription warns if the count fails, and goes on', async () => {
+    const { code, err } = await seriatim('subscription delete t s', null, 'n');
+    expect([code, err]).toEqual([0, expect.stringContaining('It has 1,500 messages')]);
   });
 
   it('a longer retention asks nothing', async () => {

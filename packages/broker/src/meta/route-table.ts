@@ -140,12 +140,9 @@ export class RouteTable {
     if (this.epoch(row) > this.#countedFrom) this.#chooser.remove(partition);
   }
 
-  /** All routes, or those that lead to the partition `only`, lazily. */
-  *rows(
-    only?: number,
-  ): Iterable<{ readonly group: string; readonly partition: number; readonly epoch: number }> {
+  /** All routes, lazily. */
+  *rows(): Iterable<{ readonly group: string; readonly partition: number; readonly epoch: number }> {
     for (const row of this.#table.numbers()) {
-      if (only !== undefined && this.partition(row) !== only) continue;
       yield { group: this.#table.key(row), partition: this.partition(row), epoch: this.epoch(row) };
     }
   }

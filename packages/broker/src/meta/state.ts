@@ -299,8 +299,8 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
   routeEpoch(topic: TopicId, row: number): number {
     return this.#tables.routes.get(topic)?.epoch(row) ?? 0;
   }
-  routes(topic: TopicId, partition?: number): ReturnType<MetaView['routes']> {
-    return this.#tables.routes.get(topic)?.rows(partition) ?? [];
+  routes(topic: TopicId): ReturnType<MetaView['routes']> {
+    return this.#tables.routes.get(topic)?.rows() ?? [];
   }
   routeCount(topic: TopicId): number {
     return this.#tables.routes.get(topic)?.count ?? 0;

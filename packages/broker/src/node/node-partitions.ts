@@ -112,8 +112,9 @@ export class NodePartitions implements LocalPartitions {
         return row < 0 ? -1 : view.routePartition(wanted.topic.id, row);
       },
       routes: {
+        partition,
         count: () => view.loads(wanted.topic.id)[partition] ?? 0,
-        list: () => view.routes(wanted.topic.id, partition),
+        list: () => view.routes(wanted.topic.id),
       },
       hasSafeguards: () => view.featureLevel >= SAFEGUARDS_LEVEL,
       routeCount: () => view.routeCount(wanted.topic.id),

@@ -103,7 +103,7 @@ const NO_SUBSCRIPTIONS: SubscriptionDefinitions = {
 const noMoves = (): never => {
   throw new RefusalError('NOT_READY', 'other partitions can not be asked here');
 };
-const NO_ROUTES: PartitionRoutes = { count: () => 0, list: () => [] };
+const NO_ROUTES: PartitionRoutes = { partition: 0, count: () => 0, list: () => [] };
 const NO_DEAD_LETTERS: DeadLetterWriter = { write: () => Promise.resolve({ type: 'retry' }) };
 
 /** An open partition. The node that opened it closes it. */

@@ -73,24 +73,28 @@ export class RetentionCheck {
     this.#fullSince = isFull ? Math.min(this.#fullSince, clock.now()) : Number.POSITIVE_INFINITY;
     if (this.#phase !== 'idle') return;
     if (subscriptions.leads) subscriptions.dropDeleted();
-    const { retentionMs, retentionBytes } = settings();
-    if (!subscriptions.leads || (retentionMs === 0 && retentionBytes === 0)) {
+    // The warning before a size limit needs the waiting messages before anything is due.
+    if (!subscriptions.leads || (settings().retentionBytes === 0 && !this.#isDue([]))) {
       this.#kept.clear();
       return;
     }
     this.#phase = 'asking';
-    await this.#refresh(settings());
-    const isCurrent = this.#removes(this.#cut(settings(), this.#ageTime())) && (await this.#catchUp());
+    const waiting = await this.#refresh();
+    const isDue = this.#isDue(waiting.values());
+    const isCurrent = isDue && (await this.#catchUp());
     this.#phase = 'idle';
-    if (subscriptions.leads) this.#apply(isCurrent);
+    if (!subscriptions.leads) return;
+    this.#noteKept(waiting);
+    if (isDue) this.#apply(isCurrent);
   }
 
   /** See Partition.previewRetention. */
   async preview(change: RetentionChange): Promise<RetentionPreview> {
     const { clock, state, subscriptions } = this.#options;
     await subscriptions.confirm();
-    await this.#refresh(change);
-    const { lowWatermark } = this.#cut(change, clock.wallTime(), change);
+    const since = this.#graceStart(change);
+    const waiting = await Promise.all(this.#staying(change).map((one) => WaitingGroups.preview(one, since)));
+    const { lowWatermark } = this.#cut(change, clock.wallTime(), waiting, change);
     const messages = Math.max(0, lowWatermark - state.lowWatermark);
     const unsettled: RetentionPreview['unsettled'][number][] = [];
     for (const dispatcher of this.#staying(change)) {
@@ -105,20 +109,31 @@ export class RetentionCheck {
     return { messages, unsettled };
   }
 
+  /** True if retention would remove something although messages wait from these offsets on. */
+  #isDue(waiting: Iterable<number>): boolean {
+    const limits = this.#options.settings();
+    if (limits.retentionMs === 0 && limits.retentionBytes === 0) return false;
+    return this.#removes(this.#cut(limits, this.#ageTime(), waiting));
+  }
+
+  #noteKept(waiting: ReadonlyMap<number, number>): void {
+    const { definitions, settings, source, state } = this.#options;
+    const segments = source.segments();
+    const needed = neededFrom(definitions, state.subscriptions);
+    this.#kept.clear();
+    for (const [id, from] of waiting) {
+      if (from < needed) this.#kept.set(id, keptMessages(segments, settings(), this.#ageTime(), from));
+    }
+  }
+
   /** Decides and proposes in one step, so that no group is parked or paused in between. */
   #apply(isCurrent: boolean): void {
-    const { clock, clockTrusted, goesBack, settings, shard, source, state } = this.#options;
+    const { clock, clockTrusted, goesBack, settings, shard } = this.#options;
     const timestamp = clock.wallTime();
     const limits = settings();
-    const segments = source.segments();
-    const needed = neededFrom(this.#options.definitions, state.subscriptions);
-    this.#kept.clear();
-    for (const dispatcher of this.#staying()) {
-      const from = this.#waitingOf(dispatcher).firstOffset(this.#graceStart(limits));
-      if (from >= needed) continue;
-      this.#kept.set(dispatcher.options.applied.id, keptMessages(segments, limits, this.#ageTime(), from));
-    }
-    const cut = this.#cut(limits, isCurrent && clockTrusted() ? this.#ageTime() : null);
+    const since = this.#graceStart(limits);
+    const waiting = this.#staying().map((one) => this.#waitingOf(one).firstOffset(since));
+    const cut = this.#cut(limits, isCurrent && clockTrusted() ? this.#ageTime() : null, waiting);
     if (goesBack() || !this.#removes(cut)) return;
     const result = shard.propose(encodeRemoveBefore({ timestamp, ...cut }), () => {
       this.#phase = 'idle';
@@ -126,13 +141,15 @@ export class RetentionCheck {
     if (result.type === 'accepted') this.#phase = 'proposed';
   }
 
-  #cut(limits: RetentionLimits, wallTime: number | null, change?: RetentionChange): RetentionCut {
+  #cut(
+    limits: RetentionLimits,
+    wallTime: number | null,
+    waitingFrom: Iterable<number>,
+    change?: RetentionChange,
+  ): RetentionCut {
     const { clock, definitions, source, state } = this.#options;
     const segments = this.#futureStamps.correct(source.segments(), limits.retentionMs);
-    const since = this.#graceStart(limits);
-    let waiting = Number.POSITIVE_INFINITY;
-    for (const one of this.#staying(change))
-      waiting = Math.min(waiting, this.#waitingOf(one).firstOffset(since));
+    let waiting = Math.min(...waitingFrom);
     if (clock.now() - this.#fullSince >= FULL_MILLISECONDS_MIN)
       waiting = yieldToDisk(segments, limits, wallTime, waiting);
     const needed = neededFrom(definitions, state.subscriptions, change?.subscription);
@@ -169,9 +186,14 @@ export class RetentionCheck {
     return timeAgo(this.#options.clock, Math.max(retentionMs, GRACE_MILLISECONDS_MIN));
   }
 
-  async #refresh(limits: RetentionLimits): Promise<void> {
-    const since = this.#graceStart(limits);
-    await Promise.all(this.#staying().map((one) => this.#waitingOf(one).refresh(since)));
+  /** The first waiting offset of each subscription, by its id. */
+  async #refresh(): Promise<Map<number, number>> {
+    const since = this.#graceStart(this.#options.settings());
+    const firsts = this.#staying().map(async (one) => {
+      const { offset } = await this.#waitingOf(one).refresh(since);
+      return [one.options.applied.id, offset] as const;
+    });
+    return new Map(await Promise.all(firsts));
   }
 
   /** False if this node may have missed a pause or a longer retention. Age does not count then. */

@@ -13,9 +13,10 @@ const ROUTES_AT_ONCE = 4_096;
 
 /** The routes that lead to one partition, as this node knows them. */
 export interface PartitionRoutes {
+  readonly partition: number;
   count(): number;
-  /** Read lazily. The routes may change meanwhile. */
-  list(): Iterable<{ readonly group: string; readonly epoch: number }>;
+  /** The routes of the whole topic, read lazily. They may change meanwhile. */
+  list(): Iterable<{ readonly group: string; readonly partition: number; readonly epoch: number }>;
 }
 
 /** What the search for unused routes needs of its partition. */
@@ -51,14 +52,15 @@ export class UnusedRoutes {
     const epochMax = Math.max(this.#seenEpoch, state.highestForgotten);
     const slices = timeSlices(clock);
     const unused: OldRoute[] = [];
-    for (const { group, epoch } of routes.list()) {
+    for (const { group, partition, epoch } of routes.list()) {
+      if (slices.over) await slices.next();
+      if (partition !== routes.partition) continue;
       const route = { name: Buffer.from(group, 'utf8'), epoch };
       if (this.#isUnused(route)) {
         this.#seenEpoch = Math.max(this.#seenEpoch, epoch);
         if (epoch <= epochMax) unused.push(route);
       }
       if (unused.length === ROUTES_AT_ONCE && !(await this.close(unused.splice(0)))) return;
-      if (slices.over) await slices.next();
     }
     if (unused.length > 0) await this.close(unused);
   }

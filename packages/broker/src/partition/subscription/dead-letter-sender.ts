@@ -1,6 +1,7 @@
 import type { ErrorCode } from '@seriatim/protocol';
 import type { DeadLetter, DeadLetterResult, DeadLetterWriter } from '../../consume-contracts.ts';
 import type { TopicId } from '../../contracts.ts';
+import { timeAgo } from '../../node-time.ts';
 import type { SubscriptionView } from '../../subscription-contracts.ts';
 import type { Head } from '../log-reader.ts';
 import { NumberQueue } from './number-queue.ts';
@@ -13,6 +14,8 @@ const LETTERS_MAX = 8;
 const RETRY_MILLISECONDS = 200;
 /** Time for one attempt, milliseconds. */
 const ATTEMPT_MILLISECONDS = 5_000;
+/** A letter is late if it has held its group up for longer than this. */
+const LATE_MILLISECONDS = 60_000;
 
 /** A topic that refuses all sequences up to this one has displaced the producer. */
 const SEQUENCE_MAX = 2 ** 40;
@@ -60,6 +63,7 @@ export class DeadLetterSender {
   #writing = 0;
   #ended = false;
   #hindrance: ErrorCode | null = null;
+  #storedLateAt = Number.NEGATIVE_INFINITY;
 
   constructor(options: DeadLetterSenderOptions) {
     this.#options = options;
@@ -75,6 +79,11 @@ export class DeadLetterSender {
   /** Why the last attempt has to be repeated. Null: it does not, or the reason is not known. */
   get hindrance(): ErrorCode | null {
     return this.#hindrance;
+  }
+
+  /** When this leader last stored a late letter, milliseconds since 1970; -Infinity: never. */
+  get storedLateAt(): number {
+    return this.#storedLateAt;
   }
 
   /** Queues the letter for a group's head. The row that marks the head may not be applied yet. */
@@ -148,11 +157,18 @@ export class DeadLetterSender {
 
   /** Finds the sequence that the topic expects with probes: it doubles, then it bisects. */
   async #search(letter: DeadLetter): Promise<Written> {
+    const probe = (producerSequence: number) => this.#send({ ...letter, producerSequence, probe: true });
     let low = 0;
     let high = Number.POSITIVE_INFINITY;
     while (high - low > 1) {
       const sequence = Math.min(Math.max(1, low * 2), Math.floor((low + high) / 2));
-      const result = await this.#send({ ...letter, producerSequence: sequence, probe: true });
+      const result = await probe(sequence);
+      if (wouldStore(result) && sequence - 1 > low) {
+        // The topic's last letter may be this one: a leader of feature level 7 stores without a recount.
+        const last = await probe(sequence - 1);
+        if (wouldStore(last)) break;
+        if (!isUnexpected(last)) return { result: last, sequence: sequence - 1 };
+      }
       if (wouldStore(result)) return { result: { type: 'recount' }, sequence: sequence - 1 };
       if (!isUnexpected(result) || sequence >= SEQUENCE_MAX) return { result, sequence };
       if (result.type === 'refused' && result.code === 'SEQUENCE_GAP') high = sequence;
@@ -251,6 +267,9 @@ export class DeadLetterSender {
     }
     if (!this.#isAt(key, begun)) return;
     const row = rows.find(key);
+    const { applied, clock } = dispatcher.options;
+    const failedAt = applied.rows.details.get(key)?.time ?? Number.POSITIVE_INFINITY;
+    if (failedAt < timeAgo(clock, LATE_MILLISECONDS)) this.#storedLateAt = clock.wallTime();
     rows.setFlags(row, rows.flags(row) & ~FLAG_DEAD_LETTERING);
     rows.setDeadLetters(row, sequence);
     progress.skipHead(key, letter.origin);

@@ -1,7 +1,7 @@
 /** Finds the records that retention must keep, because a subscription has not settled them. */
 import type { ActionRecord, SubscriptionDefinitions, SubscriptionId } from '../../subscription-contracts.ts';
 import { FLAG_BEHIND, FLAGS_BLOCKING } from './subscription-rows.ts';
-import type { SubscriptionProgress, SubscriptionsState } from './subscription-state.ts';
+import { ACTIONS_KEPT, type SubscriptionProgress, type SubscriptionsState } from './subscription-state.ts';
 
 /**
  * Returns the first offset that a subscription with `retainUnread` has not settled, as far as its
@@ -31,9 +31,13 @@ function firstUnsettled({ floor, rows }: SubscriptionProgress): number {
   return first;
 }
 
-/** When an operator last let messages continue, milliseconds since 1970; -Infinity: never. */
+/**
+ * When an operator last let messages continue, milliseconds since 1970; -Infinity: never. A full
+ * list may have lost such an action, so its oldest entry counts as one.
+ */
 export function continuedAt(actions: readonly Pick<ActionRecord, 'action' | 'time'>[]): number {
-  const last = actions.findLast(({ action }) => /^(resume|rewind|resolve-)/.test(action));
+  const oldest = actions.length >= ACTIONS_KEPT ? actions[0] : undefined;
+  const last = actions.findLast(({ action }) => /^(reset|resume|rewind|resolve-)/.test(action)) ?? oldest;
   return last?.time ?? Number.NEGATIVE_INFINITY;
 }
 

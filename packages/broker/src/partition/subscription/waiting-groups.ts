@@ -8,6 +8,8 @@ import { FLAG_BEHIND, FLAGS_BLOCKING, type SubscriptionRows } from './subscripti
 
 /** Heads that one refresh reads. Until the others are read, retention keeps more than it must. */
 const HEADS_AT_ONCE = 16;
+/** Heads that a preview reads before it gives up. */
+const PREVIEW_HEADS_MAX = 1_000;
 const STAYS_AT_ONCE = 1_000;
 const ANSWER_MILLISECONDS = 2_000;
 
@@ -17,16 +19,22 @@ interface Waiting {
   readonly from: number;
 }
 
+/** The first offset to keep; Infinity: none. Unless it is exact, the true one may be higher. */
+export interface FirstWaiting {
+  readonly offset: number;
+  readonly isExact: boolean;
+}
+
 /**
  * Finds the messages of one subscription that retention by age must keep, because they wait for an
  * operator:
  * - those of a group that is parked or paused, or whose head is on its way to the dead-letter topic
  * - those of a group that moved here and waits for such a part in an earlier partition
  * - all unsettled ones while the subscription is paused, and for a time after an operator let the
- *   subscription or a group continue
+ *   subscription or a group continue, or after a late dead letter was stored
  *
- * The answer follows from replicated state, so a new leader gives it too. {@link refresh} only
- * narrows it: what is not known yet counts as waiting.
+ * Except for a late letter, the answer follows from replicated state, so a new leader gives it too.
+ * {@link refresh} only narrows it: what is not known yet counts as waiting.
  */
 export class WaitingGroups {
   readonly #dispatcher: SubscriptionDispatcher;
@@ -39,40 +47,57 @@ export class WaitingGroups {
     this.#dispatcher = dispatcher;
   }
 
+  /** What {@link firstOffset} would come to. It rejects if it can't find that out now. */
+  static async preview(dispatcher: SubscriptionDispatcher, since: number): Promise<number> {
+    const { offset, isExact } = await new WaitingGroups(dispatcher).refresh(since, PREVIEW_HEADS_MAX);
+    if (isExact) return offset;
+    throw new RefusalError('NOT_READY', "can't find the first message that waits for an operator");
+  }
+
   /**
    * The first offset to keep; Infinity: none. An operator's action counts if it is not older than
    * `since`, milliseconds since 1970.
    */
   firstOffset(since: number): number {
-    const { applied, state } = this.#dispatcher.options;
     const keepsAll = this.#keepsAll(since);
-    let first = keepsAll && applied.floor < state.nextOffset ? applied.floor : Number.POSITIVE_INFINITY;
+    let first = this.#floor(keepsAll);
     for (const group of this.#groups(keepsAll)) first = Math.min(first, this.#head(group) ?? group.from);
-    return Math.max(first, state.lowWatermark);
+    return Math.max(first, this.#dispatcher.options.state.lowWatermark);
   }
 
   /** Asks the earlier partitions of moved groups, and reads where the oldest heads are. */
-  async refresh(since: number): Promise<void> {
-    this.#free = await this.#askEarlier(since);
+  async refresh(since: number, headsMax: number = HEADS_AT_ONCE): Promise<FirstWaiting> {
+    const { log, state } = this.#dispatcher.options;
+    const allAnswered = await this.#askEarlier(since);
+    const keepsAll = this.#keepsAll(since);
+    const froms = new Map<number, number>();
+    for (const { key, from } of this.#groups(keepsAll))
+      froms.set(key, Math.min(from, froms.get(key) ?? from));
     const heads = new Map<number, { readonly from: number; readonly offset: number }>();
-    const unread = new FirstItems<Waiting>(HEADS_AT_ONCE, (a, b) => a.from - b.from);
-    let first = Number.POSITIVE_INFINITY;
-    for (const group of this.#groups(this.#keepsAll(since))) {
-      const offset = this.#head(group);
-      if (offset === undefined) unread.add(group);
-      else heads.set(group.key, { from: group.from, offset });
+    // One more than is read: it says where the groups begin that stay unread.
+    const unread = new FirstItems<Waiting>(headsMax + 1, (a, b) => a.from - b.from);
+    let first = this.#floor(keepsAll);
+    for (const [key, from] of froms) {
+      const offset = this.#head({ key, from });
+      if (offset === undefined) unread.add({ key, from });
+      else heads.set(key, { from, offset });
       first = Math.min(first, offset ?? first);
     }
     this.#heads = heads;
-    for (const { key, from } of unread.take()) {
-      if (from >= first) return;
-      const { log, state } = this.#dispatcher.options;
+    for (const [read, { key, from }] of unread.take().entries()) {
+      if (from >= first) break;
       const end = state.nextOffset;
-      const head = await log.head(key, from).catch(() => undefined);
-      if (head === undefined) return;
+      const head = read < headsMax ? await log.head(key, from).catch(() => undefined) : undefined;
+      if (head === undefined) return { offset: from, isExact: false };
       heads.set(key, { from, offset: head?.offset ?? end });
       first = Math.min(first, head?.offset ?? end);
     }
+    return { offset: Math.max(first, state.lowWatermark), isExact: allAnswered };
+  }
+
+  #floor(keepsAll: boolean): number {
+    const { applied, state } = this.#dispatcher.options;
+    return keepsAll && applied.floor < state.nextOffset ? applied.floor : Number.POSITIVE_INFINITY;
   }
 
   #head({ key, from }: Waiting): number | undefined {
@@ -83,6 +108,7 @@ export class WaitingGroups {
   #keepsAll(since: number): boolean {
     const { applied, definitions, settings } = this.#dispatcher.options;
     const actions = definitions.subscriptionActions(applied.id as SubscriptionId);
+    if (this.#dispatcher.letters.storedLateAt >= since) return true;
     return settings().paused || Math.max(continuedAt(actions), continuedAt(applied.actions)) >= since;
   }
 
@@ -122,7 +148,8 @@ export class WaitingGroups {
     }
   }
 
-  async #askEarlier(waitedSince: number): Promise<Map<number, number>> {
+  /** Finds the moved groups that are free. False if a partition did not answer. */
+  async #askEarlier(waitedSince: number): Promise<boolean> {
     const { groups, options } = this.#dispatcher;
     const { applied, clock, movesOf, state } = options;
     const free = new Map<number, number>();
@@ -137,6 +164,7 @@ export class WaitingGroups {
     }
     const subscription = { id: applied.id as SubscriptionId, generation: applied.generation, waitedSince };
     const deadline = clock.now() + ANSWER_MILLISECONDS;
+    let allAnswered = true;
     for (const [partition, list] of stays) {
       try {
         while (list.length > 0) {
@@ -149,8 +177,10 @@ export class WaitingGroups {
       } catch (error) {
         if (!(error instanceof RefusalError)) throw error;
         for (const { key } of list) free.delete(key);
+        allAnswered = false;
       }
     }
-    return free;
+    this.#free = free;
+    return allAnswered;
   }
 }

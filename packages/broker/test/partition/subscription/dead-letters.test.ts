@@ -254,6 +254,29 @@ describe('a head that goes to the dead-letter topic', () => {
     expect(setup.partition.state.subscriptions.get(1)?.done).toBe(2);
   });
 
+  it.each([2, 4, 6, 10])(
+    'is stored once if a leader of level 7 put it behind %i uncounted letters',
+    async (earlier) => {
+      const setup = await subscribed(SKIP);
+      const topic = new LetterTopic();
+      setup.judgeLetter = (letter) => {
+        for (let sequence = topic.stored.length + 1; sequence <= earlier + 1; sequence++)
+          topic.judge({
+            ...letter,
+            producerSequence: sequence,
+            probe: false,
+            ...(sequence <= earlier && { reason: 'earlier' }),
+          });
+        return topic.judge(letter);
+      };
+      await produce(setup, 'a1');
+      fail(await consumer(setup, 'one'), 'a:1');
+      await passInSteps(setup);
+      expect(topic.stored).toHaveLength(earlier + 1);
+      expect(setup.partition.state.subscriptions.get(1)?.done).toBe(1);
+    },
+  );
+
   it('follows thousands of letters of an earlier epoch after a few probes', async () => {
     const setup = await subscribed(SKIP);
     const topic = new LetterTopic();

@@ -2,11 +2,13 @@ import { POISON_POLICY_SKIP } from '@seriatim/protocol';
 import { describe, expect, it, vi } from 'vitest';
 import type { TopicId } from '../../../src/contracts.ts';
 import { retentionFindings } from '../../../src/desk/findings.ts';
+import { continuedAt } from '../../../src/partition/subscription/needed-records.ts';
+import { WaitingGroups } from '../../../src/partition/subscription/waiting-groups.ts';
 import type { GroupAction, SubscriptionId } from '../../../src/subscription-contracts.ts';
 import { MovingTopic } from '../moving-topic.ts';
 import type { Setup } from '../setup.ts';
 import type { FakeConsumer } from './fake-consumer.ts';
-import { consumer, nextLeader, pass, produce, progress, subscribed, turn } from './subscribed.ts';
+import { consumer, nextLeader, pass, pin, produce, progress, subscribed, turn } from './subscribed.ts';
 
 const ID = 1 as SubscriptionId;
 const ACTOR = { who: '', why: '' };
@@ -86,6 +88,61 @@ describe('retention by age', () => {
     await nextLeader(setup);
     expect(await checked(setup, RETENTION - 5_000)).toBe(2);
     expect(await checked(setup)).toBe(5);
+  });
+
+  it('gives a subscription one more period after a reset', async () => {
+    const setup = await parked();
+    outlast(setup);
+    expect(await checked(setup)).toBe(2);
+    setup.definitions.change(1, { generation: 2 });
+    setup.definitions.actions.push({
+      time: setup.clock.wall,
+      action: 'reset',
+      group: '',
+      sequence: 0,
+      ...ACTOR,
+    });
+    await pin(setup, 1, 2);
+    expect(await checked(setup, RETENTION - 5_000)).toBe(2);
+    expect(await checked(setup)).toBe(5);
+  });
+
+  it.each([
+    [2 * RETENTION, 4],
+    [10_000, 5],
+  ])('after a dead letter that took %i ms, removes up to offset %i', async (blocked, low) => {
+    const setup = await parked({ poisonPolicy: POISON_POLICY_SKIP, deadLetterTopic: 2 as TopicId });
+    outlast(setup);
+    expect(await checked(setup, blocked)).toBe(2);
+    setup.letterResult = { type: 'stored' };
+    await pass(setup, 250);
+    await progress(setup);
+    expect(await checked(setup)).toBe(low);
+    expect(await checked(setup, RETENTION)).toBe(5);
+  });
+
+  it('takes the oldest of a full list of actions for a resume that the list has lost', () => {
+    const parks = Array.from({ length: 1_000 }, (_, at) => ({ action: 'park', time: 7 + at }));
+    expect([continuedAt(parks), continuedAt(parks.slice(1))]).toEqual([7, Number.NEGATIVE_INFINITY]);
+  });
+
+  it('looks at no group while nothing is due, and once while only waiting messages are', async () => {
+    const setup = await parked();
+    setup.settings = { ...setup.settings, retentionMs: RETENTION };
+    const scans = (['refresh', 'firstOffset'] as const).map((name) =>
+      vi.spyOn(WaitingGroups.prototype, name),
+    );
+    const scansOfCheck = async (): Promise<number> => {
+      for (const scan of scans) scan.mockClear();
+      await checked(setup);
+      return scans.flatMap(({ mock }) => mock.calls as unknown[]).length;
+    };
+    const whileYoung = await scansOfCheck();
+    outlast(setup);
+    setup.source.list = setup.source.list.slice(await checked(setup));
+    const whileWaiting = await scansOfCheck();
+    for (const scan of scans) scan.mockRestore();
+    expect([whileYoung, whileWaiting]).toEqual([0, 1]);
   });
 
   it('goes on as soon as a resolved group is settled', async () => {
@@ -228,6 +285,27 @@ describe('the later messages of a group that moved', () => {
     expect(await low()).toBe(2);
   });
 
+  it('stay if a shorter retention is previewed in the middle of a check', async () => {
+    const { topic, from, low } = await moved(true);
+    await act(topic.at(from), 'g', RETRY);
+    expect(await low(70_000)).toBe(0);
+    const { partition } = topic.at(1 - from);
+    const { refresh } = WaitingGroups.prototype;
+    const change = { retentionMs: 7, retentionBytes: 0, subscription: 0, deleted: false };
+    let previewed = 0;
+    const spy = vi.spyOn(WaitingGroups.prototype, 'refresh');
+    spy.mockImplementationOnce(async function (this: WaitingGroups, since) {
+      const first = await refresh.call(this, since);
+      previewed = (await partition.previewRetention(change)).messages;
+      // Something is due, so the check goes on to its decision.
+      return { ...first, offset: Number.POSITIVE_INFINITY };
+    });
+    await low();
+    await topic.turn();
+    spy.mockRestore();
+    expect([previewed, partition.lowWatermark]).toEqual([2, 0]);
+  });
+
   it('stay while the earlier partition has no leader, and go if nothing is parked there', async () => {
     const { topic, from, low } = await moved(false);
     topic.at(from).shard.lose();
@@ -256,6 +334,16 @@ describe('a preview of other limits', () => {
     expect(await preview(setup, { retentionBytes: 100 })).toEqual([6, 3]);
     expect(await preview(setup, { retentionMs: 7, subscription: 1, deleted: true })).toEqual([7]);
     expect(setup.partition.lowWatermark).toBe(0);
+  });
+
+  it('reads the heads of more waiting groups than one check does', async () => {
+    const setup = await subscribed();
+    const groups = [...'abcdefghijklmnopqrst'];
+    await produce(setup, 'z1 z2 z3');
+    await produce(setup, groups.map((group) => `${group}1`).join(' '));
+    for (const group of groups) await act(setup, group, { type: 'pause', ...ACTOR });
+    outlast(setup);
+    expect(await preview(setup, { retentionMs: 7 })).toEqual([3, 3]);
   });
 
   it('counts what only retainUnread keeps', async () => {
