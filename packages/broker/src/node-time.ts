@@ -15,10 +15,12 @@ export interface NodeTime extends Clock {
 
 /** How a node's clock is doing. All times are milliseconds. */
 export interface ClockHealth {
-  /** How far the machine's clock is ahead of the time that the node uses. */
+  /** How far the machine's clock is ahead of the time that the node uses; 0 while that is disputed. */
   readonly offset: number;
   /** The node hears other clocks, and no majority of them agrees. */
   readonly isDisputed: boolean;
+  /** The largest difference between two of the clocks that the node hears. */
+  readonly spread: number;
   /** How far the node's time jumped ahead in the last hour. Negative: back; 0: it did not. */
   readonly jump: number;
 }
@@ -29,6 +31,11 @@ export interface ClockHealth {
  */
 export function timeAgo(clock: Clock | NodeTime, milliseconds: number): number {
   return 'ago' in clock ? clock.ago(milliseconds) : clock.wallTime() - milliseconds;
+}
+
+/** True if only a wrong clock can have made this stamp. */
+export function isFuture(clock: Clock, stamp: number): boolean {
+  return stamp > clock.wallTime() + SKEW_MILLISECONDS_MAX;
 }
 
 export function canStamp(clock: Clock | NodeTime): boolean {

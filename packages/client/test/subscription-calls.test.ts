@@ -132,7 +132,11 @@ describe('calls of SubscriptionAdmin', () => {
     });
     await clock.until(admin.pause('t', 's', { group: 'g', ...ACTOR }));
     await clock.until(admin.resume('t', 's'));
-    expect(await clock.until(admin.explainGroup('t', 's', 'g'))).toEqual({ ...explained, state: 'held', life: explained.routeEpoch });
+    expect(await clock.until(admin.explainGroup('t', 's', 'g'))).toEqual({
+      ...explained,
+      state: 'held',
+      life: explained.routeEpoch,
+    });
     expect(await clock.until(admin.actions('t', 's'))).toEqual([action]);
     await clock.until(admin.actions('t', 's', { group: 'g', limit: 3 }));
     const place = { topic: 't', name: 's' };

@@ -2,7 +2,14 @@
 import type { ShardId } from '@seriatim/multiraft';
 import { expect, test } from 'vitest';
 import { nodeFileSystem } from '../src/node-file-system.ts';
-import { describeEntry, entries, openWhole, smallConfig, temporaryDirectory, write } from './support/fixture.ts';
+import {
+  describeEntry,
+  entries,
+  openWhole,
+  smallConfig,
+  temporaryDirectory,
+  write,
+} from './support/fixture.ts';
 import { ManualClock } from './support/manual-clock.ts';
 
 const SHARDS = Array.from({ length: 12 }, (_, at) => (at + 1) as ShardId);

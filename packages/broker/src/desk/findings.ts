@@ -107,11 +107,17 @@ export function* nodeFindings(
   }
 }
 
-function* clockFindings(node: number, { offset, isDisputed, jump }: ClockHealth): Generator<Finding> {
+function* clockFindings(node: number, { offset, isDisputed, spread, jump }: ClockHealth): Generator<Finding> {
   const advice = 'Set the clock of each machine, and check its time service.';
   if (isDisputed) {
-    const problem = `Node ${node} finds no majority of clocks that agree. It removes nothing by age.`;
-    yield finding(18, problem, advice);
+    const problem = `Node ${node} finds no majority of clocks that agree: they differ by ${about(spread)}. It removes nothing by age.`;
+    // Nobody knows which clock is right, and setting the right one would make a wrong majority.
+    yield finding(
+      18,
+      problem,
+      'Compare each clock with the true time, not with another node. Set the wrong one.',
+    );
+    return;
   }
   if (Math.abs(offset) > SKEW_MILLISECONDS_MAX) {
     yield finding(18, `The clock of node ${node} is ${aheadOrBehind(offset)}. The node ignores it.`, advice);
@@ -120,7 +126,7 @@ function* clockFindings(node: number, { offset, isDisputed, jump }: ClockHealth)
     yield finding(
       18,
       `The time of node ${node} jumped in the last hour, and is now ${aheadOrBehind(jump)}.`,
-      'Check its clock. Retention does not count the jump, so messages may stay longer.',
+      'Check its clock, unless it was stopped for that long. Retention does not count the jump, so messages may stay longer.',
     );
   }
 }

@@ -1,6 +1,7 @@
 import type { Clock } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import { pinOf } from '../contracts.ts';
+import { isFuture } from '../node-time.ts';
 import type { AdministrationCaller } from '../subscription-contracts.ts';
 import { compareLoads, groupsToAsk, planMoves, SETTLED_MILLISECONDS } from '../traffic.ts';
 import type { Submit } from './client.ts';
@@ -65,7 +66,7 @@ export class TrafficBalancer {
     const settledSince = clock.wallTime() - SETTLED_MILLISECONDS;
     const isMoving = state.operations().some((one) => {
       if (one.kind !== 'moveGroups' || one.topic !== topic.id) return false;
-      return one.state === 'running' || one.endedAt > settledSince;
+      return one.state === 'running' || (one.endedAt > settledSince && !isFuture(clock, one.endedAt));
     });
     if (isMoving) return;
     const deadline = (): number => clock.now() + STEP_MILLISECONDS;

@@ -56,13 +56,6 @@ export class KnownMembers {
     return this.peers().filter((peer) => memberOf(this.#current, peer)?.votes ?? true);
   }
 
-  /** True if a member's address names another host than that of this node. */
-  isElsewhere(node: NodeId): boolean {
-    const { advertise, nodeId } = this.#options.config;
-    const { host } = splitAddress(advertise.peer);
-    return node !== nodeId && [...this.#addresses(node)].every((one) => splitAddress(one).host !== host);
-  }
-
   /** Opens the links. From now on they follow the membership, and so does the disk. */
   connect(): void {
     const { config, links, onFault, storage } = this.#options;

@@ -3,6 +3,7 @@ import { aheadOrBehind, type ClockHealth, type NodeTime } from '../node-time.ts'
 import type { KnownMembers } from './known-members.ts';
 import type { Logger } from './log.ts';
 import { agree, agreeing, PeerClocks } from './peer-clocks.ts';
+import { PeerGaps } from './peer-gaps.ts';
 import { type Gap, TimeGaps } from './time-gaps.ts';
 
 const TICK_MILLISECONDS = 1_000;
@@ -13,8 +14,8 @@ const STEP_BACK_TICKS = 15;
 const SAVE_MILLISECONDS = 60_000;
 /** A jump shows in the node's health for this long. */
 const JUMP_SHOWN_MILLISECONDS: number = 60 * 60_000;
-/** A node that was stopped for longer reports this as a jump, unless a peer confirms the time. */
-const STOP_MILLISECONDS_MAX: number = 24 * 60 * 60_000;
+/** A node that was stopped for longer reports this as a jump, because its clock may be wrong. */
+const STOP_MILLISECONDS_MAX: number = 7 * 24 * 60 * 60_000;
 
 /** What a node stores of its time. */
 export interface SavedTime {
@@ -37,7 +38,7 @@ export interface NodeClockOptions {
   /** The machine's clock. */
   readonly clock: Clock;
   readonly log: Pick<Logger, 'info' | 'warn'>;
-  readonly members: Pick<KnownMembers, 'peers' | 'votingPeers' | 'isElsewhere'>;
+  readonly members: Pick<KnownMembers, 'peers' | 'votingPeers'>;
   /** The setting `trustClock`: jumps and stops count as time that has passed. */
   readonly isTrusted: boolean;
 }
@@ -51,15 +52,19 @@ export class NodeClock implements NodeTime {
   readonly #options: NodeClockOptions;
   readonly #machine: Clock;
   readonly #clocks: PeerClocks;
+  readonly #peerGaps: PeerGaps;
   /** The node's time when the monotonic clock was at 0. */
   #origin: number;
   /** The lower median of the majority's origins; null: no majority agrees. */
   #agreed: number | null = null;
   /** Null until a majority has agreed once. */
   #gaps: TimeGaps | null = null;
+  /** The time before its start that this node has not seen. */
+  #absence: Gap = [0, 0];
   /** The clocks that the last majority contradicted, with their origins. */
   #outvoted: ReadonlyMap<NodeId, number> = new Map();
-  #isDisputed = false;
+  /** The largest difference between two of the clocks. */
+  #spread = 0;
   #hasHeardPeer = false;
   #ticksAhead = 0;
   #jump = { milliseconds: 0, at: 0 };
@@ -75,6 +80,12 @@ export class NodeClock implements NodeTime {
     this.#options = options;
     this.#machine = options.clock;
     this.#origin = options.clock.wallTime() - options.clock.now();
+    // This comes first, so that a peer has the gaps before it has the time.
+    this.#peerGaps = new PeerGaps(
+      options.links,
+      () => this.#gaps?.all ?? [],
+      () => this.#adopt() && this.#save(),
+    );
     this.#clocks = new PeerClocks({ ...options, onHeard: () => this.#compare() });
   }
 
@@ -129,9 +140,11 @@ export class NodeClock implements NodeTime {
 
   health(): ClockHealth {
     const { milliseconds, at } = this.#jump;
+    const isDisputed = this.#agreed === null && !agree(this.#spread, 0);
     return {
-      offset: Math.round(this.#machine.wallTime() - this.#origin - this.now()),
-      isDisputed: this.#isDisputed,
+      offset: isDisputed ? 0 : Math.round(this.#machine.wallTime() - this.#origin - this.now()),
+      isDisputed,
+      spread: Math.round(this.#spread),
       jump: this.now() - at < JUMP_SHOWN_MILLISECONDS ? milliseconds : 0,
     };
   }
@@ -153,37 +166,58 @@ export class NodeClock implements NodeTime {
     const majority = agreeing(origins.values(), Math.floor(counted.size / 2) + 1);
     this.#hasHeardPeer ||= origins.size > 1;
     this.#agreed = majority[Math.ceil(majority.length / 2) - 1] ?? null;
-    this.#isDisputed =
-      this.#agreed === null && !agree(Math.min(...origins.values()), Math.max(...origins.values()));
+    this.#spread = Math.max(...origins.values()) - Math.min(...origins.values());
     const median = majority[Math.floor(majority.length / 2)];
-    if (median !== undefined) {
-      this.#outvoted = new Map([...origins].filter(([, origin]) => !agree(origin, median)));
-      const confirms = (node: NodeId): boolean => members.isElsewhere(node) && !this.#outvoted.has(node);
-      if (this.#gaps === null) this.#resume(this.#store, median, [...origins.keys()].some(confirms));
-      // Alone, the node can't tell which of its two clocks has jumped.
-      if (origins.size === 1) this.#agreed = Math.min(median, this.#machine.wallTime() - this.now());
-      this.#follow(median);
-    } else if (origins.size > 1) {
-      // Of two clocks one is right, so the later one makes no message seem older than it is.
-      const left = [...origins].filter(
-        ([node, origin]) => !agree(origin, this.#outvoted.get(node) ?? Number.NaN),
-      );
-      if (left.length > 0) this.#follow(Math.max(...left.map(([, origin]) => origin)));
-    } else this.#ticksAhead = 0;
+    if (median !== undefined) this.#followMajority(this.#store, origins, median);
+    else if (origins.size > 1) this.#followLatest(origins);
+    else this.#ticksAhead = 0;
   }
 
-  /** Joins the first agreed time to the stored one. `isConfirmed`: another host agrees. */
-  #resume({ saved, newestStamp }: TimeStore, origin: number, isConfirmed: boolean): void {
+  #followMajority(store: TimeStore, origins: ReadonlyMap<NodeId, number>, median: number): void {
+    this.#outvoted = new Map([...origins].filter(([, origin]) => !agree(origin, median)));
+    if (this.#gaps === null) this.#resume(store, median);
+    // Alone, the node can't tell which of its two clocks has jumped.
+    if (origins.size === 1) this.#agreed = Math.min(median, this.#machine.wallTime() - this.now());
+    this.#follow(median);
+  }
+
+  /** Of two clocks one is right, so the later one makes no message seem older than it is. */
+  #followLatest(origins: ReadonlyMap<NodeId, number>): void {
+    const credible = [...origins].flatMap(([node, origin]) => {
+      const outvoted = this.#outvoted.get(node);
+      return outvoted !== undefined && agree(origin, outvoted) ? [] : origin;
+    });
+    if (credible.length > 0) this.#follow(Math.max(...credible));
+  }
+
+  /**
+   * Joins the first agreed time to the stored one. The stop is a gap even if the peers agree,
+   * because they may read the same clock as this node.
+   */
+  #resume({ saved, newestStamp }: TimeStore, origin: number): void {
     const { isTrusted } = this.#options;
     if (!agree(origin, this.#origin)) this.#origin = origin;
     const time = this.wallTime();
     const last = saved?.time ?? newestStamp ?? time;
     this.#gaps = new TimeGaps(isTrusted ? [] : (saved?.gaps ?? []));
-    const hasPassed = isTrusted || (isConfirmed && time >= last);
-    if (!hasPassed) this.#gaps.step(last, time);
-    const isOdd = time < last || time - last > STOP_MILLISECONDS_MAX;
-    if (!hasPassed && isOdd && saved !== null) this.#noteJump(time - last);
+    if (!isTrusted) {
+      this.#gaps.step(last, time);
+      this.#absence = [saved === null || time < last ? 0 : last, time];
+      this.#adopt();
+      const isOdd = time < last || time - last > STOP_MILLISECONDS_MAX;
+      if (isOdd && saved !== null) this.#noteJump(time - last);
+    }
     this.#save(time < last);
+  }
+
+  /** Takes over the gaps of peers that reach into this node's absence. False if there are none. */
+  #adopt(): boolean {
+    if (this.#gaps === null) return false;
+    const [left, returned] = this.#absence;
+    const end = Math.min(returned, this.wallTime());
+    const missed = this.#peerGaps.take().filter(([from, to]) => to > left && from < end);
+    this.#gaps.add(missed.map(([from, to]) => [from, Math.min(to, end)]));
+    return missed.length > 0;
   }
 
   #follow(origin: number): void {
@@ -221,6 +255,7 @@ export class NodeClock implements NodeTime {
       .then(() => {
         this.#unsavedStepsBack -= Number(isStepBack);
       });
+    for (const peer of this.#options.members.peers()) this.#peerGaps.tell(peer);
   }
 
   #logHealth(): void {

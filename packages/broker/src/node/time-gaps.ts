@@ -1,5 +1,5 @@
 /** Most gaps that a node remembers. */
-const GAPS_MAX = 32;
+export const GAPS_MAX = 32;
 
 /** A range of stamps, milliseconds since 1970. */
 export type Gap = readonly [from: number, to: number];
@@ -25,6 +25,18 @@ export class TimeGaps {
     const gaps = this.#gaps.flatMap(([a, b]): Gap[] => (a < end ? [[a, Math.min(b, end)]] : []));
     if (to > from) gaps.push([from, to]);
     this.#gaps = gaps.length > GAPS_MAX ? joinClosest(gaps) : gaps;
+  }
+
+  /** Adds the gaps of another node. */
+  add(others: readonly Gap[]): void {
+    const gaps: Gap[] = [];
+    for (const [from, to] of [...this.#gaps, ...others].sort(([a], [b]) => a - b)) {
+      const last = gaps.at(-1);
+      if (last === undefined || from > last[1]) gaps.push([from, to]);
+      else gaps[gaps.length - 1] = [last[0], Math.max(last[1], to)];
+    }
+    this.#gaps = gaps;
+    while (this.#gaps.length > GAPS_MAX) this.#gaps = joinClosest(this.#gaps);
   }
 
   /** Goes back from `time` by so many milliseconds outside of the gaps. */

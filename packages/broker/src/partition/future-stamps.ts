@@ -1,5 +1,5 @@
 import type { Clock } from '@seriatim/multiraft';
-import { SKEW_MILLISECONDS_MAX, timeAgo } from '../node-time.ts';
+import { isFuture, timeAgo } from '../node-time.ts';
 import type { SegmentView } from './record-source.ts';
 
 /** All records below `offset` were stored at `time`. */
@@ -23,25 +23,45 @@ export class FutureStamps {
     this.#clock = clock;
   }
 
-  /** Returns an offset below which all records are older than `milliseconds`. */
-  olderBelow(milliseconds: number, nextOffset: number): number {
+  /**
+   * Returns an offset below which all records are older than `milliseconds`. Without `nextOffset`
+   * it notes no moment.
+   */
+  olderBelow(milliseconds: number, nextOffset?: number): number {
     const now = this.#clock.wallTime();
     const since = timeAgo(this.#clock, milliseconds);
     for (const mark of this.#marks) mark.time = Math.min(mark.time, now);
     const old = this.#marks.find(({ time }) => time < since);
-    if (old === this.#marks[0]) this.#marks = [{ offset: nextOffset, time: now }, ...this.#marks.slice(0, 1)];
+    if (old === this.#marks[0] && nextOffset !== undefined)
+      this.#marks = [{ offset: nextOffset, time: now }, ...this.#marks.slice(0, 1)];
     return old?.offset ?? 0;
   }
 
   /** Returns the segments with the ages that are known for this retention; 0: no limit. */
-  correct(segments: readonly SegmentView[], milliseconds: number): readonly SegmentView[] {
-    const future = this.#clock.wallTime() + SKEW_MILLISECONDS_MAX;
-    if (milliseconds === 0 || !segments.some(({ lastTimestamp }) => lastTimestamp > future)) return segments;
-    const below = this.olderBelow(milliseconds, segments.at(-1)?.nextOffset ?? 0);
+  correct(
+    segments: readonly SegmentView[],
+    milliseconds: number,
+    isPreview: boolean,
+  ): readonly SegmentView[] {
+    if (milliseconds === 0 || !segments.some((one) => isFuture(this.#clock, one.lastTimestamp)))
+      return segments;
+    const below = this.olderBelow(milliseconds, isPreview ? undefined : segments.at(-1)?.nextOffset);
     return segments.map((segment) => ({
       ...segment,
       lastTimestamp: segment.nextOffset <= below ? -1 : segment.lastTimestamp,
       endOfOlder: (time) => Math.max(segment.endOfOlder(time), Math.min(below, segment.nextOffset)),
     }));
   }
+}
+
+/** When each node first saw each future stamp of an action. */
+const firstSeen = new WeakMap<Clock, Map<number, number>>();
+
+/** Returns the time of an action. For a future stamp, that is when this node first saw the stamp. */
+export function actionTime(clock: Clock, stamp: number): number {
+  const seen = firstSeen.get(clock)?.get(stamp);
+  if (seen === undefined && !isFuture(clock, stamp)) return stamp;
+  const time = Math.min(seen ?? stamp, clock.wallTime());
+  firstSeen.set(clock, (firstSeen.get(clock) ?? new Map<number, number>()).set(stamp, time));
+  return time;
 }

@@ -4,7 +4,12 @@
  * moved away. Only the partition's leader does this.
  */
 import type { Clock } from '@seriatim/multiraft';
-import { DEFAULT_TOPIC_SETTINGS, GROUP_IDLE_MILLISECONDS_MIN, RefusalError, type TopicSettings } from '@seriatim/protocol';
+import {
+  DEFAULT_TOPIC_SETTINGS,
+  GROUP_IDLE_MILLISECONDS_MIN,
+  RefusalError,
+  type TopicSettings,
+} from '@seriatim/protocol';
 import type { OldRoute } from '../contracts.ts';
 import type { GroupRoute, PartitionMoves, Remainder } from '../move-contracts.ts';
 import { timeAgo } from '../node-time.ts';

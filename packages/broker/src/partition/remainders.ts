@@ -1,3 +1,4 @@
+import type { Clock } from '@seriatim/multiraft';
 import type { GroupRoute, PartitionMoves, Remainder } from '../move-contracts.ts';
 import { groupAt } from './former-groups.ts';
 import type { PartitionState } from './partition-state.ts';
@@ -7,6 +8,7 @@ import type { SubscriptionProgress } from './subscription/subscription-state.ts'
 
 /** What the answer depends on. */
 export interface RemainderOptions {
+  readonly clock: Clock;
   readonly state: PartitionState;
   /** True while a consumer or an operator works on a group. */
   readonly inUse: (group: number) => boolean;
@@ -14,14 +16,14 @@ export interface RemainderOptions {
 
 /** Says what is left here of a group that moved away. See {@link PartitionMoves.remainders}. */
 export function remainderOf(
-  { state, inUse }: RemainderOptions,
+  { clock, state, inUse }: RemainderOptions,
   subscription: Parameters<PartitionMoves['remainders']>[0],
   { group: name, routeEpoch }: GroupRoute,
 ): Remainder {
   const group = groupAt(state, Buffer.from(name, 'utf8'), routeEpoch);
   if (subscription?.waitedSince !== undefined) {
     const { id, waitedSince } = subscription;
-    return hasWaited(state.subscriptions.get(id), group, waitedSince) ? 'unsettled' : 'settled';
+    return hasWaited(clock, state.subscriptions.get(id), group, waitedSince) ? 'unsettled' : 'settled';
   }
   if (group < 0) return 'nothing';
   const last = state.records.lastOffset(group);

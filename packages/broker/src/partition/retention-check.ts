@@ -148,7 +148,7 @@ export class RetentionCheck {
     change?: RetentionChange,
   ): RetentionCut {
     const { clock, definitions, source, state } = this.#options;
-    const segments = this.#futureStamps.correct(source.segments(), limits.retentionMs);
+    const segments = this.#futureStamps.correct(source.segments(), limits.retentionMs, change !== undefined);
     let waiting = Math.min(...waitingFrom);
     if (clock.now() - this.#fullSince >= FULL_MILLISECONDS_MIN)
       waiting = yieldToDisk(segments, limits, wallTime, waiting);

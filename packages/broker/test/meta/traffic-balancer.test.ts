@@ -1,9 +1,12 @@
 import { crc32 } from '@seriatim/bytes';
 import type { ShardId } from '@seriatim/multiraft';
+import { RefusalError } from '@seriatim/protocol';
 import { expect, test } from 'vitest';
 import type { TopicView } from '../../src/contracts.ts';
 import { groupColumns } from '../../src/meta/command-codec.ts';
+import { MOVES_LEVEL } from '../../src/meta/model.ts';
 import { jumpHash } from '../../src/meta/partition-chooser.ts';
+import { TrafficBalancer } from '../../src/meta/traffic-balancer.ts';
 import { AppendHeader } from '../../src/partition/append-header.ts';
 import { TrafficMeter } from '../../src/partition/traffic-meter.ts';
 import { byLoad, type PartitionTraffic } from '../../src/traffic.ts';
@@ -156,4 +159,23 @@ test('new groups leave out the partition with the most traffic, but many are spr
   const many = begin('many', 8_000);
   expect(Math.min(...many)).toBeGreaterThan(900);
   expect(Math.max(...many)).toBeLessThan(1_100);
+});
+
+test.each([
+  [0, 0],
+  [3_600_000, 1],
+])('after a move that ended %i ms in the future, the balancer looks %i times', async (ahead, expected) => {
+  const topic = { id: 1, autoBalance: 1, ready: true, partitions: [{ shard: 1 }] };
+  const move = { kind: 'moveGroups', topic: 1, state: 'done', endedAt: ahead };
+  let looks = 0;
+  const traffic = (): Promise<never> => {
+    looks++;
+    return Promise.reject(new RefusalError('NOT_READY', 'no traffic yet'));
+  };
+  await new TrafficBalancer({
+    clock: { now: () => 0, wallTime: () => 0 },
+    state: { featureLevel: MOVES_LEVEL, topics: () => [topic], operations: () => [move] },
+    administration: { at: () => ({ traffic }) },
+  } as never).round();
+  expect(looks).toBe(expected);
 });

@@ -16,8 +16,8 @@ export class ClockNode {
   readonly id: NodeId;
   clock!: NodeClock;
   isUp = false;
-  hear: Parameters<PeerTransport['onFrame']>[0] = () => {};
-  #onPeerState: Parameters<PeerTransport['onPeerState']>[0] = () => {};
+  #onFrame: Parameters<PeerTransport['onFrame']>[0][] = [];
+  #onPeerState: Parameters<PeerTransport['onPeerState']>[0][] = [];
   readonly #cluster: ClockCluster;
 
   constructor(cluster: ClockCluster, id: number) {
@@ -30,10 +30,20 @@ export class ClockNode {
     return this.clock.wallTime() - this.#cluster.now;
   }
 
+  hear(from: NodeId, frame: Uint8Array): void {
+    for (const handler of this.#onFrame) handler(from, 'control', frame);
+  }
+
+  #see(peer: NodeId, state: 'up' | 'refused'): void {
+    for (const handler of this.#onPeerState) handler(peer, state);
+  }
+
   async start(): Promise<void> {
+    this.#onFrame = [];
+    this.#onPeerState = [];
     const cluster = this.#cluster;
-    const others = cluster.nodes.filter((other) => other !== this);
-    const peers = () => others.map(({ id }) => id);
+    const others = () => cluster.nodes.filter((other) => other !== this);
+    const peers = () => others().map(({ id }) => id);
     const isCurrent = (): boolean => this.isUp && this.clock === started;
     const clock: Clock = {
       now: () => cluster.time.now() + this.monotonicError,
@@ -42,16 +52,16 @@ export class ClockNode {
       soon: (run) => cluster.time.soon(run),
     };
     const links: PeerTransport = {
-      send: (to, channel, parts) => {
-        const other = others.find(({ id, isUp }) => id === to && isUp && !cluster.isSilent);
-        other?.hear(this.id, channel, Buffer.concat(parts));
+      send: (to, _channel, parts) => {
+        const other = others().find(({ id, isUp }) => id === to && isUp && !cluster.isSilent);
+        other?.hear(this.id, Buffer.concat(parts));
         return other !== undefined;
       },
       onFrame: (handler) => {
-        this.hear = handler;
+        this.#onFrame.push(handler);
       },
       onPeerState: (handler) => {
-        this.#onPeerState = handler;
+        this.#onPeerState.push(handler);
       },
       drain: (drained) => drained(),
     };
@@ -61,7 +71,7 @@ export class ClockNode {
       links,
       isTrusted: this.isTrusted,
       log: { info: () => {}, warn: (...parts: unknown[]) => void this.warnings.push(`${parts.at(-1)}`) },
-      members: { peers, votingPeers: peers, isElsewhere: (node) => node !== this.id && !cluster.sharesHost },
+      members: { peers, votingPeers: peers },
     });
     this.clock = started;
     this.isUp = true;
@@ -69,25 +79,24 @@ export class ClockNode {
       this.saved = time;
     };
     await started.start({ saved: this.saved, newestStamp: this.newestStamp, save });
-    for (const other of others.filter(({ isUp }) => isUp)) {
-      other.#onPeerState(this.id, 'up');
-      this.#onPeerState(other.id, 'up');
+    for (const other of others().filter(({ isUp }) => isUp)) {
+      other.#see(this.id, 'up');
+      this.#see(other.id, 'up');
     }
   }
 
   kill(): void {
     this.isUp = false;
-    for (const other of this.#cluster.nodes) if (other.isUp) other.#onPeerState(this.id, 'refused');
+    for (const other of this.#cluster.nodes) if (other.isUp) other.#see(this.id, 'refused');
   }
 }
 
 /** The clocks of some nodes, and the true time. */
 export class ClockCluster {
   readonly time: ManualClock = new ManualClock();
-  readonly nodes: readonly ClockNode[];
+  readonly nodes: ClockNode[];
   /** True: all frames are lost. */
   isSilent = false;
-  sharesHost = false;
 
   constructor(count: number) {
     this.nodes = Array.from({ length: count }, (_, at) => new ClockNode(this, at + 1));
@@ -101,6 +110,13 @@ export class ClockCluster {
   async start(): Promise<this> {
     for (const node of this.nodes) await node.start();
     return this;
+  }
+
+  async add(): Promise<ClockNode> {
+    const node = new ClockNode(this, this.nodes.length + 1);
+    this.nodes.push(node);
+    await node.start();
+    return node;
   }
 
   /** Lets time pass, and lets the nodes store their time. */

@@ -62,7 +62,7 @@ function metrics(): NodeMetrics {
   definitions.set(definition(6, { name: 'billing' }));
   return new NodeMetrics({
     clock: new RealClock(),
-    clockHealth: () => ({ offset: -1_500, isDisputed: true, jump: 60_000 }),
+    clockHealth: () => ({ offset: -1_500, isDisputed: true, spread: 60_000, jump: 60_000 }),
     security: noSecurity(new RealClock()),
     view,
     leaders: { leader: (shard) => (shard === 5 ? { node: 2 as NodeId, term: 4 } : undefined) },

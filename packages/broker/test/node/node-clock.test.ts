@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { nodeFindings } from '../../src/desk/findings.ts';
 import { FRAME_TIME } from '../../src/node/peer-clocks.ts';
+import { FRAME_GAPS } from '../../src/node/peer-gaps.ts';
 import { TimeGaps } from '../../src/node/time-gaps.ts';
 import { ClockCluster, type ClockNode } from './clock-cluster.ts';
 
@@ -22,7 +23,7 @@ async function setUp(count: number) {
 function tell(node: ClockNode, from: number, time: number): void {
   const frame = Buffer.alloc(9, FRAME_TIME);
   frame.writeDoubleLE(time, 1);
-  node.hear(from as NodeId, 'control', frame);
+  node.hear(from as NodeId, frame);
 }
 
 function problems({ id, clock }: ClockNode): string[] {
@@ -71,8 +72,17 @@ describe('one wrong clock of three', () => {
     await cluster.pass(2 * MINUTE);
     expect([one.error, two.error, one.clock.isAgreed, two.clock.isAgreed]).toEqual([0, 0, false, false]);
     expect(problems(two)).toEqual([
-      'Node 2 finds no majority of clocks that agree. It removes nothing by age.',
+      'Node 2 finds no majority of clocks that agree: they differ by 365 days. It removes nothing by age.',
     ]);
+  });
+
+  test('is not taken for the right one if no majority has contradicted it', async () => {
+    const { cluster, one, two, three } = await setUp(3);
+    three.kill();
+    one.wallError = YEAR;
+    await cluster.pass(2 * MINUTE);
+    expect([two.error, two.clock.health().offset]).toEqual([YEAR, 0]);
+    expect(problems(two)).toEqual([expect.stringContaining('they differ by 365 days')]);
   });
 
   test('catches up at once after its machine was suspended', async () => {
@@ -170,22 +180,98 @@ describe('a single node', () => {
 });
 
 test.each([
-  ['a single node', 1, false, false, false],
-  ['a single node that trusts its clock', 1, false, true, true],
-  ['nodes on one host', 3, true, false, false],
-  ['nodes on different hosts', 3, false, false, true],
-])('a stop of %s counts only if the time is certain', async (_name, count, sharesHost, isTrusted, counts) => {
+  ['a single node for a weekend', 1, 3, false, 0],
+  ['a single node for over a week', 1, 8, false, 1],
+  ['a single node that trusts its clock', 1, 8, true, 0],
+  ['three nodes', 3, 3, false, 0],
+  ['a node that trusts its clock, and two others', 3, 8, true, 0],
+])('a stop of %s counts only on trust', async (_name, count, days, isTrusted, findings) => {
   const { cluster, one } = await setUp(count);
   const stoppedAt = cluster.now;
   for (const node of cluster.nodes) await node.clock.stop();
   for (const node of cluster.nodes) node.kill();
-  await cluster.pass(8 * DAY);
-  cluster.sharesHost = sharesHost;
+  await cluster.pass(days * DAY);
   one.isTrusted = isTrusted;
   await cluster.start();
   expect(one.error).toBe(0);
-  expect(one.clock.ago(HOUR)).toBe((counts ? cluster.now : stoppedAt) - HOUR);
-  expect(problems(one)).toHaveLength(counts ? 0 : 1);
+  expect(one.clock.ago(HOUR)).toBe((isTrusted ? cluster.now : stoppedAt) - HOUR);
+  expect(problems(one)).toHaveLength(findings);
+});
+
+describe('a node that has missed a jump', () => {
+  const setClocks = async (cluster: ClockCluster, error: number): Promise<void> => {
+    for (const node of cluster.nodes) node.wallError = error;
+    await cluster.pass(2 * MINUTE);
+  };
+
+  test.each([[[8 * DAY]], [[-YEAR, 0]]])('of a shared clock does not count it (%j)', async (errors) => {
+    const { cluster, one, two } = await setUp(3);
+    let oldest = cluster.now;
+    one.kill();
+    await cluster.pass(MINUTE);
+    for (const error of errors) {
+      await setClocks(cluster, error);
+      oldest = Math.min(oldest, two.clock.wallTime());
+    }
+    await one.start();
+    expect(one.error).toBe(two.error);
+    expect(one.clock.ago(HOUR)).toBeLessThan(oldest);
+  });
+
+  test('because it is new learns of it, and remembers it', async () => {
+    const { cluster, one } = await setUp(1);
+    await setClocks(cluster, -YEAR);
+    const stamp = one.clock.wallTime();
+    await setClocks(cluster, 0);
+    const two = await cluster.add();
+    await cluster.add();
+    expect(two.clock.ago(2 * MINUTE)).toBe(stamp);
+    one.kill();
+    two.kill();
+    cluster.isSilent = true;
+    await two.start();
+    tell(two, 3, cluster.now);
+    expect(two.clock.ago(2 * MINUTE)).toBe(stamp);
+  });
+
+  test.each([[[1]], [[2, 1]], [[1, Number.NaN]], [[-1, 1]], [Array.from({ length: 66 }, (_, at) => at)]])(
+    'ignores malformed gaps (%#)',
+    async (numbers) => {
+      const { one } = await setUp(2);
+      one.hear(
+        2 as NodeId,
+        Buffer.concat([Buffer.of(FRAME_GAPS), Buffer.from(Float64Array.from(numbers).buffer)]),
+      );
+      await one.clock.stop();
+      expect(one.saved?.gaps).toEqual([]);
+    },
+  );
+});
+
+test('the stop of one node delays no node that ran meanwhile', async () => {
+  const { cluster, one, two } = await setUp(3);
+  one.kill();
+  await cluster.pass(10 * MINUTE);
+  await one.start();
+  await cluster.pass(2 * MINUTE);
+  two.kill();
+  await two.start();
+  expect(two.clock.ago(HOUR)).toBeGreaterThanOrEqual(cluster.now - HOUR - MINUTE);
+});
+
+test('gaps of two nodes that overlap count once, and stay few', () => {
+  const gaps = new TimeGaps([[10, 20]]);
+  gaps.add([
+    [15, 30],
+    [12, 14],
+    [0, 5],
+  ]);
+  expect(gaps.all).toEqual([
+    [0, 5],
+    [10, 30],
+  ]);
+  gaps.add(Array.from({ length: 64 }, (_, at) => [100 + 10 * at, 105 + 10 * at]));
+  expect([gaps.all.length, gaps.before(1_000, 1_000)]).toEqual([32, -25 - 64 * 5]);
 });
 
 test('a node that is stopped every night keeps few gaps, and loses none of its running time', () => {

@@ -81,7 +81,9 @@ test('a partition that was lost with a disk keeps no other node from leaving', (
     const { world } = simulation;
     await simulation.add(four);
     await simulation.settle();
-    await world.call(({ meta }, end) => meta.admin.createTopic({ name: 'lone', partitions: 1, replicas: 1 }, end));
+    await world.call(({ meta }, end) =>
+      meta.admin.createTopic({ name: 'lone', partitions: 1, replicas: 1 }, end),
+    );
     await simulation.settle();
     const placed = await world.call(async ({ state }) => state.topic('lone')?.partitions[0]);
     const wiped = placed?.replicas[0]?.node ?? expect.unreachable();

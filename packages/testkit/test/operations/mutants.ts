@@ -43,7 +43,7 @@ export const mutants: readonly OperationMutant[] = [
     rule: 'too early',
     actions: 'send,clockJump,kill',
     seed: 1,
-    edits: edit('node/node-clock', 'if (!hasPassed) this.#gaps.step(last, time);', ''),
+    edits: edit('node/node-clock', 'this.#gaps.step(last, time);', ''),
   },
   {
     name: 'messages with stamps from the future stay until then',

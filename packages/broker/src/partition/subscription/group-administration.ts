@@ -254,7 +254,7 @@ export class GroupAdministration implements PartitionAdministration {
     deadline: number,
   ): Promise<readonly Remainder[]> {
     return this.#by(deadline, async () => {
-      const { state, subscriptions } = this.#options;
+      const { clock, state, subscriptions } = this.#options;
       const inUse = (group: number): boolean => subscriptions.uses(group);
       const dispatcher = subscription === null ? undefined : subscriptions.dispatcher(subscription.id);
       // A pause or a rewind that is not committed yet must hold the group back too.
@@ -262,7 +262,7 @@ export class GroupAdministration implements PartitionAdministration {
         dispatcher !== undefined &&
         this.#operator.isActing(dispatcher, groupAt(state, Buffer.from(group, 'utf8'), routeEpoch) + 1);
       return groups.map((route) =>
-        isActedOn(route) ? 'unsettled' : remainderOf({ state, inUse }, subscription, route),
+        isActedOn(route) ? 'unsettled' : remainderOf({ clock, state, inUse }, subscription, route),
       );
     });
   }

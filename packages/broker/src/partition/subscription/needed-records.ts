@@ -1,5 +1,7 @@
 /** Finds the records that retention must keep, because a subscription has not settled them. */
+import type { Clock } from '@seriatim/multiraft';
 import type { ActionRecord, SubscriptionDefinitions, SubscriptionId } from '../../subscription-contracts.ts';
+import { actionTime } from '../future-stamps.ts';
 import { FLAG_BEHIND, FLAGS_BLOCKING } from './subscription-rows.ts';
 import { ACTIONS_KEPT, type SubscriptionProgress, type SubscriptionsState } from './subscription-state.ts';
 
@@ -45,8 +47,13 @@ export function continuedAt(actions: readonly Pick<ActionRecord, 'action' | 'tim
  * True if a group waits here for an operator, or may have done so until `since` or later. `group`
  * is -1 if the partition has forgotten it.
  */
-export function hasWaited(progress: SubscriptionProgress | undefined, group: number, since: number): boolean {
+export function hasWaited(
+  clock: Clock,
+  progress: SubscriptionProgress | undefined,
+  group: number,
+  since: number,
+): boolean {
   if (progress === undefined) return false;
   const isBlocked = group >= 0 && (progress.rows.flagsOf(group + 1) & FLAGS_BLOCKING) !== 0;
-  return isBlocked || continuedAt(progress.actions) >= since;
+  return isBlocked || actionTime(clock, continuedAt(progress.actions)) >= since;
 }

@@ -1,5 +1,6 @@
 import { RefusalError } from '@seriatim/protocol';
 import type { SubscriptionId } from '../../subscription-contracts.ts';
+import { actionTime } from '../future-stamps.ts';
 import { isSettled } from '../remainders.ts';
 import { FirstItems } from './first-items.ts';
 import { continuedAt } from './needed-records.ts';
@@ -106,10 +107,14 @@ export class WaitingGroups {
   }
 
   #keepsAll(since: number): boolean {
-    const { applied, definitions, settings } = this.#dispatcher.options;
+    const { applied, clock, definitions, settings } = this.#dispatcher.options;
     const actions = definitions.subscriptionActions(applied.id as SubscriptionId);
-    if (this.#dispatcher.letters.storedLateAt >= since) return true;
-    return settings().paused || Math.max(continuedAt(actions), continuedAt(applied.actions)) >= since;
+    const stamps = [
+      continuedAt(actions),
+      continuedAt(applied.actions),
+      this.#dispatcher.letters.storedLateAt,
+    ];
+    return settings().paused || stamps.some((stamp) => actionTime(clock, stamp) >= since);
   }
 
   /** The waiting groups that have stored messages. A group may come more than once. */

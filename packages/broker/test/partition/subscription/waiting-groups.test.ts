@@ -90,6 +90,18 @@ describe('retention by age', () => {
     expect(await checked(setup)).toBe(5);
   });
 
+  it('counts that period from now if a wrong clock has stamped the action a year ahead', async () => {
+    const setup = await parked();
+    outlast(setup);
+    const year = 365 * 86_400_000;
+    setup.clock.wall += year;
+    await act(setup, 'b', RETRY);
+    setup.clock.wall -= year;
+    expect(await checked(setup)).toBe(2);
+    expect(await checked(setup, RETENTION - 15_000)).toBe(2);
+    expect(await checked(setup, 30_000)).toBe(5);
+  });
+
   it('gives a subscription one more period after a reset', async () => {
     const setup = await parked();
     outlast(setup);
