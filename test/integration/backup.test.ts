@@ -262,9 +262,10 @@ it('restores one topic with its dead letters, and tells two restores of it apart
   const [{ orders, letters }, again] = [await checksums(origin.cluster), `${backup}-again`];
   let generation = 1_000;
   for (const waves of [1, 20]) {
-    const { cluster, nodes, restore, start } = await newCluster([7]);
+    const { answerToStranger, cluster, nodes, restore, start } = await newCluster([7]);
     await start([backup, '--topic', 'orders']);
     expect(await checksums(cluster)).toEqual({ orders, letters });
+    expect(await answerToStranger()).toContain('NEW_CLUSTER');
     await send(cluster, 'orders', waves);
     const [first] = await consume(cluster, 'skips', 20 * (1 + waves));
     expect(first?.token.generation).toBeGreaterThan(generation);

@@ -76,7 +76,49 @@ describe('another cluster at an advertised address', () => {
     };
     expect(await ask(own?.clusterId)).toEqual(['ok', 200]);
     expect(await ask('')).toEqual(['ok', 200]);
-    expect(await ask(other?.clusterId)).toEqual(['WRONG_CLUSTER not-applied', 503]);
+    expect(await ask(other?.clusterId)).toEqual(['NEW_CLUSTER not-applied', 503]);
+  });
+});
+
+describe('a cluster that ran before, and now has the endpoint', () => {
+  it('gets no message and no settlement', async () => {
+    const warnings = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+    onTestFinished(() => warnings.mockRestore());
+    let target = 0;
+    const proxy = await TcpProxy.open(() => target);
+    onTestFinished(() => proxy.close());
+    const begin = async (): Promise<ProcessCluster> => {
+      const ports = ([port = 0]: readonly number[]): void => {
+        target = port;
+      };
+      const nodes = await ProcessCluster.start({ nodes: 1, advertised: [proxy.port], ports });
+      onTestFinished(() => nodes.destroy());
+      await setUp(nodes, 't');
+      return nodes;
+    };
+    const theirs = await begin();
+    await new OrderedProducer({ cluster: theirs.cluster }).send('t', { group: 'g', value: 'theirs' });
+    await theirs.killAll();
+    const ours = await begin();
+    const cluster = connect(`127.0.0.1:${proxy.port}`);
+    const producer = new OrderedProducer({ cluster });
+    const handled: string[] = [];
+    const worker = cluster.consumer({ topic: 't', subscription: 's' });
+    onTestFinished(() => worker.abort());
+    void worker.run(({ value }) => void handled.push(`${value}`));
+    await producer.send('t', { group: 'g', value: 'ours' });
+    await expect.poll(() => handled, { timeout: 20_000 }).toEqual(['ours']);
+
+    await ours.killAll();
+    target = portOf(theirs);
+    await theirs.startAll();
+    await expect(
+      producer.send('t', { group: 'g', value: 'ours' }, { timeoutMilliseconds: 5_000 }),
+    ).rejects.toThrow();
+    const warning = [expect.stringContaining('create a new client'), expect.anything()];
+    await expect.poll(() => warnings.mock.calls, { timeout: 20_000 }).toEqual([warning]);
+    expect(await stored(theirs, 't')).toEqual(['theirs']);
+    expect(handled).toEqual(['ours']);
   });
 });
 

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { BackupSource } from '@seriatim/broker';
 import { Admin, Cluster, Reader, type StoredMessage } from '@seriatim/client';
+import { CLUSTER_HEADER } from '@seriatim/protocol';
 import { expect, onTestFinished } from 'vitest';
 import { everyShardLed } from '../../scripts/lib/cluster-status.mjs';
 import { NodeProcess } from '../../scripts/lib/node-process.mjs';
@@ -42,7 +43,13 @@ export async function newCluster(ids: readonly number[]) {
       giveUp: () => nodes.find((node) => !node.running)?.logTail(),
     });
   };
-  return { cluster, admin: new Admin({ cluster }), endpoints, nodes, restore, start };
+  /** What the first node says to a call that names another cluster. */
+  const answerToStranger = async (): Promise<string> => {
+    const headers = { 'content-type': 'application/json', [CLUSTER_HEADER]: 'other' };
+    const url = `http://${addresses[0]}/api/ListTopics`;
+    return (await fetch(url, { method: 'POST', headers, body: '{}' })).text();
+  };
+  return { cluster, admin: new Admin({ cluster }), endpoints, nodes, restore, start, answerToStranger };
 }
 
 /** A source for a backup in the test's own process. `before` runs before each call. */

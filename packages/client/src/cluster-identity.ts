@@ -21,7 +21,8 @@ interface IdentifiedCluster {
 
 /**
  * Which cluster the client belongs to: the first one that answered at an endpoint. It changes only
- * when an endpoint leads to another cluster, and no node of the client's own cluster answers.
+ * when an endpoint leads to a new cluster, and no node of the client's own cluster answers. A
+ * cluster that ran before is not new: it may be somebody else's, and have taken over the address.
  */
 export class ClusterIdentity implements ExpectedCluster {
   id = '';
@@ -29,7 +30,10 @@ export class ClusterIdentity implements ExpectedCluster {
   generation = 0;
   readonly #cluster: IdentifiedCluster;
   readonly #startAfresh: () => void;
+  /** The endpoints that lead to another cluster, and whether that is new. */
+  readonly #others = new Map<string, boolean>();
   #asking = false;
+  #hasWarned = false;
   /** When the client first found only another cluster; monotonic milliseconds. */
   #aloneSince: number | null = null;
 
@@ -42,10 +46,13 @@ export class ClusterIdentity implements ExpectedCluster {
   confirmed(id: string): void {
     this.id = id;
     this.#aloneSince = null;
+    this.#hasWarned = false;
   }
 
-  refused(address: string): void {
-    if (this.#asking || !this.#cluster.view.endpoints.includes(address)) return;
+  refused(address: string, isNew: boolean): void {
+    if (!this.#cluster.view.endpoints.includes(address)) return;
+    this.#others.set(address, isNew);
+    if (this.#asking) return;
     this.#asking = true;
     void this.#reconsider().finally(() => {
       this.#asking = false;
@@ -58,8 +65,10 @@ export class ClusterIdentity implements ExpectedCluster {
     const answers = await Promise.all(addresses.map((address) => this.#ask(address)));
     const endpointsWith = (answer: string): string[] =>
       view.endpoints.filter((address) => answers[addresses.indexOf(address)] === answer);
-    const [other] = endpointsWith('other');
-    if (other === undefined || answers.includes('own') || this.#cluster.closed) return;
+    const others = endpointsWith('other');
+    if (others.length === 0 || answers.includes('own') || this.#cluster.closed) return;
+    const other = others.find((address) => this.#others.get(address));
+    if (other === undefined) return this.#warnOfStranger(others);
     this.#aloneSince ??= clock.now();
     const mayReturn = endpointsWith('silent').length > 0;
     if (mayReturn && clock.now() - this.#aloneSince < PATIENCE_MILLISECONDS) return;
@@ -70,6 +79,15 @@ export class ClusterIdentity implements ExpectedCluster {
     this.confirmed('');
     this.generation++;
     this.#startAfresh();
+  }
+
+  #warnOfStranger(endpoints: readonly string[]): void {
+    if (this.#hasWarned) return;
+    this.#hasWarned = true;
+    process.emitWarning(
+      `cluster ${this.id} does not answer, and ${endpoints[0]} leads to another cluster; to use that one, create a new client`,
+      { type: 'SeriatimWarning', code: 'SERIATIM_WRONG_CLUSTER' },
+    );
   }
 
   async #ask(address: string): Promise<'own' | 'other' | 'silent'> {

@@ -188,7 +188,8 @@ class GrpcConnection implements BrokerConnection {
     // A node that has just started may not know its cluster yet.
     if (this.#cluster === undefined || clusterId === '') return description;
     if (this.#channel.closed) throw new UnreachableError('SHUTTING_DOWN', 'the connection was closed');
-    if (this.#cluster.id !== '' && this.#cluster.id !== clusterId) throw this.#wrongCluster();
+    // A node of an earlier release ignores the header, and can't say whether its cluster is new.
+    if (this.#cluster.id !== '' && this.#cluster.id !== clusterId) throw this.#wrongCluster(true);
     this.#cluster.confirmed(clusterId);
     this.#confirmed = socketCount;
     return description;
@@ -301,18 +302,19 @@ class GrpcConnection implements BrokerConnection {
       return new RefusalError('INTERNAL', `${this.#address}: ${error}`, { outcome: 'unknown', cause: error });
     }
     const refusal = fromServiceError(error);
-    if (refusal.code === 'WRONG_CLUSTER') return this.#wrongCluster();
+    const isNew = refusal.code === 'NEW_CLUSTER';
+    if (isNew || refusal.code === 'WRONG_CLUSTER') return this.#wrongCluster(isNew);
     if (error.metadata.get(CODE_TRAILER).length > 0) return refusal;
     const { code, message, outcome, cause } = refusal;
     return new UnreachableError(code, `${this.#address}: ${message}`, { outcome, cause });
   }
 
   /** For the client, another cluster's node is as good as none. */
-  #wrongCluster(): UnreachableError {
+  #wrongCluster(isNew: boolean): UnreachableError {
     this.#confirmed = null;
     if (!this.#channel.closed) {
       this.#channel.leave();
-      this.#cluster?.refused(this.#address);
+      this.#cluster?.refused(this.#address, isNew);
     }
     const message = `${this.#address} is not a node of cluster ${this.#cluster?.id}; check the endpoints, and the addresses that the nodes advertise`;
     return new UnreachableError('WRONG_CLUSTER', message);

@@ -1,6 +1,6 @@
 /**
- * Names of an earlier release, which keep working. Where a caller gives both names of an option, the
- * old one wins: it may have been added to a copy of a result, which has the new one.
+ * Names of an earlier release, which keep working. Where a caller gives both names of an option,
+ * the old one wins: it may have been added to a copy of a result, which has the new one.
  */
 import type { EventEmitter } from 'node:events';
 import type { MessageContent } from '@seriatim/protocol';

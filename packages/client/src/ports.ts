@@ -89,8 +89,8 @@ export interface ExpectedCluster {
   readonly id: string;
   /** A node of this cluster has answered. */
   confirmed(id: string): void;
-  /** The node at this address belongs to another cluster. */
-  refused(address: string): void;
+  /** This address belongs to another cluster. `isNew`: it was just formed or restored. */
+  refused(address: string, isNew: boolean): void;
 }
 
 /**

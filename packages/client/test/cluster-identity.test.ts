@@ -19,7 +19,7 @@ async function setUp(endpoints: string[], own: string[]) {
       const clusterId = running.get(address);
       if (clusterId === undefined) throw new UnreachableError('PEER_UNREACHABLE', address);
       if (expected?.id !== '' && expected?.id !== clusterId) {
-        expected?.refused(address);
+        expected?.refused(address, true);
         throw new UnreachableError('WRONG_CLUSTER', address);
       }
       expected.confirmed(clusterId);

@@ -49,6 +49,8 @@ export interface Identity {
    * image files and give up its replicas, so it must not start here again.
    */
   readonly isConverted?: boolean;
+  /** A restore made this directory, and was its first start. */
+  readonly isRestored?: boolean;
   /** The nodes of the cluster, in the broker's own form. */
   readonly membership?: unknown;
   /** What the node's clock showed last, in the broker's own form. */

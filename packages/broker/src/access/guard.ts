@@ -45,6 +45,8 @@ export interface IdentitySource {
 export interface OwnCluster {
   readonly state: { readonly clusterId: string };
   readonly storedId: string;
+  /** The cluster was formed or restored for this run of the node. */
+  readonly isNew: boolean;
 }
 
 /** What a caller has shown. `fault` says why it can't be valid. */
@@ -103,7 +105,7 @@ export class Guard {
   /**
    * The caller of a call. Rejects with UNAUTHENTICATED, LIMIT_EXCEEDED (connections), or NOT_READY
    * if this node may not have heard of the identity yet. Before that, it rejects with WRONG_CLUSTER
-   * if the call names another `cluster`: its credentials are not meant for this one.
+   * or NEW_CLUSTER if the call names another `cluster`: its credentials are not meant for this one.
    */
   async identify(
     socket: Socket,
@@ -131,10 +133,11 @@ export class Guard {
 
   #requireCluster(named: unknown): void {
     if (this.cluster === null) return;
-    const { state, storedId } = this.cluster;
+    const { state, storedId, isNew } = this.cluster;
     if (named === (state.clusterId || storedId)) return;
     if (state.clusterId === '') throw new RefusalError('NOT_READY', 'this node is starting; try again');
-    throw new RefusalError('WRONG_CLUSTER', `this node is not in the cluster that ${CLUSTER_HEADER} names`);
+    const code = isNew ? 'NEW_CLUSTER' : 'WRONG_CLUSTER';
+    throw new RefusalError(code, `this node is not in the cluster that ${CLUSTER_HEADER} names`);
   }
 
   #admit(

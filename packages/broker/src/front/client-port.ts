@@ -44,7 +44,7 @@ const FIRST_RESETS_MAX = 100;
 /** A connection that has never shown valid credentials is retired after this many refused calls. */
 const UNAUTHENTICATED_CALLS_MAX = 64;
 /** Refusals that come before a caller has shown valid credentials. */
-const STRANGER_CODES: readonly string[] = ['UNAUTHENTICATED', 'WRONG_CLUSTER'];
+const STRANGER_CODES: readonly string[] = ['UNAUTHENTICATED', 'WRONG_CLUSTER', 'NEW_CLUSTER'];
 /**
  * The system probes a connection that has been quiet for this time, milliseconds. A host answers
  * even while its process is blocked, so only the connections of dead hosts end.

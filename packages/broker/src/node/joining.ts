@@ -33,6 +33,8 @@ export interface JoiningOptions {
 /** What a node knows once it takes part in its cluster. */
 export interface ClusterPart {
   readonly clusterId: string;
+  /** The node runs for the first time, in a cluster that was just formed or restored. */
+  readonly isNew: boolean;
   /** This node's replica of the meta shard. */
   readonly metaReplica: ReplicaId;
   /** Where the meta replicas are, as far as known before the meta state says so. */
@@ -74,6 +76,7 @@ export async function takePart(options: JoiningOptions, signal: AbortSignal): Pr
     await storage.startOver();
     await tellOfLoss(options);
   }
+  const { joinedBoot, isRestored = false } = storage.store.identity.current;
   await storage.takePart(formed.clusterId, formed.bootNumber);
   links.formed(formed.clusterId);
   members.connect();
@@ -82,6 +85,7 @@ export async function takePart(options: JoiningOptions, signal: AbortSignal): Pr
     const founders = members.current?.founders ?? configured;
     return {
       clusterId,
+      isNew: founders.includes(node) && joinedBoot === Number(isRestored),
       metaReplica: found?.replica ?? (node as number as ReplicaId),
       metaMembers: founders.map((id) => ({ node: id, replica: id as number as ReplicaId })),
       metaConfiguration: firstMetaConfiguration(founders),
@@ -100,6 +104,7 @@ export async function takePart(options: JoiningOptions, signal: AbortSignal): Pr
   );
   return {
     clusterId,
+    isNew: false,
     metaReplica: replacement.replica,
     metaMembers: replacement.members,
     metaConfiguration: { voters: [], outgoing: [], learners: [], learnersNext: [] },

@@ -102,6 +102,8 @@ export interface Shards {
   /** The front door sets the writer of dead letters. Until then, dead letters wait. */
   readonly letters: { writer: DeadLetterWriter | null };
   readonly clusterId: string;
+  /** See ClusterPart. */
+  readonly isNew: boolean;
 }
 
 async function openConsensus(
@@ -202,10 +204,10 @@ export async function openShards(
   const disks = watchDisks(options, stops, ground, { host, state, meta });
   meta.start();
   stops.add('meta', () => meta.stop());
-  const { clusterId, metaReplica } = part;
+  const { clusterId, isNew, metaReplica } = part;
   const isWhole = (): boolean => meta.isRepaired;
   stops.add('set aside', await watchSetAside({ clock, log, storage, clusterId, metaReplica, isWhole }));
-  return { host, faults, state, meta, partitions, administration, letters, clusterId: part.clusterId };
+  return { host, faults, state, meta, partitions, administration, letters, clusterId, isNew };
 }
 
 function watchDisks(

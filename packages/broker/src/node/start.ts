@@ -111,11 +111,11 @@ async function openFront(
 ): Promise<void> {
   const { config, clock, log } = options;
   const { security, storage } = ground;
-  const { clusterId, host, state, meta } = shards;
+  const { clusterId, isNew, host, state, meta } = shards;
   const { door, ports } = openDoor(options, ground, shards, (milliseconds) =>
     page.metrics?.produced(milliseconds),
   );
-  security.guard.cluster = { state, storedId: clusterId };
+  security.guard.cluster = { state, storedId: clusterId, isNew };
   const api = openApi(ground, shards, { door, ports }, () => nodeHealth(config, storage, security));
   const grpc = new GrpcServer({
     ...security,
