@@ -106,7 +106,8 @@ export class NodeStore implements LogStore {
 
   /** Begins the journal's new file and the watch over free space. */
   async start(): Promise<void> {
-    await this.#space.start(() => this.#reviewJournal());
+    // A start may find old files that no shard needs, and only a release removes those.
+    await this.#space.start(() => (this.#hasStarted ? void this.#releaseJournal() : this.#reviewJournal()));
     await this.#journal.start();
     this.#hasStarted = true;
     this.#scrub.start();

@@ -1,6 +1,6 @@
 /** A start with a journal that is too large for the free space. */
 import type { ShardId } from '@seriatim/multiraft';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { nodeFileSystem } from '../src/node-file-system.ts';
 import {
   describeEntry,
@@ -33,7 +33,10 @@ async function journalWrites(freeBytes: number, isCommitted: boolean): Promise<r
   const config = { ...smallConfig, freeBytesRefuse: 9 * STOP_BYTES, freeBytesStop: STOP_BYTES };
   const { store } = await openWhole(directory, { clock, config, files });
   const atStart = store.statistics().journal.bytes;
+  const synced = vi.spyOn(files, 'syncDirectory');
   clock.advance(2_000);
+  // The check first removes the oldest file, which has no entries.
+  await expect.poll(() => synced.mock.settledResults[0]?.type).toBe('fulfilled');
   await new Promise(setImmediate);
   await store.close();
 
