@@ -15,7 +15,7 @@ export interface NodeTime extends Clock {
 
 /** How a node's clock is doing. All times are milliseconds. */
 export interface ClockHealth {
-  /** How far the machine's clock is ahead of the time that the node uses; 0 while that is disputed. */
+  /** How far the machine's clock is ahead of the time that the node uses. */
   readonly offset: number;
   /** The node hears other clocks, and no majority of them agrees. */
   readonly isDisputed: boolean;

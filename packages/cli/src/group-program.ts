@@ -1,6 +1,6 @@
 /** The commands `group …`, `repair …` and `doctor`, with their arguments and options. */
 import { type Command, Option } from 'commander';
-import { note, type Terminal } from './terminal.ts';
+import type { Terminal } from './terminal.ts';
 import { type Leaf, UsageError, WHY, wholeNumber } from './usage.ts';
 
 const commands = () => import('./group-command.ts');
@@ -64,9 +64,6 @@ export function addGroupCommands(
     .action(async (topic, subscription, group, options) => {
       if ([group, options.all, options.cause].filter((given) => given !== undefined).length !== 1)
         throw new UsageError('give either a group or --all or --cause');
-      const groups = group === undefined ? 'the parked groups' : `group ${JSON.stringify(group)}`;
-      if (options.discard && !options.all && terminal.ask !== undefined)
-        note(terminal, `This gives up all waiting messages of ${groups}.`);
       if (options.cause !== undefined)
         return failed(await (await repairs()).repairCause(terminal, { topic, subscription }, options));
       if ((options.trial ?? options.rate ?? options.detach) !== undefined)

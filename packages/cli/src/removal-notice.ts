@@ -58,7 +58,9 @@ async function removalOf(change: Change, options: CommonOptions): Promise<Remova
     );
     const text = previewText(change.topic, preview);
     if (preview.unsettled.length > 0) return { text, asks: true };
-    if (!tightens || preview.messages === 0) return null;
+    if (preview.messages === 0) return null;
+    // The count leaves out the subscription that is deleted, and only that one kept the messages.
+    if (!tightens) return change.deleted === true ? { text, asks: true } : null;
     // In a topic without subscriptions, nobody has settled anything.
     const subscriptions = await withSubscriptions(options, (admin) => admin.list(change.topic, call));
     return { text, asks: subscriptions.length === 0 };

@@ -206,8 +206,6 @@ export async function deleteSubscription(
   name: string,
   options: CommonOptions & ConfirmOptions,
 ): Promise<void> {
-  const effect = `This deletes subscription ${name} of ${topic} with its progress and its parked groups.`;
-  if (terminal.ask !== undefined) note(terminal, effect);
   await confirmRemoval(terminal, { topic, subscription: name, deleted: true }, options);
   await withSubscriptions(options, (admin) => admin.delete(topic, name, callOf(options)));
   await say(terminal, options, { deleted: name }, `subscription ${name} of ${topic} deleted`);

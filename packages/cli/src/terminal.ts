@@ -20,13 +20,12 @@ export const YES = ['-y, --yes', "don't ask first; or set SERIATIM_YES=1"] as co
 /** What {@link YES} adds to a command's options. */
 export interface ConfirmOptions {
   readonly yes?: boolean;
-  readonly json?: boolean;
 }
 
-/** False if nobody can answer, or if the caller is a script that has inherited a terminal. */
-export function mayAsk({ ask, env }: Terminal, { yes, json }: ConfirmOptions): boolean {
-  const agreed = yes === true || !/^(|0|false)$/i.test(env['SERIATIM_YES'] ?? '');
-  return ask !== undefined && json !== true && !agreed;
+/** False if nobody can answer, or if the user has agreed in advance. */
+export function mayAsk({ ask, env }: Terminal, { yes }: ConfirmOptions): boolean {
+  const agreed = yes === true || /^(1|true|yes)$/i.test(env['SERIATIM_YES'] ?? '');
+  return ask !== undefined && !agreed;
 }
 
 /**

@@ -117,10 +117,8 @@ describe('on a terminal', () => {
     ['topic alter t --retention 1h', REMOVAL],
     ['topic delete t', 'This deletes topic t with 1,500 messages and all its subscriptions.\n'],
     ['subscription alter t s --no-retain-unread', REMOVAL],
-    [
-      'subscription delete t s',
-      `This deletes subscription s of t with its progress and its parked groups.\n${REMOVAL}`,
-    ],
+    ['subscription delete t s', REMOVAL],
+    ['topic alter t --retention 1h --json', REMOVAL],
   ])('%s asks first, unless --yes is given', async (line, effect) => {
     expect(await seriatim(line, REMOVES, '')).toMatchObject({
       code: 1,
@@ -132,9 +130,7 @@ describe('on a terminal', () => {
   });
 
   it.each([
-    ['topic delete t --json', {}, ''],
-    ['topic delete t', { SERIATIM_YES: '1' }, ''],
-    ['topic alter t --retention 1h --json', {}, REMOVAL],
+    ['topic delete t', { SERIATIM_YES: '1' }, 'topic t deleted\n'],
     ['topic alter t --retention 1h', { SERIATIM_YES: '1' }, REMOVAL],
   ])('%s with %o does not ask', async (line, variables, err) => {
     expect(await seriatim(line, REMOVES, 'n', variables)).toMatchObject({ code: 0, err });
@@ -142,12 +138,20 @@ describe('on a terminal', () => {
 
   it.each([
     ['topic alter t --retention 1h', 'removes 5 messages of topic t'],
-    ['subscription delete t s', 'This deletes subscription s'],
     ['subscription reset t s --from latest', '3 are left out'],
-    ['group resolve t s g --discard', 'This gives up all waiting messages of group "g"'],
   ])('%s removes nothing unsettled, so it only says what it does', async (line, notice) => {
     const { code, err } = await seriatim(line, { messages: 5, unsettled: [] }, 'n');
     expect([code, err]).toEqual([0, expect.stringContaining(notice)]);
+  });
+
+  it('SERIATIM_YES=no does not agree', async () => {
+    const done = await seriatim('topic delete t', REMOVES, 'n', { SERIATIM_YES: 'no' });
+    expect(done).toMatchObject({ code: 1, changes: [] });
+  });
+
+  it('the deletion of the subscription that alone kept messages asks first', async () => {
+    const done = await seriatim('subscription delete t s', { messages: 5, unsettled: [] }, 'n');
+    expect(done).toMatchObject({ code: 1, changes: [] });
   });
 
   it('the messages of a topic without subscriptions are not settled', async () => {

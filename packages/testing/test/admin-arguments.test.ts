@@ -28,7 +28,7 @@ const subscription = (fields: object) => subscriptions.create({ topic: 't', name
 
 describe('wrong arguments of administrative calls', () => {
   it.each<[string, string, () => Promise<unknown>]>([
-    ['name', 'INVALID_ARGUMENT', () => topic({ name: 42 })],
+    ['name', 'INVALID_ARGUMENT', () => topic({ name: 4.2 })],
     ['retentionMs', 'INVALID_ARGUMENT', () => topic({ retentionMs: '7d' })],
     ['retentionMs', 'INVALID_ARGUMENT', () => topic({ retentionMs: 0.5 })],
     ['retentionMs', 'INVALID_ARGUMENT', () => admin.alterTopic('t', { retentionMs: Number.NaN })],
@@ -87,8 +87,15 @@ describe('loose arguments whose meaning is clear', () => {
   });
 
   it('takes digits, bigints, computed times, null, and -1 for unlimited retention', async () => {
-    const given = { partitions: '2', retentionBytes: 2n ** 31n, groupTtlMs: 1e6 / 3, groupsMax: null };
+    const given = {
+      name: 42,
+      partitions: '2',
+      retentionBytes: 2n ** 31n,
+      groupTtlMs: 1e6 / 3,
+      groupsMax: null,
+    };
     expect(await topic({ ...given, retentionMs: -1 })).toMatchObject({
+      name: '42',
       partitions: 2,
       retentionBytes: 2 ** 31,
       groupTtlMs: 333_333,

@@ -1,5 +1,5 @@
 import type { Clock, NodeId, PeerTransport } from '@seriatim/multiraft';
-import { aheadOrBehind, type ClockHealth, type NodeTime } from '../node-time.ts';
+import { aheadOrBehind, type ClockHealth, isFuture, type NodeTime } from '../node-time.ts';
 import type { KnownMembers } from './known-members.ts';
 import type { Logger } from './log.ts';
 import { agree, agreeing, PeerClocks } from './peer-clocks.ts';
@@ -142,7 +142,7 @@ export class NodeClock implements NodeTime {
     const { milliseconds, at } = this.#jump;
     const isDisputed = this.#agreed === null && !agree(this.#spread, 0);
     return {
-      offset: isDisputed ? 0 : Math.round(this.#machine.wallTime() - this.#origin - this.now()),
+      offset: Math.round(this.#machine.wallTime() - this.#origin - this.now()),
       isDisputed,
       spread: Math.round(this.#spread),
       jump: this.now() - at < JUMP_SHOWN_MILLISECONDS ? milliseconds : 0,
@@ -198,7 +198,9 @@ export class NodeClock implements NodeTime {
     const { isTrusted } = this.#options;
     if (!agree(origin, this.#origin)) this.#origin = origin;
     const time = this.wallTime();
-    const last = saved?.time ?? newestStamp ?? time;
+    // A stamp from the future does not tell when the stop began, so no message has an age yet.
+    const newest = newestStamp !== null && isFuture(this, newestStamp) ? 0 : newestStamp;
+    const last = saved?.time ?? newest ?? time;
     this.#gaps = new TimeGaps(isTrusted ? [] : (saved?.gaps ?? []));
     if (!isTrusted) {
       this.#gaps.step(last, time);

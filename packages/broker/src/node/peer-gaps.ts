@@ -7,7 +7,7 @@ export const FRAME_GAPS: number = FRAME_BROKER + 4;
 
 const GAP_BYTES = 16;
 
-/** Exchanges gaps with the peers. A node needs those that arose while it was stopped, or not there. */
+/** Exchanges gaps with the peers. A node needs those that arose while it was away. */
 export class PeerGaps {
   readonly #links: PeerTransport;
   readonly #own: () => readonly Gap[];
@@ -35,7 +35,7 @@ export class PeerGaps {
     this.#links.send(peer, 'control', [frame.view()]);
   }
 
-  /** Returns the gaps of each peer only once. Joined gaps would grow if they went back and forth. */
+  /** Returns each peer's gaps only once. Joined gaps would grow if they went back and forth. */
   take(): readonly Gap[] {
     const gaps = [...this.#heard.values()].flatMap((heard) => heard ?? []);
     for (const peer of this.#heard.keys()) this.#heard.set(peer, null);

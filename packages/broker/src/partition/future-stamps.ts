@@ -53,15 +53,3 @@ export class FutureStamps {
     }));
   }
 }
-
-/** When each node first saw each future stamp of an action. */
-const firstSeen = new WeakMap<Clock, Map<number, number>>();
-
-/** Returns the time of an action. For a future stamp, that is when this node first saw the stamp. */
-export function actionTime(clock: Clock, stamp: number): number {
-  const seen = firstSeen.get(clock)?.get(stamp);
-  if (seen === undefined && !isFuture(clock, stamp)) return stamp;
-  const time = Math.min(seen ?? stamp, clock.wallTime());
-  firstSeen.set(clock, (firstSeen.get(clock) ?? new Map<number, number>()).set(stamp, time));
-  return time;
-}

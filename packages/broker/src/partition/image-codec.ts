@@ -21,7 +21,8 @@ import type { KeySnapshot, KeyTable } from '@seriatim/storage';
 import { FormerGroups, nameKey } from './former-groups.ts';
 import { GroupRecords } from './group-records.ts';
 import { mustHold } from './shard-fault.ts';
-import { ENDED_NAMES_SINCE, SubscriptionsState } from './subscription/subscription-state.ts';
+import { ENDED_NAMES_SINCE } from './subscription/subscription-progress.ts';
+import { SubscriptionsState } from './subscription/subscription-state.ts';
 import { WriterFences } from './writer-fences.ts';
 
 const IMAGE_VERSION = 6;

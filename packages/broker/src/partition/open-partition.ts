@@ -250,7 +250,7 @@ class LocalPartition implements OpenPartition {
       state: this.state,
       subscriptions: this.#subscriptions,
       definitions: options.definitions ?? NO_SUBSCRIPTIONS,
-      diskHasRoom: options.majorityHasRoom ?? options.diskHasRoom,
+      majorityHasRoom: options.majorityHasRoom ?? options.diskHasRoom,
       catchUp: options.catchUp ?? (async () => {}),
       goesBack: () => this.administration.goesBack,
     });

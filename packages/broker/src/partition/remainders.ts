@@ -3,8 +3,8 @@ import type { GroupRoute, PartitionMoves, Remainder } from '../move-contracts.ts
 import { groupAt } from './former-groups.ts';
 import type { PartitionState } from './partition-state.ts';
 import { hasWaited } from './subscription/needed-records.ts';
+import type { SubscriptionProgress } from './subscription/subscription-progress.ts';
 import { FLAG_BEHIND, FLAGS_BLOCKING } from './subscription/subscription-rows.ts';
-import type { SubscriptionProgress } from './subscription/subscription-state.ts';
 
 /** What the answer depends on. */
 export interface RemainderOptions {

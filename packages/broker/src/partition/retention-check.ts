@@ -24,10 +24,7 @@ import { WaitingGroups } from './subscription/waiting-groups.ts';
 /** After an operator's action, consumers have one retention period, and at least this long. */
 const GRACE_MILLISECONDS_MIN = 60_000;
 const CATCH_UP_MILLISECONDS = 2_000;
-/**
- * Waiting messages yield to a disk that has been full for this long. So a leader whose own disk is
- * the only full one has time to hand over.
- */
+/** Waiting messages yield to disks that have been full for this long, not to a short peak. */
 const FULL_MILLISECONDS_MIN = 5_000;
 
 /** What retention works with. See PartitionOptions. */
@@ -40,7 +37,7 @@ export interface RetentionCheckOptions {
   readonly definitions: SubscriptionDefinitions;
   readonly settings: () => RetentionLimits;
   readonly clockTrusted: () => boolean;
-  readonly diskHasRoom: () => boolean;
+  readonly majorityHasRoom: () => boolean;
   readonly catchUp: (deadline: number) => Promise<void>;
   /** True while a rewind or a new start is pending. It needs older records. */
   readonly goesBack: () => boolean;
@@ -68,8 +65,8 @@ export class RetentionCheck {
 
   /** Proposes to remove what retention no longer keeps. If Raft refuses, a later run does. */
   async run(): Promise<void> {
-    const { clock, diskHasRoom, settings, subscriptions } = this.#options;
-    const isFull = subscriptions.leads && !diskHasRoom();
+    const { clock, majorityHasRoom, settings, subscriptions } = this.#options;
+    const isFull = subscriptions.leads && !majorityHasRoom();
     this.#fullSince = isFull ? Math.min(this.#fullSince, clock.now()) : Number.POSITIVE_INFINITY;
     if (this.#phase !== 'idle') return;
     if (subscriptions.leads) subscriptions.dropDeleted();

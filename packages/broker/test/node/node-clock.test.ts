@@ -61,7 +61,8 @@ describe('one wrong clock of three', () => {
     tell(one, 2, cluster.now);
     expect([one.clock.canStamp, one.clock.isAgreed, one.error]).toEqual([true, false, 0]);
     tell(one, 3, cluster.now);
-    expect(one.clock.ago(HOUR)).toBe(cluster.now - HOUR);
+    // The 62 s since the node stored its time are not age.
+    expect(one.clock.ago(HOUR)).toBe(cluster.now - HOUR - 62_000);
   });
 
   test('stays outvoted while another node is down', async () => {
@@ -81,7 +82,7 @@ describe('one wrong clock of three', () => {
     three.kill();
     one.wallError = YEAR;
     await cluster.pass(2 * MINUTE);
-    expect([two.error, two.clock.health().offset]).toEqual([YEAR, 0]);
+    expect([two.error, two.clock.health().offset]).toEqual([YEAR, -YEAR]);
     expect(problems(two)).toEqual([expect.stringContaining('they differ by 365 days')]);
   });
 
@@ -176,6 +177,17 @@ describe('a single node', () => {
     one.newestStamp = cluster.now - YEAR;
     await cluster.start();
     expect(one.clock.ago(HOUR)).toBe(one.newestStamp - HOUR);
+  });
+
+  test('gives all records a whole period if it has stored no time, and one is from the future', async () => {
+    const cluster = new ClockCluster(1);
+    const [one] = cluster.nodes as [ClockNode];
+    one.newestStamp = cluster.now + YEAR;
+    await cluster.start();
+    const started = cluster.now;
+    expect(one.clock.ago(HOUR)).toBeLessThanOrEqual(0);
+    await cluster.pass(HOUR + MINUTE);
+    expect(one.clock.ago(HOUR)).toBe(started + MINUTE);
   });
 });
 

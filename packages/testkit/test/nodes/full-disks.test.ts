@@ -89,7 +89,8 @@ test('waiting messages yield to a majority of short replicas, but not to a node 
     await world.call(({ door }, end) => door.subscriptions.create(request as never, end));
     const pause = requestFromJson('PauseSubscription', '{"topic":"big","name":"s"}');
     await world.call(({ door }, end) => door.subscriptions.pause(pause as never, true, end));
-    await send(20);
+    // Retention gives up nothing for less than 1 MiB.
+    await send(300);
     await retain({ retentionMs: 1_000 });
     leaveFree(1, 1_500 * KIB);
     await world.scheduler.sleep(5_000);

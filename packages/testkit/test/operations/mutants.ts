@@ -85,7 +85,7 @@ export const mutants: readonly OperationMutant[] = [
     rule: 'retention',
     actions: 'poison,explain,retry,retentionByAge,wait,killConsumer',
     seed: 1,
-    edits: edit(`${SUBSCRIPTION}/needed-records`, 'return last?.time ?? ', 'return '),
+    edits: edit(`${SUBSCRIPTION}/needed-records`, 'return noted.continuedAt >= since;', 'return false;'),
   },
   {
     name: 'a removed message is delivered again after a skip',

@@ -1,7 +1,6 @@
 import type { ErrorCode } from '@seriatim/protocol';
 import type { DeadLetter, DeadLetterResult, DeadLetterWriter } from '../../consume-contracts.ts';
 import type { TopicId } from '../../contracts.ts';
-import { timeAgo } from '../../node-time.ts';
 import type { SubscriptionView } from '../../subscription-contracts.ts';
 import type { Head } from '../log-reader.ts';
 import { NumberQueue } from './number-queue.ts';
@@ -14,8 +13,6 @@ const LETTERS_MAX = 8;
 const RETRY_MILLISECONDS = 200;
 /** Time for one attempt, milliseconds. */
 const ATTEMPT_MILLISECONDS = 5_000;
-/** A letter is late if it has held its group up for longer than this. */
-const LATE_MILLISECONDS = 60_000;
 
 /** A topic that refuses all sequences up to this one has displaced the producer. */
 const SEQUENCE_MAX = 2 ** 40;
@@ -63,7 +60,6 @@ export class DeadLetterSender {
   #writing = 0;
   #ended = false;
   #hindrance: ErrorCode | null = null;
-  #storedLateAt = Number.NEGATIVE_INFINITY;
 
   constructor(options: DeadLetterSenderOptions) {
     this.#options = options;
@@ -79,11 +75,6 @@ export class DeadLetterSender {
   /** Why the last attempt has to be repeated. Null: it does not, or the reason is not known. */
   get hindrance(): ErrorCode | null {
     return this.#hindrance;
-  }
-
-  /** When this leader last stored a late letter, milliseconds since 1970; -Infinity: never. */
-  get storedLateAt(): number {
-    return this.#storedLateAt;
   }
 
   /** Queues the letter for a group's head. The row that marks the head may not be applied yet. */
@@ -164,7 +155,7 @@ export class DeadLetterSender {
       const sequence = Math.min(Math.max(1, low * 2), Math.floor((low + high) / 2));
       const result = await probe(sequence);
       if (wouldStore(result) && sequence - 1 > low) {
-        // The topic's last letter may be this one: a leader of feature level 7 stores without a recount.
+        // The last letter may be this one: a leader of feature level 7 stores without a recount.
         const last = await probe(sequence - 1);
         if (wouldStore(last)) break;
         if (!isUnexpected(last)) return { result: last, sequence: sequence - 1 };
@@ -267,9 +258,6 @@ export class DeadLetterSender {
     }
     if (!this.#isAt(key, begun)) return;
     const row = rows.find(key);
-    const { applied, clock } = dispatcher.options;
-    const failedAt = applied.rows.details.get(key)?.time ?? Number.POSITIVE_INFINITY;
-    if (failedAt < timeAgo(clock, LATE_MILLISECONDS)) this.#storedLateAt = clock.wallTime();
     rows.setFlags(row, rows.flags(row) & ~FLAG_DEAD_LETTERING);
     rows.setDeadLetters(row, sequence);
     progress.skipHead(key, letter.origin);

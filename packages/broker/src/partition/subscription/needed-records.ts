@@ -1,9 +1,10 @@
 /** Finds the records that retention must keep, because a subscription has not settled them. */
 import type { Clock } from '@seriatim/multiraft';
-import type { ActionRecord, SubscriptionDefinitions, SubscriptionId } from '../../subscription-contracts.ts';
-import { actionTime } from '../future-stamps.ts';
+import { isFuture } from '../../node-time.ts';
+import type { SubscriptionDefinitions, SubscriptionId } from '../../subscription-contracts.ts';
+import type { SubscriptionProgress } from './subscription-progress.ts';
 import { FLAG_BEHIND, FLAGS_BLOCKING } from './subscription-rows.ts';
-import { ACTIONS_KEPT, type SubscriptionProgress, type SubscriptionsState } from './subscription-state.ts';
+import type { SubscriptionsState } from './subscription-state.ts';
 
 /**
  * Returns the first offset that a subscription with `retainUnread` has not settled, as far as its
@@ -34,13 +35,12 @@ function firstUnsettled({ floor, rows }: SubscriptionProgress): number {
 }
 
 /**
- * When an operator last let messages continue, milliseconds since 1970; -Infinity: never. A full
- * list may have lost such an action, so its oldest entry counts as one.
+ * True if waiting messages could continue at `since` or later. It replaces a stamp from the future
+ * with the present, so that retention does not wait until that date.
  */
-export function continuedAt(actions: readonly Pick<ActionRecord, 'action' | 'time'>[]): number {
-  const oldest = actions.length >= ACTIONS_KEPT ? actions[0] : undefined;
-  const last = actions.findLast(({ action }) => /^(reset|resume|rewind|resolve-)/.test(action)) ?? oldest;
-  return last?.time ?? Number.NEGATIVE_INFINITY;
+export function hasContinued(clock: Clock, noted: { continuedAt: number }, since: number): boolean {
+  if (isFuture(clock, noted.continuedAt)) noted.continuedAt = clock.wallTime();
+  return noted.continuedAt >= since;
 }
 
 /**
@@ -55,5 +55,5 @@ export function hasWaited(
 ): boolean {
   if (progress === undefined) return false;
   const isBlocked = group >= 0 && (progress.rows.flagsOf(group + 1) & FLAGS_BLOCKING) !== 0;
-  return isBlocked || actionTime(clock, continuedAt(progress.actions)) >= since;
+  return isBlocked || hasContinued(clock, progress, since);
 }

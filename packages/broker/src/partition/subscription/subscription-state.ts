@@ -1,5 +1,4 @@
 import { ByteReader, type ByteWriter } from '@seriatim/bytes';
-import type { ActionRecord } from '../../subscription-contracts.ts';
 import { mustHold } from '../shard-fault.ts';
 import {
   ACTION_NAMES,
@@ -16,78 +15,25 @@ import {
   readTotals,
 } from './subscription-command.ts';
 import {
+  ENDED,
+  GENERATION_START_SINCE,
+  readSubscription,
+  SubscriptionProgress,
+  writeSubscription,
+} from './subscription-progress.ts';
+import {
   FLAG_BEHIND,
+  FLAG_DEAD_LETTERING,
   FLAG_PARKED,
   FLAG_REPLACED,
   FLAGS_BLOCKING,
   FLAGS_FAILED,
   readText,
-  SubscriptionRows,
-  writeBytes,
+  type SubscriptionRows,
 } from './subscription-rows.ts';
 
-/**
- * Actions kept of a subscription. At this limit the oldest is removed. Part of the replicated
- * state, so the same on all replicas.
- */
-export const ACTIONS_KEPT = 1000;
-/** The first image version that has `tokenEpochMin` and `start` of {@link SubscriptionProgress}. */
-const GENERATION_START_SINCE = 4;
-/** The first image version that has the names of ended groups in the actions. */
-export const ENDED_NAMES_SINCE = 6;
-/** Key of a kept action whose group has ended. */
-const ENDED = -1;
-
-/** What was done to a group; `key` as in {@link SubscriptionRows}, `sequence` its head before. */
-export interface KeptAction extends Omit<ActionRecord, 'group'> {
-  readonly key: number;
-  /** The group's name, if it has ended. No group has `key` then. */
-  readonly ended?: string;
-}
-
-/** One subscription. */
-export class SubscriptionProgress {
-  readonly id: number;
-  generation = 0;
-  /**
-   * Lowest token epoch of this generation's leases. Leases of earlier generations have lower ones.
-   */
-  tokenEpochMin = 0;
-  /** Offset at which this generation began. */
-  start = 0;
-  /** Everything below is settled, except in groups that are behind. */
-  floor = 0;
-  /** Number of records that are settled, were lost, or were stored before the start. */
-  done = 0;
-  /** Records that retention removed before they were settled, in this generation. */
-  lost = 0;
-  rows: SubscriptionRows = new SubscriptionRows();
-  readonly sessions: Set<string> = new Set();
-  actions: KeptAction[] = [];
-
-  constructor(id: number) {
-    this.id = id;
-  }
-
-  note(action: KeptAction): void {
-    this.actions.push(action);
-    if (this.actions.length > ACTIONS_KEPT) this.actions.shift();
-  }
-
-  copy(): SubscriptionProgress {
-    const copy = new SubscriptionProgress(this.id);
-    copy.generation = this.generation;
-    copy.tokenEpochMin = this.tokenEpochMin;
-    copy.start = this.start;
-    copy.floor = this.floor;
-    copy.done = this.done;
-    copy.lost = this.lost;
-    copy.rows = this.rows.copy();
-    for (const session of this.sessions) copy.sessions.add(session);
-    copy.actions = [...this.actions];
-    return copy;
-  }
-}
+/** A dead letter is late if it has held its group up for longer than this. */
+const LATE_MILLISECONDS = 60_000;
 
 /**
  * The replicated progress of a partition's subscriptions: floor, totals, rows, sessions, actions,
@@ -170,7 +116,7 @@ export class SubscriptionsState {
     }
   }
 
-  /** True if an image needs the version {@link ENDED_NAMES_SINCE}. */
+  /** True if an image needs the version `ENDED_NAMES_SINCE`. */
   get hasEndedNames(): boolean {
     return [...this.all()].some(({ actions }) => actions.some(({ key }) => key === ENDED));
   }
@@ -291,6 +237,7 @@ function isInUse({ rows, floor }: SubscriptionProgress, key: number, byPast: boo
 function carryOver(before: SubscriptionProgress, after: SubscriptionProgress): void {
   for (const session of before.sessions) after.sessions.add(session);
   after.actions = before.actions;
+  after.continuedAt = before.continuedAt;
   for (let row = 0; row < before.rows.count; row++) {
     const deadLetters = before.rows.deadLetters(row);
     if (deadLetters > 0) after.rows.setDeadLetters(after.rows.add(before.rows.key(row)), deadLetters);
@@ -329,6 +276,9 @@ function applyRow(
   }
   if (rows.delay(row) === 0) rows.delayedAt.delete(key);
   else if (!sameHead || rows.failures(row) !== failuresBefore) rows.delayedAt.set(key, now);
+  const failedAt =
+    (flagsBefore & ~flags & FLAG_DEAD_LETTERING) !== 0 ? rows.details.get(key)?.time : undefined;
+  if (Math.abs(head.time - (failedAt ?? head.time)) > LATE_MILLISECONDS) subscription.continuedAt = head.time;
   if (reason === '' && (flags & FLAGS_BLOCKING) === 0) {
     rows.details.delete(key);
   } else {
@@ -346,55 +296,4 @@ function applyRow(
     subscription.note({ time: head.time, action, key, sequence: settled + 1, who: '', why: reason });
   }
   return key;
-}
-
-function* writeSubscription(
-  writer: ByteWriter,
-  subscription: SubscriptionProgress,
-  version: number,
-): Generator<void> {
-  writer.varint(subscription.id);
-  writer.varint(subscription.generation);
-  writer.varint(subscription.tokenEpochMin);
-  writer.varint(subscription.start);
-  writer.varint(subscription.floor);
-  writer.varint(subscription.done);
-  writer.varint(subscription.lost);
-  writer.varint(subscription.sessions.size);
-  for (const session of subscription.sessions) writeBytes(writer, Buffer.from(session, 'utf8'));
-  yield;
-  yield* subscription.rows.write(writer);
-  writer.varint(subscription.actions.length);
-  for (const action of subscription.actions) {
-    writer.varint(action.time);
-    if (version >= ENDED_NAMES_SINCE) writer.string(action.ended ?? '');
-    if (action.ended === undefined) writer.varint(action.key);
-    writer.varint(action.sequence);
-    for (const text of [action.action, action.who, action.why]) writeBytes(writer, Buffer.from(text, 'utf8'));
-    yield;
-  }
-}
-
-function* readSubscription(reader: ByteReader, version: number): Generator<void, SubscriptionProgress> {
-  const subscription = new SubscriptionProgress(reader.varint());
-  subscription.generation = reader.varint();
-  if (version >= GENERATION_START_SINCE) {
-    subscription.tokenEpochMin = reader.varint();
-    subscription.start = reader.varint();
-  }
-  subscription.floor = reader.varint();
-  subscription.done = reader.varint();
-  subscription.lost = reader.varint();
-  for (let left = reader.varint(); left > 0; left--) subscription.sessions.add(readText(reader));
-  subscription.rows = yield* SubscriptionRows.read(reader);
-  for (let left = reader.varint(); left > 0; left--) {
-    const time = reader.varint();
-    const ended = version >= ENDED_NAMES_SINCE ? readText(reader) : '';
-    const group = ended === '' ? { key: reader.varint() } : { key: ENDED, ended };
-    const sequence = reader.varint();
-    const action = readText(reader);
-    const who = readText(reader);
-    subscription.actions.push({ time, ...group, sequence, action, who, why: readText(reader) });
-  }
-  return subscription;
 }

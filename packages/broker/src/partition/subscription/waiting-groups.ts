@@ -1,10 +1,10 @@
 import { RefusalError } from '@seriatim/protocol';
 import type { SubscriptionId } from '../../subscription-contracts.ts';
-import { actionTime } from '../future-stamps.ts';
 import { isSettled } from '../remainders.ts';
 import { FirstItems } from './first-items.ts';
-import { continuedAt } from './needed-records.ts';
+import { hasContinued } from './needed-records.ts';
 import type { SubscriptionDispatcher } from './subscription-dispatcher.ts';
+import { letsContinue } from './subscription-progress.ts';
 import { FLAG_BEHIND, FLAGS_BLOCKING, type SubscriptionRows } from './subscription-rows.ts';
 
 /** Heads that one refresh reads. Until the others are read, retention keeps more than it must. */
@@ -34,8 +34,8 @@ export interface FirstWaiting {
  * - all unsettled ones while the subscription is paused, and for a time after an operator let the
  *   subscription or a group continue, or after a late dead letter was stored
  *
- * Except for a late letter, the answer follows from replicated state, so a new leader gives it too.
- * {@link refresh} only narrows it: what is not known yet counts as waiting.
+ * The answer follows from replicated state, so a new leader gives it too. {@link refresh} only
+ * narrows it: what is not known yet counts as waiting.
  */
 export class WaitingGroups {
   readonly #dispatcher: SubscriptionDispatcher;
@@ -43,6 +43,8 @@ export class WaitingGroups {
   #heads = new Map<number, { readonly from: number; readonly offset: number }>();
   /** Route epochs, by key, of moved groups that no earlier partition holds up for an operator. */
   #free = new Map<number, number>();
+  /** The last action that let the whole subscription continue. */
+  #whole = { stamp: Number.NEGATIVE_INFINITY, continuedAt: Number.NEGATIVE_INFINITY };
 
   constructor(dispatcher: SubscriptionDispatcher) {
     this.#dispatcher = dispatcher;
@@ -52,7 +54,10 @@ export class WaitingGroups {
   static async preview(dispatcher: SubscriptionDispatcher, since: number): Promise<number> {
     const { offset, isExact } = await new WaitingGroups(dispatcher).refresh(since, PREVIEW_HEADS_MAX);
     if (isExact) return offset;
-    throw new RefusalError('NOT_READY', "can't find the first message that waits for an operator");
+    throw new RefusalError(
+      'NOT_READY',
+      `a partition does not answer, or more than ${PREVIEW_HEADS_MAX} groups wait for an operator`,
+    );
   }
 
   /**
@@ -109,12 +114,11 @@ export class WaitingGroups {
   #keepsAll(since: number): boolean {
     const { applied, clock, definitions, settings } = this.#dispatcher.options;
     const actions = definitions.subscriptionActions(applied.id as SubscriptionId);
-    const stamps = [
-      continuedAt(actions),
-      continuedAt(applied.actions),
-      this.#dispatcher.letters.storedLateAt,
-    ];
-    return settings().paused || stamps.some((stamp) => actionTime(clock, stamp) >= since);
+    const stamp = actions.findLast(letsContinue)?.time ?? Number.NEGATIVE_INFINITY;
+    if (stamp !== this.#whole.stamp) this.#whole = { stamp, continuedAt: stamp };
+    return (
+      settings().paused || hasContinued(clock, this.#whole, since) || hasContinued(clock, applied, since)
+    );
   }
 
   /** The waiting groups that have stored messages. A group may come more than once. */

@@ -1,11 +1,10 @@
-import { isDeepStrictEqual } from 'node:util';
 import { describe, expect, it } from 'vitest';
-import type { DeadLetter, DeadLetterResult } from '../../../src/consume-contracts.ts';
 import type { TopicId } from '../../../src/contracts.ts';
 import type { SubscriptionId } from '../../../src/subscription-contracts.ts';
 import { store } from '../appending.ts';
 import { type Setup, settle } from '../setup.ts';
 import type { FakeConsumer } from './fake-consumer.ts';
+import { LetterTopic } from './letter-topic.ts';
 import {
   consumer,
   nextLeader,
@@ -32,34 +31,6 @@ const places = (setup: Setup) =>
 
 async function passInSteps(setup: Setup): Promise<void> {
   for (let step = 0; step < 10; step++) await pass(setup, 50);
-}
-
-/** A dead-letter topic that takes the letters of one producer as RunJudge would. */
-class LetterTopic {
-  /** Producer's sequence, group and sequence of each. */
-  readonly stored: string[] = [];
-  #last: DeadLetter | null = null;
-  /** The group is forgotten, and its writers with it. */
-  forget(): void {
-    this.#last = null;
-  }
-
-  judge({ probe, ...letter }: DeadLetter): DeadLetterResult {
-    const last = this.#last;
-    const expected = (last?.producerSequence ?? 0) + 1;
-    const { producerSequence: sequence, group, origin } = letter;
-    if (last !== null && isDeepStrictEqual(last, letter)) return { type: 'stored' };
-    if (sequence !== expected) {
-      return {
-        type: 'refused',
-        code: last !== null && sequence > expected ? 'SEQUENCE_GAP' : 'WRITER_UNKNOWN',
-      };
-    }
-    if (probe === true) return { type: 'refused', code: 'SEQUENCE_CONFLICT' };
-    this.#last = letter;
-    this.stored.push(`${sequence}: ${group}${origin.sequence}`);
-    return { type: 'stored' };
-  }
 }
 
 describe('a head that goes to the dead-letter topic', () => {

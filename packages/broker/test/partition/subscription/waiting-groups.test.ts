@@ -2,7 +2,7 @@ import { POISON_POLICY_SKIP } from '@seriatim/protocol';
 import { describe, expect, it, vi } from 'vitest';
 import type { TopicId } from '../../../src/contracts.ts';
 import { retentionFindings } from '../../../src/desk/findings.ts';
-import { continuedAt } from '../../../src/partition/subscription/needed-records.ts';
+import { SubscriptionProgress } from '../../../src/partition/subscription/subscription-progress.ts';
 import { WaitingGroups } from '../../../src/partition/subscription/waiting-groups.ts';
 import type { GroupAction, SubscriptionId } from '../../../src/subscription-contracts.ts';
 import { MovingTopic } from '../moving-topic.ts';
@@ -129,13 +129,17 @@ describe('retention by age', () => {
     setup.letterResult = { type: 'stored' };
     await pass(setup, 250);
     await progress(setup);
+    await nextLeader(setup);
     expect(await checked(setup)).toBe(low);
     expect(await checked(setup, RETENTION)).toBe(5);
   });
 
-  it('takes the oldest of a full list of actions for a resume that the list has lost', () => {
-    const parks = Array.from({ length: 1_000 }, (_, at) => ({ action: 'park', time: 7 + at }));
-    expect([continuedAt(parks), continuedAt(parks.slice(1))]).toEqual([7, Number.NEGATIVE_INFINITY]);
+  it('does not take a thousand parks for an action of an operator, and does not lose one among them', () => {
+    const kept = new SubscriptionProgress(1);
+    const note = (action: string, time: number) => kept.note({ time, action, key: 1, sequence: 1, ...ACTOR });
+    note('resume', 7);
+    for (let time = 8; time < 1_500; time++) note('park', time);
+    expect([kept.continuedAt, kept.actions[0]?.action]).toEqual([7, 'park']);
   });
 
   it('looks at no group while nothing is due, and once while only waiting messages are', async () => {
