@@ -89,8 +89,7 @@ export class RetentionCheck {
   async preview(change: RetentionChange): Promise<RetentionPreview> {
     const { clock, state, subscriptions } = this.#options;
     await subscriptions.confirm();
-    const since = this.#graceStart(change);
-    const waiting = await Promise.all(this.#staying(change).map((one) => WaitingGroups.preview(one, since)));
+    const waiting = await Promise.all(this.#staying(change).map(WaitingGroups.preview));
     const { lowWatermark } = this.#cut(change, clock.wallTime(), waiting, change);
     const messages = Math.max(0, lowWatermark - state.lowWatermark);
     const unsettled: RetentionPreview['unsettled'][number][] = [];

@@ -197,12 +197,15 @@ export class GroupOperator {
     return { settled: outcome.settled, waiting: left };
   }
 
-  #propose({ dispatcher, key, action }: Operation, before: Row, outcome: Outcome): Promise<void> {
+  #propose(operation: Operation, before: Row, outcome: Outcome): Promise<void> {
+    const { dispatcher, key, action } = operation;
     const { progress, options } = dispatcher;
     const { id: subscription, generation } = options.applied;
     progress.flushAll();
     const { floor, done, lost } = progress.totalsTold;
-    const totals = { floor, done: done + outcome.settled - outcome.reopened, lost };
+    // After the other resolutions, the group counts its removed messages when it reads on.
+    const removed = action.type === 'discard' ? Math.min(outcome.settled, removedOf(operation, before)) : 0;
+    const totals = { floor, done: done + outcome.settled - outcome.reopened, lost: lost + removed };
     const rows = new SubscriptionRows();
     rows.setRow(rows.add(key), outcome.row);
     const time = this.#options.clock.wallTime();

@@ -21,7 +21,7 @@ export async function eachParked(
   dispatcher: SubscriptionDispatcher,
   take: (parking: Parking, row: Row, waiting: number) => void,
 ): Promise<void> {
-  const { applied, clock } = dispatcher.options;
+  const { applied, clock, state } = dispatcher.options;
   const { rows } = applied;
   if (rows.details.size === 0) return;
   const slices = timeSlices(clock);
@@ -37,6 +37,7 @@ export async function eachParked(
       parkings.set(detail, parking);
     }
     const row = rows.row(rows.find(key));
-    take(parking, row, Math.max(0, waiting(dispatcher, key, row)));
+    const isEmpty = key !== 0 && state.records.lastOffset(key - 1) < state.lowWatermark;
+    take(parking, row, isEmpty ? 0 : Math.max(0, waiting(dispatcher, key, row)));
   }
 }

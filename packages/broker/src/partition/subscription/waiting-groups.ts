@@ -50,8 +50,12 @@ export class WaitingGroups {
     this.#dispatcher = dispatcher;
   }
 
-  /** What {@link firstOffset} would come to. It rejects if it can't find that out now. */
-  static async preview(dispatcher: SubscriptionDispatcher, since: number): Promise<number> {
+  /**
+   * What {@link firstOffset} comes to when the periods after operators' actions are over, because
+   * these end by themselves. It rejects if it can't find that out now.
+   */
+  static async preview(dispatcher: SubscriptionDispatcher): Promise<number> {
+    const since = Number.MAX_SAFE_INTEGER;
     const { offset, isExact } = await new WaitingGroups(dispatcher).refresh(since, PREVIEW_HEADS_MAX);
     if (isExact) return offset;
     throw new RefusalError(

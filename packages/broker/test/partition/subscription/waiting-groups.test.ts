@@ -332,6 +332,16 @@ describe('the later messages of a group that moved', () => {
   });
 });
 
+it('a discard counts the messages that the size limit has removed as lost', async () => {
+  const setup = await parked();
+  await produce(setup, 'b4 b5');
+  outlast(setup);
+  setup.settings = { ...setup.settings, retentionBytes: 200 };
+  expect(await checked(setup)).toBe(5);
+  await act(setup, 'b', { type: 'discard', headSequence: 0, ...ACTOR });
+  expect(setup.partition.state.subscriptions.get(1)).toMatchObject({ done: 7, lost: 2 });
+});
+
 describe('a preview of other limits', () => {
   const preview = async (setup: Setup, change: object) => {
     const none = { retentionMs: 0, retentionBytes: 0, subscription: 0, deleted: false };
@@ -350,6 +360,13 @@ describe('a preview of other limits', () => {
     expect(await preview(setup, { retentionBytes: 100 })).toEqual([6, 3]);
     expect(await preview(setup, { retentionMs: 7, subscription: 1, deleted: true })).toEqual([7]);
     expect(setup.partition.lowWatermark).toBe(0);
+  });
+
+  it('counts what only the period after an action keeps', async () => {
+    const setup = await parked();
+    outlast(setup);
+    await act(setup, 'b', RETRY);
+    expect(await preview(setup, { retentionMs: 7 })).toEqual([5, 2]);
   });
 
   it('reads the heads of more waiting groups than one check does', async () => {
