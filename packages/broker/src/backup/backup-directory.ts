@@ -107,6 +107,11 @@ export class BackupDirectory {
     const files = nodeFileSystem();
     await files.syncDirectory(this.#shards);
     await writeSmallFile(files, this.#manifest, JSON.stringify({ version: VERSION, ...manifest }));
+    await this.removeUnneeded(manifest);
+  }
+
+  /** Removes what failed runs and earlier backups have left. */
+  async removeUnneeded(manifest: Manifest): Promise<void> {
     const needed = new Set(filesOf(manifest).map(({ name }) => name));
     for (const name of await readdir(this.#shards)) {
       if (OWN_FILE.test(name) && !needed.has(name)) await rm(join(this.#shards, name));

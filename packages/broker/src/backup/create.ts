@@ -66,6 +66,11 @@ export async function createBackup(
     throw new BackupError(
       `the cluster changed too fast in ${CUTS_MAX} attempts, last in ${missed[0]}; raise the retention, stop deleting topics, or use a faster link or disk`,
     );
+  } catch (error) {
+    // On a full disk, the files of this run would leave no room for the next one.
+    const manifest = await directory.findManifest().catch(() => null);
+    if (manifest !== null) await directory.removeUnneeded(manifest);
+    throw error;
   } finally {
     await unlock();
   }

@@ -41,6 +41,17 @@ it('knows another history although the meta image is damaged, and repairs the sa
   expect(await verifyBackup(path)).toEqual({ timeMs: 1, topics: [] });
 });
 
+it('leaves no file of a failed run beside the earlier backup', async () => {
+  const { path } = await backupAt50(8);
+  const files = readdirSync(join(path, 'shards'));
+  const failing = async (): Promise<never> => {
+    await new BackupDirectory(path).write(META_SHARD, 'segment', [Uint8Array.of(1)]);
+    throw new Error('no space left');
+  };
+  await expect(createBackup(failing, path)).rejects.toThrow('no space left');
+  expect(readdirSync(join(path, 'shards'))).toEqual(files);
+});
+
 it('continues a backup of feature level 7 only in the same history', async () => {
   const { path } = await backupAt50(7);
   await expect(createBackup(clusterAt(60, 5_000), path)).rejects.toThrow('was recovered or restored');
