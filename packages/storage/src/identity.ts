@@ -53,7 +53,7 @@ export interface Identity {
   readonly isRestored?: boolean;
   /** The nodes of the cluster, in the broker's own form. */
   readonly membership?: unknown;
-  /** What the node's clock showed last, in the broker's own form. */
+  /** What the node's clock showed last, in the broker's own form. Null: it was lost. */
   readonly time?: unknown;
   /** Highest boot number seen of each peer. */
   readonly peers: Readonly<Record<string, number>>;

@@ -96,7 +96,7 @@ export async function restoreSetAside(files: FileSystem, directory: string, numb
   }
   const clusterId = known?.clusterId || current.clusterId;
   const losses = known?.losses ?? [];
-  const change = { clusterId, journal, journalBegun: true, lastFrame, losses };
+  const change = { clusterId, journal, journalBegun: true, lastFrame, losses, time: known?.time ?? null };
   await moveTogether(files, directory, moves, change, (changed) => keeper.update(changed));
   await removeTree(files, place);
 }

@@ -68,7 +68,7 @@ export async function restoreBackup(
     // The restore is each node's first start. So a peer without it counts as one that lost its
     // disk, and does not vote with an empty log.
     for (const peer of nodes) if (peer !== node) await store.identity.notePeer(peer, 1);
-    await store.identity.update({ isRestored: true });
+    await store.identity.update({ isRestored: true, time: null });
     await store.identity.joinCluster(tables.clusterId);
   });
   return {

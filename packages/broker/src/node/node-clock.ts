@@ -26,7 +26,10 @@ export interface SavedTime {
 /** Where the node's time outlasts a restart. */
 export interface TimeStore {
   readonly saved: SavedTime | null;
-  /** The stamp of the newest record on disk, which stands in if nothing was saved. */
+  /**
+   * The stamp of the newest record on disk, which stands in if nothing was saved. 0: it is not
+   * known, so no record has an age yet. Null: the node has no partitions.
+   */
   readonly newestStamp: number | null;
   readonly save: (time: SavedTime) => Promise<void>;
 }
