@@ -35,7 +35,7 @@ export function requestAbout(name: MethodName, topic: string): object {
     messages,
     request: { topic, messages },
     open: { topic },
-    subscription: { topic },
+    subscription: fields['subscription']?.type === 'string' ? 'other' : { topic },
   };
   return Object.fromEntries(Object.entries(all).filter(([field]) => field in fields));
 }
