@@ -53,14 +53,20 @@ async function removalOf(change: Change, options: CommonOptions): Promise<Remova
     const tightens = isTighter(retentionMs, msBefore) || isTighter(retentionBytes, bytesBefore);
     const releases = subscription !== undefined && retentionMs + retentionBytes > 0;
     if (!tightens && !releases) return null;
-    const preview = await withClient(RepairDesk)(options, (desk) =>
-      desk.previewRetention({ ...change, retentionMs, retentionBytes }, call),
-    );
+    const previewOf = (about: Change): Promise<PreviewRetentionResponse> =>
+      withClient(RepairDesk)(options, (desk) =>
+        desk.previewRetention({ ...about, retentionMs, retentionBytes }, call),
+      );
+    const preview = await previewOf(change);
     const text = previewText(change.topic, preview);
     if (preview.unsettled.length > 0) return { text, asks: true };
     if (preview.messages === 0) return null;
-    // The count leaves out the subscription that is deleted, and only that one kept the messages.
-    if (!tightens) return change.deleted === true ? { text, asks: true } : null;
+    if (!tightens) {
+      if (change.deleted !== true) return null;
+      // The count leaves out the subscription that is deleted, so it may hide unsettled messages.
+      const anyway = await previewOf({ topic: change.topic });
+      return preview.messages > anyway.messages ? { text, asks: true } : null;
+    }
     // In a topic without subscriptions, nobody has settled anything.
     const subscriptions = await withSubscriptions(options, (admin) => admin.list(change.topic, call));
     return { text, asks: subscriptions.length === 0 };

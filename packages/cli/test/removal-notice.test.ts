@@ -61,7 +61,7 @@ async function seriatim(
   if (preview !== null) {
     const PreviewRetention = unaryHandler(async (request: PreviewRetentionRequest) => {
       previews.push(request);
-      return preview;
+      return request.topic === 'kept' && !request.deleted ? { messages: 2, unsettled: [] } : preview;
     });
     server.addService(deskService, { PreviewRetention });
   }
@@ -150,8 +150,9 @@ describe('on a terminal', () => {
   });
 
   it('the deletion of the subscription that alone kept messages asks first', async () => {
-    const done = await seriatim('subscription delete t s', { messages: 5, unsettled: [] }, 'n');
-    expect(done).toMatchObject({ code: 1, changes: [] });
+    const due = { messages: 5, unsettled: [] };
+    expect(await seriatim('subscription delete kept s', due, 'n')).toMatchObject({ code: 1, changes: [] });
+    expect((await seriatim('subscription delete t s', due, 'n')).code).toBe(0);
   });
 
   it('the messages of a topic without subscriptions are not settled', async () => {

@@ -21,8 +21,8 @@ interface IdentifiedCluster {
 
 /**
  * Which cluster the client belongs to: the first one that answered at an endpoint. It changes only
- * when an endpoint leads to a new cluster, and no node of the client's own cluster answers. A
- * cluster that ran before is not new: it may be somebody else's, and have taken over the address.
+ * when an endpoint leads to a new cluster, and no node of the client's own cluster answers. A node
+ * that has restarted is not new: it may be somebody else's, and have taken over the address.
  */
 export class ClusterIdentity implements ExpectedCluster {
   id = '';
@@ -66,9 +66,11 @@ export class ClusterIdentity implements ExpectedCluster {
     const endpointsWith = (answer: string): string[] =>
       view.endpoints.filter((address) => answers[addresses.indexOf(address)] === answer);
     const others = endpointsWith('other');
-    if (others.length === 0 || answers.includes('own') || this.#cluster.closed) return;
-    const other = others.find((address) => this.#others.get(address));
-    if (other === undefined) return this.#warnOfStranger(others);
+    const [other] = others;
+    if (other === undefined || answers.includes('own') || this.#cluster.closed) return;
+    // After a fresh start any endpoint may answer first, so all must lead to a new cluster.
+    const stranger = others.find((address) => this.#others.get(address) !== true);
+    if (stranger !== undefined) return this.#warnOfStranger(stranger);
     this.#aloneSince ??= clock.now();
     const mayReturn = endpointsWith('silent').length > 0;
     if (mayReturn && clock.now() - this.#aloneSince < PATIENCE_MILLISECONDS) return;
@@ -81,11 +83,11 @@ export class ClusterIdentity implements ExpectedCluster {
     this.#startAfresh();
   }
 
-  #warnOfStranger(endpoints: readonly string[]): void {
+  #warnOfStranger(endpoint: string): void {
     if (this.#hasWarned) return;
     this.#hasWarned = true;
     process.emitWarning(
-      `cluster ${this.id} does not answer, and ${endpoints[0]} leads to another cluster; to use that one, create a new client`,
+      `cluster ${this.id} does not answer, and ${endpoint} leads to another cluster; to use that one, create a new client`,
       { type: 'SeriatimWarning', code: 'SERIATIM_WRONG_CLUSTER' },
     );
   }

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import type { ShardId } from '@seriatim/multiraft';
@@ -71,6 +72,7 @@ export class BackupDirectory {
   readonly #shards: string;
   /** Names of the files that this object has written, or has read without damage. */
   readonly #sound = new Set<string>();
+  readonly #created = new Set<string>();
 
   constructor(path: string) {
     this.path = resolve(path);
@@ -104,24 +106,28 @@ export class BackupDirectory {
 
   /** Makes this the directory's backup, and removes the files that it does not need. */
   async commit(manifest: Manifest): Promise<void> {
+    // From here on, either manifest may be the one on disk.
+    this.#created.clear();
     const files = nodeFileSystem();
     await files.syncDirectory(this.#shards);
     await writeSmallFile(files, this.#manifest, JSON.stringify({ version: VERSION, ...manifest }));
-    await this.removeUnneeded(manifest);
-  }
-
-  /** Removes what failed runs and earlier backups have left. */
-  async removeUnneeded(manifest: Manifest): Promise<void> {
     const needed = new Set(filesOf(manifest).map(({ name }) => name));
     for (const name of await readdir(this.#shards)) {
       if (OWN_FILE.test(name) && !needed.has(name)) await rm(join(this.#shards, name));
     }
   }
 
+  /** Removes the files that this object has added since its last commit, as far as it can. */
+  async discard(): Promise<void> {
+    await Promise.allSettled([...this.#created].map((path) => rm(path)));
+  }
+
   async write(shard: ShardId, kind: 'image' | 'segment', parts: readonly Uint8Array[]): Promise<BackupFile> {
     const bytes = joinParts(parts);
     const name = `${shard}-${sha256(bytes)}.${kind}`;
     const path = join(this.#shards, name);
+    this.#created.add(`${path}.new`);
+    if (!existsSync(path)) this.#created.add(path);
     await writeFile(`${path}.new`, bytes, { flush: true });
     await rename(`${path}.new`, path);
     this.#sound.add(name);

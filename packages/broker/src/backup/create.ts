@@ -68,8 +68,7 @@ export async function createBackup(
     );
   } catch (error) {
     // On a full disk, the files of this run would leave no room for the next one.
-    const manifest = await directory.findManifest().catch(() => null);
-    if (manifest !== null) await directory.removeUnneeded(manifest);
+    await directory.discard();
     throw error;
   } finally {
     await unlock();

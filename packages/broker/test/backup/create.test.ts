@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { META_SHARD } from '@seriatim/multiraft';
 import type { Index } from '@seriatim/raft';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { BackupDirectory } from '../../src/backup/backup-directory.ts';
 import { createBackup } from '../../src/backup/create.ts';
 import { joinParts } from '../../src/backup/parts.ts';
@@ -44,12 +44,13 @@ it('knows another history although the meta image is damaged, and repairs the sa
 it('leaves no file of a failed run beside the earlier backup', async () => {
   const { path } = await backupAt50(8);
   const files = readdirSync(join(path, 'shards'));
-  const failing = async (): Promise<never> => {
-    await new BackupDirectory(path).write(META_SHARD, 'segment', [Uint8Array.of(1)]);
-    throw new Error('no space left');
-  };
-  await expect(createBackup(failing, path)).rejects.toThrow('no space left');
-  expect(readdirSync(join(path, 'shards'))).toEqual(files);
+  const commit = vi.spyOn(BackupDirectory.prototype, 'commit').mockRejectedValue(new Error('no space left'));
+  onTestFinished(() => commit.mockRestore());
+  // At the same index, the run writes a file that the earlier backup needs.
+  for (const index of [50, 60]) {
+    await expect(createBackup(clusterAt(index), path)).rejects.toThrow('no space left');
+    expect(readdirSync(join(path, 'shards'))).toEqual(files);
+  }
 });
 
 it('continues a backup of feature level 7 only in the same history', async () => {

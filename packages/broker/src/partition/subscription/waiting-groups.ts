@@ -34,8 +34,8 @@ export interface FirstWaiting {
  * - all unsettled ones while the subscription is paused, and for a time after an operator let the
  *   subscription or a group continue, or after a late dead letter was stored
  *
- * The answer follows from replicated state, so a new leader gives it too. {@link refresh} only
- * narrows it: what is not known yet counts as waiting.
+ * A new leader gives the same answer, unless it has read an image since a late letter.
+ * {@link refresh} only narrows it: what is not known yet counts as waiting.
  */
 export class WaitingGroups {
   readonly #dispatcher: SubscriptionDispatcher;
