@@ -4,6 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { AccessAdmin, Admin, type Cluster, SubscriptionAdmin } from '@seriatim/client';
+import { until } from '../../scripts/lib/node-process.mjs';
 import { GROUPS, LEVEL_WITH_EXTRAS, messagesOf } from './scenario.ts';
 
 /** One line of text for each subject. */
@@ -15,7 +16,10 @@ export async function contentsOf(cluster: Cluster, level: number): Promise<Conte
   const contents: Contents = {};
   for (const topic of await admin.listTopics()) {
     const { name } = topic;
-    const { partitions } = await admin.describeTopic(name);
+    const partitions = await whenAllAnswer(
+      () => admin.describeTopic(name),
+      ({ leader }) => leader !== 0,
+    );
     contents[name] = line(topic, 'id', 'partitions', 'retentionMs', 'retentionBytes');
     contents[`${name} partitions`] = lines(partitions, 'lowWatermark', 'highWatermark', 'groups');
     const messages = await messagesOf(cluster, name);
@@ -40,7 +44,10 @@ async function subscriptionContents(admin: SubscriptionAdmin): Promise<Contents>
   for (const subscription of await admin.list()) {
     const { topic, name } = subscription;
     const about = `${topic}/${name}`;
-    const { partitions } = await admin.describe(topic, name);
+    const partitions = await whenAllAnswer(
+      () => admin.describe(topic, name),
+      ({ code }) => code === '',
+    );
     contents[about] = line(subscription, 'id', 'generation', 'start', 'paused', 'ready', 'retainUnread');
     contents[`${about} policy`] = line(subscription, 'maxDeliveries', 'poisonPolicy', 'deadLetterTopic');
     const times = ['leaseMilliseconds', 'backoffMilliseconds', 'backoffMaxMilliseconds'] as const;
@@ -61,6 +68,19 @@ async function subscriptionContents(admin: SubscriptionAdmin): Promise<Contents>
     contents[`${about} actions`] = `${actions.length}, ${checksum(actions.join())}`;
   }
   return contents;
+}
+
+/** While its leader changes, a partition gives no figures. */
+async function whenAllAnswer<T>(
+  describe: () => Promise<{ readonly partitions: readonly T[] }>,
+  hasAnswered: (partition: T) => boolean,
+): Promise<readonly T[]> {
+  let partitions: readonly T[] = [];
+  await until('an answer of each partition', 60_000, async () => {
+    ({ partitions } = await describe());
+    return partitions.every(hasAnswered);
+  });
+  return partitions;
 }
 
 const line = <T>(from: T, ...names: (keyof T & string)[]): string =>
