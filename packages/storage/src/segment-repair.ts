@@ -243,6 +243,9 @@ async function soundRecords(
  * placeholder and are fetched next.
  */
 function takeOver(shard: ShardSegments, segment: Segment, index: SegmentIndex): void {
+  const at = shard.segments.indexOf(segment);
+  // Retention removed it while its files were written, and removes those next.
+  if (at < 0) return;
   const { directory } = segment;
   index.dropGroups();
   const mended: Segment = {
@@ -261,5 +264,5 @@ function takeOver(shard: ShardSegments, segment: Segment, index: SegmentIndex): 
     const bounds = { last, lastTerm, endOffset, lastTimestamp, firstOffset };
     next.push({ ...segment, index: SegmentIndex.missing(head, bounds) });
   }
-  shard.segments.splice(shard.segments.indexOf(segment), 1, ...next);
+  shard.segments.splice(at, 1, ...next);
 }

@@ -48,6 +48,25 @@ describe('the repair of a segment', () => {
     await stranger.close();
   });
 
+  test('replaces no other segment if retention removes it meanwhile', async () => {
+    const directory = copyOf(replicas());
+    inflict(directory, (_segments, [first = '']) => rmSync(first));
+    const files = nodeFileSystem();
+    const { store } = await openWhole(directory, { files, clock: new ManualClock() });
+    const firsts = () => store.segments.segments(SHARD).map(({ firstIndex }) => firstIndex);
+    const [, ...kept] = firsts();
+    const { rename } = files;
+    files.rename = (from, to) => {
+      store.segments.removeBefore(SHARD, kept[0] as Index);
+      return rename(from, to);
+    };
+    store.connectReplicas(links(), () => {});
+    await expect.poll(() => store.statistics().repairs.waiting).toBe(0);
+    expect(firsts()).toEqual(kept);
+    await store.close();
+    expect([...contents(directory).keys()].filter((name) => /\/0+1\./.test(name))).toEqual([]);
+  });
+
   test('is done again after a crash, wherever that stopped it', async () => {
     for (let limit = 1; ; limit += 2) {
       const directory = copyOf(replicas());
