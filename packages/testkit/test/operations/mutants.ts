@@ -78,7 +78,7 @@ export const mutants: readonly OperationMutant[] = [
     rule: 'retention',
     actions: 'send,pauseAll,retentionByAge,wait',
     seed: 1,
-    edits: edit(`${SUBSCRIPTION}/waiting-groups`, 'return settings().paused || ', 'return '),
+    edits: edit(`${SUBSCRIPTION}/waiting-groups`, 'settings().paused || ', ''),
   },
   {
     name: 'age removes waiting messages as soon as their group may go on',
