@@ -89,7 +89,11 @@ export class SegmentRepairs {
   }
 
   statistics(): RepairStatistics {
-    return { found: this.#found, repaired: this.#repaired, waiting: this.#damages.size };
+    // A removed segment stays in the list until its next attempt.
+    const waiting = [...this.#damages.values()].filter(({ shard, segment }) =>
+      this.#options.find(shard)?.segments.includes(segment),
+    );
+    return { found: this.#found, repaired: this.#repaired, waiting: waiting.length };
   }
 
   /**

@@ -26,7 +26,7 @@ export const moveMutants: readonly Mutant[] = [
     edits: [
       {
         file: `${PARTITION}/group-records.ts`,
-        find: 'lastSequence < firstSequence ? stays : [...stays, here]',
+        find: 'isPaused || here.lastSequence >= here.firstSequence ? [...stays, here] : stays',
         replace: 'stays',
       },
     ],
