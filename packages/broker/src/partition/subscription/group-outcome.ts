@@ -74,7 +74,8 @@ export function outcomeOf(operation: Operation, before: Row): Outcome {
     case 'pause':
       return { row: { ...before, flags: before.flags | FLAG_PAUSED | unsettled }, ...unchanged };
     case 'resume':
-      return { row: { ...before, flags: before.flags & ~FLAG_PAUSED }, ...unchanged };
+      // An earlier resume may have let the group catch up. It now reads through its index again.
+      return { row: { ...before, flags: (before.flags & ~FLAG_PAUSED) | unsettled }, ...unchanged };
     case 'rewind': {
       if (target === null || action.sequence > before.settled + 1) throw outOfRange(action.sequence);
       if ((before.flags & FLAG_PARKED) !== 0)
