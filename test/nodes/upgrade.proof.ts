@@ -62,6 +62,6 @@ test('nodes are upgraded, downgraded and restarted under load, and clients see n
   node.program = previous;
   node.start();
   await node.ended;
-  expect(node.logTail()).toMatch(/feature level is 8, this program knows 7|meta image has version 5/);
+  expect(node.logTail()).toContain('identity has version 3');
   expect(readFileSync(join(node.directory, 'identity'))).toEqual(identity);
 }, 600_000);

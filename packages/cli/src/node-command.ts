@@ -100,6 +100,11 @@ export function upgradeCluster(
   if (!options.finish) return listNodes(terminal, options);
   return withNodes(options, async (admin) => {
     const featureLevel = await admin.finishUpgrade(callOf(options));
+    // A node of an earlier version knows no higher level, so it finds nothing to do.
+    const { nodes } = await admin.listNodes(callOf(options));
+    const earlier = nodes.find((node) => node.featureLevel === featureLevel);
+    if (earlier !== undefined && nodes.some((node) => node.featureLevel > featureLevel))
+      throw new Error(`node ${earlier.id} runs an earlier version; upgrade it first`);
     await say(
       terminal,
       options,

@@ -10,8 +10,9 @@ import type { FileSystem } from './ports.ts';
 import { readSmallFile, writeSmallFile } from './small-file.ts';
 
 const IDENTITY_FILE = 'identity';
-const IDENTITY_VERSION = 2;
-/** Written until an upgrade is finished, so that the earlier program can still start. */
+const IDENTITY_VERSION = 3;
+/** These two are written until an upgrade is finished, so that earlier programs can still start. */
+const VERSION_WITHOUT_LEVEL = 2;
 const VERSION_WITHOUT_MEMBERSHIP = 1;
 
 /** What a node knows of itself. */
@@ -51,6 +52,8 @@ export interface Identity {
   readonly isConverted?: boolean;
   /** A restore made this directory, and was its first start. */
   readonly isRestored?: boolean;
+  /** The cluster's feature level, from 8 on. Programs of level 7 must not start here then. */
+  readonly featureLevel?: number;
   /** The nodes of the cluster, in the broker's own form. */
   readonly membership?: unknown;
   /** What the node's clock showed last, in the broker's own form. Null: it was lost. */
@@ -71,7 +74,7 @@ export async function readIdentity(files: FileSystem, directory: string): Promis
   const read = await readSmallFile(files, join(directory, IDENTITY_FILE));
   if (read.type !== 'found') return read;
   const { version, ...known } = JSON.parse(read.text) as Identity & { readonly version: number };
-  if (version !== IDENTITY_VERSION && version !== VERSION_WITHOUT_MEMBERSHIP)
+  if (![IDENTITY_VERSION, VERSION_WITHOUT_LEVEL, VERSION_WITHOUT_MEMBERSHIP].includes(version))
     throw new Error(
       `identity has version ${version}, this program reads version ${IDENTITY_VERSION}: upgrade this node`,
     );
@@ -83,7 +86,8 @@ export async function readIdentity(files: FileSystem, directory: string): Promis
 /** Replaces the identity; durable when it resolves. */
 export function writeIdentity(files: FileSystem, directory: string, identity: Identity): Promise<void> {
   const mayGoBack = identity.membership === undefined && !identity.isConverted;
-  const version = mayGoBack ? VERSION_WITHOUT_MEMBERSHIP : IDENTITY_VERSION;
+  const earlier = mayGoBack ? VERSION_WITHOUT_MEMBERSHIP : VERSION_WITHOUT_LEVEL;
+  const version = identity.featureLevel === undefined ? earlier : IDENTITY_VERSION;
   return writeSmallFile(files, join(directory, IDENTITY_FILE), JSON.stringify({ version, ...identity }));
 }
 

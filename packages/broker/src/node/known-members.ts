@@ -4,6 +4,7 @@ import { type Membership, memberOf } from '../membership/membership.ts';
 import { pauseUnless } from '../meta/deadline.ts';
 import type { FormationAnswer } from '../meta/formation.ts';
 import { decodeFormationAnswer } from '../meta/forming.ts';
+import { SAFEGUARDS_LEVEL } from '../meta/model.ts';
 import { type NodeConfig, splitAddress } from './config.ts';
 import type { NodeStorage } from './open-storage.ts';
 import type { Links } from './peers.ts';
@@ -71,6 +72,14 @@ export class KnownMembers {
     storage.store.identity.update({ membership }).then(() => {
       if (isRemoved) onFault(new NodeRemoved('this node was removed from the cluster'));
     }, onFault);
+  }
+
+  /** Stores the feature level, so that an earlier program changes nothing on this disk. */
+  learnLevel(featureLevel: number): void {
+    const { onFault, storage } = this.#options;
+    const { identity } = storage.store;
+    if (featureLevel < SAFEGUARDS_LEVEL || identity.current.featureLevel === featureLevel) return;
+    identity.update({ featureLevel }).catch(onFault);
   }
 
   /** Takes a membership of this cluster if it is newer than the known one. */

@@ -244,6 +244,7 @@ async function openMeta(
   members.metaReplica = part.metaReplica;
   state.onChange(() => {
     members.learn(state.membership);
+    members.learnLevel(state.featureLevel);
     if (members.current !== null) return;
     // A node may have registered with another address than `peers` has.
     for (const { id, peerAddress } of state.nodes()) links.addPeer(id, splitAddress(peerAddress));
