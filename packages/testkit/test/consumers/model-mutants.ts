@@ -112,6 +112,7 @@ export const modelMutants: readonly Mutant[] = [
         find: 'if (run.offset >= window.end) break;',
         replace: 'if (run.offset >= groups.options.state.nextOffset) break;',
       },
+      { file: `${DISPATCH}/record-scan.ts`, find: ' || reached >= window.end', replace: '' },
     ],
   },
   {
@@ -167,6 +168,11 @@ export const modelMutants: readonly Mutant[] = [
         file: `${DISPATCH}/group-intake.ts`,
         find: 'if (isFull || group.lease?.paused === true ||',
         replace: 'if (isFull ||',
+      },
+      {
+        file: `${DISPATCH}/subscription-dispatcher.ts`,
+        find: 'group.readAgainFrom(group.readFrom);',
+        replace: '',
       },
     ],
   },

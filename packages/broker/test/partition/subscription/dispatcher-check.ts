@@ -51,6 +51,19 @@ function covers(dispatcher: SubscriptionDispatcher, list: RunList, offset: numbe
   return false;
 }
 
+/** Records that a group has read ahead although the scan has not reached them. */
+export function readPastScan(
+  dispatcher: SubscriptionDispatcher,
+  records: readonly KnownRecord[],
+): KnownRecord[] {
+  return records.filter(({ key, offset }) => {
+    const group = dispatcher.groups.active.get(key);
+    return (
+      group !== undefined && offset >= dispatcher.window.end && covers(dispatcher, group.readAhead, offset)
+    );
+  });
+}
+
 /** How many of the records are settled, counted one by one. */
 export function settledRecords(dispatcher: SubscriptionDispatcher, records: readonly KnownRecord[]): number {
   return records.filter(({ key, offset, sequence }) => {

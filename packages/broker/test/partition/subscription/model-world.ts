@@ -15,7 +15,13 @@ import { FLAG_BEHIND } from '../../../src/partition/subscription/subscription-ro
 import type { SubscriptionId } from '../../../src/subscription-contracts.ts';
 import { batch } from '../batches.ts';
 import { replay, type Setup, settle } from '../setup.ts';
-import { type KnownRecord, lostRecords, settledRecords, stuckGroups } from './dispatcher-check.ts';
+import {
+  type KnownRecord,
+  lostRecords,
+  readPastScan,
+  settledRecords,
+  stuckGroups,
+} from './dispatcher-check.ts';
 import { ModelConsumer } from './model-consumer.ts';
 import { EXAMPLES } from './model-examples.ts';
 import { ModelOperator } from './model-operator.ts';
@@ -177,6 +183,7 @@ class World {
     const distance = dispatcher.window.end - dispatcher.window.floor;
     assert(distance <= LIMITS.floorDistanceMax, `the floor lies ${distance} below the scan`);
     assert.equal(dispatcher.progress.done, settledRecords(dispatcher, known), 'messages counted as settled');
+    assert.deepEqual(readPastScan(dispatcher, known), [], 'records were read past the scan');
     for (const what of lostRecords(dispatcher, known, this.#sent)) this.oracle.violate(what);
   }
 
