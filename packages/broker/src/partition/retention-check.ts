@@ -70,6 +70,8 @@ export class RetentionCheck {
     this.#fullSince = isFull ? Math.min(this.#fullSince, clock.now()) : Number.POSITIVE_INFINITY;
     if (this.#phase !== 'idle') return;
     if (subscriptions.leads) subscriptions.dropDeleted();
+    // Retention and the end of groups go by the stored floor.
+    for (const { progress } of this.#staying()) progress.reviewFloor();
     // The warning before a size limit needs the waiting messages before anything is due.
     if (!subscriptions.leads || (settings().retentionBytes === 0 && !this.#isDue([]))) {
       this.#kept.clear();

@@ -206,7 +206,7 @@ export class RecordScan {
 
   #scanEntry(entry: Entry): void {
     const { groups, intake, count } = this.#options;
-    const { window, state, pool, progress } = groups.options;
+    const { window, state, pool } = groups.options;
     const run = this.#runs;
     pool.passed(entry.data);
     for (run.open(entry); run.next(); ) {
@@ -215,8 +215,6 @@ export class RecordScan {
       cutBefore(run, window.end);
       intake.scanned(run, this.#seeksQuiet && this.#isFull);
     }
-    // Discarded records move the floor without any other change. Their group needs that to end.
-    if (window.floor > progress.totalsTold.floor) progress.change();
   }
 
   /** Returns null if the records can't be read now. */

@@ -100,6 +100,11 @@ export class UncommittedProgress {
     else this.#schedule();
   }
 
+  /** Notes a floor that has moved without any other change, for example over discarded records. */
+  reviewFloor(): void {
+    if (this.#options.window.floor > this.#totalsTold.floor) this.change();
+  }
+
   /** This consumer's rows are answered with the next command, or at once when none is needed. */
   answerLater(consumer: ConsumerAttachment): void {
     this.#unanswered.add(consumer);

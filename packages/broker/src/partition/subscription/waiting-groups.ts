@@ -34,7 +34,7 @@ export interface FirstWaiting {
  * - all unsettled ones while the subscription is paused, and for a time after an operator let the
  *   subscription or a group continue, or after a late dead letter was stored
  *
- * A new leader gives the same answer, unless it has read an image since a late letter.
+ * A new leader gives the same answer, but an image does not hold the time after a late letter.
  * {@link refresh} only narrows it: what is not known yet counts as waiting.
  */
 export class WaitingGroups {
