@@ -99,9 +99,9 @@ export function upgradeCluster(
 ): Promise<void> {
   if (!options.finish) return listNodes(terminal, options);
   return withNodes(options, async (admin) => {
+    const { nodes } = await admin.listNodes(callOf(options));
     const featureLevel = await admin.finishUpgrade(callOf(options));
     // A node of an earlier version knows no higher level, so it finds nothing to do.
-    const { nodes } = await admin.listNodes(callOf(options));
     const earlier = nodes.find((node) => node.featureLevel === featureLevel);
     if (earlier !== undefined && nodes.some((node) => node.featureLevel > featureLevel))
       throw new Error(`node ${earlier.id} runs an earlier version; upgrade it first`);

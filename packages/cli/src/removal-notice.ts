@@ -64,7 +64,7 @@ async function removalOf(change: Change, options: CommonOptions): Promise<Remova
     if (!tightens) {
       if (change.deleted !== true) return null;
       // The count leaves out the subscription that is deleted, so it may hide unsettled messages.
-      const anyway = await previewOf({ topic: change.topic });
+      const anyway = await previewOf({ topic: change.topic }).catch(() => ({ messages: 0 }));
       return preview.messages > anyway.messages ? { text, asks: true } : null;
     }
     // In a topic without subscriptions, nobody has settled anything.

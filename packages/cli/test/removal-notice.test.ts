@@ -5,6 +5,7 @@ import {
   type PreviewRetentionRequest,
   type PreviewRetentionResponse,
   REQUEST_TYPES,
+  RefusalError,
   subscriptionsService,
   unaryHandler,
 } from '@seriatim/protocol';
@@ -61,6 +62,7 @@ async function seriatim(
   if (preview !== null) {
     const PreviewRetention = unaryHandler(async (request: PreviewRetentionRequest) => {
       previews.push(request);
+      if (request.topic === 'crowded' && !request.deleted) throw new RefusalError('INTERNAL', 'no count');
       return request.topic === 'kept' && !request.deleted ? { messages: 2, unsettled: [] } : preview;
     });
     server.addService(deskService, { PreviewRetention });
@@ -152,6 +154,7 @@ describe('on a terminal', () => {
   it('the deletion of the subscription that alone kept messages asks first', async () => {
     const due = { messages: 5, unsettled: [] };
     expect(await seriatim('subscription delete kept s', due, 'n')).toMatchObject({ code: 1, changes: [] });
+    expect((await seriatim('subscription delete crowded s', due, 'n')).changes).toEqual([]);
     expect((await seriatim('subscription delete t s', due, 'n')).code).toBe(0);
   });
 

@@ -21,7 +21,7 @@ interface IdentifiedCluster {
 
 /**
  * Which cluster the client belongs to: the first one that answered at an endpoint. It changes only
- * when an endpoint leads to a new cluster, and no node of the client's own cluster answers. A node
+ * when the endpoints lead to a new cluster, and no node of the client's own cluster answers. A node
  * that has restarted is not new: it may be somebody else's, and have taken over the address.
  */
 export class ClusterIdentity implements ExpectedCluster {

@@ -47,7 +47,10 @@ export class NodeAdmin extends ClusterClient {
     return this.remove('RemoveNode', { id: knownNode(id, 'id') }, callOptions(options), 'UNKNOWN_NODE');
   }
 
-  /** Raises the feature level and returns it. After this, no node can be downgraded. */
+  /**
+   * Raises the feature level and returns it. After this, no node can be downgraded. Check the
+   * result: a node of an earlier version raises nothing, and returns its own level.
+   */
   async finishUpgrade(options: CallOptions = {}): Promise<number> {
     return (await this.call('FinishUpgrade', {}, callOptions(options))).featureLevel;
   }

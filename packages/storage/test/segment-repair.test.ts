@@ -60,8 +60,9 @@ describe('the repair of a segment', () => {
       store.segments.removeBefore(SHARD, kept[0] as Index);
       return rename(from, to);
     };
-    store.connectReplicas(links(), () => {});
-    await expect.poll(() => store.statistics().repairs.waiting).toBe(0);
+    const events: string[] = [];
+    store.connectReplicas(links(), (event) => events.push(event));
+    await expect.poll(() => events).toHaveLength(1);
     expect(firsts()).toEqual(kept);
     await store.close();
     expect([...contents(directory).keys()].filter((name) => /\/0+1\./.test(name))).toEqual([]);
