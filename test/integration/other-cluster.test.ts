@@ -25,6 +25,22 @@ function connect(endpoint: string): Cluster {
 
 const portOf = ({ ports }: ProcessCluster): number => ports[0]?.client ?? 0;
 
+/** One address that leads to the cluster that began last. */
+async function sharedEndpoint() {
+  let target = 0;
+  const proxy = await TcpProxy.open(() => target);
+  onTestFinished(() => proxy.close());
+  const leadTo = ([port = 0]: readonly number[]): void => {
+    target = port;
+  };
+  const begin = async (): Promise<ProcessCluster> => {
+    const nodes = await ProcessCluster.start({ nodes: 1, advertised: [proxy.port], ports: leadTo });
+    onTestFinished(() => nodes.destroy());
+    return nodes;
+  };
+  return { proxy, begin, leadTo };
+}
+
 let local: ProcessCluster;
 /** It advertises the address of `local`, as a cluster behind a tunnel does. */
 let remote: ProcessCluster;
@@ -84,22 +100,13 @@ describe('a cluster that ran before, and now has the endpoint', () => {
   it('gets no message and no settlement', async () => {
     const warnings = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
     onTestFinished(() => warnings.mockRestore());
-    let target = 0;
-    const proxy = await TcpProxy.open(() => target);
-    onTestFinished(() => proxy.close());
-    const begin = async (): Promise<ProcessCluster> => {
-      const ports = ([port = 0]: readonly number[]): void => {
-        target = port;
-      };
-      const nodes = await ProcessCluster.start({ nodes: 1, advertised: [proxy.port], ports });
-      onTestFinished(() => nodes.destroy());
-      await setUp(nodes, 't');
-      return nodes;
-    };
+    const { proxy, begin, leadTo } = await sharedEndpoint();
     const theirs = await begin();
+    await setUp(theirs, 't');
     await new OrderedProducer({ cluster: theirs.cluster }).send('t', { group: 'g', value: 'theirs' });
     await theirs.killAll();
     const ours = await begin();
+    await setUp(ours, 't');
     const cluster = connect(`127.0.0.1:${proxy.port}`);
     const producer = new OrderedProducer({ cluster });
     const handled: string[] = [];
@@ -110,7 +117,7 @@ describe('a cluster that ran before, and now has the endpoint', () => {
     await expect.poll(() => handled, { timeout: 20_000 }).toEqual(['ours']);
 
     await ours.killAll();
-    target = portOf(theirs);
+    leadTo([portOf(theirs)]);
     await theirs.startAll();
     await expect(
       producer.send('t', { group: 'g', value: 'ours' }, { timeoutMilliseconds: 5_000 }),
@@ -128,17 +135,7 @@ describe('a new cluster at the endpoint', () => {
     async (producerName) => {
       const warnings = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
       onTestFinished(() => warnings.mockRestore());
-      let target = 0;
-      const proxy = await TcpProxy.open(() => target);
-      onTestFinished(() => proxy.close());
-      const begin = async (): Promise<ProcessCluster> => {
-        const ports = ([port = 0]: readonly number[]): void => {
-          target = port;
-        };
-        const nodes = await ProcessCluster.start({ nodes: 1, advertised: [proxy.port], ports });
-        onTestFinished(() => nodes.destroy());
-        return nodes;
-      };
+      const { proxy, begin } = await sharedEndpoint();
       const first = await begin();
       await setUp(first, 't');
       const cluster = connect(`127.0.0.1:${proxy.port}`);
