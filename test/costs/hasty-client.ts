@@ -3,7 +3,7 @@ import { setPriority } from 'node:os';
 import { Client } from '@grpc/grpc-js';
 import { Cluster, OrderedProducer, type SecurityOptions } from '@seriatim/client';
 import { fromServiceError, METHODS } from '@seriatim/protocol';
-import { credentialsOf } from '../../packages/client/src/credentials.ts';
+import { credentialsOf } from '../../packages/client/src/connection/credentials.ts';
 import { pause } from '../../scripts/lib/node-process.mjs';
 import { bytesField } from '../support/raw-client.ts';
 

@@ -5,7 +5,7 @@
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { AccessAdmin, OrderedProducer } from '@seriatim/client';
-import { percentiles } from '../../packages/cli/src/bench-report.ts';
+import { percentiles } from '../../packages/cli/src/bench/bench-report.ts';
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { SteadyLoad } from '../support/steady-load.ts';
 import { TestSecurity } from '../support/test-security.ts';

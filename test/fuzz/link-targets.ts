@@ -4,18 +4,21 @@ import { ByteWriter } from '@seriatim/bytes';
 import type { Clock, NodeId, ShardId } from '@seriatim/multiraft';
 import { isErrorCode, RefusalError } from '@seriatim/protocol';
 import type { ReplicaId } from '@seriatim/raft';
-import type { Membership } from '../../packages/broker/src/membership/membership.ts';
-import { decodeFormationAnswer, encodeFormationAnswer } from '../../packages/broker/src/meta/forming.ts';
-import { MetaFormatError } from '../../packages/broker/src/meta/json.ts';
-import * as handshake from '../../packages/broker/src/node/handshake.ts';
-import { FRAME_LEADERS, SharedLeaderDirectory } from '../../packages/broker/src/node/leader-directory.ts';
+import {
+  decodeFormationAnswer,
+  encodeFormationAnswer,
+} from '../../packages/broker/src/control/member/forming.ts';
+import type { Membership } from '../../packages/broker/src/meta/membership.ts';
+import * as handshake from '../../packages/broker/src/peer/handshake.ts';
+import { FRAME_LEADERS, SharedLeaderDirectory } from '../../packages/broker/src/peer/leader-directory.ts';
 import {
   defaultPeerCallLimits,
   FRAME_CALL,
   FRAME_REPLY,
   FramedPeerCalls,
-} from '../../packages/broker/src/node/peer-calls.ts';
-import { FRAME_TIME, PeerClocks } from '../../packages/broker/src/node/peer-clocks.ts';
+} from '../../packages/broker/src/peer/peer-calls.ts';
+import { FRAME_TIME, PeerClocks } from '../../packages/broker/src/peer/peer-clocks.ts';
+import { MetaFormatError } from '../../packages/broker/src/runtime/json.ts';
 import { FakeLink, PEER } from './fake-link.ts';
 import { REFUSED, type Target, target } from './target.ts';
 

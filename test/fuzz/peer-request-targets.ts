@@ -3,17 +3,17 @@ import { deepStrictEqual, ok, strictEqual } from 'node:assert';
 import { DecodeError } from '@seriatim/bytes';
 import type { ShardId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
-import type { TopicId } from '../../packages/broker/src/contracts.ts';
-import * as stretch from '../../packages/broker/src/front/stretch-codec.ts';
+import type { TopicId } from '../../packages/broker/src/contracts/cluster.ts';
 import * as meta from '../../packages/broker/src/meta/command-codec.ts';
-import { MetaFormatError } from '../../packages/broker/src/meta/json.ts';
-import * as append from '../../packages/broker/src/partition/append-codec.ts';
-import * as status from '../../packages/broker/src/partition/status-codec.ts';
 import {
   answerAdministration,
   remoteAdministration,
-} from '../../packages/broker/src/partition/subscription/administration-codec.ts';
-import * as writer from '../../packages/broker/src/partition/writer-codec.ts';
+} from '../../packages/broker/src/partition-calls/administration-codec.ts';
+import * as append from '../../packages/broker/src/partition-calls/append-codec.ts';
+import * as stretch from '../../packages/broker/src/partition-calls/range-codec.ts';
+import * as status from '../../packages/broker/src/partition-calls/status-codec.ts';
+import * as writer from '../../packages/broker/src/partition-calls/writer-codec.ts';
+import { MetaFormatError } from '../../packages/broker/src/runtime/json.ts';
 import { PEER } from './fake-link.ts';
 import { roundTrip, type Target, target } from './target.ts';
 

@@ -12,15 +12,18 @@ import {
   type RaftFrame,
 } from '../../packages/multiraft/src/message-codec.ts';
 import { Quiescence } from '../../packages/multiraft/src/quiescence.ts';
-import { StorageError } from '../../packages/storage/src/ports.ts';
+import { StorageError } from '../../packages/storage/src/files/ports.ts';
 import {
   decodeAnswer,
   decodeQuestion,
   encodeAnswer,
   encodeQuestion,
-} from '../../packages/storage/src/record-exchange.ts';
-import { decodePiece, type RecordPiece } from '../../packages/storage/src/segment-copy.ts';
-import { encodeSegmentHead, encodeSegmentRecord } from '../../packages/storage/src/segment-format.ts';
+} from '../../packages/storage/src/segments/record-exchange.ts';
+import { decodePiece, type RecordPiece } from '../../packages/storage/src/segments/segment-copy.ts';
+import {
+  encodeSegmentHead,
+  encodeSegmentRecord,
+} from '../../packages/storage/src/segments/segment-format.ts';
 import { FakeLink, PEER } from './fake-link.ts';
 import { roundTrip, type Target, target } from './target.ts';
 

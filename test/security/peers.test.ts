@@ -4,10 +4,10 @@ import { createSecureContext } from 'node:tls';
 import { RealClock } from '@seriatim/broker';
 import { expect, test } from 'vitest';
 import { AuditLog } from '../../packages/broker/src/access/audit-log.ts';
-import { proveBeforeTls } from '../../packages/broker/src/node/tls-prelude.ts';
-import { linkedNodes, node, type Running } from '../../packages/broker/test/node/linked-nodes.ts';
-import { secret } from '../../packages/broker/test/node/raw-peer.ts';
-import { createAuthority, issue } from '../../packages/cli/src/authority.ts';
+import { proveBeforeTls } from '../../packages/broker/src/peer/tls-prelude.ts';
+import { linkedNodes, node, type Running } from '../../packages/broker/test/peer/linked-nodes.ts';
+import { secret } from '../../packages/broker/test/peer/raw-peer.ts';
+import { createAuthority, issue } from '../../packages/cli/src/commands/authority.ts';
 
 const { start } = linkedNodes();
 const [own, foreign] = [await createAuthority(), await createAuthority()];

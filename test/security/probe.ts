@@ -9,7 +9,7 @@ import {
   type MethodName,
   RefusalError,
 } from '@seriatim/protocol';
-import { credentialsOf } from '../../packages/client/src/credentials.ts';
+import { credentialsOf } from '../../packages/client/src/connection/credentials.ts';
 import { messageType, methodOf } from '../../packages/protocol/src/message-types.ts';
 
 /** What a caller shows. */

@@ -5,7 +5,7 @@ import { connect as connectTcp } from 'node:net';
 import { connect } from 'node:tls';
 import { OrderedProducer } from '@seriatim/client';
 import { expect, onTestFinished, test } from 'vitest';
-import { proveBeforeTls } from '../../packages/broker/src/node/tls-prelude.ts';
+import { proveBeforeTls } from '../../packages/broker/src/peer/tls-prelude.ts';
 import { pause } from '../../scripts/lib/node-process.mjs';
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { SteadyLoad } from '../support/steady-load.ts';

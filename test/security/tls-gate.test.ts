@@ -4,8 +4,8 @@ import { connect } from 'node:tls';
 import { RealClock } from '@seriatim/broker';
 import { expect, onTestFinished, test } from 'vitest';
 import { AuditLog } from '../../packages/broker/src/access/audit-log.ts';
-import type { Certificates } from '../../packages/broker/src/access/certificates.ts';
-import { TlsGate } from '../../packages/broker/src/access/tls-gate.ts';
+import type { Certificates } from '../../packages/broker/src/net/certificates.ts';
+import { TlsGate } from '../../packages/broker/src/net/tls-gate.ts';
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { TestSecurity } from '../support/test-security.ts';
 

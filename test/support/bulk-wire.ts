@@ -55,7 +55,7 @@ export class BulkWire {
     far.pipe(near);
     near.once('data', (hello: Buffer) => {
       // A frame's length, then magic, version, purpose and node id:
-      // packages/broker/src/node/handshake.ts.
+      // packages/broker/src/peer/handshake.ts.
       const [isBulk, node] = [hello[9] === 1, hello.readUInt32LE(10)];
       if (isBulk) this.bulkConnections++;
       far.write(hello);

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TlsFiles } from '@seriatim/client';
-import { createAuthority, issue } from '../../packages/cli/src/authority.ts';
+import { createAuthority, issue } from '../../packages/cli/src/commands/authority.ts';
 import { seriatim } from './command.ts';
 
 /** The certificates and secrets of three nodes, as `seriatim certificates create` makes them. */

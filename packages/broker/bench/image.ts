@@ -4,7 +4,7 @@
  */
 import { RouteTable } from '../src/meta/route-table.ts';
 import { groupNames } from '../src/partition/group-names.ts';
-import { PartitionState } from '../src/partition/partition-state.ts';
+import { PartitionState } from '../src/partition/state/partition-state.ts';
 
 const groups = Number(process.argv[2] ?? 2_000_000);
 

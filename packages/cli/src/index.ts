@@ -1,4 +1,4 @@
 // The command line as a function, for tests and other programs.
 
+export type { Terminal } from './output/terminal.ts';
 export { run } from './program.ts';
-export type { Terminal } from './terminal.ts';

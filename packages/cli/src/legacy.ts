@@ -1,7 +1,7 @@
 /** Options of an earlier release. They keep working, and the help leaves them out. */
 import type { EventEmitter } from 'node:events';
 import { type Command, Option } from 'commander';
-import { duration, wholeNumber } from './usage.ts';
+import { duration, wholeNumber } from './options/usage.ts';
 
 const ALIASES = [
   { path: ['topic', 'create'], flags: '--retention-ms <ms>', read: wholeNumber(0), means: 'retention' },

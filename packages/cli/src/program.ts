@@ -1,20 +1,26 @@
 import { readFileSync } from 'node:fs';
 import { Command, CommanderError, Help, InvalidArgumentError } from 'commander';
-import { addAccessCommands } from './access-program.ts';
-import { addBackupCommands } from './backup-program.ts';
-import { addCompletion } from './completion.ts';
-import { errorText } from './error-text.ts';
-import { addGroupCommands, addRepairCommands } from './group-program.ts';
+import { addCompletion } from './commands/completion.ts';
+import { noticeSilence } from './commands/silence-notice.ts';
+import { addAccessCommands } from './declarations/access-program.ts';
+import { addBackupCommands } from './declarations/backup-program.ts';
+import { addGroupCommands, addRepairCommands } from './declarations/group-program.ts';
+import { addMessageCommands } from './declarations/message-program.ts';
+import { addNodeCommands } from './declarations/node-program.ts';
+import { addRouteCommands } from './declarations/route-program.ts';
+import { addSqsCommand } from './declarations/sqs-program.ts';
+import { addSubscriptionCommands } from './declarations/subscription-program.ts';
+import { addTopicCommands } from './declarations/topic-program.ts';
 import { addLegacyOptions } from './legacy.ts';
-import { addMessageCommands } from './message-program.ts';
-import { addNodeCommands } from './node-program.ts';
-import { addRouteCommands } from './route-program.ts';
-import { noticeSilence } from './silence-notice.ts';
-import { addSqsCommand } from './sqs-program.ts';
-import { addSubscriptionCommands } from './subscription-program.ts';
-import { BrokenPipe, note, type Terminal } from './terminal.ts';
-import { addTopicCommands } from './topic-program.ts';
-import { type CommonOptions, type Leaf, UsageError, wholeNumber, withCommonOptions } from './usage.ts';
+import {
+  type CommonOptions,
+  type Leaf,
+  UsageError,
+  wholeNumber,
+  withCommonOptions,
+} from './options/usage.ts';
+import { errorText } from './output/error-text.ts';
+import { BrokenPipe, note, type Terminal } from './output/terminal.ts';
 
 const DONE = 0;
 const FAILED = 1;
@@ -95,7 +101,7 @@ function program(terminal: Terminal, failed: (ok: boolean) => void): Command {
   addSqsCommand(root, leaf, terminal);
   const operation = root.command('operation').description('Show work on several partitions or nodes.');
   leaf(operation, 'list', 'Show what runs, how far it is, and what it waits for.').action(async (options) =>
-    (await import('./operation-command.ts')).listOperations(terminal, options),
+    (await import('./commands/operation-command.ts')).listOperations(terminal, options),
   );
   const cluster = root.command('cluster').description('Show, upgrade and recover the cluster.');
   addNodeCommands(root, cluster, leaf, terminal, failed);
@@ -103,11 +109,11 @@ function program(terminal: Terminal, failed: (ok: boolean) => void): Command {
     leaf(parent, 'status', 'Show the nodes, and whether the cluster is healthy (if not: exit code 1).')
       .option('--wait', 'wait up to --timeout until it is healthy; --json sets the exit code only with this')
       .action(async (options) =>
-        failed(await (await import('./cluster-command.ts')).clusterStatus(terminal, options)),
+        failed(await (await import('./commands/cluster-command.ts')).clusterStatus(terminal, options)),
       );
   }
   leaf(root, 'topics', 'List all topics.').action(async (options) =>
-    (await import('./topic-command.ts')).listTopics(terminal, options),
+    (await import('./commands/topic-command.ts')).listTopics(terminal, options),
   );
   root
     .command('dev')
@@ -121,7 +127,9 @@ function program(terminal: Terminal, failed: (ok: boolean) => void): Command {
       7101,
     )
     .option('--data <directory>', 'keep the data in this directory')
-    .action(async (options) => (await import('./dev-command.ts')).runDevelopmentNode(terminal, options));
+    .action(async (options) =>
+      (await import('./commands/dev-command.ts')).runDevelopmentNode(terminal, options),
+    );
   addLegacyOptions(root);
   addCompletion(root, terminal);
   return root;

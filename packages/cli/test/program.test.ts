@@ -7,8 +7,8 @@ import { gzipSync } from 'node:zlib';
 import type { Server } from '@grpc/grpc-js';
 import { OrderedProducer } from '@seriatim/client';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { FakeBroker } from '../../client/test/fake-broker.ts';
-import { FakeBalance, serveFake } from '../../client/test/fake-server.ts';
+import { FakeBroker } from '../../client/test/support/fake-broker.ts';
+import { FakeBalance, serveFake } from '../../client/test/support/fake-server.ts';
 import { run } from '../src/program.ts';
 import { Sink } from './sink.ts';
 

@@ -1,7 +1,7 @@
-import { options as optionsOf } from './arguments.ts';
-import { ClusterConnection } from './cluster-connection.ts';
+import { ClusterConnection } from './connection/cluster-connection.ts';
 import { Consumer } from './consumer/consumer.ts';
 import type { ConsumerOptions } from './consumer/consumer-options.ts';
+import { options as optionsOf } from './contracts/arguments.ts';
 import type { StandardSchema } from './typed/standard-schema.ts';
 import { TypedTopic } from './typed/typed-topic.ts';
 

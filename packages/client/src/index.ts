@@ -1,12 +1,34 @@
 // For users of the client.
 
 export type { PoisonPolicy } from '@seriatim/protocol';
-export { AccessAdmin, type NewIdentity } from './access-admin.ts';
-export { Admin, type NewTopic, type RouteFilter, type TopicChanges } from './admin.ts';
-export { type BackoffConfig, DEFAULT_BACKOFF } from './backoff.ts';
+export { AccessAdmin, type NewIdentity } from './admin/access-admin.ts';
+export { Admin, type NewTopic, type RouteFilter, type TopicChanges } from './admin/admin.ts';
+export { type NewRepair, RepairDesk, type RetentionChange } from './admin/repair-desk.ts';
+export {
+  type ActorOptions,
+  type GroupResolution,
+  type ResolveOptions,
+  SubscriptionAdmin,
+  type SubscriptionDescription,
+  type SubscriptionReset,
+} from './admin/subscription-admin.ts';
+export type {
+  GroupExplanation,
+  GroupState,
+  LaggingGroup,
+  NewSubscription,
+  Subscription,
+  SubscriptionChanges,
+  SubscriptionStart,
+} from './admin/subscription-info.ts';
 export { Cluster } from './cluster.ts';
-export type { CreateOptions } from './cluster-client.ts';
-export { type CallOptions, type ClusterOptions, DEFAULT_TIMEOUT_MILLISECONDS } from './cluster-connection.ts';
+export type { CreateOptions } from './connection/cluster-client.ts';
+export {
+  type CallOptions,
+  type ClusterOptions,
+  DEFAULT_TIMEOUT_MILLISECONDS,
+} from './connection/cluster-connection.ts';
+export type { SecurityOptions, TlsFiles } from './connection/credentials.ts';
 export type { ConsumedMessage, LeaseToken, NackOptions } from './consumer/consumed-message.ts';
 export { Consumer } from './consumer/consumer.ts';
 export { type ConsumerConfig, DEFAULT_CONSUMER_CONFIG } from './consumer/consumer-config.ts';
@@ -23,42 +45,15 @@ export type { ConsumerOptions, RunOptions } from './consumer/consumer-options.ts
 export { type FakeMessage, fakeMessage } from './consumer/fake-message.ts';
 export { type MessageHandler, RejectMessage } from './consumer/handler-pool.ts';
 export type { ConsumedBatch } from './consumer/message-iterator.ts';
-export type { SecurityOptions, TlsFiles } from './credentials.ts';
-export { type ErrorDetails, GroupHaltedError, SeriatimError, type SeriatimErrorCode } from './error.ts';
-export type { GroupPosition } from './lane-opener.ts';
-export type { HoldLostEvent, HoldToken } from './legacy.ts';
-export type { OrderedMessage, Receipt } from './message.ts';
-export { PartitionProducer, type PartitionReceipt } from './partition-producer.ts';
-export type { ReadFrom } from './partition-reader.ts';
 export {
-  type GroupSendOptions,
-  OrderedProducer,
-  type ProducerOptions,
-  type SendOptions,
-} from './producer.ts';
-export { DEFAULT_PRODUCER_CONFIG, type ProducerConfig } from './producer-config.ts';
-export type { ProducerEvents, RetryEvent } from './producer-events.ts';
-export { Reader, type ReadOptions } from './reader.ts';
-export type { StoredMessage } from './record.ts';
-export { type NewRepair, RepairDesk, type RetentionChange } from './repair-desk.ts';
-export type { SendFailure, SendResult } from './send-call.ts';
-export {
-  type ActorOptions,
-  type GroupResolution,
-  type ResolveOptions,
-  SubscriptionAdmin,
-  type SubscriptionDescription,
-  type SubscriptionReset,
-} from './subscription-admin.ts';
-export type {
-  GroupExplanation,
-  GroupState,
-  LaggingGroup,
-  NewSubscription,
-  Subscription,
-  SubscriptionChanges,
-  SubscriptionStart,
-} from './subscription-info.ts';
+  type ErrorDetails,
+  GroupHaltedError,
+  SeriatimError,
+  type SeriatimErrorCode,
+} from './contracts/error.ts';
+export type { HoldLostEvent, HoldToken } from './contracts/legacy.ts';
+export type { OrderedMessage, Receipt } from './contracts/message.ts';
+export type { StoredMessage } from './contracts/record.ts';
 export type {
   ConsumeStep,
   ProcessStart,
@@ -66,7 +61,21 @@ export type {
   SendStart,
   SettleStart,
   TracingEvents,
-} from './tracing.ts';
+} from './contracts/tracing.ts';
+export type { GroupPosition } from './producer/lane-opener.ts';
+export { PartitionProducer, type PartitionReceipt } from './producer/partition-producer.ts';
+export {
+  type GroupSendOptions,
+  OrderedProducer,
+  type ProducerOptions,
+  type SendOptions,
+} from './producer/producer.ts';
+export { DEFAULT_PRODUCER_CONFIG, type ProducerConfig } from './producer/producer-config.ts';
+export type { ProducerEvents, RetryEvent } from './producer/producer-events.ts';
+export type { SendFailure, SendResult } from './producer/send-call.ts';
+export type { ReadFrom } from './reader/partition-reader.ts';
+export { Reader, type ReadOptions } from './reader/reader.ts';
+export { type BackoffConfig, DEFAULT_BACKOFF } from './runtime/backoff.ts';
 export type { SchemaIssue, StandardSchema } from './typed/standard-schema.ts';
 export type { TypedConsumer, TypedMessage } from './typed/typed-consumer.ts';
 export type { TypedOrderedMessage, TypedProducer } from './typed/typed-producer.ts';
@@ -74,9 +83,9 @@ export type { TypedStoredMessage, TypedTopic } from './typed/typed-topic.ts';
 
 // For the other packages of this repository: the interfaces that a simulation implements.
 
-export * as argumentChecks from './arguments.ts';
-export { UnreachableError } from './error.ts';
-export { NodeAdmin } from './node-admin.ts';
+export { NodeAdmin } from './admin/node-admin.ts';
+export * as argumentChecks from './contracts/arguments.ts';
+export { UnreachableError } from './contracts/error.ts';
 export type {
   BrokerConnection,
   BrokerTransport,
@@ -85,4 +94,4 @@ export type {
   ConsumeListener,
   IncomingStream,
   TimerKind,
-} from './ports.ts';
+} from './contracts/ports.ts';

@@ -1,5 +1,5 @@
 import { afterEach, expect, it, vi } from 'vitest';
-import { failure, setUp } from './producer-setup.ts';
+import { failure, setUp } from './producer/producer-setup.ts';
 
 afterEach(() => void vi.restoreAllMocks());
 

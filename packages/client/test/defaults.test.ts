@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { DEFAULT_CONSUMER_CONFIG } from '../src/consumer/consumer-config.ts';
-import { DEFAULT_PRODUCER_CONFIG } from '../src/producer-config.ts';
+import { DEFAULT_PRODUCER_CONFIG } from '../src/producer/producer-config.ts';
 
 describe('the comment of an option', () => {
   it.each([
-    ['producer-config.ts', DEFAULT_PRODUCER_CONFIG],
+    ['producer/producer-config.ts', DEFAULT_PRODUCER_CONFIG],
     ['consumer/consumer-config.ts', DEFAULT_CONSUMER_CONFIG],
   ])('says its default: %s', (file, defaults) => {
     const source = readFileSync(new URL(`../src/${file}`, import.meta.url), 'utf8');

@@ -2,7 +2,7 @@
  * Memory, look-up time and the longest insert of the group table. Run: `npx tsx --conditions
  * seriatim-source packages/storage/bench/group-table.ts`.
  */
-import { GroupTable } from '../src/group-table.ts';
+import { GroupTable } from '../src/tables/group-table.ts';
 
 const groups = Number(process.argv[2] ?? 1_000_000);
 const table = new GroupTable({ columns: { partition: 'u16', epoch: 'f64', lastAccess: 'f64' } });

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import type { Clock, ShardId } from '@seriatim/multiraft';
 import type { Entry, Index, ReplicaId, Term } from '@seriatim/raft';
 import { defaultStorageConfig, nodeFileSystem } from '../src/index.ts';
-import { Journal } from '../src/journal.ts';
+import { Journal } from '../src/journal/journal.ts';
 
 const ENTRY_BYTES = Number(process.argv[4] ?? 4_096);
 const FLUSH_BYTES = 256 * 1_024;

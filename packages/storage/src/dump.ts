@@ -4,11 +4,11 @@
  */
 import { join } from 'node:path/posix';
 import type { ShardId } from '@seriatim/multiraft';
+import type { FileSystem } from './files/ports.ts';
 import { readIdentity } from './identity.ts';
-import { imageNameOf, readFooter, soundChunks } from './image-file.ts';
-import type { ImageFooter } from './image-format.ts';
-import { ownerOfDirectory } from './incoming-records.ts';
-import { decodeRecords, type JournalRecord } from './journal-format.ts';
+import { imageNameOf, readFooter, soundChunks } from './images/image-file.ts';
+import type { ImageFooter } from './images/image-format.ts';
+import { decodeRecords, type JournalRecord } from './journal/journal-format.ts';
 import {
   journalFileName,
   listJournalFiles,
@@ -16,16 +16,16 @@ import {
   readWholeFile,
   type ScannedFile,
   scanJournalFile,
-} from './journal-scan.ts';
-import type { FileSystem } from './ports.ts';
-import { INDEX_SUFFIX, SEGMENT_SUFFIX } from './segment.ts';
+} from './journal/journal-scan.ts';
+import { ownerOfDirectory } from './segments/incoming-records.ts';
+import { INDEX_SUFFIX, SEGMENT_SUFFIX } from './segments/segment.ts';
 import {
   decodeSegmentHead,
   decodeSegmentRecord,
   SEGMENT_HEAD_BYTES,
   type SegmentRecord,
-} from './segment-format.ts';
-import { SegmentIndex } from './segment-index.ts';
+} from './segments/segment-format.ts';
+import { SegmentIndex } from './segments/segment-index.ts';
 
 /** Lines of text, without line ends. */
 export type DumpLines = AsyncIterable<string>;

@@ -1,11 +1,11 @@
 import type { ImageWriter, ShardId } from '@seriatim/multiraft';
 import type { ReplicaId, SnapshotMeta } from '@seriatim/raft';
-import { beside, IncomingRecords } from './incoming-records.ts';
 import type { NodeStoreParts } from './node-store.ts';
-import { endOffset } from './segment-reading.ts';
-import { removeSegmentDirectory } from './segment-recovery.ts';
-import { Serial } from './serial.ts';
-import type { ShardSegments } from './shard-segments.ts';
+import { Serial } from './runtime/serial.ts';
+import { beside, IncomingRecords } from './segments/incoming-records.ts';
+import { endOffset } from './segments/segment-reading.ts';
+import { removeSegmentDirectory } from './segments/segment-recovery.ts';
+import type { ShardSegments } from './segments/shard-segments.ts';
 
 interface Received {
   readonly records: IncomingRecords;

@@ -1,12 +1,9 @@
-export { defaultStorageConfig, type StorageConfig } from './config.ts';
-export { type LockDirectory, lockDirectory } from './directory-lock.ts';
 export { type DumpLines, dumpImages, dumpJournal, dumpSegments } from './dump.ts';
-export type { FreeSpaceStatus } from './free-space.ts';
-export {
-  type Columns,
-  GroupTable,
-  type GroupTableOptions,
-} from './group-table.ts';
+export { type LockDirectory, lockDirectory } from './files/directory-lock.ts';
+export type { FreeSpaceStatus } from './files/free-space.ts';
+export { nodeFileSystem } from './files/node-file-system.ts';
+export * from './files/ports.ts';
+export { readSmallFile, writeSmallFile } from './files/small-file.ts';
 export {
   hasNeverJoined,
   type Identity,
@@ -14,10 +11,7 @@ export {
   type IdentityRead,
   readIdentity,
 } from './identity.ts';
-export type { JournalStatistics } from './journal.ts';
-export type { KeySnapshot } from './key-slab.ts';
-export { KeyTable } from './key-table.ts';
-export { nodeFileSystem } from './node-file-system.ts';
+export type { JournalStatistics } from './journal/journal.ts';
 export { NodeStore, type StorageStatistics } from './node-store.ts';
 export {
   type LostNodeStore,
@@ -25,13 +19,19 @@ export {
   type OpenedNodeStore,
   openNodeStore,
 } from './open-node-store.ts';
-export type { ReplicaLinks } from './other-replicas.ts';
-export * from './ports.ts';
-export { decodePiece, encodePiece, type RecordPiece } from './segment-copy.ts';
-export type { SegmentRecord } from './segment-format.ts';
-export type { SegmentExtent, SegmentReader } from './segment-reader.ts';
-export type { BelowFirst, RecordsFound } from './segment-reading.ts';
-export type { RepairStatistics, Unreadable } from './segment-repairs.ts';
+export { defaultStorageConfig, type StorageConfig } from './runtime/config.ts';
+export type { ReplicaLinks } from './segments/other-replicas.ts';
+export { decodePiece, encodePiece, type RecordPiece } from './segments/segment-copy.ts';
+export type { SegmentRecord } from './segments/segment-format.ts';
+export type { SegmentExtent, SegmentReader } from './segments/segment-reader.ts';
+export type { BelowFirst, RecordsFound } from './segments/segment-reading.ts';
+export type { RepairStatistics, Unreadable } from './segments/segment-repairs.ts';
 export { listSetAside, removeSetAside, restoreSetAside, type SetAside } from './set-aside.ts';
-export { PagedMap, SharedPages } from './shared-pages.ts';
-export { readSmallFile, writeSmallFile } from './small-file.ts';
+export {
+  type Columns,
+  GroupTable,
+  type GroupTableOptions,
+} from './tables/group-table.ts';
+export type { KeySnapshot } from './tables/key-slab.ts';
+export { KeyTable } from './tables/key-table.ts';
+export { PagedMap, SharedPages } from './tables/shared-pages.ts';

@@ -6,12 +6,12 @@ import { join } from 'node:path/posix';
 import { crc32 } from '@seriatim/bytes';
 import type { ShardId } from '@seriatim/multiraft';
 import { Level } from 'level';
+import { type FileSystem, StorageError } from './files/ports.ts';
 import type { IdentityKeeper } from './identity.ts';
-import { ImageFileWriter, imageNameOf } from './image-file.ts';
-import { chunkKey, decodeFooter, type ImageFooter } from './image-format.ts';
-import { namesIn } from './journal-scan.ts';
+import { ImageFileWriter, imageNameOf } from './images/image-file.ts';
+import { chunkKey, decodeFooter, type ImageFooter } from './images/image-format.ts';
+import { namesIn } from './journal/journal-scan.ts';
 import { moveTogether } from './moves.ts';
-import { type FileSystem, StorageError } from './ports.ts';
 import { beginSetAside, IMAGES_DIRECTORY } from './set-aside.ts';
 
 type Store = Level<Uint8Array, Uint8Array>;

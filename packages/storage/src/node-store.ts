@@ -9,23 +9,23 @@ import type {
   ShardWrite,
 } from '@seriatim/multiraft';
 import type { Entry, Index, ReplicaId, SnapshotMeta } from '@seriatim/raft';
-import type { StorageConfig } from './config.ts';
-import type { FreeSpaceStatus, FreeSpaceWatch } from './free-space.ts';
+import type { FreeSpaceStatus, FreeSpaceWatch } from './files/free-space.ts';
 import type { IdentityKeeper } from './identity.ts';
-import type { ImageStore } from './image-store.ts';
+import type { ImageStore } from './images/image-store.ts';
 import { IncomingImages } from './incoming-images.ts';
-import type { InterruptedTransfer } from './incoming-records.ts';
-import { invariant } from './invariant.ts';
-import type { Journal, JournalStatistics } from './journal.ts';
-import { journalLimits } from './journal-limits.ts';
-import { askOthers, type ReplicaLinks } from './other-replicas.ts';
-import { decodeQuestion, encodeAnswer } from './record-exchange.ts';
-import { Scrub, type ScrubStep } from './scrub.ts';
-import type { Segment } from './segment.ts';
-import { copyRecords } from './segment-copy.ts';
-import { type SegmentReader, segmentReader } from './segment-reader.ts';
-import { type RepairStatistics, SegmentRepairs } from './segment-repairs.ts';
-import { ShardSegments, type ShardSegmentsOptions } from './shard-segments.ts';
+import type { Journal, JournalStatistics } from './journal/journal.ts';
+import { journalLimits } from './journal/journal-limits.ts';
+import type { StorageConfig } from './runtime/config.ts';
+import { invariant } from './runtime/invariant.ts';
+import type { InterruptedTransfer } from './segments/incoming-records.ts';
+import { askOthers, type ReplicaLinks } from './segments/other-replicas.ts';
+import { decodeQuestion, encodeAnswer } from './segments/record-exchange.ts';
+import { Scrub, type ScrubStep } from './segments/scrub.ts';
+import type { Segment } from './segments/segment.ts';
+import { copyRecords } from './segments/segment-copy.ts';
+import { type SegmentReader, segmentReader } from './segments/segment-reader.ts';
+import { type RepairStatistics, SegmentRepairs } from './segments/segment-repairs.ts';
+import { ShardSegments, type ShardSegmentsOptions } from './segments/shard-segments.ts';
 import { StoredShard } from './stored-shard.ts';
 
 /** The parts of a {@link NodeStore}. `openNodeStore` puts them together. */

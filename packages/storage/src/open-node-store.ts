@@ -6,14 +6,14 @@
 
 import { join } from 'node:path/posix';
 import type { Clock, NodeId, RecoveredShard } from '@seriatim/multiraft';
-import { type StorageConfig, storageConfig } from './config.ts';
-import type { LockDirectory } from './directory-lock.ts';
+import type { LockDirectory } from './files/directory-lock.ts';
+import type { FileSystem } from './files/ports.ts';
 import { hasNeverJoined, type Identity, IdentityKeeper, readIdentity } from './identity.ts';
-import { listJournalFiles, namesIn } from './journal-scan.ts';
+import { listJournalFiles, namesIn } from './journal/journal-scan.ts';
 import { convertLevelImages } from './level-images.ts';
 import { completeMoves } from './moves.ts';
 import type { NodeStore } from './node-store.ts';
-import type { FileSystem } from './ports.ts';
+import { type StorageConfig, storageConfig } from './runtime/config.ts';
 import { JOURNAL_DIRECTORY, SEGMENTS_DIRECTORY, setAside } from './set-aside.ts';
 import { StoreOpening } from './store-opening.ts';
 

@@ -1,27 +1,27 @@
 import { join } from 'node:path/posix';
 import type { RecoveredShard, ShardId } from '@seriatim/multiraft';
 import type { Index, Term } from '@seriatim/raft';
-import { type StorageConfig, storageConfig } from './config.ts';
-import { FreeSpaceWatch } from './free-space.ts';
+import { FreeSpaceWatch } from './files/free-space.ts';
 import type { IdentityKeeper } from './identity.ts';
-import { ImageStore } from './image-store.ts';
+import { ImageStore } from './images/image-store.ts';
+import { Journal, type JournalOptions, removeLeftover } from './journal/journal.ts';
+import type { JournalShardState } from './journal/journal-format.ts';
+import { type ReplayedJournal, type ReplayedShard, replayJournal } from './journal/journal-replay.ts';
+import { NodeStore } from './node-store.ts';
+import type { NodeStoreOptions, OpenedNodeStore } from './open-node-store.ts';
+import { type StorageConfig, storageConfig } from './runtime/config.ts';
 import {
   currentDirectory,
   directoryName,
   type InterruptedTransfer,
   interruptedDirectory,
   ownerOfDirectory,
-} from './incoming-records.ts';
-import { Journal, type JournalOptions, removeLeftover } from './journal.ts';
-import type { JournalShardState } from './journal-format.ts';
-import { type ReplayedJournal, type ReplayedShard, replayJournal } from './journal-replay.ts';
-import { NodeStore } from './node-store.ts';
-import type { NodeStoreOptions, OpenedNodeStore } from './open-node-store.ts';
-import type { Segment } from './segment.ts';
-import { type OpenedLog, openWithMissing } from './segment-bridge.ts';
-import { removeSegmentDirectory } from './segment-recovery.ts';
+} from './segments/incoming-records.ts';
+import type { Segment } from './segments/segment.ts';
+import { type OpenedLog, openWithMissing } from './segments/segment-bridge.ts';
+import { removeSegmentDirectory } from './segments/segment-recovery.ts';
+import { type LogPosition, ShardSegments, type ShardSegmentsOptions } from './segments/shard-segments.ts';
 import { IMAGES_DIRECTORY, JOURNAL_DIRECTORY, SEGMENTS_DIRECTORY } from './set-aside.ts';
-import { type LogPosition, ShardSegments, type ShardSegmentsOptions } from './shard-segments.ts';
 import { StoredShard } from './stored-shard.ts';
 
 interface Recovery {

@@ -1,8 +1,8 @@
 /** One shard in a {@link NodeStore}: which parts of its log lie where. */
 import type { EntryDescription, ShardId } from '@seriatim/multiraft';
 import type { Entry, Index, ReplicaId, Term } from '@seriatim/raft';
-import { invariant } from './invariant.ts';
-import type { ShardSegments } from './shard-segments.ts';
+import { invariant } from './runtime/invariant.ts';
+import type { ShardSegments } from './segments/shard-segments.ts';
 
 /** Retention may end a growing segment that has this part of its full size. */
 const EARLY_END_PART = 64;

@@ -1,6 +1,6 @@
 import { describe, test } from 'vitest';
 import { fileSystemConformance, logStoreConformance } from '../src/conformance/index.ts';
-import { nodeFileSystem } from '../src/node-file-system.ts';
+import { nodeFileSystem } from '../src/files/node-file-system.ts';
 import { openWhole, temporaryDirectory } from './support/fixture.ts';
 
 const suite = { test: (name: string, run: () => Promise<void>) => void test(name, run) };

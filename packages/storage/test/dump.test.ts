@@ -1,7 +1,7 @@
 import type { Index, Term } from '@seriatim/raft';
 import { describe, expect, test } from 'vitest';
 import { type DumpLines, dumpImages, dumpJournal, dumpSegments } from '../src/dump.ts';
-import { nodeFileSystem } from '../src/node-file-system.ts';
+import { nodeFileSystem } from '../src/files/node-file-system.ts';
 import {
   configuration,
   describeEntry,

@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { Level } from 'level';
 import { describe, expect, test } from 'vitest';
-import type { LockDirectory } from '../src/directory-lock.ts';
-import { chunkKey, encodeFooter } from '../src/image-format.ts';
-import { ImageStore } from '../src/image-store.ts';
-import { nodeFileSystem } from '../src/node-file-system.ts';
-import type { FileSystem, OpenFile } from '../src/ports.ts';
+import type { LockDirectory } from '../src/files/directory-lock.ts';
+import { nodeFileSystem } from '../src/files/node-file-system.ts';
+import type { FileSystem, OpenFile } from '../src/files/ports.ts';
+import { chunkKey, encodeFooter } from '../src/images/image-format.ts';
+import { ImageStore } from '../src/images/image-store.ts';
 import {
   describeEntry,
   entries,

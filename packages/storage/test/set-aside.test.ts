@@ -1,8 +1,8 @@
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { lockDirectory } from '../src/directory-lock.ts';
-import { nodeFileSystem } from '../src/node-file-system.ts';
+import { lockDirectory } from '../src/files/directory-lock.ts';
+import { nodeFileSystem } from '../src/files/node-file-system.ts';
 import { openNodeStore } from '../src/open-node-store.ts';
 import { listSetAside, removeSetAside, restoreSetAside } from '../src/set-aside.ts';
 import { CrashPoint, crashingFiles } from './support/crash.ts';

@@ -1,4 +1,4 @@
-import * as broker from '@seriatim/broker/rooms';
+import * as broker from '@seriatim/broker/internal';
 import type { Clock, NodeId } from '@seriatim/multiraft';
 import { type FileSystem, openNodeStore } from '@seriatim/storage';
 import type { VirtualClock } from './virtual-clock.ts';

@@ -1,7 +1,7 @@
 // Tests may replace the global timers and clocks with fake ones. These imports stay real.
 import { performance } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { SubscriptionDispatcher } from '@seriatim/broker/rooms';
+import type { SubscriptionDispatcher } from '@seriatim/broker/internal';
 import { SeriatimError } from '@seriatim/client';
 import { invalid } from './faults.ts';
 import type { MemoryNode } from './memory-node.ts';

@@ -1,4 +1,4 @@
-import { defaultSubscriptionLimits } from '@seriatim/broker/rooms';
+import { defaultSubscriptionLimits } from '@seriatim/broker/internal';
 import {
   type ClientClock,
   Cluster,

@@ -1,4 +1,4 @@
-import { explainGroup, type SubscriptionDispatcher, subscriptionLag } from '@seriatim/broker/rooms';
+import { explainGroup, type SubscriptionDispatcher, subscriptionLag } from '@seriatim/broker/internal';
 import {
   GROUP_STATE_DRAINED,
   GROUP_STATE_MOVING,

@@ -1,6 +1,6 @@
 import type { CreateSubscriptionRequest, MethodName, Methods } from '@seriatim/protocol';
 import { type Need, RIGHTS, type Right } from '@seriatim/protocol/grants';
-import type { MetaView } from '../contracts.ts';
+import type { MetaView } from '../contracts/cluster.ts';
 
 /** Who may make a call. */
 export interface CallRule<Request> {

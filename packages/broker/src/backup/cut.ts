@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock, NodeId, Shard, ShardHost, ShardId } from '@seriatim/multiraft';
 import { RefusalError, type ShardPosition } from '@seriatim/protocol';
-import { before } from '../meta/deadline.ts';
+import { before } from '../runtime/deadline.ts';
 import { PAUSE_MILLISECONDS_MAX, type WritePause } from './write-pause.ts';
 
 /** Time for a node to answer while writes flow. */

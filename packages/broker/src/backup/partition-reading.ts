@@ -1,7 +1,7 @@
 /** Reads a partition from a backup, with the same checks for `verify` and for `restore`. */
 import type { ShardId } from '@seriatim/multiraft';
 import { decodePiece, type RecordPiece } from '@seriatim/storage';
-import { PartitionState } from '../partition/partition-state.ts';
+import { PartitionState } from '../partition/state/partition-state.ts';
 import { type BackupDirectory, BackupError, type Manifest, type PartitionCopy } from './backup-directory.ts';
 
 /** A partition of a backup. */

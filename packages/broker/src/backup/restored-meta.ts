@@ -1,10 +1,10 @@
 /** The meta state of a restored cluster. It is pure, so that every node computes the same one. */
 import type { NodeId } from '@seriatim/multiraft';
 import type { Index } from '@seriatim/raft';
+import { form } from '../meta/commands/nodes.ts';
 import { readImage } from '../meta/image.ts';
 import { MetaTables } from '../meta/meta-tables.ts';
 import { placedPartitions, type TopicRecord } from '../meta/model.ts';
-import { form } from '../meta/node-commands.ts';
 import { type Labels, placeReplicas } from '../meta/placement.ts';
 import { isOpen } from '../meta/repair.ts';
 import { BackupError, sha256 } from './backup-directory.ts';

@@ -3,12 +3,12 @@ import { type LogStore, META_SHARD, type ShardHost, type ShardId } from '@seriat
 import { type ReadShardImageRequest, type ReadShardLogRequest, RefusalError } from '@seriatim/protocol';
 import type { Index } from '@seriatim/raft';
 import { encodePiece } from '@seriatim/storage';
-import { REQUEST_CUT, REQUEST_SHARD_IMAGE, REQUEST_SHARD_LOG } from '../contracts.ts';
-import { type CallPorts, callLeader } from '../front/leader-call.ts';
-import type { BackupAnswers } from '../front/small-calls.ts';
-import { parseAnswer, parseJson, toJson } from '../meta/json.ts';
+import type { BackupAnswers } from '../api/small-calls.ts';
+import { REQUEST_CUT, REQUEST_SHARD_IMAGE, REQUEST_SHARD_LOG } from '../contracts/cluster.ts';
 import type { MetaState } from '../meta/state.ts';
 import type { OpenPartition } from '../partition/index.ts';
+import { type CallPorts, callLeader } from '../partition-calls/leader-call.ts';
+import { parseAnswer, parseJson, toJson } from '../runtime/json.ts';
 import { answerCut, type CutOptions, type CutStep, takeCut } from './cut.ts';
 import { ImagePages } from './image-pages.ts';
 import { shardNames } from './shard-names.ts';

@@ -3,7 +3,7 @@ import { META_SHARD, type ShardId } from '@seriatim/multiraft';
 import type { BackupMethod, ShardPosition, SmallCalls } from '@seriatim/protocol';
 import { decodePiece } from '@seriatim/storage';
 import { MetaState } from '../meta/state.ts';
-import { PartitionState } from '../partition/partition-state.ts';
+import { PartitionState } from '../partition/state/partition-state.ts';
 import {
   type BackupDirectory,
   BackupError,

@@ -1,6 +1,6 @@
 import type { AuditEvent } from '@seriatim/protocol';
-import { FairSet } from '../access/fair-set.ts';
 import type { Identities, Identity } from '../access/identity.ts';
+import { FairSet } from '../runtime/fair-set.ts';
 
 /** Revocations that are remembered. A token of an older one is simply unknown. */
 const REVOKED_MAX = 1_000;

@@ -5,9 +5,9 @@
 import type { NodeId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import type { Index } from '@seriatim/raft';
-import type { TopicId } from '../contracts.ts';
+import type { TopicId } from '../contracts/cluster.ts';
+import { checkVersion, MetaFormatError, parseAnswer, parseJson, toJson } from '../runtime/json.ts';
 import { isCommandType, type MetaCommand, type MetaResult } from './execute.ts';
-import { checkVersion, MetaFormatError, parseAnswer, parseJson, toJson } from './json.ts';
 import { fromLegacyCommand, LEGACY_COMMAND_VERSION } from './legacy.ts';
 import type { GroupColumns } from './model.ts';
 

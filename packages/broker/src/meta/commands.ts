@@ -7,18 +7,18 @@
  * without harm: a second `reserveProducerIds` only leaves an id unused.
  */
 
-export * from '../membership/commands.ts';
-export * from './access-commands.ts';
-export { groupsMoved, moveGroups, renewMove } from './move-commands.ts';
-export * from './node-commands.ts';
-export * from './repair-commands.ts';
-export * from './route-commands.ts';
+export * from './commands/access.ts';
+export * from './commands/members.ts';
+export { groupsMoved, moveGroups, renewMove } from './commands/moves.ts';
+export * from './commands/nodes.ts';
+export * from './commands/repairs.ts';
+export * from './commands/routes.ts';
 export {
   alterSubscription,
   createSubscription,
   deleteSubscription,
   pauseSubscription,
   resetSubscription,
-} from './subscription-commands.ts';
-export * from './topic-commands.ts';
-export * from './writer-commands.ts';
+} from './commands/subscriptions.ts';
+export * from './commands/topics.ts';
+export * from './commands/writers.ts';

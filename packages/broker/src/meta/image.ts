@@ -6,8 +6,8 @@
  */
 import { TOPIC_SETTINGS, topicSettings } from '@seriatim/protocol';
 import type { Index } from '@seriatim/raft';
+import { checkVersion, MetaFormatError, parseJson, toJson } from '../runtime/json.ts';
 import { AccessTable } from './access-table.ts';
-import { checkVersion, MetaFormatError, parseJson, toJson } from './json.ts';
 import { fromLegacyDocument, isLegacyImage } from './legacy.ts';
 import { MetaTables } from './meta-tables.ts';
 import { SAFEGUARDS_LEVEL } from './model.ts';

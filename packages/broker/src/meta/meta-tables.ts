@@ -2,9 +2,9 @@
 
 import type { NodeId, ShardId } from '@seriatim/multiraft';
 import type { ReplicaId } from '@seriatim/raft';
-import type { PartitionView, ReplicaPlacement, TopicId } from '../contracts.ts';
-import type { Member, Membership } from '../membership/membership.ts';
+import type { PartitionView, ReplicaPlacement, TopicId } from '../contracts/cluster.ts';
 import { AccessTable } from './access-table.ts';
+import type { Member, Membership } from './membership.ts';
 import {
   ENDED_OPERATIONS_MAX,
   FIRST_REPLICA,

@@ -13,8 +13,8 @@ import type {
   TopicId,
   TopicView,
   WriterView,
-} from '../contracts.ts';
-import type { StartPosition, SubscriptionId, SubscriptionView } from '../subscription-contracts.ts';
+} from '../contracts/cluster.ts';
+import type { StartPosition, SubscriptionId, SubscriptionView } from '../contracts/subscription.ts';
 import type { Labels } from './placement.ts';
 import type { TrafficLoads } from './route-table.ts';
 

@@ -1,7 +1,7 @@
 /** A repair in the meta state, and the rules by which it goes on. */
 import type { RepairInfo } from '@seriatim/protocol';
-import type { GroupResult, PlannedGroup } from '../repair-contracts.ts';
-import type { SubscriptionId } from '../subscription-contracts.ts';
+import type { GroupResult, PlannedGroup } from '../contracts/repair.ts';
+import type { SubscriptionId } from '../contracts/subscription.ts';
 
 /** Each failure adds these points, and each success takes one away. So recent results count. */
 const FAILURE_POINTS = 10;

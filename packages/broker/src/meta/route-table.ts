@@ -1,6 +1,6 @@
 /** Routes of one topic: group → partition and epoch, in typed arrays. */
 import { GroupTable } from '@seriatim/storage';
-import { MetaFormatError } from './json.ts';
+import { MetaFormatError } from '../runtime/json.ts';
 import { PartitionChooser } from './partition-chooser.ts';
 
 /** Most bytes of a group's name. */

@@ -2,13 +2,14 @@
 
 import type { EntryDescription, Leadership, NodeId, ShardId, StateMachine } from '@seriatim/multiraft';
 import type { Entry, Index, ReplicaId, Term } from '@seriatim/raft';
-import type { MetaView, ReplicaPlacement, TopicId, WriterView } from '../contracts.ts';
-import type { Membership } from '../membership/membership.ts';
-import type { ActionRecord, SubscriptionDefinitions, SubscriptionId } from '../subscription-contracts.ts';
+import type { MetaView, ReplicaPlacement, TopicId, WriterView } from '../contracts/cluster.ts';
+import type { ActionRecord, SubscriptionDefinitions, SubscriptionId } from '../contracts/subscription.ts';
 import type { AccessTable } from './access-table.ts';
 import { decodeCommand } from './command-codec.ts';
+import { movesOf } from './commands/moves.ts';
 import { executeCommand, type MetaResult } from './execute.ts';
 import { readImage, writeImage } from './image.ts';
+import type { Membership } from './membership.ts';
 import { MetaTables, type ShardOwner } from './meta-tables.ts';
 import {
   heldReplicas,
@@ -19,7 +20,6 @@ import {
   type SubscriptionRecord,
   type TopicRecord,
 } from './model.ts';
-import { movesOf } from './move-commands.ts';
 import type { Repair } from './repair.ts';
 
 /** Leadership until this replica hears of a leader. */

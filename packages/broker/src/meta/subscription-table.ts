@@ -1,5 +1,5 @@
-import type { TopicId } from '../contracts.ts';
-import type { ActionRecord, SubscriptionId } from '../subscription-contracts.ts';
+import type { TopicId } from '../contracts/cluster.ts';
+import type { ActionRecord, SubscriptionId } from '../contracts/subscription.ts';
 import type { SubscriptionRecord } from './model.ts';
 
 /** Most actions kept for one subscription. Above it, the oldest is removed. */

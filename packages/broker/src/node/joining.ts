@@ -4,16 +4,16 @@
  */
 import { type Clock, META_SHARD, type NodeId } from '@seriatim/multiraft';
 import type { Configuration, ReplicaId } from '@seriatim/raft';
-import type { PeerCalls, ReplicaPlacement } from '../contracts.ts';
-import { firstMetaConfiguration } from '../meta/formation.ts';
-import { formCluster } from '../meta/forming.ts';
-import { askReplacement } from '../meta/rejoin.ts';
-import type { NodeConfig } from './config.ts';
+import type { PeerCalls, ReplicaPlacement } from '../contracts/cluster.ts';
+import { firstMetaConfiguration } from '../control/member/formation.ts';
+import { formCluster } from '../control/member/forming.ts';
+import { askReplacement } from '../control/member/rejoin.ts';
+import type { Logger } from '../runtime/log.ts';
+import type { NodeConfig } from './config/config.ts';
+import type { NodeStorage } from './disk/open-storage.ts';
+import { restoreHint } from './disk/set-aside-watch.ts';
 import type { KnownMembers } from './known-members.ts';
-import type { Logger } from './log.ts';
-import type { NodeStorage } from './open-storage.ts';
 import type { Links } from './peers.ts';
-import { restoreHint } from './set-aside-watch.ts';
 
 /** What taking part needs. */
 export interface JoiningOptions {

@@ -1,12 +1,12 @@
 import type { Clock, NodeId } from '@seriatim/multiraft';
 import type { ReplicaId } from '@seriatim/raft';
-import { type Membership, memberOf } from '../membership/membership.ts';
-import { pauseUnless } from '../meta/deadline.ts';
-import type { FormationAnswer } from '../meta/formation.ts';
-import { decodeFormationAnswer } from '../meta/forming.ts';
+import type { FormationAnswer } from '../control/member/formation.ts';
+import { decodeFormationAnswer } from '../control/member/forming.ts';
+import { type Membership, memberOf } from '../meta/membership.ts';
 import { SAFEGUARDS_LEVEL } from '../meta/model.ts';
-import { type NodeConfig, splitAddress } from './config.ts';
-import type { NodeStorage } from './open-storage.ts';
+import { pauseUnless } from '../runtime/deadline.ts';
+import { type NodeConfig, splitAddress } from './config/config.ts';
+import type { NodeStorage } from './disk/open-storage.ts';
 import type { Links } from './peers.ts';
 
 /** Pause between two rounds of questions, while no meta leader is connected. */

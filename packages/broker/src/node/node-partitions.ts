@@ -1,10 +1,12 @@
 import type { Clock, NodeId, RecoveredShard, ShardHost, ShardId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import type { ReplicaId } from '@seriatim/raft';
-import type { DeadLetterWriter } from '../consume-contracts.ts';
-import type { MetaView, OldRoute, TopicId, TopicView } from '../contracts.ts';
+import type { MetaView, OldRoute, TopicId, TopicView } from '../contracts/cluster.ts';
+import type { DeadLetterWriter } from '../contracts/consume.ts';
+import type { PartitionMoves } from '../contracts/move.ts';
+import type { LocalPartitions, Partition } from '../contracts/partition.ts';
+import type { AdministrationCaller, SubscriptionDefinitions } from '../contracts/subscription.ts';
 import { SAFEGUARDS_LEVEL } from '../meta/model.ts';
-import type { PartitionMoves } from '../move-contracts.ts';
 import {
   defaultPartitionConfig,
   type OpenPartition,
@@ -12,8 +14,6 @@ import {
   type PartitionConfig,
   type RecordSource,
 } from '../partition/index.ts';
-import type { LocalPartitions, Partition } from '../partition-contract.ts';
-import type { AdministrationCaller, SubscriptionDefinitions } from '../subscription-contracts.ts';
 
 /** A replica that is to be opened. */
 export interface WantedReplica {

@@ -4,15 +4,15 @@
  */
 import { join, resolve } from 'node:path';
 import type { NodeId, PeerTransport } from '@seriatim/multiraft';
-import { formationAnswer } from '../meta/formation.ts';
-import { encodeFormationAnswer } from '../meta/forming.ts';
-import { openClusterSecret, SECRET_FILE } from './cluster-secret.ts';
-import { type NodeConfig, splitAddress } from './config.ts';
-import { descriptorLimits, openFilesMax } from './descriptors.ts';
-import type { Logger } from './log.ts';
-import type { NodeStorage } from './open-storage.ts';
-import { defaultPeerLimits } from './peer-limits.ts';
-import { PeerLinks } from './peer-links.ts';
+import { formationAnswer } from '../control/member/formation.ts';
+import { encodeFormationAnswer } from '../control/member/forming.ts';
+import { openClusterSecret, SECRET_FILE } from '../peer/cluster-secret.ts';
+import { defaultPeerLimits } from '../peer/peer-limits.ts';
+import { PeerLinks } from '../peer/peer-links.ts';
+import { descriptorLimits, openFilesMax } from '../runtime/descriptors.ts';
+import type { Logger } from '../runtime/log.ts';
+import { type NodeConfig, splitAddress } from './config/config.ts';
+import type { NodeStorage } from './disk/open-storage.ts';
 import type { Security } from './security.ts';
 
 /** What a node needs of its links. A simulation has its own. */

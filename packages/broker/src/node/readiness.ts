@@ -1,9 +1,9 @@
 import type { ShardId } from '@seriatim/multiraft';
-import { replicaInfos } from '../front/describe.ts';
-import { partitionStatuses } from '../front/peer-status.ts';
-import type { FrontPorts } from '../front/ports.ts';
-import type { Logger } from './log.ts';
-import type { Page } from './node-page.ts';
+import { replicaInfos } from '../api/admin/describe.ts';
+import type { FrontPorts } from '../api/ports.ts';
+import { partitionStatuses } from '../partition-calls/peer-status.ts';
+import type { Logger } from '../runtime/log.ts';
+import type { Page } from './metrics/node-page.ts';
 
 const LOOK_MILLISECONDS = 250;
 /** Time between two log lines about what the node waits for. */

@@ -5,7 +5,7 @@
 
 import { type Clock, META_SHARD, type NodeId, type ShardId } from '@seriatim/multiraft';
 import type { NodeStore, ReplicaLinks } from '@seriatim/storage';
-import { type LeaderDirectory, type PeerCalls, REQUEST_RECORDS } from '../contracts.ts';
+import { type LeaderDirectory, type PeerCalls, REQUEST_RECORDS } from '../contracts/cluster.ts';
 import { heldReplicas } from '../meta/model.ts';
 import type { MetaState } from '../meta/state.ts';
 

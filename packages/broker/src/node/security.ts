@@ -2,15 +2,15 @@ import { BlockList, isIPv6 } from 'node:net';
 import type { Clock } from '@seriatim/multiraft';
 import { hashToken } from '@seriatim/protocol';
 import { AuditLog } from '../access/audit-log.ts';
-import { parseCertificates } from '../access/certificates.ts';
 import { Guard } from '../access/guard.ts';
-import type { TlsOptions } from '../access/tls-gate.ts';
-import { watchFiles } from '../access/watched-files.ts';
-import { SECRET_CHARACTERS_MIN } from './cluster-secret.ts';
-import type { NodeConfig } from './config.ts';
-import { openFilesMax } from './descriptors.ts';
-import type { Logger } from './log.ts';
-import type { StopList } from './stop-list.ts';
+import { parseCertificates } from '../net/certificates.ts';
+import type { TlsOptions } from '../net/tls-gate.ts';
+import { watchFiles } from '../net/watched-files.ts';
+import { SECRET_CHARACTERS_MIN } from '../peer/cluster-secret.ts';
+import { openFilesMax } from '../runtime/descriptors.ts';
+import type { Logger } from '../runtime/log.ts';
+import type { StopList } from '../runtime/stop-list.ts';
+import type { NodeConfig } from './config/config.ts';
 
 /** What protects the ports of a node. */
 export interface Security {

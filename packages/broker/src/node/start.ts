@@ -6,17 +6,18 @@ import { join } from 'node:path';
 import { META_SHARD } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import { nodeFileSystem } from '@seriatim/storage';
-import type { FrontDoor } from '../front/front-door.ts';
-import { GrpcServer } from '../front/grpc-server.ts';
-import { HttpApi } from '../front/http-api.ts';
-import { keepReserveWhenRoom, releaseReserve } from './disk-reserve.ts';
-import { grpcSettings } from './grpc-settings.ts';
+import type { FrontDoor } from '../api/front-door.ts';
+import { StopList } from '../runtime/stop-list.ts';
+import { GrpcServer } from '../server/grpc-server.ts';
+import { grpcSettings } from '../server/grpc-settings.ts';
+import { HttpApi } from '../server/http-api.ts';
+import { keepReserveWhenRoom, releaseReserve } from './disk/disk-reserve.ts';
+import { openStorage } from './disk/open-storage.ts';
 import { handOverLeaderships } from './hand-over.ts';
 import { takePart } from './joining.ts';
-import { NodeMetrics } from './metrics.ts';
-import { nodeHealth } from './node-health.ts';
-import { openPage, type Page } from './node-page.ts';
-import { openStorage } from './open-storage.ts';
+import { NodeMetrics } from './metrics/metrics.ts';
+import { nodeHealth } from './metrics/node-health.ts';
+import { openPage, type Page } from './metrics/node-page.ts';
 import { openPeerLinks } from './peers.ts';
 import { watchReadiness } from './readiness.ts';
 import { openSecurity, type Security } from './security.ts';
@@ -30,7 +31,6 @@ import {
   openShards,
   type Shards,
 } from './shards.ts';
-import { StopList } from './stop-list.ts';
 
 /** A node that runs. */
 export interface RunningNode {

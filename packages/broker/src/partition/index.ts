@@ -2,15 +2,14 @@
  * One replica of a partition. Every replica applies the log and serves reads. The leader also takes
  * appends and delivers messages to consumers.
  */
+
+export { answerAdministration, remoteAdministration } from '../partition-calls/administration-codec.ts';
 export {
   decodeAppendAnswer,
   decodeAppendBatch,
   encodeAppendAnswer,
   encodeAppendBatch,
-} from './append-codec.ts';
-export { defaultPartitionConfig, type PartitionConfig } from './config.ts';
-export { type OpenPartition, openPartition } from './open-partition.ts';
-export type { RecordSource } from './record-source.ts';
+} from '../partition-calls/append-codec.ts';
 export {
   decodeGroupStatuses,
   decodeGroupStatusRequest,
@@ -23,12 +22,14 @@ export {
   type MemberStatus,
   type PartitionStatus,
   partitionStatus,
-} from './status-codec.ts';
-export { answerAdministration, remoteAdministration } from './subscription/administration-codec.ts';
-export { encodePosition } from './subscription/subscription-command.ts';
+} from '../partition-calls/status-codec.ts';
 export {
   decodeWriterOpening,
   decodeWriterPositions,
   encodeWriterOpening,
   encodeWriterPositions,
-} from './writer-codec.ts';
+} from '../partition-calls/writer-codec.ts';
+export { type OpenPartition, openPartition } from './open-partition.ts';
+export type { RecordSource } from './read/record-source.ts';
+export { defaultPartitionConfig, type PartitionConfig } from './state/config.ts';
+export { encodePosition } from './state/subscription-command.ts';

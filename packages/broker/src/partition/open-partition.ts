@@ -1,7 +1,6 @@
 /** Wires a partition's replica: state, leader, reader, retention, around one shard. */
 import type { Clock, Leadership, Shard, ShardId, StateMachine } from '@seriatim/multiraft';
 import { RefusalError, type TopicSettings } from '@seriatim/protocol';
-import type { DeadLetterWriter, PartitionDispatch } from '../consume-contracts.ts';
 import type {
   AppendAnswer,
   AppendBatch,
@@ -10,8 +9,9 @@ import type {
   TopicId,
   WriterOpening,
   WriterPosition,
-} from '../contracts.ts';
-import type { PartitionMoves } from '../move-contracts.ts';
+} from '../contracts/cluster.ts';
+import type { DeadLetterWriter, PartitionDispatch } from '../contracts/consume.ts';
+import type { PartitionMoves } from '../contracts/move.ts';
 import type {
   GroupStatus,
   Partition,
@@ -19,23 +19,23 @@ import type {
   RetentionChange,
   RetentionPreview,
   StayStatus,
-} from '../partition-contract.ts';
-import type { SubscriptionDefinitions } from '../subscription-contracts.ts';
-import { defaultPartitionConfig, type PartitionConfig } from './config.ts';
-import { GroupExpiry } from './group-expiry.ts';
-import { stayOf } from './group-stay.ts';
-import { LogReader } from './log-reader.ts';
-import { PartitionLeader } from './partition-leader.ts';
-import { PartitionState } from './partition-state.ts';
-import type { RecordSource } from './record-source.ts';
-import { RetentionCheck } from './retention-check.ts';
-import { readStretch } from './stretch-reader.ts';
-import { GroupAdministration } from './subscription/group-administration.ts';
-import { defaultSubscriptionLimits, type SubscriptionLimits } from './subscription/limits.ts';
-import { PartitionSubscriptions } from './subscription/partition-subscriptions.ts';
-import { type PartitionRoutes, UnusedRoutes } from './unused-routes.ts';
-import { WatermarkWaiters } from './watermark-waiters.ts';
-import { WriterOpener } from './writer-opener.ts';
+} from '../contracts/partition.ts';
+import type { SubscriptionDefinitions } from '../contracts/subscription.ts';
+import { GroupAdministration } from './admin/group-administration.ts';
+import { GroupExpiry } from './append/group-expiry.ts';
+import { PartitionLeader } from './append/partition-leader.ts';
+import { RetentionCheck } from './append/retention-check.ts';
+import { type PartitionRoutes, UnusedRoutes } from './append/unused-routes.ts';
+import { WriterOpener } from './append/writer-opener.ts';
+import { defaultSubscriptionLimits, type SubscriptionLimits } from './dispatch/limits.ts';
+import { PartitionSubscriptions } from './dispatch/partition-subscriptions.ts';
+import { LogReader } from './read/log-reader.ts';
+import { readStretch } from './read/range-reader.ts';
+import type { RecordSource } from './read/record-source.ts';
+import { WatermarkWaiters } from './read/watermark-waiters.ts';
+import { defaultPartitionConfig, type PartitionConfig } from './state/config.ts';
+import { stayOf } from './state/group-stay.ts';
+import { PartitionState } from './state/partition-state.ts';
 
 /** What a partition's replica is made of. */
 export interface PartitionOptions {

@@ -2,7 +2,7 @@ import { setImmediate } from 'node:timers/promises';
 import { type AuditEvent, RefusalError } from '@seriatim/protocol';
 import { expect, test } from 'vitest';
 import { AuditLog } from '../../src/access/audit-log.ts';
-import { recordAudit } from '../../src/meta/access-commands.ts';
+import { recordAudit } from '../../src/meta/commands/access.ts';
 import { MetaTables } from '../../src/meta/meta-tables.ts';
 import { ManualClock } from '../node/manual-clock.ts';
 

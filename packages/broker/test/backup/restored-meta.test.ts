@@ -3,7 +3,7 @@ import type { Index } from '@seriatim/raft';
 import { expect, it } from 'vitest';
 import { sha256 } from '../../src/backup/backup-directory.ts';
 import { restoredMeta } from '../../src/backup/restored-meta.ts';
-import type { TopicId } from '../../src/contracts.ts';
+import type { TopicId } from '../../src/contracts/cluster.ts';
 import { executeCommand } from '../../src/meta/execute.ts';
 import { writeImage } from '../../src/meta/image.ts';
 import { MetaTables } from '../../src/meta/meta-tables.ts';

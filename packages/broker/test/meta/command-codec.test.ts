@@ -1,10 +1,10 @@
 import type { NodeId, ShardId } from '@seriatim/multiraft';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { TopicId } from '../../src/contracts.ts';
+import type { TopicId } from '../../src/contracts/cluster.ts';
 import { decodeCommand, encodeCommand, groupColumns } from '../../src/meta/command-codec.ts';
 import type { MetaCommand } from '../../src/meta/execute.ts';
-import { MetaFormatError } from '../../src/meta/json.ts';
+import { MetaFormatError } from '../../src/runtime/json.ts';
 import { topicCommand } from './fakes.ts';
 
 const COMMANDS: MetaCommand[] = [

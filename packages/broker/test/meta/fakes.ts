@@ -7,10 +7,10 @@ import type { Clock, Fate, Leadership, NodeId, Shard, ShardId } from '@seriatim/
 import { META_SHARD } from '@seriatim/multiraft';
 import { DEFAULT_TOPIC_SETTINGS, RefusalError } from '@seriatim/protocol';
 import type { Entry, Index, RaftStatus, ReplicaId, Term } from '@seriatim/raft';
-import type { LeaderDirectory, PeerCalls } from '../../src/contracts.ts';
-import { wantedMembers } from '../../src/membership/membership.ts';
+import type { LeaderDirectory, PeerCalls } from '../../src/contracts/cluster.ts';
 import { encodeCommand } from '../../src/meta/command-codec.ts';
 import type { MetaCommand, MetaResult } from '../../src/meta/execute.ts';
+import { wantedMembers } from '../../src/meta/membership.ts';
 import { MetaState } from '../../src/meta/state.ts';
 
 /** Time moves only by {@link advance}. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import type { GroupResult } from '../../src/contracts/repair.ts';
 import { advance, type Repair, type RepairProgress } from '../../src/meta/repair.ts';
-import type { GroupResult } from '../../src/repair-contracts.ts';
 
 /** Runs a repair of 1,000 groups, five in each round. */
 function run(resultOf: (place: number) => GroupResult['type']): RepairProgress {

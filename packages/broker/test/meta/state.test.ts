@@ -3,12 +3,12 @@ import { DEFAULT_TOPIC_SETTINGS } from '@seriatim/protocol';
 import type { Entry, Index, Term } from '@seriatim/raft';
 import fc from 'fast-check';
 import { beforeEach, describe, expect, test } from 'vitest';
-import type { TopicId } from '../../src/contracts.ts';
+import type { TopicId } from '../../src/contracts/cluster.ts';
 import { encodeCommand, groupColumns } from '../../src/meta/command-codec.ts';
 import type { MetaCommand, MetaResult } from '../../src/meta/execute.ts';
-import { MetaFormatError } from '../../src/meta/json.ts';
 import type { TopicRecord } from '../../src/meta/model.ts';
 import { MetaState } from '../../src/meta/state.ts';
+import { MetaFormatError } from '../../src/runtime/json.ts';
 import { FakeMetaShard, imageBytes, registerNodes, topicCommand, utf8 } from './fakes.ts';
 
 const TERM = 0 as Term;

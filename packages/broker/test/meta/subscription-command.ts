@@ -1,7 +1,7 @@
 /** Subscriptions as most tests want them. */
-import type { TopicId } from '../../src/contracts.ts';
+import type { TopicId } from '../../src/contracts/cluster.ts';
+import type { SubscriptionSettings } from '../../src/contracts/subscription.ts';
 import type { MetaCommand } from '../../src/meta/execute.ts';
-import type { SubscriptionSettings } from '../../src/subscription-contracts.ts';
 
 /** Settings from the start of what is stored, parking. */
 export function settings(changed: Partial<SubscriptionSettings> = {}): SubscriptionSettings {

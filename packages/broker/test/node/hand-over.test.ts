@@ -1,7 +1,7 @@
 import type { Shard, ShardHost } from '@seriatim/multiraft';
 import { describe, expect, test } from 'vitest';
 import { handOverLeaderships } from '../../src/node/hand-over.ts';
-import { StopList } from '../../src/node/stop-list.ts';
+import { StopList } from '../../src/runtime/stop-list.ts';
 import { ManualClock } from './manual-clock.ts';
 
 type Progress = { replica: number; match: number; active: boolean };

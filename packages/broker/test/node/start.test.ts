@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { META_SHARD } from '@seriatim/multiraft';
 import type { Index, ReplicaId, Term } from '@seriatim/raft';
 import { expect, it, onTestFinished } from 'vitest';
-import { loadConfig } from '../../src/node/config.ts';
-import { openLog } from '../../src/node/log.ts';
-import { openStorage } from '../../src/node/open-storage.ts';
-import { RealClock } from '../../src/node/real-clock.ts';
+import { loadConfig } from '../../src/node/config/config.ts';
+import { openStorage } from '../../src/node/disk/open-storage.ts';
 import { startNode } from '../../src/node/start.ts';
+import { openLog } from '../../src/runtime/log.ts';
+import { RealClock } from '../../src/runtime/real-clock.ts';
 
 it('a node does not start, and says why, when a newer build wrote its data', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'seriatim-node-'));

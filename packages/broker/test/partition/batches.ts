@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib';
 import type { ShardId } from '@seriatim/multiraft';
-import type { AppendBatch } from '../../src/contracts.ts';
+import type { AppendBatch } from '../../src/contracts/cluster.ts';
 
 /** A run as a test writes it down. */
 export interface RunSpec {

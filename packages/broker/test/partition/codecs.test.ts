@@ -2,16 +2,16 @@ import { DecodeError } from '@seriatim/bytes';
 import type { ShardId } from '@seriatim/multiraft';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { AppendAnswer } from '../../src/contracts.ts';
-import { AppendBuilder } from '../../src/partition/append-builder.ts';
+import type { AppendAnswer } from '../../src/contracts/cluster.ts';
+import { AppendBuilder } from '../../src/partition/append/append-builder.ts';
+import { AppendHeader } from '../../src/partition/state/append-header.ts';
+import { ShardFault } from '../../src/partition/state/shard-fault.ts';
 import {
   decodeAppendAnswer,
   decodeAppendBatch,
   encodeAppendAnswer,
   encodeAppendBatch,
-} from '../../src/partition/append-codec.ts';
-import { AppendHeader } from '../../src/partition/append-header.ts';
-import { ShardFault } from '../../src/partition/shard-fault.ts';
+} from '../../src/partition-calls/append-codec.ts';
 import {
   decodeGroupStatuses,
   decodeGroupStatusRequest,
@@ -22,7 +22,7 @@ import {
   encodePartitionStatus,
   encodePartitionStatusRequest,
   type PartitionStatus,
-} from '../../src/partition/status-codec.ts';
+} from '../../src/partition-calls/status-codec.ts';
 import { batch } from './batches.ts';
 
 const isFault = (error: unknown): boolean => error instanceof ShardFault || error instanceof DecodeError;

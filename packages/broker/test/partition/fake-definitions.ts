@@ -1,10 +1,10 @@
-import type { TopicId } from '../../src/contracts.ts';
+import type { TopicId } from '../../src/contracts/cluster.ts';
 import type {
   ActionRecord,
   SubscriptionDefinitions,
   SubscriptionId,
   SubscriptionView,
-} from '../../src/subscription-contracts.ts';
+} from '../../src/contracts/subscription.ts';
 
 /** A definition as most tests want it. */
 export function definition(id: number, settings: Partial<SubscriptionView> = {}): SubscriptionView {

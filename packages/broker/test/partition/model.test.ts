@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { type AppendAnswer, type Offset, RUN_REFUSED, RUN_UNKNOWN } from '../../src/contracts.ts';
-import { PartitionState } from '../../src/partition/partition-state.ts';
+import { type AppendAnswer, type Offset, RUN_REFUSED, RUN_UNKNOWN } from '../../src/contracts/cluster.ts';
+import { PartitionState } from '../../src/partition/state/partition-state.ts';
 import { batch, contents } from './batches.ts';
 import { replay, type Setup, settle, setUp } from './setup.ts';
 

@@ -1,7 +1,7 @@
 import { DEFAULT_TOPIC_SETTINGS } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
-import type { Offset } from '../../src/contracts.ts';
-import { COMMAND_REMOVE_BEFORE } from '../../src/partition/command.ts';
+import type { Offset } from '../../src/contracts/cluster.ts';
+import { COMMAND_REMOVE_BEFORE } from '../../src/partition/state/command.ts';
 import { batch } from './batches.ts';
 import { peek, type Setup, settle, setUp } from './setup.ts';
 

@@ -17,11 +17,11 @@ import { PlainDisk, PlainLogStore } from '../../../testkit/src/simulation/plain-
 import { Random } from '../../../testkit/src/simulation/random.ts';
 import { Scheduler } from '../../../testkit/src/simulation/scheduler.ts';
 import { SimulatedProcess } from '../../../testkit/src/simulation/simulated-process.ts';
-import { type AppendAnswer, RUN_REFUSED, RUN_UNKNOWN, type TopicId } from '../../src/contracts.ts';
-import { AppendHeader } from '../../src/partition/append-header.ts';
-import { COMMAND_APPEND, commandKind } from '../../src/partition/command.ts';
-import { defaultPartitionConfig } from '../../src/partition/config.ts';
+import { type AppendAnswer, RUN_REFUSED, RUN_UNKNOWN, type TopicId } from '../../src/contracts/cluster.ts';
 import { type OpenPartition, openPartition } from '../../src/partition/open-partition.ts';
+import { AppendHeader } from '../../src/partition/state/append-header.ts';
+import { COMMAND_APPEND, commandKind } from '../../src/partition/state/command.ts';
+import { defaultPartitionConfig } from '../../src/partition/state/config.ts';
 import { batch, contents } from './batches.ts';
 import { FakeDefinitions } from './fake-definitions.ts';
 import { FakeSource } from './fake-source.ts';

@@ -5,12 +5,12 @@ import type { NodeId, ShardId } from '@seriatim/multiraft';
 import type { Index, ReplicaId, Term } from '@seriatim/raft';
 import { lockDirectory, nodeFileSystem, openNodeStore } from '@seriatim/storage';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { Offset } from '../../src/contracts.ts';
-import { RealClock } from '../../src/node/real-clock.ts';
-import { segmentSource } from '../../src/node/segment-source.ts';
-import { LogReader } from '../../src/partition/log-reader.ts';
-import { PartitionState } from '../../src/partition/partition-state.ts';
-import { readStretch } from '../../src/partition/stretch-reader.ts';
+import type { Offset } from '../../src/contracts/cluster.ts';
+import { segmentSource } from '../../src/node/disk/segment-source.ts';
+import { LogReader } from '../../src/partition/read/log-reader.ts';
+import { readStretch } from '../../src/partition/read/range-reader.ts';
+import { PartitionState } from '../../src/partition/state/partition-state.ts';
+import { RealClock } from '../../src/runtime/real-clock.ts';
 import { batch, contents } from './batches.ts';
 import { setUp } from './setup.ts';
 

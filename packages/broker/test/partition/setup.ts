@@ -1,13 +1,10 @@
 import { DEFAULT_TOPIC_SETTINGS, RefusalError, type TopicSettings } from '@seriatim/protocol';
-import type { DeadLetter, DeadLetterResult } from '../../src/consume-contracts.ts';
-import type { AppendAnswer, AppendReceipt, OldRoute, TopicId } from '../../src/contracts.ts';
-import { defaultPartitionConfig, type PartitionConfig } from '../../src/partition/config.ts';
+import type { AppendAnswer, AppendReceipt, OldRoute, TopicId } from '../../src/contracts/cluster.ts';
+import type { DeadLetter, DeadLetterResult } from '../../src/contracts/consume.ts';
+import { defaultSubscriptionLimits, type SubscriptionLimits } from '../../src/partition/dispatch/limits.ts';
 import { type OpenPartition, openPartition } from '../../src/partition/open-partition.ts';
-import { PartitionState } from '../../src/partition/partition-state.ts';
-import {
-  defaultSubscriptionLimits,
-  type SubscriptionLimits,
-} from '../../src/partition/subscription/limits.ts';
+import { defaultPartitionConfig, type PartitionConfig } from '../../src/partition/state/config.ts';
+import { PartitionState } from '../../src/partition/state/partition-state.ts';
 import { FakeClock } from './fake-clock.ts';
 import { FakeDefinitions } from './fake-definitions.ts';
 import { FakeShard } from './fake-shard.ts';

@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { pathToFileURL } from 'node:url';
-import { BenchRun } from '../bench-run.ts';
+import { BenchRun } from '../bench/bench-run.ts';
 
 /** The cluster's ports are below those that the system gives to outgoing connections. */
 const PORTS = { min: 10_000, max: 30_000 };

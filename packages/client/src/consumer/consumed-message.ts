@@ -1,4 +1,4 @@
-import type { StoredMessage } from '../record.ts';
+import type { StoredMessage } from '../contracts/record.ts';
 
 /**
  * The fencing token of a lease. To compare two tokens of a group, compare the generations first,

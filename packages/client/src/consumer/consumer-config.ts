@@ -1,5 +1,11 @@
 import { CONSUME_CREDIT_BYTES_MAX, CONSUME_CREDIT_MESSAGES_MAX } from '@seriatim/protocol';
-import { type Check, type Checks, optional, TIMER_MILLISECONDS_MAX, wholeNumber } from '../arguments.ts';
+import {
+  type Check,
+  type Checks,
+  optional,
+  TIMER_MILLISECONDS_MAX,
+  wholeNumber,
+} from '../contracts/arguments.ts';
 
 /** Limits of a consumer. All are whole numbers; times are at most 2^31 - 1, the limit of timers. */
 export interface ConsumerConfig {

@@ -4,8 +4,8 @@
  */
 
 import { type Channel, channel } from 'node:diagnostics_channel';
-import type { SeriatimError } from '../error.ts';
-import type { LegacyEvents, LegacyRouteEpoch } from '../legacy.ts';
+import type { SeriatimError } from '../contracts/error.ts';
+import type { LegacyEvents, LegacyRouteEpoch } from '../contracts/legacy.ts';
 
 /**
  * Events of {@link Consumer.events}, with their arguments. The consumer writes a line to stderr for

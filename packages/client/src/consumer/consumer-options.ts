@@ -9,7 +9,7 @@ import {
   optional,
   options,
   wholeNumber,
-} from '../arguments.ts';
+} from '../contracts/arguments.ts';
 import { CONSUMER_CONFIG_CHECKS, type ConsumerConfig } from './consumer-config.ts';
 
 /** What to consume, and limits that differ from `DEFAULT_CONSUMER_CONFIG`. */

@@ -9,10 +9,10 @@ import {
   type ConsumeEvent,
   type RefusalError,
 } from '@seriatim/protocol';
-import { Backoff } from '../backoff.ts';
-import type { ClusterConnection } from '../cluster-connection.ts';
-import { isRetryable, SeriatimError, toSeriatimError, UnreachableError } from '../error.ts';
-import type { TimerKind } from '../ports.ts';
+import type { ClusterConnection } from '../connection/cluster-connection.ts';
+import { isRetryable, SeriatimError, toSeriatimError, UnreachableError } from '../contracts/error.ts';
+import type { TimerKind } from '../contracts/ports.ts';
+import { Backoff } from '../runtime/backoff.ts';
 import type { ConsumerConfig } from './consumer-config.ts';
 import type { Delivery } from './delivery.ts';
 import type { Demand } from './demand.ts';

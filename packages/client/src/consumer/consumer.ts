@@ -1,11 +1,11 @@
 import { EventEmitter } from 'node:events';
 import { type ConsumeEvent, SETTLEMENT_KIND_ACK } from '@seriatim/protocol';
-import { callback, TIMER_MILLISECONDS_MAX } from '../arguments.ts';
-import type { ClusterConnection } from '../cluster-connection.ts';
-import { sharedCluster } from '../cluster-options.ts';
-import { SeriatimError } from '../error.ts';
-import { codeFor, holdLostOf, withLife } from '../legacy.ts';
-import { randomWord } from '../random-word.ts';
+import type { ClusterConnection } from '../connection/cluster-connection.ts';
+import { sharedCluster } from '../connection/cluster-options.ts';
+import { callback, TIMER_MILLISECONDS_MAX } from '../contracts/arguments.ts';
+import { SeriatimError } from '../contracts/error.ts';
+import { codeFor, holdLostOf, withLife } from '../contracts/legacy.ts';
+import { randomWord } from '../runtime/random-word.ts';
 import type { ConsumedMessage } from './consumed-message.ts';
 import { DEFAULT_CONSUMER_CONFIG } from './consumer-config.ts';
 import { type ConsumerEvents, lostChannel, refusedChannel, streamErrorChannel } from './consumer-events.ts';

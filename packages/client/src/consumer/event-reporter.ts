@@ -1,6 +1,6 @@
 import type { EventEmitter } from 'node:events';
-import { emitSafely } from '../emit-safely.ts';
-import type { ClientClock } from '../ports.ts';
+import type { ClientClock } from '../contracts/ports.ts';
+import { emitSafely } from '../runtime/emit-safely.ts';
 import type { ConsumerEvents, ParkedEvent } from './consumer-events.ts';
 import { reasonOf } from './settlement-input.ts';
 

@@ -7,9 +7,9 @@ import {
   messageSize,
   WireWriter,
 } from '@seriatim/protocol';
-import { fields, optional, text, wholeNumber } from '../arguments.ts';
-import type { OrderedMessage } from '../message.ts';
-import { type MessageInput, readMessages } from '../message-input.ts';
+import { fields, optional, text, wholeNumber } from '../contracts/arguments.ts';
+import type { OrderedMessage } from '../contracts/message.ts';
+import { type MessageInput, readMessages } from '../contracts/message-input.ts';
 import type { ConsumedMessage } from './consumed-message.ts';
 import { CreditAccount } from './credit.ts';
 import { DeliveredMessage } from './delivered-message.ts';

@@ -1,4 +1,4 @@
-import type { ClientClock } from '../ports.ts';
+import type { ClientClock } from '../contracts/ports.ts';
 import type { ConsumedMessage } from './consumed-message.ts';
 import type { FailedEvent } from './consumer-events.ts';
 import type { DeliveredMessage } from './delivered-message.ts';

@@ -1,4 +1,4 @@
-import { SeriatimError } from '../error.ts';
+import { SeriatimError } from '../contracts/error.ts';
 import type { SlowEvent } from './consumer-events.ts';
 import type { RunOptions } from './consumer-options.ts';
 import type { DeliveredMessage } from './delivered-message.ts';

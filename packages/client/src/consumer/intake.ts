@@ -1,4 +1,4 @@
-import type { ClientClock } from '../ports.ts';
+import type { ClientClock } from '../contracts/ports.ts';
 import type { Delivery } from './delivery.ts';
 import type { Demand } from './demand.ts';
 import type { Pulse } from './pulse.ts';

@@ -1,6 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import { SETTLEMENT_KIND_RELEASE } from '@seriatim/protocol';
-import { SeriatimError, type SeriatimErrorCode } from '../error.ts';
+import { SeriatimError, type SeriatimErrorCode } from '../contracts/error.ts';
 import type { DeliveredRun } from './delivery.ts';
 
 /** A settlement that ends its lease. */

@@ -1,4 +1,4 @@
-import type { SeriatimError } from '../error.ts';
+import type { SeriatimError } from '../contracts/error.ts';
 import type { ConsumedMessage } from './consumed-message.ts';
 import type { DeliveredMessage } from './delivered-message.ts';
 import type { DeliveredRun, Delivery } from './delivery.ts';

@@ -12,7 +12,7 @@ import {
   SETTLEMENT_KIND_BEGIN,
   SETTLEMENT_KIND_EXTEND,
 } from '@seriatim/protocol';
-import type { BrokerConnection, ClientClock, ConsumeCall, ConsumeListener } from '../ports.ts';
+import type { BrokerConnection, ClientClock, ConsumeCall, ConsumeListener } from '../contracts/ports.ts';
 import type { ConsumerConfig } from './consumer-config.ts';
 import type { CreditAccount } from './credit.ts';
 import { bytesOf, DeliveredRun, type Delivery, groupAt } from './delivery.ts';

@@ -1,4 +1,4 @@
-import type { ClientClock } from '../ports.ts';
+import type { ClientClock } from '../contracts/ports.ts';
 
 const BEAT_MILLISECONDS = 100;
 /**

@@ -5,7 +5,7 @@
 import { Buffer } from 'node:buffer';
 import { inspect, types } from 'node:util';
 import { LEASE_MILLISECONDS_MAX, NACK_DELAY_MILLISECONDS_MAX } from '@seriatim/protocol';
-import { type Check, options, wholeNumber } from '../arguments.ts';
+import { type Check, options, wholeNumber } from '../contracts/arguments.ts';
 import type { NackOptions } from './consumed-message.ts';
 
 /** Maximum bytes of UTF-8 that a broker keeps of a reason. */

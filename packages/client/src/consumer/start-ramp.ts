@@ -1,4 +1,4 @@
-import type { ClientClock } from '../ports.ts';
+import type { ClientClock } from '../contracts/ports.ts';
 
 /** After handlers have blocked for this long, the next few start one by one, with pauses. */
 const LONG_STALL_MILLISECONDS = 1_000;

@@ -1,5 +1,5 @@
 import type { ConsumeEvent, ConsumeOpen } from '@seriatim/protocol';
-import type { SeriatimError } from '../error.ts';
+import type { SeriatimError } from '../contracts/error.ts';
 import type { Delivery } from './delivery.ts';
 import type { Lease } from './lease.ts';
 import type { SentRow } from './settlement-ledger.ts';

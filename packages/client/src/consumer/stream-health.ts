@@ -1,5 +1,5 @@
-import type { ClusterConnection } from '../cluster-connection.ts';
-import { isRetryable, SeriatimError } from '../error.ts';
+import type { ClusterConnection } from '../connection/cluster-connection.ts';
+import { isRetryable, SeriatimError } from '../contracts/error.ts';
 
 /** A connection that is lost for less than this time is not reported. */
 const SILENT_MILLISECONDS = 1_000;

@@ -1,5 +1,5 @@
-import { Backoff } from '../backoff.ts';
-import type { ClusterConnection } from '../cluster-connection.ts';
+import type { ClusterConnection } from '../connection/cluster-connection.ts';
+import { Backoff } from '../runtime/backoff.ts';
 import { CreditAccount } from './credit.ts';
 import type { Demand } from './demand.ts';
 import type { NodeStream } from './node-stream.ts';

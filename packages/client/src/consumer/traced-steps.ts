@@ -1,6 +1,11 @@
 /** Tells tracing tools what happens to a consumed message. Callers check `hasSubscribers` first. */
 import { AsyncResource } from 'node:async_hooks';
-import { type ProcessStart, type SettleStart, type TypedChannel, tracingChannel } from '../tracing.ts';
+import {
+  type ProcessStart,
+  type SettleStart,
+  type TypedChannel,
+  tracingChannel,
+} from '../contracts/tracing.ts';
 import type { ConsumedMessage } from './consumed-message.ts';
 import type { Lease } from './lease.ts';
 

@@ -1,10 +1,10 @@
 import type { EventEmitter } from 'node:events';
-import { callback } from '../arguments.ts';
 import type { ConsumedMessage } from '../consumer/consumed-message.ts';
 import type { Consumer } from '../consumer/consumer.ts';
 import type { ConsumerEvents } from '../consumer/consumer-events.ts';
 import type { RunOptions } from '../consumer/consumer-options.ts';
 import { RejectMessage } from '../consumer/handler-pool.ts';
+import { callback } from '../contracts/arguments.ts';
 import { describeIssues, readValue } from './json-value.ts';
 import type { StandardSchema } from './standard-schema.ts';
 

@@ -1,14 +1,19 @@
 import type { EventEmitter } from 'node:events';
-import type { ClusterConnection } from '../cluster-connection.ts';
+import type { ClusterConnection } from '../connection/cluster-connection.ts';
 import { reasonOf } from '../consumer/settlement-input.ts';
-import { SeriatimError } from '../error.ts';
-import type { GroupPosition } from '../lane-opener.ts';
-import type { OrderedMessage, Receipt } from '../message.ts';
-import type { MessageInput } from '../message-input.ts';
-import { type ProducerConfig, producerConfigOf } from '../producer-config.ts';
-import { ProducerCore, receiptOf, receiptsOf, type TimeLimit } from '../producer-core.ts';
-import type { ProducerEvents } from '../producer-events.ts';
-import { type GroupSendOptions, type Objection, type SendOptions, ValidatorError } from '../send-intake.ts';
+import { SeriatimError } from '../contracts/error.ts';
+import type { OrderedMessage, Receipt } from '../contracts/message.ts';
+import type { MessageInput } from '../contracts/message-input.ts';
+import type { GroupPosition } from '../producer/lane-opener.ts';
+import { type ProducerConfig, producerConfigOf } from '../producer/producer-config.ts';
+import { ProducerCore, receiptOf, receiptsOf, type TimeLimit } from '../producer/producer-core.ts';
+import type { ProducerEvents } from '../producer/producer-events.ts';
+import {
+  type GroupSendOptions,
+  type Objection,
+  type SendOptions,
+  ValidatorError,
+} from '../producer/send-intake.ts';
 import { describeIssues, readValue, writeValue } from './json-value.ts';
 import type { SchemaIssue, SchemaResult, StandardSchema } from './standard-schema.ts';
 

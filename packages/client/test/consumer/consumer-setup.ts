@@ -2,9 +2,9 @@ import { Cluster } from '../../src/cluster.ts';
 import type { ConsumedMessage } from '../../src/consumer/consumed-message.ts';
 import type { Consumer } from '../../src/consumer/consumer.ts';
 import type { ConsumerOptions } from '../../src/consumer/consumer-options.ts';
-import { FakeBroker } from '../fake-broker.ts';
-import { FakeTransport } from '../fake-transport.ts';
-import { TestClock } from '../test-clock.ts';
+import { FakeBroker } from '../support/fake-broker.ts';
+import { FakeTransport } from '../support/fake-transport.ts';
+import { TestClock } from '../support/test-clock.ts';
 import { FakeSubscriptions } from './fake-subscriptions.ts';
 
 export const ADDRESSES: readonly string[] = ['n:1', 'n:2', 'n:3'];

@@ -9,7 +9,7 @@ import {
 import { describe, expect, it, vi } from 'vitest';
 import type { ConsumedMessage } from '../../src/consumer/consumed-message.ts';
 import type { LeaseLostEvent, RefusedEvent } from '../../src/consumer/consumer-events.ts';
-import { failure } from '../producer-setup.ts';
+import { failure } from '../producer/producer-setup.ts';
 import { setUp, take } from './consumer-setup.ts';
 
 describe('Consumer, message by message', () => {

@@ -4,8 +4,8 @@ import {
   encodeConsumeResponse,
   type RefusalError,
 } from '@seriatim/protocol';
-import type { ConsumeListener } from '../../src/ports.ts';
-import type { StoredRecord } from '../fake-topic.ts';
+import type { ConsumeListener } from '../../src/contracts/ports.ts';
+import type { StoredRecord } from '../support/fake-topic.ts';
 
 /** Time, as far as the fake needs it. */
 export interface FakeTime {

@@ -18,10 +18,10 @@ import {
   SETTLEMENT_KIND_RELEASE,
   WireWriter,
 } from '@seriatim/protocol';
-import { UnreachableError } from '../../src/error.ts';
-import type { ConsumeCall, ConsumeListener } from '../../src/ports.ts';
-import type { FakeBroker } from '../fake-broker.ts';
-import type { FakePartition, StoredRecord } from '../fake-topic.ts';
+import { UnreachableError } from '../../src/contracts/error.ts';
+import type { ConsumeCall, ConsumeListener } from '../../src/contracts/ports.ts';
+import type { FakeBroker } from '../support/fake-broker.ts';
+import type { FakePartition, StoredRecord } from '../support/fake-topic.ts';
 import {
   EVENT,
   extendTo,

@@ -3,7 +3,7 @@ import { SETTLEMENT_KIND_EXTEND, SETTLEMENT_KIND_NACK } from '@seriatim/protocol
 import { describe, expect, it } from 'vitest';
 import type { ConsumedMessage } from '../../src/consumer/consumed-message.ts';
 import { RejectMessage } from '../../src/consumer/handler-pool.ts';
-import { failure } from '../producer-setup.ts';
+import { failure } from '../producer/producer-setup.ts';
 import { setUp } from './consumer-setup.ts';
 
 describe('Consumer.run', () => {

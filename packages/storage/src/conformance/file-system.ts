@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { join } from 'node:path/posix';
-import type { FileSystem, OpenFile } from '../ports.ts';
+import type { FileSystem, OpenFile } from '../files/ports.ts';
 import type { Suite } from './suite.ts';
 
 /** A file system and a directory in it that exists and is empty. */

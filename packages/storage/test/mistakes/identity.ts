@@ -28,10 +28,10 @@ export const identityMistakes: readonly Mistake[] = [
         },
       ),
     mutants: [
-      { file: 'small-file.ts', find: '  await file.sync();\n', replace: '' },
-      { file: 'small-file.ts', find: '  await files.syncDirectory(dirname(path));\n', replace: '' },
+      { file: 'files/small-file.ts', find: '  await file.sync();\n', replace: '' },
+      { file: 'files/small-file.ts', find: '  await files.syncDirectory(dirname(path));\n', replace: '' },
       {
-        file: 'small-file.ts',
+        file: 'files/small-file.ts',
         find: '  await files.rename(temporary, path);\n',
         replace: '  await unlinkIfThere(files, path);\n  await files.rename(temporary, path);\n',
       },

@@ -74,9 +74,9 @@ export const imageMistakes: readonly Mistake[] = [
       expect(await machine.wait(imageText(again.store))).toBe('20:at 20-1,at 20-2');
     },
     mutants: [
-      { file: 'image-file.ts', find: '    await this.#file.sync();\n', replace: '' },
+      { file: 'images/image-file.ts', find: '    await this.#file.sync();\n', replace: '' },
       {
-        file: 'image-file.ts',
+        file: 'images/image-file.ts',
         find: '    await this.#files.syncDirectory(this.#directory);\n',
         replace: '',
       },
@@ -104,7 +104,7 @@ export const imageMistakes: readonly Mistake[] = [
     },
     mutants: [
       {
-        file: 'image-format.ts',
+        file: 'images/image-format.ts',
         find: 'crc32(chunk, crc32(chunkKey(name, number)))',
         replace: 'crc32(chunk)',
       },
@@ -120,7 +120,7 @@ export const imageMistakes: readonly Mistake[] = [
       const found = await machine.wait(readAll(store, 1));
       expect(found.slice(0, IMAGE)).toEqual(indexes(entries(1, IMAGE)));
     },
-    mutants: [{ file: 'incoming-records.ts', find: '    await segments.sync();\n', replace: '' }],
+    mutants: [{ file: 'segments/incoming-records.ts', find: '    await segments.sync();\n', replace: '' }],
   },
   {
     title: 'records that came with an image stay until those of the log, or of a later image, are durable',
@@ -184,7 +184,7 @@ export const imageMistakes: readonly Mistake[] = [
         replace: '    this.#bytesCovered',
       },
       {
-        file: 'journal-replay.ts',
+        file: 'journal/journal-replay.ts',
         find: '        shard.entries = [];\n        shard.last = record.index;\n',
         replace: '        shard.last = record.index;\n',
       },

@@ -1,7 +1,7 @@
 import type { RecoveredShard } from '@seriatim/multiraft';
 import type { Entry, Term } from '@seriatim/raft';
 import { expect } from 'vitest';
-import { FRAME_HEADER_BYTES } from '../../src/journal-format.ts';
+import { FRAME_HEADER_BYTES } from '../../src/journal/journal-format.ts';
 import type { NodeStore } from '../../src/node-store.ts';
 import type { OpenedNodeStore } from '../../src/open-node-store.ts';
 import { describeEntry, entries, entry, REPLICA, SHARD, write } from '../support/fixture.ts';
@@ -48,8 +48,8 @@ export const journalMistakes: readonly Mistake[] = [
       expect(indexes(shard.entries)).toEqual([1, 2, 3]);
     },
     mutants: [
-      { file: 'journal.ts', find: 'file.durable.write(', replace: 'file.handle.write(' },
-      { file: 'journal-file.ts', find: '  await files.syncDirectory(directory);\n', replace: '' },
+      { file: 'journal/journal.ts', find: 'file.durable.write(', replace: 'file.handle.write(' },
+      { file: 'journal/journal-file.ts', find: '  await files.syncDirectory(directory);\n', replace: '' },
     ],
   },
   {
@@ -64,7 +64,7 @@ export const journalMistakes: readonly Mistake[] = [
     },
     mutants: [
       {
-        file: 'journal-file.ts',
+        file: 'journal/journal-file.ts',
         find: '  await handle.preallocate(bytes);\n  await handle.sync();\n',
         replace: '  await handle.preallocate(bytes);\n',
       },
@@ -80,7 +80,9 @@ export const journalMistakes: readonly Mistake[] = [
       expect(indexes(shardOf(await machine.open()).entries)).toEqual([1, 2, 3, 4, 5]);
       expect(indexes(shardOf(await machine.reopen()).entries)).toEqual([1, 2, 3, 4, 5]);
     },
-    mutants: [{ file: 'journal.ts', find: '    await this.#guard(() => this.#syncLast());\n', replace: '' }],
+    mutants: [
+      { file: 'journal/journal.ts', find: '    await this.#guard(() => this.#syncLast());\n', replace: '' },
+    ],
   },
   {
     title: 'a vote does not fall back when the journal begins a new file',
@@ -94,7 +96,7 @@ export const journalMistakes: readonly Mistake[] = [
     },
     mutants: [
       {
-        file: 'journal-ledger.ts',
+        file: 'journal/journal-ledger.ts',
         find: '{ ...(before ?? fresh), replica, term, vote });\n',
         replace: '{ replica, term, vote, ...(before ?? fresh) });\n',
       },
@@ -113,7 +115,7 @@ export const journalMistakes: readonly Mistake[] = [
     },
     mutants: [
       {
-        file: 'journal.ts',
+        file: 'journal/journal.ts',
         find: 'encodeFrame([], this.#nextFrame, ',
         replace: 'encodeFrame([], this.#nextFrame++, ',
       },
@@ -131,7 +133,7 @@ export const journalMistakes: readonly Mistake[] = [
       file.write(end - 100, Buffer.alloc(101));
       expect(indexes(shardOf(await machine.open()).entries)).toEqual([1]);
     },
-    mutants: [{ file: 'journal-scan.ts', find: ' && !isZero(bytes, end)', replace: '' }],
+    mutants: [{ file: 'journal/journal-scan.ts', find: ' && !isZero(bytes, end)', replace: '' }],
   },
   {
     title: 'a frame of another file inside a message proves nothing',
@@ -155,7 +157,7 @@ export const journalMistakes: readonly Mistake[] = [
       file.write(start, Buffer.alloc(512));
       expect(indexes(shardOf(await machine.open()).entries)).toEqual([1]);
     },
-    mutants: [{ file: 'journal.ts', find: '      salt: salt(),\n', replace: '      salt: 0,\n' }],
+    mutants: [{ file: 'journal/journal.ts', find: '      salt: salt(),\n', replace: '      salt: 0,\n' }],
   },
   {
     title: 'a journal file stays while an entry in it is above the image',
@@ -169,7 +171,11 @@ export const journalMistakes: readonly Mistake[] = [
       expect(indexes(shardOf(await machine.reopen()).entries)).toEqual([10, 11, 12]);
     },
     mutants: [
-      { file: 'journal.ts', find: 'highest > coveredTo(shard))', replace: 'highest > coveredTo(shard) + 1)' },
+      {
+        file: 'journal/journal.ts',
+        find: 'highest > coveredTo(shard))',
+        replace: 'highest > coveredTo(shard) + 1)',
+      },
     ],
   },
   {
@@ -195,7 +201,7 @@ export const journalMistakes: readonly Mistake[] = [
     mutants: [
       { file: 'stored-shard.ts', find: '    this.#waiting.length = keep;\n', replace: '' },
       {
-        file: 'journal-replay.ts',
+        file: 'journal/journal-replay.ts',
         find: 'shard.entries.length = Math.min(shard.entries.length, index - first);',
         replace: 'shard.entries.splice(index - first, 1);',
       },
@@ -221,7 +227,7 @@ export const journalMistakes: readonly Mistake[] = [
       ),
     mutants: [
       {
-        file: 'journal.ts',
+        file: 'journal/journal.ts',
         find: '    await file.durable.write(file.extent.bytes, parts);\n',
         replace:
           '    if (switching) await before?.handle.truncate(before.extent.bytes);\n    await file.durable.write(file.extent.bytes, parts);\n',

@@ -73,8 +73,8 @@ export const segmentMistakes: readonly Mistake[] = [
     },
     mutants: [
       { file: 'node-store.ts', find: '    await stored.segments.sync();\n', replace: '' },
-      { file: 'shard-segments.ts', find: '    await segment.handle?.sync();\n', replace: '' },
-      { file: 'shard-segments.ts', find: '      await this.#syncNames();\n', replace: '' },
+      { file: 'segments/shard-segments.ts', find: '    await segment.handle?.sync();\n', replace: '' },
+      { file: 'segments/shard-segments.ts', find: '      await this.#syncNames();\n', replace: '' },
     ],
   },
   {
@@ -92,7 +92,11 @@ export const segmentMistakes: readonly Mistake[] = [
       expect(await machine.wait(readAll(store, 31))).toEqual(EVERYTHING.slice(30));
     },
     mutants: [
-      { file: 'shard-segments.ts', find: 'oldest.index.last >= index', replace: 'oldest.index.last > index' },
+      {
+        file: 'segments/shard-segments.ts',
+        find: 'oldest.index.last >= index',
+        replace: 'oldest.index.last > index',
+      },
       {
         file: 'node-store.ts',
         find: 'Math.min(stored.removeBelow, this.#imageIndex(shard) + 1) as Index',
@@ -112,7 +116,11 @@ export const segmentMistakes: readonly Mistake[] = [
       expect(await filling.machine.wait(readAll(store, 1))).toEqual(EVERYTHING);
     },
     mutants: [
-      { file: 'segment-repair.ts', find: '    await (file as OpenFile | null)?.sync();\n', replace: '' },
+      {
+        file: 'segments/segment-repair.ts',
+        find: '    await (file as OpenFile | null)?.sync();\n',
+        replace: '',
+      },
     ],
   },
   {
@@ -127,12 +135,12 @@ export const segmentMistakes: readonly Mistake[] = [
     },
     mutants: [
       {
-        file: 'segment-repair.ts',
+        file: 'segments/segment-repair.ts',
         find: "return agree(index, segment.index) ? index : 'none';",
         replace: 'return index;',
       },
       {
-        file: 'segment-repair.ts',
+        file: 'segments/segment-repair.ts',
         find: "    if (typeof index === 'string') return index;\n",
         replace:
           "    if (!hasRecords) await files.rename(temporary, path);\n    if (typeof index === 'string') return index;\n",
@@ -154,11 +162,15 @@ export const segmentMistakes: readonly Mistake[] = [
     },
     mutants: [
       {
-        file: 'segment-format.ts',
+        file: 'segments/segment-format.ts',
         find: 'crc32(record.subarray(0, RECORD_HEADER_BYTES - 4), shard)',
         replace: 'crc32(record.subarray(0, RECORD_HEADER_BYTES - 4))',
       },
-      { file: 'segment-format.ts', find: 'return groupCount === 0', replace: 'return groupCount >= 0' },
+      {
+        file: 'segments/segment-format.ts',
+        find: 'return groupCount === 0',
+        replace: 'return groupCount >= 0',
+      },
     ],
   },
   {
@@ -174,12 +186,12 @@ export const segmentMistakes: readonly Mistake[] = [
     },
     mutants: [
       {
-        file: 'group-index.ts',
+        file: 'segments/group-index.ts',
         find: 'view.setUint32(8 + head * 8, i + 1, true);',
         replace: 'view.setUint32(8 + head * 8, i, true);',
       },
       {
-        file: 'group-index.ts',
+        file: 'segments/group-index.ts',
         find: 'upper[0] === count ? byLower : ',
         replace: 'upper[0] > 0 ? byLower : ',
       },

@@ -2,7 +2,7 @@
  * Ports that stop dead at a chosen operation, as the machine does for a process that is killed:
  * nothing after it happens.
  */
-import type { FileSystem, OpenFile } from '../../src/ports.ts';
+import type { FileSystem, OpenFile } from '../../src/files/ports.ts';
 
 /** Counts changes to the disk; from the `limit`-th on nothing happens and nothing resolves. */
 export class CrashPoint {

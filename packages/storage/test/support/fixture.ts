@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import type { NodeId, ShardId } from '@seriatim/multiraft';
 import type { Entry, Index, ReplicaId, Term } from '@seriatim/raft';
 import { onTestFinished } from 'vitest';
-import type { StorageConfig } from '../../src/config.ts';
-import { lockDirectory } from '../../src/directory-lock.ts';
-import { nodeFileSystem } from '../../src/node-file-system.ts';
+import { lockDirectory } from '../../src/files/directory-lock.ts';
+import { nodeFileSystem } from '../../src/files/node-file-system.ts';
 import type { NodeStore } from '../../src/node-store.ts';
 import { type NodeStoreOptions, type OpenedNodeStore, openNodeStore } from '../../src/open-node-store.ts';
+import type { StorageConfig } from '../../src/runtime/config.ts';
 import { ManualClock } from './manual-clock.ts';
 
 /** A directory that goes with the test. */

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll } from 'vitest';
 import type { NodeStore } from '../../src/node-store.ts';
-import type { ReplicaLinks } from '../../src/other-replicas.ts';
+import type { ReplicaLinks } from '../../src/segments/other-replicas.ts';
 import { describeEntry, entries, openWhole, REPLICA, SHARD, temporaryDirectory, write } from './fixture.ts';
 import { meta, readAll } from './reading.ts';
 

@@ -1,4 +1,4 @@
-import { hasMembers, type OpenPartition, wantedMembers } from '@seriatim/broker/rooms';
+import { hasMembers, type OpenPartition, wantedMembers } from '@seriatim/broker/internal';
 import type { NodeId } from '@seriatim/multiraft';
 import { type ListNodesResponse, RefusalError } from '@seriatim/protocol';
 import { TOPIC } from '../producers/simulated-brokers.ts';

@@ -1,4 +1,4 @@
-import * as broker from '@seriatim/broker/rooms';
+import * as broker from '@seriatim/broker/internal';
 import type { NodeId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import type { StorageConfig } from '@seriatim/storage';

@@ -9,7 +9,7 @@ import {
   type OpenPartition,
   restoreBackup,
   verifyBackup,
-} from '@seriatim/broker/rooms';
+} from '@seriatim/broker/internal';
 import type { NodeId } from '@seriatim/multiraft';
 import { peerAddressOf } from '../nodes/simulated-cluster.ts';
 import type { SimulatedDisk } from '../simulation/simulated-disk.ts';

@@ -1,4 +1,4 @@
-import type { OpenPartition } from '@seriatim/broker/rooms';
+import type { OpenPartition } from '@seriatim/broker/internal';
 import { ByteReader } from '@seriatim/bytes';
 import type { NodeId } from '@seriatim/multiraft';
 import { decodeMessage, type TopicSettings } from '@seriatim/protocol';

@@ -1,4 +1,4 @@
-import type { OpenPartition } from '@seriatim/broker/rooms';
+import type { OpenPartition } from '@seriatim/broker/internal';
 import { isLower } from '../handled-history.ts';
 import type { ServingNode } from '../nodes/simulated-cluster.ts';
 import { Random } from '../simulation/random.ts';

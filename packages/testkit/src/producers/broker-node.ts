@@ -20,7 +20,7 @@ import {
   type RecordSource,
   Router,
   serveAdministration,
-} from '@seriatim/broker/rooms';
+} from '@seriatim/broker/internal';
 import { META_SHARD, type NodeId, type PeerTransport, type ShardId } from '@seriatim/multiraft';
 import type { SmallCalls } from '@seriatim/protocol';
 import { DEFAULT_LIMITS } from '@seriatim/protocol';

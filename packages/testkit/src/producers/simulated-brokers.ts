@@ -6,7 +6,7 @@ import {
   MetaState,
   type TopicId,
   type TopicView,
-} from '@seriatim/broker/rooms';
+} from '@seriatim/broker/internal';
 import { META_SHARD, type NodeId, type ShardId } from '@seriatim/multiraft';
 import { DEFAULT_TOPIC_SETTINGS, RefusalError } from '@seriatim/protocol';
 import type { ReplicaId } from '@seriatim/raft';

@@ -1,6 +1,11 @@
 /** What a partition's log holds in the end, read by a replica that did nothing but apply it. */
 
-import { defaultPartitionConfig, type Offset, openPartition, type TopicView } from '@seriatim/broker/rooms';
+import {
+  defaultPartitionConfig,
+  type Offset,
+  openPartition,
+  type TopicView,
+} from '@seriatim/broker/internal';
 import { ByteReader } from '@seriatim/bytes';
 import type { Clock, Shard } from '@seriatim/multiraft';
 import { decodeMessage } from '@seriatim/protocol';

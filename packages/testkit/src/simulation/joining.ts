@@ -2,7 +2,7 @@
  * How a simulated node comes to take part in its cluster: production decides, from what lies on the
  * disks.
  */
-import { type FormationAnswer, formationAnswer, formCluster, ownIdentity } from '@seriatim/broker/rooms';
+import { type FormationAnswer, formationAnswer, formCluster, ownIdentity } from '@seriatim/broker/internal';
 import type { NodeId, RecoveredShard } from '@seriatim/multiraft';
 import type { OpenedNodeStore } from '@seriatim/storage';
 import type { SimulatedNetwork } from './network.ts';

@@ -5,7 +5,7 @@ import {
   FramedPeerCalls,
   REQUEST_RECORDS,
   serveRecords,
-} from '@seriatim/broker/rooms';
+} from '@seriatim/broker/internal';
 import {
   type HostConfig,
   type LogStore,

@@ -4,7 +4,7 @@ import { modelMutants } from './model-mutants.ts';
 testMutants(
   {
     name: 'the model of a subscription',
-    program: 'broker/test/partition/subscription/model-main.ts',
+    program: 'broker/test/partition/model/model-main.ts',
     args: ['20000'],
     found: /^noticed/m,
   },

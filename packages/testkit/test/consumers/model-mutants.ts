@@ -4,14 +4,12 @@
  */
 import type { Mutant } from '../mutants/mutants.ts';
 
-const DISPATCH = 'broker/src/partition/subscription';
-
 export const modelMutants: readonly Mutant[] = [
   {
     name: 'a group that catches up is taken for ordinary one message early',
     edits: [
       {
-        file: `${DISPATCH}/record-scan.ts`,
+        file: 'broker/src/partition/dispatch/record-scan.ts',
         find: 'if (group.readFrom >= end) group.phase =',
         replace: 'if (group.readFrom >= end - 1) group.phase =',
       },
@@ -21,7 +19,7 @@ export const modelMutants: readonly Mutant[] = [
     name: 'a token is looked up by its counter alone',
     edits: [
       {
-        file: `${DISPATCH}/settlements.ts`,
+        file: 'broker/src/partition/dispatch/settlements.ts',
         find: 'if (lease === undefined || !valid) return',
         replace: 'void valid; if (lease === undefined) return',
       },
@@ -31,7 +29,7 @@ export const modelMutants: readonly Mutant[] = [
     name: 'what was delivered to a former holder is not given to the one that takes over',
     edits: [
       {
-        file: `${DISPATCH}/lease-recovery.ts`,
+        file: 'broker/src/partition/dispatch/lease-recovery.ts',
         find: 'this.#deliverAgain(group, named.lastSequence);',
         replace:
           'if (named.tokenEpoch === groups.options.tokenEpoch) this.#deliverAgain(group, named.lastSequence);',
@@ -42,7 +40,7 @@ export const modelMutants: readonly Mutant[] = [
     name: 'what was dropped from the read-ahead is not read again',
     edits: [
       {
-        file: `${DISPATCH}/group-queues.ts`,
+        file: 'broker/src/partition/dispatch/group-queues.ts',
         find: 'group.readAgainFrom(pool.offset[group.readAhead.first] as number);',
         replace: "group.phase = 'catchUp';",
       },
@@ -52,7 +50,7 @@ export const modelMutants: readonly Mutant[] = [
     name: 'a parked group is delivered',
     edits: [
       {
-        file: `${DISPATCH}/subscription-rows.ts`,
+        file: 'broker/src/partition/state/subscription-rows.ts',
         find: 'export const FLAGS_BLOCKING: number = FLAG_PARKED | FLAG_PAUSED',
         replace: 'export const FLAGS_BLOCKING: number = FLAG_PAUSED',
       },
@@ -62,7 +60,7 @@ export const modelMutants: readonly Mutant[] = [
     name: 'failures are forgotten when the leader changes',
     edits: [
       {
-        file: `${DISPATCH}/subscription-state.ts`,
+        file: 'broker/src/partition/state/subscription-state.ts',
         find: 'rows.setFailures(row, reader.varint(), reader.varint());',
         replace: 'reader.varint(); rows.setFailures(row, 0, reader.varint());',
       },
@@ -71,14 +69,18 @@ export const modelMutants: readonly Mutant[] = [
   {
     name: 'a turn that found more to read does not lead to a reading',
     edits: [
-      { file: `${DISPATCH}/subscription-dispatcher.ts`, find: ' && !this.#scan.canReadGroups', replace: '' },
+      {
+        file: 'broker/src/partition/dispatch/subscription-dispatcher.ts',
+        find: ' && !this.#scan.canReadGroups',
+        replace: '',
+      },
     ],
   },
   {
     name: 'a read that was overtaken is taken all the same',
     edits: [
       {
-        file: `${DISPATCH}/record-scan.ts`,
+        file: 'broker/src/partition/dispatch/record-scan.ts',
         find: 'group.readTurn === readTurn',
         replace: 'group.readTurn >= 0 * readTurn',
       },
@@ -88,7 +90,7 @@ export const modelMutants: readonly Mutant[] = [
     name: 'the floor stays behind a slow holder',
     edits: [
       {
-        file: `${DISPATCH}/group-intake.ts`,
+        file: 'broker/src/partition/dispatch/group-intake.ts',
         find: 'while (window.end - window.floor > limits.floorDistanceMax) {',
         replace: 'while (window.end < 0 && limits.floorDistanceMax > 0) {',
       },
@@ -98,28 +100,32 @@ export const modelMutants: readonly Mutant[] = [
     name: 'a group reads by its index past the scan',
     edits: [
       {
-        file: `${DISPATCH}/group-queues.ts`,
+        file: 'broker/src/partition/dispatch/group-queues.ts',
         find: 'if (!group.empty && (group.next < window.floor || group.readFrom > window.end)) return;',
         replace: 'if (!group.empty && group.next < window.floor) return;',
       },
       {
-        file: `${DISPATCH}/group-intake.ts`,
+        file: 'broker/src/partition/dispatch/group-intake.ts',
         find: 'cutFrom(run, window.end);',
         replace: 'void window;',
       },
       {
-        file: `${DISPATCH}/record-scan.ts`,
+        file: 'broker/src/partition/dispatch/record-scan.ts',
         find: 'if (run.offset >= window.end) break;',
         replace: 'if (run.offset >= groups.options.state.nextOffset) break;',
       },
-      { file: `${DISPATCH}/record-scan.ts`, find: ' || reached >= window.end', replace: '' },
+      {
+        file: 'broker/src/partition/dispatch/record-scan.ts',
+        find: ' || reached >= window.end',
+        replace: '',
+      },
     ],
   },
   {
     name: 'settled messages are counted twice',
     edits: [
       {
-        file: `${DISPATCH}/group-queues.ts`,
+        file: 'broker/src/partition/dispatch/group-queues.ts',
         find: 'progress.done += settled;',
         replace: 'progress.done += settled + (settled > 2 ? 1 : 0);',
       },
@@ -128,14 +134,18 @@ export const modelMutants: readonly Mutant[] = [
   {
     name: 'a cursor that says nothing is believed by the next leader',
     edits: [
-      { file: `${DISPATCH}/uncommitted-progress.ts`, find: 'this.rows.sweep(applied.floor);', replace: '' },
+      {
+        file: 'broker/src/partition/dispatch/uncommitted-progress.ts',
+        find: 'this.rows.sweep(applied.floor);',
+        replace: '',
+      },
     ],
   },
   {
     name: 'what a read brings is delivered although the group was paused meanwhile',
     edits: [
       {
-        file: `${DISPATCH}/record-scan.ts`,
+        file: 'broker/src/partition/dispatch/record-scan.ts',
         find: 'known.catchUp && !groups.isBlocked(key) ? known',
         replace: 'known.catchUp ? known',
       },
@@ -145,7 +155,7 @@ export const modelMutants: readonly Mutant[] = [
     name: 'a group takes what was read for another one, although messages lie between',
     edits: [
       {
-        file: `${DISPATCH}/record-scan.ts`,
+        file: 'broker/src/partition/dispatch/record-scan.ts',
         find: 'if (isFull || !intake.continues(group, run)) {',
         replace: 'if (isFull) {',
       },
@@ -155,7 +165,7 @@ export const modelMutants: readonly Mutant[] = [
     name: 'a group that took a part of what an entry has for it goes on behind the entry',
     edits: [
       {
-        file: `${DISPATCH}/record-scan.ts`,
+        file: 'broker/src/partition/dispatch/record-scan.ts',
         find: 'sharing.delete(group);\n      return;',
         replace: 'return;',
       },
@@ -165,12 +175,12 @@ export const modelMutants: readonly Mutant[] = [
     name: 'what is stored after a pause goes to the holder',
     edits: [
       {
-        file: `${DISPATCH}/group-intake.ts`,
+        file: 'broker/src/partition/dispatch/group-intake.ts',
         find: 'if (isFull || group.lease?.paused === true ||',
         replace: 'if (isFull ||',
       },
       {
-        file: `${DISPATCH}/subscription-dispatcher.ts`,
+        file: 'broker/src/partition/dispatch/subscription-dispatcher.ts',
         find: 'group.readAgainFrom(group.readFrom);',
         replace: '',
       },
@@ -180,7 +190,7 @@ export const modelMutants: readonly Mutant[] = [
     name: "an operator's command counts what is not told",
     edits: [
       {
-        file: `${DISPATCH}/group-operator.ts`,
+        file: 'broker/src/partition/admin/group-operator.ts',
         find: 'progress.flushAll();\n    const { floor, done, lost } = progress.totalsTold;',
         replace: 'const { done, lost } = progress; const { floor } = progress.totalsTold;',
       },
@@ -190,7 +200,7 @@ export const modelMutants: readonly Mutant[] = [
     name: 'a pause is answered as done while it may still be lost',
     edits: [
       {
-        file: `${DISPATCH}/group-operator.ts`,
+        file: 'broker/src/partition/admin/group-operator.ts',
         find: 'const stored = dispatcher.options.applied.rows.flagsOf(key) & FLAG_PAUSED;',
         replace: 'void dispatcher; void key; const stored = before.flags & FLAG_PAUSED;',
       },
@@ -200,7 +210,7 @@ export const modelMutants: readonly Mutant[] = [
     name: 'a lease from before a rewind goes on after it',
     edits: [
       {
-        file: `${DISPATCH}/lease-recovery.ts`,
+        file: 'broker/src/partition/dispatch/lease-recovery.ts',
         find: 'if (rewound || (settled >= 0',
         replace: 'void rewound; if ((settled >= 0',
       },
@@ -210,7 +220,7 @@ export const modelMutants: readonly Mutant[] = [
     name: 'a lease from before a reset goes on at the next leader',
     edits: [
       {
-        file: `${DISPATCH}/lease-recovery.ts`,
+        file: 'broker/src/partition/dispatch/lease-recovery.ts',
         find: "if (named.tokenEpoch < applied.tokenEpochMin) return lost('GENERATION_CHANGED');",
         replace: 'void applied;',
       },
@@ -220,7 +230,7 @@ export const modelMutants: readonly Mutant[] = [
     name: "a token serves whoever names it, also one that is another's",
     edits: [
       {
-        file: `${DISPATCH}/settlements.ts`,
+        file: 'broker/src/partition/dispatch/settlements.ts',
         find: ' && lease?.holder === consumer',
         replace: '',
       },
@@ -229,14 +239,18 @@ export const modelMutants: readonly Mutant[] = [
   {
     name: 'every group that a dead consumer had counts a failure',
     edits: [
-      { file: `${DISPATCH}/settlements.ts`, find: "if (suspect === 'begun') {", replace: 'if (key >= 0) {' },
+      {
+        file: 'broker/src/partition/dispatch/settlements.ts',
+        find: "if (suspect === 'begun') {",
+        replace: 'if (key >= 0) {',
+      },
     ],
   },
   {
     name: 'a suspect is handed out with what lies behind it',
     edits: [
       {
-        file: `${DISPATCH}/group-queues.ts`,
+        file: 'broker/src/partition/dispatch/group-queues.ts',
         find: '= alone ? 1 : ',
         replace: '= alone ? 3 : ',
       },
@@ -244,6 +258,12 @@ export const modelMutants: readonly Mutant[] = [
   },
   {
     name: 'a suspect is offered to nobody',
-    edits: [{ file: `${DISPATCH}/group-queues.ts`, find: 'this.suspects.push(key);', replace: 'void 0;' }],
+    edits: [
+      {
+        file: 'broker/src/partition/dispatch/group-queues.ts',
+        find: 'this.suspects.push(key);',
+        replace: 'void 0;',
+      },
+    ],
   },
 ];

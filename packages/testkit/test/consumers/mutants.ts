@@ -4,15 +4,12 @@
  */
 import type { Mutant } from '../mutants/mutants.ts';
 
-const DISPATCH = 'broker/src/partition/subscription';
-const CLIENT = 'client/src/consumer';
-
 export const consumerMutants: readonly Mutant[] = [
   {
     name: 'the floor passes messages that are not settled',
     edits: [
       {
-        file: `${DISPATCH}/offset-window.ts`,
+        file: 'broker/src/partition/dispatch/offset-window.ts',
         find: 'for (let at = offset; at < end; at++) this.#ring[at & mask] = key + 1;',
         replace: 'void key; void mask;',
       },
@@ -22,7 +19,7 @@ export const consumerMutants: readonly Mutant[] = [
     name: 'a group that its holder leaves is not marked as behind',
     edits: [
       {
-        file: `${DISPATCH}/group-queues.ts`,
+        file: 'broker/src/partition/dispatch/group-queues.ts',
         find: 'this.markBehind(group);\n    this.#releaseReadAhead(group);\n    pool.releaseAll(group.inFlight);',
         replace: 'this.#releaseReadAhead(group);\n    pool.releaseAll(group.inFlight);',
       },
@@ -32,7 +29,7 @@ export const consumerMutants: readonly Mutant[] = [
     name: 'the token epoch does not rise with the term',
     edits: [
       {
-        file: `${DISPATCH}/subscription-state.ts`,
+        file: 'broker/src/partition/state/subscription-state.ts',
         find: 'return this.#epochBase + this.#lastTerm;',
         replace: 'return this.#epochBase + 1;',
       },
@@ -42,7 +39,7 @@ export const consumerMutants: readonly Mutant[] = [
     name: 'two leases get the same counter',
     edits: [
       {
-        file: `${DISPATCH}/partition-subscriptions.ts`,
+        file: 'broker/src/partition/dispatch/partition-subscriptions.ts',
         find: 'nextCounter: () => ++this.#counter,',
         replace: 'nextCounter: () => Math.ceil(++this.#counter / 2),',
       },
@@ -52,7 +49,7 @@ export const consumerMutants: readonly Mutant[] = [
     name: 'a failed message is settled',
     edits: [
       {
-        file: `${DISPATCH}/settlements.ts`,
+        file: 'broker/src/partition/dispatch/settlements.ts',
         find: 'this.fail(group, row.reason, delay, row.kind === SETTLEMENT_KIND_REJECT);',
         replace:
           'this.#groups.settleTo(group, row.sequence); this.fail(group, row.reason, delay, row.kind === SETTLEMENT_KIND_REJECT);',
@@ -63,7 +60,7 @@ export const consumerMutants: readonly Mutant[] = [
     name: 'a settlement is answered before it is committed',
     edits: [
       {
-        file: `${DISPATCH}/uncommitted-progress.ts`,
+        file: 'broker/src/partition/dispatch/uncommitted-progress.ts',
         find: 'this.#takeAnswers(flight);\n',
         replace:
           'this.#takeAnswers(flight);\n    for (const { consumer, number, rows } of flight) consumer.answered(number, rows);\n',
@@ -74,7 +71,7 @@ export const consumerMutants: readonly Mutant[] = [
     name: 'a holder that resumes is given again what it has',
     edits: [
       {
-        file: `${DISPATCH}/lease-recovery.ts`,
+        file: 'broker/src/partition/dispatch/lease-recovery.ts',
         find: 'lease.resumedTo = named.lastSequence;',
         replace: 'lease.resumedTo = 0;',
       },
@@ -84,7 +81,7 @@ export const consumerMutants: readonly Mutant[] = [
     name: 'what did not reach a holder before its stream broke is not given to it again',
     edits: [
       {
-        file: `${DISPATCH}/lease-recovery.ts`,
+        file: 'broker/src/partition/dispatch/lease-recovery.ts',
         find: 'this.#deliverAgain(group, named.lastSequence);',
         replace:
           'if (named.tokenEpoch !== groups.options.tokenEpoch) this.#deliverAgain(group, named.lastSequence);',
@@ -93,13 +90,15 @@ export const consumerMutants: readonly Mutant[] = [
   },
   {
     name: 'a run that was read in part is counted from its first message',
-    edits: [{ file: 'broker/src/partition/run-cursor.ts', find: 'run.sequence += skipped;', replace: '' }],
+    edits: [
+      { file: 'broker/src/partition/read/run-cursor.ts', find: 'run.sequence += skipped;', replace: '' },
+    ],
   },
   {
     name: 'a consumer counts as gone when it only names its leases',
     edits: [
       {
-        file: `${CLIENT}/consumer-streams.ts`,
+        file: 'client/src/consumer/consumer-streams.ts',
         find: 'for (const lease of named) lease.named = node.stream;',
         replace: 'for (const lease of named) lease.ackTo = lease.last;',
       },
@@ -109,7 +108,7 @@ export const consumerMutants: readonly Mutant[] = [
     name: 'the client does not send again what had no answer',
     edits: [
       {
-        file: `${CLIENT}/lease-registry.ts`,
+        file: 'client/src/consumer/lease-registry.ts',
         find: 'lease.ackSent = lease.ackedTo;\n    const groups',
         replace: 'lease.ackedTo = lease.ackTo;\n    const groups',
       },
@@ -118,14 +117,18 @@ export const consumerMutants: readonly Mutant[] = [
   {
     name: 'a suspect is never blamed',
     edits: [
-      { file: `${DISPATCH}/settlements.ts`, find: "if (suspect === 'begun') {", replace: 'if (key < 0) {' },
+      {
+        file: 'broker/src/partition/dispatch/settlements.ts',
+        find: "if (suspect === 'begun') {",
+        replace: 'if (key < 0) {',
+      },
     ],
   },
   {
     name: 'suspects are forgotten when the leader changes, so that nobody is ever blamed',
     edits: [
       {
-        file: `${DISPATCH}/subscription-state.ts`,
+        file: 'broker/src/partition/state/subscription-state.ts',
         find: 'rows.setFlags(row, flags);',
         replace: 'rows.setFlags(row, flags & ~64);',
       },
@@ -134,7 +137,11 @@ export const consumerMutants: readonly Mutant[] = [
   {
     name: 'the client does not announce a suspect again to the next leader',
     edits: [
-      { file: `${CLIENT}/lease.ts`, find: 'if (this.trial !== null) stream.begin(this);', replace: '' },
+      {
+        file: 'client/src/consumer/lease.ts',
+        find: 'if (this.trial !== null) stream.begin(this);',
+        replace: '',
+      },
     ],
   },
   {
@@ -142,12 +149,12 @@ export const consumerMutants: readonly Mutant[] = [
     name: 'a delay ends at a time of day of the leader that wrote it',
     edits: [
       {
-        file: `${DISPATCH}/settlements.ts`,
+        file: 'broker/src/partition/dispatch/settlements.ts',
         find: 'rows.setFailures(row, failures, delay);',
         replace: 'rows.setFailures(row, failures, delay > 0 ? (clock.wallTime() % 2 ** 32) + delay : 0);',
       },
       {
-        file: `${DISPATCH}/lease-recovery.ts`,
+        file: 'broker/src/partition/dispatch/lease-recovery.ts',
         find: 'const end = (rows.delayedAt.get(key) ?? clock.now()) + rows.delay(row);',
         replace: 'const end = clock.now() + rows.delay(row) - (clock.wallTime() % 2 ** 32);',
       },

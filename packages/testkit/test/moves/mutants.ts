@@ -4,18 +4,16 @@
  */
 import type { Mutant } from '../mutants/mutants.ts';
 
-const PARTITION = 'broker/src/partition';
-
 export const moveMutants: readonly Mutant[] = [
   {
     name: 'a sealed group takes messages',
-    edits: [{ file: `${PARTITION}/group-move.ts`, find: 'names.unlist(known);', replace: '' }],
+    edits: [{ file: 'broker/src/partition/state/group-move.ts', find: 'names.unlist(known);', replace: '' }],
   },
   {
     name: 'a new group may begin in a partition that sealed it without messages',
     edits: [
       {
-        file: `${PARTITION}/group-move.ts`,
+        file: 'broker/src/partition/state/group-move.ts',
         find: 'if (groupAt(state, name, routeEpoch) < 0)',
         replace: 'if (groupAt(state, name, routeEpoch) < -1)',
       },
@@ -25,7 +23,7 @@ export const moveMutants: readonly Mutant[] = [
     name: 'the new partition does not learn of the last stay',
     edits: [
       {
-        file: `${PARTITION}/group-records.ts`,
+        file: 'broker/src/partition/state/group-records.ts',
         find: 'isPaused || here.lastSequence >= here.firstSequence ? [...stays, here] : stays',
         replace: 'stays',
       },
@@ -35,7 +33,7 @@ export const moveMutants: readonly Mutant[] = [
     name: 'a subscription waits for the first stay only',
     edits: [
       {
-        file: `${PARTITION}/subscription/earlier-partitions.ts`,
+        file: 'broker/src/partition/dispatch/earlier-partitions.ts',
         find: 'if (left.length > 0) {',
         replace: 'if (left.length > before.length) {',
       },
@@ -45,7 +43,7 @@ export const moveMutants: readonly Mutant[] = [
     name: 'what the subscription settled before a reset counts',
     edits: [
       {
-        file: `${PARTITION}/remainders.ts`,
+        file: 'broker/src/partition/admin/remainders.ts',
         find: 'progress.generation !== subscription?.generation',
         replace: 'false',
       },
@@ -55,7 +53,7 @@ export const moveMutants: readonly Mutant[] = [
     name: 'the last message of a stay does not count',
     edits: [
       {
-        file: `${PARTITION}/remainders.ts`,
+        file: 'broker/src/partition/admin/remainders.ts',
         find: 'return next > records.lastOffset(group)',
         replace: 'return next >= records.lastOffset(group)',
       },
@@ -65,7 +63,7 @@ export const moveMutants: readonly Mutant[] = [
     name: 'writers stay behind',
     edits: [
       {
-        file: `${PARTITION}/group-records.ts`,
+        file: 'broker/src/partition/state/group-records.ts',
         find: 'writer.varint(this.#page(group)[inline + field] as number);',
         replace: 'writer.varint(0 * (this.#page(group)[inline + field] as number));',
       },
@@ -73,13 +71,19 @@ export const moveMutants: readonly Mutant[] = [
   },
   {
     name: 'an installation that comes late brings a group back',
-    edits: [{ file: `${PARTITION}/group-move.ts`, find: 'if (hasLeft) continue;', replace: 'void hasLeft;' }],
+    edits: [
+      {
+        file: 'broker/src/partition/state/group-move.ts',
+        find: 'if (hasLeft) continue;',
+        replace: 'void hasLeft;',
+      },
+    ],
   },
   {
     name: 'a repeated installation keeps the record of the first',
     edits: [
       {
-        file: `${PARTITION}/group-move.ts`,
+        file: 'broker/src/partition/state/group-move.ts',
         find: 'if (isUnused) records.read(known, routeEpoch, new ByteReader(record));',
         replace: 'if (isUnused) records.beginEpoch(known, routeEpoch);',
       },
@@ -89,7 +93,7 @@ export const moveMutants: readonly Mutant[] = [
     name: 'a group ends while an earlier partition stores its messages',
     edits: [
       {
-        file: `${PARTITION}/group-expiry.ts`,
+        file: 'broker/src/partition/append/group-expiry.ts',
         find: "answers[at] !== 'nothing' && stored.add(group)",
         replace: "answers[at] === 'unsettled' && groups.length < 0 && stored.add(group)",
       },
@@ -99,7 +103,7 @@ export const moveMutants: readonly Mutant[] = [
     name: 'the old partition forgets a group before its route has changed',
     edits: [
       {
-        file: `${PARTITION}/group-expiry.ts`,
+        file: 'broker/src/partition/append/group-expiry.ts',
         find: 'return epoch === 0 || epoch > state.records.routeEpoch(group);',
         replace: 'return epoch >= 0;',
       },
@@ -109,7 +113,7 @@ export const moveMutants: readonly Mutant[] = [
     name: 'an ended group may go on with its old route',
     edits: [
       {
-        file: `${PARTITION}/partition-state.ts`,
+        file: 'broker/src/partition/state/partition-state.ts',
         find: 'this.#highestForgotten = Math.max(this.#highestForgotten, routeEpoch);',
         replace: '',
       },
@@ -119,7 +123,7 @@ export const moveMutants: readonly Mutant[] = [
     name: 'an image loses which groups have left',
     edits: [
       {
-        file: `${PARTITION}/partition-state.ts`,
+        file: 'broker/src/partition/state/partition-state.ts',
         find: 'this.former = former;',
         replace: 'void former; this.former = new FormerGroups();',
       },

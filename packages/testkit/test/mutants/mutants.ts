@@ -52,7 +52,9 @@ export const mutants: readonly CoreMutant[] = [
   {
     name: 'the journal does not sync',
     mistake: 1,
-    edits: [{ file: 'storage/src/journal.ts', find: 'file.durable.write(', replace: 'file.handle.write(' }],
+    edits: [
+      { file: 'storage/src/journal/journal.ts', find: 'file.durable.write(', replace: 'file.handle.write(' },
+    ],
   },
   {
     name: 'the vote is forgotten at a restart',
@@ -143,7 +145,7 @@ export const mutants: readonly CoreMutant[] = [
     mistake: 10,
     edits: [
       {
-        file: 'storage/src/journal-scan.ts',
+        file: 'storage/src/journal/journal-scan.ts',
         find: 'if (body === null) {',
         replace: 'if (body === null || (frames.length > 2 && header.number % 16 === 0)) {',
       },
@@ -192,7 +194,7 @@ export const mutants: readonly CoreMutant[] = [
     mistake: 8,
     edits: [
       {
-        file: 'storage/src/incoming-records.ts',
+        file: 'storage/src/segments/incoming-records.ts',
         find: 'found.base > 0 && found.base <= image',
         replace: 'found.base > image + 1e9',
       },

@@ -1,5 +1,5 @@
 /** In the simulation, the upper floor is 2 MiB of free space, and the lower one 1 MiB. */
-import type { OpenPartition } from '@seriatim/broker/rooms';
+import type { OpenPartition } from '@seriatim/broker/internal';
 import { OrderedProducer, type SeriatimError } from '@seriatim/client';
 import type { NodeId } from '@seriatim/multiraft';
 import { requestFromJson } from '@seriatim/protocol';

@@ -1,5 +1,5 @@
 /** Whole nodes in virtual time, with one wall clock that is wrong by up to a year. */
-import type { OpenPartition } from '@seriatim/broker/rooms';
+import type { OpenPartition } from '@seriatim/broker/internal';
 import type { NodeId } from '@seriatim/multiraft';
 import { expect, test } from 'vitest';
 import { CountingClients } from '../../src/nodes/counting-clients.ts';

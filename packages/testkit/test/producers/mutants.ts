@@ -7,15 +7,12 @@
  */
 import type { Mutant } from '../mutants/mutants.ts';
 
-const PARTITION = 'broker/src/partition';
-const CLIENT = 'client/src';
-
 export const producerMutants: readonly Mutant[] = [
   {
     name: 'a retry is stored again instead of being answered with its receipt',
     edits: [
       {
-        file: `${PARTITION}/run-judge.ts`,
+        file: 'broker/src/partition/append/run-checker.ts',
         find: 'if (same) return VERDICT_DUPLICATE;',
         replace: 'if (same) return VERDICT_TAKE;',
       },
@@ -25,7 +22,7 @@ export const producerMutants: readonly Mutant[] = [
     name: 'writers are missing in the image',
     edits: [
       {
-        file: `${PARTITION}/group-records.ts`,
+        file: 'broker/src/partition/state/group-records.ts',
         find: 'copy.#writers = this.#writers.copy();',
         replace: '',
       },
@@ -35,12 +32,12 @@ export const producerMutants: readonly Mutant[] = [
     name: 'older epochs are not fenced',
     edits: [
       {
-        file: `${PARTITION}/run-judge.ts`,
+        file: 'broker/src/partition/append/run-checker.ts',
         find: 'if (batch.producerEpoch < fence) return this.#fenced(batch, fence);',
         replace: '',
       },
       {
-        file: `${PARTITION}/partition-state.ts`,
+        file: 'broker/src/partition/state/partition-state.ts',
         find: 'if (fence > 0 && (header.epoch[run] as number) < fence) {',
         replace: 'if (fence < 0) {',
       },
@@ -50,7 +47,7 @@ export const producerMutants: readonly Mutant[] = [
     name: 'fences are missing in the image',
     edits: [
       {
-        file: `${PARTITION}/partition-state.ts`,
+        file: 'broker/src/partition/state/partition-state.ts',
         find: 'this.fences = fences;',
         replace: 'this.fences = new WriterFences();',
       },
@@ -60,7 +57,7 @@ export const producerMutants: readonly Mutant[] = [
     name: 'an opening fences whoever is the newest when it arrives',
     edits: [
       {
-        file: 'broker/src/meta/writer-commands.ts',
+        file: 'broker/src/meta/commands/writers.ts',
         find: 'if (known?.instance === instance || epoch !== previousEpoch) {',
         replace: 'if (known?.instance === instance) {',
       },
@@ -70,17 +67,17 @@ export const producerMutants: readonly Mutant[] = [
     name: 'a repeated opening takes another epoch',
     edits: [
       {
-        file: 'broker/src/meta/writer-commands.ts',
+        file: 'broker/src/meta/commands/writers.ts',
         find: 'if (known?.instance === instance || epoch !== previousEpoch) {',
         replace: 'if (epoch !== previousEpoch) {',
       },
       {
-        file: 'broker/src/meta/writer-commands.ts',
+        file: 'broker/src/meta/commands/writers.ts',
         find: 'const opened = known?.instance === instance;',
         replace: 'const opened = false;',
       },
       {
-        file: `${CLIENT}/identity-source.ts`,
+        file: 'client/src/producer/identity-source.ts',
         find: 'this.#newestEpoch = epoch;',
         replace:
           'if (this.#newestEpoch > 0 || epoch > 1) throw new Error("opened by itself"); this.#newestEpoch = epoch;',
@@ -91,7 +88,7 @@ export const producerMutants: readonly Mutant[] = [
     name: 'two writers that expect the same sequence are both stored',
     edits: [
       {
-        file: `${PARTITION}/run-judge.ts`,
+        file: 'broker/src/partition/append/run-checker.ts',
         find: 'if (expected === 0 || expected === next) return VERDICT_TAKE;',
         replace: 'if (expected <= next) return VERDICT_TAKE;',
       },
@@ -101,7 +98,7 @@ export const producerMutants: readonly Mutant[] = [
     name: 'an expected sequence is asked before the run is known as a duplicate',
     edits: [
       {
-        file: `${PARTITION}/run-judge.ts`,
+        file: 'broker/src/partition/append/run-checker.ts',
         find: 'return verdict === VERDICT_TAKE ? this.#judgeExpectation(batch, run) : verdict;\n  }\n\n  #judgeNew',
         replace:
           'return verdict === VERDICT_REFUSE ? verdict : this.#judgeExpectation(batch, run);\n  }\n\n  #judgeNew',
@@ -112,7 +109,7 @@ export const producerMutants: readonly Mutant[] = [
     name: 'the client sends an unknown run under a new number',
     edits: [
       {
-        file: `${CLIENT}/settlement.ts`,
+        file: 'client/src/producer/settlement.ts',
         find: 'run.bytes ??= copyOf(request.bytes, run);\n      lane.topic.queue(lane.partition).failed(refusal);',
         replace:
           'returnRun(run); lane.renewed = false; lane.identity = run.identity; lane.spoiledIdentity = null;\n      lane.topic.queue(lane.partition).failed(refusal);',
@@ -123,7 +120,7 @@ export const producerMutants: readonly Mutant[] = [
     name: 'the client puts what waits into a run that is sent again',
     edits: [
       {
-        file: `${CLIENT}/request-builder.ts`,
+        file: 'client/src/producer/request-builder.ts',
         find: 'const run = lane.run ?? this.#newRun(lane);',
         replace:
           'if (lane.run !== null && lane.first !== null && lane.run.bytes !== null) { const old = lane.run; lane.nextSequence = old.firstSequence; lane.putFirst(old.first); lane.run = null; }\n    const run = lane.run ?? this.#newRun(lane);',
@@ -134,12 +131,12 @@ export const producerMutants: readonly Mutant[] = [
     name: 'the client takes a new identity after an attempt with unknown outcome',
     edits: [
       {
-        file: `${CLIENT}/run-verdict.ts`,
+        file: 'client/src/producer/run-verdict.ts',
         find: "return run.unknown || run.lane.renewed ? 'fail' : 'renew';",
         replace: "return 'renew';",
       },
       {
-        file: `${PARTITION}/run-judge.ts`,
+        file: 'broker/src/partition/append/run-checker.ts',
         find: 'if (same) return VERDICT_DUPLICATE;',
         replace: '',
       },
@@ -149,7 +146,7 @@ export const producerMutants: readonly Mutant[] = [
     name: 'a refused proposal is told to be stored',
     edits: [
       {
-        file: `${PARTITION}/partition-leader.ts`,
+        file: 'broker/src/partition/append/partition-leader.ts',
         find: "fate.type === 'applied'\n        ? OUTCOME_CONFIRMED\n        : fate.type",
         replace: "fate.type !== 'unknown'\n        ? OUTCOME_CONFIRMED\n        : fate.type",
       },
@@ -159,12 +156,12 @@ export const producerMutants: readonly Mutant[] = [
     name: 'a group takes messages while its seal is in flight',
     edits: [
       {
-        file: `${PARTITION}/entry-planner.ts`,
+        file: 'broker/src/partition/append/entry-planner.ts',
         find: 'count(this.#judge.closing, closing, 1);',
         replace: '',
       },
       {
-        file: `${PARTITION}/entry-planner.ts`,
+        file: 'broker/src/partition/append/entry-planner.ts',
         find: 'count(this.#judge.closingNames, closingNames, 1);',
         replace: '',
       },

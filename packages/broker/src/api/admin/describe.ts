@@ -1,0 +1,211 @@
+/**
+ * The RPCs that describe the cluster, topics and routes. They answer from what this node knows and
+ * ask the leaders for the rest.
+ */
+
+import { META_SHARD } from '@seriatim/multiraft';
+import {
+  type DescribeClusterResponse,
+  type DescribeTopicResponse,
+  type GetRouteRequest,
+  type GetRouteResponse,
+  type ListRoutesRequest,
+  type ListRoutesResponse,
+  type PartitionInfo,
+  type ReplicaInfo,
+  ROUTES_PAGE_MAX,
+  type Route,
+  type TopicInfo,
+  topicSettings,
+} from '@seriatim/protocol';
+import { type PartitionView, pinOf, routeOf, type TopicView } from '../../contracts/cluster.ts';
+import type { MemberStatus, PartitionStatus } from '../../partition/index.ts';
+import { groupStatuses, partitionStatuses } from '../../partition-calls/peer-status.ts';
+import { timeSlices } from '../../runtime/time-slices.ts';
+import { AbsentError, requireGroupName, requirePartition, requireTopic } from '../look-up.ts';
+import type { FrontPorts } from '../ports.ts';
+
+/** A replica is in sync if it lacks at most this many entries: they may be on their way. */
+const IN_FLIGHT_ENTRIES_MAX = 64;
+
+/** DescribeCluster. */
+export async function describeCluster(
+  ports: FrontPorts,
+  nodesOnly: boolean,
+): Promise<DescribeClusterResponse> {
+  const { view, leaders } = ports;
+  const topics = nodesOnly ? [] : view.topics();
+  const shards = topics.flatMap((topic) => topic.partitions.map((partition) => partition.shard));
+  const statuses = await partitionStatuses(ports, shards);
+  const meta = leaders.leader(META_SHARD);
+  return {
+    clusterId: view.clusterId,
+    metaIndex: view.appliedIndex,
+    nodes: view.nodes().map((node) => ({
+      id: node.id,
+      address: node.clientAddress,
+      alive: node.id === ports.node || ports.peerState(node.id) === 'up',
+      pid: node.pid,
+    })),
+    meta: { leader: meta?.node ?? 0, term: meta?.term ?? 0 },
+    partitions: topics.flatMap((topic) => {
+      const loads = view.loads(topic.id);
+      return topic.partitions.map((partition) =>
+        partitionInfo(ports, topic, partition, statuses.get(partition.shard), loads, false),
+      );
+    }),
+  };
+}
+
+/** DescribeTopic: the same facts as DescribeCluster, and how far each replica is behind. */
+export async function describeTopic(ports: FrontPorts, name: string): Promise<DescribeTopicResponse> {
+  const topic = requireTopic(ports.view, name);
+  const loads = ports.view.loads(topic.id);
+  const statuses = await partitionStatuses(
+    ports,
+    topic.partitions.map((partition) => partition.shard),
+  );
+  return {
+    topic: topicInfo(topic),
+    partitions: topic.partitions.map((partition) =>
+      partitionInfo(ports, topic, partition, statuses.get(partition.shard), loads, true),
+    ),
+  };
+}
+
+/** A topic as the API shows it. */
+export function topicInfo(topic: TopicView): TopicInfo {
+  return {
+    name: topic.name,
+    id: topic.id,
+    partitions: topic.partitions.length,
+    replicas: topic.replicas,
+    ...topicSettings((name) => topic[name]),
+  };
+}
+
+/** GetRoute. UNKNOWN_GROUP when the group has none. */
+export async function getRoute(ports: FrontPorts, request: GetRouteRequest): Promise<GetRouteResponse> {
+  const topic = requireTopic(ports.view, request.topic);
+  requireGroupName(ports.limits, request.group);
+  const found = routeOf(ports.view, topic.id, request.group);
+  if (found === undefined) {
+    throw new AbsentError(
+      'UNKNOWN_GROUP',
+      `group ${JSON.stringify(request.group)} of topic "${topic.name}" has no route`,
+    );
+  }
+  const [route] = await withLastAppends(ports, topic, [{ group: request.group, ...found }]);
+  return { route: route ?? null };
+}
+
+/** ListRoutes in pages of at most {@link ROUTES_PAGE_MAX}. */
+export async function* listRoutes(
+  ports: FrontPorts,
+  request: ListRoutesRequest,
+  signal: AbortSignal,
+): AsyncGenerator<ListRoutesResponse, void, undefined> {
+  const topic = requireTopic(ports.view, request.topic);
+  if (!request.anyPartition) requirePartition(topic, request.partition);
+  const slices = timeSlices(ports.clock);
+  let page: KnownRoute[] = [];
+  for (const route of ports.view.routes(topic.id)) {
+    if (slices.over) await slices.next();
+    if (signal.aborted) return;
+    if (!request.anyPartition && route.partition !== request.partition) continue;
+    if (!route.group.startsWith(request.prefix)) continue;
+    page.push(route);
+    if (page.length < ROUTES_PAGE_MAX) continue;
+    yield { routes: await withLastAppends(ports, topic, page) };
+    page = [];
+  }
+  if (page.length > 0) yield { routes: await withLastAppends(ports, topic, page) };
+}
+
+interface KnownRoute {
+  readonly group: string;
+  readonly partition: number;
+  readonly epoch: number;
+}
+
+async function withLastAppends(
+  ports: FrontPorts,
+  topic: TopicView,
+  routes: readonly KnownRoute[],
+): Promise<Route[]> {
+  const groupsOf = new Map<number, string[]>();
+  for (const { partition, group } of routes) {
+    const groups = groupsOf.get(partition);
+    if (groups === undefined) groupsOf.set(partition, [group]);
+    else groups.push(group);
+  }
+  const states = new Map<string, { readonly lastSequence: number; readonly lastTimestamp: number }>();
+  await Promise.all(
+    [...groupsOf].map(async ([partition, groups]) => {
+      const shard = topic.partitions[partition]?.shard;
+      const found = shard === undefined ? null : await groupStatuses(ports, shard, groups);
+      found?.forEach((state, index) => {
+        if (state !== null) states.set(groups[index] ?? '', state);
+      });
+    }),
+  );
+  return routes.map(({ group, partition, epoch }) => {
+    const shard = topic.partitions[partition]?.shard;
+    return {
+      topic: topic.name,
+      group,
+      partition,
+      epoch,
+      leader: shard === undefined ? 0 : (ports.leaders.leader(shard)?.node ?? 0),
+      lastSequence: states.get(group)?.lastSequence ?? 0,
+      lastAccessMs: states.get(group)?.lastTimestamp ?? 0,
+      pinned: pinOf(topic, group) !== undefined,
+    };
+  });
+}
+
+function partitionInfo(
+  ports: FrontPorts,
+  topic: TopicView,
+  partition: PartitionView,
+  status: PartitionStatus | undefined,
+  loads: readonly number[],
+  withReplicas: boolean,
+): PartitionInfo {
+  const leader = ports.leaders.leader(partition.shard);
+  return {
+    topic: topic.name,
+    partition: partition.partition,
+    leader: leader?.node ?? 0,
+    term: leader?.term ?? status?.term ?? 0,
+    replicas: partition.replicas.map((replica) => replica.node),
+    highWatermark: status?.highWatermark ?? 0,
+    lowWatermark: status?.lowWatermark ?? 0,
+    replicaStates: withReplicas ? replicaInfos(partition, status, leader?.node ?? 0) : [],
+    groups: loads[partition.partition] ?? 0,
+  };
+}
+
+/** What a leader says of each replica; "unknown" where no leader answered. */
+export function replicaInfos(
+  partition: PartitionView,
+  status: PartitionStatus | undefined,
+  leader: number,
+): ReplicaInfo[] {
+  return partition.replicas.map(({ node, replica }) => {
+    const member = status?.members.find((one) => one.replica === replica);
+    if (status?.leads === true && node === leader) return { node, behind: 0, reason: '' };
+    if (status === undefined || member === undefined) return { node, behind: 0, reason: 'unknown' };
+    const behind = Math.max(0, status.lastIndex - member.match);
+    return { node, behind, reason: lagReason(member, behind) };
+  });
+}
+
+/** Says why a replica is not in sync; empty if it is. */
+export function lagReason(member: MemberStatus, behind: number): string {
+  if (!member.active) return 'unreachable';
+  if (member.state === 'snapshot') return 'snapshot';
+  if (behind === 0) return '';
+  if (member.state === 'probe') return 'probing';
+  return behind > IN_FLIGHT_ENTRIES_MAX ? 'catching up' : '';
+}

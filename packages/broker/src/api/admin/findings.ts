@@ -1,0 +1,227 @@
+/** Says in words what is wrong. The numbers are those of the runbooks in docs/operations.md. */
+
+import type { Finding, NodeSummary, SubscriptionSummary, TopicSummary } from '@seriatim/protocol';
+import { about, count, size } from '@seriatim/protocol/words';
+import type { TopicView } from '../../contracts/cluster.ts';
+import type { KeptMessages } from '../../contracts/consume.ts';
+import { aheadOrBehind, type ClockHealth, SKEW_MILLISECONDS_MAX } from '../../contracts/node-time.ts';
+import type { StuckGroups } from '../../contracts/repair.ts';
+import type { MetaState } from '../../meta/state.ts';
+import type { NodeHealth } from './node-report.ts';
+
+const SLOW_SYNC_MILLISECONDS = 500;
+const CERTIFICATE_MILLISECONDS: number = 14 * 24 * 60 * 60_000;
+const OLD_MESSAGE_MILLISECONDS: number = 10 * 60_000;
+/** A disk is nearly full with this many times the free space that the node needs. */
+const DISK_FACTOR = 4;
+const GROUPS_PART = 0.8;
+/** Parts of the size limit behind a waiting message. Messages are removed from 1 on. */
+const SIZE_RATIO_WARNING = 0.5;
+const SIZE_RATIO_CRITICAL = 0.9;
+
+const finding = (runbook: number, problem: string, advice: string, critical = false): Finding => ({
+  critical,
+  problem,
+  advice,
+  runbook,
+  topic: '',
+});
+
+export function* clusterFindings(nodes: readonly NodeSummary[], state: MetaState): Generator<Finding> {
+  for (const { id, address } of state.membership?.members ?? []) {
+    if (state.node(id) !== undefined) continue;
+    yield finding(
+      17,
+      `Node ${id} (${address}) was added, but has not joined.`,
+      'Start it, and read its log.',
+    );
+  }
+  if (state.featureLevel > 0 && state.nodes().every((node) => node.featureLevel > state.featureLevel)) {
+    const advice = 'When you trust the new version: npx seriatim cluster upgrade --finish';
+    yield finding(17, 'All nodes are upgraded, but the upgrade is not finished.', advice);
+  }
+  if (nodes.some(({ leadsMeta }) => leadsMeta)) return;
+  const problem = 'The cluster has no leader. New groups, repairs and changes to topics wait.';
+  yield finding(5, problem, 'Start the nodes that are down, and check the network between the nodes.', true);
+}
+
+/** `health` is undefined if the node did not answer. `now`: milliseconds since 1970. */
+export function* nodeFindings(
+  { id, address, replicasBehind }: NodeSummary,
+  health: NodeHealth | undefined,
+  now: number,
+): Generator<Finding> {
+  if (health === undefined) {
+    yield finding(
+      1,
+      `Node ${id} (${address}) does not answer.`,
+      'Partitions with a majority of replicas on other nodes go on, and lose nothing. Read the end of its log, and start it again with the same data. If it can never return: npx seriatim node replace',
+    );
+    return;
+  }
+  const { freeBytes, freeBytesMin, lastSyncMilliseconds, segmentsToRepair, certificateExpiresAt } = health;
+  if (freeBytes < freeBytesMin * DISK_FACTOR) {
+    const problem = `Node ${id} has ${size(freeBytes)} of free disk space. Below ${size(freeBytesMin)} it refuses messages.`;
+    yield finding(
+      2,
+      problem,
+      'Free some space, or shorten the retention of large topics.',
+      freeBytes < freeBytesMin,
+    );
+  }
+  if (replicasBehind > 0) {
+    yield finding(
+      10,
+      `Node ${id} is behind in ${count(replicasBehind, 'partition')}.`,
+      'Stop no other node until it has caught up.',
+    );
+  }
+  if (lastSyncMilliseconds > SLOW_SYNC_MILLISECONDS) {
+    yield finding(
+      13,
+      `The last write to the disk of node ${id} took ${about(lastSyncMilliseconds)}.`,
+      'If this lasts, find out what else uses that disk.',
+    );
+  }
+  if (segmentsToRepair > 0) {
+    yield finding(
+      3,
+      `Node ${id} has ${count(segmentsToRepair, 'damaged file')}.`,
+      'Keep all nodes running, so that it can copy the data. Then check its disk.',
+    );
+  }
+  if (health.hasStalePeers) {
+    const advice = 'Name the other nodes there, and restart it. With an empty disk it would not find them.';
+    yield finding(4, `The setting peers of node ${id} names no other node of the cluster.`, advice);
+  }
+  if (health.clock !== undefined) yield* clockFindings(id, health.clock);
+  const left = (certificateExpiresAt ?? Number.POSITIVE_INFINITY) - now;
+  if (left < CERTIFICATE_MILLISECONDS) {
+    const when = left > 0 ? `expires in ${about(left)}` : 'has expired';
+    yield finding(
+      15,
+      `The certificate of node ${id} ${when}.`,
+      'Replace its files; it needs no restart.',
+      left <= 0,
+    );
+  }
+}
+
+function* clockFindings(node: number, { offset, isDisputed, spread, jump }: ClockHealth): Generator<Finding> {
+  const advice = 'Set the clock of each machine, and check its time service.';
+  if (isDisputed) {
+    const problem = `Node ${node} finds no majority of clocks that agree: they differ by ${about(spread)}. It removes nothing by age.`;
+    // Nobody knows which clock is right, and setting the right one would make a wrong majority.
+    yield finding(
+      18,
+      problem,
+      'Compare each clock with the true time, not with another node. Set the wrong one.',
+    );
+    return;
+  }
+  if (Math.abs(offset) > SKEW_MILLISECONDS_MAX) {
+    yield finding(18, `The clock of node ${node} is ${aheadOrBehind(offset)}. The node ignores it.`, advice);
+  }
+  if (jump !== 0) {
+    yield finding(
+      18,
+      `The time of node ${node} jumped in the last hour, and is now ${aheadOrBehind(jump)}.`,
+      'Check its clock, unless it was stopped for that long. Retention does not count the jump, so messages may stay longer.',
+    );
+  }
+}
+
+export function* topicFindings(
+  { name, silentPartitions, groups }: TopicSummary,
+  { groupsMax, partitions, replicas }: TopicView,
+): Generator<Finding> {
+  const short = partitions.filter((partition) => partition.replicas.length < replicas).length;
+  if (short > 0) {
+    const problem = `Topic ${name} has too few replicas in ${count(short, 'partition')}.`;
+    yield finding(
+      16,
+      problem,
+      `It needs ${count(replicas, 'node')}. Add the missing ones: npx seriatim node add`,
+    );
+  }
+  if (silentPartitions > 0) {
+    const problem = `No leader answers for ${count(silentPartitions, 'partition')} of topic ${name}.`;
+    yield finding(
+      5,
+      problem,
+      'If this lasts longer than a few seconds, start the nodes that are down.',
+      true,
+    );
+  }
+  if (groups >= groupsMax * GROUPS_PART) {
+    const problem = `Topic ${name} has ${count(groups, 'group')}. At ${groupsMax.toLocaleString('en')} it refuses new ones.`;
+    yield finding(8, problem, 'Raise --groups-max, or give the topic a retention.', groups >= groupsMax);
+  }
+}
+
+export function* subscriptionFindings(summary: SubscriptionSummary, stuck?: StuckGroups): Generator<Finding> {
+  const { topic, name, groupsParked, parkedMessages, oldestUnsettledMs, lost } = summary;
+  const subject = `Subscription ${name} of ${topic}`;
+  const waiting = summary.unsettled - parkedMessages;
+  if (groupsParked > 0) {
+    const problem = `${subject} has ${count(groupsParked, 'parked group')} with ${count(parkedMessages, 'message')}.`;
+    yield finding(
+      7,
+      problem,
+      `The first screen of the console says why, and so does: npx seriatim group causes ${topic} ${name}`,
+    );
+  }
+  if (lost > 0) {
+    yield finding(
+      6,
+      `${subject} has lost ${count(lost, 'message')} to retention.`,
+      'Add consumers, lengthen the retention, or set --retain-unread. This count stays until a reset.',
+    );
+  }
+  if (stuck !== undefined) {
+    yield finding(
+      6,
+      `${subject} has ${count(stuck.groups, 'stuck group')}. Consumer ${stuck.consumer} has held ${JSON.stringify(stuck.group)} for ${about(stuck.milliseconds)} without an acknowledgement.`,
+      'Its handler may hang. Restart that consumer, and set handlerTimeoutMilliseconds. If handlers need that long, raise the lease time of the subscription.',
+    );
+  }
+  if (waiting <= 0) return;
+  const backlog = `${subject} has ${count(waiting, 'waiting message')}`;
+  if (summary.paused) {
+    yield finding(
+      6,
+      `${backlog} and is paused.`,
+      `To go on: npx seriatim subscription resume ${topic} ${name}`,
+    );
+  } else if (summary.consumers === 0) {
+    yield finding(6, `${backlog} and no consumer.`, 'Start a consumer, or delete the subscription.');
+  } else if (groupsParked === 0 && oldestUnsettledMs > OLD_MESSAGE_MILLISECONDS) {
+    yield finding(
+      6,
+      `${backlog}. The oldest has waited ${about(oldestUnsettledMs)}.`,
+      'Look at its slowest groups, or add consumers.',
+    );
+  }
+}
+
+/** Warns before the size limit or a full disk removes messages that wait for an operator. */
+export function* retentionFindings(
+  { topic, name }: Pick<SubscriptionSummary, 'topic' | 'name'>,
+  kept: KeptMessages | undefined,
+): Generator<Finding> {
+  const { overdue = 0, sizeRatio = 0 } = kept ?? {};
+  const subject = `Subscription ${name} of ${topic}`;
+  const advice = 'Resolve its parked groups, end its pauses, and let its consumers catch up.';
+  if (sizeRatio >= SIZE_RATIO_WARNING) {
+    yield finding(
+      7,
+      `${subject} has waiting messages at ${Math.floor(sizeRatio * 100)} % of the size limit. From 100 % on, retention removes them.`,
+      `${advice} Or raise the limit: npx seriatim topic alter ${topic} --retention-bytes SIZE`,
+      sizeRatio >= SIZE_RATIO_CRITICAL,
+    );
+  }
+  if (overdue > 0) {
+    const problem = `${subject} keeps ${count(overdue, 'message')} beyond the retention. A full disk would remove them.`;
+    yield finding(7, problem, advice);
+  }
+}

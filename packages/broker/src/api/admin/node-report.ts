@@ -1,0 +1,102 @@
+import type { NodeId } from '@seriatim/multiraft';
+import { addCause, largestCauses } from '../../contracts/causes.ts';
+import type { KeptMessages } from '../../contracts/consume.ts';
+import type { ClockHealth } from '../../contracts/node-time.ts';
+import type { StuckGroups, SubscriptionFigures } from '../../contracts/repair.ts';
+import { partitionStatus } from '../../partition/index.ts';
+import { timeSlices } from '../../runtime/time-slices.ts';
+import type { FrontPorts } from '../ports.ts';
+import { replicaInfos } from './describe.ts';
+
+/** Most causes of one subscription in a report. */
+const CAUSES_MAX = 200;
+
+/** What only a node itself knows of its machine. */
+export interface NodeHealth {
+  readonly version: string;
+  readonly httpAddress: string;
+  readonly freeBytes: number;
+  /** With less free space, the node refuses messages. */
+  readonly freeBytesMin: number;
+  readonly lastSyncMilliseconds: number;
+  /** The cluster has other nodes, but the setting `peers` names none of them. */
+  readonly hasStalePeers: boolean;
+  readonly segmentsToRepair: number;
+  /** Milliseconds since 1970; null without TLS. */
+  readonly certificateExpiresAt: number | null;
+  /** Nodes of earlier releases do not report it. */
+  readonly clock?: ClockHealth;
+}
+
+/** A node's part of an overview: its health, and the partitions that it leads. */
+export interface NodeReport extends NodeHealth {
+  readonly node: NodeId;
+  readonly partitions: readonly {
+    readonly shard: number;
+    readonly messages: number;
+    /** Nodes whose replica is not in sync. */
+    readonly behind: readonly number[];
+  }[];
+  readonly subscriptions: readonly SubscriptionFigures[];
+}
+
+/** Asks no quorum, so it does not wake idle partitions. */
+export async function reportOf(
+  { clock, node, partitions, view }: Pick<FrontPorts, 'clock' | 'node' | 'partitions' | 'view'>,
+  health: NodeHealth,
+): Promise<NodeReport> {
+  const slices = timeSlices(clock);
+  const led: NodeReport['partitions'][number][] = [];
+  const figures: SubscriptionFigures[] = [];
+  for (const partition of partitions.all()) {
+    if (slices.over) await slices.next();
+    const shard = partition.shard.id;
+    const owner = view.shardOwner(shard);
+    if (!partition.dispatch.leads || owner === undefined) continue;
+    const replicas = replicaInfos(owner.partition, partitionStatus(partition), node);
+    const behind = replicas.flatMap((replica) => (replica.reason === '' ? [] : replica.node));
+    led.push({ shard, messages: partition.highWatermark - partition.lowWatermark, behind });
+    figures.push(...(await partition.dispatch.figures()));
+  }
+  return { ...health, node, partitions: led, subscriptions: [...sumFigures(figures).values()] };
+}
+
+/** Adds up the figures of each subscription. */
+export function sumFigures(parts: readonly SubscriptionFigures[]): Map<number, SubscriptionFigures> {
+  const sums = new Map<number, SubscriptionFigures>();
+  for (const part of parts) {
+    const sum = sums.get(part.id);
+    sums.set(part.id, sum === undefined ? part : add(sum, part));
+  }
+  return sums;
+}
+
+function add(a: SubscriptionFigures, b: SubscriptionFigures): SubscriptionFigures {
+  const causes = new Map(a.causes.map((cause) => [cause.id, cause]));
+  for (const cause of b.causes) addCause(causes, cause);
+  return {
+    id: a.id,
+    unsettled: a.unsettled + b.unsettled,
+    lost: a.lost + b.lost,
+    groupsParked: a.groupsParked + b.groupsParked,
+    parkedMessages: a.parkedMessages + b.parkedMessages,
+    oldestUnsettledMs: Math.max(a.oldestUnsettledMs, b.oldestUnsettledMs),
+    // Each consumer is attached to all partitions.
+    consumers: Math.max(a.consumers, b.consumers),
+    storedPerSecond: a.storedPerSecond + b.storedPerSecond,
+    settledPerSecond: a.settledPerSecond + b.settledPerSecond,
+    causes: largestCauses(causes.values(), CAUSES_MAX),
+    stuck: addStuck(a.stuck, b.stuck),
+    kept: addKept(a.kept, b.kept),
+  };
+}
+
+function addStuck(a: StuckGroups | undefined, b: StuckGroups | undefined): StuckGroups | undefined {
+  if (a === undefined || b === undefined) return a ?? b;
+  return { ...(a.milliseconds >= b.milliseconds ? a : b), groups: a.groups + b.groups };
+}
+
+function addKept(a: KeptMessages | undefined, b: KeptMessages | undefined): KeptMessages | undefined {
+  if (a === undefined || b === undefined) return a ?? b;
+  return { overdue: a.overdue + b.overdue, sizeRatio: Math.max(a.sizeRatio, b.sizeRatio) };
+}

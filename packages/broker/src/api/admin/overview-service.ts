@@ -1,0 +1,152 @@
+import { type Clock, META_SHARD } from '@seriatim/multiraft';
+import {
+  type ControlRepairRequest,
+  type FindOffsetRequest,
+  type GetOverviewRequest,
+  type Overview,
+  type PreviewRetentionRequest,
+  type PreviewRetentionResponse,
+  RefusalError,
+  type RepairInfo,
+  type StartRepairRequest,
+  type WatchOverviewResponse,
+} from '@seriatim/protocol';
+import { allows } from '@seriatim/protocol/grants';
+import type { Identity } from '../../access/identity.ts';
+import { largestCauses } from '../../contracts/causes.ts';
+import { type NodeView, REQUEST_REPORT } from '../../contracts/cluster.ts';
+import { serveLeader } from '../../partition-calls/leader-call.ts';
+import { pauseUnless } from '../../runtime/deadline.ts';
+import { parseAnswer, toJson } from '../../runtime/json.ts';
+import { requirePartition, requireTopic } from '../look-up.ts';
+import type { FrontPorts } from '../ports.ts';
+import { type NodeHealth, type NodeReport, reportOf } from './node-report.ts';
+import { overviewOf } from './overview.ts';
+import { controlRepair, listRepairs, type RepairPorts, startRepair } from './repairs.ts';
+import { previewRetention, RETENTION_PREVIEW } from './retention-preview.ts';
+import { requireSubscription } from './subscription-requests.ts';
+
+/** Time between two overviews of a stream: while a repair runs, and otherwise. */
+const REPAIRING_MILLISECONDS = 1_000;
+const WATCH_MILLISECONDS = 2_000;
+/** All callers share a report or an overview for this long. */
+const SHARED_MILLISECONDS = 900;
+/** A node that takes longer for its report is shown as not answering. */
+const REPORT_MILLISECONDS = 2_000;
+/** Most findings, and most causes, in an overview. */
+const ITEMS_MAX = 200;
+
+/** What the desk is built on. */
+export interface DeskPorts
+  extends RepairPorts,
+    Pick<FrontPorts, 'node' | 'calls' | 'leaders' | 'partitions'> {
+  readonly health: () => NodeHealth;
+}
+
+/** The service Desk. Deadlines are monotonic milliseconds. */
+export class Desk {
+  readonly #ports: DeskPorts;
+  readonly #overview: () => Promise<ReturnType<typeof overviewOf>>;
+  readonly #watched = new WeakMap<Identity, () => Promise<{ readonly overview: Overview }>>();
+
+  constructor(ports: DeskPorts) {
+    const { calls, clock, health, leaders, node, view } = ports;
+    this.#ports = ports;
+    const ownReport = shared(clock, () => reportOf(ports, health()));
+    calls.handle(REQUEST_REPORT, async () => [toJson(await ownReport())]);
+    serveLeader(ports, RETENTION_PREVIEW);
+    const ask = async ({ id }: NodeView): Promise<NodeReport[]> => {
+      if (id === node) return [await ownReport()];
+      try {
+        return [parseAnswer(id, await calls.call(id, REQUEST_REPORT, [], clock.now() + REPORT_MILLISECONDS))];
+      } catch (error) {
+        if (error instanceof RefusalError) return [];
+        throw error;
+      }
+    };
+    this.#overview = shared(clock, async () => {
+      const reports = (await Promise.all(view.nodes().map(ask))).flat();
+      return overviewOf(view, reports, leaders.leader(META_SHARD)?.node, clock.wallTime());
+    });
+  }
+
+  async overview(request: GetOverviewRequest, identity: Identity): Promise<Overview> {
+    const { node, view } = this.#ports;
+    if (request.topic !== '') requireSubscription(view, view, request.topic, request.name);
+    const all = await this.#overview();
+    const topics = all.topics.filter(
+      ({ name }) => maySee(identity, name) && name === (request.topic || name),
+    );
+    const names = new Set(topics.map(({ name }) => name));
+    const isShown = (topic: string, name: string): boolean =>
+      names.has(topic) && name === (request.name || name);
+    return {
+      ...all,
+      node,
+      topics,
+      findings: all.findings.filter(({ topic }) => topic === '' || names.has(topic)).slice(0, ITEMS_MAX),
+      subscriptions: all.subscriptions.filter(({ topic, name }) => isShown(topic, name)),
+      causes: largestCauses(
+        all.causes.filter(({ topic, subscription }) => isShown(topic, subscription)),
+        ITEMS_MAX,
+      ),
+      repairs: listRepairs(view).filter(({ topic, subscription }) => isShown(topic, subscription)),
+    };
+  }
+
+  /** After their first overview, the streams of an identity send the same one at the same time. */
+  async *watch(identity: Identity, signal: AbortSignal): AsyncGenerator<WatchOverviewResponse> {
+    const { clock } = this.#ports;
+    const make = async () => ({ overview: await this.overview({ topic: '', name: '' }, identity) });
+    const next = this.#watched.get(identity) ?? shared(clock, make);
+    this.#watched.set(identity, next);
+    for (let response = await make(); !signal.aborted; response = await next()) {
+      yield response;
+      const isRepairing = response.overview.repairs.some(({ state }) => state === 'running');
+      const period = isRepairing ? REPAIRING_MILLISECONDS : WATCH_MILLISECONDS;
+      const due = (Math.round(clock.now() / period) + 1) * period;
+      await pauseUnless(clock, due - clock.now(), signal);
+      if (signal.aborted) return;
+    }
+  }
+
+  startRepair(request: StartRepairRequest, deadline: number): Promise<RepairInfo | null> {
+    return startRepair(this.#ports, request, deadline);
+  }
+
+  controlRepair(request: ControlRepairRequest, deadline: number): Promise<void> {
+    return controlRepair(this.#ports, request, deadline);
+  }
+
+  repairs(identity: Identity): RepairInfo[] {
+    return listRepairs(this.#ports.view).filter(({ topic }) => maySee(identity, topic));
+  }
+
+  previewRetention(request: PreviewRetentionRequest, deadline: number): Promise<PreviewRetentionResponse> {
+    return previewRetention(this.#ports, request, deadline);
+  }
+
+  findOffset({ topic, partition, timeMs }: FindOffsetRequest, deadline: number): Promise<number> {
+    const { administration, view } = this.#ports;
+    return administration
+      .at(requirePartition(requireTopic(view, topic), partition).shard)
+      .offsetAt(timeMs, deadline);
+  }
+}
+
+const maySee = ({ grants }: Identity, topic: string): boolean =>
+  allows(grants, { rights: ['consume', 'resolve'], topic });
+
+/** Calls `make` once for all who ask while it runs, or shortly afterwards. */
+function shared<Value>(clock: Clock, make: () => Promise<Value>): () => Promise<Value> {
+  let value: Promise<Value> | null = null;
+  let until = 0;
+  return () => {
+    if (value !== null && clock.now() < until) return value;
+    until = Number.POSITIVE_INFINITY;
+    value = make().finally(() => {
+      until = clock.now() + SHARED_MILLISECONDS;
+    });
+    return value;
+  };
+}

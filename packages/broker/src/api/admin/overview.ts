@@ -1,0 +1,88 @@
+import type {
+  Cause,
+  Finding,
+  NodeSummary,
+  Overview,
+  SubscriptionSummary,
+  TopicSummary,
+} from '@seriatim/protocol';
+import type { SubscriptionFigures } from '../../contracts/repair.ts';
+import type { MetaState } from '../../meta/state.ts';
+import {
+  clusterFindings,
+  nodeFindings,
+  retentionFindings,
+  subscriptionFindings,
+  topicFindings,
+} from './findings.ts';
+import { type NodeReport, sumFigures } from './node-report.ts';
+
+const NO_FIGURES: SubscriptionFigures = {
+  id: 0,
+  unsettled: 0,
+  lost: 0,
+  groupsParked: 0,
+  parkedMessages: 0,
+  oldestUnsettledMs: 0,
+  consumers: 0,
+  storedPerSecond: 0,
+  settledPerSecond: 0,
+  causes: [],
+};
+
+/** Puts the reports of the nodes together. */
+export function overviewOf(
+  view: MetaState,
+  reports: readonly NodeReport[],
+  metaLeader: number | undefined,
+  timeMs: number,
+): Omit<Overview, 'node' | 'repairs'> {
+  const led = new Map(
+    reports.flatMap(({ partitions }) => partitions.map((one) => [one.shard, one] as const)),
+  );
+  const figures = sumFigures(reports.flatMap((report) => report.subscriptions));
+  const findings: Finding[] = [];
+  const nodes = view.nodes().map(({ id, clientAddress }): NodeSummary => {
+    const report = reports.find(({ node }) => node === id);
+    const { version = '', httpAddress = '', freeBytes = 0, partitions = [] } = report ?? {};
+    const answers = report !== undefined;
+    const replicasBehind = answers ? [...led.values()].filter(({ behind }) => behind.includes(id)).length : 0;
+    const roles = {
+      leadsMeta: answers && id === metaLeader,
+      ledPartitions: partitions.length,
+      replicasBehind,
+    };
+    const summary = { id, address: clientAddress, answers, version, httpAddress, freeBytes, ...roles };
+    findings.push(...nodeFindings(summary, report, timeMs));
+    return summary;
+  });
+  findings.push(...clusterFindings(nodes, view));
+  const subscriptions: SubscriptionSummary[] = [];
+  const causes: Cause[] = [];
+  const topics = view.topics().map((record): TopicSummary => {
+    const { id, name: topic, partitions } = record;
+    const summary = {
+      name: topic,
+      partitions: partitions.length,
+      silentPartitions: partitions.filter(({ shard }) => !led.has(shard)).length,
+      messages: partitions.reduce((sum, { shard }) => sum + (led.get(shard)?.messages ?? 0), 0),
+      groups: view.routeCount(id),
+    };
+    const found = [...topicFindings(summary, record)];
+    for (const { id: subscription, name, paused } of view.subscriptions(id)) {
+      const { stuck, kept, ...sum } = figures.get(subscription) ?? NO_FIGURES;
+      const rates = {
+        storedPerSecond: Math.round(sum.storedPerSecond),
+        settledPerSecond: Math.round(sum.settledPerSecond),
+      };
+      const one = Object.assign({ topic, name, paused }, sum, rates);
+      subscriptions.push(one);
+      causes.push(...sum.causes.map((cause) => ({ ...cause, topic, subscription: name })));
+      found.push(...subscriptionFindings(one, stuck), ...retentionFindings(one, kept));
+    }
+    findings.push(...found.map((one) => ({ ...one, topic })));
+    return summary;
+  });
+  findings.sort((a, b) => Number(b.critical) - Number(a.critical));
+  return { timeMs, findings, nodes, topics, subscriptions, causes };
+}

@@ -1,0 +1,237 @@
+/**
+ * Converts requests about subscriptions to the types of the other rooms, and definitions to those
+ * of the API.
+ */
+import {
+  type AlterSubscriptionRequest,
+  type CreateSubscriptionRequest,
+  encodeGroupField,
+  encodeMessage,
+  GROUP_RESOLUTION_DISCARD,
+  GROUP_RESOLUTION_REPLACE,
+  GROUP_RESOLUTION_RETRY,
+  GROUP_RESOLUTION_SKIP,
+  type Message,
+  MessageWalker,
+  messageSize,
+  POISON_POLICY_PARK,
+  POISON_POLICY_SKIP,
+  type ProduceLimits,
+  RefusalError,
+  type ResolveGroupRequest,
+  SUBSCRIPTION_SETTINGS,
+  SUBSCRIPTION_START_OFFSET,
+  SUBSCRIPTION_START_TIME,
+  type SubscriptionInfo,
+  subscriptionSettingNamed,
+  WireWriter,
+  writeOrderedProduceRequest,
+  writeProduceRequest,
+} from '@seriatim/protocol';
+import type { MetaView, TopicId, TopicView } from '../../contracts/cluster.ts';
+import type {
+  Actor,
+  Resolution,
+  StartPosition,
+  SubscriptionChanges,
+  SubscriptionDefinitions,
+  SubscriptionSettings,
+  SubscriptionView,
+} from '../../contracts/subscription.ts';
+import { actorFault, startFault } from '../../contracts/subscription-check.ts';
+import { AbsentError, requireTopic } from '../look-up.ts';
+
+/** Finds a subscription, or refuses it with UNKNOWN_TOPIC or UNKNOWN_SUBSCRIPTION. */
+export function requireSubscription(
+  view: MetaView,
+  definitions: SubscriptionDefinitions,
+  topicName: string,
+  name: string,
+): { readonly topic: TopicView; readonly subscription: SubscriptionView } {
+  const topic = requireTopic(view, topicName);
+  const subscription = definitions.subscription(topic.id, name);
+  if (subscription !== undefined) return { topic, subscription };
+  const shown = JSON.stringify(name.slice(0, 300));
+  throw new AbsentError('UNKNOWN_SUBSCRIPTION', `topic "${topic.name}" has no subscription ${shown}`);
+}
+
+/**
+ * Checks who asks for an action and why. Throws INVALID_REQUEST if one of them is longer than 256
+ * bytes.
+ */
+export function actorOf({ who, why }: Actor): Actor {
+  const fault = actorFault({ who, why });
+  if (fault !== null) throw new RefusalError('INVALID_REQUEST', fault);
+  return { who, why };
+}
+
+/**
+ * Reads the start position of a request. Throws INVALID_SUBSCRIPTION if its kind is unknown, or if
+ * a field is set that does not belong to the kind.
+ */
+export function startOf(request: {
+  readonly start: number;
+  readonly startOffset: number;
+  readonly startTimeMs: number;
+}): StartPosition {
+  const { start, startOffset, startTimeMs } = request;
+  if (startOffset !== 0 && start !== SUBSCRIPTION_START_OFFSET) {
+    throw invalid(`start_offset is ${startOffset}, but the start is not an offset`);
+  }
+  if (startTimeMs !== 0 && start !== SUBSCRIPTION_START_TIME) {
+    throw invalid(`start_time_ms is ${startTimeMs}, but the start is not a time`);
+  }
+  const position = { kind: start, offset: startOffset, time: startTimeMs };
+  const fault = startFault(position);
+  if (fault !== null) throw invalid(fault);
+  return position;
+}
+
+/** Settings with defaults filled in. Their ranges are checked when the subscription is created. */
+export function settingsOf(
+  view: MetaView,
+  topic: TopicView,
+  request: CreateSubscriptionRequest,
+): SubscriptionSettings {
+  const { maxDeliveries, leaseMs, backoffMs, backoffMaxMs } = SUBSCRIPTION_SETTINGS;
+  const backoff = request.backoffMs || backoffMs.default;
+  return {
+    start: startOf(request),
+    maxDeliveries: request.maxDeliveries || maxDeliveries.default,
+    poisonPolicy: request.poisonPolicy,
+    deadLetterTopic: deadLetterTopic(view, topic, request),
+    leaseMilliseconds: request.leaseMs || leaseMs.default,
+    retainUnread: request.retainUnread,
+    backoffMilliseconds: backoff,
+    // A back-off above the default maximum is also its own maximum.
+    backoffMaxMilliseconds: request.backoffMaxMs || Math.max(backoff, backoffMaxMs.default),
+  };
+}
+
+/** The settings that a request changes, with their new values. */
+export function changesOf(
+  view: MetaView,
+  topic: TopicView,
+  subscription: SubscriptionView,
+  { subscription: wanted, changed }: AlterSubscriptionRequest,
+): SubscriptionChanges {
+  const names = changed.map(subscriptionSettingNamed);
+  const values = Object.fromEntries(names.map((name) => [name, wanted?.[name]]));
+  const request = { ...subscriptionInfo(view, subscription), ...values };
+  // Nothing goes to a dead-letter topic when groups are parked.
+  if (request.poisonPolicy === POISON_POLICY_PARK && !names.includes('deadLetterTopic')) {
+    request.deadLetterTopic = '';
+  }
+  const { start: _, ...settings } = settingsOf(view, topic, request);
+  const isChanged = ([name, value]: [string, unknown]): boolean =>
+    subscription[name as keyof SubscriptionChanges] !== value;
+  return Object.fromEntries(Object.entries(settings).filter(isChanged));
+}
+
+function deadLetterTopic(
+  view: MetaView,
+  topic: TopicView,
+  { poisonPolicy, deadLetterTopic: name }: CreateSubscriptionRequest,
+): TopicId | null {
+  if (name === '' && poisonPolicy === POISON_POLICY_SKIP) {
+    throw invalid('the policy SKIP needs a dead_letter_topic');
+  }
+  if (name === '') return null;
+  const found = view.topic(name);
+  if (found === undefined) {
+    const shown = JSON.stringify(name.slice(0, 300));
+    throw new AbsentError('INVALID_SUBSCRIPTION', `dead_letter_topic ${shown} does not exist`);
+  }
+  if (found.id === topic.id)
+    throw invalid(`dead_letter_topic is "${name}", the topic itself; it must be another one`);
+  return found.id;
+}
+
+/** A subscription as clients see it. */
+export function subscriptionInfo(view: MetaView, subscription: SubscriptionView): SubscriptionInfo {
+  const { start, deadLetterTopic: deadLetters } = subscription;
+  return {
+    topic: view.topicById(subscription.topic)?.name ?? '',
+    name: subscription.name,
+    id: subscription.id,
+    generation: subscription.generation,
+    start: start.kind,
+    startOffset: start.offset,
+    startTimeMs: start.time,
+    maxDeliveries: subscription.maxDeliveries,
+    poisonPolicy: subscription.poisonPolicy,
+    deadLetterTopic: deadLetters === null ? '' : (view.topicById(deadLetters)?.name ?? ''),
+    leaseMs: subscription.leaseMilliseconds,
+    retainUnread: subscription.retainUnread,
+    backoffMs: subscription.backoffMilliseconds,
+    backoffMaxMs: subscription.backoffMaxMilliseconds,
+    paused: subscription.paused,
+    ready: subscription.ready,
+  };
+}
+
+/** Reads how a request wants to resolve a group. Throws as {@link replacementBytes} does. */
+export function resolutionOf(
+  limits: ProduceLimits,
+  request: Omit<ResolveGroupRequest, 'headSequence'>,
+): Resolution {
+  const { resolution } = request;
+  const common = actorOf(request);
+  if (resolution !== GROUP_RESOLUTION_REPLACE && request.replacement !== null) {
+    throw new RefusalError('INVALID_REQUEST', 'only REPLACE takes a replacement');
+  }
+  switch (resolution) {
+    case GROUP_RESOLUTION_RETRY:
+      return { ...common, type: 'retry' };
+    case GROUP_RESOLUTION_SKIP:
+      return { ...common, type: 'skip' };
+    case GROUP_RESOLUTION_DISCARD:
+      return { ...common, type: 'discard' };
+    case GROUP_RESOLUTION_REPLACE: {
+      const replacement = replacementBytes(limits, request.group, request.replacement);
+      return { ...common, type: 'replace', replacement };
+    }
+    default:
+      throw new RefusalError(
+        'INVALID_REQUEST',
+        `resolution is ${resolution}; known are 1 (retry), 2 (skip), 3 (replace), 4 (discard)`,
+      );
+  }
+}
+
+/**
+ * Encodes a replacement as it will be delivered, and checks it like a produced message. Throws
+ * INVALID_MESSAGE, INVALID_GROUP or MESSAGE_TOO_LARGE.
+ */
+function replacementBytes(limits: ProduceLimits, group: string, replacement: Message | null): Uint8Array {
+  if (replacement === null) throw new RefusalError('INVALID_REQUEST', 'REPLACE needs a replacement');
+  const given = replacement.messageGroup;
+  if (given !== '' && given !== group) {
+    const message = `the replacement has group ${JSON.stringify(given.slice(0, 300))}; it must have the group that is resolved, or none`;
+    throw new RefusalError('INVALID_GROUP', message);
+  }
+  const content = {
+    key: replacement.key.length === 0 ? undefined : replacement.key,
+    value: replacement.value,
+    timestamp: replacement.producerTimestampMs,
+    headers: replacement.headers,
+  };
+  const groupField = group === '' ? Buffer.alloc(0) : encodeGroupField(group);
+  const size = messageSize(content, groupField.length);
+  const writer = new WireWriter(size + 64);
+  encodeMessage(writer, content, groupField, size);
+  const message = Buffer.from(writer.take().subarray(writer.length - size));
+  // The walker only checks requests, so put the message into a request of its own.
+  if (group !== '') {
+    writeOrderedProduceRequest(writer, { topic: 't' });
+    new MessageWalker(limits).orderedProduce(writer.take());
+  } else {
+    writeProduceRequest(writer, { topic: 't' });
+    new MessageWalker(limits).produce(writer.take());
+  }
+  return message;
+}
+
+function invalid(message: string): RefusalError {
+  return new RefusalError('INVALID_SUBSCRIPTION', message);
+}

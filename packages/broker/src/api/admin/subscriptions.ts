@@ -1,0 +1,257 @@
+import type { Clock } from '@seriatim/multiraft';
+import {
+  type AlterSubscriptionRequest,
+  type AlterSubscriptionResponse,
+  alterHint,
+  type CreateSubscriptionRequest,
+  type CreateSubscriptionResponse,
+  type DeleteSubscriptionRequest,
+  type DescribeSubscriptionRequest,
+  type DescribeSubscriptionResponse,
+  ERRORS,
+  type GroupLag,
+  type ListSubscriptionActionsRequest,
+  type ListSubscriptionActionsResponse,
+  type ListSubscriptionsRequest,
+  type ListSubscriptionsResponse,
+  type PartitionLag,
+  type PartitionReset,
+  type PauseSubscriptionRequest,
+  RefusalError,
+  type ResetSubscriptionRequest,
+  type ResetSubscriptionResponse,
+  SUBSCRIPTION_SETTINGS,
+  toRefusal,
+} from '@seriatim/protocol';
+import type { MetaView, PartitionView } from '../../contracts/cluster.ts';
+import type {
+  AdministrationCaller,
+  PartitionAdministration,
+  PositionStep,
+  SubscriptionAdmin,
+  SubscriptionDefinitions,
+} from '../../contracts/subscription.ts';
+import { REPAIRS_LEVEL } from '../../meta/model.ts';
+import { readyTopic, requireTopic } from '../look-up.ts';
+import {
+  actorOf,
+  changesOf,
+  requireSubscription,
+  settingsOf,
+  startOf,
+  subscriptionInfo,
+} from './subscription-requests.ts';
+
+/** Most groups in one description. */
+const TOP_GROUPS_MAX = 1_000;
+const ACTIONS_MAX = 1_000;
+const ACTIONS_DEFAULT = 100;
+/** Pause before a partition without a leader is asked again. */
+const RETRY_MILLISECONDS = 25;
+
+/** What administration is built on. */
+export interface SubscriptionFrontPorts {
+  readonly clock: Clock;
+  readonly view: MetaView;
+  /** See FrontPorts. */
+  readonly catchUp: (deadline: number) => Promise<void>;
+  readonly definitions: SubscriptionDefinitions;
+  readonly subscriptions: SubscriptionAdmin;
+  readonly administration: AdministrationCaller;
+}
+
+/**
+ * The RPCs on whole subscriptions. The meta leader changes their definitions. Each partition's
+ * leader knows their progress there.
+ *
+ * Deadlines are monotonic milliseconds of the node's clock.
+ */
+export class SubscriptionFront {
+  readonly #ports: SubscriptionFrontPorts;
+
+  constructor(ports: SubscriptionFrontPorts) {
+    this.#ports = ports;
+  }
+
+  async create(request: CreateSubscriptionRequest, deadline: number): Promise<CreateSubscriptionResponse> {
+    const { view, subscriptions } = this.#ports;
+    const topic = readyTopic(view, request.topic);
+    const settings = settingsOf(view, topic, request);
+    const created = await subscriptions.create(topic.id, request.name, settings, deadline);
+    const subscription = subscriptionInfo(view, created);
+    const what = `subscription ${topic.name} ${request.name}`;
+    return { subscription, hint: alterHint(what, SUBSCRIPTION_SETTINGS, request, subscription) };
+  }
+
+  async alter(request: AlterSubscriptionRequest, deadline: number): Promise<AlterSubscriptionResponse> {
+    const { view, catchUp, definitions, subscriptions } = this.#ports;
+    const { topic: topicName = '', name = '' } = request.subscription ?? {};
+    // Only values that differ are sent, so this node has to know the present ones.
+    await catchUp(deadline);
+    const { topic, subscription } = requireSubscription(view, definitions, topicName, name);
+    const changes = changesOf(view, topic, subscription, request);
+    await subscriptions.alter(subscription.id, changes, actorOf(request), deadline);
+    const altered = requireSubscription(view, definitions, topicName, name);
+    return { subscription: subscriptionInfo(view, altered.subscription) };
+  }
+
+  async list({ topic: name }: ListSubscriptionsRequest): Promise<ListSubscriptionsResponse> {
+    const { view, definitions } = this.#ports;
+    const topics = name === '' ? view.topics() : [requireTopic(view, name)];
+    const found = topics.flatMap((topic) => [...definitions.subscriptions(topic.id)]);
+    const infos = found.map((subscription) => subscriptionInfo(view, subscription));
+    infos.sort((a, b) => compare(a.topic, b.topic) || compare(a.name, b.name));
+    return { subscriptions: infos };
+  }
+
+  async describe(
+    request: DescribeSubscriptionRequest,
+    deadline: number,
+  ): Promise<DescribeSubscriptionResponse> {
+    const { view, definitions } = this.#ports;
+    const { topGroups } = request;
+    if (topGroups > TOP_GROUPS_MAX) {
+      throw new RefusalError('INVALID_REQUEST', `top_groups is ${topGroups}, the limit is ${TOP_GROUPS_MAX}`);
+    }
+    const { topic, subscription } = requireSubscription(view, definitions, request.topic, request.name);
+    const method = request.quick && view.featureLevel >= REPAIRS_LEVEL ? 'quickLag' : 'lag';
+    const groups: GroupLag[] = [];
+    const partitions = await Promise.all(
+      topic.partitions.map(async ({ partition, shard }): Promise<PartitionLag> => {
+        try {
+          const lag = await this.#at(shard)[method](subscription.id, topGroups, deadline);
+          for (const top of lag.top) groups.push({ ...top, partition });
+          const { top: _, ...numbers } = lag;
+          return { ...numbers, partition, code: '' };
+        } catch (error) {
+          return { ...NO_LAG, partition, code: toRefusal(error).code };
+        }
+      }),
+    );
+    groups.sort((a, b) => b.unsettled - a.unsettled || compare(a.group, b.group));
+    return {
+      subscription: subscriptionInfo(view, subscription),
+      partitions,
+      groups: groups.slice(0, topGroups),
+    };
+  }
+
+  async delete(request: DeleteSubscriptionRequest, deadline: number): Promise<Record<never, never>> {
+    const { view, definitions, subscriptions } = this.#ports;
+    const { subscription } = requireSubscription(view, definitions, request.topic, request.name);
+    await subscriptions.delete(subscription.id, { who: '', why: '' }, deadline);
+    return {};
+  }
+
+  async reset(request: ResetSubscriptionRequest, deadline: number): Promise<ResetSubscriptionResponse> {
+    const { view, definitions, subscriptions } = this.#ports;
+    const { topic, subscription } = requireSubscription(view, definitions, request.topic, request.name);
+    const start = startOf(request);
+    // Check this first, so that a dry run refuses what the reset would refuse.
+    const actor = actorOf(request);
+    const partitions = await Promise.all(
+      topic.partitions.map(async ({ partition, shard }): Promise<PartitionReset> => {
+        const preview = await this.#at(shard).preview(subscription.id, start, deadline);
+        return { partition, ...preview };
+      }),
+    );
+    if (request.dryRun) return { generation: subscription.generation, partitions };
+    const { generation } = await subscriptions.reset(subscription.id, start, actor, deadline);
+    // Messages came after the preview, so a partition may have begun at a higher offset.
+    const step = { type: 'pin', operation: 0, subscription: subscription.id, generation, start } as const;
+    const begun = topic.partitions.map(async ({ shard }, at) =>
+      movedTo(partitions[at] as PartitionReset, await this.#startAt(shard, step, deadline)),
+    );
+    return { generation, partitions: await Promise.all(begun) };
+  }
+
+  /** Pauses or resumes the whole subscription. {@link GroupFront.pause} does it for one group. */
+  async pause(
+    request: PauseSubscriptionRequest,
+    paused: boolean,
+    deadline: number,
+  ): Promise<Record<never, never>> {
+    const { view, definitions, subscriptions } = this.#ports;
+    const { subscription } = requireSubscription(view, definitions, request.topic, request.name);
+    const { who, why } = request;
+    await subscriptions.pause(subscription.id, paused, { who, why }, deadline);
+    return {};
+  }
+
+  async actions(
+    request: ListSubscriptionActionsRequest,
+    deadline: number,
+  ): Promise<ListSubscriptionActionsResponse> {
+    const { view, definitions, subscriptions } = this.#ports;
+    const { topic, subscription } = requireSubscription(view, definitions, request.topic, request.name);
+    if (request.limit > ACTIONS_MAX) {
+      throw new RefusalError('INVALID_REQUEST', `limit is ${request.limit}, the most is ${ACTIONS_MAX}`);
+    }
+    const limit = request.limit || ACTIONS_DEFAULT;
+    const group = request.group === '' ? null : request.group;
+    const lists = await Promise.all(
+      topic.partitions.map(({ shard }: PartitionView) =>
+        this.#at(shard).actions(subscription.id, group, limit, deadline),
+      ),
+    );
+    const whole = group === null ? subscriptions.actions(subscription.id, limit) : [];
+    const actions = [...whole, ...lists.flat()].sort((a, b) => b.time - a.time).slice(0, limit);
+    return { actions: actions.map(({ time, ...action }) => ({ ...action, timeMs: time })) };
+  }
+
+  /**
+   * Returns where a partition began a generation that it already has: it answers a repeated step
+   * and changes nothing. Asks again while the partition has no leader, because the reset is done.
+   */
+  async #startAt(shard: PartitionView['shard'], step: PositionStep, deadline: number): Promise<number> {
+    const { clock } = this.#ports;
+    for (;;) {
+      try {
+        return (await this.#at(shard).positionStep(step, deadline)).floor;
+      } catch (error) {
+        if (!ERRORS[toRefusal(error).code].retryable) throw error;
+      }
+      if (clock.now() + RETRY_MILLISECONDS >= deadline) {
+        const message = 'the subscription was reset, but not every partition has said where it begins';
+        throw new RefusalError('DEADLINE', message, { outcome: 'unknown' });
+      }
+      await new Promise<void>((resolve) => clock.after(RETRY_MILLISECONDS, resolve));
+    }
+  }
+
+  #at(shard: PartitionView['shard']): PartitionAdministration {
+    return this.#ports.administration.at(shard);
+  }
+}
+
+const NO_LAG: Omit<PartitionLag, 'partition' | 'code'> = {
+  unsettled: 0,
+  floor: 0,
+  highWatermark: 0,
+  groupsBehind: 0,
+  groupsParked: 0,
+  groupsHeld: 0,
+  consumers: 0,
+  consumerNames: [],
+  oldestUnsettledMs: 0,
+  lost: 0,
+};
+
+/**
+ * Corrects a preview if the partition began at a higher offset. The messages in between are
+ * skipped, not repeated.
+ */
+function movedTo(preview: PartitionReset, start: number): PartitionReset {
+  const passed = Math.max(0, start - preview.toOffset);
+  const spared = Math.min(passed, preview.repeatedMessages);
+  return {
+    ...preview,
+    toOffset: start,
+    repeatedMessages: preview.repeatedMessages - spared,
+    skippedMessages: preview.skippedMessages + passed - spared,
+  };
+}
+
+function compare(a: string, b: string): number {
+  return a < b ? -1 : a > b ? 1 : 0;
+}

@@ -1,0 +1,353 @@
+import {
+  CONSUME_EVENT_KIND_ATTACHED,
+  CONSUME_EVENT_KIND_DRAINING,
+  CONSUME_EVENT_KIND_LEADER_CHANGED,
+  CONSUME_EVENT_KIND_LEASE_LOST,
+  type ConsumeOpen,
+  type ConsumeRequest,
+  decodeConsumeRequest,
+  type ErrorCode,
+  RefusalError,
+  SETTLEMENT_KIND_NACK,
+  SETTLEMENT_KIND_REJECT,
+  TOPIC_NAME,
+} from '@seriatim/protocol';
+import type { PartitionView, TopicId, TopicView } from '../../contracts/cluster.ts';
+import type { ConsumerEvent, ConsumerIdentity, Delivery, ResumedLease } from '../../contracts/consume.ts';
+import { requireSubscription } from '../admin/subscription-requests.ts';
+import { AbsentError, leaderAddress } from '../look-up.ts';
+import type { FrontPorts } from '../ports.ts';
+import { ConsumeCredit } from './consume-credit.ts';
+import { leasesToResume } from './consume-open.ts';
+import { ConsumeResponses, type ConsumeWire, consumeEvent } from './consume-responses.ts';
+import { type ConsumerStream, PartitionConsumer } from './partition-consumer.ts';
+
+/**
+ * How often a stream looks for new partitions on this node, and checks that its subscription still
+ * exists, milliseconds.
+ */
+const LOOK_MILLISECONDS = 250;
+/**
+ * If this node does not know the subscription, the consumer waits this long for a certain answer,
+ * milliseconds.
+ */
+const CATCH_UP_MILLISECONDS = 5_000;
+/** A stream that was told that the node shuts down gets this long to leave, milliseconds. */
+const DRAIN_MILLISECONDS = 1_000;
+
+/** What came through consumers' streams, for the metrics page. */
+export interface ConsumeCounters {
+  streams: number;
+  delivered: number;
+  settlements: number;
+  refusedSettlements: number;
+}
+
+/**
+ * One consumer's stream on this node, independent of gRPC. It attaches to every partition of its
+ * topic that this node leads, now or later. All of them share one credit. Settlements are numbered
+ * across the stream, so one number says up to where they are answered.
+ */
+export class ConsumeSession implements ConsumerStream {
+  readonly credit: ConsumeCredit;
+  readonly #ports: FrontPorts;
+  readonly #counters: ConsumeCounters;
+  /** Throws if the caller may not consume the topic. */
+  readonly #admit: (topic: string) => void;
+  readonly #responses: ConsumeResponses;
+  readonly #consumers = new Map<number, PartitionConsumer>();
+  #opened: { readonly identity: ConsumerIdentity; readonly topic: TopicId } | null = null;
+  /** Partitions of the topic that the consumer knows, or was told of by this stream. */
+  #knownPartitions = 0;
+  #leases = new Map<number, ResumedLease[]>();
+  /** The stream is about to end, so further requests are ignored. */
+  #leaving = false;
+  #over = false;
+  #cancelLook: () => void = () => {};
+
+  constructor(
+    ports: FrontPorts,
+    wire: ConsumeWire,
+    counters: ConsumeCounters,
+    admit: (topic: string) => void,
+  ) {
+    this.#admit = admit;
+    this.#ports = ports;
+    this.credit = new ConsumeCredit(ports.clock);
+    this.#counters = counters;
+    this.#responses = new ConsumeResponses(ports.clock, wire, (rows) => {
+      counters.refusedSettlements += rows;
+    });
+    counters.streams++;
+  }
+
+  get writable(): boolean {
+    return !this.#responses.full && !this.#over;
+  }
+
+  /** Handles one request. An invalid one ends the stream. */
+  take(bytes: Buffer): void {
+    if (this.#over || this.#leaving) return;
+    try {
+      this.#handle(decodeConsumeRequest(bytes));
+    } catch (refusal) {
+      this.#end(refusal);
+    }
+  }
+
+  /** The connection takes more responses again. */
+  drained(): void {
+    this.#responses.full = false;
+    this.credit.offer();
+  }
+
+  /**
+   * The client sends no more requests. If it has asked to leave, it still waits for answers;
+   * otherwise it is gone.
+   */
+  halfClosed(): void {
+    if (!this.#leaving) this.gone();
+  }
+
+  /** The client is gone: it may resume its leases. */
+  gone(): void {
+    this.#end(null);
+  }
+
+  /** The node shuts down: the consumer is told, and gets a moment to leave. */
+  shutDown(refusal: unknown): void {
+    if (this.#over || this.credit.draining) return;
+    this.credit.draining = true;
+    this.#responses.event({ kind: CONSUME_EVENT_KIND_DRAINING });
+    this.#ports.clock.after(DRAIN_MILLISECONDS, () => this.#end(refusal));
+  }
+
+  deliver(partition: number, delivery: Delivery): void {
+    this.#counters.delivered += delivery.messages;
+    this.#responses.deliver(partition, delivery, this.#ports.view.generationOffset ?? 0);
+  }
+
+  settled(partition: number, row: number, refused: readonly number[], codes: readonly ErrorCode[]): void {
+    this.#responses.answers.decided(partition, row, refused, codes);
+    this.#responses.tellSoon();
+  }
+
+  event(partition: number, event: ConsumerEvent): void {
+    if (event.type === 'leadership-ended') this.#responses.answers.abandon(partition, 'NOT_LEADER');
+    this.#responses.event(consumeEvent(partition, event, this.#leaderOf(partition)));
+  }
+
+  attached(partition: number, awaitsResume: boolean): void {
+    this.#responses.event({ kind: CONSUME_EVENT_KIND_ATTACHED, partition, awaitsResume, takesTurns: true });
+  }
+
+  refused(partition: number, refusal: unknown, leases: readonly ResumedLease[]): void {
+    const code = refusal instanceof RefusalError ? refusal.code : null;
+    switch (code) {
+      case 'NOT_LEADER':
+      case 'SUBSCRIPTION_NOT_READY':
+        // The next look tries again. The leases are lost meanwhile.
+        this.#loseLeases(partition, leases);
+        return;
+      default:
+        this.#end(refusal);
+    }
+  }
+
+  replaced(reason: RefusalError): void {
+    this.#end(reason);
+  }
+
+  #handle(request: ConsumeRequest): void {
+    if ((this.#opened === null) !== (request.open !== null)) {
+      const what =
+        request.open === null ? 'the first request has no open' : 'open comes with the first request only';
+      throw new RefusalError('INVALID_REQUEST', `ConsumeRequest: ${what}`);
+    }
+    // Before the settlements, which would wake their own partitions ahead of the others.
+    this.credit.grant(request);
+    if (request.open !== null) {
+      try {
+        this.#open(request.open);
+      } catch (refusal) {
+        if (!(refusal instanceof AbsentError)) throw refusal;
+        void this.#confirmAbsence(request.open);
+        return;
+      }
+    }
+    this.#settle(request);
+    if (request.leave) void this.#leave();
+  }
+
+  #open(open: ConsumeOpen): void {
+    this.#admit(open.topic);
+    const { view, definitions } = this.#ports;
+    const { topic, subscription } = requireSubscription(view, definitions, open.topic, open.subscription);
+    if (!subscription.ready) {
+      const message = `subscription "${subscription.name}" is being changed; try again`;
+      throw new RefusalError('SUBSCRIPTION_NOT_READY', message);
+    }
+    checkName('consumer', open.consumer, TOPIC_NAME, '1 to 128 of [A-Za-z0-9._-]');
+    checkName('session', open.session, /^[A-Za-z0-9-]{8,64}$/, '8 to 64 of [A-Za-z0-9-]');
+    const { consumer, session, announces, exactBytes, groupMessagesMax } = open;
+    this.credit.exactBytes = exactBytes;
+    this.#leases = leasesToResume(topic, open);
+    this.#opened = {
+      topic: topic.id,
+      identity: { subscription: subscription.id, consumer, session, announces, groupMessagesMax },
+    };
+    this.#knownPartitions = topic.partitions.length;
+    this.#look(true);
+    for (const [partition, leases] of this.#leases) this.#loseLeases(partition, leases);
+    this.#leases.clear();
+  }
+
+  /**
+   * Tells the consumer that the subscription or a partition does not exist only if that is certain.
+   * Otherwise asks it to try again.
+   */
+  async #confirmAbsence(open: ConsumeOpen): Promise<void> {
+    this.#leaving = true;
+    const { clock, catchUp, view, definitions } = this.#ports;
+    try {
+      await catchUp(clock.now() + CATCH_UP_MILLISECONDS);
+      leasesToResume(requireSubscription(view, definitions, open.topic, open.subscription).topic, open);
+      this.#end(new RefusalError('NOT_READY', 'this node has just heard of the subscription; try again'));
+    } catch (refusal) {
+      this.#end(refusal);
+    }
+  }
+
+  /** Attaches to what this node leads; ends the stream when the subscription is gone. */
+  #look(opening = false): void {
+    if (this.#opened === null || this.#over || this.#leaving) return;
+    const { identity } = this.#opened;
+    const view = this.#ports.definitions.subscriptionById(identity.subscription);
+    const topic = view === undefined ? undefined : this.#ports.view.topicById(view.topic);
+    if (topic === undefined) {
+      this.#end(new RefusalError('UNKNOWN_SUBSCRIPTION', 'the subscription was deleted'));
+      return;
+    }
+    for (const { shard, partition } of topic.partitions) {
+      const local = this.#ports.partitions.get(shard);
+      const known = this.#consumers.get(partition);
+      if (known !== undefined && known.partition !== local) {
+        this.#consumers.delete(partition);
+        void known.close('broken');
+      }
+      if (local === undefined) continue;
+      if (!this.#consumers.has(partition)) {
+        const leases = opening && local.dispatch.leads ? (this.#leases.get(partition) ?? []) : null;
+        if (local.dispatch.leads) this.#leases.delete(partition);
+        this.#consumers.set(partition, new PartitionConsumer(this, local, identity, leases));
+      }
+      this.#consumers.get(partition)?.look();
+    }
+    this.#tellNewPartitions(topic);
+    this.#cancelLook();
+    this.#cancelLook = this.#ports.clock.after(LOOK_MILLISECONDS, () => this.#look());
+  }
+
+  /** Tells the consumer who leads new partitions of the topic. It may have no stream there. */
+  #tellNewPartitions({ partitions }: TopicView): void {
+    for (; this.#knownPartitions < partitions.length; this.#knownPartitions++) {
+      const partition = this.#knownPartitions;
+      const leader = this.#ports.leaders.leader((partitions[partition] as PartitionView).shard);
+      // The next look tries again.
+      if (leader === undefined) return;
+      // An own partition says ATTACHED.
+      if (leader.node === this.#ports.node) continue;
+      const leaderAddress = this.#leaderOf(partition);
+      this.#responses.event({ kind: CONSUME_EVENT_KIND_LEADER_CHANGED, partition, leaderAddress });
+    }
+  }
+
+  #settle(request: ConsumeRequest): void {
+    const { settleKinds: kinds } = request;
+    if (kinds.length === 0) return;
+    this.#counters.settlements += kinds.length;
+    let reasons = 0;
+    for (let row = 0; row < kinds.length; row++) {
+      const kind = kinds[row] as number;
+      const partition = request.settlePartitions[row] as number;
+      const hasReason = kind === SETTLEMENT_KIND_NACK || kind === SETTLEMENT_KIND_REJECT;
+      const reason = hasReason ? (request.settleReasons[reasons++] ?? '') : null;
+      const consumer = this.#consumers.get(partition);
+      if (consumer === undefined || !consumer.isAttached) {
+        this.#responses.answers.refuseNext('NOT_LEADER');
+        continue;
+      }
+      consumer.add(
+        this.#responses.answers.take(partition),
+        kind,
+        request.settleTokenEpochs[row] as number,
+        request.settleTokenCounters[row] as number,
+        request.settleSequences[row] as number,
+        request.settleMilliseconds[row] as number,
+        request.settleGroupMessages[row] ?? 0,
+        reason,
+      );
+    }
+    for (const consumer of this.#consumers.values()) consumer.flush();
+    this.#responses.tellSoon();
+  }
+
+  async #leave(): Promise<void> {
+    this.#leaving = true;
+    this.#cancelLook();
+    const leaving = [...this.#consumers].map(async ([partition, consumer]) => {
+      const answers = await consumer.close('clean');
+      const decided = answers.durable ? Number.MAX_SAFE_INTEGER : 0;
+      this.#responses.answers.decided(partition, decided, answers.refused, answers.codes);
+      if (!answers.durable) this.#responses.answers.abandon(partition, 'NOT_LEADER');
+    });
+    await Promise.all(leaving);
+    if (this.#over) return;
+    this.#responses.tell();
+    this.#end(null);
+  }
+
+  /**
+   * Reports leases as lost if the consumer can't attach to their partition on this node. It must
+   * ask the leader.
+   */
+  #loseLeases(partition: number, leases: readonly ResumedLease[]): void {
+    for (const { group, routeEpoch, tokenEpoch, tokenCounter } of leases) {
+      this.#responses.event({
+        kind: CONSUME_EVENT_KIND_LEASE_LOST,
+        partition,
+        group,
+        routeEpoch,
+        tokenEpoch,
+        tokenCounter,
+        leaderAddress: this.#leaderOf(partition),
+        code: 'NOT_LEADER',
+      });
+    }
+  }
+
+  /** Address of a partition's leader; empty if it is unknown or this node. */
+  #leaderOf(partition: number): string {
+    const { view } = this.#ports;
+    const topic = this.#opened === null ? undefined : view.topicById(this.#opened.topic);
+    const shard = topic?.partitions[partition]?.shard;
+    const leader = shard === undefined ? undefined : this.#ports.leaders.leader(shard)?.node;
+    return leader === undefined || leader === this.#ports.node ? '' : leaderAddress(view, leader);
+  }
+
+  #end(refusal: unknown): void {
+    if (this.#over) return;
+    if (refusal !== null) this.#responses.tell();
+    this.#over = true;
+    this.#counters.streams--;
+    this.#cancelLook();
+    for (const consumer of this.#consumers.values()) void consumer.close('broken');
+    this.#consumers.clear();
+    this.#responses.end(refusal);
+  }
+}
+
+function checkName(what: string, value: string, pattern: RegExp, rule: string): void {
+  if (pattern.test(value)) return;
+  throw new RefusalError('INVALID_REQUEST', `${what} ${JSON.stringify(value.slice(0, 150))} is not ${rule}`);
+}

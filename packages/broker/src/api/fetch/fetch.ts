@@ -1,0 +1,174 @@
+/**
+ * The Fetch RPC: stretches of one partition's records, from an offset on, until the reader leaves
+ * or the end it asked for. See group-fetch.ts for a group that is followed over partitions.
+ */
+import {
+  ERRORS,
+  encodeFetchResponse,
+  FETCH_FROM_EARLIEST,
+  FETCH_FROM_LATEST,
+  FETCH_FROM_OFFSET,
+  FETCH_RESPONSE_BYTES_DEFAULT,
+  type FetchRequest,
+  RefusalError,
+} from '@seriatim/protocol';
+import type { PartitionView } from '../../contracts/cluster.ts';
+import { readFromLeader } from '../../partition-calls/partition-reader.ts';
+import { cutStretch, type ReadAnswer, type ReadFrom } from '../../partition-calls/range-codec.ts';
+import { timeSlices } from '../../runtime/time-slices.ts';
+import { requirePartition, requireTopic } from '../look-up.ts';
+import type { FrontPorts } from '../ports.ts';
+
+/**
+ * A question waits this long at the end of a partition, milliseconds. Then it is asked again, since
+ * the partition may have another leader.
+ */
+const WAIT_MILLISECONDS = 1_000;
+/** How long a stream waits for a leader before it ends with an error, milliseconds. */
+const LEADERLESS_MILLISECONDS = 5_000;
+const RETRY_MILLISECONDS = 25;
+/** Most bytes in one response; the transport's limit is twice that. */
+const RESPONSE_BYTES_MAX = 4 * 1024 * 1024;
+
+/** Where to read in one partition. */
+export interface FetchPlace {
+  readonly partition: number;
+  readonly from: ReadFrom;
+  /** Used only if `from` is `offset`. */
+  readonly offset: number;
+  /** Not 0: only records of the group in this epoch of its route. */
+  readonly routeEpoch: number;
+}
+
+/** Where a request begins. Throws INVALID_REQUEST, INVALID_GROUP. */
+export function placeOf(ports: FrontPorts, request: FetchRequest): FetchPlace {
+  checkGroup(ports, request.group);
+  const { partition, offset } = request;
+  return { partition, from: startOf(request), offset, routeEpoch: 0 };
+}
+
+/**
+ * Yields the responses to one FetchRequest from one partition. Reads each one only after the
+ * previous one was taken, so a slow reader costs no memory. Ends at the end of the partition if
+ * `untilEnd` is set, or when `signal` aborts. Returns true if it ends because the group has left
+ * the partition. Throws a {@link RefusalError}: UNKNOWN_TOPIC, UNKNOWN_PARTITION,
+ * OFFSET_OUT_OF_RANGE, …
+ */
+export async function* fetchRecords(
+  ports: FrontPorts,
+  request: FetchRequest,
+  place: FetchPlace,
+  signal: AbortSignal,
+  responseBytesMax: () => number,
+): AsyncGenerator<Buffer, boolean, undefined> {
+  const topic = requireTopic(ports.view, request.topic);
+  const partition = requirePartition(topic, place.partition);
+  const bytesMax = responseBytes(request);
+  let { from, offset } = place;
+  let end = Number.POSITIVE_INFINITY;
+  let first = true;
+  const slices = timeSlices(ports.clock, 'records');
+  while (!signal.aborted && offset < end) {
+    if (slices.over) await slices.next();
+    // Answer at once, if need be without messages. So the reader knows that it was heard. If the
+    // stream breaks before the first message, the reader continues from the offset in this answer.
+    const pins = first && !request.untilEnd;
+    const question = {
+      from,
+      offset,
+      bytesMax: Math.floor(Math.min(bytesMax, responseBytesMax())),
+      group: request.group,
+      routeEpoch: place.routeEpoch,
+      waitMilliseconds: request.untilEnd || pins ? 0 : WAIT_MILLISECONDS,
+      confirm: first && (request.untilEnd || from === 'latest'),
+    };
+    const answer = await untilLed(ports, partition, question, signal);
+    if (answer === null) return false;
+    if (slices.over) await slices.next();
+    const hasLeft = answer.stay?.isOver === true;
+    if (first && request.untilEnd && !hasLeft) end = answer.highWatermark;
+    first = false;
+    from = 'offset';
+    const stretch = cutStretch(answer.stretch, end);
+    // With a group filter, an empty stretch can still move on. One that does not move is the end.
+    offset = stretch.nextOffset;
+    if (stretch.runLengths.length > 0 || pins) yield encode(request, place, answer.highWatermark, stretch);
+    else if (!hasLeft && request.untilEnd && answer.stretch.nextOffset === answer.stretch.baseOffset)
+      return false;
+    if (hasLeft && offset >= answer.highWatermark) return true;
+  }
+  return false;
+}
+
+/**
+ * Asks until a leader answers, or no leader was found for {@link LEADERLESS_MILLISECONDS}; null:
+ * `signal` aborted.
+ */
+export async function untilLed(
+  ports: FrontPorts,
+  partition: PartitionView,
+  question: Parameters<typeof readFromLeader>[2],
+  signal: AbortSignal,
+): Promise<ReadAnswer | null> {
+  const { clock, view } = ports;
+  const giveUp = clock.now() + LEADERLESS_MILLISECONDS;
+  while (!signal.aborted) {
+    try {
+      return await readFromLeader(ports, partition, question, signal);
+    } catch (error) {
+      if (!(error instanceof RefusalError) || !ERRORS[error.code].retryable || clock.now() >= giveUp)
+        throw error;
+    }
+    if (view.shardOwner(partition.shard) === undefined) {
+      throw new RefusalError('UNKNOWN_TOPIC', 'the topic was deleted');
+    }
+    await new Promise<void>((resolve) => clock.after(RETRY_MILLISECONDS, resolve));
+  }
+  return null;
+}
+
+function encode(
+  request: FetchRequest,
+  { partition, routeEpoch }: FetchPlace,
+  highWatermark: number,
+  stretch: ReadAnswer['stretch'],
+): Buffer {
+  // Without a filter the offsets have no gaps, so the response leaves them out.
+  const runOffsets = request.group === '' ? [] : stretch.runOffsets;
+  const columns = { ...stretch, partition, highWatermark, runOffsets, routeEpoch };
+  return encodeFetchResponse(columns, stretch.body);
+}
+
+function startOf(request: FetchRequest): ReadFrom {
+  switch (request.from) {
+    case FETCH_FROM_OFFSET:
+      return 'offset';
+    case FETCH_FROM_EARLIEST:
+      return 'earliest';
+    case FETCH_FROM_LATEST:
+      return 'latest';
+    default:
+      throw new RefusalError(
+        'INVALID_REQUEST',
+        `from is ${request.from}; known are 0 (offset), 1 (earliest), 2 (latest)`,
+      );
+  }
+}
+
+function responseBytes(request: FetchRequest): number {
+  if (request.responseBytes === 0) return FETCH_RESPONSE_BYTES_DEFAULT;
+  if (request.responseBytes <= RESPONSE_BYTES_MAX) return request.responseBytes;
+  throw new RefusalError(
+    'INVALID_REQUEST',
+    `response_bytes is ${request.responseBytes}, the limit is ${RESPONSE_BYTES_MAX}`,
+  );
+}
+
+function checkGroup(ports: FrontPorts, group: string): void {
+  const bytes = Buffer.byteLength(group);
+  if (bytes <= ports.limits.groupBytesMax) return;
+  throw new RefusalError(
+    'INVALID_GROUP',
+    `the group to read has ${bytes} bytes, the limit is ${ports.limits.groupBytesMax}`,
+  );
+}

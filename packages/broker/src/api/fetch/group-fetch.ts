@@ -1,0 +1,120 @@
+/**
+ * Reads a group in the order of its sequences, wherever its messages are stored. Each move begins a
+ * *stay* in another partition, with a higher route epoch. The stays are read one after the other.
+ */
+import { encodeFetchResponse, type FetchRequest, RefusalError } from '@seriatim/protocol';
+import { routeOf } from '../../contracts/cluster.ts';
+import type { GroupStay } from '../../contracts/partition.ts';
+import { requirePartition, requireTopic } from '../look-up.ts';
+import type { FrontPorts } from '../ports.ts';
+import { type FetchPlace, fetchRecords, placeOf, untilLed } from './fetch.ts';
+
+/** Pause before the route table is read again for a group without a new route, milliseconds. */
+const ROUTE_MILLISECONDS = 50;
+/** Time to bring the route table up to date, milliseconds. */
+const CATCH_UP_MILLISECONDS = 5_000;
+
+/**
+ * Yields the responses to one FetchRequest, from its partition or from all that its group has been
+ * in. Throws as {@link fetchRecords} does.
+ */
+export async function* serveFetch(
+  ports: FrontPorts,
+  request: FetchRequest,
+  signal: AbortSignal,
+  responseBytesMax: () => number,
+): AsyncGenerator<Buffer, void, undefined> {
+  const begin = placeOf(ports, request);
+  if (!request.followGroup) {
+    yield* fetchRecords(ports, request, begin, signal, responseBytesMax);
+    return;
+  }
+  if (request.group === '') throw new RefusalError('INVALID_REQUEST', 'follow_group needs a group');
+  let place = await firstPlace(ports, request, begin, signal);
+  if (place === null && !request.untilEnd) yield beforeAll();
+  for (let after = 0; !signal.aborted; place = null) {
+    place ??= await nextPlace(ports, request, after, signal);
+    if (place === null) return;
+    const hasLeft = yield* fetchRecords(ports, request, place, signal, responseBytesMax);
+    if (!hasLeft) return;
+    after = place.routeEpoch;
+  }
+}
+
+/** Where the request says that it begins; null: with the group's first message. */
+async function firstPlace(
+  ports: FrontPorts,
+  request: FetchRequest,
+  { from, partition, offset }: FetchPlace,
+  signal: AbortSignal,
+): Promise<FetchPlace | null> {
+  const { routeEpoch } = request;
+  if (from === 'offset') return routeEpoch === 0 ? null : { partition, from, offset, routeEpoch };
+  if (from === 'earliest') return null;
+  // An old route would lead to messages that are not new.
+  await ports.catchUp(ports.clock.now() + CATCH_UP_MILLISECONDS);
+  const route = signal.aborted ? null : presentStay(ports, request);
+  return route === null ? null : { ...route, from, offset: 0 };
+}
+
+/** The group's first stay after a route epoch; null: there is none, or `signal` aborted. */
+async function nextPlace(
+  ports: FrontPorts,
+  request: FetchRequest,
+  after: number,
+  signal: AbortSignal,
+): Promise<FetchPlace | null> {
+  const present = await newerRoute(ports, request, after, signal);
+  if (present === null) return null;
+  const question = {
+    from: 'earliest',
+    offset: 0,
+    bytesMax: 1,
+    group: request.group,
+    routeEpoch: present.routeEpoch,
+    waitMilliseconds: 0,
+    // A new leader may not know yet that the group has arrived.
+    confirm: true,
+  } as const;
+  const partition = requirePartition(requireTopic(ports.view, request.topic), present.partition);
+  const answer = await untilLed(ports, partition, question, signal);
+  if (answer === null) return null;
+  const earlier = answer.stay?.earlier.find(({ routeEpoch }) => routeEpoch > after);
+  const { partition: number, routeEpoch } = earlier ?? present;
+  return { partition: number, routeEpoch, from: 'earliest', offset: 0 };
+}
+
+/**
+ * Waits until the group has a route with a higher epoch. With `untilEnd`, resolves with null if it
+ * has none now.
+ */
+async function newerRoute(
+  ports: FrontPorts,
+  request: FetchRequest,
+  after: number,
+  signal: AbortSignal,
+): Promise<GroupStay | null> {
+  const { clock } = ports;
+  const newer = (): GroupStay | null => {
+    const route = presentStay(ports, request);
+    return route !== null && route.routeEpoch > after ? route : null;
+  };
+  let route = newer();
+  if (route === null && request.untilEnd) {
+    await ports.catchUp(clock.now() + CATCH_UP_MILLISECONDS);
+    return newer();
+  }
+  for (; route === null && !signal.aborted; route = newer()) {
+    await new Promise<void>((resolve) => clock.after(ROUTE_MILLISECONDS, resolve));
+  }
+  return route;
+}
+
+/** Where the group's route leads, as this node knows it. Throws UNKNOWN_TOPIC. */
+function presentStay({ view }: FrontPorts, request: FetchRequest): GroupStay | null {
+  const route = routeOf(view, requireTopic(view, request.topic).id, request.group);
+  return route === undefined ? null : { partition: route.partition, routeEpoch: route.epoch };
+}
+
+/** Says that a stream begins before the group's first message. */
+const beforeAll = (): Buffer => encodeFetchResponse({}, []);

@@ -1,0 +1,110 @@
+/** Finds what a request names, or refuses it with the name in the message. */
+import type { NodeId } from '@seriatim/multiraft';
+import { type ErrorCode, type ProduceLimits, RefusalError } from '@seriatim/protocol';
+import type { MetaView, PartitionView, TopicView } from '../contracts/cluster.ts';
+
+/**
+ * This node's copy of the meta state does not have what a request names. The copy may be behind, so
+ * the answer is final only after {@link confirmAbsence}.
+ */
+export class AbsentError extends RefusalError {
+  constructor(code: ErrorCode, message: string) {
+    super(code, message);
+    this.name = 'AbsentError';
+  }
+}
+
+/**
+ * Runs `answer`. If something is absent, `catchUp` brings the meta state up to date and `answer`
+ * runs once more. What is still absent does not exist. If `catchUp` rejects (NOT_READY), the caller
+ * gets that error instead.
+ */
+export async function confirmAbsence<Result>(
+  answer: () => Promise<Result>,
+  catchUp: () => Promise<void>,
+): Promise<Result> {
+  try {
+    return await answer();
+  } catch (error) {
+    if (!(error instanceof AbsentError)) throw error;
+  }
+  await catchUp();
+  return answer();
+}
+
+/** The same for a stream, which can start again as long as it has yielded nothing. */
+export async function* confirmAbsenceInStream<Response>(
+  open: () => AsyncGenerator<Response, void, undefined>,
+  catchUp: () => Promise<void>,
+): AsyncGenerator<Response, void, undefined> {
+  const begin = async () => {
+    const stream = open();
+    return { stream, first: await stream.next() };
+  };
+  const { stream, first } = await confirmAbsence(begin, catchUp);
+  if (first.done === true) return;
+  try {
+    yield first.value;
+    yield* stream;
+  } finally {
+    await stream.return();
+  }
+}
+
+/** Finds a topic by its name. Throws UNKNOWN_TOPIC if there is none. */
+export function requireTopic(view: MetaView, name: string): TopicView {
+  const topic = view.topic(name);
+  if (topic !== undefined) return topic;
+  throw new AbsentError('UNKNOWN_TOPIC', `topic ${JSON.stringify(name.slice(0, 300))} does not exist`);
+}
+
+/**
+ * Like {@link requireTopic}, but throws TOPIC_NOT_READY while the topic is being created or
+ * deleted.
+ */
+export function readyTopic(view: MetaView, name: string): TopicView {
+  const topic = requireTopic(view, name);
+  if (topic.ready) return topic;
+  throw new RefusalError('TOPIC_NOT_READY', `topic "${name}" is being created or deleted; try again`);
+}
+
+/** Finds a partition by its number. Throws UNKNOWN_PARTITION if the topic has none. */
+export function requirePartition(topic: TopicView, partition: number): PartitionView {
+  const found = topic.partitions[partition];
+  if (found !== undefined) return found;
+  throw new AbsentError(
+    'UNKNOWN_PARTITION',
+    `partition ${partition} of topic "${topic.name}" does not exist; it has 0 to ${topic.partitions.length - 1}`,
+  );
+}
+
+/** Throws INVALID_GROUP for a name that no group can have. */
+export function requireGroupName({ groupBytesMax }: ProduceLimits, group: string): void {
+  const bytes = Buffer.byteLength(group);
+  if (bytes > 0 && bytes <= groupBytesMax) return;
+  throw new RefusalError('INVALID_GROUP', `the group has ${bytes} bytes, allowed are 1 to ${groupBytesMax}`);
+}
+
+/** Why a group still has no route after one was requested. */
+export function withoutRoute(view: MetaView, { id, name, groupsMax }: TopicView): RefusalError {
+  if (view.routeCount(id) < groupsMax)
+    return new RefusalError('STALE_ROUTE', 'the new route was removed again; try again');
+  return new RefusalError(
+    'TOO_MANY_GROUPS',
+    `topic "${name}" has ${groupsMax} message groups, its limit; raise --groups-max, or set a lower --retention or --group-ttl`,
+  );
+}
+
+/** Throws INVALID_REQUEST for a producer id that was never given out. 0 means no producer. */
+export function requireProducer(view: MetaView, producerId: number): void {
+  if (producerId < view.producersEnd) return;
+  throw new AbsentError(
+    'INVALID_REQUEST',
+    `producer_id ${producerId} was never given out; InitProducer and OpenWriter give one; nothing was applied`,
+  );
+}
+
+/** Where clients reach a node, or the empty string. */
+export function leaderAddress(view: MetaView, node: number): string {
+  return node === 0 ? '' : (view.node(node as NodeId)?.clientAddress ?? '');
+}

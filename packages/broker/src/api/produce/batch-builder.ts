@@ -1,0 +1,119 @@
+/** Builds one {@link AppendBatch} per partition out of a request's runs. */
+import { crc32 } from '@seriatim/bytes';
+import type { WalkedMessages } from '@seriatim/protocol';
+import type { AppendBatch, PartitionView } from '../../contracts/cluster.ts';
+import type { RequestRuns } from './request-runs.ts';
+
+/** A batch for one partition. `runs` maps its rows to the runs of the request. */
+export interface PlannedBatch {
+  readonly partition: PartitionView;
+  readonly batch: AppendBatch;
+  readonly runs: readonly number[];
+}
+
+/** The producer of a request; zeros if it has no id. */
+export interface ProducerStamp {
+  readonly producerId: number;
+  readonly producerEpoch: number;
+}
+
+/**
+ * Builds the batches for the runs with the numbers `routed`, in the order of their first run.
+ * Leaves out a run whose partition is not in the topic.
+ */
+export function planBatches(
+  walked: WalkedMessages,
+  runs: RequestRuns,
+  routed: Iterable<number>,
+  partitions: readonly PartitionView[],
+  stamp: ProducerStamp,
+): PlannedBatch[] {
+  const runsOf = new Map<number, number[]>();
+  for (const run of routed) {
+    const partition = runs.partition[run] ?? -1;
+    const list = runsOf.get(partition);
+    if (list === undefined) runsOf.set(partition, [run]);
+    else list.push(run);
+  }
+  const planned: PlannedBatch[] = [];
+  for (const [number, list] of runsOf) {
+    const partition = partitions[number];
+    if (partition === undefined) continue;
+    planned.push({ partition, runs: list, batch: buildBatch(walked, runs, list, partition, stamp) });
+  }
+  return planned;
+}
+
+function buildBatch(
+  walked: WalkedMessages,
+  runs: RequestRuns,
+  list: readonly number[],
+  partition: PartitionView,
+  stamp: ProducerStamp,
+): AppendBatch {
+  const { starts, ends } = walked;
+  const body = bodyOf(walked, runs, list);
+  const { buffer, byteOffset } = body;
+  const batch = {
+    shard: partition.shard,
+    producerId: stamp.producerId,
+    producerEpoch: stamp.producerEpoch,
+    runs: list.length,
+    groupStart: [] as number[],
+    groupEnd: [] as number[],
+    routeEpoch: [] as number[],
+    count: [] as number[],
+    producerSequence: [] as number[],
+    checksum: [] as number[],
+    bodyEnd: [] as number[],
+    body,
+  };
+  let length = 0;
+  for (const run of list) {
+    const first = runs.start[run] ?? 0;
+    const end = runs.start[run + 1] ?? 0;
+    const runStart = length;
+    for (let at = first; at < end; at++) {
+      const message = runs.order[at] ?? 0;
+      length += (ends[message] ?? 0) - (starts[message] ?? 0);
+    }
+    const message = runs.order[first] ?? 0;
+    const shift = runStart - (starts[message] ?? 0);
+    batch.groupStart.push((walked.groupStarts[message] ?? 0) + shift);
+    batch.groupEnd.push((walked.groupEnds[message] ?? 0) + shift);
+    batch.routeEpoch.push(runs.routeEpoch[run] ?? 0);
+    batch.count.push(end - first);
+    batch.producerSequence.push(runs.producerSequence[run] ?? 0);
+    batch.checksum.push(crc32(new Uint8Array(buffer, byteOffset + runStart, length - runStart)));
+    batch.bodyEnd.push(length);
+  }
+  if (runs.expectedSequence.length === 0) return batch;
+  return { ...batch, expectedSequence: list.map((run) => runs.expectedSequence[run] ?? 0) };
+}
+
+/**
+ * The messages of some runs. The client library puts the messages of a partition next to each
+ * other. Then the result is a view of the request; otherwise it is a copy.
+ */
+function bodyOf(
+  { buffer, starts, ends }: WalkedMessages,
+  runs: RequestRuns,
+  list: readonly number[],
+): Buffer {
+  const parts: Buffer[] = [];
+  let from = 0;
+  let to = 0;
+  for (const run of list) {
+    const end = runs.start[run + 1] ?? 0;
+    for (let at = runs.start[run] ?? 0; at < end; at++) {
+      const message = runs.order[at] ?? 0;
+      if (starts[message] !== to) {
+        if (to > from) parts.push(buffer.subarray(from, to));
+        from = starts[message] ?? 0;
+      }
+      to = ends[message] ?? 0;
+    }
+  }
+  const last = buffer.subarray(from, to);
+  return parts.length === 0 ? last : Buffer.concat([...parts, last]);
+}

@@ -1,0 +1,197 @@
+/** The produce RPCs, from a request's bytes to a response's bytes. */
+import {
+  type ErrorCode,
+  encodeProduceResponse,
+  MessageWalker,
+  RefusalError,
+  type WalkedOrderedProduce,
+  type WalkedProduce,
+} from '@seriatim/protocol';
+import { type AppendReceipt, RUN_REFUSED, RUN_STORED, type TopicView } from '../../contracts/cluster.ts';
+import { appendToLeader } from '../../partition-calls/partition-appender.ts';
+import { timeSlices } from '../../runtime/time-slices.ts';
+import { leaderAddress, readyTopic, requirePartition, requireProducer, withoutRoute } from '../look-up.ts';
+import type { FrontPorts } from '../ports.ts';
+import { type PlannedBatch, planBatches } from './batch-builder.ts';
+import { ProduceAnswer } from './produce-answer.ts';
+import { type RequestRuns, RunBuilder, routeAgain, UNROUTED } from './request-runs.ts';
+
+/** Runs that are copied into batches without a break: a few milliseconds of work. */
+const RUNS_AT_ONCE = 4_096;
+
+/** Counters for the metrics page. */
+export interface ProduceCounters {
+  requests: number;
+  messages: number;
+  bytes: number;
+  /** Groups that got no route, by the code of the refusal. */
+  readonly unrouted: Map<ErrorCode, number>;
+}
+
+/** Throws if the caller may not produce this. The broker's own requests need no such check. */
+export type AdmitProduce = (topic: string, messages: number) => void;
+
+/** Serves OrderedProduce and Produce. */
+export class ProduceHandler {
+  readonly counters: ProduceCounters = { requests: 0, messages: 0, bytes: 0, unrouted: new Map() };
+  readonly #ports: FrontPorts;
+  readonly #walker: MessageWalker;
+  readonly #runs: RunBuilder;
+
+  constructor(ports: FrontPorts) {
+    this.#ports = ports;
+    this.#walker = new MessageWalker(ports.limits);
+    this.#runs = new RunBuilder(ports.view, ports.router);
+  }
+
+  /**
+   * Handles an OrderedProduceRequest. Appends the messages of groups with a route at once, and
+   * those of new groups as soon as they have one. Throws a {@link RefusalError} if the request is
+   * wrong, or as {@link ProduceAnswer.encode} does.
+   */
+  async orderedProduce(bytes: Buffer, deadline: number, admit?: AdmitProduce): Promise<Buffer> {
+    const walked = this.#walker.orderedProduce(bytes);
+    admit?.(walked.topic, walked.count);
+    requireProducer(this.#ports.view, walked.producerId);
+    const topic = readyTopic(this.#ports.view, walked.topic);
+    this.#count(walked.count, bytes.length);
+    const runs = this.#runs.build(walked, topic);
+    const answer = new ProduceAnswer(walked.count, runs, (node) => leaderAddress(this.#ports.view, node));
+    const routed: number[] = [];
+    const unrouted: number[] = [];
+    for (let run = 0; run < runs.count; run++) {
+      if (runs.partition[run] === UNROUTED) unrouted.push(run);
+      else routed.push(run);
+    }
+    const known = this.#appendRuns(walked, runs, routed, topic, answer, deadline);
+    if (unrouted.length > 0) await this.#assignAndAppend(walked, runs, unrouted, topic, answer, deadline);
+    await known;
+    return answer.encode();
+  }
+
+  /**
+   * Handles a ProduceRequest: messages without a group go to the partition that it names, in order.
+   */
+  async produce(bytes: Buffer, deadline: number, admit?: AdmitProduce): Promise<Buffer> {
+    const walked = this.#walker.produce(bytes);
+    admit?.(walked.topic, walked.count);
+    const topic = readyTopic(this.#ports.view, walked.topic);
+    const partition = requirePartition(topic, walked.partition);
+    this.#count(walked.count, bytes.length);
+    const stamp = { producerId: 0, producerEpoch: 0 };
+    const [planned] = planBatches(walked, oneRun(walked), [0], topic.partitions, stamp);
+    if (planned === undefined) throw new RefusalError('INTERNAL', 'a request without a batch');
+    const { answer, leader } = await appendToLeader(this.#ports, planned.batch, deadline);
+    if (answer.type === 'refusal') {
+      throw new RefusalError(answer.code, answer.message, {
+        outcome: answer.notApplied ? 'not-applied' : 'unknown',
+        leaderAddress: leaderAddress(this.#ports.view, leader) || undefined,
+      });
+    }
+    requireStored(answer);
+    return encodeProduceResponse({
+      partition: partition.partition,
+      baseOffset: answer.firstOffset[0] ?? 0,
+      messages: walked.count,
+      timestampMs: answer.timestamp,
+    });
+  }
+
+  async #assignAndAppend(
+    walked: WalkedOrderedProduce,
+    runs: RequestRuns,
+    unrouted: readonly number[],
+    topic: TopicView,
+    answer: ProduceAnswer,
+    deadline: number,
+  ): Promise<void> {
+    const names = unrouted.map((run) => {
+      const message = runs.order[runs.start[run] ?? 0] ?? 0;
+      return walked.buffer.subarray(walked.groupStarts[message] ?? 0, walked.groupEnds[message] ?? 0);
+    });
+    let failure: unknown = null;
+    try {
+      await this.#ports.assigner.assign(topic.id, names, deadline);
+    } catch (error) {
+      failure = unassigned(error);
+    }
+    // Look even after a failure. Some groups may have a route by now, from this or another request.
+    const routed = routeAgain(this.#ports.view, walked, topic, runs, unrouted);
+    // A new route may lead to a partition that the topic has got meanwhile.
+    const grown = this.#ports.view.topicById(topic.id) ?? topic;
+    if (routed.length < unrouted.length) {
+      const left = unrouted.filter((run) => runs.partition[run] === UNROUTED);
+      const refusal = failure ?? withoutRoute(this.#ports.view, topic);
+      this.#countUnrouted(left.length, refusal);
+      answer.unrouted(left, refusal);
+    }
+    await this.#appendRuns(walked, runs, routed, grown, answer, deadline);
+  }
+
+  async #appendRuns(
+    walked: WalkedOrderedProduce,
+    runs: RequestRuns,
+    routed: readonly number[],
+    topic: TopicView,
+    answer: ProduceAnswer,
+    deadline: number,
+  ): Promise<void> {
+    const slices = timeSlices(this.#ports.clock, 'records');
+    const appends: Promise<void>[] = [];
+    for (let from = 0; from < routed.length; from += RUNS_AT_ONCE) {
+      if (from > 0 && slices.over) await slices.next();
+      const part = routed.length <= RUNS_AT_ONCE ? routed : routed.slice(from, from + RUNS_AT_ONCE);
+      const batches = planBatches(walked, runs, part, topic.partitions, walked);
+      for (const planned of batches) appends.push(this.#append(planned, answer, deadline));
+    }
+    await Promise.all(appends);
+  }
+
+  async #append(planned: PlannedBatch, answer: ProduceAnswer, deadline: number): Promise<void> {
+    answer.add(planned, await appendToLeader(this.#ports, planned.batch, deadline));
+  }
+
+  /**
+   * Call this when the node has found all that the request names. Otherwise it catches up and
+   * handles the request once more.
+   */
+  #count(messages: number, bytes: number): void {
+    this.counters.requests++;
+    this.counters.messages += messages;
+    this.counters.bytes += bytes;
+  }
+
+  #countUnrouted(groups: number, refusal: unknown): void {
+    const { unrouted } = this.counters;
+    const code = refusal instanceof RefusalError ? refusal.code : 'INTERNAL';
+    unrouted.set(code, (unrouted.get(code) ?? 0) + groups);
+  }
+}
+
+/** Without a quorum meta answers late or not at all; for the caller both mean the same. */
+function unassigned(error: unknown): unknown {
+  if (!(error instanceof RefusalError) || error.code !== 'DEADLINE') return error;
+  return new RefusalError('NO_META_LEADER', error.message, { cause: error });
+}
+
+function requireStored(receipt: AppendReceipt): void {
+  if (receipt.status[0] === RUN_STORED) return;
+  const [error] = receipt.errors;
+  throw new RefusalError(error?.code ?? 'INTERNAL', error?.message ?? 'the partition gave no receipt', {
+    outcome: receipt.status[0] === RUN_REFUSED ? 'not-applied' : 'unknown',
+  });
+}
+
+function oneRun(walked: WalkedProduce): RequestRuns {
+  const order = new Uint32Array(walked.count);
+  for (let index = 0; index < walked.count; index++) order[index] = index;
+  return {
+    count: 1,
+    start: new Uint32Array([0, walked.count]),
+    order,
+    producerSequence: [0],
+    expectedSequence: [],
+    partition: [walked.partition],
+    routeEpoch: [0],
+  };
+}

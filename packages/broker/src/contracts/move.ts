@@ -1,0 +1,78 @@
+/**
+ * What the partitions of a topic are asked when groups move from one to another. See
+ * docs/decisions/020-moves.md for the whole way.
+ */
+import type { Actor, SubscriptionId } from './subscription.ts';
+
+/** A group by name, in one epoch of its route. */
+export interface GroupRoute {
+  readonly group: string;
+  readonly routeEpoch: number;
+}
+
+/** One stay of a group in a partition, and how many messages the group got there. */
+export interface StaySize {
+  readonly partition: number;
+  readonly routeEpoch: number;
+  readonly messages: number;
+}
+
+/** What the old partition gives the new one. Only partitions read the bytes. */
+export interface SealedGroups {
+  /** In the order in which they were asked for. */
+  readonly groups: readonly string[];
+  readonly records: Uint8Array;
+}
+
+/** What a partition still has of a group that moved away. */
+export type Remainder =
+  /** Messages that the subscription has not settled. */
+  | 'unsettled'
+  /** Messages, all of them settled. */
+  | 'settled'
+  | 'nothing';
+
+/** Moving groups, at a partition's leader. See PartitionAdministration for refusals. */
+export interface PartitionMoves {
+  /**
+   * The partition takes no more appends to these groups in these epochs. May be repeated: the
+   * answer stays the same until the routes have changed.
+   */
+  seal(groups: readonly GroupRoute[], deadline: number): Promise<SealedGroups>;
+  /**
+   * The partition takes appends to these groups from now on, in this route epoch. May be repeated.
+   * Rejects with STALE_ROUTE if the epoch is too low by now: then take a higher one.
+   */
+  install(routeEpoch: number, sealed: SealedGroups, deadline: number): Promise<void>;
+  /**
+   * Says what is left here of groups that moved away, in the order asked. `generation` is that of
+   * the subscription. With null in place of a subscription, the answer is never `settled`.
+   *
+   * With `waitedSince` (milliseconds since 1970), `unsettled` means that the group waits for an
+   * operator, or may have done so since then. Older nodes ignore it, and so keep more messages.
+   */
+  remainders(
+    subscription: {
+      readonly id: SubscriptionId;
+      readonly generation: number;
+      readonly waitedSince?: number;
+    } | null,
+    groups: readonly GroupRoute[],
+    deadline: number,
+  ): Promise<readonly Remainder[]>;
+  /**
+   * The stays of each group, the present one last. None: the group is not in this partition now.
+   * Since feature level 8.
+   */
+  stays(groups: readonly string[], deadline: number): Promise<readonly (readonly StaySize[])[]>;
+  /**
+   * Settles all messages of a stay here without delivery, and returns their number. The group must
+   * still wait for an earlier partition. May be repeated. Since feature level 8.
+   */
+  discardStay(
+    subscription: { readonly id: SubscriptionId; readonly generation: number },
+    route: GroupRoute,
+    actor: Actor,
+    deadline: number,
+  ): Promise<number>;
+}

@@ -1,0 +1,116 @@
+/** What the other rooms may ask of a partition's replica on their node. */
+import type { Shard, ShardId } from '@seriatim/multiraft';
+import type { AppendAnswer, AppendBatch, Offset, TopicId, WriterOpening, WriterPosition } from './cluster.ts';
+import type { PartitionDispatch } from './consume.ts';
+import type { PartitionAdministration, SubscriptionId } from './subscription.ts';
+
+/** A partition's replica on this node. */
+export interface Partition {
+  readonly shard: Shard;
+  readonly topic: TopicId;
+  readonly partition: number;
+  readonly dispatch: PartitionDispatch;
+  readonly administration: PartitionAdministration;
+  /** Never rejects; answers by `deadline` (monotonic milliseconds). */
+  append(batch: AppendBatch, deadline: number): Promise<AppendAnswer>;
+  /**
+   * Fences lower epochs with a command in the log. Resolves with the producer's position in each
+   * group, in the order asked. Rejects with a RefusalError by `deadline`: PRODUCER_FENCED,
+   * STALE_ROUTE, NOT_LEADER, OVERLOADED; NOT_COMMITTED with outcome unknown.
+   */
+  openWriter(opening: WriterOpening, deadline: number): Promise<readonly WriterPosition[]>;
+  /** Bytes of records that this replica appended as the leader, since it was opened. */
+  readonly appendedBytes: number;
+  /** First offset not yet readable here (everything below is committed and applied here). */
+  readonly highWatermark: Offset;
+  /** First offset still stored. */
+  readonly lowWatermark: Offset;
+  /**
+   * Resolves with a high watermark that a quorum has confirmed since this call. Refuses if this
+   * replica does not lead.
+   */
+  confirmedHighWatermark(deadline: number): Promise<Offset>;
+  /**
+   * Reads records from `offset` on: about `bytesMax` bytes of body, but at least one record. The
+   * result is empty when `offset` is the high watermark. With `group`, it has only the runs of that
+   * group; with `routeEpoch`, only those in this epoch of its route. Refuses with
+   * OFFSET_OUT_OF_RANGE below the low or above the high watermark.
+   */
+  read(offset: Offset, bytesMax: number, group: string | null, routeEpoch?: number): Promise<RecordStretch>;
+  /** Says where a group was before its route led here, in this epoch, and whether it has left. */
+  stay(group: string, routeEpoch: number): StayStatus;
+  /**
+   * Resolves when the high watermark passes `offset`, or groups leave, or the partition closes, or
+   * `signal` aborts.
+   */
+  waitFor(offset: Offset, signal: AbortSignal): Promise<void>;
+  /** The last append to a group, as applied here; null if the partition does not know the group. */
+  group(name: string): GroupStatus | null;
+  /** Groups that have a record here, without those that moved away. */
+  groupCount(): number;
+  /**
+   * Counts what retention would remove now after a change, and changes nothing. Refuses if this
+   * replica does not lead.
+   */
+  previewRetention(change: RetentionChange): Promise<RetentionPreview>;
+}
+
+/** The topic's limits after a change; 0: none. */
+export interface RetentionChange {
+  readonly retentionMs: number;
+  readonly retentionBytes: number;
+  /** A subscription that gives up `retainUnread`; 0: none. */
+  readonly subscription: number;
+  /** That subscription is deleted. */
+  readonly deleted: boolean;
+}
+
+/** The messages that retention would remove, and how many of them are not settled. */
+export interface RetentionPreview {
+  readonly messages: number;
+  readonly unsettled: readonly { readonly subscription: SubscriptionId; readonly messages: number }[];
+}
+
+/** A group's time in one partition, from one move to the next. */
+export interface GroupStay {
+  readonly partition: number;
+  readonly routeEpoch: number;
+}
+
+/** What a replica knows of a group's stay in its partition. */
+export interface StayStatus {
+  /** True if the group has moved away or ended: nothing is added to this stay. */
+  readonly isOver: boolean;
+  /** The stays before this one that got messages, the oldest first. */
+  readonly earlier: readonly GroupStay[];
+}
+
+/** The last append to a group and its route's epoch, as this replica knows them. */
+export interface GroupStatus {
+  readonly routeEpoch: number;
+  readonly lastSequence: number;
+  readonly lastOffset: number;
+  readonly lastTimestamp: number;
+}
+
+/** Records in the order of their offsets, in columns, one row per run. */
+export interface RecordStretch {
+  readonly baseOffset: Offset;
+  /**
+   * Where to read on: the first offset after this stretch and after runs that the filter left out.
+   */
+  readonly nextOffset: Offset;
+  readonly runLengths: number[];
+  readonly runSequences: number[];
+  readonly runRouteEpochs: number[];
+  readonly runTimestampsMs: number[];
+  readonly runOffsets: number[];
+  /** The messages as they are stored, each as protobuf field 15, run after run. */
+  readonly body: readonly Uint8Array[];
+}
+
+/** The partitions that have a replica on this node. */
+export interface LocalPartitions {
+  get(shard: ShardId): Partition | undefined;
+  all(): Iterable<Partition>;
+}

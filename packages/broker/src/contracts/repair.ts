@@ -1,0 +1,55 @@
+/** What the repair desk needs of partitions. */
+import type { Cause, SubscriptionSummary } from '@seriatim/protocol';
+import type { KeptMessages } from './consume.ts';
+
+/** Stands for every cause. */
+export const ALL_CAUSES = 'all';
+
+/** A cause within one subscription. */
+export type CauseFigures = Omit<Cause, 'topic' | 'subscription'>;
+
+/** A subscription in one partition, or in several together. */
+export interface SubscriptionFigures extends Omit<SubscriptionSummary, 'topic' | 'name' | 'paused'> {
+  readonly id: number;
+  readonly causes: readonly CauseFigures[];
+  /** Absent if no group is stuck, and in the reports of older nodes. */
+  readonly stuck?: StuckGroups | undefined;
+  /** Absent if retention keeps nothing for an operator, and in the reports of older nodes. */
+  readonly kept?: KeptMessages | undefined;
+}
+
+/** Groups whose consumers keep extending their leases, and settle nothing. */
+export interface StuckGroups {
+  readonly groups: number;
+  /** The one that has been stuck longest, its consumer, and for how long. */
+  readonly group: string;
+  readonly consumer: string;
+  readonly milliseconds: number;
+}
+
+/** A parked group, as a repair found it at its start. */
+export interface PlannedGroup {
+  readonly group: string;
+  readonly partition: number;
+  readonly routeEpoch: number;
+  /** Tells this parking from a later one, so that the repair resolves the group only once. */
+  readonly parkedAt: number;
+  readonly headSequence: number;
+  /** Its dead letters so far. One more is a failure. */
+  readonly deadLetters: number;
+  /** The group has succeeded when this sequence is settled. */
+  readonly goalSequence: number;
+}
+
+/** The groups of a cause in one partition, and the text of the cause. */
+export interface PartitionPlan {
+  readonly text: string;
+  readonly groups: readonly PlannedGroup[];
+}
+
+/** What became of a planned group. `failing`: it has failed again, and is not parked yet. */
+export interface GroupResult {
+  readonly type: 'pending' | 'succeeded' | 'failing' | 'failed';
+  /** Why it failed, or what hinders it; may be empty. */
+  readonly reason: string;
+}

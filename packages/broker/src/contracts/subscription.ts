@@ -1,0 +1,277 @@
+/**
+ * What the broker's rooms need of each other to define and administer subscriptions. See
+ * consume-contracts.ts for deliveries and settlements, and docs/subscriptions.md for how it works.
+ */
+import type { ShardId } from '@seriatim/multiraft';
+import type {
+  ExplainGroupResponse,
+  GroupLag,
+  ParkedGroup,
+  PartitionLag,
+  PartitionReset,
+} from '@seriatim/protocol';
+import type { Offset, TopicId } from './cluster.ts';
+import type { PartitionMoves } from './move.ts';
+import type { GroupResult, PartitionPlan, PlannedGroup } from './repair.ts';
+import type { PartitionTraffic } from './traffic.ts';
+
+/** Assigned by the meta shard and never reused. */
+export type SubscriptionId = number & { readonly brand: 'SubscriptionId' };
+/** Most subscriptions of one topic. One more is refused with OVERLOADED. */
+export const SUBSCRIPTIONS_MAX = 256;
+
+/** Where a subscription begins. Values as in the API: EARLIEST 0, LATEST 1, OFFSET 2, TIME 3. */
+export interface StartPosition {
+  readonly kind: number;
+  /** Used only with OFFSET; clamped to the watermarks. */
+  readonly offset: number;
+  /** Used only with TIME; milliseconds since 1970. */
+  readonly time: number;
+}
+
+/**
+ * Settings that a subscription's creator chose, checked and with defaults filled in. See
+ * CreateSubscriptionRequest for the ranges.
+ */
+export interface SubscriptionSettings {
+  readonly start: StartPosition;
+  readonly maxDeliveries: number;
+  /** PARK 0, SKIP 1. */
+  readonly poisonPolicy: number;
+  /** Null with PARK. */
+  readonly deadLetterTopic: TopicId | null;
+  readonly leaseMilliseconds: number;
+  readonly retainUnread: boolean;
+  readonly backoffMilliseconds: number;
+  readonly backoffMaxMilliseconds: number;
+}
+
+/** Settings that get another value. The start stays: only a reset changes it. */
+export type SubscriptionChanges = Partial<Omit<SubscriptionSettings, 'start'>>;
+
+/** A subscription as the meta state has it. */
+export interface SubscriptionView extends SubscriptionSettings {
+  readonly id: SubscriptionId;
+  readonly topic: TopicId;
+  readonly name: string;
+  /**
+   * Starts at 1; each reset raises it. Progress, leases and settlements of lower generations are
+   * void.
+   */
+  readonly generation: number;
+  /** True if the whole subscription is paused. */
+  readonly paused: boolean;
+  /**
+   * False while an operation pins, resets or deletes it: consumers are refused with
+   * SUBSCRIPTION_NOT_READY.
+   */
+  readonly ready: boolean;
+  /** Producer id for its dead letters, assigned at its creation. The epoch is always 1. */
+  readonly deadLetterProducer: number;
+}
+
+/**
+ * Definitions of subscriptions in the local replica of the meta state. The class that implements
+ * {@link MetaView} implements this too.
+ */
+export interface SubscriptionDefinitions {
+  subscriptions(topic: TopicId): readonly SubscriptionView[];
+  subscription(topic: TopicId, name: string): SubscriptionView | undefined;
+  subscriptionById(id: SubscriptionId): SubscriptionView | undefined;
+  /** True if the subscription was deleted. False if this replica has not heard of it yet. */
+  wasDeleted(id: SubscriptionId): boolean;
+  /** The actions on the whole subscription, the oldest first. */
+  subscriptionActions(id: SubscriptionId): readonly ActionRecord[];
+  /**
+   * Calls `listener` after a topic's subscription was created, made ready, altered, paused, reset
+   * or deleted.
+   */
+  onSubscriptionChange(listener: (topic: TopicId) => void): void;
+}
+
+/**
+ * Who asked for an action and why; stored with the action. Up to 256 bytes each. Both are empty for
+ * the broker's own actions.
+ */
+export interface Actor {
+  readonly who: string;
+  readonly why: string;
+}
+
+/**
+ * One step of an operation, sent to a partition's leader. `pin` sets where the subscription begins,
+ * unless the partition already has this generation or a later one. `drop` forgets the subscription.
+ */
+export interface PositionStep {
+  readonly type: 'pin' | 'drop';
+  readonly operation: number;
+  readonly subscription: SubscriptionId;
+  readonly generation: number;
+  /** Ignored by `drop`. */
+  readonly start: StartPosition;
+}
+
+/**
+ * Answer to a step: the offset at which the generation began. A repeated step gets the same answer.
+ */
+export interface PinnedStart {
+  readonly generation: number;
+  readonly floor: Offset;
+}
+
+/** A subscription's lag in one partition. `top` lists the groups with the most lag first. */
+export interface PartitionLagStatus extends Omit<PartitionLag, 'partition' | 'code'> {
+  readonly top: readonly Omit<GroupLag, 'partition'>[];
+}
+export interface GroupExplanation extends Omit<ExplainGroupResponse, 'group' | 'partition' | 'headValue'> {
+  /** The head, without tag and length, if it has failed; otherwise empty. */
+  readonly headMessage: Uint8Array;
+}
+export type ParkedGroupStatus = Omit<ParkedGroup, 'partition'>;
+export type PositionPreview = Omit<PartitionReset, 'partition'>;
+
+/** How a parked group continues. `replacement` is a checked Message without tag and length. */
+export type Resolution = Actor &
+  (
+    | { readonly type: 'retry' | 'skip' | 'discard' }
+    | { readonly type: 'replace'; readonly replacement: Uint8Array }
+  );
+
+/** What an operator does to one group, as a command in the partition's log. */
+export type GroupAction =
+  | (Actor & { readonly type: 'pause' | 'resume' })
+  | (Actor & { readonly type: 'rewind'; readonly sequence: number })
+  | (Resolution & { readonly headSequence: number });
+
+export interface GroupActionResult {
+  /** Messages that were settled without delivery. */
+  readonly settled: number;
+  /** Messages that wait for their delivery. After a rewind, only those that are delivered again. */
+  readonly waiting: number;
+}
+
+export interface ActionRecord extends Actor {
+  readonly time: number;
+  /** As in SubscriptionAction of the API. */
+  readonly action: string;
+  readonly group: string;
+  readonly sequence: number;
+}
+
+/**
+ * Administration at a partition's leader. Every method first lets a quorum confirm the leader's
+ * term. It rejects with a RefusalError: NOT_LEADER, UNKNOWN_SUBSCRIPTION, UNKNOWN_GROUP, DEADLINE,
+ * or another code that the API names for the call. Deadlines are monotonic milliseconds.
+ */
+export interface PartitionAdministration extends PartitionMoves {
+  /**
+   * What the partition receives, with up to `groupsMax` groups. Rejects with NOT_READY until it has
+   * been measured for {@link SETTLED_MILLISECONDS}.
+   */
+  traffic(groupsMax: number, deadline: number): Promise<PartitionTraffic>;
+  /**
+   * A step of an operation, see {@link PositionStep}. Resolves when it is committed and applied.
+   */
+  positionStep(step: PositionStep, deadline: number): Promise<PinnedStart>;
+  /** What a pin would do. */
+  preview(subscription: SubscriptionId, start: StartPosition, deadline: number): Promise<PositionPreview>;
+  lag(subscription: SubscriptionId, topGroups: number, deadline: number): Promise<PartitionLagStatus>;
+  /** Like {@link lag}, but reads fewer records to find the groups. */
+  quickLag(subscription: SubscriptionId, topGroups: number, deadline: number): Promise<PartitionLagStatus>;
+  /** Looks the group up by name, without a scan: less than 1 ms here with any number of groups. */
+  explain(subscription: SubscriptionId, group: string, deadline: number): Promise<GroupExplanation>;
+  /**
+   * The earlier partition of a moved group that still has messages for the subscription. Null:
+   * there is none, so the subscription goes on with the group here.
+   */
+  waitsFor(subscription: SubscriptionId, group: string, deadline: number): Promise<number | null>;
+  /**
+   * Up to 1,000 parked groups after the group named `after` (null: from the start). They are sorted
+   * by the number that the partition gave each group, not by name.
+   */
+  parked(
+    subscription: SubscriptionId,
+    after: string | null,
+    deadline: number,
+  ): Promise<readonly ParkedGroupStatus[]>;
+  act(
+    subscription: SubscriptionId,
+    group: string,
+    action: GroupAction,
+    deadline: number,
+  ): Promise<GroupActionResult>;
+  /** The groups of a cause that have been parked longest. */
+  plan(
+    subscription: SubscriptionId,
+    cause: string,
+    groupsMax: number,
+    deadline: number,
+  ): Promise<PartitionPlan>;
+  /**
+   * Resolves each group that is still parked as planned, and says what became of the others. It may
+   * be repeated. Without a resolution it only looks.
+   */
+  repair(
+    subscription: SubscriptionId,
+    groups: readonly PlannedGroup[],
+    resolution: Resolution | null,
+    deadline: number,
+  ): Promise<readonly GroupResult[]>;
+  /** The first offset with this time stamp or a later one, else the high watermark. */
+  offsetAt(time: number, deadline: number): Promise<number>;
+  /** Newest first. */
+  actions(
+    subscription: SubscriptionId,
+    group: string | null,
+    limit: number,
+    deadline: number,
+  ): Promise<readonly ActionRecord[]>;
+}
+
+/**
+ * Peer request kind: one call of {@link PartitionAdministration} for the partition's leader. Body:
+ * version 1 as a byte, then as varints the shard and the method (see administration-codec.ts). The
+ * arguments follow as JSON, with bytes in base64. Streams are never forwarded: a consumer opens one
+ * to each leading node.
+ */
+export const REQUEST_SUBSCRIPTION = 7;
+
+/**
+ * Calls the administration of a partition's leader: directly on this node, or with one
+ * {@link REQUEST_SUBSCRIPTION} to another. Refuses with NO_LEADER at once.
+ */
+export interface AdministrationCaller {
+  at(shard: ShardId): PartitionAdministration;
+}
+
+/** Changes to definitions. A node that does not lead meta forwards each one to the leader. */
+export interface SubscriptionAdmin {
+  /**
+   * Resolves when the start is pinned in every partition. Rejects with INVALID_SUBSCRIPTION,
+   * SUBSCRIPTION_EXISTS, …
+   */
+  create(
+    topic: TopicId,
+    name: string,
+    settings: SubscriptionSettings,
+    deadline: number,
+  ): Promise<SubscriptionView>;
+  /** Resolves when this node has the new settings. */
+  alter(
+    subscription: SubscriptionId,
+    settings: SubscriptionChanges,
+    actor: Actor,
+    deadline: number,
+  ): Promise<void>;
+  /** Resolves when every partition has the new generation. */
+  reset(
+    subscription: SubscriptionId,
+    start: StartPosition,
+    actor: Actor,
+    deadline: number,
+  ): Promise<SubscriptionView>;
+  delete(subscription: SubscriptionId, actor: Actor, deadline: number): Promise<void>;
+  pause(subscription: SubscriptionId, paused: boolean, actor: Actor, deadline: number): Promise<void>;
+  /** Actions on the whole subscription, newest first. */
+  actions(subscription: SubscriptionId, limit: number): readonly ActionRecord[];
+}

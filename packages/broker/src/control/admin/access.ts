@@ -1,0 +1,100 @@
+import type { Clock } from '@seriatim/multiraft';
+import {
+  type AuditEvent,
+  type CreateIdentityRequest,
+  IDENTITY_NAME,
+  NO_LIMITS,
+  RefusalError,
+} from '@seriatim/protocol';
+import { GRANT, RIGHTS } from '@seriatim/protocol/grants';
+import { type AccessAdmin, BOOTSTRAP_NAME, type Identity } from '../../access/identity.ts';
+import type { MetaCommand } from '../../meta/execute.ts';
+import { ACCESS_LEVEL } from '../../meta/model.ts';
+import type { MetaState } from '../../meta/state.ts';
+import { Waiters } from '../../runtime/deadline.ts';
+import type { SubmitChecked } from '../client.ts';
+import { untilEveryNodeKnows } from '../feature-level.ts';
+
+const GRANTS_MAX = 64;
+/** What storing a batch of audit events may take. */
+const RECORD_MILLISECONDS = 5_000;
+
+/** What {@link MetaAccessAdmin} needs. */
+export interface AccessAdminOptions {
+  readonly node: number;
+  readonly bootNumber: number;
+  readonly clock: Clock;
+  readonly state: MetaState;
+  readonly submit: SubmitChecked;
+  /** Draws a random word that no other request has. */
+  readonly token: () => string;
+}
+
+/** The {@link AccessAdmin} of a node. */
+export class MetaAccessAdmin implements AccessAdmin {
+  readonly #options: AccessAdminOptions;
+  readonly #changes = new Waiters();
+
+  constructor(options: AccessAdminOptions) {
+    this.#options = options;
+    options.state.onChange(() => this.#changes.wake());
+  }
+
+  async create({ name, grants, limits, tokenHash }: CreateIdentityRequest, deadline: number): Promise<void> {
+    checkName(name);
+    if (grants.length > GRANTS_MAX) throw invalid(`${grants.length} grants, the limit is ${GRANTS_MAX}`);
+    const wrong = grants.find((grant) => !GRANT.test(grant));
+    if (wrong !== undefined) {
+      const rule = `RIGHT is one of ${RIGHTS.join(', ')}; TOPIC is a name, or a prefix with * at its end`;
+      throw invalid(`the grant ${JSON.stringify(wrong.slice(0, 150))} is not RIGHT:TOPIC. ${rule}`);
+    }
+    if (!/^(?:[0-9a-f]{64})?$/.test(tokenHash)) throw invalid('token_hash must be 64 of [0-9a-f], or empty');
+    const identity = { name, grants, tokenHash, limits: limits ?? NO_LIMITS };
+    await this.#submit(
+      { type: 'createIdentity', ...identity, createdMs: this.#options.clock.wallTime() },
+      deadline,
+    );
+  }
+
+  async revoke(name: string, deadline: number): Promise<void> {
+    checkName(name);
+    await this.#submit({ type: 'revokeIdentity', name, request: this.#options.token() }, deadline);
+  }
+
+  identities(): readonly Identity[] {
+    return [...this.#options.state.access.identities.values()];
+  }
+
+  auditEvents(): readonly AuditEvent[] {
+    return this.#options.state.access.events;
+  }
+
+  /** Stores a batch of this node's audit events. */
+  record(batch: number, events: readonly AuditEvent[]): Promise<void> {
+    const { node, bootNumber, clock } = this.#options;
+    return this.#submit(
+      { type: 'recordAudit', node, bootNumber, batch, events },
+      clock.now() + RECORD_MILLISECONDS,
+    );
+  }
+
+  async #submit(command: MetaCommand, deadline: number): Promise<void> {
+    const { clock, state, submit } = this.#options;
+    await untilEveryNodeKnows(
+      { clock, view: state, changes: this.#changes },
+      'identities',
+      ACCESS_LEVEL,
+      deadline,
+    );
+    await submit(command, deadline);
+  }
+}
+
+function checkName(name: string): void {
+  if (!IDENTITY_NAME.test(name))
+    throw invalid('a name must have 1 to 128 of the characters A-Z a-z 0-9 . _ @ -');
+  if (name !== BOOTSTRAP_NAME) return;
+  throw invalid(`"${name}" is the token in adminTokenFile; to change it, change that file on every node`);
+}
+
+const invalid = (message: string): RefusalError => new RefusalError('INVALID_REQUEST', message);

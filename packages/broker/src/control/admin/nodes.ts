@@ -1,0 +1,169 @@
+import { META_SHARD, type NodeId } from '@seriatim/multiraft';
+import {
+  type AddNodeRequest,
+  type ListNodesResponse,
+  type RecoverClusterRequest,
+  type RecoverClusterResponse,
+  RefusalError,
+} from '@seriatim/protocol';
+import type { LeaderDirectory } from '../../contracts/cluster.ts';
+import { type Member, memberOf, wantedMembers } from '../../meta/membership.ts';
+import { FEATURE_LEVEL, heldReplicas, NODE_ID_MAX, NODES_LEVEL, placedPartitions } from '../../meta/model.ts';
+import { addressSchema } from '../../node/config/settings.ts';
+import { fillingNodes, majorityCheck } from '../leader/filling.ts';
+import { countReplicas } from '../leader/plan.ts';
+import { type MoveProgress, progressOfNodes } from './move-progress.ts';
+import { type RecoveryOptions, recoverCluster } from './recovery.ts';
+
+/** A listing waits this long for other nodes. Then it shows what this node knows. */
+const LIST_MILLISECONDS = 1_000;
+
+/** What {@link MetaNodeAdmin} needs of its node. */
+export interface NodeAdminOptions extends RecoveryOptions {
+  readonly leaders: LeaderDirectory;
+  readonly catchUp: (deadline: number) => Promise<void>;
+  readonly isSettled: () => boolean;
+}
+
+/** The service Nodes. Deadlines are monotonic milliseconds. */
+export class MetaNodeAdmin {
+  readonly #options: NodeAdminOptions;
+
+  constructor(options: NodeAdminOptions) {
+    this.#options = options;
+  }
+
+  async list(): Promise<ListNodesResponse> {
+    const { alive, catchUp, clock, isSettled, leaders, state } = this.#options;
+    const isCurrent = await catchUp(clock.now() + LIST_MILLISECONDS).then(
+      () => true,
+      () => false,
+    );
+    if (state.clusterId === '') throw new RefusalError('NOT_READY', 'this node is starting; try again');
+    const progressOf = progressOfNodes(state, await this.#runningMoves(), clock.wallTime());
+    const partitions = state.topics().flatMap(placedPartitions);
+    const held = countReplicas(partitions.map((one) => ({ replicas: heldReplicas(one) })));
+    const voters = wantedMembers(state, META_SHARD)?.voters ?? [];
+    const nodes = state.metaReplicas.map(({ node: id, replica }) => {
+      const member = memberOf(state.membership, id);
+      const record = state.node(id);
+      const { clientAddress = '', version = '', featureLevel = 0, machine = '', zone = '' } = record ?? {};
+      const role = voters.includes(replica) ? 'voter' : 'learner';
+      return {
+        id,
+        address: clientAddress,
+        peerAddress: member?.address ?? record?.peerAddress ?? '',
+        alive: alive(id),
+        state: stateOf(member, record !== undefined, held.has(id)),
+        role: leaders.leader(META_SHARD)?.node === id ? 'leader' : role,
+        version,
+        featureLevel,
+        machine,
+        zone,
+        replicas: held.get(id) ?? 0,
+        ledPartitions: partitions.filter(({ shard }) => leaders.leader(shard)?.node === id).length,
+        ...progressOf(id),
+      };
+    });
+    nodes.sort((a, b) => a.id - b.id);
+    return { nodes, featureLevel: state.featureLevel, settled: isCurrent && isSettled() };
+  }
+
+  async add({ id, peerAddress: address }: AddNodeRequest, deadline: number): Promise<void> {
+    if (id < 1 || id > NODE_ID_MAX) {
+      throw new RefusalError('INVALID_REQUEST', `node id ${id}; allowed are 1 to ${NODE_ID_MAX}`);
+    }
+    if (!addressSchema.safeParse(address).success) {
+      throw new RefusalError('INVALID_REQUEST', 'the peer address must be host:port');
+    }
+    await this.#options.catchUp(deadline);
+    this.#requireLevel();
+    await this.#options.submit({ type: 'addNode', node: id as NodeId, address }, deadline);
+  }
+
+  async setState(id: number, state: Member['state'], deadline: number): Promise<void> {
+    await this.#options.catchUp(deadline);
+    this.#requireLevel();
+    if (state !== 'active') {
+      this.#requireMajorities(id);
+      this.#requireOthersFilled(id);
+    }
+    await this.#options.submit({ type: 'setNodeState', node: id as NodeId, state }, deadline);
+  }
+
+  /** Raises the cluster's feature level to that of this program, and returns it. */
+  async finishUpgrade(deadline: number): Promise<number> {
+    const { alive, catchUp, state, submit } = this.#options;
+    await catchUp(deadline);
+    if (state.featureLevel === FEATURE_LEVEL) return FEATURE_LEVEL;
+    for (const { node } of state.metaReplicas) {
+      // A node that is down may come back with an earlier version.
+      if (!alive(node)) throw new RefusalError('NODE_CONFLICT', `node ${node} is down; start it first`);
+      if ((state.node(node)?.featureLevel ?? 0) >= FEATURE_LEVEL) continue;
+      throw new RefusalError('NODE_CONFLICT', `node ${node} runs an earlier version; upgrade it first`);
+    }
+    await submit({ type: 'raiseFeatureLevel', level: FEATURE_LEVEL }, deadline);
+    return FEATURE_LEVEL;
+  }
+
+  async recover(request: RecoverClusterRequest, deadline: number): Promise<RecoverClusterResponse> {
+    this.#requireLevel();
+    return { shards: await recoverCluster(this.#options, request, deadline) };
+  }
+
+  #requireLevel(): void {
+    const { featureLevel } = this.#options.state;
+    if (featureLevel === 0) throw new RefusalError('NOT_READY', 'the cluster is starting; try again');
+    if (featureLevel >= NODES_LEVEL) return;
+    throw new RefusalError(
+      'NODE_CONFLICT',
+      `this needs feature level ${NODES_LEVEL}, and the cluster has ${featureLevel}; upgrade all nodes, then run: seriatim cluster upgrade --finish`,
+    );
+  }
+
+  /** A replica can't be copied without a majority, and it may hold the last copy of messages. */
+  #requireMajorities(id: number): void {
+    const hasMajority = majorityCheck(this.#options);
+    for (const topic of this.#options.state.topics()) {
+      for (const { partition, shard, replicas } of placedPartitions(topic)) {
+        if (replicas.every(({ node }) => node !== id) || hasMajority(shard)) continue;
+        throw new RefusalError(
+          'NODE_CONFLICT',
+          `partition ${partition} of topic "${topic.name}" has no majority, so node ${id} may have its last safe replica; start the nodes that are down, or see: seriatim cluster recover --help`,
+        );
+      }
+    }
+  }
+
+  /**
+   * A node that lost its disk lacks copies until it is filled, so no running node may leave before.
+   * A node that is down may leave, because its replicas help nobody.
+   */
+  #requireOthersFilled(id: number): void {
+    const filling = fillingNodes(this.#options).find((node) => node !== id);
+    if (filling === undefined || !this.#options.alive(id as NodeId)) return;
+    throw new RefusalError(
+      'NODE_CONFLICT',
+      `node ${filling} lost its data and is still being filled, so node ${id} is needed; wait with: seriatim node list --wait`,
+    );
+  }
+
+  /** Asks the leaders how far the running moves are. */
+  #runningMoves(): Promise<MoveProgress[]> {
+    const { ask, clock, leaders, state } = this.#options;
+    return Promise.all(
+      state.replicaMoves().map(async (move) => {
+        const leader = leaders.leader(move.shard)?.node;
+        if (leader === undefined) return { move, copied: 0 };
+        const question = { type: 'survey', shards: [move.shard] } as const;
+        const answer = await ask(leader, question, clock.now() + LIST_MILLISECONDS).catch(() => null);
+        return { move, copied: answer?.replicas?.[0]?.copied ?? 0 };
+      }),
+    );
+  }
+}
+
+function stateOf(member: Member | undefined, hasStarted: boolean, hasReplicas: boolean): string {
+  if (member === undefined || member.state === 'active') return hasStarted ? 'active' : 'joining';
+  return member.state === 'draining' && !hasReplicas && !member.votes ? 'drained' : member.state;
+}

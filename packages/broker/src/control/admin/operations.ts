@@ -1,0 +1,127 @@
+import type { Clock } from '@seriatim/multiraft';
+import { type OperationInfo, RefusalError } from '@seriatim/protocol';
+import { type Operations, pinOf, routeOf, type TopicId } from '../../contracts/cluster.ts';
+import { tooManyMoves } from '../../meta/commands/moves.ts';
+import { MOVES_LEVEL, type Operation } from '../../meta/model.ts';
+import type { MetaState } from '../../meta/state.ts';
+import { Waiters } from '../../runtime/deadline.ts';
+import type { SubmitChecked } from '../client.ts';
+import { untilEveryNodeKnows } from '../feature-level.ts';
+import type { OperationSteps } from '../leader/operation-steps.ts';
+
+/** What {@link OperationAdmin} needs. */
+export interface OperationAdminOptions {
+  readonly clock: Clock;
+  readonly state: MetaState;
+  readonly steps: OperationSteps;
+  readonly submit: SubmitChecked;
+  /** Draws a random word that no other request has. */
+  readonly token: () => string;
+}
+
+/** The {@link Operations} of a node. */
+export class OperationAdmin implements Operations {
+  readonly #options: OperationAdminOptions;
+  readonly #changes = new Waiters();
+
+  constructor(options: OperationAdminOptions) {
+    this.#options = options;
+    options.state.onChange(() => this.#changes.wake());
+  }
+
+  list(): readonly OperationInfo[] {
+    const { state, steps } = this.#options;
+    return state
+      .operations()
+      .map((operation) => ({
+        id: operation.id,
+        kind: operation.kind,
+        about: aboutOf(operation, state),
+        startedMs: operation.startedAt,
+        endedMs: operation.endedAt,
+        ...progressOf(operation),
+        waitsFor: operation.state === 'running' ? steps.hindrances(operation) : [],
+      }))
+      .reverse();
+  }
+
+  async moveGroups(topic: TopicId, groups: readonly string[], to: number, deadline: number): Promise<number> {
+    const { clock, state, submit, token } = this.#options;
+    const waiting = { clock, view: state, changes: this.#changes };
+    await untilEveryNodeKnows(waiting, 'groups that move', MOVES_LEVEL, deadline);
+    // Callers try again, and each command with its names would stay in the log.
+    const refusal = tooManyMoves(state.moves(topic));
+    if (refusal !== null) throw new RefusalError(refusal.code, refusal.message);
+    const stamp = { token: token(), time: clock.wallTime() };
+    await submit({ type: 'moveGroups', topic, groups, to, ...stamp }, deadline);
+    const asked = new Set(groups);
+    const isMoving = (id: number): boolean => {
+      const move = state.operation(id);
+      const runs = move?.kind === 'moveGroups' && move.state === 'running';
+      return runs && move.groups.some((group) => asked.has(group));
+    };
+    // Other requests may move some of the groups too. Look at each move until it has none left.
+    let moves = state.moves(topic).map(({ id }) => id);
+    const haveMoved = (): true | undefined => {
+      moves = moves.filter(isMoving);
+      return moves.length === 0 || undefined;
+    };
+    await this.#changes.until(clock, deadline, haveMoved, () => {
+      const message = 'the groups still move; list the operations to see what they wait for';
+      return new RefusalError('DEADLINE', message, { outcome: 'unknown' });
+    });
+    return groups.filter((group) => routeOf(state, topic, group)?.partition === to).length;
+  }
+
+  async pinGroup(topic: TopicId, group: string, partition: number | null, deadline: number): Promise<void> {
+    const { clock, state, submit } = this.#options;
+    const waiting = { clock, view: state, changes: this.#changes };
+    await untilEveryNodeKnows(waiting, 'groups that are pinned', MOVES_LEVEL, deadline);
+    await submit({ type: 'pinGroup', topic, group, partition }, deadline);
+    if (partition === null) return;
+    const isWanted = (): boolean => {
+      const record = state.topicById(topic);
+      return record !== undefined && pinOf(record, group) === partition;
+    };
+    // An earlier move may still take it elsewhere. A later pin may take the place of this one.
+    while (isWanted() && (routeOf(state, topic, group)?.partition ?? partition) !== partition) {
+      await this.moveGroups(topic, [group], partition, deadline);
+    }
+  }
+}
+
+/** What an operation is about, for people. */
+function aboutOf(operation: Operation, state: MetaState): string {
+  switch (operation.kind) {
+    case 'replaceReplicas':
+      return `node ${operation.node}`;
+    case 'moveReplica': {
+      const { name, shard, from, to } = operation;
+      const partition = state.shardOwner(shard)?.partition.partition ?? '?';
+      return `${name}/${partition}, ${from === null ? '' : `from node ${from} `}to node ${to}`;
+    }
+    case 'moveGroups':
+      return `${operation.name}, to partition ${operation.to}`;
+    case 'createSubscription':
+    case 'resetSubscription':
+    case 'deleteSubscription': {
+      const topic = state.topicById(operation.topic);
+      return topic === undefined ? operation.name : `${operation.name} of ${topic.name}`;
+    }
+    default:
+      return operation.name;
+  }
+}
+
+function progressOf(operation: Operation): { readonly done: number; readonly total: number } {
+  switch (operation.kind) {
+    case 'moveGroups':
+      return { done: operation.moved, total: operation.moved + operation.groups.length };
+    case 'replaceReplicas': {
+      const { replacements } = operation;
+      return { done: replacements.filter(({ done }) => done).length, total: replacements.length };
+    }
+    default:
+      return { done: 0, total: 0 };
+  }
+}

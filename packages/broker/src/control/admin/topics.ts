@@ -1,0 +1,225 @@
+/** What clients may ask of the cluster: topics and producer ids. */
+
+import type { Clock, NodeId } from '@seriatim/multiraft';
+import {
+  RefusalError,
+  TOPIC_NAME,
+  TOPIC_NAME_LENGTH_MAX,
+  TOPIC_SETTINGS,
+  type TopicSettings,
+  topicSettings,
+} from '@seriatim/protocol';
+import type {
+  Admin,
+  LeaderDirectory,
+  MetaView,
+  OpenedWriter,
+  TopicChanges,
+  TopicId,
+  TopicView,
+} from '../../contracts/cluster.ts';
+import {
+  MOVES_LEVEL,
+  PARTITIONS_DEFAULT,
+  PARTITIONS_MAX,
+  REPLICAS_DEFAULT,
+  type Stamp,
+} from '../../meta/model.ts';
+import { Waiters } from '../../runtime/deadline.ts';
+import type { SubmitChecked } from '../client.ts';
+import { untilEveryNodeKnows } from '../feature-level.ts';
+
+/** What {@link MetaAdmin} needs. */
+export interface AdminOptions {
+  readonly clock: Clock;
+  readonly view: MetaView;
+  readonly leaders: LeaderDirectory;
+  readonly submit: SubmitChecked;
+  /** Draws a random word that no other request has. */
+  readonly token: () => string;
+  /** Counts the cluster's active nodes; some may not have registered yet. */
+  readonly nodesConfigured: () => number;
+  /** Whether another node can be reached from here. */
+  readonly peerUp: (node: NodeId) => boolean;
+}
+
+/** The {@link Admin} of a node: asks the meta leader, whichever node that is. */
+export class MetaAdmin implements Admin {
+  readonly #options: AdminOptions;
+  readonly #changes = new Waiters();
+
+  constructor(options: AdminOptions) {
+    this.#options = options;
+    options.view.onChange(() => this.#changes.wake());
+    options.leaders.onChange(() => this.#changes.wake());
+  }
+
+  /**
+   * Creates a topic, on nodes that can be reached if there are enough, and resolves when each of
+   * its partitions has a leader. It has {@link PARTITIONS_DEFAULT} partitions and up to
+   * {@link REPLICAS_DEFAULT} replicas if the request names none. Returns an existing topic as it
+   * is. Rejects with:
+   * - INVALID_TOPIC_NAME, INVALID_PARTITION_COUNT, INVALID_REPLICA_COUNT;
+   * - TOPIC_EXISTS: it exists with another number of replicas;
+   * - NOT_READY: the replicas need nodes that are configured but have not registered yet;
+   * - DEADLINE, outcome unknown: the topic exists but has partitions without a leader;
+   * - those of {@link MetaClient.submit}.
+   */
+  async createTopic(request: Parameters<Admin['createTopic']>[0], deadline: number): Promise<TopicView> {
+    const { nodesConfigured, view } = this.#options;
+    const { name } = request;
+    checkTopicName(name);
+    const partitions = request.partitions || PARTITIONS_DEFAULT;
+    checkPartitions(name, partitions);
+    const replicas =
+      request.replicas || (view.topic(name)?.replicas ?? Math.min(REPLICAS_DEFAULT, nodesConfigured()));
+    checkWhole('INVALID_REPLICA_COUNT', 'replicas', replicas, 1);
+    // Fill in defaults here, not in the state machine. Replicas of different builds could have
+    // different ones.
+    const settings = topicSettings((setting) => request[setting] || TOPIC_SETTINGS[setting].default);
+    for (const [key, value] of Object.entries(settings)) checkWhole('INVALID_REQUEST', key, value, 0);
+    this.#checkRegistered(replicas);
+    const command = {
+      type: 'createTopic',
+      name,
+      partitions,
+      replicas,
+      ...settings,
+      ...this.#placing(),
+    } as const;
+    const { topic } = await this.#options.submit(command, deadline).catch((error: unknown) => {
+      // The request takes any number of replicas, and this node has heard of the topic only now.
+      const known = request.replicas === 0 ? view.topic(name) : undefined;
+      if (known === undefined) throw error;
+      return { topic: known.id };
+    });
+    return this.#untilReady(topic, name, deadline);
+  }
+
+  /**
+   * Changes settings of a topic; 0 stands for the default. Resolves when it has the partitions that
+   * `changes` asks for. Rejects with:
+   * - UNKNOWN_TOPIC;
+   * - INVALID_PARTITION_COUNT: the topic has more partitions; then no setting is changed either;
+   * - NOT_READY: a node of the cluster does not know topics that grow;
+   * - DEADLINE, outcome unknown: the new partitions are not ready yet.
+   */
+  async alterTopic(
+    name: string,
+    { partitions = 0, ...changes }: TopicChanges,
+    deadline: number,
+  ): Promise<TopicView> {
+    const settings = Object.fromEntries(
+      Object.entries(changes).map(([key, value]) => {
+        checkWhole('INVALID_REQUEST', key, value, 0);
+        return [key, value || TOPIC_SETTINGS[key as keyof TopicSettings].default];
+      }),
+    );
+    const { clock, submit, view } = this.#options;
+    if (partitions !== 0) {
+      checkPartitions(name, partitions);
+      const waiting = { clock, view, changes: this.#changes };
+      await untilEveryNodeKnows(waiting, 'topics that get more partitions', MOVES_LEVEL, deadline);
+      await submit({ type: 'growTopic', name, partitions, ...this.#placing() }, deadline);
+    }
+    await submit({ type: 'alterTopic', name, settings }, deadline);
+    const look = (): TopicView | undefined => {
+      const topic = view.topic(name);
+      if (topic === undefined) throw new RefusalError('UNKNOWN_TOPIC', `topic "${name}" was deleted`);
+      return topic.partitions.length >= partitions ? topic : undefined;
+    };
+    return this.#changes.until(clock, deadline, look, () => {
+      const message = `topic "${name}" gets ${partitions} partitions, but the new ones are not ready yet; this goes on`;
+      return new RefusalError('DEADLINE', message, { outcome: 'unknown' });
+    });
+  }
+
+  /**
+   * Deletes a topic. When this resolves, it is gone for clients; its files are removed later.
+   * Rejects with UNKNOWN_TOPIC.
+   */
+  async deleteTopic(name: string, deadline: number): Promise<void> {
+    checkTopicName(name);
+    const { clock, submit, token } = this.#options;
+    await submit({ type: 'deleteTopic', name, token: token(), time: clock.wallTime() }, deadline);
+  }
+
+  /**
+   * A producer id that is higher than all that were given out before the call. So a node never
+   * reserves ids for later. A group that has forgotten producers refuses new ones whose id is lower
+   * than theirs.
+   */
+  async producerId(deadline: number): Promise<number> {
+    const { first } = await this.#options.submit({ type: 'reserveProducerIds', count: 1 }, deadline);
+    return first;
+  }
+
+  /** The next epoch of a named producer, if `previousEpoch` is the newest. */
+  async openWriter(request: Parameters<Admin['openWriter']>[0], deadline: number): Promise<OpenedWriter> {
+    return this.#options.submit({ type: 'openWriter', ...request }, deadline);
+  }
+
+  /** What a command that places replicas has besides them. */
+  #placing(): Stamp & { readonly avoid: readonly NodeId[] } {
+    const { clock, peerUp, token, view } = this.#options;
+    const avoid = view.nodes().flatMap(({ id }) => (peerUp(id) ? [] : [id]));
+    return { avoid, token: token(), time: clock.wallTime() };
+  }
+
+  /**
+   * Throws NOT_READY if the replicas need configured nodes that have not registered yet. In a new
+   * cluster the nodes register one after the other.
+   */
+  #checkRegistered(replicas: number): void {
+    const nodesConfigured = this.#options.nodesConfigured();
+    const registered = this.#options.view.nodes().length;
+    if (replicas <= registered || replicas > nodesConfigured) return;
+    throw new RefusalError(
+      'NOT_READY',
+      `${replicas} replicas need ${replicas} nodes; ${registered} of the ${nodesConfigured} configured ` +
+        'nodes have registered so far; nothing was applied, try again',
+    );
+  }
+
+  #untilReady(id: TopicId, name: string, deadline: number): Promise<TopicView> {
+    const { clock, leaders, view } = this.#options;
+    let waiting = 0;
+    const look = (): TopicView | undefined => {
+      const topic = view.topicById(id);
+      if (topic === undefined)
+        throw new RefusalError('UNKNOWN_TOPIC', `topic "${name}" was deleted meanwhile`);
+      waiting = topic.partitions.filter(({ shard }) => leaders.leader(shard) === undefined).length;
+      return topic.ready && waiting === 0 ? topic : undefined;
+    };
+    return this.#changes.until(clock, deadline, look, () => {
+      const message = `topic "${name}" was created, but ${waiting} of its ${view.topicById(id)?.partitions.length} partitions have no leader yet`;
+      return new RefusalError('DEADLINE', message, { outcome: 'unknown' });
+    });
+  }
+}
+
+function checkTopicName(name: string): void {
+  if (TOPIC_NAME.test(name) && name !== '.' && name !== '..') return;
+  throw new RefusalError(
+    'INVALID_TOPIC_NAME',
+    `topic name ${JSON.stringify(name.slice(0, 300))}; allowed are 1 to ${TOPIC_NAME_LENGTH_MAX} of the characters A-Z a-z 0-9 . _ -`,
+  );
+}
+
+function checkPartitions(name: string, partitions: number): void {
+  if (Number.isInteger(partitions) && partitions >= 1 && partitions <= PARTITIONS_MAX) return;
+  throw new RefusalError(
+    'INVALID_PARTITION_COUNT',
+    `topic "${name}" can't have ${partitions} partitions; allowed are 1 to ${PARTITIONS_MAX}`,
+  );
+}
+
+function checkWhole(
+  code: 'INVALID_REPLICA_COUNT' | 'INVALID_REQUEST',
+  what: string,
+  value: number,
+  min: number,
+): void {
+  if (Number.isSafeInteger(value) && value >= min) return;
+  throw new RefusalError(code, `${what} is ${value}; allowed are whole numbers from ${min} on`);
+}

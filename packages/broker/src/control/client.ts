@@ -1,0 +1,235 @@
+/**
+ * Sends commands to the meta shard from any node, and waits until the local replica shows their
+ * effect.
+ */
+import { type Clock, type NodeId, ownBytes, type Shard } from '@seriatim/multiraft';
+import { RefusalError } from '@seriatim/protocol';
+import type { Index, ProposeResult } from '@seriatim/raft';
+import { type PeerCalls, REQUEST_META_COMMAND } from '../contracts/cluster.ts';
+import {
+  type AppliedCommand,
+  decodeApplied,
+  decodeCommand,
+  encodeApplied,
+  encodeCommand,
+} from '../meta/command-codec.ts';
+import type { MetaCommand, MetaResult } from '../meta/execute.ts';
+import type { Refused } from '../meta/model.ts';
+import type { MetaState } from '../meta/state.ts';
+import { before } from '../runtime/deadline.ts';
+import type { MetaLeader } from './meta-leader.ts';
+
+/** How a node reaches the meta shard. */
+export interface MetaAccess {
+  readonly node: NodeId;
+  readonly clock: Clock;
+  readonly state: MetaState;
+  readonly leader: MetaLeader;
+  /** The local replica of the meta shard; undefined while it is not open. */
+  readonly shard: () => Shard | undefined;
+  readonly calls: PeerCalls;
+}
+
+/** What the client needs of its node. */
+export interface MetaClientOptions extends MetaAccess {
+  /** Most commands of this node that are under way (4,096). More are refused as OVERLOADED. */
+  readonly commandsMax?: number;
+}
+
+/** {@link MetaClient.submit}. */
+export type Submit = MetaClient['submit'];
+/** {@link MetaClient.submitChecked}. */
+export type SubmitChecked = MetaClient['submitChecked'];
+
+/** Pause before the leader is asked again when nothing changed meanwhile. */
+export const RETRY_MILLISECONDS = 50;
+
+type Attempt =
+  | { readonly type: 'applied'; readonly applied: AppliedCommand }
+  /** `unknown`: the command may still be applied. Otherwise it certainly was not. */
+  | { readonly type: 'failed'; readonly unknown: boolean; readonly reason: string };
+
+/**
+ * Proposes a command here if this node leads meta. Otherwise forwards it to the leader, which never
+ * forwards it again. A command may be applied twice without harm. So an attempt with an
+ * unknown outcome is repeated until the deadline.
+ */
+export class MetaClient {
+  readonly #options: MetaClientOptions;
+  readonly #commandsMax: number;
+  #underWay = 0;
+  #stopped = false;
+
+  constructor(options: MetaClientOptions) {
+    this.#options = options;
+    this.#commandsMax = options.commandsMax ?? 4_096;
+    options.calls.handle(REQUEST_META_COMMAND, (from, body, deadline) => this.#answer(from, body, deadline));
+  }
+
+  /**
+   * Resolves with the answer of the command once the local replica has applied it. Rejects with a
+   * {@link RefusalError} by `deadline`: NO_META_LEADER (never proposed), NOT_COMMITTED (outcome
+   * unknown), DEADLINE (applied, but not here yet) or OVERLOADED. An answer of type `refused` is
+   * returned, not thrown: see {@link submitChecked}.
+   */
+  async submit<Command extends MetaCommand>(
+    command: Command,
+    deadline: number,
+  ): Promise<MetaResult<Command>> {
+    const { index, result } = await this.#propose(encodeCommand(command), deadline);
+    await untilApplied(this.#options, index, deadline, () => {
+      const message = `applied by the cluster at ${index}, but not on this node yet`;
+      return new RefusalError('DEADLINE', message, { outcome: 'unknown' });
+    });
+    return result as MetaResult<Command>;
+  }
+
+  /** Like {@link submit}, but throws an answer of type `refused` as a {@link RefusalError}. */
+  async submitChecked<Command extends MetaCommand>(
+    command: Command,
+    deadline: number,
+  ): Promise<Exclude<MetaResult<Command>, Refused>> {
+    const result = await this.submit(command, deadline);
+    if (result.type === 'refused') throw new RefusalError(result.code, result.message);
+    return result as Exclude<MetaResult<Command>, Refused>;
+  }
+
+  /**
+   * Refuses commands that still wait for a leader: with SHUTTING_DOWN, or with NOT_COMMITTED if
+   * their outcome is unknown.
+   */
+  stop(): void {
+    this.#stopped = true;
+    this.#options.leader.changes.wake();
+  }
+
+  async #propose(data: Uint8Array, deadline: number): Promise<AppliedCommand> {
+    const { clock } = this.#options;
+    if (this.#underWay >= this.#commandsMax) {
+      throw new RefusalError(
+        'OVERLOADED',
+        `${this.#underWay} meta commands under way, the limit is ${this.#commandsMax}; try again later`,
+      );
+    }
+    let unknown = false;
+    let reason = 'the meta shard has no leader';
+    this.#underWay += 1;
+    try {
+      while (clock.now() < deadline && !this.#stopped) {
+        const attempt = await this.#attempt(data, deadline);
+        if (attempt.type === 'applied') return attempt.applied;
+        unknown ||= attempt.unknown;
+        reason = attempt.reason;
+        const left = deadline - clock.now();
+        if (left > 0) await this.#options.leader.changes.wait(clock, Math.min(left, RETRY_MILLISECONDS));
+      }
+    } finally {
+      this.#underWay -= 1;
+    }
+    if (unknown) {
+      throw new RefusalError('NOT_COMMITTED', `a meta command was not confirmed in time: ${reason}`, {
+        outcome: 'unknown',
+      });
+    }
+    if (this.#stopped) throw new RefusalError('SHUTTING_DOWN', 'this node is stopping');
+    throw new RefusalError('NO_META_LEADER', `a meta command was not taken in time: ${reason}`);
+  }
+
+  async #attempt(data: Uint8Array, deadline: number): Promise<Attempt> {
+    const { state, node } = this.#options;
+    if (state.leadership.leads) return this.#proposeHere(data, deadline);
+    const leader = this.#options.leader.node;
+    if (leader === undefined)
+      return { type: 'failed', unknown: false, reason: 'the meta shard has no leader' };
+    if (leader === node) return { type: 'failed', unknown: false, reason: 'this node is about to lead meta' };
+    return this.#forward(leader, data, deadline);
+  }
+
+  /**
+   * Forwards a command to the leader. Gives up, outcome unknown, if that node ceases to lead before
+   * it answers.
+   */
+  async #forward(leader: NodeId, data: Uint8Array, deadline: number): Promise<Attempt> {
+    const answered = this.#options.calls
+      .call(leader, REQUEST_META_COMMAND, [data], deadline)
+      .then((answer): Attempt => ({ type: 'applied', applied: decodeApplied(leader, answer) }))
+      .catch((error: unknown) => forwardFailed(leader, error));
+    let look = (): void => {};
+    const replaced = new Promise<Attempt>((resolve) => {
+      look = () => {
+        if (this.#options.leader.node === leader && !this.#stopped) this.#options.leader.changes.add(look);
+        else resolve({ type: 'failed', unknown: true, reason: `node ${leader} does not lead meta any more` });
+      };
+    });
+    this.#options.leader.changes.add(look);
+    const attempt = await Promise.race([answered, replaced]);
+    this.#options.leader.changes.remove(look);
+    return attempt;
+  }
+
+  /** Proposes a command in one synchronous step, then waits for its outcome. */
+  async #proposeHere(data: Uint8Array, deadline: number): Promise<Attempt> {
+    const { clock, state, shard } = this.#options;
+    const replica = shard();
+    if (replica === undefined)
+      return { type: 'failed', unknown: false, reason: 'the meta replica is not open' };
+    let at: ProposeResult | null = null;
+    const fate = new Promise<Attempt>((resolve) => {
+      const proposed = replica.propose(data, (settled) => {
+        const result = at?.type === 'accepted' ? state.takeResult(at.index, at.term) : null;
+        if (settled.type === 'applied' && result !== null) {
+          resolve({ type: 'applied', applied: { index: settled.index, result } });
+        } else {
+          const unknown = settled.type !== 'overwritten';
+          resolve({ type: 'failed', unknown, reason: `the proposal's fate is ${settled.type}` });
+        }
+      });
+      if (proposed.type === 'refused') {
+        resolve({ type: 'failed', unknown: false, reason: `the meta leader refused: ${proposed.reason}` });
+        return;
+      }
+      at = proposed;
+      state.expect(proposed.index, proposed.term);
+    });
+    return before(clock, deadline, fate, () => new RefusalError('NOT_COMMITTED', 'no quorum in time')).catch(
+      (): Attempt => ({ type: 'failed', unknown: true, reason: 'no quorum confirmed it in time' }),
+    );
+  }
+
+  /** A command from another node: proposed here or refused, never forwarded again. */
+  async #answer(_from: NodeId, body: Uint8Array, deadline: number): Promise<readonly Uint8Array[]> {
+    // Decode it first. A command that can't be read would stop the shard if it got into the log.
+    decodeCommand(body);
+    if (!this.#options.state.leadership.leads) {
+      throw new RefusalError('NOT_LEADER', `node ${this.#options.node} does not lead the meta shard`);
+    }
+    const attempt = await this.#proposeHere(ownBytes(body), deadline);
+    if (attempt.type === 'applied') return [encodeApplied(attempt.applied)];
+    throw new RefusalError(attempt.unknown ? 'NOT_COMMITTED' : 'NOT_LEADER', attempt.reason, {
+      outcome: attempt.unknown ? 'unknown' : 'not-applied',
+    });
+  }
+}
+
+/** Resolves when the local replica has applied `index`; throws `late()` at `deadline`. */
+export async function untilApplied(
+  { clock, state }: MetaAccess,
+  index: Index,
+  deadline: number,
+  late: () => RefusalError,
+): Promise<void> {
+  let cancel = (): void => {};
+  const reached = new Promise<void>((resolve) => {
+    cancel = state.whenApplied(index, resolve);
+  });
+  await before(clock, deadline, reached, () => {
+    cancel();
+    return late();
+  });
+}
+
+function forwardFailed(leader: NodeId, error: unknown): Attempt {
+  if (!(error instanceof RefusalError)) throw error;
+  const unknown = error.outcome === 'unknown' || error.code === 'DEADLINE';
+  return { type: 'failed', unknown, reason: `node ${leader}: ${error.message}` };
+}

@@ -1,0 +1,117 @@
+import type { Clock, NodeId } from '@seriatim/multiraft';
+import { RefusalError } from '@seriatim/protocol';
+import type { LeaderDirectory } from '../../contracts/cluster.ts';
+import type { MetaCommand } from '../../meta/execute.ts';
+import { FEATURE_LEVEL, placedPartitions } from '../../meta/model.ts';
+import type { MetaState } from '../../meta/state.ts';
+import { pauseUnless, Waiters } from '../../runtime/deadline.ts';
+import type { Submit } from '../client.ts';
+import type { AskAgent } from '../member/node-agent.ts';
+import { LeaderBalancer } from './leader-balancer.ts';
+import type { NodeBalancer } from './node-balancer.ts';
+import type { TrafficBalancer } from './traffic-balancer.ts';
+
+/** What the controller needs of its node. */
+export interface ControllerOptions {
+  readonly clock: Clock;
+  readonly state: MetaState;
+  readonly leaders: LeaderDirectory;
+  readonly submit: Submit;
+  readonly ask: AskAgent;
+  /** True while the node's process answers; always true for this node. */
+  readonly alive: (node: NodeId) => boolean;
+  /** The cluster as it was formed: for the first leader's `form` command. */
+  readonly cluster: { readonly id: string; readonly nodes: readonly NodeId[] };
+  readonly traffic: TrafficBalancer;
+  readonly nodes: NodeBalancer;
+  /** Called with one line for operators, which says what went wrong or was done. */
+  readonly onEvent: (event: string) => void;
+}
+
+/**
+ * Longest pauses between rounds: while some leader is not on its preferred node, and while all are.
+ */
+const ROUND_MILLISECONDS = 200;
+const SETTLED_MILLISECONDS = 1_000;
+/**
+ * Shortest pause between two rounds: each walks all partitions, and a thousand of them may change
+ * leaders within a second.
+ */
+const PAUSE_MILLISECONDS_MIN = 20;
+/** Time that one question or command of a round may take. */
+const STEP_MILLISECONDS = 5_000;
+
+/**
+ * What the meta leader does on its own, besides driving operations. It records the cluster's id and
+ * members, sets the first feature level, and spreads replicas, leaders and traffic. Every round
+ * looks at the replicated state, so a new leader needs nothing from the old one.
+ */
+export class Controller {
+  readonly #options: ControllerOptions;
+  readonly #balancer = new LeaderBalancer();
+  readonly #changes = new Waiters();
+  #hasChanged = false;
+
+  constructor(options: ControllerOptions) {
+    this.#options = options;
+    const changed = (): void => {
+      this.#hasChanged = true;
+      this.#changes.wake();
+    };
+    options.state.onLeadershipChange(changed);
+    options.state.onChange(changed);
+    options.leaders.onChange(changed);
+  }
+
+  /** Runs until `signal` aborts. */
+  async run(signal: AbortSignal): Promise<void> {
+    const { clock, onEvent, state } = this.#options;
+    signal.addEventListener('abort', () => this.#changes.wake());
+    while (!signal.aborted) {
+      this.#hasChanged = false;
+      let pause = Number.POSITIVE_INFINITY;
+      if (state.leadership.confirmed) {
+        await this.#round().catch((error: unknown) => {
+          if (!(error instanceof RefusalError)) throw error;
+          onEvent(`meta controller: ${error.code} ${error.message}`);
+        });
+        await pauseUnless(clock, PAUSE_MILLISECONDS_MIN, signal);
+        pause = this.#balancer.spread ? SETTLED_MILLISECONDS : ROUND_MILLISECONDS;
+      }
+      if (!this.#hasChanged && !signal.aborted) await this.#changes.wait(clock, pause);
+    }
+  }
+
+  async #round(): Promise<void> {
+    const { alive, ask, clock, cluster, leaders, onEvent, state, traffic } = this.#options;
+    if (state.clusterId === '') {
+      const nodes = [...cluster.nodes].sort((left, right) => left - right);
+      await this.#submit({ type: 'form', clusterId: cluster.id, nodes });
+    }
+    const levels = state.nodes().map(({ featureLevel }) => featureLevel);
+    const level = Math.min(FEATURE_LEVEL, ...levels);
+    if (levels.length > 0 && levels.length >= state.metaReplicas.length && state.featureLevel === 0) {
+      await this.#submit({ type: 'raiseFeatureLevel', level });
+    }
+    await this.#options.nodes.round();
+    const partitions = state
+      .topics()
+      .flatMap(placedPartitions)
+      .filter(({ leaving }) => leaving === undefined);
+    const transfers = this.#balancer.round(clock.now(), partitions, leaders, alive);
+    await Promise.all(
+      transfers.map(async ({ shard, replica, from, to }) => {
+        const question = { type: 'transfer', shard, to: replica } as const;
+        const { reason } = await ask(from, question, clock.now() + STEP_MILLISECONDS);
+        onEvent(`leader of shard ${shard} from node ${from} to ${to}: ${reason}`);
+      }),
+    );
+    await traffic.round();
+  }
+
+  async #submit(command: MetaCommand): Promise<void> {
+    const { clock, onEvent, submit } = this.#options;
+    const answer = await submit(command, clock.now() + STEP_MILLISECONDS);
+    if (answer.type === 'refused') onEvent(`meta controller: ${command.type} was refused: ${answer.message}`);
+  }
+}

@@ -1,0 +1,149 @@
+import type { Clock, NodeId } from '@seriatim/multiraft';
+import { RefusalError } from '@seriatim/protocol';
+import type { LeaderDirectory } from '../../contracts/cluster.ts';
+import type { Operation } from '../../meta/model.ts';
+import type { MetaState } from '../../meta/state.ts';
+import { Waiters } from '../../runtime/deadline.ts';
+import type { Submit } from '../client.ts';
+
+/** Most steps of all operations that are under way. More wait until one is answered. */
+const STEPS_MAX = 64;
+/**
+ * Pause before a step that failed is tried again; doubles with each failure up to the longest.
+ * Another leader is asked at once.
+ */
+const BACKOFF_MILLISECONDS = 50;
+const BACKOFF_MILLISECONDS_MAX = 2_000;
+/** Pause before a step that has more to do runs again. */
+const AGAIN_MILLISECONDS = 200;
+/** Time that a step may take. */
+const STEP_MILLISECONDS = 5_000;
+
+/** One of the things that an operation waits for. It may be repeated with the same effect. */
+export interface OperationStep {
+  /** What it is about: a shard's id, or a node's. No two steps of an operation share it. */
+  readonly id: number;
+  /**
+   * The node that the step would ask now; undefined if none is known. When this changes, the step
+   * runs again at once.
+   */
+  readonly asks: NodeId | undefined;
+  /** Resolves with true when it is done, with false when it has more to do. */
+  readonly run: (deadline: number) => Promise<boolean>;
+}
+
+/** What the driver needs of its node. */
+export interface OperationDriverOptions {
+  readonly clock: Clock;
+  readonly state: MetaState;
+  readonly leaders: LeaderDirectory;
+  readonly submit: Submit;
+  /** All steps of a running operation, in any order. */
+  readonly stepsOf: (operation: Operation) => readonly OperationStep[];
+  /** One line for operators. */
+  readonly onEvent: (event: string) => void;
+}
+
+/** The state of a step. */
+interface Attempts {
+  state: 'waiting' | 'underWay' | 'done';
+  pause: number;
+  notBefore: number;
+  /** Who was asked last. */
+  asked: NodeId | undefined;
+}
+
+/**
+ * Drives operations forward on the node that leads meta. All steps of all operations run in
+ * parallel, each until it is done. Then the operation ends. A new meta leader begins again with all
+ * steps, since each may be repeated.
+ */
+export class OperationDriver {
+  readonly #options: OperationDriverOptions;
+  readonly #changes = new Waiters();
+  /** By the id of a running operation, then by the id of its step. */
+  readonly #attempts = new Map<number, Map<number, Attempts>>();
+  #underWay = 0;
+
+  constructor(options: OperationDriverOptions) {
+    this.#options = options;
+    const wake = (): void => this.#changes.wake();
+    options.state.onLeadershipChange(wake);
+    options.state.onChange(wake);
+    options.leaders.onChange(wake);
+  }
+
+  /** Runs until `signal` aborts; answers that come later change nothing. */
+  async run(signal: AbortSignal): Promise<void> {
+    const { clock, state } = this.#options;
+    signal.addEventListener('abort', () => this.#changes.wake());
+    while (!signal.aborted) {
+      const next = state.leadership.confirmed ? this.#look() : Number.POSITIVE_INFINITY;
+      await this.#changes.wait(clock, next - clock.now());
+    }
+  }
+
+  /** Begins all steps that are due. Returns when the next one will be. */
+  #look(): number {
+    const running = this.#options.state.operations().filter(({ state }) => state === 'running');
+    const ids = new Set(running.map(({ id }) => id));
+    for (const id of this.#attempts.keys()) if (!ids.has(id)) this.#attempts.delete(id);
+    return Math.min(...running.map((operation) => this.#drive(operation)));
+  }
+
+  #drive(operation: Operation): number {
+    const attempts = this.#attempts.get(operation.id) ?? new Map<number, Attempts>();
+    this.#attempts.set(operation.id, attempts);
+    const steps = this.#options.stepsOf(operation);
+    const isOver = steps.every(({ id }) => attempts.get(id)?.state === 'done');
+    let next = Number.POSITIVE_INFINITY;
+    for (const step of isOver ? [this.#endOf(operation)] : steps) {
+      const attempt = attempts.get(step.id) ?? {
+        state: 'waiting',
+        pause: BACKOFF_MILLISECONDS,
+        notBefore: 0,
+        asked: undefined,
+      };
+      attempts.set(step.id, attempt);
+      if (attempt.state !== 'waiting') continue;
+      const isOther = step.asks !== undefined && step.asks !== attempt.asked;
+      if (!isOther && attempt.notBefore > this.#options.clock.now()) next = Math.min(next, attempt.notBefore);
+      else if (this.#underWay < STEPS_MAX) void this.#attempt(operation, step, attempt);
+    }
+    return next;
+  }
+
+  #endOf({ id: operation }: Operation): OperationStep {
+    const { clock, submit } = this.#options;
+    const run = async (deadline: number): Promise<true> => {
+      await submit({ type: 'endOperation', operation, time: clock.wallTime() }, deadline);
+      return true;
+    };
+    return { id: 0, asks: undefined, run };
+  }
+
+  /**
+   * Runs a step once. Any error may be temporary and must not end the node, so the step is tried
+   * again after a pause.
+   */
+  async #attempt({ kind }: Operation, step: OperationStep, attempt: Attempts): Promise<void> {
+    const { clock, onEvent } = this.#options;
+    attempt.state = 'underWay';
+    attempt.asked = step.asks;
+    this.#underWay += 1;
+    try {
+      const isDone = await step.run(clock.now() + STEP_MILLISECONDS);
+      attempt.state = isDone ? 'done' : 'waiting';
+      attempt.notBefore = clock.now() + AGAIN_MILLISECONDS;
+    } catch (error) {
+      attempt.state = 'waiting';
+      attempt.notBefore = clock.now() + attempt.pause;
+      attempt.pause = Math.min(attempt.pause * 2, BACKOFF_MILLISECONDS_MAX);
+      const isRefusal = error instanceof RefusalError;
+      const reason = isRefusal ? `${error.code} ${error.message}` : String(error);
+      if (!isRefusal || error.code !== 'NO_LEADER') onEvent(`${kind}: step ${step.id}: ${reason}`);
+    }
+    this.#underWay -= 1;
+    this.#changes.wake();
+  }
+}

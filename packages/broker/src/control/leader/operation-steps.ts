@@ -1,0 +1,262 @@
+/**
+ * What each kind of operation waits for. To add a kind, write its record in model.ts, a command
+ * that begins it, its steps here, and in `endOperation` what changes at its end.
+ */
+import { type Clock, META_SHARD, type NodeId, type ShardId } from '@seriatim/multiraft';
+import { RefusalError, SUBSCRIPTION_START_EARLIEST } from '@seriatim/protocol';
+import { type LeaderDirectory, routeOf, type TopicId } from '../../contracts/cluster.ts';
+import type { GroupRoute } from '../../contracts/move.ts';
+import type { AdministrationCaller, StartPosition } from '../../contracts/subscription.ts';
+import { wantedMembers } from '../../meta/membership.ts';
+import {
+  type MoveGroupsOperation,
+  type Operation,
+  placedPartitions,
+  type ReplaceReplicasOperation,
+  type SubscriptionOperation,
+} from '../../meta/model.ts';
+import type { MetaState } from '../../meta/state.ts';
+import type { Submit } from '../client.ts';
+import type { AgentQuestion, AskAgent } from '../member/node-agent.ts';
+import type { OperationStep } from './operation-driver.ts';
+
+/** What the steps need of their node. */
+export interface OperationStepsOptions {
+  readonly clock: Clock;
+  readonly state: MetaState;
+  readonly leaders: LeaderDirectory;
+  readonly administration: AdministrationCaller;
+  readonly submit: Submit;
+  readonly ask: AskAgent;
+  /** True while the node's process answers; always true for this node. */
+  readonly alive: (node: NodeId) => boolean;
+}
+
+/**
+ * Groups that move together. More would be faster, but nobody can send to any of them before the
+ * last one has moved.
+ */
+const MOVED_AT_ONCE = 50;
+
+/** The beginning of a partition. A `drop` ignores its start and names this one. */
+const BEGINNING: StartPosition = { kind: SUBSCRIPTION_START_EARLIEST, offset: 0, time: 0 };
+
+/** Steps of operations; an operation ends when all of its steps are done. */
+export class OperationSteps {
+  readonly #options: OperationStepsOptions;
+
+  constructor(options: OperationStepsOptions) {
+    this.#options = options;
+  }
+
+  /** All steps of a running operation. */
+  of(operation: Operation): readonly OperationStep[] {
+    const { leaders } = this.#options;
+    switch (operation.kind) {
+      case 'createTopic':
+        return this.#ofPartitions(operation.topic, async (shard) => leaders.leader(shard) !== undefined);
+      case 'growTopic': {
+        const { topic, partitions } = operation;
+        const adding = this.#options.state.topicById(topic)?.adding ?? [];
+        return adding
+          .filter(({ partition }) => partition < partitions)
+          .map(({ shard }) => this.#ofShard(shard, (deadline) => this.#prepare(topic, shard, deadline)));
+      }
+      case 'deleteTopic': {
+        const question = { type: 'holds', shards: operation.shards } as const;
+        const members = operation.nodes.filter((node) => this.#options.state.node(node) !== undefined);
+        return members.map((node) => ({
+          id: node,
+          asks: node,
+          run: (deadline) => this.#ask(node, question, deadline),
+        }));
+      }
+      case 'replaceReplicas':
+        return operation.replacements
+          .filter(({ done }) => !done)
+          .map(({ shard }) => this.#ofShard(shard, (deadline) => this.#replace(operation, shard, deadline)));
+      case 'moveReplica':
+        return [this.#ofShard(operation.shard, (deadline) => this.#converge(operation.shard, deadline))];
+      case 'createSubscription':
+      case 'resetSubscription':
+      case 'deleteSubscription':
+        return this.#ofPartitions(operation.topic, (shard, deadline) =>
+          this.#position(operation, shard, deadline),
+        );
+      case 'moveGroups': {
+        const shard = this.#shardOf(operation.topic, operation.to);
+        return shard === undefined
+          ? []
+          : [this.#ofShard(shard, (deadline) => this.#move(operation.id, deadline))];
+      }
+    }
+  }
+
+  /** Says what keeps a running operation from going on, a sentence each. */
+  hindrances(operation: Operation): readonly string[] {
+    const asked: Pick<OperationStep, 'id' | 'asks'>[] = [...this.of(operation)];
+    if (operation.kind === 'moveGroups') {
+      // The step of a move also asks the partitions that the groups leave.
+      for (const shard of this.#routesOf(operation.topic, operation.groups).keys())
+        if (shard !== undefined) asked.push({ id: shard, asks: this.#options.leaders.leader(shard)?.node });
+    }
+    if (operation.kind === 'moveReplica') {
+      const replicas = this.#options.state.shardOwner(operation.shard)?.partition.replicas ?? [];
+      asked.push(...replicas.map(({ node }) => ({ id: operation.shard, asks: node })));
+    }
+    const hindrances = asked.flatMap(({ id, asks }) => {
+      if (asks === undefined) return [`${this.#nameOf(id as ShardId)} has no leader`];
+      return this.#options.alive(asks) ? [] : [`node ${asks} does not answer`];
+    });
+    return [...new Set(hindrances)];
+  }
+
+  #nameOf(shard: ShardId): string {
+    const owner = this.#options.state.shardOwner(shard);
+    if (owner === undefined) return shard === META_SHARD ? 'the meta shard' : `shard ${shard}`;
+    return `partition ${owner.partition.partition} of topic "${owner.topic.name}"`;
+  }
+
+  #ofShard(shard: ShardId, run: OperationStep['run']): OperationStep {
+    return { id: shard, asks: this.#options.leaders.leader(shard)?.node, run };
+  }
+
+  #ofPartitions(
+    topic: TopicId,
+    run: (shard: ShardId, deadline: number) => Promise<boolean>,
+  ): readonly OperationStep[] {
+    const known = this.#options.state.topicById(topic);
+    const partitions = known === undefined ? [] : placedPartitions(known);
+    return partitions.map(({ shard }) => this.#ofShard(shard, (deadline) => run(shard, deadline)));
+  }
+
+  /**
+   * Waits for the leader of an added partition, and pins the topic's subscriptions at its
+   * beginning, because every message there will be newer than they are. A subscription that is
+   * created or reset from now on pins itself there too. The first pin of a generation holds.
+   */
+  async #prepare(topic: TopicId, shard: ShardId, deadline: number): Promise<boolean> {
+    const { administration, leaders, state } = this.#options;
+    if (leaders.leader(shard) === undefined) return false;
+    for (const { id: subscription, generation } of state.subscriptions(topic)) {
+      const pin = { type: 'pin', operation: 0, subscription, generation, start: BEGINNING } as const;
+      await administration.at(shard).positionStep(pin, deadline);
+    }
+    return true;
+  }
+
+  async #position(
+    { id: operation, kind, subscription, generation }: SubscriptionOperation,
+    shard: ShardId,
+    deadline: number,
+  ): Promise<true> {
+    const { administration, state } = this.#options;
+    const start = state.subscriptionById(subscription)?.start ?? BEGINNING;
+    const step =
+      kind === 'deleteSubscription'
+        ? ({ type: 'drop', operation, subscription, generation, start: BEGINNING } as const)
+        : ({ type: 'pin', operation, subscription, generation, start } as const);
+    await administration.at(shard).positionStep(step, deadline);
+    return true;
+  }
+
+  #shardOf(topic: TopicId, partition: number): ShardId | undefined {
+    return this.#options.state.topicById(topic)?.partitions[partition]?.shard;
+  }
+
+  /**
+   * Moves the operation's groups, some of each partition at a time. A partition that can't be asked
+   * keeps only its own groups waiting.
+   */
+  async #move(id: number, deadline: number): Promise<boolean> {
+    const { clock, state, submit } = this.#options;
+    for (;;) {
+      const operation = state.operation(id);
+      // The operation ends by itself when its topic is deleted.
+      if (operation?.kind !== 'moveGroups' || operation.state !== 'running') return true;
+      if (operation.groups.length === 0) return true;
+      const failures: unknown[] = [];
+      for (const [shard, routes] of this.#routesOf(operation.topic, operation.groups)) {
+        try {
+          await this.#moveFrom(shard, operation, routes.slice(0, MOVED_AT_ONCE), deadline);
+        } catch (error) {
+          failures.push(error);
+        }
+      }
+      if (failures.some((error) => error instanceof RefusalError && error.code === 'STALE_ROUTE')) {
+        await submit({ type: 'renewMove', operation: id }, deadline);
+        return false;
+      }
+      if (failures.length > 0) throw failures[0];
+      if (clock.now() >= deadline) return false;
+    }
+  }
+
+  /**
+   * Moves groups of one partition: it seals them, the new one installs them, then their routes
+   * change. Between the first and the last step, nobody can send to them. So the new partition has
+   * to answer before the first one. `shard`: undefined for groups that have no route any more.
+   */
+  async #moveFrom(
+    shard: ShardId | undefined,
+    { id: operation, topic, to, routeEpoch }: MoveGroupsOperation,
+    routes: readonly GroupRoute[],
+    deadline: number,
+  ): Promise<void> {
+    const { administration, submit } = this.#options;
+    const target = this.#shardOf(topic, to);
+    if (shard !== undefined && target !== undefined) {
+      const newer = routes.find((route) => route.routeEpoch > routeEpoch);
+      if (newer !== undefined) throw new RefusalError('STALE_ROUTE', `"${newer.group}" began again`);
+      await administration.at(target).remainders(null, [], deadline);
+      const sealed = await administration.at(shard).seal(routes, deadline);
+      await administration.at(target).install(routeEpoch, sealed, deadline);
+    }
+    const groups = routes.map(({ group }) => group);
+    await submit({ type: 'groupsMoved', operation, routeEpoch, groups }, deadline);
+  }
+
+  /** The groups' routes by the shard that they lead to; undefined: they have none. */
+  #routesOf(
+    topic: TopicId,
+    groups: readonly string[],
+  ): ReadonlyMap<ShardId | undefined, readonly GroupRoute[]> {
+    const { state } = this.#options;
+    const found = new Map<ShardId | undefined, GroupRoute[]>();
+    for (const group of groups) {
+      const route = routeOf(state, topic, group);
+      const shard = route === undefined ? undefined : this.#shardOf(topic, route.partition);
+      const routes = found.get(shard) ?? [];
+      found.set(shard, routes);
+      routes.push({ group, routeEpoch: route?.epoch ?? 0 });
+    }
+    return found;
+  }
+
+  /** Notes when the new replica has taken the place of the lost one. */
+  async #replace(
+    { id: operation }: ReplaceReplicasOperation,
+    shard: ShardId,
+    deadline: number,
+  ): Promise<boolean> {
+    const { clock, submit } = this.#options;
+    if (!(await this.#converge(shard, deadline))) return false;
+    await submit({ type: 'replicaReplaced', operation, shard, time: clock.wallTime() }, deadline);
+    return true;
+  }
+
+  /** Brings the shard's members one step closer to the placement; true when they are as placed. */
+  async #converge(shard: ShardId, deadline: number): Promise<boolean> {
+    const { leaders, state } = this.#options;
+    const members = wantedMembers(state, shard);
+    // A partition that is deleted or lost has no members: nothing is left to do.
+    if (members === null || members.voters.length === 0) return true;
+    return this.#ask(leaders.leader(shard)?.node, { type: 'converge', shard, ...members }, deadline);
+  }
+
+  /** Whether the node says that nothing is left to do; false also while it can't be asked. */
+  async #ask(node: NodeId | undefined, question: AgentQuestion, deadline: number): Promise<boolean> {
+    if (node === undefined || !this.#options.alive(node)) return false;
+    return (await this.#options.ask(node, question, deadline)).done;
+  }
+}

@@ -1,0 +1,189 @@
+/** Decides which replica moves next, and which nodes vote in the meta shard. All pure. */
+import type { NodeId, ShardId } from '@seriatim/multiraft';
+import { META_VOTERS_MAX } from '../../meta/membership.ts';
+import { type PartitionRecord, placedPartitions, type TopicRecord } from '../../meta/model.ts';
+import { isLess, type Labels, least, overlap } from '../../meta/placement.ts';
+
+/** Most replicas that move at the same time in a cluster. The others wait. */
+const MOVES_MAX = 2;
+
+/** A node as the plan sees it. */
+export interface PlannedNode extends Labels {
+  readonly id: NodeId;
+  /** False while it is drained. */
+  readonly isActive: boolean;
+  /** `unsure`: it has just come up or gone down. */
+  readonly health: 'up' | 'unsure' | 'down';
+  /** Its disk is nearly full, so it copies no replicas. */
+  readonly isFull?: boolean;
+}
+
+/** What the plan looks at. */
+export interface PlanFacts {
+  readonly nodes: readonly PlannedNode[];
+  readonly topics: readonly TopicRecord[];
+  /** The target of each running move. */
+  readonly moving: ReadonlyMap<ShardId, NodeId>;
+  readonly isLed: (shard: ShardId) => boolean;
+}
+
+interface Move {
+  readonly type: 'moveReplica';
+  readonly shard: ShardId;
+  readonly from: NodeId | null;
+  readonly to: NodeId;
+}
+
+/** One change of the placement. */
+export type PlanStep =
+  | Move
+  | { readonly type: 'preferLeader'; readonly shard: ShardId; readonly node: NodeId };
+
+/** The cost of a move that improves nothing. See {@link movesOf}. */
+const NO_GAIN = [0, 0, 0, 0, 0];
+
+/** The most useful step; undefined: none is useful or allowed now. */
+export function nextStep(facts: PlanFacts): PlanStep | undefined {
+  const { topics, moving, isLed } = facts;
+  const nodes = new Map(facts.nodes.map((node) => [node.id, node]));
+  const partitions = topics.flatMap(placedPartitions);
+  // A move that is stuck must not block the others.
+  const running = [...moving].filter(([shard, to]) => {
+    const target = nodes.get(to);
+    return isLed(shard) && target?.health !== 'down' && !target?.isFull;
+  });
+  const inCluster = countReplicas(partitions);
+  function* useful(): ReturnType<typeof movesOf> {
+    for (const topic of topics) {
+      const counts = [inCluster, countReplicas(placedPartitions(topic))];
+      for (const partition of placedPartitions(topic)) {
+        const target = moving.get(partition.shard);
+        if (!isLed(partition.shard) || (target === undefined && running.length >= MOVES_MAX)) continue;
+        yield* movesOf({ nodes, counts, target, wanted: topic.replicas }, partition);
+      }
+    }
+  }
+  const best = least(useful(), ({ cost }) => cost);
+  return best?.move ?? (moving.size === 0 ? nextLeader(nodes, partitions) : undefined);
+}
+
+interface PartitionFacts {
+  readonly nodes: ReadonlyMap<NodeId, PlannedNode>;
+  /** Replicas on each node: of all topics, and of this topic. */
+  readonly counts: readonly ReadonlyMap<NodeId, number>[];
+  /** The target of this partition's running move. */
+  readonly target: NodeId | undefined;
+  readonly wanted: number;
+}
+
+/**
+ * The useful moves of one partition. A cost is a list of changes, the most important one first:
+ * urgency, replicas that share a machine, replicas that share a zone, imbalance of all replicas,
+ * imbalance of the topic's replicas. Each move lowers the sum, so moves never go in circles.
+ */
+function* movesOf(
+  facts: PartitionFacts,
+  { shard, replicas }: PartitionRecord,
+): Generator<{ readonly move: Move; readonly cost: readonly number[] }> {
+  const holders = replicas.flatMap(({ node }) => facts.nodes.get(node) ?? []);
+  const free = [...facts.nodes.values()].filter(
+    (node) => takesReplicas(node) && !node.isFull && !holders.includes(node),
+  );
+  if (free.length === 0) return;
+  const isCalm = facts.target === undefined && holders.every(takesReplicas);
+  const lacks = facts.target === undefined && holders.length < facts.wanted;
+  for (const from of lacks ? [undefined] : holders) {
+    const urgency = urgencyOf(from, facts.target);
+    if (urgency === 0 && !isCalm) continue;
+    const others = holders.filter((node) => node !== from && node.isActive);
+    const [machines, zones] = overlap(from ?? {}, others);
+    for (const to of free) {
+      const shared = overlap(to, others);
+      const imbalances = facts.counts.map(
+        (count) => (count.get(to.id) ?? 0) + 1 - (from === undefined ? 0 : (count.get(from.id) ?? 0)),
+      );
+      const cost = [-urgency, shared[0] - machines, shared[1] - zones, ...imbalances];
+      if (isLess(cost, NO_GAIN))
+        yield { move: { type: 'moveReplica', shard, from: from?.id ?? null, to: to.id }, cost };
+    }
+  }
+}
+
+/** 2: the partition lacks a working replica. 1: the replica must leave its node. 0: it may stay. */
+function urgencyOf(from: PlannedNode | undefined, target: NodeId | undefined): number {
+  if (from === undefined) return 2;
+  // A running move waits for all new replicas, also for those of an earlier move.
+  if (target !== undefined) return from.health === 'down' || (from.id === target && !from.isActive) ? 2 : 0;
+  if (from.isActive) return 0;
+  return from.health === 'up' ? 1 : 2;
+}
+
+/** Gives a partition another preferred leader, if that spreads the leaders more evenly. */
+function nextLeader(
+  nodes: ReadonlyMap<NodeId, PlannedNode>,
+  partitions: readonly PartitionRecord[],
+): PlanStep | undefined {
+  const led = countReplicas(partitions.map(({ replicas }) => ({ replicas: replicas.slice(0, 1) })));
+  for (const { shard, replicas } of partitions) {
+    const [own = 0] = replicas.map(({ node }) => led.get(node) ?? 0);
+    const better = replicas.find(
+      ({ node }) => takesReplicas(nodes.get(node)) && (led.get(node) ?? 0) + 1 < own,
+    );
+    if (better !== undefined) return { type: 'preferLeader', shard, node: better.node };
+  }
+  return undefined;
+}
+
+const takesReplicas = (node: PlannedNode | undefined): boolean =>
+  node?.isActive === true && node.health === 'up';
+
+/** How many replicas each node has. */
+export function countReplicas(partitions: readonly Pick<PartitionRecord, 'replicas'>[]): Map<NodeId, number> {
+  const counts = new Map<NodeId, number>();
+  for (const { replicas } of partitions)
+    for (const { node } of replicas) counts.set(node, (counts.get(node) ?? 0) + 1);
+  return counts;
+}
+
+/**
+ * Chooses five voters for the meta shard, or three, or all nodes of a smaller cluster. They are
+ * spread over machines and zones. The `current` voters stay where possible.
+ */
+export function chooseVoters(
+  nodes: readonly PlannedNode[],
+  current: readonly NodeId[],
+  topics: PlanFacts['topics'] = [],
+): readonly NodeId[] {
+  const candidates = new Set(nodes.filter((node) => takesReplicas(node) || current.includes(node.id)));
+  const active = nodes.filter(({ isActive }) => isActive);
+  const ready = active.filter((node) => candidates.has(node)).length;
+  // A draining node stays a voter while the topics need it, or while a third voter is not up yet.
+  const needed = [Math.min(active.length, 3), ...new Set(topics.map(({ replicas }) => replicas))];
+  const size = Math.min(META_VOTERS_MAX, Math.max(ready, ...needed));
+  const chosen: PlannedNode[] = [];
+  while (chosen.length < size) {
+    const next = least(candidates, (node) => [
+      Number(!node.isActive),
+      ...overlap(node, chosen),
+      Number(!current.includes(node.id)),
+      Number(node.health !== 'up'),
+      node.id,
+    ]);
+    if (next === undefined) break;
+    candidates.delete(next);
+    chosen.push(next);
+  }
+  const three = chosen.slice(0, 3);
+  const takesFive = chosen.length === META_VOTERS_MAX && !isLess(risksOf(three), risksOf(chosen));
+  const voters = takesFive ? chosen : three;
+  // A starting node waits for a majority of the chosen voters, so that majority must be up.
+  const up = voters.filter(({ health }) => health === 'up').length;
+  return up * 2 > voters.length ? voters.map(({ id }) => id) : current;
+}
+
+/** Whether one machine has half of the voters or more, and whether one zone has. */
+function risksOf(voters: readonly PlannedNode[]): readonly number[] {
+  return ([0, 1] as const).map((label) =>
+    Number(voters.some((one) => overlap(one, voters)[label] * 2 >= voters.length)),
+  );
+}

@@ -1,0 +1,227 @@
+/** Opens and removes the replicas on this node, as the placement says. */
+import { type Clock, META_SHARD, type NodeId, type ShardId } from '@seriatim/multiraft';
+import type { Configuration, ReplicaId } from '@seriatim/raft';
+import type { ShardOwner } from '../../meta/meta-tables.ts';
+import { FIRST_REPLICA, heldReplicas, placedPartitions } from '../../meta/model.ts';
+import type { MetaState } from '../../meta/state.ts';
+import { pause, Waiters } from '../../runtime/deadline.ts';
+
+/** A replica that this node should have. */
+export interface LocalReplica extends ShardOwner {
+  readonly replica: ReplicaId;
+  /** First configuration; empty voters: a learner that waits to be contacted. */
+  readonly initial: Configuration;
+  /** This replica is the preferred leader: when its shard is new, it should campaign at once. */
+  readonly preferred: boolean;
+}
+
+/** What the watcher needs of its node. */
+export interface PlacementWatcherOptions {
+  readonly node: NodeId;
+  readonly clock: Clock;
+  readonly source: MetaState;
+  /** True once the meta state has caught up after this start. */
+  readonly isCurrent: () => boolean;
+  /** Replica id of this node in the meta shard. */
+  readonly metaReplica: ReplicaId;
+  /** Shards found on disk at start, with the replica that wrote them. The meta shard is ignored. */
+  readonly found: ReadonlyMap<ShardId, ReplicaId>;
+  /** Opens a replica, with what is on disk of it. */
+  readonly open: (replica: LocalReplica) => Promise<void>;
+  /** Closes a replica; it may not be open. */
+  readonly close: (shard: ShardId) => Promise<void>;
+  /** Removes the files of a closed shard. */
+  readonly remove: (shard: ShardId) => Promise<void>;
+  /**
+   * Called once, when the cluster has given this node new replicas in place of those here. The old
+   * files may be the only copy of acknowledged messages, so nothing is closed or removed any more.
+   * The node must start again and set its data aside.
+   */
+  readonly onReplaced: () => void;
+  /** Told when opening, closing or removing failed; it is tried again. */
+  readonly onFailure: (shard: ShardId, error: unknown) => void;
+}
+
+/** Pause after a failure. */
+const RETRY_MILLISECONDS = 1_000;
+/** Shards opened or closed at the same time. */
+const PARALLEL_MAX = 8;
+
+/**
+ * Compares the placement with this node after each change and does what is missing, one step per
+ * shard at a time. Shard ids are never reused. So a shard that was given out and has no owner was
+ * certainly deleted. A shard that the local meta replica does not know yet is left alone, because
+ * that replica may be behind after a restart.
+ */
+export class PlacementWatcher {
+  readonly #options: PlacementWatcherOptions;
+  readonly #open = new Map<ShardId, ReplicaId>();
+  /** Files of shards that are not open, by the replica that wrote them. */
+  readonly #files: Map<ShardId, ReplicaId>;
+  readonly #busy = new Set<ShardId>();
+  readonly #failed = new Set<ShardId>();
+  readonly #idle = new Waiters();
+  /** The last result of `#wanted`; null when the placement may have changed since. */
+  #placed: ReadonlyMap<ShardId, LocalReplica> | null = null;
+  #stopped = false;
+  #scheduled = false;
+
+  constructor(options: PlacementWatcherOptions) {
+    this.#options = options;
+    this.#files = new Map(options.found);
+    this.#files.delete(META_SHARD);
+    options.source.onChange(() => {
+      this.#placed = null;
+      this.#schedule();
+    });
+  }
+
+  /** Begins; to be called once the local meta replica is open. */
+  start(): void {
+    this.#schedule();
+  }
+
+  /** True while the shard is open, being opened or closed, or has files here. */
+  holds(shard: ShardId): boolean {
+    return this.#open.has(shard) || this.#files.has(shard) || this.#busy.has(shard);
+  }
+
+  /** How many replicas the placement wants here that are not open. */
+  missing(): number {
+    let missing = 0;
+    for (const shard of this.#wanted().keys()) if (!this.#open.has(shard)) missing += 1;
+    return missing;
+  }
+
+  /**
+   * Stops, and resolves when no step is under way. Replicas stay open until the node closes them.
+   */
+  async stop(): Promise<void> {
+    this.#stopped = true;
+    while (this.#busy.size > 0) await new Promise<void>((resolve) => this.#idle.add(resolve));
+  }
+
+  /** Waits for a later turn, since a listener must not open shards in the middle of an apply. */
+  #schedule(): void {
+    if (this.#scheduled || this.#stopped) return;
+    this.#scheduled = true;
+    this.#options.clock.soon(() => {
+      this.#scheduled = false;
+      this.#reconcile();
+    });
+  }
+
+  #reconcile(): void {
+    if (this.#stopped) return;
+    const wanted = this.#wanted();
+    const here = new Map([...this.#files, ...this.#open]);
+    const { isCurrent, metaReplica, node, source } = this.#options;
+    const own = source.metaReplicas.find((placed) => placed.node === node)?.replica ?? 0;
+    if (own > metaReplica) {
+      this.#stopped = true;
+      this.#options.onReplaced();
+      return;
+    }
+    for (const [shard, replica] of here) {
+      // A node that was removed keeps its files: after a recovery they may be the only copy.
+      const hasMoved =
+        own === metaReplica && replica < source.nextReplica && wanted.get(shard)?.replica !== replica;
+      if (this.#isFree(shard) && (hasMoved || this.#isDeleted(shard)))
+        this.#begin(shard, () => this.#drop(shard));
+    }
+    for (const [shard, replica] of wanted) {
+      if (this.#isFull) return;
+      if (!this.#isFree(shard) || this.#open.has(shard)) continue;
+      // An old meta state may name a replica that has moved away. That replica must not begin
+      // again with an empty log, because it would forget its votes and entries.
+      const stored = this.#files.get(shard);
+      if (stored === undefined ? !isCurrent() : stored !== replica.replica) continue;
+      this.#begin(shard, () => this.#openReplica(replica));
+    }
+  }
+
+  get #isFull(): boolean {
+    return this.#busy.size >= PARALLEL_MAX;
+  }
+
+  #isFree(shard: ShardId): boolean {
+    return !this.#isFull && !this.#busy.has(shard) && !this.#failed.has(shard);
+  }
+
+  /** True when the shard's topic was deleted. */
+  #isDeleted(shard: ShardId): boolean {
+    const { source } = this.#options;
+    // A shard without an owner is deleted only if this node's meta state already knows the shard.
+    // Otherwise it may be new.
+    return shard < source.nextShard && source.shardOwner(shard) === undefined;
+  }
+
+  /**
+   * Replicas placed on this node. Leaves out those from before this node lost its disk, because
+   * each of them will be replaced.
+   */
+  #wanted(): ReadonlyMap<ShardId, LocalReplica> {
+    this.#placed ??= this.#place();
+    return this.#placed;
+  }
+
+  #place(): ReadonlyMap<ShardId, LocalReplica> {
+    const { metaReplica, node, source } = this.#options;
+    const floor = metaReplica >= FIRST_REPLICA ? metaReplica : 0;
+    const wanted = new Map<ShardId, LocalReplica>();
+    for (const topic of source.topics()) {
+      for (const partition of placedPartitions(topic)) {
+        const placed = heldReplicas(partition).find((candidate) => candidate.node === node);
+        if (placed === undefined || placed.replica < floor) continue;
+        const founder = partition.founders.includes(placed.replica);
+        wanted.set(partition.shard, {
+          topic,
+          partition,
+          replica: placed.replica,
+          initial: {
+            voters: founder ? partition.founders : [],
+            outgoing: [],
+            learners: [],
+            learnersNext: [],
+          },
+          preferred: partition.replicas[0] === placed,
+        });
+      }
+    }
+    return wanted;
+  }
+
+  #begin(shard: ShardId, step: () => Promise<void>): void {
+    this.#busy.add(shard);
+    step()
+      .catch((error: unknown) => {
+        this.#failed.add(shard);
+        this.#options.onFailure(shard, error);
+        void pause(this.#options.clock, RETRY_MILLISECONDS).then(() => {
+          this.#failed.delete(shard);
+          this.#schedule();
+        });
+      })
+      .finally(() => {
+        this.#busy.delete(shard);
+        this.#idle.wake();
+        this.#schedule();
+      });
+  }
+
+  async #openReplica(replica: LocalReplica): Promise<void> {
+    const { shard } = replica.partition;
+    await this.#options.open(replica);
+    this.#open.set(shard, replica.replica);
+    this.#files.delete(shard);
+  }
+
+  async #drop(shard: ShardId): Promise<void> {
+    await this.#options.close(shard);
+    const replica = this.#open.get(shard);
+    if (replica !== undefined) this.#files.set(shard, replica);
+    this.#open.delete(shard);
+    await this.#options.remove(shard);
+    this.#files.delete(shard);
+  }
+}

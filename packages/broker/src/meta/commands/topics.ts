@@ -1,0 +1,232 @@
+/** Creating, changing and deleting topics, and the last step of every operation. */
+
+import type { NodeId, ShardId } from '@seriatim/multiraft';
+import { DEFAULT_TOPIC_SETTINGS, type TopicSettings, topicSettings } from '@seriatim/protocol';
+import type { TopicId } from '../../contracts/cluster.ts';
+import { memberOf } from '../membership.ts';
+import type { MetaTables } from '../meta-tables.ts';
+import {
+  DONE,
+  type Done,
+  heldReplicas,
+  PARTITIONS_MAX,
+  type PartitionRecord,
+  placedPartitions,
+  REPLICAS_MAX,
+  type Refused,
+  refused,
+  type Stamp,
+} from '../model.ts';
+import { placeReplicas } from '../placement.ts';
+import { RouteTable } from '../route-table.ts';
+import { endSubscriptionOperation } from './subscriptions.ts';
+
+interface NewTopic extends TopicSettings, Stamp {
+  readonly name: string;
+  readonly partitions: number;
+  readonly replicas: number;
+  /** Nodes that can't be reached. They get replicas only if there are too few others. */
+  readonly avoid?: readonly NodeId[];
+}
+
+/**
+ * First step of creating a topic: ids and placement are fixed and the nodes begin to open replicas.
+ * The topic takes no messages before {@link endOperation}. Returns the topic of that name, if there
+ * is one with as many replicas.
+ */
+export function createTopic(
+  tables: MetaTables,
+  command: NewTopic,
+): { readonly type: 'topic'; readonly topic: TopicId } | Refused {
+  const { name, partitions, replicas } = command;
+  const existing = tables.topicsByName.get(name);
+  if (existing?.replicas === replicas) return { type: 'topic', topic: existing.id };
+  if (existing !== undefined) {
+    return refused(
+      'TOPIC_EXISTS',
+      `topic "${name}" exists with ${existing.replicas} replicas, not ${replicas}; that can't be changed; choose another name or delete it first`,
+    );
+  }
+  const refusal = checkCounts(tables, command);
+  if (refusal !== null) return refusal;
+  // The command may be from before a setting was added.
+  const settings = { ...DEFAULT_TOPIC_SETTINGS, ...command };
+  const id = tables.take('topic') as TopicId;
+  tables.putTopic({
+    id,
+    name,
+    partitions: newPartitions(tables, command, 0, partitions),
+    replicas,
+    ...topicSettings((setting) => settings[setting]),
+    ready: false,
+  });
+  tables.routes.set(id, new RouteTable(partitions, settings.groupsMax));
+  tables.putOperation({ kind: 'createTopic', ...tables.newOperation(command), topic: id, name });
+  return { type: 'topic', topic: id };
+}
+
+/** Places the partitions with the numbers from `first` to below `end`. */
+function newPartitions(
+  tables: MetaTables,
+  wanted: Pick<NewTopic, 'replicas' | 'avoid'>,
+  first: number,
+  end: number,
+): readonly PartitionRecord[] {
+  const placed = [...tables.partitions()].map((partition) => partition.replicas);
+  // Nodes of earlier versions ignore labels, and all nodes must compute the same placement.
+  const labels = tables.membership === null ? undefined : tables.nodes;
+  const rows = placeReplicas(candidates(tables, wanted), placed, end - first, wanted.replicas, labels);
+  return rows.map((nodes, at) => newPartition(tables, nodes, first + at));
+}
+
+function candidates(
+  tables: MetaTables,
+  { avoid = [], replicas }: Pick<NewTopic, 'replicas' | 'avoid'>,
+): readonly NodeId[] {
+  const all = [...tables.nodes.keys()];
+  const reachable = all.filter((node) => !avoid.includes(node));
+  const active = reachable.filter((node) => memberOf(tables.membership, node)?.state === 'active');
+  return [active, reachable].find(({ length }) => length >= replicas) ?? all;
+}
+
+function checkCounts(tables: MetaTables, { name, partitions, replicas }: NewTopic): Refused | null {
+  if (partitions < 1 || partitions > PARTITIONS_MAX) {
+    return refused(
+      'INVALID_PARTITION_COUNT',
+      `topic "${name}" can't have ${partitions} partitions; allowed are 1 to ${PARTITIONS_MAX}`,
+    );
+  }
+  const active = tables.members.filter(({ state }) => state === 'active').length;
+  const nodes = Math.min(tables.nodes.size, active || tables.nodes.size);
+  const replicasMax = Math.min(REPLICAS_MAX, nodes);
+  if (replicas >= 1 && replicas <= replicasMax) return null;
+  return refused(
+    'INVALID_REPLICA_COUNT',
+    `topic "${name}" can't have ${replicas} replicas; allowed are 1 to ${replicasMax} ` +
+      `(the cluster knows ${nodes} nodes)`,
+  );
+}
+
+function newPartition(tables: MetaTables, nodes: readonly NodeId[], partition: number): PartitionRecord {
+  const shard = tables.take('shard') as ShardId;
+  const replicas = nodes.map((node) => tables.newReplica(node));
+  return { partition, shard, replicas, founders: replicas.map(({ replica }) => replica) };
+}
+
+/**
+ * First step of deleting a topic. It is gone for clients and its name is free. The nodes begin to
+ * remove its files.
+ */
+export function deleteTopic(tables: MetaTables, command: { readonly name: string } & Stamp): Done | Refused {
+  if (tables.operationOf('deleteTopic', command.token) !== undefined) return DONE;
+  const topic = tables.topicsByName.get(command.name);
+  if (topic === undefined) return unknown(command.name);
+  tables.dropTopic(topic);
+  for (const operation of tables.operations.values()) {
+    if (operation.kind === 'deleteTopic' || operation.kind === 'replaceReplicas') continue;
+    // Without its topic, the operation has nothing left to wait for.
+    if (operation.topic === topic.id && operation.state === 'running') {
+      tables.endOperation(operation, command.time);
+    }
+  }
+  const partitions = placedPartitions(topic);
+  const nodes = new Set(partitions.flatMap(heldReplicas).map(({ node }) => node));
+  tables.putOperation({
+    kind: 'deleteTopic',
+    ...tables.newOperation(command),
+    topic: topic.id,
+    name: topic.name,
+    shards: partitions.map(({ shard }) => shard),
+    nodes: [...nodes].sort((left, right) => left - right),
+  });
+  return DONE;
+}
+
+/** Changes some settings of a topic. */
+export function alterTopic(
+  tables: MetaTables,
+  { name, settings }: { readonly name: string; readonly settings: Partial<TopicSettings> },
+): Done | Refused {
+  const topic = tables.topicsByName.get(name);
+  if (topic === undefined) return unknown(name);
+  const altered = { ...topic, ...settings };
+  const routes = tables.routes.get(topic.id);
+  routes?.limit(altered.groupsMax);
+  if (altered.autoBalance === 0 && altered.traffic !== undefined) {
+    altered.traffic = undefined;
+    routes?.weigh(undefined);
+  }
+  tables.putTopic(altered);
+  return DONE;
+}
+
+/**
+ * First step of adding partitions to a topic. The nodes begin to open their replicas. Clients don't
+ * see the partitions before {@link endOperation}.
+ */
+export function growTopic(
+  tables: MetaTables,
+  command: {
+    readonly name: string;
+    /** How many the topic shall have. */
+    readonly partitions: number;
+    readonly avoid: readonly NodeId[];
+  } & Stamp,
+): Done | Refused {
+  const { name, partitions, avoid, token } = command;
+  if (tables.operationOf('growTopic', token) !== undefined) return DONE;
+  const topic = tables.topicsByName.get(name);
+  if (topic === undefined) return unknown(name);
+  const { length } = placedPartitions(topic);
+  if (partitions < length || partitions > PARTITIONS_MAX) {
+    return refused(
+      'INVALID_PARTITION_COUNT',
+      `${partitions} partitions asked for topic "${name}", which has ${length}; allowed are ${length} to ${PARTITIONS_MAX}, because a topic never loses partitions`,
+    );
+  }
+  if (partitions === length) return DONE;
+  const added = newPartitions(tables, { replicas: topic.replicas, avoid }, length, partitions);
+  tables.putTopic({ ...topic, adding: [...(topic.adding ?? []), ...added] });
+  tables.putOperation({
+    kind: 'growTopic',
+    ...tables.newOperation(command),
+    topic: topic.id,
+    name,
+    partitions,
+  });
+  return DONE;
+}
+
+/** Clients see the partitions below `end` from now on, and new groups go there first. */
+function openPartitions(tables: MetaTables, id: TopicId, end: number): void {
+  const topic = tables.topics.get(id);
+  if (topic === undefined) return;
+  const placed = placedPartitions(topic);
+  const open = Math.max(topic.partitions.length, end);
+  const adding = open < placed.length ? placed.slice(open) : undefined;
+  tables.putTopic({ ...topic, partitions: placed.slice(0, open), adding });
+  tables.routes.get(id)?.grow(open);
+}
+
+/**
+ * Last step of an operation. From here on, a created topic takes messages, a grown one has its new
+ * partitions, and a subscription takes consumers. A deleted subscription is gone.
+ */
+export function endOperation(
+  tables: MetaTables,
+  command: { readonly operation: number; readonly time: number },
+): Done {
+  const operation = tables.running(command.operation);
+  if (operation === undefined) return DONE;
+  if (operation.kind === 'createTopic') {
+    const topic = tables.topics.get(operation.topic);
+    if (topic !== undefined) tables.putTopic({ ...topic, ready: true });
+  }
+  if (operation.kind === 'growTopic') openPartitions(tables, operation.topic, operation.partitions);
+  if (operation.kind === 'moveReplica') tables.changePartition(operation.shard, { leaving: undefined });
+  if ('subscription' in operation) endSubscriptionOperation(tables, operation);
+  tables.endOperation(operation, command.time);
+  return DONE;
+}
+
+const unknown = (name: string): Refused => refused('UNKNOWN_TOPIC', `topic "${name}" does not exist`);

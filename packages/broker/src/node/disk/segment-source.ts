@@ -1,0 +1,50 @@
+/** Reads a partition's records from the node's segments. */
+import type { ShardId } from '@seriatim/multiraft';
+import { RefusalError } from '@seriatim/protocol';
+import type { Index } from '@seriatim/raft';
+import type { SegmentReader, Unreadable } from '@seriatim/storage';
+import type { RecordSource } from '../../partition/index.ts';
+
+/**
+ * Records that no replica can give are refused: RECORDS_DAMAGED, or NOT_READY while a replica that
+ * may have them is silent.
+ */
+export function segmentSource(reader: SegmentReader, shard: ShardId): RecordSource {
+  return {
+    read: async (offset, bytesMax, group) => {
+      const found =
+        group === null
+          ? await reader.readByOffset(shard, offset, bytesMax)
+          : await reader.readGroup(shard, group, offset, bytesMax);
+      if (found.type === 'unreadable') throw refusal(found);
+      if (found.type === 'below') return { entries: [], nextOffset: offset };
+      const last = found.records.at(-1)?.description;
+      const behindLast = last ? last.offset + last.count : offset;
+      const entries = found.records.map(({ entry }) => entry);
+      return { entries, nextOffset: Math.max(found.nextOffset, behindLast) };
+    },
+    offsetAtTime: async (timestamp) => {
+      const found = await reader.offsetAtTime(shard, timestamp);
+      if (typeof found !== 'number') throw refusal(found);
+      return found;
+    },
+    segments: () => {
+      // A segment without records (no-ops, members) ends where the one before it does.
+      let nextOffset = 0;
+      return reader.segments(shard).map((extent) => {
+        nextOffset = Math.max(nextOffset, extent.endOffset);
+        return { ...extent, nextOffset, closed: extent.isRemovable };
+      });
+    },
+    removeBefore: (firstIndex) => reader.removeBefore(shard, firstIndex as Index),
+    expect: (firstIndex, endOffset) => {
+      reader.expect(shard, firstIndex as Index, endOffset);
+      // The node may have ended between the image and the removal that waited for it.
+      reader.removeBefore(shard, firstIndex as Index);
+    },
+  };
+}
+
+function refusal({ reason, isLost }: Unreadable): RefusalError {
+  return new RefusalError(isLost ? 'RECORDS_DAMAGED' : 'NOT_READY', reason);
+}

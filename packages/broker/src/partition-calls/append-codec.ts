@@ -1,0 +1,188 @@
+/**
+ * Encodes REQUEST_APPEND between nodes. `v` is a varint, `text` is a length v and UTF-8 bytes.
+ *
+ * Request: u8 version, v shard, v producer id, v producer epoch, v runs, then each run, then the
+ * body. A run is:
+ * - v start of the group's name within the run, v length of the name
+ * - v route epoch, v count, v producer's sequence
+ * - v expected sequence, only in version 2
+ * - u32 CRC-32, v body bytes
+ *
+ * Answer: u8 version, u8 type, and then
+ * - for a receipt (type 0): v time stamp; v runs, each (u8 status, v first offset, v first
+ *   sequence); v errors, each (v run, text code, text message). In version 2 an error ends with the
+ *   v current sequence + 1, or 0. After them come v runs stored elsewhere, each (v run, v partition).
+ * - for a refusal (type 1): u8 not applied, text code, text message
+ *
+ * A node uses version 2 only for a message that needs it. Nodes that know only version 1 understand
+ * all other messages.
+ */
+import { ByteReader, ByteWriter, DecodeError } from '@seriatim/bytes';
+import type { ShardId } from '@seriatim/multiraft';
+import { ERRORS, type ErrorCode } from '@seriatim/protocol';
+import { type AppendAnswer, type AppendBatch, RUN_UNKNOWN, type RunError } from '../contracts/cluster.ts';
+
+const VERSION = 1;
+const VERSION_WITH_EXPECTATIONS = 2;
+const RECEIPT = 0;
+const REFUSAL = 1;
+/**
+ * No batch within the request limit has more runs. The limit keeps a corrupt count from filling
+ * huge arrays.
+ */
+const RUNS_MAX = 1_000_000;
+
+/** Encodes a request in parts. The last part is the batch's own body, not a copy. */
+export function encodeAppendBatch(batch: AppendBatch): readonly Uint8Array[] {
+  const writer = new ByteWriter(64 + batch.runs * 24);
+  const { expectedSequence } = batch;
+  writer.u8(expectedSequence === undefined ? VERSION : VERSION_WITH_EXPECTATIONS);
+  writer.varint(batch.shard);
+  writer.varint(batch.producerId);
+  writer.varint(batch.producerEpoch);
+  writer.varint(batch.runs);
+  let start = 0;
+  for (let run = 0; run < batch.runs; run++) {
+    const end = batch.bodyEnd[run] as number;
+    const nameStart = batch.groupStart[run] as number;
+    const nameEnd = batch.groupEnd[run] as number;
+    writer.varint(nameStart === nameEnd ? 0 : nameStart - start);
+    writer.varint(nameEnd - nameStart);
+    writer.varint(batch.routeEpoch[run] as number);
+    writer.varint(batch.count[run] as number);
+    writer.varint(batch.producerSequence[run] as number);
+    if (expectedSequence !== undefined) writer.varint(expectedSequence[run] ?? 0);
+    writer.u32(batch.checksum[run] as number);
+    writer.varint(end - start);
+    start = end;
+  }
+  return [writer.view(), batch.body];
+}
+
+/** Decodes a batch. Its body is a view of `bytes`. Throws a DecodeError for malformed bytes. */
+export function decodeAppendBatch(bytes: Uint8Array): AppendBatch {
+  const reader = new ByteReader(bytes);
+  const expecting = readVersion(reader) === VERSION_WITH_EXPECTATIONS;
+  const shard = reader.varint() as ShardId;
+  const producerId = reader.varint();
+  const producerEpoch = reader.varint();
+  const runs = reader.count();
+  if (runs > RUNS_MAX) throw new DecodeError(`${runs} runs are too many`);
+  const columns = {
+    groupStart: [] as number[],
+    groupEnd: [] as number[],
+    routeEpoch: [] as number[],
+    count: [] as number[],
+    producerSequence: [] as number[],
+    checksum: [] as number[],
+    bodyEnd: [] as number[],
+  };
+  const expectedSequence: number[] = [];
+  let start = 0;
+  for (let run = 0; run < runs; run++) {
+    const nameStart = start + reader.varint();
+    const nameEnd = nameStart + reader.varint();
+    columns.routeEpoch.push(reader.varint());
+    columns.count.push(reader.varint());
+    columns.producerSequence.push(reader.varint());
+    if (expecting) expectedSequence.push(reader.varint());
+    columns.checksum.push(reader.u32());
+    start += reader.varint();
+    if (nameEnd > start) throw new DecodeError(`the group name of run ${run} is not inside the run`);
+    columns.groupStart.push(nameStart);
+    columns.groupEnd.push(nameEnd);
+    columns.bodyEnd.push(start);
+  }
+  if (reader.remaining !== start)
+    throw new DecodeError(`the body has ${reader.remaining} bytes, but its runs have ${start}`);
+  const batch = { shard, producerId, producerEpoch, runs, ...columns, body: reader.view(start) };
+  return expecting ? { ...batch, expectedSequence } : batch;
+}
+
+/** Encodes the answer to an append. */
+export function encodeAppendAnswer(answer: AppendAnswer): Uint8Array {
+  const writer = new ByteWriter(answer.type === 'receipt' ? 32 + answer.status.length * 12 : 256);
+  const elsewhere = (answer.type === 'receipt' ? answer.elsewhere : undefined) ?? [];
+  const isLong =
+    answer.type === 'receipt' &&
+    (elsewhere.length > 0 || answer.errors.some((error) => error.currentSequence !== undefined));
+  writer.u8(isLong ? VERSION_WITH_EXPECTATIONS : VERSION);
+  if (answer.type === 'refusal') {
+    writer.u8(REFUSAL);
+    writer.u8(answer.notApplied ? 1 : 0);
+    writer.string(answer.code);
+    writer.string(answer.message);
+    return writer.view();
+  }
+  writer.u8(RECEIPT);
+  writer.varint(answer.timestamp);
+  writer.varint(answer.status.length);
+  for (let run = 0; run < answer.status.length; run++) {
+    writer.u8(answer.status[run] as number);
+    writer.varint(answer.firstOffset[run] as number);
+    writer.varint(answer.firstSequence[run] as number);
+  }
+  writer.varint(answer.errors.length);
+  for (const error of answer.errors) {
+    writer.varint(error.run);
+    writer.string(error.code);
+    writer.string(error.message);
+    if (isLong) writer.varint((error.currentSequence ?? -1) + 1);
+  }
+  if (!isLong) return writer.view();
+  writer.varint(elsewhere.length);
+  for (const { run, partition } of elsewhere) writer.varint(run).varint(partition);
+  return writer.view();
+}
+
+/** Decodes the answer to an append. Throws a DecodeError for malformed bytes. */
+export function decodeAppendAnswer(bytes: Uint8Array): AppendAnswer {
+  const reader = new ByteReader(bytes);
+  const isLong = readVersion(reader) === VERSION_WITH_EXPECTATIONS;
+  const type = reader.u8();
+  if (type === REFUSAL) {
+    const notApplied = reader.u8() === 1;
+    return { type: 'refusal', notApplied, code: readCode(reader), message: reader.string() };
+  }
+  if (type !== RECEIPT) throw new DecodeError(`answer type ${type} is not known here`);
+  const timestamp = reader.varint();
+  const runs = reader.count();
+  const status: number[] = [];
+  const firstOffset: number[] = [];
+  const firstSequence: number[] = [];
+  for (let run = 0; run < runs; run++) {
+    const code = reader.u8();
+    if (code > RUN_UNKNOWN) throw new DecodeError(`run status ${code} is not known here`);
+    status.push(code);
+    firstOffset.push(reader.varint());
+    firstSequence.push(reader.varint());
+  }
+  const errors: RunError[] = [];
+  const count = reader.count();
+  for (let at = 0; at < count; at++) {
+    const error = { run: reader.varint(), code: readCode(reader), message: reader.string() };
+    const current = isLong ? reader.varint() : 0;
+    errors.push(current === 0 ? error : { ...error, currentSequence: current - 1 });
+  }
+  const receipt = { type: 'receipt', timestamp, status, firstOffset, firstSequence, errors } as const;
+  const elsewhere = Array.from({ length: isLong ? reader.count() : 0 }, () => ({
+    run: reader.varint(),
+    partition: reader.varint(),
+  }));
+  return elsewhere.length === 0 ? receipt : { ...receipt, elsewhere };
+}
+
+function readVersion(reader: ByteReader): number {
+  const version = reader.u8();
+  if (version === VERSION || version === VERSION_WITH_EXPECTATIONS) return version;
+  throw new DecodeError(`version ${version} is not known here`);
+}
+
+/**
+ * Reads an error code. A newer node may send a code that this node does not know: it becomes
+ * INTERNAL.
+ */
+function readCode(reader: ByteReader): ErrorCode {
+  const code = reader.string();
+  return Object.hasOwn(ERRORS, code) ? (code as ErrorCode) : 'INTERNAL';
+}

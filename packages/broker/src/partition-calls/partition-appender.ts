@@ -1,0 +1,64 @@
+/** Sends a batch to the leader of its partition. */
+import { type ErrorCode, RefusalError } from '@seriatim/protocol';
+import type { FrontPorts } from '../api/ports.ts';
+import {
+  type AppendAnswer,
+  type AppendBatch,
+  type AppendRefusal,
+  REQUEST_APPEND,
+} from '../contracts/cluster.ts';
+import {
+  decodeAppendAnswer,
+  decodeAppendBatch,
+  encodeAppendAnswer,
+  encodeAppendBatch,
+} from '../partition/index.ts';
+import { askLeader, type Question } from './leader-call.ts';
+
+/** An answer, and who gave it (0: this node knew no leader to ask). */
+export interface Appended {
+  readonly answer: AppendAnswer;
+  readonly leader: number;
+}
+
+/** {@link Partition.append}. */
+export const APPEND: Question<AppendBatch, AppendAnswer> = {
+  kind: REQUEST_APPEND,
+  answer: (partition, batch, deadline) => partition.append(batch, deadline),
+  encode: encodeAppendBatch,
+  decode: decodeAppendBatch,
+  encodeAnswer: (answer) => [encodeAppendAnswer(answer)],
+  decodeAnswer: decodeAppendAnswer,
+};
+
+const refusal = (code: ErrorCode, message: string, notApplied: boolean): AppendRefusal => ({
+  type: 'refusal',
+  code,
+  message,
+  notApplied,
+});
+
+/**
+ * Appends `batch` where its shard is led; never rejects, answers by `deadline` (monotonic
+ * milliseconds).
+ */
+export async function appendToLeader(
+  ports: FrontPorts,
+  batch: AppendBatch,
+  deadline: number,
+): Promise<Appended> {
+  const leader = ports.leaders.leader(batch.shard)?.node ?? 0;
+  return { answer: await askLeader(ports, APPEND, batch, deadline).catch(refusalOf), leader };
+}
+
+function refusalOf(error: unknown): AppendRefusal {
+  if (error instanceof RefusalError) {
+    // A leader that does not answer by the deadline has no quorum, or no longer leads. So tell the
+    // client to try again, not that its deadline was too short.
+    if (error.code === 'DEADLINE' && error.outcome === 'unknown') {
+      return refusal('NOT_COMMITTED', error.message, false);
+    }
+    return refusal(error.code, error.message, error.outcome === 'not-applied');
+  }
+  return refusal('INTERNAL', error instanceof Error ? error.message : String(error), false);
+}

@@ -1,0 +1,55 @@
+import type { Clock } from '@seriatim/multiraft';
+import { isFuture, timeAgo } from '../../contracts/node-time.ts';
+import type { SegmentView } from '../read/record-source.ts';
+
+/** All records below `offset` were stored at `time`. */
+interface Mark {
+  readonly offset: number;
+  time: number;
+}
+
+/**
+ * Gives an age to records that a wrong clock has stamped with a future time. They would otherwise
+ * stay until that time, and so would all records behind them. A record is at least as old as the
+ * moment at which this replica saw it. It notes one moment per period, so a record may stay for
+ * two periods.
+ */
+export class FutureStamps {
+  readonly #clock: Clock;
+  /** The last two, the newer one first. */
+  #marks: readonly Mark[] = [];
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /**
+   * Returns an offset below which all records are older than `milliseconds`. Without `nextOffset`
+   * it notes no moment.
+   */
+  olderBelow(milliseconds: number, nextOffset?: number): number {
+    const now = this.#clock.wallTime();
+    const since = timeAgo(this.#clock, milliseconds);
+    for (const mark of this.#marks) mark.time = Math.min(mark.time, now);
+    const old = this.#marks.find(({ time }) => time < since);
+    if (old === this.#marks[0] && nextOffset !== undefined)
+      this.#marks = [{ offset: nextOffset, time: now }, ...this.#marks.slice(0, 1)];
+    return old?.offset ?? 0;
+  }
+
+  /** Returns the segments with the ages that are known for this retention; 0: no limit. */
+  correct(
+    segments: readonly SegmentView[],
+    milliseconds: number,
+    isPreview: boolean,
+  ): readonly SegmentView[] {
+    if (milliseconds === 0 || !segments.some((one) => isFuture(this.#clock, one.lastTimestamp)))
+      return segments;
+    const below = this.olderBelow(milliseconds, isPreview ? undefined : segments.at(-1)?.nextOffset);
+    return segments.map((segment) => ({
+      ...segment,
+      lastTimestamp: segment.nextOffset <= below ? -1 : segment.lastTimestamp,
+      endOfOlder: (time) => Math.max(segment.endOfOlder(time), Math.min(below, segment.nextOffset)),
+    }));
+  }
+}

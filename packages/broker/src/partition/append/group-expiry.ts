@@ -1,0 +1,279 @@
+/**
+ * Ends groups that nobody uses any more. None of their messages is stored, none came for the
+ * topic's `groupTtlMs`, and no subscription needs them. Also removes what is left of groups that
+ * moved away. Only the partition's leader does this.
+ */
+import type { Clock } from '@seriatim/multiraft';
+import {
+  DEFAULT_TOPIC_SETTINGS,
+  GROUP_IDLE_MILLISECONDS_MIN,
+  RefusalError,
+  type TopicSettings,
+} from '@seriatim/protocol';
+import type { OldRoute } from '../../contracts/cluster.ts';
+import type { GroupRoute, PartitionMoves, Remainder } from '../../contracts/move.ts';
+import { timeAgo } from '../../contracts/node-time.ts';
+import { timeSlices } from '../../runtime/time-slices.ts';
+import { COMMAND_END, COMMAND_FORGET, encodeForget, type GroupEnd } from '../state/command.ts';
+import type { PartitionState } from '../state/partition-state.ts';
+import { FutureStamps } from './future-stamps.ts';
+import type { PartitionLeader } from './partition-leader.ts';
+import type { UnusedRoutes } from './unused-routes.ts';
+
+/** Groups that one command ends. Applying it takes about 1 ms. */
+const GROUPS_AT_ONCE = 512;
+/** Most old routes that wait to be removed. More are dropped: the next round finds them again. */
+const ROUTES_WAITING_MAX = 100_000;
+/** Pause before the next attempt to remove routes, milliseconds. */
+const RETRY_MILLISECONDS = 500;
+/** Time for another partition to answer, milliseconds. */
+const ANSWER_MILLISECONDS = 2_000;
+/** Longest time until changed settings take effect, milliseconds. */
+const LOOK_MILLISECONDS_MAX = 10_000;
+
+/**
+ * From this part of the topic's `groupsMax` on, groups end before their time, those that are unused
+ * for longest first.
+ */
+const NEARLY_FULL = 0.9;
+/** Exactness of the time that groups may stay when the topic is nearly full. */
+const IDLE_STEPS = 64;
+
+/** What expiry needs of its partition. */
+export interface GroupExpiryOptions {
+  readonly clock: Clock;
+  readonly state: PartitionState;
+  readonly leader: Pick<PartitionLeader, 'changeGroups' | 'leads'>;
+  readonly settings: () => Pick<TopicSettings, 'groupTtlMs' | 'cleanupIntervalMs' | 'groupsMax'>;
+  /** Groups of the topic that have a route. */
+  readonly routeCount: () => number;
+  /** False while the times of messages can not be compared with this node's clock. */
+  readonly clockTrusted: () => boolean;
+  /** True when every node knows {@link COMMAND_END}. */
+  readonly knowsEnd: () => boolean;
+  readonly unusedRoutes: Pick<UnusedRoutes, 'search'>;
+  /** True while a consumer or an operator works on a group. */
+  readonly inUse: (group: number) => boolean;
+  /** Epoch of a group's route in the topic's table, as this node knows it; 0: it has none. */
+  readonly routeEpochOf: (name: Uint8Array) => number;
+  /** The leader of any partition of the topic. */
+  readonly movesOf: (partition: number) => Pick<PartitionMoves, 'remainders'>;
+  /** Removes routes from the topic's table, each if it still has this epoch. */
+  readonly removeRoutes: (routes: readonly OldRoute[]) => Promise<void>;
+  /** Called after each round with its duration in milliseconds. */
+  readonly onRound: (milliseconds: number) => void;
+}
+
+/**
+ * Ends unused groups in two steps. First the partition forgets the group and refuses its old route
+ * for ever. Then the route is removed. Each step may run twice. If a leader dies between them, the
+ * next leader's round finds the route, see {@link UnusedRoutes}.
+ */
+export class GroupExpiry {
+  readonly #options: GroupExpiryOptions;
+  readonly #oldRoutes: OldRoute[] = [];
+  readonly #futureStamps: FutureStamps;
+  #isRemoving = false;
+  #lastRound = 0;
+  #cancel: () => void = () => {};
+  #stopped = false;
+
+  constructor(options: GroupExpiryOptions) {
+    this.#options = options;
+    this.#futureStamps = new FutureStamps(options.clock);
+  }
+
+  start(): void {
+    this.#lastRound = this.#options.clock.now();
+    this.#runLater();
+  }
+
+  stop(): void {
+    this.#stopped = true;
+    this.#cancel();
+  }
+
+  /** Removes routes that no partition accepts any more. */
+  removeRoutes(routes: readonly OldRoute[]): void {
+    this.#oldRoutes.push(...routes.slice(0, ROUTES_WAITING_MAX - this.#oldRoutes.length));
+    if (!this.#isRemoving) void this.#remove();
+  }
+
+  #runLater(): void {
+    const { clock, settings } = this.#options;
+    if (this.#stopped) return;
+    const left = this.#lastRound + settings().cleanupIntervalMs - clock.now();
+    this.#cancel = clock.after(Math.min(Math.max(left, 1), LOOK_MILLISECONDS_MAX), () => {
+      const isDue = this.#excess > 0 || clock.now() - this.#lastRound >= settings().cleanupIntervalMs;
+      void (isDue ? this.#round() : Promise.resolve()).then(() => this.#runLater());
+    });
+  }
+
+  async #round(): Promise<void> {
+    const { clock, leader, onRound, state } = this.#options;
+    const began = clock.now();
+    this.#lastRound = began;
+    if (!leader.leads) return;
+    // Routes that wait for their removal would be found again.
+    if (!this.#isRemoving) await this.#options.unusedRoutes.search();
+    const unused: number[] = [];
+    const idle = await this.#idleLimit();
+    const isUnused = this.#unused(idle);
+    await timeSlices(clock).each(
+      () => state.records.end,
+      (group) => void (isUnused(group) && unused.push(group)),
+    );
+    while (unused.length > 0 && !this.#stopped) {
+      const groups = await this.#storedNowhere(unused.splice(-GROUPS_AT_ONCE));
+      if (!(await this.#end(groups, idle))) break;
+    }
+    onRound(clock.now() - began);
+  }
+
+  /** The part of the groups that should end, because the topic is nearly full. */
+  get #excess(): number {
+    const { routeCount, settings } = this.#options;
+    return 1 - (NEARLY_FULL * settings().groupsMax) / Math.max(1, routeCount());
+  }
+
+  /** Returns for how long a group has to be unused, in milliseconds, before it may end. */
+  async #idleLimit(): Promise<number> {
+    const { clock, settings, state } = this.#options;
+    const { groupTtlMs } = settings();
+    let surplus = state.names.size * this.#excess;
+    if (surplus <= 0 || groupTtlMs <= GROUP_IDLE_MILLISECONDS_MIN) return groupTtlMs;
+    const now = clock.wallTime();
+    const isUnused = this.#unused(GROUP_IDLE_MILLISECONDS_MIN);
+    // Steps of a very long time to live would be too wide to tell the groups apart.
+    let longest = DEFAULT_TOPIC_SETTINGS.groupTtlMs;
+    await timeSlices(clock).each(
+      () => (groupTtlMs > longest ? state.records.end : 0),
+      (group) => {
+        if (isUnused(group)) longest = Math.max(longest, now - state.records.lastTimestamp(group) + 1);
+      },
+    );
+    const step = (Math.min(groupTtlMs, longest) - GROUP_IDLE_MILLISECONDS_MIN) / IDLE_STEPS;
+    /** How many groups are unused for each time. */
+    const counts = new Array<number>(IDLE_STEPS + 1).fill(0);
+    await timeSlices(clock).each(
+      () => state.records.end,
+      (group) => {
+        if (!isUnused(group)) return;
+        const idle = now - state.records.lastTimestamp(group) - GROUP_IDLE_MILLISECONDS_MIN;
+        const at = Math.min(IDLE_STEPS, Math.max(0, Math.floor(idle / step)));
+        counts[at] = (counts[at] ?? 0) + 1;
+      },
+    );
+    let at = IDLE_STEPS;
+    for (surplus -= counts[at] ?? 0; surplus > 0 && at > 0; surplus -= counts[at] ?? 0) at--;
+    return GROUP_IDLE_MILLISECONDS_MIN + at * step;
+  }
+
+  /** Whether a group may end now, if nobody has used it for so many milliseconds. */
+  #unused(idleMilliseconds: number): (group: number) => boolean {
+    const { clock, clockTrusted, inUse, state } = this.#options;
+    if (!clockTrusted()) return () => false;
+    const idleSince = timeAgo(clock, idleMilliseconds);
+    const idleBelow = this.#futureStamps.olderBelow(idleMilliseconds, state.nextOffset);
+    const now = clock.wallTime();
+    const isIdle = (stamp: number, offset: number): boolean =>
+      stamp > now ? offset >= 0 && offset < idleBelow : stamp < idleSince;
+    const isNeeded = state.subscriptions.needed(!this.#options.knowsEnd());
+    return (group) =>
+      state.names.has(group) &&
+      state.records.lastOffset(group) < state.lowWatermark &&
+      (state.former.has(group)
+        ? this.#hasMoved(group)
+        : isIdle(state.records.lastTimestamp(group), state.records.lastOffset(group))) &&
+      !isNeeded(group) &&
+      !inUse(group);
+  }
+
+  /**
+   * True if the group's move is over. Before that, the new partition may ask for its record again.
+   */
+  #hasMoved(group: number): boolean {
+    const { routeEpochOf, state } = this.#options;
+    const epoch = routeEpochOf(state.names.view(group));
+    // A lower one means that this node's routes are behind.
+    return epoch === 0 || epoch > state.records.routeEpoch(group);
+  }
+
+  /**
+   * Leaves out groups that moved here, while an earlier partition stores messages of them.
+   * Otherwise the group's sequences would begin at 1 again while others can still be read.
+   */
+  async #storedNowhere(groups: readonly number[]): Promise<readonly number[]> {
+    const { clock, movesOf, state } = this.#options;
+    const stored = new Set<number>();
+    const earlier = new Map<number, { readonly groups: number[]; readonly routes: GroupRoute[] }>();
+    for (const group of groups) {
+      if (state.former.has(group)) continue;
+      const name = Buffer.from(state.names.view(group)).toString('utf8');
+      for (const { partition, routeEpoch } of state.records.stays(group)) {
+        const asked = earlier.get(partition) ?? { groups: [], routes: [] };
+        earlier.set(partition, asked);
+        asked.groups.push(group);
+        asked.routes.push({ group: name, routeEpoch });
+      }
+    }
+    for (const [partition, asked] of earlier) {
+      const answers = await answersOf(() =>
+        movesOf(partition).remainders(null, asked.routes, clock.now() + ANSWER_MILLISECONDS),
+      );
+      asked.groups.forEach((group, at) => void (answers[at] !== 'nothing' && stored.add(group)));
+    }
+    return groups.filter((group) => !stored.has(group));
+  }
+
+  /** Returns false if this replica may not lead any more. */
+  async #end(groups: readonly number[], idleMilliseconds: number): Promise<boolean> {
+    const { knowsEnd, leader, state } = this.#options;
+    const { names, records } = state;
+    const ends: GroupEnd[] = [];
+    const routes: OldRoute[] = [];
+    for (const group of groups.filter(this.#unused(idleMilliseconds))) {
+      const routeEpoch = records.routeEpoch(group);
+      ends.push({ group, routeEpoch, lastSequence: records.lastSequence(group) });
+      routes.push({ name: names.view(group).slice(), epoch: routeEpoch });
+    }
+    if (ends.length === 0) return true;
+    const change = { closing: ends.map(({ group }) => group), closingNames: [], arriving: [] };
+    const isApplied = await new Promise<boolean>((resolve) => {
+      const command = { data: encodeForget(ends, knowsEnd() ? COMMAND_END : COMMAND_FORGET), change };
+      const result = leader.changeGroups(
+        () => command,
+        (fate) => resolve(fate.type === 'applied'),
+      );
+      if (result.type === 'refused') resolve(false);
+    });
+    if (isApplied) this.removeRoutes(routes.filter(({ name }) => names.find(name, 0, name.length) < 0));
+    return isApplied;
+  }
+
+  async #remove(): Promise<void> {
+    const { clock, removeRoutes } = this.#options;
+    this.#isRemoving = true;
+    while (this.#oldRoutes.length > 0 && !this.#stopped) {
+      const routes = this.#oldRoutes.slice(0, GROUPS_AT_ONCE);
+      try {
+        await removeRoutes(routes);
+        this.#oldRoutes.splice(0, routes.length);
+      } catch (error) {
+        if (!(error instanceof RefusalError)) throw error;
+        await new Promise<void>((resolve) => clock.after(RETRY_MILLISECONDS, resolve));
+      }
+    }
+    this.#isRemoving = false;
+  }
+}
+
+/** No answers if the partition can not be asked now: its groups are looked at again later. */
+async function answersOf(ask: () => Promise<readonly Remainder[]>): Promise<readonly Remainder[]> {
+  try {
+    return await ask();
+  } catch (error) {
+    if (error instanceof RefusalError) return [];
+    throw error;
+  }
+}

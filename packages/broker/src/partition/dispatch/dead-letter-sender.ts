@@ -1,0 +1,287 @@
+import type { ErrorCode } from '@seriatim/protocol';
+import type { TopicId } from '../../contracts/cluster.ts';
+import type { DeadLetter, DeadLetterResult, DeadLetterWriter } from '../../contracts/consume.ts';
+import type { SubscriptionView } from '../../contracts/subscription.ts';
+import type { Head } from '../read/log-reader.ts';
+import { FLAG_DEAD_LETTERING, FLAG_PARKED, type Row } from '../state/subscription-rows.ts';
+import { NumberQueue } from './number-queue.ts';
+import type { SubscriptionDispatcher } from './subscription-dispatcher.ts';
+
+/** Letters that are written at the same time. Other groups wait in a queue. */
+const LETTERS_MAX = 8;
+/** Milliseconds before a letter with an unknown outcome is written again. */
+const RETRY_MILLISECONDS = 200;
+/** Time for one attempt, milliseconds. */
+const ATTEMPT_MILLISECONDS = 5_000;
+
+/** A topic that refuses all sequences up to this one has displaced the producer. */
+const SEQUENCE_MAX = 2 ** 40;
+/** The dead-letter topic refuses a letter with these codes if it expects another sequence. */
+const UNEXPECTED: readonly ErrorCode[] = ['WRITER_UNKNOWN', 'SEQUENCE_GAP'];
+
+const HEAD_GONE = Symbol('retention removed the head');
+const POLICY_GONE = Symbol('the subscription parks now');
+
+/** The result of writing a letter, and the producer's sequence that it had. */
+interface Written {
+  /** `recount`: nothing was stored, and `sequence` is that of the topic's last letter. */
+  readonly result: DeadLetterResult | { readonly type: 'recount' };
+  readonly sequence: number;
+}
+const NOT_WRITTEN: Written = { result: { type: 'retry' }, sequence: 0 };
+
+/** What writing needs. */
+export interface DeadLetterSenderOptions {
+  readonly dispatcher: SubscriptionDispatcher;
+  readonly settings: () => SubscriptionView;
+  readonly topic: TopicId;
+  readonly partition: number;
+  readonly writer: DeadLetterWriter;
+}
+
+/**
+ * Sends messages that failed too often to the dead-letter topic, if the subscription's policy is
+ * SKIP. Such a message is always the head of its group: the first one that is not settled. A new
+ * leader can repeat each of these steps:
+ * 1. A row is applied that marks the head.
+ * 2. The subscription's own producer writes the letter.
+ * 3. A row settles the head.
+ *
+ * A letter is only ever stored with the sequence after the count in the applied row. So every
+ * leader repeats the same letter. If the topic expects another sequence, a row corrects the count
+ * first. That happens when the topic has forgotten the group, or has letters of it from another
+ * partition or an earlier epoch.
+ *
+ * Each group has at most one letter in progress.
+ */
+export class DeadLetterSender {
+  readonly #options: DeadLetterSenderOptions;
+  readonly #queue = new NumberQueue();
+  #writing = 0;
+  #ended = false;
+  #hindrance: ErrorCode | null = null;
+
+  constructor(options: DeadLetterSenderOptions) {
+    this.#options = options;
+    const { progress } = options.dispatcher;
+    progress.onApplied = () => this.#next();
+    // Continue the letters that were in progress when the last term ended.
+    const { rows } = progress;
+    for (let row = 0; row < rows.count; row++) {
+      if ((rows.flags(row) & FLAG_DEAD_LETTERING) !== 0) this.add(rows.key(row));
+    }
+  }
+
+  /** Why the last attempt has to be repeated. Null: it does not, or the reason is not known. */
+  get hindrance(): ErrorCode | null {
+    return this.#hindrance;
+  }
+
+  /** Queues the letter for a group's head. The row that marks the head may not be applied yet. */
+  add(key: number): void {
+    this.#queue.push(key);
+    this.#options.dispatcher.options.clock.soon(() => this.#next());
+  }
+
+  end(): void {
+    this.#ended = true;
+  }
+
+  #next(): void {
+    for (let left = this.#queue.length; left > 0 && this.#writing < LETTERS_MAX; left--) {
+      if (this.#ended) return;
+      const key = this.#queue.shift();
+      // Write the letter only after the row that marks the head is applied. A new leader finds this
+      // row and repeats the same letter.
+      if (this.#isApplied(key)) void this.#write(key);
+      else if (this.#isWanted(key)) this.#queue.push(key);
+    }
+  }
+
+  #isWanted(key: number): boolean {
+    const { rows } = this.#options.dispatcher.progress;
+    const row = rows.find(key);
+    return row >= 0 && (rows.flags(row) & FLAG_DEAD_LETTERING) !== 0;
+  }
+
+  #isApplied(key: number): boolean {
+    const { rows } = this.#options.dispatcher.options.applied;
+    const row = rows.find(key);
+    if (row < 0 || (rows.flags(row) & FLAG_DEAD_LETTERING) === 0 || !this.#isWanted(key)) return false;
+    // The applied row may still belong to the previous letter, or to a head that is gone.
+    const working = this.#options.dispatcher.progress.rows;
+    const at = working.find(key);
+    return working.next(at) === rows.next(row) && working.deadLetters(at) === rows.deadLetters(row);
+  }
+
+  async #write(key: number): Promise<void> {
+    const { clock } = this.#options.dispatcher.options;
+    this.#writing++;
+    const { rows } = this.#options.dispatcher.options.applied;
+    const row = rows.row(rows.find(key));
+    const letter = await this.#letter(key, row);
+    const isLetter = letter !== null && typeof letter !== 'symbol';
+    const written = isLetter ? await this.#attempt(letter) : NOT_WRITTEN;
+    this.#writing--;
+    if (this.#ended) return;
+    if (isLetter) this.#hindrance = written.result.type === 'retry' ? (written.result.code ?? null) : null;
+    if (letter === HEAD_GONE) this.#dropHead(key, row);
+    else if (letter === POLICY_GONE) this.#park(key, row, rows.details.get(key)?.reason ?? '');
+    else if (written.result.type === 'recount') this.#recount(key, row, written.sequence);
+    else if (isLetter && written.result.type !== 'retry') this.#finish(key, row, letter, written);
+    else clock.after(RETRY_MILLISECONDS, () => this.#ended || this.add(key));
+    this.#next();
+  }
+
+  /** Writes the letter, or finds the sequence that the topic expects in place of its own. */
+  async #attempt(letter: DeadLetter): Promise<Written> {
+    const sequence = letter.producerSequence;
+    // After a recount, the topic may come to expect this sequence again. A late write with it would
+    // then be a second letter. So only a leader that is confirmed after a probe sends it.
+    let result = await this.#send({ ...letter, probe: sequence > 1 });
+    if (wouldStore(result)) {
+      if (!(await this.#leads())) return NOT_WRITTEN;
+      result = await this.#send(letter);
+    }
+    return isUnexpected(result) ? this.#search(letter) : { result, sequence };
+  }
+
+  /** Finds the sequence that the topic expects with probes: it doubles, then it bisects. */
+  async #search(letter: DeadLetter): Promise<Written> {
+    const probe = (producerSequence: number) => this.#send({ ...letter, producerSequence, probe: true });
+    let low = 0;
+    let high = Number.POSITIVE_INFINITY;
+    while (high - low > 1) {
+      const sequence = Math.min(Math.max(1, low * 2), Math.floor((low + high) / 2));
+      const result = await probe(sequence);
+      if (wouldStore(result) && sequence - 1 > low) {
+        // The last letter may be this one: a leader of feature level 7 stores without a recount.
+        const last = await probe(sequence - 1);
+        if (wouldStore(last)) break;
+        if (!isUnexpected(last)) return { result: last, sequence: sequence - 1 };
+      }
+      if (wouldStore(result)) return { result: { type: 'recount' }, sequence: sequence - 1 };
+      if (!isUnexpected(result) || sequence >= SEQUENCE_MAX) return { result, sequence };
+      if (result.type === 'refused' && result.code === 'SEQUENCE_GAP') high = sequence;
+      else low = sequence;
+    }
+    // The topic changed during the search.
+    return NOT_WRITTEN;
+  }
+
+  async #send(letter: DeadLetter): Promise<DeadLetterResult> {
+    const { writer, dispatcher } = this.#options;
+    if (this.#ended) return { type: 'retry' };
+    return writer.write(letter, dispatcher.options.clock.now() + ATTEMPT_MILLISECONDS);
+  }
+
+  #leads(): Promise<boolean> {
+    const { shard } = this.#options.dispatcher.options;
+    return new Promise((resolve) => (this.#ended ? resolve(false) : shard.read(resolve)));
+  }
+
+  /** Corrects the group's count of letters. The letter is written when that row is applied. */
+  #recount(key: number, begun: Row, letters: number): void {
+    if (!this.#isAt(key, begun)) return;
+    const { progress } = this.#options.dispatcher;
+    progress.rows.setDeadLetters(progress.rows.find(key), letters);
+    progress.touch(key);
+    this.add(key);
+  }
+
+  /** Builds the letter for a group's head. Returns null if that is not possible now. */
+  async #letter(key: number, row: Row): Promise<DeadLetter | typeof HEAD_GONE | typeof POLICY_GONE | null> {
+    const { dispatcher, settings, topic, partition } = this.#options;
+    const { rows } = dispatcher.options.applied;
+    const view = settings();
+    const reason = rows.details.get(key)?.reason ?? '';
+    const replacement = rows.replacements.get(key);
+    let head: Head | null;
+    try {
+      head = await dispatcher.options.log.head(key, row.next);
+    } catch {
+      return null;
+    }
+    // Retention removed the message that failed. A later message is the head now.
+    if (head === null || head.sequence !== row.settled + 1) return HEAD_GONE;
+    if (view.deadLetterTopic === null) return POLICY_GONE;
+    return {
+      topic: view.deadLetterTopic,
+      group: dispatcher.groups.name(key),
+      producerId: view.deadLetterProducer,
+      producerSequence: row.deadLetters + 1,
+      message: replacement ?? head.message,
+      origin: {
+        topic,
+        subscription: view.id,
+        partition,
+        offset: head.offset,
+        routeEpoch: row.routeEpoch,
+        sequence: head.sequence,
+      },
+      failures: row.failures,
+      reason,
+    };
+  }
+
+  /** True if the group has not moved since its letter was begun. */
+  #isAt(key: number, begun: Row): boolean {
+    const { rows } = this.#options.dispatcher.progress;
+    const row = rows.find(key);
+    if (!this.#isWanted(key)) return false;
+    return rows.next(row) === begun.next && rows.deadLetters(row) === begun.deadLetters;
+  }
+
+  /**
+   * Continues a group after retention removed its head. The next message has not failed, so it is
+   * delivered.
+   */
+  #dropHead(key: number, begun: Row): void {
+    if (!this.#isAt(key, begun)) return;
+    const { dispatcher } = this.#options;
+    dispatcher.progress.dropHead(key);
+    dispatcher.groups.wake(key);
+    dispatcher.wake();
+  }
+
+  /**
+   * Settles the head if the letter was stored. If the letter was refused for good, parks the group
+   * for an operator.
+   */
+  #finish(key: number, begun: Row, letter: DeadLetter, { result, sequence }: Written): void {
+    const { dispatcher } = this.#options;
+    const { progress, groups } = dispatcher;
+    const { rows } = progress;
+    if (result.type === 'refused') {
+      this.#park(key, begun, result.code);
+      return;
+    }
+    if (!this.#isAt(key, begun)) return;
+    const row = rows.find(key);
+    rows.setFlags(row, rows.flags(row) & ~FLAG_DEAD_LETTERING);
+    rows.setDeadLetters(row, sequence);
+    progress.skipHead(key, letter.origin);
+    // Replicas list an action when they see the flag rise. So they must see it fall before the next
+    // head fails.
+    progress.flushAll();
+    groups.wake(key);
+    dispatcher.wake();
+  }
+
+  /** Gives the group to an operator. */
+  #park(key: number, begun: Row, reason: string): void {
+    const { progress, options } = this.#options.dispatcher;
+    const { rows } = progress;
+    if (!this.#isAt(key, begun)) return;
+    const row = rows.find(key);
+    rows.setFlags(row, (rows.flags(row) & ~FLAG_DEAD_LETTERING) | FLAG_PARKED);
+    rows.details.set(key, { reason, time: options.clock.wallTime() });
+    progress.touch(key);
+  }
+}
+
+const wouldStore = (result: DeadLetterResult): boolean =>
+  result.type === 'refused' && result.code === 'SEQUENCE_CONFLICT';
+
+const isUnexpected = (result: DeadLetterResult): boolean =>
+  result.type === 'refused' && UNEXPECTED.includes(result.code);

@@ -1,0 +1,158 @@
+import { RefusalError } from '@seriatim/protocol';
+import type { GroupRoute, PartitionMoves, Remainder } from '../../contracts/move.ts';
+import type { SubscriptionId } from '../../contracts/subscription.ts';
+import type { Stay } from '../state/group-records.ts';
+import type { ActiveGroup } from './active-group.ts';
+import type { GroupQueues } from './group-queues.ts';
+
+/** Pause before partitions are asked again; doubles while no answer lets a group pass. */
+const ASK_MILLISECONDS_MIN = 5;
+const ASK_MILLISECONDS_MAX = 500;
+const ANSWER_MILLISECONDS = 2_000;
+/** About as many stays are in one question. */
+const STAYS_AT_ONCE = 1_000;
+
+/** What the questions need. */
+export interface EarlierPartitionsOptions {
+  readonly groups: GroupQueues;
+  /** The leader of another partition of the topic, or of this one. */
+  readonly movesOf: (partition: number) => Pick<PartitionMoves, 'remainders'>;
+  /** Groups may be given to consumers now. */
+  readonly onPassed: () => void;
+}
+
+/** Groups that wait for one earlier partition, the one that was asked longest ago first. */
+class Queue {
+  readonly keys: Set<number> = new Set();
+  pause: number = ASK_MILLISECONDS_MIN;
+  isAsking = false;
+  cancel: () => void = () => {};
+}
+
+/**
+ * Holds back groups that moved here, until the subscription has settled what earlier partitions
+ * store of them. Nothing of this is stored: each new leader and each new generation asks again. So
+ * the order also holds after a reset.
+ */
+export class EarlierPartitions {
+  readonly #options: EarlierPartitionsOptions;
+  /** Keys of groups that may be delivered here. */
+  readonly #passed = new Set<number>();
+  /** Stays of each waiting group that are not known to be settled. */
+  readonly #waiting = new Map<number, readonly Stay[]>();
+  /** By partition, so that none waits for the answer of another one. */
+  readonly #queues = new Map<number, Queue>();
+  #ended = false;
+
+  constructor(options: EarlierPartitionsOptions) {
+    this.#options = options;
+  }
+
+  /** True while nobody may get the group here. */
+  holdsBack({ key }: Pick<ActiveGroup, 'key'>): boolean {
+    if (key === 0 || this.#passed.has(key)) return false;
+    if (this.#waiting.has(key)) return true;
+    const stays = this.#options.groups.options.state.records.stays(key - 1);
+    if (stays.length > 0) this.#wait(key, stays);
+    return stays.length > 0;
+  }
+
+  /** True if the group waits for another partition. */
+  waits(key: number): boolean {
+    return this.#waiting.has(key);
+  }
+
+  /** The group ended: another one may get its number. */
+  forget(key: number): void {
+    this.#passed.delete(key);
+    this.#waiting.delete(key);
+  }
+
+  end(): void {
+    this.#ended = true;
+    for (const queue of this.#queues.values()) queue.cancel();
+  }
+
+  /** The group waits for the partition of the first of these stays. */
+  #wait(key: number, left: readonly Stay[]): void {
+    this.#waiting.set(key, left);
+    const partition = left[0]?.partition ?? -1;
+    const queue = this.#queues.get(partition) ?? new Queue();
+    this.#queues.set(partition, queue);
+    queue.keys.add(key);
+    queue.pause = ASK_MILLISECONDS_MIN;
+    this.#askLater(partition, queue);
+  }
+
+  #askLater(partition: number, queue: Queue): void {
+    if (queue.isAsking || this.#ended) return;
+    queue.cancel();
+    queue.cancel = this.#options.groups.options.clock.after(
+      queue.pause,
+      () => void this.#ask(partition, queue),
+    );
+  }
+
+  async #ask(partition: number, queue: Queue): Promise<void> {
+    const asked: { readonly key: number; readonly stay: Stay }[] = [];
+    for (const key of queue.keys) {
+      if (asked.length >= STAYS_AT_ONCE) break;
+      queue.keys.delete(key);
+      const left = this.#waiting.get(key) ?? [];
+      if (left[0]?.partition !== partition) continue;
+      const here = left.filter((stay) => stay.partition === partition);
+      asked.push(...here.slice(0, STAYS_AT_ONCE).map((stay) => ({ key, stay })));
+    }
+    queue.isAsking = true;
+    const answers = await this.#answersOf(
+      partition,
+      asked.map(({ key, stay: { routeEpoch } }) => ({
+        group: this.#options.groups.name(key),
+        routeEpoch,
+      })),
+    );
+    queue.isAsking = false;
+    if (this.#ended) return;
+    const settled = new Set(
+      asked.filter((_, at) => (answers[at] ?? 'unsettled') !== 'unsettled').map(({ stay }) => stay),
+    );
+    queue.pause = settled.size > 0 ? ASK_MILLISECONDS_MIN : Math.min(queue.pause * 2, ASK_MILLISECONDS_MAX);
+    for (const key of new Set(asked.map(({ key }) => key))) this.#answered(key, queue, settled);
+    if (settled.size > 0) this.#options.onPassed();
+    if (queue.keys.size > 0) this.#askLater(partition, queue);
+  }
+
+  /** No answers if the partition can't be asked now. */
+  async #answersOf(partition: number, routes: readonly GroupRoute[]): Promise<readonly Remainder[]> {
+    const { groups, movesOf } = this.#options;
+    const { applied, clock } = groups.options;
+    const subscription = { id: applied.id as SubscriptionId, generation: applied.generation };
+    try {
+      return await movesOf(partition).remainders(subscription, routes, clock.now() + ANSWER_MILLISECONDS);
+    } catch (error) {
+      if (error instanceof RefusalError) return [];
+      throw error;
+    }
+  }
+
+  #answered(key: number, queue: Queue, settled: ReadonlySet<Stay>): void {
+    const before = this.#waiting.get(key);
+    // The group ended meanwhile.
+    if (before === undefined) return;
+    const left = before.filter((stay) => !settled.has(stay));
+    if (left.length === before.length) {
+      queue.keys.add(key);
+      return;
+    }
+    if (left.length > 0) {
+      this.#wait(key, left);
+      return;
+    }
+    this.#waiting.delete(key);
+    this.#passed.add(key);
+    const { groups } = this.#options;
+    const group = groups.active.get(key);
+    if (group === undefined) groups.wake(key);
+    else groups.offer(group);
+  }
+}

@@ -1,0 +1,215 @@
+import { ByteWriter } from '@seriatim/bytes';
+import { cutBefore, cutFrom, type RecordRun } from '../read/run-cursor.ts';
+import { FLAG_BEHIND, FLAG_REPLACED, FLAG_SUSPECT, FLAGS_BLOCKING } from '../state/subscription-rows.ts';
+import type { ActiveGroup } from './active-group.ts';
+import type { GroupQueues } from './group-queues.ts';
+import { hasFewMessages } from './ready-groups.ts';
+import { isDense, passRemoved } from './removed-records.ts';
+import { NO_RUN } from './run-pool.ts';
+
+const MESSAGE_TAG = 0x7a;
+
+/**
+ * Adds runs of records to the groups that they belong to. The scan or a group's own read has found
+ * them.
+ */
+export class GroupIntake {
+  readonly #groups: GroupQueues;
+
+  constructor(groups: GroupQueues) {
+    this.#groups = groups;
+  }
+
+  /**
+   * Takes a run at the scan position, and moves the position after it. With `onlyQuiet`, a group
+   * with many messages reads the run later through its index.
+   */
+  scanned(run: RecordRun, onlyQuiet: boolean): void {
+    const { window, limits } = this.#groups.options;
+    const end = run.offset + run.count;
+    const group = this.#groups.active.get(run.key) ?? this.#meet(run);
+    if (group === null || group.catchUp || end <= group.readFrom) {
+      this.#pass(end);
+      return;
+    }
+    this.#position(group, run);
+    const isPassed = onlyQuiet && !hasFewMessages(this.#groups.options, group);
+    const isFull = isPassed || group.readAheadMessages >= limits.groupReadAheadMax;
+    if (isFull || group.lease?.paused === true || this.#leavesGap(group, run)) {
+      // The group reads on through its index later: when its holder has taken or settled these
+      // messages, or when the group is resumed.
+      this.#groups.markBehind(group);
+      group.phase = 'catchUp';
+      this.#pass(end);
+      if (isPassed) this.#groups.readOn(group);
+      return;
+    }
+    cutBefore(run, group.readFrom);
+    // The part that was cut off is already settled.
+    window.pass(run.offset);
+    if (group.phase === 'ordinary') window.open(run.offset, run.count, run.key);
+    this.#push(group, run);
+    this.#pass(end);
+    this.#groups.offer(group);
+  }
+
+  /**
+   * Takes a run that a group has read through its index, up to the scan position. The scan brings
+   * the rest.
+   *
+   * Returns false, and takes nothing, if retention removed messages before the run. The group
+   * reports them when it has settled what it has. Also returns false if it takes only a part of the
+   * run, because the group would have more than `messagesMax` read ahead.
+   */
+  readByIndex(group: ActiveGroup, run: RecordRun, messagesMax: number): boolean {
+    const { state, window } = this.#groups.options;
+    cutFrom(run, window.end);
+    // Memory and segments may still have records below the low watermark.
+    cutBefore(run, state.lowWatermark);
+    if (run.count === 0 || run.offset + run.count <= group.readFrom) return true;
+    this.#position(group, run);
+    if (this.#leavesGap(group, run)) return false;
+    cutBefore(run, group.readFrom);
+    if (group.empty) this.#replaceHead(group, run);
+    const room = Math.max(0, messagesMax - group.readAheadMessages);
+    const fits = run.count <= room;
+    if (!fits) cutFrom(run, run.offset + room);
+    if (run.count > 0) this.#push(group, run);
+    return fits;
+  }
+
+  /** True when the run holds the message that the group needs next: its sequences are dense. */
+  continues(group: ActiveGroup, run: RecordRun): boolean {
+    if (run.key === 0 || group.settled < 0 || group.routeEpoch !== run.routeEpoch) return false;
+    const next = this.#lastRead(group) + 1;
+    return run.sequence <= next && next < run.sequence + run.count;
+  }
+
+  /** True when retention removed messages between what is read of the group and this run. */
+  #leavesGap(group: ActiveGroup, run: RecordRun): boolean {
+    if (!isDense(this.#groups, run.key) || group.empty || run.offset < group.readFrom) return false;
+    return run.sequence > this.#lastRead(group) + 1;
+  }
+
+  /** Last sequence that is read ahead, in flight or settled. */
+  #lastRead(group: ActiveGroup): number {
+    const { pool } = this.#groups.options;
+    const { last } = group.readAhead;
+    if (last === NO_RUN) return group.lastFound;
+    return (pool.sequence[last] as number) + (pool.count[last] as number) - 1;
+  }
+
+  /**
+   * Creates the group of a run that the scan has found. Returns null if the group's row says that
+   * the scan has to skip the run.
+   */
+  #meet(run: RecordRun): ActiveGroup | null {
+    const { progress } = this.#groups.options;
+    const { rows } = progress;
+    const row = rows.find(run.key);
+    if (row < 0) return this.#groups.create(run.key, run.routeEpoch, run.sequence - 1, run.offset);
+    if (rows.routeEpoch(row) !== run.routeEpoch) {
+      // A reset has cleared the row, except for its count of dead letters. An operator's pause is
+      // not lost here: while a group is paused it does not end, and so it gets no new epoch.
+      rows.setPosition(row, run.routeEpoch, run.sequence - 1, run.offset);
+      rows.setFlags(row, 0);
+      rows.setFailures(row, 0, 0);
+      rows.details.delete(run.key);
+      progress.touch(run.key);
+      return this.#groups.create(run.key, run.routeEpoch, run.sequence - 1, run.offset);
+    }
+    const flags = rows.flags(row);
+    if ((flags & FLAG_BEHIND) !== 0 || run.offset + run.count <= rows.next(row)) return null;
+    if ((flags & (FLAGS_BLOCKING | FLAG_SUSPECT)) !== 0) {
+      // If there is a gap before the run, the scan has counted it.
+      const settled = Math.max(rows.settled(row), run.sequence - 1);
+      rows.setPosition(row, run.routeEpoch, settled, Math.max(rows.next(row), run.offset));
+      rows.setFlags(row, flags | FLAG_BEHIND);
+      progress.touch(run.key);
+      // A suspect is read only when a consumer takes it.
+      this.#groups.wake(run.key);
+      return null;
+    }
+    return this.#groups.create(run.key, run.routeEpoch, rows.settled(row), rows.next(row));
+  }
+
+  /**
+   * Sets the position of a group without messages from the run. If there is a gap before the run,
+   * retention removed those messages.
+   */
+  #position(group: ActiveGroup, run: RecordRun): void {
+    if (!group.empty) return;
+    if (group.settled < 0 || group.routeEpoch !== run.routeEpoch) {
+      group.routeEpoch = run.routeEpoch;
+      group.settled = run.sequence - 1;
+      group.next = run.offset;
+      group.readFrom = run.offset;
+      return;
+    }
+    if (run.sequence <= group.settled + 1) return;
+    const showsLoss = isDense(this.#groups, run.key) && (run.key !== 0 || group.phase !== 'ordinary');
+    if (showsLoss) passRemoved(this.#groups, group, run.sequence, run.offset);
+    else this.#moveOn(group, run);
+  }
+
+  /**
+   * Moves the position of the messages without a group to this run. Their sequences have gaps, so
+   * nothing is lost.
+   */
+  #moveOn(group: ActiveGroup, run: RecordRun): void {
+    group.settled = run.sequence - 1;
+    group.next = run.offset;
+    this.#groups.writeRow(group, true);
+  }
+
+  #push(group: ActiveGroup, run: RecordRun): void {
+    const { pool } = this.#groups.options;
+    const held = Math.min(run.count, (group.lease?.resumedTo ?? 0) - run.sequence + 1);
+    if (held > 0) {
+      // Its holder has these already.
+      pool.push(group.inFlight, run.offset, run.sequence, held, run.timestamp, run.data, 0, 0);
+      pool.forgetBytes(group.inFlight.last);
+      group.inFlightMessages += held;
+      group.lastInFlight = run.sequence + held - 1;
+      cutBefore(run, run.offset + held);
+    }
+    group.readFrom = run.offset + run.count;
+    if (run.count === 0) return;
+    const { offset, sequence, count, timestamp, data, start, end } = run;
+    pool.push(group.readAhead, offset, sequence, count, timestamp, data, start, end);
+    group.readAheadMessages += count;
+    this.#groups.readAheadBytes += end - start;
+  }
+
+  /** Delivers the operator's replacement in place of the group's head. */
+  #replaceHead(group: ActiveGroup, run: RecordRun): void {
+    const { rows } = this.#groups.options.progress;
+    if (rows.replacements.size === 0) return;
+    const row = rows.find(group.key);
+    const replacement = rows.replacements.get(group.key);
+    if (replacement === undefined || (rows.flags(row) & FLAG_REPLACED) === 0) return;
+    if (run.sequence !== group.settled + 1) return;
+    const data = framed(replacement);
+    this.#push(group, { ...run, count: 1, data, start: 0, end: data.length });
+    cutBefore(run, run.offset + 1);
+  }
+
+  /**
+   * Moves the scan position. If the floor is too far below it, marks the groups that block the
+   * floor as behind. This limits what the next leader has to scan again.
+   */
+  #pass(end: number): void {
+    const { window, limits } = this.#groups.options;
+    window.pass(end);
+    while (window.end - window.floor > limits.floorDistanceMax) {
+      const group = this.#groups.active.get(window.blockingKey);
+      if (group === undefined) return;
+      this.#groups.markBehind(group);
+    }
+  }
+}
+
+/** Adds the tag and the length of field 15 to a message. */
+function framed(message: Uint8Array): Uint8Array {
+  return new ByteWriter(message.length + 16).u8(MESSAGE_TAG).delimited(message).view();
+}

@@ -1,0 +1,347 @@
+import type { ConsumerEvent, LeaseLossReason, ResumedLease } from '../../contracts/consume.ts';
+import { groupAt } from '../state/former-groups.ts';
+import { FLAG_BEHIND, FLAG_PARKED, FLAG_REWOUND, FLAGS_BLOCKING } from '../state/subscription-rows.ts';
+import type { ActiveGroup } from './active-group.ts';
+import type { ConsumerAttachment } from './consumer-attachment.ts';
+import type { GroupQueues } from './group-queues.ts';
+import type { Lease } from './lease.ts';
+import { NO_RUN } from './run-pool.ts';
+import { noteInHand } from './suspects.ts';
+
+/** What the recovery works with. */
+export interface LeaseRecoveryOptions {
+  readonly groups: GroupQueues;
+  /** The group's holder did not resume its lease, and had not settled its head. */
+  readonly abandon: (lease: Lease) => void;
+  /** A session did not resume in time. */
+  readonly onGone: (session: string) => void;
+  /** Groups may be given to consumers again. */
+  readonly onFreed: () => void;
+}
+
+/**
+ * Lets consumers resume their leases after their stream broke or the leader changed. Nobody else
+ * gets their groups before the consumer has named its leases, or its time is over.
+ */
+export class LeaseRecovery {
+  readonly #options: LeaseRecoveryOptions;
+  /** High watermark when this term began. Nobody can hold messages after it. */
+  readonly #startWatermark: number;
+  /**
+   * Sessions that were attached before this term or generation. `#missing` has those that have not
+   * come back yet.
+   */
+  readonly #known: ReadonlySet<string>;
+  readonly #missing: Set<string>;
+  /** Keys of groups that nobody gets until all sessions have resumed, or their time is over. */
+  readonly #heldBack = new Set<number>();
+  readonly #timers = new Map<string, () => void>();
+  #cancelWindow: () => void = () => {};
+  /** Monotonic milliseconds at which the window after a change of leader ends. */
+  readonly #until: number;
+  #open: boolean;
+
+  constructor(options: LeaseRecoveryOptions) {
+    this.#options = options;
+    const { applied, clock, limits, progress, state, tokenEpoch } = options.groups.options;
+    this.#startWatermark = state.nextOffset;
+    this.#known = new Set(applied.sessions);
+    this.#missing = new Set(this.#known);
+    // If the generation began in this term, there are no earlier leases to resume.
+    this.#open = this.#missing.size > 0 && applied.tokenEpochMin < tokenEpoch;
+    this.#until = clock.now() + limits.resumeMilliseconds;
+    const { rows } = progress;
+    for (let row = 0; row < rows.count; row++) this.#meetRow(rows.key(row), row);
+    if (!this.#open) this.#finish();
+    if (this.#missing.size === 0) return;
+    this.#cancelWindow = clock.after(limits.resumeMilliseconds, () => {
+      for (const session of this.#missing) options.onGone(session);
+      this.#missing.clear();
+      this.#finish();
+    });
+  }
+
+  /** True while consumers may resume leases of an earlier term, whatever groups they are of. */
+  get open(): boolean {
+    return this.#open;
+  }
+
+  /** Sessions that may resume. */
+  get awaited(): number {
+    return this.#missing.size + this.#timers.size;
+  }
+
+  /** True if the session may have leases of an earlier term, and has not named them yet. */
+  awaits(session: string): boolean {
+    return this.#open && this.#missing.has(session);
+  }
+
+  /** Until when a group waits for its holder; 0: it does not. Monotonic milliseconds. */
+  waitsUntil(key: number): number {
+    return this.#heldBack.has(key) ? this.#until : 0;
+  }
+
+  /** True while nobody may be given the group. */
+  holdsBack(group: ActiveGroup): boolean {
+    if (!this.#open) return false;
+    const { pool } = this.#options.groups.options;
+    const { first } = group.readAhead;
+    const next = first === NO_RUN ? group.next : (pool.offset[first] as number);
+    if (next >= this.#startWatermark) return false;
+    this.#heldBack.add(group.key);
+    return true;
+  }
+
+  /** Call it when a session has named its leases, or has left. Its other groups become free. */
+  settled(session: string): void {
+    this.#release(session, false);
+    this.#timers.get(session)?.();
+    this.#timers.delete(session);
+    if (!this.#missing.delete(session) || this.#missing.size > 0) return;
+    this.#cancelWindow();
+    this.#finish();
+  }
+
+  /** Keeps the groups of a consumer whose stream broke, until it resumes or its time is over. */
+  await(consumer: ConsumerAttachment): void {
+    const { groups, onGone } = this.#options;
+    const { clock, limits } = groups.options;
+    const { session } = consumer.identity;
+    noteInHand(consumer);
+    for (const lease of groups.leases.values()) {
+      if (lease.holder !== consumer) continue;
+      groups.deadlines.remove(lease);
+      lease.deadline = clock.now() + limits.resumeMilliseconds;
+    }
+    this.#timers.get(session)?.();
+    const cancel = clock.after(limits.resumeMilliseconds, () => {
+      this.#timers.delete(session);
+      this.#release(session, true);
+      onGone(session);
+    });
+    this.#timers.set(session, cancel);
+  }
+
+  /**
+   * Frees the groups that still wait for a session. `died`: the consumer did not come back, and a
+   * message may be the cause.
+   */
+  #release(session: string, died: boolean): void {
+    const { groups, abandon, onFreed } = this.#options;
+    for (const lease of [...groups.leases.values()]) {
+      if (!waitsFor(lease, session)) continue;
+      const { group } = lease;
+      if (died && group.inFlightMessages > 0) {
+        abandon(lease);
+      } else {
+        groups.leaveToIndex(group);
+        groups.wake(group.key);
+      }
+    }
+    onFreed();
+  }
+
+  /** Answers one lease that a consumer names: it continues, or is lost. */
+  resume(consumer: ConsumerAttachment, named: ResumedLease): ConsumerEvent {
+    const { groups } = this.#options;
+    const { tokenEpoch, applied } = groups.options;
+    const { session } = consumer.identity;
+    const key = this.#key(named);
+    const group = groups.active.get(key);
+    const lease = group?.lease ?? null;
+    const lost = (reason: LeaseLossReason): ConsumerEvent => lostLease(named, reason);
+    if (named.tokenEpoch < applied.tokenEpochMin) return lost('GENERATION_CHANGED');
+    if (key < 0) return lost('LEASE_EXPIRED');
+    if (lease !== null && waitsFor(lease, session) && isNamed(lease, tokenEpoch, named)) {
+      // The group would have to read messages again, but a paused group does not read.
+      if (lease.paused && named.lastSequence < lease.group.lastFound) {
+        groups.leaveToIndex(lease.group);
+        return lost('LEASE_EXPIRED');
+      }
+      return this.#grant(lease.group, consumer, named);
+    }
+    if (named.tokenEpoch === tokenEpoch) return lost(lease === null ? 'LEASE_EXPIRED' : 'LEASE_TAKEN');
+    if (!this.#open || named.tokenEpoch > tokenEpoch) return lost('LEASE_EXPIRED');
+    // The session's time was over before this term, so its groups were free.
+    if (!this.#known.has(session)) return lost('LEASE_EXPIRED');
+    const over = this.#blockedBy(key, named) ?? this.#overFor(key, named);
+    if (over !== null) return lost(over);
+    if (lease !== null) {
+      if (!isHigher(named, lease.resumed)) return lost('LEASE_TAKEN');
+      groups.tellLost(lease, 'LEASE_TAKEN');
+    }
+    return this.#grant(group ?? this.#find(key, named), consumer, named);
+  }
+
+  /** Leadership is over. */
+  end(): void {
+    this.#open = false;
+    this.#cancelWindow();
+    for (const cancel of this.#timers.values()) cancel();
+    this.#timers.clear();
+  }
+
+  #finish(): void {
+    const { groups, onFreed } = this.#options;
+    this.#open = false;
+    for (const key of this.#heldBack) {
+      const group = groups.active.get(key);
+      if (group === undefined) groups.wake(key);
+      else groups.offer(group);
+    }
+    this.#heldBack.clear();
+    onFreed();
+  }
+
+  /** Holds back a group that is behind. If the group is delayed, its delay continues. */
+  #meetRow(key: number, row: number): void {
+    const { groups } = this.#options;
+    const { clock, progress } = groups.options;
+    const { rows } = progress;
+    if ((rows.flags(row) & FLAG_BEHIND) === 0) return;
+    const end = (rows.delayedAt.get(key) ?? clock.now()) + rows.delay(row);
+    if ((rows.flags(row) & FLAGS_BLOCKING) === 0 && end > clock.now()) groups.delays.set(key, end);
+    this.#heldBack.add(key);
+  }
+
+  #key(named: ResumedLease): number {
+    const { state } = this.#options.groups.options;
+    if (named.group === '') return named.routeEpoch === 0 && named.lastSequence <= state.nextOffset ? 0 : -1;
+    const bytes = Buffer.from(named.group, 'utf8');
+    const group = groupAt(state, bytes, named.routeEpoch);
+    if (group < 0) return -1;
+    return named.lastSequence <= state.records.lastSequence(group) ? group + 1 : -1;
+  }
+
+  /**
+   * Returns why the lease ended before this term, or null if nothing shows that. The consumer may
+   * not know it yet.
+   */
+  #overFor(key: number, named: ResumedLease): LeaseLossReason | null {
+    const { rows } = this.#options.groups.options.progress;
+    const { settled, next } = this.#standing(key, named.routeEpoch);
+    const row = rows.find(key);
+    const ofEpoch = row >= 0 && rows.routeEpoch(row) === named.routeEpoch;
+    const rewound = ofEpoch && (rows.flags(row) & FLAG_REWOUND) !== 0;
+    if (rewound || (settled >= 0 && named.settledSequence > settled)) return 'GROUP_REWOUND';
+    if (named.headOffset < 0) return null;
+    if (named.headOffset < next) return 'LEASE_TAKEN';
+    const failed = ofEpoch && rows.tries(row) >= named.headAttempt;
+    return failed ? 'LEASE_EXPIRED' : null;
+  }
+
+  /**
+   * Last settled sequence, -1 where it is not known, and an offset below which everything of the
+   * group is settled.
+   */
+  #standing(key: number, routeEpoch: number): { readonly settled: number; readonly next: number } {
+    const { active, options } = this.#options.groups;
+    const { progress, window } = options;
+    const { rows } = progress;
+    const group = active.get(key);
+    if (group !== undefined && group.settled >= 0) return group;
+    const row = rows.find(key);
+    // Use the row only if the group is behind, or ahead of the scan. Other rows may be out of date.
+    const says = row >= 0 && ((rows.flags(row) & FLAG_BEHIND) !== 0 || rows.next(row) > window.end);
+    if (says && rows.routeEpoch(row) === routeEpoch)
+      return { settled: rows.settled(row), next: rows.next(row) };
+    return { settled: -1, next: window.end };
+  }
+
+  #blockedBy(key: number, named: ResumedLease): LeaseLossReason | null {
+    const { groups } = this.#options;
+    const { rows } = groups.options.progress;
+    const flags = rows.flagsOf(key);
+    if ((flags & FLAG_PARKED) !== 0) return 'GROUP_PARKED';
+    if ((flags & FLAGS_BLOCKING) !== 0) return 'LEASE_EXPIRED';
+    if (groups.delays.get(key) === undefined) return null;
+    if (named.headAttempt <= rows.tries(rows.find(key))) return 'LEASE_EXPIRED';
+    // The consumer got this head after its last failure, so the delay was over.
+    groups.delays.cancel(key);
+    return null;
+  }
+
+  /** Continues a lease after the last message that the consumer has. */
+  #grant(group: ActiveGroup, consumer: ConsumerAttachment, named: ResumedLease): ConsumerEvent {
+    const { groups } = this.#options;
+    if (group.lease !== null) {
+      groups.releaseLease(group);
+      this.#deliverAgain(group, named.lastSequence);
+    }
+    this.#heldBack.delete(group.key);
+    const lease = groups.grantLease(group, consumer);
+    lease.resumedTo = named.lastSequence;
+    lease.resumed = named;
+    this.#moveToFlight(group, named.lastSequence);
+    groups.offer(group);
+    const { group: name, routeEpoch } = named;
+    const { tokenEpoch } = groups.options;
+    return { type: 'held', group: name, routeEpoch, tokenEpoch, tokenCounter: lease.counter };
+  }
+
+  /** The consumer has no messages after `lastSequence`, so the group reads them again. */
+  #deliverAgain(group: ActiveGroup, lastSequence: number): void {
+    if (group.inFlightMessages === 0 || lastSequence >= group.lastInFlight) return;
+    const { groups } = this.#options;
+    groups.markBehind(group);
+    groups.dropReadAhead(group);
+    groups.options.pool.releaseAll(group.inFlight);
+    group.inFlightMessages = 0;
+    group.readAgainFrom(group.next);
+  }
+
+  /** Creates the object of a group that is not active in this term. */
+  #find(key: number, named: ResumedLease): ActiveGroup {
+    const { groups } = this.#options;
+    const { progress, state, window } = groups.options;
+    const { rows } = progress;
+    const row = rows.find(key);
+    if (row >= 0 && rows.routeEpoch(row) === named.routeEpoch) {
+      const phase = (rows.flags(row) & FLAG_BEHIND) !== 0 ? 'catchUp' : 'ordinary';
+      return groups.create(key, named.routeEpoch, rows.settled(row), rows.next(row), phase);
+    }
+    const last = key === 0 ? -1 : state.records.lastOffset(key - 1);
+    if (key !== 0 && last < Math.max(window.end, state.lowWatermark)) {
+      return groups.create(key, named.routeEpoch, state.records.lastSequence(key - 1), last + 1);
+    }
+    return groups.create(key, named.routeEpoch, -1, 0);
+  }
+
+  /** Moves messages that the holder already has from those read ahead to those in flight. */
+  #moveToFlight(group: ActiveGroup, resumedTo: number): void {
+    const { groups } = this.#options;
+    const { pool } = groups.options;
+    while (group.readAheadMessages > 0) {
+      const run = group.readAhead.first;
+      const fits = resumedTo - (pool.sequence[run] as number) + 1;
+      if (fits <= 0) return;
+      groups.moveToFlight(group, Math.min(fits, pool.count[run] as number));
+      pool.forgetBytes(run);
+    }
+  }
+}
+
+/** Tells a consumer that a lease it has named is lost. */
+export function lostLease(named: ResumedLease, reason: LeaseLossReason): ConsumerEvent {
+  const { group, routeEpoch, tokenEpoch, tokenCounter } = named;
+  return { type: 'lease-lost', group, routeEpoch, tokenEpoch, tokenCounter, reason };
+}
+
+function waitsFor({ waiting, holder }: Lease, session: string): boolean {
+  return waiting && holder.identity.session === session;
+}
+
+/**
+ * True if `named` has the token of this lease, or the one that it was resumed with. A consumer
+ * names the old token again if its stream ended before the answer came.
+ */
+function isNamed({ counter, resumed }: Lease, tokenEpoch: number, named: ResumedLease): boolean {
+  if (named.tokenEpoch === tokenEpoch && named.tokenCounter === counter) return true;
+  return named.tokenEpoch === resumed?.tokenEpoch && named.tokenCounter === resumed.tokenCounter;
+}
+
+function isHigher(named: ResumedLease, resumed: ResumedLease | null): boolean {
+  if (resumed === null) return false;
+  if (named.tokenEpoch !== resumed.tokenEpoch) return named.tokenEpoch > resumed.tokenEpoch;
+  return named.tokenCounter > resumed.tokenCounter;
+}

@@ -1,0 +1,293 @@
+import type { Clock, Leadership, Shard } from '@seriatim/multiraft';
+import { RefusalError } from '@seriatim/protocol';
+import type { TopicId } from '../../contracts/cluster.ts';
+import type {
+  Attachment,
+  ConsumerIdentity,
+  ConsumerSink,
+  DeadLetterWriter,
+  KeptMessages,
+  PartitionDispatch,
+  ResumedLease,
+  SubscriptionStanding,
+} from '../../contracts/consume.ts';
+import type { PartitionMoves } from '../../contracts/move.ts';
+import type { SubscriptionFigures } from '../../contracts/repair.ts';
+import type {
+  SubscriptionDefinitions,
+  SubscriptionId,
+  SubscriptionView,
+} from '../../contracts/subscription.ts';
+import type { LogReader } from '../read/log-reader.ts';
+import type { PartitionState } from '../state/partition-state.ts';
+import { encodePosition } from '../state/subscription-command.ts';
+import { hasWork } from '../state/subscription-state.ts';
+import type { ConsumerAttachment } from './consumer-attachment.ts';
+import type { SubscriptionLimits } from './limits.ts';
+import { SubscriptionDispatcher } from './subscription-dispatcher.ts';
+import { SubscriptionMeter } from './subscription-meter.ts';
+
+/** What a partition's subscriptions need. */
+export interface PartitionSubscriptionsOptions {
+  readonly clock: Clock;
+  readonly shard: Pick<Shard, 'propose' | 'read' | 'leadsForSure'>;
+  readonly topic: TopicId;
+  readonly partition: number;
+  readonly state: PartitionState;
+  readonly log: LogReader;
+  readonly limits: SubscriptionLimits;
+  readonly definitions: SubscriptionDefinitions;
+  readonly deadLetters: DeadLetterWriter;
+  /** The leader of any partition of the topic. */
+  readonly movesOf: (partition: number) => Pick<PartitionMoves, 'remainders'>;
+  /** What retention keeps because a subscription waits for an operator. */
+  readonly keptFor: (subscription: number) => KeptMessages | undefined;
+}
+
+/**
+ * Serves the subscriptions of a partition while this replica leads. Each subscription has one
+ * dispatcher, which exists while the leader knows both its replicated progress and its definition.
+ * Consumers can attach when both have the same generation.
+ */
+export class PartitionSubscriptions implements PartitionDispatch {
+  readonly #options: PartitionSubscriptionsOptions;
+  readonly #dispatchers = new Map<number, SubscriptionDispatcher>();
+  readonly #listeners = new Set<(leads: boolean) => void>();
+  readonly #meter = new SubscriptionMeter();
+  #term = 0;
+  #leads = false;
+  #counter = 0;
+  #recordsRead = 0;
+
+  constructor(options: PartitionSubscriptionsOptions) {
+    this.#options = options;
+  }
+
+  /** True while this replica is the confirmed leader. */
+  get leads(): boolean {
+    return this.#leads;
+  }
+
+  /** How far each subscription is, where this replica leads. */
+  *standings(): IterableIterator<SubscriptionStanding> {
+    if (!this.#leads) return;
+    for (const [id, dispatcher] of this.#dispatchers) {
+      const { parked } = dispatcher.progress.rows;
+      yield {
+        subscription: id as SubscriptionId,
+        ...dispatcher.totals,
+        parked,
+        kept: this.#options.keptFor(id),
+      };
+    }
+  }
+
+  async figures(): Promise<readonly SubscriptionFigures[]> {
+    const figures: SubscriptionFigures[] = [];
+    for (const [id, dispatcher] of this.#dispatchers)
+      figures.push({ ...(await this.#meter.figures(dispatcher)), kept: this.#options.keptFor(id) });
+    return figures;
+  }
+
+  /** Records looked at to find what to deliver, since the replica was opened. */
+  get recordsRead(): number {
+    return this.#recordsRead;
+  }
+
+  onDispatchChange(listener: (leads: boolean) => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  async attach(
+    identity: ConsumerIdentity,
+    sink: ConsumerSink,
+    resumed: readonly ResumedLease[] | null,
+    replaced: (reason: RefusalError) => void,
+  ): Promise<Attachment> {
+    await this.confirm();
+    const view = this.#options.definitions.subscriptionById(identity.subscription);
+    if (view === undefined || view.topic !== this.#options.topic) throw unknown(identity.subscription);
+    const dispatcher = view.ready ? this.dispatcher(identity.subscription) : undefined;
+    if (dispatcher === undefined || dispatcher.options.applied.generation !== view.generation) {
+      throw new RefusalError(
+        'SUBSCRIPTION_NOT_READY',
+        `subscription ${view.name} is being changed; try again`,
+      );
+    }
+    return dispatcher.attach(identity, sink, resumed, replaced);
+  }
+
+  /** Resolves when a quorum has confirmed that this replica leads; rejects with NOT_LEADER. */
+  confirm(): Promise<void> {
+    const { shard } = this.#options;
+    if (!this.#leads) return Promise.reject(notLeader());
+    if (shard.leadsForSure()) return Promise.resolve();
+    return new Promise((resolve, reject) => {
+      shard.read((confirmed) => (confirmed && this.#leads ? resolve() : reject(notLeader())));
+    });
+  }
+
+  /** True if this node knows the subscription's definition. */
+  isDefined(id: SubscriptionId): boolean {
+    return this.#options.definitions.subscriptionById(id) !== undefined;
+  }
+
+  /**
+   * Returns the dispatcher of a subscription, and opens it if necessary. Undefined: this replica
+   * does not lead, or does not know the subscription's progress or definition.
+   */
+  dispatcher(id: SubscriptionId): SubscriptionDispatcher | undefined {
+    return this.#dispatchers.get(id) ?? this.#open(id);
+  }
+
+  /** To be called with each change of leadership, after the state applied what came before it. */
+  onLeadership(leadership: Leadership): void {
+    const leads = leadership.leads && leadership.confirmed;
+    const before = this.#leads;
+    if (leads === before && leadership.term === this.#term) return;
+    this.#endAll();
+    this.#term = leadership.term;
+    this.#leads = leads;
+    if (leads) {
+      this.#counter = 0;
+      for (const { id } of this.#options.state.subscriptions.all()) this.#open(id as SubscriptionId);
+    }
+    if (before !== leads) for (const listener of this.#listeners) listener(leads);
+  }
+
+  /**
+   * True while a subscription uses the message group with this number. A new leader does not know
+   * this until consumers have resumed their leases, and answers true until then.
+   */
+  uses(group: number): boolean {
+    const key = group + 1;
+    for (const { id } of this.#options.state.subscriptions.all()) {
+      const dispatcher = this.#dispatchers.get(id);
+      if (dispatcher === undefined || dispatcher.recovery.open) return true;
+      const { groups, options, progress } = dispatcher;
+      const row = progress.rows.find(key);
+      const isKnown = groups.active.has(key) || groups.delays.get(key) !== undefined;
+      if (isKnown || (row >= 0 && hasWork(progress.rows, row, options.applied.floor))) return true;
+    }
+    return false;
+  }
+
+  /** These groups ended: another one may get their numbers. */
+  forgotten(numbers: readonly number[]): void {
+    for (const { progress, earlier } of this.#dispatchers.values()) {
+      for (const group of numbers) {
+        progress.rows.clear(group + 1);
+        earlier.forget(group + 1);
+      }
+    }
+  }
+
+  /** New records can be read. */
+  advanced(): void {
+    for (const dispatcher of this.#dispatchers.values()) dispatcher.wake();
+  }
+
+  /**
+   * Call it after a command has created, reset or deleted a subscription here. Its dispatcher is
+   * replaced or closed.
+   */
+  repositioned(id: number): void {
+    const dispatcher = this.#dispatchers.get(id);
+    if (dispatcher === undefined) {
+      this.#open(id as SubscriptionId);
+      return;
+    }
+    for (const lease of dispatcher.groups.leases.values()) {
+      dispatcher.groups.tellLost(lease, 'GENERATION_CHANGED');
+      // The holder stays attached in the new generation, but has no leases there.
+      dispatcher.groups.releaseLease(lease.group);
+    }
+    const consumers = dispatcher.end();
+    // Consumers that are not active yet are told to attach again.
+    const active = consumers.filter(({ phase }) => phase === 'active');
+    for (const consumer of active) consumer.answered(consumer.lastNumber, consumer.rowsTaken);
+    this.#dismiss(consumers.filter(({ phase }) => phase !== 'active'));
+    this.#dispatchers.delete(id);
+    const next = this.#open(id as SubscriptionId);
+    if (next === undefined) this.#dismiss(active);
+    else next.adopt(active);
+  }
+
+  /** A definition of this topic changed. */
+  definitionsChanged(): void {
+    if (!this.#leads) return;
+    for (const { id } of this.#options.state.subscriptions.all())
+      this.dispatcher(id as SubscriptionId)?.wake();
+  }
+
+  /**
+   * Removes what is left of deleted subscriptions. Something is left if a step of their creation
+   * came late.
+   */
+  dropDeleted(): void {
+    const { state, definitions, shard, clock } = this.#options;
+    const none = { operation: 0, floor: 0, done: 0 };
+    for (const { id: subscription, generation } of state.subscriptions.all()) {
+      if (!definitions.wasDeleted(subscription as SubscriptionId)) continue;
+      const drop = { type: 'drop', time: clock.wallTime(), subscription, generation, ...none } as const;
+      shard.propose(encodePosition(drop), () => {});
+    }
+  }
+
+  close(): void {
+    this.#endAll();
+    this.#leads = false;
+  }
+
+  #open(id: SubscriptionId): SubscriptionDispatcher | undefined {
+    const { state, definitions } = this.#options;
+    const applied = state.subscriptions.get(id);
+    const view = definitions.subscriptionById(id);
+    if (!this.#leads || applied === undefined || view === undefined) return undefined;
+    let known: SubscriptionView = view;
+    const dispatcher = new SubscriptionDispatcher({
+      ...this.#options,
+      applied,
+      tokenEpoch: state.subscriptions.tokenEpoch,
+      nextCounter: () => ++this.#counter,
+      settings: () => {
+        known = definitions.subscriptionById(id) ?? known;
+        return known;
+      },
+      delivers: () => {
+        const now = definitions.subscriptionById(id);
+        return now?.ready === true && !now.paused && now.generation === applied.generation;
+      },
+      countRead: (records) => {
+        this.#recordsRead += records;
+      },
+    });
+    this.#dispatchers.set(id, dispatcher);
+    return dispatcher;
+  }
+
+  #endAll(): void {
+    const dispatchers = [...this.#dispatchers.values()];
+    this.#dispatchers.clear();
+    for (const dispatcher of dispatchers) this.#dismiss(dispatcher.end());
+  }
+
+  /** Ends the attachments of consumers that this replica does not serve any more. */
+  #dismiss(consumers: readonly ConsumerAttachment[]): void {
+    for (const consumer of consumers) {
+      const { phase, sink } = consumer;
+      if (phase !== 'attaching') this.#options.clock.soon(() => sink.event({ type: 'leadership-ended' }));
+      consumer.close();
+    }
+  }
+}
+
+function notLeader(): RefusalError {
+  return new RefusalError('NOT_LEADER', 'this replica does not lead the partition; ask its leader');
+}
+
+/** Refuses a call for a subscription that is not in this partition. */
+export function unknown(id: number): RefusalError {
+  return new RefusalError('UNKNOWN_SUBSCRIPTION', `subscription ${id} is not known in this partition`);
+}

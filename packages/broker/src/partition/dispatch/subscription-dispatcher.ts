@@ -1,0 +1,397 @@
+import { RefusalError } from '@seriatim/protocol';
+import type { ConsumerEvent, ConsumerIdentity, ConsumerSink, ResumedLease } from '../../contracts/consume.ts';
+import type { SubscriptionView } from '../../contracts/subscription.ts';
+import type { Totals } from '../state/subscription-command.ts';
+import type { SubscriptionProgress } from '../state/subscription-progress.ts';
+import { FLAG_BEHIND, FLAG_PAUSED, FLAG_REPLACED, type Row } from '../state/subscription-rows.ts';
+import { attachingLost, ConsumerAttachment, tooMany } from './consumer-attachment.ts';
+import { DeadLetterSender } from './dead-letter-sender.ts';
+import { EarlierPartitions } from './earlier-partitions.ts';
+import { GroupIntake } from './group-intake.ts';
+import { GroupQueues } from './group-queues.ts';
+import type { Lease } from './lease.ts';
+import { LeaseRecovery, lostLease } from './lease-recovery.ts';
+import { OffsetWindow } from './offset-window.ts';
+import type { PartitionSubscriptionsOptions } from './partition-subscriptions.ts';
+import { RecordScan } from './record-scan.ts';
+import { RunPool } from './run-pool.ts';
+import { SessionRegister } from './session-register.ts';
+import { Settlements } from './settlements.ts';
+import { admitLater, noteInHand } from './suspects.ts';
+import { Turns } from './turns.ts';
+import { UncommittedProgress } from './uncommitted-progress.ts';
+
+/** Rounds of reading and delivering in one pump; then other events have their turn. */
+const ROUNDS_MAX = 8;
+/** A timer may fire early by less than this, milliseconds. */
+const TIMER_SLACK = 1;
+
+/** What a dispatcher works with. */
+export interface SubscriptionDispatcherOptions extends PartitionSubscriptionsOptions {
+  /**
+   * The subscription's replicated progress in this generation. Applied commands change this object.
+   */
+  readonly applied: SubscriptionProgress;
+  readonly tokenEpoch: number;
+  readonly nextCounter: () => number;
+  /** The subscription's definition, or the last known one after it was deleted. */
+  readonly settings: () => SubscriptionView;
+  /** False while the definition is being changed or paused: nothing is delivered. */
+  readonly delivers: () => boolean;
+  /** Told how many records were looked at to find what to deliver. */
+  readonly countRead: (records: number) => void;
+}
+
+/** What an operator's command changes besides the group's row. */
+export interface OperatorCommand {
+  /** The group's lease is void. */
+  readonly rewound: boolean;
+  /** Empty: none. */
+  readonly replacement: Uint8Array;
+  readonly totals: Totals;
+}
+
+/**
+ * Serves one subscription at its partition's leader, during one term and one generation. It
+ * attaches consumers, delivers messages and takes settlements. {@link wake} schedules the work, and
+ * one synchronous pump does it when the event loop is free.
+ */
+export class SubscriptionDispatcher {
+  readonly groups: GroupQueues;
+  readonly progress: UncommittedProgress;
+  readonly window: OffsetWindow;
+  readonly recovery: LeaseRecovery;
+  readonly earlier: EarlierPartitions;
+  readonly settlements: Settlements;
+  readonly letters: DeadLetterSender;
+  readonly options: SubscriptionDispatcherOptions;
+  readonly #scan: RecordScan;
+  readonly #turns: Turns;
+  readonly #sessions: SessionRegister;
+  #consumers: ConsumerAttachment[] = [];
+  /** Consumers that left and wait until their settlements are durable. */
+  readonly #leaving = new Set<ConsumerAttachment>();
+  #pumpScheduled = false;
+  #confirming = false;
+  #timerAt = Number.POSITIVE_INFINITY;
+  #cancelTimer: () => void = () => {};
+  #ended = false;
+
+  constructor(options: SubscriptionDispatcherOptions) {
+    this.options = options;
+    const { log, applied, countRead: count } = options;
+    // The floor may lie below the low watermark. Then the scan counts what retention removed.
+    this.window = new OffsetWindow(applied.floor);
+    this.progress = new UncommittedProgress({ ...options, window: this.window });
+    this.groups = new GroupQueues({
+      ...options,
+      window: this.window,
+      pool: new RunPool(),
+      progress: this.progress,
+      heldBack: (group) => this.recovery.holdsBack(group) || this.earlier.holdsBack(group),
+    });
+    this.settlements = new Settlements(this.groups, (key) => this.letters.add(key));
+    const intake = new GroupIntake(this.groups);
+    const onRead = (): void => this.wake();
+    const onLost = (from: number, to: number): void => {
+      // Retention removed the records, so their groups are unknown. Report offsets in place of
+      // sequences.
+      const gap = { group: '', routeEpoch: 0, firstSequence: from + 1, lastSequence: to };
+      for (const consumer of this.#consumers) consumer.event({ type: 'fell-behind', ...gap });
+    };
+    this.#scan = new RecordScan({ groups: this.groups, intake, log, onRead, onLost, count });
+    this.#turns = new Turns(this.groups);
+    this.#sessions = new SessionRegister(options);
+    this.recovery = new LeaseRecovery({
+      groups: this.groups,
+      abandon: (lease) => this.settlements.abandon(lease, 'the consumer did not resume its lease'),
+      onGone: (session) => {
+        if (!this.#isAttached(session)) void this.#sessions.gone(session);
+      },
+      onFreed: () => this.wake(),
+    });
+    this.earlier = new EarlierPartitions({
+      groups: this.groups,
+      movesOf: options.movesOf,
+      onPassed: () => this.wake(),
+    });
+    this.letters = new DeadLetterSender({ ...options, dispatcher: this, writer: options.deadLetters });
+  }
+
+  /** It serves nobody any more: leadership is over, or a new generation has begun. */
+  get ended(): boolean {
+    return this.#ended;
+  }
+
+  /**
+   * Messages that are stored and not settled, and messages that are lost. This includes messages
+   * that retention removed and that are not counted yet, because no consumer is attached.
+   */
+  get totals(): { readonly unsettled: number; readonly lost: number } {
+    const { lowWatermark, nextOffset } = this.options.state;
+    const { done, lost } = this.progress;
+    const uncounted = Math.max(0, lowWatermark - done);
+    return { unsettled: Math.max(0, nextOffset - done - uncounted), lost: lost + uncounted };
+  }
+
+  get consumers(): readonly ConsumerAttachment[] {
+    return this.#consumers;
+  }
+
+  /** Attaches a consumer; see PartitionDispatch.attach. The caller has confirmed the term. */
+  async attach(
+    identity: ConsumerIdentity,
+    sink: ConsumerSink,
+    resumed: readonly ResumedLease[] | null,
+    replaced: (reason: RefusalError) => void,
+  ): Promise<ConsumerAttachment> {
+    const { clock, limits, applied } = this.options;
+    const { session } = identity;
+    this.#replace(session);
+    if (this.#consumers.length + this.recovery.awaited >= limits.consumersMax) {
+      if (!applied.sessions.has(session)) throw tooMany(limits.consumersMax);
+    }
+    const consumer = new ConsumerAttachment(this, identity, sink, replaced);
+    this.#consumers.push(consumer);
+    const named = resumed ?? [];
+    const events = named.map((lease) => this.recovery.resume(consumer, lease));
+    if (resumed !== null) this.recovery.settled(session);
+    await this.#register(consumer);
+    // The entry may have been applied in the same turn in which leadership ended.
+    if (this.#ended) throw attachingLost();
+    // A newer attachment of its session may have come meanwhile.
+    if (consumer.phase === 'attaching') consumer.phase = 'attached';
+    clock.soon(() => this.#begin(consumer, named, events));
+    return consumer;
+  }
+
+  /** Rows of a consumer were handled: they are answered with the next progress. */
+  handled(consumer: ConsumerAttachment): void {
+    this.progress.answerLater(consumer);
+    this.wake();
+  }
+
+  /** A consumer leaves. Resolves with true when everything it settled is durable. */
+  async detach(consumer: ConsumerAttachment, how: 'clean' | 'broken'): Promise<boolean> {
+    const { session } = consumer.identity;
+    this.#consumers = this.#consumers.filter((other) => other !== consumer);
+    if (this.#ended) return false;
+    if (how === 'broken') {
+      this.recovery.await(consumer);
+      this.wake();
+      return false;
+    }
+    this.recovery.settled(session);
+    this.progress.flush();
+    this.#leaving.add(consumer);
+    const durable = await consumer.whenAnswered();
+    this.#leaving.delete(consumer);
+    return !durable || this.#isAttached(session) ? durable : this.#sessions.gone(session);
+  }
+
+  /** Looks for work when the events that are ready now are handled. */
+  wake(): void {
+    if (this.#pumpScheduled || this.#ended) return;
+    this.#pumpScheduled = true;
+    this.options.clock.soon(() => {
+      this.#pumpScheduled = false;
+      this.#pump();
+    });
+  }
+
+  /**
+   * Ends the dispatcher, because its term or generation is over. Returns its consumers: the caller
+   * has to tell them.
+   */
+  end(): readonly ConsumerAttachment[] {
+    this.#ended = true;
+    this.#cancelTimer();
+    this.#scan.end();
+    this.recovery.end();
+    this.earlier.end();
+    this.progress.end();
+    this.#sessions.end();
+    this.letters.end();
+    for (const consumer of this.#leaving) consumer.forsake();
+    return this.#consumers;
+  }
+
+  /** Takes over the active consumers of the previous generation. */
+  adopt(consumers: readonly ConsumerAttachment[]): void {
+    for (const consumer of consumers) consumer.dispatcher = this;
+    this.#consumers = [...consumers];
+    for (const { identity } of consumers) this.recovery.settled(identity.session);
+    this.wake();
+  }
+
+  /** Updates the group after an operator's command was proposed. `row` is the group's new row. */
+  takeRow(key: number, row: Row, { rewound, replacement, totals }: OperatorCommand): void {
+    const { groups, progress } = this;
+    const group = groups.active.get(key);
+    const lease = group?.lease ?? null;
+    const isPaused = (row.flags & FLAG_PAUSED) !== 0;
+    if (rewound) groups.delays.cancel(key);
+    // A paused group does not read. So the messages that its holder resumed with can't be found.
+    const isOver = rewound || (isPaused && group?.located === false);
+    if (lease !== null && isOver) groups.tellLost(lease, rewound ? 'GROUP_REWOUND' : 'LEASE_EXPIRED');
+    if (group !== undefined && (lease === null || isOver)) {
+      groups.leaveToIndex(group);
+    } else if (group !== undefined && (row.flags & FLAG_BEHIND) !== 0) {
+      // Its holder may settle what it has; the rest is read when nothing blocks the group any more.
+      groups.markBehind(group);
+      groups.dropReadAhead(group);
+      // The result of a read in progress is ignored.
+      group.readAgainFrom(group.readFrom);
+    }
+    if (lease !== null) lease.paused = isPaused;
+    progress.told(key, row, totals);
+    if (replacement.length > 0) progress.rows.replacements.set(key, replacement);
+    else if ((row.flags & FLAG_REPLACED) === 0) progress.rows.replacements.delete(key);
+    groups.wake(key);
+    this.wake();
+  }
+
+  #pump(): void {
+    const { shard, delivers } = this.options;
+    if (this.#ended) return;
+    if (this.#consumers.length > 0 && delivers()) {
+      if (!shard.leadsForSure()) this.#confirm();
+      else this.#work();
+    } else {
+      // Nothing is read now. But a settlement that waits for its group can be decided if the lease
+      // has ended.
+      this.#retryDeferred();
+    }
+    this.#arm();
+  }
+
+  /**
+   * Asks a quorum whether this replica still leads. Nothing is delivered before it has answered.
+   */
+  #confirm(): void {
+    if (this.#confirming) return;
+    this.#confirming = true;
+    this.options.shard.read((confirmed) => {
+      this.#confirming = false;
+      if (!confirmed || this.#ended) return;
+      if (this.options.delivers()) this.#work();
+      this.#arm();
+    });
+  }
+
+  #work(): void {
+    let rounds = 0;
+    this.#scan.serve(this.#consumers);
+    for (; rounds < ROUNDS_MAX; rounds++) {
+      const moved = this.#scan.step();
+      const read = this.#scan.readGroups();
+      const delivered = this.#turns.round(this.#consumers);
+      // A consumer's turn may have found that it wants more of a group that is behind.
+      if (!moved && !read && !delivered && !this.#scan.canReadGroups && !this.#makeRoom()) break;
+    }
+    if (rounds === ROUNDS_MAX) this.wake();
+    this.#retryDeferred();
+  }
+
+  #retryDeferred(): void {
+    for (const consumer of this.#consumers) if (consumer.hasDeferred) consumer.retryDeferred();
+  }
+
+  /** When memory is short, drops messages that nobody can take now; they are read again later. */
+  #makeRoom(): boolean {
+    const { groups } = this;
+    if (groups.readAheadBytes < this.options.limits.readAheadBytesMax) return false;
+    if (!this.#consumers.some((consumer) => consumer.hasCredit)) return false;
+    const before = groups.readAheadBytes;
+    for (const group of groups.active.values()) {
+      const isHeld = group.lease !== null;
+      const waits = this.recovery.waitsUntil(group.key) > 0 || this.earlier.waits(group.key);
+      if (isHeld || waits) groups.dropReadAhead(group);
+      if (isHeld) groups.readOn(group);
+    }
+    return groups.readAheadBytes < before;
+  }
+
+  /**
+   * Answers the leases that the consumer has named, and then starts deliveries. Another consumer
+   * may have taken a lease in the meantime.
+   */
+  #begin(
+    consumer: ConsumerAttachment,
+    resumed: readonly ResumedLease[],
+    events: readonly ConsumerEvent[],
+  ): void {
+    if (this.#ended || !this.#consumers.includes(consumer)) return;
+    events.forEach((event, at) => {
+      const named = resumed[at];
+      const taken = event.type === 'held' && this.groups.leases.get(event.tokenCounter)?.holder !== consumer;
+      consumer.sink.event(taken && named !== undefined ? lostLease(named, 'LEASE_TAKEN') : event);
+    });
+    consumer.activate();
+    admitLater(consumer);
+    this.wake();
+  }
+
+  /** A newer attachment of a session takes the place of the one before. */
+  #replace(session: string): void {
+    const before = this.#consumers.find(({ identity }) => identity.session === session);
+    if (before === undefined) return;
+    before.close();
+    this.#consumers = this.#consumers.filter((other) => other !== before);
+    this.recovery.await(before);
+    const reason = new RefusalError(
+      'SESSION_REPLACED',
+      `a newer stream of session ${session} replaced this one`,
+    );
+    this.options.clock.soon(() => before.replaced(reason));
+  }
+
+  /** Adds the consumer's session to the replicated list. Rejects if leadership is lost before. */
+  async #register(consumer: ConsumerAttachment): Promise<void> {
+    const { session } = consumer.identity;
+    if (this.#sessions.isKnown(session) || (await this.#sessions.came(session))) return;
+    this.#consumers = this.#consumers.filter((other) => other !== consumer);
+    throw attachingLost();
+  }
+
+  /** Sets the one timer for leases that end and delays that are over. */
+  #arm(): void {
+    if (this.#ended) return;
+    const next = Math.min(this.groups.deadlines.nextDeadline, this.groups.delays.nextTime);
+    if (next >= this.#timerAt) return;
+    this.#cancelTimer();
+    this.#timerAt = next;
+    const { clock } = this.options;
+    this.#cancelTimer = clock.after(Math.max(0, next - clock.now()), () => {
+      this.#timerAt = Number.POSITIVE_INFINITY;
+      this.#due();
+    });
+  }
+
+  #due(): void {
+    const { groups } = this;
+    const now = this.options.clock.now() + TIMER_SLACK;
+    const due = groups.deadlines.takeDue(now);
+    for (const { holder } of due) noteInHand(holder);
+    for (const lease of due) this.#expire(lease);
+    for (let key = groups.delays.takeDue(now); key >= 0; key = groups.delays.takeDue(now)) groups.wake(key);
+    this.wake();
+    this.#arm();
+  }
+
+  #expire(lease: Lease): void {
+    const { group, holder } = lease;
+    if (group.inFlightMessages > 0) {
+      this.groups.tellLost(lease, 'LEASE_EXPIRED');
+      holder.stalled = true;
+      this.settlements.abandon(lease, 'the lease ended before the message was settled');
+    } else {
+      this.groups.leaveToIndex(group);
+      this.groups.wake(group.key);
+    }
+  }
+
+  #isAttached(session: string): boolean {
+    return this.#consumers.some(({ identity }) => identity.session === session);
+  }
+}

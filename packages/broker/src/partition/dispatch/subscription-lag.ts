@@ -1,0 +1,137 @@
+/** How far a subscription is behind, as a whole and group by group. */
+import type { PartitionLagStatus } from '../../contracts/subscription.ts';
+import { timeSlices } from '../../runtime/time-slices.ts';
+import { FirstItems } from '../admin/first-items.ts';
+import { knownRow, lastSequence, stateOf } from '../admin/group-standing.ts';
+import { EVERY_GROUP } from '../read/log-reader.ts';
+import { FLAG_BEHIND, FLAG_PARKED, NO_ROW } from '../state/subscription-rows.ts';
+import type { SubscriptionDispatcher } from './subscription-dispatcher.ts';
+
+/** Records after the scan position that are read to find the groups with the largest lag. */
+const LOOK_RECORDS_MAX = 262_144;
+
+/** See PartitionAdministration.lag. */
+export async function subscriptionLag(
+  dispatcher: SubscriptionDispatcher,
+  topGroups: number,
+  recordsMax: number = LOOK_RECORDS_MAX,
+): Promise<PartitionLagStatus> {
+  const { state, clock } = dispatcher.options;
+  const { groupsBehind, groupsParked, firstBehind } = await countGroups(dispatcher);
+  const oldest = await oldestTimestamp(dispatcher, firstBehind);
+  const unseen = topGroups > 0 ? await unseenGroups(dispatcher, recordsMax) : new Map<number, number>();
+  let groupsHeld = 0;
+  for (const { waiting } of dispatcher.groups.leases.values()) if (!waiting) groupsHeld++;
+  return {
+    ...dispatcher.totals,
+    floor: dispatcher.window.floor,
+    highWatermark: state.nextOffset,
+    groupsBehind,
+    groupsParked,
+    groupsHeld,
+    consumers: dispatcher.consumers.length,
+    consumerNames: dispatcher.consumers.map(({ identity }) => identity.consumer).sort(),
+    oldestUnsettledMs: oldest === null ? 0 : Math.max(0, clock.wallTime() - oldest),
+    top: topGroups > 0 ? await topOf(dispatcher, topGroups, unseen) : [],
+  };
+}
+
+interface GroupCounts {
+  groupsBehind: number;
+  groupsParked: number;
+  /** The group with stored messages that is furthest behind; null: none is. */
+  firstBehind: { readonly key: number; readonly next: number } | null;
+}
+
+async function countGroups(dispatcher: SubscriptionDispatcher): Promise<GroupCounts> {
+  const { rows } = dispatcher.progress;
+  const { records, lowWatermark } = dispatcher.options.state;
+  const counts: GroupCounts = { groupsBehind: 0, groupsParked: 0, firstBehind: null };
+  await timeSlices(dispatcher.options.clock).each(
+    () => rows.count,
+    (row) => {
+      if ((rows.flags(row) & FLAG_PARKED) !== 0) counts.groupsParked++;
+      if ((rows.flags(row) & FLAG_BEHIND) === 0) return;
+      counts.groupsBehind++;
+      const key = rows.key(row);
+      // Retention removed all messages of this group.
+      if (key > 0 && records.lastOffset(key - 1) < lowWatermark) return;
+      const next = rows.next(row);
+      if (next < (counts.firstBehind?.next ?? Number.POSITIVE_INFINITY)) {
+        counts.firstBehind = { key, next };
+      }
+    },
+  );
+  return counts;
+}
+
+/** Time stamp of the oldest message that is not settled; null: there is none. */
+async function oldestTimestamp(
+  dispatcher: SubscriptionDispatcher,
+  firstBehind: GroupCounts['firstBehind'],
+): Promise<number | null> {
+  const { log } = dispatcher.options;
+  const { floor } = dispatcher.window;
+  // If retention has passed the floor, the first messages that are left may be settled.
+  const open = await log.findRun(EVERY_GROUP, floor, Number.POSITIVE_INFINITY, (run) => {
+    const settledTo = knownRow(dispatcher, run.key)?.next ?? 0;
+    return run.offset + run.count > settledTo ? run.timestamp : undefined;
+  });
+  const behind =
+    firstBehind === null ? null : await log.head(firstBehind.key, firstBehind.next).catch(() => null);
+  if (open === null || behind === null) return open ?? behind?.timestamp ?? null;
+  return Math.min(open, behind.timestamp);
+}
+
+/**
+ * Groups that the scan has not met, with the last sequence before their first unsettled message.
+ */
+async function unseenGroups(
+  dispatcher: SubscriptionDispatcher,
+  recordsMax: number,
+): Promise<Map<number, number>> {
+  const { state, log } = dispatcher.options;
+  const from = dispatcher.window.end;
+  const unseen = new Map<number, number>();
+  const to = Math.min(state.nextOffset, from + recordsMax);
+  await log.findRun(EVERY_GROUP, from, to, (run) => {
+    if (run.key !== 0 && !unseen.has(run.key)) unseen.set(run.key, run.sequence - 1);
+  });
+  return unseen;
+}
+
+interface Lag {
+  readonly key: number;
+  readonly settled: number;
+  readonly unsettled: number;
+}
+
+async function topOf(
+  dispatcher: SubscriptionDispatcher,
+  count: number,
+  unseen: ReadonlyMap<number, number>,
+): Promise<PartitionLagStatus['top']> {
+  const { rows } = dispatcher.progress;
+  const slices = timeSlices(dispatcher.options.clock);
+  const settled = new Map(unseen);
+  for (const [key, group] of dispatcher.groups.active)
+    if (key !== 0 && group.settled >= 0) settled.set(key, group.settled);
+  await slices.each(
+    () => rows.count,
+    (row) => {
+      const key = rows.key(row);
+      const known = key === 0 ? null : knownRow(dispatcher, key);
+      if (known !== null) settled.set(key, known.settled);
+    },
+  );
+  const lagging = new FirstItems<Lag>(count, (a, b) => b.unsettled - a.unsettled || a.key - b.key);
+  for (const [key, sequence] of settled) {
+    if (slices.over) await slices.next();
+    const unsettled = lastSequence(dispatcher, key) - sequence;
+    if (unsettled > 0) lagging.add({ key, settled: sequence, unsettled });
+  }
+  return lagging.take().map(({ key, unsettled, settled: sequence }) => {
+    const state = stateOf(dispatcher, key, knownRow(dispatcher, key) ?? { ...NO_ROW, settled: sequence });
+    return { group: dispatcher.groups.name(key), unsettled, state };
+  });
+}

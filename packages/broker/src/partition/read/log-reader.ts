@@ -1,0 +1,127 @@
+import type { Clock } from '@seriatim/multiraft';
+import { RefusalError } from '@seriatim/protocol';
+import { timeSlices } from '../../runtime/time-slices.ts';
+import { messageEnd } from '../state/field-walk.ts';
+import type { PartitionState } from '../state/partition-state.ts';
+import type { EntriesFound, RecordSource } from './record-source.ts';
+import { cutBefore, cutFrom, type RecordRun, RunCursor } from './run-cursor.ts';
+
+/** Stands for all groups in place of a group's key. */
+export const EVERY_GROUP = -1;
+/** Bytes of entries that {@link LogReader.findRun} reads at a time. */
+const FIND_BYTES = 256 * 1024;
+
+/** The first message of a group, and its position. */
+export interface Head {
+  readonly offset: number;
+  readonly sequence: number;
+  readonly routeEpoch: number;
+  readonly timestamp: number;
+  /** The message's bytes, without tag and length. */
+  readonly message: Uint8Array;
+}
+
+/**
+ * Reads a partition's records: the newest from memory, older ones from segments. A group is named
+ * by its key, see {@link RecordRun}.
+ */
+export class LogReader {
+  readonly state: PartitionState;
+  readonly #source: RecordSource;
+  readonly #clock: Clock;
+
+  constructor(state: PartitionState, source: RecordSource, clock: Clock) {
+    this.state = state;
+    this.#source = source;
+    this.#clock = clock;
+  }
+
+  /** Like {@link read}, but synchronous. Returns null if the records are not in memory. */
+  readMemory(offset: number, bytesMax: number, key: number = EVERY_GROUP): EntriesFound | null {
+    const { tail, records, nextOffset } = this.state;
+    const isPastEnd = offset >= nextOffset || (key > 0 && records.lastOffset(key - 1) < offset);
+    if (isPastEnd) return { entries: [], nextOffset: Math.max(offset, nextOffset) };
+    // An entry has only a small part for one group. So a read of one group gets all entries, and
+    // its caller stops when it has enough.
+    return tail.read(offset, key === EVERY_GROUP ? bytesMax : Number.POSITIVE_INFINITY, groupOf(key));
+  }
+
+  /**
+   * Returns the entries with records of a group at or after `offset`, in order. They have about
+   * `bytesMax` bytes, but at least one entry is returned if there is any. Rejects with NOT_READY or
+   * RECORDS_DAMAGED if no replica can provide them now.
+   */
+  async read(offset: number, bytesMax: number, key: number = EVERY_GROUP): Promise<EntriesFound> {
+    const inMemory = this.readMemory(offset, bytesMax, key);
+    if (inMemory !== null) return inMemory;
+    const found = await this.#source.read(offset, bytesMax, groupOf(key));
+    if (found.nextOffset > offset) return found;
+    const message = `offset ${offset} can't be read on this replica now; read from another one, or try again`;
+    throw new RefusalError('NOT_READY', message);
+  }
+
+  /**
+   * Passes a group's runs in `[from, to)` to `take`, until `take` returns a value. Resolves with
+   * that value, or with null. A run is cut to the range, and valid only during the call. Rejects
+   * like {@link read}.
+   */
+  async findRun<T>(
+    key: number,
+    from: number,
+    to: number,
+    take: (run: RecordRun) => T | undefined,
+  ): Promise<T | null> {
+    const slices = timeSlices(this.#clock);
+    const run = new RunCursor();
+    const end = Math.min(to, this.state.nextOffset);
+    for (let next = Math.max(from, this.state.lowWatermark); next < end; ) {
+      const { entries, nextOffset } = await this.read(next, FIND_BYTES, key);
+      for (const entry of entries) {
+        for (run.open(entry); run.next(); ) {
+          if (key !== EVERY_GROUP && run.key !== key) continue;
+          cutBefore(run, next);
+          cutFrom(run, end);
+          const result = run.count > 0 ? take(run) : undefined;
+          if (result !== undefined) return result;
+        }
+      }
+      next = nextOffset;
+      if (next < end && slices.over) await slices.next();
+    }
+    return null;
+  }
+
+  /**
+   * Returns a group's first message at or after `offset` with a sequence of at least `minSequence`,
+   * or null if there is none. Rejects like {@link read}.
+   */
+  head(key: number, offset: number, minSequence = 0): Promise<Head | null> {
+    return this.findRun(key, offset, Number.POSITIVE_INFINITY, (run) => {
+      cutBefore(run, run.offset + minSequence - run.sequence);
+      return run.count === 0 ? undefined : firstMessage(run);
+    });
+  }
+
+  /**
+   * Returns the first offset whose record has a time stamp at or above `time` (milliseconds since
+   * 1970), or the high watermark if there is none. Rejects like {@link read}.
+   */
+  async offsetAtTime(time: number): Promise<number> {
+    // The search does not see records that come in while it runs, and they must not be passed over.
+    const end = this.state.nextOffset;
+    const offset = await this.#source.offsetAtTime(time);
+    return Math.max(offset < 0 ? end : offset, this.state.lowWatermark);
+  }
+}
+
+/** The group's number. Null means all entries: for all groups, and for messages without a group. */
+function groupOf(key: number): number | null {
+  return key > 0 ? key - 1 : null;
+}
+
+function firstMessage({ offset, sequence, routeEpoch, timestamp, data, start, end }: RecordRun): Head {
+  let at = start + 1;
+  while ((data[at] as number) >= 0x80) at++;
+  const message = data.subarray(at + 1, messageEnd(data, start, end));
+  return { offset, sequence, routeEpoch, timestamp, message };
+}

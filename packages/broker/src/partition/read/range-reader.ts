@@ -1,0 +1,149 @@
+import { RefusalError } from '@seriatim/protocol';
+import type { Entry } from '@seriatim/raft';
+import type { Offset } from '../../contracts/cluster.ts';
+import type { RecordStretch } from '../../contracts/partition.ts';
+import { messageEnd } from '../state/field-walk.ts';
+import { nameKey } from '../state/former-groups.ts';
+import { EVERY_GROUP, type LogReader } from './log-reader.ts';
+import { cutBefore, type RecordRun, RunCursor } from './run-cursor.ts';
+
+/**
+ * Implements Partition.read. A read of one group stops after `lookBytesMax` bytes of entries, and
+ * returns what it has found. Rejects with OFFSET_OUT_OF_RANGE, and like LogReader.read.
+ */
+export async function readStretch(
+  log: LogReader,
+  offset: Offset,
+  bytesMax: number,
+  group: string | null,
+  lookBytesMax: number,
+  routeEpoch = 0,
+): Promise<RecordStretch> {
+  const { nextOffset: end } = log.state;
+  mustBeStored(offset, log);
+  const stretch = new GrowingStretch(offset, bytesMax);
+  const stays = group === null ? [] : staysOf(log.state, group, routeEpoch);
+  for (let looked = 0; stretch.nextOffset < end && !stretch.isFull && looked < lookBytesMax; ) {
+    const stay = stays.find(({ lastOffset }) => lastOffset >= stretch.nextOffset);
+    const { key, lastOffset } = group === null ? EVERYTHING : (stay ?? NOTHING);
+    if (key === NOTHING.key) {
+      stretch.nextOffset = end as Offset;
+      break;
+    }
+    const found = await log.read(stretch.nextOffset, bytesMax, key);
+    // If retention removed these records meanwhile, another group may have the key now.
+    mustBeStored(stretch.nextOffset, log);
+    for (const entry of found.entries) {
+      if (stretch.isFull) break;
+      looked += entry.data.length;
+      stretch.add(entry, key, end);
+    }
+    if (!stretch.isFull) stretch.nextOffset = Math.min(found.nextOffset, lastOffset + 1, end) as Offset;
+    // Without a filter the first round finds records. A second round would only delay the answer.
+    if (key === EVERY_GROUP) break;
+  }
+  return stretch;
+}
+
+function mustBeStored(offset: number, { state: { lowWatermark, nextOffset } }: LogReader): void {
+  if (offset >= lowWatermark && offset <= nextOffset) return;
+  const message = `offset ${offset} is not stored: the partition holds ${lowWatermark} to ${nextOffset}`;
+  throw new RefusalError('OFFSET_OUT_OF_RANGE', message);
+}
+
+/** A group's time in this partition: it gets a new key when it comes back. */
+interface Stay {
+  readonly key: number;
+  readonly lastOffset: number;
+}
+const EVERYTHING: Stay = { key: EVERY_GROUP, lastOffset: Number.POSITIVE_INFINITY };
+const NOTHING: Stay = { key: 0, lastOffset: Number.POSITIVE_INFINITY };
+
+/** The first stay comes first. With a route epoch, there is at most one. */
+function staysOf(
+  { names, former, records }: LogReader['state'],
+  group: string,
+  routeEpoch: number,
+): readonly Stay[] {
+  const name = Buffer.from(group, 'utf8');
+  return [...former.of(nameKey(name)), names.find(name, 0, name.length)]
+    .filter((number) => number >= 0 && (routeEpoch === 0 || records.routeEpoch(number) === routeEpoch))
+    .map((number) => ({ key: number + 1, lastOffset: records.lastOffset(number) }));
+}
+
+/**
+ * Collects runs without copying their messages. The first and the last run may be cut between two
+ * messages.
+ */
+class GrowingStretch implements RecordStretch {
+  baseOffset: Offset;
+  nextOffset: Offset;
+  readonly runLengths: number[] = [];
+  readonly runSequences: number[] = [];
+  readonly runRouteEpochs: number[] = [];
+  readonly runTimestampsMs: number[] = [];
+  readonly runOffsets: number[] = [];
+  readonly body: Uint8Array[] = [];
+  readonly #bytesMax: number;
+  readonly #runs = new RunCursor();
+  #bytes = 0;
+  /** Part of the current entry that was taken and is not in `body` yet. */
+  #from = 0;
+  #to = 0;
+
+  constructor(offset: Offset, bytesMax: number) {
+    this.baseOffset = offset;
+    this.nextOffset = offset;
+    this.#bytesMax = bytesMax;
+  }
+
+  get isFull(): boolean {
+    return this.#bytes > 0 && this.#bytes >= this.#bytesMax;
+  }
+
+  /** Takes a group's runs between {@link nextOffset} and `end`, until the stretch is full. */
+  add(entry: Entry, key: number, end: number): void {
+    const run = this.#runs;
+    for (run.open(entry); !this.isFull && run.next(); ) {
+      if (run.offset >= end) break;
+      if (key !== EVERY_GROUP && run.key !== key) continue;
+      cutBefore(run, this.nextOffset);
+      if (run.count > 0) this.#take(run);
+    }
+    this.#closePart(entry.data);
+  }
+
+  #take(run: RecordRun): void {
+    this.#cutToSize(run);
+    if (this.runLengths.length === 0) this.baseOffset = run.offset as Offset;
+    this.runLengths.push(run.count);
+    this.runSequences.push(run.key === 0 ? 0 : run.sequence);
+    this.runRouteEpochs.push(run.routeEpoch);
+    this.runTimestampsMs.push(run.timestamp);
+    this.runOffsets.push(run.offset);
+    this.nextOffset = (run.offset + run.count) as Offset;
+    this.#bytes += run.end - run.start;
+    if (run.start !== this.#to) {
+      this.#closePart(run.data);
+      this.#from = run.start;
+    }
+    this.#to = run.end;
+  }
+
+  /** Keeps as many messages of a run as it takes to fill the stretch. */
+  #cutToSize(run: RecordRun): void {
+    const wanted = this.#bytesMax - this.#bytes;
+    if (run.end - run.start <= wanted) return;
+    let end = messageEnd(run.data, run.start, run.end);
+    let count = 1;
+    for (; end - run.start < wanted; count++) end = messageEnd(run.data, end, run.end);
+    run.end = end;
+    run.count = count;
+  }
+
+  #closePart(data: Uint8Array): void {
+    if (this.#to > this.#from) this.body.push(data.subarray(this.#from, this.#to));
+    this.#from = 0;
+    this.#to = 0;
+  }
+}

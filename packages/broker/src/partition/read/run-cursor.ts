@@ -1,0 +1,87 @@
+import type { Entry } from '@seriatim/raft';
+import { AppendHeader, NO_GROUP } from '../state/append-header.ts';
+import { skipMessages } from '../state/field-walk.ts';
+
+/** Messages of one group that lie next to each other in an entry, or a part of them. */
+export interface RecordRun {
+  /** The group's number + 1; 0: the messages have no group. */
+  key: number;
+  routeEpoch: number;
+  offset: number;
+  /** Sequence of the first message. Without a group it is the message's offset + 1. */
+  sequence: number;
+  count: number;
+  timestamp: number;
+  /** The messages are `data[start, end)`. */
+  data: Uint8Array;
+  start: number;
+  end: number;
+}
+
+/**
+ * Steps through the runs of an entry: `for (runs.open(entry); runs.next(); ) …`. The cursor is also
+ * the current run, so that a run needs no object. The next step overwrites it.
+ */
+export class RunCursor implements RecordRun {
+  key = 0;
+  routeEpoch = 0;
+  offset = 0;
+  sequence = 0;
+  count = 0;
+  timestamp = 0;
+  data: Uint8Array = new Uint8Array(0);
+  start = 0;
+  end = 0;
+  readonly #header = new AppendHeader();
+  #run = 0;
+  #nextOffset = 0;
+
+  /** Starts before the first run of an entry. Throws a ShardFault for an entry without records. */
+  open(entry: Entry): void {
+    this.#header.read(entry.data);
+    this.data = entry.data;
+    this.timestamp = this.#header.timestamp;
+    this.#run = 0;
+    this.#nextOffset = this.#header.baseOffset;
+  }
+
+  /** Offset after the last record of the entry. */
+  get entryEnd(): number {
+    return this.#header.baseOffset + this.#header.records;
+  }
+
+  /** Goes to the next run; false: there is none. */
+  next(): boolean {
+    const header = this.#header;
+    const run = this.#run++;
+    if (run >= header.runs) return false;
+    const group = header.group[run] as number;
+    this.key = group + 1;
+    this.routeEpoch = header.routeEpoch[run] as number;
+    this.offset = this.#nextOffset;
+    this.sequence = group === NO_GROUP ? this.offset + 1 : (header.firstSequence[run] as number);
+    this.count = header.count[run] as number;
+    this.start = run === 0 ? header.bodyStart : (header.bodyEnd[run - 1] as number);
+    this.end = header.bodyEnd[run] as number;
+    this.#nextOffset += this.count;
+    return true;
+  }
+}
+
+/** Removes the messages below an offset from a run. */
+export function cutBefore(run: RecordRun, offset: number): void {
+  if (offset <= run.offset) return;
+  const skipped = Math.min(offset - run.offset, run.count);
+  run.start = skipped === run.count ? run.end : skipMessages(run.data, run.start, run.end, skipped);
+  run.offset += skipped;
+  run.sequence += skipped;
+  run.count -= skipped;
+}
+
+/** Removes the messages at or above an offset from a run. */
+export function cutFrom(run: RecordRun, offset: number): void {
+  const kept = Math.max(0, offset - run.offset);
+  if (kept >= run.count) return;
+  run.end = skipMessages(run.data, run.start, run.end, kept);
+  run.count = kept;
+}

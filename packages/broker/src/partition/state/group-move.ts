@@ -1,0 +1,182 @@
+/**
+ * The two commands that move groups to another partition. The old partition *seals* them: it takes
+ * no more appends to them, and answers with their records. Then the new partition *installs* them
+ * with these records. So sequences continue, and a late retry still gets its receipt.
+ *
+ * The layout after version and kind, where `v` is a varint and `bytes` a length v and that many
+ * bytes:
+ * - 5 seal: v groups, each (bytes name, v route epoch)
+ * - 6 install: v route epoch, v fences, each (v producer, v epoch); v groups, each (v group number,
+ *   bytes name, bytes record)
+ *
+ * Each command may be applied twice. See GroupRecords.write for the layout of a record.
+ */
+import { ByteReader, ByteWriter } from '@seriatim/bytes';
+import { RefusalError } from '@seriatim/protocol';
+import type { GroupRoute, SealedGroups } from '../../contracts/move.ts';
+import { COMMAND_VERSION } from './command.ts';
+import { groupAt, nameKey } from './former-groups.ts';
+import type { PartitionState } from './partition-state.ts';
+
+/** Kind: groups leave, see above. */
+export const COMMAND_SEAL = 5;
+/** Kind: groups arrive, see above. */
+export const COMMAND_INSTALL = 6;
+
+/** A group that arrives. */
+export interface Arrival {
+  readonly group: number;
+  readonly name: Uint8Array;
+  readonly record: Uint8Array;
+}
+
+/** What an install command says. */
+export interface Installation {
+  readonly routeEpoch: number;
+  /** Producers that are fenced in the old partition, and the lowest epochs that are accepted. */
+  readonly fences: readonly (readonly [producerId: number, epoch: number])[];
+  readonly groups: readonly Arrival[];
+}
+
+/** The command's bytes. */
+export function encodeSeal(routes: readonly GroupRoute[]): Uint8Array {
+  const writer = new ByteWriter(16 + routes.length * 48);
+  writer.u8(COMMAND_VERSION);
+  writer.u8(COMMAND_SEAL);
+  writer.varint(routes.length);
+  for (const { group, routeEpoch } of routes) {
+    writer.string(group);
+    writer.varint(routeEpoch);
+  }
+  return writer.copy();
+}
+
+/** Throws a DecodeError for bytes that end early. */
+export function decodeSeal(data: Uint8Array): readonly GroupRoute[] {
+  const reader = new ByteReader(data, 2);
+  return Array.from({ length: reader.count() }, () => ({
+    group: reader.string(),
+    routeEpoch: reader.varint(),
+  }));
+}
+
+/** The command's bytes. */
+export function encodeInstall({ routeEpoch, fences, groups }: Installation): Uint8Array {
+  const writer = new ByteWriter(16 + fences.length * 8 + groups.length * 256);
+  writer.u8(COMMAND_VERSION);
+  writer.u8(COMMAND_INSTALL);
+  writer.varint(routeEpoch);
+  writer.varint(fences.length);
+  for (const [producerId, epoch] of fences) writer.varint(producerId).varint(epoch);
+  writer.varint(groups.length);
+  for (const { group, name, record } of groups) writer.varint(group).delimited(name).delimited(record);
+  return writer.copy();
+}
+
+/** Throws a DecodeError for bytes that end early. */
+export function decodeInstall(data: Uint8Array): Installation {
+  const reader = new ByteReader(data, 2);
+  const routeEpoch = reader.varint();
+  const fences = Array.from({ length: reader.count() }, () => [reader.varint(), reader.varint()] as const);
+  const groups = Array.from({ length: reader.count() }, () => ({
+    group: reader.varint(),
+    name: reader.delimited(),
+    record: reader.delimited(),
+  }));
+  return { routeEpoch, fences, groups };
+}
+
+/**
+ * Applies a seal command. Returns the highest route epoch of groups that have no record here: no
+ * append may begin such a group any more. 0: there are none.
+ */
+export function applySeal(state: PartitionState, routes: readonly GroupRoute[]): number {
+  const { names, records, former } = state;
+  let highest = 0;
+  for (const { group, routeEpoch } of routes) {
+    const name = Buffer.from(group, 'utf8');
+    const known = names.find(name, 0, name.length);
+    if (known >= 0 && records.routeEpoch(known) <= routeEpoch) {
+      former.add(known, nameKey(name));
+      names.unlist(known);
+    }
+    if (groupAt(state, name, routeEpoch) < 0) highest = Math.max(highest, routeEpoch);
+  }
+  return highest;
+}
+
+/**
+ * Applies an install command. Leaves out groups whose route epoch is not valid here any more: the
+ * command may come late, when they have moved on or ended.
+ */
+export function applyInstall(state: PartitionState, { routeEpoch, fences, groups }: Installation): void {
+  const { former, names, records } = state;
+  for (const [producerId, epoch] of fences) state.fences.raise(producerId, epoch);
+  for (const { group, name, record } of groups) {
+    const known = names.find(name, 0, name.length);
+    const hasLeft = former.of(nameKey(name)).some((stay) => records.routeEpoch(stay) >= routeEpoch);
+    if (hasLeft) continue;
+    if (known >= 0) {
+      // It arrived before, in a lower epoch that was never used. Its record may be out of date.
+      const isUnused = records.lastOffset(known) < 0 && records.routeEpoch(known) < routeEpoch;
+      if (isUnused) records.read(known, routeEpoch, new ByteReader(record));
+    } else if (routeEpoch > state.highestForgotten) {
+      names.add(group, name, 0, name.length);
+      records.add(group);
+      records.read(group, routeEpoch, new ByteReader(record));
+    }
+  }
+}
+
+/** What the new partition needs to know of sealed groups. */
+export function sealedRecords(
+  state: PartitionState,
+  partition: number,
+  routes: readonly GroupRoute[],
+  isPaused: (group: number) => boolean,
+): SealedGroups {
+  const writer = new ByteWriter(1024 + routes.length * 256);
+  for (const _ of state.fences.write(writer));
+  for (const { group, routeEpoch } of routes) {
+    const number = groupAt(state, Buffer.from(group, 'utf8'), routeEpoch);
+    const record = new ByteWriter(256);
+    if (number >= 0) state.records.write(number, partition, record, isPaused(number));
+    writer.delimited(record.view());
+  }
+  return { groups: routes.map(({ group }) => group), records: writer.copy() };
+}
+
+/** The install command for groups that another partition has sealed. `numbers`: one for each. */
+export function installationOf(
+  state: PartitionState,
+  routeEpoch: number,
+  { groups, records }: SealedGroups,
+  numbers: readonly number[],
+): Installation {
+  const reader = new ByteReader(records);
+  const fences = Array.from({ length: reader.count() }, () => [reader.varint(), reader.varint()] as const);
+  return {
+    routeEpoch,
+    fences: fences.filter(([producerId, epoch]) => epoch > state.fences.epoch(producerId)),
+    groups: groups.map((name, at) => ({
+      group: numbers[at] ?? 0,
+      name: Buffer.from(name, 'utf8'),
+      record: reader.delimited(),
+    })),
+  };
+}
+
+/** Throws if a group could not be installed, because its route epoch is too low here. */
+export function requireInstalled(
+  { names, records }: PartitionState,
+  routeEpoch: number,
+  groups: readonly string[],
+): void {
+  for (const group of groups) {
+    const name = Buffer.from(group, 'utf8');
+    const known = names.find(name, 0, name.length);
+    if (known >= 0 && records.routeEpoch(known) >= routeEpoch) continue;
+    const message = `epoch ${routeEpoch} is too low for group ${JSON.stringify(group)}; take a higher one`;
+    throw new RefusalError('STALE_ROUTE', message);
+  }
+}

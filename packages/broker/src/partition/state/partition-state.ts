@@ -1,0 +1,381 @@
+import { crc32 } from '@seriatim/bytes';
+import type { EntryDescription, Leadership, StateMachine } from '@seriatim/multiraft';
+import type { Entry } from '@seriatim/raft';
+import { KeyTable } from '@seriatim/storage';
+import { AppendHeader } from './append-header.ts';
+import {
+  COMMAND_APPEND,
+  COMMAND_END,
+  COMMAND_FORGET,
+  COMMAND_OPEN_WRITER,
+  COMMAND_REMOVE_BEFORE,
+  commandKind,
+  decodeForget,
+  decodeOpenWriter,
+  decodeRemoveBefore,
+  type GroupEnd,
+} from './command.ts';
+import { FormerGroups } from './former-groups.ts';
+import {
+  applyInstall,
+  applySeal,
+  COMMAND_INSTALL,
+  COMMAND_SEAL,
+  decodeInstall,
+  decodeSeal,
+} from './group-move.ts';
+import { GroupRecords } from './group-records.ts';
+import { readImage, writeImage } from './image-codec.ts';
+import { MemoryTail } from './memory-tail.ts';
+import { mustHold, ShardFault } from './shard-fault.ts';
+import type { StateListener } from './state-listener.ts';
+import {
+  COMMAND_GROUP_ACTION,
+  COMMAND_POSITION,
+  COMMAND_PROGRESS,
+  COMMAND_SESSIONS,
+} from './subscription-command.ts';
+import { SubscriptionsState } from './subscription-state.ts';
+import { TrafficMeter } from './traffic-meter.ts';
+import { WriterFences } from './writer-fences.ts';
+
+/** What a partition's state needs. */
+export interface PartitionStateOptions {
+  /** As in KeyTable; no result depends on it. */
+  readonly seed?: number;
+  readonly tailBytesMax: number;
+  /**
+   * Monotonic milliseconds, for values that are not part of the replicated state. Default: always
+   * 0.
+   */
+  readonly now?: () => number;
+}
+
+/**
+ * A partition's replicated state: the groups' records, the producers' fences, the subscriptions,
+ * and which offsets are stored. It is deterministic: it depends on no clock and never reads message
+ * bytes. The leader decides who may append what before it proposes an entry.
+ */
+export class PartitionState implements StateMachine {
+  /** Names of the groups by number. An image replaces this object and {@link records}. */
+  names: KeyTable;
+  records: GroupRecords = new GroupRecords();
+  /** Groups that moved away. Their names are not found in {@link names}. */
+  former: FormerGroups = new FormerGroups();
+  /** Epochs of named producers. */
+  fences: WriterFences = new WriterFences();
+  subscriptions: SubscriptionsState = new SubscriptionsState();
+  readonly tail: MemoryTail;
+  /** Not part of an image. */
+  readonly traffic: TrafficMeter = new TrafficMeter();
+  readonly #options: PartitionStateOptions;
+  readonly #header = new AppendHeader();
+  readonly #listeners: StateListener[] = [];
+  #appliedIndex = 0;
+  #nextOffset = 0;
+  #lowWatermark = 0;
+  #firstIndex = 0;
+  #highestForgotten = 0;
+  #lastTimestamp = 0;
+
+  constructor(options: PartitionStateOptions) {
+    this.#options = options;
+    this.names = new KeyTable(options.seed);
+    this.tail = new MemoryTail(options.tailBytesMax);
+  }
+
+  get appliedIndex(): number {
+    return this.#appliedIndex;
+  }
+  /** The high watermark: offset of the next record. */
+  get nextOffset(): number {
+    return this.#nextOffset;
+  }
+  get lowWatermark(): number {
+    return this.#lowWatermark;
+  }
+  /** First log index that retention keeps. */
+  get firstIndex(): number {
+    return this.#firstIndex;
+  }
+  /**
+   * Highest route epoch of a group that this partition has forgotten. An unknown group may append
+   * only with a higher one.
+   */
+  get highestForgotten(): number {
+    return this.#highestForgotten;
+  }
+  /** Time stamp of the newest record, milliseconds since 1970. */
+  get lastTimestamp(): number {
+    return this.#lastTimestamp;
+  }
+
+  listen(listener: StateListener): void {
+    this.#listeners.push(listener);
+  }
+
+  /**
+   * Throws {@link ShardFault} for a command of an unknown version or kind, or one that does not fit
+   * the state.
+   */
+  apply(entries: readonly Entry[]): void {
+    const before = this.#nextOffset;
+    for (const entry of entries) {
+      mustHold(
+        this.#appliedIndex === 0 || entry.index === this.#appliedIndex + 1,
+        `entry ${entry.index} does not follow applied index ${this.#appliedIndex}`,
+      );
+      this.subscriptions.noteTerm(entry.term);
+      if (entry.type === 'command') this.#applyCommand(entry);
+      this.#appliedIndex = entry.index;
+    }
+    if (this.#nextOffset === before) return;
+    for (const listener of this.#listeners) listener.advanced?.();
+  }
+
+  image(): Iterable<Uint8Array> {
+    // The copies share large parts until these change, so this takes no time.
+    return writeImage(
+      {
+        appliedIndex: this.#appliedIndex,
+        nextOffset: this.#nextOffset,
+        lowWatermark: this.#lowWatermark,
+        firstIndex: this.#firstIndex,
+        highestForgotten: this.#highestForgotten,
+        lastTimestamp: this.#lastTimestamp,
+      },
+      this.names.snapshot(),
+      this.former.numbers(),
+      this.records.copy(),
+      this.fences.copy(),
+      this.subscriptions.copy(),
+    );
+  }
+
+  restore(chunks: Iterable<Uint8Array>): void {
+    for (const _ of this.restoreInSteps(chunks));
+  }
+
+  *restoreInSteps(chunks: Iterable<Uint8Array>): Generator<void, void> {
+    const names = new KeyTable(this.#options.seed);
+    const { numbers, former, records, fences, subscriptions } = yield* readImage(chunks, names);
+    this.names = names;
+    this.former = former;
+    this.records = records;
+    this.fences = fences;
+    this.subscriptions = subscriptions;
+    this.tail.clear();
+    this.#appliedIndex = numbers.appliedIndex;
+    this.#nextOffset = numbers.nextOffset;
+    this.#lowWatermark = numbers.lowWatermark;
+    this.#firstIndex = numbers.firstIndex;
+    this.#highestForgotten = numbers.highestForgotten;
+    this.#lastTimestamp = numbers.lastTimestamp;
+    for (const listener of this.#listeners) {
+      listener.advanced?.();
+      if (this.#firstIndex > 0) listener.removed?.(this.#lowWatermark, this.#firstIndex);
+      listener.restored?.(this.#firstIndex, this.#nextOffset);
+    }
+  }
+
+  describe(entry: Entry): EntryDescription | null {
+    if (entry.type !== 'command' || commandKind(entry.data) !== COMMAND_APPEND) return null;
+    const known = this.tail.byIndex(entry.index);
+    if (known !== undefined) {
+      return {
+        offset: known.baseOffset,
+        count: known.records,
+        timestamp: known.timestamp,
+        groups: known.groups,
+      };
+    }
+    const header = this.#header;
+    header.read(entry.data);
+    const groups = new Set<number>();
+    for (let run = 0; run < header.runs; run++) groups.add(header.group[run] as number);
+    groups.delete(-1);
+    return {
+      offset: header.baseOffset,
+      count: header.records,
+      timestamp: header.timestamp,
+      groups: [...groups],
+    };
+  }
+
+  release(index: number): void {
+    this.tail.release(index);
+  }
+
+  onLeadership(leadership: Leadership): void {
+    for (const listener of this.#listeners) listener.leadership?.(leadership);
+  }
+
+  /**
+   * CRC-32 of the image: equal on all replicas at an equal applied index. For tests and checkers.
+   */
+  hash(): number {
+    let sum = 0;
+    for (const chunk of this.image()) sum = crc32(chunk, sum);
+    return sum;
+  }
+
+  #applyCommand(entry: Entry): void {
+    const kind = commandKind(entry.data);
+    switch (kind) {
+      case COMMAND_APPEND:
+        this.#applyAppend(entry);
+        return;
+      case COMMAND_REMOVE_BEFORE:
+        this.#applyRemoveBefore(entry);
+        return;
+      case COMMAND_OPEN_WRITER: {
+        const { producerId, epoch } = decodeOpenWriter(entry.data);
+        this.fences.raise(producerId, epoch);
+        return;
+      }
+      case COMMAND_FORGET:
+      case COMMAND_END:
+        this.#applyForget(decodeForget(entry.data), kind === COMMAND_FORGET);
+        return;
+      case COMMAND_SEAL:
+        this.#highestForgotten = Math.max(this.#highestForgotten, applySeal(this, decodeSeal(entry.data)));
+        for (const listener of this.#listeners) listener.sealed?.();
+        return;
+      case COMMAND_INSTALL:
+        applyInstall(this, decodeInstall(entry.data));
+        return;
+      case COMMAND_POSITION:
+      case COMMAND_PROGRESS:
+      case COMMAND_GROUP_ACTION:
+      case COMMAND_SESSIONS:
+        this.#applySubscription(kind, entry.data);
+        return;
+      default:
+        throw new ShardFault(
+          `command kind ${kind} at index ${entry.index} is not known here; upgrade this node`,
+        );
+    }
+  }
+
+  #applyAppend(entry: Entry): void {
+    const header = this.#header;
+    header.read(entry.data);
+    const base = header.baseOffset;
+    mustHold(
+      base === this.#nextOffset,
+      `entry ${entry.index} has base offset ${base}, expected ${this.#nextOffset}`,
+    );
+    for (let at = 0; at < header.newGroups; at++) {
+      const group = header.newGroup[at] as number;
+      const start = header.nameStart[at] as number;
+      const end = header.nameEnd[at] as number;
+      mustHold(
+        !this.names.has(group) && this.names.find(entry.data, start, end) < 0,
+        `entry ${entry.index} declares group ${group}, which is there already`,
+      );
+      this.names.add(group, entry.data, start, end);
+      this.records.add(group);
+    }
+    const groups: number[] = [];
+    let offset = base;
+    for (let run = 0; run < header.runs; run++) {
+      const group = header.group[run] as number;
+      const count = header.count[run] as number;
+      if (group >= 0) {
+        // List each group once. If an earlier run of this entry named the group, its last offset is
+        // at or above `base`.
+        if (!this.names.has(group)) {
+          throw new ShardFault(`entry ${entry.index} names unknown group ${group}`);
+        }
+        if (this.records.lastOffset(group) < base) groups.push(group);
+        this.#applyRun(entry.index, group, run, offset);
+      }
+      offset += count;
+    }
+    this.#nextOffset = offset;
+    this.#lastTimestamp = header.timestamp;
+    this.traffic.note(header);
+    this.tail.push({
+      entry,
+      baseOffset: base,
+      records: header.records,
+      timestamp: header.timestamp,
+      groups,
+    });
+  }
+
+  #applyRun(index: number, group: number, run: number, offset: number): void {
+    const header = this.#header;
+    const records = this.records;
+    const routeEpoch = header.routeEpoch[run] as number;
+    const count = header.count[run] as number;
+    const firstSequence = header.firstSequence[run] as number;
+    if (routeEpoch > records.routeEpoch(group)) records.beginEpoch(group, routeEpoch);
+    if (routeEpoch !== records.routeEpoch(group) || firstSequence !== records.lastSequence(group) + 1) {
+      const before = `epoch ${records.routeEpoch(group)} sequence ${records.lastSequence(group)}`;
+      throw new ShardFault(
+        `entry ${index}: group ${group} gets epoch ${routeEpoch} sequence ${firstSequence} after ${before}`,
+      );
+    }
+    records.advance(group, firstSequence + count - 1, offset + count - 1, header.timestamp);
+    const producer = header.producer[run] as number;
+    if (producer === 0) return;
+    const fence = this.fences.epoch(producer);
+    if (fence > 0 && (header.epoch[run] as number) < fence) {
+      throw new ShardFault(
+        `entry ${index}: producer ${producer} appends with an epoch below its fence ${fence}`,
+      );
+    }
+    records.remember(
+      group,
+      producer,
+      header.epoch[run] as number,
+      header.producerSequence[run] as number,
+      count,
+      header.checksum[run] as number,
+      offset,
+      firstSequence,
+      header.timestamp,
+      index,
+    );
+  }
+
+  #applyForget(ends: readonly GroupEnd[], byPast: boolean): void {
+    const forgotten = new Map<number, string>();
+    const { names, records } = this;
+    const isNeeded = this.subscriptions.needed(byPast);
+    for (const { group, routeEpoch, lastSequence } of ends) {
+      const isUnchanged =
+        names.has(group) &&
+        records.routeEpoch(group) === routeEpoch &&
+        records.lastSequence(group) === lastSequence;
+      if (!isUnchanged || isNeeded(group)) continue;
+      forgotten.set(group, Buffer.from(names.view(group)).toString('utf8'));
+      names.remove(group);
+      this.former.remove(group);
+      records.remove(group);
+      this.#highestForgotten = Math.max(this.#highestForgotten, routeEpoch);
+    }
+    this.subscriptions.forget(forgotten);
+    for (const listener of this.#listeners) listener.forgotten?.([...forgotten.keys()]);
+  }
+
+  #applySubscription(kind: number, data: Uint8Array): void {
+    const repositioned = this.subscriptions.apply(kind, data, this.#options.now?.() ?? 0, (group) =>
+      this.names.has(group),
+    );
+    if (repositioned === 0) return;
+    for (const listener of this.#listeners) listener.repositioned?.(repositioned);
+  }
+
+  #applyRemoveBefore(entry: Entry): void {
+    const command = decodeRemoveBefore(entry.data);
+    mustHold(
+      command.lowWatermark <= this.#nextOffset && command.firstIndex <= entry.index,
+      `entry ${entry.index} removes up to offset ${command.lowWatermark}, index ${command.firstIndex}`,
+    );
+    this.#lowWatermark = Math.max(this.#lowWatermark, command.lowWatermark);
+    this.#firstIndex = Math.max(this.#firstIndex, command.firstIndex);
+    for (const listener of this.#listeners) listener.removed?.(this.#lowWatermark, this.#firstIndex);
+  }
+}

@@ -1,0 +1,232 @@
+/**
+ * Commands 7 to 10 of a partition's log: the progress of subscriptions. `v` is a varint. `text` and
+ * `bytes` are a length v and that many bytes. The layout after version and kind:
+ * - 7 position: v time, u8 pin (0) or drop (1), v subscription, v generation, v operation, v floor,
+ *   v done
+ * - 8 progress: v time, v subscription, v generation, *standing*
+ * - 9 group action: v time, v subscription, v generation, u8 action, v head before, text who, text
+ *   why, bytes replacement, *standing* of one row
+ * - 10 sessions: v subscription, v generation, v attached, each text; v gone, each text; then
+ *   optionally v token epoch (see SessionRegister). Earlier releases ignore that number.
+ *
+ * A *standing* is: v floor, v done, v lost, v rows, then each row:
+ * - v key (group number + 1, or 0 without a group), v route epoch, v settled sequence, v next
+ *   offset
+ * - v flags · 2, plus 1 if the next line follows
+ * - v failures, v delay, v dead letters, text reason
+ */
+import { ByteReader, ByteWriter } from '@seriatim/bytes';
+import { ownBytes } from '@seriatim/multiraft';
+import { COMMAND_VERSION } from './command.ts';
+import { ShardFault } from './shard-fault.ts';
+import { readText, type SubscriptionRows, writeBytes } from './subscription-rows.ts';
+
+/** Kind: creates, resets or deletes a subscription in this partition. */
+export const COMMAND_POSITION = 7;
+/** Kind: what is settled. */
+export const COMMAND_PROGRESS = 8;
+/** Kind: what an operator does to a group. */
+export const COMMAND_GROUP_ACTION = 9;
+/** Kind: consumers that came and went. */
+export const COMMAND_SESSIONS = 10;
+
+const PIN = 0;
+const DROP = 1;
+
+/** Names of group actions by their number in command 9; as ListSubscriptionActions tells them. */
+export const ACTION_NAMES = [
+  'pause',
+  'resume',
+  'rewind',
+  'resolve-retry',
+  'resolve-skip',
+  'resolve-discard',
+  'resolve-replace',
+] as const;
+
+export interface Position {
+  readonly type: 'pin' | 'drop';
+  readonly time: number;
+  readonly subscription: number;
+  readonly generation: number;
+  readonly operation: number;
+  readonly floor: number;
+  readonly done: number;
+}
+
+/** Totals of a whole subscription. */
+export interface Totals {
+  readonly floor: number;
+  readonly done: number;
+  readonly lost: number;
+}
+
+/** Names what a command is about. */
+export interface CommandHead {
+  readonly time: number;
+  readonly subscription: number;
+  readonly generation: number;
+}
+
+export interface ActionHead extends CommandHead {
+  /** Place in {@link ACTION_NAMES}. */
+  readonly action: number;
+  readonly headBefore: number;
+  readonly who: string;
+  readonly why: string;
+  /** Empty: none. */
+  readonly replacement: Uint8Array;
+}
+
+export interface Sessions {
+  readonly subscription: number;
+  readonly generation: number;
+  readonly attached: readonly string[];
+  readonly gone: readonly string[];
+  /** Of the dispatcher that proposes the command; 0: not given. */
+  readonly tokenEpoch: number;
+}
+
+function begin(kind: number): ByteWriter {
+  const writer = new ByteWriter(256);
+  writer.u8(COMMAND_VERSION);
+  writer.u8(kind);
+  return writer;
+}
+
+export function encodePosition(position: Position): Uint8Array {
+  const writer = begin(COMMAND_POSITION);
+  writer.varint(position.time);
+  writer.u8(position.type === 'pin' ? PIN : DROP);
+  writer.varint(position.subscription);
+  writer.varint(position.generation);
+  writer.varint(position.operation);
+  writer.varint(position.floor);
+  writer.varint(position.done);
+  return writer.copy();
+}
+
+export function decodePosition(data: Uint8Array): Position {
+  const reader = new ByteReader(data, 2);
+  const time = reader.varint();
+  const type = reader.u8();
+  if (type !== PIN && type !== DROP) throw new ShardFault(`position command of type ${type}`);
+  return {
+    time,
+    type: type === PIN ? 'pin' : 'drop',
+    subscription: reader.varint(),
+    generation: reader.varint(),
+    operation: reader.varint(),
+    floor: reader.varint(),
+    done: reader.varint(),
+  };
+}
+
+/** Encodes a progress command with the rows of `keys`. Each key must have a row. */
+export function encodeProgress(
+  head: CommandHead,
+  totals: Totals,
+  rows: SubscriptionRows,
+  keys: readonly number[],
+): Uint8Array {
+  const writer = begin(COMMAND_PROGRESS);
+  writeHead(writer, head);
+  writeStanding(writer, totals, rows, keys);
+  return writer.copy();
+}
+
+function writeStanding(
+  writer: ByteWriter,
+  totals: Totals,
+  rows: SubscriptionRows,
+  keys: readonly number[],
+): void {
+  for (const value of [totals.floor, totals.done, totals.lost, keys.length]) writer.varint(value);
+  for (const key of keys) {
+    const row = rows.find(key);
+    const more = rows.hasMore(row) || rows.details.get(key) !== undefined;
+    writer.varint(key);
+    writer.varint(rows.routeEpoch(row));
+    writer.varint(rows.settled(row));
+    writer.varint(rows.next(row));
+    writer.varint(rows.flags(row) * 2 + (more ? 1 : 0));
+    if (!more) continue;
+    writer.varint(rows.failures(row));
+    writer.varint(rows.delay(row));
+    writer.varint(rows.deadLetters(row));
+    writeText(writer, rows.details.get(key)?.reason ?? '');
+  }
+}
+
+/** Encodes an operator's action. `rows` has the group's new row. */
+export function encodeAction(
+  head: ActionHead,
+  totals: Totals,
+  rows: SubscriptionRows,
+  key: number,
+): Uint8Array {
+  const writer = begin(COMMAND_GROUP_ACTION);
+  writeHead(writer, head);
+  writer.u8(head.action);
+  writer.varint(head.headBefore);
+  writeText(writer, head.who);
+  writeText(writer, head.why);
+  writeBytes(writer, head.replacement);
+  writeStanding(writer, totals, rows, [key]);
+  return writer.copy();
+}
+
+export function encodeSessions(sessions: Sessions): Uint8Array {
+  const writer = begin(COMMAND_SESSIONS);
+  writer.varint(sessions.subscription);
+  writer.varint(sessions.generation);
+  for (const list of [sessions.attached, sessions.gone]) {
+    writer.varint(list.length);
+    for (const session of list) writeText(writer, session);
+  }
+  if (sessions.tokenEpoch > 0) writer.varint(sessions.tokenEpoch);
+  return writer.copy();
+}
+
+export function decodeSessions(data: Uint8Array): Sessions {
+  const reader = new ByteReader(data, 2);
+  const subscription = reader.varint();
+  const generation = reader.varint();
+  const attached: string[] = [];
+  for (let left = reader.varint(); left > 0; left--) attached.push(readText(reader));
+  const gone: string[] = [];
+  for (let left = reader.varint(); left > 0; left--) gone.push(readText(reader));
+  return { subscription, generation, attached, gone, tokenEpoch: reader.done ? 0 : reader.varint() };
+}
+
+export function readHead(reader: ByteReader): CommandHead {
+  return { time: reader.varint(), subscription: reader.varint(), generation: reader.varint() };
+}
+
+/** Reads the part of command 9 between its head and its standing. */
+export function readAction(reader: ByteReader, head: CommandHead): ActionHead {
+  const action = reader.u8();
+  if (ACTION_NAMES[action] === undefined) throw new ShardFault(`group action ${action} is not known here`);
+  return {
+    ...head,
+    action,
+    headBefore: reader.varint(),
+    who: readText(reader),
+    why: readText(reader),
+    replacement: ownBytes(reader.delimited()),
+  };
+}
+
+export function readTotals(reader: ByteReader): Totals {
+  return { floor: reader.varint(), done: reader.varint(), lost: reader.varint() };
+}
+
+function writeHead(writer: ByteWriter, head: CommandHead): void {
+  writer.varint(head.time);
+  writer.varint(head.subscription);
+  writer.varint(head.generation);
+}
+
+function writeText(writer: ByteWriter, text: string): void {
+  writeBytes(writer, Buffer.from(text, 'utf8'));
+}

@@ -1,0 +1,138 @@
+import type { ByteReader, ByteWriter } from '@seriatim/bytes';
+import type { ActionRecord } from '../../contracts/subscription.ts';
+import { readText, SubscriptionRows, writeBytes } from './subscription-rows.ts';
+
+/**
+ * Actions kept of a subscription. At this limit the oldest is removed. Part of the replicated
+ * state, so the same on all replicas.
+ */
+const ACTIONS_KEPT = 1000;
+/** The first image version that has `tokenEpochMin` and `start` of {@link SubscriptionProgress}. */
+export const GENERATION_START_SINCE = 4;
+/** The first image version that has the names of ended groups in the actions. */
+export const ENDED_NAMES_SINCE = 6;
+/** Key of a kept action whose group has ended. */
+export const ENDED = -1;
+
+/** What was done to a group; `key` as in {@link SubscriptionRows}, `sequence` its head before. */
+export interface KeptAction extends Omit<ActionRecord, 'group'> {
+  readonly key: number;
+  /** The group's name, if it has ended. No group has `key` then. */
+  readonly ended?: string;
+}
+
+/** How far one subscription has come in a partition, and what was done to its groups. */
+export class SubscriptionProgress {
+  readonly id: number;
+  generation = 0;
+  /**
+   * Lowest token epoch of this generation's leases. Leases of earlier generations have lower ones.
+   */
+  tokenEpochMin = 0;
+  /** Offset at which this generation began. */
+  start = 0;
+  /** Everything below is settled, except in groups that are behind. */
+  floor = 0;
+  /** Number of records that are settled, were lost, or were stored before the start. */
+  done = 0;
+  /** Records that retention removed before they were settled, in this generation. */
+  lost = 0;
+  rows: SubscriptionRows = new SubscriptionRows();
+  readonly sessions: Set<string> = new Set();
+  actions: KeptAction[] = [];
+  /**
+   * When waiting messages could last continue, milliseconds since 1970. Images don't have it, so
+   * replicas may differ.
+   */
+  continuedAt: number = Number.NEGATIVE_INFINITY;
+
+  constructor(id: number) {
+    this.id = id;
+  }
+
+  note(action: KeptAction): void {
+    this.actions.push(action);
+    if (letsContinue(action)) this.continuedAt = action.time;
+    if (this.actions.length > ACTIONS_KEPT) this.actions.shift();
+  }
+
+  copy(): SubscriptionProgress {
+    const copy = new SubscriptionProgress(this.id);
+    copy.generation = this.generation;
+    copy.tokenEpochMin = this.tokenEpochMin;
+    copy.start = this.start;
+    copy.floor = this.floor;
+    copy.done = this.done;
+    copy.lost = this.lost;
+    copy.rows = this.rows.copy();
+    for (const session of this.sessions) copy.sessions.add(session);
+    copy.actions = [...this.actions];
+    copy.continuedAt = this.continuedAt;
+    return copy;
+  }
+}
+
+/** True for an operator's action after which waiting messages are delivered. */
+export function letsContinue({ action }: Pick<ActionRecord, 'action'>): boolean {
+  return /^(reset|resume|rewind|resolve-)/.test(action);
+}
+
+/** Writes a subscription into an image of this version, in steps. */
+export function* writeSubscription(
+  writer: ByteWriter,
+  subscription: SubscriptionProgress,
+  version: number,
+): Generator<void> {
+  writer.varint(subscription.id);
+  writer.varint(subscription.generation);
+  writer.varint(subscription.tokenEpochMin);
+  writer.varint(subscription.start);
+  writer.varint(subscription.floor);
+  writer.varint(subscription.done);
+  writer.varint(subscription.lost);
+  writer.varint(subscription.sessions.size);
+  for (const session of subscription.sessions) writeBytes(writer, Buffer.from(session, 'utf8'));
+  yield;
+  yield* subscription.rows.write(writer);
+  writer.varint(subscription.actions.length);
+  for (const action of subscription.actions) {
+    writer.varint(action.time);
+    if (version >= ENDED_NAMES_SINCE) writer.string(action.ended ?? '');
+    if (action.ended === undefined) writer.varint(action.key);
+    writer.varint(action.sequence);
+    for (const text of [action.action, action.who, action.why]) writeBytes(writer, Buffer.from(text, 'utf8'));
+    yield;
+  }
+}
+
+/** Reads what {@link writeSubscription} wrote, in steps. */
+export function* readSubscription(
+  reader: ByteReader,
+  version: number,
+): Generator<void, SubscriptionProgress> {
+  const subscription = new SubscriptionProgress(reader.varint());
+  subscription.generation = reader.varint();
+  if (version >= GENERATION_START_SINCE) {
+    subscription.tokenEpochMin = reader.varint();
+    subscription.start = reader.varint();
+  }
+  subscription.floor = reader.varint();
+  subscription.done = reader.varint();
+  subscription.lost = reader.varint();
+  for (let left = reader.varint(); left > 0; left--) subscription.sessions.add(readText(reader));
+  subscription.rows = yield* SubscriptionRows.read(reader);
+  for (let left = reader.varint(); left > 0; left--) {
+    const time = reader.varint();
+    const ended = version >= ENDED_NAMES_SINCE ? readText(reader) : '';
+    const group = ended === '' ? { key: reader.varint() } : { key: ENDED, ended };
+    const sequence = reader.varint();
+    const action = readText(reader);
+    const who = readText(reader);
+    subscription.actions.push({ time, ...group, sequence, action, who, why: readText(reader) });
+  }
+  // A full list may have lost the action, which is then older than the list's first one.
+  const { actions } = subscription;
+  const last = actions.findLast(letsContinue) ?? (actions.length >= ACTIONS_KEPT ? actions[0] : undefined);
+  subscription.continuedAt = last?.time ?? Number.NEGATIVE_INFINITY;
+  return subscription;
+}

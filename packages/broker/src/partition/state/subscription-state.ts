@@ -1,0 +1,299 @@
+import { ByteReader, type ByteWriter } from '@seriatim/bytes';
+import { mustHold } from './shard-fault.ts';
+import {
+  ACTION_NAMES,
+  COMMAND_GROUP_ACTION,
+  COMMAND_POSITION,
+  COMMAND_PROGRESS,
+  COMMAND_SESSIONS,
+  type CommandHead,
+  decodePosition,
+  decodeSessions,
+  type Position,
+  readAction,
+  readHead,
+  readTotals,
+} from './subscription-command.ts';
+import {
+  ENDED,
+  GENERATION_START_SINCE,
+  readSubscription,
+  SubscriptionProgress,
+  writeSubscription,
+} from './subscription-progress.ts';
+import {
+  FLAG_BEHIND,
+  FLAG_DEAD_LETTERING,
+  FLAG_PARKED,
+  FLAG_REPLACED,
+  FLAGS_BLOCKING,
+  FLAGS_FAILED,
+  readText,
+  type SubscriptionRows,
+} from './subscription-rows.ts';
+
+/** A dead letter is late if it has held its group up for longer than this. */
+const LATE_MILLISECONDS = 60_000;
+
+/**
+ * The replicated progress of a partition's subscriptions: floor, totals, rows, sessions, actions,
+ * and the token epoch. It is deterministic, because commands have absolute values. Progress,
+ * actions and sessions of another generation, or of an unknown subscription, change nothing.
+ */
+export class SubscriptionsState {
+  #subscriptions = new Map<number, SubscriptionProgress>();
+  /** Added to the term. Each reset raises it, so that older leases have a lower token epoch. */
+  #epochBase = 0;
+  #lastTerm = 0;
+  readonly #reader: ByteReader = new ByteReader(new Uint8Array(0));
+
+  /** Epoch of the next dispatcher's tokens. It rises with each term and each reset. */
+  get tokenEpoch(): number {
+    return this.#epochBase + this.#lastTerm;
+  }
+
+  get hasCountedResets(): boolean {
+    return this.#epochBase > 0;
+  }
+
+  get(id: number): SubscriptionProgress | undefined {
+    return this.#subscriptions.get(id);
+  }
+
+  all(): Iterable<SubscriptionProgress> {
+    return this.#subscriptions.values();
+  }
+
+  /** To be called with each entry's term. */
+  noteTerm(term: number): void {
+    if (term > this.#lastTerm) this.#lastTerm = term;
+  }
+
+  /**
+   * Applies command 7, 8, 9 or 10. Returns the subscription whose position changed, or 0. Throws
+   * like PartitionState.apply. `now` is in monotonic milliseconds, see
+   * {@link SubscriptionRows.delayedAt}.
+   */
+  apply(kind: number, data: Uint8Array, now: number, hasGroup: (group: number) => boolean): number {
+    switch (kind) {
+      case COMMAND_POSITION:
+        return this.#applyPosition(decodePosition(data));
+      case COMMAND_PROGRESS:
+      case COMMAND_GROUP_ACTION:
+        this.#applyStanding(kind, data, now, hasGroup);
+        return 0;
+      case COMMAND_SESSIONS:
+        this.#applySessions(data);
+        return 0;
+      default:
+        throw new Error(`command ${kind} is not a subscription command`);
+    }
+  }
+
+  /**
+   * Returns a function that is true for each group that must stay, because a subscription has work
+   * left with it. With `byPast`, a count of dead letters or a kept action keeps a group too.
+   */
+  needed(byPast: boolean): (group: number) => boolean {
+    const subscriptions = [...this.#subscriptions.values()];
+    const acted = new Set(
+      byPast ? subscriptions.flatMap(({ actions }) => actions.map(({ key }) => key)) : [],
+    );
+    return (group) => {
+      const key = group + 1;
+      return acted.has(key) || subscriptions.some((subscription) => isInUse(subscription, key, byPast));
+    };
+  }
+
+  /** Forgets where ended groups stood. Their actions stay, with the names that `groups` gives. */
+  forget(groups: ReadonlyMap<number, string>): void {
+    for (const subscription of this.#subscriptions.values()) {
+      for (const group of groups.keys()) subscription.rows.clear(group + 1);
+      subscription.actions = subscription.actions.map((action) => {
+        const ended = groups.get(action.key - 1);
+        return ended === undefined ? action : { ...action, key: ENDED, ended };
+      });
+    }
+  }
+
+  /** True if an image needs the version `ENDED_NAMES_SINCE`. */
+  get hasEndedNames(): boolean {
+    return [...this.all()].some(({ actions }) => actions.some(({ key }) => key === ENDED));
+  }
+
+  copy(): SubscriptionsState {
+    const copy = new SubscriptionsState();
+    for (const [id, subscription] of this.#subscriptions) copy.#subscriptions.set(id, subscription.copy());
+    copy.#epochBase = this.#epochBase;
+    copy.#lastTerm = this.#lastTerm;
+    return copy;
+  }
+
+  /** `version`: of the image. */
+  *write(writer: ByteWriter, version: number): Generator<void> {
+    writer.varint(this.#epochBase);
+    writer.varint(this.#lastTerm);
+    writer.varint(this.#subscriptions.size);
+    for (const id of [...this.#subscriptions.keys()].sort((a, b) => a - b)) {
+      const subscription = this.#subscriptions.get(id);
+      if (subscription !== undefined) yield* writeSubscription(writer, subscription, version);
+    }
+  }
+
+  /** Reads what {@link write} wrote, in steps. `version`: of the image. */
+  static *read(reader: ByteReader, version: number): Generator<void, SubscriptionsState> {
+    const state = new SubscriptionsState();
+    state.#epochBase = reader.varint();
+    state.#lastTerm = reader.varint();
+    for (let left = reader.varint(); left > 0; left--) {
+      const subscription = yield* readSubscription(reader, version);
+      state.#subscriptions.set(subscription.id, subscription);
+      // Such an image has not counted the resets, but a replica that applies the log does.
+      if (version < GENERATION_START_SINCE) state.#epochBase += subscription.generation - 1;
+    }
+    return state;
+  }
+
+  #applyPosition(position: Position): number {
+    const { subscription: id, generation } = position;
+    const before = this.#subscriptions.get(id);
+    if (position.type === 'drop') {
+      return before !== undefined && this.#subscriptions.delete(id) ? id : 0;
+    }
+    if (before !== undefined && before.generation >= generation) return 0;
+    const subscription = new SubscriptionProgress(id);
+    subscription.generation = generation;
+    subscription.start = position.floor;
+    subscription.floor = position.floor;
+    subscription.done = position.done;
+    if (before !== undefined) {
+      carryOver(before, subscription);
+      this.#epochBase++;
+    }
+    subscription.tokenEpochMin = this.tokenEpoch;
+    this.#subscriptions.set(id, subscription);
+    return id;
+  }
+
+  #applyStanding(kind: number, data: Uint8Array, now: number, hasGroup: (group: number) => boolean): void {
+    const reader = this.#reader;
+    reader.open(data, 2);
+    const head = readHead(reader);
+    const action = kind === COMMAND_GROUP_ACTION ? readAction(reader, head) : null;
+    const totals = readTotals(reader);
+    const subscription = this.#subscriptions.get(head.subscription);
+    if (subscription === undefined || subscription.generation !== head.generation) return;
+    for (let left = reader.varint(); left > 0; left--) {
+      const key = applyRow(reader, subscription, head, action === null, now);
+      // Its end was proposed just before this command.
+      if (key > 0 && !hasGroup(key - 1)) {
+        subscription.rows.clear(key);
+        continue;
+      }
+      if (action === null) continue;
+      const { who, why, headBefore, time } = action;
+      subscription.note({
+        time,
+        action: ACTION_NAMES[action.action] ?? '',
+        key,
+        sequence: headBefore,
+        who,
+        why,
+      });
+      if (action.replacement.length > 0) subscription.rows.replacements.set(key, action.replacement);
+    }
+    mustHold(reader.remaining === 0, 'subscription command: unexpected bytes after its end');
+    subscription.floor = Math.max(subscription.floor, totals.floor);
+    subscription.done = totals.done;
+    subscription.lost = totals.lost;
+    subscription.rows.sweepIfDue(subscription.floor);
+  }
+
+  #applySessions(data: Uint8Array): void {
+    const command = decodeSessions(data);
+    this.#epochBase = Math.max(this.#epochBase, command.tokenEpoch - this.#lastTerm);
+    const subscription = this.#subscriptions.get(command.subscription);
+    // After a reset the leader waits anew for each session, which may have come back already.
+    if (subscription?.generation !== command.generation) return;
+    for (const session of command.attached) subscription.sessions.add(session);
+    for (const session of command.gone) subscription.sessions.delete(session);
+  }
+}
+
+/** True if the subscription or an operator has something left to do with the group of a row. */
+export function hasWork(rows: SubscriptionRows, row: number, floor: number): boolean {
+  return rows.next(row) > floor || (rows.flags(row) & (FLAG_BEHIND | FLAGS_BLOCKING)) !== 0;
+}
+
+function isInUse({ rows, floor }: SubscriptionProgress, key: number, byPast: boolean): boolean {
+  const row = rows.find(key);
+  return row >= 0 && (byPast ? !rows.saysNothing(row, floor) : hasWork(rows, row, floor));
+}
+
+/**
+ * A new generation keeps the attached sessions, the list of actions, and each group's count of dead
+ * letters. The sequence of dead letters continues.
+ */
+function carryOver(before: SubscriptionProgress, after: SubscriptionProgress): void {
+  for (const session of before.sessions) after.sessions.add(session);
+  after.actions = before.actions;
+  after.continuedAt = before.continuedAt;
+  for (let row = 0; row < before.rows.count; row++) {
+    const deadLetters = before.rows.deadLetters(row);
+    if (deadLetters > 0) after.rows.setDeadLetters(after.rows.add(before.rows.key(row)), deadLetters);
+  }
+}
+
+/** Reads one row of a standing into the subscription; returns its key. */
+function applyRow(
+  reader: ByteReader,
+  subscription: SubscriptionProgress,
+  head: CommandHead,
+  byItself: boolean,
+  now: number,
+): number {
+  const { rows } = subscription;
+  const key = reader.varint();
+  const found = rows.find(key);
+  const row = found < 0 ? rows.add(key) : found;
+  const flagsBefore = rows.flags(row);
+  const failuresBefore = rows.failures(row);
+  const routeEpoch = reader.varint();
+  const settled = reader.varint();
+  const sameHead = settled === rows.settled(row) && routeEpoch === rows.routeEpoch(row);
+  rows.setPosition(row, routeEpoch, settled, reader.varint());
+  const packed = reader.varint();
+  const flags = Math.floor(packed / 2);
+  rows.setFlags(row, flags);
+  let reason = '';
+  if (packed % 2 === 1) {
+    rows.setFailures(row, reader.varint(), reader.varint());
+    rows.setDeadLetters(row, reader.varint());
+    reason = readText(reader);
+  } else {
+    rows.setFailures(row, 0, 0);
+    rows.setDeadLetters(row, 0);
+  }
+  if (rows.delay(row) === 0) rows.delayedAt.delete(key);
+  else if (!sameHead || rows.failures(row) !== failuresBefore) rows.delayedAt.set(key, now);
+  const failedAt =
+    (flagsBefore & ~flags & FLAG_DEAD_LETTERING) !== 0 ? rows.details.get(key)?.time : undefined;
+  if (Math.abs(head.time - (failedAt ?? head.time)) > LATE_MILLISECONDS) subscription.continuedAt = head.time;
+  if (reason === '' && (flags & FLAGS_BLOCKING) === 0) {
+    rows.details.delete(key);
+  } else {
+    // Keep the reason and its time if only the position has changed, or if the group had failed
+    // before and still has.
+    const same = flagsBefore === flags || (flagsBefore & flags & FLAGS_FAILED) !== 0;
+    const detail = same ? rows.details.get(key) : undefined;
+    rows.details.set(key, { reason: reason || (detail?.reason ?? ''), time: detail?.time ?? head.time });
+  }
+  if ((flags & FLAG_REPLACED) === 0) rows.replacements.delete(key);
+  // A new flag shows an action of the broker itself.
+  const added = flags & ~flagsBefore;
+  if (byItself && (added & FLAGS_FAILED) !== 0) {
+    const action = (added & FLAG_PARKED) !== 0 ? 'park' : 'dead-letter';
+    subscription.note({ time: head.time, action, key, sequence: settled + 1, who: '', why: reason });
+  }
+  return key;
+}

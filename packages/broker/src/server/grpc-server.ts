@@ -1,0 +1,345 @@
+import {
+  type Metadata,
+  Server,
+  type ServerDuplexStream,
+  type ServerUnaryCall,
+  type ServerWritableStream,
+  type UntypedServiceImplementation,
+} from '@grpc/grpc-js';
+import { ReflectionService } from '@grpc/reflection';
+import type { Clock } from '@seriatim/multiraft';
+import {
+  BROKER_SERVICE_NAME,
+  duplexHandler,
+  type FailureListener,
+  GRPC_MESSAGE_BYTES_MAX,
+  METHODS,
+  type MethodName,
+  RefusalError,
+  SUBSCRIPTIONS_SERVICE_NAME,
+  streamHandler,
+  unaryHandler,
+} from '@seriatim/protocol';
+import { brokerPackage } from '@seriatim/protocol/reflection';
+import { HealthImplementation } from 'grpc-health-check';
+import type { Caller } from '../access/caller.ts';
+import type { Guard } from '../access/guard.ts';
+import type { Api, ProduceName } from '../api/api.ts';
+import type { StreamName } from '../api/small-calls.ts';
+import type { ConnectionLimits } from '../net/connection-table.ts';
+import type { TlsOptions } from '../net/tls-gate.ts';
+import { methodAt } from './call-headers.ts';
+import { ClientPort, SILENT_CONSUMER_MILLISECONDS } from './client-port.ts';
+import { serveConsumeStream } from './consume-stream.ts';
+import type { Keepalive } from './pings.ts';
+import { serveProduceStream } from './produce-stream.ts';
+import { serveResponseStream } from './response-stream.ts';
+import { typedStatusInterceptor } from './typed-status.ts';
+import { UnsentBytes } from './unsent-bytes.ts';
+
+/** Limits and times of the gRPC server. */
+export interface GrpcLimits {
+  /**
+   * Most bytes of produce requests being handled (256 MiB). Above it, requests are refused with
+   * OVERLOADED. The same limit applies separately to requests that are still arriving.
+   */
+  readonly requestBytesInFlightMax: number;
+  /** Most bytes that clients were sent but have not taken yet (128 MiB). Above it, streams wait. */
+  readonly unsentBytesMax: number;
+  readonly connections: ConnectionLimits;
+  /** Calls on one connection at a time; more wait at the client (1,024). */
+  readonly streamsPerConnectionMax: number;
+  /**
+   * Longest deadline of a call, and the deadline of a call that has none, milliseconds (60,000 and
+   * 30,000).
+   */
+  readonly deadlineMilliseconds: { readonly max: number; readonly default: number };
+  /**
+   * The node pings a client after each `time`, so that proxies keep a quiet connection. It closes
+   * the connection if no answer comes within `timeout`, milliseconds (30,000 and an hour).
+   */
+  readonly keepaliveMilliseconds: Keepalive;
+}
+
+/** Limits of a server with default settings. */
+export const defaultGrpcLimits: GrpcLimits = {
+  requestBytesInFlightMax: 256 * 1024 * 1024,
+  unsentBytesMax: 128 * 1024 * 1024,
+  connections: { connectionsMax: 4_096, descriptorMax: Number.POSITIVE_INFINITY },
+  streamsPerConnectionMax: 1_024,
+  deadlineMilliseconds: { max: 60_000, default: 30_000 },
+  keepaliveMilliseconds: { time: 30_000, timeout: SILENT_CONSUMER_MILLISECONDS },
+};
+
+/** What the server needs. */
+export interface GrpcServerOptions {
+  readonly api: Api;
+  readonly guard: Guard;
+  /** Null: plain text. */
+  readonly tls: TlsOptions | null;
+  readonly clock: Clock;
+  readonly listen: { readonly host: string; readonly port: number };
+  readonly limits: GrpcLimits;
+  /** Told of every refused call. */
+  readonly onFailure: FailureListener;
+}
+
+/** A client gets this long to take the final status of a stream, milliseconds. */
+const STREAM_END_MILLISECONDS = 250;
+
+/**
+ * Serves the API over gRPC, with health checks and reflection. Produce requests, consumer
+ * requests and their answers pass through as bytes.
+ *
+ * Call `listen`, then `serve(true)`; at the end `drain`, then `close`.
+ */
+export class GrpcServer {
+  readonly #options: GrpcServerOptions;
+  readonly #server: Server;
+  readonly #port: ClientPort;
+  readonly #health = new HealthImplementation({
+    '': 'NOT_SERVING',
+    [BROKER_SERVICE_NAME]: 'NOT_SERVING',
+    [SUBSCRIPTIONS_SERVICE_NAME]: 'NOT_SERVING',
+  });
+  readonly #streams = new Set<AbortController>();
+  readonly #unsent: UnsentBytes;
+  #bytesInFlight = 0;
+  #callsInFlight = 0;
+
+  constructor(options: GrpcServerOptions) {
+    this.#options = options;
+    const { limits } = options;
+    this.#server = new Server({
+      'grpc.max_receive_message_length': GRPC_MESSAGE_BYTES_MAX,
+      'grpc.max_send_message_length': GRPC_MESSAGE_BYTES_MAX,
+      // Channelz keeps counters that nobody reads.
+      'grpc.enable_channelz': 0,
+      'grpc.max_concurrent_streams': limits.streamsPerConnectionMax,
+      interceptors: [
+        (method, call) => {
+          this.#port.inflate(call, methodAt(method.path).requestStream);
+          return typedStatusInterceptor(method, call);
+        },
+      ],
+    });
+    const names = Object.keys(METHODS) as MethodName[];
+    this.#server.addService(METHODS, Object.fromEntries(names.map((name) => [name, this.#handlerOf(name)])));
+    this.#health.addToServer(this.#server);
+    new ReflectionService(brokerPackage).addToServer(this.#server);
+    this.#port = new ClientPort({
+      grpc: this.#server,
+      clock: options.clock,
+      connections: limits.connections,
+      arrivingBytesMax: limits.requestBytesInFlightMax,
+      keepalive: limits.keepaliveMilliseconds,
+      guard: options.guard,
+      tls: options.tls,
+      onFailure: options.onFailure,
+    });
+    this.#unsent = new UnsentBytes(options.clock, limits.unsentBytesMax);
+  }
+
+  /** Rejects when the address is taken. Resolves with the port. */
+  listen(): Promise<number> {
+    return this.#port.listen(this.#options.listen);
+  }
+
+  /** Sets what health checks answer. */
+  serve(serving: boolean): void {
+    const status = serving ? 'SERVING' : 'NOT_SERVING';
+    this.#health.setStatus('', status);
+    this.#health.setStatus(BROKER_SERVICE_NAME, status);
+    this.#health.setStatus(SUBSCRIPTIONS_SERVICE_NAME, status);
+  }
+
+  /** Calls being handled, streams included. */
+  get callsInFlight(): number {
+    return this.#callsInFlight;
+  }
+
+  /** Bytes of produce requests being handled. */
+  get requestBytesInFlight(): number {
+    return this.#bytesInFlight;
+  }
+
+  /** Bytes that were sent to clients and not taken yet. */
+  get unsentBytes(): number {
+    return this.#unsent.bytes;
+  }
+
+  /**
+   * Ends open streams with SHUTTING_DOWN and waits until the calls under way are answered, at most
+   * `milliseconds`.
+   */
+  async drain(milliseconds: number): Promise<void> {
+    for (const stream of this.#streams)
+      stream.abort(new RefusalError('SHUTTING_DOWN', 'this node is shutting down'));
+    const { clock } = this.#options;
+    const end = clock.now() + milliseconds;
+    while (this.#callsInFlight > 0 && clock.now() < end) {
+      await new Promise<void>((resolve) => clock.after(10, resolve));
+    }
+  }
+
+  /** Closes all connections: normally at first, by force after {@link STREAM_END_MILLISECONDS}. */
+  async close(): Promise<void> {
+    this.#port.close();
+    await new Promise<void>((resolve) => {
+      const force = setTimeout(() => {
+        this.#server.forceShutdown();
+        resolve();
+      }, STREAM_END_MILLISECONDS);
+      this.#server.tryShutdown(() => {
+        clearTimeout(force);
+        resolve();
+      });
+    });
+  }
+
+  #handlerOf(name: MethodName): UntypedServiceImplementation[string] {
+    const { api, onFailure } = this.#options;
+    if (api.streams(name)) {
+      return streamHandler<unknown, unknown>(
+        (_request, call) => this.#counted(this.#pour(name, call)),
+        onFailure,
+      );
+    }
+    switch (name) {
+      case 'Consume':
+      case 'OrderedProduceStream':
+        return duplexHandler<Buffer, Buffer>((call) => {
+          this.#port.follow(call);
+          return this.#counted(name === 'Consume' ? this.#consumeStream(call) : this.#produceStream(call));
+        }, onFailure);
+      case 'OrderedProduce':
+      case 'Produce':
+        return unaryHandler<Buffer, Buffer>(
+          async (request, call) =>
+            this.#counted(this.#produce(name, this.#port.callerOf(call), request, this.#deadline(call))),
+          onFailure,
+        );
+      default:
+        return unaryHandler<object, unknown>(
+          async (request, call) =>
+            this.#counted(api.answer(name, this.#port.callerOf(call), request, this.#deadline(call))),
+          onFailure,
+        );
+    }
+  }
+
+  async #consumeStream(stream: ServerDuplexStream<Buffer, Buffer>): Promise<void> {
+    const caller = this.#port.callerOf(stream);
+    const pings = this.#port.pingsOf(stream);
+    const controller = new AbortController();
+    this.#streams.add(controller);
+    try {
+      await serveConsumeStream({
+        stream,
+        signal: controller.signal,
+        unsent: { open: (onStalled) => this.#unsent.open(onStalled, SILENT_CONSUMER_MILLISECONDS) },
+        onStalled: () => this.#resetSoon(stream),
+        open: (wire) => pings.open(wire, (guarded) => this.#options.api.consume(caller, guarded)),
+      });
+    } finally {
+      this.#streams.delete(controller);
+    }
+  }
+
+  async #produceStream(stream: ServerDuplexStream<Buffer, Buffer>): Promise<void> {
+    const { onFailure } = this.#options;
+    const caller = this.#port.callerOf(stream);
+    const controller = new AbortController();
+    const path = stream.getPath();
+    this.#streams.add(controller);
+    try {
+      await serveProduceStream({
+        stream,
+        signal: controller.signal,
+        unsent: this.#unsent,
+        onStalled: () => this.#resetSoon(stream),
+        answer: async (request, timeout) => {
+          const release = caller.hold('OrderedProduce', 'requestsInFlight');
+          try {
+            return await this.#produce('OrderedProduceStream', caller, request, this.#deadlineIn(timeout));
+          } finally {
+            release();
+          }
+        },
+        onFailure: (error) => onFailure(path, error),
+      });
+    } finally {
+      this.#streams.delete(controller);
+    }
+  }
+
+  async #counted<Result>(work: Promise<Result>): Promise<Result> {
+    this.#callsInFlight++;
+    try {
+      return await work;
+    } finally {
+      this.#callsInFlight--;
+    }
+  }
+
+  /** Refuses a request when those being handled hold too much memory already. */
+  async #produce(name: ProduceName, caller: Caller, request: Buffer, deadline: number): Promise<Buffer> {
+    const limit = this.#options.limits.requestBytesInFlightMax;
+    const total = this.#bytesInFlight + request.length;
+    if (total > limit) {
+      throw new RefusalError(
+        'OVERLOADED',
+        `${total} bytes of requests are being handled, the limit is ${limit}; nothing was applied, try again later`,
+      );
+    }
+    this.#bytesInFlight = total;
+    try {
+      return await this.#options.api.produce(name, caller, request, deadline);
+    } finally {
+      this.#bytesInFlight -= request.length;
+    }
+  }
+
+  /**
+   * The caller's deadline on this node's monotonic clock, a little earlier, so that a typed answer
+   * arrives before it.
+   */
+  #deadline(call: ServerUnaryCall<unknown, unknown>): number {
+    const given = call.getDeadline();
+    const left = given instanceof Date ? given.getTime() - Date.now() : given - Date.now();
+    return this.#deadlineIn(Number.isFinite(left) ? left : 0);
+  }
+
+  /** The deadline of a call that has `left` milliseconds; 0 if the caller gave none. */
+  #deadlineIn(left: number): number {
+    const { clock, limits } = this.#options;
+    const { max, default: usual } = limits.deadlineMilliseconds;
+    const milliseconds = left === 0 ? usual : Math.min(left, max);
+    return clock.now() + milliseconds - Math.min(150, Math.max(0, milliseconds) * 0.1);
+  }
+
+  async #pour(name: StreamName, call: ServerWritableStream<unknown, unknown>): Promise<void> {
+    const controller = new AbortController();
+    this.#streams.add(controller);
+    try {
+      await serveResponseStream({
+        call,
+        controller,
+        unsent: this.#unsent,
+        onStalled: () => this.#resetSoon(call),
+        open: (signal, responseBytesMax) =>
+          this.#options.api.stream(name, this.#port.callerOf(call), call.request, signal, responseBytesMax),
+      });
+    } finally {
+      this.#streams.delete(controller);
+    }
+  }
+
+  /**
+   * The client gets the status only after it has read all earlier responses. If it does not read,
+   * reset the stream.
+   */
+  #resetSoon(call: { readonly metadata: Metadata }): void {
+    this.#options.clock.after(STREAM_END_MILLISECONDS, () => this.#port.reset(call));
+  }
+}

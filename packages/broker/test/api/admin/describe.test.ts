@@ -1,0 +1,15 @@
+import { expect, it } from 'vitest';
+import { lagReason } from '../../../src/api/admin/describe.ts';
+import type { MemberStatus } from '../../../src/partition/index.ts';
+
+it.each([
+  ['replicate', true, 64, ''],
+  ['replicate', true, 65, 'catching up'],
+  ['replicate', false, 0, 'unreachable'],
+  ['probe', true, 3, 'probing'],
+])(
+  'a replica in state %s, active: %s, that lacks %i entries has the reason "%s"',
+  (state, active, behind, reason) => {
+    expect(lagReason({ state, active } as MemberStatus, behind)).toBe(reason);
+  },
+);

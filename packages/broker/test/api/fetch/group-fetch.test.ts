@@ -1,0 +1,292 @@
+/** Reading one group while it moves between real partitions. */
+import type { NodeId } from '@seriatim/multiraft';
+import {
+  DEFAULT_LIMITS,
+  decodeFetchResponse,
+  FETCH_FROM_EARLIEST,
+  FETCH_FROM_LATEST,
+  FETCH_FROM_OFFSET,
+  type FetchRequest,
+} from '@seriatim/protocol';
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { serveFetch } from '../../../src/api/fetch/group-fetch.ts';
+import type { FrontPorts } from '../../../src/api/ports.ts';
+import { encodeRemoveBefore } from '../../../src/partition/state/command.ts';
+import { serveLeader } from '../../../src/partition-calls/leader-call.ts';
+import { readQuestion } from '../../../src/partition-calls/partition-reader.ts';
+import { MovingTopic } from '../../partition/moves/moving-topic.ts';
+import { receipt } from '../../partition/setup.ts';
+
+const RUNS = Number(process.env['MODEL_RUNS'] ?? 150);
+const PARTITIONS = 3;
+const CONFIG = { tailBytesMax: 60, entryBytesMax: 60 };
+const FIRST: FetchRequest = {
+  topic: 'orders',
+  partition: 0,
+  offset: 0,
+  from: FETCH_FROM_EARLIEST,
+  untilEnd: false,
+  group: 'a',
+  responseBytes: 1,
+  followGroup: true,
+  routeEpoch: 0,
+};
+
+/**
+ * A node that leads the first partition. Another node leads the others. Its copy of the route table
+ * may be behind.
+ */
+class Node {
+  readonly topic: MovingTopic;
+  readonly ports: FrontPorts;
+  #routes: MovingTopic['routes'] = new Map();
+
+  constructor(topic: MovingTopic) {
+    this.topic = topic;
+    const partitions = topic.partitions.map((_, partition) => ({
+      partition,
+      shard: partition,
+      replicas: [],
+    }));
+    const route = () => this.#routes.get('a') ?? { partition: 0, epoch: 0 };
+    let answer: Parameters<FrontPorts['calls']['handle']>[1] = async () => [];
+    this.ports = {
+      node: 1 as NodeId,
+      clock: topic.at(0).clock,
+      limits: DEFAULT_LIMITS,
+      view: {
+        topic: () => ({ id: 1, name: 'orders', partitions }),
+        findRoute: () => (this.#routes.has('a') ? 0 : -1),
+        routePartition: () => route().partition,
+        routeEpoch: () => route().epoch,
+        shardOwner: () => 1,
+      },
+      catchUp: async () => this.catchUp(),
+      leaders: {
+        leader: (shard: number) => ({ node: shard === 0 ? 1 : 2, term: 1 }),
+        onChange: () => () => {},
+      },
+      partitions: { get: (shard: number) => topic.at(shard).partition },
+      calls: {
+        handle: (_kind: number, handler: typeof answer) => {
+          answer = handler;
+        },
+        call: async (_to: NodeId, _kind: number, parts: readonly Uint8Array[], deadline: number) =>
+          Buffer.concat(await answer(1 as NodeId, Buffer.concat(parts), deadline)),
+      },
+    } as unknown as FrontPorts;
+    const other = { ...this.ports, node: 2 as NodeId };
+    serveLeader(other, readQuestion(other));
+  }
+
+  catchUp(): void {
+    this.#routes = new Map(this.topic.routes);
+  }
+
+  /** Lets time pass until the promise settles. */
+  async until<T>(promise: Promise<T>): Promise<T> {
+    let isSettled = false;
+    const settled = promise.finally(() => {
+      isSettled = true;
+    });
+    settled.catch(() => {});
+    for (let turns = 0; !isSettled; turns++) {
+      if (turns > 1_000) throw new Error('not settled');
+      await this.topic.pass(turns < 10 ? 0 : 10);
+    }
+    return settled;
+  }
+
+  /** Reads to the end, and gives the values. */
+  async readAll(request: Partial<FetchRequest> = {}): Promise<readonly string[]> {
+    const reader = new GroupReader(this, { ...FIRST, ...request, untilEnd: true });
+    await this.until(reader.reading);
+    return reader.seen;
+  }
+}
+
+/** A client's part: collects messages, and goes on after a broken stream. */
+class GroupReader {
+  readonly seen: string[] = [];
+  reading: Promise<void> = Promise.resolve();
+  readonly #node: Node;
+  #request: FetchRequest;
+  #stop = new AbortController();
+
+  constructor(node: Node, request: FetchRequest = FIRST) {
+    this.#node = node;
+    this.#request = request;
+    this.#open();
+  }
+
+  async break(): Promise<void> {
+    this.#stop.abort();
+    await this.#node.until(this.reading);
+    this.#open();
+  }
+
+  #open(): void {
+    this.#stop = new AbortController();
+    this.reading = this.#read(this.#stop.signal);
+  }
+
+  async #read(signal: AbortSignal): Promise<void> {
+    for await (const answer of serveFetch(this.#node.ports, this.#request, signal, () => 1_000)) {
+      const { bytes, messageStarts, messageEnds, ...response } = decodeFetchResponse(answer);
+      messageStarts.forEach(
+        (start, at) => void this.seen.push(bytes.toString('utf8', start, messageEnds[at])),
+      );
+      const { partition, routeEpoch, baseOffset, runOffsets, runLengths } = response;
+      const offset = (runOffsets.at(-1) ?? baseOffset) + (runLengths.at(-1) ?? 0);
+      this.#request = { ...this.#request, from: FETCH_FROM_OFFSET, partition, routeEpoch, offset };
+    }
+  }
+}
+
+describe('Fetch that follows a group', () => {
+  it('gives its messages in order, also after it has come back', async () => {
+    const topic = await MovingTopic.create(PARTITIONS);
+    const node = new Node(topic);
+    expect(await node.readAll()).toEqual([]);
+    const { partition: home } = topic.route('a');
+    await topic.send('a', [':1', ':2']);
+    await topic.move('a', (home + 1) % PARTITIONS);
+    await topic.send('a', [':3']);
+    await topic.move('a', home);
+    await topic.send('a', [':4']);
+    // This node has not heard of the moves.
+    expect(await node.readAll()).toEqual(['a:1', 'a:2', 'a:3', 'a:4']);
+    expect(await node.readAll({ from: FETCH_FROM_LATEST })).toEqual([]);
+    const onlyHome = { followGroup: false, partition: home };
+    expect(await node.readAll(onlyHome)).toEqual(['a:1', 'a:2', 'a:4']);
+  });
+
+  it('goes on in the new partition at once, when the old one is idle', async () => {
+    const topic = await MovingTopic.create(PARTITIONS);
+    const node = new Node(topic);
+    const readers = [FETCH_FROM_EARLIEST, FETCH_FROM_LATEST].map(
+      (from) => new GroupReader(node, { ...FIRST, from }),
+    );
+    await topic.pass(100);
+    const { partition: home } = topic.route('a');
+    for (const [value, partition] of [home, home + 1, home + 2, home].entries()) {
+      await topic.move('a', partition % PARTITIONS);
+      if (value === 2) for (const reader of readers) await reader.break();
+      node.catchUp();
+      await topic.send('a', [`:${value}`]);
+      await topic.pass(60);
+      for (const { seen } of readers) expect(seen.at(-1)).toBe(`a:${value}`);
+    }
+    for (const { seen } of readers) expect(seen).toHaveLength(4);
+  });
+
+  it('gives only new messages from "latest" on, though this node has not heard of a move', async () => {
+    const topic = await MovingTopic.create(PARTITIONS);
+    const node = new Node(topic);
+    const { partition: home } = topic.route('a');
+    await topic.send('a', [':1']);
+    node.catchUp();
+    await topic.move('a', (home + 1) % PARTITIONS);
+    await topic.send('a', [':2']);
+    const reader = new GroupReader(node, { ...FIRST, from: FETCH_FROM_LATEST });
+    await topic.pass(100);
+    await topic.send('a', [':3']);
+    await topic.pass(100);
+    expect(reader.seen).toEqual(['a:3']);
+  });
+
+  it('goes on when the group ends and begins again', async () => {
+    const topic = await MovingTopic.create(PARTITIONS);
+    const node = new Node(topic);
+    const setup = topic.at(topic.route('a').partition);
+    setup.settings = { ...setup.settings, groupTtlMs: 1_000, cleanupIntervalMs: 1_000 };
+    await topic.send('a', [':1']);
+    node.catchUp();
+    const reader = new GroupReader(node);
+    await topic.pass(100);
+    const cut = { timestamp: 1, lowWatermark: 1, firstIndex: setup.shard.committed };
+    setup.shard.propose(encodeRemoveBefore(cut), () => {});
+    for (let turns = 0; turns < 5; turns++) await topic.pass(5_000);
+    expect(setup.removedRoutes).toHaveLength(1);
+    topic.routes.delete('a');
+    node.catchUp();
+    await topic.pass(1_000);
+    expect(receipt(await topic.send('a', [':new'])).firstSequence).toEqual([1]);
+    node.catchUp();
+    await topic.pass(100);
+    expect(reader.seen).toEqual(['a:1', 'a:new']);
+  });
+
+  it('passes over what retention removed while a reader was away', async () => {
+    const topic = await MovingTopic.create(PARTITIONS);
+    const node = new Node(topic);
+    const { partition: home } = topic.route('a');
+    await topic.send('a', [':1']);
+    node.catchUp();
+    const reader = new GroupReader(node);
+    await topic.pass(100);
+    await topic.send('b', [':x', ':y'], undefined, { partition: home, epoch: 1_000 });
+    const { shard } = topic.at(home);
+    const cut = { timestamp: 1, lowWatermark: 2, firstIndex: shard.committed };
+    shard.propose(encodeRemoveBefore(cut), () => {});
+    await topic.turn();
+    await reader.break();
+    await topic.send('a', [':2']);
+    await topic.pass(100);
+    expect(reader.seen).toEqual(['a:1', 'a:2']);
+  });
+
+  it('refuses to follow no group', async () => {
+    const node = new Node(await MovingTopic.create(1));
+    await expect(node.readAll({ group: '' })).rejects.toMatchObject({ code: 'INVALID_REQUEST' });
+  });
+
+  it('gives each message once and in order, whatever happens meanwhile', async () => {
+    const step = fc.tuple(fc.integer({ min: 0, max: 8 }), fc.integer({ min: 0, max: PARTITIONS - 1 }));
+    const property = fc.asyncProperty(fc.array(step, { maxLength: 40 }), async (steps) => {
+      const topic = await MovingTopic.create(PARTITIONS, CONFIG);
+      const node = new Node(topic);
+      const reader = new GroupReader(node);
+      const sent: string[] = [];
+      let moving = -1;
+      const run = async (operation: number, partition: number): Promise<void> => {
+        switch (operation) {
+          case 0:
+          case 1:
+          case 2: {
+            // A group that is being moved takes no messages.
+            if (moving >= 0) return run(3, partition);
+            const value = `:${sent.length}`;
+            expect(receipt(await topic.send('a', [value])).status).toEqual([0]);
+            sent.push(`a${value}`);
+            return;
+          }
+          case 3:
+          case 4: {
+            const to = moving >= 0 ? moving : partition;
+            if (topic.route('a').partition === to) return;
+            const last = operation === 3 ? 'route' : partition === 0 ? 'seal' : 'install';
+            await topic.move('a', to, last);
+            moving = last === 'route' ? -1 : to;
+            return;
+          }
+          case 5:
+            return reader.break();
+          case 6:
+            return topic.changeLeader(partition);
+          case 7:
+            return node.catchUp();
+          default:
+            expect(await node.readAll()).toEqual(sent);
+        }
+      };
+      for (const [operation, partition] of steps) await run(operation, partition);
+      if (moving >= 0) await run(3, 0);
+      node.catchUp();
+      for (let turns = 0; turns < 40; turns++) await topic.pass(25);
+      expect(reader.seen).toEqual(sent);
+    });
+    await fc.assert(property, { numRuns: RUNS });
+  });
+});

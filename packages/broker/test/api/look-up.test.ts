@@ -1,0 +1,106 @@
+import {
+  decodeOrderedProduceResponse,
+  encodeGroupField,
+  encodeMessage,
+  messageSize,
+  NO_PARTITION,
+  WireWriter,
+  writeOrderedProduceRequest,
+} from '@seriatim/protocol';
+import { beforeEach, describe, expect, it } from 'vitest';
+import { FrontDoor } from '../../src/api/front-door.ts';
+import type { FrontPorts } from '../../src/api/ports.ts';
+import type { TopicView } from '../../src/contracts/cluster.ts';
+import { MetaClient } from '../../src/control/client.ts';
+import { MetaLeader } from '../../src/control/meta-leader.ts';
+import { GatheringRouteAssigner } from '../../src/control/route-assigner.ts';
+import { Router } from '../../src/control/router.ts';
+import {
+  FakeLeaders,
+  FakeMetaShard,
+  FakeNetwork,
+  ManualClock,
+  registerNodes,
+  topicCommand,
+} from '../meta/fakes.ts';
+import { FakeCluster, FakePartition, node } from './fakes.ts';
+
+const GROUPS_MAX = 3;
+
+/** The front door of a node with the real meta state and the real assigner of routes. */
+function newDoor(): { readonly door: FrontDoor; readonly deadline: () => number } {
+  const clock = new ManualClock();
+  const meta = new FakeMetaShard(1);
+  registerNodes(meta, 1);
+  meta.apply(topicCommand('orders', 1, 1, GROUPS_MAX));
+  const view = meta.state(1);
+  for (const { id } of view.operations()) meta.apply({ type: 'endOperation', operation: id, time: 1 });
+  meta.lead(1);
+  const client = new MetaClient({
+    node: node(1),
+    clock,
+    leader: new MetaLeader(view, new FakeLeaders()),
+    state: view,
+    shard: () => meta.shard(1),
+    calls: new FakeNetwork().callsOf(1),
+  });
+  const topic = view.topic('orders') as TopicView;
+  const partition = new FakePartition(0).asPartition(topic.id, 0);
+  const ports: FrontPorts = {
+    ...new FakeCluster(1, 1).ports(node(1)),
+    clock,
+    view,
+    router: new Router(view),
+    assigner: new GatheringRouteAssigner({
+      clock,
+      view,
+      submit: (command, deadline) => client.submit(command, deadline),
+    }),
+    leaders: { leader: () => ({ node: node(1), term: 1 }), onChange: () => () => {} },
+    partitions: { get: () => partition, all: () => [partition] },
+  };
+  return { door: new FrontDoor(ports), deadline: () => clock.now() + 1_000 };
+}
+
+function request(groups: readonly string[]): Buffer {
+  const writer = new WireWriter(256);
+  for (const group of groups) {
+    const field = encodeGroupField(group);
+    encodeMessage(writer, { value: 'x' }, field, messageSize({ value: 'x' }, field.length));
+  }
+  const head = { topic: 'orders', producerId: 0, producerEpoch: 0, runLengths: [], runSequences: [] };
+  writeOrderedProduceRequest(writer, head);
+  return Buffer.from(writer.take());
+}
+
+describe('a topic with as many groups as it allows', () => {
+  let door: FrontDoor;
+  let deadline: () => number;
+  beforeEach(() => {
+    ({ door, deadline } = newDoor());
+  });
+
+  it('refuses messages of new groups for good, and stores those of known groups', async () => {
+    await door.orderedProduce(request(['a', 'b']), deadline());
+    const response = await door.orderedProduce(request(['new 1', 'a', 'new 2', 'b']), deadline());
+    const answer = decodeOrderedProduceResponse(response);
+    expect(answer.successfulMessages).toBe(3);
+    expect(answer.partitionErrors).toMatchObject([
+      { partition: NO_PARTITION, code: 'TOO_MANY_GROUPS', notApplied: true, messageIndexes: [2] },
+    ]);
+  });
+
+  it('tells a named producer which groups are refused, and where it stands in the others', async () => {
+    await door.orderedProduce(request(['a', 'b', 'c']), deadline());
+    const opening = { topic: 'orders', producerName: 'billing', epoch: 0, producerId: 0 };
+    const groups = ['new 1', 'a', 'new 2', 'c'];
+    const answer = await door.openWriter(
+      { ...opening, instance: 'one', previousEpoch: 0, groups },
+      deadline(),
+    );
+    expect(answer.partitionErrors).toMatchObject([
+      { partition: NO_PARTITION, code: 'TOO_MANY_GROUPS', notApplied: true, messageIndexes: [0, 2] },
+    ]);
+    expect(answer.lastProducerSequences).toEqual([0, 3, 0, 3]);
+  });
+});

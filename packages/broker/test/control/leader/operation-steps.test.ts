@@ -1,0 +1,95 @@
+import type { Clock, ShardId } from '@seriatim/multiraft';
+import { RefusalError } from '@seriatim/protocol';
+import { beforeEach, expect, test } from 'vitest';
+import type { TopicId } from '../../../src/contracts/cluster.ts';
+import type { PartitionAdministration } from '../../../src/contracts/subscription.ts';
+import { OperationSteps } from '../../../src/control/leader/operation-steps.ts';
+import { groupColumns } from '../../../src/meta/command-codec.ts';
+import type { MetaState } from '../../../src/meta/state.ts';
+import {
+  FakeLeaders,
+  FakeMetaShard,
+  ManualClock,
+  registerNodes,
+  topicCommand,
+  utf8,
+} from '../../meta/fakes.ts';
+
+const TOPIC = 1 as TopicId;
+const GROUPS = Array.from({ length: 20 }, (_, at) => `g${at}`);
+
+let meta: FakeMetaShard;
+let state: MetaState;
+/** Partitions that can't be asked. */
+let unreachable: Set<number>;
+/** What partitions were asked: the call and the groups. */
+let asked: string[];
+
+beforeEach(() => {
+  meta = new FakeMetaShard(1);
+  state = meta.state(1);
+  unreachable = new Set();
+  asked = [];
+  registerNodes(meta, 3);
+  meta.run(topicCommand('orders', 4, 3));
+  meta.run({ type: 'assignRoutes', topics: [groupColumns(TOPIC, GROUPS.map(utf8))] });
+});
+
+const partitionOf = (group: string): number => {
+  const name = utf8(group);
+  return state.routePartition(TOPIC, state.findRoute(TOPIC, name, 0, name.length));
+};
+
+function administrationOf(shard: ShardId): PartitionAdministration {
+  const partition = state.shardOwner(shard)?.partition.partition ?? -1;
+  const ask = async <T>(call: string, answer: T): Promise<T> => {
+    if (unreachable.has(partition)) throw new RefusalError('NO_LEADER', `partition ${partition}`);
+    asked.push(`${call} ${partition}`);
+    return answer;
+  };
+  return {
+    seal: (routes) => ask('seal', { groups: routes.map(({ group }) => group), records: new Uint8Array(0) }),
+    install: () => ask('install', undefined),
+    remainders: () => ask('remainders', []),
+  } as Partial<PartitionAdministration> as PartitionAdministration;
+}
+
+/** Runs the step of an operation that moves all groups to a partition. */
+async function move(to: number, before = (): void => {}): Promise<boolean> {
+  meta.run({ type: 'moveGroups', topic: TOPIC, groups: GROUPS, to, token: 'one', time: 1 });
+  const clock: Clock = new ManualClock();
+  const steps = new OperationSteps({
+    clock,
+    state,
+    leaders: new FakeLeaders(),
+    administration: { at: administrationOf },
+    submit: async (command) => meta.run(command) as never,
+    ask: () => Promise.reject(new Error('not needed here')),
+    alive: () => true,
+  });
+  const operation = state.operations().find(({ kind }) => kind === 'moveGroups');
+  const step = operation === undefined ? undefined : steps.of(operation)[0];
+  if (step === undefined) throw new Error('there is no step');
+  before();
+  return step.run(clock.now() + 5_000);
+}
+
+test('groups of a partition that answers move, although another one does not', async () => {
+  unreachable.add(1);
+  const left = GROUPS.filter((group) => partitionOf(group) === 1);
+  await expect(move(0)).rejects.toMatchObject({ code: 'NO_LEADER' });
+  expect(GROUPS.filter((group) => partitionOf(group) !== 0)).toEqual(left);
+});
+
+test('no group is sealed while the partition that it moves to does not answer', async () => {
+  unreachable.add(0);
+  await expect(move(0)).rejects.toMatchObject({ code: 'NO_LEADER' });
+  expect(asked).toEqual([]);
+});
+
+test('a move ends when its topic is deleted', async () => {
+  expect(await move(0, () => meta.run({ type: 'deleteTopic', name: 'orders', token: 'two', time: 2 }))).toBe(
+    true,
+  );
+  expect(asked).toEqual([]);
+});

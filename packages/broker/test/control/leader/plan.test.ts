@@ -1,0 +1,107 @@
+import type { NodeId } from '@seriatim/multiraft';
+import { expect, test } from 'vitest';
+import { Random } from '../../../../testkit/src/simulation/random.ts';
+import { chooseVoters, countReplicas, nextStep, type PlannedNode } from '../../../src/control/leader/plan.ts';
+import { NODES_LEVEL } from '../../../src/meta/model.ts';
+import { FakeMetaShard, ids, topicCommand } from '../../meta/fakes.ts';
+
+const nodesWith = (label: string, values: string): PlannedNode[] =>
+  ids(values.length).map((id) => ({ id, [label]: values[id - 1], isActive: true, health: 'up' }));
+
+/** A cluster whose replicas are all on the first three nodes. */
+function crowded(nodes: readonly PlannedNode[], partitions: number) {
+  const meta = new FakeMetaShard(1);
+  const state = meta.state(1);
+  meta.apply({ type: 'form', clusterId: 'c', nodes: ids(nodes.length) });
+  for (const { id } of nodes) {
+    const start = { pid: 1, bootNumber: 1, featureLevel: NODES_LEVEL };
+    meta.apply({ type: 'registerNode', id, clientAddress: '', peerAddress: '', ...start });
+    if (id === 3) for (const name of ['a', 'b']) meta.apply(topicCommand(name, partitions, 3));
+  }
+  meta.apply({ type: 'raiseFeatureLevel', level: NODES_LEVEL });
+  const step = (now = nodes) => {
+    const moving = new Map(state.replicaMoves().map(({ shard, to }) => [shard, to]));
+    const next = nextStep({ nodes: now, topics: state.topics(), moving, isLed: () => true });
+    const stamp = { token: `${state.appliedIndex}`, time: 1 };
+    if (next !== undefined) meta.apply({ ...next, ...stamp });
+    return next;
+  };
+  const settle = () => {
+    for (let steps = 0; step() !== undefined; steps++) {
+      expect(steps).toBeLessThan(10 * partitions);
+      for (const { id } of state.replicaMoves()) meta.apply({ type: 'endOperation', operation: id, time: 2 });
+    }
+    return state.topics().flatMap((topic) => topic.partitions);
+  };
+  return { state, step, settle };
+}
+
+test.each(['machine', 'zone'])('no two replicas share a %s while another one is free', (label) => {
+  const random = new Random(label);
+  for (let round = 0; round < 100; round++) {
+    const values = Array.from({ length: 3 + random.below(6) }, () => random.pick([...'abcd'])).join('');
+    for (const { replicas } of crowded(nodesWith(label, values), 1 + random.below(8)).settle()) {
+      expect(new Set(replicas.map(({ node }) => values[node - 1])).size, values).toBe(
+        Math.min(3, new Set(values).size),
+      );
+    }
+  }
+});
+
+test('each topic spreads evenly to new nodes', () => {
+  const { settle, state } = crowded(nodesWith('machine', 'abcde'), 10);
+  const leaders = countReplicas(settle().map(({ replicas }) => ({ replicas: replicas.slice(0, 1) })));
+  expect([...leaders.values()]).toEqual([4, 4, 4, 4, 4]);
+  for (const { partitions } of state.topics())
+    expect([...countReplicas(partitions).values()]).toEqual([6, 6, 6, 6, 6]);
+});
+
+test('moves to a full node do not block other moves, and it gets no more', () => {
+  const nodes = nodesWith('machine', 'abcde');
+  const { step } = crowded(nodes, 8);
+  const early = nodes.slice(0, 4);
+  expect([step(early), step(early), step()]).toMatchObject([{ to: 4 }, { to: 4 }, undefined]);
+  const later = nodes.map((node) => ({ ...node, isFull: node.id === 4 }));
+  expect([step(later), step(later), step(later)]).toMatchObject([{ to: 5 }, { to: 5 }, undefined]);
+});
+
+test('two replicas move at a time, and they come back if their target stays down', () => {
+  const nodes = nodesWith('machine', 'abcd');
+  const { state, step } = crowded(nodes, 8);
+  const placement = () =>
+    state.topics().flatMap(({ partitions }) => partitions.map(({ replicas }) => replicas));
+  const before = placement();
+  expect([step(), step(), step()]).toMatchObject([{ to: 4 }, { to: 4 }, undefined]);
+  const later = nodes.map((node): PlannedNode => (node.id === 4 ? { ...node, health: 'down' } : node));
+  expect([step(later), step(later), step(later)]).toMatchObject([{ from: 4 }, { from: 4 }, undefined]);
+  expect(placement()).toEqual(before);
+});
+
+test.each([
+  ['abcd', [2, 3, 4], [2, 3, 4]],
+  ['abcdef', [1, 2, 6], [1, 2, 3, 4, 6]],
+  ['aaabc', [1, 2, 3], [1, 4, 5]],
+  ['aaabbbccc', [1, 2, 3, 4, 5], [1, 2, 4, 5, 7]],
+])('on machines %s, the meta voters %j become %j', (machines, current, wanted) => {
+  expect([...chooseVoters(nodesWith('machine', machines), current as NodeId[])].sort()).toEqual(wanted);
+});
+
+test('the meta shard keeps three voters while a topic needs three nodes', () => {
+  const nodes = nodesWith('machine', 'abc').map((node) => ({ ...node, isActive: node.id !== 1 }));
+  expect(chooseVoters(nodes, ids(3), crowded(nodes, 1).state.topics())).toHaveLength(3);
+  expect(chooseVoters(nodes, ids(3), [])).toEqual([2, 3]);
+});
+
+test('the meta voters stay if the better ones would have no running majority', () => {
+  const nodes = nodesWith('zone', 'aabbc').map(
+    (node): PlannedNode => ({ ...node, isActive: node.id !== 3, health: node.id > 3 ? 'down' : 'up' }),
+  );
+  expect(chooseVoters(nodes, ids(5))).toEqual(ids(5));
+});
+
+test('a learner that is down does not keep a leaving node among the meta voters', () => {
+  const nodes = nodesWith('machine', 'abcdef').map(
+    (node): PlannedNode => ({ ...node, isActive: node.id !== 5, health: node.id > 4 ? 'down' : 'up' }),
+  );
+  expect(chooseVoters(nodes, ids(5))).toEqual([1, 2, 3]);
+});

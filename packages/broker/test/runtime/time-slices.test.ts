@@ -1,0 +1,73 @@
+import type { Clock } from '@seriatim/multiraft';
+import { expect, test } from 'vitest';
+import { timeSlices } from '../../src/runtime/time-slices.ts';
+
+/** An event loop by hand, and walks over rows of which each takes a millisecond. */
+class Loop implements Clock {
+  time = 0;
+  /** Names of the walks whose rows were read, turn by turn. */
+  readonly turns: string[][] = [[]];
+  #soon: (() => void)[] = [];
+
+  now(): number {
+    return this.time;
+  }
+  wallTime(): number {
+    return this.time;
+  }
+  after(): () => void {
+    throw new Error('no timers');
+  }
+  soon(run: () => void): void {
+    this.#soon.push(run);
+  }
+
+  async run(turns: number): Promise<void> {
+    for (let turn = 0; turn < turns; turn++) {
+      this.turns.push([]);
+      for (const run of this.#soon.splice(0)) run();
+      await new Promise((resolve) => setImmediate(resolve));
+    }
+  }
+
+  async walk(name: string, rows: number): Promise<void> {
+    const slices = timeSlices(this);
+    for (let row = 0; row < rows; row++) {
+      if (slices.over) await slices.next();
+      this.time++;
+      this.turns.at(-1)?.push(name);
+    }
+  }
+}
+
+test('all walks of a node together take one slice of a turn, and each has its turn', async () => {
+  const loop = new Loop();
+  const walks = ['a', 'b', 'c'].map((name) => loop.walk(name, 10));
+  await loop.run(8);
+  await Promise.all(walks);
+  expect(loop.turns.map((rows) => rows.join(''))).toEqual([
+    'aaaaa',
+    'aaaaa',
+    'bbbbb',
+    'ccccc',
+    'bbbbb',
+    'ccccc',
+    '',
+    '',
+    '',
+  ]);
+});
+
+test('readers do not wait for lists', () => {
+  const loop = new Loop();
+  const lists = timeSlices(loop);
+  expect(lists.over).toBe(false);
+  loop.time += 5;
+  expect([lists.over, timeSlices(loop, 'records').over]).toEqual([true, false]);
+});
+
+test('a short walk is not interrupted', async () => {
+  const loop = new Loop();
+  await loop.walk('a', 3);
+  expect(loop.turns).toEqual([['a', 'a', 'a']]);
+});

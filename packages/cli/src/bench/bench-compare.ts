@@ -1,0 +1,62 @@
+import { type ChildProcess, fork } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { UsageError } from '../options/usage.ts';
+import type { Comparison, Report } from './bench-report.ts';
+import type { BenchOptions } from './bench-run.ts';
+
+const OWN_CLONE = fileURLToPath(new URL('../../../..', import.meta.url));
+const PROGRAM = fileURLToPath(new URL('../../dist/bin/bench-build.js', import.meta.url));
+
+/**
+ * Measures this clone and the one in `directory`. Each gets its own cluster, and a process that
+ * sends the same load through the clone's client library. They take turns, round by round, so that
+ * a change in the machine's speed affects both.
+ */
+export async function compareBuilds(directory: string, options: BenchOptions): Promise<Comparison> {
+  for (const clone of [directory, OWN_CLONE]) {
+    if (existsSync(join(clone, 'scripts', 'start.mjs'))) continue;
+    throw new UsageError(`--compare needs two clones of Seriatim's repository; ${clone} is not one`);
+  }
+  const other = new Build(resolve(directory), options);
+  const own = new Build(OWN_CLONE, options);
+  try {
+    while (other.report === null || own.report === null) {
+      await other.step();
+      await own.step();
+    }
+    return { this: own.report, other: other.report };
+  } finally {
+    await Promise.all([other.stop(), own.stop()]);
+  }
+}
+
+/** The process that measures one clone; see bin/bench-build.ts. */
+class Build {
+  report: Report | null = null;
+  readonly #clone: string;
+  readonly #child: ChildProcess;
+  readonly #ended: Promise<unknown>;
+
+  constructor(clone: string, options: BenchOptions) {
+    this.#clone = clone;
+    this.#child = fork(PROGRAM, [clone, JSON.stringify(options)], { stdio: ['ignore', 2, 2, 'ipc'] });
+    this.#ended = once(this.#child, 'exit');
+  }
+
+  /** Lets the process do its next step, and waits for the end of it. */
+  async step(): Promise<void> {
+    if (this.report !== null) return;
+    this.#child.send('go', () => {});
+    const said = await Promise.race([once(this.#child, 'message'), this.#ended.then(() => null)]);
+    if (said === null) throw new Error(`the benchmark of ${this.#clone} has failed`);
+    this.report = said[0].report ?? null;
+  }
+
+  async stop(): Promise<void> {
+    if (this.#child.connected) this.#child.disconnect();
+    await this.#ended;
+  }
+}

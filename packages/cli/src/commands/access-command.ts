@@ -1,0 +1,111 @@
+import { AccessAdmin, type NewIdentity } from '@seriatim/client';
+import {
+  type AuditEvent,
+  type IdentityInfo,
+  type IdentityLimits,
+  NO_LIMITS,
+  protoName,
+} from '@seriatim/protocol';
+import { fromNow } from '@seriatim/protocol/words';
+import { callOf, say, withClient } from '../options/clients.ts';
+import type { CommonOptions } from '../options/usage.ts';
+import { type Columns, writeFields, writeTable } from '../output/table.ts';
+import { note, type Terminal, write, writeJson } from '../output/terminal.ts';
+
+const withAccess = withClient(AccessAdmin);
+const NOT_SECURED = 'This node is not secured: it asks for no credentials, and everybody may do everything.';
+
+/** Options of the commands that give rights. */
+export interface RightsOptions extends CommonOptions, Partial<IdentityLimits> {
+  readonly name: string;
+  readonly allow?: readonly string[];
+}
+
+/** Options of `audit`. */
+export interface AuditOptions extends CommonOptions {
+  readonly who?: string;
+  readonly actions?: boolean;
+  readonly refused?: boolean;
+  readonly limit: number;
+}
+
+const IDENTITIES: Columns<IdentityInfo> = {
+  Name: ({ name }) => name,
+  Kind: ({ certificate }) => (certificate ? 'certificate' : 'token'),
+  Allowed: ({ grants }) => grants.join(' '),
+  Limits: ({ limits }) =>
+    Object.entries(limits ?? {})
+      .flatMap(([name, value]) => (value === 0 ? [] : `${protoName(name)}=${value}`))
+      .join(' '),
+  Created: ({ createdMs }) => fromNow(createdMs),
+};
+
+const EVENTS: Columns<AuditEvent> = {
+  Time: ({ timeMs }) => `${new Date(timeMs).toISOString().slice(0, 19)}Z`,
+  Node: ({ node }) => node,
+  Who: ({ who }) => who || '-',
+  From: ({ address }) => address,
+  Action: ({ action }) => action,
+  Result: ({ code, count }) => (count > 1 ? `${code} (${count} times)` : code),
+  Detail: ({ detail }) => detail,
+};
+
+/** `token create` */
+export async function createToken(terminal: Terminal, options: RightsOptions): Promise<void> {
+  const { name } = options;
+  const token = await withAccess(options, async (admin) => {
+    if ((await admin.caller(callOf(options))).name === '') note(terminal, NOT_SECURED);
+    return admin.createToken(identityOf(options), callOf(options));
+  });
+  if (options.json) return writeJson(terminal, { name, token });
+  await write(terminal.stdout, `${token}\n`);
+  note(terminal, `Created the token of "${name}". Keep it now: nobody can show it again.`);
+}
+
+/** `certificates allow` */
+export async function allowCertificate(terminal: Terminal, options: RightsOptions): Promise<void> {
+  const { name } = options;
+  await withAccess(options, (admin) => admin.allowCertificate(identityOf(options), callOf(options)));
+  await say(terminal, options, { name }, `Certificates with the name "${name}" have these rights now.`);
+}
+
+/** `token list` */
+export async function listIdentities(terminal: Terminal, options: CommonOptions): Promise<void> {
+  const identities = await withAccess(options, (admin) => admin.list(callOf(options)));
+  if (options.json) await writeJson(terminal, { identities });
+  else await writeTable(terminal, identities, IDENTITIES, 'No identities. `seriatim token create` adds one.');
+}
+
+/** `token revoke` */
+export async function revokeIdentity(
+  terminal: Terminal,
+  name: string,
+  options: CommonOptions,
+): Promise<void> {
+  await withAccess(options, (admin) => admin.revoke(name, callOf(options)));
+  await say(terminal, options, { name }, `Revoked "${name}".`);
+}
+
+/** `whoami` */
+export async function describeCaller(terminal: Terminal, options: CommonOptions): Promise<void> {
+  const caller = await withAccess(options, (admin) => admin.caller(callOf(options)));
+  if (options.json || caller.name === '') await say(terminal, options, caller, NOT_SECURED);
+  else await writeFields(terminal, { Name: caller.name, Allowed: caller.grants.join(' ') });
+}
+
+/** `audit` */
+export async function listAuditEvents(terminal: Terminal, options: AuditOptions): Promise<void> {
+  const { limit, who = '', actions = false, refused = false } = options;
+  const filter = { limit, who, withoutActions: refused && !actions, withoutRefusals: actions && !refused };
+  const events = await withAccess(options, (admin) => admin.audit(filter, callOf(options)));
+  if (options.json) await writeJson(terminal, { events });
+  else await writeTable(terminal, events, EVENTS, 'No events.');
+}
+
+function identityOf({ name, allow = [], ...options }: RightsOptions): NewIdentity {
+  return {
+    name,
+    allow,
+    limits: Object.fromEntries(Object.entries(options).filter(([key]) => key in NO_LIMITS)),
+  };
+}

@@ -1,0 +1,104 @@
+/** `seriatim backup create`, `verify` and `restore`. */
+import {
+  type BackupSource,
+  createBackup,
+  loadConfig,
+  machineNodes,
+  restoreBackup,
+  verifyBackup,
+} from '@seriatim/broker';
+import { Cluster, SeriatimError } from '@seriatim/client';
+import { count, size } from '@seriatim/protocol/words';
+import { callOf, say, withClient } from '../options/clients.ts';
+import { type CommonOptions, UsageError } from '../options/usage.ts';
+import { writeTable } from '../output/table.ts';
+import { note, type Terminal, writeJson } from '../output/terminal.ts';
+
+const asOf = (timeMs: number): string => `as of ${new Date(timeMs).toISOString()}`;
+
+export async function create(terminal: Terminal, directory: string, options: CommonOptions): Promise<void> {
+  const created = await withClient(Cluster)(options, (cluster) => {
+    const source: BackupSource = (name, request) =>
+      cluster
+        .retrying(name, callOf(options), ({ connection, timeoutMilliseconds }) =>
+          connection.call(name, request, timeoutMilliseconds),
+        )
+        .catch(explainOldNode);
+    return createBackup(source, directory, (name) => {
+      if (terminal.stderr.isTTY === true) note(terminal, `Copying ${name}`);
+    });
+  });
+  const { topics, timeMs, bytes, transferredBytes, repaired } = created;
+  for (const damage of repaired) note(terminal, `${damage}. This run has replaced it.`);
+  const sizes = `The backup has ${size(bytes)}; this run transferred ${size(transferredBytes)}.`;
+  await say(
+    terminal,
+    options,
+    created,
+    `Backed up ${count(topics.length, 'topic')} ${asOf(timeMs)}. ${sizes} To check its files: npx seriatim backup verify ${directory}`,
+  );
+}
+
+function explainOldNode(error: unknown): never {
+  if (!(error instanceof SeriatimError) || error.code !== 'UNSUPPORTED') throw error;
+  throw new SeriatimError('UNSUPPORTED', 'a node is too old for backups; upgrade all nodes first', {
+    cause: error,
+  });
+}
+
+/** Resolves with true if the backup is sound. */
+export async function verify(
+  terminal: Terminal,
+  directory: string,
+  options: { readonly json?: true },
+): Promise<boolean> {
+  const verified = await verifyBackup(directory);
+  const problems = verified.topics.flatMap((topic) => topic.problems);
+  if (options.json) await writeJson(terminal, verified);
+  else {
+    await writeTable(terminal, verified.topics, {
+      Topic: ({ name }) => name,
+      Partitions: ({ partitions }) => partitions,
+      Subscriptions: ({ subscriptions }) => subscriptions,
+      'Sound messages': ({ messages }) => messages,
+      State: (topic) => (topic.problems.length === 0 ? 'sound' : 'damaged'),
+    });
+    const verdict =
+      problems.length === 0
+        ? 'sound.'
+        : 'damaged. Run `backup create` again to replace the damaged files, or restore only the sound topics.';
+    note(terminal, [...problems, `The backup ${asOf(verified.timeMs)} is ${verdict}`].join('\n'));
+  }
+  return problems.length === 0;
+}
+
+export async function restore(
+  terminal: Terminal,
+  directory: string,
+  options: {
+    readonly config?: string;
+    readonly processes?: string;
+    readonly topic?: readonly string[];
+    readonly json?: true;
+  },
+): Promise<void> {
+  const { env: environment } = terminal;
+  if ((options.config ?? environment['SERIATIM_CONFIG'] ?? environment['SERIATIM_NODE_ID']) === undefined) {
+    throw new UsageError('name the configuration of the new node with --config');
+  }
+  const config = loadConfig({
+    arguments: options.config === undefined ? [] : ['--config', options.config],
+    environment: {
+      ...environment,
+      SERIATIM_PROCESSES: options.processes ?? environment['SERIATIM_PROCESSES'],
+    },
+  });
+  for (const node of machineNodes(config)) {
+    const restored = await restoreBackup(directory, node, options.topic ?? []);
+    const { topics, timeMs, clusterId, notes } = restored;
+    const done = `Restored ${count(topics.length, 'topic')} ${asOf(timeMs)} for node ${node.nodeId} of cluster ${clusterId}.`;
+    if (options.json) await writeJson(terminal, restored);
+    else note(terminal, [...notes, done].join('\n'));
+  }
+  if (!options.json) note(terminal, 'Start the nodes when all of them are restored.');
+}

@@ -1,0 +1,78 @@
+import { randomBytes } from 'node:crypto';
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { isIP } from 'node:net';
+import { join } from 'node:path';
+import { drawToken, IDENTITY_NAME, nodeCertificateName } from '@seriatim/protocol';
+import { UsageError } from '../options/usage.ts';
+import { note, type Terminal } from '../output/terminal.ts';
+import { createAuthority, issue, type KeyPair, type Subject } from './authority.ts';
+
+/** Options of `certificates create`. */
+export interface CertificateOptions {
+  readonly node?: readonly string[];
+  readonly client?: readonly string[];
+  readonly out: string;
+  readonly days: number;
+}
+
+/** A certificate to create, and the beginning of the names of its files. */
+type Wanted = Omit<Subject, 'days'> & { readonly stem: string };
+
+const SECRET = 0o600;
+const PUBLIC = 0o644;
+
+/** `certificates create`. It replaces certificates, but never the authority or a secret. */
+export async function createCertificates(terminal: Terminal, options: CertificateOptions): Promise<void> {
+  const { node = [], client = [], out, days } = options;
+  const wanted = [...node.map(nodeOf), ...client.map(clientOf)];
+  if (wanted.length === 0) throw new UsageError('give --node 1=HOST for each node, or --client NAME');
+  mkdirSync(out, { recursive: true });
+  const save = (name: string, text: string, mode: number): void => {
+    // A running node must never read half a file.
+    const draft = join(out, `.${name}.${process.pid}`);
+    writeFileSync(draft, text, { mode, flag: 'wx', flush: true });
+    renameSync(draft, join(out, name));
+    note(terminal, `Wrote ${join(out, name)}`);
+  };
+  const savePair = (stem: string, { certificate, key }: KeyPair): void => {
+    save(`${stem}.key`, key, SECRET);
+    save(`${stem}.pem`, certificate, PUBLIC);
+  };
+  const has = (name: string): boolean => existsSync(join(out, name));
+  const read = (name: string): string => readFileSync(join(out, name), 'utf8');
+  if (has('authority.pem') !== has('authority.key')) {
+    throw new UsageError(`${out} must have both authority.pem and authority.key, or neither`);
+  }
+  if (!has('authority.pem')) {
+    note(terminal, `${out} has no authority, so this creates a new one. An existing cluster won't trust it.`);
+    if (!has('cluster-secret')) save('cluster-secret', `${randomBytes(32).toString('hex')}\n`, SECRET);
+    if (!has('admin-token')) save('admin-token', `${drawToken()}\n`, SECRET);
+    savePair('authority', await createAuthority());
+  }
+  const authority = { certificate: read('authority.pem'), key: read('authority.key') };
+  for (const one of wanted) savePair(one.stem, await issue(authority, { ...one, days }));
+  note(
+    terminal,
+    'Keep authority.key away from nodes and clients. docs/security.md says where each file goes.',
+  );
+}
+
+function nodeOf(text: string): Wanted {
+  const [, id, list = ''] = /^([1-9]\d{0,2})=(.+)$/.exec(text) ?? [];
+  const hosts = list.split(',');
+  if (!hosts.every((host) => isIP(host) !== 0 || /^[A-Za-z0-9._-]+$/.test(host))) {
+    throw new UsageError(
+      `--node ${text} is not ID=HOST,… such as 1=broker-1.example.com,10.0.0.1 (no ports)`,
+    );
+  }
+  // A node's HTTP port is on loopback by default.
+  const all = new Set([...hosts, 'localhost', '127.0.0.1']);
+  return { stem: `node-${id}`, name: nodeCertificateName(Number(id)), hosts: [...all] };
+}
+
+function clientOf(name: string): Wanted {
+  if (!IDENTITY_NAME.test(name) || /^seriatim-node-/i.test(name)) {
+    throw new UsageError(`--client ${name}: use 1 to 128 of A-Z a-z 0-9 . _ @ -, and not the name of a node`);
+  }
+  return { stem: `client-${name}`, name, hosts: [] };
+}

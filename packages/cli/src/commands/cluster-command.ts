@@ -1,0 +1,153 @@
+import { setTimeout as pause } from 'node:timers/promises';
+import type { Admin } from '@seriatim/client';
+import type { DescribeClusterResponse, NodeInfo, PartitionInfo } from '@seriatim/protocol';
+import { count } from '@seriatim/protocol/words';
+import { callOf, withAdmin, withSubscriptions } from '../options/clients.ts';
+import type { CommonOptions } from '../options/usage.ts';
+import { type Columns, writeSummary, writeTable } from '../output/table.ts';
+import { note, type Terminal, write, writeJson } from '../output/terminal.ts';
+import { health, lagOf } from './topic-command.ts';
+
+interface TopicStatus {
+  readonly name: string;
+  readonly partitions: readonly PartitionInfo[];
+  /** A recovery has left some partitions with fewer replicas than the topic shall have. */
+  readonly lacksReplicas: boolean;
+}
+
+const TOO_FEW = ', too few replicas';
+
+const TOPICS: Columns<TopicStatus> = {
+  Topic: ({ name }) => name,
+  Messages: ({ partitions }) =>
+    partitions.reduce((sum, { lowWatermark, highWatermark }) => sum + highWatermark - lowWatermark, 0),
+  Groups: ({ partitions }) => partitions.reduce((sum, { groups }) => sum + groups, 0),
+  State: ({ partitions, lacksReplicas }) => health(partitions) + (lacksReplicas ? TOO_FEW : ''),
+};
+
+/** Pause between two looks of `--wait`. */
+const LOOK_MILLISECONDS = 250;
+/** Time for the last look of `--wait`, and for each question about parked groups. */
+const ANSWER_MILLISECONDS = 3_000;
+
+/** Options of `status`. */
+interface StatusOptions extends CommonOptions {
+  /** Wait until the cluster is healthy. */
+  readonly wait?: boolean;
+}
+
+interface Status extends DescribeClusterResponse {
+  readonly topics: readonly TopicStatus[];
+  /** All nodes are up, each shard has a leader, and all replicas of partitions are in sync. */
+  readonly isHealthy: boolean;
+}
+
+/**
+ * `cluster status`. Returns whether the cluster is healthy; `--json` judges only with `--wait`. In
+ * the JSON, leaders are node ids; 0 means that no leader is known.
+ */
+export function clusterStatus(terminal: Terminal, options: StatusOptions): Promise<boolean> {
+  return withAdmin(options, async (admin) => {
+    const awaited = options.wait === true ? await whenHealthy(admin, options) : undefined;
+    if (options.json) {
+      await writeJson(terminal, forScripts(awaited ?? (await admin.describeCluster(callOf(options)))));
+      return awaited?.isHealthy ?? true;
+    }
+    const status = awaited ?? (await statusOf(admin, options));
+    await writeStatus(terminal, status);
+    if (!status.isHealthy)
+      note(
+        terminal,
+        'Only partitions with a leader work. Start nodes that are down again.\nFor other causes, run `npx seriatim doctor`, or see "Runbooks" in docs/operations.md of Seriatim.',
+      );
+    await noteParked(terminal, options).catch((error: Error) =>
+      note(terminal, `Parked groups could not be counted: ${error.message}`),
+    );
+    return status.isHealthy;
+  });
+}
+
+/** Parked groups are no fault of the cluster, but somebody has to look at them. */
+function noteParked(terminal: Terminal, options: CommonOptions): Promise<void> {
+  const call = { timeoutMilliseconds: ANSWER_MILLISECONDS };
+  return withSubscriptions(options, async (admin) => {
+    for (const { topic, name } of await admin.list(undefined, call)) {
+      const { partitions } = await admin.describe(topic, name, call);
+      const parked = partitions.reduce((sum, { groupsParked }) => sum + groupsParked, 0);
+      if (parked > 0)
+        note(terminal, `${count(parked, 'group')} parked: npx seriatim group parked ${topic} ${name}`);
+    }
+  });
+}
+
+/** Gives the first healthy status, or the last one before the timeout. */
+async function whenHealthy(admin: Admin, options: CommonOptions): Promise<Status> {
+  const end = performance.now() + options.timeout;
+  for (;;) {
+    const timeout = Math.max(ANSWER_MILLISECONDS, Math.ceil(end - performance.now()));
+    const status = await statusOf(admin, { ...options, timeout });
+    if (status.isHealthy || performance.now() >= end) return status;
+    await pause(LOOK_MILLISECONDS);
+  }
+}
+
+async function statusOf(admin: Admin, options: CommonOptions): Promise<Status> {
+  const cluster = await admin.describeCluster(callOf(options));
+  // Only the description of a topic says how far its replicas are.
+  const names = [...new Set(cluster.partitions.map(({ topic }) => topic))];
+  const described = await Promise.all(names.map((name) => admin.describeTopic(name, callOf(options))));
+  const topics = names.map((name, at) => {
+    const { topic, partitions = [] } = described[at] ?? {};
+    return {
+      name,
+      partitions,
+      lacksReplicas: partitions.some(({ replicas }) => replicas.length < (topic?.replicas ?? 0)),
+    };
+  });
+  const isHealthy =
+    cluster.nodes.every(({ alive }) => alive) &&
+    !topics.some(({ lacksReplicas }) => lacksReplicas) &&
+    // A new cluster has a leader before it lists any node.
+    cluster.nodes.some(({ id }) => id === cluster.meta?.leader) &&
+    topics.every(({ partitions }) => partitions.every((one) => one.leader !== 0 && lagOf(one) === ''));
+  return { ...cluster, topics, isHealthy };
+}
+
+async function writeStatus(
+  terminal: Terminal,
+  { nodes, meta, partitions, topics, isHealthy }: Status,
+): Promise<void> {
+  const metaLeader = meta?.leader ?? 0;
+  const leads = (node: number): number => partitions.filter(({ leader }) => leader === node).length;
+  const columns: Columns<NodeInfo> = {
+    Node: ({ id }) => id,
+    Address: ({ address }) => address,
+    State: ({ alive }) => (alive ? 'up' : 'down'),
+    Process: ({ pid }) => `${pid}`,
+    Leads: ({ id }) => `${count(leads(id), 'partition')}${id === metaLeader ? ' and the meta shard' : ''}`,
+  };
+  await writeTable(terminal, nodes, columns);
+  await write(terminal.stdout, '\n');
+  await writeTable(terminal, topics, TOPICS, 'There are no topics.');
+  const up = nodes.filter(({ alive }) => alive).length;
+  const state = up === nodes.length ? `${count(up, 'node')} up` : `${up} of ${nodes.length} nodes up`;
+  const lead = metaLeader === 0 ? ', the meta shard has no leader' : '';
+  const partitionsState = health(topics.flatMap((topic) => topic.partitions));
+  const lack = topics.some(({ lacksReplicas }) => lacksReplicas) ? TOO_FEW : '';
+  await writeSummary(
+    terminal,
+    `${isHealthy ? 'Healthy' : 'NOT healthy'}: ${state}${lead}, ${partitionsState}${lack}`,
+  );
+}
+
+function forScripts({ nodes, meta, partitions }: DescribeClusterResponse): object {
+  return {
+    nodes: nodes.map(({ id, address, alive, pid }) => ({ id, address, alive, pid })),
+    meta: { leader: meta?.leader ?? 0, term: meta?.term ?? 0 },
+    partitions: partitions.map(partitionLine),
+  };
+}
+
+function partitionLine({ topic, partition, leader, term, replicas, highWatermark }: PartitionInfo): object {
+  return { topic, partition, leader, term, replicas, highWatermark };
+}

@@ -1,0 +1,253 @@
+import { Buffer, isUtf8 } from 'node:buffer';
+import { readFile } from 'node:fs/promises';
+import { buffer } from 'node:stream/consumers';
+import { type GroupExplanation, type GroupResolution, SeriatimError } from '@seriatim/client';
+import type { ParkedGroup } from '@seriatim/protocol';
+import { about, count, fromNow } from '@seriatim/protocol/words';
+import { type ActorCommandOptions, actorOf, callOf, say, withSubscriptions } from '../options/clients.ts';
+import { type CommonOptions, UsageError } from '../options/usage.ts';
+import { type Columns, writeFields, writeTable } from '../output/table.ts';
+import { note, type Terminal, writeJson } from '../output/terminal.ts';
+
+/** A group of a subscription. */
+interface GroupPlace {
+  readonly topic: string;
+  readonly subscription: string;
+  readonly group: string;
+}
+
+/** Options of `group resolve`: exactly one of the first four. */
+export interface ResolveCommandOptions extends ActorCommandOptions {
+  readonly retry?: boolean;
+  readonly skip?: boolean;
+  readonly discard?: boolean;
+  /** A file with the new value; - is standard input. */
+  readonly replace?: string;
+  /** Another name for `replace`. */
+  readonly replaceWith?: string;
+  /** The expected head of the group. */
+  readonly head?: number;
+}
+
+type Shown = Omit<GroupExplanation, 'headValue'>;
+
+/** Characters of a failed message that are shown. */
+const VALUE_SHOWN = 200;
+const REASONS_SHOWN = 3;
+
+const PARKED: Columns<ParkedGroup> = {
+  Group: ({ group }) => group,
+  Parked: ({ sinceMs }) => (sinceMs === 0 ? '' : fromNow(sinceMs)),
+  Waiting: ({ waiting }) => waiting,
+  'At message': ({ headSequence }) => headSequence,
+  Failures: ({ failures }) => failures,
+  Reason: ({ reason }) => reason.split('\n')[0] ?? '',
+};
+
+/** The JSON of a group. The route epoch is named `life`, because existing scripts use that name. */
+function forScripts<T extends { readonly routeEpoch: number }>({ routeEpoch, ...others }: T): object {
+  return { ...others, life: routeEpoch };
+}
+
+/** `group explain` */
+export async function explainGroup(
+  terminal: Terminal,
+  place: GroupPlace,
+  options: CommonOptions,
+): Promise<void> {
+  const { headValue, ...found } = await withSubscriptions(options, (admin) =>
+    admin.explainGroup(place.topic, place.subscription, place.group, callOf(options)),
+  );
+  if (options.json) {
+    await writeJson(terminal, forScripts(found));
+    return;
+  }
+  const { failures, why, consumer, settledSequence: settled, lastSequence: last } = found;
+  await writeFields(terminal, {
+    Group: `${found.group}, in partition ${found.partition}`,
+    State: stateText(found),
+    Progress: `${settled.toLocaleString('en')} of ${count(last, 'message')} settled`,
+    'Held by': consumer === '' ? '' : `${consumer}, which has it up to message ${found.deliveredSequence}`,
+    'Failed message': headValue.length === 0 ? '' : `${settled + 1}: ${shortened(headValue)}`,
+    Reason: why.replace(/\n\s*/g, ' '),
+    Failures: failures === 0 ? '' : failures,
+    Next: found.next,
+  });
+  const commands = commandsFor(place, found);
+  if (commands !== '') note(terminal, `\n${commands}`);
+}
+
+function stateText({ state, sinceMs, untilMs }: Shown): string {
+  const since = sinceMs === 0 ? '' : ` for ${about(Date.now() - sinceMs)}`;
+  const until = untilMs === 0 ? '' : `, ends ${fromNow(untilMs)}`;
+  return `${state.replaceAll('-', ' ')}${since}${until}`;
+}
+
+function shortened(value: Uint8Array): string {
+  const bytes = Buffer.from(value);
+  // The broker may have cut the value within a character.
+  const text = bytes.toString('utf8').replace(/\ufffd$/, '');
+  if (!isUtf8(Buffer.from(text)) || text.includes('\ufffd')) return `${bytes.toString('base64')} (base64)`;
+  return text.length <= VALUE_SHOWN ? text : `${text.slice(0, VALUE_SHOWN)} …`;
+}
+
+/** What an operator may do now, as commands to paste. */
+function commandsFor(
+  { topic, subscription, group }: GroupPlace,
+  { state, lastSequence, settledSequence }: Shown,
+): string {
+  const place = `${topic} ${subscription}`;
+  if (state === 'paused') {
+    return `To go on:\n  npx seriatim subscription resume ${place} --group ${quoted(group)}\n  npx seriatim subscription resume ${place}`;
+  }
+  if (state !== 'parked') return '';
+  const resolve = `  npx seriatim group resolve ${place} ${quoted(group)}`;
+  return [
+    'To deliver the message again:',
+    `${resolve} --retry`,
+    'To leave it out and continue:',
+    `${resolve} --skip`,
+    'To deliver the content of a file in its place:',
+    `${resolve} --replace FILE`,
+    `To give up all that waits, ${count(lastSequence - settledSequence, 'message')}:`,
+    `${resolve} --discard`,
+  ].join('\n');
+}
+
+/** Quotes a name for the shell if it needs that. */
+const quoted = (name: string): string =>
+  /^[\w.:@/+-]+$/.test(name) ? name : `'${name.replaceAll("'", "'\\''")}'`;
+
+/** `group parked`: the oldest first; with `--json` as they arrive. */
+export async function parkedGroups(
+  terminal: Terminal,
+  { topic, subscription }: Omit<GroupPlace, 'group'>,
+  options: CommonOptions,
+): Promise<void> {
+  await withSubscriptions(options, async (admin) => {
+    const groups = admin.parkedGroups(topic, subscription, callOf(options));
+    if (options.json) {
+      for await (const one of groups) await writeJson(terminal, forScripts(one));
+      return;
+    }
+    const all: ParkedGroup[] = [];
+    for await (const one of groups) all.push(one);
+    all.sort((a, b) => a.sinceMs - b.sinceMs);
+    await writeTable(terminal, all, PARKED, 'No group waits for an operator.');
+    if (all.length === 0) return;
+    const lines = [
+      `\n${count(all.length, 'group')} parked.`,
+      ...sharedReasons(all),
+      `To see them by cause: npx seriatim group causes ${topic} ${subscription}`,
+      `To look at one: npx seriatim group explain ${topic} ${subscription} GROUP`,
+      `To retry all: npx seriatim group resolve ${topic} ${subscription} --all --retry`,
+    ];
+    note(terminal, lines.join('\n'));
+  });
+}
+
+/** The most frequent reasons among those that several groups have. */
+function sharedReasons(groups: readonly ParkedGroup[]): string[] {
+  const counts = new Map<string, number>();
+  for (const { reason } of groups) counts.set(reason, (counts.get(reason) ?? 0) + 1);
+  const most = [...counts]
+    .filter(([, times]) => times > 1)
+    .sort((a, b) => b[1] - a[1])
+    .slice(0, REASONS_SHOWN);
+  return most.map(([reason, times]) => `${count(times, 'group')}: ${JSON.stringify(reason)}`);
+}
+
+/** `group rewind` */
+export async function rewindGroup(
+  terminal: Terminal,
+  place: GroupPlace & { readonly sequence: number },
+  options: ActorCommandOptions,
+): Promise<void> {
+  const { topic, subscription, group, sequence } = place;
+  const repeated = await withSubscriptions(options, (admin) =>
+    admin.rewindGroup(topic, subscription, group, sequence, actorOf(terminal, options)),
+  );
+  await say(
+    terminal,
+    options,
+    { group, sequence, repeated },
+    `${count(repeated, 'message')} will be delivered again`,
+  );
+}
+
+/** `group resolve` */
+export async function resolveGroup(
+  terminal: Terminal,
+  place: GroupPlace,
+  options: ResolveCommandOptions,
+): Promise<void> {
+  const { topic, subscription, group } = place;
+  const resolution = await resolutionOf(options);
+  const result = await withSubscriptions(options, (admin) =>
+    admin.resolveGroup(topic, subscription, group, resolution, {
+      ...actorOf(terminal, options),
+      headSequence: options.head,
+    }),
+  );
+  const facts = [
+    ...(resolution.type === 'replace' ? ['1 message replaced for this subscription'] : []),
+    ...(result.settled > 0 ? [`${count(result.settled, 'message')} left out`] : []),
+    `${count(result.waiting, 'message')} to deliver`,
+  ];
+  const text = [
+    `the group continues: ${facts.join(', ')}`,
+    `It may be parked again. To check: npx seriatim group explain ${topic} ${subscription} ${quoted(group)}`,
+    `To see all repairs: npx seriatim subscription actions ${topic} ${subscription}`,
+  ].join('\n');
+  await say(terminal, options, { group, resolution: resolution.type, ...result }, text);
+}
+
+/** `group resolve --all --retry`. It retries each group once, even if the group is parked again. */
+export async function retryAllGroups(
+  terminal: Terminal,
+  { topic, subscription }: Omit<GroupPlace, 'group'>,
+  options: ResolveCommandOptions,
+): Promise<void> {
+  const resolution = await resolutionOf(options);
+  if (resolution.type !== 'retry' || options.head !== undefined)
+    throw new UsageError('--all works only with --retry, and without --head');
+  let retried = 0;
+  await withSubscriptions(options, async (admin) => {
+    const groups = new Set<string>();
+    for await (const { group } of admin.parkedGroups(topic, subscription, callOf(options))) groups.add(group);
+    for (const group of groups) {
+      try {
+        await admin.resolveGroup(topic, subscription, group, resolution, actorOf(terminal, options));
+        retried++;
+      } catch (error) {
+        if (!(error instanceof SeriatimError)) throw error;
+        // Somebody else has resolved it meanwhile.
+        if (error.code === 'GROUP_NOT_PARKED') continue;
+        note(terminal, `${retried} of ${groups.size} groups were retried. The next one, ${group}, failed:`);
+        throw error;
+      }
+    }
+  });
+  const check = `Some may be parked again. To check: npx seriatim group parked ${topic} ${subscription}`;
+  await say(terminal, options, { retried }, `${count(retried, 'group')} retried. ${check}`);
+}
+
+export async function resolutionOf({
+  retry,
+  skip,
+  discard,
+  replaceWith,
+  replace = replaceWith,
+}: ResolveCommandOptions): Promise<GroupResolution> {
+  const given = [retry && 'retry', skip && 'skip', discard && 'discard', replace !== undefined && 'replace'];
+  const [type, ...more] = given.filter((name) => typeof name === 'string');
+  if (type === undefined || more.length > 0) {
+    throw new UsageError('give one of --retry, --skip, --replace FILE and --discard');
+  }
+  if (type !== 'replace') return { type: type as 'retry' | 'skip' | 'discard' };
+  const reading = replace === '-' ? buffer(process.stdin) : readFile(replace ?? '');
+  const value = await reading.catch((error: Error) => {
+    throw new Error(`--replace takes a file, or - for standard input: ${error.message}`);
+  });
+  return { type: 'replace', value };
+}

@@ -1,0 +1,185 @@
+import { setTimeout as pause } from 'node:timers/promises';
+import { NodeAdmin } from '@seriatim/client';
+import type { ListNodesResponse, NodeDetails, RecoveredShardInfo } from '@seriatim/protocol';
+import { about, count } from '@seriatim/protocol/words';
+import { callOf, say, withClient } from '../options/clients.ts';
+import { type CommonOptions, UsageError } from '../options/usage.ts';
+import { type Columns, writeSummary, writeTable } from '../output/table.ts';
+import { note, Progress, type Terminal, writeJson } from '../output/terminal.ts';
+
+/** Pause between two looks of `--wait`. */
+const LOOK_MILLISECONDS = 500;
+
+const withNodes = withClient(NodeAdmin);
+
+interface NodeOptions extends CommonOptions {
+  readonly wait?: boolean;
+  readonly peer?: string;
+}
+
+/** The ids of the nodes that a command changes. */
+type Change = { readonly [Action in 'add' | 'drain' | 'keep' | 'remove']?: number };
+
+const NODES: Columns<NodeDetails> = {
+  Node: ({ id }) => id,
+  Address: ({ address }) => address || '-',
+  State: ({ state, alive }) => (alive ? state : `${state}, down`),
+  Role: ({ role }) => role,
+  Version: ({ version, featureLevel }) =>
+    featureLevel === 0 ? '-' : `${version} level ${featureLevel}`.trim(),
+  Place: ({ zone, machine }) => [zone, machine].filter(Boolean).join('/') || '-',
+  Replicas: ({ replicas }) => replicas,
+  Leads: ({ ledPartitions }) => ledPartitions,
+};
+
+const SHARDS: Columns<RecoveredShardInfo> = {
+  Shard: ({ topic, partition }) => (topic === '' ? 'meta' : `${topic}/${partition}`),
+  'Best replica': ({ node }) => (node === 0 ? 'none' : `node ${node}`),
+  'May be lost': ({ topic, node, safeOffset }) => {
+    if (topic === '') return 'the last changes to topics, routes and tokens';
+    return node === 0
+      ? 'EVERYTHING; delete the topic'
+      : `any messages from offset ${safeOffset} on, where this copy ends`;
+  },
+};
+
+/** `node list`. */
+export function listNodes(terminal: Terminal, options: NodeOptions): Promise<void> {
+  return withNodes(options, async (admin) => {
+    const list = options.wait
+      ? await whenDone(terminal, admin, () => true, options)
+      : await admin.listNodes(callOf(options));
+    if (options.json) return writeJson(terminal, list);
+    await writeTable(terminal, list.nodes, NODES);
+    await writeSummary(terminal, [...workOf(list), upgradeOf(list)].join('\n'));
+  });
+}
+
+/** `node add`, `node drain`, `node remove` and `node replace`. */
+export function changeNodes(terminal: Terminal, change: Change, options: NodeOptions): Promise<void> {
+  const { add, drain, keep, remove } = change;
+  const call = callOf(options);
+  return withNodes(options, async (admin) => {
+    if (add !== undefined && remove !== undefined) {
+      if (add === remove) throw new UsageError('the new node needs another id than the old one');
+      const { nodes } = await admin.listNodes(call);
+      if (nodes.every(({ id }) => id !== remove)) throw new UsageError(`the cluster has no node ${remove}`);
+    }
+    const begin = async (id: number | undefined, run: (id: number) => Promise<void>, text: string) => {
+      if (id === undefined) return;
+      await run(id);
+      if (!options.json) note(terminal, `Node ${id} ${text}`);
+    };
+    await begin(
+      add,
+      (id) => admin.addNode(id, options.peer ?? '', call),
+      'is added. Start it if it does not run yet.',
+    );
+    await begin(keep, (id) => admin.cancelDrain(id, call), 'is active again.');
+    await begin(drain, (id) => admin.drainNode(id, call), 'gives its replicas away.');
+    await begin(
+      remove,
+      (id) => admin.removeNode(id, call),
+      'leaves as soon as other nodes have its replicas.',
+    );
+    if (options.wait) await whenDone(terminal, admin, (id) => Object.values(change).includes(id), options);
+    await say(
+      terminal,
+      options,
+      change,
+      options.wait ? 'Done. The change is complete.' : 'To see the progress: npx seriatim node list',
+    );
+  });
+}
+
+/** `cluster upgrade`. */
+export function upgradeCluster(
+  terminal: Terminal,
+  options: CommonOptions & { readonly finish?: boolean },
+): Promise<void> {
+  if (!options.finish) return listNodes(terminal, options);
+  return withNodes(options, async (admin) => {
+    const { nodes } = await admin.listNodes(callOf(options));
+    const featureLevel = await admin.finishUpgrade(callOf(options));
+    // A node of an earlier version knows no higher level, so it finds nothing to do.
+    const earlier = nodes.find((node) => node.featureLevel === featureLevel);
+    if (earlier !== undefined && nodes.some((node) => node.featureLevel > featureLevel))
+      throw new Error(`node ${earlier.id} runs an earlier version; upgrade it first`);
+    await say(
+      terminal,
+      options,
+      { featureLevel },
+      `The upgrade is finished. The feature level is ${featureLevel}.`,
+    );
+  });
+}
+
+/** `cluster recover`. Returns false if a shard still has no majority. */
+export function recoverCluster(
+  terminal: Terminal,
+  options: CommonOptions & { readonly lost?: readonly number[]; readonly acceptDataLoss?: boolean },
+): Promise<boolean> {
+  const { lost: lostNodes = [], acceptDataLoss = false } = options;
+  return withNodes(options, async (admin) => {
+    const shards = await admin.recover({ lostNodes, acceptDataLoss }, callOf(options));
+    if (options.json) await writeJson(terminal, { applied: acceptDataLoss, shards });
+    else await writeTable(terminal, shards, SHARDS, 'Every shard has a majority. Nothing is lost.');
+    if (shards.length === 0) return true;
+    note(
+      terminal,
+      acceptDataLoss
+        ? 'RECOVERED. ACKNOWLEDGED MESSAGES MAY BE LOST, and settled ones may come again.\nRestart all clients, add new nodes, and back up into a new directory. Never start a lost node with its old data.'
+        : 'NOTHING WAS CHANGED. If the lost nodes can start again, start them: that loses nothing.\nOtherwise make sure that they stay off, and repeat this with --accept-data-loss.',
+    );
+    return acceptDataLoss && shards.every(({ node }) => node !== 0);
+  });
+}
+
+async function whenDone(
+  terminal: Terminal,
+  admin: NodeAdmin,
+  isAwaited: (id: number) => boolean,
+  options: CommonOptions,
+): Promise<ListNodesResponse> {
+  const progress = new Progress(terminal);
+  const isDone = ({ id, state, alive }: NodeDetails): boolean =>
+    !isAwaited(id) || state === 'drained' || (state === 'active' && alive);
+  try {
+    for (;;) {
+      const list = await admin.listNodes(callOf(options));
+      if (list.settled && list.nodes.every(isDone)) return list;
+      progress.show(() => workOf(list).join(' '));
+      await pause(LOOK_MILLISECONDS);
+    }
+  } finally {
+    progress.end();
+  }
+}
+
+/** What goes on, and what it waits for, a sentence each. */
+function workOf({ nodes, settled }: ListNodesResponse): readonly string[] {
+  const lines = nodes.flatMap(({ id, alive, state, peerAddress, movesLeft, copiedPercent, timeLeftMs }) => {
+    if (!alive && (state === 'joining' || state === 'active'))
+      return `Node ${id} does not answer at ${peerAddress}. If it runs, look for "peer not reached" in its log.`;
+    if (movesLeft === 0) return [];
+    const copied = copiedPercent > 0 ? `, the running ones at ${copiedPercent} %` : '';
+    const time = timeLeftMs > 0 ? `, about ${about(timeLeftMs)}` : '';
+    return `Node ${id}: ${count(movesLeft, 'move')} left${settled ? ', but no move is possible now' : copied + time}.`;
+  });
+  return lines.length > 0
+    ? lines
+    : [
+        settled
+          ? 'No replica moves.'
+          : 'Waiting for an election, a change of the voters, or a node that is being filled.',
+      ];
+}
+
+function upgradeOf({ nodes, featureLevel }: ListNodesResponse): string {
+  const level = `The cluster has feature level ${featureLevel}.`;
+  const old = nodes.filter((node) => node.featureLevel <= featureLevel).map(({ id }) => id);
+  if (old.length === nodes.length) return level;
+  return old.length > 0
+    ? `${level} Nodes to upgrade: ${old.join(', ')}.`
+    : `${level} All nodes are upgraded. To finish: npx seriatim cluster upgrade --finish`;
+}

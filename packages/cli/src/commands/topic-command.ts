@@ -1,0 +1,144 @@
+import type { NewTopic, TopicChanges } from '@seriatim/client';
+import type { PartitionInfo, TopicInfo } from '@seriatim/protocol';
+import { count, size, span } from '@seriatim/protocol/words';
+import { callOf, say, withAdmin } from '../options/clients.ts';
+import { type CommonOptions, UsageError } from '../options/usage.ts';
+import { type Columns, writeSummary, writeTable } from '../output/table.ts';
+import { type ConfirmOptions, confirm, note, type Terminal, write, writeJson } from '../output/terminal.ts';
+import { confirmRemoval, storedText } from './removal-notice.ts';
+
+const TOPICS: Columns<TopicInfo> = {
+  Topic: ({ name }) => name,
+  Partitions: ({ partitions }) => partitions,
+  Replicas: ({ replicas }) => replicas,
+  'Keeps messages': ({ retentionMs }) => (retentionMs === 0 ? 'for ever' : span(retentionMs)),
+  'Bytes per partition': ({ retentionBytes }) => (retentionBytes === 0 ? 'no limit' : size(retentionBytes)),
+  'Max groups': ({ groupsMax }) => groupsMax,
+};
+
+const PARTITIONS: Columns<PartitionInfo> = {
+  Partition: ({ partition }) => partition,
+  Leader: ({ leader }) => (leader === 0 ? 'none' : `node ${leader}`),
+  Messages: ({ lowWatermark, highWatermark }) => highWatermark - lowWatermark,
+  Groups: ({ groups }) => groups,
+  Replicas: (partition) => `nodes ${partition.replicas.join(', ')}: ${lagOf(partition) || 'in sync'}`,
+};
+
+const TWO_REPLICAS =
+  'Warning: a partition needs a majority of its replicas. With 2, it stops while either node is down, and for ever if either disk is lost. Use 3 replicas: delete this topic while it is empty, and create it again.';
+
+/** `topic create` */
+export async function createTopic(
+  terminal: Terminal,
+  topic: NewTopic,
+  options: CommonOptions,
+): Promise<void> {
+  const onHint = (hint: string): void => note(terminal, hint);
+  const made = await withAdmin(options, (admin) => admin.createTopic(topic, { ...callOf(options), onHint }));
+  if (made.replicas === 2) note(terminal, TWO_REPLICAS);
+  if (options.json) await writeJson(terminal, made);
+  else await writeTable(terminal, [made], TOPICS);
+}
+
+/** `topic alter` */
+export async function alterTopic(
+  terminal: Terminal,
+  name: string,
+  changes: TopicChanges,
+  options: CommonOptions & ConfirmOptions,
+): Promise<void> {
+  if (Object.keys(changes).length === 0) throw new UsageError('name at least one thing to change');
+  const { retentionMs, retentionBytes } = changes;
+  if (retentionMs || retentionBytes)
+    await confirmRemoval(terminal, { topic: name, retentionMs, retentionBytes }, options);
+  const altered = await withAdmin(options, (admin) => admin.alterTopic(name, changes, callOf(options)));
+  if (options.json) await writeJson(terminal, altered);
+  else await writeTable(terminal, [altered], TOPICS);
+}
+
+/** `topic list` */
+export async function listTopics(terminal: Terminal, options: CommonOptions): Promise<void> {
+  const topics = await withAdmin(options, (admin) => admin.listTopics(callOf(options)));
+  if (options.json) await writeJson(terminal, { topics });
+  else {
+    await writeTable(
+      terminal,
+      topics,
+      TOPICS,
+      'There are no topics. To create one: npx seriatim topic create orders',
+    );
+  }
+}
+
+/** `topic describe`: each partition, and which replica is behind, by how much and why. */
+export async function describeTopic(terminal: Terminal, name: string, options: CommonOptions): Promise<void> {
+  const { topic, partitions } = await withAdmin(options, (admin) =>
+    admin.describeTopic(name, callOf(options)),
+  );
+  if (options.json) {
+    await writeJson(terminal, { topic, partitions: partitions.map(describedPartition) });
+    return;
+  }
+  if (topic !== null) {
+    await writeTable(terminal, [topic], TOPICS);
+    await write(terminal.stdout, `\n${groupsText(topic, partitions)}\n`);
+  }
+  await write(terminal.stdout, '\n');
+  await writeTable(terminal, partitions, PARTITIONS);
+  await writeSummary(terminal, health(partitions));
+}
+
+/** `topic delete` */
+export async function deleteTopic(
+  terminal: Terminal,
+  name: string,
+  options: CommonOptions & ConfirmOptions,
+): Promise<void> {
+  await confirm(terminal, options, async () => {
+    const described = await withAdmin(options, (admin) => admin.describeTopic(name, callOf(options)));
+    return `This deletes topic ${name} with ${storedText(described)} and all its subscriptions.`;
+  });
+  await withAdmin(options, (admin) => admin.deleteTopic(name, callOf(options)));
+  await say(terminal, options, { deleted: name }, `topic ${name} deleted`);
+}
+
+/** Says how many groups a topic has and may have, and when one ends. */
+function groupsText(
+  { groupsMax, groupTtlMs, retentionBytes, retentionMs }: TopicInfo,
+  partitions: readonly PartitionInfo[],
+): string {
+  const groups = partitions.reduce((sum, partition) => sum + partition.groups, 0);
+  const end =
+    retentionMs === 0 && retentionBytes === 0
+      ? 'They stay for ever, like their messages.'
+      : `A group ends when retention has removed its messages,\nno new one came for ${span(groupTtlMs)} (less near the limit), and no subscription needs it.`;
+  return `${groups.toLocaleString('en')} of ${count(groupsMax, 'group')}. ${end}`;
+}
+
+function describedPartition(partition: PartitionInfo): object {
+  const { topic: _, replicaStates, ...rest } = partition;
+  return { ...rest, replicaStates };
+}
+
+/** Says which replicas of a partition are behind and why. Empty: none is. */
+export function lagOf({ replicaStates }: Pick<PartitionInfo, 'replicaStates'>): string {
+  return replicaStates
+    .filter(({ reason }) => reason !== '')
+    .map(({ node, behind, reason }) =>
+      behind === 0
+        ? `node ${node} ${reason}`
+        : `node ${node} behind by ${behind.toLocaleString('en')} (${reason})`,
+    )
+    .join(', ');
+}
+
+/** `8 partitions, all in sync`, or what is wrong with some of them. */
+export function health(partitions: readonly PartitionInfo[]): string {
+  const leaderless = partitions.filter(({ leader }) => leader === 0).length;
+  const behind = partitions.filter((partition) => partition.leader !== 0 && lagOf(partition) !== '').length;
+  const troubles = [
+    ...(leaderless === 0 ? [] : [`${leaderless} without a leader`]),
+    ...(behind === 0 ? [] : [`${behind} with a replica behind`]),
+  ];
+  return `${count(partitions.length, 'partition')}, ${troubles.join(', ') || 'all in sync'}`;
+}

@@ -1,0 +1,100 @@
+/** The commands that send and receive messages, with their arguments and options. */
+import type { Command } from 'commander';
+import { PLACES, placeOf } from '../options/place.ts';
+import { duration, type Leaf, wholeNumber } from '../options/usage.ts';
+import type { Terminal } from '../output/terminal.ts';
+
+const LINES = `
+Each line has partition, offset, group, sequence, timestamp, key and value, and
+headers if the message has any. With consume it also has attempt and token.
+Headers are a list of {"name", "value"} in their order. If a key or value is not
+UTF-8, the line has keyBase64 or valueBase64 instead.`;
+
+/** Adds `produce`, `read`, `consume` and `bench`. They tell `failed` whether all went well. */
+export function addMessageCommands(
+  root: Command,
+  leaf: Leaf,
+  terminal: Terminal,
+  failed: (ok: boolean) => void,
+): void {
+  leaf(root, 'produce <topic>', 'Send a message, or each line of a file as a message.')
+    .option('--group <group>', 'message group of the message')
+    .option('--value <text>', 'content of the message')
+    .option('--key <text>', 'key of the message')
+    .option('--file <file>', 'NDJSON file, may be .gz; - is standard input')
+    .option('--group-field <name>', "with --file: the JSON field that has the line's message group")
+    .option('--failed <file>', 'with --file: write the lines that failed to this file, to send them again')
+    .action(async (topic, options) =>
+      failed(await (await import('../commands/produce-command.ts')).produce(terminal, topic, options)),
+    );
+  leaf(root, 'read <topic>', 'Print stored messages as NDJSON.')
+    .addHelpText('after', LINES)
+    .option('--partition <n>', 'only this partition', wholeNumber(0))
+    .option('--group <group>', 'only this message group')
+    .option('--from <place>', `${PLACES}; an offset needs --partition`, placeOf, 'earliest')
+    .option('--until-end', 'stop at the end instead of waiting for more', false)
+    .option('--limit <n>', 'stop after this many messages', wholeNumber(1))
+    .action(async (topic, options) =>
+      (await import('../commands/read-command.ts')).read(terminal, topic, options),
+    );
+  leaf(root, 'consume <topic>', 'Print the messages of a subscription as NDJSON, and acknowledge each one.')
+    .addHelpText('after', LINES)
+    .requiredOption('--subscription <name>', 'an existing subscription; its consumers share the messages')
+    .option('--consumer <name>', 'name of this consumer, for people; default: a random name')
+    .option(
+      '--until-idle <time>',
+      'stop after this time without a message, such as 2s; fail if a partition is unreachable for --timeout',
+      duration,
+    )
+    .option('--max <n>', 'stop after this many messages', wholeNumber(1))
+    .action(async (topic, options) =>
+      (await import('../commands/consume-command.ts')).consume(terminal, topic, options),
+    );
+  addBench(root, leaf, terminal, failed);
+}
+
+function addBench(root: Command, leaf: Leaf, terminal: Terminal, failed: (ok: boolean) => void): void {
+  leaf(root, 'bench', 'Produce, read back, check the order of every group, and measure.')
+    .option(
+      '--messages <n>',
+      'messages to produce; a quarter is the warm-up',
+      wholeNumber(1, 100_000_000),
+      1_000_000,
+    )
+    .option('--rounds <n>', 'measured rounds that share the other messages', wholeNumber(1, 1_000), 5)
+    .option(
+      '--window <n>',
+      'most messages without an acknowledgement, up to 48 MiB',
+      wholeNumber(1, 1_000_000),
+      32_768,
+    )
+    .option('--size <bytes>', 'bytes of each value, at least 12', wholeNumber(12, 1_000_000), 100)
+    .option(
+      '--groups <n>',
+      'message groups; each gets one extra message first',
+      wholeNumber(1, 10_000_000),
+      10_000,
+    )
+    .option('--partitions <n>', 'partitions of the topic, if it does not exist', wholeNumber(1), 8)
+    .option('--replicas <n>', 'replicas of the topic, if it does not exist', wholeNumber(1), 3)
+    .option('--topic <topic>', 'topic to use; default: a new one, which is deleted afterwards')
+    .option('--rate <n>', 'messages per second, sent at fixed times, to measure latency', wholeNumber(1))
+    .option(
+      '--consume',
+      'also consume and acknowledge all messages; if --rate is given, while producing',
+      false,
+    )
+    .option('--run', 'with --consume: use handlers (Consumer.run) instead of batches', false)
+    .option(
+      '--stall-timeout <time>',
+      'with --consume: give up after this time without a message (default: 60s)',
+      duration,
+    )
+    .option(
+      '--compare <directory>',
+      'measure this clone and another one in turns; each gets a new cluster in $TMPDIR',
+    )
+    .action(async (options) =>
+      failed(await (await import('../bench/bench-command.ts')).bench(terminal, options)),
+    );
+}

@@ -1,0 +1,26 @@
+/** The command `sqs`, with its options. */
+import { type Command, InvalidArgumentError } from 'commander';
+import { duration, type Leaf, wholeNumber } from '../options/usage.ts';
+import type { Terminal } from '../output/terminal.ts';
+
+/** Adds the command to the program. */
+export function addSqsCommand(program: Command, leaf: Leaf, terminal: Terminal): void {
+  leaf(program, 'sqs', 'Run an endpoint for SQS FIFO clients, until Ctrl-C or SIGTERM.')
+    .option('--port <port>', 'port for SQS clients; 0: any free one', wholeNumber(0, 65_535), 9324)
+    .option('--host <address>', 'address to listen on', '127.0.0.1')
+    .option('--access-keys <file>', 'accept only these keys: JSON such as {"ID": "SECRET"}')
+    .option('--https-certificate <file>', 'serve HTTPS with this certificate')
+    .option('--https-key <file>', 'its key')
+    .option('--insecure', 'listen beyond this machine without access keys or HTTPS')
+    .option('--drain <time>', 'at the end, wait this long for messages in flight (default: 5s)', duration)
+    .option('--limit <name=n>', 'change a limit, such as openQueuesMax=500; repeat it', withLimit)
+    .action(async (options) =>
+      (await import('../commands/sqs-command.ts')).runSqsEndpoint(terminal, options),
+    );
+}
+
+function withLimit(text: string, earlier: Readonly<Record<string, number>> = {}): Record<string, number> {
+  const [, name, digits] = /^(\w+)=(\d+)$/.exec(text) ?? [];
+  if (name === undefined) throw new InvalidArgumentError(`${text} is not NAME=NUMBER.`);
+  return { ...earlier, [name]: Number(digits) };
+}

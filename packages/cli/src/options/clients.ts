@@ -1,0 +1,86 @@
+/** What commands need to call the cluster. */
+import { userInfo } from 'node:os';
+import { Admin, type CallOptions, type ClusterOptions, SubscriptionAdmin } from '@seriatim/client';
+import { note, type Terminal, writeJson } from '../output/terminal.ts';
+import { type CommonOptions, usesTls } from './usage.ts';
+
+/** Runs `task` with a new client, and closes the client afterwards. */
+type WithClient<Client> = <T>(options: CommonOptions, task: (client: Client) => Promise<T>) => Promise<T>;
+
+/** Makes a {@link WithClient} for a class of the SDK. */
+export function withClient<Client extends { close(): void }>(
+  Kind: new (options: ClusterOptions) => Client,
+): WithClient<Client> {
+  return async (options, task) => {
+    const client = new Kind(clusterOf(options));
+    try {
+      return await task(client);
+    } finally {
+      client.close();
+    }
+  };
+}
+
+export const withAdmin: WithClient<Admin> = withClient(Admin);
+export const withSubscriptions: WithClient<SubscriptionAdmin> = withClient(SubscriptionAdmin);
+
+/** Options of a connection. The program itself says when no node answers. */
+export function clusterOf(options: CommonOptions): ClusterOptions {
+  const {
+    endpoints,
+    token,
+    tlsAuthority: authorityFile,
+    tlsCertificate: certificateFile,
+    tlsKey: keyFile,
+  } = options;
+  return {
+    endpoints,
+    token,
+    tls: usesTls(options) && { authorityFile, certificateFile, keyFile },
+    quiet: true,
+  };
+}
+
+/** Options of a call. */
+export const callOf = (options: CommonOptions): Pick<CallOptions, 'timeoutMilliseconds'> => ({
+  timeoutMilliseconds: options.timeout,
+});
+
+/** Options of commands that change something. The broker stores who did it and why. */
+export interface ActorCommandOptions extends CommonOptions {
+  readonly why?: string;
+}
+
+/** Options of a call that changes something. `who` is the current user of this machine. */
+export function actorOf(
+  terminal: Terminal,
+  options: ActorCommandOptions,
+): { readonly timeoutMilliseconds: number; readonly who: string; readonly why: string } {
+  return { timeoutMilliseconds: options.timeout, who: userName(terminal.env), why: options.why ?? '' };
+}
+
+/**
+ * Gives the user name from the environment or, because services and containers often have none
+ * there, from the system.
+ */
+function userName(env: Terminal['env']): string {
+  const given = env['USER'] || env['LOGNAME'];
+  if (given !== undefined && given !== '') return given;
+  try {
+    return userInfo().username;
+  } catch {
+    // The system has no name for this user id.
+    return '';
+  }
+}
+
+/** Reports a result: as JSON on stdout, or as text on stderr. */
+export async function say(
+  terminal: Terminal,
+  options: CommonOptions,
+  value: object,
+  text: string,
+): Promise<void> {
+  if (options.json) await writeJson(terminal, value);
+  else note(terminal, text);
+}

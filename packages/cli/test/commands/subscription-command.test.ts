@@ -1,0 +1,360 @@
+import { Buffer } from 'node:buffer';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir, userInfo } from 'node:os';
+import { join } from 'node:path';
+import { RefusalError } from '@seriatim/protocol';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { run } from '../../src/program.ts';
+import { Sink } from '../sink.ts';
+import {
+  DONE_BY,
+  EXPLAINED,
+  LAG,
+  PARKED,
+  RESET,
+  type SubscriptionServer,
+  serveSubscriptions,
+  UNASKED,
+} from './subscription-server.ts';
+
+let broker: SubscriptionServer;
+let directory: string;
+
+async function seriatimAs(env: Readonly<Record<string, string>>, argv: readonly string[]) {
+  const stdout = new Sink();
+  const stderr = new Sink();
+  const code = await run(argv, { stdout, stderr, env: { SERIATIM_ENDPOINTS: broker.endpoint, ...env } });
+  const json = stdout.text.startsWith('{')
+    ? stdout.text
+        .trimEnd()
+        .split('\n')
+        .map((line) => JSON.parse(line) as unknown)
+    : [];
+  return { code, out: stdout.text, err: stderr.text, json };
+}
+const seriatim = (...argv: string[]) => seriatimAs({ USER: 'me' }, argv);
+
+beforeEach(async () => {
+  directory = mkdtempSync(join(tmpdir(), 'seriatim-subscription-'));
+  broker = await serveSubscriptions();
+});
+afterEach(() => {
+  broker.server.forceShutdown();
+  rmSync(directory, { recursive: true });
+});
+
+/** Requests in the order of their arrival. */
+const requests = (): unknown[] => broker.asked.map(({ request }) => request);
+
+/** Empty where the system has no name for its user. */
+function systemUser(): string {
+  try {
+    return userInfo().username;
+  } catch {
+    return '';
+  }
+}
+
+/** A group as `--json` shows it: its route's epoch is called `life`. */
+function printed({ routeEpoch, ...others }: { readonly routeEpoch: number }): object {
+  return { ...others, life: routeEpoch };
+}
+
+const PLACE = { topic: 't', name: 's' };
+const WHOLE = { ...PLACE, group: '', who: 'me', why: '' };
+
+describe('seriatim subscription', () => {
+  it('creates with the defaults of the broker, and with everything that can be said', async () => {
+    const { code, json } = await seriatim('subscription', 'create', 't', 's', '--json');
+    expect(code).toBe(0);
+    expect(json).toMatchObject([
+      { name: 's', start: 'earliest', poisonPolicy: 'park', holdMilliseconds: 30_000 },
+    ]);
+    await seriatim(
+      ...[
+        'subscription',
+        'create',
+        't',
+        's',
+        '--from',
+        'latest',
+        '--max-deliveries',
+        '2',
+        '--poison',
+        'skip',
+      ],
+      ...['--dead-letter-topic', 'dead', '--lease', '1m', '--retain-unread', '--backoff', '5ms'],
+      ...['--backoff-max', '2s'],
+    );
+    const unsaid = { startOffset: 0, startTimeMs: 0 };
+    expect(requests()).toEqual([
+      {
+        ...PLACE,
+        ...unsaid,
+        start: 0,
+        maxDeliveries: 0,
+        poisonPolicy: 0,
+        deadLetterTopic: '',
+        leaseMs: 0,
+        retainUnread: false,
+        backoffMs: 0,
+        backoffMaxMs: 0,
+      },
+      {
+        ...PLACE,
+        ...unsaid,
+        start: 1,
+        maxDeliveries: 2,
+        poisonPolicy: 1,
+        deadLetterTopic: 'dead',
+        leaseMs: 60_000,
+        retainUnread: true,
+        backoffMs: 5,
+        backoffMaxMs: 2_000,
+      },
+    ]);
+  });
+
+  it.each([
+    ['earliest', { start: 0 }],
+    ['latest', { start: 1 }],
+    ['17', { start: 2, startOffset: 17 }],
+    ['2026-01-31T12:00:00Z', { start: 3, startTimeMs: Date.UTC(2026, 0, 31, 12) }],
+    ['2026-01-31T12:00:00+02:00', { start: 3, startTimeMs: Date.UTC(2026, 0, 31, 10) }],
+    ['2026-01-31', { start: 3, startTimeMs: Date.UTC(2026, 0, 31) }],
+  ])('resets to %s, and says what that means', async (from, start) => {
+    const { code, json } = await seriatim('subscription', 'reset', 't', 's', '--from', from, '--json');
+    expect(code).toBe(0);
+    expect(json).toEqual([{ generation: 2, partitions: [RESET], dryRun: false }]);
+    const request = { ...PLACE, startOffset: 0, startTimeMs: 0, ...start, dryRun: false, who: 'me', why: '' };
+    expect(broker.asked).toEqual([{ name: 'ResetSubscription', request }]);
+  });
+
+  it('tells a dry run from a reset', async () => {
+    const reset = ['subscription', 'reset', 't', 's', '--from', 'earliest', '--why', 'again'];
+    const dry = await seriatim(...reset, '--dry-run');
+    expect(dry.out).toMatch(/^0\t8\t3\t5\t0$/m);
+    expect(dry.err).toMatch(/5 messages would be delivered again, 0 would be left out\nNothing was changed/);
+    expect((await seriatim(...reset)).err).toContain('5 messages are delivered again');
+    expect(requests()).toMatchObject([
+      { dryRun: true, why: 'again' },
+      { dryRun: false, why: 'again' },
+    ]);
+  });
+
+  it('lists those of a topic or all', async () => {
+    const { out } = await seriatim('subscription', 'list');
+    expect(out).toMatch(/^t\ts\tready\tat least 7\tat least 2\t5$/m);
+    expect(out).toMatch(/^t\tsecond\tpaused\t/m);
+    const { json } = await seriatim('subscription', 'list', 't', '--json');
+    expect(json).toMatchObject([
+      { subscriptions: [{ name: 's' }, { name: 'second', start: { offset: 9 } }] },
+    ]);
+    const described = ['s', 'second'].map((name) => ({ topic: 't', name, topGroups: 10, quick: false }));
+    expect(requests()).toEqual([{ topic: '' }, ...described, { topic: 't' }]);
+  });
+
+  it('shows lag, with the code of a partition that could not be asked', async () => {
+    const { out } = await seriatim('subscription', 'lag', 't', 's', '--top', '3');
+    expect(out).toMatch(/^0\t7\t900 ms\t5\t4\t2\t1\t6$/m);
+    expect(out).toMatch(/^1\tNO_LEADER\t/m);
+    expect(out).toMatch(/^slow\t0\t6\tparked$/m);
+    const { json } = await seriatim('subscription', 'lag', 't', 's', '--json');
+    expect(json).toEqual([
+      {
+        unsettled: 7,
+        partitions: [LAG, UNASKED],
+        groups: [{ group: 'slow', partition: 0, unsettled: 6, state: 'parked' }],
+      },
+    ]);
+    expect(requests()).toMatchObject([{ topGroups: 3 }, { topGroups: 10 }]);
+  });
+
+  it('describes settings and lag', async () => {
+    const { out } = await seriatim('subscription', 'describe', 't', 's', '--top', '1');
+    expect(out).toContain('goes to dead after 5 failures');
+    expect(out).toContain('NO_LEADER');
+    const { json } = await seriatim('subscription', 'describe', 't', 's', '--json');
+    expect(json).toMatchObject([{ subscription: { deadLetterTopic: 'dead' }, partitions: [LAG, UNASKED] }]);
+  });
+
+  it('pauses and resumes the whole or a group, and says which', async () => {
+    expect((await seriatim('subscription', 'pause', 't', 's')).err).toBe('subscription s of t is paused\n');
+    const paused = await seriatim(
+      'subscription',
+      'pause',
+      't',
+      's',
+      '--group',
+      'g',
+      '--why',
+      'look',
+      '--json',
+    );
+    expect(paused.json).toEqual([{ paused: true, subscription: 's', group: 'g' }]);
+    expect((await seriatim('subscription', 'resume', 't', 's', '--group', 'g')).err).toBe(
+      'group "g" is resumed\n',
+    );
+    expect(broker.asked).toEqual([
+      { name: 'PauseSubscription', request: WHOLE },
+      { name: 'PauseSubscription', request: { ...WHOLE, group: 'g', why: 'look' } },
+      { name: 'ResumeSubscription', request: { ...WHOLE, group: 'g' } },
+    ]);
+  });
+
+  it('deletes, and lists who did what', async () => {
+    expect((await seriatim('subscription', 'delete', 't', 's', '--json')).json).toEqual([{ deleted: 's' }]);
+    const { out } = await seriatim('subscription', 'actions', 't', 's', '--group', 'g');
+    expect(out).toMatch(/^[\d,]+ days ago\tpause\tg\t2\tme\tlook$/m);
+    const { json } = await seriatim('subscription', 'actions', 't', 's', '--limit', '3', '--json');
+    expect(json).toEqual([{ actions: [DONE_BY] }]);
+    expect(requests()).toEqual([
+      PLACE,
+      { ...PLACE, group: 'g', limit: 100 },
+      { ...PLACE, group: '', limit: 3 },
+    ]);
+  });
+
+  it.each([
+    [{ USER: '', LOGNAME: 'log' }, 'log'],
+    [{}, systemUser()],
+  ])('names the user where the environment is %j', async (env, who) => {
+    await seriatimAs(env, ['subscription', 'pause', 't', 's']);
+    expect(broker.asked).toMatchObject([{ request: { who } }]);
+  });
+});
+
+describe('seriatim group', () => {
+  it('explains', async () => {
+    const { out } = await seriatim('group', 'explain', 't', 's', 'g');
+    expect(out).toMatch(/^State\theld for [\d,]+ days$/m);
+    expect(out).toMatch(/^Progress\t3 of 9 messages settled$/m);
+    expect(out).toMatch(/^Held by\tc1, which has it up to message 7$/m);
+    expect((await seriatim('group', 'explain', 't', 's', 'g', '--json')).json).toEqual([
+      { ...printed(EXPLAINED), state: 'held' },
+    ]);
+  });
+
+  it('shows the message that failed, the reason, and what to do', async () => {
+    const headValue = Buffer.from(`{"step":"paid","note":"${'x'.repeat(400)}"}`);
+    broker.answers.set('ExplainGroup', { ...EXPLAINED, group: 'g 1', state: 4, consumer: '', headValue });
+    const { out, err } = await seriatim('group', 'explain', 't', 's', 'g 1');
+    expect(out).toMatch(/^Failed message\t4: {"step":"paid","note":"x+ …$/m);
+    expect(out).toMatch(/^Reason\tit is held$/m);
+    expect(err).toContain("\n  npx seriatim group resolve t s 'g 1' --retry\n");
+  });
+
+  it('prints parked groups one a line, also those with a tab in their name', async () => {
+    const { out, err } = await seriatim('group', 'parked', 't', 's');
+    expect(err).toContain('2 groups: "bad"');
+    expect(out).toMatch(/^tab\\u0009group\t[\d,]+ days ago\t3\t2\t5\tbad\nsecond\t/m);
+    const { json } = await seriatim('group', 'parked', 't', 's', '--json');
+    expect(json).toEqual([printed(PARKED), { ...printed(PARKED), group: 'second' }]);
+  });
+
+  it('rewinds', async () => {
+    const { err } = await seriatim('group', 'rewind', 't', 's', 'g', '3', '--why', 'again');
+    expect(err).toBe('4 messages will be delivered again\n');
+    const { json } = await seriatim('group', 'rewind', 't', 's', 'g', '3', '--json');
+    expect(json).toEqual([{ group: 'g', sequence: 3, repeated: 4 }]);
+    expect(requests()[0]).toEqual({ ...WHOLE, group: 'g', sequence: 3, why: 'again' });
+  });
+
+  it.each([
+    ['retry', 1],
+    ['skip', 2],
+    ['discard', 4],
+  ])('resolves by %s', async (way, resolution) => {
+    const resolve = ['group', 'resolve', 't', 's', 'g', `--${way}`];
+    const { json } = await seriatim(...resolve, '--head', '7', '--why', 'look', '--json');
+    expect(json).toEqual([{ group: 'g', resolution: way, settled: 1, waiting: 4 }]);
+    expect((await seriatim(...resolve)).err).toContain('the group continues: 1 message left out');
+    const request = { ...WHOLE, group: 'g', resolution, headSequence: 7, why: 'look', replacement: null };
+    expect(requests()[0]).toEqual(request);
+    expect(requests()[1]).toEqual({ ...request, headSequence: 0, why: '' });
+  });
+
+  it('retries all parked groups', async () => {
+    const { json } = await seriatim('group', 'resolve', 't', 's', '--all', '--retry', '--json');
+    expect(json).toEqual([{ retried: 2 }]);
+    expect(requests().slice(1)).toMatchObject(
+      [PARKED.group, 'second'].map((group) => ({ group, resolution: 1 })),
+    );
+  });
+
+  it('replaces the head by the bytes of a file', async () => {
+    const file = join(directory, 'new');
+    writeFileSync(file, Uint8Array.of(0xff, 0, 0x0a));
+    expect((await seriatim('group', 'resolve', 't', 's', 'g', '--replace', file)).code).toBe(0);
+    const replacement = { messageGroup: 'g', value: Buffer.of(0xff, 0, 0x0a) };
+    expect(requests()).toMatchObject([{ resolution: 3, replacement }]);
+    const missing = await seriatim('group', 'resolve', 't', 's', 'g', '--replace', join(directory, 'none'));
+    expect(missing).toMatchObject({ code: 1, err: expect.stringContaining('ENOENT') });
+    expect(broker.asked).toHaveLength(1);
+  });
+});
+
+describe('seriatim subscription and group', () => {
+  it('fail with the code of a refusal', async () => {
+    broker.refusal = new RefusalError('HEAD_CHANGED', 'the head is 9 now, not 7');
+    const { code, err, out } = await seriatim(
+      'group',
+      'resolve',
+      't',
+      's',
+      'g',
+      '--retry',
+      '--head',
+      '7',
+      '--json',
+    );
+    expect({ code, out }).toEqual({ code: 1, out: '' });
+    expect(err).toContain('HEAD_CHANGED: ');
+    expect((await seriatim('group', 'parked', 't', 's', '--json')).err).toContain('HEAD_CHANGED');
+  });
+
+  it.each([
+    [['subscription', 'create', 't'], 'missing required argument'],
+    [['subscription', 'create', 't', 's', '--from', 'yesterday'], 'yesterday is not earliest'],
+    [['subscription', 'create', 't', 's', '--from', '2026-13-01'], '2026-13-01 is not earliest'],
+    [['subscription', 'create', 't', 's', '--max-deliveries', '1001'], '1001 is not a whole number'],
+    [['subscription', 'create', 't', 's', '--poison', 'drop'], 'Allowed choices are park, skip'],
+    [['subscription', 'create', 't', 's', '--lease', 'long'], 'long is not a time'],
+    [['subscription', 'reset', 't', 's'], '--from'],
+    [['subscription', 'lag', 't', 's', '--top', '1001'], '1001 is not a whole number'],
+    [['group', 'rewind', 't', 's', 'g', 'first'], 'first is not a whole number'],
+    [['group', 'rewind', 't', 's', 'g', '0'], '0 is not a whole number'],
+    [['group', 'resolve', 't', 's', '--retry'], 'either a group or --all'],
+    [['group', 'resolve', 't', 's', 'g', '--all', '--retry'], 'either a group or --all'],
+    [['group', 'resolve', 't', 's', '--all', '--discard'], 'only with --retry'],
+    [['group', 'resolve', 't', 's', 'g'], 'give one of --retry'],
+    [['group', 'resolve', 't', 's', 'g', '--retry', '--skip'], 'give one of --retry'],
+    [['group', 'resolve', 't', 's', 'g', '--retry', '--head', '0'], '0 is not a whole number'],
+  ])('say what is wrong with %j, and ask nobody', async (argv, text) => {
+    const { code, err, out } = await seriatim(...argv);
+    expect({ code, out }).toEqual({ code: 2, out: '' });
+    expect(err).toContain(text);
+    expect(broker.asked).toEqual([]);
+  });
+
+  it('say what is wrong with the environment', async () => {
+    const { code, err } = await seriatimAs({ SERIATIM_ENDPOINTS: 'nonsense' }, ['subscription', 'list']);
+    expect(code).toBe(2);
+    expect(err).toContain('"nonsense" is not host:port');
+  });
+
+  it('show help', async () => {
+    const help = await seriatim('group', 'resolve', '--help');
+    expect(help.code).toBe(0);
+    for (const option of [
+      '--retry',
+      '--skip',
+      '--replace <file>',
+      '--discard',
+      '--head <sequence>',
+      '--why <text>',
+    ]) {
+      expect(help.out).toContain(option);
+    }
+  });
+});

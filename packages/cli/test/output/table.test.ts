@@ -1,0 +1,103 @@
+import { Writable } from 'node:stream';
+import { about, count, fromNow, size, span } from '@seriatim/protocol/words';
+import { describe, expect, it } from 'vitest';
+import { type Columns, writeFields, writeSummary, writeTable } from '../../src/output/table.ts';
+
+interface Row {
+  readonly group: string;
+  readonly waiting: number;
+  readonly reason: string;
+}
+const COLUMNS: Columns<Row> = {
+  Group: ({ group }) => group,
+  Waiting: ({ waiting }) => waiting,
+  Reason: ({ reason }) => reason,
+};
+
+class Output extends Writable {
+  text = '';
+  readonly isTTY: boolean;
+  readonly columns = 40;
+  constructor(isTTY: boolean) {
+    super();
+    this.isTTY = isTTY;
+  }
+  override _write(chunk: Buffer, _encoding: string, done: () => void): void {
+    this.text += chunk.toString();
+    done();
+  }
+}
+
+function setUp(isTTY: boolean) {
+  const stdout = new Output(isTTY);
+  const stderr = new Output(isTTY);
+  return { stdout, stderr, terminal: { stdout, stderr, env: {} } };
+}
+
+describe('a table', () => {
+  const rows = [
+    { group: 'order-17', waiting: 1_234, reason: 'the customer of this order does not exist any more' },
+    { group: '東京', waiting: 5, reason: `${'x'.repeat(30)}` },
+  ];
+
+  it('is aligned on a terminal, and breaks long texts so that it fits', async () => {
+    const { stdout, terminal } = setUp(true);
+    await writeTable(terminal, rows, COLUMNS);
+    expect(stdout.text.split('\n')).toEqual([
+      'Group     Waiting  Reason',
+      'order-17    1,234  the customer of this',
+      '                   order does not exist',
+      '                   any more',
+      '東京            5  xxxxxxxxxxxxxxxxxxxxx',
+      '                   xxxxxxxxx',
+      '',
+    ]);
+  });
+
+  it('has tabs and plain numbers elsewhere, and no control characters of its cells', async () => {
+    const { stdout, terminal } = setUp(false);
+    await writeTable(terminal, [{ group: 'a\tb', waiting: 1_234, reason: '\u001b[2J' }], COLUMNS);
+    expect(stdout.text).toBe('Group\tWaiting\tReason\na\\u0009b\t1234\t\\u001b[2J\n');
+  });
+
+  it('says on stderr that there are no rows', async () => {
+    const { stdout, stderr, terminal } = setUp(true);
+    await writeTable(terminal, [], COLUMNS, 'No group waits.');
+    expect([stdout.text, stderr.text]).toEqual(['', 'No group waits.\n']);
+  });
+
+  it('appears before its last row is there, with one heading', async () => {
+    const { stdout, terminal } = setUp(false);
+    async function* many(): AsyncGenerator<Row> {
+      for (let waiting = 0; waiting < 2_500; waiting++) {
+        if (waiting === 2_000) expect(stdout.text).toContain('\ng\t1500\t\n');
+        yield { group: 'g', waiting, reason: '' };
+      }
+    }
+    await writeTable(terminal, many(), COLUMNS);
+    expect(stdout.text.split('\n')).toHaveLength(2_502);
+  });
+
+  it('is summed up on a terminal only', async () => {
+    const [people, programs] = [setUp(true), setUp(false)];
+    for (const { terminal } of [people, programs]) await writeSummary(terminal, '3 nodes up');
+    expect([people.stdout.text, programs.stdout.text]).toEqual(['\n3 nodes up\n', '']);
+  });
+
+  it('of fields leaves out what is empty', async () => {
+    const { stdout, terminal } = setUp(true);
+    await writeFields(terminal, { State: 'parked', 'Held by': '', Failures: 1_000 });
+    expect(stdout.text).toBe('State     parked\nFailures  1,000\n');
+  });
+});
+
+it('writes times, sizes and numbers as people read them', () => {
+  expect([0, 250, 30_000, 90_000, 60_000, 604_800_000].map(span)).toEqual([
+    ...['0 ms', '250 ms', '30 s', '90 s', '1 minute', '7 days'],
+  ]);
+  expect([9_432, 200_000, 3 * 3_600_000 + 5].map(about)).toEqual(['9 s', '3 minutes', '3 hours']);
+  expect(fromNow(Date.now() - 180_500)).toBe('3 minutes ago');
+  expect(fromNow(Date.now() + 9_400)).toBe('in 9 s');
+  expect([1, 640, 1_500_000].map(size)).toEqual(['1 byte', '640 bytes', '1.5 MB']);
+  expect([count(1, 'group'), count(1_200, 'group')]).toEqual(['1 group', '1,200 groups']);
+});

@@ -1,0 +1,256 @@
+/**
+ * Types of subscriptions for users of the client. They have words where the protocol has numbers.
+ */
+
+import {
+  type AlterSubscriptionRequest,
+  type CreateSubscriptionRequest,
+  type ExplainGroupResponse,
+  type GroupLag,
+  POISON_POLICIES,
+  type PoisonPolicy,
+  protoName,
+  type SubscriptionInfo,
+} from '@seriatim/protocol';
+import {
+  accepting,
+  type Check,
+  type Checks,
+  choice,
+  fields,
+  flag,
+  object,
+  optional,
+} from '../contracts/arguments.ts';
+import { SeriatimError } from '../contracts/error.ts';
+import {
+  type LegacyLease,
+  type LegacyLeaseOption,
+  type LegacyRouteEpoch,
+  withHold,
+  withOldOption,
+} from '../contracts/legacy.ts';
+import { nameText, rounded, uint32, uint64, word } from '../contracts/request-checks.ts';
+
+/**
+ * Where a subscription begins in every partition: at the first stored message, after the last one,
+ * at an offset, or at the first message from a time on.
+ */
+export type SubscriptionStart =
+  | 'earliest'
+  | 'latest'
+  | { readonly offset: number }
+  | { readonly time: Date | number };
+
+/** The state of a group in a subscription; see GroupState in the proto file. */
+export type GroupState =
+  | 'drained'
+  | 'ready'
+  | 'held'
+  | 'delayed'
+  | 'parked'
+  | 'paused'
+  | 'dead-lettering'
+  | 'waiting-for-holder'
+  | 'moving';
+
+const GROUP_STATES: readonly GroupState[] = [
+  'drained',
+  'ready',
+  'held',
+  'delayed',
+  'parked',
+  'paused',
+  'dead-lettering',
+  'waiting-for-holder',
+  'moving',
+];
+
+/** A subscription to create. Times are in milliseconds. */
+export interface NewSubscription extends LegacyLeaseOption {
+  readonly topic: string;
+  /** 1 to 128 of letters, digits, dot, underscore, hyphen. */
+  readonly name: string;
+  /** Default: earliest. */
+  readonly start?: SubscriptionStart | undefined;
+  /** Failures of a message after which the policy applies, 1 to 1,000. Default: 5. */
+  readonly maxDeliveries?: number | undefined;
+  /** Default: park. */
+  readonly poisonPolicy?: PoisonPolicy | undefined;
+  /**
+   * An existing topic other than `topic`. It is required with `skip`, and not allowed with `park`.
+   */
+  readonly deadLetterTopic?: string | undefined;
+  /**
+   * A lease ends after this time if the consumer neither extends nor settles it. 1,000 to
+   * 3,600,000. Default: 30,000.
+   */
+  readonly leaseMilliseconds?: number | undefined;
+  /** Retention keeps what this subscription has not settled. Default: false. */
+  readonly retainUnread?: boolean | undefined;
+  /**
+   * Back-off after the first failure. It doubles with each further one. 1 to 86,400,000.
+   * Default: 1,000.
+   */
+  readonly backoffMilliseconds?: number | undefined;
+  /** The longest back-off, 1 to 86,400,000. Default: 30,000. */
+  readonly backoffMaxMilliseconds?: number | undefined;
+}
+
+/** Settings of a subscription to change. Only a reset changes its start. */
+export type SubscriptionChanges = Omit<NewSubscription, 'topic' | 'name' | 'start' | keyof LegacyLeaseOption>;
+
+/** An existing subscription. */
+export interface Subscription extends LegacyLease {
+  readonly topic: string;
+  readonly name: string;
+  readonly id: number;
+  /** From 1; rises with each reset. */
+  readonly generation: number;
+  readonly start: SubscriptionStart;
+  readonly maxDeliveries: number;
+  readonly poisonPolicy: PoisonPolicy;
+  /** Empty: none. */
+  readonly deadLetterTopic: string;
+  readonly leaseMilliseconds: number;
+  readonly retainUnread: boolean;
+  readonly backoffMilliseconds: number;
+  readonly backoffMaxMilliseconds: number;
+  /** True if the whole subscription is paused. */
+  readonly paused: boolean;
+  /** False while the subscription is being created, reset or deleted. */
+  readonly ready: boolean;
+}
+
+/** A group that lags. */
+export interface LaggingGroup extends Omit<GroupLag, 'state'> {
+  readonly state: GroupState;
+}
+
+/** The state of a group, and what happens next. Times are in milliseconds since 1970, or 0. */
+export interface GroupExplanation extends Omit<ExplainGroupResponse, 'state'>, LegacyRouteEpoch {
+  readonly state: GroupState;
+}
+
+const PLACE = accepting<'earliest' | 'latest' | { readonly offset?: unknown; readonly time?: unknown }>(
+  'earliest, latest, { offset } or { time }',
+  (value) =>
+    value === 'earliest' ||
+    value === 'latest' ||
+    (typeof value === 'object' && value !== null && ('offset' in value || 'time' in value)),
+);
+const position = uint64('INVALID_ARGUMENT');
+
+/** Checks and copies a start. A time may be a Date, or the like from a library. */
+export const START: Check<SubscriptionStart> = (value, field) => {
+  const start = PLACE(value, field);
+  if (typeof start === 'string') return start;
+  if ('offset' in start) return { offset: position(start.offset, `${field}.offset`) };
+  const { time } = start;
+  const number = typeof time === 'object' && typeof time?.valueOf === 'function' ? time.valueOf() : time;
+  return { time: position(number, `${field}.time`) };
+};
+
+const duration = optional(rounded(uint32('INVALID_SUBSCRIPTION')));
+const SETTINGS: Checks<SubscriptionChanges> = {
+  maxDeliveries: optional(uint32('INVALID_SUBSCRIPTION')),
+  poisonPolicy: optional(word(choice(...POISON_POLICIES))),
+  deadLetterTopic: optional(nameText),
+  leaseMilliseconds: duration,
+  retainUnread: optional(flag),
+  backoffMilliseconds: duration,
+  backoffMaxMilliseconds: duration,
+};
+const CHANGES = fields(SETTINGS);
+
+/** Checks and copies a subscription to create. A described one may be passed back. */
+export const NEW_SUBSCRIPTION: Check<NewSubscription> = withOldOption(
+  fields<Omit<NewSubscription, keyof LegacyLeaseOption>>(
+    { topic: nameText, name: nameText, start: optional(START), ...SETTINGS },
+    ['id', 'generation', 'paused', 'ready', 'holdMilliseconds'],
+  ),
+  'holdMilliseconds',
+  'leaseMilliseconds',
+  duration,
+);
+
+/** The fields of a request that say where a subscription begins. */
+export function startFields(
+  start: SubscriptionStart,
+): Pick<CreateSubscriptionRequest, 'start' | 'startOffset' | 'startTimeMs'> {
+  if (start === 'earliest') return { start: 0, startOffset: 0, startTimeMs: 0 };
+  if (start === 'latest') return { start: 1, startOffset: 0, startTimeMs: 0 };
+  if ('offset' in start) return { start: 2, startOffset: start.offset, startTimeMs: 0 };
+  return { start: 3, startOffset: 0, startTimeMs: Number(start.time) };
+}
+
+/** Makes the request that creates a subscription. 0 stands for the broker's default. */
+export function createRequest(subscription: NewSubscription): CreateSubscriptionRequest {
+  const { topic, name, start = 'earliest', poisonPolicy = 'park', deadLetterTopic = '' } = subscription;
+  return {
+    topic,
+    name,
+    ...startFields(start),
+    maxDeliveries: subscription.maxDeliveries ?? 0,
+    poisonPolicy: POISON_POLICIES.indexOf(poisonPolicy),
+    deadLetterTopic,
+    leaseMs: subscription.leaseMilliseconds ?? 0,
+    retainUnread: subscription.retainUnread ?? false,
+    backoffMs: subscription.backoffMilliseconds ?? 0,
+    backoffMaxMs: subscription.backoffMaxMilliseconds ?? 0,
+  };
+}
+
+/** Checks the changes, and makes their request. `null` stands for the default of a setting. */
+export function alterRequest(
+  place: Pick<NewSubscription, 'topic' | 'name'>,
+  changes: SubscriptionChanges,
+): Pick<AlterSubscriptionRequest, 'subscription' | 'changed'> {
+  const given = Object.entries(object(changes, 'changes')).filter(([, value]) => value !== undefined);
+  const changed = given.map(([field]) => {
+    if (Object.hasOwn(SETTINGS, field)) return protoName(field.replace('Milliseconds', 'Ms'));
+    const message = `a subscription has no setting "${field}" to change; it has ${Object.keys(SETTINGS).join(', ')}`;
+    throw new SeriatimError('INVALID_REQUEST', message, { details: { field } });
+  });
+  return { subscription: createRequest({ ...CHANGES(changes, 'changes'), ...place }), changed };
+}
+
+/** Turns the broker's answer into a {@link Subscription}. */
+export function subscriptionOf(info: SubscriptionInfo): Subscription {
+  const { topic, name, id, generation, maxDeliveries, deadLetterTopic, retainUnread, paused, ready } = info;
+  const subscription = {
+    topic,
+    name,
+    id,
+    generation,
+    start: startOf(info),
+    maxDeliveries,
+    poisonPolicy: POISON_POLICIES[info.poisonPolicy] ?? 'park',
+    deadLetterTopic,
+    leaseMilliseconds: info.leaseMs,
+    retainUnread,
+    backoffMilliseconds: info.backoffMs,
+    backoffMaxMilliseconds: info.backoffMaxMs,
+    paused,
+    ready,
+  };
+  return withHold(subscription);
+}
+
+/** Gives the word for a state. A state that this version does not know becomes `ready`. */
+export function stateName(state: number): GroupState {
+  return GROUP_STATES[state] ?? 'ready';
+}
+
+function startOf({ start, startOffset, startTimeMs }: SubscriptionInfo): SubscriptionStart {
+  switch (start) {
+    case 1:
+      return 'latest';
+    case 2:
+      return { offset: startOffset };
+    case 3:
+      return { time: startTimeMs };
+    default:
+      return 'earliest';
+  }
+}

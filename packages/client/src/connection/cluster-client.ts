@@ -1,0 +1,170 @@
+import type { SmallCalls } from '@seriatim/protocol';
+import {
+  abortSignal,
+  type Checks,
+  callback,
+  fields,
+  milliseconds,
+  object,
+  optional,
+  options as optionsOf,
+} from '../contracts/arguments.ts';
+import { SeriatimError, type SeriatimErrorCode, toSeriatimError } from '../contracts/error.ts';
+import type { BrokerConnection, IncomingStream } from '../contracts/ports.ts';
+import { type CallOptions, ClusterConnection, type ClusterOptions } from './cluster-connection.ts';
+import { CLUSTER_CHECKS, sharedCluster } from './cluster-options.ts';
+
+/** Options of a call that creates something. */
+export interface CreateOptions extends CallOptions {
+  /**
+   * Called if the thing exists with other settings than asked for; it stays as it is. `hint` says
+   * how to change it. Default: a warning of the process, as `process.emitWarning` gives it.
+   */
+  readonly onHint?: ((hint: string) => void) | undefined;
+}
+
+/** The checks of {@link CallOptions}. A call whose time has run out still gets one attempt. */
+export const CALL_OPTIONS: Checks<CallOptions> = {
+  timeoutMilliseconds: optional(milliseconds(Number.NEGATIVE_INFINITY)),
+  signal: optional(abortSignal),
+};
+
+/** Makes a function that checks and copies the last argument of a call. */
+export function optionsReader<T>(checks: Checks<T>): (given: unknown) => T {
+  const check = optionsOf(checks);
+  return (given) => check(given, 'options');
+}
+
+export const callOptions: (given: unknown) => CallOptions = optionsReader(CALL_OPTIONS);
+
+export const createOptions: (given: unknown) => CreateOptions = optionsReader<CreateOptions>({
+  ...CALL_OPTIONS,
+  onHint: optional(callback()),
+});
+
+const SHARED = fields({ cluster: sharedCluster }, Object.keys(CLUSTER_CHECKS));
+
+/**
+ * Runs `begin` now, although the body of a generator runs only at its first step. If `begin`
+ * throws, that step rejects.
+ */
+export function beginNow<T>(begin: () => AsyncGenerator<T, void, void>): AsyncGenerator<T, void, void> {
+  try {
+    return begin();
+  } catch (error) {
+    return (async function* () {
+      yield await Promise.reject<T>(error);
+    })();
+  }
+}
+
+/** Passes the broker's hint on, if it gave one. */
+export function tellHint(hint: string, { onHint }: CreateOptions): void {
+  if (hint === '') return;
+  if (onHint === undefined) process.emitWarning(hint, 'SeriatimWarning');
+  else onHint(hint);
+}
+
+/**
+ * The base of clients that open a cluster connection or share an existing one. Their calls retry
+ * until the deadline.
+ */
+export abstract class ClusterClient {
+  protected readonly cluster: ClusterConnection;
+  readonly #ownsCluster: boolean;
+
+  constructor(options: ClusterOptions | { readonly cluster: ClusterConnection }) {
+    this.#ownsCluster = object(options, 'options')['cluster'] === undefined;
+    this.cluster = this.#ownsCluster
+      ? new ClusterConnection(options as ClusterOptions)
+      : SHARED(options, 'options').cluster;
+  }
+
+  /** Closes the cluster connection if this client opened it. */
+  close(): void {
+    if (this.#ownsCluster) this.cluster.close();
+  }
+
+  protected call<Name extends keyof SmallCalls>(
+    name: Name,
+    request: SmallCalls[Name][0],
+    options: CallOptions,
+  ): Promise<SmallCalls[Name][1]> {
+    return this.cluster.retrying(name, options, ({ connection, timeoutMilliseconds }) =>
+      connection.call(name, request, timeoutMilliseconds, options.signal),
+    );
+  }
+
+  /** Retries only as long as no attempt can have taken effect. */
+  protected once<Name extends keyof SmallCalls>(
+    name: Name,
+    request: SmallCalls[Name][0],
+    options: CallOptions,
+  ): Promise<SmallCalls[Name][1]> {
+    let unknown: unknown = null;
+    return this.cluster.retrying(
+      name,
+      options,
+      async ({ connection, timeoutMilliseconds, earlierUnknown }) => {
+        if (earlierUnknown) throw unknown;
+        try {
+          return await connection.call(name, request, timeoutMilliseconds, options.signal);
+        } catch (error) {
+          unknown = toSeriatimError(error);
+          throw error;
+        }
+      },
+    );
+  }
+
+  /**
+   * Deletes something. `missing` is the code for "does not exist". It is not an error if an earlier
+   * attempt may have deleted the thing.
+   */
+  protected async remove<Name extends keyof SmallCalls>(
+    name: Name,
+    request: SmallCalls[Name][0],
+    options: CallOptions,
+    missing: SeriatimErrorCode,
+  ): Promise<void> {
+    let earlier = false;
+    try {
+      await this.cluster.retrying(name, options, ({ connection, timeoutMilliseconds, earlierUnknown }) => {
+        earlier = earlierUnknown;
+        return connection.call(name, request, timeoutMilliseconds, options.signal);
+      });
+    } catch (error) {
+      if (!(earlier && error instanceof SeriatimError && error.code === missing)) throw error;
+    }
+  }
+
+  /**
+   * Gives the items of a list that comes in pages. `options` apply only until the first page. If
+   * the stream breaks later, it throws.
+   */
+  protected async *items<Page, Item>(
+    name: string,
+    topic: string,
+    options: CallOptions,
+    open: (connection: BrokerConnection) => IncomingStream<Page>,
+    itemsOf: (page: Page) => readonly Item[],
+  ): AsyncGenerator<Item, void, void> {
+    const { stream, first } = await this.cluster.retrying(name, options, async ({ connection }) => {
+      const opened = open(connection);
+      return { stream: opened, first: await opened.next() };
+    });
+    try {
+      for (let page = first; page !== null; page = await stream.next()) yield* itemsOf(page);
+    } catch (error) {
+      throw toSeriatimError(error, { topic });
+    } finally {
+      stream.cancel();
+    }
+  }
+}
+
+/** Throws if the broker's answer lacks a required part. */
+export function present<T>(value: T | null, name: string): T {
+  if (value !== null) return value;
+  throw new SeriatimError('INTERNAL', `the broker's answer has no data for ${name}`, { outcome: 'unknown' });
+}

@@ -1,0 +1,274 @@
+import { type DescribeClusterResponse, type ErrorCode, RefusalError, timeOption } from '@seriatim/protocol';
+import {
+  isRetryable,
+  limitDetails,
+  replacedCluster,
+  SeriatimError,
+  toSeriatimError,
+  UnreachableError,
+} from '../contracts/error.ts';
+import type { BrokerConnection, BrokerTransport, ClientClock } from '../contracts/ports.ts';
+import { Backoff, type BackoffConfig, DEFAULT_BACKOFF } from '../runtime/backoff.ts';
+import { systemClock } from '../runtime/system-clock.ts';
+import { ClusterIdentity } from './cluster-identity.ts';
+import { CLUSTER_OPTIONS, type ClusterOptions } from './cluster-options.ts';
+import { ClusterView } from './cluster-view.ts';
+import { grpcTransport } from './grpc-transport.ts';
+import { discoverNodes } from './node-discovery.ts';
+import { NodeLink } from './node-link.ts';
+
+export type { ClusterOptions };
+
+/** Limits of one call. */
+export interface CallOptions {
+  /** From the call to its answer, retries included. Default: 30,000. */
+  readonly timeoutMilliseconds?: number | undefined;
+  /** Gives the call up. Default: none. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** Default of {@link CallOptions.timeoutMilliseconds}. */
+export const DEFAULT_TIMEOUT_MILLISECONDS = 30_000;
+/** Timeout of one attempt. After it the client asks another node. */
+const ATTEMPT_TIMEOUT_MILLISECONDS = 10_000;
+/**
+ * How many leader hints in a row are followed without a pause. After that many, the nodes do not
+ * agree on the leader, and the client waits first.
+ */
+const HINTS_IN_A_ROW_MAX = 2;
+/** See {@link ClusterOptions.quiet}. */
+const NOTICE_MILLISECONDS = 3_000;
+/** Minimum time between two DescribeCluster calls. */
+const REFRESH_PAUSE_MILLISECONDS = 100;
+
+/**
+ * What an attempt gets: a node, its timeout, and whether an earlier attempt may have taken effect.
+ */
+export interface Attempt {
+  readonly connection: BrokerConnection;
+  readonly timeoutMilliseconds: number;
+  readonly earlierUnknown: boolean;
+}
+
+/** The part of a `Cluster` that all clients use: links to nodes, their view, and the retry loop. */
+export class ClusterConnection {
+  readonly clock: ClientClock;
+  readonly view: ClusterView;
+  readonly backoff: BackoffConfig;
+  readonly identity: ClusterIdentity;
+  readonly #transport: BrokerTransport;
+  readonly #links = new Map<string, NodeLink>();
+  readonly #stopDiscovery: () => void;
+  readonly #closeListeners = new Set<() => void>();
+  #turn = 0;
+  #refreshing: Promise<void> | null = null;
+  #refreshedAt = Number.NEGATIVE_INFINITY;
+  #closed = false;
+  /** True while the client may still warn that no node answers. */
+  #owesNotice: boolean;
+
+  constructor(given: ClusterOptions) {
+    const options = CLUSTER_OPTIONS(given, 'options');
+    this.clock = options.clock ?? systemClock;
+    this.backoff = options.backoff ?? DEFAULT_BACKOFF;
+    this.#transport = options.transport ?? grpcTransport(options);
+    this.#owesNotice = options.quiet !== true;
+    this.view = new ClusterView(options.endpoints);
+    this.identity = new ClusterIdentity(this, () => {
+      this.#closeLinks();
+      this.view.clear();
+    });
+    this.#stopDiscovery = discoverNodes(this);
+  }
+
+  get closed(): boolean {
+    return this.#closed;
+  }
+
+  /** The link to an address, opened on first use. */
+  link(address: string): NodeLink {
+    let link = this.#links.get(address);
+    if (link === undefined) {
+      link = new NodeLink(address, this.#transport.connect(address, this.identity), this.clock);
+      if (this.#closed) link.connection.close();
+      else this.#links.set(address, link);
+    }
+    return link;
+  }
+
+  /**
+   * Chooses the node to ask: `preferred` if it is usable, otherwise the next usable node in turn.
+   * If no node is usable, it is the one whose pause ends first.
+   */
+  pick(preferred?: string): NodeLink {
+    if (preferred !== undefined) {
+      const link = this.link(preferred);
+      if (link.usable) return link;
+    }
+    const { candidates } = this.view;
+    let soonest: NodeLink | undefined;
+    for (let step = 0; step < candidates.length; step++) {
+      const link = this.link(candidates[this.#turn++ % candidates.length] as string);
+      if (link.usable) return link;
+      if (soonest === undefined || link.pausedUntil < soonest.pausedUntil) soonest = link;
+    }
+    return this.view.restoreBootstrap() ? this.pick() : (soonest as NodeLink);
+  }
+
+  /** Applies a node's description of the cluster, and closes the links to removed nodes. */
+  learn(description: DescribeClusterResponse): void {
+    this.view.learn(description);
+    for (const [address, link] of this.#links) {
+      if (this.view.knows(address)) continue;
+      this.#links.delete(address);
+      link.connection.close();
+    }
+  }
+
+  /**
+   * Asks a node to describe the cluster, at most once in 100 ms and never twice at the same time.
+   * Never rejects.
+   */
+  refresh(): Promise<void> {
+    if (this.#closed) return Promise.resolve();
+    this.#refreshing ??= this.#describe().finally(() => {
+      this.#refreshing = null;
+    });
+    return this.#refreshing;
+  }
+
+  async #describe(): Promise<void> {
+    const pause = this.#refreshedAt + REFRESH_PAUSE_MILLISECONDS - this.clock.now();
+    if (pause > 0) await this.sleep(pause);
+    this.#refreshedAt = this.clock.now();
+    const link = this.pick();
+    try {
+      this.learn(await link.connection.call('DescribeCluster', { nodesOnly: false }, 1000));
+      link.succeeded();
+    } catch (error) {
+      if (error instanceof UnreachableError) link.failed();
+    }
+  }
+
+  /**
+   * Retries a call, with growing pauses, until an answer, a refusal that is not retryable, or the
+   * deadline. If a refusal names the leader, the next attempt goes there at once. `preferred` is
+   * the address of the first node to ask. The messages of an ordered producer, reads and the
+   * streams of consumers have their own retry loops.
+   */
+  async retrying<T>(
+    what: string,
+    options: CallOptions,
+    attempt: (attempt: Attempt) => Promise<T>,
+    preferred?: string,
+  ): Promise<T> {
+    const { signal, timeoutMilliseconds = DEFAULT_TIMEOUT_MILLISECONDS } = options;
+    const started = this.clock.now();
+    const deadline = started + timeoutMilliseconds;
+    const backoff = new Backoff(this.backoff, this.clock);
+    let target = preferred;
+    let earlierUnknown = false;
+    let { generation } = this.identity;
+    let hints = 0;
+    for (;;) {
+      this.#requireOpen(signal, earlierUnknown);
+      if (earlierUnknown && generation !== this.identity.generation) throw replacedCluster('unknown');
+      generation = this.identity.generation;
+      const remaining = Math.max(1, deadline - this.clock.now());
+      const link = this.pick(target);
+      target = undefined;
+      try {
+        const result = await attempt({
+          connection: link.connection,
+          timeoutMilliseconds: Math.min(remaining, ATTEMPT_TIMEOUT_MILLISECONDS),
+          earlierUnknown,
+        });
+        link.succeeded();
+        this.#owesNotice = false;
+        return result;
+      } catch (error) {
+        earlierUnknown ||= !(error instanceof RefusalError) || error.outcome === 'unknown';
+        this.#requireOpen(signal, earlierUnknown);
+        if (!(error instanceof RefusalError)) throw toSeriatimError(error);
+        if (error instanceof UnreachableError) link.failed();
+        else this.#owesNotice = false;
+        if (!isRetryable(error.code)) throw gaveUp(what, error, earlierUnknown, 0);
+        target = hintOf(error);
+        const follows = target !== undefined && target !== link.address && hints < HINTS_IN_A_ROW_MAX;
+        const pause = follows ? 0 : Math.max(backoff.failed(), error.reached?.retryAfterMs ?? 0);
+        if (this.clock.now() + pause >= deadline)
+          throw gaveUp(what, error, earlierUnknown, timeoutMilliseconds);
+        if (this.#owesNotice && this.clock.now() - started >= NOTICE_MILLISECONDS) this.#writeNotice();
+        hints = follows ? hints + 1 : 0;
+        if (!follows) await this.sleep(pause, signal);
+      }
+    }
+  }
+
+  /** Resolves after `milliseconds`, or as soon as `signal` aborts. */
+  sleep(milliseconds: number, signal?: AbortSignal): Promise<void> {
+    return new Promise((resolve) => {
+      const done = (): void => {
+        cancel();
+        signal?.removeEventListener('abort', done);
+        resolve();
+      };
+      const cancel = this.clock.schedule(milliseconds, done, 'pause');
+      if (signal?.aborted === true) done();
+      else signal?.addEventListener('abort', done, { once: true });
+    });
+  }
+
+  /** Calls `listener` when {@link close} begins. Returns a function that removes it. */
+  onClose(listener: () => void): () => void {
+    this.#closeListeners.add(listener);
+    return () => void this.#closeListeners.delete(listener);
+  }
+
+  /** Closes all connections. Open calls fail. */
+  close(): void {
+    this.#closed = true;
+    for (const listener of this.#closeListeners) listener();
+    this.#closeListeners.clear();
+    this.#stopDiscovery();
+    this.#closeLinks();
+  }
+
+  #closeLinks(): void {
+    for (const link of this.#links.values()) link.connection.close();
+    this.#links.clear();
+  }
+
+  #writeNotice(): void {
+    this.#owesNotice = false;
+    console.error(`seriatim: no answer from ${this.view.candidates.join(', ')}, trying again`);
+  }
+
+  #requireOpen(signal: AbortSignal | undefined, earlierUnknown: boolean): void {
+    const outcome = earlierUnknown ? 'unknown' : 'not-applied';
+    if (this.#closed) throw new SeriatimError('CLOSED', 'the client is closed', { outcome });
+    if (signal?.aborted === true) {
+      throw new SeriatimError('CANCELLED', 'cancelled by its signal', {
+        outcome: 'unknown',
+        cause: signal.reason,
+      });
+    }
+  }
+}
+
+function hintOf(error: RefusalError): string | undefined {
+  return error.leaderAddress === '' ? undefined : error.leaderAddress;
+}
+
+function gaveUp(
+  what: string,
+  error: RefusalError,
+  earlierUnknown: boolean,
+  milliseconds: number,
+): SeriatimError {
+  const code: ErrorCode = error.code;
+  const text = milliseconds > 0 ? ` (gave up after ${timeOption(milliseconds)})` : '';
+  const outcome = earlierUnknown ? 'unknown' : error.outcome;
+  const details = { operation: what, ...limitDetails(error) };
+  return new SeriatimError(code, `${error.message}${text}`, { outcome, details, cause: error });
+}

@@ -1,0 +1,84 @@
+import type { Buffer } from 'node:buffer';
+import type { ClientDuplexStream } from '@grpc/grpc-js';
+import type { RefusalError } from '@seriatim/protocol';
+import type { ConsumeCall, ConsumeListener } from '../contracts/ports.ts';
+import type { StreamOpenings } from './stream-openings.ts';
+
+/** What a call needs from its connection. */
+export interface GrpcConsumeCallOptions {
+  readonly listener: ConsumeListener;
+  /** Resolves when the connection is ready; rejects with a RefusalError if it fails. */
+  readonly connected: () => Promise<void>;
+  /** Limits how many streams the connection opens at a time. */
+  readonly openings: StreamOpenings;
+  readonly open: () => ClientDuplexStream<Buffer, Buffer>;
+  /** Turns an error of grpc-js into a RefusalError. */
+  readonly translate: (error: unknown) => RefusalError;
+}
+
+/**
+ * A consumer's stream over gRPC.
+ *
+ * The consumer's credit limits the incoming data, so the stream is never paused.
+ */
+export class GrpcConsumeCall implements ConsumeCall {
+  readonly #listener: ConsumeListener;
+  /** Requests that wait for the connection. */
+  #waiting: Buffer[] = [];
+  #stream: ClientDuplexStream<Buffer, Buffer> | null = null;
+  #over = false;
+  /** Tells {@link StreamOpenings} that the next stream may be opened. */
+  #opened: () => void = () => {};
+
+  constructor(options: GrpcConsumeCallOptions) {
+    this.#listener = options.listener;
+    const fail = (error: unknown): void => this.#end(error as RefusalError);
+    const begin = (opened: () => void): void => {
+      this.#opened = opened;
+      if (this.#over) opened();
+      // The connection may have ended while this call waited for its turn.
+      else
+        options
+          .connected()
+          .then(() => this.#start(options))
+          .catch(fail);
+    };
+    options.connected().then(() => options.openings.enter(begin), fail);
+  }
+
+  send(request: Buffer): void {
+    if (this.#over) return;
+    if (this.#stream === null) this.#waiting.push(request);
+    else this.#stream.write(request);
+  }
+
+  cancel(): void {
+    this.#over = true;
+    this.#opened();
+    this.#waiting = [];
+    this.#stream?.cancel();
+  }
+
+  #start(options: GrpcConsumeCallOptions): void {
+    if (this.#over) return;
+    const stream = options.open();
+    this.#stream = stream;
+    stream.on('data', (bytes: Buffer) => {
+      this.#opened();
+      if (!this.#over) this.#listener.response(bytes);
+    });
+    stream.on('error', (error) => this.#end(options.translate(error)));
+    // The data may end before an error is reported, so only the status tells whether all is well.
+    stream.on('status', (status) => {
+      if (status.code === 0) this.#end(null);
+    });
+    for (const request of this.#waiting.splice(0)) stream.write(request);
+  }
+
+  #end(error: RefusalError | null): void {
+    if (this.#over) return;
+    this.#over = true;
+    this.#opened();
+    this.#listener.ended(error);
+  }
+}

@@ -1,0 +1,83 @@
+import { readFileSync } from 'node:fs';
+import { isIP } from 'node:net';
+import { checkServerIdentity, createSecureContext } from 'node:tls';
+import { type ChannelCredentials, type ChannelOptions, credentials, Metadata } from '@grpc/grpc-js';
+import { SeriatimError } from '../contracts/error.ts';
+
+/** Files in PEM format. Each new connection reads them again, so you can replace them any time. */
+export interface TlsFiles {
+  /** The authorities that signed the nodes' certificates. Default: those that Node trusts. */
+  readonly authorityFile?: string | undefined;
+  /** The client's own certificate and key, in place of a token. */
+  readonly certificateFile?: string | undefined;
+  readonly keyFile?: string | undefined;
+}
+
+/** How to reach a secured cluster. */
+export interface SecurityOptions {
+  /** From `seriatim token create`. Without `tls` it travels in plain text. Default: none. */
+  readonly token?: string | undefined;
+  /** Encrypts all connections, and checks the nodes' certificates. Default: false. */
+  readonly tls?: boolean | TlsFiles | undefined;
+}
+
+/** {@link SecurityOptions} in the form that gRPC needs. */
+export interface Credentials {
+  /** For every call. */
+  readonly metadata: Metadata;
+  readonly channel: (address: string) => readonly [ChannelCredentials, ChannelOptions];
+}
+
+/** Throws INVALID_ARGUMENT if the token or a file can't be used. */
+export function credentialsOf({ token = '', tls = false }: SecurityOptions): Credentials {
+  const metadata = new Metadata();
+  // gRPC would put a wrong token into its error message.
+  if (!/^[!-~]*$/.test(token.trim())) {
+    throw new SeriatimError('INVALID_ARGUMENT', 'token: it has spaces or characters outside ASCII');
+  }
+  if (token.trim() !== '') metadata.set('authorization', `Bearer ${token.trim()}`);
+  if (tls === false) return { metadata, channel: () => [credentials.createInsecure(), {}] };
+  const context = freshContext(tls === true ? {} : tls);
+  return {
+    metadata,
+    channel: (address) => {
+      const host = address.replace(/:\d+$/, '').replace(/^\[|\]$/g, '');
+      const channel = credentials.createFromSecureContext(context, {
+        checkServerIdentity: (_name, certificate) => checkServerIdentity(host, certificate),
+      });
+      // gRPC sends the host as the server's name, but TLS does not allow an IP address there.
+      return [channel, isIP(host) === 0 ? {} : { 'grpc.ssl_target_name_override': 'seriatim' }];
+    },
+  };
+}
+
+/** A secure context that reads the files each time a connection uses it. */
+function freshContext(files: TlsFiles): { readonly context: unknown } {
+  let newest = readContext(files);
+  return {
+    get context(): unknown {
+      try {
+        newest = readContext(files);
+      } catch {
+        // The files are being replaced. The last ones that fit together stay in use.
+      }
+      return newest;
+    },
+  };
+}
+
+function readContext({ authorityFile, certificateFile, keyFile }: TlsFiles): unknown {
+  try {
+    if ((certificateFile === undefined) !== (keyFile === undefined)) {
+      throw new Error('give both the certificate and the key, or neither');
+    }
+    const [ca, cert, key] = [authorityFile, certificateFile, keyFile].map((file) => {
+      const text = file === undefined ? undefined : readFileSync(file, 'utf8');
+      if (text?.includes('-----END') === false) throw new Error(`${file} is not in PEM format`);
+      return text;
+    });
+    return createSecureContext({ ca, cert, key }).context;
+  } catch (cause) {
+    throw new SeriatimError('INVALID_ARGUMENT', `tls: ${(cause as Error).message}`, { cause });
+  }
+}

@@ -1,0 +1,330 @@
+/** Implements {@link BrokerTransport} with gRPC. */
+
+import type { Buffer } from 'node:buffer';
+import {
+  type ClientDuplexStream,
+  type ClientReadableStream,
+  connectivityState,
+  type Metadata,
+  type MethodDefinition,
+} from '@grpc/grpc-js';
+import type { SmallCalls } from '@seriatim/protocol';
+import {
+  brokerService,
+  CLUSTER_HEADER,
+  CODE_TRAILER,
+  type DescribeClusterRequest,
+  type DescribeClusterResponse,
+  type FetchRequest,
+  fromServiceError,
+  GRPC_MESSAGE_BYTES_MAX,
+  isServiceError,
+  type ListParkedGroupsRequest,
+  type ListParkedGroupsResponse,
+  type ListRoutesRequest,
+  type ListRoutesResponse,
+  METHODS,
+  RefusalError,
+  subscriptionsService,
+} from '@seriatim/protocol';
+import { UnreachableError } from '../contracts/error.ts';
+import type {
+  BrokerConnection,
+  BrokerTransport,
+  ConsumeCall,
+  ConsumeListener,
+  ExpectedCluster,
+  IncomingStream,
+} from '../contracts/ports.ts';
+import { GrpcConsumeCall } from './consume-call.ts';
+import { type Credentials, credentialsOf, type SecurityOptions } from './credentials.ts';
+import { GrpcStream } from './grpc-stream.ts';
+import { NodeChannel } from './node-channel.ts';
+import { describeNodes } from './node-discovery.ts';
+import { ProduceStream } from './produce-stream.ts';
+import { StreamOpenings } from './stream-openings.ts';
+
+const SMALL: {
+  readonly [Name in keyof SmallCalls]: MethodDefinition<SmallCalls[Name][0], SmallCalls[Name][1]>;
+} = METHODS;
+
+/** A call fails if there is no connection after this time. Then certainly nothing was sent. */
+const CONNECT_MILLISECONDS = 1000;
+const CONNECT_STEP_MILLISECONDS = 250;
+/** How long a stream waits for a node to name its cluster. */
+const PREPARE_MILLISECONDS = 10_000;
+
+/**
+ * Requests up to this size share a stream. A larger request has a call of its own: its many
+ * messages share the cost, and small requests do not wait behind it.
+ */
+const STREAMED_BYTES_MAX = 16 * 1024;
+
+/** Connects over gRPC. Throws INVALID_ARGUMENT if the token or a file can't be used. */
+export function grpcTransport(options: SecurityOptions): BrokerTransport {
+  const credentials = credentialsOf(options);
+  return { connect: (address, cluster) => new GrpcConnection(address, credentials, cluster) };
+}
+
+class GrpcConnection implements BrokerConnection {
+  readonly #address: string;
+  readonly #channel: NodeChannel;
+  readonly #cluster: ExpectedCluster | undefined;
+  readonly #metadata: Metadata;
+  readonly #openings = new StreamOpenings();
+  readonly #produceStream: ProduceStream;
+  /** False after a node has refused OrderedProduceStream as unsupported. */
+  #streams = true;
+  /** The channel's count of sockets when a node of the expected cluster last answered. */
+  #confirmed: number | null = null;
+
+  constructor(address: string, credentials: Credentials, cluster: ExpectedCluster | undefined) {
+    this.#address = address;
+    this.#cluster = cluster;
+    this.#metadata = credentials.metadata.clone();
+    this.#channel = new NodeChannel(address, credentials);
+    this.#produceStream = new ProduceStream({
+      open: () => this.#duplex(brokerService.OrderedProduceStream),
+      translate: (error) => this.#translate(error),
+    });
+  }
+
+  call<Name extends keyof SmallCalls>(
+    name: Name,
+    request: SmallCalls[Name][0],
+    timeoutMilliseconds: number,
+    signal?: AbortSignal,
+  ): Promise<SmallCalls[Name][1]> {
+    if (name !== 'DescribeCluster') return this.#unary(SMALL[name], request, timeoutMilliseconds, signal);
+    return this.#describe(request as DescribeClusterRequest, timeoutMilliseconds, signal);
+  }
+
+  orderedProduce(request: Buffer, timeoutMilliseconds: number): Promise<Buffer> {
+    if (!this.#streams || request.length > STREAMED_BYTES_MAX || !this.#usable) {
+      return this.#unary(brokerService.OrderedProduce, request, timeoutMilliseconds);
+    }
+    return this.#produceStream.call(request, timeoutMilliseconds).catch((error: unknown) => {
+      if (!(error instanceof RefusalError) || error.code !== 'UNSUPPORTED') throw error;
+      // An older node does not know the stream, so it has not seen the request.
+      this.#streams = false;
+      return this.orderedProduce(request, timeoutMilliseconds);
+    });
+  }
+
+  produce(request: Buffer, timeoutMilliseconds: number): Promise<Buffer> {
+    return this.#unary(brokerService.Produce, request, timeoutMilliseconds);
+  }
+
+  fetch(request: FetchRequest): IncomingStream<Buffer> {
+    return this.#stream(brokerService.Fetch, request);
+  }
+
+  listRoutes(request: ListRoutesRequest): IncomingStream<ListRoutesResponse> {
+    return this.#stream(brokerService.ListRoutes, request);
+  }
+
+  listParkedGroups(request: ListParkedGroupsRequest): IncomingStream<ListParkedGroupsResponse> {
+    return this.#stream(subscriptionsService.ListParkedGroups, request);
+  }
+
+  consume(listener: ConsumeListener): ConsumeCall {
+    return new GrpcConsumeCall({
+      listener,
+      connected: () => this.#prepare(PREPARE_MILLISECONDS),
+      openings: this.#openings,
+      open: () => this.#duplex(subscriptionsService.Consume),
+      translate: (error) => this.#translate(error),
+    });
+  }
+
+  close(): void {
+    this.#produceStream.close();
+    this.#channel.close();
+  }
+
+  ready(): boolean {
+    return this.#channel.state() === connectivityState.READY;
+  }
+
+  /** True if a call needs no {@link prepare}. */
+  get #usable(): boolean {
+    return this.ready() && (this.#cluster === undefined || this.#confirmed === this.#channel.socketCount);
+  }
+
+  /** The headers of a call. They name the cluster as soon as it is known. */
+  get #headers(): Metadata {
+    const id = this.#cluster?.id ?? '';
+    if (id !== '') this.#metadata.set(CLUSTER_HEADER, id);
+    return this.#metadata;
+  }
+
+  /**
+   * Connects, and asks a new socket which cluster it leads to. So another cluster never sees a
+   * message, even if its nodes are too old to check the header. No error here has an unknown
+   * outcome, because the caller's request is not sent yet.
+   */
+  async #prepare(timeoutMilliseconds: number, signal?: AbortSignal): Promise<void> {
+    if (this.#usable) return;
+    if (this.#cluster === undefined) return this.#connected(timeoutMilliseconds);
+    try {
+      await describeNodes(this, timeoutMilliseconds, signal);
+    } catch (error) {
+      if (!(error instanceof RefusalError) || error.outcome === 'not-applied') throw error;
+      const Refusal = error instanceof UnreachableError ? UnreachableError : RefusalError;
+      throw new Refusal(error.code, error.message, { cause: error });
+    }
+  }
+
+  async #describe(
+    request: DescribeClusterRequest,
+    timeoutMilliseconds: number,
+    signal: AbortSignal | undefined,
+  ): Promise<DescribeClusterResponse> {
+    const deadline = Date.now() + timeoutMilliseconds;
+    if (!this.ready()) await this.#connected(timeoutMilliseconds);
+    const { socketCount } = this.#channel;
+    const description = await this.#send(METHODS.DescribeCluster, request, deadline, signal);
+    const { clusterId } = description;
+    // A node that has just started may not know its cluster yet.
+    if (this.#cluster === undefined || clusterId === '') return description;
+    if (this.#channel.closed) throw new UnreachableError('SHUTTING_DOWN', 'the connection was closed');
+    // A node of an earlier release ignores the header, and can't say whether its cluster is new.
+    if (this.#cluster.id !== '' && this.#cluster.id !== clusterId) throw this.#wrongCluster(true);
+    this.#cluster.confirmed(clusterId);
+    this.#confirmed = socketCount;
+    return description;
+  }
+
+  #unary<Request, Response>(
+    method: MethodDefinition<Request, Response>,
+    request: Request,
+    timeoutMilliseconds: number,
+    signal?: AbortSignal,
+  ): Promise<Response> {
+    const deadline = Date.now() + timeoutMilliseconds;
+    if (this.#usable) return this.#send(method, request, deadline, signal);
+    return this.#prepare(timeoutMilliseconds, signal).then(() =>
+      this.#send(method, request, deadline, signal),
+    );
+  }
+
+  #send<Request, Response>(
+    method: MethodDefinition<Request, Response>,
+    request: Request,
+    deadline: number,
+    signal: AbortSignal | undefined,
+  ): Promise<Response> {
+    return new Promise((resolve, reject) => {
+      const bytes = serialize(method, request);
+      const abort = (): void => call.cancel();
+      const call = this.#channel.start((client) =>
+        client.makeUnaryRequest(
+          method.path,
+          () => bytes,
+          method.responseDeserialize,
+          request,
+          this.#headers,
+          { deadline },
+          (error, response) => {
+            signal?.removeEventListener('abort', abort);
+            if (error === null && response !== undefined) resolve(response);
+            else reject(this.#translate(error));
+          },
+        ),
+      );
+      if (signal?.aborted === true) abort();
+      else signal?.addEventListener('abort', abort, { once: true });
+    });
+  }
+
+  #duplex(method: MethodDefinition<Buffer, Buffer>): ClientDuplexStream<Buffer, Buffer> {
+    const { path, requestSerialize, responseDeserialize } = method;
+    return this.#channel.start((client) =>
+      client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, this.#headers),
+    );
+  }
+
+  #stream<Request, Response>(
+    method: MethodDefinition<Request, Response>,
+    request: Request,
+  ): IncomingStream<Response> {
+    const open = async (): Promise<ClientReadableStream<Response>> => {
+      const bytes = serialize(method, request);
+      await this.#prepare(PREPARE_MILLISECONDS);
+      return this.#channel.start((client) =>
+        client.makeServerStreamRequest(
+          method.path,
+          () => bytes,
+          method.responseDeserialize,
+          request,
+          this.#headers,
+        ),
+      );
+    };
+    return new GrpcStream(open, (error) => this.#translate(error));
+  }
+
+  /**
+   * Waits for the connection, for at most a second. So the caller soon knows that a node is
+   * unreachable, and that nothing was sent. gRPC alone would queue the call for up to 20 s, and
+   * could not say whether it was sent.
+   */
+  async #connected(timeoutMilliseconds: number): Promise<void> {
+    for (let left = Math.min(timeoutMilliseconds, CONNECT_MILLISECONDS); ; ) {
+      const state = this.#channel.state();
+      if (state === connectivityState.READY) return;
+      const failed = state === connectivityState.TRANSIENT_FAILURE;
+      if (failed || state === connectivityState.SHUTDOWN || left <= 0) {
+        const reason = failed ? await this.#failure(Date.now() + left) : '';
+        throw new UnreachableError('PEER_UNREACHABLE', `cannot connect to ${this.#address}${reason}`);
+      }
+      const since = performance.now();
+      await this.#channel.changed(state, Math.min(left, CONNECT_STEP_MILLISECONDS));
+      // Time in which this process stood still does not count against the node.
+      left -= Math.min(performance.now() - since, CONNECT_STEP_MILLISECONDS);
+    }
+  }
+
+  /** Says why a name or a handshake failed, if one did. gRPC tells that only in a call's error. */
+  async #failure(deadline: number): Promise<string> {
+    const text = await this.#send(METHODS.GetCapabilities, {}, deadline, undefined).then(() => '', String);
+    if (text.includes('Name resolution failed')) return ': the name is not known';
+    const [, reason = ''] = /Last error: (?:Error: )?(.*?)(?:\. Resolution note|$)/s.exec(text) ?? [];
+    return /certificate|SSL|TLS/.test(reason) ? `: ${reason.trim()}` : '';
+  }
+
+  #translate(error: unknown): RefusalError {
+    if (error === null) {
+      const message = `${this.#address}: the call ended without an answer`;
+      return new UnreachableError('PEER_UNREACHABLE', message, { outcome: 'unknown' });
+    }
+    if (!isServiceError(error)) {
+      return new RefusalError('INTERNAL', `${this.#address}: ${error}`, { outcome: 'unknown', cause: error });
+    }
+    const refusal = fromServiceError(error);
+    const isNew = refusal.code === 'NEW_CLUSTER';
+    if (isNew || refusal.code === 'WRONG_CLUSTER') return this.#wrongCluster(isNew);
+    if (error.metadata.get(CODE_TRAILER).length > 0) return refusal;
+    const { code, message, outcome, cause } = refusal;
+    return new UnreachableError(code, `${this.#address}: ${message}`, { outcome, cause });
+  }
+
+  /** For the client, another cluster's node is as good as none. */
+  #wrongCluster(isNew: boolean): UnreachableError {
+    this.#confirmed = null;
+    if (!this.#channel.closed) {
+      this.#channel.leave();
+      this.#cluster?.refused(this.#address, isNew);
+    }
+    const message = `${this.#address} is not a node of cluster ${this.#cluster?.id}; check the endpoints, and the addresses that the nodes advertise`;
+    return new UnreachableError('WRONG_CLUSTER', message);
+  }
+}
+
+/** gRPC's own refusal of a large request looks like a cut connection, whose outcome is unknown. */
+function serialize<Request, Response>(method: MethodDefinition<Request, Response>, request: Request): Buffer {
+  const bytes = method.requestSerialize(request);
+  if (bytes.length <= GRPC_MESSAGE_BYTES_MAX) return bytes;
+  const message = `the request has ${bytes.length} bytes, the limit is ${GRPC_MESSAGE_BYTES_MAX}; nothing was sent`;
+  throw new RefusalError('BATCH_TOO_LARGE', message);
+}

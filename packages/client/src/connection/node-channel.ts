@@ -1,0 +1,228 @@
+import type { EventEmitter } from 'node:events';
+import type { Socket } from 'node:net';
+import { setTimeout } from 'node:timers';
+import { type ChannelCredentials, type ChannelOptions, Client, connectivityState } from '@grpc/grpc-js';
+import { GRPC_MESSAGE_BYTES_MAX } from '@seriatim/protocol';
+import { TIMER_MILLISECONDS_MAX } from '../contracts/arguments.ts';
+import { UnreachableError } from '../contracts/error.ts';
+import type { Credentials } from './credentials.ts';
+import { SocketWatch } from './socket-watch.ts';
+
+/**
+ * Times are counted in looks, not on a clock. A process that stood still therefore reads what
+ * arrived meanwhile before it blames the node.
+ */
+const LOOK_MILLISECONDS = 100;
+/**
+ * After this many looks without a connection, the channel dials afresh. The system would wait for
+ * minutes for an address that a restarted node has left. The number doubles, for slow networks.
+ */
+const DIAL_LOOKS = { first: 20, max: 80 };
+/** A wrong node is left at most this often. */
+const LEAVE_MILLISECONDS = 1_000;
+
+/**
+ * If the node answers this soon after a socket was given up, the link only had a long pause. The
+ * channel then waits twice as long, for some time.
+ */
+const FALSE_ALARM_MILLISECONDS = 2_000;
+const PATIENCE_MAX = 8;
+const PATIENT_MILLISECONDS = 120_000;
+
+const CHANNEL_OPTIONS: ChannelOptions = {
+  // Pings make a healthy node send bytes. Their answers may wait behind data, so they have no
+  // time limit.
+  'grpc.keepalive_time_ms': 400,
+  'grpc.keepalive_timeout_ms': TIMER_MILLISECONDS_MAX,
+  // The client itself retries, because gRPC does not know the sequences of the messages.
+  'grpc.enable_retries': 0,
+  'grpc.initial_reconnect_backoff_ms': 100,
+  'grpc.max_reconnect_backoff_ms': 1000,
+  'grpc.dns_min_time_between_resolutions_ms': 500,
+  'grpc.service_config_disable_resolution': 1,
+  'grpc.max_receive_message_length': GRPC_MESSAGE_BYTES_MAX,
+  // With the default of 64 KiB, a Fetch response would stop in the middle.
+  'grpc-node.flow_control_window': 1024 * 1024,
+  // Channelz keeps counters that nobody reads.
+  'grpc.enable_channelz': 0,
+  'grpc.use_local_subchannel_pool': 1,
+};
+
+/** Loopback addresses. No proxy could reach them. */
+const LOCAL = /^(?:dns:\/*)?(?:(?:.+\.)?localhost\.?|127(?:\.\d+){3}|0\.0\.0\.0|\[::1?\]):\d+$/i;
+
+/**
+ * The gRPC channel to one address. It gives up a socket on which nothing moves, as with a
+ * frozen node. Any byte counts as life, so a slow link may take its time.
+ */
+export class NodeChannel {
+  /** Counts the sockets so far. A new one may lead to another node. */
+  socketCount = 0;
+  readonly #address: string;
+  readonly #credentials: Credentials;
+  /** gRPC may dial several addresses of a name, and does not say which socket it uses. */
+  #sockets: SocketWatch[] = [];
+  #calls = 0;
+  /** The count of sockets when one was given up; null once the channel is connected again. */
+  #givenUp: number | null = null;
+  #gaveUpAt = Number.NEGATIVE_INFINITY;
+  #patience = 1;
+  #client: Client;
+  #dialledAt = Number.NEGATIVE_INFINITY;
+  #dialLooks = 0;
+  #dialLooksMax = DIAL_LOOKS.first;
+  #closed = false;
+
+  constructor(address: string, credentials: Credentials) {
+    this.#address = address;
+    this.#credentials = credentials;
+    this.#client = this.#dial();
+  }
+
+  get closed(): boolean {
+    return this.#closed;
+  }
+
+  /** Starts to connect, unless the channel is connected or closed. */
+  state(): connectivityState {
+    const state = this.#client.getChannel().getConnectivityState(!this.#closed);
+    if (state !== connectivityState.READY) this.#watch();
+    return state;
+  }
+
+  /** Resolves when the state is no longer `state`, or after `milliseconds`. */
+  changed(state: connectivityState, milliseconds: number): Promise<void> {
+    return new Promise((resolve) =>
+      this.#client.getChannel().watchConnectivityState(state, Date.now() + milliseconds, () => resolve()),
+    );
+  }
+
+  /** Starts a call, and watches the sockets until the call ends. */
+  start<Call extends EventEmitter>(open: (client: Client) => Call): Call {
+    if (this.#closed) throw new UnreachableError('SHUTTING_DOWN', 'the connection was closed');
+    const call = open(this.#client);
+    this.#calls++;
+    call.once('status', () => this.#calls--);
+    this.#watch();
+    return call;
+  }
+
+  /** Leaves a node that is the wrong one. The next call looks the name up and connects again. */
+  leave(): void {
+    const isDue = performance.now() - this.#dialledAt >= LEAVE_MILLISECONDS;
+    if (isDue && this.state() === connectivityState.READY) this.#redial();
+  }
+
+  #redial(): void {
+    this.#dialledAt = performance.now();
+    this.#dialLooks = 0;
+    this.#hangUp();
+    this.#client = this.#dial();
+  }
+
+  close(): void {
+    this.#closed = true;
+    this.#hangUp();
+  }
+
+  #dial(): Client {
+    const [credentials, options] = this.#credentials.channel(this.#address);
+    const proxy = LOCAL.test(this.#address) ? { 'grpc.enable_http_proxy': 0 } : {};
+    const observed = observeSockets(credentials, (socket) => {
+      // gRPC does not cancel the connection attempts of a closed channel.
+      if (this.#closed || client !== this.#client) socket.destroy();
+      else this.#add(socket);
+    });
+    const client = new Client(this.#address, observed, { ...CHANNEL_OPTIONS, ...options, ...proxy });
+    return client;
+  }
+
+  #add(socket: Socket): void {
+    this.socketCount++;
+    this.#sockets.push(new SocketWatch(socket));
+    socket.once('close', () => {
+      this.#sockets = this.#sockets.filter((one) => one.socket !== socket);
+    });
+  }
+
+  /** The calls of a ready channel go on. gRPC would keep a socket whose handshake never ends. */
+  #hangUp(): void {
+    const connecting = this.#client.getChannel().getConnectivityState(false) !== connectivityState.READY;
+    this.#client.close();
+    if (connecting) for (const { socket } of this.#sockets) socket.destroy();
+  }
+
+  #watch(): void {
+    lookSoon(this.#look);
+  }
+
+  readonly #look = (): void => {
+    if (this.#calls > 0) this.#lookAtSockets();
+    this.#lookAtDial();
+  };
+
+  #lookAtSockets(): void {
+    const now = performance.now();
+    const since = now - this.#gaveUpAt;
+    if (since > PATIENT_MILLISECONDS) this.#patience = 1;
+    if (
+      this.#givenUp !== null &&
+      this.socketCount > this.#givenUp &&
+      this.state() === connectivityState.READY
+    ) {
+      this.#givenUp = null;
+      if (since < FALSE_ALARM_MILLISECONDS) this.#patience = Math.min(this.#patience * 2, PATIENCE_MAX);
+    }
+    for (const watch of this.#sockets) {
+      if (watch.look(this.#patience)) continue;
+      watch.socket.destroy();
+      this.#givenUp = this.socketCount;
+      this.#gaveUpAt = now;
+    }
+    this.#watch();
+  }
+
+  #lookAtDial(): void {
+    const state = this.#client.getChannel().getConnectivityState(false);
+    if (state === connectivityState.READY) this.#dialLooksMax = DIAL_LOOKS.first;
+    if (state !== connectivityState.CONNECTING && state !== connectivityState.TRANSIENT_FAILURE) {
+      this.#dialLooks = 0;
+    } else if (++this.#dialLooks < this.#dialLooksMax) this.#watch();
+    else {
+      this.#dialLooksMax = Math.min(this.#dialLooksMax * 2, DIAL_LOOKS.max);
+      this.#redial();
+    }
+  }
+}
+
+/** All channels share one timer, because waking the process costs more than the looks. */
+const dueLooks = new Set<() => void>();
+
+function lookSoon(look: () => void): void {
+  if (dueLooks.size === 0) setTimeout(lookNow, LOOK_MILLISECONDS).unref();
+  dueLooks.add(look);
+}
+
+function lookNow(): void {
+  const looks = [...dueLooks];
+  dueLooks.clear();
+  for (const look of looks) look();
+}
+
+/** grpc-js shows its TCP sockets only to the connector of a channel's credentials. */
+function observeSockets(
+  credentials: ChannelCredentials,
+  onSocket: (socket: Socket) => void,
+): ChannelCredentials {
+  const createConnector = credentials._createSecureConnector.bind(credentials);
+  credentials._createSecureConnector = (...given) => {
+    const connector = createConnector(...given);
+    const connect = connector.connect.bind(connector);
+    connector.connect = (socket) => {
+      onSocket(socket);
+      return connect(socket);
+    };
+    return connector;
+  };
+  return credentials;
+}

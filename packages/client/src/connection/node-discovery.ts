@@ -1,0 +1,66 @@
+import { type DescribeClusterResponse, RefusalError } from '@seriatim/protocol';
+import { isRetryable, UnreachableError } from '../contracts/error.ts';
+import type { BrokerConnection, ClientClock } from '../contracts/ports.ts';
+import type { NodeLink } from './node-link.ts';
+
+/** Mean time between two rounds. Each pause is random, so that clients do not ask together. */
+const ROUND_MILLISECONDS = 10_000;
+/** Most nodes that one round asks. The next round goes on with the others. */
+const ATTEMPTS_MAX = 5;
+const ANSWER_MILLISECONDS = 1_000;
+
+/** What discovery needs from a cluster connection. */
+interface DiscoveredCluster {
+  readonly clock: ClientClock;
+  readonly closed: boolean;
+  pick(): NodeLink;
+  learn(description: DescribeClusterResponse): void;
+}
+
+/**
+ * Asks for the cluster's nodes at once and then every 5 to 15 s. It asks the nodes in turn, because
+ * any one may be cut off from the others. Returns a function that cancels the next round.
+ */
+export function discoverNodes(cluster: DiscoveredCluster): () => void {
+  const { clock } = cluster;
+  const run = async (): Promise<void> => {
+    await round(cluster);
+    if (!cluster.closed) cancel = clock.background?.(ROUND_MILLISECONDS * (0.5 + clock.random()), run);
+  };
+  let cancel = clock.background?.(0, run);
+  return () => cancel?.();
+}
+
+/** Never rejects: the application's own calls report what is wrong. */
+async function round(cluster: DiscoveredCluster): Promise<void> {
+  const asked = new Set<NodeLink>();
+  while (asked.size < ATTEMPTS_MAX && !cluster.closed) {
+    let link: NodeLink | undefined;
+    try {
+      link = cluster.pick();
+      if (asked.has(link)) return;
+      asked.add(link);
+      cluster.learn(await describeNodes(link.connection));
+      link.succeeded();
+      return;
+    } catch (error) {
+      if (error instanceof UnreachableError) link?.failed();
+      else if (!(error instanceof RefusalError && isRetryable(error.code))) return;
+    }
+  }
+}
+
+/** Asks a node for its cluster and the cluster's nodes. */
+export async function describeNodes(
+  connection: BrokerConnection,
+  timeoutMilliseconds: number = ANSWER_MILLISECONDS,
+  signal?: AbortSignal,
+): Promise<DescribeClusterResponse> {
+  try {
+    return await connection.call('DescribeCluster', { nodesOnly: true }, timeoutMilliseconds, signal);
+  } catch (error) {
+    if (!(error instanceof RefusalError) || error.code !== 'INVALID_REQUEST') throw error;
+    // An older node refuses the field.
+    return connection.call('DescribeCluster', { nodesOnly: false }, timeoutMilliseconds, signal);
+  }
+}

@@ -1,0 +1,45 @@
+import type { BrokerConnection, ClientClock } from '../contracts/ports.ts';
+import { Backoff } from '../runtime/backoff.ts';
+
+/** Pause after a failed connection. It doubles with each failure. */
+const PAUSE = { firstMilliseconds: 100, maxMilliseconds: 1000 };
+
+/** A node's connection, and the pause after its failures. */
+export class NodeLink {
+  readonly address: string;
+  readonly connection: BrokerConnection;
+  readonly #clock: ClientClock;
+  readonly #backoff: Backoff;
+  #pausedUntil = 0;
+
+  constructor(address: string, connection: BrokerConnection, clock: ClientClock) {
+    this.address = address;
+    this.connection = connection;
+    this.#clock = clock;
+    this.#backoff = new Backoff(PAUSE, clock);
+  }
+
+  /** End of the current pause, monotonic milliseconds. It lies in the past if there is no pause. */
+  get pausedUntil(): number {
+    return this.#pausedUntil;
+  }
+
+  /**
+   * True if requests may be sent to the node. After a failure it must be connected first, because
+   * requests to a frozen node would only time out.
+   */
+  get usable(): boolean {
+    if (this.#pausedUntil > this.#clock.now()) return false;
+    return this.#backoff.failures === 0 || this.connection.ready();
+  }
+
+  succeeded(): void {
+    this.#backoff.succeeded();
+    this.#pausedUntil = 0;
+  }
+
+  /** Notes that no broker answered. */
+  failed(): void {
+    this.#pausedUntil = this.#clock.now() + this.#backoff.failed();
+  }
+}

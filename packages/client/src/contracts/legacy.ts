@@ -1,0 +1,128 @@
+/**
+ * Names of an earlier release, which keep working. Where a caller gives both names of an option,
+ * the old one wins: it may have been added to a copy of a result, which has the new one.
+ */
+import type { EventEmitter } from 'node:events';
+import type { MessageContent } from '@seriatim/protocol';
+import type { LeaseToken } from '../consumer/consumed-message.ts';
+import type { LeaseLostEvent } from '../consumer/consumer-events.ts';
+import type { Check } from './arguments.ts';
+
+/** @deprecated Use {@link LeaseToken}. */
+export type HoldToken = Pick<LeaseToken, 'epoch' | 'counter'>;
+
+/** @deprecated Use {@link LeaseLostEvent}. */
+export interface HoldLostEvent extends Omit<LeaseLostEvent, 'routeEpoch'>, LegacyRouteEpoch {}
+
+export interface LegacyEvents {
+  /** @deprecated Use `leaseLost`. The codes of this event begin with HOLD instead of LEASE. */
+  holdLost: [HoldLostEvent];
+}
+
+export interface LegacyRouteEpoch {
+  /** @deprecated Use `routeEpoch`. */
+  readonly life: number;
+}
+
+export interface LegacyLease {
+  /** @deprecated Use `leaseMilliseconds`. */
+  readonly holdMilliseconds: number;
+}
+
+export interface LegacyLeaseOption {
+  /** @deprecated Use `leaseMilliseconds`. */
+  readonly holdMilliseconds?: number | undefined;
+}
+
+export interface LegacyRetentionOption {
+  /** @deprecated Use `retentionMs`. */
+  readonly retentionMilliseconds?: number | undefined;
+}
+
+export interface LegacyProducerOption {
+  /** @deprecated Leave it out. It has no effect, because every broker has ordered produce. */
+  readonly withoutOrdered?: 'refuse' | 'plain';
+}
+
+export interface LegacyContent extends MessageContent {
+  /** @deprecated Use `producerTimestamp`. */
+  readonly timestamp?: number | undefined;
+}
+
+export interface LegacyMessage extends LegacyContent {
+  /** @deprecated Use `group`. */
+  readonly messageGroup: string;
+}
+
+type Given = { readonly [Name in 'group' | 'messageGroup' | 'timestamp' | 'life']?: unknown };
+
+/**
+ * The group of a message that a caller passes. Beside `group`, `messageGroup` is a field of the
+ * application, unless it was added to a copy of a stored message.
+ */
+export function groupOf(message: Given): unknown {
+  const { group, messageGroup } = message;
+  return messageGroup && (!group || message.life !== undefined) ? messageGroup : group;
+}
+
+/** The producer's time stamp under its old name. Beside `group`, `timestamp` means another time. */
+export function oldTimestampOf(message: Given): number | undefined {
+  const { timestamp } = message;
+  if (timestamp === undefined || !Number.isSafeInteger(timestamp)) return undefined;
+  const group = groupOf(message);
+  return group === undefined || group === message.messageGroup ? (timestamp as number) : undefined;
+}
+
+/** Lets `check` take the option `name` under its `old` name too. `check` must ignore that one. */
+export function withOldOption<T, Name extends keyof T>(
+  check: Check<T>,
+  old: string,
+  name: Name,
+  checkValue: Check<T[Name]>,
+): Check<T> {
+  return (given, field) => {
+    const copy = check(given, field);
+    const value = checkValue(Reflect.get(given as object, old), old);
+    return value === undefined ? copy : { ...copy, [name]: value };
+  };
+}
+
+/** Adds a field that copies and logs of the result leave out. */
+export function withOldField<T extends object, Name extends string, const Value>(
+  result: T,
+  name: Name,
+  value: Value,
+): T & Readonly<Record<Name, Value>> {
+  return Object.defineProperty(result, name, { value }) as T & Record<Name, Value>;
+}
+
+/** Copies leave the old name out. Otherwise it would win against a changed `leaseMilliseconds`. */
+export function withHold<T extends { leaseMilliseconds: number }>(result: T): T & LegacyLease {
+  return Object.defineProperty(result, 'holdMilliseconds', {
+    get: () => result.leaseMilliseconds,
+    set: (milliseconds: number) => {
+      result.leaseMilliseconds = milliseconds;
+    },
+  }) as T & LegacyLease;
+}
+
+export function withLife<T extends { readonly routeEpoch: number }>(result: T): T & LegacyRouteEpoch {
+  return { ...result, life: result.routeEpoch };
+}
+
+const oldCode = (code: string): string => code.replace(/^LEASE_/, 'HOLD_');
+
+export const holdLostOf = ({ routeEpoch, code, ...place }: LeaseLostEvent): HoldLostEvent => ({
+  ...place,
+  life: routeEpoch,
+  code: oldCode(code),
+});
+
+/**
+ * A field can hold only one name of a code. So a program that listens to `holdLost`, and not to
+ * `leaseLost`, gets the old names.
+ */
+export function codeFor(events: Pick<EventEmitter, 'listenerCount'>, code: string): string {
+  const isOld = events.listenerCount('holdLost') > 0 && events.listenerCount('leaseLost') === 0;
+  return isOld ? oldCode(code) : code;
+}

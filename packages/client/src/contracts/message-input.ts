@@ -1,0 +1,139 @@
+/**
+ * Reads the messages that a caller passes. It reads each field once, so a getter can't give one
+ * value to the check and another to the encoder. The copies still share the caller's bytes: encode
+ * them before the call returns.
+ */
+
+import { Buffer } from 'node:buffer';
+import { isUint8Array } from 'node:util/types';
+import { DEFAULT_LIMITS, type MessageContent } from '@seriatim/protocol';
+import { reasonOf } from '../consumer/settlement-input.ts';
+import { accepting, fromDigits, list, object, text } from './arguments.ts';
+import { SeriatimError } from './error.ts';
+import { groupOf, oldTimestampOf } from './legacy.ts';
+
+/** A message whose content has the right types. Its group is not checked yet. */
+export interface MessageInput extends MessageContent {
+  readonly group: string | undefined;
+}
+
+/** What replaces a field of the caller's messages. */
+export interface MessageOverrides {
+  /** One group for all messages. */
+  readonly shared?: { readonly group: string | undefined } | undefined;
+  /** Turns a value into its content. Throws a SeriatimError. */
+  readonly convert?: ((value: unknown) => string) | undefined;
+}
+
+type Header = NonNullable<MessageContent['headers']>[number];
+
+const CONTENT = 'bytes or a string';
+const warnedFields = new Set<string>();
+const array = accepting<readonly unknown[]>('an array', Array.isArray);
+const content = accepting<string | Uint8Array>(CONTENT, isContent);
+const valueContent = accepting<string | Uint8Array>(`${CONTENT}; use JSON.stringify for objects`, isContent);
+const time = accepting<number | Date>(
+  'a time in milliseconds',
+  (given) => (typeof given === 'number' || given instanceof Date) && Number.isSafeInteger(Math.trunc(+given)),
+);
+const headerList = list<Header>((given, field) => {
+  const { name, value } = object(given, field);
+  return { name: text(name, `${field}.name`), value: content(value, `${field}.value`) };
+});
+
+/** Throws a SeriatimError with the `index` of the message and the `field` in its details. */
+export function readMessages(given: unknown, overrides: MessageOverrides): MessageInput[] {
+  let index = -1;
+  try {
+    const all = Array.isArray(given) ? given : array(given, 'messages');
+    const messages = new Array<MessageInput>(all.length);
+    for (index = 0; index < messages.length; index++) messages[index] = readMessage(all[index], overrides);
+    return messages;
+  } catch (error) {
+    throw index < 0 ? unreadable(error, 'messages') : messageError(error, index);
+  }
+}
+
+/** Gives the error for an argument whose getter threw. A SeriatimError stays as it is. */
+export function unreadable(error: unknown, field: string): SeriatimError {
+  if (error instanceof SeriatimError) return error;
+  const message = `${field}: reading it failed: ${reasonOf(error)}`;
+  return new SeriatimError('INVALID_ARGUMENT', message, { details: { field }, cause: error });
+}
+
+/** Says why no broker accepts these headers; null if they are valid. */
+export function headersProblem(headers: readonly Header[]): string | null {
+  const { headersMax, headerNameBytesMax } = DEFAULT_LIMITS;
+  if (headers.length > headersMax) return `too many headers: ${headers.length} (limit ${headersMax})`;
+  for (const { name } of headers) {
+    const bytes = Buffer.byteLength(name);
+    if (bytes === 0 || bytes > headerNameBytesMax) {
+      return `a header name has ${bytes} bytes (1 to ${headerNameBytesMax})`;
+    }
+  }
+  return null;
+}
+
+/** True for what can be stored as it is. Bytes may come from another realm, as they do in Jest. */
+export function isContent(given: unknown): given is string | Uint8Array {
+  return typeof given === 'string' || (isUint8Array(given) && (given.length > 0 || isAttached(given)));
+}
+
+function isRecord(given: unknown): given is Readonly<Record<string, unknown>> {
+  return typeof given === 'object' && given !== null && !Array.isArray(given);
+}
+
+/** Bytes that were transferred to another thread look empty, but their methods throw. */
+function isAttached(bytes: Uint8Array): boolean {
+  try {
+    bytes.at(0);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+function readMessage(given: unknown, { shared, convert }: MessageOverrides): MessageInput {
+  // Right arguments skip the general checks, which cost as much as encoding a small message.
+  const message = isRecord(given) ? given : object(given, 'message');
+  const {
+    key,
+    value,
+    producerTimestamp = oldTimestampOf(message),
+    headers,
+    expectedSequence,
+    delay,
+  } = message;
+  // Other fields are no mistake: a consumed message has many, and a search for them would be slow.
+  if (expectedSequence !== undefined) warnOnce('expectedSequence', 'pass it in the options of the call');
+  if (delay !== undefined) warnOnce('delay', 'the broker has no delayed messages');
+  return {
+    group: (shared === undefined ? groupOf(message) : shared.group) as string | undefined,
+    key: key === undefined || isContent(key) ? key : content(key, 'key'),
+    value: convert?.(value) ?? (isContent(value) ? value : valueContent(value, 'value')),
+    producerTimestamp:
+      producerTimestamp === undefined || producerTimestamp === null
+        ? undefined
+        : Math.trunc(+time(fromDigits(producerTimestamp), 'producerTimestamp')),
+    headers: headers === undefined ? headers : readHeaders(headers),
+  };
+}
+
+function warnOnce(field: string, advice: string): void {
+  if (warnedFields.has(field)) return;
+  warnedFields.add(field);
+  process.emitWarning(`the field "${field}" of a message is ignored; ${advice}`, 'SeriatimWarning');
+}
+
+function readHeaders(given: unknown): Header[] {
+  const headers = headerList(given, 'headers');
+  const problem = headersProblem(headers);
+  if (problem === null) return headers;
+  throw new SeriatimError('INVALID_MESSAGE', `headers: ${problem}`, { details: { field: 'headers' } });
+}
+
+function messageError(error: unknown, index: number): SeriatimError {
+  const { code, message, details, cause } = unreadable(error, 'message');
+  const problem = `message ${index}: ${message}; nothing was sent`;
+  return new SeriatimError(code, problem, { details: { ...details, index }, cause });
+}

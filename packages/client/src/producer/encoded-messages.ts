@@ -1,0 +1,125 @@
+import { Buffer } from 'node:buffer';
+import { encodeMessage, WireWriter } from '@seriatim/protocol';
+import type { MessageInput } from '../contracts/message-input.ts';
+
+const NO_BYTES: Buffer = Buffer.alloc(0);
+const NO_WORDS: DataView = new DataView(new ArrayBuffer(0));
+/** The tag of a request's field `messages`. */
+const TAG_MESSAGES = 0x7a;
+/** More than the bytes of a message's tag and length. */
+const FRAMING_BYTES = 8;
+/** Up to this size, a loop copies faster than a call into the runtime. */
+const LOOP_BYTES_MAX = 256;
+/** Buffers from this size on are used again: new memory costs more than the copy into it. */
+const REUSED_BYTES_MIN = 16 * 1024;
+/** Maximum bytes that all producers of the process keep for their next calls. */
+const SPARE_BYTES_MAX = 16 * 1024 * 1024;
+
+/** Unused buffers by their size, which is a power of two. */
+const spare = new Map<number, Buffer[]>();
+let spareBytes = 0;
+
+/**
+ * The producer's own copy of the messages of a call, taken before the call returns. The groups are
+ * left out of the bytes, because a lane encodes its group only once.
+ */
+export class EncodedMessages {
+  /** The group of each message. */
+  readonly groups: string[] = [];
+  /** Start and end of each message's fields in the writer. */
+  readonly #bounds: number[] = [];
+  readonly #writer = new MessageWriter(0);
+
+  /** Has room for `count` messages with `bytes` together, and grows for more. */
+  constructor(count: number, bytes: number) {
+    this.#writer.bytes = takeBuffer(bytes + (count + 2) * FRAMING_BYTES);
+  }
+
+  /** `size` comes from `messageSize`, without the group. */
+  add(message: MessageInput, size: number): void {
+    const writer = this.#writer;
+    const { bytes, length } = writer;
+    const needed = length + size + 2 * FRAMING_BYTES;
+    if (needed > bytes.length) {
+      writer.bytes = takeBuffer(Math.max(needed, 2 * bytes.length));
+      bytes.copy(writer.bytes, 0, 0, length);
+      keepBuffer(bytes);
+    }
+    encodeMessage(writer, message, NO_BYTES, size);
+    this.#bounds.push(writer.length - size, writer.length);
+    this.groups.push(message.group as string);
+  }
+
+  /** Gives the memory away. Call it when all messages are settled. */
+  release(): void {
+    keepBuffer(this.#writer.bytes);
+    this.#writer.clear();
+  }
+
+  /** Bytes of the message at `index`, without its group. */
+  size(index: number): number {
+    return (this.#bounds[2 * index + 1] as number) - (this.#bounds[2 * index] as number);
+  }
+
+  /** Appends the message at `index` to a request. */
+  copy(index: number, groupField: Buffer, request: MessageWriter): void {
+    const start = this.#bounds[2 * index] as number;
+    const size = this.size(index);
+    request.reserve(size + groupField.length + 2 * FRAMING_BYTES);
+    request.u8(TAG_MESSAGES).varint(size + groupField.length);
+    if (size > LOOP_BYTES_MAX) request.raw(this.#writer.bytes, start, start + size);
+    else {
+      const source = this.#writer.words;
+      const { words: target, length } = request;
+      // This copies up to 3 bytes too many. Both sides have room for them.
+      for (let at = 0; at < size; at += 4)
+        target.setInt32(length + at, source.getInt32(start + at, true), true);
+      request.length += size;
+    }
+    request.raw(groupField);
+  }
+}
+
+/** Holds encoded messages: those of a call, or a request. */
+export class MessageWriter extends WireWriter {
+  #viewed: Buffer = NO_BYTES;
+  #words: DataView = NO_WORDS;
+
+  /** The same memory as `bytes`, to copy four bytes at once. */
+  get words(): DataView {
+    const { bytes } = this;
+    if (this.#viewed !== bytes) {
+      this.#viewed = bytes;
+      this.#words = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+    }
+    return this.#words;
+  }
+
+  /** Lets go of the memory. */
+  clear(): void {
+    this.bytes = NO_BYTES;
+    this.#viewed = NO_BYTES;
+    this.#words = NO_WORDS;
+  }
+}
+
+function takeBuffer(bytes: number): Buffer {
+  if (bytes < REUSED_BYTES_MIN || bytes > SPARE_BYTES_MAX) return Buffer.allocUnsafe(bytes);
+  const size = 2 ** Math.ceil(Math.log2(bytes));
+  const buffer = spare.get(size)?.pop();
+  if (buffer === undefined) return Buffer.allocUnsafe(size);
+  spareBytes -= size;
+  return buffer;
+}
+
+function keepBuffer(buffer: Buffer): void {
+  const size = buffer.length;
+  if (size < REUSED_BYTES_MIN || size > SPARE_BYTES_MAX) return;
+  // The sizes of calls have changed if the limit is reached, so the old buffers go.
+  if (spareBytes + size > SPARE_BYTES_MAX) {
+    spare.clear();
+    spareBytes = 0;
+  }
+  spareBytes += size;
+  if (spare.get(size)?.push(buffer) === undefined) spare.set(size, [buffer]);
+}

@@ -1,0 +1,84 @@
+import type { Receipt } from '../contracts/message.ts';
+import type { MessageInput } from '../contracts/message-input.ts';
+import type { ClientClock } from '../contracts/ports.ts';
+import { EncodedMessages } from './encoded-messages.ts';
+import type { ProducerConfig } from './producer-config.ts';
+import { SendCall, type Waiter } from './send-call.ts';
+import type { SendQueue } from './send-queue.ts';
+
+/** Messages of one topic that are sent together. */
+interface Gathered {
+  readonly messages: EncodedMessages;
+  readonly waiters: Waiter<Receipt>[];
+  bytes: number;
+  cancel: () => void;
+}
+
+/**
+ * Combines many single messages into one {@link SendCall}, because a call for each would cost more
+ * than sending them. If a group has a run in flight, its messages then wait in the group's lane.
+ */
+export class Gatherer {
+  readonly #config: ProducerConfig;
+  readonly #clock: ClientClock;
+  readonly #calls: SendQueue;
+  readonly #open = new Map<string, Gathered>();
+
+  constructor(config: ProducerConfig, clock: ClientClock, calls: SendQueue) {
+    this.#config = config;
+    this.#clock = clock;
+    this.#calls = calls;
+  }
+
+  get empty(): boolean {
+    return this.#open.size === 0;
+  }
+
+  /** Copies a message of `size` bytes without its group. */
+  add(topic: string, message: MessageInput, size: number, waiter: Waiter<Receipt>): void {
+    const gathered = this.#open.get(topic) ?? this.#begin(topic, size);
+    gathered.messages.add(message, size);
+    gathered.waiters.push(waiter);
+    gathered.bytes += size;
+    const { lingerMessagesMax, lingerBytesMax } = this.#config;
+    if (gathered.waiters.length >= lingerMessagesMax || gathered.bytes >= lingerBytesMax) this.flush(topic);
+  }
+
+  /**
+   * Sends the collected messages of a topic. Other calls do this first, so that they do not
+   * overtake these messages.
+   */
+  flush(topic: string): void {
+    const gathered = this.#open.get(topic);
+    if (gathered === undefined) return;
+    this.#open.delete(topic);
+    gathered.cancel();
+    const { messages, waiters, bytes } = gathered;
+    const { timeoutMilliseconds } = this.#config;
+    const deadline = this.#clock.now() + timeoutMilliseconds;
+    const { groups } = messages;
+    const order = { topic, groups, messages, bytes, deadline, timeoutMilliseconds, waiters };
+    this.#calls.enter(new SendCall(order, this.#calls));
+  }
+
+  flushAll(): void {
+    for (const topic of [...this.#open.keys()]) this.flush(topic);
+  }
+
+  #begin(topic: string, size: number): Gathered {
+    const gathered: Gathered = {
+      messages: new EncodedMessages(1, size),
+      waiters: [],
+      bytes: 0,
+      cancel: () => {},
+    };
+    this.#open.set(topic, gathered);
+    const flush = (): void => {
+      if (this.#open.get(topic) === gathered) this.flush(topic);
+    };
+    const { lingerMilliseconds } = this.#config;
+    if (lingerMilliseconds === 0) this.#clock.soon(flush);
+    else gathered.cancel = this.#clock.schedule(lingerMilliseconds, flush, 'pause');
+    return gathered;
+  }
+}

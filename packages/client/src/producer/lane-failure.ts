@@ -1,0 +1,142 @@
+/**
+ * Ends runs that can't continue: it fails their messages, or returns them to the lane for a new
+ * identity.
+ */
+import { GroupHaltedError, limitDetails, SeriatimError, type SeriatimErrorCode } from '../contracts/error.ts';
+import { type Lane, type Run, type RunRefusal, type Segment, segmentsOf } from './lane.ts';
+import { spoilsIdentity } from './run-verdict.ts';
+
+/** What kept a message from being stored. */
+export type FailureReason = Pick<RunRefusal, 'code' | 'message' | 'reached'>;
+
+/**
+ * Fails a run that was refused for good, and the messages that wait behind it. Those would
+ * otherwise overtake a message that the caller may send again. Returns the run's error.
+ */
+export function failRun(run: Run, refusal: RunRefusal): SeriatimError {
+  const { lane } = run;
+  const { currentSequence } = refusal;
+  const details = { group: lane.group, partition: lane.partition, attempts: run.attempts };
+  const error = new SeriatimError(refusal.code as SeriatimErrorCode, refusal.message, {
+    outcome: run.unknown ? 'unknown' : 'not-applied',
+    details: currentSequence === undefined ? details : { ...details, currentSequence },
+  });
+  for (const segment of segmentsOf(run)) failSegment(segment, error);
+  failWaiting(lane, new GroupHaltedError(error));
+  lane.run = null;
+  if (spoilsIdentity(run, refusal)) {
+    lane.spoiledIdentity = run.identity;
+    lane.identity = null;
+  } else lane.nextSequence = run.firstSequence;
+  return error;
+}
+
+/** Fails all messages that wait in a lane. */
+export function failWaiting(lane: Lane, error: SeriatimError): void {
+  for (const segment of lane.takeFrom(() => true)) failSegment(segment, error);
+}
+
+/**
+ * Fails the lane's messages whose calls were given up. A run that may be stored stays in the lane,
+ * and is sent again until its outcome is known, so that no later message overtakes it. `reason` is
+ * the last error, if any.
+ */
+export function abandonLane(lane: Lane, reason: FailureReason | null): void {
+  const { run } = lane;
+  let dropped: SeriatimError | null = null;
+  if (run !== null) {
+    const uncertain = run.unknown || run.inFlight;
+    const segments = segmentsOf(run);
+    // The run is sent again as it is while one of its calls waits, with all of its messages.
+    const continues = uncertain || segments.some(({ call }) => call.abandoned === null);
+    for (const segment of segments) {
+      const { abandoned } = segment.call;
+      if (abandoned === null || segment.answered) continue;
+      const error = lateError(abandoned, reason, continues, lane);
+      failSegment(segment, error);
+      if ((segment.behind ?? lane.first)?.call.abandoned === null) run.givenUp ??= error;
+    }
+    if (!continues) {
+      dropped = run.givenUp;
+      lane.run = null;
+      lane.nextSequence = run.firstSequence;
+    }
+  }
+  const all = dropped !== null;
+  const behind = lane.takeFrom((segment) => all || segment.call.abandoned !== null);
+  for (const segment of behind) {
+    const { abandoned, refusal, held } = segment.call;
+    if (abandoned === null) continue;
+    const error = refusal ?? lateError(abandoned, held ? null : reason, false, lane);
+    failSegment(segment, error);
+    dropped ??= error;
+  }
+  if (dropped === null) return;
+  const earlier = new GroupHaltedError(dropped);
+  for (const segment of behind) failSegment(segment, earlier);
+}
+
+/**
+ * Returns the messages of a run to the head of its lane, to be sent under a new identity. The run
+ * is certainly not stored.
+ */
+export function returnRun(run: Run): void {
+  const { lane } = run;
+  lane.run = null;
+  lane.identity = null;
+  lane.spoiledIdentity = run.identity;
+  lane.renewed = true;
+  const segments = segmentsOf(run);
+  if (run.givenUp !== null) {
+    const error = new GroupHaltedError(run.givenUp);
+    for (const segment of segments.slice(segments.findIndex(({ answered }) => answered)))
+      failSegment(segment, error);
+    failWaiting(lane, error);
+  }
+  for (const segment of segments.reverse()) {
+    if (!segment.answered) lane.putFirst(segment);
+  }
+}
+
+/** Ends a run whose calls were all given up, and that the group does not have. */
+export function dropRun(run: Run): void {
+  const { lane, givenUp } = run;
+  lane.run = null;
+  // The next run takes the same sequence, so the broker refuses an attempt that arrives after it.
+  lane.nextSequence = run.firstSequence;
+  if (givenUp !== null) failWaiting(lane, new GroupHaltedError(givenUp));
+}
+
+function failSegment(segment: Segment, error: SeriatimError): void {
+  if (segment.answered) return;
+  segment.answered = true;
+  const { call, count } = segment;
+  let index = segment.head;
+  for (let step = 0; step < count; step++) {
+    const next = call.next(index);
+    call.failed(index, error);
+    index = next;
+  }
+}
+
+/** Makes the error of a call that was given up. After a deadline it names the last known reason. */
+function lateError(
+  given: SeriatimError,
+  reason: FailureReason | null,
+  uncertain: boolean,
+  lane: Lane,
+): SeriatimError {
+  const late = given.code === 'DEADLINE' && reason !== null;
+  const code = late ? (reason.code as SeriatimErrorCode) : given.code;
+  const message = late ? `${reason.message} (${given.message})` : given.message;
+  return new SeriatimError(code, message, {
+    outcome: uncertain ? 'unknown' : 'not-applied',
+    details: {
+      group: lane.group,
+      partition: lane.partition,
+      attempts: lane.run?.attempts ?? 0,
+      ...limitDetails(reason ?? {}),
+    },
+    cause: given.cause,
+  });
+}

@@ -1,0 +1,211 @@
+/**
+ * A lane holds the messages of one group of one topic: one run in flight, and the others waiting
+ * behind it. The content of a run never changes until it is settled, because the broker recognises
+ * a retry only if it is an exact repetition.
+ */
+
+import type { Buffer } from 'node:buffer';
+import type { ReachedLimit } from '@seriatim/protocol';
+import { encodeGroupField } from '@seriatim/protocol';
+import type { GroupHaltedError, SeriatimError } from '../contracts/error.ts';
+import type { TopicLanes } from './lane-queue.ts';
+import type { SendCall } from './send-call.ts';
+
+/** Consecutive messages of one call that belong to the lane's group. */
+export interface Segment {
+  readonly call: SendCall;
+  /** Index of its first message in the call; the others follow by `call.next`. */
+  head: number;
+  last: number;
+  count: number;
+  /** True if its messages have already failed, although the run continues. */
+  answered: boolean;
+  /**
+   * The next segment in the lane or run. A linked list is enough, because most have one or two
+   * segments.
+   */
+  behind: Segment | null;
+}
+
+/** From InitProducer or OpenWriter. Sequences count per identity and group, from 1. */
+export interface ProducerIdentity {
+  readonly producerId: number;
+  readonly epoch: number;
+  /** The client's cluster generation when it asked. The identity means nothing in another one. */
+  readonly generation: number;
+}
+
+/** Messages of a lane that were put into a request together. */
+export interface Run {
+  readonly lane: Lane;
+  readonly identity: ProducerIdentity;
+  readonly firstSequence: number;
+  readonly count: number;
+  /**
+   * The first of its segments. Some of their calls may have been given up; the run continues until
+   * its outcome is known.
+   */
+  readonly first: Segment;
+  /** Where the run lies in the bytes of its first request. */
+  start: number;
+  end: number;
+  /** A copy of its bytes, once it has to be sent again. */
+  bytes: Buffer | null;
+  /**
+   * True if an attempt may have stored the run. It stays true, because a later refusal says nothing
+   * about an earlier attempt.
+   */
+  unknown: boolean;
+  attempts: number;
+  /** Number of attempts that ran out of time. */
+  timeouts: number;
+  /** Monotonic milliseconds of the first attempt that may have stored the run. */
+  firstSentAt: number;
+  /** True if the last attempt could not store the run; see `late-retry.ts`. */
+  probing: boolean;
+  /** Until then a retry needs no probe; monotonic milliseconds. */
+  safeUntil: number;
+  /**
+   * The error of a call in this run that was given up while later messages waited. They fail too,
+   * unless the run is stored.
+   */
+  givenUp: SeriatimError | null;
+  /** Group sequence that its first message must get; 0: any. */
+  readonly expected: number;
+  /** The run shares no larger request, so that a failure affects fewer runs. 0: it goes alone. */
+  requestBytesMax: number;
+  /** Number of attempts that no node answered; see `unanswered-run.ts`. */
+  losses: number;
+  /** Number of such attempts in a row that only this run can have caused. */
+  futileAttempts: number;
+  inFlight: boolean;
+  /** Why the last attempt failed. */
+  refusal: RunRefusal | null;
+}
+
+/** Why an attempt failed. `code` comes from the broker, and may be unknown to this version. */
+export interface RunRefusal {
+  readonly code: string;
+  readonly message: string;
+  /** True if this attempt certainly stored nothing. */
+  readonly notApplied: boolean;
+  /** With LIMIT_EXCEEDED. */
+  readonly reached?: ReachedLimit | undefined;
+  /** With SEQUENCE_CONFLICT: the group's last sequence. */
+  readonly currentSequence?: number | undefined;
+}
+
+/** Gives a run's segments as an array, for code where speed does not matter. */
+export function segmentsOf(run: Run): Segment[] {
+  const segments: Segment[] = [];
+  for (let segment: Segment | null = run.first; segment !== null; segment = segment.behind)
+    segments.push(segment);
+  return segments;
+}
+
+/** The messages of one group that are not settled yet. */
+export class Lane {
+  readonly topic: TopicLanes;
+  readonly group: string;
+  readonly groupField: Buffer;
+  /** The group's partition, from an answer; -1: not known yet. */
+  partition = -1;
+  identity: ProducerIdentity | null = null;
+  /**
+   * An identity that must not be used for this group again, because the client no longer knows its
+   * sequence at the broker.
+   */
+  spoiledIdentity: ProducerIdentity | null = null;
+  /**
+   * True if the lane has got a new identity since it last stored something. Another new identity
+   * would not help.
+   */
+  renewed = false;
+  nextSequence = 1;
+  /** The run that is in flight or waits for its retry. */
+  run: Run | null = null;
+  /**
+   * Set after a message failed for good. New messages fail with this error until the group is
+   * resumed.
+   */
+  halted: GroupHaltedError | null = null;
+  /** True if the lane is in a {@link LaneQueue}. */
+  queued = false;
+  first: Segment | null = null;
+  last: Segment | null = null;
+
+  constructor(topic: TopicLanes, group: string) {
+    this.topic = topic;
+    this.group = group;
+    this.groupField = encodeGroupField(group);
+  }
+
+  /** True if the lane has something to send now. */
+  get ready(): boolean {
+    return this.run === null ? this.first?.call.held === false : !this.run.inFlight;
+  }
+
+  get idle(): boolean {
+    return this.run === null && this.first === null;
+  }
+
+  /** Continues under `identity`. */
+  begin(identity: ProducerIdentity, nextSequence: number): void {
+    this.identity = identity;
+    this.spoiledIdentity = null;
+    this.nextSequence = nextSequence;
+  }
+
+  /** Appends message `index` of a call. */
+  append(call: SendCall, index: number): void {
+    const { last } = this;
+    if (last !== null && last.call === call) {
+      call.link(last.last, index);
+      last.last = index;
+      last.count++;
+      return;
+    }
+    const segment: Segment = { call, head: index, last: index, count: 1, answered: false, behind: null };
+    if (last === null) this.first = segment;
+    else last.behind = segment;
+    this.last = segment;
+  }
+
+  /** Returns a segment to the head of the lane. */
+  putFirst(segment: Segment): void {
+    segment.behind = this.first;
+    this.first = segment;
+    this.last ??= segment;
+  }
+
+  /** Takes the first `count` messages of the first segment out of the lane. */
+  take(count: number): Segment {
+    const segment = this.first as Segment;
+    if (count === segment.count) {
+      this.first = segment.behind;
+      if (this.first === null) this.last = null;
+      segment.behind = null;
+      return segment;
+    }
+    const { call, head } = segment;
+    let last = head;
+    for (let step = 1; step < count; step++) last = call.next(last);
+    segment.head = call.next(last);
+    segment.count -= count;
+    return { call, head, last, count, answered: false, behind: null };
+  }
+
+  /** Removes the first segment that `from` accepts, and all segments after it. Returns them. */
+  takeFrom(from: (segment: Segment) => boolean): Segment[] {
+    const taken: Segment[] = [];
+    let kept: Segment | null = null;
+    for (let segment = this.first; segment !== null; segment = segment.behind) {
+      if (taken.length > 0 || from(segment)) taken.push(segment);
+      else kept = segment;
+    }
+    if (kept === null) this.first = null;
+    else kept.behind = null;
+    this.last = kept;
+    return taken;
+  }
+}

@@ -1,0 +1,111 @@
+import { Buffer } from 'node:buffer';
+import {
+  DEFAULT_LIMITS,
+  decodeProduceResponse,
+  encodeMessage,
+  type MessageContent,
+  messageSize,
+  RefusalError,
+  WireWriter,
+  writeProduceRequest,
+} from '@seriatim/protocol';
+import { ClusterClient } from '../connection/cluster-client.ts';
+import type { CallOptions } from '../connection/cluster-connection.ts';
+import {
+  abortSignal,
+  fromDigits,
+  optional,
+  options as optionsOf,
+  wholeNumber,
+} from '../contracts/arguments.ts';
+import { toSeriatimError } from '../contracts/error.ts';
+import type { LegacyContent } from '../contracts/legacy.ts';
+import { type MessageInput, readMessages } from '../contracts/message-input.ts';
+import { topicName } from './producer-core.ts';
+import { optionalTimeout } from './send-intake.ts';
+import { sendChannel, traceSend } from './traced-send.ts';
+
+/**
+ * Where the messages of one call are stored: from `baseOffset` on, without gaps, in the order of
+ * the call.
+ */
+export interface PartitionReceipt {
+  readonly partition: number;
+  readonly baseOffset: number;
+  readonly messages: number;
+  /** The broker's time, milliseconds since 1970-01-01 UTC. */
+  readonly timestamp: number;
+}
+
+const NO_GROUP: Buffer = Buffer.alloc(0);
+const WITHOUT_GROUP = { shared: { group: undefined } };
+const partitionNumber = wholeNumber(0, 0xffff_ffff);
+const callOptions = optionsOf<CallOptions>({
+  timeoutMilliseconds: optionalTimeout,
+  signal: optional(abortSignal),
+});
+
+/**
+ * Sends messages without a group to a named partition, each call as one request: all of it is
+ * stored or none. The broker can't recognise a retry, so the client retries only if the messages
+ * are certainly not stored.
+ */
+export class PartitionProducer extends ClusterClient {
+  /**
+   * Copies the messages before it returns. Throws a SeriatimError; with outcome `unknown` the
+   * messages may be stored.
+   */
+  async send(
+    topic: string,
+    partition: number,
+    messages: readonly (MessageContent | LegacyContent)[],
+    options: CallOptions = {},
+  ): Promise<PartitionReceipt> {
+    topicName(topic, 'topic');
+    const number = partitionNumber(fromDigits(partition), 'partition');
+    const limits = callOptions(options, 'options');
+    const isIterable = typeof messages === 'object' && Symbol.iterator in Object(messages);
+    const copies = readMessages(isIterable ? [...messages] : messages, WITHOUT_GROUP);
+    if (!sendChannel.hasSubscribers) return this.#send(topic, number, copies, limits);
+    const trace = traceSend(topic, copies, DEFAULT_LIMITS.messageBytesMax, true);
+    try {
+      const receipt = await this.#send(topic, number, trace.messages, limits);
+      trace.end((index) => ({ partition: number, offset: receipt.baseOffset + index }));
+      return receipt;
+    } catch (error) {
+      trace.end(() => ({ error }));
+      throw error;
+    }
+  }
+
+  async #send(
+    topic: string,
+    partition: number,
+    messages: readonly MessageInput[],
+    options: CallOptions,
+  ): Promise<PartitionReceipt> {
+    const writer = new WireWriter(4096);
+    for (const message of messages) encodeMessage(writer, message, NO_GROUP, messageSize(message, 0));
+    writeProduceRequest(writer, { topic, partition });
+    const request = writer.take();
+    const { view } = this.cluster;
+    const response = await this.cluster.retrying(
+      'Produce',
+      options,
+      async ({ connection, timeoutMilliseconds }) => {
+        try {
+          return decodeProduceResponse(await connection.produce(request, timeoutMilliseconds));
+        } catch (error) {
+          // A RefusalError would be retried, so this throws another error.
+          if (error instanceof RefusalError && error.outcome === 'unknown') {
+            throw toSeriatimError(error, { topic, partition });
+          }
+          throw error;
+        }
+      },
+      view.leader(topic, partition),
+    );
+    const { baseOffset, messages: count, timestampMs: timestamp } = response;
+    return { partition: response.partition, baseOffset, messages: count, timestamp };
+  }
+}

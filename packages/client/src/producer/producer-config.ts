@@ -1,0 +1,167 @@
+import { DEFAULT_LIMITS, type ProduceLimits } from '@seriatim/protocol';
+import type { ClusterConnection, ClusterOptions } from '../connection/cluster-connection.ts';
+import { CLUSTER_CHECKS, sharedCluster } from '../connection/cluster-options.ts';
+import {
+  accepting,
+  type Checks,
+  choice,
+  fields,
+  flag,
+  invalidArgument,
+  optional,
+  options,
+  orDigits,
+  wholeNumber,
+} from '../contracts/arguments.ts';
+import { type LegacyProducerOption, withOldField } from '../contracts/legacy.ts';
+
+/** Limits of a producer. */
+export interface ProducerConfig extends LegacyProducerOption {
+  /** Time for a call to be settled, retries included. Default: 30,000. */
+  readonly timeoutMilliseconds: number;
+  /** Use a producer id and sequences, so that no retry stores a message twice. Default: true. */
+  readonly idempotent: boolean;
+  /**
+   * 1 to 256 bytes of UTF-8, or null. A named producer continues where the previous one with that
+   * name stopped, and fences that one: see {@link OrderedProducer.positions}. Default: null.
+   */
+  readonly producerName: string | null;
+  /**
+   * The producer retries a message whose outcome is unknown for at most half of this time. It need
+   * not match the topic's setting: no retry stores a message twice. Default: 86,400,000, which is
+   * 24 hours.
+   */
+  readonly groupTtlMilliseconds: number;
+  /**
+   * How long single messages are collected, unless one of the next two limits is reached first. 0:
+   * until the end of the event loop's turn. Longer times make larger batches at low rates.
+   * Default: 0.
+   */
+  readonly lingerMilliseconds: number;
+  /** Maximum number of collected messages. Default: 8,192. */
+  readonly lingerMessagesMax: number;
+  /** The same limit in bytes, approximately. Default: 262,144. */
+  readonly lingerBytesMax: number;
+  /**
+   * A request is sent when it has about this many bytes of messages, or when nothing more is ready.
+   * Keep it well below the brokers' `requestBytesMax`. Default: 524,288.
+   */
+  readonly requestBytesTarget: number;
+  /** Maximum number of messages in one request. Default: 16,384. */
+  readonly requestMessagesMax: number;
+  /** Maximum number of requests in flight to one node. Default: 4. */
+  readonly requestsPerNodeMax: number;
+  /** Maximum bytes of requests in flight to all nodes. Default: 8,388,608. */
+  readonly inFlightBytesMax: number;
+  /**
+   * Timeout of one attempt. After it the run is sent again with twice the time, perhaps to another
+   * node. A request of more than 512 KiB gets more time, in proportion. Default: 10,000.
+   */
+  readonly attemptTimeoutMilliseconds: number;
+  /**
+   * Number of groups that the producer remembers. Above it, the producer takes a new identity and
+   * forgets the groups without pending messages. Default: 1,000,000.
+   */
+  readonly lanesMax: number;
+  /** Maximum number of messages in accepted calls that are not settled. Default: 1,000,000. */
+  readonly pendingMessagesMax: number;
+  /** The same limit in bytes, approximately. Default: 67,108,864. */
+  readonly pendingBytesMax: number;
+  /**
+   * What happens to a call above the last two limits: it waits, or fails with BUFFER_FULL. Waiting
+   * calls keep their order. Above the next two limits, a call always fails with BUFFER_FULL.
+   * Default: `wait`.
+   */
+  readonly whenFull: 'wait' | 'refuse';
+  /** Maximum number of messages in waiting calls. Default: 1,000,000. */
+  readonly waitingMessagesMax: number;
+  /** The same limit in bytes, approximately. Default: 67,108,864. */
+  readonly waitingBytesMax: number;
+  /**
+   * The brokers' limit of a message. The producer checks it first, so that a mistake costs no round
+   * trip. Default: 1,048,576.
+   */
+  readonly messageBytesMax: number;
+  /** The brokers' limit of a group's name, in bytes of UTF-8. Default: 256. */
+  readonly groupBytesMax: number;
+}
+
+/** The defaults. */
+export const DEFAULT_PRODUCER_CONFIG: ProducerConfig = Object.freeze(
+  withOldField(
+    {
+      timeoutMilliseconds: 30_000,
+      idempotent: true,
+      producerName: null,
+      groupTtlMilliseconds: 24 * 60 * 60 * 1000,
+      lingerMilliseconds: 0,
+      lingerMessagesMax: 8_192,
+      lingerBytesMax: 256 * 1024,
+      requestBytesTarget: 512 * 1024,
+      requestMessagesMax: 16_384,
+      requestsPerNodeMax: 4,
+      inFlightBytesMax: 8 * 1024 * 1024,
+      attemptTimeoutMilliseconds: 10_000,
+      lanesMax: 1_000_000,
+      pendingMessagesMax: 1_000_000,
+      pendingBytesMax: 64 * 1024 * 1024,
+      whenFull: 'wait',
+      waitingMessagesMax: 1_000_000,
+      waitingBytesMax: 64 * 1024 * 1024,
+      messageBytesMax: DEFAULT_LIMITS.messageBytesMax,
+      groupBytesMax: DEFAULT_LIMITS.groupBytesMax,
+    } satisfies ProducerConfig & Partial<ProduceLimits>,
+    'withoutOrdered',
+    'refuse',
+  ),
+);
+
+const count = optional(orDigits(wholeNumber(1)));
+const CONFIG_CHECKS = {
+  ...Object.fromEntries(Object.keys(DEFAULT_PRODUCER_CONFIG).map((name) => [name, count])),
+  lingerMilliseconds: optional(orDigits(wholeNumber(0))),
+  idempotent: optional(flag),
+  whenFull: optional(choice('wait', 'refuse')),
+  producerName: optional(
+    accepting('a name', (name) => typeof name === 'string' && name !== '' && name.isWellFormed()),
+  ),
+} as Checks<Partial<ProducerConfig>>;
+
+/** The cluster connection checks these, and a producer with a shared cluster needs none. */
+const CONNECTION_CHECKS = Object.fromEntries(
+  Object.keys(CLUSTER_CHECKS).map((name) => [name, (value: unknown) => value]),
+) as unknown as Checks<ClusterOptions>;
+
+type Shared = { readonly cluster?: ClusterConnection | undefined };
+const configOptions = options(CONFIG_CHECKS, ['withoutOrdered']);
+const producerOptions = fields<Partial<ProducerConfig> & ClusterOptions & Shared>(
+  {
+    ...CONFIG_CHECKS,
+    ...CONNECTION_CHECKS,
+    cluster: optional(sharedCluster),
+  },
+  ['withoutOrdered'],
+);
+
+/** Combines limits with the defaults. Throws INVALID_ARGUMENT with the name of an invalid one. */
+export function producerConfigOf(given: unknown): ProducerConfig {
+  const config = { ...DEFAULT_PRODUCER_CONFIG, ...configOptions(given, 'options') };
+  if (config.producerName !== null && !config.idempotent) {
+    throw invalidArgument('producerName', 'it needs an idempotent producer');
+  }
+  return Object.freeze(config);
+}
+
+/** Splits a producer's options into its limits and its way to the cluster. */
+export function producerOptionsOf(
+  given: unknown,
+): Shared & { readonly config: ProducerConfig; readonly connection: ClusterOptions } {
+  const { cluster, ...rest } = producerOptions(given, 'options');
+  const part = (checks: object): unknown =>
+    Object.fromEntries(Object.entries(rest).filter(([name]) => name in checks));
+  return {
+    cluster,
+    config: producerConfigOf(part(CONFIG_CHECKS)),
+    connection: part(CONNECTION_CHECKS) as ClusterOptions,
+  };
+}

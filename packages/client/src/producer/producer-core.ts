@@ -1,0 +1,122 @@
+import { EventEmitter } from 'node:events';
+import type { ClusterConnection } from '../connection/cluster-connection.ts';
+import { accepting, list, options, text } from '../contracts/arguments.ts';
+import { SeriatimError } from '../contracts/error.ts';
+import type { Receipt } from '../contracts/message.ts';
+import { checkGroup } from './group-check.ts';
+import type { GroupPosition } from './lane-opener.ts';
+import type { ProducerConfig } from './producer-config.ts';
+import type { ProducerEvents } from './producer-events.ts';
+import type { SendResult } from './send-call.ts';
+import { optionalTimeout, type SendArguments, SendIntake, type SendOptions } from './send-intake.ts';
+import { SendLoop } from './send-loop.ts';
+
+/** Options of a call that only takes a timeout. */
+export type TimeLimit = Pick<SendOptions, 'timeoutMilliseconds'>;
+
+/** Checks the topic of a call. */
+export const topicName: (value: unknown, field: string) => string = accepting(
+  'the name of a topic',
+  (value) => typeof value === 'string' && value !== '',
+);
+const timeLimit = options<TimeLimit>({ timeoutMilliseconds: optionalTimeout });
+const groupNames = list(text);
+
+/** What plain and typed producers share. `OrderedProducer` documents the methods. */
+export class ProducerCore {
+  readonly events: EventEmitter<ProducerEvents> = new EventEmitter();
+  readonly loop: SendLoop;
+  readonly #cluster: ClusterConnection;
+  readonly #ownsCluster: boolean;
+  readonly #config: ProducerConfig;
+  readonly #intake: SendIntake;
+  #closed = false;
+
+  constructor(cluster: ClusterConnection, config: ProducerConfig, ownsCluster: boolean) {
+    this.#cluster = cluster;
+    this.#ownsCluster = ownsCluster;
+    this.#config = config;
+    this.loop = new SendLoop(cluster, config, this.events);
+    this.#intake = new SendIntake(config, cluster.clock, this.loop);
+  }
+
+  /**
+   * Resolves with what `resultOf` makes of the results. Return this promise to the caller as it is:
+   * each `then` or `await` in between lets the error of a later call arrive first.
+   */
+  send<Result>(given: SendArguments, resultOf: (result: SendResult) => Result): Promise<Result> {
+    return new Promise((resolve, reject) => {
+      this.#requireOpen(given.topic);
+      this.loop.watchCluster();
+      this.#intake.take(given, resultOf, { resolve: resolve as (result: unknown) => void, reject });
+    });
+  }
+
+  async positions(topic: string, groups: unknown, limit: unknown): Promise<readonly GroupPosition[]> {
+    this.#requireOpen(topic);
+    const names = groupNames(groups, 'groups');
+    for (const [index, name] of names.entries()) checkGroup(name, index, this.#config.groupBytesMax, 'group');
+    const { timeoutMilliseconds = this.#config.timeoutMilliseconds } = timeLimit(limit, 'options');
+    return this.loop.positions(topic, names, timeoutMilliseconds);
+  }
+
+  resumeGroup(topic: string, group: string): boolean {
+    // Messages that still linger must fail first. Otherwise they would overtake the refused one.
+    this.loop.gatherer.flush(text(topic, 'topic'));
+    return this.loop.lanes.resume(topic, text(group, 'group'));
+  }
+
+  async flush(): Promise<void> {
+    this.loop.gatherer.flushAll();
+    await this.loop.calls.whenSettled();
+  }
+
+  async close(limit: unknown): Promise<void> {
+    const { timeoutMilliseconds } = timeLimit(limit, 'options');
+    this.#closed = true;
+    let cancel = (): void => {};
+    if (timeoutMilliseconds !== undefined) {
+      cancel = this.#cluster.clock.schedule(Math.max(0, timeoutMilliseconds), () => this.abort());
+    }
+    await this.flush();
+    cancel();
+    this.#shut();
+  }
+
+  abort(): void {
+    this.#closed = true;
+    this.loop.abandon('the producer was closed');
+    this.#shut();
+  }
+
+  #shut(): void {
+    this.loop.close();
+    if (this.#ownsCluster) this.#cluster.close();
+  }
+
+  #requireOpen(topic: string): void {
+    if (this.#closed) throw new SeriatimError('CLOSED', 'the producer is closed');
+    if (this.#cluster.closed) throw new SeriatimError('CLOSED', 'the cluster is closed');
+    if (this.loop.lanes.fenced !== null) throw this.loop.lanes.fenced;
+    topicName(topic, 'topic');
+  }
+}
+
+/** The receipt of a call's only message. Throws its error. */
+export const receiptOf = (result: SendResult): Receipt => result.receipt(0);
+
+/** The receipts of all messages. Throws the error of the first one that failed. */
+export function receiptsOf(result: SendResult): readonly Receipt[] {
+  const [failure] = result.failures;
+  if (failure !== undefined) {
+    const { error, index } = failure;
+    throw new SeriatimError(error.code, `message ${index}: ${error.message}`, {
+      outcome: result.failures.some((one) => one.error.outcome === 'unknown') ? 'unknown' : error.outcome,
+      details: { ...error.details, index, failed: result.failures.length, result },
+      cause: error,
+    });
+  }
+  const receipts: Receipt[] = [];
+  for (let index = 0; index < result.length; index++) receipts.push(result.receipt(index));
+  return receipts;
+}

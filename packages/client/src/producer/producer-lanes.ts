@@ -1,0 +1,186 @@
+import type { EventEmitter } from 'node:events';
+import type { ClusterConnection } from '../connection/cluster-connection.ts';
+import { GroupHaltedError, replacedCluster, type SeriatimError } from '../contracts/error.ts';
+import { emitSafely } from '../runtime/emit-safely.ts';
+import { type Lane, type Run, type RunRefusal, segmentsOf } from './lane.ts';
+import { abandonLane, dropRun, type FailureReason, failRun, failWaiting, returnRun } from './lane-failure.ts';
+import { TopicLanes } from './lane-queue.ts';
+import { isAwaited } from './late-retry.ts';
+import type { ProducerConfig } from './producer-config.ts';
+import { haltedChannel, type ProducerEvents } from './producer-events.ts';
+import type { SendCall } from './send-call.ts';
+
+/**
+ * The lanes of a producer, one for each group. A lane has the messages that wait or are in flight.
+ */
+export class ProducerLanes {
+  readonly topics: Map<string, TopicLanes> = new Map();
+  readonly #cluster: ClusterConnection;
+  readonly #config: ProducerConfig;
+  readonly #events: EventEmitter<ProducerEvents>;
+  readonly #onReady: () => void;
+  /** Adds the messages that still linger, so that they fail together with the ones before them. */
+  readonly beforeFailure: () => void;
+  /** The last error that kept lanes from getting an identity, or null. */
+  obstacle: FailureReason | null = null;
+  /** Set after a newer instance of the named producer took over. */
+  fenced: SeriatimError | null = null;
+  /** A topic has more lanes than the producer should remember: {@link forgetIdle} is due. */
+  crowded = false;
+
+  /** `onReady` is called when a lane can be sent. */
+  constructor(
+    cluster: ClusterConnection,
+    config: ProducerConfig,
+    events: EventEmitter<ProducerEvents>,
+    onReady: () => void,
+    beforeFailure: () => void,
+  ) {
+    this.#cluster = cluster;
+    this.#config = config;
+    this.#events = events;
+    this.#onReady = onReady;
+    this.beforeFailure = beforeFailure;
+  }
+
+  topic(name: string): TopicLanes {
+    let topic = this.topics.get(name);
+    if (topic === undefined) {
+      topic = new TopicLanes(name, this.#cluster.backoff, this.#cluster.clock);
+      this.topics.set(name, topic);
+      void this.#cluster.refresh();
+    }
+    return topic;
+  }
+
+  /** Appends the messages of a call to the lanes of their groups. */
+  add(call: SendCall): void {
+    const { groups } = call.order;
+    const topic = this.topic(call.order.topic);
+    let lane: Lane | null = null;
+    for (let index = 0; index < call.length; index++) {
+      const group = groups[index] as string;
+      if (lane === null || lane.group !== group) lane = topic.lane(group);
+      if (lane.halted !== null) call.failed(index, lane.halted);
+      else {
+        lane.append(call, index);
+        this.ready(lane);
+      }
+    }
+    if (topic.lanes.size > this.#config.lanesMax) this.crowded = true;
+  }
+
+  /**
+   * Queues a lane if it has something to send. A lane that is still queued needs a round too: the
+   * last one may have ended before its message came.
+   */
+  ready(lane: Lane): void {
+    if (!lane.ready) return;
+    if (!lane.queued) lane.topic.queue(lane.partition).push(lane);
+    this.#onReady();
+  }
+
+  /** Lets the lanes of a call go on after it was held. */
+  release(call: SendCall): void {
+    for (const lane of this.#lanesOf(call)) this.ready(lane);
+  }
+
+  /** True if no earlier call of its groups waits for its result. */
+  isNext(call: SendCall): boolean {
+    return this.#lanesOf(call).every(
+      ({ run, first }) =>
+        (first === null || first.call.number >= call.number) &&
+        (run === null || segmentsOf(run).every(({ answered }) => answered)),
+    );
+  }
+
+  /** Fails a run that was refused for good. */
+  fail(run: Run, refusal: RunRefusal): void {
+    this.beforeFailure();
+    const error = failRun(run, refusal);
+    // After a SEQUENCE_CONFLICT the caller knows the current sequence and can continue. A producer
+    // that is not idempotent keeps no order.
+    if (this.#config.idempotent && refusal.code !== 'SEQUENCE_CONFLICT') this.halt(run.lane, error);
+    if (refusal.code === 'PRODUCER_FENCED' && this.#config.producerName !== null) this.fence(error);
+  }
+
+  /**
+   * Ends a run that waits for its retry if a new cluster has replaced the one that gave its
+   * identity. The new cluster may give the same id to another producer. The group is not halted.
+   */
+  endIfOutdated(run: Run): void {
+    if (run.inFlight || run.identity.generation === this.#cluster.identity.generation) return;
+    this.beforeFailure();
+    const { code, message } = replacedCluster('unknown');
+    if (!run.unknown) returnRun(run);
+    else if (isAwaited(run)) failRun(run, { code, message, notApplied: false });
+    else dropRun(run);
+    run.lane.renewed = false;
+  }
+
+  /** Fails the waiting messages of a lane. The lane takes no more messages until it is resumed. */
+  halt(lane: Lane, error: SeriatimError): void {
+    lane.halted = new GroupHaltedError(error);
+    failWaiting(lane, error);
+    const event = { topic: lane.topic.name, group: lane.group, error };
+    emitSafely(this.#events, 'halted', event);
+    if (haltedChannel.hasSubscribers) haltedChannel.publish(event);
+  }
+
+  /** Ends a named producer, because a newer instance took over. */
+  fence(error: SeriatimError): void {
+    if (this.fenced !== null) return;
+    this.fenced = error;
+    emitSafely(this.#events, 'fenced', { error });
+    this.#onReady();
+  }
+
+  /** Lets a halted group take messages again. Returns false if it was not halted. */
+  resume(topic: string, group: string): boolean {
+    const lane = this.topics.get(topic)?.lanes.get(group);
+    if (lane === undefined || lane.halted === null) return false;
+    lane.halted = null;
+    emitSafely(this.#events, 'resumed', { topic, group });
+    return true;
+  }
+
+  /** Fails the messages of calls that were given up: in the lanes of `call`, or in all. */
+  abandon(call?: SendCall): void {
+    this.beforeFailure();
+    const all = [...this.topics.values()].map(({ lanes }) => lanes.values());
+    for (const lanes of call === undefined ? all : [this.#lanesOf(call)]) {
+      for (const lane of lanes) {
+        if (lane.idle) continue;
+        abandonLane(lane, lane.run?.refusal ?? lane.topic.queue(lane.partition).refusal ?? this.obstacle);
+        this.ready(lane);
+      }
+    }
+  }
+
+  /** Forgets the lanes that only a refused call has used. */
+  forgetUnused(call: SendCall): void {
+    for (const lane of this.#lanesOf(call)) {
+      const isNew = lane.identity === null && lane.spoiledIdentity === null && lane.halted === null;
+      if (isNew && lane.idle && !lane.queued) lane.topic.lanes.delete(lane.group);
+    }
+  }
+
+  #lanesOf({ order }: SendCall): Lane[] {
+    const lanes = this.topics.get(order.topic)?.lanes;
+    return [...new Set(order.groups)].flatMap((group) => lanes?.get(group) ?? []);
+  }
+
+  /**
+   * Forgets idle lanes of crowded topics. They hold nothing important: a new identity starts new
+   * sequences, and a named producer asks the broker again.
+   */
+  forgetIdle(): void {
+    this.crowded = false;
+    for (const { lanes } of this.topics.values()) {
+      if (lanes.size <= this.#config.lanesMax) continue;
+      for (const [group, lane] of lanes) {
+        if (lane.idle && !lane.queued && lane.halted === null) lanes.delete(group);
+      }
+    }
+  }
+}

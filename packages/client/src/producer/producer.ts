@@ -1,0 +1,190 @@
+import type { EventEmitter } from 'node:events';
+import type { MessageContent } from '@seriatim/protocol';
+import { ClusterConnection, type ClusterOptions } from '../connection/cluster-connection.ts';
+import type { LegacyContent, LegacyMessage } from '../contracts/legacy.ts';
+import type { OrderedMessage, Receipt } from '../contracts/message.ts';
+import type { GroupPosition } from './lane-opener.ts';
+import { type ProducerConfig, producerOptionsOf } from './producer-config.ts';
+import { ProducerCore, receiptOf, receiptsOf, type TimeLimit } from './producer-core.ts';
+import type { ProducerEvents } from './producer-events.ts';
+import type { SendResult } from './send-call.ts';
+import type { GroupSendOptions, SendOptions } from './send-intake.ts';
+
+export type { GroupSendOptions, SendOptions };
+
+/**
+ * How to connect to a cluster, or a shared cluster, and limits that differ from
+ * `DEFAULT_PRODUCER_CONFIG`.
+ */
+export type ProducerOptions = (ClusterOptions | { readonly cluster: ClusterConnection }) &
+  Partial<ProducerConfig>;
+
+/**
+ * Sends messages in order per message group. Calls may overlap: the messages of a group keep the
+ * order of the calls, and a retry never stores a message twice. Any number of groups is sent in
+ * parallel.
+ *
+ * Each send method copies its messages before it returns, so you may reuse objects and buffers. If
+ * the producer refuses a call, the calls of its groups that were made before it reports the error
+ * fail with EARLIER_FAILED.
+ */
+export class OrderedProducer {
+  readonly #core: ProducerCore;
+  /** Events of this producer; see {@link ProducerEvents}. */
+  readonly events: EventEmitter<ProducerEvents>;
+
+  /** Throws INVALID_ARGUMENT. */
+  constructor(options: ProducerOptions) {
+    const { config, cluster, connection } = producerOptionsOf(options);
+    this.#core = new ProducerCore(
+      cluster ?? new ClusterConnection(connection),
+      config,
+      cluster === undefined,
+    );
+    this.events = this.#core.events;
+  }
+
+  /** @deprecated Name the field `group`. */
+  send(topic: string, message: LegacyMessage, options?: GroupSendOptions): Promise<Receipt>;
+  /**
+   * Sends one message, or an array of messages of any groups. Do not await each call before the
+   * next: the producer combines overlapping calls into few requests (see
+   * {@link ProducerConfig.lingerMilliseconds}). The messages of a group keep the order of the
+   * calls. Throws a {@link SeriatimError}; for an array as {@link sendOrderedMessages} does.
+   */
+  send(
+    topic: string,
+    messages: readonly OrderedMessage[],
+    options?: SendOptions,
+  ): Promise<readonly Receipt[]>;
+  // The last one, because TypeScript's errors are about the last one.
+  send(topic: string, message: OrderedMessage, options?: GroupSendOptions): Promise<Receipt>;
+  send(
+    topic: string,
+    message: OrderedMessage | LegacyMessage | readonly OrderedMessage[],
+    options?: GroupSendOptions,
+  ): Promise<Receipt | readonly Receipt[]> {
+    if (Array.isArray(message)) return this.sendOrderedMessages(topic, message, options);
+    return this.#core.send(
+      { topic, messages: [message], options, gathers: options === undefined },
+      receiptOf,
+    );
+  }
+
+  /** @deprecated Name the field `group`. */
+  sendOrderedMessages(
+    topic: string,
+    messages: readonly LegacyMessage[],
+    options?: SendOptions,
+  ): Promise<readonly Receipt[]>;
+  /**
+   * Sends messages of any groups. When all are stored, it resolves with their receipts, in the
+   * order of `messages`. Throws the first failed message's {@link SeriatimError}, whose
+   * `details.result` is the whole {@link SendResult}.
+   */
+  sendOrderedMessages(
+    topic: string,
+    messages: readonly OrderedMessage[],
+    options?: SendOptions,
+  ): Promise<readonly Receipt[]>;
+  sendOrderedMessages(topic: string, messages: unknown, options?: SendOptions): Promise<readonly Receipt[]> {
+    return this.#core.send({ topic, messages, options }, receiptsOf);
+  }
+
+  /** Sends one message. Throws a {@link SeriatimError}. */
+  sendSingleOrderedMessage(
+    topic: string,
+    messageGroup: string,
+    key: string | Uint8Array | undefined,
+    value: string | Uint8Array,
+    options: GroupSendOptions = {},
+  ): Promise<Receipt> {
+    return this.#core.send({ topic, messages: [{ group: messageGroup, key, value }], options }, receiptOf);
+  }
+
+  /** Sends messages of one group. Throws as {@link sendOrderedMessages} does. */
+  sendMessageGroupBatch(
+    topic: string,
+    messageGroup: string,
+    messages: readonly (MessageContent | LegacyContent)[],
+    options: GroupSendOptions = {},
+  ): Promise<readonly Receipt[]> {
+    return this.#core.send({ topic, messages, options, shared: { group: messageGroup } }, receiptsOf);
+  }
+
+  /** @deprecated Name the field `group`. */
+  sendSettled(topic: string, messages: readonly LegacyMessage[], options?: SendOptions): Promise<SendResult>;
+  /**
+   * The fastest way to send many messages. It resolves when each message is stored or has failed,
+   * and gives the results of all. It throws only if nothing was sent: for example because a message
+   * is too large, or the producer is full or closed.
+   */
+  sendSettled(topic: string, messages: readonly OrderedMessage[], options?: SendOptions): Promise<SendResult>;
+  sendSettled(topic: string, messages: unknown, options?: SendOptions): Promise<SendResult> {
+    return this.#core.send({ topic, messages, options }, (result) => result);
+  }
+
+  /**
+   * Tells a named producer which of its messages are stored, for each group in `groups`. A process
+   * that takes over continues after them. From then on, the broker refuses messages of older
+   * processes with that name. Throws a {@link SeriatimError}.
+   */
+  positions(
+    topic: string,
+    groups: readonly string[],
+    options: TimeLimit = {},
+  ): Promise<readonly GroupPosition[]> {
+    return this.#core.positions(topic, groups, options);
+  }
+
+  /**
+   * Lets a group take messages again after one failed for good. The caller decides which of the
+   * refused messages to send again. Returns false if the group was not halted.
+   */
+  resumeGroup(topic: string, group: string): boolean {
+    return this.#core.resumeGroup(topic, group);
+  }
+
+  /** Number of messages that wait or are in flight. Messages that still linger are not counted. */
+  get pendingMessages(): number {
+    return this.#core.loop.calls.messages;
+  }
+
+  /** Approximate bytes of the pending messages. */
+  get pendingBytes(): number {
+    return this.#core.loop.calls.bytes;
+  }
+
+  /**
+   * Resolves when the producer would accept another call at once. This is for callers that do not
+   * await each send.
+   */
+  whenRoom(): Promise<void> {
+    return this.#core.loop.calls.whenRoom();
+  }
+
+  /** Sends all messages without lingering. Resolves when each is stored or has failed. */
+  flush(): Promise<void> {
+    return this.#core.flush();
+  }
+
+  /**
+   * Takes no more messages, waits until all pending ones are settled, and closes. After the time
+   * limit, if there is one, the remaining messages fail with CLOSED.
+   */
+  close(options: TimeLimit = {}): Promise<void> {
+    return this.#core.close(options);
+  }
+
+  /** `await using`: as {@link close}. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  /**
+   * Closes at once. All pending messages fail with CLOSED, but those already sent may be stored.
+   */
+  abort(): void {
+    this.#core.abort();
+  }
+}

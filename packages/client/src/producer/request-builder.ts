@@ -1,0 +1,205 @@
+import type { Buffer } from 'node:buffer';
+import { writeOrderedProduceRequest } from '@seriatim/protocol';
+import type { NodeLink } from '../connection/node-link.ts';
+import type { EncodedMessages, MessageWriter } from './encoded-messages.ts';
+import type { Lane, ProducerIdentity, Run, Segment } from './lane.ts';
+import type { LaneQueue, TopicLanes } from './lane-queue.ts';
+import { needsProbe, PROBE_SEQUENCE } from './late-retry.ts';
+import type { ProducerConfig } from './producer-config.ts';
+
+/** An encoded OrderedProduce request. */
+export interface BuiltRequest {
+  readonly topic: TopicLanes;
+  readonly link: NodeLink;
+  /** The queues from which its lanes came. */
+  readonly queues: ReadonlySet<LaneQueue>;
+  readonly runs: readonly Run[];
+  /** Messages in it. */
+  readonly messages: number;
+  readonly bytes: Buffer;
+  /** The earliest deadline of its calls that has not passed, monotonic milliseconds. */
+  readonly deadline: number;
+  /** Time for this attempt, unless the deadline comes first. */
+  readonly attemptMilliseconds: number;
+  /** Owns the memory of `bytes`, and can be reused after the request has ended. */
+  readonly writer: MessageWriter;
+}
+
+const expectedOf = ({ probing, expected }: Run): number => (probing ? PROBE_SEQUENCE : expected);
+
+/** Combines runs of many lanes into one request of about `requestBytesTarget` bytes. */
+export class RequestBuilder {
+  readonly #config: ProducerConfig;
+  readonly #writer: MessageWriter;
+  readonly #now: number;
+  readonly #runs: Run[] = [];
+  #messages = 0;
+  /** The target size, or less if one of its runs demands that. */
+  #bytesMax: number;
+  #attemptMilliseconds: number;
+  #deadline = Number.POSITIVE_INFINITY;
+
+  /** `now`: monotonic milliseconds. `bytesMax` may lower the target size. */
+  constructor(config: ProducerConfig, writer: MessageWriter, now: number, bytesMax: number) {
+    this.#config = config;
+    this.#writer = writer;
+    this.#now = now;
+    this.#attemptMilliseconds = config.attemptTimeoutMilliseconds;
+    this.#bytesMax = Math.min(config.requestBytesTarget, bytesMax);
+    writer.reset();
+  }
+
+  get bytes(): number {
+    return this.#writer.length;
+  }
+
+  get empty(): boolean {
+    return this.#runs.length === 0;
+  }
+
+  /** True if no more messages fit into the request. */
+  get full(): boolean {
+    return this.#writer.length >= this.#bytesMax || this.#messages >= this.#config.requestMessagesMax;
+  }
+
+  /**
+   * Adds the lane's run that must be sent again. If there is none, it makes a new run with as many
+   * waiting messages as fit. Returns false if nothing was added.
+   */
+  add(lane: Lane): boolean {
+    const identity = lane.run?.identity ?? lane.identity;
+    if (identity === null || (this.#runs[0]?.identity ?? identity) !== identity) return false;
+    if (lane.run === null && !this.empty && !this.#fitsWhole(lane)) return false;
+    const run = lane.run ?? this.#newRun(lane);
+    if (run.bytes !== null) {
+      const bytesMax = Math.min(this.#bytesMax, run.requestBytesMax);
+      if (this.#writer.length + run.bytes.length > bytesMax && !this.empty) return false;
+      this.#bytesMax = bytesMax;
+      this.#writer.raw(run.bytes);
+      this.#messages += run.count;
+    }
+    this.#runs.push(run);
+    for (let segment: Segment | null = run.first; segment !== null; segment = segment.behind) {
+      // A run is sent until its outcome is known, also after its call was given up.
+      const { deadline } = segment.call.order;
+      if (deadline < this.#deadline && deadline > this.#now) this.#deadline = deadline;
+    }
+    if (run.timeouts > 0) {
+      // A slow link may need more time than one attempt has.
+      const doubled = this.#config.attemptTimeoutMilliseconds * 2 ** run.timeouts;
+      const allowed = Math.min(doubled, run.first.call.order.timeoutMilliseconds);
+      this.#attemptMilliseconds = Math.max(this.#attemptMilliseconds, allowed);
+    }
+    run.inFlight = true;
+    run.attempts++;
+    if (!run.unknown) run.firstSentAt = this.#now;
+    run.probing = needsProbe(run, this.#now);
+    lane.run = run;
+    return true;
+  }
+
+  /**
+   * Tells whether the lane's next call fits, if it expects a sequence. Such a call can't be split.
+   */
+  #fitsWhole({ first }: Lane): boolean {
+    if (first === null || first.call.order.expectedSequence === undefined) return true;
+    return this.#writer.length + first.call.order.bytes <= this.#bytesMax;
+  }
+
+  /** Makes a run of the lane's waiting messages, of which there is at least one. */
+  #newRun(lane: Lane): Run {
+    const start = this.#writer.length;
+    let first: Segment | null = null;
+    let last: Segment | null = null;
+    let count = 0;
+    const expectation = lane.first?.call.order.expectedSequence;
+    while (lane.first !== null && !lane.first.call.held) {
+      if (count > 0 && (expectation ?? lane.first.call.order.expectedSequence) !== undefined) break;
+      const taken = this.#encode(lane, lane.first, count === 0);
+      if (taken === 0) break;
+      const whole = taken === lane.first.count;
+      const segment = lane.take(taken);
+      if (last === null) first = segment;
+      else last.behind = segment;
+      last = segment;
+      count += taken;
+      if (!whole) break;
+    }
+    if (first === null) throw new Error(`lane ${lane.group} is queued, but has nothing to send`);
+    const firstSequence = lane.nextSequence;
+    lane.nextSequence += count;
+    return {
+      lane,
+      identity: lane.identity as ProducerIdentity,
+      firstSequence,
+      expected: expectation === undefined ? 0 : expectation + 1,
+      firstSentAt: 0,
+      probing: false,
+      safeUntil: Number.NEGATIVE_INFINITY,
+      givenUp: null,
+      count,
+      first,
+      start,
+      end: this.#writer.length,
+      bytes: null,
+      unknown: false,
+      attempts: 0,
+      timeouts: 0,
+      requestBytesMax: this.#config.requestBytesTarget,
+      losses: 0,
+      futileAttempts: 0,
+      inFlight: false,
+      refusal: null,
+    };
+  }
+
+  /**
+   * Encodes messages of a segment until the request is full, but at least one if `force` is set.
+   * Returns their number.
+   */
+  #encode(lane: Lane, segment: Segment, force: boolean): number {
+    const { order } = segment.call;
+    const messages = order.messages as EncodedMessages;
+    const whole = order.expectedSequence !== undefined;
+    const writer = this.#writer;
+    const { groupField } = lane;
+    let index = segment.head;
+    let taken = 0;
+    while (taken < segment.count) {
+      const must = whole || (force && taken === 0);
+      if (this.full && !must) break;
+      const size = messages.size(index) + groupField.length;
+      if (writer.length + size > this.#bytesMax && writer.length > 0 && !must) break;
+      messages.copy(index, groupField, writer);
+      this.#messages++;
+      if (++taken < segment.count) index = segment.call.next(index);
+    }
+    return taken;
+  }
+
+  /** Ends the request, which has at least one run. */
+  build(topic: TopicLanes, link: NodeLink, queues: ReadonlySet<LaneQueue>): BuiltRequest {
+    const runs = this.#runs;
+    const { idempotent } = this.#config;
+    const { producerId, epoch: producerEpoch } = (runs[0] as Run).identity;
+    writeOrderedProduceRequest(this.#writer, {
+      topic: topic.name,
+      producerId,
+      producerEpoch,
+      runLengths: idempotent ? runs.map((run) => run.count) : [],
+      runSequences: idempotent ? runs.map((run) => run.firstSequence) : [],
+      runExpectedSequences: runs.some((run) => expectedOf(run) > 0) ? runs.map(expectedOf) : [],
+    });
+    return {
+      topic,
+      link,
+      queues,
+      runs,
+      messages: this.#messages,
+      bytes: this.#writer.take(),
+      deadline: this.#deadline,
+      attemptMilliseconds: this.#attemptMilliseconds,
+      writer: this.#writer,
+    };
+  }
+}

@@ -1,0 +1,219 @@
+import type { ClusterConnection } from '../connection/cluster-connection.ts';
+import type { NodeLink } from '../connection/node-link.ts';
+import { MessageWriter } from './encoded-messages.ts';
+import type { Lane, ProducerIdentity } from './lane.ts';
+import type { LaneOpener } from './lane-opener.ts';
+import type { LaneQueue, TopicLanes } from './lane-queue.ts';
+import type { ProducerConfig } from './producer-config.ts';
+import type { ProducerLanes } from './producer-lanes.ts';
+import { type BuiltRequest, RequestBuilder } from './request-builder.ts';
+import { SendWindow } from './send-window.ts';
+
+/** How often to check for a connected node while there is none. */
+const CONNECT_POLL_MILLISECONDS = 20;
+/** Maximum number of writers that are kept for the next requests. */
+const SPARE_WRITERS = 16;
+/**
+ * A request of this size shows that the application sends in bulk. If it took all waiting messages
+ * of a partition, the next ones wait for its answer: few large requests cost much less than many
+ * small ones. Smaller requests delay nothing.
+ */
+const LARGE_REQUEST = { bytes: 16 * 1024, messages: 32 };
+/** Longest wait for that answer. Another partition of the same request may have no quorum. */
+const GATHER_MILLISECONDS_MAX = 250;
+
+/**
+ * Makes requests from the lanes that are ready, within the producer's limits. One request holds
+ * lanes of all partitions with the same leader. A partition without a known leader gets its own
+ * requests, so that its failures do not affect other partitions.
+ */
+export class RequestFormer {
+  readonly #cluster: ClusterConnection;
+  readonly #config: ProducerConfig;
+  readonly #lanes: ProducerLanes;
+  readonly #opener: LaneOpener | null;
+  /** Number of requests in flight to each node. */
+  readonly #requests = new Map<NodeLink, number>();
+  readonly #writers: MessageWriter[] = [];
+  readonly #window: SendWindow;
+  #identity: ProducerIdentity | null = null;
+  #bytesInFlight = 0;
+  #turn = 0;
+  /** True if a lane needs a new identity. */
+  identitySpoiled = false;
+
+  /** `opener` is null unless the producer has a name. */
+  constructor(
+    cluster: ClusterConnection,
+    config: ProducerConfig,
+    lanes: ProducerLanes,
+    opener: LaneOpener | null,
+  ) {
+    this.#cluster = cluster;
+    this.#config = config;
+    this.#lanes = lanes;
+    this.#opener = opener;
+    this.#window = new SendWindow(config.attemptTimeoutMilliseconds);
+  }
+
+  /** Gives all requests that can be sent now. New runs use `identity`. */
+  *requests(identity: ProducerIdentity): Generator<BuiltRequest, void, void> {
+    this.#identity = identity;
+    this.identitySpoiled = false;
+    for (const topic of this.#lanes.topics.values()) {
+      // Each round begins with another partition, so that no partition is always last.
+      const queues = [...topic.queues.values()];
+      const first = this.#turn++ % Math.max(1, queues.length);
+      for (let step = 0; step < queues.length; step++) {
+        const queue = queues[(first + step) % queues.length] as LaneQueue;
+        let request = this.#form(topic, queue, queues);
+        for (; request !== null; request = this.#form(topic, queue, queues)) yield request;
+      }
+    }
+  }
+
+  /** Notes that a request has ended. If it was `answered`, its memory serves the next requests. */
+  done(request: BuiltRequest, answered: boolean, milliseconds: number): void {
+    const { link, queues, bytes, writer } = request;
+    this.#window.ended(this.#bytesInFlight, milliseconds, answered);
+    this.#bytesInFlight -= bytes.length;
+    this.#requests.set(link, (this.#requests.get(link) ?? 1) - 1);
+    for (const queue of queues) {
+      queue.inFlight--;
+      if (queue.gathering?.request === request) queue.gathering = null;
+    }
+    // After a failure grpc-js may still hold the bytes.
+    if (answered && this.#writers.length < SPARE_WRITERS) this.#writers.push(writer);
+  }
+
+  /**
+   * Gives the time of the next round: when the first pause ends, or soon if no node is usable or no
+   * request is in flight. Infinity: the next answer starts the round.
+   *
+   * A pause that ended after the round `began` may have held lanes back in this round. It still
+   * counts, so the next round starts at once.
+   */
+  nextAttemptAt(began: number): number {
+    const soon = this.#cluster.clock.now() + CONNECT_POLL_MILLISECONDS;
+    let next = Number.POSITIVE_INFINITY;
+    for (const { queues } of this.#lanes.topics.values()) {
+      for (const queue of queues.values()) {
+        if (queue.empty) continue;
+        if (queue.opensAt > began) next = Math.min(next, queue.opensAt);
+        else if (queue.open) {
+          const link = this.#cluster.pick();
+          // If the queue has no request in flight, no answer will start the next round.
+          if (!link.usable || queue.inFlight === 0) next = Math.min(next, Math.max(link.pausedUntil, soon));
+        }
+      }
+    }
+    return next;
+  }
+
+  /**
+   * Makes the next request with lanes of `queue`. Returns null if no lane is ready, or the limits
+   * allow no request.
+   */
+  #form(topic: TopicLanes, queue: LaneQueue, queues: readonly LaneQueue[]): BuiltRequest | null {
+    if (queue.empty || !queue.open) return null;
+    const { requestBytesTarget, requestsPerNodeMax, inFlightBytesMax } = this.#config;
+    const leader = this.#leader(topic, queue);
+    const link = leader ?? this.#cluster.pick();
+    const underWay = this.#requests.get(link) ?? 0;
+    const bytesMax = this.#window.requestBytesMax(this.#bytesInFlight, queue.inFlight === 0);
+    if (!link.usable || underWay >= requestsPerNodeMax || bytesMax === 0) return null;
+    if (this.#bytesInFlight > 0 && this.#bytesInFlight + requestBytesTarget > inFlightBytesMax) return null;
+    const writer = this.#writers.pop() ?? new MessageWriter(LARGE_REQUEST.bytes);
+    const now = this.#cluster.clock.now();
+    const builder = new RequestBuilder(this.#config, writer, now, bytesMax);
+    const together =
+      leader === undefined || Number.isFinite(bytesMax)
+        ? [queue]
+        : queues.filter((one) => !one.empty && one.open && this.#leader(topic, one) === leader);
+    const used = this.#fill(together, builder);
+    if (builder.empty) {
+      this.#writers.push(writer);
+      return null;
+    }
+    const request = builder.build(topic, link, used);
+    this.#bytesInFlight += request.bytes.length;
+    this.#requests.set(link, underWay + 1);
+    const isLarge = request.bytes.length >= LARGE_REQUEST.bytes && request.messages >= LARGE_REQUEST.messages;
+    for (const one of used) {
+      one.inFlight++;
+      if (isLarge && one.empty) one.gathering = { request, until: now + GATHER_MILLISECONDS_MAX };
+    }
+    return request;
+  }
+
+  /** Gives the partition's leader if it is known and usable. */
+  #leader(topic: TopicLanes, queue: LaneQueue): NodeLink | undefined {
+    const address = this.#cluster.view.leader(topic.name, queue.partition);
+    if (address === undefined) return undefined;
+    const link = this.#cluster.link(address);
+    return link.usable ? link : undefined;
+  }
+
+  /**
+   * Takes an equal share from each queue first, and then fills the rest. Returns the queues that it
+   * used.
+   */
+  #fill(queues: readonly LaneQueue[], builder: RequestBuilder): ReadonlySet<LaneQueue> {
+    const { requestBytesTarget } = this.#config;
+    const share = requestBytesTarget / queues.length;
+    const used = new Set<LaneQueue>();
+    queues.forEach((queue, index) => {
+      if (this.#fillFrom(queue, builder, share * (index + 1))) used.add(queue);
+    });
+    for (const queue of queues) {
+      if (this.#fillFrom(queue, builder, requestBytesTarget)) used.add(queue);
+    }
+    return used;
+  }
+
+  #fillFrom(queue: LaneQueue, builder: RequestBuilder, bytesMax: number): boolean {
+    const passedOver: Lane[] = [];
+    let used = false;
+    while (!builder.full && builder.bytes < bytesMax) {
+      const lane = queue.shift();
+      if (lane === undefined) break;
+      if (lane.run !== null) this.#lanes.endIfOutdated(lane.run);
+      if (lane.partition !== queue.partition) this.#lanes.ready(lane);
+      else if (!lane.ready || this.#expires(lane) || this.#opens(lane)) continue;
+      else if (this.#hasIdentity(lane) && builder.add(lane)) used = true;
+      else passedOver.push(lane);
+    }
+    for (const lane of passedOver) queue.push(lane);
+    return used;
+  }
+
+  /** Fails a run whose outcome has been unknown for longer than the producer retries. */
+  #expires({ run }: Lane): boolean {
+    if (run === null || !run.unknown) return false;
+    const limit = this.#config.groupTtlMilliseconds / 2;
+    if (this.#cluster.clock.now() - run.firstSentAt <= limit) return false;
+    const { code, message } = run.refusal ?? { code: 'DEADLINE', message: 'no answer' };
+    const text = `${message}; it is not retried later than ${limit} ms after its first attempt`;
+    this.#lanes.fail(run, { code, message: text, notApplied: false });
+    return true;
+  }
+
+  /** A named producer first asks the broker for its last sequence in the group. */
+  #opens(lane: Lane): boolean {
+    if (this.#opener === null || lane.run !== null || lane.identity === this.#identity) return false;
+    this.#opener.open(lane);
+    return true;
+  }
+
+  /** Gives the current identity to a lane without a run. Returns false if the lane can't use it. */
+  #hasIdentity(lane: Lane): boolean {
+    const identity = this.#identity as ProducerIdentity;
+    if (lane.run !== null || lane.identity === identity) return true;
+    if (lane.spoiledIdentity === identity && this.#config.idempotent) {
+      this.identitySpoiled = true;
+      return false;
+    }
+    lane.begin(identity, 1);
+    return true;
+  }
+}

@@ -1,0 +1,202 @@
+import { Buffer } from 'node:buffer';
+import type { EventEmitter } from 'node:events';
+import {
+  MESSAGE_STATUS_DUPLICATE,
+  MESSAGE_STATUS_STORED,
+  NO_PARTITION,
+  type OrderedProduceResponse,
+  type PartitionError,
+  RefusalError,
+} from '@seriatim/protocol';
+import type { ClusterConnection } from '../connection/cluster-connection.ts';
+import { UnreachableError } from '../contracts/error.ts';
+import { emitSafely } from '../runtime/emit-safely.ts';
+import type { Run, RunRefusal, Segment } from './lane.ts';
+import { abandonLane, dropRun, returnRun } from './lane-failure.ts';
+import { isAwaited, judgeRetry } from './late-retry.ts';
+import type { ProducerConfig } from './producer-config.ts';
+import { type ProducerEvents, retryChannel } from './producer-events.ts';
+import type { ProducerLanes } from './producer-lanes.ts';
+import type { BuiltRequest } from './request-builder.ts';
+import { judge } from './run-verdict.ts';
+import { countLosses, FUTILE_ATTEMPTS_MAX } from './unanswered-run.ts';
+
+/** Refusals that concern the caller, not a message. */
+const ACCESS_CODES: ReadonlySet<string> = new Set(['UNAUTHENTICATED', 'PERMISSION_DENIED']);
+
+const NO_REASON: RunRefusal = {
+  code: 'INTERNAL',
+  message: 'the answer gives no reason',
+  notApplied: false,
+};
+
+/**
+ * Applies the answer of a request to its runs. Each run is stored, fails, or can be sent again.
+ *
+ * A run stays in flight until its part of the answer is applied. The events of an earlier run may
+ * make the user give up calls, and until then the outcome of this run is unknown.
+ */
+export class Settlement {
+  readonly #cluster: ClusterConnection;
+  readonly #config: ProducerConfig;
+  readonly #lanes: ProducerLanes;
+  readonly #events: EventEmitter<ProducerEvents>;
+
+  constructor(
+    cluster: ClusterConnection,
+    config: ProducerConfig,
+    lanes: ProducerLanes,
+    events: EventEmitter<ProducerEvents>,
+  ) {
+    this.#cluster = cluster;
+    this.#config = config;
+    this.#lanes = lanes;
+    this.#events = events;
+  }
+
+  /** `lifetime`: the result of `groupLifetime`, if a probe needs it. */
+  settle(
+    request: BuiltRequest,
+    answer: OrderedProduceResponse | RefusalError,
+    lifetime: number | null,
+  ): void {
+    if (answer instanceof RefusalError) this.#failed(request, answer);
+    else this.#answered(request, answer, lifetime);
+    for (const { lane } of request.runs) this.#lanes.ready(lane);
+  }
+
+  #answered(request: BuiltRequest, response: OrderedProduceResponse, lifetime: number | null): void {
+    const { topic, queues, runs } = request;
+    const { view } = this.#cluster;
+    for (const { partition, leader } of response.partitionResponses) {
+      view.learnLeader(topic.name, partition, leader);
+      topic.queue(partition).succeeded();
+    }
+    if (response.partitionErrors.length === 0) for (const queue of queues) queue.succeeded();
+    const errors = errorsByMessage(response.partitionErrors);
+    let first = 0;
+    for (const run of runs) {
+      run.inFlight = false;
+      run.futileAttempts = 0;
+      const status = response.statuses[first];
+      const error = errors.get(first);
+      if (status === MESSAGE_STATUS_STORED || status === MESSAGE_STATUS_DUPLICATE)
+        store(run, response, first);
+      else {
+        if (error !== undefined) {
+          if (error.partition !== NO_PARTITION) run.lane.partition = error.partition;
+          view.learnLeader(topic.name, error.partition, error.leaderAddress);
+          if (error.leaderAddress === '') void this.#cluster.refresh();
+        }
+        if (run.probing && error?.code === 'SEQUENCE_CONFLICT') this.#missing(request, run, lifetime);
+        else this.#refused(request, run, error ?? NO_REASON);
+      }
+      first += run.count;
+    }
+  }
+
+  /** Handles a request that was refused as a whole, or got no answer. */
+  #failed(request: BuiltRequest, error: RefusalError): void {
+    const { topic, link, queues, runs } = request;
+    const { code, message, reached } = error;
+    const refusal = { code, message, reached, notApplied: error.outcome === 'not-applied' };
+    if (error instanceof UnreachableError) {
+      for (const { partition } of queues) {
+        this.#cluster.view.forgetLeader(topic.name, partition, link.address);
+      }
+    }
+    countLosses(request, error);
+    if (reached === undefined) void this.#cluster.refresh();
+    for (const run of runs) {
+      run.inFlight = false;
+      // A broker refuses the whole request if one message is invalid. So each run is tried alone,
+      // and only the run with that message fails.
+      const shared = runs.length > 1 && refusal.notApplied && !ACCESS_CODES.has(code);
+      if (shared && judge(run, refusal, this.#config.idempotent) === 'fail') {
+        run.requestBytesMax = 0;
+        run.bytes ??= copyOf(request.bytes, run);
+      } else this.#refused(request, run, refusal);
+    }
+  }
+
+  /** Handles a probe's answer that the group does not have the run. */
+  #missing(request: BuiltRequest, run: Run, lifetime: number | null): void {
+    // The partition has answered, so its lanes need no pause.
+    for (const queue of request.queues) queue.succeeded();
+    if (!isAwaited(run)) {
+      if (run.givenUp !== null) this.#lanes.beforeFailure();
+      dropRun(run);
+      return;
+    }
+    const verdict = judgeRetry(run, lifetime, this.#cluster.clock.now());
+    if (typeof verdict === 'number') run.safeUntil = verdict;
+    else this.#refused(request, run, verdict);
+  }
+
+  #refused(request: BuiltRequest, run: Run, refusal: RunRefusal): void {
+    if (run.givenUp !== null) this.#lanes.beforeFailure();
+    const { lane } = run;
+    const verdict = judge(run, refusal, this.#config.idempotent);
+    run.unknown ||= !refusal.notApplied;
+    run.refusal = refusal;
+    if (refusal.code === 'DEADLINE') run.timeouts++;
+    if (verdict === 'fail' || run.futileAttempts >= FUTILE_ATTEMPTS_MAX) this.#lanes.fail(run, refusal);
+    else if (verdict === 'renew') returnRun(run);
+    else {
+      // The request's memory is reused, so a run that is sent again needs its own copy.
+      run.bytes ??= copyOf(request.bytes, run);
+      lane.topic.queue(lane.partition).failed(refusal);
+      this.#tellRetry(run, refusal);
+      // If nobody waits for the run any more and it is certainly not stored, this drops it.
+      abandonLane(lane, refusal);
+    }
+  }
+
+  #tellRetry({ lane, attempts }: Run, { code, message }: RunRefusal): void {
+    if (!retryChannel.hasSubscribers && this.#events.listenerCount('retry') === 0) return;
+    const { group, partition } = lane;
+    const event = { topic: lane.topic.name, group, partition, attempts, code, message };
+    emitSafely(this.#events, 'retry', event);
+    retryChannel.publish(event);
+  }
+}
+
+/**
+ * Reports a stored run to its calls, and frees the lane for the next run. `first` is the index of
+ * its first message in the response.
+ */
+function store(run: Run, response: OrderedProduceResponse, first: number): void {
+  const { lane } = run;
+  const partition = response.partitions[first] as number;
+  const duplicate = response.statuses[first] === MESSAGE_STATUS_DUPLICATE;
+  let row = first;
+  for (let segment: Segment | null = run.first; segment !== null; segment = segment.behind) {
+    const { call, head, count } = segment;
+    if (segment.answered) {
+      row += count;
+      continue;
+    }
+    let index = head;
+    for (let step = 0; step < count; step++, row++) {
+      const offset = response.offsets[row] as number;
+      call.stored(index, partition, offset, response.sequences[row] as number, duplicate);
+      index = call.next(index);
+    }
+  }
+  lane.run = null;
+  lane.renewed = false;
+  lane.partition = partition;
+}
+
+/** Copies the run's bytes. */
+const copyOf = (bytes: Buffer, run: Run): Buffer => Buffer.from(bytes.subarray(run.start, run.end));
+
+const NO_ERRORS: ReadonlyMap<number, PartitionError> = new Map();
+
+/** Maps the index of each failed message to its error. */
+export function errorsByMessage(errors: readonly PartitionError[]): ReadonlyMap<number, PartitionError> {
+  if (errors.length === 0) return NO_ERRORS;
+  const byMessage = new Map<number, PartitionError>();
+  for (const error of errors) for (const index of error.messageIndexes) byMessage.set(index, error);
+  return byMessage;
+}

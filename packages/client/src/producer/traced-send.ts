@@ -1,0 +1,78 @@
+import { DEFAULT_LIMITS, encodeGroupField, messageSize } from '@seriatim/protocol';
+import { headersProblem, isContent, type MessageInput } from '../contracts/message-input.ts';
+import { type SendOutcome, type SendStart, type TypedChannel, tracingChannel } from '../contracts/tracing.ts';
+
+/** A producer calls {@link traceSend} only if this channel has subscribers. */
+export const sendChannel: TypedChannel<'seriatim:send:start'> = tracingChannel('seriatim:send:start');
+const endChannel = tracingChannel('seriatim:send:end');
+
+/** More than the bytes that a request needs for a message's tag and length. */
+const FRAMING_BYTES = 8;
+/** More than the bytes of a request without messages. */
+const ENVELOPE_BYTES = 1_024;
+
+/** A call that subscribers know about. */
+export interface SendTrace {
+  /** The messages to send, with the headers that subscribers added. */
+  readonly messages: readonly MessageInput[];
+  /** Tells subscribers what became of each message. */
+  end(outcomeAt: (index: number) => SendOutcome): void;
+}
+
+/** Tells subscribers about a call. `oneRequest`: all its messages must fit into one request. */
+export function traceSend(
+  topic: string,
+  messages: readonly MessageInput[],
+  messageBytesMax: number,
+  oneRequest: boolean,
+): SendTrace {
+  const extended = [...messages];
+  let room = oneRequest ? undefined : Number.POSITIVE_INFINITY;
+  const start: SendStart = {
+    topic,
+    messages: messages.map((message) => ({
+      ...message,
+      headers: message.headers?.map((one) => ({ ...one })),
+    })),
+    addHeaders(index, headers) {
+      const before = extended[index];
+      if (before === undefined) return;
+      room ??= roomInRequest(extended);
+      const after = withHeaders(before, headers);
+      if (after === null) return;
+      const size = sizeOf(after);
+      const added = size - sizeOf(before);
+      if (size > messageBytesMax || added > room) return;
+      room -= added;
+      extended[index] = after;
+    },
+  };
+  sendChannel.publish(start);
+  return {
+    messages: [...extended],
+    end: (outcomeAt) => endChannel.publish({ start, results: extended.map((_, index) => outcomeAt(index)) }),
+  };
+}
+
+/** Null if a broker would refuse the result. */
+function withHeaders(message: MessageInput, given: Readonly<Record<string, string>>): MessageInput | null {
+  const own = message.headers ?? [];
+  const added = Object.entries(given)
+    .filter(([name]) => !own.some((header) => header.name === name))
+    .map(([name, value]) => ({ name, value }));
+  const headers = [...own, ...added];
+  const isValid = added.every(({ value }) => isContent(value)) && headersProblem(headers) === null;
+  return isValid ? { ...message, headers } : null;
+}
+
+function sizeOf(message: MessageInput): number {
+  return messageSize(
+    message,
+    encodeGroupField(typeof message.group === 'string' ? message.group : '').length,
+  );
+}
+
+function roomInRequest(messages: readonly MessageInput[]): number {
+  const bytes = messages.reduce((sum, message) => sum + sizeOf(message) + FRAMING_BYTES, ENVELOPE_BYTES);
+  return DEFAULT_LIMITS.requestBytesMax - bytes;
+}

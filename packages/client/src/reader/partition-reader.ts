@@ -1,0 +1,194 @@
+import type { Buffer } from 'node:buffer';
+import { markAsUntransferable } from 'node:worker_threads';
+import {
+  decodeFetchResponse,
+  FETCH_FROM_EARLIEST,
+  FETCH_FROM_LATEST,
+  FETCH_FROM_OFFSET,
+  type FetchRequest,
+  RefusalError,
+} from '@seriatim/protocol';
+import type { ClusterConnection } from '../connection/cluster-connection.ts';
+import {
+  isRetryable,
+  replacedCluster,
+  SeriatimError,
+  toSeriatimError,
+  UnreachableError,
+} from '../contracts/error.ts';
+import type { IncomingStream } from '../contracts/ports.ts';
+import { messagesOf, type StoredMessage } from '../contracts/record.ts';
+import { Backoff } from '../runtime/backoff.ts';
+
+/** Where to begin: at the first stored message, after the last one, or at an offset. */
+export type ReadFrom = 'earliest' | 'latest' | number;
+
+/** What to read of one partition. */
+export interface PartitionRead {
+  readonly topic: string;
+  /** Undefined: all messages of `group`, from one partition after the other. */
+  readonly partition: number | undefined;
+  /** Empty: all groups. */
+  readonly group: string;
+  readonly from: ReadFrom;
+  readonly untilEnd: boolean;
+  readonly responseBytes: number;
+  /** The read fails if retries bring no response for this long. */
+  readonly timeoutMilliseconds: number;
+}
+
+/**
+ * How long OFFSET_OUT_OF_RANGE is retried. A new leader knows the end of its log only after its
+ * first commit, so it may refuse an offset that is valid a moment later.
+ */
+const BEHIND_MILLISECONDS = 5000;
+
+/**
+ * Reads one partition from its leader, or follows one group over the partitions. After each break
+ * it continues after the last message.
+ */
+export class PartitionReader {
+  readonly #cluster: ClusterConnection;
+  readonly #read: PartitionRead;
+  #stream: IncomingStream<unknown> | null = null;
+  #closed = false;
+  /** The partition that is read now; undefined until it is known. */
+  #partition: number | undefined;
+  /** Epoch of the group's route to that partition; 0 if no group is followed. */
+  #routeEpoch = 0;
+  /** The next offset to read; undefined until it is known. */
+  #next: number | undefined;
+  /** The cluster's generation at the first response. Offsets mean nothing in another cluster. */
+  #generation: number | undefined;
+
+  constructor(cluster: ClusterConnection, read: PartitionRead) {
+    this.#cluster = cluster;
+    this.#read = read;
+    this.#partition = read.partition;
+    this.#next = typeof read.from === 'number' ? read.from : undefined;
+  }
+
+  /**
+   * Gives batches to `sink`, one after the other, until the end or `close`. Rejects with a
+   * SeriatimError.
+   */
+  async run(sink: (batch: readonly StoredMessage[]) => Promise<void>): Promise<void> {
+    const { clock, view, identity, backoff: config } = this.#cluster;
+    const { topic, timeoutMilliseconds } = this.#read;
+    const backoff = new Backoff(config, clock);
+    let progressAt = clock.now();
+    while (!this.#closed) {
+      if (this.#cluster.closed) throw new SeriatimError('CLOSED', 'the client is closed');
+      const { generation } = identity;
+      if (generation !== (this.#generation ?? generation)) throw replacedCluster('not-applied');
+      const partition = this.#partition;
+      const link = this.#cluster.pick(partition === undefined ? undefined : view.leader(topic, partition));
+      const before = this.#next;
+      try {
+        await this.#drain(link.connection.fetch(this.#request()), sink, () => {
+          this.#generation = generation;
+          link.succeeded();
+          backoff.succeeded();
+          progressAt = clock.now();
+        });
+        return;
+      } catch (error) {
+        if (this.#closed) return;
+        if (!(error instanceof RefusalError)) throw toSeriatimError(error, { topic, partition });
+        if (error instanceof UnreachableError) link.failed();
+        // A stream may have waited at the end for a long time. That time does not count as a
+        // failure.
+        if (backoff.failures === 0) progressAt = clock.now();
+        const pause = backoff.failed();
+        const patience =
+          error.code === 'OFFSET_OUT_OF_RANGE' && before !== undefined && before !== this.#read.from;
+        const limit = patience ? BEHIND_MILLISECONDS : timeoutMilliseconds;
+        const over = clock.now() + pause - progressAt > limit;
+        if (over || !(patience || isRetryable(error.code))) throw this.#failed(error);
+        if (error.leaderAddress === undefined || partition === undefined) void this.#cluster.refresh();
+        else view.learnLeader(topic, partition, error.leaderAddress);
+        if (error instanceof UnreachableError && partition !== undefined)
+          view.forgetLeader(topic, partition, link.address);
+        await this.#cluster.sleep(pause);
+      }
+    }
+  }
+
+  close(): void {
+    this.#closed = true;
+    this.#stream?.cancel();
+  }
+
+  async #drain(
+    stream: IncomingStream<Buffer>,
+    sink: (batch: readonly StoredMessage[]) => Promise<void>,
+    onResponse: () => void,
+  ): Promise<void> {
+    this.#stream = stream;
+    try {
+      for (;;) {
+        const bytes = await this.#inTime(stream);
+        if (bytes === null || this.#closed) return;
+        onResponse();
+        // All values are views of these bytes. A transfer to a thread would empty them.
+        markAsUntransferable(bytes.buffer);
+        const response = decodeFetchResponse(bytes);
+        const batch = messagesOf(this.#read.topic, response);
+        const last = batch.at(-1);
+        this.#partition = response.partition;
+        this.#routeEpoch = response.routeEpoch;
+        // The first response of a stream from `latest` has no messages. It tells where the stream
+        // begins.
+        this.#next = last === undefined ? response.baseOffset : last.offset + 1;
+        if (last === undefined) continue;
+        await sink(batch);
+      }
+    } finally {
+      stream.cancel();
+      this.#stream = null;
+    }
+  }
+
+  /**
+   * Gives the next response. Only a stream with `untilEnd` has a timeout, because other streams may
+   * wait at the end forever.
+   */
+  async #inTime(stream: IncomingStream<Buffer>): Promise<Buffer | null> {
+    if (!this.#read.untilEnd) return stream.next();
+    const { timeoutMilliseconds } = this.#read;
+    let cancelTimer = (): void => {};
+    const silence = new Promise<never>((_, reject) => {
+      cancelTimer = this.#cluster.clock.schedule(timeoutMilliseconds, () => {
+        reject(new UnreachableError('DEADLINE', `nothing came within ${timeoutMilliseconds} ms`));
+        stream.cancel();
+      });
+    });
+    try {
+      return await Promise.race([stream.next(), silence]);
+    } finally {
+      cancelTimer();
+    }
+  }
+
+  #request(): FetchRequest {
+    const { topic, group, from, untilEnd, responseBytes } = this.#read;
+    const followGroup = this.#read.partition === undefined;
+    const partition = this.#partition ?? 0;
+    const place =
+      this.#next !== undefined
+        ? { from: FETCH_FROM_OFFSET, offset: this.#next }
+        : { from: from === 'latest' ? FETCH_FROM_LATEST : FETCH_FROM_EARLIEST, offset: 0 };
+    const routeEpoch = this.#routeEpoch;
+    return { topic, partition, group, untilEnd, responseBytes, followGroup, routeEpoch, ...place };
+  }
+
+  #failed(error: RefusalError): SeriatimError {
+    const { topic, group } = this.#read;
+    const partition = this.#partition;
+    return new SeriatimError(error.code, `read of ${topic}/${partition ?? group}: ${error.message}`, {
+      outcome: error.outcome,
+      details: { topic, partition, offset: this.#next },
+      cause: error,
+    });
+  }
+}

@@ -1,0 +1,174 @@
+import { beginNow, CALL_OPTIONS, ClusterClient } from '../connection/cluster-client.ts';
+import { DEFAULT_TIMEOUT_MILLISECONDS } from '../connection/cluster-connection.ts';
+import { accepting, fields, flag, invalidArgument, optional } from '../contracts/arguments.ts';
+import { SeriatimError } from '../contracts/error.ts';
+import type { StoredMessage } from '../contracts/record.ts';
+import { nameText, partitionNumber } from '../contracts/request-checks.ts';
+import { MergeQueue } from './merge-queue.ts';
+import { PartitionReader, type ReadFrom } from './partition-reader.ts';
+
+/** What to read. */
+export interface ReadOptions {
+  readonly topic: string;
+  /**
+   * Default: all partitions, merged as their messages arrive. The order within each partition is
+   * kept, but not that of a group that has moved: use `group` for that. Unless `untilEnd` is set,
+   * the read finds an added partition within about 5 s, and reads it from its first message.
+   */
+  readonly partition?: number | undefined;
+  /**
+   * Only messages of this group, in the order of their sequences. Without `partition`, the read
+   * follows the group to each partition that it moves to. Default: messages of all groups.
+   */
+  readonly group?: string | undefined;
+  /** Default: `earliest`. An offset needs a partition. */
+  readonly from?: ReadFrom | undefined;
+  /**
+   * End where each partition ended when the read began, instead of waiting for more messages.
+   * Default: false.
+   */
+  readonly untilEnd?: boolean | undefined;
+  /** Ends the read with CANCELLED. Default: none. */
+  readonly signal?: AbortSignal | undefined;
+  /** How long a partition may be unreachable before the read fails. Default: 30,000. */
+  readonly timeoutMilliseconds?: number | undefined;
+}
+
+/**
+ * Approximate bytes of messages in one response. gRPC reads up to 16 responses ahead per partition.
+ * With 8 partitions, a slow reader holds about 16 MiB; further responses stay at the broker.
+ */
+const RESPONSE_BYTES = 128 * 1024;
+/** Pause between two looks for added partitions. */
+const POLL_MILLISECONDS = 5_000;
+
+const READ = fields<ReadOptions>({
+  ...CALL_OPTIONS,
+  topic: nameText,
+  partition: optional(partitionNumber),
+  group: optional(nameText),
+  from: optional(
+    accepting(
+      'earliest, latest or an offset (a whole number from 0 on)',
+      (value) =>
+        value === 'earliest' || value === 'latest' || (Number.isSafeInteger(value) && (value as number) >= 0),
+    ),
+  ),
+  untilEnd: optional(flag),
+});
+
+/** Checks and copies the options of a read. */
+function readOptions(given: unknown): ReadOptions {
+  const options = READ(given, 'options');
+  if (typeof options.from !== 'number' || options.partition !== undefined) return options;
+  throw invalidArgument('from', 'an offset needs a partition');
+}
+
+type Item =
+  | { readonly type: 'batch'; readonly batch: readonly StoredMessage[] }
+  | { readonly type: 'end' }
+  | { readonly type: 'described'; readonly partitions: number }
+  | { readonly type: 'error'; readonly error: unknown };
+
+/** Reads stored messages. After a fail-over it continues after the last message. */
+export class Reader extends ClusterClient {
+  /**
+   * Gives one message after another: `for await (const message of reader.read({ topic }))`. Throws
+   * a {@link SeriatimError}.
+   */
+  read(options: ReadOptions): AsyncGenerator<StoredMessage, void, void> {
+    return oneByOne(this.readBatches(options));
+  }
+
+  /**
+   * Gives messages in batches, as they come from the broker. Each batch is from one partition. This
+   * is faster than single messages.
+   */
+  readBatches(options: ReadOptions): AsyncGenerator<readonly StoredMessage[], void, void> {
+    return beginNow(() => this.#batches(readOptions(options)));
+  }
+
+  async *#batches(options: ReadOptions): AsyncGenerator<readonly StoredMessage[], void, void> {
+    const { signal, partition, group = '' } = options;
+    await this.cluster.refresh();
+    const isWholeTopic = partition === undefined && group === '';
+    const places = isWholeTopic ? await this.#partitions(options) : [partition];
+    const queue = new MergeQueue<Item>();
+    const readers = places.map((place) => this.#open(options, place, queue));
+    const stopWatching = isWholeTopic && options.untilEnd !== true ? this.#watch(options, queue) : undefined;
+    const abort = (): void => {
+      const error = new SeriatimError('CANCELLED', 'cancelled by its signal', { cause: signal?.reason });
+      void queue.put({ type: 'error', error });
+    };
+    if (signal?.aborted === true) abort();
+    else signal?.addEventListener('abort', abort, { once: true });
+    try {
+      for (let ended = 0; ended < readers.length; ) {
+        const item = await queue.take();
+        if (item.type === 'error') throw item.error;
+        if (item.type === 'end') ended++;
+        else if (item.type === 'batch') yield item.batch;
+        else {
+          // All messages of an added partition are later than the start of this read.
+          while (readers.length < item.partitions)
+            readers.push(this.#open({ ...options, from: 'earliest' }, readers.length, queue));
+        }
+      }
+    } finally {
+      signal?.removeEventListener('abort', abort);
+      stopWatching?.();
+      queue.close();
+      for (const reader of readers) reader.close();
+    }
+  }
+
+  #open(options: ReadOptions, partition: number | undefined, queue: MergeQueue<Item>): PartitionReader {
+    const reader = new PartitionReader(this.cluster, {
+      topic: options.topic,
+      partition,
+      group: options.group ?? '',
+      from: options.from ?? 'earliest',
+      untilEnd: options.untilEnd ?? false,
+      responseBytes: RESPONSE_BYTES,
+      timeoutMilliseconds: options.timeoutMilliseconds ?? DEFAULT_TIMEOUT_MILLISECONDS,
+    });
+    reader
+      .run((batch) => queue.put({ type: 'batch', batch }))
+      .then(
+        () => queue.put({ type: 'end' }),
+        (error: unknown) => queue.put({ type: 'error', error }),
+      );
+    return reader;
+  }
+
+  async #partitions({ topic, timeoutMilliseconds, signal }: ReadOptions): Promise<readonly number[]> {
+    const { partitions } = await this.call('DescribeTopic', { name: topic }, { timeoutMilliseconds, signal });
+    return partitions.map(({ partition }) => partition);
+  }
+
+  /**
+   * Reports the topic's number of partitions again and again, until the returned function is
+   * called. It leaves failures to the streams, which know whether the read can go on.
+   */
+  #watch({ topic }: ReadOptions, queue: MergeQueue<Item>): () => void {
+    const { clock } = this.cluster;
+    const stopped = new AbortController();
+    const { signal } = stopped;
+    const later = (): (() => void) =>
+      clock.background?.(POLL_MILLISECONDS, look) ?? clock.schedule(POLL_MILLISECONDS, look);
+    const look = async (): Promise<void> => {
+      const found = await this.#partitions({ topic, signal }).catch(() => []);
+      await queue.put({ type: 'described', partitions: found.length });
+      if (!(signal.aborted || this.cluster.closed)) cancel = later();
+    };
+    let cancel = later();
+    return () => {
+      stopped.abort();
+      cancel();
+    };
+  }
+}
+
+async function* oneByOne<T>(batches: AsyncIterable<readonly T[]>): AsyncGenerator<T, void, void> {
+  for await (const batch of batches) yield* batch;
+}

@@ -1,0 +1,57 @@
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
+import { expect, it, onTestFinished } from 'vitest';
+import { SocketWatch } from '../../src/connection/socket-watch.ts';
+
+function setUp() {
+  const socket = { bytesRead: 0, _handle: { bytesWritten: 0, writeQueueSize: 0 } };
+  const watch = new SocketWatch(socket as unknown as Socket);
+  /** Returns the number of the look that gives the socket up, or null. */
+  const look = (count: number, each = (): unknown => null): number | null => {
+    for (let number = 1; number <= count; number++) {
+      each();
+      if (!watch.look()) return number;
+    }
+    return null;
+  };
+  return { socket, handle: socket._handle, look };
+}
+
+it('gives a socket up after 12 silent looks, although the system takes its pings', () => {
+  const { socket, handle, look } = setUp();
+  expect(look(100, () => socket.bytesRead++)).toBeNull();
+  expect(look(100, () => handle.bytesWritten++)).toBe(12);
+});
+
+it('gives a socket up as soon if its write never moves', () => {
+  const { handle, look } = setUp();
+  Object.assign(handle, { bytesWritten: 9_000, writeQueueSize: 1_000 });
+  expect(look(100)).toBe(12);
+});
+
+it('keeps a socket whose write moves with growing pauses, until it stops', () => {
+  const { handle, look } = setUp();
+  Object.assign(handle, { bytesWritten: 9_000, writeQueueSize: 1_000 });
+  for (const pause of [2, 5, 10, 20, 20]) {
+    expect(look(pause - 1)).toBeNull();
+    expect(look(1, () => handle.writeQueueSize--)).toBeNull();
+  }
+  expect(look(100)).toBe(80);
+});
+
+it('sees the progress of a write on a real socket', async () => {
+  const server = createServer({ pauseOnConnect: true }).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const near = connect((server.address() as AddressInfo).port, '127.0.0.1');
+  const [[far]] = await Promise.all([once(server, 'connection'), once(near, 'connect')]);
+  onTestFinished(() => {
+    for (const socket of [near, far]) socket.on('error', () => {}).destroy();
+    server.close();
+  });
+  const watch = new SocketWatch(near);
+  const written = new Promise((resolve) => near.write(Buffer.alloc(64 * 2 ** 20), resolve));
+  for (let look = 0; look < 11; look++) watch.look();
+  far.resume();
+  await written;
+  expect(watch.look()).toBe(true);
+});

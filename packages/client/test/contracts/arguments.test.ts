@@ -1,0 +1,146 @@
+import { afterEach, describe, expect, expectTypeOf, it, vi } from 'vitest';
+import {
+  abortSignal,
+  type Check,
+  type Checks,
+  callback,
+  choice,
+  fields,
+  flag,
+  list,
+  milliseconds,
+  nested,
+  optional,
+  options,
+  TIMER_MILLISECONDS_MAX,
+  text,
+  wholeNumber,
+} from '../../src/contracts/arguments.ts';
+
+interface Job {
+  readonly name: string;
+  readonly tags?: readonly string[] | undefined;
+  readonly retainUnread?: boolean | undefined;
+  readonly timeoutMilliseconds?: number | undefined;
+  readonly limits?: { readonly rate: number } | undefined;
+}
+
+const jobCheck = (): Check<Job> =>
+  fields<Job>(
+    {
+      name: text,
+      tags: optional(list(text)),
+      retainUnread: optional(flag),
+      timeoutMilliseconds: optional(milliseconds()),
+      limits: optional(nested({ rate: wholeNumber() })),
+    },
+    ['id'],
+  );
+
+const refusal = (field: string, message: unknown = expect.any(String)): unknown =>
+  expect.objectContaining({ code: 'INVALID_ARGUMENT', outcome: 'not-applied', details: { field }, message });
+
+function watchWarnings(): unknown[][] {
+  return vi.spyOn(process, 'emitWarning').mockImplementation(() => {}).mock.calls;
+}
+
+afterEach(() => vi.restoreAllMocks());
+
+describe('checks of single values', () => {
+  it.each<[Check<unknown>, unknown, string]>([
+    [text, 7, '7 is not a string'],
+    [text, Object.create(null), 'an object is not a string'],
+    [text, Symbol('s'), 'a symbol is not a string'],
+    [flag, 'false', '"false" is not true or false'],
+    [flag, 'x'.repeat(99), `"${'x'.repeat(40)}…" is not true or false`],
+    [wholeNumber(), 7n, '7n is not a whole number from 0 on'],
+    [wholeNumber(), 1.5, '1.5 is not a whole number from 0 on'],
+    [wholeNumber(1, 5), 0, '0 is not a whole number from 1 to 5'],
+    [wholeNumber(1, 5), 6, '6 is not a whole number from 1 to 5'],
+    [milliseconds(), Number.NaN, 'NaN is not a number of milliseconds from 0 on'],
+    [milliseconds(), '7', '"7" is not a number of milliseconds from 0 on'],
+    [milliseconds(1), 0, '0 is not a number of milliseconds from 1 on'],
+    [choice('wait', 'refuse'), ['wait'], 'an array is not one of wait, refuse'],
+    [callback(), null, 'null is not a function'],
+    [abortSignal, new AbortController(), 'an object is not an AbortSignal'],
+    [abortSignal, new EventTarget(), 'an object is not an AbortSignal'],
+    [list(text), 'abc', '"abc" is not an array'],
+  ])('refuses a wrong value, and says why (%#)', (check, value, problem) => {
+    expect(() => check(value, 'x')).toThrow(refusal('x', `x: ${problem}`));
+  });
+
+  it('shortens times that a timer cannot wait', () => {
+    const times = [0.5, 2 ** 31, Number.POSITIVE_INFINITY].map((time) => milliseconds()(time, 'x'));
+    expect(times).toEqual([0.5, TIMER_MILLISECONDS_MAX, TIMER_MILLISECONDS_MAX]);
+  });
+
+  it('passes a signal on as it is', () => {
+    const { signal } = new AbortController();
+    expect(abortSignal(signal, 'signal')).toBe(signal);
+  });
+});
+
+describe('checks of objects', () => {
+  it('copies at every depth, and leaves out what is absent', () => {
+    const given = { name: 'a', tags: ['t'], limits: { rate: 1 }, retainUnread: null };
+    const copy = jobCheck()(given, 'job');
+    given.tags.push('u');
+    given.limits.rate = 2;
+    expect(copy).toStrictEqual({ name: 'a', tags: ['t'], limits: { rate: 1 } });
+  });
+
+  it('reads inherited fields', () => {
+    expect(jobCheck()(Object.create({ name: 'a' }), 'job')).toEqual({ name: 'a' });
+  });
+
+  it.each([
+    [undefined, 'job'],
+    [[], 'job'],
+    [{}, 'name'],
+    [{ name: 'a', tags: ['t', 1] }, 'tags[1]'],
+    [{ name: 'a', tags: new Array(1) }, 'tags[0]'],
+    [{ name: 'a', limits: { rate: -1 } }, 'limits.rate'],
+  ])('names the wrong field of %j', (given, field) => {
+    expect(() => jobCheck()(given, 'job')).toThrow(refusal(field));
+  });
+
+  it('takes absent options as empty', () => {
+    const check = options({ dryRun: optional(flag) });
+    expect([check(undefined, 'options'), check(null, 'options')]).toEqual([{}, {}]);
+    expect(() => check(true, 'options')).toThrow(refusal('options'));
+  });
+
+  it('does not compile a table that lacks an optional field', () => {
+    expectTypeOf<Omit<Checks<Job>, 'tags'>>().not.toExtend<Checks<Job>>();
+  });
+});
+
+describe('unknown options', () => {
+  it.each([
+    ['retainUnraed', 'retainUnread'],
+    ['retain_unread', 'retainUnread'],
+    ['timeout', 'timeoutMilliseconds'],
+    ['timeoutMs', 'timeoutMilliseconds'],
+    ['tag', 'tags'],
+  ])('warns once about %s, and names %s', (wrong, right) => {
+    const warnings = watchWarnings();
+    const check = jobCheck();
+    for (const name of ['a', 'b']) expect(check({ name, [wrong]: true }, 'job')).toEqual({ name });
+    expect(warnings).toEqual([
+      [`the unknown option "${wrong}" is ignored; the nearest known one is "${right}"`, 'SeriatimWarning'],
+    ]);
+  });
+
+  it('says nothing about ignored and undefined fields', () => {
+    const warnings = watchWarnings();
+    jobCheck()({ name: 'a', id: 1, other: undefined }, 'job');
+    expect(warnings).toEqual([]);
+  });
+
+  it('stops warning after 32 names', () => {
+    const warnings = watchWarnings();
+    const check = jobCheck();
+    for (let index = 0; index < 100; index++) check({ name: 'a', [`field${index}`]: 1 }, 'job');
+    expect(warnings).toHaveLength(32);
+  });
+});

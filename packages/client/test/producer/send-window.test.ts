@@ -1,0 +1,94 @@
+import { expect, it } from 'vitest';
+import { Cluster } from '../../src/cluster.ts';
+import { UnreachableError } from '../../src/contracts/error.ts';
+import type { BrokerConnection } from '../../src/contracts/ports.ts';
+import { OrderedProducer } from '../../src/producer/producer.ts';
+import { FakeBroker } from '../support/fake-broker.ts';
+import { FakeTransport } from '../support/fake-transport.ts';
+import { TestClock } from '../support/test-clock.ts';
+
+const STEP_MILLISECONDS = 10;
+
+/** Sends `count` kB over a link that the requests in flight share. */
+async function upload(bytesPerSecond: number, count: number) {
+  const clock = new TestClock();
+  const broker = new FakeBroker(['n:1', 'n:2', 'n:3']);
+  broker.createTopic('t', 6);
+  const direct = new FakeTransport(broker, clock);
+  const seen = { timeouts: 0, together: 0 };
+  let uploads = 0;
+  const connect = (address: string): BrokerConnection => {
+    const connection = direct.connect(address);
+    const orderedProduce = async (request: Buffer, timeout: number): Promise<Buffer> => {
+      const end = clock.now() + timeout;
+      seen.together = Math.max(seen.together, ++uploads);
+      let left = request.length;
+      for (; left > 0 && clock.now() < end; left -= (bytesPerSecond * STEP_MILLISECONDS) / 1_000 / uploads)
+        await clock.sleep(STEP_MILLISECONDS);
+      uploads--;
+      if (left <= 0) return connection.orderedProduce(request, timeout);
+      seen.timeouts++;
+      throw new UnreachableError('DEADLINE', 'too slow', { outcome: 'unknown' });
+    };
+    return { ...connection, orderedProduce };
+  };
+  const cluster = new Cluster({ endpoints: broker.addresses, clock, transport: { connect } });
+  const value = 'x'.repeat(1_000);
+  const messages = Array.from({ length: count }, (_, index) => ({ group: `g${index}`, value }));
+  const { failures } = await clock.until(new OrderedProducer({ cluster }).sendSettled('t', messages));
+  return { ...seen, failures: failures.length };
+}
+
+it('stores 2 MB over 100 kB/s within the default timeout', async () => {
+  expect(await upload(100_000, 2_000)).toMatchObject({ timeouts: 0, failures: 0 });
+});
+
+it('has many requests in flight on a fast link', async () => {
+  const { together, failures } = await upload(10_000_000, 12_000);
+  expect(failures).toBe(0);
+  expect(together).toBeGreaterThanOrEqual(6);
+});
+
+it('sends to other partitions while a large request is stuck', async () => {
+  const clock = new TestClock();
+  const broker = new FakeBroker(['n:1']);
+  for (const topic of ['stuck', 'other']) broker.createTopic(topic, 1);
+  const direct = new FakeTransport(broker, clock).connect('n:1');
+  const orderedProduce = (request: Buffer, timeout: number): Promise<Buffer> =>
+    request.includes('stuck') ? new Promise(() => {}) : direct.orderedProduce(request, timeout);
+  const transport = { connect: () => ({ ...direct, orderedProduce }) };
+  const producer = new OrderedProducer({ endpoints: ['n:1'], clock, transport });
+  void producer.send('stuck', { group: 'g', value: Buffer.alloc(600_000) });
+  await clock.pass(100);
+  expect(await clock.until(producer.send('other', { group: 'g', value: 'x' }), 100)).toMatchObject({
+    sequence: 1,
+  });
+});
+
+it('gives the room beside a stuck request to the idle partition, not to the stuck one', async () => {
+  const clock = new TestClock();
+  const broker = new FakeBroker(['n:1']);
+  broker.createTopic('t', 2);
+  const direct = new FakeTransport(broker, clock).connect('n:1');
+  const orderedProduce = (request: Buffer, timeout: number): Promise<Buffer> =>
+    request.length > 100_000 ? new Promise(() => {}) : direct.orderedProduce(request, timeout);
+  const producer = new OrderedProducer({
+    endpoints: ['n:1'],
+    clock,
+    transport: { connect: () => ({ ...direct, orderedProduce }) },
+  });
+  const groups = Array.from({ length: 16 }, (_, index) => `g${index}`);
+  const receipts = await clock.until(
+    producer.send(
+      't',
+      groups.map((group) => ({ group, value: '' })),
+    ),
+  );
+  const [stuck = [], idle = []] = [0, 1].map((partition) =>
+    groups.filter((_, index) => receipts[index]?.partition === partition),
+  );
+  for (const group of stuck) void producer.send('t', { group, value: Buffer.alloc(600_000) });
+  await clock.pass(100);
+  const sent = producer.send('t', { group: idle[0] as string, value: 'x' });
+  expect(await clock.until(sent, 100)).toMatchObject({ partition: 1, sequence: 2 });
+});

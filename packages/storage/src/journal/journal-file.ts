@@ -1,0 +1,73 @@
+/** One file of the journal that is being written. */
+
+import { join } from 'node:path/posix';
+import type { ShardId } from '@seriatim/multiraft';
+import type { Index } from '@seriatim/raft';
+import type { FileSystem, OpenFile } from '../files/ports.ts';
+import { encodeHead, FRAME_ALIGNMENT } from './journal-format.ts';
+import { journalFileName } from './journal-scan.ts';
+
+/** What the journal remembers about a file until it is removed. */
+export interface JournalFileExtent {
+  readonly file: number;
+  /** Bytes used. */
+  bytes: number;
+  /** For each shard, the highest index whose newest version is in this file. */
+  readonly highest: Map<ShardId, Index>;
+}
+
+/** A file open for frames. */
+export interface WritableJournalFile {
+  readonly extent: JournalFileExtent;
+  readonly handle: OpenFile;
+  /** The same file, for writes that must be on disk when they resolve. */
+  readonly durable: OpenFile;
+  readonly salt: number;
+  /** The size that it was created with. */
+  readonly bytes: number;
+}
+
+/** What a new file is made of. */
+export interface JournalFileOptions {
+  readonly files: FileSystem;
+  readonly directory: string;
+  readonly journal: number;
+  readonly bytes: number;
+  readonly salt: number;
+}
+
+/**
+ * Creates a journal file. Its head and zeros are durable before it gets its final name, and the
+ * name is durable when this resolves. So a file with a final name had an undamaged head.
+ */
+export async function createJournalFile(
+  options: JournalFileOptions,
+  file: number,
+): Promise<WritableJournalFile> {
+  const { files, directory, bytes, salt } = options;
+  const path = join(directory, journalFileName(file));
+  const temporary = `${path}.new`;
+  await unlinkIfThere(files, temporary);
+  const handle = await files.create(temporary);
+  await handle.write(0, [encodeHead({ file, journal: options.journal, bytes, salt })]);
+  await handle.preallocate(bytes);
+  await handle.sync();
+  await files.rename(temporary, path);
+  await files.syncDirectory(directory);
+  const durable = await files.open(path, 'durable');
+  return { extent: { file, bytes: FRAME_ALIGNMENT, highest: new Map() }, handle, durable, salt, bytes };
+}
+
+/** Closes both handles of a file. */
+export async function closeJournalFile({ handle, durable }: WritableJournalFile): Promise<void> {
+  await Promise.all([handle.close(), durable.close()]);
+}
+
+/** Removes a file that may not exist. */
+export async function unlinkIfThere(files: FileSystem, path: string): Promise<void> {
+  try {
+    await files.unlink(path);
+  } catch (error) {
+    if ((error as { readonly code?: string }).code !== 'notFound') throw error;
+  }
+}

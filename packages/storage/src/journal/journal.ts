@@ -1,0 +1,394 @@
+import { join } from 'node:path/posix';
+import { PartsWriter } from '@seriatim/bytes';
+import type { Clock, ShardId, ShardWrite } from '@seriatim/multiraft';
+import type { Entry, Index, Term } from '@seriatim/raft';
+import type { FileSystem } from '../files/ports.ts';
+import type { StorageConfig } from '../runtime/config.ts';
+import {
+  closeJournalFile,
+  createJournalFile,
+  type JournalFileExtent,
+  type JournalFileOptions,
+  unlinkIfThere,
+  type WritableJournalFile,
+} from './journal-file.ts';
+import { encodeFrame, FRAME_ALIGNMENT, frameBytes, type JournalShardState } from './journal-format.ts';
+import { JournalLedger, noteExtents } from './journal-ledger.ts';
+import { journalFileName } from './journal-scan.ts';
+
+/** Options of a journal that continues after a replay. */
+export interface JournalOptions {
+  readonly files: FileSystem;
+  readonly directory: string;
+  readonly clock: Clock;
+  readonly config: StorageConfig;
+  /** Name of the journal, as in the identity file. */
+  readonly journal: number;
+  /** Returns a random salt for a new file. */
+  readonly salt: () => number;
+  readonly onFault: (error: Error) => void;
+  readonly onSync?: ((milliseconds: number) => void) | undefined;
+  readonly pause?: (() => Promise<void> | null) | undefined;
+  readonly shards: ReadonlyMap<ShardId, JournalShardState>;
+  readonly extents: readonly JournalFileExtent[];
+  readonly nextFrame: number;
+  readonly nextFile: number;
+  /** Shards whose image is newer than their log, because a crash came between the two writes. */
+  readonly resets: readonly { readonly shard: ShardId; readonly index: Index; readonly term: Term }[];
+  /** Called when a new file is in use. */
+  readonly onFile: () => void;
+}
+
+/** Figures for metrics and tests. */
+export interface JournalStatistics {
+  readonly flushes: number;
+  readonly bytes: number;
+  readonly files: number;
+  /** Milliseconds that the last flush took, write and sync. */
+  readonly lastFlushMilliseconds: number;
+}
+
+/**
+ * The journal of a node: one sequence of files for all its shards. New writes gather in memory
+ * during a flush. Each flush is one frame and one durable write. Frame N+1 is written only
+ * after frame N is durable.
+ *
+ * Large entries are not copied. The journal never retries: it stops at the first failure.
+ */
+export class Journal {
+  /** Size of new files. A larger file is used only up to this size. */
+  fileBytesMax: number;
+  readonly #options: JournalOptions;
+  readonly #ledger: JournalLedger;
+  readonly #extents: JournalFileExtent[];
+  #current: WritableJournalFile | null = null;
+  #coming: Promise<WritableJournalFile> | null = null;
+  #releasing: Promise<number> = Promise.resolve(0);
+  #nextFrame: number;
+  #nextFile: number;
+  readonly #filling = new PartsWriter();
+  #waiting: (() => void)[] = [];
+  #state: 'idle' | 'scheduled' | 'flushing' | 'failed' | 'closed' = 'idle';
+  #cancelProof: (() => void) | null = null;
+  #idleWaiters: (() => void)[] = [];
+  #flushes = 0;
+  #flushedAt = 0;
+  #bytes = 0;
+  #lastFlushMilliseconds = 0;
+
+  constructor(options: JournalOptions) {
+    this.#options = options;
+    this.fileBytesMax = options.config.journalFileBytes;
+    this.#extents = options.extents.map((extent) => ({ ...extent }));
+    this.#nextFrame = options.nextFrame;
+    this.#nextFile = options.nextFile;
+    this.#ledger = new JournalLedger(options.shards);
+    for (const { shard, ...reset } of options.resets) this.#ledger.encodeReset(this.#filling, shard, reset);
+  }
+
+  /**
+   * Begins a new file with the state of every shard, and truncates the unused end of the previous
+   * file.
+   */
+  async start(): Promise<void> {
+    this.#state = 'flushing';
+    await this.#guard(() => this.#syncLast());
+    await this.#flush(true);
+  }
+
+  statistics(): JournalStatistics {
+    return {
+      flushes: this.#flushes,
+      bytes: this.#bytes,
+      files: this.#extents.length,
+      lastFlushMilliseconds: this.#lastFlushMilliseconds,
+    };
+  }
+
+  /** Bytes used in all files. The newest file takes more space on disk. */
+  get fileBytes(): number {
+    return this.#extents.reduce((sum, { bytes }) => sum + bytes, 0);
+  }
+
+  /**
+   * Shards that still need the oldest file: it has entries above `coveredTo`, the index of their
+   * image. Returns none if the oldest file is also the newest.
+   */
+  holdsOldest(coveredTo: (shard: ShardId) => Index): readonly ShardId[] {
+    const oldest = this.#extents[0];
+    if (oldest === undefined || this.#extents.length < 2) return [];
+    return [...oldest.highest]
+      .filter(([shard, highest]) => highest > coveredTo(shard))
+      .map(([shard]) => shard);
+  }
+
+  /**
+   * Adds a shard's write to the next frame. `durable` is called when this write and all earlier
+   * ones are on disk. These calls keep the order of the writes.
+   */
+  write(write: ShardWrite, durable: () => void): void {
+    this.#ledger.encodeWrite(this.#filling, write);
+    this.#enqueue(durable);
+  }
+
+  /** Notes a shard's commit index. It is written with the next flush, but does not start one. */
+  noteCommit(shard: ShardId, index: Index): void {
+    this.#ledger.encodeCommit(this.#filling, shard, index);
+  }
+
+  /** Writes that a shard is no longer on this node. */
+  removeShard(shard: ShardId): Promise<void> {
+    if (!this.#ledger.has(shard)) return Promise.resolve();
+    this.#ledger.encodeRemoved(this.#filling, shard);
+    return new Promise((resolve) => this.#enqueue(resolve));
+  }
+
+  /**
+   * Writes entries again that are only in old files, so that these files can be removed. `entries`
+   * must reach to the end of the log.
+   */
+  copyForward(shard: ShardId, entries: readonly Entry[], durable: () => void): void {
+    if (entries.length === 0 || !this.#ledger.has(shard)) return;
+    this.#ledger.encodeEntries(this.#filling, shard, entries);
+    this.#enqueue(durable);
+  }
+
+  /**
+   * Removes the oldest files that no shard needs: all their entries are at or below `coveredTo`.
+   * Resolves with the number of removed files.
+   */
+  release(coveredTo: (shard: ShardId) => Index): Promise<number> {
+    // One at a time, so that a crash leaves no gap between the files.
+    this.#releasing = this.#releasing.then(() => this.#release(coveredTo));
+    return this.#releasing;
+  }
+
+  async #release(coveredTo: (shard: ShardId) => Index): Promise<number> {
+    let released = 0;
+    while (this.#extents.length > 1 && this.holdsOldest(coveredTo).length === 0 && !this.#isOver()) {
+      const oldest = this.#extents.shift();
+      if (oldest === undefined) break;
+      await this.#guard(async () => {
+        await unlinkIfThere(this.#options.files, join(this.#options.directory, journalFileName(oldest.file)));
+      });
+      released++;
+    }
+    if (released > 0) await this.#guard(() => this.#options.files.syncDirectory(this.#options.directory));
+    return released;
+  }
+
+  /**
+   * Waits for the running flush, writes an empty frame that proves the last one, and closes the
+   * file. Resolves with the number of the last frame, or null if the journal has failed.
+   */
+  async close(): Promise<number | null> {
+    await this.#settled();
+    await this.#prove();
+    await this.#settled();
+    this.#cancelProof?.();
+    const failed = this.#state === 'failed';
+    this.#state = failed ? 'failed' : 'closed';
+    const coming = await this.#coming?.catch(() => null);
+    for (const file of [this.#current, coming]) {
+      if (file) await (failed ? closeJournalFile(file).catch(() => {}) : closeJournalFile(file));
+    }
+    return failed ? null : this.#nextFrame - 1;
+  }
+
+  async #settled(): Promise<void> {
+    while (this.#state === 'flushing' || this.#state === 'scheduled') {
+      await new Promise<void>((resolve) => this.#idleWaiters.push(resolve));
+    }
+  }
+
+  #enqueue(durable: () => void): void {
+    if (this.#isOver()) return;
+    this.#waiting.push(durable);
+    // Before the start there is no file. The first flush then takes the write.
+    if (this.#state !== 'idle' || this.#current === null) return;
+    this.#state = 'scheduled';
+    // The host hands over the writes of all shards in one step, so there is nothing to wait for.
+    void Promise.resolve().then(() => this.#flush(false));
+  }
+
+  #isOver(): boolean {
+    return this.#state === 'failed' || this.#state === 'closed';
+  }
+
+  async #flush(newFile: boolean): Promise<void> {
+    if (this.#isOver()) return;
+    this.#state = 'flushing';
+    try {
+      await this.#flushOnce(newFile);
+      while (this.#waiting.length > 0 && !this.#isOver()) await this.#flushOnce(false);
+    } catch (error) {
+      this.#fail(error);
+    }
+    if (!this.#isOver()) {
+      this.#state = 'idle';
+      if (this.#cancelProof === null) this.#proveWhenQuiet();
+    }
+    for (const resolve of this.#idleWaiters.splice(0)) resolve();
+  }
+
+  /** One timer serves many flushes, because setting it again for each would cost more. */
+  #proveWhenQuiet(): void {
+    const { clock, config } = this.#options;
+    const flushedAt = this.#flushedAt;
+    this.#cancelProof = clock.after(Math.max(0, flushedAt + config.quietMilliseconds - clock.now()), () => {
+      this.#cancelProof = null;
+      if (this.#flushedAt === flushedAt) void this.#prove();
+      else this.#proveWhenQuiet();
+    });
+  }
+
+  /** Takes the gathered writes synchronously, then makes them durable. */
+  async #flushOnce(newFile: boolean): Promise<void> {
+    const frame = this.#filling;
+    const waiting = this.#waiting;
+    const touched = this.#ledger.takeTouched();
+    const before = this.#current;
+    const switching = newFile || before === null || this.#isFull(before, frame.totalBytes);
+    if (switching) this.#ledger.encodeShards(frame);
+    const bytes = frameBytes(frame.totalBytes);
+    const body = frame.take();
+    this.#waiting = [];
+    const file = switching ? await this.#takeFile() : before;
+    const started = this.#options.clock.now();
+    const number = this.#nextFrame++;
+    const parts = encodeFrame(body, number, file.salt);
+    await file.durable.write(file.extent.bytes, parts);
+    this.#flushedAt = this.#options.clock.now();
+    this.#lastFlushMilliseconds = this.#flushedAt - started;
+    this.#options.onSync?.(this.#lastFlushMilliseconds);
+    this.#flushes++;
+    this.#bytes += bytes;
+    file.extent.bytes += bytes;
+    // Only now may the earlier files go, because this one has the state of every shard.
+    if (switching) this.#extents.push(file.extent);
+    noteExtents(this.#extents, file.extent, touched);
+    const pause = this.#options.pause?.();
+    if (pause) await pause;
+    if (switching) await this.#trimBefore(before);
+    this.#prepareAhead(file);
+    if (switching) this.#options.onFile();
+    for (const durable of waiting) durable();
+  }
+
+  /**
+   * Whether a frame does not fit into a file. The last sector stays free. So a file that is
+   * truncated to its used length is shorter than at its creation, unless a single frame was larger
+   * than the file.
+   */
+  #isFull(file: WritableJournalFile, bodyBytes: number): boolean {
+    const end = file.extent.bytes + frameBytes(bodyBytes);
+    return end + FRAME_ALIGNMENT > Math.min(file.bytes, this.fileBytesMax);
+  }
+
+  async #takeFile(): Promise<WritableJournalFile> {
+    const file = await (this.#coming ?? this.#create());
+    this.#coming = null;
+    this.#current = file;
+    return file;
+  }
+
+  #create(): Promise<WritableJournalFile> {
+    const { files, directory, journal, salt } = this.#options;
+    const made: JournalFileOptions = {
+      files,
+      directory,
+      journal,
+      bytes: this.fileBytesMax,
+      salt: salt(),
+    };
+    return createJournalFile(made, this.#nextFile++);
+  }
+
+  /** Makes the next file while this one fills, so that no flush waits for it. */
+  #prepareAhead(file: WritableJournalFile): void {
+    if (this.#coming !== null || file.extent.bytes * 2 < Math.min(file.bytes, this.fileBytesMax)) return;
+    const coming = this.#create();
+    coming.catch((error: unknown) => this.#fail(error));
+    this.#coming = coming;
+  }
+
+  /**
+   * If the previous process was killed, the replay may have read frames that were only in the
+   * system's memory. Sync them before anything depends on them. Otherwise a power loss could still
+   * remove them.
+   */
+  async #syncLast(): Promise<void> {
+    const last = this.#extents.at(-1);
+    if (last === undefined) return;
+    const { files, directory } = this.#options;
+    const handle = await files.open(join(directory, journalFileName(last.file)), 'readWrite');
+    await handle.sync();
+    await handle.close();
+  }
+
+  /** Truncates the unused end of the previous file. The new file must be durable. */
+  async #trimBefore(before: WritableJournalFile | null): Promise<void> {
+    if (before !== null) {
+      await before.handle.truncate(before.extent.bytes);
+      await closeJournalFile(before);
+      return;
+    }
+    const last = this.#extents[this.#extents.length - 2];
+    if (last === undefined) return;
+    const { files, directory } = this.#options;
+    const handle = await files.open(join(directory, journalFileName(last.file)), 'readWrite');
+    await handle.truncate(last.bytes);
+    await handle.close();
+  }
+
+  /**
+   * Writes an empty frame after the last one, in a quiet moment or at an orderly stop. It proves
+   * that the last frame was complete, so later damage to that frame is not taken for a torn write.
+   * The empty frame is not synced, and nothing depends on it: the next frame takes its place and
+   * number.
+   */
+  async #prove(): Promise<void> {
+    const file = this.#current;
+    if (this.#state !== 'idle' || file === null) return;
+    this.#state = 'flushing';
+    const parts = encodeFrame([], this.#nextFrame, file.salt);
+    await this.#guard(() => file.handle.write(file.extent.bytes, parts));
+    if (this.#isOver()) return;
+    this.#state = 'idle';
+    if (this.#waiting.length > 0) void this.#flush(false);
+    else for (const resolve of this.#idleWaiters.splice(0)) resolve();
+  }
+
+  async #guard(run: () => Promise<void>): Promise<void> {
+    if (this.#isOver()) return;
+    try {
+      await run();
+    } catch (error) {
+      this.#fail(error);
+    }
+  }
+
+  #fail(error: unknown): void {
+    if (this.#isOver()) return;
+    this.#state = 'failed';
+    this.#cancelProof?.();
+    for (const resolve of this.#idleWaiters.splice(0)) resolve();
+    this.#options.onFault(error instanceof Error ? error : new Error(String(error)));
+  }
+}
+
+/**
+ * Removes journal files without a readable frame: they were created ahead, or their first frame is
+ * torn.
+ */
+export async function removeLeftover(
+  files: FileSystem,
+  directory: string,
+  leftover: readonly number[],
+): Promise<void> {
+  for (const name of await files.list(directory)) {
+    if (name.endsWith('.new')) await files.unlink(join(directory, name));
+  }
+  for (const file of leftover) await unlinkIfThere(files, join(directory, journalFileName(file)));
+  await files.syncDirectory(directory);
+}

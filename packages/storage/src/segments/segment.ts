@@ -1,0 +1,158 @@
+/** One segment file and what is known of it. */
+
+import { join } from 'node:path/posix';
+import type { Clock } from '@seriatim/multiraft';
+import { type FileSystem, type OpenFile, StorageError } from '../files/ports.ts';
+import { unlinkIfThere } from '../journal/journal-file.ts';
+import { readWholeFile } from '../journal/journal-scan.ts';
+import { decodeSegmentRecord, type SegmentRecord } from './segment-format.ts';
+import { groupPositionsIn, type SegmentIndex } from './segment-index.ts';
+
+export const SEGMENT_SUFFIX = '.segment';
+export const INDEX_SUFFIX = '.index';
+
+/** A segment; open for appending while {@link handle} is set. */
+export interface Segment {
+  readonly index: SegmentIndex;
+  readonly directory: string;
+  /** Bytes that are in the file: less than `index.bytes` while pieces wait. */
+  written: number;
+  handle: OpenFile | null;
+  /** No more records come. */
+  closed: boolean;
+  /** The group index is in the index file and no longer in memory. */
+  groupsInFile: boolean;
+}
+
+/** How a scan of a segment ended. `gone`: there is no such file. */
+export type ScanEnd = 'end' | 'stopped' | 'damaged' | 'gone';
+
+/** Path of a segment's file or of its index file. */
+export function segmentPath(segment: Segment, suffix: string): string {
+  return join(segment.directory, segmentName(segment.index.head.first, suffix));
+}
+
+/** File name of a segment or its index, by the segment's first index. */
+export function segmentName(first: number, suffix: string): string {
+  return `${String(first).padStart(16, '0')}${suffix}`;
+}
+
+/**
+ * Reads records from `position` on, in windows of about `windowBytes`, until `visit` returns false.
+ * Each record's checksums and its place in the log are verified before it is given; the data is a
+ * view into memory that belongs to the caller.
+ */
+export async function scanSegment(
+  files: FileSystem,
+  segment: Segment,
+  position: number,
+  windowBytes: number,
+  visit: (record: SegmentRecord, position: number) => boolean,
+): Promise<ScanEnd> {
+  if (segment.index.isMissing) return 'damaged';
+  if (segment.written === 0) return 'end';
+  const file = await openOrNull(files, segmentPath(segment, SEGMENT_SUFFIX));
+  if (file === null) return 'gone';
+  try {
+    return await scanFile(file, segment, position, windowBytes, visit);
+  } catch (error) {
+    // A sector that the disk can't read is damage like any other: another replica has the records.
+    if (error instanceof StorageError && error.code === 'io') return 'damaged';
+    throw error;
+  } finally {
+    await file.close();
+  }
+}
+
+async function scanFile(
+  file: OpenFile,
+  segment: Segment,
+  position: number,
+  windowBytes: number,
+  visit: (record: SegmentRecord, position: number) => boolean,
+): Promise<ScanEnd> {
+  const { shard, first } = segment.index.head;
+  const limit = segment.written;
+  let from = position;
+  let needed = windowBytes;
+  let expected = 0;
+  while (from < limit) {
+    const wanted = Math.min(Math.max(needed, windowBytes), limit - from);
+    const bytes = await file.read(from, wanted);
+    let at = 0;
+    while (at < bytes.length) {
+      const decoded = decodeSegmentRecord(bytes, at, shard);
+      if (decoded.type === 'damaged' || decoded.type === 'damagedData') return 'damaged';
+      if (decoded.type === 'short') {
+        needed = decoded.bytes;
+        break;
+      }
+      // A sound record in the wrong place: the file is not this segment's.
+      const { index } = decoded.record.entry;
+      if (index < first || index > segment.index.last || (expected > 0 && index !== expected))
+        return 'damaged';
+      expected = index + 1;
+      if (!visit(decoded.record, from + at)) return 'stopped';
+      at = decoded.end;
+    }
+    from += at;
+    // The written part of a file ends with a complete record. An incomplete record there, or a file
+    // that ends early, is damage.
+    const isShort = at < bytes.length;
+    if (bytes.length < wanted || (isShort && from + needed > limit)) return 'damaged';
+  }
+  return 'end';
+}
+
+/**
+ * Writes a segment's index file in one atomic step. The file and all names in the directory are
+ * durable when it resolves. Returns the file's length.
+ */
+export async function writeIndexFile(
+  { files, clock }: { readonly files: FileSystem; readonly clock: Clock },
+  segment: Segment,
+  index: SegmentIndex,
+): Promise<number> {
+  const path = segmentPath(segment, INDEX_SUFFIX);
+  const parts = await index.encode(() => new Promise((resolve) => clock.soon(resolve)));
+  await unlinkIfThere(files, `${path}.new`);
+  const file = await files.create(`${path}.new`);
+  try {
+    await file.write(0, parts);
+    await file.sync();
+  } catch (error) {
+    await files.unlink(`${path}.new`);
+    throw error;
+  } finally {
+    await file.close();
+  }
+  await files.rename(`${path}.new`, path);
+  await files.syncDirectory(segment.directory);
+  return parts.reduce((sum, { length }) => sum + length, 0);
+}
+
+/** Positions of a group's entries in a segment, null: they can't be read. */
+export async function groupPositions(
+  files: FileSystem,
+  segment: Segment,
+  group: number,
+): Promise<number[] | null> {
+  if (segment.index.isMissing) return null;
+  if (!segment.groupsInFile) return segment.index.positionsOfGroup(group);
+  try {
+    const file = await readWholeFile(files, segmentPath(segment, INDEX_SUFFIX));
+    return groupPositionsIn(file, segment.index.head, group);
+  } catch (error) {
+    if (error instanceof StorageError && (error.code === 'notFound' || error.code === 'io')) return null;
+    throw error;
+  }
+}
+
+async function openOrNull(files: FileSystem, path: string): Promise<OpenFile | null> {
+  try {
+    return await files.open(path, 'read');
+  } catch (error) {
+    if (error instanceof StorageError && error.code === 'notFound') return null;
+    throw error;
+  }
+}

@@ -1,0 +1,87 @@
+import type { EntryDescription } from '@seriatim/multiraft';
+import type { Index, Term } from '@seriatim/raft';
+import { describe, expect, it } from 'vitest';
+import { STEP_POSTINGS } from '../../src/segments/group-index.ts';
+import { groupPositionsIn, SegmentIndex } from '../../src/segments/segment-index.ts';
+import { entry, SHARD } from '../support/fixture.ts';
+
+const HEAD = { shard: SHARD, first: 1 as Index, previousTerm: 0 as Term };
+
+/** An index of one entry for each list of groups, 100 bytes each. */
+function indexOf(groupsOfEntries: readonly (readonly number[])[]): SegmentIndex {
+  const index = new SegmentIndex(HEAD, 1_000);
+  groupsOfEntries.forEach((groups, number) => {
+    const description: EntryDescription = { offset: number, count: groups.length, timestamp: 0, groups };
+    index.add({ entry: entry(number + 1), description }, index.bytes + 100);
+  });
+  return index;
+}
+
+const fileOf = async (index: SegmentIndex, pause = async () => {}): Promise<Uint8Array> =>
+  Buffer.concat(await index.encode(pause));
+
+describe('the group index of a closed segment', () => {
+  it.each([
+    ['few groups', [5, 0, 7, 65_535]],
+    ['groups that differ in their upper bits only', [1, 0x1_0001, 0x2_0001, 0x8000_0001, 0xffff_0001]],
+    ['the highest numbers', [0xffff_ffff, 0xffff_fffe, 0xffff, 0x1_0000, 0]],
+  ])('gives the positions that the growing one gave: %s', async (_, groups) => {
+    const entriesOf = Array.from({ length: 300 }, (_, number) =>
+      groups.filter((_, place) => (number * 7) % (place + 2) === 0),
+    );
+    const index = indexOf(entriesOf);
+    const file = await fileOf(index);
+    for (const group of groups) {
+      const positions = index.positionsOfGroup(group);
+      expect(positions.length, `${group}`).toBeGreaterThan(0);
+      expect(groupPositionsIn(file, HEAD, group), `${group}`).toEqual(positions);
+    }
+    expect(groupPositionsIn(file, HEAD, 3)).toEqual([]);
+  });
+
+  it('has nothing when no entry had records', async () => {
+    const file = await fileOf(indexOf([[], []]));
+    expect(groupPositionsIn(file, HEAD, 0)).toEqual([]);
+  });
+
+  it('is refused when a byte of it changed', async () => {
+    const file = await fileOf(indexOf([[1, 2], [2]]));
+    const damaged = Uint8Array.from(file);
+    damaged[file.length - 10] = (damaged[file.length - 10] ?? 0) ^ 1;
+    expect(groupPositionsIn(damaged, HEAD, 2)).toBeNull();
+  });
+
+  it('is built in steps of a bounded size, with a pause behind each', async () => {
+    const rows = STEP_POSTINGS * 3 + 1;
+    const index = indexOf(Array.from({ length: rows }, (_, number) => [number * 99_991]));
+    let pauses = 0;
+    await fileOf(index, async () => {
+      pauses++;
+    });
+    // Counting, two passes of the sort, distinct groups, writing: each in four steps; then the
+    // checksum.
+    expect(pauses).toBeGreaterThanOrEqual(5 * 4 + 1);
+  });
+});
+
+describe('the records of a segment that are older than a time', () => {
+  const index = new SegmentIndex(HEAD, 1_000);
+  for (let number = 0; number < 100; number++) {
+    const description = { offset: 50 + number * 2, count: 2, timestamp: 1_000 + number, groups: [] };
+    index.add({ entry: entry(number + 1), description }, index.bytes + 100);
+  }
+
+  it('end at most a stride too early, and never too late', () => {
+    for (let timestamp = 990; timestamp < 1_120; timestamp++) {
+      const end = index.endOfOlder(timestamp);
+      const exact = 50 + Math.min(100, Math.max(0, timestamp - 1_000)) * 2;
+      expect(end).toBeLessThanOrEqual(exact);
+      expect(Math.max(end, 50)).toBeGreaterThanOrEqual(exact - 2 * 11);
+    }
+    expect(index.endOfOlder(1_100)).toBe(250);
+  });
+
+  it('are none where there is no record', () => {
+    expect(indexOf([]).endOfOlder(1e15)).toBe(-1);
+  });
+});
