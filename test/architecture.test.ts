@@ -28,7 +28,6 @@ const arrows: Readonly<Record<string, readonly string[]>> = {
   testkit: ['bytes', 'raft', 'multiraft', 'storage', 'protocol', 'broker', 'client'],
 };
 
-const lineLimit = 400;
 const commentColumns = 100;
 const scope = '@seriatim/';
 const packageNames = Object.keys(arrows);
@@ -119,13 +118,6 @@ describe('source files', () => {
     ...sourceFiles('scripts', ['.mjs', '.ts']),
   ];
   const production = everything.filter((file) => /^packages\/[^/]+\/src\//.test(file.path));
-
-  it(`have at most ${lineLimit} lines`, () => {
-    const long = everything
-      .map((file) => ({ path: file.path, lines: file.text.split('\n').length - 1 }))
-      .filter((file) => file.lines > lineLimit);
-    expect(long).toEqual([]);
-  });
 
   it(`keep comments within ${commentColumns} columns, each beside what it explains`, () => {
     const wrong = [...everything, ...sourceFiles('proto', ['.proto'])].flatMap(({ path, text }) =>

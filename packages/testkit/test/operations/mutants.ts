@@ -10,10 +10,7 @@ interface OperationMutant extends Mutant {
   readonly seed: number;
 }
 
-const edit = (file: string, find: string, replace: string): readonly Edit[] => [
-  { file: `broker/src/${file}.ts`, find, replace },
-];
-const SUBSCRIPTION = 'partition/subscription';
+const edit = (file: string, find: string, replace: string): readonly Edit[] => [{ file, find, replace }];
 
 export const mutants: readonly OperationMutant[] = [
   {
@@ -22,7 +19,7 @@ export const mutants: readonly OperationMutant[] = [
     actions: 'send,clockJump',
     seed: 1,
     edits: edit(
-      'node/node-clock',
+      'broker/src/node/clock/node-clock.ts',
       'ago(milliseconds: number): number {',
       'ago(milliseconds: number): number { return this.#machine.wallTime() - milliseconds;',
     ),
@@ -33,7 +30,7 @@ export const mutants: readonly OperationMutant[] = [
     actions: 'send,clockJump',
     seed: 1,
     edits: edit(
-      'node/node-clock',
+      'broker/src/node/clock/node-clock.ts',
       '? shown : Math.round(time);',
       '? shown : Math.min(shown, Math.round(time));',
     ),
@@ -43,49 +40,57 @@ export const mutants: readonly OperationMutant[] = [
     rule: 'too early',
     actions: 'send,clockJump,kill',
     seed: 1,
-    edits: edit('node/node-clock', 'this.#gaps.step(last, time);', ''),
+    edits: edit('broker/src/node/clock/node-clock.ts', 'this.#gaps.step(last, time);', ''),
   },
   {
     name: 'messages with stamps from the future stay until then',
     rule: 'left over',
     actions: 'send,clockJump,kill',
     seed: 1,
-    edits: edit('partition/future-stamps', 'return old?.offset ?? 0;', 'return 0;'),
+    edits: edit('broker/src/partition/append/future-stamps.ts', 'return old?.offset ?? 0;', 'return 0;'),
   },
   {
     name: 'a single node counts a long jump as age',
     rule: 'too early',
     actions: 'send,clockJump,kill',
     seed: 1,
-    edits: edit('node/time-gaps', 'if (to > from) gaps.push([from, to]);', ''),
+    edits: edit('broker/src/node/clock/time-gaps.ts', 'if (to > from) gaps.push([from, to]);', ''),
   },
   {
     name: 'age removes the messages of a parked group',
     rule: 'retention',
     actions: 'poison,explain,retentionByAge,wait',
     seed: 1,
-    edits: edit('partition/retention-check', 'needed, waiting);', 'needed);'),
+    edits: edit('broker/src/partition/append/retention-check.ts', 'needed, waiting);', 'needed);'),
   },
   {
     name: 'age removes the later messages of a parked group that has moved',
     rule: 'retention',
     actions: 'poison,explain,move,retentionByAge,wait',
     seed: 2,
-    edits: edit(`${SUBSCRIPTION}/waiting-groups`, 'if (!isFree) yield*', 'if (false) yield*'),
+    edits: edit(
+      'broker/src/partition/dispatch/waiting-groups.ts',
+      'if (!isFree) yield*',
+      'if (false) yield*',
+    ),
   },
   {
     name: 'age removes the messages of a paused subscription',
     rule: 'retention',
     actions: 'send,pauseAll,retentionByAge,wait',
     seed: 1,
-    edits: edit(`${SUBSCRIPTION}/waiting-groups`, 'settings().paused || ', ''),
+    edits: edit('broker/src/partition/dispatch/waiting-groups.ts', 'settings().paused || ', ''),
   },
   {
     name: 'age removes waiting messages as soon as their group may go on',
     rule: 'retention',
     actions: 'poison,explain,retry,retentionByAge,wait,killConsumer',
     seed: 1,
-    edits: edit(`${SUBSCRIPTION}/needed-records`, 'return noted.continuedAt >= since;', 'return false;'),
+    edits: edit(
+      'broker/src/partition/admin/needed-records.ts',
+      'return noted.continuedAt >= since;',
+      'return false;',
+    ),
   },
   {
     name: 'a removed message is delivered again after a skip',
@@ -93,7 +98,7 @@ export const mutants: readonly OperationMutant[] = [
     actions: 'poison,send,retentionBySize,skip,wait',
     seed: 1,
     edits: edit(
-      `${SUBSCRIPTION}/group-intake`,
+      'broker/src/partition/dispatch/group-intake.ts',
       '    cutBefore(run, state.lowWatermark);',
       'if (!isDense(this.#groups, run.key)) cutBefore(run, state.lowWatermark);',
     ),
@@ -104,7 +109,7 @@ export const mutants: readonly OperationMutant[] = [
     actions: 'send,retentionByAge,consumersAway',
     seed: 1,
     edits: edit(
-      `${SUBSCRIPTION}/record-scan`,
+      'broker/src/partition/dispatch/record-scan.ts',
       'if (this.#droppedTo < lowWatermark) dropRemoved(groups);',
       '',
     ),
@@ -115,7 +120,7 @@ export const mutants: readonly OperationMutant[] = [
     actions: 'poison,retentionBySize,explain',
     seed: 2,
     edits: edit(
-      `${SUBSCRIPTION}/group-explanation`,
+      'broker/src/partition/admin/group-explanation.ts',
       'first === undefined || !isHeadGone(key, row, first, state.lowWatermark)',
       'true',
     ),
@@ -125,7 +130,11 @@ export const mutants: readonly OperationMutant[] = [
     rule: 'left over',
     actions: 'poison,deadLetters',
     seed: 1,
-    edits: edit('partition/open-partition', 'knowsEnd: hasSafeguards,', 'knowsEnd: () => false,'),
+    edits: edit(
+      'broker/src/partition/open-partition.ts',
+      'knowsEnd: hasSafeguards,',
+      'knowsEnd: () => false,',
+    ),
   },
   {
     name: 'routes stay after a crash during the clean-up',
@@ -133,7 +142,7 @@ export const mutants: readonly OperationMutant[] = [
     actions: 'send,retentionByAge,groupExpiry,killAfterGroupEnd,wait',
     seed: 1,
     edits: edit(
-      'partition/group-expiry',
+      'broker/src/partition/append/group-expiry.ts',
       'if (!this.#isRemoving) await this.#options.unusedRoutes.search();',
       '',
     ),
@@ -144,7 +153,7 @@ export const mutants: readonly OperationMutant[] = [
     actions: 'refusedFirstSend',
     seed: 1,
     edits: edit(
-      'partition/unused-routes',
+      'broker/src/partition/append/unused-routes.ts',
       'Math.max(this.#seenEpoch, state.highestForgotten)',
       'state.highestForgotten',
     ),
@@ -155,7 +164,7 @@ export const mutants: readonly OperationMutant[] = [
     actions: 'poison,deadLetters,letterRetention,groupExpiry,killAfterLetter,wait',
     seed: 6,
     edits: edit(
-      `${SUBSCRIPTION}/dead-letter-sender`,
+      'broker/src/partition/dispatch/dead-letter-sender.ts',
       "{ result: { type: 'recount' }, sequence: sequence - 1 }",
       '{ result: await this.#send({ ...letter, producerSequence: sequence }), sequence }',
     ),
@@ -165,14 +174,18 @@ export const mutants: readonly OperationMutant[] = [
     rule: 'paused',
     actions: 'send,move,move,pause,resume',
     seed: 1,
-    edits: edit('partition/group-move', 'record, isPaused(number))', 'record, false)'),
+    edits: edit('broker/src/partition/state/group-move.ts', 'record, isPaused(number))', 'record, false)'),
   },
   {
     name: 'a discard drops only a part of a moved group',
     rule: 'settled',
     actions: 'poison,move,discard',
     seed: 1,
-    edits: edit(`${SUBSCRIPTION}/group-operator`, "action.type === 'discard' && later.has(key)", 'false'),
+    edits: edit(
+      'broker/src/partition/admin/group-operator.ts',
+      "action.type === 'discard' && later.has(key)",
+      'false',
+    ),
   },
   {
     name: "moves take entries from a group's list of actions",
@@ -180,7 +193,7 @@ export const mutants: readonly OperationMutant[] = [
     actions: 'poison,move,skip,listActions',
     seed: 1,
     edits: edit(
-      `${SUBSCRIPTION}/group-administration`,
+      'broker/src/partition/admin/group-administration.ts',
       'group === null || name === group',
       'group === null || key === keyOf(dispatcher, group)',
     ),
