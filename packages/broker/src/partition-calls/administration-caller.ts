@@ -6,7 +6,7 @@ import {
   type PartitionAdministration,
   REQUEST_SUBSCRIPTION,
 } from '../contracts/subscription.ts';
-import { answerAdministration, remoteAdministration } from '../partition/index.ts';
+import { answerAdministration, remoteAdministration } from './administration-codec.ts';
 import { type CallPorts, callLeader } from './leader-call.ts';
 
 /** Answers the calls of other nodes. A partition that does not lead refuses them itself. */

@@ -12,7 +12,7 @@ import {
   decodeAppendBatch,
   encodeAppendAnswer,
   encodeAppendBatch,
-} from '../partition/index.ts';
+} from './append-codec.ts';
 import { askLeader, type Question } from './leader-call.ts';
 
 /** An answer, and who gave it (0: this node knew no leader to ask). */

@@ -4,6 +4,8 @@ import { RefusalError } from '@seriatim/protocol';
 import type { FrontPorts } from '../api/ports.ts';
 import { REQUEST_GROUP_STATUS, REQUEST_PARTITION_STATUS } from '../contracts/cluster.ts';
 import type { GroupStatus } from '../contracts/partition.ts';
+import { timeSlices } from '../runtime/time-slices.ts';
+import { askLeader, type Question } from './leader-call.ts';
 import {
   decodeGroupStatuses,
   decodeGroupStatusRequest,
@@ -15,9 +17,7 @@ import {
   encodePartitionStatusRequest,
   type PartitionStatus,
   partitionStatus,
-} from '../partition/index.ts';
-import { timeSlices } from '../runtime/time-slices.ts';
-import { askLeader, type Question } from './leader-call.ts';
+} from './status-codec.ts';
 
 /**
  * How long such a question may take, milliseconds. Without an answer, the status is shown as

@@ -3,7 +3,7 @@ import { addCause, largestCauses } from '../../contracts/causes.ts';
 import type { KeptMessages } from '../../contracts/consume.ts';
 import type { ClockHealth } from '../../contracts/node-time.ts';
 import type { StuckGroups, SubscriptionFigures } from '../../contracts/repair.ts';
-import { partitionStatus } from '../../partition/index.ts';
+import { partitionStatus } from '../../partition-calls/status-codec.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
 import type { FrontPorts } from '../ports.ts';
 import { replicaInfos } from './describe.ts';

@@ -20,13 +20,13 @@ import {
   type WriterPosition,
 } from '../../contracts/cluster.ts';
 import { ACCESS_LEVEL } from '../../meta/model.ts';
+import { askLeader, type Question } from '../../partition-calls/leader-call.ts';
 import {
   decodeWriterOpening,
   decodeWriterPositions,
   encodeWriterOpening,
   encodeWriterPositions,
-} from '../../partition/index.ts';
-import { askLeader, type Question } from '../../partition-calls/leader-call.ts';
+} from '../../partition-calls/writer-codec.ts';
 import { leaderAddress, readyTopic, requireProducer, withoutRoute } from '../look-up.ts';
 import type { FrontPorts } from '../ports.ts';
 

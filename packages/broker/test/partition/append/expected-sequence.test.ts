@@ -4,7 +4,7 @@ import {
   decodeAppendBatch,
   encodeAppendAnswer,
   encodeAppendBatch,
-} from '../../../src/partition/index.ts';
+} from '../../../src/partition-calls/append-codec.ts';
 import { batch } from '../batches.ts';
 import { receipt } from '../setup.ts';
 import { DEADLINE, leading, P1, P2, store } from './appending.ts';

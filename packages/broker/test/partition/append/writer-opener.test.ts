@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import type { WriterOpening } from '../../../src/contracts/cluster.ts';
+import { PartitionState } from '../../../src/partition/state/partition-state.ts';
+import { GROUP_WRITERS_MAX } from '../../../src/partition/state/writer-rows.ts';
 import {
   decodeWriterOpening,
   decodeWriterPositions,
   encodeWriterOpening,
   encodeWriterPositions,
-} from '../../../src/partition/index.ts';
-import { PartitionState } from '../../../src/partition/state/partition-state.ts';
-import { GROUP_WRITERS_MAX } from '../../../src/partition/state/writer-rows.ts';
+} from '../../../src/partition-calls/writer-codec.ts';
 import { batch } from '../batches.ts';
 import { peek, replay, type Setup, settle } from '../setup.ts';
 import { DEADLINE, leading, send, store } from './appending.ts';
