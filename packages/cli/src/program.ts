@@ -1,16 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { Command, CommanderError, Help, InvalidArgumentError } from 'commander';
-import { addCompletion } from './commands/completion.ts';
 import { noticeSilence } from './commands/silence-notice.ts';
-import { addAccessCommands } from './declarations/access-program.ts';
-import { addBackupCommands } from './declarations/backup-program.ts';
-import { addGroupCommands, addRepairCommands } from './declarations/group-program.ts';
-import { addMessageCommands } from './declarations/message-program.ts';
-import { addNodeCommands } from './declarations/node-program.ts';
-import { addRouteCommands } from './declarations/route-program.ts';
-import { addSqsCommand } from './declarations/sqs-program.ts';
-import { addSubscriptionCommands } from './declarations/subscription-program.ts';
-import { addTopicCommands } from './declarations/topic-program.ts';
 import { addLegacyOptions } from './legacy.ts';
 import {
   type CommonOptions,
@@ -21,6 +11,16 @@ import {
 } from './options/usage.ts';
 import { errorText } from './output/error-text.ts';
 import { BrokenPipe, note, type Terminal } from './output/terminal.ts';
+import { addAccessCommands } from './syntax/access-syntax.ts';
+import { addBackupCommands } from './syntax/backup-syntax.ts';
+import { addCompletion } from './syntax/completion.ts';
+import { addGroupCommands, addRepairCommands } from './syntax/group-syntax.ts';
+import { addMessageCommands } from './syntax/message-syntax.ts';
+import { addNodeCommands } from './syntax/node-syntax.ts';
+import { addRouteCommands } from './syntax/route-syntax.ts';
+import { addSqsCommand } from './syntax/sqs-syntax.ts';
+import { addSubscriptionCommands } from './syntax/subscription-syntax.ts';
+import { addTopicCommands } from './syntax/topic-syntax.ts';
 
 const DONE = 0;
 const FAILED = 1;

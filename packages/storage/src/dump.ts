@@ -4,8 +4,8 @@
  */
 import { join } from 'node:path/posix';
 import type { ShardId } from '@seriatim/multiraft';
+import { readIdentity } from './data-directory/identity.ts';
 import type { FileSystem } from './files/ports.ts';
-import { readIdentity } from './identity.ts';
 import { imageNameOf, readFooter, soundChunks } from './images/image-file.ts';
 import type { ImageFooter } from './images/image-format.ts';
 import { decodeRecords, type JournalRecord } from './journal/journal-format.ts';

@@ -3,7 +3,7 @@ import type { ReplicaId, SnapshotMeta } from '@seriatim/raft';
 import type { NodeStoreParts } from './node-store.ts';
 import { Serial } from './runtime/serial.ts';
 import { beside, IncomingRecords } from './segments/incoming-records.ts';
-import { endOffset } from './segments/segment-reading.ts';
+import { endOffset } from './segments/record-lookup.ts';
 import { removeSegmentDirectory } from './segments/segment-recovery.ts';
 import type { ShardSegments } from './segments/shard-segments.ts';
 

@@ -1,16 +1,17 @@
-export { type DumpLines, dumpImages, dumpJournal, dumpSegments } from './dump.ts';
-export { type LockDirectory, lockDirectory } from './files/directory-lock.ts';
-export type { FreeSpaceStatus } from './files/free-space.ts';
-export { nodeFileSystem } from './files/node-file-system.ts';
-export * from './files/ports.ts';
-export { readSmallFile, writeSmallFile } from './files/small-file.ts';
 export {
   hasNeverJoined,
   type Identity,
   IdentityKeeper,
   type IdentityRead,
   readIdentity,
-} from './identity.ts';
+} from './data-directory/identity.ts';
+export { listSetAside, removeSetAside, restoreSetAside, type SetAside } from './data-directory/set-aside.ts';
+export { type DumpLines, dumpImages, dumpJournal, dumpSegments } from './dump.ts';
+export { type LockDirectory, lockDirectory } from './files/directory-lock.ts';
+export type { FreeSpaceStatus } from './files/free-space.ts';
+export { nodeFileSystem } from './files/node-file-system.ts';
+export * from './files/ports.ts';
+export { readSmallFile, writeSmallFile } from './files/small-file.ts';
 export type { JournalStatistics } from './journal/journal.ts';
 export { NodeStore, type StorageStatistics } from './node-store.ts';
 export {
@@ -20,13 +21,12 @@ export {
   openNodeStore,
 } from './open-node-store.ts';
 export { defaultStorageConfig, type StorageConfig } from './runtime/config.ts';
+export type { RepairStatistics, Unreadable } from './segments/damaged-segments.ts';
 export type { ReplicaLinks } from './segments/other-replicas.ts';
+export type { BelowFirst, RecordsFound } from './segments/record-lookup.ts';
 export { decodePiece, encodePiece, type RecordPiece } from './segments/segment-copy.ts';
 export type { SegmentRecord } from './segments/segment-format.ts';
 export type { SegmentExtent, SegmentReader } from './segments/segment-reader.ts';
-export type { BelowFirst, RecordsFound } from './segments/segment-reading.ts';
-export type { RepairStatistics, Unreadable } from './segments/segment-repairs.ts';
-export { listSetAside, removeSetAside, restoreSetAside, type SetAside } from './set-aside.ts';
 export {
   type Columns,
   GroupTable,

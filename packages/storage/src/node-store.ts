@@ -9,14 +9,15 @@ import type {
   ShardWrite,
 } from '@seriatim/multiraft';
 import type { Entry, Index, ReplicaId, SnapshotMeta } from '@seriatim/raft';
+import type { IdentityKeeper } from './data-directory/identity.ts';
 import type { FreeSpaceStatus, FreeSpaceWatch } from './files/free-space.ts';
-import type { IdentityKeeper } from './identity.ts';
 import type { ImageStore } from './images/image-store.ts';
 import { IncomingImages } from './incoming-images.ts';
 import type { Journal, JournalStatistics } from './journal/journal.ts';
 import { journalLimits } from './journal/journal-limits.ts';
 import type { StorageConfig } from './runtime/config.ts';
 import { invariant } from './runtime/invariant.ts';
+import { type RepairStatistics, SegmentRepairs } from './segments/damaged-segments.ts';
 import type { InterruptedTransfer } from './segments/incoming-records.ts';
 import { askOthers, type ReplicaLinks } from './segments/other-replicas.ts';
 import { decodeQuestion, encodeAnswer } from './segments/record-exchange.ts';
@@ -24,7 +25,6 @@ import { Scrub, type ScrubStep } from './segments/scrub.ts';
 import type { Segment } from './segments/segment.ts';
 import { copyRecords } from './segments/segment-copy.ts';
 import { type SegmentReader, segmentReader } from './segments/segment-reader.ts';
-import { type RepairStatistics, SegmentRepairs } from './segments/segment-repairs.ts';
 import { ShardSegments, type ShardSegmentsOptions } from './segments/shard-segments.ts';
 import { StoredShard } from './stored-shard.ts';
 

@@ -6,15 +6,15 @@
 
 import { join } from 'node:path/posix';
 import type { Clock, NodeId, RecoveredShard } from '@seriatim/multiraft';
+import { completeMoves } from './data-directory/atomic-renames.ts';
+import { hasNeverJoined, type Identity, IdentityKeeper, readIdentity } from './data-directory/identity.ts';
+import { JOURNAL_DIRECTORY, SEGMENTS_DIRECTORY, setAside } from './data-directory/set-aside.ts';
 import type { LockDirectory } from './files/directory-lock.ts';
 import type { FileSystem } from './files/ports.ts';
-import { hasNeverJoined, type Identity, IdentityKeeper, readIdentity } from './identity.ts';
 import { listJournalFiles, namesIn } from './journal/journal-scan.ts';
-import { convertLevelImages } from './level-images.ts';
-import { completeMoves } from './moves.ts';
+import { convertLevelImages } from './legacy.ts';
 import type { NodeStore } from './node-store.ts';
 import { type StorageConfig, storageConfig } from './runtime/config.ts';
-import { JOURNAL_DIRECTORY, SEGMENTS_DIRECTORY, setAside } from './set-aside.ts';
 import { StoreOpening } from './store-opening.ts';
 
 /** How to open a node's storage. */

@@ -1,8 +1,9 @@
 import { join } from 'node:path/posix';
 import type { RecoveredShard, ShardId } from '@seriatim/multiraft';
 import type { Index, Term } from '@seriatim/raft';
+import type { IdentityKeeper } from './data-directory/identity.ts';
+import { IMAGES_DIRECTORY, JOURNAL_DIRECTORY, SEGMENTS_DIRECTORY } from './data-directory/set-aside.ts';
 import { FreeSpaceWatch } from './files/free-space.ts';
-import type { IdentityKeeper } from './identity.ts';
 import { ImageStore } from './images/image-store.ts';
 import { Journal, type JournalOptions, removeLeftover } from './journal/journal.ts';
 import type { JournalShardState } from './journal/journal-format.ts';
@@ -17,11 +18,10 @@ import {
   interruptedDirectory,
   ownerOfDirectory,
 } from './segments/incoming-records.ts';
+import { type OpenedLog, openWithMissing } from './segments/lost-image.ts';
 import type { Segment } from './segments/segment.ts';
-import { type OpenedLog, openWithMissing } from './segments/segment-bridge.ts';
 import { removeSegmentDirectory } from './segments/segment-recovery.ts';
 import { type LogPosition, ShardSegments, type ShardSegmentsOptions } from './segments/shard-segments.ts';
-import { IMAGES_DIRECTORY, JOURNAL_DIRECTORY, SEGMENTS_DIRECTORY } from './set-aside.ts';
 import { StoredShard } from './stored-shard.ts';
 
 interface Recovery {

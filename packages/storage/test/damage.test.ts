@@ -8,10 +8,10 @@ import { join } from 'node:path';
 import type { NodeId, ShardId } from '@seriatim/multiraft';
 import type { Entry, Index, ReplicaId } from '@seriatim/raft';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { restoreSetAside } from '../src/data-directory/set-aside.ts';
 import { nodeFileSystem } from '../src/files/node-file-system.ts';
 import type { NodeStore } from '../src/node-store.ts';
 import { openNodeStore } from '../src/open-node-store.ts';
-import { restoreSetAside } from '../src/set-aside.ts';
 import { damages } from './support/damage.ts';
 import {
   describeEntry,

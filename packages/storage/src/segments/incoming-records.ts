@@ -4,9 +4,9 @@ import type { Index } from '@seriatim/raft';
 import { type FileSystem, StorageError } from '../files/ports.ts';
 import { readSmallFile, writeSmallFile } from '../files/small-file.ts';
 import { Serial } from '../runtime/serial.ts';
+import { readRecords } from './record-lookup.ts';
 import { decodePiece } from './segment-copy.ts';
 import type { SegmentRecord } from './segment-format.ts';
-import { readRecords } from './segment-reading.ts';
 import { removeSegmentDirectory } from './segment-recovery.ts';
 import { type LogPosition, ShardSegments, type ShardSegmentsOptions } from './shard-segments.ts';
 

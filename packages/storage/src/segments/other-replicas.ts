@@ -1,7 +1,7 @@
 /** Asks other replicas for committed records that are damaged here. */
 import type { ShardId } from '@seriatim/multiraft';
 import { decodeAnswer, encodeQuestion, type ReplicaAnswer } from './record-exchange.ts';
-import type { RecordQuestion, RecordsFound } from './segment-reading.ts';
+import type { RecordQuestion, RecordsFound } from './record-lookup.ts';
 
 /** How a node reaches the other replicas of its shards. */
 export interface ReplicaLinks {

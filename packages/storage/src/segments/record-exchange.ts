@@ -6,8 +6,8 @@ import { ByteReader, ByteWriter, crc32 } from '@seriatim/bytes';
 import type { ShardId } from '@seriatim/multiraft';
 import type { Index, Term } from '@seriatim/raft';
 import { StorageError } from '../files/ports.ts';
+import type { RecordQuestion, RecordsFound } from './record-lookup.ts';
 import { decodeSegmentRecord, encodeSegmentRecord, type SegmentRecord } from './segment-format.ts';
-import type { RecordQuestion, RecordsFound } from './segment-reading.ts';
 
 /**
  * The answer of another replica. `below`: it removed the records. `damaged`: it should have the

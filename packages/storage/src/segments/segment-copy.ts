@@ -18,7 +18,7 @@ import {
   type SegmentHead,
   type SegmentRecord,
 } from './segment-format.ts';
-import type { FetchRecords } from './segment-repair.ts';
+import type { FetchRecords } from './segment-restoration.ts';
 import type { LogPosition, ShardSegments } from './shard-segments.ts';
 
 /** Approximate bytes of data in a piece. It has at least one record. */

@@ -1,9 +1,9 @@
 /** What the broker reads of the shards' segments, and how it removes old ones. */
 import type { ShardId } from '@seriatim/multiraft';
 import type { Index, Term } from '@seriatim/raft';
+import type { SegmentRepairs, Unreadable } from './damaged-segments.ts';
+import { type BelowFirst, endOffset, firstOffset, type RecordsFound } from './record-lookup.ts';
 import type { SegmentIndex } from './segment-index.ts';
-import { type BelowFirst, endOffset, firstOffset, type RecordsFound } from './segment-reading.ts';
-import type { SegmentRepairs, Unreadable } from './segment-repairs.ts';
 import type { ShardSegments } from './shard-segments.ts';
 
 /** A segment, closed or growing, for retention. Offsets are -1 when there is no record in it. */

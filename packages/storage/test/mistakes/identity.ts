@@ -55,7 +55,11 @@ export const identityMistakes: readonly Mistake[] = [
         },
       ),
     mutants: [
-      { file: 'moves.ts', find: '  if ((await namesIn(files, to)) !== null) return;\n', replace: '' },
+      {
+        file: 'data-directory/atomic-renames.ts',
+        find: '  if ((await namesIn(files, to)) !== null) return;\n',
+        replace: '',
+      },
     ],
   },
 ];

@@ -117,7 +117,7 @@ export const segmentMistakes: readonly Mistake[] = [
     },
     mutants: [
       {
-        file: 'segments/segment-repair.ts',
+        file: 'segments/segment-restoration.ts',
         find: '    await (file as OpenFile | null)?.sync();\n',
         replace: '',
       },
@@ -135,12 +135,12 @@ export const segmentMistakes: readonly Mistake[] = [
     },
     mutants: [
       {
-        file: 'segments/segment-repair.ts',
+        file: 'segments/segment-restoration.ts',
         find: "return agree(index, segment.index) ? index : 'none';",
         replace: 'return index;',
       },
       {
-        file: 'segments/segment-repair.ts',
+        file: 'segments/segment-restoration.ts',
         find: "    if (typeof index === 'string') return index;\n",
         replace:
           "    if (!hasRecords) await files.rename(temporary, path);\n    if (typeof index === 'string') return index;\n",

@@ -7,7 +7,7 @@ import {
   encodeAnswer,
   encodeQuestion,
 } from '../../src/segments/record-exchange.ts';
-import type { RecordQuestion } from '../../src/segments/segment-reading.ts';
+import type { RecordQuestion } from '../../src/segments/record-lookup.ts';
 import { describeEntry, entries, SHARD } from '../support/fixture.ts';
 
 const questions: readonly RecordQuestion[] = [

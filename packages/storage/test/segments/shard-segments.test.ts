@@ -4,12 +4,7 @@ import type { Entry, Index, Term } from '@seriatim/raft';
 import { describe, expect, test } from 'vitest';
 import { nodeFileSystem } from '../../src/files/node-file-system.ts';
 import { defaultStorageConfig } from '../../src/runtime/config.ts';
-import {
-  endOffset,
-  firstOffset,
-  type RecordAnswer,
-  readRecords,
-} from '../../src/segments/segment-reading.ts';
+import { endOffset, firstOffset, type RecordAnswer, readRecords } from '../../src/segments/record-lookup.ts';
 import { ShardSegments, type ShardSegmentsOptions } from '../../src/segments/shard-segments.ts';
 import { describeEntry, entries, SHARD, smallConfig, temporaryDirectory } from '../support/fixture.ts';
 import { ManualClock } from '../support/manual-clock.ts';

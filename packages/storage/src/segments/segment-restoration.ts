@@ -9,6 +9,7 @@ import { type FileSystem, type OpenFile, StorageError } from '../files/ports.ts'
 import { unlinkIfThere } from '../journal/journal-file.ts';
 import { readWholeFile } from '../journal/journal-scan.ts';
 import type { NotFound } from './other-replicas.ts';
+import type { RecordsFound } from './record-lookup.ts';
 import {
   INDEX_SUFFIX,
   SEGMENT_SUFFIX,
@@ -25,7 +26,6 @@ import {
   type SegmentRecord,
 } from './segment-format.ts';
 import { groupPositionsIn, SegmentIndex } from './segment-index.ts';
-import type { RecordsFound } from './segment-reading.ts';
 import type { ShardSegments } from './shard-segments.ts';
 
 /** Bytes of records that are read, asked for and written at a time. */

@@ -1,7 +1,6 @@
 import type { Clock, ShardId } from '@seriatim/multiraft';
 import type { Index } from '@seriatim/raft';
 import { askOthers, type NotFound, type ReplicaLinks } from './other-replicas.ts';
-import type { Segment } from './segment.ts';
 import {
   type BelowFirst,
   endOffset,
@@ -9,8 +8,9 @@ import {
   type RecordQuestion,
   type RecordsFound,
   readRecords,
-} from './segment-reading.ts';
-import { isSound, type RepairResult, repairSegment } from './segment-repair.ts';
+} from './record-lookup.ts';
+import type { Segment } from './segment.ts';
+import { isSound, type RepairResult, repairSegment } from './segment-restoration.ts';
 import type { ShardSegments } from './shard-segments.ts';
 
 /**

@@ -4,8 +4,8 @@
  * state is rebuilt. Otherwise this shard's state is lost, and another replica has to send it.
  */
 import type { Entry, Index, Term } from '@seriatim/raft';
+import { readRecords } from './record-lookup.ts';
 import type { Segment } from './segment.ts';
-import { readRecords } from './segment-reading.ts';
 import { type LogPosition, ShardSegments, type ShardSegmentsOptions } from './shard-segments.ts';
 
 const READ_BYTES = 1024 * 1024;

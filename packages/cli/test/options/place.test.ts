@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { groupName } from '../../src/declarations/subscription-program.ts';
 import { placeOf } from '../../src/options/place.ts';
+import { groupName } from '../../src/syntax/subscription-syntax.ts';
 
 test.each([
   ['earliest', 'earliest'],

@@ -2,10 +2,10 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { NodeId } from '@seriatim/multiraft';
 import { describe, expect, test } from 'vitest';
-import { nodeFileSystem } from '../src/files/node-file-system.ts';
-import { writeSmallFile } from '../src/files/small-file.ts';
-import { type Identity, IdentityKeeper, readIdentity } from '../src/identity.ts';
-import { temporaryDirectory } from './support/fixture.ts';
+import { type Identity, IdentityKeeper, readIdentity } from '../../src/data-directory/identity.ts';
+import { nodeFileSystem } from '../../src/files/node-file-system.ts';
+import { writeSmallFile } from '../../src/files/small-file.ts';
+import { temporaryDirectory } from '../support/fixture.ts';
 
 const files = nodeFileSystem();
 const fresh: Identity = {

@@ -5,11 +5,11 @@
  */
 
 import { dirname, join } from 'node:path/posix';
-import type { FileSystem } from './files/ports.ts';
-import { readSmallFile, writeSmallFile } from './files/small-file.ts';
+import type { FileSystem } from '../files/ports.ts';
+import { readSmallFile, writeSmallFile } from '../files/small-file.ts';
+import { unlinkIfThere } from '../journal/journal-file.ts';
+import { namesIn } from '../journal/journal-scan.ts';
 import type { Identity } from './identity.ts';
-import { unlinkIfThere } from './journal/journal-file.ts';
-import { namesIn } from './journal/journal-scan.ts';
 
 const MOVES_FILE = 'moves';
 

@@ -6,11 +6,11 @@
  */
 
 import { join } from 'node:path/posix';
-import { type FileSystem, StorageError } from './files/ports.ts';
+import { type FileSystem, StorageError } from '../files/ports.ts';
+import { replayJournal } from '../journal/journal-replay.ts';
+import { journalFileName, listJournalFiles, namesIn, scanJournalFile } from '../journal/journal-scan.ts';
+import { type Move, moveTogether } from './atomic-renames.ts';
 import { type Identity, IdentityKeeper, readIdentity, writeIdentity } from './identity.ts';
-import { replayJournal } from './journal/journal-replay.ts';
-import { journalFileName, listJournalFiles, namesIn, scanJournalFile } from './journal/journal-scan.ts';
-import { type Move, moveTogether } from './moves.ts';
 
 export const JOURNAL_DIRECTORY = 'journal';
 export const SEGMENTS_DIRECTORY = 'segments';

@@ -6,8 +6,8 @@
 
 import { join } from 'node:path/posix';
 import type { NodeId } from '@seriatim/multiraft';
-import type { FileSystem } from './files/ports.ts';
-import { readSmallFile, writeSmallFile } from './files/small-file.ts';
+import type { FileSystem } from '../files/ports.ts';
+import { readSmallFile, writeSmallFile } from '../files/small-file.ts';
 
 const IDENTITY_FILE = 'identity';
 const IDENTITY_VERSION = 3;

@@ -1,11 +1,11 @@
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { lockDirectory } from '../src/files/directory-lock.ts';
-import { nodeFileSystem } from '../src/files/node-file-system.ts';
-import { openNodeStore } from '../src/open-node-store.ts';
-import { listSetAside, removeSetAside, restoreSetAside } from '../src/set-aside.ts';
-import { CrashPoint, crashingFiles } from './support/crash.ts';
+import { listSetAside, removeSetAside, restoreSetAside } from '../../src/data-directory/set-aside.ts';
+import { lockDirectory } from '../../src/files/directory-lock.ts';
+import { nodeFileSystem } from '../../src/files/node-file-system.ts';
+import { openNodeStore } from '../../src/open-node-store.ts';
+import { CrashPoint, crashingFiles } from '../support/crash.ts';
 import {
   describeEntry,
   entries,
@@ -15,8 +15,8 @@ import {
   storeOptions,
   temporaryDirectory,
   write,
-} from './support/fixture.ts';
-import { chunksOf, indexes, meta, readAll } from './support/reading.ts';
+} from '../support/fixture.ts';
+import { chunksOf, indexes, meta, readAll } from '../support/reading.ts';
 
 const files = nodeFileSystem();
 

@@ -6,13 +6,13 @@ import { join } from 'node:path/posix';
 import { crc32 } from '@seriatim/bytes';
 import type { ShardId } from '@seriatim/multiraft';
 import { Level } from 'level';
+import { moveTogether } from './data-directory/atomic-renames.ts';
+import type { IdentityKeeper } from './data-directory/identity.ts';
+import { beginSetAside, IMAGES_DIRECTORY } from './data-directory/set-aside.ts';
 import { type FileSystem, StorageError } from './files/ports.ts';
-import type { IdentityKeeper } from './identity.ts';
 import { ImageFileWriter, imageNameOf } from './images/image-file.ts';
 import { chunkKey, decodeFooter, type ImageFooter } from './images/image-format.ts';
 import { namesIn } from './journal/journal-scan.ts';
-import { moveTogether } from './moves.ts';
-import { beginSetAside, IMAGES_DIRECTORY } from './set-aside.ts';
 
 type Store = Level<Uint8Array, Uint8Array>;
 
