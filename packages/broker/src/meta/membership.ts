@@ -2,8 +2,7 @@
 import { META_SHARD, type NodeId, type ShardId } from '@seriatim/multiraft';
 import type { Configuration, ConfigurationChange, ReplicaId } from '@seriatim/raft';
 import { z } from 'zod';
-import type { ReplicaPlacement } from '../contracts/cluster.ts';
-import type { MetaState } from './state.ts';
+import type { PartitionView, ReplicaPlacement } from '../contracts/cluster.ts';
 
 /** Most nodes of a cluster. */
 export const NODES_MAX = 64;
@@ -49,8 +48,15 @@ export const isMembership = (value: unknown): boolean => MEMBERSHIP_SHAPE.safePa
 export const memberOf = (membership: Membership | null, node: NodeId): Member | undefined =>
   membership?.members.find(({ id }) => id === node);
 
+/** The part of the meta state that says where replicas belong. */
+interface Placements {
+  readonly membership: Membership | null;
+  readonly metaReplicas: readonly ReplicaPlacement[];
+  shardOwner(shard: ShardId): { readonly partition: PartitionView } | undefined;
+}
+
 /** The voters and learners that a shard shall have; null: the shard is gone. */
-export function wantedMembers(state: MetaState, shard: ShardId): ConfigurationChange | null {
+export function wantedMembers(state: Placements, shard: ShardId): ConfigurationChange | null {
   const ids = (placed: readonly ReplicaPlacement[]): ReplicaId[] => placed.map(({ replica }) => replica);
   if (shard !== META_SHARD) {
     const owner = state.shardOwner(shard);

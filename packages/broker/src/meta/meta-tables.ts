@@ -1,4 +1,4 @@
-/** Everything the meta state keeps, as plain maps; the command files beside this one change it. */
+/** Everything the meta state keeps, as plain maps. The functions in commands/ change it. */
 
 import type { NodeId, ShardId } from '@seriatim/multiraft';
 import type { ReplicaId } from '@seriatim/raft';
@@ -10,6 +10,7 @@ import {
   FIRST_REPLICA,
   FIRST_SHARD,
   heldReplicas,
+  type MoveGroupsOperation,
   type NodeRecord,
   type Operation,
   type OperationBase,
@@ -152,6 +153,14 @@ export class MetaTables {
   running(id: number): Operation | undefined {
     const operation = this.operations.get(id);
     return operation?.state === 'running' ? operation : undefined;
+  }
+
+  /** Running moves of groups of a topic. */
+  moves(topic: TopicId): readonly MoveGroupsOperation[] {
+    return [...this.operations.values()].filter(
+      (one): one is MoveGroupsOperation =>
+        one.kind === 'moveGroups' && one.state === 'running' && one.topic === topic,
+    );
   }
 
   /** Every partition of every topic. */

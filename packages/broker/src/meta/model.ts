@@ -33,7 +33,7 @@ export const ALTERATIONS_LEVEL = 4;
 export const ACCESS_LEVEL = 5;
 /** Every node knows repairs. */
 export const REPAIRS_LEVEL = 6;
-/** Every node knows nodes that join and leave, labels, and replicas that move. */
+/** Every node knows nodes that join and leave, labels, and replicas that are relocated. */
 export const NODES_LEVEL = 7;
 /** Every node knows the commands and calls that guard against losses and leftovers. */
 export const SAFEGUARDS_LEVEL = 8;
@@ -65,14 +65,14 @@ export interface NodeRecord extends NodeView, Labels {
   readonly featureLevel: number;
 }
 
-/** A partition, with the first members of its shard. Only the meta room needs those. */
+/** A partition, with the first members of its shard. Only the control plane needs those. */
 export interface PartitionRecord extends PartitionView {
   /**
    * Voters of the shard's first configuration; a replica that is not among them begins as a
    * learner.
    */
   readonly founders: readonly ReplicaId[];
-  /** Set during a move: replicas that stay open until those of `replicas` have taken over. */
+  /** Set during a relocation: replicas that stay open until those of `replicas` take over. */
   readonly leaving?: readonly ReplicaPlacement[] | undefined;
 }
 

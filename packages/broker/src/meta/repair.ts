@@ -76,8 +76,8 @@ export function advance(
       note: `Too many groups were parked again. For example, ${failure}`,
     };
   }
-  const room = succeeded < trial ? trial - next : groupsPerSecond * PENDING_SECONDS - pending.length;
-  const turns = state === 'running' ? Math.min(allowance, room, plan.length - next) : 0;
+  const turnsMax = succeeded < trial ? trial - next : groupsPerSecond * PENDING_SECONDS - pending.length;
+  const turns = state === 'running' ? Math.min(allowance, turnsMax, plan.length - next) : 0;
   for (let turn = 0; turn < turns; turn++) pending.push(next + turn);
   return { ...counts, state, note };
 }

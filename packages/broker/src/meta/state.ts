@@ -6,7 +6,6 @@ import type { MetaView, ReplicaPlacement, TopicId, WriterView } from '../contrac
 import type { ActionRecord, SubscriptionDefinitions, SubscriptionId } from '../contracts/subscription.ts';
 import type { AccessTable } from './access-table.ts';
 import { decodeCommand } from './command-codec.ts';
-import { movesOf } from './commands/moves.ts';
 import { executeCommand, type MetaResult } from './execute.ts';
 import { readImage, writeImage } from './image.ts';
 import type { Membership } from './membership.ts';
@@ -125,7 +124,7 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
     }
   }
 
-  // --- For the rest of the meta room
+  // --- For the control plane
 
   /** Last index applied here. */
   get appliedIndex(): Index {
@@ -180,7 +179,7 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
   }
   /** Running moves of groups of a topic. */
   moves(topic: TopicId): readonly MoveGroupsOperation[] {
-    return movesOf(this.#tables, topic);
+    return this.#tables.moves(topic);
   }
   /** Loads of a topic's partitions that decide where the next group goes, in groups. */
   loadsForChoice(topic: TopicId): readonly number[] {
@@ -212,7 +211,7 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
   hasReplicas(node: NodeId): boolean {
     return this.#tables.hasReplicas(node);
   }
-  /** Running moves of replicas. */
+  /** Running relocations of replicas. */
   replicaMoves(): readonly MoveReplicaOperation[] {
     return this.operations().flatMap((one) =>
       one.kind === 'moveReplica' && one.state === 'running' ? one : [],

@@ -186,13 +186,13 @@ const command = fc.oneof(
 );
 
 describe('determinism', () => {
-  test('replicas that apply in other stretches, or start from an image in between, end the same', () => {
+  test('replicas that apply in other batches, or start from an image in between, end the same', () => {
     fc.assert(
       fc.property(
         fc.array(command, { maxLength: 40 }),
         fc.nat({ max: 40 }),
         fc.integer({ min: 1, max: 5 }),
-        (commands, cut, stretch) => {
+        (commands, cut, batch) => {
           const cluster = new FakeMetaShard(1);
           registerNodes(cluster, 3);
           for (const one of commands) cluster.append(encodeCommand(one));
@@ -200,7 +200,7 @@ describe('determinism', () => {
           const whole = new MetaState();
           whole.apply(entries);
           const pieces = new MetaState();
-          for (let at = 0; at < entries.length; at += stretch) pieces.apply(entries.slice(at, at + stretch));
+          for (let at = 0; at < entries.length; at += batch) pieces.apply(entries.slice(at, at + batch));
           const early = new MetaState();
           early.apply(entries.slice(0, cut));
           const restored = new MetaState();

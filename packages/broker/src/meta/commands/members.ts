@@ -1,4 +1,4 @@
-/** Commands of the meta shard that add and remove nodes, and move replicas. */
+/** Commands of the meta shard that add and remove nodes, and relocate replicas. */
 import type { NodeId, ShardId } from '@seriatim/multiraft';
 import type { ReplicaPlacement } from '../../contracts/cluster.ts';
 import { type Member, memberOf, NODES_MAX } from '../membership.ts';
@@ -82,8 +82,8 @@ export function forgetNode(
 }
 
 /**
- * Begins to move a replica. The old one stays open until the operation ends. `from` is null for a
- * partition that has too few replicas. Does nothing if the move is no longer possible.
+ * Begins to relocate a replica. The old one stays open until the operation ends. `from` is null for
+ * a partition that has too few replicas. Does nothing if the relocation is no longer possible.
  */
 export function moveReplica(
   tables: MetaTables,
@@ -104,7 +104,7 @@ export function moveReplica(
     replicas: old === undefined ? [...replicas, next] : replicas.map((one) => (one === old ? next : one)),
     leaving: leaving.filter((one) => one !== next).concat(old ?? []),
   });
-  beginMove(tables, command);
+  beginRelocation(tables, command);
   return DONE;
 }
 
@@ -134,7 +134,7 @@ export function dropLostNodes(
       replicas: left.slice(0, topic.replicas),
       leaving: to === undefined ? undefined : left.slice(topic.replicas),
     });
-    if (to !== undefined) beginMove(tables, { ...command, shard, from: null, to });
+    if (to !== undefined) beginRelocation(tables, { ...command, shard, from: null, to });
   }
   tables.dropNodes(command.nodes, LOST_IDS);
   for (const kind of [
@@ -161,8 +161,8 @@ export function raiseTokens(tables: MetaTables, { time }: { readonly time: numbe
   return DONE;
 }
 
-/** Also ends any earlier move of the shard, which checked an outdated placement. */
-function beginMove(tables: MetaTables, command: Parameters<typeof moveReplica>[1]): void {
+/** Also ends any earlier relocation of the shard, which checked an outdated placement. */
+function beginRelocation(tables: MetaTables, command: Parameters<typeof moveReplica>[1]): void {
   const { shard, from, to, time } = command;
   const topic = tables.owners.get(shard)?.topic;
   if (topic === undefined) return;

@@ -30,7 +30,7 @@ export function moveGroups(
   if (topic.partitions[to] === undefined) {
     return refused('UNKNOWN_PARTITION', `topic "${topic.name}" has no partition ${to}`);
   }
-  const moves = movesOf(tables, topic.id);
+  const moves = tables.moves(topic.id);
   const refusal = tooManyMoves(moves);
   if (refusal !== null) return refusal;
   const underWay = new Set(moves.flatMap((move) => move.groups));
@@ -89,12 +89,4 @@ export function tooManyMoves({ length }: readonly MoveGroupsOperation[]): Refuse
   if (length < MOVES_MAX) return null;
   const message = `${length} moves of groups of this topic run, the limit is ${MOVES_MAX}; try again later`;
   return refused('OVERLOADED', message);
-}
-
-/** Running moves of groups of a topic. */
-export function movesOf(tables: MetaTables, topic: TopicId): readonly MoveGroupsOperation[] {
-  return [...tables.operations.values()].filter(
-    (one): one is MoveGroupsOperation =>
-      one.kind === 'moveGroups' && one.state === 'running' && one.topic === topic,
-  );
 }

@@ -1,7 +1,4 @@
-/**
- * The commands that create, reset, delete and pause subscriptions, and the last step of their
- * operations.
- */
+/** Commands on subscriptions, and the last step of their operations. */
 
 import { isDeepStrictEqual } from 'node:util';
 import type { TopicId } from '../../contracts/cluster.ts';
@@ -158,7 +155,7 @@ export function deleteSubscription(
   return start(tables, command, { kind: 'deleteSubscription', topic, name, subscription, generation });
 }
 
-/** Pauses or resumes deliveries of the whole subscription. Records no action if nothing changes. */
+/** Pauses or unpauses the whole subscription. Records no action if nothing changes. */
 export function pauseSubscription(
   tables: MetaTables,
   command: {
