@@ -21,6 +21,4 @@ export type { Decoded } from './method-definition.ts';
 export * from './produce-stream-codec.ts';
 export * from './server-handlers.ts';
 export * from './setting-names.ts';
-export * from './walk-error.ts';
-export * from './walked-request.ts';
 export * from './wire.ts';
