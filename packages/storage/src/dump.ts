@@ -5,6 +5,8 @@
 import { join } from 'node:path/posix';
 import type { ShardId } from '@seriatim/multiraft';
 import { readIdentity } from './data-directory/identity.ts';
+import { IMAGES_DIRECTORY, JOURNAL_DIRECTORY, SEGMENTS_DIRECTORY } from './data-directory/set-aside.ts';
+import { namesIn, readWholeFile } from './files/file-operations.ts';
 import type { FileSystem } from './files/ports.ts';
 import { imageNameOf, readFooter, soundChunks } from './images/image-file.ts';
 import type { ImageFooter } from './images/image-format.ts';
@@ -12,8 +14,6 @@ import { decodeRecords, type JournalRecord } from './journal/journal-format.ts';
 import {
   journalFileName,
   listJournalFiles,
-  namesIn,
-  readWholeFile,
   type ScannedFile,
   scanJournalFile,
 } from './journal/journal-scan.ts';
@@ -36,7 +36,7 @@ export async function* dumpJournal(files: FileSystem, directory: string): DumpLi
   yield identity.type === 'found'
     ? `identity ${JSON.stringify(identity.identity)}`
     : `identity ${identity.type}`;
-  const journals = join(directory, 'journal');
+  const journals = join(directory, JOURNAL_DIRECTORY);
   for (const number of await listJournalFiles(files, journals)) {
     const scanned: ScannedFile | string = await scanJournalFile(files, journals, number, []);
     const name = journalFileName(number);
@@ -56,8 +56,8 @@ export async function* dumpJournal(files: FileSystem, directory: string): DumpLi
 
 /** Segments of all shards, record by record. */
 export async function* dumpSegments(files: FileSystem, dataDirectory: string): DumpLines {
-  const root = join(dataDirectory, 'segments');
-  for (const directory of (await namesIn(files, root)) ?? []) {
+  const root = join(dataDirectory, SEGMENTS_DIRECTORY);
+  for (const directory of await namesIn(files, root)) {
     const { shard, base } = ownerOfDirectory(directory);
     yield base === 0 ? `shard ${shard}` : `shard ${shard}, received with the image at ${base}`;
     for (const name of await files.list(join(root, directory))) {
@@ -71,8 +71,8 @@ export async function* dumpSegments(files: FileSystem, dataDirectory: string): D
 
 /** State images: footers, and whether all their chunks are there. */
 export async function* dumpImages(files: FileSystem, dataDirectory: string): DumpLines {
-  const directory = join(dataDirectory, 'images');
-  for (const file of (await namesIn(files, directory)) ?? []) {
+  const directory = join(dataDirectory, IMAGES_DIRECTORY);
+  for (const file of await namesIn(files, directory)) {
     const name = imageNameOf(file);
     if (name === null) {
       yield `other file ${file}`;

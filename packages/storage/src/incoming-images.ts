@@ -38,14 +38,14 @@ export class IncomingImages {
     const records = new IncomingRecords(options, meta, own);
     const earlier = interrupted.get(shard);
     interrupted.delete(shard);
-    const resumed = this.settled().then(() => earlier && records.resume(earlier));
+    const takenOver = this.settled().then(() => earlier && records.takeOver(earlier));
     let isComplete = false;
     return {
       add: (chunk) => disk.run(() => writer.add(chunk)),
-      addRecords: (piece) => resumed.then(() => records.add(piece)),
-      lastRecord: () => resumed.then(() => records.last),
+      addRecords: (piece) => takenOver.then(() => records.add(piece)),
+      lastRecord: () => takenOver.then(() => records.last),
       complete: async () => {
-        await resumed;
+        await takenOver;
         const segments = await records.seal();
         const footer = { first: segments.first, endOffset: endOffset(segments) };
         await disk.run(async () => images.adopt(await writer.complete(footer)));
@@ -55,7 +55,7 @@ export class IncomingImages {
       },
       abort: async () => {
         if (isComplete) return;
-        await resumed;
+        await takenOver;
         await records.suspend();
         await disk.run(() => writer.abort());
         interrupted.set(shard, { directory: options.directory, base: meta.index });

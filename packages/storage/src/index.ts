@@ -21,7 +21,7 @@ export {
   openNodeStore,
 } from './open-node-store.ts';
 export { defaultStorageConfig, type StorageConfig } from './runtime/config.ts';
-export type { RepairStatistics, Unreadable } from './segments/damaged-segments.ts';
+export type { DamageStatistics, Unreadable } from './segments/damaged-segments.ts';
 export type { ReplicaLinks } from './segments/other-replicas.ts';
 export type { BelowFirst, RecordsFound } from './segments/record-lookup.ts';
 export { decodePiece, encodePiece, type RecordPiece } from './segments/segment-copy.ts';

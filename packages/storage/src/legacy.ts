@@ -1,18 +1,18 @@
 /**
- * Converts images that an earlier version kept in LevelDB. They are copied into files when such a
+ * Converts images that an earlier release kept in LevelDB. They are copied into files when such a
  * directory is first opened.
  */
 import { join } from 'node:path/posix';
 import { crc32 } from '@seriatim/bytes';
 import type { ShardId } from '@seriatim/multiraft';
 import { Level } from 'level';
-import { moveTogether } from './data-directory/atomic-renames.ts';
+import { renameTogether } from './data-directory/atomic-renames.ts';
 import type { IdentityKeeper } from './data-directory/identity.ts';
 import { beginSetAside, IMAGES_DIRECTORY } from './data-directory/set-aside.ts';
+import { namesIn } from './files/file-operations.ts';
 import { type FileSystem, StorageError } from './files/ports.ts';
 import { ImageFileWriter, imageNameOf } from './images/image-file.ts';
 import { chunkKey, decodeFooter, type ImageFooter } from './images/image-format.ts';
-import { namesIn } from './journal/journal-scan.ts';
 
 type Store = Level<Uint8Array, Uint8Array>;
 
@@ -30,12 +30,12 @@ export async function convertLevelImages(
   keeper: IdentityKeeper,
 ): Promise<readonly string[]> {
   const images = join(directory, IMAGES_DIRECTORY);
-  const names = (await namesIn(files, images)) ?? [];
+  const names = await namesIn(files, images);
   if (!names.some((name) => name === 'CURRENT' || name.startsWith('MANIFEST-'))) return [];
   // The earlier program creates an empty database beside the image files before it refuses them.
   if (names.some((name) => imageNameOf(name) !== null)) return [];
   const converted = join(directory, CONVERTED_DIRECTORY);
-  for (const name of (await namesIn(files, converted)) ?? []) await files.unlink(join(converted, name));
+  for (const name of await namesIn(files, converted)) await files.unlink(join(converted, name));
   await files.makeDirectory(converted);
   // Without CURRENT LevelDB would begin a new database and remove the tables of the old one.
   const damage = names.includes('CURRENT')
@@ -43,11 +43,11 @@ export async function convertLevelImages(
     : [`${images}: the file CURRENT is missing`];
   await keeper.update({ isConverted: true });
   const aside = await beginSetAside(files, directory, keeper.current);
-  const moves = [
+  const renames = [
     { from: IMAGES_DIRECTORY, to: join(aside, IMAGES_DIRECTORY) },
     { from: CONVERTED_DIRECTORY, to: IMAGES_DIRECTORY },
   ];
-  await moveTogether(files, directory, moves, {}, (change) => keeper.update(change));
+  await renameTogether(files, directory, keeper, renames, {});
   return damage;
 }
 

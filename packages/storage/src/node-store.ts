@@ -17,7 +17,7 @@ import type { Journal, JournalStatistics } from './journal/journal.ts';
 import { journalLimits } from './journal/journal-limits.ts';
 import type { StorageConfig } from './runtime/config.ts';
 import { invariant } from './runtime/invariant.ts';
-import { type RepairStatistics, SegmentRepairs } from './segments/damaged-segments.ts';
+import { DamagedSegments, type DamageStatistics } from './segments/damaged-segments.ts';
 import type { InterruptedTransfer } from './segments/incoming-records.ts';
 import { askOthers, type ReplicaLinks } from './segments/other-replicas.ts';
 import { decodeQuestion, encodeAnswer } from './segments/record-exchange.ts';
@@ -58,7 +58,7 @@ export interface StorageStatistics {
   readonly journalFileBytes: number;
   readonly freeBytes: number;
   readonly status: FreeSpaceStatus;
-  readonly repairs: RepairStatistics;
+  readonly repairs: DamageStatistics;
 }
 
 /**
@@ -73,7 +73,7 @@ export class NodeStore implements LogStore {
   /** Who this node is. */
   readonly identity: IdentityKeeper;
   readonly #parts: NodeStoreParts;
-  readonly #repairs: SegmentRepairs;
+  readonly #damaged: DamagedSegments;
   readonly #scrub: Scrub;
   readonly #shards: Map<ShardId, StoredShard>;
   readonly #incoming: IncomingImages;
@@ -92,15 +92,15 @@ export class NodeStore implements LogStore {
     this.#space = parts.space;
     const find = (shard: ShardId): ShardSegments | undefined => this.#shards.get(shard)?.segments;
     const { clock, fault, unsound } = parts;
-    this.#repairs = new SegmentRepairs({ clock, find, onFault: fault });
+    this.#damaged = new DamagedSegments({ clock, find, onFault: fault });
     const remove = (shard: ShardId, index: Index): void => this.#removeBefore(shard, index);
     this.segments = segmentReader(
       find,
-      this.#repairs,
+      this.#damaged,
       remove,
       (shard) => this.#shards.get(shard)?.canEndNewest,
     );
-    for (const { shard, segment } of unsound) this.#repairs.mark(shard, segment);
+    for (const { shard, segment } of unsound) this.#damaged.mark(shard, segment);
     this.#scrub = new Scrub({ ...parts, steps: () => this.#scrubSteps(), onFault: fault });
   }
 
@@ -113,7 +113,7 @@ export class NodeStore implements LogStore {
     this.#scrub.start();
   }
 
-  /** Whether the disk has enough room. The store itself writes on until the disk refuses. */
+  /** Whether the disk has enough space. The store itself writes on until the disk refuses. */
   status(): FreeSpaceStatus {
     return this.#space.status;
   }
@@ -125,23 +125,23 @@ export class NodeStore implements LogStore {
       journalFileBytes: this.#journal.fileBytes,
       freeBytes: this.#space.freeBytes,
       status: this.#space.status,
-      repairs: this.#repairs.statistics(),
+      repairs: this.#damaged.statistics(),
     };
   }
 
   /**
    * Connects the store to other replicas. From now on it reads damaged records from them, and
-   * repairs its own files. `report` receives a text for people about each event.
+   * restores its own files. `report` receives a text for people about each event.
    */
   connectReplicas(links: ReplicaLinks, report: (event: string) => void): void {
     this.#links = links;
-    this.#repairs.connect(links, report);
+    this.#damaged.connect(links, report);
   }
 
   /** Answers another replica's question for records from this disk. Rejects broken bytes. */
   async answer(question: Uint8Array): Promise<Uint8Array> {
     const asked = decodeQuestion(question);
-    return encodeAnswer(asked.shard, await this.#repairs.readHere(asked.shard, asked.question));
+    return encodeAnswer(asked.shard, await this.#damaged.readHere(asked.shard, asked.question));
   }
 
   /** Whether a replica of this shard is here. */
@@ -167,7 +167,7 @@ export class NodeStore implements LogStore {
         `shard ${shard}: reset to ${reset.index} without its image`,
       );
       stored.reset(incoming.segments);
-      this.#repairs.markMissing(shard, incoming.segments);
+      this.#damaged.markMissing(shard, incoming.segments);
     }
     stored.write(entries);
     this.#journal.write(write, durable);
@@ -181,7 +181,7 @@ export class NodeStore implements LogStore {
     invariant(stored !== undefined, `shard ${shard} is not stored here`);
     const waiting = stored.readWaiting(from, bytesMax);
     if (waiting !== null) return { type: 'entries', ...waiting };
-    const found = await this.#guard(() => this.#repairs.read(shard, { type: 'index', from, bytesMax }));
+    const found = await this.#guard(() => this.#damaged.read(shard, { type: 'index', from, bytesMax }));
     if (found?.type === 'records') {
       const { previousTerm, records } = found;
       return { type: 'entries', previousTerm, entries: records.map(({ entry }) => entry) };
@@ -293,7 +293,7 @@ export class NodeStore implements LogStore {
   async close(): Promise<void> {
     this.#space.close();
     await this.#scrub.close();
-    await this.#repairs.close();
+    await this.#damaged.close();
     await this.#incoming.settled();
     const lastFrame = await this.#journal.close();
     for (const { segments } of this.#shards.values()) await segments.close();
@@ -310,7 +310,7 @@ export class NodeStore implements LogStore {
       },
       ...segments.segments
         .filter(({ closed }) => closed)
-        .map((segment): ScrubStep => ({ run: (pace) => this.#repairs.check(shard, segment, pace) })),
+        .map((segment): ScrubStep => ({ run: (pace) => this.#damaged.check(shard, segment, pace) })),
     ]);
   }
 
@@ -319,7 +319,7 @@ export class NodeStore implements LogStore {
     const stored = this.#shards.get(shard);
     if (stored === undefined || stored.hasDamagedImage) return;
     stored.hasDamagedImage = true;
-    this.#repairs.report(`the state image of shard ${shard} is damaged on disk and will be written again`);
+    this.#damaged.report(`the state image of shard ${shard} is damaged on disk and will be written again`);
   }
 
   async *#watched(shard: ShardId, chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
@@ -374,7 +374,7 @@ export class NodeStore implements LogStore {
         stored.isPressed = true;
         continue;
       }
-      // An image will cover committed entries, and a full disk needs its last room for that.
+      // An image will cover committed entries, and a full disk needs its last space for that.
       if (this.status() === 'stop' && stored.segments.next <= stored.recoveredCommit) continue;
       const bytes = stored.waiting.reduce((sum, { data }) => sum + data.length, 0);
       if (bytes * 2 < totalBytes && this.#space.claim(bytes, 2 * fileBytes))

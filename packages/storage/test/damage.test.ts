@@ -32,7 +32,7 @@ type Outcome =
    * The vote and the log are there; records at rest are missing on this replica until others give
    * them.
    */
-  | 'to repair'
+  | 'to restore'
   /** Reported as lost: the node takes no part before it has new replicas. */
   | 'lost'
   /** Does not start, and says which directory is wrong. */
@@ -110,7 +110,7 @@ async function outcomeOf(directory: string): Promise<Outcome> {
     store.committed(SHARD, shard?.entries ?? [], describeEntry);
     const found = await readable(store);
     expect(found).toEqual(entries(1, LAST, BYTES).filter(({ index }) => hasIndex(found, index)));
-    return found.length === LAST ? 'sound' : 'to repair';
+    return found.length === LAST ? 'sound' : 'to restore';
   } finally {
     await store.close();
   }
@@ -200,10 +200,10 @@ const kinds: Readonly<
   'closed segment': {
     file: inside(SEGMENTS, '.segment', first),
     outcomes: {
-      'a flipped bit': ['to repair', 'sound'],
-      'a page of zeros': ['to repair'],
-      truncation: ['to repair'],
-      deletion: ['to repair'],
+      'a flipped bit': ['to restore', 'sound'],
+      'a page of zeros': ['to restore'],
+      truncation: ['to restore'],
+      deletion: ['to restore'],
       // All replicas of a shard have the same segments.
       'the file of another node': ['sound'],
       'an older copy': ['sound'],
@@ -212,12 +212,12 @@ const kinds: Readonly<
   'open segment': {
     file: inside(SEGMENTS, '.segment', last),
     outcomes: {
-      'a flipped bit': ['to repair', 'sound'],
-      'a page of zeros': ['to repair', 'sound'],
-      truncation: ['to repair', 'sound'],
-      deletion: ['to repair', 'sound'],
-      'the file of another node': ['to repair', 'sound'],
-      'an older copy': ['to repair', 'sound'],
+      'a flipped bit': ['to restore', 'sound'],
+      'a page of zeros': ['to restore', 'sound'],
+      truncation: ['to restore', 'sound'],
+      deletion: ['to restore', 'sound'],
+      'the file of another node': ['to restore', 'sound'],
+      'an older copy': ['to restore', 'sound'],
     },
   },
   'index of a segment': {

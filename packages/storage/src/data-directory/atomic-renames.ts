@@ -1,67 +1,66 @@
 /**
- * Moves several directories of a closed store in one atomic step. A file first lists the moves and
- * the matching change of the identity. After a crash, the next start finds this file and completes
- * the step. So the result is either the old state or the new one.
+ * Renames several directories of a closed store in one atomic step. A file first lists the renames
+ * and the matching change of the identity. After a crash, the next start finds this file and
+ * completes the step. So the result is either the old state or the new one.
  */
 
 import { dirname, join } from 'node:path/posix';
+import { ifMissing, unlinkIfThere } from '../files/file-operations.ts';
 import type { FileSystem } from '../files/ports.ts';
 import { readSmallFile, writeSmallFile } from '../files/small-file.ts';
-import { unlinkIfThere } from '../journal/journal-file.ts';
-import { namesIn } from '../journal/journal-scan.ts';
-import type { Identity } from './identity.ts';
+import type { Identity, IdentityKeeper } from './identity.ts';
 
-const MOVES_FILE = 'moves';
+/** Name of the file that holds a {@link Step} until it is complete. */
+const STEP_FILE = 'moves';
 
-/**
- * A directory and its new path, both relative to the data directory. The new path must not exist.
- */
-export interface Move {
+/** A directory and its new path, both relative to the data directory. `to` must not exist. */
+export interface Rename {
   readonly from: string;
   readonly to: string;
 }
 
-/** Makes a change of the identity durable. */
-export type UpdateIdentity = (change: Partial<Identity>) => Promise<void>;
-
-/** Makes all moves and the change of the identity. They are durable when it resolves. */
-export async function moveTogether(
-  files: FileSystem,
-  directory: string,
-  moves: readonly Move[],
-  change: Partial<Identity>,
-  update: UpdateIdentity,
-): Promise<void> {
-  await writeSmallFile(files, join(directory, MOVES_FILE), JSON.stringify({ moves, change }));
-  await completeMoves(files, directory, update);
+/** The names of these fields are stored. */
+interface Step {
+  readonly moves: readonly Rename[];
+  readonly change: Partial<Identity>;
 }
 
-/** Completes a step that a crash interrupted, if there is one. */
-export async function completeMoves(
+/** Makes all renames and the change of the identity. They are durable when it resolves. */
+export async function renameTogether(
   files: FileSystem,
   directory: string,
-  update: UpdateIdentity,
+  keeper: IdentityKeeper,
+  renames: readonly Rename[],
+  change: Partial<Identity>,
 ): Promise<void> {
-  const path = join(directory, MOVES_FILE);
+  const step: Step = { moves: renames, change };
+  await writeSmallFile(files, join(directory, STEP_FILE), JSON.stringify(step));
+  await completeRenames(files, directory, keeper);
+}
+
+/** Completes a step that a crash interrupted, if any. `keeper` is null if the identity is lost. */
+export async function completeRenames(
+  files: FileSystem,
+  directory: string,
+  keeper: IdentityKeeper | null,
+): Promise<void> {
+  const path = join(directory, STEP_FILE);
   const read = await readSmallFile(files, path);
   if (read.type === 'missing') return;
   if (read.type === 'found') {
-    const { moves, change } = JSON.parse(read.text) as {
-      readonly moves: readonly Move[];
-      readonly change: Partial<Identity>;
-    };
-    for (const { from, to } of moves) await move(files, join(directory, from), join(directory, to));
-    await update(change);
+    const step = JSON.parse(read.text) as Step;
+    for (const { from, to } of step.moves) await rename(files, join(directory, from), join(directory, to));
+    await keeper?.update(step.change);
   }
   // A damaged list can't be used. The start that follows checks which data is where.
   await unlinkIfThere(files, path);
   await files.syncDirectory(directory);
 }
 
-async function move(files: FileSystem, from: string, to: string): Promise<void> {
-  // If the new path exists, the move was made before the crash. The old path may hold something
+async function rename(files: FileSystem, from: string, to: string): Promise<void> {
+  // If the new path exists, the rename was made before the crash. The old path may hold something
   // else now.
-  if ((await namesIn(files, to)) !== null) return;
+  if ((await files.list(to).catch(ifMissing(null))) !== null) return;
   await files.makeDirectory(dirname(to));
   await files.rename(from, to);
   await files.syncDirectory(dirname(to));

@@ -6,10 +6,11 @@
  */
 
 import { join } from 'node:path/posix';
+import { ifMissing, namesIn } from '../files/file-operations.ts';
 import { type FileSystem, StorageError } from '../files/ports.ts';
 import { replayJournal } from '../journal/journal-replay.ts';
-import { journalFileName, listJournalFiles, namesIn, scanJournalFile } from '../journal/journal-scan.ts';
-import { type Move, moveTogether } from './atomic-renames.ts';
+import { journalFileName, listJournalFiles, scanJournalFile } from '../journal/journal-scan.ts';
+import { type Rename, renameTogether } from './atomic-renames.ts';
 import { type Identity, IdentityKeeper, readIdentity, writeIdentity } from './identity.ts';
 
 export const JOURNAL_DIRECTORY = 'journal';
@@ -44,8 +45,8 @@ export async function setAside(
   keeper: IdentityKeeper,
   change: Partial<Identity>,
 ): Promise<void> {
-  const moves = await movesAside(files, directory, keeper.current);
-  await moveTogether(files, directory, moves, change, (changed) => keeper.update(changed));
+  const renames = await renamesAside(files, directory, keeper.current);
+  await renameTogether(files, directory, keeper, renames, change);
 }
 
 /**
@@ -63,7 +64,7 @@ export async function removeSetAside(files: FileSystem, directory: string): Prom
     }
     await removeTree(files, place);
   }
-  await removeEmpty(files, join(directory, SET_ASIDE_DIRECTORY));
+  await files.removeDirectory(join(directory, SET_ASIDE_DIRECTORY)).catch(ifMissing(undefined));
 }
 
 /**
@@ -87,17 +88,18 @@ export async function restoreSetAside(files: FileSystem, directory: string, numb
   if (replayed.lastFrame < lastFrame)
     throw damaged(`${journals}: frames after ${replayed.lastFrame} are missing`);
   const keeper = new IdentityKeeper(files, directory, current);
-  const moves = await movesAside(files, directory, current);
+  const renames = await renamesAside(files, directory, current);
   for (const part of PARTS) {
-    if (((await namesIn(files, join(place, part))) ?? []).length === 0) continue;
+    if ((await namesIn(files, join(place, part))).length === 0) continue;
     const here = join(directory, part);
-    if (!moves.some(({ from }) => from === part)) await removeEmpty(files, here);
-    moves.push({ from: join(SET_ASIDE_DIRECTORY, String(number), part), to: part });
+    if (!renames.some(({ from }) => from === part))
+      await files.removeDirectory(here).catch(ifMissing(undefined));
+    renames.push({ from: join(SET_ASIDE_DIRECTORY, String(number), part), to: part });
   }
   const clusterId = known?.clusterId || current.clusterId;
   const losses = known?.losses ?? [];
   const change = { clusterId, journal, journalBegun: true, lastFrame, losses, time: known?.time ?? null };
-  await moveTogether(files, directory, moves, change, (changed) => keeper.update(changed));
+  await renameTogether(files, directory, keeper, renames, change);
   await removeTree(files, place);
 }
 
@@ -111,7 +113,7 @@ export async function beginSetAside(
   identity: Identity,
 ): Promise<string> {
   const last = (await numbersIn(files, directory)).at(-1) ?? 0;
-  const names = (await namesIn(files, placeOf(directory, last))) ?? [];
+  const names = await namesIn(files, placeOf(directory, last));
   // A crash right after this step leaves a directory with nothing but the identity. Use it again.
   const isUnused = last > 0 && names.every((name) => name.startsWith('identity'));
   const number = isUnused ? last : last + 1;
@@ -131,15 +133,15 @@ function placeOf(directory: string, number: number): string {
 }
 
 async function numbersIn(files: FileSystem, directory: string): Promise<readonly number[]> {
-  const names = (await namesIn(files, join(directory, SET_ASIDE_DIRECTORY))) ?? [];
+  const names = await namesIn(files, join(directory, SET_ASIDE_DIRECTORY));
   return names.map(Number).sort((a, b) => a - b);
 }
 
-/** The moves that set all non-empty parts aside. */
-async function movesAside(files: FileSystem, directory: string, identity: Identity): Promise<Move[]> {
+/** The renames that set all non-empty parts aside. */
+async function renamesAside(files: FileSystem, directory: string, identity: Identity): Promise<Rename[]> {
   const held: string[] = [];
   for (const part of PARTS) {
-    if (((await namesIn(files, join(directory, part))) ?? []).length > 0) held.push(part);
+    if ((await namesIn(files, join(directory, part))).length > 0) held.push(part);
   }
   if (held.length === 0) return [];
   const aside = await beginSetAside(files, directory, identity);
@@ -156,14 +158,6 @@ async function journalNameIn(files: FileSystem, journals: string): Promise<numbe
   const scanned = await scanJournalFile(files, journals, first, []);
   if (typeof scanned === 'string') throw damaged(`${join(journals, journalFileName(first))}: ${scanned}`);
   return scanned.head.journal;
-}
-
-async function removeEmpty(files: FileSystem, directory: string): Promise<void> {
-  try {
-    await files.removeDirectory(directory);
-  } catch (error) {
-    if (!(error instanceof StorageError && error.code === 'notFound')) throw error;
-  }
 }
 
 async function removeTree(files: FileSystem, directory: string): Promise<void> {

@@ -57,7 +57,7 @@ export class FreeSpaceWatch {
   }
 
   /**
-   * True if there is room for a write that is optional. Between two checks, such writes together
+   * True if there is space for a write that is optional. Between two checks, such writes together
    * get half of the free space above `spareBytes`.
    */
   claim(bytes: number, spareBytes: number): boolean {
@@ -85,14 +85,10 @@ export class FreeSpaceWatch {
     this.#looking = false;
     this.#claimed = 0;
     if (this.#closed) return;
-    this.#judge();
-    this.#onLook();
-    this.#cancel = this.#clock.after(this.#config.freeCheckMilliseconds, () => void this.#look());
-  }
-
-  #judge(): void {
     const { freeBytesRefuse, freeBytesStop } = this.#config;
     if (this.#free >= freeBytesRefuse) this.#status = 'ok';
     else this.#status = this.#free >= freeBytesStop ? 'refuse' : 'stop';
+    this.#onLook();
+    this.#cancel = this.#clock.after(this.#config.freeCheckMilliseconds, () => void this.#look());
   }
 }

@@ -2,9 +2,8 @@
 
 import { dirname } from 'node:path/posix';
 import { crc32 } from '@seriatim/bytes';
-import { unlinkIfThere } from '../journal/journal-file.ts';
-import { readWholeFile } from '../journal/journal-scan.ts';
-import { type FileSystem, StorageError } from './ports.ts';
+import { ifMissing, readWholeFile, unlinkIfThere } from './file-operations.ts';
+import type { FileSystem } from './ports.ts';
 
 /** What a small file holds. `damaged`: it is there, but not as it was written. */
 export type SmallFile =
@@ -27,13 +26,9 @@ export async function writeSmallFile(files: FileSystem, path: string, text: stri
 
 /** Reads a file written by {@link writeSmallFile}. */
 export async function readSmallFile(files: FileSystem, path: string): Promise<SmallFile> {
-  let bytes: Buffer;
-  try {
-    bytes = Buffer.from(await readWholeFile(files, path));
-  } catch (error) {
-    if (error instanceof StorageError && error.code === 'notFound') return { type: 'missing' };
-    throw error;
-  }
+  const read = await readWholeFile(files, path).catch(ifMissing(null));
+  if (read === null) return { type: 'missing' };
+  const bytes = Buffer.from(read);
   const body = bytes.subarray(9);
   if (bytes.subarray(0, 9).toString('latin1') !== `${checksumOf(body)}\n`) return { type: 'damaged' };
   return { type: 'found', text: body.toString('utf8') };

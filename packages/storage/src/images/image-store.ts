@@ -1,7 +1,7 @@
 import { join } from 'node:path/posix';
 import type { ShardId } from '@seriatim/multiraft';
+import { unlinkIfThere } from '../files/file-operations.ts';
 import { type FileSystem, StorageError } from '../files/ports.ts';
-import { unlinkIfThere } from '../journal/journal-file.ts';
 import {
   ImageFileWriter,
   type ImageSubject,

@@ -3,8 +3,9 @@
 import { join } from 'node:path/posix';
 import type { ShardId } from '@seriatim/multiraft';
 import type { Index } from '@seriatim/raft';
+import { unlinkIfThere } from '../files/file-operations.ts';
 import type { FileSystem, OpenFile } from '../files/ports.ts';
-import { encodeHead, FRAME_ALIGNMENT } from './journal-format.ts';
+import { encodeHead, FRAME_ALIGNMENT, type JournalHead } from './journal-format.ts';
 import { journalFileName } from './journal-scan.ts';
 
 /** What the journal remembers about a file until it is removed. */
@@ -14,6 +15,14 @@ export interface JournalFileExtent {
   bytes: number;
   /** For each shard, the highest index whose newest version is in this file. */
   readonly highest: Map<ShardId, Index>;
+}
+
+/** Notes that a shard's entries from `index` on no longer count, so no file is needed for them. */
+export function forgetFrom(extents: readonly JournalFileExtent[], shard: ShardId, index: number): void {
+  for (const { highest } of extents) {
+    const known = highest.get(shard);
+    if (known !== undefined && known >= index) highest.set(shard, (index - 1) as Index);
+  }
 }
 
 /** A file open for frames. */
@@ -27,29 +36,21 @@ export interface WritableJournalFile {
   readonly bytes: number;
 }
 
-/** What a new file is made of. */
-export interface JournalFileOptions {
-  readonly files: FileSystem;
-  readonly directory: string;
-  readonly journal: number;
-  readonly bytes: number;
-  readonly salt: number;
-}
-
 /**
  * Creates a journal file. Its head and zeros are durable before it gets its final name, and the
  * name is durable when this resolves. So a file with a final name had an undamaged head.
  */
 export async function createJournalFile(
-  options: JournalFileOptions,
-  file: number,
+  files: FileSystem,
+  directory: string,
+  head: JournalHead,
 ): Promise<WritableJournalFile> {
-  const { files, directory, bytes, salt } = options;
+  const { file, bytes, salt } = head;
   const path = join(directory, journalFileName(file));
   const temporary = `${path}.new`;
   await unlinkIfThere(files, temporary);
   const handle = await files.create(temporary);
-  await handle.write(0, [encodeHead({ file, journal: options.journal, bytes, salt })]);
+  await handle.write(0, [encodeHead(head)]);
   await handle.preallocate(bytes);
   await handle.sync();
   await files.rename(temporary, path);
@@ -61,13 +62,4 @@ export async function createJournalFile(
 /** Closes both handles of a file. */
 export async function closeJournalFile({ handle, durable }: WritableJournalFile): Promise<void> {
   await Promise.all([handle.close(), durable.close()]);
-}
-
-/** Removes a file that may not exist. */
-export async function unlinkIfThere(files: FileSystem, path: string): Promise<void> {
-  try {
-    await files.unlink(path);
-  } catch (error) {
-    if ((error as { readonly code?: string }).code !== 'notFound') throw error;
-  }
 }

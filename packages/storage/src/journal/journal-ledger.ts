@@ -1,7 +1,7 @@
 import type { ByteWriter } from '@seriatim/bytes';
 import type { ShardId, ShardWrite } from '@seriatim/multiraft';
 import type { Entry, Index, ReplicaId, Term } from '@seriatim/raft';
-import type { JournalFileExtent } from './journal-file.ts';
+import { forgetFrom, type JournalFileExtent } from './journal-file.ts';
 import { encodeRecord, type JournalShardState } from './journal-format.ts';
 
 type ShardState = { -readonly [K in keyof JournalShardState]: JournalShardState[K] };
@@ -109,10 +109,7 @@ export function noteExtents(
   touched: ReadonlyMap<ShardId, Touched>,
 ): void {
   for (const [shard, { from, to }] of touched) {
-    for (const { highest } of extents) {
-      const known = highest.get(shard);
-      if (known !== undefined && known >= from) highest.set(shard, (from - 1) as Index);
-    }
+    forgetFrom(extents, shard, from);
     extent.highest.set(shard, to);
   }
 }

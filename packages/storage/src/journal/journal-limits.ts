@@ -2,20 +2,22 @@ import { JOURNAL_FILE_BYTES_MIN, type StorageConfig } from '../runtime/config.ts
 
 /** The smallest file is this part of the configured size. */
 const SMALLEST_FILE_PART = 32;
-/** Two files are allocated at a time, and together they take at most a quarter of the room. */
-const FILES_IN_ROOM = 8;
+/** Two files are allocated at a time, and together they take at most a quarter of the space. */
+const FILES_IN_SPACE = 8;
 
 /**
- * The size of a journal file, and of all files together. Both shrink with the room above the upper
- * floor. Otherwise the journal alone could keep a small disk full, whatever retention removes.
+ * The size of a journal file, and of all files together. Both shrink with the free space above
+ * `freeBytesRefuse`. Otherwise the journal alone could keep a small disk full, whatever retention
+ * removes.
  */
 export function journalLimits(
   { freeBytesRefuse, journalBytesMax, journalFileBytes }: StorageConfig,
   freeBytes: number,
 ): { readonly fileBytes: number; readonly totalBytes: number } {
-  const room = freeBytes - freeBytesRefuse;
+  const space = freeBytes - freeBytesRefuse;
   const smallest = Math.max(JOURNAL_FILE_BYTES_MIN, journalFileBytes / SMALLEST_FILE_PART);
   let fileBytes = journalFileBytes;
-  while (fileBytes >= 2 * smallest && fileBytes * FILES_IN_ROOM > room) fileBytes = Math.floor(fileBytes / 2);
-  return { fileBytes, totalBytes: Math.min(journalBytesMax, Math.max(journalFileBytes / 2, room)) };
+  while (fileBytes >= 2 * smallest && fileBytes * FILES_IN_SPACE > space)
+    fileBytes = Math.floor(fileBytes / 2);
+  return { fileBytes, totalBytes: Math.min(journalBytesMax, Math.max(journalFileBytes / 2, space)) };
 }

@@ -4,6 +4,7 @@ import { join } from 'node:path/posix';
 import type { ShardId } from '@seriatim/multiraft';
 import type { Entry, Index, ReplicaId, Term } from '@seriatim/raft';
 import type { FileSystem } from '../files/ports.ts';
+import { forgetFrom, type JournalFileExtent } from './journal-file.ts';
 import { decodeRecords, type JournalRecord } from './journal-format.ts';
 import { type JournalFrame, listJournalFiles, scanJournalFile } from './journal-scan.ts';
 
@@ -23,21 +24,12 @@ export interface ReplayedShard {
   entries: Entry[];
 }
 
-/**
- * A file that stays. `highest` holds, for each shard, the highest index whose newest version is in
- * it.
- */
-export interface ReplayedFile {
-  readonly file: number;
-  readonly bytes: number;
-  readonly highest: Map<ShardId, Index>;
-}
-
 /** A journal without damage. */
 export interface ReplayedJournal {
   readonly type: 'sound';
   readonly shards: Map<ShardId, ReplayedShard>;
-  readonly files: readonly ReplayedFile[];
+  /** The files that stay. */
+  readonly files: readonly JournalFileExtent[];
   /** Number of the last readable frame, or 0 if there is none. An empty frame counts too. */
   readonly lastFrame: number;
   /** Number of the next frame. */
@@ -106,7 +98,7 @@ class Replay {
   readonly #shards = new Map<ShardId, ReplayedShard>();
   /** Shards whose last index is known. */
   readonly #lastKnown = new Set<ShardId>();
-  readonly #files: ReplayedFile[] = [];
+  readonly #files: JournalFileExtent[] = [];
   #lastFile = 0;
 
   constructor(keep: (shard: ShardId, index: Index) => boolean) {
@@ -141,7 +133,7 @@ class Replay {
     if (record.type === 'removed') {
       this.#shards.delete(record.shard);
       this.#lastKnown.delete(record.shard);
-      this.#forgetFrom(record.shard, 0);
+      forgetFrom(this.#files, record.shard, 0);
       return null;
     }
     const shard = this.#shard(record.shard);
@@ -158,7 +150,7 @@ class Replay {
         shard.entries = [];
         shard.last = record.index;
         shard.commit = record.index;
-        this.#forgetFrom(record.shard, 0);
+        forgetFrom(this.#files, record.shard, 0);
         return null;
       case 'commit':
         if (record.index > shard.commit) shard.commit = record.index;
@@ -194,7 +186,7 @@ class Replay {
 
   #entry(shard: ReplayedShard, record: JournalRecord & { readonly type: 'entry' }): string | null {
     const { index, term, entryType, data } = record;
-    if (index <= shard.last) this.#forgetFrom(record.shard, index);
+    if (index <= shard.last) forgetFrom(this.#files, record.shard, index);
     const first = shard.entries[0]?.index ?? ((shard.last + 1) as Index);
     if (index < first) shard.entries = [];
     else shard.entries.length = Math.min(shard.entries.length, index - first);
@@ -223,13 +215,5 @@ class Replay {
       this.#shards.set(id, shard);
     }
     return shard;
-  }
-
-  /** Notes that entries from `index` on no longer count, so no file is needed for them. */
-  #forgetFrom(shard: ShardId, index: number): void {
-    for (const { highest } of this.#files) {
-      const known = highest.get(shard);
-      if (known !== undefined && known >= index) highest.set(shard, (index - 1) as Index);
-    }
   }
 }

@@ -4,7 +4,8 @@
  * missing. Then the journal is lost, and with it this node's vote.
  */
 import { join } from 'node:path/posix';
-import { type FileSystem, StorageError } from '../files/ports.ts';
+import { namesIn, readWholeFile } from '../files/file-operations.ts';
+import type { FileSystem } from '../files/ports.ts';
 import {
   aligned,
   decodeHead,
@@ -45,33 +46,13 @@ export function journalFileName(file: number): string {
   return `${String(file).padStart(12, '0')}${FILE_SUFFIX}`;
 }
 
-/** Names in a directory, sorted; null: it does not exist. */
-export async function namesIn(files: FileSystem, directory: string): Promise<readonly string[] | null> {
-  try {
-    return await files.list(directory);
-  } catch (error) {
-    if (error instanceof StorageError && error.code === 'notFound') return null;
-    throw error;
-  }
-}
-
 /** Numbers of the journal files in a directory, rising; none when it does not exist. */
 export async function listJournalFiles(files: FileSystem, directory: string): Promise<readonly number[]> {
-  const names = (await namesIn(files, directory)) ?? [];
+  const names = await namesIn(files, directory);
   return names
     .filter((name) => name.endsWith(FILE_SUFFIX))
     .map((name) => Number(name.slice(0, -FILE_SUFFIX.length)))
     .sort((a, b) => a - b);
-}
-
-/** Reads a whole file. */
-export async function readWholeFile(files: FileSystem, path: string): Promise<Uint8Array> {
-  const file = await files.open(path, 'read');
-  try {
-    return await file.read(0, await file.size());
-  } finally {
-    await file.close();
-  }
 }
 
 /**
@@ -105,7 +86,7 @@ export function scanFrames(bytes: Uint8Array, head: JournalHead, next: readonly 
   });
   for (;;) {
     const header = frameHeaderAt(bytes, position, head.salt);
-    if (header === null) return ended(...judgeUnreadable(bytes, position, head.salt));
+    if (header === null) return ended(...explainUnreadable(bytes, position, head.salt));
     if (expected.length > 0 && !expected.includes(header.number)) {
       return ended('clean', `frame ${header.number} at ${position}, expected frame ${expected.join(' or ')}`);
     }
@@ -127,7 +108,7 @@ export function scanFrames(bytes: Uint8Array, head: JournalHead, next: readonly 
  * Tells why there is no readable header where the next frame would be. The journal ends here, or
  * the last frame is torn. If a later frame can be read, this one is damaged.
  */
-function judgeUnreadable(
+function explainUnreadable(
   bytes: Uint8Array,
   position: number,
   salt: number,

@@ -2,14 +2,13 @@ import { join } from 'node:path/posix';
 import { PartsWriter } from '@seriatim/bytes';
 import type { Clock, ShardId, ShardWrite } from '@seriatim/multiraft';
 import type { Entry, Index, Term } from '@seriatim/raft';
+import { unlinkIfThere } from '../files/file-operations.ts';
 import type { FileSystem } from '../files/ports.ts';
 import type { StorageConfig } from '../runtime/config.ts';
 import {
   closeJournalFile,
   createJournalFile,
   type JournalFileExtent,
-  type JournalFileOptions,
-  unlinkIfThere,
   type WritableJournalFile,
 } from './journal-file.ts';
 import { encodeFrame, FRAME_ALIGNMENT, frameBytes, type JournalShardState } from './journal-format.ts';
@@ -294,14 +293,8 @@ export class Journal {
 
   #create(): Promise<WritableJournalFile> {
     const { files, directory, journal, salt } = this.#options;
-    const made: JournalFileOptions = {
-      files,
-      directory,
-      journal,
-      bytes: this.fileBytesMax,
-      salt: salt(),
-    };
-    return createJournalFile(made, this.#nextFile++);
+    const head = { file: this.#nextFile++, journal, bytes: this.fileBytesMax, salt: salt() };
+    return createJournalFile(files, directory, head);
   }
 
   /** Makes the next file while this one fills, so that no flush waits for it. */

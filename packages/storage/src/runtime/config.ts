@@ -47,7 +47,7 @@ export interface StorageConfig {
 
 const KIB = 1_024;
 const MIB = 1_024 * KIB;
-/** Room for the head, one frame, and the empty frame that proves it. */
+/** Space for the head, one frame, and the empty frame that proves it. */
 export const JOURNAL_FILE_BYTES_MIN: number = 4 * KIB;
 
 /** The default configuration of a node. */

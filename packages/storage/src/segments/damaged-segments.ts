@@ -10,12 +10,10 @@ import {
   readRecords,
 } from './record-lookup.ts';
 import type { Segment } from './segment.ts';
-import { isSound, type RepairResult, repairSegment } from './segment-restoration.ts';
+import { isSound, type RestoreResult, restoreSegment } from './segment-restoration.ts';
 import type { ShardSegments } from './shard-segments.ts';
 
-/**
- * Pause before a failed repair is tried again. It doubles after each attempt, up to the maximum.
- */
+/** Pause after a failed attempt to restore a segment. It doubles each time, up to the maximum. */
 const RETRY_MILLISECONDS = 500;
 const RETRY_MILLISECONDS_MAX = 60_000;
 
@@ -31,11 +29,11 @@ export interface Unreadable {
 }
 
 /** For metrics. */
-export interface RepairStatistics {
+export interface DamageStatistics {
   /** Segments found damaged or missing since the start. */
   readonly found: number;
   readonly repaired: number;
-  /** Segments that wait for their repair now. */
+  /** Segments that wait to be restored. */
   readonly waiting: number;
 }
 
@@ -46,37 +44,37 @@ interface Damage {
   dueAt: number;
 }
 
-/** What the repairs need. */
-export interface SegmentRepairsOptions {
+/** What {@link DamagedSegments} needs. */
+export interface DamagedSegmentsOptions {
   readonly clock: Clock;
   readonly find: (shard: ShardId) => ShardSegments | undefined;
   readonly onFault: (error: Error) => void;
 }
 
 /**
- * Answers questions for committed records. If they are damaged here, it asks other replicas. It
- * also repairs the damaged segments, one at a time. If no other replica can help now, it tries
- * again later.
+ * Keeps damage on this disk from readers. It answers their questions, and asks other replicas for
+ * records that are damaged here. It also lists the damaged segments and restores them, one at a
+ * time. If no other replica can help now, it tries again later.
  */
-export class SegmentRepairs {
-  readonly #options: SegmentRepairsOptions;
+export class DamagedSegments {
+  readonly #options: DamagedSegmentsOptions;
   readonly #damages = new Map<Segment, Damage>();
   #links: ReplicaLinks | null = null;
   /** Reports an event to people. */
   report: (event: string) => void = () => {};
   #found = 0;
-  #repaired = 0;
+  #restored = 0;
   #running: Promise<void> | null = null;
   #cancelTimer: (() => void) | null = null;
   #closed = false;
 
-  constructor(options: SegmentRepairsOptions) {
+  constructor(options: DamagedSegmentsOptions) {
     this.#options = options;
   }
 
   /**
    * Connects the other replicas, so that they can be asked. `report` receives a text for people
-   * about each damage and repair.
+   * about each damage and its outcome.
    */
   connect(links: ReplicaLinks, report: (event: string) => void): void {
     this.#links = links;
@@ -88,12 +86,12 @@ export class SegmentRepairs {
     this.#review();
   }
 
-  statistics(): RepairStatistics {
+  statistics(): DamageStatistics {
     // A removed segment stays in the list until its next attempt.
     const waiting = [...this.#damages.values()].filter(({ shard, segment }) =>
       this.#options.find(shard)?.segments.includes(segment),
     );
-    return { found: this.#found, repaired: this.#repaired, waiting: waiting.length };
+    return { found: this.#found, repaired: this.#restored, waiting: waiting.length };
   }
 
   /**
@@ -133,7 +131,7 @@ export class SegmentRepairs {
     return answer;
   }
 
-  /** Reads a closed segment completely, and has it repaired if it is damaged. */
+  /** Reads a closed segment completely, and has it restored if it is damaged. */
   async check(shard: ShardId, segment: Segment, pace: (bytes: number) => Promise<void>): Promise<void> {
     const segments = this.#options.find(shard);
     // Replaced or removed since it was planned.
@@ -142,19 +140,19 @@ export class SegmentRepairs {
     if (!(await isSound(segments.options.files, segment, pace))) this.mark(shard, segment);
   }
 
-  /** Has a segment repaired: it is damaged, missing, or without its index file. */
+  /** Has a segment restored: it is damaged, missing, or without its index file. */
   mark(shard: ShardId, segment: Segment): void {
     if (this.#damages.has(segment) || this.#closed) return;
     this.#damages.set(segment, { shard, segment, attempts: 0, dueAt: 0 });
     this.#review();
   }
 
-  /** Has everything repaired that a shard's segments lack. */
+  /** Has everything restored that a shard's segments lack. */
   markMissing(shard: ShardId, { segments }: ShardSegments): void {
     for (const segment of segments) if (segment.index.isMissing) this.mark(shard, segment);
   }
 
-  /** Resolves when nothing is being repaired any more. */
+  /** Resolves when nothing is being restored any more. */
   async close(): Promise<void> {
     this.#closed = true;
     this.#cancelTimer?.();
@@ -172,7 +170,7 @@ export class SegmentRepairs {
       this.#cancelTimer = this.#options.clock.after(next.dueAt - now, () => this.#review());
       return;
     }
-    this.#running = this.#repair(next).then(
+    this.#running = this.#restore(next).then(
       () => {
         this.#running = null;
         this.#review();
@@ -181,7 +179,7 @@ export class SegmentRepairs {
     );
   }
 
-  async #repair(damage: Damage): Promise<void> {
+  async #restore(damage: Damage): Promise<void> {
     const { shard, segment } = damage;
     const segments = this.#options.find(shard);
     if (!segments?.segments.includes(segment)) {
@@ -190,13 +188,13 @@ export class SegmentRepairs {
     }
     if (!segment.closed) segments.closeNewest();
     await segments.settled();
-    const result = await repairSegment(segments, segment, (from, bytesMax) =>
+    const result = await restoreSegment(segments, segment, (from, bytesMax) =>
       askOthers(this.#links, shard, { type: 'index', from, bytesMax }),
     );
     this.#settle(damage, segments, result);
   }
 
-  #settle(damage: Damage, segments: ShardSegments, result: RepairResult): void {
+  #settle(damage: Damage, segments: ShardSegments, result: RestoreResult): void {
     const { shard, segment } = damage;
     const { head, last } = segment.index;
     const entries = `entries ${head.first} to ${last} of shard ${shard}`;
@@ -206,8 +204,8 @@ export class SegmentRepairs {
       case 'indexed':
         this.report(`the index file of ${entries} was missing or damaged and is built again`);
         break;
-      case 'repaired':
-        this.#repaired++;
+      case 'restored':
+        this.#restored++;
         this.report(`${entries} were damaged or missing on disk and are repaired`);
         // Missing entries are fetched one segment at a time.
         this.markMissing(shard, segments);

@@ -1,5 +1,5 @@
 import { dirname, join } from 'node:path/posix';
-import type { ShardId } from '@seriatim/multiraft';
+import type { LogPosition, ShardId } from '@seriatim/multiraft';
 import type { Index } from '@seriatim/raft';
 import { type FileSystem, StorageError } from '../files/ports.ts';
 import { readSmallFile, writeSmallFile } from '../files/small-file.ts';
@@ -8,7 +8,7 @@ import { readRecords } from './record-lookup.ts';
 import { decodePiece } from './segment-copy.ts';
 import type { SegmentRecord } from './segment-format.ts';
 import { removeSegmentDirectory } from './segment-recovery.ts';
-import { type LogPosition, ShardSegments, type ShardSegmentsOptions } from './shard-segments.ts';
+import { ShardSegments, type ShardSegmentsOptions } from './shard-segments.ts';
 
 /** Marks a directory that durably holds all records up to its image. */
 const WHOLE_FILE = 'whole';
@@ -61,7 +61,7 @@ export class IncomingRecords {
    * Takes over the directory of an interrupted transfer. Its records are committed, so they are
    * valid for any image and any sender.
    */
-  resume({ directory: interrupted, isUnchecked = false }: InterruptedTransfer): Promise<void> {
+  takeOver({ directory: interrupted, isUnchecked = false }: InterruptedTransfer): Promise<void> {
     const { files, directory } = this.#options;
     return this.#serial.run(async () => {
       // A file that can't be read only means that the records must come again.
@@ -69,7 +69,7 @@ export class IncomingRecords {
       if (first?.type !== 'found') return removeSegmentDirectory(files, interrupted);
       if (interrupted !== directory) await files.rename(interrupted, directory);
       await files.syncDirectory(dirname(directory));
-      this.#segments = await ShardSegments.resume(
+      this.#segments = await ShardSegments.reopen(
         this.#options,
         Number(first.text) as Index,
         this.base.index,
@@ -78,7 +78,7 @@ export class IncomingRecords {
     });
   }
 
-  /** Makes the received records durable for {@link resume}, and closes their files. */
+  /** Makes the received records durable for {@link takeOver}, and closes their files. */
   async suspend(): Promise<void> {
     this.#segments?.closeNewest();
     await this.#segments?.close();
@@ -132,8 +132,8 @@ export class IncomingRecords {
 
   /**
    * The sender can't read the entries up to `end`. Installing the image deletes this replica's
-   * log, which may hold the last copy of these entries. So copy them first, and mark the rest for
-   * repair.
+   * log, which may hold the last copy of these entries. So copy them first, and mark the rest as
+   * missing.
    */
   async #fill(segments: ShardSegments, end: LogPosition): Promise<void> {
     const own = this.#own();

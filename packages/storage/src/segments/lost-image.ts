@@ -3,17 +3,19 @@
  * segments. This happens when an image is damaged. If the segments have all of these entries, the
  * state is rebuilt. Otherwise this shard's state is lost, and another replica has to send it.
  */
+
+import type { LogPosition } from '@seriatim/multiraft';
 import type { Entry, Index, Term } from '@seriatim/raft';
 import { readRecords } from './record-lookup.ts';
 import type { Segment } from './segment.ts';
-import { type LogPosition, ShardSegments, type ShardSegmentsOptions } from './shard-segments.ts';
+import { ShardSegments, type ShardSegmentsOptions } from './shard-segments.ts';
 
 const READ_BYTES = 1024 * 1024;
 
 /** A shard's segments, and the entries of its log above its image. */
 export interface OpenedLog {
   readonly opened: ShardSegments;
-  /** To be repaired while the node runs. */
+  /** To be restored while the node runs. */
   readonly unsound: readonly Segment[];
   /** Descriptions for people. */
   readonly damage: readonly string[];
@@ -27,7 +29,7 @@ export interface OpenedLog {
  * position of its image. If entries are missing or exceed `rebuildBytesMax`, returns no entries and
  * sets `lostTo`. `last.term` is an upper bound.
  */
-export async function openWithMissing(
+export async function openAfterLostImage(
   options: ShardSegmentsOptions,
   base: LogPosition,
   last: LogPosition,

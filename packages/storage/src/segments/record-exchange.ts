@@ -1,6 +1,6 @@
 /**
  * Encodes the questions for committed records that replicas ask each other, and the answers. Both
- * carry a checksum, because a repair may write an answer into a segment.
+ * carry a checksum, because an answer may be written into a segment to restore it.
  */
 import { ByteReader, ByteWriter, crc32 } from '@seriatim/bytes';
 import type { ShardId } from '@seriatim/multiraft';

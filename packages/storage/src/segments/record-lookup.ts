@@ -1,6 +1,4 @@
-/**
- * Reads a shard's segments by index, offset, group and time; the newest entries come from memory.
- */
+/** Finds records in this replica's segments and their tail: by index, offset, group and time. */
 import type { Index, Term } from '@seriatim/raft';
 import { groupPositions, type Segment, scanSegment } from './segment.ts';
 import type { SegmentRecord } from './segment-format.ts';
@@ -179,12 +177,13 @@ async function readByTime(shard: ShardSegments, timestamp: number): Promise<Reco
 }
 
 /** First offset kept, -1: none. */
-export function firstOffset(shard: ShardSegments): number {
-  return shard.segments.find(({ index }) => index.firstOffset >= 0)?.index.firstOffset ?? -1;
+export function firstOffset(shard: ShardSegments | undefined): number {
+  return shard?.segments.find(({ index }) => index.firstOffset >= 0)?.index.firstOffset ?? -1;
 }
 
 /** Offset after the last record, -1: there never was one. */
-export function endOffset(shard: ShardSegments): number {
+export function endOffset(shard: ShardSegments | undefined): number {
+  if (shard === undefined) return -1;
   for (let i = shard.segments.length - 1; i >= 0; i--) {
     const end = shard.segments[i]?.index.endOffset ?? -1;
     if (end >= 0) return end;

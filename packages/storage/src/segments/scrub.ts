@@ -4,7 +4,7 @@ import type { StorageConfig } from '../runtime/config.ts';
 /** One thing to be read: a segment with its index, or an image. */
 export interface ScrubStep {
   /**
-   * Reads all of it, and starts a repair if it is damaged. Calls `pace` after each piece with the
+   * Reads all of it, and has it restored if it is damaged. Calls `pace` after each piece with the
    * number of bytes read.
    */
   readonly run: (pace: (bytes: number) => Promise<void>) => Promise<void>;

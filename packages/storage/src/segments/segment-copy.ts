@@ -5,7 +5,7 @@
  * entries, it sends two heads and no records. The second head tells where the next piece begins.
  */
 import { ByteWriter } from '@seriatim/bytes';
-import type { ShardId } from '@seriatim/multiraft';
+import type { LogPosition, ShardId } from '@seriatim/multiraft';
 import type { Index, Term } from '@seriatim/raft';
 import { StorageError } from '../files/ports.ts';
 import { type Segment, scanSegment } from './segment.ts';
@@ -19,7 +19,7 @@ import {
   type SegmentRecord,
 } from './segment-format.ts';
 import type { FetchRecords } from './segment-restoration.ts';
-import type { LogPosition, ShardSegments } from './shard-segments.ts';
+import type { ShardSegments } from './shard-segments.ts';
 
 /** Approximate bytes of data in a piece. It has at least one record. */
 const PIECE_BYTES = 256 * 1024;
@@ -83,7 +83,7 @@ export async function* copyRecords(
     }
     const last = piece.at(-1);
     if (last === undefined) {
-      // The segment was removed or repaired meanwhile. Continue with the current ones.
+      // The segment was removed or restored meanwhile. Continue with the current ones.
       if (!shard.segments.includes(segment)) {
         from = Math.max(from, shard.first) as Index;
         continue;

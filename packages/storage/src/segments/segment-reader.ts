@@ -1,8 +1,9 @@
 /** What the broker reads of the shards' segments, and how it removes old ones. */
 import type { ShardId } from '@seriatim/multiraft';
 import type { Index, Term } from '@seriatim/raft';
-import type { SegmentRepairs, Unreadable } from './damaged-segments.ts';
+import type { DamagedSegments, Unreadable } from './damaged-segments.ts';
 import { type BelowFirst, endOffset, firstOffset, type RecordsFound } from './record-lookup.ts';
+import type { Segment } from './segment.ts';
 import type { SegmentIndex } from './segment-index.ts';
 import type { ShardSegments } from './shard-segments.ts';
 
@@ -72,53 +73,48 @@ export interface SegmentReader {
   /**
    * To be called when the state was restored from an image. Entries from `first` up to the offset
    * `endOffset` must then be here. Missing ones were not removed by retention: they count as damage
-   * and are repaired.
+   * and are restored from a replica.
    */
   expect(shard: ShardId, first: Index, endOffset: number): void;
 }
 
 /**
- * Creates a reader for the segments that `find` returns. It reads through `repairs`, and `remove`
+ * Creates a reader for the segments that `find` returns. It reads through `damaged`, and `remove`
  * handles {@link SegmentReader.removeBefore}.
  */
 export function segmentReader(
   find: (shard: ShardId) => ShardSegments | undefined,
-  repairs: SegmentRepairs,
+  damaged: DamagedSegments,
   remove: (shard: ShardId, index: Index) => void,
   canEndNewest: (shard: ShardId) => boolean | undefined,
 ): SegmentReader {
   const none = { type: 'records', records: [], previousTerm: 0 as Term } as const;
   return {
-    firstOffset: (shard) => withShard(find(shard), firstOffset, -1),
-    endOffset: (shard) => withShard(find(shard), endOffset, -1),
+    firstOffset: (shard) => firstOffset(find(shard)),
+    endOffset: (shard) => endOffset(find(shard)),
     readByOffset: async (shard, offset, bytesMax) =>
-      (await repairs.read(shard, { type: 'offset', offset, bytesMax })) ?? { ...none, nextOffset: 0 },
+      (await damaged.read(shard, { type: 'offset', offset, bytesMax })) ?? { ...none, nextOffset: 0 },
     readGroup: async (shard, group, offset, bytesMax) =>
-      (await repairs.read(shard, { type: 'group', group, offset, bytesMax })) ?? {
+      (await damaged.read(shard, { type: 'group', group, offset, bytesMax })) ?? {
         ...none,
         nextOffset: offset,
       },
     offsetAtTime: async (shard, timestamp) => {
-      const found = await repairs.read(shard, { type: 'time', timestamp });
+      const found = await damaged.read(shard, { type: 'time', timestamp });
       if (found?.type === 'unreadable') return found;
       return found?.type === 'records' ? (found.records[0]?.description?.offset ?? -1) : -1;
     },
-    segments: (shard) =>
-      withShard(find(shard), (found) => extentsOf(found, canEndNewest(shard) === true), []),
+    segments: (shard) => extentsOf(find(shard)?.segments ?? [], canEndNewest(shard) === true),
     removeBefore: remove,
     expect: (shard, first, endOffset) => {
       const missing = find(shard)?.expect(first, endOffset);
-      if (missing) repairs.mark(shard, missing);
+      if (missing) damaged.mark(shard, missing);
     },
   };
 }
 
-function withShard<T>(segments: ShardSegments | undefined, read: (segments: ShardSegments) => T, none: T): T {
-  return segments === undefined ? none : read(segments);
-}
-
-function extentsOf(shard: ShardSegments, canEndNewest: boolean): SegmentExtent[] {
-  return shard.segments.map(({ index, closed }) => ({
+function extentsOf(segments: readonly Segment[], canEndNewest: boolean): SegmentExtent[] {
+  return segments.map(({ index, closed }) => ({
     firstIndex: index.head.first,
     lastIndex: index.last,
     firstOffset: index.firstOffset,

@@ -1,15 +1,15 @@
 /**
  * Finds a shard's segments on disk and truncates them to the position of its image. Later entries
  * are written again. Damaged or missing entries are not removed here. They are reported, and
- * repaired while the node runs.
+ * restored from a replica while the node runs.
  */
 
 import { join } from 'node:path/posix';
-import type { ShardId } from '@seriatim/multiraft';
+import type { LogPosition, ShardId } from '@seriatim/multiraft';
 import type { Index, Term } from '@seriatim/raft';
+import { ifMissing, ifUnreadable, readWholeFile, unlinkIfThere } from '../files/file-operations.ts';
 import { type FileSystem, StorageError } from '../files/ports.ts';
-import { unlinkIfThere } from '../journal/journal-file.ts';
-import { readWholeFile } from '../journal/journal-scan.ts';
+import type { StorageConfig } from '../runtime/config.ts';
 import { INDEX_SUFFIX, SEGMENT_SUFFIX, type Segment, segmentName } from './segment.ts';
 import { decodeSegmentHead, decodeSegmentRecord, SEGMENT_HEAD_BYTES } from './segment-format.ts';
 import { SegmentIndex } from './segment-index.ts';
@@ -17,16 +17,14 @@ import { SegmentIndex } from './segment-index.ts';
 /** A shard's segments without a gap. All are closed, except perhaps the last. */
 export interface RecoveredSegments {
   readonly segments: readonly Segment[];
-  /** Those of them that are to be repaired. */
+  /** Those of them that are to be restored. */
   readonly unsound: readonly Segment[];
   /** What was found damaged, for people. */
   readonly damage: readonly string[];
 }
 
 /** The position of a shard's image, where its segments are truncated. */
-export interface SegmentsEnd {
-  readonly index: Index;
-  readonly term: Term;
+interface SegmentsEnd extends LogPosition {
   /** Offset after the last record, -1: none. */
   readonly endOffset: number;
 }
@@ -36,7 +34,7 @@ export interface SegmentPlace {
   readonly files: FileSystem;
   readonly directory: string;
   readonly shard: ShardId;
-  readonly strideBytes: number;
+  readonly config: StorageConfig;
 }
 
 /**
@@ -73,7 +71,7 @@ export async function recoverSegments(place: SegmentPlace, end: SegmentsEnd): Pr
       const { segment } = found;
       const goesOn = found.damage === '' && !segment.closed && segment.index.last === end.index;
       if (goesOn) await openForAppending(place, segment);
-      // A segment that does not grow any more needs an index file. The repair writes it.
+      // A segment that does not grow any more needs an index file. Restoring writes it.
       else if (found.damage !== '' || !segment.closed) unsound.push(segment);
       segment.closed = !goesOn;
       addDense(place, segments, segment);
@@ -140,7 +138,7 @@ export async function removeSegmentDirectory(files: FileSystem, directory: strin
 export function gap(
   { directory, shard }: SegmentPlace,
   before: Segment | undefined,
-  end: Pick<SegmentsEnd, 'index' | 'term'>,
+  end: LogPosition,
   from: Index = ((before?.index.last ?? 0) + 1) as Index,
 ): Segment {
   const head = { shard, first: from, previousTerm: before?.index.lastTerm ?? (0 as Term) };
@@ -173,7 +171,7 @@ export function boundGaps(segments: readonly Segment[], endOffset = -1): void {
 }
 
 /** The position before a segment, as the end of a gap. */
-export function endBefore({ index: { head } }: Segment): Pick<SegmentsEnd, 'index' | 'term'> {
+export function endBefore({ index: { head } }: Segment): LogPosition {
   return { index: (head.first - 1) as Index, term: head.previousTerm };
 }
 
@@ -199,9 +197,11 @@ function firstIndexes(names: readonly string[]): number[] {
  * must be truncated.
  */
 async function byIndexFile(place: SegmentPlace, first: number, to: Index): Promise<Found | null> {
-  const { files, directory, shard, strideBytes } = place;
-  const bytes = await readOrNull(files, join(directory, segmentName(first, INDEX_SUFFIX)));
-  const index = bytes === null ? null : SegmentIndex.decode(bytes, shard, strideBytes);
+  const { files, directory, shard, config } = place;
+  const bytes = await readWholeFile(files, join(directory, segmentName(first, INDEX_SUFFIX))).catch(
+    ifUnreadable(null),
+  );
+  const index = bytes === null ? null : SegmentIndex.decode(bytes, shard, config.segmentIndexStrideBytes);
   if (index === null || index.head.first !== first || index.last > to) return null;
   const segment = { index, directory, written: index.bytes, handle: null, closed: true, groupsInFile: true };
   const path = join(directory, segmentName(first, SEGMENT_SUFFIX));
@@ -220,9 +220,9 @@ async function byReading(
   to: Index,
   before: Segment | undefined,
 ): Promise<Found | null> {
-  const { files, directory, shard, strideBytes } = place;
+  const { files, directory, shard, config } = place;
   const path = join(directory, segmentName(first, SEGMENT_SUFFIX));
-  const bytes = await readOrNull(files, path);
+  const bytes = await readWholeFile(files, path).catch(ifUnreadable(null));
   if (bytes === null) return null;
   let damage = '';
   let head = decodeSegmentHead(bytes);
@@ -232,7 +232,7 @@ async function byReading(
     if ((before?.index.last ?? 0) !== first - 1) return null;
     head = { shard, first: first as Index, previousTerm: before?.index.lastTerm ?? (0 as Term) };
   }
-  const index = new SegmentIndex(head, strideBytes);
+  const index = new SegmentIndex(head, config.segmentIndexStrideBytes);
   for (let at = SEGMENT_HEAD_BYTES; index.last < to && at < bytes.length; ) {
     const decoded = decodeSegmentRecord(bytes, at, shard);
     if (decoded.type !== 'record') damage ||= `${path}: entry ${index.last + 1} at ${at} damaged`;
@@ -265,25 +265,11 @@ async function openForAppending({ files, directory }: SegmentPlace, segment: Seg
   segment.handle = handle;
 }
 
-/** A whole file; null when it is missing or can't be read. */
-async function readOrNull(files: FileSystem, path: string): Promise<Uint8Array | null> {
-  try {
-    return await readWholeFile(files, path);
-  } catch (error) {
-    if (error instanceof StorageError && (error.code === 'notFound' || error.code === 'io')) return null;
-    throw error;
-  }
-}
-
 /** Length of a file; -1: there is none. */
 async function sizeOf(files: FileSystem, path: string): Promise<number> {
-  try {
-    const file = await files.open(path, 'read');
-    const size = await file.size();
-    await file.close();
-    return size;
-  } catch (error) {
-    if (error instanceof StorageError && error.code === 'notFound') return -1;
-    throw error;
-  }
+  const file = await files.open(path, 'read').catch(ifMissing(null));
+  if (file === null) return -1;
+  const size = await file.size();
+  await file.close();
+  return size;
 }

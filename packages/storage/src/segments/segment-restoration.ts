@@ -1,17 +1,16 @@
 /**
- * Repairs one closed segment. Undamaged records are kept, and the rest comes from another replica.
+ * Restores one closed segment. Undamaged records stay, and the rest comes from another replica.
  * The same entries take the same bytes on every replica, so all positions stay. The new file
  * replaces the old one in one atomic step.
  */
 import { ByteWriter } from '@seriatim/bytes';
 import type { Index } from '@seriatim/raft';
+import { ifUnreadable, unlinkIfThere } from '../files/file-operations.ts';
 import { type FileSystem, type OpenFile, StorageError } from '../files/ports.ts';
-import { unlinkIfThere } from '../journal/journal-file.ts';
-import { readWholeFile } from '../journal/journal-scan.ts';
 import type { NotFound } from './other-replicas.ts';
 import type { RecordsFound } from './record-lookup.ts';
 import {
-  INDEX_SUFFIX,
+  readIndexFile,
   SEGMENT_SUFFIX,
   type Segment,
   scanSegment,
@@ -36,9 +35,9 @@ export type FetchRecords = (from: Index, bytesMax: number) => Promise<RecordsFou
 
 /**
  * `indexed`: only its index file was missing or damaged. `gone`: retention removed it meanwhile.
- * `noSpace`: the disk has no room for the new file. Else see {@link NotFound}.
+ * `noSpace`: the disk has no space for the new file. Else see {@link NotFound}.
  */
-export type RepairResult = 'sound' | 'repaired' | 'indexed' | 'gone' | 'noSpace' | NotFound;
+export type RestoreResult = 'sound' | 'restored' | 'indexed' | 'gone' | 'noSpace' | NotFound;
 
 /**
  * Whether a closed segment and its index file are undamaged. Calls `pace` after each piece with the
@@ -52,12 +51,12 @@ export async function isSound(
   return (await recordsAreSound(files, segment, pace)) && (await indexIsSound(files, segment));
 }
 
-/** Reads a closed segment and its index file completely, and repairs what is damaged. */
-export async function repairSegment(
+/** Reads a closed segment and its index file completely, and restores what is damaged. */
+export async function restoreSegment(
   shard: ShardSegments,
   segment: Segment,
   fetch: FetchRecords,
-): Promise<RepairResult> {
+): Promise<RestoreResult> {
   const { files } = shard.options;
   const hasRecords = await recordsAreSound(files, segment, async () => {});
   if (hasRecords && (await indexIsSound(files, segment))) return 'sound';
@@ -66,7 +65,7 @@ export async function repairSegment(
   let file: OpenFile | null = null;
   try {
     // If the shard is being removed, its directory goes too. No new file may appear there then.
-    const isKept = await changeIfRoom(shard, segment, async () => {
+    const isKept = await changeIfSpace(shard, segment, async () => {
       await unlinkIfThere(files, temporary);
       if (!hasRecords) file = await files.create(temporary);
     });
@@ -74,13 +73,13 @@ export async function repairSegment(
     const index = await rebuild(shard, segment, file, fetch);
     if (typeof index === 'string') return index;
     await (file as OpenFile | null)?.sync();
-    const isReplaced = await changeIfRoom(shard, segment, async () => {
+    const isReplaced = await changeIfSpace(shard, segment, async () => {
       if (!hasRecords) await files.rename(temporary, path);
       await writeIndexFile(shard.options, segment, index);
       takeOver(shard, segment, index);
     });
     if (!isReplaced) return 'gone';
-    return hasRecords ? 'indexed' : 'repaired';
+    return hasRecords ? 'indexed' : 'restored';
   } catch (error) {
     if (error instanceof StorageError && error.code === 'noSpace') return 'noSpace';
     throw error;
@@ -94,7 +93,7 @@ export async function repairSegment(
  * Changes the files of a segment. Resolves with false if the segment is gone. A full disk rejects
  * only this call. Without this function it would count as a disk fault and end the node.
  */
-async function changeIfRoom(
+async function changeIfSpace(
   shard: ShardSegments,
   segment: Segment,
   run: () => Promise<void>,
@@ -118,7 +117,7 @@ async function recordsAreSound(
   pace: (bytes: number) => Promise<void>,
 ): Promise<boolean> {
   const { index } = segment;
-  if (index.isMissing || !(await headIsSound(files, segment))) return false;
+  if (index.isMissing || !(await headIsSound(files, segment).catch(ifUnreadable(false)))) return false;
   let next = index.head.first;
   let position = SEGMENT_HEAD_BYTES;
   for (;;) {
@@ -136,37 +135,20 @@ async function recordsAreSound(
 }
 
 async function headIsSound(files: FileSystem, segment: Segment): Promise<boolean> {
+  const file = await files.open(segmentPath(segment, SEGMENT_SUFFIX), 'read');
   try {
-    const file = await files.open(segmentPath(segment, SEGMENT_SUFFIX), 'read');
-    try {
-      const head = decodeSegmentHead(await file.read(0, SEGMENT_HEAD_BYTES));
-      return (
-        head?.first === segment.index.head.first && head.previousTerm === segment.index.head.previousTerm
-      );
-    } finally {
-      await file.close();
-    }
-  } catch (error) {
-    if (isUnreadable(error)) return false;
-    throw error;
+    const head = decodeSegmentHead(await file.read(0, SEGMENT_HEAD_BYTES));
+    return head?.first === segment.index.head.first && head.previousTerm === segment.index.head.previousTerm;
+  } finally {
+    await file.close();
   }
 }
 
 async function indexIsSound(files: FileSystem, segment: Segment): Promise<boolean> {
-  if (!segment.groupsInFile) return false;
+  const file = segment.groupsInFile ? await readIndexFile(files, segment) : null;
+  if (file === null) return false;
   const { head, last } = segment.index;
-  try {
-    const file = await readWholeFile(files, segmentPath(segment, INDEX_SUFFIX));
-    const found = SegmentIndex.decode(file, head.shard, 0);
-    return found?.last === last && groupPositionsIn(file, head, 0) !== null;
-  } catch (error) {
-    if (isUnreadable(error)) return false;
-    throw error;
-  }
-}
-
-function isUnreadable(error: unknown): boolean {
-  return error instanceof StorageError && (error.code === 'notFound' || error.code === 'io');
+  return SegmentIndex.decode(file, head.shard, 0)?.last === last && groupPositionsIn(file, head, 0) !== null;
 }
 
 /**
@@ -239,7 +221,7 @@ async function soundRecords(
 }
 
 /**
- * Replaces the old segment with the repaired one. Missing entries that did not fit get a
+ * Replaces the old segment with the restored one. Missing entries that did not fit get a
  * placeholder and are fetched next.
  */
 function takeOver(shard: ShardSegments, segment: Segment, index: SegmentIndex): void {
@@ -248,7 +230,7 @@ function takeOver(shard: ShardSegments, segment: Segment, index: SegmentIndex): 
   if (at < 0) return;
   const { directory } = segment;
   index.dropGroups();
-  const mended: Segment = {
+  const restored: Segment = {
     index,
     directory,
     written: index.bytes,
@@ -256,7 +238,7 @@ function takeOver(shard: ShardSegments, segment: Segment, index: SegmentIndex): 
     closed: true,
     groupsInFile: true,
   };
-  const next: Segment[] = [mended];
+  const next: Segment[] = [restored];
   if (index.last < segment.index.last) {
     const { last, lastTerm, endOffset, lastTimestamp } = segment.index;
     const head = { ...index.head, first: (index.last + 1) as Index, previousTerm: index.lastTerm };

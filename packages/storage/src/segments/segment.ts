@@ -2,9 +2,8 @@
 
 import { join } from 'node:path/posix';
 import type { Clock } from '@seriatim/multiraft';
+import { ifMissing, ifUnreadable, readWholeFile, unlinkIfThere } from '../files/file-operations.ts';
 import { type FileSystem, type OpenFile, StorageError } from '../files/ports.ts';
-import { unlinkIfThere } from '../journal/journal-file.ts';
-import { readWholeFile } from '../journal/journal-scan.ts';
 import { decodeSegmentRecord, type SegmentRecord } from './segment-format.ts';
 import { groupPositionsIn, type SegmentIndex } from './segment-index.ts';
 
@@ -51,7 +50,7 @@ export async function scanSegment(
 ): Promise<ScanEnd> {
   if (segment.index.isMissing) return 'damaged';
   if (segment.written === 0) return 'end';
-  const file = await openOrNull(files, segmentPath(segment, SEGMENT_SUFFIX));
+  const file = await files.open(segmentPath(segment, SEGMENT_SUFFIX), 'read').catch(ifMissing(null));
   if (file === null) return 'gone';
   try {
     return await scanFile(file, segment, position, windowBytes, visit);
@@ -139,20 +138,11 @@ export async function groupPositions(
 ): Promise<number[] | null> {
   if (segment.index.isMissing) return null;
   if (!segment.groupsInFile) return segment.index.positionsOfGroup(group);
-  try {
-    const file = await readWholeFile(files, segmentPath(segment, INDEX_SUFFIX));
-    return groupPositionsIn(file, segment.index.head, group);
-  } catch (error) {
-    if (error instanceof StorageError && (error.code === 'notFound' || error.code === 'io')) return null;
-    throw error;
-  }
+  const file = await readIndexFile(files, segment);
+  return file === null ? null : groupPositionsIn(file, segment.index.head, group);
 }
 
-async function openOrNull(files: FileSystem, path: string): Promise<OpenFile | null> {
-  try {
-    return await files.open(path, 'read');
-  } catch (error) {
-    if (error instanceof StorageError && error.code === 'notFound') return null;
-    throw error;
-  }
+/** A segment's index file; null if it is missing or can't be read. */
+export function readIndexFile(files: FileSystem, segment: Segment): Promise<Uint8Array | null> {
+  return readWholeFile(files, segmentPath(segment, INDEX_SUFFIX)).catch(ifUnreadable(null));
 }

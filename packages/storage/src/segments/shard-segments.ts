@@ -1,8 +1,6 @@
 import { PartsWriter } from '@seriatim/bytes';
-import type { Clock, EntryDescription, LogPosition, ShardId } from '@seriatim/multiraft';
+import type { Clock, EntryDescription, LogPosition } from '@seriatim/multiraft';
 import type { Entry, Index, Term } from '@seriatim/raft';
-import type { FileSystem } from '../files/ports.ts';
-import type { StorageConfig } from '../runtime/config.ts';
 import { invariant } from '../runtime/invariant.ts';
 import { Serial } from '../runtime/serial.ts';
 import { SEGMENT_SUFFIX, type Segment, segmentPath, writeIndexFile } from './segment.ts';
@@ -21,25 +19,19 @@ import {
 import { SegmentTail } from './segment-tail.ts';
 
 /** What a shard's segments need. */
-export interface ShardSegmentsOptions {
-  readonly files: FileSystem;
+export interface ShardSegmentsOptions extends SegmentPlace {
   readonly clock: Clock;
-  readonly config: StorageConfig;
-  readonly directory: string;
-  readonly shard: ShardId;
   readonly onFault: (error: Error) => void;
   /** Called with the number of bytes that were written to a file. */
   readonly onWritten: (bytes: number) => void;
 }
-
-export type { LogPosition };
 
 /**
  * A shard's committed entries on disk, in append-only files. They are written in pieces, later than
  * the journal. A crash may lose unsynced entries. The journal keeps them until a checkpoint has
  * synced them here.
  *
- * Reading is in `segment-reading.ts`.
+ * Reading is in `record-lookup.ts`.
  */
 export class ShardSegments {
   readonly options: ShardSegmentsOptions;
@@ -78,7 +70,7 @@ export class ShardSegments {
 
   /**
    * Opens a shard's segments and truncates them to `base`, the position of its image. `endOffset`
-   * is the offset after the last record there. The caller has the `unsound` segments repaired.
+   * is the offset after the last record there. The caller has the `unsound` segments restored.
    */
   static async open(
     options: ShardSegmentsOptions,
@@ -89,18 +81,18 @@ export class ShardSegments {
     readonly unsound: readonly Segment[];
     readonly damage: readonly string[];
   }> {
-    const { segments, unsound, damage } = await recoverSegments(placeOf(options), { ...base, endOffset });
+    const { segments, unsound, damage } = await recoverSegments(options, { ...base, endOffset });
     return { opened: new ShardSegments(options, base, segments), unsound, damage };
   }
 
   /** Appends after the segments that {@link keepClosedSegments} keeps. Null if it keeps none. */
-  static async resume(
+  static async reopen(
     options: ShardSegmentsOptions,
     from: Index,
     to: Index,
     checksRecords: boolean,
   ): Promise<ShardSegments | null> {
-    const segments = await keepClosedSegments(placeOf(options), from, to, checksRecords);
+    const segments = await keepClosedSegments(options, from, to, checksRecords);
     const end = segments.at(-1)?.index;
     return end === undefined
       ? null
@@ -145,10 +137,10 @@ export class ShardSegments {
     }
   }
 
-  /** Skips missing entries up to `end`. A placeholder takes their place until they are repaired. */
+  /** Skips missing entries up to `end`. A placeholder takes their place until they are restored. */
   skip(end: LogPosition): void {
     this.closeNewest();
-    this.segments.push(gap(placeOf(this.options), this.segments.at(-1), end, this.#next));
+    this.segments.push(gap(this.options, this.segments.at(-1), end, this.#next));
     this.#beginBehind(end);
   }
 
@@ -197,7 +189,7 @@ export class ShardSegments {
     if (from < this.first) {
       const end =
         oldest === undefined ? { index: (this.#next - 1) as Index, term: this.#lastTerm } : endBefore(oldest);
-      missing = gap(placeOf(this.options), undefined, end, from);
+      missing = gap(this.options, undefined, end, from);
       this.segments.unshift(missing);
     }
     boundGaps(this.segments, endOffset);
@@ -340,8 +332,4 @@ export class ShardSegments {
       }
     });
   }
-}
-
-function placeOf({ files, directory, shard, config }: ShardSegmentsOptions): SegmentPlace {
-  return { files, directory, shard, strideBytes: config.segmentIndexStrideBytes };
 }

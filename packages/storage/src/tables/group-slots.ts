@@ -59,7 +59,7 @@ export class GroupSlots {
     return this.#hashes.byteLength + this.#slots.byteLength + (this.#old?.byteLength ?? 0);
   }
 
-  /** Makes room for `count` numbers in an empty table, so that it need not grow step by step. */
+  /** Allocates space for `count` numbers in an empty table, so that it need not grow step by step. */
   reserve(count: number): void {
     if (this.#size > 0) return;
     let slots = SLOTS_MIN;

@@ -80,7 +80,7 @@ export class KeyTable {
     this.#size--;
   }
 
-  /** Makes room for so many keys in an empty table: filling it takes no long steps then. */
+  /** Allocates space for so many keys in an empty table: filling it takes no long steps then. */
   reserve(count: number): void {
     this.#slots.reserve(count);
   }

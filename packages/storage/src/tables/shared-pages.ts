@@ -81,7 +81,7 @@ export class Column {
     return this.#pages.pages.reduce((sum, { byteLength }) => sum + byteLength, 0);
   }
 
-  /** Makes room for rows below `end`. */
+  /** Allocates space for rows below `end`. */
   reserve(end: number): void {
     const first = this.#pages.pages[0];
     const rows = first?.length ?? 0;
@@ -96,7 +96,7 @@ export class Column {
     while (this.#pages.pages.length * PAGE_ROWS < end) this.#pages.push(newPage(this.type, PAGE_ROWS));
   }
 
-  /** Value of a row. {@link reserve} must have made room for it. */
+  /** Value of a row. {@link reserve} must have allocated space for it. */
   get(row: number): number {
     return (this.#pages.pages[row >>> ROW_BITS] as ColumnPage)[row & ROW_MASK] as number;
   }

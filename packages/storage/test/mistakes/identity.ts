@@ -57,7 +57,7 @@ export const identityMistakes: readonly Mistake[] = [
     mutants: [
       {
         file: 'data-directory/atomic-renames.ts',
-        find: '  if ((await namesIn(files, to)) !== null) return;\n',
+        find: '  if ((await files.list(to).catch(ifMissing(null))) !== null) return;\n',
         replace: '',
       },
     ],

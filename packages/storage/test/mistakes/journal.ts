@@ -157,7 +157,7 @@ export const journalMistakes: readonly Mistake[] = [
       file.write(start, Buffer.alloc(512));
       expect(indexes(shardOf(await machine.open()).entries)).toEqual([1]);
     },
-    mutants: [{ file: 'journal/journal.ts', find: '      salt: salt(),\n', replace: '      salt: 0,\n' }],
+    mutants: [{ file: 'journal/journal.ts', find: 'salt: salt()', replace: 'salt: 0' }],
   },
   {
     title: 'a journal file stays while an entry in it is above the image',

@@ -38,10 +38,10 @@ async function answersOf(library: Library, bytes: number): Promise<readonly Uint
 }
 
 /**
- * Damages the oldest segment, and has it repaired with what another replica answers. Gives its path
+ * Damages the oldest segment, and has it restored with what another replica answers. Gives its path
  * and its damaged bytes.
  */
-async function damageAndRepair(
+async function damageAndRestore(
   { decodeQuestion }: Library,
   { machine, store }: { readonly machine: Machine; readonly store: NodeStore },
   answers: readonly Uint8Array[],
@@ -105,11 +105,11 @@ export const segmentMistakes: readonly Mistake[] = [
     ],
   },
   {
-    title: 'a repaired segment is durable before it takes the place of the damaged one',
+    title: 'a restored segment is durable before it takes the place of the damaged one',
     check: async (library) => {
       const answers = await answersOf(library, 20);
       const filling = await filled(library);
-      await damageAndRepair(library, filling, answers);
+      await damageAndRestore(library, filling, answers);
       expect(filling.store.statistics().repairs.repaired).toBe(1);
       const { store, warnings } = await filling.machine.reopen();
       expect(warnings).toEqual([]);
@@ -128,7 +128,7 @@ export const segmentMistakes: readonly Mistake[] = [
     check: async (library) => {
       for (const answers of [[], await answersOf(library, 21)]) {
         const filling = await filled(library);
-        const { path, damaged } = await damageAndRepair(library, filling, answers);
+        const { path, damaged } = await damageAndRestore(library, filling, answers);
         const file = filling.machine.disk.find(path);
         expect(Buffer.from(damaged).equals(file.read(0, file.size))).toBe(true);
       }

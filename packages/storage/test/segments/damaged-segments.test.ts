@@ -72,7 +72,7 @@ const replicas = useReplicas();
 describe('damage to a closed segment', () => {
   for (const when of ['while the node runs', 'while the node is stopped'] as const) {
     test.each(damages)(
-      `%s, ${when}: readers get everything at once, and the files are mended`,
+      `%s, ${when}: readers get everything at once, and the files are restored`,
       async (...row) => {
         const [, damage] = row;
         const directory = copyOf(replicas());
@@ -95,7 +95,7 @@ describe('damage to a closed segment', () => {
         await expect.poll(() => repairs().waiting === 0 && events.length > 0).toBe(true);
         expect(events.join()).toMatch(/repaired|built again/);
         expect(repairs().repaired).toBe(repairs().found);
-        // Mended for good: also without the other replica.
+        // Restored for good: also without the other replica.
         store.connectReplicas(links(), () => {});
         expect(await everything(store)).toEqual(replicas().genuine);
         await store.close();

@@ -146,7 +146,7 @@ describe('records that come with an image', () => {
   });
 
   test.each([0, 1])(
-    'leave out only segment %i when it is damaged where they come from: it is repaired later',
+    'leave out only segment %i when it is damaged where they come from: it is restored later',
     async (damaged) => {
       const source = temporaryDirectory();
       const leader = await leaderStore(source);

@@ -22,7 +22,7 @@ import {
 
 const replicas = useReplicas();
 
-describe('the repair of a segment', () => {
+describe('restoring a segment', () => {
   test('takes no records that do not follow from what is sound here', async () => {
     const directory = copyOf(replicas());
     inflict(directory, ([, second = '']) => flip(second, 64 + 56 + 4 + 10));
@@ -78,12 +78,12 @@ describe('the repair of a segment', () => {
       });
       const point = new CrashPoint(limit);
       const opening = openWhole(directory, { files: crashingFiles(nodeFileSystem(), point) });
-      const repairing = opening.then(async ({ store }) => {
+      const restoring = opening.then(async ({ store }) => {
         store.connectReplicas(links(replicas().sound), () => {});
         await expect.poll(() => store.statistics().repairs.waiting, { interval: 1 }).toBe(0);
         return store;
       });
-      const survivor = await Promise.race([repairing, point.died.then(() => null)]);
+      const survivor = await Promise.race([restoring, point.died.then(() => null)]);
       await point.closeFiles();
       // Another directory: the process that died still has the lock on this one.
       const copy = temporaryDirectory();
@@ -101,7 +101,7 @@ describe('the repair of a segment', () => {
     }
   }, 60_000);
 
-  test('gives a mended file its name only when all of it is durable', async () => {
+  test('gives a restored file its name only when all of it is durable', async () => {
     const directory = copyOf(replicas());
     inflict(directory, ([, second = ''], [, index = '']) => {
       rmSync(second);

@@ -61,7 +61,7 @@ export const mutants: readonly CoreMutant[] = [
     mistake: 1,
     edits: [
       {
-        file: 'storage/src/store-opening.ts',
+        file: 'storage/src/open-node-store.ts',
         find: 'vote: found.vote };',
         replace: 'vote: 0 as typeof found.vote };',
       },
