@@ -1,77 +1,106 @@
-import { defineConfig } from 'vitest/config';
+import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
+import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
-/**
- * Tests import the packages' sources; only node processes that tests start run the compiled code.
- */
-const conditions = ['seriatim-source'];
+type Settings = NonNullable<TestProjectInlineConfiguration['test']>;
 
-const shared = {
-  resolve: { conditions },
-  ssr: { resolve: { conditions, externalConditions: conditions } },
-} as const;
+/** Unit tests that take over 10 s, for many seeds or real timeouts. `npm run prove` runs them. */
+const LONG_UNIT = [
+  'packages/broker/test/**/{client-port,retention-model,traffic-balancer}.test.ts',
+  'packages/broker/test/partition/model/model.test.ts',
+  'packages/client/test/**/node-channel.test.ts',
+  'packages/storage/test/**/{damage,node-store-crash,shard-segments}.test.ts',
+  'packages/testkit/test/**/{deploy,fairness}-simulation.test.ts',
+];
 
-/**
- * Most of these run in virtual time: only a test that hangs takes so long, also on a busy machine.
- */
-const rooms = {
-  environment: 'node',
-  pool: 'forks',
-  maxWorkers: 2,
-  testTimeout: 60_000,
-  // Waits for files end as soon as they can; a busy machine is no failure.
-  expect: { poll: { timeout: 10_000 } },
-} as const;
+/** Tests outside `packages/` that start no node. */
+const WITHOUT_NODES = ['test/*.test.ts', 'test/fuzz/*.test.ts'];
 
-/** Each file starts clusters of real processes: one file at a time, after everything else. */
-const processes = {
-  environment: 'node',
-  pool: 'forks',
-  maxWorkers: 1,
-  fileParallelism: false,
-  testTimeout: 120_000,
-  hookTimeout: 120_000,
-} as const;
+const SMOKE = ['test/smoke/*.test.ts'];
 
-/** `npm test` runs `*.test.ts`, `npm run prove` runs `*.proof.ts`. */
+/** These need programs besides Node. `.ci/install-tools` installs them. */
+const NEED_TOOLS = [
+  'test/console/console.test.ts',
+  'test/kubernetes/*.proof.ts',
+  'test/languages/*.proof.ts',
+  'test/monitoring/*.test.ts',
+  'test/recipes/{from-bullmq,outbox}.test.ts',
+  'test/sqs/boto3.test.ts',
+];
+
+/** Tests that assert a real time, so that nothing else may use the processors. */
+const TIMED = ['test/**/rolling-deploy.test.ts'];
+
+/** The longest files start first, so that no worker is left alone with one at the end. */
+const LONGEST = /\/(packaging|console|strangers|nodes|backup|backup-under-load|repair|kubernetes)\.\w+\.ts$/;
+
+/** Code in the test's own process, mostly in virtual time. The limits only detect a hang. */
+const inProcess: Settings = { maxWorkers: 2, testTimeout: 60_000, expect: { poll: { timeout: 10_000 } } };
+
+/** Real nodes mostly wait for timers, so three files share two cores. */
+const sideBySide: Settings = {
+  maxWorkers: 3,
+  testTimeout: 180_000,
+  hookTimeout: 180_000,
+  expect: { poll: { timeout: 30_000 } },
+};
+
+/** Real nodes under full load, or with a stopwatch. */
+const alone: Settings = { maxWorkers: 1, testTimeout: 120_000, hookTimeout: 120_000 };
+
+/** Projects run in the order of their `turn`. Those with the same turn share their workers. */
+function project(name: string, turn: number, settings: Settings, include: string[], exclude: string[] = []) {
+  // Tests import the packages' sources. Only the processes that they start run the compiled code.
+  const conditions = ['seriatim-source'];
+  const otherSystems = process.platform === 'linux' ? [] : ['**/*.linux.test.ts'];
+  return {
+    resolve: { conditions },
+    ssr: { resolve: { conditions, externalConditions: conditions } },
+    test: {
+      ...settings,
+      name,
+      include,
+      exclude: [...exclude, ...otherSystems, '**/node_modules/**'],
+      sequence: { groupOrder: turn },
+    },
+  };
+}
+
+class LongestFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const sorted = await super.sort(files);
+    const isLong = ({ moduleId, project }: TestSpecification): boolean =>
+      project.name !== 'unit' && LONGEST.test(moduleId);
+    return [...sorted.filter(isLong), ...sorted.filter((file) => !isLong(file))];
+  }
+}
+
+/** scripts/test.mjs says which command runs which projects. */
 export default defineConfig({
   test: {
+    sequence: { sequencer: LongestFirst },
     projects: [
-      {
-        ...shared,
-        test: {
-          ...rooms,
-          name: 'rooms',
-          include: ['packages/*/test/**/*.test.ts', 'test/*.test.ts'],
-          sequence: { groupOrder: 0 },
-        },
-      },
-      {
-        ...shared,
-        test: {
-          ...processes,
-          name: 'processes',
-          include: ['test/*/**/*.test.ts'],
-          sequence: { groupOrder: 1 },
-        },
-      },
-      {
-        ...shared,
-        test: {
-          ...rooms,
-          name: 'proofs',
-          include: ['packages/*/test/**/*.proof.ts'],
-          sequence: { groupOrder: 2 },
-        },
-      },
-      {
-        ...shared,
-        test: {
-          ...processes,
-          name: 'process-proofs',
-          include: ['test/*/**/*.proof.ts'],
-          sequence: { groupOrder: 3 },
-        },
-      },
+      project(
+        'unit',
+        0,
+        // The files of a worker share their modules, since importing takes as long as testing.
+        // So a test must leave no state behind in a module or a global.
+        { ...inProcess, isolate: false, setupFiles: ['test/support/restore-globals.ts'] },
+        ['packages/*/test/**/*.test.ts', ...WITHOUT_NODES],
+        LONG_UNIT,
+      ),
+      project('smoke', 1, alone, SMOKE),
+      project(
+        'cluster',
+        2,
+        sideBySide,
+        ['test/**/*.test.ts'],
+        [...WITHOUT_NODES, ...SMOKE, ...NEED_TOOLS, ...TIMED],
+      ),
+      project('tools', 2, sideBySide, NEED_TOOLS),
+      project('timed', 3, alone, TIMED),
+      project('long-unit', 4, inProcess, LONG_UNIT),
+      project('proofs', 4, inProcess, ['packages/*/test/**/*.proof.ts']),
+      project('cluster-proofs', 5, alone, ['test/**/*.proof.ts'], NEED_TOOLS),
     ],
   },
 });

@@ -1,46 +1,98 @@
 /**
- * `npm test`: install, build, format, lint, types, unused code, tests. The last line is `N passed,
- * N failed, N skipped`; each check counts as one. `npm run prove` runs the long ones. Further
+ * `node scripts/test.mjs SUITE [ARGUMENT…]`: installs, builds, and runs one of the suites below.
+ * The last line is `N passed, N failed, N skipped`; each static check counts as one test. Further
  * arguments go to vitest: `npm test -- packages/raft` checks everything and tests a part.
  */
-import { build, checkNodeVersion, install, runTool } from './lib/prepare.mjs';
+import { spawn } from 'node:child_process';
+import { join } from 'node:path';
+import { build, checkNodeVersion, install, root } from './lib/prepare.mjs';
 import { conclude, runTests } from './lib/run-tests.mjs';
 
-/** @type {ReadonlyArray<readonly [string, () => number]>} */
-const checks = [
-  ['format and lint', () => runTool('biome', ['check', '--error-on-warnings', '.'])],
-  ['types', () => runTool('tsc', ['-p', 'tsconfig.json', '--noEmit'])],
-  ['unused code', () => runTool('knip', [])],
-];
+const QUICK = ['unit', 'smoke'];
+const CLUSTER = ['cluster', 'timed'];
+const PROOFS = ['long-unit', 'proofs', 'cluster-proofs'];
+const ALL = [...QUICK, ...CLUSTER, 'tools', ...PROOFS];
+
+/**
+ * The projects are those of vitest.config.ts.
+ * @type {Record<string, { projects: string[], checks?: boolean, env?: Record<string, string> }>}
+ */
+const SUITES = {
+  quick: { projects: QUICK, checks: true },
+  cluster: { projects: CLUSTER },
+  tools: { projects: ['tools'] },
+  proofs: { projects: PROOFS },
+  'all-seeds': { projects: PROOFS, env: { ALL_SEEDS: '1' } },
+  all: { projects: ALL, checks: true },
+};
+
+/** @type {Record<string, readonly [tool: string, ...args: string[]]>} */
+const CHECKS = {
+  'format and lint': ['biome', 'check', '--error-on-warnings', '.'],
+  types: ['tsc', '-p', 'tsconfig.json', '--noEmit'],
+  'unused code': ['knip', '--no-config-hints'],
+};
 
 /**
  * Runs one step and says how it went.
  * @param {string} name
- * @param {() => number} step returns an exit code
+ * @param {() => number | Promise<number>} step returns an exit code
  */
-function passes(name, step) {
+async function passes(name, step) {
   const started = Date.now();
-  const ok = step() === 0;
+  const ok = (await step()) === 0;
   console.log(`${ok ? 'ok  ' : 'FAIL'} ${name} (${((Date.now() - started) / 1000).toFixed(1)} s)`);
   return ok;
 }
 
-/** @returns {import('./lib/run-tests.mjs').Counts} */
-function runAll() {
-  const counts = { passed: 0, failed: 0, skipped: 0 };
-  // Without dependencies and compiled packages nothing below means anything.
-  if (!passes('install', install) || !passes('build', build)) return { ...counts, failed: 1 };
-  for (const [name, check] of checks) {
-    if (passes(name, check)) counts.passed++;
-    else counts.failed++;
+/**
+ * Runs a check beside the others, and prints its output in one piece.
+ * @param {readonly [tool: string, ...args: string[]]} command
+ * @returns {Promise<number>} its exit code
+ */
+function check([tool, ...args]) {
+  const shell = process.platform === 'win32';
+  const child = spawn(join(root, 'node_modules', '.bin', tool), args, { cwd: root, shell });
+  let output = '';
+  for (const stream of [child.stdout, child.stderr]) {
+    stream.setEncoding('utf8').on('data', (text) => {
+      output += text;
+    });
   }
-  const tests = runTests(['rooms', 'processes'], process.argv.slice(2));
-  return {
-    passed: counts.passed + tests.passed,
-    failed: counts.failed + tests.failed,
-    skipped: counts.skipped + tests.skipped,
-  };
+  child.on('error', (error) => console.error(`${tool}: ${error.message}`));
+  return new Promise((resolve) => {
+    child.on('close', (code) => {
+      process.stdout.write(output);
+      resolve(code ?? 1);
+    });
+  });
+}
+
+/**
+ * @param {(typeof SUITES)[string]} suite
+ * @param {readonly string[]} args for vitest
+ * @returns {Promise<import('./lib/run-tests.mjs').Counts>}
+ */
+async function runSuite({ projects, checks, env }, args) {
+  // Without dependencies and compiled packages nothing below means anything.
+  const prepared = (await passes('install', install)) && (await passes('build', build));
+  if (!prepared) return { passed: 0, failed: 1, skipped: 0 };
+  const results = await Promise.all(
+    Object.entries(checks ? CHECKS : {}).map(([name, command]) => passes(name, () => check(command))),
+  );
+  Object.assign(process.env, env);
+  // A file that the user names runs, whichever suite it belongs to. So does a folder of test/.
+  const namesFiles = args.some((arg) => /^(\.\/)?test\/|\.ts$/.test(arg));
+  const counts = runTests(namesFiles ? ALL : projects, args);
+  for (const ok of results) counts[ok ? 'passed' : 'failed']++;
+  return counts;
 }
 
 checkNodeVersion();
-conclude(runAll());
+const [name = '', ...args] = process.argv.slice(2);
+const suite = SUITES[name];
+if (suite === undefined) {
+  console.error(`There is no suite "${name}". Name one of: ${Object.keys(SUITES).join(', ')}.`);
+  process.exit(2);
+}
+conclude(await runSuite(suite, args));

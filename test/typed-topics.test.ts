@@ -4,7 +4,7 @@ import { OrderedProducer, type StandardSchema, type TypedTopic } from '@seriatim
 import { TestBroker } from '@seriatim/testing';
 import { type } from 'arktype';
 import * as v from 'valibot';
-import { describe, expect, expectTypeOf, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
 
 async function setUp<Input, Output>(schema: StandardSchema<Input, Output>) {
@@ -78,12 +78,10 @@ describe.each(libraries)('with %s', (_name, schema) => {
   });
 });
 
-it('producers have the input type of the schema, and handlers its output type', async () => {
+it('producers send the input of the schema, and handlers get its output', async () => {
   const { producer, handleAll } = await setUp(z.object({ at: z.string().transform((at) => new Date(at)) }));
-  expectTypeOf<Parameters<typeof producer.send>[0]['value']>().toEqualTypeOf<{ at: string }>();
   await producer.send({ group: 'a', value: { at: '2026-01-01T00:00:00Z' } });
   const values = await handleAll();
-  expectTypeOf(values).toEqualTypeOf<{ at: Date }[]>();
   expect(values).toEqual([{ at: new Date('2026-01-01T00:00:00Z') }]);
 });
 

@@ -6,6 +6,9 @@ import { runTool } from './prepare.mjs';
 
 /** @typedef {{ passed: number, failed: number, skipped: number }} Counts */
 
+/** An argument that chooses tests by their name or line. */
+const FILTER = /^(-t|--testNamePattern|--test-name-pattern)|:\d+$/;
+
 /**
  * Reads vitest's JSON report. A file that could not even be loaded has no tests in it and counts as
  * one failure.
@@ -40,6 +43,11 @@ export function runTests(projects, args) {
     const counts = readReport(report);
     // An unhandled rejection fails the run without failing a test.
     if (code !== 0 && counts.failed === 0) counts.failed = 1;
+    // vitest reports the tests that a filter leaves out as skipped too.
+    if (counts.skipped > 0 && !args.some((arg) => FILTER.test(arg))) {
+      console.error(`FAIL ${counts.skipped} tests were skipped. A test that can't run must fail.`);
+      counts.failed ||= 1;
+    }
     return counts;
   } catch (error) {
     console.error(`vitest left no report: ${error instanceof Error ? error.message : error}`);

@@ -6,13 +6,13 @@ import { callHttp } from '../security/probe.ts';
 import { seriatim } from '../support/command.ts';
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { TestSecurity } from '../support/test-security.ts';
-import { hasBrowser, openBrowser } from './browser.ts';
+import { openBrowser } from './browser.ts';
 import { faultOf, Incident } from './incident.ts';
 
 const SOON = { timeout: 30_000 };
 const HOSTILE = `"'></pre></script><img src=x onerror=alert(1)><script>alert(2)</script>/../%zz#javascript:alert(3)`;
 
-describe.runIf(hasBrowser())('the console', () => {
+describe('the console', () => {
   let nodes: ProcessCluster;
   let browser: Browser;
   let page: Page;
@@ -20,9 +20,9 @@ describe.runIf(hasBrowser())('the console', () => {
   const faults: string[] = [];
 
   beforeAll(async () => {
+    browser = await openBrowser();
     nodes = await ProcessCluster.start();
     incident = await Incident.start(nodes, 'orders', 100);
-    browser = await openBrowser();
   });
   beforeEach(async () => {
     page = await browser.newPage({ ignoreHTTPSErrors: true, timezoneId: 'UTC' });

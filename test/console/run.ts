@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { pause } from '../../scripts/lib/node-process.mjs';
 import { ProcessCluster } from '../support/process-cluster.ts';
-import { hasBrowser, openBrowser } from './browser.ts';
+import { openBrowser } from './browser.ts';
 import { Incident } from './incident.ts';
 
 const SCREENS = [
@@ -21,9 +21,8 @@ const LOOKS = [
 ] as const;
 
 const [directory] = process.argv.slice(2);
-if (!hasBrowser()) process.exit(1);
-const nodes = await ProcessCluster.start();
 const browser = await openBrowser();
+const nodes = await ProcessCluster.start();
 try {
   const incident = await Incident.start(nodes, 'orders', 2_000);
   incident.isFixed = () => true;

@@ -4,7 +4,7 @@ import { OrderedProducer, SubscriptionAdmin } from '@seriatim/client';
 import { pause } from '../../scripts/lib/node-process.mjs';
 import { usedBy } from '../costs/cost.ts';
 import { ProcessCluster } from '../support/process-cluster.ts';
-import { hasBrowser, openBrowser } from './browser.ts';
+import { openBrowser } from './browser.ts';
 import { Incident } from './incident.ts';
 
 const CPU_SECONDS = 20;
@@ -50,9 +50,8 @@ async function cpuPercents(): Promise<string> {
     .join(', ');
 }
 
-if (!hasBrowser()) process.exit(1);
-const nodes = await ProcessCluster.start();
 const browser = await openBrowser();
+const nodes = await ProcessCluster.start();
 try {
   const incident = await Incident.start(nodes, 'orders', 5_000);
   const producer = new OrderedProducer({ cluster: nodes.cluster });

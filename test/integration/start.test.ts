@@ -4,8 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { documentedPorts, takenPorts } from '../../scripts/lib/local-cluster.mjs';
-import { freePorts } from '../support/free-ports.ts';
+import { freePortRange } from '../support/free-ports.ts';
 import { repository } from '../support/source-files.ts';
 
 const data = mkdtempSync(join(tmpdir(), 'seriatim-start-'));
@@ -16,12 +15,8 @@ function start(port: number) {
   return spawnSync(process.execPath, args, { cwd: repository, encoding: 'utf8' });
 }
 
-async function freeFirstPort(): Promise<number> {
-  for (;;) {
-    const [port = 0] = await freePorts(1);
-    if ((await takenPorts(documentedPorts(3, port))).length === 0) return port;
-  }
-}
+/** The ports for nodes and for HTTP are 100 and 200 higher. */
+const freeFirstPort = (): Promise<number> => freePortRange(203);
 
 it('starts the nodes at the given port, and later at other ports with the same data', async () => {
   const port = await freeFirstPort();
@@ -30,6 +25,6 @@ it('starts the nodes at the given port, and later at other ports with the same d
   expect(start(await freeFirstPort()).stdout).toContain('Ready: 3 nodes');
 });
 
-it('refuses a port that leaves no room for the others', () => {
+it('refuses a port that leaves no space for the others', () => {
   expect(start(65_334)).toMatchObject({ status: 2, stderr: expect.stringContaining('from 1 to 65333') });
 });

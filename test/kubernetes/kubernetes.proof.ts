@@ -6,12 +6,16 @@ import { promisify } from 'node:util';
 import { Admin, Cluster, OrderedProducer } from '@seriatim/client';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { seriatim } from '../support/command.ts';
+import { findProgram, TOOLS_PATH } from '../support/tools.ts';
 import { ControlPlane, PATIENCE } from './control-plane.ts';
 import { addressOf, type Pod, PodProcess } from './pod-process.ts';
-import { provideTools } from './tools.ts';
 
 const RENDER = 'helm template seriatim cluster/helm';
 const NAMES = ['seriatim-1', 'seriatim-2', 'seriatim-3'];
+
+for (const tool of ['helm', 'kubectl', 'etcd', 'kube-apiserver', 'kube-controller-manager'])
+  findProgram(tool);
+vi.stubEnv('PATH', TOOLS_PATH);
 
 const plane = new ControlPlane();
 const credentials = join(plane.directory, 'seriatim-credentials');
@@ -58,7 +62,7 @@ function connect(): Cluster {
   return cluster;
 }
 
-describe.runIf(provideTools())('the Helm chart', () => {
+describe('the Helm chart', () => {
   beforeAll(async () => {
     const nodes = [...NAMES, 'seriatim-4'].flatMap((name, at) => ['--node', `${at + 1}=${addressOf(name)}`]);
     await seriatim([], 'certificates', 'create', '--out', credentials, ...nodes);

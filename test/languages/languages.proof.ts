@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { TestSecurity } from '../support/test-security.ts';
-import { buildGo, buildPython, GO, missing, PYTHON } from './toolchain.ts';
+import { buildGo, buildPython } from './toolchain.ts';
 
 const TOPIC = 'languages';
 const TRACEPARENT = `00-${'a1'.repeat(16)}-${'b2'.repeat(8)}-01`;
@@ -45,13 +45,12 @@ afterAll(async () => {
 });
 
 const languages = [
-  { name: 'Python', prefix: 'python', absent: missing(PYTHON), build: buildPython, upper: true },
-  { name: 'Go', prefix: 'go', absent: missing(GO), build: buildGo, upper: false },
+  { name: 'Python', prefix: 'python', build: buildPython, upper: true },
+  { name: 'Go', prefix: 'go', build: buildGo, upper: false },
 ];
 
-for (const { name, prefix, absent, build, upper } of languages) {
-  if (absent !== null) console.warn(`\n!!! The ${name} client is NOT tested: ${absent}\n`);
-  describe.skipIf(absent !== null)(`a client in ${name}`, () => {
+for (const { name, prefix, build, upper } of languages) {
+  describe(`a client in ${name}`, () => {
     const directory = mkdtempSync(join(tmpdir(), `seriatim-${prefix}-`));
     let command: readonly string[];
     beforeAll(() => {

@@ -12,10 +12,9 @@ import { ProcessCluster } from '../support/process-cluster.ts';
 import { repository } from '../support/source-files.ts';
 import { untilSettled } from '../support/subscriptions.ts';
 import { TestSecurity } from '../support/test-security.ts';
-import { buildPython, missing, PYTHON } from './toolchain.ts';
+import { buildPython } from './toolchain.ts';
 
 const program = join(repository, 'examples', 'python', 'payments.py');
-const absent = missing(PYTHON);
 const TRACEPARENT = `00-${'a1'.repeat(16)}-${'b2'.repeat(8)}-01`;
 const SEND_TWICE = `
 import os, sys
@@ -24,7 +23,7 @@ producer = Producer(sys.argv[1:], token=os.environ["SERIATIM_TOKEN"], tls=os.env
 print([producer.send("large", "group", bytes(5000)) for _ in range(2)])
 `;
 
-it.skipIf(absent !== null)('books in order while a node dies, and parks a payment that fails', async () => {
+it('books in order while a node dies, and parks a payment that fails', async () => {
   const cluster = await ProcessCluster.start();
   onTestFinished(() => cluster.destroy());
   const { endpoints, directory } = cluster;
@@ -63,7 +62,7 @@ it.skipIf(absent !== null)('books in order while a node dies, and parks a paymen
   }
 });
 
-describe.skipIf(absent !== null)('on a secured cluster', () => {
+describe('on a secured cluster', () => {
   let security: TestSecurity;
   let cluster: ProcessCluster;
   let access: AccessAdmin;

@@ -1,65 +1,34 @@
-/**
- * Compilers of other languages, from Debian's packages: installed where that is possible, else
- * named as missing.
- */
+/** Builds the clients in other languages, with Debian's compilers and libraries. */
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { repository } from '../support/source-files.ts';
+import { missingTool } from '../support/tools.ts';
 
-const INSTALL_MILLISECONDS_MAX = 420_000;
 const BUILD_MILLISECONDS_MAX = 240_000;
 const PROTO = ['message.proto', 'broker.proto', 'subscription.proto', 'access.proto'].map((file) =>
   join('seriatim', 'v1', file),
 );
 
-/** What a language's client is built with. */
-export interface Toolchain {
-  readonly packages: readonly string[];
-  /** A file of each package that says that it is there. */
-  readonly files: readonly string[];
-}
+/** Debian's packages, each with a file that shows that it is installed. */
+type Packages = Readonly<Record<string, string>>;
 
-export const PYTHON: Toolchain = {
-  packages: ['python3-grpcio', 'python3-protobuf', 'protobuf-compiler', 'protobuf-compiler-grpc'],
-  files: [
-    '/usr/bin/python3',
-    '/usr/lib/python3/dist-packages/grpc',
-    '/usr/bin/protoc',
-    '/usr/bin/grpc_python_plugin',
-  ],
+const PYTHON: Packages = {
+  'python3-grpcio': '/usr/lib/python3/dist-packages/grpc',
+  'python3-protobuf': '/usr/lib/python3/dist-packages/google/protobuf',
+  'protobuf-compiler': '/usr/bin/protoc',
+  'protobuf-compiler-grpc': '/usr/bin/grpc_python_plugin',
 };
-export const GO: Toolchain = {
-  packages: ['golang-go', 'golang-google-grpc-dev', 'golang-goprotobuf-dev', 'protobuf-compiler'],
-  files: [
-    '/usr/bin/go',
-    '/usr/share/gocode/src/google.golang.org/grpc',
-    '/usr/bin/protoc-gen-go',
-    '/usr/bin/protoc',
-  ],
+const GO: Packages = {
+  'golang-go': '/usr/bin/go',
+  'golang-google-grpc-dev': '/usr/share/gocode/src/google.golang.org/grpc',
+  'golang-goprotobuf-dev': '/usr/bin/protoc-gen-go',
+  'protobuf-compiler': '/usr/bin/protoc',
 };
 
-/** Null when the toolchain is there, perhaps only now; else why it is not. */
-export function missing(toolchain: Toolchain): string | null {
-  const isThere = (): boolean => toolchain.files.every((file) => existsSync(file));
-  if (isThere()) return null;
-  if (!existsSync('/usr/bin/apt-get') || process.getuid?.() !== 0) {
-    return `not installed: ${toolchain.packages.join(', ')} (as root on Debian the test installs them)`;
-  }
-  console.log(`Installing ${toolchain.packages.join(', ')} ...`);
-  try {
-    const env = { ...process.env, DEBIAN_FRONTEND: 'noninteractive' };
-    const options = { env, stdio: 'ignore', timeout: INSTALL_MILLISECONDS_MAX } as const;
-    execFileSync('apt-get', ['update', '-q'], options);
-    execFileSync(
-      'apt-get',
-      ['install', '-y', '-q', '--no-install-recommends', ...toolchain.packages],
-      options,
-    );
-  } catch (error) {
-    return `could not be installed: ${error instanceof Error ? error.message : error}`;
-  }
-  return isThere() ? null : `installed, and yet not found: ${toolchain.files.join(', ')}`;
+function requirePackages(packages: Packages): void {
+  const missing = Object.entries(packages).filter(([, file]) => !existsSync(file));
+  if (missing.length > 0) throw missingTool(`Debian's ${missing.map(([name]) => name).join(', ')}`);
 }
 
 /**
@@ -67,6 +36,7 @@ export function missing(toolchain: Toolchain): string | null {
  * topic.
  */
 export function buildPython(directory: string): readonly string[] {
+  requirePackages(PYTHON);
   protoc(
     `--python_out=${directory}`,
     `--grpc_out=${directory}`,
@@ -77,6 +47,7 @@ export function buildPython(directory: string): readonly string[] {
 
 /** Generates and compiles the Go client, without modules: all it needs comes from Debian. */
 export function buildGo(directory: string): readonly string[] {
+  requirePackages(GO);
   const source = join(directory, 'src');
   mkdirSync(join(source, 'client'), { recursive: true });
   protoc(`--go_out=plugins=grpc:${source}`);

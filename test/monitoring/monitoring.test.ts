@@ -9,7 +9,7 @@ import { callHttp } from '../security/probe.ts';
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { repository } from '../support/source-files.ts';
 import { TestSecurity } from '../support/test-security.ts';
-import { findPromtool } from './promtool.ts';
+import { findProgram } from '../support/tools.ts';
 
 const read = (path: string): string => readFileSync(join(repository, path), 'utf8');
 const all = (text: string, pattern: RegExp): string[] =>
@@ -32,16 +32,14 @@ interface Dashboard {
 const dashboard = JSON.parse(read('cluster/grafana/seriatim.json')) as Dashboard;
 const queries = dashboard.panels.flatMap(({ targets }) => targets.map(({ expr }) => expr));
 
-const promtool = findPromtool();
-
 /** Runs promtool and gives its complaints; empty when all is well. */
 function complaints(...args: readonly string[]): string {
   const options = { cwd: join(repository, 'cluster', 'prometheus'), encoding: 'utf8' } as const;
-  const { status, stdout, stderr } = spawnSync(promtool ?? '', args, options);
+  const { status, stdout, stderr } = spawnSync(findProgram('promtool'), args, options);
   return status === 0 ? '' : `exit code ${status}\n${stdout}${stderr}`;
 }
 
-describe.skipIf(promtool === null)('promtool', () => {
+describe('promtool', () => {
   it('finds the rules and the configuration of Prometheus valid', () => {
     expect(complaints('check', 'rules', 'alerts.yml')).toBe('');
     expect(complaints('check', 'config', 'prometheus.yml')).toBe('');

@@ -21,12 +21,9 @@ function buildPrevious(): string {
   return join(directory, PROGRAM);
 }
 
-test('nodes are upgraded, downgraded and restarted under load, and clients see no error', async ({
-  skip,
-}) => {
+test('nodes are upgraded, downgraded and restarted under load, and clients see no error', async () => {
   if (spawnSync('git', ['cat-file', '-e', PREVIOUS], { cwd: repository }).status !== 0) {
-    console.error(`NOT TESTED: the rolling upgrade needs a clone that has commit ${PREVIOUS}`);
-    skip();
+    throw new Error(`This proof needs git and the commit ${PREVIOUS}. Try \`git fetch --unshallow\`.`);
   }
   const [previous, current] = [buildPrevious(), join(repository, PROGRAM)];
   // Small images, so that each version reads images of the other one.

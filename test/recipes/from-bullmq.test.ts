@@ -7,7 +7,7 @@ import { cutOver, type Handler, type Migration, send, work } from '../../example
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { eventually, type History, record, settled, sizeOf, storedIn } from './history.ts';
 import { WAIT_MILLISECONDS } from './program.ts';
-import { type Server, START_MILLISECONDS, startRedis } from './servers.ts';
+import { type Server, startRedis } from './servers.ts';
 
 let server: Server;
 let nodes: ProcessCluster;
@@ -15,7 +15,7 @@ let nodes: ProcessCluster;
 beforeAll(async () => {
   server = await startRedis();
   nodes = await ProcessCluster.start();
-}, START_MILLISECONDS);
+});
 
 afterAll(async () => {
   await nodes?.destroy();

@@ -8,7 +8,7 @@ import { ProcessCluster } from '../support/process-cluster.ts';
 import { repository } from '../support/source-files.ts';
 import { eventually, type History, record, sizeOf, storedIn } from './history.ts';
 import { Program } from './program.ts';
-import { type Server, START_MILLISECONDS, startPostgres } from './servers.ts';
+import { type Server, startPostgres } from './servers.ts';
 
 /**
  * Triggers stop the unchanged relay at exact points: while the test holds a point's lock, the relay
@@ -34,7 +34,7 @@ const clients: pg.Client[] = [];
 beforeAll(async () => {
   postgres = await startPostgres();
   nodes = await ProcessCluster.start({ settings: { retentionCheckMilliseconds: 100 } });
-}, START_MILLISECONDS);
+});
 
 afterAll(async () => {
   await nodes?.destroy();

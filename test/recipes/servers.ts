@@ -1,14 +1,14 @@
 /** Real Postgres and Redis servers, each on a free port and in a temporary directory. */
 import { execFileSync } from 'node:child_process';
-import { chmodSync, chownSync, existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { chmodSync, chownSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { freePorts } from '../support/free-ports.ts';
-import { debianProgram, entriesOf } from './debian-program.ts';
+import { findProgram } from '../support/tools.ts';
 import { Program } from './program.ts';
 
-/** Time for a hook that may download a server. */
-export const START_MILLISECONDS = 480_000;
+/** Debian keeps each version of Postgres in a folder here, and not on the PATH. */
+const DEBIAN_POSTGRES = '/usr/lib/postgresql';
 /** Postgres refuses to run as root. */
 const NOBODY = { uid: 65_534, gid: 65_534 };
 
@@ -21,15 +21,14 @@ export interface Server {
 
 export function startPostgres(): Promise<Server> {
   return start('ready to accept connections', 'SIGQUIT', (directory, port) => {
-    const { path, env } = debianProgram('postgresql', directory, (root) => {
-      const programs = entriesOf(join(root, 'usr/lib/postgresql')).map((one) => join(one, 'bin/postgres'));
-      return programs.find(existsSync) ?? '';
-    });
+    const versions = existsSync(DEBIAN_POSTGRES) ? readdirSync(DEBIAN_POSTGRES) : [];
+    const debian = versions.map((version) => join(DEBIAN_POSTGRES, version, 'bin'));
+    const path = findProgram('postgres', debian);
     const data = join(directory, 'data');
     mkdirSync(data);
     const isRoot = process.getuid?.() === 0;
     if (isRoot) chownSync(data, NOBODY.uid, NOBODY.gid);
-    const options = { cwd: data, env: { ...env, LC_ALL: 'C' }, ...(isRoot ? NOBODY : {}) };
+    const options = { cwd: data, env: { ...process.env, LC_ALL: 'C' }, ...(isRoot ? NOBODY : {}) };
     const setup = ['-D', data, '-U', 'postgres', '-A', 'trust', '-E', 'UTF8', '--no-sync'];
     execFileSync(join(dirname(path), 'initdb'), setup, { ...options, stdio: 'pipe' });
     const program = new Program(path, ['-D', data, '-h', '127.0.0.1', '-p', port, '-k', '', '-F'], options);
@@ -39,11 +38,9 @@ export function startPostgres(): Promise<Server> {
 
 export function startRedis(): Promise<Server> {
   return start('Ready to accept connections', 'SIGKILL', (directory, port) => {
-    const { path, env } = debianProgram('redis-server', directory, (root) =>
-      join(root, 'usr/bin/redis-server'),
-    );
+    const path = findProgram('redis-server');
     const args = ['--bind', '127.0.0.1', '--port', port, '--save', ''];
-    return { program: new Program(path, args, { cwd: directory, env }), url: `redis://127.0.0.1:${port}` };
+    return { program: new Program(path, args, { cwd: directory }), url: `redis://127.0.0.1:${port}` };
   });
 }
 

@@ -1,11 +1,8 @@
-/** Whole queues, who may use them, and the other two clients: sqs-consumer and boto3. */
-import { execFile } from 'node:child_process';
+/** Whole queues, who may use them, and the library sqs-consumer. */
 import { writeFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { Agent } from 'node:https';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { promisify } from 'node:util';
 import { type Message, QueueDoesNotExist, QueueNameExists, type SQS } from '@aws-sdk/client-sqs';
 import { OrderedProducer, SubscriptionAdmin } from '@seriatim/client';
 import { type SqsEndpoint, startSqsEndpoint } from '@seriatim/sqs';
@@ -14,7 +11,6 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { seriatim } from '../support/command.ts';
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { TestSecurity } from '../support/test-security.ts';
-import { installBoto3 } from './boto3.ts';
 import { EndpointProcess } from './endpoint-process.ts';
 import { bodies, sqsClient, TestQueue } from './sqs-client.ts';
 
@@ -154,17 +150,6 @@ describe('sqs-consumer', () => {
     onTestFinished(() => consumer.stop({ abort: true }));
     await expect.poll(() => queue.counts(), PATIENCE).toEqual([0, 0]);
     expect(batches.map(bodies)).toEqual([['a', 'b', 'c']]);
-  });
-});
-
-describe('boto3', () => {
-  it('sends, receives, extends and deletes, with signatures', { timeout: 600_000 }, async () => {
-    const accessKeys = { python: 'a-secret-of-this-test' };
-    const signed = await startSqsEndpoint({ cluster: nodes.cluster, port: 0, accessKeys });
-    onTestFinished(() => signed.close({ drainMilliseconds: 0 }));
-    const { python, env } = await installBoto3();
-    const args = [join(import.meta.dirname, 'boto3_client.py'), signed.url, 'python', accessKeys.python];
-    expect((await promisify(execFile)(python, args, { env })).stdout).toBe('passed\n');
   });
 });
 

@@ -17,7 +17,7 @@ const isRunning = (pid: number): boolean => {
   }
 };
 
-it.runIf(process.platform === 'linux')('a node ends when its starter is killed', async () => {
+it('a node ends when its starter is killed', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'seriatim-interrupted-'));
   const [client, peer, http] = await freePorts(3);
   const starter = `
