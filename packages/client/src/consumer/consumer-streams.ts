@@ -7,6 +7,7 @@ import {
   CONSUME_EVENT_KIND_LEASE_LOST,
   CONSUME_ROWS_MAX,
   type ConsumeEvent,
+  type ConsumeOpen,
   type RefusalError,
 } from '@seriatim/protocol';
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
@@ -14,14 +15,10 @@ import { isRetryable, SeriatimError, toSeriatimError, UnreachableError } from '.
 import type { TimerKind } from '../contracts/ports.ts';
 import { Backoff } from '../runtime/backoff.ts';
 import type { ConsumerConfig } from './consumer-config.ts';
-import type { Delivery } from './delivery.ts';
 import type { Demand } from './demand.ts';
 import type { Lease } from './lease.ts';
 import type { LeaseRegistry } from './lease-registry.ts';
-import { NodeStream, type NodeStreamListener } from './node-stream.ts';
-import type { SentRow } from './settlement-ledger.ts';
-import { type ConsumerIdentity, type ConsumerStreamsListener, openOf } from './stream-contracts.ts';
-import { StreamHealth } from './stream-health.ts';
+import { type DeliveryListener, NodeStream, type StreamOwner } from './node-stream.ts';
 import { type StreamNode, StreamNodes } from './stream-nodes.ts';
 
 /** How often to ask the cluster while a partition has no stream, or a lease has no leader. */
@@ -29,6 +26,31 @@ const SEARCH = { firstMilliseconds: 50, maxMilliseconds: 500 };
 
 /** How long to ask for the topic before an error is reported. Then the consumer asks again. */
 const FIND_MILLISECONDS = 2_000;
+
+/** Who the consumer is, and what it asks for. */
+interface ConsumerIdentity {
+  readonly topic: string;
+  readonly subscription: string;
+  readonly consumer: string;
+  readonly session: string;
+  readonly groupMessagesMax: number;
+}
+
+/** What {@link ConsumerStreams} reports to the consumer. */
+export interface ConsumerStreamsListener extends DeliveryListener {
+  /** There is a connection, for the first time or after {@link disconnected}. */
+  connected(address: string): void;
+  /** There has been no connection for a while. */
+  disconnected(error: SeriatimError): void;
+  attached(partition: number, address: string): void;
+  detached(partition: number, address: string): void;
+  fellBehind(event: ConsumeEvent): void;
+  /** The lease is over; `code` says why. */
+  lost(lease: Lease, code: string): void;
+  streamError(address: string, error: SeriatimError): void;
+  /** The consumer can't continue. */
+  failed(error: SeriatimError): void;
+}
 
 /**
  * Opens a consumer's streams: one to each node that leads a partition, all with the same session.
@@ -38,7 +60,7 @@ const FIND_MILLISECONDS = 2_000;
  * Only the first request of a stream has `open`. So if a stream to the new leader exists already,
  * a new stream replaces it. The `open` also names the old stream's leases, so they continue.
  */
-export class ConsumerStreams implements NodeStreamListener {
+export class ConsumerStreams implements StreamOwner {
   readonly #cluster: ClusterConnection;
   readonly #config: ConsumerConfig;
   readonly #identity: ConsumerIdentity;
@@ -46,7 +68,7 @@ export class ConsumerStreams implements NodeStreamListener {
   readonly #listener: ConsumerStreamsListener;
   readonly #nodes: StreamNodes;
   /** Partitions whose new leader does not know this consumer's leases yet. */
-  readonly #moved = new Set<number>();
+  readonly #unresumed = new Set<number>();
   readonly #search: Backoff;
   #cancelPass: (() => void) | null = null;
   #passAt = Number.POSITIVE_INFINITY;
@@ -55,7 +77,6 @@ export class ConsumerStreams implements NodeStreamListener {
   #started = false;
   #closed = false;
   #onLeft: (() => void) | null = null;
-  readonly #health: StreamHealth;
 
   constructor(
     cluster: ClusterConnection,
@@ -72,14 +93,13 @@ export class ConsumerStreams implements NodeStreamListener {
     this.#listener = listener;
     this.#nodes = new StreamNodes(cluster, demand, config.creditBytes);
     this.#search = new Backoff(SEARCH, cluster.clock);
-    this.#health = new StreamHealth(config.timeoutMilliseconds);
   }
 
   /** Begins to consume, if it has not yet. */
   start(): void {
     if (this.#started || this.#closed) return;
     this.#started = true;
-    this.#health.observe(this.#cluster.clock.now(), false);
+    this.#nodes.noteState();
     void this.#find();
   }
 
@@ -97,7 +117,7 @@ export class ConsumerStreams implements NodeStreamListener {
     return new Promise((resolve) => {
       this.#onLeft = resolve;
       for (const { stream } of this.#nodes) stream?.leave();
-      this.#leftWhenQuiet();
+      this.#checkLeft();
     });
   }
 
@@ -105,38 +125,28 @@ export class ConsumerStreams implements NodeStreamListener {
   cancel(): void {
     this.#stop();
     this.#nodes.cancel();
-    this.#leftWhenQuiet();
-  }
-
-  delivered(delivery: Delivery): void {
-    this.#listener.delivered(delivery);
-  }
-
-  refused(sent: SentRow, code: string): void {
-    this.#listener.refused(sent, code);
-  }
-
-  expired(lease: Lease): void {
-    this.#listener.expired(lease);
+    this.#checkLeft();
   }
 
   event(stream: NodeStream, event: ConsumeEvent): void {
     const node = this.#nodes.withStream(stream);
     if (node === undefined) return;
-    this.#succeeded(node);
+    if (this.#nodes.succeeded(node)) this.#listener.connected(node.address);
     const { partition, group, routeEpoch, tokenEpoch, tokenCounter } = event;
     switch (event.kind) {
       case CONSUME_EVENT_KIND_ATTACHED:
         // If an old stream is still attached, it has the leases: wait for its LEADER_CHANGED.
-        if (event.awaitsResume && !this.#served.has(partition)) this.#moved.add(partition);
+        if (event.awaitsResume && !this.#served.has(partition)) this.#unresumed.add(partition);
         stream.attached.add(partition);
         this.#cluster.view.learnLeader(this.#identity.topic, partition, stream.address);
         this.#listener.attached(partition, stream.address);
-        if (this.#moved.has(partition) || this.#leases.hasUnnamed(partition)) this.#passWithin(0);
+        if (this.#unresumed.has(partition) || this.#leases.hasUnnamed(partition)) this.#passWithin(0);
         return;
       case CONSUME_EVENT_KIND_HELD: {
-        const lease = this.#leases.findHomeless(partition, group, routeEpoch);
-        if (lease !== undefined) this.#resumed(lease, stream, tokenEpoch, tokenCounter);
+        const lease = this.#leases.findDetached(partition, group, routeEpoch);
+        if (lease === undefined) return;
+        this.#leases.resume(lease, stream, tokenEpoch, tokenCounter);
+        lease.resume(this.#cluster.clock.now());
         return;
       }
       case CONSUME_EVENT_KIND_LEASE_LOST:
@@ -161,10 +171,10 @@ export class ConsumerStreams implements NodeStreamListener {
     node.stream = null;
     this.#detachAll(stream);
     if (this.#closed) {
-      this.#leftWhenQuiet();
+      this.#checkLeft();
       return;
     }
-    this.#health.observe(this.#cluster.clock.now(), this.#nodes.up);
+    this.#nodes.noteState();
     const pause = node.backoff.failed();
     node.retryAt = this.#cluster.clock.now() + pause;
     const failure = toSeriatimError(
@@ -172,7 +182,10 @@ export class ConsumerStreams implements NodeStreamListener {
       { topic: this.#identity.topic, address: stream.address },
     );
     if (error instanceof UnreachableError) this.#cluster.link(stream.address).failed();
-    if (!this.#health.mayGetBetter(failure, error instanceof UnreachableError)) {
+    this.#nodes.lastError = failure;
+    // Only this consumer uses the session, so SESSION_REPLACED is about its own older stream.
+    const { code } = failure;
+    if (!(error instanceof UnreachableError || code === 'SESSION_REPLACED' || isRetryable(code))) {
       this.#fail(failure);
       return;
     }
@@ -199,7 +212,7 @@ export class ConsumerStreams implements NodeStreamListener {
           return;
         }
         this.#listener.streamError('', failure);
-        this.#health.mayGetBetter(failure, true);
+        this.#nodes.lastError = failure;
         this.#reportLoss();
       }
     }
@@ -212,26 +225,26 @@ export class ConsumerStreams implements NodeStreamListener {
     this.#cancelPass?.();
     this.#cancelPass = null;
     this.#passAt = Number.POSITIVE_INFINITY;
-    if (this.#closed || this.#startsAfresh()) return;
+    if (this.#closed || this.#restartInNewCluster()) return;
     if (!this.#cluster.closed) this.#openMissing();
     await this.#cluster.refresh();
-    if (this.#closed || this.#startsAfresh()) return;
+    if (this.#closed || this.#restartInNewCluster()) return;
     if (!this.#cluster.closed) this.#openMissing();
     this.#reportLoss();
-    const late = this.#health.late(this.#cluster, this.#nodes.up);
-    if (late !== null) this.#fail(late);
+    const fatal = this.#nodes.fatalError(this.#config.timeoutMilliseconds);
+    if (fatal !== null) this.#fail(fatal);
     else if (this.#complete) {
       this.#search.succeeded();
       this.#passWithin(this.#config.pollMilliseconds, 'check');
     } else this.#passWithin(this.#search.failed());
   }
 
-  /** In a new cluster, the old leases would settle other messages. So they end here. */
-  #startsAfresh(): boolean {
+  /** Ends all leases in a new cluster, where they would settle other messages. True if it did. */
+  #restartInNewCluster(): boolean {
     if (this.#generation === this.#cluster.identity.generation) return false;
     this.#nodes.cancel();
     for (const lease of [...this.#leases.all()]) this.#listener.lost(lease, 'WRONG_CLUSTER');
-    this.#moved.clear();
+    this.#unresumed.clear();
     void this.#find();
     return true;
   }
@@ -244,8 +257,8 @@ export class ConsumerStreams implements NodeStreamListener {
   /** True if each partition has a stream, and each leader knows this consumer's leases. */
   get #complete(): boolean {
     const partitions = this.#cluster.view.partitions(this.#identity.topic);
-    if (this.#moved.size > 0) return false;
-    return partitions > 0 && this.#served.size >= partitions && this.#leases.homelessPartitions.length === 0;
+    if (this.#unresumed.size > 0) return false;
+    return partitions > 0 && this.#served.size >= partitions && this.#leases.detachedPartitions.length === 0;
   }
 
   #passWithin(milliseconds: number, kind: TimerKind = 'pause'): void {
@@ -266,7 +279,7 @@ export class ConsumerStreams implements NodeStreamListener {
       const leader = view.leader(topic, partition);
       if (leader === undefined) continue;
       wanted.set(leader, (wanted.get(leader) ?? 0) + 1);
-      if (this.#moved.has(partition) || this.#leases.hasUnnamed(partition)) again.add(leader);
+      if (this.#unresumed.has(partition) || this.#leases.hasUnnamed(partition)) again.add(leader);
     }
     const now = clock.now();
     this.#nodes.share(wanted);
@@ -285,13 +298,13 @@ export class ConsumerStreams implements NodeStreamListener {
       for (const partition of before.attached) view.learnLeader(topic, partition, node.address);
       this.#detachAll(before);
     }
-    for (const partition of this.#moved)
-      if (view.leader(topic, partition) === node.address) this.#moved.delete(partition);
+    for (const partition of this.#unresumed)
+      if (view.leader(topic, partition) === node.address) this.#unresumed.delete(partition);
     for (const lease of this.#leases.overdue(clock.now())) lease.expire();
     const named: Lease[] = [];
-    for (const partition of this.#leases.homelessPartitions) {
+    for (const partition of this.#leases.detachedPartitions) {
       if (view.leader(topic, partition) !== node.address) continue;
-      for (const lease of this.#leases.homeless(partition)) {
+      for (const lease of this.#leases.detached(partition)) {
         if (named.length === CONSUME_ROWS_MAX) break;
         named.push(lease);
       }
@@ -308,24 +321,20 @@ export class ConsumerStreams implements NodeStreamListener {
       leases: this.#leases,
       subscription: this.#identity.subscription,
       account: node.account,
-      listener: this,
+      listener: this.#listener,
+      owner: this,
     };
     node.stream = new NodeStream(options, openOf(this.#identity, named));
     for (const lease of named) lease.named = node.stream;
   }
 
-  #resumed(lease: Lease, stream: NodeStream, epoch: number, counter: number): void {
-    this.#leases.resume(lease, stream, epoch, counter);
-    lease.resume(this.#cluster.clock.now());
-  }
-
   #leaseLost(event: ConsumeEvent): void {
     const { partition, group, routeEpoch, tokenEpoch, tokenCounter, code } = event;
     const { topic } = this.#identity;
-    const homeless = this.#leases.findHomeless(partition, group, routeEpoch);
-    const same = homeless?.tokenEpoch === tokenEpoch && homeless.tokenCounter === tokenCounter;
+    const detached = this.#leases.findDetached(partition, group, routeEpoch);
+    const same = detached?.tokenEpoch === tokenEpoch && detached.tokenCounter === tokenCounter;
     if (same && code === 'NOT_LEADER') {
-      homeless.named = null;
+      detached.named = null;
       if (event.leaderAddress === '') this.#passWithin(SEARCH.firstMilliseconds);
       else {
         this.#cluster.view.learnLeader(topic, partition, event.leaderAddress);
@@ -333,7 +342,7 @@ export class ConsumerStreams implements NodeStreamListener {
       }
       return;
     }
-    const lease = same ? homeless : this.#leases.find(partition, tokenEpoch, tokenCounter);
+    const lease = same ? detached : this.#leases.find(partition, tokenEpoch, tokenCounter);
     if (lease !== undefined) this.#listener.lost(lease, code);
   }
 
@@ -348,10 +357,10 @@ export class ConsumerStreams implements NodeStreamListener {
     this.#leases.unname(stream, partition);
     // Otherwise the partition is new, and this consumer has no leases there.
     if (stream.attached.delete(partition)) {
-      this.#moved.add(partition);
+      this.#unresumed.add(partition);
       this.#listener.detached(partition, stream.address);
     }
-    // Several partitions may move at once; one pass handles them all.
+    // Several leaders may change at once; one pass handles them all.
     this.#passWithin(0);
   }
 
@@ -359,21 +368,14 @@ export class ConsumerStreams implements NodeStreamListener {
     for (const lease of this.#leases.detach(stream)) this.#listener.lost(lease, 'LEASE_TAKEN');
     this.#leases.unname(stream);
     for (const partition of stream.attached) {
-      this.#moved.add(partition);
+      this.#unresumed.add(partition);
       this.#listener.detached(partition, stream.address);
     }
     stream.attached.clear();
   }
 
-  #succeeded(node: StreamNode): void {
-    node.heard = true;
-    node.backoff.succeeded();
-    this.#cluster.link(node.address).succeeded();
-    if (this.#health.succeeded()) this.#listener.connected(node.address);
-  }
-
   #reportLoss(): void {
-    const error = this.#health.disconnected(this.#cluster.clock.now(), this.#nodes.up);
+    const error = this.#nodes.disconnected();
     if (error !== null) this.#listener.disconnected(error);
   }
 
@@ -388,10 +390,29 @@ export class ConsumerStreams implements NodeStreamListener {
     this.#cancelPass = null;
   }
 
-  #leftWhenQuiet(): void {
+  #checkLeft(): void {
     if (this.#onLeft === null) return;
     for (const { stream } of this.#nodes) if (stream !== null) return;
     this.#onLeft();
     this.#onLeft = null;
   }
+}
+
+/** Makes the `open` of a stream's first request, which names the leases to resume. */
+function openOf(identity: ConsumerIdentity, named: readonly Lease[]): ConsumeOpen {
+  const heads = named.map(({ head }) => head);
+  return {
+    ...identity,
+    announces: true,
+    exactBytes: true,
+    resumeGroups: named.map(({ group }) => group),
+    resumePartitions: named.map(({ partition }) => partition),
+    resumeRouteEpochs: named.map(({ routeEpoch }) => routeEpoch),
+    resumeTokenEpochs: named.map(({ tokenEpoch }) => tokenEpoch),
+    resumeTokenCounters: named.map(({ tokenCounter }) => tokenCounter),
+    resumeSequences: named.map(({ last }) => last),
+    resumeHeadOffsets: heads.map((head) => (head === null ? 0 : head.offset + 1)),
+    resumeHeadAttempts: heads.map((head) => head?.attempt ?? 0),
+    resumeSettledSequences: named.map(({ durableTo }) => durableTo),
+  };
 }

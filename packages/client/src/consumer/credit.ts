@@ -1,3 +1,5 @@
+import type { HandlerPace } from './demand.ts';
+
 /** How the consumer's credit is divided. */
 export interface CreditShares {
   /** How many messages may be on their way or wait for a handler, over all streams. */
@@ -5,9 +7,7 @@ export interface CreditShares {
     readonly messages: number;
     /** More credit of each stream, which only quiet groups may use. */
     readonly reservedMessages?: number;
-    readonly seeksQuiet?: boolean;
-    /** Messages that a new group gets at a time. */
-    readonly groupMessages?: number;
+    readonly pace?: Pick<HandlerPace, 'seeksQuiet' | 'groupMessages'>;
   };
   /** How many bytes may be on their way or in memory, over all streams. */
   readonly bytes: number;
@@ -61,7 +61,7 @@ export class CreditAccount {
 
   /** Messages that a new group gets at a time; 0: no limit. */
   get groupMessages(): number {
-    return this.takesTurns ? (this.#shares.demand.groupMessages ?? 0) : 0;
+    return this.takesTurns ? (this.#shares.demand.pace?.groupMessages ?? 0) : 0;
   }
 
   /** A new stream begins without credit. */
@@ -130,7 +130,7 @@ export class CreditAccount {
   }
 
   get #toSeek(): boolean {
-    return this.takesTurns && this.#shares.demand.seeksQuiet === true;
+    return this.takesTurns && this.#shares.demand.pace?.seeksQuiet === true;
   }
 
   get #toReserve(): number {

@@ -2,10 +2,28 @@
  * Messages of one response on their way to the application. There is one object per run; a message
  * gets its own object only when it is taken.
  */
-import { type DecodedConsumeResponse, varintSize, WireReader } from '@seriatim/protocol';
+
+import type { Buffer } from 'node:buffer';
+import {
+  type DecodedConsumeResponse,
+  type DecodedMessage,
+  decodeMessage,
+  type Header,
+  NACK_BACKOFF,
+  SETTLEMENT_KIND_NACK,
+  SETTLEMENT_KIND_REJECT,
+  varintSize,
+  WireReader,
+} from '@seriatim/protocol';
+import { type SettleStart, type TypedChannel, tracingChannel } from '../contracts/tracing.ts';
+import type { ConsumedMessage, LeaseToken, NackOptions } from './consumed-message.ts';
 import type { CreditAccount } from './credit.ts';
-import { DeliveredMessage } from './delivered-message.ts';
-import type { Lease } from './lease.ts';
+import type { Failure, Lease } from './lease.ts';
+import { detailedReasonOf, extension, NACK_OPTIONS } from './settlement-input.ts';
+
+/** Tells tracing tools of each settlement. */
+export const settleChannel: TypedChannel<'seriatim:settle:start'> = tracingChannel('seriatim:settle:start');
+const settleEndChannel = tracingChannel('seriatim:settle:end');
 
 /** A run of one group. */
 export class DeliveredRun {
@@ -20,7 +38,7 @@ export class DeliveredRun {
   readonly timestamp: number;
   /** The size of its first message. */
   readonly messageBytes: number;
-  /** Its group has few messages, and has had no turn since it was drained. */
+  /** Its group has few messages, and has had no turn since it last had none. */
   readonly quiet: boolean;
   /** The next run of the same lease. */
   next: DeliveredRun | null = null;
@@ -109,6 +127,169 @@ export class DeliveredRun {
     this.#waits = false;
     if (this.#first) this.#account.wentFirst(-this.length);
     return this.length;
+  }
+}
+
+/** A message of a delivered run. Its content is decoded on first access. */
+export class DeliveredMessage implements ConsumedMessage {
+  readonly #run: DeliveredRun;
+  readonly #step: number;
+  #content: DecodedMessage | null = null;
+  #interrupted: AbortSignal | null = null;
+
+  constructor(run: DeliveredRun, step: number) {
+    this.#run = run;
+    this.#step = step;
+  }
+
+  get topic(): string {
+    return this.#run.lease.topic;
+  }
+
+  get subscription(): string {
+    return this.#run.lease.subscription;
+  }
+
+  get partition(): number {
+    return this.#run.lease.partition;
+  }
+
+  get group(): string {
+    return this.#run.lease.group;
+  }
+
+  get routeEpoch(): number {
+    return this.#run.lease.routeEpoch;
+  }
+
+  get life(): number {
+    return this.routeEpoch;
+  }
+
+  get offset(): number {
+    return this.#run.offset + this.#step;
+  }
+
+  get sequence(): number {
+    return this.#run.sequence + this.#step;
+  }
+
+  get attempt(): number {
+    return this.#step === 0 ? this.#run.attempt : 1;
+  }
+
+  get timestamp(): number {
+    return this.#run.timestamp;
+  }
+
+  get token(): LeaseToken {
+    const { generation, routeEpoch, tokenEpoch, tokenCounter } = this.#run.lease;
+    return { generation, routeEpoch, epoch: tokenEpoch, counter: tokenCounter };
+  }
+
+  get signal(): AbortSignal {
+    return this.#interrupted ?? this.#run.lease.signal;
+  }
+
+  get settled(): boolean {
+    const { lease } = this.#run;
+    return lease.ended || lease.ackTo >= this.sequence;
+  }
+
+  get key(): Buffer {
+    return this.#decoded().key;
+  }
+
+  get value(): Buffer {
+    return this.#decoded().value;
+  }
+
+  get headers(): readonly Header[] {
+    return this.#decoded().headers;
+  }
+
+  get producerTimestamp(): number {
+    return this.#decoded().producerTimestamp;
+  }
+
+  ack(): boolean {
+    return settleChannel.hasSubscribers ? this.#tracedAck() : this.#run.lease.ack(this.sequence);
+  }
+
+  async ackAndWait(): Promise<boolean> {
+    const { lease } = this.#run;
+    if (this.ack() && lease.ackedTo < this.sequence) {
+      await new Promise<void>((resolve) => lease.watch(this.sequence, resolve));
+    }
+    return lease.durableTo >= this.sequence;
+  }
+
+  nack(options: NackOptions = {}): boolean {
+    const { delay = NACK_BACKOFF, reason = '' } = NACK_OPTIONS(options, 'options');
+    return this.#fail('nack', {
+      kind: SETTLEMENT_KIND_NACK,
+      sequence: this.sequence,
+      milliseconds: delay,
+      reason: detailedReasonOf(reason),
+    });
+  }
+
+  reject(reason: unknown = ''): boolean {
+    const { sequence } = this;
+    const kind = SETTLEMENT_KIND_REJECT;
+    return this.#fail('reject', { kind, sequence, milliseconds: 0, reason: detailedReasonOf(reason) });
+  }
+
+  extend(milliseconds = 0): boolean {
+    return this.#run.lease.extend(extension(milliseconds, 'milliseconds'));
+  }
+
+  /** Aborts the message's signal. Not for applications. */
+  interrupt(reason: unknown): void {
+    this.#interrupted = this.signal;
+    this.#run.lease.interrupt(reason);
+  }
+
+  #tracedAck(): boolean {
+    return this.#traced('ack', () => this.#run.lease.ack(this.sequence));
+  }
+
+  #fail(kind: 'nack' | 'reject', failure: Failure): boolean {
+    const { lease } = this.#run;
+    if (!settleChannel.hasSubscribers) return lease.fail(failure);
+    return this.#traced(kind, () => lease.fail(failure));
+  }
+
+  /** Calls `settle`, and follows the settlement until the broker answers or the lease is gone. */
+  #traced(kind: SettleStart['kind'], settle: () => boolean): boolean {
+    const { lease } = this.#run;
+    const { sequence } = this;
+    // `run` acknowledges after each handler, also after one that has settled the message itself.
+    if (lease.ackTo >= sequence || lease.failure !== null) return settle();
+    const accepted = settle();
+    const start: SettleStart = { subscription: lease.subscription, message: this, kind };
+    const end = (): void => {
+      const confirmed = kind === 'ack' ? lease.durableTo >= sequence : lease.failureDurable;
+      settleEndChannel.publish({ start, confirmed });
+    };
+    settleChannel.publish(start);
+    if (accepted) lease.watch(kind === 'ack' ? sequence : Number.POSITIVE_INFINITY, end);
+    else end();
+    return accepted;
+  }
+
+  #decoded(): DecodedMessage {
+    if (this.#content === null) {
+      const { bytes, messageStarts, messageEnds } = this.#run.response;
+      const row = this.#run.row + this.#step;
+      this.#content = decodeMessage(
+        bytes,
+        messageStarts[row] as number,
+        messageEnds[row] as number,
+        this.group,
+      );
+    }
+    return this.#content;
   }
 }
 

@@ -1,11 +1,63 @@
-import { HandlerPace } from './handler-pace.ts';
-
 /** The shortest time over which the speed is measured. */
 const MEASURE_MILLISECONDS = 10;
 /** The consumer keeps as many messages in stock as it handles in this time. */
 const STOCK_MILLISECONDS = 100;
 /** If more than this many times its stock waits, the consumer gives groups back. */
 const SURPLUS_PART = 3;
+/** A group gets as many messages at a time as a handler does in this time, and one more. */
+const DELIVERED_WORK_MILLISECONDS = 100;
+/** Handlers that take less than this for a message get all that the credit allows. */
+const BULK_MILLISECONDS = 0.5;
+/** More messages of one group than a broker gives. */
+const UNLIMITED_MESSAGES = 16_383;
+/** The waiting messages of all groups together are to fill at most 1/BYTES_PART of the credit. */
+const BYTES_PART = 4;
+/** The pace counts only after the handlers have worked for this long. */
+const EVIDENCE_MILLISECONDS = 50;
+/** Handlers that end more messages between two looks, in less time each, ask for no search. */
+const BRISK_MESSAGES = 500;
+const BRISK_MILLISECONDS = 5;
+/** Credit of each node that only quiet groups may use. */
+const RESERVED_MESSAGES = 2;
+/** After this many quiet messages in a row for each handler, quiet groups no longer go first. */
+const QUIET_IN_A_ROW_MAX = 8;
+/** The handlers are overdue if none has begun for this long, and for so many handler times. */
+const OVERDUE_MILLISECONDS = 300;
+const OVERDUE_HANDLER_TIMES = 2;
+/** They are overdue again each time that their standstill has doubled, or has grown by this. */
+const OVERDUE_AGAIN_MILLISECONDS = 10_000;
+
+/**
+ * What the last looks have found.
+ *
+ * - `fast`: The handlers take almost no time. No credit is reserved.
+ * - `unsure`: They are brisk, or have paused, or the first ones still run. Credit is reserved.
+ * - `slowing`: Slow handlers have ended, for the first time.
+ * - `slow`: The next look has found nothing faster. The brokers search for quiet groups.
+ */
+type Speed = 'fast' | 'unsure' | 'slowing' | 'slow';
+
+/** The speed after a look at which the handlers still run, or at which slow ones have ended. */
+const AFTER_NO_END: Record<Speed, Speed> = {
+  fast: 'unsure',
+  unsure: 'unsure',
+  slowing: 'slow',
+  slow: 'slow',
+};
+const AFTER_SLOW_END: Record<Speed, Speed> = {
+  fast: 'slowing',
+  unsure: 'slowing',
+  slowing: 'slow',
+  slow: 'slow',
+};
+
+/** A group is given back if a handler would need longer than this for its waiting messages. */
+export const WAITING_MILLISECONDS_MAX = 1_000;
+
+/** Shifts a mean towards a new value. A negative mean is unknown. */
+export function smoothed(mean: number, value: number): number {
+  return mean < 0 ? value : mean + (value - mean) / 4;
+}
 
 /**
  * How many messages the application wants: one for each free handler, and what it handles in
@@ -36,16 +88,6 @@ export class Demand {
   /** Credit of each node that only quiet groups may use. */
   get reservedMessages(): number {
     return this.#over ? 0 : this.pace.reservedMessages;
-  }
-
-  /** True if the brokers are to read past the backlog for quiet groups. */
-  get seeksQuiet(): boolean {
-    return this.pace.seeksQuiet;
-  }
-
-  /** Messages that a new group gets at a time; 0: no limit. */
-  get groupMessages(): number {
-    return this.pace.groupMessages;
   }
 
   /** Maximum number of messages that may wait for a handler. The consumer gives the rest back. */
@@ -85,5 +127,115 @@ export class Demand {
   stop(): void {
     this.#over = true;
     this.onChange();
+  }
+}
+
+/**
+ * How long the application takes for a message, and what the brokers are told because of it: how
+ * many messages a group gets at a time, and whether quiet groups need credit of their own.
+ */
+export class HandlerPace {
+  /** Messages that a new group gets at a time; 0: the consumer sets no limit. */
+  groupMessages = 0;
+  /** True if the last look has found the handlers overdue. No group keeps its place then. */
+  overdue = false;
+  /** When a look last found that fast handlers had all stopped; monotonic milliseconds. */
+  pausedAt: number = Number.NEGATIVE_INFINITY;
+  /** Called with each {@link look}. */
+  onLook: (now: number) => void = () => {};
+  readonly #creditBytes: number;
+  #handlers = 1;
+  #mean = -1;
+  #running = 0;
+  /** Messages that were handled since the last look, and the time that they took. */
+  #handled = 0;
+  #milliseconds = 0;
+  #speed: Speed = 'fast';
+  /** The first look after a handler last began; null: it is still to come. */
+  #stillSince: number | null = null;
+  #overdueAt = 0;
+  #quietInARow = Number.POSITIVE_INFINITY;
+
+  constructor(creditBytes: number) {
+    this.#creditBytes = creditBytes;
+  }
+
+  /** Not 0 while busy groups keep handlers for long enough to delay a quiet one. */
+  get reservedMessages(): number {
+    return this.#speed !== 'fast' && this.#quietInARow < QUIET_IN_A_ROW_MAX * this.#handlers
+      ? RESERVED_MESSAGES
+      : 0;
+  }
+
+  /**
+   * True if the brokers are to read past the backlog for quiet groups. The backlog then costs them
+   * more to read, so a pause of fast handlers is not enough.
+   */
+  get seeksQuiet(): boolean {
+    return this.#speed === 'slow' && this.reservedMessages > 0;
+  }
+
+  /**
+   * A pool of handlers begins. Only a pool limits groups, because a loop may collect any number of
+   * messages before it settles one.
+   */
+  usePool(handlers: number): void {
+    this.#handlers = handlers;
+    this.groupMessages = 1;
+  }
+
+  /** The application begins a message. */
+  began(quiet: boolean): void {
+    this.#running++;
+    this.#stillSince = null;
+    this.#quietInARow = quiet ? this.#quietInARow + 1 : 0;
+  }
+
+  /** The application has finished a message. */
+  ended(milliseconds: number): void {
+    this.#running--;
+    this.#handled++;
+    this.#milliseconds += milliseconds;
+    this.#mean = smoothed(this.#mean, milliseconds);
+  }
+
+  /** Sets {@link groupMessages} for `groups` groups with messages of `bytes` each. */
+  limitGroups(bytes: number, groups: number): void {
+    this.groupMessages = this.messagesFor(this.#mean, bytes, groups);
+  }
+
+  /** How many messages one of `groups` groups gets at a time, if each has this time and size. */
+  messagesFor(milliseconds: number, bytes: number, groups: number): number {
+    if (milliseconds < BULK_MILLISECONDS) return UNLIMITED_MESSAGES;
+    const byBytes = Math.floor(this.#creditBytes / (BYTES_PART * groups * bytes));
+    return 1 + Math.min(Math.round(DELIVERED_WORK_MILLISECONDS / milliseconds), byBytes);
+  }
+
+  /** Measures the pace since the last look. `now`: monotonic milliseconds. */
+  look(now: number): void {
+    if (this.#handled === 0) {
+      if (this.#running > 0 && this.#speed === 'fast' && this.#mean >= 0) this.pausedAt = now;
+      if (this.#running > 0) this.#speed = AFTER_NO_END[this.#speed];
+    } else if (this.#milliseconds < this.#handled * BULK_MILLISECONDS) {
+      this.#speed = 'fast';
+    } else if (this.#milliseconds >= EVIDENCE_MILLISECONDS) {
+      // Handlers that compute wait for each other, so a busy process makes them look slower.
+      const isBrisk =
+        this.#handled > BRISK_MESSAGES && this.#milliseconds < this.#handled * BRISK_MILLISECONDS;
+      this.#speed = isBrisk ? 'unsure' : AFTER_SLOW_END[this.#speed];
+    }
+    this.#handled = 0;
+    this.#milliseconds = 0;
+    this.#checkOverdue(now);
+    this.onLook(now);
+  }
+
+  #checkOverdue(now: number): void {
+    if (this.#stillSince === null) {
+      this.#stillSince = now;
+      this.#overdueAt = now + Math.max(OVERDUE_MILLISECONDS, this.#mean * OVERDUE_HANDLER_TIMES);
+    }
+    this.overdue = now >= this.#overdueAt;
+    if (this.overdue) this.#overdueAt = now + Math.min(now - this.#stillSince, OVERDUE_AGAIN_MILLISECONDS);
   }
 }

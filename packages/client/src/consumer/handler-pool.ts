@@ -1,14 +1,13 @@
+import { AsyncResource } from 'node:async_hooks';
 import type { ClientClock } from '../contracts/ports.ts';
+import { type ProcessStart, tracingChannel } from '../contracts/tracing.ts';
 import type { ConsumedMessage } from './consumed-message.ts';
 import type { FailedEvent } from './consumer-events.ts';
-import type { DeliveredMessage } from './delivered-message.ts';
-import type { DeliveredRun, Delivery } from './delivery.ts';
-import { type HandlerPace, smoothed, WAITING_MILLISECONDS_MAX } from './handler-pace.ts';
+import type { DeliveredMessage, DeliveredRun, Delivery } from './delivery.ts';
+import { type HandlerPace, smoothed, WAITING_MILLISECONDS_MAX } from './demand.ts';
 import type { HandlerWatch } from './handler-watch.ts';
 import type { Intake } from './intake.ts';
 import { reasonOf } from './settlement-input.ts';
-import { StartRamp } from './start-ramp.ts';
-import { processChannel, tracedHandler } from './traced-steps.ts';
 
 /** A handler throws this if a message can never be handled, however often it is tried. */
 export class RejectMessage extends Error {
@@ -30,6 +29,13 @@ const TURN_MESSAGES = 64;
 const TURN_MILLISECONDS_MAX = 200;
 /** A handler that still runs counts for the pace of its group from this time on. */
 const LONG_MILLISECONDS = 100;
+/** After handlers have blocked for this long, the next few start one by one, with pauses. */
+const LONG_STALL_MILLISECONDS = 1_000;
+const CAREFUL_STEP_MILLISECONDS = 100;
+const CAREFUL_STEPS = 10;
+
+const processChannel = tracingChannel('seriatim:process:start');
+const processEndChannel = tracingChannel('seriatim:process:end');
 
 /**
  * The waiting runs of one group. If the group was lost and leased again, the runs of the new lease
@@ -45,8 +51,6 @@ interface Lane {
   begunAt: number;
   /** Mean time of its handlers; negative: not known. */
   milliseconds: number;
-  /** True if the lane is in the ready queue, or has its turn. */
-  queued: boolean;
   /** True while a handler works on it. */
   busy: boolean;
 }
@@ -69,6 +73,7 @@ export class HandlerPool {
   readonly #watch: HandlerWatch;
   readonly #concurrency: number;
   readonly #onFailed: (event: FailedEvent) => void;
+  /** The lanes that wait in one of the two queues, or have their turn. */
   readonly #lanes = new Map<string, Lane>();
   readonly #pace: HandlerPace;
   readonly #ramp: StartRamp;
@@ -127,24 +132,14 @@ export class HandlerPool {
         run.take(this.#intake.takenAt);
         continue;
       }
-      let lane = this.#lanes.get(key);
-      if (lane === undefined) {
-        lane = {
-          key,
-          runs: [],
-          run: null,
-          turnAt: 0,
-          begunAt: 0,
-          milliseconds: -1,
-          queued: false,
-          busy: false,
-        };
-        this.#lanes.set(key, lane);
+      const known = this.#lanes.get(key);
+      if (known !== undefined) {
+        known.runs.push(run);
+        if (known.busy) run.begin();
+        continue;
       }
-      lane.runs.push(run);
-      if (lane.busy) run.begin();
-      if (lane.queued) continue;
-      lane.queued = true;
+      const lane = { key, runs: [run], run: null, turnAt: 0, begunAt: 0, milliseconds: -1, busy: false };
+      this.#lanes.set(key, lane);
       if (delivery.suspect) this.#first.unshift(lane);
       else (delivery.first === true ? this.#first : this.#ready).push(lane);
     }
@@ -221,8 +216,31 @@ export class HandlerPool {
     return isPromise(result) ? Promise.resolve(result) : null;
   }
 
+  /** As `#call`, but it tells tracing tools, and runs in the context that one chose. */
   #tracedCall(message: DeliveredMessage): Promise<void> | null {
-    return tracedHandler(message.subscription, message, () => this.#call(message));
+    const handle = (): Promise<void> | null => this.#call(message);
+    let inContext = handle;
+    const start: ProcessStart = {
+      subscription: message.subscription,
+      message,
+      useCurrentContext() {
+        inContext = AsyncResource.bind(handle);
+      },
+    };
+    const succeed = (): void => processEndChannel.publish({ start, failed: false, error: undefined });
+    const fail = (error: unknown): never => {
+      processEndChannel.publish({ start, failed: true, error });
+      throw error;
+    };
+    processChannel.publish(start);
+    try {
+      const working = inContext();
+      if (working !== null) return working.then(succeed, fail);
+    } catch (error) {
+      fail(error);
+    }
+    succeed();
+    return null;
   }
 
   #handled(lane: Lane, message: ConsumedMessage): void {
@@ -281,10 +299,7 @@ export class HandlerPool {
     const lease = lane.run?.lease;
     if (this.#intake.over || lease?.shed === true) lease?.release();
     if (lane.runs.length > 0) this.#ready.push(lane);
-    else {
-      lane.queued = false;
-      this.#lanes.delete(lane.key);
-    }
+    else this.#lanes.delete(lane.key);
     this.#pump();
   }
 }
@@ -308,4 +323,69 @@ function next(lane: Lane, now: number): DeliveredMessage | null {
 /** Accepts any thenable, such as a promise of a library or of another realm. */
 function isPromise(result: void | Promise<void>): result is Promise<void> {
   return typeof (result as Promise<void> | null | undefined)?.then === 'function';
+}
+
+/**
+ * Spreads the starts of handlers over turns of the event loop: one, two, four, and so on. A handler
+ * may await something and then block. If all started at once, they would block back to back, and
+ * the consumer could not send anything in between.
+ */
+class StartRamp {
+  readonly #clock: ClientClock;
+  readonly #onMore: () => void;
+  /** How many handlers may start now, and how many the last step allowed. */
+  #allowed = 1;
+  #step = 1;
+  #planned = false;
+  /** Steps with a pause that are left. A handler that ends without a stall ends them. */
+  #carefulSteps = 0;
+  /** True if a handler has ended in the current stall. */
+  #blocked = false;
+
+  /** `onMore` is called when more handlers may start. */
+  constructor(clock: ClientClock, onMore: () => void) {
+    this.#clock = clock;
+    this.#onMore = onMore;
+  }
+
+  /** True if a handler may start now. Otherwise it plans the next step. */
+  take(): boolean {
+    if (this.#allowed > 0) {
+      this.#allowed--;
+      return true;
+    }
+    if (this.#planned) return false;
+    this.#planned = true;
+    const next = (): void => {
+      this.#planned = false;
+      this.#step = this.#carefulSteps > 0 ? 1 : this.#step * 2;
+      this.#carefulSteps = Math.max(0, this.#carefulSteps - 1);
+      this.#allowed = this.#step;
+      this.#onMore();
+    };
+    if (this.#carefulSteps > 0) this.#clock.schedule(CAREFUL_STEP_MILLISECONDS, next, 'pause');
+    else this.#clock.soon(next);
+    return false;
+  }
+
+  /** A handler has ended. Unless that was `inStall`, another one may take its place at once. */
+  ended(inStall: boolean): void {
+    this.#blocked = inStall;
+    if (inStall) return;
+    this.#allowed ||= 1;
+    this.#carefulSteps = 0;
+  }
+
+  /** No handler waits for its start. */
+  rest(): void {
+    this.#step = 1;
+    this.#allowed = Math.min(this.#allowed, 1);
+  }
+
+  stalled(milliseconds: number): void {
+    if (this.#blocked && milliseconds >= LONG_STALL_MILLISECONDS) this.#carefulSteps = CAREFUL_STEPS;
+    this.#blocked = false;
+    this.#step = 1;
+    this.#allowed = 1;
+  }
 }

@@ -47,8 +47,8 @@ export class LeaseKeeper {
   look(now: number, stallMilliseconds: number): void {
     // A stream may have broken at the start of the stall.
     const doubtfulAt = now - stallMilliseconds + RESUME_MILLISECONDS;
-    for (const partition of this.#leases.homelessPartitions) {
-      for (const lease of this.#leases.homeless(partition))
+    for (const partition of this.#leases.detachedPartitions) {
+      for (const lease of this.#leases.detached(partition))
         lease.doubtfulAt = Math.min(lease.doubtfulAt, doubtfulAt);
     }
     if (stallMilliseconds === 0) this.#giveBack(now);

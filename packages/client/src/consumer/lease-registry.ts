@@ -4,12 +4,12 @@ import type { Lease, LeaseStream } from './lease.ts';
 type Tokens = Map<number, Map<number, Lease>>;
 
 /**
- * All leases of a consumer. Leases with a stream are indexed by token, and *homeless* leases, which
+ * All leases of a consumer. Leases with a stream are indexed by token, and *detached* leases, which
  * have no stream, by group.
  */
 export class LeaseRegistry {
   readonly #held = new Map<number, Tokens>();
-  readonly #homeless = new Map<number, Map<string, Lease>>();
+  readonly #detached = new Map<number, Map<string, Lease>>();
   /** Leases whose failure was sent and not answered. */
   readonly failing: Set<Lease> = new Set();
   /** Gives the name by which the application knows a code of these leases. */
@@ -64,26 +64,26 @@ export class LeaseRegistry {
   }
 
   /** Leases of a partition without a stream. */
-  homeless(partition: number): Iterable<Lease> {
-    return this.#homeless.get(partition)?.values() ?? [];
+  detached(partition: number): Iterable<Lease> {
+    return this.#detached.get(partition)?.values() ?? [];
   }
 
   /** Leases without a stream whose time is over by the local clock. */
   overdue(now: number): Lease[] {
-    return [...this.#homeless.values()].flatMap((groups) =>
+    return [...this.#detached.values()].flatMap((groups) =>
       [...groups.values()].filter((one) => one.isOver(now)),
     );
   }
 
   /** True if a lease of this partition is not named in any stream's `open`. */
   hasUnnamed(partition: number): boolean {
-    for (const lease of this.homeless(partition)) if (lease.named === null) return true;
+    for (const lease of this.detached(partition)) if (lease.named === null) return true;
     return false;
   }
 
   /** Partitions that have leases without a stream. */
-  get homelessPartitions(): number[] {
-    return [...this.#homeless].filter(([, groups]) => groups.size > 0).map(([partition]) => partition);
+  get detachedPartitions(): number[] {
+    return [...this.#detached].filter(([, groups]) => groups.size > 0).map(([partition]) => partition);
   }
 
   /**
@@ -91,21 +91,21 @@ export class LeaseRegistry {
    * Another stream may name them.
    */
   unname(stream: LeaseStream, partition: number | null = null): void {
-    for (const [number, groups] of this.#homeless) {
+    for (const [number, groups] of this.#detached) {
       if (partition !== null && number !== partition) continue;
       for (const lease of groups.values()) if (lease.named === stream) lease.named = null;
     }
   }
 
   /** Finds the lease without a stream that an event is about. */
-  findHomeless(partition: number, group: string, routeEpoch: number): Lease | undefined {
-    const lease = this.#homeless.get(partition)?.get(group);
+  findDetached(partition: number, group: string, routeEpoch: number): Lease | undefined {
+    const lease = this.#detached.get(partition)?.get(group);
     return lease?.routeEpoch === routeEpoch ? lease : undefined;
   }
 
   /** Registers a lease that the broker resumed. */
   resume(lease: Lease, stream: LeaseStream, epoch: number, counter: number): void {
-    this.#homeless.get(lease.partition)?.delete(lease.group);
+    this.#detached.get(lease.partition)?.delete(lease.group);
     this.attach(lease, stream, epoch, counter);
   }
 
@@ -113,7 +113,7 @@ export class LeaseRegistry {
     for (const tokens of this.#held.values()) {
       for (const counters of tokens.values()) yield* counters.values();
     }
-    for (const groups of this.#homeless.values()) yield* groups.values();
+    for (const groups of this.#detached.values()) yield* groups.values();
   }
 
   #forget(lease: Lease): void {
@@ -123,7 +123,7 @@ export class LeaseRegistry {
       counters.delete(lease.tokenCounter);
       if (counters.size === 0) tokens?.delete(lease.tokenEpoch);
     }
-    const groups = this.#homeless.get(lease.partition);
+    const groups = this.#detached.get(lease.partition);
     if (groups?.get(lease.group) === lease) groups.delete(lease.group);
     this.failing.delete(lease);
     lease.stream = null;
@@ -133,7 +133,7 @@ export class LeaseRegistry {
     lease.dirty = false;
     lease.named = null;
     lease.ackSent = lease.ackedTo;
-    const groups = entry(this.#homeless, lease.partition, () => new Map<string, Lease>());
+    const groups = entry(this.#detached, lease.partition, () => new Map<string, Lease>());
     const other = groups.get(lease.group);
     if (other !== undefined && isHigher(other, lease)) {
       lost.push(lease);

@@ -1,16 +1,16 @@
 import type { SeriatimError } from '../contracts/error.ts';
+import { tracingChannel } from '../contracts/tracing.ts';
 import type { ConsumedMessage } from './consumed-message.ts';
-import type { DeliveredMessage } from './delivered-message.ts';
-import type { DeliveredRun, Delivery } from './delivery.ts';
-import { WAITING_MILLISECONDS_MAX } from './handler-pace.ts';
+import { type DeliveredMessage, type DeliveredRun, type Delivery, settleChannel } from './delivery.ts';
+import { WAITING_MILLISECONDS_MAX } from './demand.ts';
 import type { Intake } from './intake.ts';
 import type { Lease } from './lease.ts';
-import { receiveChannel, settleChannel } from './traced-steps.ts';
 
 const DONE: IteratorResult<never, undefined> = { done: true, value: undefined };
+const receiveChannel = tracingChannel('seriatim:receive');
 
 /** The base of iterators that take from the intake for one loop. */
-export abstract class TakingIterator<T> implements AsyncIterableIterator<T, undefined> {
+abstract class TakingIterator<T> implements AsyncIterableIterator<T, undefined> {
   protected readonly intake: Intake;
   readonly #failure: () => SeriatimError | null;
   readonly #onReturn: () => void;

@@ -25,14 +25,18 @@ const LINGER_ROWS_MAX = 1_024;
 /** Pause before rows are sent again that the broker refused with OVERLOADED. */
 const OVERLOAD_PAUSE_MILLISECONDS = 50;
 
-/** What a stream tells its consumer. */
-export interface NodeStreamListener {
+/** What a stream tells the consumer about its messages. */
+export interface DeliveryListener {
   delivered(delivery: Delivery): void;
-  event(stream: NodeStream, event: ConsumeEvent): void;
-  /** The lease's time is over by the local clock. */
+  /** The lease's time is over by the local clock. The broker may not have ended it yet. */
   expired(lease: Lease): void;
   /** The broker refused a settlement. */
   refused(sent: SentRow, code: string): void;
+}
+
+/** What a stream tells the part that opened it. */
+export interface StreamOwner {
+  event(stream: NodeStream, event: ConsumeEvent): void;
   /** The stream has ended. `error` is null if the broker ended it normally. */
   ended(stream: NodeStream, error: RefusalError | null): void;
 }
@@ -44,10 +48,11 @@ export interface NodeStreamOptions {
   readonly subscription: string;
   readonly connection: BrokerConnection;
   readonly clock: ClientClock;
-  readonly config: ConsumerConfig;
+  readonly config: Pick<ConsumerConfig, 'lingerMilliseconds' | 'unansweredRowsMax'>;
   readonly leases: LeaseRegistry;
   readonly account: CreditAccount;
-  readonly listener: NodeStreamListener;
+  readonly listener: DeliveryListener;
+  readonly owner: StreamOwner;
 }
 
 /** A consumer's stream to one node: credit and settlements out; messages, answers and events in. */
@@ -114,7 +119,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     this.#call.send(encodeConsumeRequest({ ...settle, settleGroupMessages: [], leave: true }));
   }
 
-  /** Ends the stream at once. The listener is not called again. */
+  /** Ends the stream at once. Its owner is not called again. */
   cancel(): void {
     this.#stop();
     this.#call.cancel();
@@ -131,7 +136,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
   ended(error: RefusalError | null): void {
     if (this.#over) return;
     this.#stop();
-    this.#options.listener.ended(this, error);
+    this.#options.owner.ended(this, error);
   }
 
   /**
@@ -139,7 +144,11 @@ export class NodeStream implements LeaseStream, ConsumeListener {
    * broker sent them.
    */
   #take(response: DecodedConsumeResponse): void {
-    this.#settled(response);
+    this.#ledger.answered(
+      response,
+      (sent) => this.#durable(sent),
+      (sent, code) => this.#refused(sent, code),
+    );
     for (const event of response.events) this.#tell(event);
     // An event may have replaced this stream with another one.
     if (this.#over) return;
@@ -154,7 +163,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
   #tell(event: ConsumeEvent): void {
     const { partition, tokenEpoch, tokenCounter } = event;
     if (event.takesTurns) this.#options.account.takesTurns = true;
-    if (event.kind !== CONSUME_EVENT_KIND_BEGUN) this.#options.listener.event(this, event);
+    if (event.kind !== CONSUME_EVENT_KIND_BEGUN) this.#options.owner.event(this, event);
     else this.#options.leases.find(partition, tokenEpoch, tokenCounter)?.trial?.begun();
   }
 
@@ -186,18 +195,6 @@ export class NodeStream implements LeaseStream, ConsumeListener {
       this.ended(new RefusalError('INTERNAL', message, { cause: error }));
       return null;
     }
-  }
-
-  #settled(response: DecodedConsumeResponse): void {
-    const { settledRows, refusedRows, refusedCodes } = response;
-    if (settledRows === 0 && refusedRows.length === 0) return;
-    this.#ledger.answered(
-      settledRows,
-      refusedRows,
-      refusedCodes,
-      (sent) => this.#durable(sent),
-      (sent, code) => this.#refused(sent, code),
-    );
   }
 
   #durable({ lease, kind, sequence }: SentRow): void {

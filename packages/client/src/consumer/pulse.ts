@@ -76,12 +76,12 @@ export class Pulse {
     const clock = this.#clock;
     const stall = clock.now() - this.#dueAt;
     const step = Math.min(STEP_MILLISECONDS_MAX, Math.ceil(stall / STEP_PART));
-    const resume = (): void => {
+    const goOn = (): void => {
       this.#next();
       this.#listener?.recovered(clock.now());
     };
     const catchUp = (): void => {
-      this.#cancel = clock.schedule(step, resume, 'pause');
+      this.#cancel = clock.schedule(step, goOn, 'pause');
       this.#listener?.stalled(clock.now(), stall);
     };
     this.#cancel = clock.schedule(step, catchUp, 'pause');

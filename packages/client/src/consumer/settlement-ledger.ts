@@ -1,4 +1,5 @@
 import {
+  type DecodedConsumeResponse,
   SETTLEMENT_KIND_ACK,
   SETTLEMENT_KIND_BEGIN,
   SETTLEMENT_KIND_EXTEND,
@@ -22,15 +23,15 @@ export interface SentRow {
 }
 
 /** The settlement columns of a ConsumeRequest. */
-export interface SettleColumns {
-  readonly settleKinds: number[];
-  readonly settlePartitions: number[];
-  readonly settleTokenEpochs: number[];
-  readonly settleTokenCounters: number[];
-  readonly settleSequences: number[];
-  readonly settleMilliseconds: number[];
-  readonly settleReasons: string[];
-  readonly settleGroupMessages: number[];
+class SettleColumns {
+  readonly settleKinds: number[] = [];
+  readonly settlePartitions: number[] = [];
+  readonly settleTokenEpochs: number[] = [];
+  readonly settleTokenCounters: number[] = [];
+  readonly settleSequences: number[] = [];
+  readonly settleMilliseconds: number[] = [];
+  readonly settleReasons: string[] = [];
+  readonly settleGroupMessages: number[] = [];
 }
 
 /**
@@ -97,18 +98,18 @@ export class SettlementLedger {
    * Notes that a suspect begins come last.
    */
   take(now: number): SettleColumns {
-    const columns = emptyColumns();
-    const room = (): boolean =>
+    const columns = new SettleColumns();
+    const hasSpace = (): boolean =>
       columns.settleKinds.length < REQUEST_ROWS_MAX && this.unanswered < this.#unansweredRowsMax;
     for (const [lease, milliseconds] of this.#extensions) {
-      if (!room()) return columns;
+      if (!hasSpace()) return columns;
       this.#extensions.delete(lease);
       if (lease.stream !== this.#stream || lease.ended || lease.ackSent >= lease.last) continue;
       lease.renewed(now, milliseconds);
       this.#add(columns, { lease, kind: SETTLEMENT_KIND_EXTEND, sequence: 0, milliseconds, reason: '' });
     }
     let done = 0;
-    for (; done < this.#failures.length && room(); done++) {
+    for (; done < this.#failures.length && hasSpace(); done++) {
       const { lease, failure } = this.#failures[done] as { lease: Lease; failure: Failure };
       if (lease.stream !== this.#stream) continue;
       this.#acknowledge(columns, lease);
@@ -116,7 +117,7 @@ export class SettlementLedger {
     }
     this.#failures.splice(0, done);
     done = 0;
-    for (; done < this.#dirty.length && room(); done++) {
+    for (; done < this.#dirty.length && hasSpace(); done++) {
       const lease = this.#dirty[done] as Lease;
       if (lease.stream !== this.#stream) continue;
       lease.renewed(now);
@@ -125,7 +126,7 @@ export class SettlementLedger {
     if (done === this.#dirty.length) this.#dirty = [];
     else this.#dirty.splice(0, done);
     for (const lease of this.#beginnings) {
-      if (!room()) break;
+      if (!hasSpace()) break;
       this.#beginnings.delete(lease);
       if (lease.stream !== this.#stream || lease.ended) continue;
       this.#add(columns, { lease, kind: SETTLEMENT_KIND_BEGIN, sequence: 0, milliseconds: 0, reason: '' });
@@ -134,13 +135,11 @@ export class SettlementLedger {
   }
 
   /**
-   * Handles the broker's answer: it has decided all rows up to `row`. Calls `refused` for each
-   * refused row, then `durable` for each other row up to `row`.
+   * Handles the broker's answer: it has decided all rows up to `settledRows`. Calls `refused` for
+   * each refused row, then `durable` for each other one.
    */
   answered(
-    row: number,
-    refusedRows: readonly number[],
-    refusedCodes: readonly string[],
+    { settledRows, refusedRows, refusedCodes }: DecodedConsumeResponse,
     durable: (sent: SentRow) => void,
     refused: (sent: SentRow, code: string) => void,
   ): void {
@@ -151,7 +150,7 @@ export class SettlementLedger {
       this.#sent[place] = null;
       refused(sent, refusedCodes[at] ?? 'LEASE_LOST');
     }
-    while (this.#firstRow <= row && this.#head < this.#sent.length) {
+    while (this.#firstRow <= settledRows && this.#head < this.#sent.length) {
       const sent = this.#sent[this.#head];
       this.#sent[this.#head++] = null;
       this.#firstRow++;
@@ -183,19 +182,6 @@ export class SettlementLedger {
     columns.settleGroupMessages.push(lease.groupMessages);
     if (isFailure(kind)) columns.settleReasons.push(row.reason);
   }
-}
-
-function emptyColumns(): SettleColumns {
-  return {
-    settleKinds: [],
-    settlePartitions: [],
-    settleTokenEpochs: [],
-    settleTokenCounters: [],
-    settleSequences: [],
-    settleMilliseconds: [],
-    settleReasons: [],
-    settleGroupMessages: [],
-  };
 }
 
 const KIND_NAMES: Readonly<Record<number, RefusedEvent['kind']>> = {

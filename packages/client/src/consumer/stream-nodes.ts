@@ -1,8 +1,12 @@
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
+import { SeriatimError } from '../contracts/error.ts';
 import { Backoff } from '../runtime/backoff.ts';
 import { CreditAccount } from './credit.ts';
 import type { Demand } from './demand.ts';
 import type { NodeStream } from './node-stream.ts';
+
+/** A connection that is lost for less than this time is not reported. */
+const SILENT_MILLISECONDS = 1_000;
 
 /** What the consumer keeps about a node, across the streams to it. */
 export interface StreamNode {
@@ -18,12 +22,21 @@ export interface StreamNode {
   heard: boolean;
 }
 
-/** The nodes to which a consumer has streams, or had them. They share its credit. */
+/**
+ * The nodes to which a consumer has streams, or had them. They share its credit. The consumer is
+ * connected while the stream of one of them works.
+ */
 export class StreamNodes implements Iterable<StreamNode> {
   readonly #cluster: ClusterConnection;
   readonly #nodes = new Map<string, StreamNode>();
   readonly #demand: Demand;
   readonly #creditBytes: number;
+  /** Since when no stream works, in monotonic milliseconds; null while one does. */
+  #downSince: number | null = null;
+  /** Null before the first connection, and before the first report that there is none. */
+  #connected: boolean | null = null;
+  /** The last failure since a stream received something. */
+  lastError: SeriatimError | null = null;
 
   constructor(cluster: ClusterConnection, demand: Demand, creditBytes: number) {
     this.#cluster = cluster;
@@ -39,35 +52,45 @@ export class StreamNodes implements Iterable<StreamNode> {
     return this.#nodes.values();
   }
 
-  /** True if at least one open stream has received something. */
-  get up(): boolean {
-    for (const { stream, heard } of this) if (stream !== null && heard) return true;
-    return false;
+  /** Notes whether any stream works. Returns for how many milliseconds none has worked. */
+  noteState(): number {
+    const now = this.#cluster.clock.now();
+    const up = [...this].some(({ stream, heard }) => stream !== null && heard);
+    this.#downSince = up ? null : (this.#downSince ?? now);
+    return now - (this.#downSince ?? now);
+  }
+
+  /** The node's stream received something. Returns true if the consumer was not connected. */
+  succeeded(node: StreamNode): boolean {
+    node.heard = true;
+    node.backoff.succeeded();
+    this.#cluster.link(node.address).succeeded();
+    this.lastError = null;
+    this.#downSince = null;
+    const isNews = this.#connected !== true;
+    this.#connected = true;
+    return isNews;
+  }
+
+  /** Returns an error once when there has been no stream for {@link SILENT_MILLISECONDS}. */
+  disconnected(): SeriatimError | null {
+    if (this.noteState() < SILENT_MILLISECONDS || this.#connected === false) return null;
+    this.#connected = false;
+    return this.lastError ?? new SeriatimError('DEADLINE', 'no node answers');
+  }
+
+  /** Gives an error if the cluster is closed, or after `limit` ms without a stream; 0: no limit. */
+  fatalError(limit: number): SeriatimError | null {
+    if (this.#cluster.closed) return new SeriatimError('CLOSED', 'the client is closed');
+    if (limit === 0 || this.noteState() < limit) return null;
+    const { code = 'DEADLINE', message = 'no node could be asked' } = this.lastError ?? {};
+    return new SeriatimError(code, `no stream for ${limit} ms: ${message}`, { cause: this.lastError });
   }
 
   /** The node that has this stream now. */
   withStream(stream: NodeStream): StreamNode | undefined {
     const node = this.#nodes.get(stream.address);
     return node?.stream === stream ? node : undefined;
-  }
-
-  /** Finds a node, or adds it. */
-  at(address: string): StreamNode {
-    let node = this.#nodes.get(address);
-    if (node === undefined) {
-      const shares = { demand: this.#demand, bytes: this.#creditBytes, streams: this.#nodes.size + 1 };
-      node = {
-        address,
-        shares,
-        account: new CreditAccount(shares),
-        backoff: new Backoff(this.#cluster.backoff, this.#cluster.clock),
-        stream: null,
-        retryAt: 0,
-        heard: false,
-      };
-      this.#nodes.set(address, node);
-    }
-    return node;
   }
 
   /** Ends every stream at once. */
@@ -80,15 +103,22 @@ export class StreamNodes implements Iterable<StreamNode> {
 
   /**
    * Divides the credit by the number of partitions that each node leads, so that all partitions
-   * move equally fast. Forgets the other nodes, if they have no stream and no messages here.
+   * advance equally fast. Forgets the other nodes, if they have no stream and no messages here.
    */
   share(wanted: ReadonlyMap<string, number>): void {
-    for (const address of wanted.keys()) this.at(address);
+    for (const address of wanted.keys()) if (!this.#nodes.has(address)) this.#add(address);
     for (const [address, { stream, account }] of this.#nodes) {
       if (stream === null && !wanted.has(address) && !account.waits) this.#nodes.delete(address);
     }
     const weightOf = ({ address }: StreamNode): number => wanted.get(address) ?? 1;
     const all = [...this].reduce((sum, node) => sum + weightOf(node), 0);
     for (const node of this) node.shares.streams = all / weightOf(node);
+  }
+
+  #add(address: string): void {
+    const shares = { demand: this.#demand, bytes: this.#creditBytes, streams: 1 };
+    const account = new CreditAccount(shares);
+    const backoff = new Backoff(this.#cluster.backoff, this.#cluster.clock);
+    this.#nodes.set(address, { address, shares, account, backoff, stream: null, retryAt: 0, heard: false });
   }
 }

@@ -30,7 +30,7 @@ export class EncodedMessages {
   readonly #bounds: number[] = [];
   readonly #writer = new MessageWriter(0);
 
-  /** Has room for `count` messages with `bytes` together, and grows for more. */
+  /** Has space for `count` messages with `bytes` together, and grows for more. */
   constructor(count: number, bytes: number) {
     this.#writer.bytes = takeBuffer(bytes + (count + 2) * FRAMING_BYTES);
   }
@@ -71,7 +71,7 @@ export class EncodedMessages {
     else {
       const source = this.#writer.words;
       const { words: target, length } = request;
-      // This copies up to 3 bytes too many. Both sides have room for them.
+      // This copies up to 3 bytes too many. Both sides have space for them.
       for (let at = 0; at < size; at += 4)
         target.setInt32(length + at, source.getInt32(start + at, true), true);
       request.length += size;

@@ -1,13 +1,44 @@
 /**
- * Ends runs that can't continue: it fails their messages, or returns them to the lane for a new
- * identity.
+ * Decides whether a run can continue after a failure, and ends those that can't: it fails their
+ * messages, or returns them to the lane for a new identity.
  */
-import { GroupHaltedError, limitDetails, SeriatimError, type SeriatimErrorCode } from '../contracts/error.ts';
+import {
+  GroupHaltedError,
+  isRetryable,
+  limitDetails,
+  SeriatimError,
+  type SeriatimErrorCode,
+} from '../contracts/error.ts';
 import { type Lane, type Run, type RunRefusal, type Segment, segmentsOf } from './lane.ts';
-import { spoilsIdentity } from './run-verdict.ts';
 
 /** What kept a message from being stored. */
 export type FailureReason = Pick<RunRefusal, 'code' | 'message' | 'reached'>;
+
+/** What to do with a run whose attempt failed. */
+type Verdict =
+  /** Send the same bytes with the same sequence again. */
+  | 'retry'
+  /**
+   * Send the messages under a new identity. The broker no longer knows the old one, and certainly
+   * has not stored them.
+   */
+  | 'renew'
+  | 'fail';
+
+/** With these codes, the broker's record of this producer in the group is missing or different. */
+const IDENTITY_LOST: ReadonlySet<string> = new Set(['WRITER_UNKNOWN', 'SEQUENCE_GAP']);
+
+/**
+ * Decides what to do after a refusal. `run.unknown` must still describe only the earlier attempts.
+ */
+export function verdictOf(run: Run, refusal: RunRefusal, idempotent: boolean): Verdict {
+  const { code, notApplied } = refusal;
+  if (IDENTITY_LOST.has(code)) return run.unknown || run.lane.renewed ? 'fail' : 'renew';
+  // Without a sequence a second attempt could store the messages twice.
+  if (!(notApplied || idempotent)) return 'fail';
+  // With a sequence, a retry shows whether the first attempt was stored.
+  return isRetryable(code) || !notApplied ? 'retry' : 'fail';
+}
 
 /**
  * Fails a run that was refused for good, and the messages that wait behind it. Those would
@@ -24,7 +55,8 @@ export function failRun(run: Run, refusal: RunRefusal): SeriatimError {
   for (const segment of segmentsOf(run)) failSegment(segment, error);
   failWaiting(lane, new GroupHaltedError(error));
   lane.run = null;
-  if (spoilsIdentity(run, refusal)) {
+  if (run.unknown || IDENTITY_LOST.has(refusal.code) || refusal.code === 'PRODUCER_FENCED') {
+    // The client no longer knows the identity's sequence in this group.
     lane.spoiledIdentity = run.identity;
     lane.identity = null;
   } else lane.nextSequence = run.firstSequence;

@@ -15,8 +15,7 @@ import {
 } from '../contracts/error.ts';
 import { Backoff } from '../runtime/backoff.ts';
 import type { IdentitySource } from './identity-source.ts';
-import type { Lane, ProducerIdentity } from './lane.ts';
-import type { TopicLanes } from './lane-queue.ts';
+import type { Lane, ProducerIdentity, TopicLanes } from './lane.ts';
 import type { ProducerLanes } from './producer-lanes.ts';
 import { errorsByMessage } from './settlement.ts';
 

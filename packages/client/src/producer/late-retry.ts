@@ -7,13 +7,14 @@
  * and otherwise stores nothing. The run is then sent again only if the topic's settings show that
  * no group can have ended since the first attempt.
  */
+
 import {
   GROUP_IDLE_MILLISECONDS_MIN,
   type OrderedProduceResponse,
   type RefusalError,
   type TopicInfo,
 } from '@seriatim/protocol';
-import { type Run, type RunRefusal, segmentsOf } from './lane.ts';
+import { isAwaited, type Run, type RunRefusal } from './lane.ts';
 import type { BuiltRequest } from './request-builder.ts';
 
 /** The group sequence that a probe expects. */
@@ -26,11 +27,6 @@ const ATTEMPT_MILLISECONDS = 1000;
 /** True if the next attempt must not store the run. */
 export function needsProbe(run: Run, now: number): boolean {
   return run.unknown && run.firstSequence === 1 && (now >= run.safeUntil || !isAwaited(run));
-}
-
-/** True if a caller still waits for a message of the run. */
-export function isAwaited(run: Run): boolean {
-  return segmentsOf(run).some(({ answered }) => !answered);
 }
 
 /** True if a probe of the request may have found no run, and a caller waits for that run. */
@@ -54,11 +50,11 @@ export async function groupLifetime({ link, topic }: BuiltRequest): Promise<numb
 }
 
 /**
- * Judges a run that its probe did not find. Gives the time until which the run may be sent again,
- * or the reason why it may not. Its `notApplied` describes only the probe: the run stays `unknown`,
- * and so does the outcome that the caller sees.
+ * For a run that its probe did not find, gives the time until which it may be sent again, or the
+ * reason why it may not. That reason's `notApplied` describes only the probe: the run stays
+ * `unknown`, and so does the outcome that the caller sees.
  */
-export function judgeRetry(run: Run, lifetime: number | null, now: number): number | RunRefusal {
+export function retryDeadline(run: Run, lifetime: number | null, now: number): number | RunRefusal {
   if (lifetime === null) {
     return { code: 'NOT_READY', message: "the node did not give the topic's settings", notApplied: true };
   }

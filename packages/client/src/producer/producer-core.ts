@@ -3,12 +3,17 @@ import type { ClusterConnection } from '../connection/cluster-connection.ts';
 import { accepting, list, options, text } from '../contracts/arguments.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import type { Receipt } from '../contracts/message.ts';
-import { checkGroup } from './group-check.ts';
 import type { GroupPosition } from './lane-opener.ts';
 import type { ProducerConfig } from './producer-config.ts';
 import type { ProducerEvents } from './producer-events.ts';
 import type { SendResult } from './send-call.ts';
-import { optionalTimeout, type SendArguments, SendIntake, type SendOptions } from './send-intake.ts';
+import {
+  checkGroup,
+  optionalTimeout,
+  type SendArguments,
+  SendIntake,
+  type SendOptions,
+} from './send-intake.ts';
 import { SendLoop } from './send-loop.ts';
 
 /** Options of a call that only takes a timeout. */
@@ -37,7 +42,7 @@ export class ProducerCore {
     this.#ownsCluster = ownsCluster;
     this.#config = config;
     this.loop = new SendLoop(cluster, config, this.events);
-    this.#intake = new SendIntake(config, cluster.clock, this.loop);
+    this.#intake = new SendIntake(config, cluster.clock, this.loop.calls, this.loop.gatherer);
   }
 
   /**
@@ -57,13 +62,18 @@ export class ProducerCore {
     const names = groupNames(groups, 'groups');
     for (const [index, name] of names.entries()) checkGroup(name, index, this.#config.groupBytesMax, 'group');
     const { timeoutMilliseconds = this.#config.timeoutMilliseconds } = timeLimit(limit, 'options');
-    return this.loop.positions(topic, names, timeoutMilliseconds);
+    const { opener, lanes } = this.loop;
+    if (opener === null) {
+      throw new SeriatimError('INVALID_ARGUMENT', 'positions need a producer with a producerName');
+    }
+    lanes.topic(topic);
+    return opener.positions(topic, names, timeoutMilliseconds);
   }
 
   resumeGroup(topic: string, group: string): boolean {
     // Messages that still linger must fail first. Otherwise they would overtake the refused one.
     this.loop.gatherer.flush(text(topic, 'topic'));
-    return this.loop.lanes.resume(topic, text(group, 'group'));
+    return this.loop.lanes.resumeGroup(topic, text(group, 'group'));
   }
 
   async flush(): Promise<void> {

@@ -2,17 +2,13 @@ import type { EventEmitter } from 'node:events';
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
 import { GroupHaltedError, replacedCluster, type SeriatimError } from '../contracts/error.ts';
 import { emitSafely } from '../runtime/emit-safely.ts';
-import { type Lane, type Run, type RunRefusal, segmentsOf } from './lane.ts';
+import { isAwaited, type Lane, type Run, type RunRefusal, segmentsOf, TopicLanes } from './lane.ts';
 import { abandonLane, dropRun, type FailureReason, failRun, failWaiting, returnRun } from './lane-failure.ts';
-import { TopicLanes } from './lane-queue.ts';
-import { isAwaited } from './late-retry.ts';
 import type { ProducerConfig } from './producer-config.ts';
-import { haltedChannel, type ProducerEvents } from './producer-events.ts';
+import { haltedChannel, type ProducerEvents, retryChannel } from './producer-events.ts';
 import type { SendCall } from './send-call.ts';
 
-/**
- * The lanes of a producer, one for each group. A lane has the messages that wait or are in flight.
- */
+/** The lanes of a producer: for each group, the messages that wait or are in flight. */
 export class ProducerLanes {
   readonly topics: Map<string, TopicLanes> = new Map();
   readonly #cluster: ClusterConnection;
@@ -94,6 +90,15 @@ export class ProducerLanes {
     );
   }
 
+  /** Tells listeners that a run is sent again. */
+  reportRetry({ lane, attempts }: Run, { code, message }: RunRefusal): void {
+    if (!retryChannel.hasSubscribers && this.#events.listenerCount('retry') === 0) return;
+    const { group, partition } = lane;
+    const event = { topic: lane.topic.name, group, partition, attempts, code, message };
+    emitSafely(this.#events, 'retry', event);
+    retryChannel.publish(event);
+  }
+
   /** Fails a run that was refused for good. */
   fail(run: Run, refusal: RunRefusal): void {
     this.beforeFailure();
@@ -118,7 +123,7 @@ export class ProducerLanes {
     run.lane.renewed = false;
   }
 
-  /** Fails the waiting messages of a lane. The lane takes no more messages until it is resumed. */
+  /** Fails the waiting messages of a lane. It takes no more until {@link resumeGroup}. */
   halt(lane: Lane, error: SeriatimError): void {
     lane.halted = new GroupHaltedError(error);
     failWaiting(lane, error);
@@ -136,7 +141,7 @@ export class ProducerLanes {
   }
 
   /** Lets a halted group take messages again. Returns false if it was not halted. */
-  resume(topic: string, group: string): boolean {
+  resumeGroup(topic: string, group: string): boolean {
     const lane = this.topics.get(topic)?.lanes.get(group);
     if (lane === undefined || lane.halted === null) return false;
     lane.halted = null;

@@ -2,8 +2,7 @@ import type { Buffer } from 'node:buffer';
 import { writeOrderedProduceRequest } from '@seriatim/protocol';
 import type { NodeLink } from '../connection/node-link.ts';
 import type { EncodedMessages, MessageWriter } from './encoded-messages.ts';
-import type { Lane, ProducerIdentity, Run, Segment } from './lane.ts';
-import type { LaneQueue, TopicLanes } from './lane-queue.ts';
+import type { Lane, LaneQueue, ProducerIdentity, Run, Segment, TopicLanes } from './lane.ts';
 import { needsProbe, PROBE_SEQUENCE } from './late-retry.ts';
 import type { ProducerConfig } from './producer-config.ts';
 

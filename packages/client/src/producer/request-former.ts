@@ -1,13 +1,11 @@
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
 import type { NodeLink } from '../connection/node-link.ts';
 import { MessageWriter } from './encoded-messages.ts';
-import type { Lane, ProducerIdentity } from './lane.ts';
+import type { Lane, LaneQueue, ProducerIdentity, TopicLanes } from './lane.ts';
 import type { LaneOpener } from './lane-opener.ts';
-import type { LaneQueue, TopicLanes } from './lane-queue.ts';
 import type { ProducerConfig } from './producer-config.ts';
 import type { ProducerLanes } from './producer-lanes.ts';
 import { type BuiltRequest, RequestBuilder } from './request-builder.ts';
-import { SendWindow } from './send-window.ts';
 
 /** How often to check for a connected node while there is none. */
 const CONNECT_POLL_MILLISECONDS = 20;
@@ -21,6 +19,11 @@ const SPARE_WRITERS = 16;
 const LARGE_REQUEST = { bytes: 16 * 1024, messages: 32 };
 /** Longest wait for that answer. Another partition of the same request may have no quorum. */
 const GATHER_MILLISECONDS_MAX = 250;
+/** A producer may always have this many bytes in flight, and one more request. */
+const WINDOW_BYTES_MIN = 256 * 1024;
+const SMALL_BYTES_MAX = 4 * 1024;
+/** A request is quick if it takes less than this part of an attempt's timeout. */
+const QUICK_PART = 4;
 
 /**
  * Makes requests from the lanes that are ready, within the producer's limits. One request holds
@@ -215,5 +218,33 @@ export class RequestFormer {
     }
     lane.begin(identity, 1);
     return true;
+  }
+}
+
+/**
+ * How many bytes a producer may have in flight. Requests share the link. On a slow one, too
+ * many would all reach their timeout and begin again, and none would ever arrive.
+ */
+class SendWindow {
+  readonly #quickMilliseconds: number;
+  #bytes = WINDOW_BYTES_MIN;
+
+  constructor(attemptTimeoutMilliseconds: number) {
+    this.#quickMilliseconds = attemptTimeoutMilliseconds / QUICK_PART;
+  }
+
+  /**
+   * How large the next request may be; 0: it must wait. A partition that `isIdle` may always send a
+   * little, so that a stuck request does not stop all others.
+   */
+  requestBytesMax(bytesInFlight: number, isIdle: boolean): number {
+    if (bytesInFlight < this.#bytes) return Number.POSITIVE_INFINITY;
+    return isIdle ? SMALL_BYTES_MAX : 0;
+  }
+
+  /** A request has ended after `milliseconds`. `bytesInFlight` includes it. */
+  ended(bytesInFlight: number, milliseconds: number, answered: boolean): void {
+    if (milliseconds >= this.#quickMilliseconds) this.#bytes = Math.max(WINDOW_BYTES_MIN, this.#bytes / 2);
+    else if (answered) this.#bytes = Math.max(this.#bytes, 2 * bytesInFlight);
   }
 }

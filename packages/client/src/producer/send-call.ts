@@ -130,8 +130,8 @@ export class SendCall {
   refusal: SeriatimError | null = null;
   /** True until an asynchronous schema has accepted the messages. */
   validating = false;
-  /** True until the producer has room for the call. */
-  waitsForRoom = false;
+  /** True until the producer has space for the call. */
+  waitsForSpace = false;
   readonly #owner: CallOwner;
   readonly #rows: number[];
   #pending: number;
@@ -153,7 +153,7 @@ export class SendCall {
 
   /** True while the call keeps its place in its lanes, but must not be sent. */
   get held(): boolean {
-    return this.waitsForRoom || this.validating || this.refusal !== null;
+    return this.waitsForSpace || this.validating || this.refusal !== null;
   }
 
   get settled(): boolean {
@@ -193,9 +193,7 @@ export class SendCall {
     const status = this.#rows[index * ROW + STATUS];
     if (status === undefined)
       throw new RangeError(`there is no message ${index}; the call has ${this.length}`);
-    if (status === FAILED) {
-      return this.#failure(index);
-    }
+    if (status === FAILED) return this.#failure(index);
     return {
       partition: this.#rows[index * ROW + PARTITION] as number,
       offset: this.#rows[index * ROW + OFFSET] as number,

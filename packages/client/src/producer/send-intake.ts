@@ -1,3 +1,4 @@
+import { Buffer } from 'node:buffer';
 import {
   DEFAULT_LIMITS,
   encodeGroupField,
@@ -15,6 +16,7 @@ import {
   wholeNumber,
 } from '../contracts/arguments.ts';
 import { SeriatimError, toSeriatimError } from '../contracts/error.ts';
+import { groupOf } from '../contracts/legacy.ts';
 import type { Receipt } from '../contracts/message.ts';
 import {
   type MessageInput,
@@ -24,10 +26,10 @@ import {
 } from '../contracts/message-input.ts';
 import type { ClientClock } from '../contracts/ports.ts';
 import { EncodedMessages } from './encoded-messages.ts';
-import { checkGroup, validGroups } from './group-check.ts';
+import type { Gatherer } from './gatherer.ts';
 import type { ProducerConfig } from './producer-config.ts';
 import { SendCall, SendResult, type Waiter } from './send-call.ts';
-import type { SendLoop } from './send-loop.ts';
+import type { SendQueue } from './send-queue.ts';
 import { type SendTrace, sendChannel, traceSend } from './traced-send.ts';
 
 /** Limits of one send. */
@@ -97,12 +99,14 @@ interface Sizes {
 export class SendIntake {
   readonly #config: ProducerConfig;
   readonly #clock: ClientClock;
-  readonly #loop: SendLoop;
+  readonly #calls: SendQueue;
+  readonly #gatherer: Gatherer;
 
-  constructor(config: ProducerConfig, clock: ClientClock, loop: SendLoop) {
+  constructor(config: ProducerConfig, clock: ClientClock, calls: SendQueue, gatherer: Gatherer) {
     this.#config = config;
     this.#clock = clock;
-    this.#loop = loop;
+    this.#calls = calls;
+    this.#gatherer = gatherer;
   }
 
   /**
@@ -128,34 +132,24 @@ export class SendIntake {
       const objection = given.validate?.(messages) ?? null;
       if (objection instanceof SeriatimError) throw objection;
       if (given.gathers === true && objection === null) {
-        this.#loop.gatherer.add(
-          topic,
-          messages[0] as MessageInput,
-          sizes.total,
-          trace === null ? waiter : ending(waiter, trace, resultOf),
-        );
+        const end = trace === null ? waiter : ending(waiter, trace, resultOf);
+        this.#gatherer.add(topic, messages[0] as MessageInput, sizes.total, end);
         return;
       }
       const encoded = new EncodedMessages(messages.length, sizes.total);
       for (let index = 0; index < messages.length; index++) {
         encoded.add(messages[index] as MessageInput, sizes.each[index] as number);
       }
-      const call = this.#call(
-        topic,
-        encoded.groups,
-        encoded,
-        sizes.total,
-        options,
-        ending(waiter, trace, resultOf),
-      );
-      if (objection !== null) this.#loop.calls.holdUntil(call, objection);
-      if (messages.length > 0) this.#loop.calls.enter(call);
+      const end = ending(waiter, trace, resultOf);
+      const call = this.#call(topic, encoded.groups, encoded, sizes.total, options, end);
+      if (objection !== null) this.#calls.holdUntil(call, objection);
+      if (messages.length > 0) this.#calls.enter(call);
     } catch (error) {
       const refusal = toSeriatimError(error);
       const groups = validGroups(given.shared ? [given.shared] : given.messages, this.#config.groupBytesMax);
       const end = ending(waiter, trace, resultOf);
       if (groups.length === 0) end.reject(refusal);
-      else this.#loop.calls.enterRefused(this.#call(topic, groups, null, 0, options, end), refusal);
+      else this.#calls.enterRefused(this.#call(topic, groups, null, 0, options, end), refusal);
     }
   }
 
@@ -168,14 +162,13 @@ export class SendIntake {
     waiter: Waiter<SendResult>,
   ): SendCall {
     const { signal, expectedSequence, timeoutMilliseconds = this.#config.timeoutMilliseconds } = options;
-    const { calls, gatherer } = this.#loop;
-    gatherer.flush(topic);
+    this.#gatherer.flush(topic);
     const deadline = this.#clock.now() + timeoutMilliseconds;
     const order = { topic, groups, messages, bytes, deadline, timeoutMilliseconds, expectedSequence, waiter };
-    const call = new SendCall(order, calls);
+    const call = new SendCall(order, this.#calls);
     if (signal === undefined) return call;
     const abort = (): void =>
-      calls.abandon(
+      this.#calls.abandon(
         call,
         new SeriatimError('CANCELLED', 'cancelled by its signal', { cause: signal.reason }),
       );
@@ -276,4 +269,40 @@ function ending(
       waiter.reject(error instanceof ValidatorError ? error.cause : error);
     },
   };
+}
+
+/** Throws INVALID_GROUP if no broker accepts the group of the `item` at `index`. */
+export function checkGroup(group: string | undefined, index: number, limit: number, item = 'message'): void {
+  const problem = groupProblem(group, limit);
+  if (problem === null) return;
+  const message = `${item} ${index}: the message group ${problem}; nothing was sent`;
+  throw new SeriatimError('INVALID_GROUP', message, { details: { index, field: 'group', group, limit } });
+}
+
+/** Gives each valid group of a refused call once. `messages` may be anything. */
+function validGroups(messages: unknown, limit: number): string[] {
+  const groups = new Set<string>();
+  for (const index of attempt(() => (Array.isArray(messages) ? Object.keys(messages) : [])) ?? []) {
+    const group = attempt(() => groupOf(Reflect.get(messages as object, index)) as string);
+    if (groupProblem(group, limit) === null) groups.add(group as string);
+  }
+  return [...groups];
+}
+
+function attempt<Value>(read: () => Value): Value | undefined {
+  try {
+    return read();
+  } catch {
+    return undefined;
+  }
+}
+
+/** Says what is wrong with the name of a group; null if it is valid. */
+function groupProblem(group: string | undefined, bytesMax: number): string | null {
+  if (typeof group !== 'string' || group === '') return 'is empty or no string';
+  // A UTF-16 code unit takes at most three bytes, so most names need no counting.
+  const bytes = group.length * 3 > bytesMax ? Buffer.byteLength(group) : 0;
+  if (bytes > bytesMax) return `has ${bytes} bytes (limit ${bytesMax})`;
+  // UTF-8 replaces half a surrogate pair. Two different names could then become the same group.
+  return group.isWellFormed() ? null : 'is not well-formed Unicode';
 }

@@ -4,17 +4,16 @@ import { SeriatimError } from '../contracts/error.ts';
 import { Gatherer } from './gatherer.ts';
 import { IdentitySource } from './identity-source.ts';
 import type { ProducerIdentity } from './lane.ts';
-import { type GroupPosition, LaneOpener } from './lane-opener.ts';
+import { LaneOpener } from './lane-opener.ts';
 import { groupLifetime, needsLifetime } from './late-retry.ts';
 import type { ProducerConfig } from './producer-config.ts';
 import type { ProducerEvents } from './producer-events.ts';
 import { ProducerLanes } from './producer-lanes.ts';
 import type { BuiltRequest } from './request-builder.ts';
-import { exchange } from './request-exchange.ts';
+import { countFutileAttempt, exchange, isAbandoned } from './request-exchange.ts';
 import { RequestFormer } from './request-former.ts';
 import { SendQueue } from './send-queue.ts';
 import { Settlement } from './settlement.ts';
-import { countFutileAttempt, isOrphan } from './unanswered-run.ts';
 
 /**
  * Runs a producer. Each message takes these steps, one module each:
@@ -32,9 +31,10 @@ export class SendLoop {
   readonly calls: SendQueue;
   readonly lanes: ProducerLanes;
   readonly gatherer: Gatherer;
+  /** Null unless the producer has a name. */
+  readonly opener: LaneOpener | null;
   readonly #cluster: ClusterConnection;
   readonly #identities: IdentitySource;
-  readonly #opener: LaneOpener | null;
   readonly #former: RequestFormer;
   readonly #settlement: Settlement;
   #unwatch: (() => void) | null = null;
@@ -54,20 +54,10 @@ export class SendLoop {
     this.calls = new SendQueue(config, cluster.clock, this.lanes);
     this.gatherer = new Gatherer(config, cluster.clock, this.calls);
     this.#identities = new IdentitySource(cluster, config, this.lanes, events);
-    this.#opener =
+    this.opener =
       producerName === null ? null : new LaneOpener(cluster, this.lanes, this.#identities, producerName);
-    this.#former = new RequestFormer(cluster, config, this.lanes, this.#opener);
-    this.#settlement = new Settlement(cluster, config, this.lanes, events);
-  }
-
-  /** Gives the stored positions of a named producer. */
-  positions(topic: string, groups: readonly string[], timeoutMilliseconds: number): Promise<GroupPosition[]> {
-    if (this.#opener === null) {
-      const message = 'positions need a producer with a producerName';
-      throw new SeriatimError('INVALID_ARGUMENT', message);
-    }
-    this.lanes.topic(topic);
-    return this.#opener.positions(topic, groups, timeoutMilliseconds);
+    this.#former = new RequestFormer(cluster, config, this.lanes, this.opener);
+    this.#settlement = new Settlement(cluster, this.lanes, config.idempotent);
   }
 
   /** Call it before each send, so that closing the cluster ends the send. */
@@ -131,7 +121,7 @@ export class SendLoop {
     const began = clock.now();
     const answer = await exchange(request, clock);
     const lifetime = needsLifetime(request, answer) ? await groupLifetime(request) : null;
-    if (answer instanceof Error && isOrphan(request)) await countFutileAttempt(request, answer);
+    if (answer instanceof Error && isAbandoned(request)) await countFutileAttempt(request, answer);
     this.#settlement.settle(request, answer, lifetime);
     this.calls.reviewRefused();
     this.#former.done(request, !(answer instanceof Error), clock.now() - began);

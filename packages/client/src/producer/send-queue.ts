@@ -45,7 +45,7 @@ class CallSet extends Set<SendCall> {
  * The calls of a producer. It puts them into lanes in their order, and gives them up at their
  * deadlines.
  *
- * Every call takes its place in the lanes at once, even if it must wait for room or for a schema,
+ * Every call takes its place in the lanes at once, even if it must wait for space or for a schema,
  * or is refused. So one rule keeps the order: a message that fails takes those behind it along.
  */
 export class SendQueue implements CallOwner {
@@ -59,7 +59,7 @@ export class SendQueue implements CallOwner {
   readonly #reports: Report[] = [];
   #calls = 0;
   #reviewDue = false;
-  #onRoom: (() => void)[] = [];
+  #onSpace: (() => void)[] = [];
   #sweepAt = Number.POSITIVE_INFINITY;
   #cancelSweep: () => void = () => {};
 
@@ -83,24 +83,24 @@ export class SendQueue implements CallOwner {
     return this.#active.bytes + this.#waiting.bytes;
   }
 
-  /** Adds a new call. If other calls wait for room, it waits after them. */
+  /** Adds a new call. If other calls wait for space, it waits after them. */
   enter(call: SendCall): void {
     const { whenFull, waitingMessagesMax, waitingBytesMax } = this.#config;
     if (this.#waiting.size === 0 && this.#fits(call)) this.#active.add(call);
     else if (whenFull === 'wait' && this.#waiting.fits(call, waitingMessagesMax, waitingBytesMax)) {
-      call.waitsForRoom = true;
+      call.waitsForSpace = true;
       this.#waiting.add(call);
     } else {
       const message = `the producer holds ${this.messages} messages of ${this.bytes} bytes, and this call would exceed its limits; nothing of it was sent`;
       this.#refuse(call, new SeriatimError('BUFFER_FULL', message));
     }
-    this.#line(call);
+    this.#enqueue(call);
   }
 
   /** Adds a new call that must not be sent. It fails after the earlier calls of its groups. */
   enterRefused(call: SendCall, error: SeriatimError): void {
     this.#refuse(call, error);
-    this.#line(call);
+    this.#enqueue(call);
   }
 
   /** Holds a call back until `objection` resolves: with the reason to refuse it, or with null. */
@@ -148,9 +148,9 @@ export class SendQueue implements CallOwner {
   whenRoom(): Promise<void> {
     const { pendingMessagesMax, pendingBytesMax } = this.#config;
     const { messages, bytes } = this.#active;
-    const room = messages < pendingMessagesMax && bytes < pendingBytesMax;
-    if (this.#waiting.size === 0 && room) return Promise.resolve();
-    return new Promise((resolve) => this.#onRoom.push(resolve));
+    const fits = messages < pendingMessagesMax && bytes < pendingBytesMax;
+    if (this.#waiting.size === 0 && fits) return Promise.resolve();
+    return new Promise((resolve) => this.#onSpace.push(resolve));
   }
 
   /** Resolves when all current calls are settled. */
@@ -187,13 +187,13 @@ export class SendQueue implements CallOwner {
     return this.#active.fits(call, this.#config.pendingMessagesMax, this.#config.pendingBytesMax);
   }
 
-  #line(call: SendCall): void {
+  #enqueue(call: SendCall): void {
     void call.result.then(() => this.#leave(call));
     this.#lanes.add(call);
     if (call.order.deadline < this.#sweepAt) this.#scheduleSweep(call.order.deadline);
   }
 
-  /** Removes a settled call, and accepts waiting calls that now have room. */
+  /** Removes a settled call, and accepts waiting calls that now have space. */
   #leave(call: SendCall): void {
     this.#active.delete(call);
     this.#waiting.delete(call);
@@ -203,11 +203,11 @@ export class SendQueue implements CallOwner {
       if (!this.#fits(next)) break;
       this.#waiting.delete(next);
       this.#active.add(next);
-      next.waitsForRoom = false;
+      next.waitsForSpace = false;
       this.#lanes.release(next);
     }
     this.reviewRefused();
-    if (this.#waiting.size === 0) for (const resolve of this.#onRoom.splice(0)) resolve();
+    if (this.#waiting.size === 0) for (const resolve of this.#onSpace.splice(0)) resolve();
     if (!this.empty) return;
     this.#cancelSweep();
     this.#sweepAt = Number.POSITIVE_INFINITY;

@@ -1,5 +1,4 @@
 import { Buffer } from 'node:buffer';
-import type { EventEmitter } from 'node:events';
 import {
   MESSAGE_STATUS_DUPLICATE,
   MESSAGE_STATUS_STORED,
@@ -10,16 +9,12 @@ import {
 } from '@seriatim/protocol';
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
 import { UnreachableError } from '../contracts/error.ts';
-import { emitSafely } from '../runtime/emit-safely.ts';
-import type { Run, RunRefusal, Segment } from './lane.ts';
-import { abandonLane, dropRun, returnRun } from './lane-failure.ts';
-import { isAwaited, judgeRetry } from './late-retry.ts';
-import type { ProducerConfig } from './producer-config.ts';
-import { type ProducerEvents, retryChannel } from './producer-events.ts';
+import { isAwaited, type Run, type RunRefusal, type Segment } from './lane.ts';
+import { abandonLane, dropRun, returnRun, verdictOf } from './lane-failure.ts';
+import { retryDeadline } from './late-retry.ts';
 import type { ProducerLanes } from './producer-lanes.ts';
 import type { BuiltRequest } from './request-builder.ts';
-import { judge } from './run-verdict.ts';
-import { countLosses, FUTILE_ATTEMPTS_MAX } from './unanswered-run.ts';
+import { countLosses, FUTILE_ATTEMPTS_MAX } from './request-exchange.ts';
 
 /** Refusals that concern the caller, not a message. */
 const ACCESS_CODES: ReadonlySet<string> = new Set(['UNAUTHENTICATED', 'PERMISSION_DENIED']);
@@ -38,20 +33,13 @@ const NO_REASON: RunRefusal = {
  */
 export class Settlement {
   readonly #cluster: ClusterConnection;
-  readonly #config: ProducerConfig;
   readonly #lanes: ProducerLanes;
-  readonly #events: EventEmitter<ProducerEvents>;
+  readonly #idempotent: boolean;
 
-  constructor(
-    cluster: ClusterConnection,
-    config: ProducerConfig,
-    lanes: ProducerLanes,
-    events: EventEmitter<ProducerEvents>,
-  ) {
+  constructor(cluster: ClusterConnection, lanes: ProducerLanes, idempotent: boolean) {
     this.#cluster = cluster;
-    this.#config = config;
     this.#lanes = lanes;
-    this.#events = events;
+    this.#idempotent = idempotent;
   }
 
   /** `lifetime`: the result of `groupLifetime`, if a probe needs it. */
@@ -112,7 +100,7 @@ export class Settlement {
       // A broker refuses the whole request if one message is invalid. So each run is tried alone,
       // and only the run with that message fails.
       const shared = runs.length > 1 && refusal.notApplied && !ACCESS_CODES.has(code);
-      if (shared && judge(run, refusal, this.#config.idempotent) === 'fail') {
+      if (shared && verdictOf(run, refusal, this.#idempotent) === 'fail') {
         run.requestBytesMax = 0;
         run.bytes ??= copyOf(request.bytes, run);
       } else this.#refused(request, run, refusal);
@@ -128,7 +116,7 @@ export class Settlement {
       dropRun(run);
       return;
     }
-    const verdict = judgeRetry(run, lifetime, this.#cluster.clock.now());
+    const verdict = retryDeadline(run, lifetime, this.#cluster.clock.now());
     if (typeof verdict === 'number') run.safeUntil = verdict;
     else this.#refused(request, run, verdict);
   }
@@ -136,7 +124,7 @@ export class Settlement {
   #refused(request: BuiltRequest, run: Run, refusal: RunRefusal): void {
     if (run.givenUp !== null) this.#lanes.beforeFailure();
     const { lane } = run;
-    const verdict = judge(run, refusal, this.#config.idempotent);
+    const verdict = verdictOf(run, refusal, this.#idempotent);
     run.unknown ||= !refusal.notApplied;
     run.refusal = refusal;
     if (refusal.code === 'DEADLINE') run.timeouts++;
@@ -146,18 +134,10 @@ export class Settlement {
       // The request's memory is reused, so a run that is sent again needs its own copy.
       run.bytes ??= copyOf(request.bytes, run);
       lane.topic.queue(lane.partition).failed(refusal);
-      this.#tellRetry(run, refusal);
+      this.#lanes.reportRetry(run, refusal);
       // If nobody waits for the run any more and it is certainly not stored, this drops it.
       abandonLane(lane, refusal);
     }
-  }
-
-  #tellRetry({ lane, attempts }: Run, { code, message }: RunRefusal): void {
-    if (!retryChannel.hasSubscribers && this.#events.listenerCount('retry') === 0) return;
-    const { group, partition } = lane;
-    const event = { topic: lane.topic.name, group, partition, attempts, code, message };
-    emitSafely(this.#events, 'retry', event);
-    retryChannel.publish(event);
   }
 }
 

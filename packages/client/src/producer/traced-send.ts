@@ -27,7 +27,7 @@ export function traceSend(
   oneRequest: boolean,
 ): SendTrace {
   const extended = [...messages];
-  let room = oneRequest ? undefined : Number.POSITIVE_INFINITY;
+  let bytesLeft = oneRequest ? undefined : Number.POSITIVE_INFINITY;
   const start: SendStart = {
     topic,
     messages: messages.map((message) => ({
@@ -37,13 +37,13 @@ export function traceSend(
     addHeaders(index, headers) {
       const before = extended[index];
       if (before === undefined) return;
-      room ??= roomInRequest(extended);
+      bytesLeft ??= bytesLeftInRequest(extended);
       const after = withHeaders(before, headers);
       if (after === null) return;
       const size = sizeOf(after);
       const added = size - sizeOf(before);
-      if (size > messageBytesMax || added > room) return;
-      room -= added;
+      if (size > messageBytesMax || added > bytesLeft) return;
+      bytesLeft -= added;
       extended[index] = after;
     },
   };
@@ -72,7 +72,7 @@ function sizeOf(message: MessageInput): number {
   );
 }
 
-function roomInRequest(messages: readonly MessageInput[]): number {
+function bytesLeftInRequest(messages: readonly MessageInput[]): number {
   const bytes = messages.reduce((sum, message) => sum + sizeOf(message) + FRAMING_BYTES, ENVELOPE_BYTES);
   return DEFAULT_LIMITS.requestBytesMax - bytes;
 }

@@ -329,7 +329,7 @@ describe('Consumer, after a change of leader', () => {
   });
 
   it.each(Array.from({ length: 20 }, (_, seed) => seed))(
-    'loses nothing and keeps the order through moves and breaks (%i)',
+    'loses nothing and keeps the order through leader changes and breaks (%i)',
     async (seed) => {
       const { clock, subscriptions, consumer } = setUp(4);
       for (let skip = 0; skip < seed; skip++) clock.random();

@@ -364,10 +364,10 @@ export class FakeSubscriptions {
         const awaited = state.awaited !== null && state.awaited.until > this.#time.now();
         if (stream === undefined || state.parked || state.notBefore > this.#time.now() || awaited) continue;
         const from = lease?.delivered ?? state.settled;
-        const room = Math.min(this.runMax - (from - state.settled), stream.creditMessages);
+        const space = Math.min(this.runMax - (from - state.settled), stream.creditMessages);
         const run = records
           .filter(({ group, sequence }) => group === name && sequence > from)
-          .slice(0, Math.max(0, room));
+          .slice(0, Math.max(0, space));
         if (run.length === 0 || stream.creditBytes <= 0) continue;
         const held = lease ?? this.#lease(partition, name, stream, from);
         held.delivered = from + run.length;

@@ -110,7 +110,7 @@ it('reports BUFFER_FULL without waiting for earlier sends, and a refusal by its 
 
 it.each([
   ['lingers', { lingerMilliseconds: 5_000 }],
-  ['waits for room', { pendingMessagesMax: 1 }],
+  ['waits for space', { pendingMessagesMax: 1 }],
 ])('fails a send that %s when the one before it times out', async (_name, options) => {
   const { clock, transport, producer, ends, watch, send } = setUpWatched({ ...options, quiet: true });
   transport.fate = () => (ends.length === 0 ? 'refused' : 'ok');

@@ -65,7 +65,7 @@ it('sends to other partitions while a large request is stuck', async () => {
   });
 });
 
-it('gives the room beside a stuck request to the idle partition, not to the stuck one', async () => {
+it('gives the space beside a stuck request to the idle partition, not to the stuck one', async () => {
   const clock = new TestClock();
   const broker = new FakeBroker(['n:1']);
   broker.createTopic('t', 2);
