@@ -6,7 +6,7 @@
  *   npm start -- --no-demo     (in another terminal)
  *   node examples/game.mjs
  */
-import { Admin, Cluster, OrderedProducer, Reader } from '@seriatim/client';
+import { Cluster } from '@seriatim/client';
 
 const endpoints = (process.env['SERIATIM_ENDPOINTS'] ?? '127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103').split(
   ',',
@@ -44,8 +44,8 @@ class Board {
 }
 
 const cluster = new Cluster({ endpoints });
-await new Admin({ cluster }).createTopic({ name: topic, partitions: 8, replicas: 3 });
-const producer = new OrderedProducer({ cluster });
+await cluster.admin.topics.create({ name: topic, partitions: 8, replicas: 3 });
+const producer = cluster.producer();
 
 /**
  * Two players take turns; each waits until the other's move is stored, as players do. @param
@@ -67,7 +67,7 @@ await producer.close();
 
 const watched = Array.from({ length: games }, () => new Board());
 let wrong = 0;
-for await (const message of new Reader({ cluster }).read({ topic, untilEnd: true })) {
+for await (const message of cluster.reader().read({ topic, untilEnd: true })) {
   const board = watched[Number(message.group.slice('game-'.length))];
   if (!board?.play(message.key.toString(), Number(message.value.toString()))) {
     wrong++;

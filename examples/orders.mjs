@@ -5,7 +5,7 @@
  *   npm start -- --no-demo     (in another terminal)
  *   node examples/orders.mjs
  */
-import { Admin, Cluster, OrderedProducer, Reader } from '@seriatim/client';
+import { Cluster } from '@seriatim/client';
 
 const endpoints = (process.env['SERIATIM_ENDPOINTS'] ?? '127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103').split(
   ',',
@@ -15,10 +15,10 @@ const orders = 200;
 const steps = ['created', 'paid', 'packed', 'shipped', 'delivered'];
 
 const cluster = new Cluster({ endpoints });
-await new Admin({ cluster }).createTopic({ name: topic, partitions: 8, replicas: 3 });
+await cluster.admin.topics.create({ name: topic, partitions: 8, replicas: 3 });
 
 // Each order's events are sent without waiting for the one before: the producer keeps their order.
-const producer = new OrderedProducer({ cluster });
+const producer = cluster.producer();
 const started = performance.now();
 /** @type {Promise<unknown>[]} */
 const sent = [];
@@ -37,7 +37,7 @@ await producer.close();
  */
 const progress = new Map();
 let wrong = 0;
-for await (const message of new Reader({ cluster }).read({ topic, untilEnd: true })) {
+for await (const message of cluster.reader().read({ topic, untilEnd: true })) {
   const { step } = JSON.parse(message.value.toString());
   const expected = progress.get(message.group) ?? 0;
   if (steps[expected] !== step) {

@@ -7,7 +7,7 @@
  *   npm start -- --no-demo     (in another terminal)
  *   node examples/transfers.mjs
  */
-import { Admin, Cluster, OrderedProducer, Reader } from '@seriatim/client';
+import { Cluster } from '@seriatim/client';
 
 const endpoints = (process.env['SERIATIM_ENDPOINTS'] ?? '127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103').split(
   ',',
@@ -18,8 +18,8 @@ const transfers = 2_000;
 const opening = 1_000;
 
 const cluster = new Cluster({ endpoints });
-await new Admin({ cluster }).createTopic({ name: topic, partitions: 8, replicas: 3 });
-const producer = new OrderedProducer({ cluster });
+await cluster.admin.topics.create({ name: topic, partitions: 8, replicas: 3 });
+const producer = cluster.producer();
 const name = (/** @type {number} */ account) => `account-${account}`;
 
 const balances = Array.from({ length: accounts }, () => opening);
@@ -55,7 +55,7 @@ await producer.close();
 /** @type {Map<string, number>} */
 const replayed = new Map();
 let wrong = 0;
-for await (const message of new Reader({ cluster }).read({ topic, untilEnd: true })) {
+for await (const message of cluster.reader().read({ topic, untilEnd: true })) {
   const { amount, balance } = JSON.parse(message.value.toString());
   const before = replayed.get(message.group) ?? 0;
   if (before + amount !== balance || balance < 0) {

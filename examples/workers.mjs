@@ -6,7 +6,7 @@
  *   npm start -- --no-demo     (in another terminal)
  *   node examples/workers.mjs
  */
-import { Admin, Cluster, OrderedProducer, SubscriptionAdmin } from '@seriatim/client';
+import { Cluster } from '@seriatim/client';
 
 const endpoints = (process.env['SERIATIM_ENDPOINTS'] ?? '127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103').split(
   ',',
@@ -18,11 +18,10 @@ const payments = 20;
 const poisoned = 'account-7';
 
 const cluster = new Cluster({ endpoints });
-await new Admin({ cluster }).createTopic({ name: topic, partitions: 8, replicas: 3 });
-const subscriptions = new SubscriptionAdmin({ cluster });
-await subscriptions.create({ topic, name: subscription, maxDeliveries: 3, backoffMilliseconds: 10 });
+await cluster.admin.topics.create({ name: topic, partitions: 8, replicas: 3 });
+await cluster.admin.subscriptions.create({ topic, name: subscription, maxDeliveries: 3, backoff: '10ms' });
 
-const producer = new OrderedProducer({ cluster });
+const producer = cluster.producer();
 for (let payment = 1; payment <= payments; payment++) {
   const messages = Array.from({ length: accounts }, (_, account) => ({
     group: `account-${account}`,
@@ -64,12 +63,12 @@ async function until(condition) {
 let parked = [];
 await until(async () => {
   parked = [];
-  for await (const group of subscriptions.parkedGroups(topic, subscription)) parked.push(group);
+  for await (const group of cluster.admin.groups.listParked(topic, subscription)) parked.push(group);
   return parked.length > 0 && booked === accounts * payments - (payments - 4);
 });
 for (const { group, headSequence, waiting, reason } of parked) {
   console.log(`${group} waits at payment ${headSequence} with ${waiting - 1} behind it: ${reason}`);
-  await subscriptions.resolveGroup(
+  await cluster.admin.groups.resolve(
     topic,
     subscription,
     group,

@@ -1,4 +1,4 @@
-"""A small producer and worker, made to be copied into your project. See docs/python.md."""
+"""A small producer and worker, made to be copied into your project. See docs/guides/python.md."""
 import collections
 import contextlib
 import itertools

@@ -6,16 +6,16 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { setTimeout } from 'node:timers/promises';
-import { Cluster, type ConsumedMessage, OrderedProducer, SeriatimError } from '@seriatim/client';
+import { Cluster, type ConsumedMessage, SeriatimError } from '@seriatim/client';
 
 const { PORT = '8080', SERIATIM_ENDPOINTS = '127.0.0.1:7101' } = process.env;
 /** Time for requests and handlers to finish. After it they are cut off, and the exit code is 1. */
-const DRAIN_MILLISECONDS = 20_000;
+const SHUTDOWN_MILLISECONDS = 20_000;
 /** A larger body, or one of unknown length, gets the status 413. */
 const BODY_BYTES_MAX = 1_000_000;
 
 const cluster = new Cluster({ endpoints: SERIATIM_ENDPOINTS.split(',') });
-const producer = new OrderedProducer({ cluster });
+const producer = cluster.producer();
 // A final refusal halts its group. Each send here is awaited, and its caller sees the error. So the
 // group can go on.
 producer.events.on('halted', ({ topic, group }) => producer.resumeGroup(topic, group));
@@ -35,14 +35,12 @@ await once(server.listen(Number(PORT)), 'listening');
 console.log('listening');
 
 // 1. The signal closes the worker and the server together. Both may still use the producer.
-const working = worker
-  .run(handle, { signal: stopping.signal, closeMilliseconds: DRAIN_MILLISECONDS })
-  .catch(fail);
+const working = worker.run(handle, { signal: stopping.signal, close: SHUTDOWN_MILLISECONDS }).catch(fail);
 if (!stopping.signal.aborted) await once(stopping.signal, 'abort');
 const deadline = globalThis.setTimeout(() => {
-  fail(new Error(`requests or handlers still ran after ${DRAIN_MILLISECONDS} ms`));
+  fail(new Error(`requests or handlers still ran after ${SHUTDOWN_MILLISECONDS} ms`));
   server.closeAllConnections();
-}, DRAIN_MILLISECONDS);
+}, SHUTDOWN_MILLISECONDS);
 await Promise.all([working, once(server.close(), 'close')]);
 clearTimeout(deadline);
 // 2. Nobody sends any more. Messages that nobody awaited get a last chance.

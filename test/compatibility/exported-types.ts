@@ -27,8 +27,11 @@ export interface Offer {
   readonly implied: readonly string[];
 }
 
-/** The exports of the public packages in the built checkout `root`, with members and types. */
-export function exportedTypes(root: string): Offer {
+/**
+ * The exports of the public packages in the built checkout `root`, with members and types.
+ * `unexported` has the types that the client's methods return, and that the client does not export.
+ */
+export function exportedTypes(root: string): Offer & { readonly unexported: readonly string[] } {
   const entries = new Map<string, { name: string; text: string }>();
   for (const name of PACKAGES) {
     const index = join(root, 'packages', name, 'src/index.ts');
@@ -49,12 +52,13 @@ export function exportedTypes(root: string): Offer {
   const program = ts.createProgram([...entries.keys()], options, host);
   const walk = new TypeWalk(program.getTypeChecker());
   for (const [path, { name }] of entries) walk.module(name, program.getSourceFile(path) as ts.SourceFile);
-  return { lines: [...walk.lines], implied: [...walk.implied] };
+  return { lines: [...walk.lines], implied: [...walk.implied], unexported: [...walk.unexported] };
 }
 
 class TypeWalk {
   readonly lines = new Set<string>();
   readonly implied = new Set<string>();
+  readonly unexported = new Set<string>();
   #out = this.lines;
   readonly #checker: ts.TypeChecker;
   /** The types that are being described, outermost first. It ends recursion. */
@@ -167,6 +171,18 @@ class TypeWalk {
       this.#out.add(`${path}() takes ${count}`);
     }
     if (!(call.getReturnType().flags & ABSENT)) this.#type(`${path}()`, call.getReturnType(), given);
+    if (!given && path.startsWith('client ')) this.#result(call.getReturnType());
+  }
+
+  /** The client is the first module, so {@link #named} has only its exports at this point. */
+  #result(type: ts.Type): void {
+    const symbol = symbolOf(type);
+    if (type.isUnionOrIntersection()) for (const part of type.types) this.#result(part);
+    else if (isForeign(type)) {
+      for (const item of this.#checker.getTypeArguments(type as ts.TypeReference)) this.#result(item);
+    } else if (symbol !== undefined && !this.#named.has(symbol) && !symbol.name.startsWith('Legacy')) {
+      this.unexported.add(symbol.name);
+    }
   }
 }
 

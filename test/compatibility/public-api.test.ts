@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { repository } from '../support/source-files.ts';
+import { exportedTypes } from './exported-types.ts';
 import { brokenLines, offerOf, recordedLines } from './public-api.ts';
 
 const ADVICE = `These lines of test/compatibility/public-api.txt are not true any more, so programs may break.
@@ -12,6 +13,10 @@ it('offers all that the record of the public API lists', async () => {
     'cli client command json metric opentelemetry proto protocol route script setting testing variable',
   );
   expect(brokenLines(recorded, await offerOf(repository)), ADVICE).toEqual([]);
+});
+
+it('exports each type that a method of the client returns', () => {
+  expect(exportedTypes(repository).unexported).toEqual([]);
 });
 
 it('takes a removal, another type and a new requirement for a break, and nothing else', () => {

@@ -24,7 +24,7 @@ export class SeriatimModule implements OnApplicationShutdown {
         { provide: Cluster, useFactory: () => new Cluster(options) },
         {
           provide: OrderedProducer,
-          useFactory: (cluster: Cluster) => new OrderedProducer({ cluster }),
+          useFactory: (cluster: Cluster) => cluster.producer(),
           inject: [Cluster],
         },
       ],

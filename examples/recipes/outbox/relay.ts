@@ -3,7 +3,7 @@
  * program at any time. It ends at any error, so let your platform start it again.
  */
 import { setTimeout } from 'node:timers/promises';
-import { OrderedProducer, SeriatimError } from '@seriatim/client';
+import { Cluster, SeriatimError } from '@seriatim/client';
 import pg from 'pg';
 
 const { DATABASE_URL, SERIATIM_ENDPOINTS = '127.0.0.1:7101', TOPIC = 'orders' } = process.env;
@@ -35,10 +35,8 @@ const database = new pg.Client({
   idle_in_transaction_session_timeout: LOCK_MILLISECONDS_MAX,
 });
 await database.connect();
-const producer = new OrderedProducer({
-  endpoints: SERIATIM_ENDPOINTS.split(','),
-  producerName: `outbox-${TOPIC}`,
-});
+const cluster = new Cluster({ endpoints: SERIATIM_ENDPOINTS.split(',') });
+const producer = cluster.producer({ producerName: `outbox-${TOPIC}` });
 // The first call takes the name over from an older relay.
 await producer.positions(TOPIC, []);
 console.log('relay started');

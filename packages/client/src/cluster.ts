@@ -1,7 +1,12 @@
+import { type ClusterAdmin, clusterAdmin } from './admin/cluster-admin.ts';
 import { ClusterConnection } from './connection/cluster-connection.ts';
 import { Consumer } from './consumer/consumer.ts';
-import type { ConsumerOptions } from './consumer/consumer-options.ts';
+import type { ConsumerOptions } from './consumer/consumer-config.ts';
 import { options as optionsOf } from './contracts/arguments.ts';
+import { PartitionProducer } from './producer/partition-producer.ts';
+import { OrderedProducer } from './producer/producer.ts';
+import { type ProducerSettings, producerConfigOf } from './producer/producer-config.ts';
+import { Reader } from './reader/reader.ts';
 import type { StandardSchema } from './typed/standard-schema.ts';
 import { TypedTopic } from './typed/typed-topic.ts';
 
@@ -9,14 +14,29 @@ import { TypedTopic } from './typed/typed-topic.ts';
 const TOPIC_OPTIONS = optionsOf<{ readonly schema: unknown }>({ schema: (value) => value });
 
 /**
- * The connections to a cluster's nodes, and what is known about the cluster. Producers, consumers,
- * readers and admin clients can share it.
+ * The entry point of the client. All that it creates shares its connections, so a process needs one
+ * `Cluster`. Close your producers and consumers first, and then the cluster.
  */
 export class Cluster extends ClusterConnection {
-  /**
-   * Creates a {@link Consumer} of a subscription. Close it before the cluster. Throws
-   * INVALID_ARGUMENT.
-   */
+  /** Creates, describes and changes topics, subscriptions, groups, nodes and more. */
+  readonly admin: ClusterAdmin = clusterAdmin(this);
+
+  /** Creates a producer. Keep it: order holds within one producer. Throws INVALID_ARGUMENT. */
+  producer(options: ProducerSettings = {}): OrderedProducer {
+    return new OrderedProducer({ ...producerConfigOf(options), cluster: this });
+  }
+
+  /** Creates a producer for messages without a group, which go to a partition that you name. */
+  partitionProducer(): PartitionProducer {
+    return new PartitionProducer({ cluster: this });
+  }
+
+  /** Creates a reader of stored messages. It needs no subscription, and settles nothing. */
+  reader(): Reader {
+    return new Reader({ cluster: this });
+  }
+
+  /** Creates a consumer of a subscription. Throws INVALID_ARGUMENT. */
   consumer(options: ConsumerOptions): Consumer {
     return new Consumer(this, options);
   }

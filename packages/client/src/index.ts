@@ -1,13 +1,49 @@
 // For users of the client.
 
-export type { PoisonPolicy } from '@seriatim/protocol';
-export { AccessAdmin, type NewIdentity } from './admin/access-admin.ts';
-export { Admin, type NewTopic, type RouteFilter, type TopicChanges } from './admin/admin.ts';
-export { type NewRepair, RepairDesk, type RetentionChange } from './admin/repair-desk.ts';
+export type {
+  AuditEvent,
+  DescribeCallerResponse,
+  DescribeClusterResponse,
+  DescribeTopicResponse,
+  DescribeTrafficResponse,
+  GetCapabilitiesResponse,
+  IdentityInfo,
+  ListNodesResponse,
+  OperationInfo,
+  Overview,
+  ParkedGroup,
+  PoisonPolicy,
+  PreviewRetentionResponse,
+  RecoveredShardInfo,
+  RepairInfo,
+  Route,
+  SubscriptionAction,
+  TopicInfo,
+} from '@seriatim/protocol';
+export {
+  /** @deprecated Use `cluster.admin.identities`. */
+  AccessAdmin,
+  type NewIdentity,
+} from './admin/access-admin.ts';
+export {
+  /** @deprecated Use `cluster.admin`. */
+  Admin,
+  type NewTopic,
+  type RouteFilter,
+  type TopicChanges,
+} from './admin/admin.ts';
+export type { ClusterAdmin } from './admin/cluster-admin.ts';
+export type { GroupResolution } from './admin/group-resolution.ts';
+export {
+  type NewRepair,
+  /** @deprecated Use `cluster.admin.repairs`. */
+  RepairDesk,
+  type RetentionChange,
+} from './admin/repair-desk.ts';
 export {
   type ActorOptions,
-  type GroupResolution,
   type ResolveOptions,
+  /** @deprecated Use `cluster.admin.subscriptions`. */
   SubscriptionAdmin,
   type SubscriptionDescription,
   type SubscriptionReset,
@@ -31,7 +67,12 @@ export {
 export type { SecurityOptions, TlsFiles } from './connection/credentials.ts';
 export type { ConsumedMessage, LeaseToken, NackOptions } from './consumer/consumed-message.ts';
 export { Consumer } from './consumer/consumer.ts';
-export { type ConsumerConfig, DEFAULT_CONSUMER_CONFIG } from './consumer/consumer-config.ts';
+export {
+  type ConsumerConfig,
+  type ConsumerOptions,
+  DEFAULT_CONSUMER_CONFIG,
+  type RunOptions,
+} from './consumer/consumer-config.ts';
 export type {
   ConsumerEvents,
   FailedEvent,
@@ -41,10 +82,10 @@ export type {
   RefusedEvent,
   SlowEvent,
 } from './consumer/consumer-events.ts';
-export type { ConsumerOptions, RunOptions } from './consumer/consumer-options.ts';
 export { type FakeMessage, fakeMessage } from './consumer/fake-message.ts';
 export { type MessageHandler, RejectMessage } from './consumer/handler-pool.ts';
 export type { ConsumedBatch } from './consumer/message-iterator.ts';
+export type { Duration } from './contracts/arguments.ts';
 export {
   type ErrorDetails,
   GroupHaltedError,
@@ -70,7 +111,11 @@ export {
   type ProducerOptions,
   type SendOptions,
 } from './producer/producer.ts';
-export { DEFAULT_PRODUCER_CONFIG, type ProducerConfig } from './producer/producer-config.ts';
+export {
+  DEFAULT_PRODUCER_CONFIG,
+  type ProducerConfig,
+  type ProducerSettings,
+} from './producer/producer-config.ts';
 export type { ProducerEvents, RetryEvent } from './producer/producer-events.ts';
 export type { SendFailure, SendResult } from './producer/send-call.ts';
 export type { ReadFrom } from './reader/partition-reader.ts';
@@ -81,17 +126,10 @@ export type { TypedConsumer, TypedMessage } from './typed/typed-consumer.ts';
 export type { TypedOrderedMessage, TypedProducer } from './typed/typed-producer.ts';
 export type { TypedStoredMessage, TypedTopic } from './typed/typed-topic.ts';
 
-// For the other packages of this repository: the interfaces that a simulation implements.
+// For the other packages of this repository, which import `@seriatim/client/internal` instead.
 
-export { NodeAdmin } from './admin/node-admin.ts';
-export * as argumentChecks from './contracts/arguments.ts';
-export { UnreachableError } from './contracts/error.ts';
-export type {
-  BrokerConnection,
-  BrokerTransport,
-  ClientClock,
-  ConsumeCall,
-  ConsumeListener,
-  IncomingStream,
-  TimerKind,
-} from './contracts/ports.ts';
+export {
+  /** @deprecated Use `cluster.admin.nodes`. */
+  NodeAdmin,
+} from './admin/node-admin.ts';
+export * from './internal.ts';

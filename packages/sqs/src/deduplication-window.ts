@@ -33,7 +33,7 @@ export class DeduplicationWindow {
     if (expiresAt > (this.#entries.get(key)?.expiresAt ?? 0)) this.#entries.set(key, { place, expiresAt });
   }
 
-  /** Throws `RequestThrottled` unless there is room for all of these keys. */
+  /** Throws `RequestThrottled` unless there is space for all of these keys. */
   requireRoom(keys: readonly string[]): void {
     const now = this.#now();
     if (now >= this.#evictAt) this.#evict(now);

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
-import type { ClientClock, ConsumedMessage } from '@seriatim/client';
+import type { ConsumedMessage } from '@seriatim/client';
+import type { ClientClock } from '@seriatim/client/internal';
 import type { Deletes } from './deletes.ts';
 import { invalid } from './fields.ts';
 import { VISIBILITY_SECONDS_MAX } from './queue-attributes.ts';

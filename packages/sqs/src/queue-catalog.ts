@@ -1,12 +1,4 @@
-import {
-  Admin,
-  type Cluster,
-  type GroupSendOptions,
-  OrderedProducer,
-  Reader,
-  SeriatimError,
-  SubscriptionAdmin,
-} from '@seriatim/client';
+import { type Cluster, type ClusterAdmin, type GroupSendOptions, SeriatimError } from '@seriatim/client';
 import {
   type AttributeName,
   DEFAULT_ATTRIBUTES,
@@ -38,13 +30,13 @@ export interface QueueDefinition {
 /** Creates, finds and changes queues in the cluster. It keeps no state of its own. */
 export class QueueCatalog {
   readonly #cluster: Cluster;
-  readonly #admin: Admin;
-  readonly #subscriptions: SubscriptionAdmin;
+  readonly #topics: ClusterAdmin['topics'];
+  readonly #subscriptions: ClusterAdmin['subscriptions'];
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
-    this.#admin = new Admin({ cluster });
-    this.#subscriptions = new SubscriptionAdmin({ cluster });
+    this.#topics = cluster.admin.topics;
+    this.#subscriptions = cluster.admin.subscriptions;
   }
 
   /** The names of all queues, sorted. */
@@ -58,7 +50,7 @@ export class QueueCatalog {
   async get(name: string): Promise<QueueDefinition> {
     const subscriptions = QUEUE_NAME.test(name) ? await this.#subscriptionsOf(name) : [];
     const isQueue = subscriptions.includes(SUBSCRIPTION);
-    const topic = isQueue ? (await this.#admin.describeTopic(name)).topic : null;
+    const topic = isQueue ? (await this.#topics.get(name)).topic : null;
     if (topic === null) throw new SqsError('QueueDoesNotExist', `there is no queue ${name.slice(0, 100)}`);
     return this.#read(name, topic.id);
   }
@@ -68,7 +60,7 @@ export class QueueCatalog {
     const times: number[] = [];
     const read = { topic: ATTRIBUTES_TOPIC, partition: 0, group: String(topicId), untilEnd: true };
     try {
-      for await (const { value, timestamp } of new Reader({ cluster: this.#cluster }).read(read)) {
+      for await (const { value, timestamp } of this.#cluster.reader().read(read)) {
         Object.assign(attributes, JSON.parse(value.toString()));
         times.push(Math.floor(timestamp / 1000));
       }
@@ -86,8 +78,8 @@ export class QueueCatalog {
   async create(name: string, given: Partial<QueueAttributes>): Promise<void> {
     const subscriptions = await this.#subscriptionsOf(name);
     if (subscriptions.includes(SUBSCRIPTION)) return requireSame(await this.get(name), given);
-    const topic = await this.#admin.createTopic({ name }, { onHint: () => {} });
-    const { partitions } = await this.#admin.describeTopic(name);
+    const topic = await this.#topics.create({ name }, { onHint: () => {} });
+    const { partitions } = await this.#topics.get(name);
     if (subscriptions.length > 0 || partitions.some(({ highWatermark }) => highWatermark > 0)) {
       // Another caller may have created the queue and sent to it meanwhile.
       if ((await this.list()).includes(name)) return requireSame(await this.get(name), given);
@@ -115,7 +107,7 @@ export class QueueCatalog {
 
   /** The number of messages that are not deleted. */
   async count({ name }: QueueDefinition): Promise<number> {
-    const { partitions } = await this.#subscriptions.describe(name, SUBSCRIPTION, { topGroups: 0 });
+    const { partitions } = await this.#subscriptions.get(name, SUBSCRIPTION, { topGroups: 0 });
     const silent = partitions.find(({ code }) => code !== '');
     if (silent === undefined) return partitions.reduce((sum, { unsettled }) => sum + unsettled, 0);
     throw new SqsError('ServiceUnavailable', `partition ${silent.partition} did not answer: ${silent.code}`);
@@ -127,11 +119,11 @@ export class QueueCatalog {
   }
 
   async delete({ name }: QueueDefinition): Promise<void> {
-    await this.#admin.deleteTopic(name);
+    await this.#topics.delete(name);
   }
 
   async #retain(name: string, { MessageRetentionPeriod: seconds }: Partial<QueueAttributes>): Promise<void> {
-    if (seconds !== undefined) await this.#admin.alterTopic(name, { retentionMs: Number(seconds) * 1000 });
+    if (seconds !== undefined) await this.#topics.alter(name, { retentionMs: Number(seconds) * 1000 });
   }
 
   /** Stores nothing if `expectedSequence` is wrong. */
@@ -140,8 +132,8 @@ export class QueueCatalog {
     changes: Partial<QueueAttributes>,
     options: GroupSendOptions = {},
   ): Promise<void> {
-    await this.#admin.createTopic({ name: ATTRIBUTES_TOPIC, partitions: 1 }, { onHint: () => {} });
-    const producer = new OrderedProducer({ cluster: this.#cluster });
+    await this.#topics.create({ name: ATTRIBUTES_TOPIC, partitions: 1 }, { onHint: () => {} });
+    const producer = this.#cluster.producer();
     try {
       await producer.send(
         ATTRIBUTES_TOPIC,

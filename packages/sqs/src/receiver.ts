@@ -1,4 +1,5 @@
-import type { ClientClock, Consumer } from '@seriatim/client';
+import type { Consumer } from '@seriatim/client';
+import type { ClientClock } from '@seriatim/client/internal';
 import { HeldGroups, type HeldGroupsPorts, type InFlight, LEASE_MILLISECONDS } from './held-groups.ts';
 import type { SqsLimits } from './limits.ts';
 import { SqsError } from './sqs-error.ts';
@@ -160,9 +161,9 @@ export class Receiver {
 
   #serve(): void {
     for (const poll of this.#polls) {
-      const room = this.#options.limits.inFlightMessagesMax - this.inFlightMessages;
-      if (this.phase !== 'open' || room === 0) break;
-      const flights = this.#groups.take(Math.min(poll.count, room), poll.visibilitySeconds);
+      const space = this.#options.limits.inFlightMessagesMax - this.inFlightMessages;
+      if (this.phase !== 'open' || space === 0) break;
+      const flights = this.#groups.take(Math.min(poll.count, space), poll.visibilitySeconds);
       if (flights.length === 0) break;
       if (poll.attemptId !== undefined) this.#attempts.set(poll.attemptId, flights);
       poll.answer(flights);

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import type { ClientClock } from '@seriatim/client';
+import type { ClientClock } from '@seriatim/client/internal';
 import type { Action, ActionContext } from './action.ts';
 import { Fields, invalid } from './fields.ts';
 import type { SqsLimits } from './limits.ts';
@@ -104,7 +104,7 @@ export class RequestHandler {
     const admitted = this.#meter('admitted');
     try {
       const chunks: Buffer[] = [];
-      // Only bytes that have arrived count, so a caller can't reserve the room with headers alone.
+      // Only bytes that have arrived count, so a caller can't reserve the space with headers alone.
       for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
         if (connection.state === 'admitted') admitted.add(chunk.length);
         else if (bytes > SMALL_BODY_BYTES_MAX) unknown.add(chunk.length);

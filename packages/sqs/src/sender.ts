@@ -1,11 +1,4 @@
-import {
-  Admin,
-  type Cluster,
-  DEFAULT_PRODUCER_CONFIG,
-  OrderedProducer,
-  Reader,
-  SeriatimError,
-} from '@seriatim/client';
+import { type Cluster, DEFAULT_PRODUCER_CONFIG, type OrderedProducer, SeriatimError } from '@seriatim/client';
 import { type ErrorCode, encodeGroupField, messageSize, RefusalError } from '@seriatim/protocol';
 import { DeduplicationWindow, type Place, WINDOW_MILLISECONDS } from './deduplication-window.ts';
 import { DEDUPLICATION_HEADER, headerText, type OutgoingMessage } from './message-format.ts';
@@ -42,8 +35,8 @@ export class Sender {
     this.#topic = topic;
     this.perGroup = perGroup;
     this.#window = new DeduplicationWindow(() => cluster.clock.now(), idsMax);
-    this.#named = new OrderedProducer({ cluster, producerName, ...PRODUCER_CONFIG });
-    this.#unnamed = new OrderedProducer({ cluster, ...PRODUCER_CONFIG });
+    this.#named = cluster.producer({ producerName, ...PRODUCER_CONFIG });
+    this.#unnamed = cluster.producer(PRODUCER_CONFIG);
     this.opened = this.#fence(producerName)
       .then(() => this.#restore())
       .catch((error: unknown) => {
@@ -122,7 +115,7 @@ export class Sender {
   async #restore(): Promise<void> {
     const cluster = this.#cluster;
     const topic = this.#topic;
-    const { partitions } = await new Admin({ cluster }).describeTopic(topic);
+    const { partitions } = await cluster.admin.topics.get(topic);
     const restoreOne = async (partition: number): Promise<void> => {
       const request = { topic, partition, timeMs: Date.now() - WINDOW_MILLISECONDS };
       const { offset: from } = await cluster.retrying(
@@ -130,7 +123,7 @@ export class Sender {
         {},
         ({ connection, timeoutMilliseconds }) => connection.call('FindOffset', request, timeoutMilliseconds),
       );
-      for await (const message of new Reader({ cluster }).read({ topic, partition, from, untilEnd: true })) {
+      for await (const message of cluster.reader().read({ topic, partition, from, untilEnd: true })) {
         const { group, offset, sequence, timestamp } = message;
         const id = headerText(message, DEDUPLICATION_HEADER);
         if (id === undefined) continue;

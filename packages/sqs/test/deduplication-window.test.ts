@@ -4,7 +4,7 @@ import { DeduplicationWindow, type Place } from '../src/deduplication-window.ts'
 const at = (offset: number): Place => ({ partition: 0, offset, sequence: offset + 1 });
 const storing = (offset: number) => async (): Promise<Place> => at(offset);
 
-it('remembers an id for five minutes, and then has room for another', async () => {
+it('remembers an id for five minutes, and then has space for another', async () => {
   let now = 0;
   const window = new DeduplicationWindow(() => now, 1);
   await window.once('a', storing(1));

@@ -1,4 +1,5 @@
-import { argumentChecks as checks, SeriatimError } from '@seriatim/client';
+import { SeriatimError } from '@seriatim/client';
+import { argumentChecks as checks } from '@seriatim/client/internal';
 import { type ErrorCode, isErrorCode, METHODS, type SmallCalls } from '@seriatim/protocol';
 
 /**

@@ -4,7 +4,7 @@ import {
   type ConsumeListener,
   type IncomingStream,
   UnreachableError,
-} from '@seriatim/client';
+} from '@seriatim/client/internal';
 import * as protocol from '@seriatim/protocol';
 import type { Faults } from './faults.ts';
 import type { MemoryNode } from './memory-node.ts';

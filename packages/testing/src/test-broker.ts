@@ -1,16 +1,13 @@
 import { defaultSubscriptionLimits } from '@seriatim/broker/internal';
 import {
-  type ClientClock,
   Cluster,
   type ClusterOptions,
   type Consumer,
   type ConsumerOptions,
-  argumentChecks as checks,
-  Reader,
+  type Duration,
   type StoredMessage,
-  SubscriptionAdmin,
-  UnreachableError,
 } from '@seriatim/client';
+import { type ClientClock, argumentChecks as checks, UnreachableError } from '@seriatim/client/internal';
 import { type ErrorCode, type ParkedGroup, RefusalError, readTimeOption } from '@seriatim/protocol';
 import { type FaultOptions, Faults, invalid } from './faults.ts';
 import { MemoryConnection } from './memory-connection.ts';
@@ -23,9 +20,11 @@ import { VirtualClock } from './virtual-clock.ts';
 /** Options of {@link TestBroker.start}. */
 export interface TestBrokerOptions {
   /**
-   * How long `advance` and `drain` wait for a running handler, in real milliseconds. After that,
-   * `advance` goes on without it, and `drain` throws. Default: 2,000.
+   * How long `advance` and `drain` wait for a running handler, in real time. After that,
+   * `advance` goes on without it, and `drain` throws. Default: 2 s.
    */
+  readonly handlerWait?: Duration | undefined;
+  /** {@link handlerWait} as a number. */
   readonly handlerMillisecondsMax?: number | undefined;
 }
 
@@ -39,8 +38,10 @@ const DEFAULT_HANDLER_MILLISECONDS_MAX = 2_000;
 /** After `close`, clients have this much time to notice it, in milliseconds. */
 const LAST_MILLISECONDS = 60_000;
 
-const START_OPTIONS = checks.options<TestBrokerOptions>({
-  handlerMillisecondsMax: checks.optional(checks.milliseconds()),
+const wait = checks.optional(checks.milliseconds());
+const START_OPTIONS = checks.options<{ readonly [Name in keyof TestBrokerOptions]: number | undefined }>({
+  handlerWait: (value, field) => wait(checks.fromDuration(value, field), field),
+  handlerMillisecondsMax: wait,
 });
 const TIME = checks.accepting<number | string>(
   'a time such as 500ms, 30s or 7d',
@@ -55,7 +56,7 @@ const CONSUMER = checks.accepting('a consumer', (value) => checks.hasMethods(val
  * {@link drain}. Otherwise it stands still: no back-off ends and no lease expires.
  *
  *     await using broker = await TestBroker.start();
- *     const producer = new OrderedProducer({ cluster: broker.cluster });
+ *     const producer = broker.cluster.producer();
  */
 export class TestBroker {
   /** Options for a client that opens its own connection: `new Cluster(broker.clientOptions)`. */
@@ -68,7 +69,6 @@ export class TestBroker {
   readonly #cluster: OwningCluster;
   /** Stays open if the test closes {@link cluster}. */
   readonly #own: Cluster;
-  readonly #subscriptions: SubscriptionAdmin;
   /** The last restart. A further one, or `close`, waits for it. */
   #restarted: Promise<void> = Promise.resolve();
   #kill = new AbortController();
@@ -87,7 +87,6 @@ export class TestBroker {
     this.#cluster = new OwningCluster(this.clientOptions);
     // The broker's own questions must not use up the faults of the test.
     this.#own = new Cluster(optionsWith(new Faults()));
-    this.#subscriptions = new SubscriptionAdmin({ cluster: this.#own });
     this.#pacer = new Pacer(
       clock,
       () => (typeof this.#node === 'string' ? null : this.#node),
@@ -97,8 +96,8 @@ export class TestBroker {
 
   /** Starts an empty broker. Brokers share nothing, so each test can have its own. */
   static async start(options: TestBrokerOptions = {}): Promise<TestBroker> {
-    const { handlerMillisecondsMax = DEFAULT_HANDLER_MILLISECONDS_MAX } = START_OPTIONS(options, 'options');
-    const broker = new TestBroker(handlerMillisecondsMax);
+    const { handlerWait, handlerMillisecondsMax } = START_OPTIONS(options, 'options');
+    const broker = new TestBroker(handlerWait ?? handlerMillisecondsMax ?? DEFAULT_HANDLER_MILLISECONDS_MAX);
     await broker.#startNode();
     return broker;
   }
@@ -117,7 +116,7 @@ export class TestBroker {
    * Lets time pass: milliseconds, or a text such as `500ms`, `30s`, `5m`, `24h` or `7d`. It waits
    * for the handlers that run before and meanwhile. So `advance(0)` handles what is ready now.
    */
-  async advance(time: number | string): Promise<void> {
+  async advance(time: Duration): Promise<void> {
     await this.#pacer.advance(readTimeOption(`${TIME(time, 'time')}`) as number);
   }
 
@@ -155,7 +154,7 @@ export class TestBroker {
   async expireLease(topic: string, subscription: string, group: string): Promise<void> {
     checks.text(subscription, 'subscription');
     checks.text(group, 'group');
-    const { id } = (await this.#subscriptions.describe(topic, subscription)).subscription;
+    const { id } = (await this.#own.admin.subscriptions.get(topic, subscription)).subscription;
     await this.#clock.still();
     for (const dispatcher of this.#running().dispatchers()) {
       const { groups, options } = dispatcher;
@@ -189,8 +188,8 @@ export class TestBroker {
   async parked(): Promise<ParkedTestGroup[]> {
     await this.#clock.still();
     const parked: ParkedTestGroup[] = [];
-    for (const { topic, name } of await this.#subscriptions.list()) {
-      for await (const group of this.#subscriptions.parkedGroups(topic, name))
+    for (const { topic, name } of await this.#own.admin.subscriptions.list()) {
+      for await (const group of this.#own.admin.groups.listParked(topic, name))
         parked.push({ topic, subscription: name, ...group });
     }
     const key = ({ topic, subscription, group }: ParkedTestGroup): string =>
@@ -206,7 +205,7 @@ export class TestBroker {
     const only = checks.optional(checks.text)(group, 'group');
     await this.#clock.still();
     const messages: StoredMessage[] = [];
-    for await (const message of new Reader({ cluster: this.#own }).read({ topic, untilEnd: true })) {
+    for await (const message of this.#own.reader().read({ topic, untilEnd: true })) {
       if (only === undefined || message.group === only) messages.push(message);
     }
     return messages.sort(inGroupOrder);

@@ -16,11 +16,11 @@ async function setUp() {
   const producer = new OrderedProducer({ cluster });
   const send = (group: string, value: string) => producer.send('t', { group, value });
   const stored = async () => (await broker.messages('t')).map(({ value }) => `${value}`).sort();
-  return { broker, admin, subscriptions, desk: new RepairDesk({ cluster }), send, stored };
+  return { broker, admin, subscriptions, repairs: new RepairDesk({ cluster }), send, stored };
 }
 
 it('keeps a parked group that moved for a month, says so, and delivers it after a retry', async () => {
-  const { broker, admin, subscriptions, desk, send, stored } = await setUp();
+  const { broker, admin, subscriptions, repairs, send, stored } = await setUp();
   const handled: string[] = [];
   let isFixed = false;
   const consumer = broker.cluster.consumer({ topic: 't', subscription: 's' });
@@ -35,7 +35,7 @@ it('keeps a parked group that moved for a month, says so, and delivers it after 
   await send('g', 'paid');
   await broker.advance('30d');
   expect(await stored()).toEqual(['created', 'paid']);
-  const { findings } = await desk.overview();
+  const { findings } = await repairs.overview();
   expect(findings.map(({ problem }) => problem).join()).toContain('keeps 2 messages beyond the retention');
   isFixed = true;
   await subscriptions.resolveGroup('t', 's', 'g', { type: 'retry' });
@@ -56,12 +56,12 @@ it('keeps the messages of a paused subscription until a week after its resume', 
 });
 
 it('counts in all partitions what a shorter retention then removes', async () => {
-  const { broker, admin, subscriptions, desk, send, stored } = await setUp();
+  const { broker, admin, subscriptions, repairs, send, stored } = await setUp();
   for (const group of 'abc') await send(group, group);
   await subscriptions.create({ topic: 't', name: 'late', start: 'latest' });
   await send('d', 'd');
   await broker.advance('1h');
-  expect(await desk.previewRetention({ topic: 't', retentionMs: 7, retentionBytes: 0 })).toEqual({
+  expect(await repairs.previewRetention({ topic: 't', retentionMs: 7, retentionBytes: 0 })).toEqual({
     messages: 4,
     unsettled: expect.arrayContaining([
       { subscription: 's', messages: 4 },

@@ -24,7 +24,15 @@ import {
   tellHint,
 } from '../connection/cluster-client.ts';
 import type { CallOptions } from '../connection/cluster-connection.ts';
-import { type Checks, fields, list, object, optional, text } from '../contracts/arguments.ts';
+import {
+  type Checks,
+  type Durations,
+  fields,
+  list,
+  optional,
+  text,
+  withLongNames,
+} from '../contracts/arguments.ts';
 import { SeriatimError, toSeriatimError } from '../contracts/error.ts';
 import { type LegacyRetentionOption, withOldOption } from '../contracts/legacy.ts';
 import { nameText, partitionNumber, rounded, uint32, uint64 } from '../contracts/request-checks.ts';
@@ -33,10 +41,13 @@ import { nameText, partitionNumber, rounded, uint32, uint64 } from '../contracts
  * A topic to create. The broker uses its default for what is left out or 0: 8 partitions, and 3
  * replicas, or fewer if the cluster has fewer nodes.
  */
-export type NewTopic = Partial<CreateTopicRequest> & Pick<CreateTopicRequest, 'name'> & LegacyRetentionOption;
+export type NewTopic = Partial<CreateTopicRequest> &
+  Pick<CreateTopicRequest, 'name'> &
+  Durations<keyof TopicSettings> &
+  LegacyRetentionOption;
 
 /** What to change of a topic; 0 stands for the default of a setting. */
-export interface TopicChanges extends Partial<TopicSettings> {
+export interface TopicChanges extends Partial<TopicSettings>, Durations<keyof TopicSettings> {
   /** How many partitions it shall have: not fewer than now. Groups stay in their partition. */
   readonly partitions?: number | undefined;
 }
@@ -114,7 +125,7 @@ export class Admin extends ClusterClient {
    * INVALID_REQUEST for an unknown setting.
    */
   async alterTopic(name: string, changes: TopicChanges, options: CallOptions = {}): Promise<TopicInfo> {
-    const { partitions, ...settings } = object(changes, 'changes');
+    const { partitions, ...settings } = withLongNames(changes, SETTINGS);
     const request = {
       name: nameText(name, 'name'),
       partitions: partitionCount(partitions, 'partitions') ?? 0,

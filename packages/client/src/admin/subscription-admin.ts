@@ -61,8 +61,6 @@ export interface SubscriptionReset {
   readonly partitions: readonly PartitionReset[];
 }
 
-export type { GroupResolution };
-
 /** Options of {@link SubscriptionAdmin.resolveGroup}. */
 export interface ResolveOptions extends ActorOptions {
   /**
@@ -88,7 +86,7 @@ const oneGroup: Check<string> = (value, field) => {
 };
 const count = optional(uint32());
 const ACTOR: Checks<ActorOptions> = { ...CALL_OPTIONS, who: optional(remark), why: optional(remark) };
-export const actorOptions: (given: unknown) => ActorOptions = optionsReader(ACTOR);
+export const actorOptions: (given: unknown) => ActorOptions = optionsReader<ActorOptions>(ACTOR);
 const describeOptions = optionsReader<OptionsOf<'describe', 2>>({ ...CALL_OPTIONS, topGroups: count });
 const resetOptions = optionsReader<OptionsOf<'reset', 3>>({ ...ACTOR, dryRun: optional(flag) });
 const pauseOptions = optionsReader<OptionsOf<'pause' | 'resume', 2>>({ ...ACTOR, group: optional(oneGroup) });
@@ -254,12 +252,12 @@ export class SubscriptionAdmin extends ClusterClient {
 
   /**
    * Gives the parked groups one by one. If the stream breaks, it throws and does not resume.
-   * `timeoutMilliseconds` applies only until the first page.
+   * The timeout applies only until the first page.
    */
   parkedGroups(
     topic: string,
     name: string,
-    options: Pick<CallOptions, 'timeoutMilliseconds'> = {},
+    options: Omit<CallOptions, 'signal'> = {},
   ): AsyncGenerator<ParkedGroup & LegacyRouteEpoch, void, void> {
     return beginNow(() => {
       const request = placeOf(topic, name);

@@ -17,10 +17,11 @@ import {
   type Check,
   type Checks,
   choice,
+  type Durations,
   fields,
   flag,
-  object,
   optional,
+  withLongNames,
 } from '../contracts/arguments.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import {
@@ -43,18 +44,10 @@ export type SubscriptionStart =
   | { readonly time: Date | number };
 
 /** The state of a group in a subscription; see GroupState in the proto file. */
-export type GroupState =
-  | 'drained'
-  | 'ready'
-  | 'held'
-  | 'delayed'
-  | 'parked'
-  | 'paused'
-  | 'dead-lettering'
-  | 'waiting-for-holder'
-  | 'moving';
+export type GroupState = (typeof GROUP_STATES)[number];
 
-const GROUP_STATES: readonly GroupState[] = [
+/** In the order of their numbers in the API. */
+const GROUP_STATES = [
   'drained',
   'ready',
   'held',
@@ -64,10 +57,12 @@ const GROUP_STATES: readonly GroupState[] = [
   'dead-lettering',
   'waiting-for-holder',
   'moving',
-];
+] as const;
 
-/** A subscription to create. Times are in milliseconds. */
-export interface NewSubscription extends LegacyLeaseOption {
+/** A subscription to create. */
+export interface NewSubscription
+  extends Durations<`${'lease' | 'backoff' | 'backoffMax'}Milliseconds`>,
+    LegacyLeaseOption {
   readonly topic: string;
   /** 1 to 128 of letters, digits, dot, underscore, hyphen. */
   readonly name: string;
@@ -161,7 +156,7 @@ const SETTINGS: Checks<SubscriptionChanges> = {
   backoffMilliseconds: duration,
   backoffMaxMilliseconds: duration,
 };
-const CHANGES = fields(SETTINGS);
+const CHANGES = fields<SubscriptionChanges>(SETTINGS);
 
 /** Checks and copies a subscription to create. A described one may be passed back. */
 export const NEW_SUBSCRIPTION: Check<NewSubscription> = withOldOption(
@@ -206,13 +201,14 @@ export function alterRequest(
   place: Pick<NewSubscription, 'topic' | 'name'>,
   changes: SubscriptionChanges,
 ): Pick<AlterSubscriptionRequest, 'subscription' | 'changed'> {
-  const given = Object.entries(object(changes, 'changes')).filter(([, value]) => value !== undefined);
+  const settings = withLongNames(changes, SETTINGS);
+  const given = Object.entries(settings).filter(([, value]) => value !== undefined);
   const changed = given.map(([field]) => {
     if (Object.hasOwn(SETTINGS, field)) return protoName(field.replace('Milliseconds', 'Ms'));
     const message = `a subscription has no setting "${field}" to change; it has ${Object.keys(SETTINGS).join(', ')}`;
     throw new SeriatimError('INVALID_REQUEST', message, { details: { field } });
   });
-  return { subscription: createRequest({ ...CHANGES(changes, 'changes'), ...place }), changed };
+  return { subscription: createRequest({ ...CHANGES(settings, 'changes'), ...place }), changed };
 }
 
 /** Turns the broker's answer into a {@link Subscription}. */

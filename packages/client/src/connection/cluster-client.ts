@@ -11,8 +11,13 @@ import {
 } from '../contracts/arguments.ts';
 import { SeriatimError, type SeriatimErrorCode, toSeriatimError } from '../contracts/error.ts';
 import type { BrokerConnection, IncomingStream } from '../contracts/ports.ts';
-import { type CallOptions, ClusterConnection, type ClusterOptions } from './cluster-connection.ts';
-import { CLUSTER_CHECKS, sharedCluster } from './cluster-options.ts';
+import {
+  type CallOptions,
+  CLUSTER_CHECKS,
+  ClusterConnection,
+  type ClusterOptions,
+  sharedCluster,
+} from './cluster-connection.ts';
 
 /** Options of a call that creates something. */
 export interface CreateOptions extends CallOptions {
@@ -35,14 +40,17 @@ export function optionsReader<T>(checks: Checks<T>): (given: unknown) => T {
   return (given) => check(given, 'options');
 }
 
-export const callOptions: (given: unknown) => CallOptions = optionsReader(CALL_OPTIONS);
+export const callOptions: (given: unknown) => CallOptions = optionsReader<CallOptions>(CALL_OPTIONS);
 
 export const createOptions: (given: unknown) => CreateOptions = optionsReader<CreateOptions>({
   ...CALL_OPTIONS,
   onHint: optional(callback()),
 });
 
-const SHARED = fields({ cluster: sharedCluster }, Object.keys(CLUSTER_CHECKS));
+const SHARED = fields<{ readonly cluster: ClusterConnection }>(
+  { cluster: sharedCluster },
+  Object.keys(CLUSTER_CHECKS),
+);
 
 /**
  * Runs `begin` now, although the body of a generator runs only at its first step. If `begin`

@@ -8,7 +8,6 @@ import {
   type Metadata,
   type MethodDefinition,
 } from '@grpc/grpc-js';
-import type { SmallCalls } from '@seriatim/protocol';
 import {
   brokerService,
   CLUSTER_HEADER,
@@ -25,6 +24,7 @@ import {
   type ListRoutesResponse,
   METHODS,
   RefusalError,
+  type SmallCalls,
   subscriptionsService,
 } from '@seriatim/protocol';
 import { UnreachableError } from '../contracts/error.ts';
@@ -38,7 +38,6 @@ import type {
 } from '../contracts/ports.ts';
 import { GrpcConsumeCall } from './consume-call.ts';
 import { type Credentials, credentialsOf, type SecurityOptions } from './credentials.ts';
-import { GrpcStream } from './grpc-stream.ts';
 import { NodeChannel } from './node-channel.ts';
 import { describeNodes } from './node-discovery.ts';
 import { ProduceStream } from './produce-stream.ts';
@@ -327,4 +326,44 @@ function serialize<Request, Response>(method: MethodDefinition<Request, Response
   if (bytes.length <= GRPC_MESSAGE_BYTES_MAX) return bytes;
   const message = `the request has ${bytes.length} bytes, the limit is ${GRPC_MESSAGE_BYTES_MAX}; nothing was sent`;
   throw new RefusalError('BATCH_TOO_LARGE', message);
+}
+
+/** The responses of a gRPC call. The first `next` starts the call. */
+class GrpcStream<T> implements IncomingStream<T> {
+  readonly #open: () => Promise<ClientReadableStream<T>>;
+  readonly #translate: (error: unknown) => RefusalError;
+  #call: ClientReadableStream<T> | null = null;
+  #responses: AsyncIterator<T> | null = null;
+  #cancelled = false;
+
+  constructor(open: () => Promise<ClientReadableStream<T>>, translate: (error: unknown) => RefusalError) {
+    this.#open = open;
+    this.#translate = translate;
+  }
+
+  async next(): Promise<T | null> {
+    this.#responses ??= await this.#start();
+    if (this.#cancelled) return null;
+    try {
+      const step = await this.#responses.next();
+      return step.done === true ? null : step.value;
+    } catch (error) {
+      throw this.#translate(error);
+    }
+  }
+
+  cancel(): void {
+    this.#cancelled = true;
+    this.#call?.cancel();
+  }
+
+  async #start(): Promise<AsyncIterator<T>> {
+    const call = await this.#open();
+    this.#call = call;
+    // Prevents an uncaught error between two `next` calls. The stream keeps the error for the next
+    // call.
+    call.on('error', () => {});
+    if (this.#cancelled) call.cancel();
+    return call[Symbol.asyncIterator]();
+  }
 }

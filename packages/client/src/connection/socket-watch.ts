@@ -16,7 +16,7 @@ interface Handle {
 
 /**
  * Tells whether bytes still move on a socket. Node's HTTP/2 reads nothing while a write waits for
- * room in the system's buffer. So the progress of that write counts too. The system takes it in
+ * space in the system's buffer. So the progress of that write counts too. The system takes it in
  * parts, whose pauses grow on a slow link.
  */
 export class SocketWatch {

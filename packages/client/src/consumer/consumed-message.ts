@@ -1,3 +1,4 @@
+import type { Duration } from '../contracts/arguments.ts';
 import type { StoredMessage } from '../contracts/record.ts';
 
 /**
@@ -15,11 +16,8 @@ export interface LeaseToken {
 
 /** How a message failed. */
 export interface NackOptions {
-  /**
-   * Milliseconds until the message is delivered again, a whole number from 0 to 86,400,000.
-   * Default: the subscription's back-off.
-   */
-  readonly delay?: number | undefined;
+  /** Time until the next delivery, from 0 to 24 hours. Default: the subscription's back-off. */
+  readonly delay?: Duration | undefined;
   /** For people; cut to 1,024 bytes of UTF-8. Default: empty. */
   readonly reason?: unknown;
 }
@@ -70,9 +68,8 @@ export interface ConsumedMessage extends StoredMessage {
    */
   reject(reason?: unknown): boolean;
   /**
-   * Keeps the lease for at least this time from now: a whole number from 1 to 3,600,000
-   * milliseconds, or 0 for the subscription's lease time. Default: 0. Returns false if the lease is
-   * lost. Throws INVALID_ARGUMENT.
+   * Keeps the lease for at least this time from now: up to 1 hour, or 0 for the subscription's
+   * lease time. Default: 0. Returns false if the lease is lost. Throws INVALID_ARGUMENT.
    */
-  extend(milliseconds?: number): boolean;
+  extend(duration?: Duration): boolean;
 }

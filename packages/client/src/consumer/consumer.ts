@@ -1,22 +1,21 @@
 import { EventEmitter } from 'node:events';
 import { type ConsumeEvent, SETTLEMENT_KIND_ACK } from '@seriatim/protocol';
-import type { ClusterConnection } from '../connection/cluster-connection.ts';
-import { sharedCluster } from '../connection/cluster-options.ts';
+import { type ClusterConnection, sharedCluster } from '../connection/cluster-connection.ts';
 import { callback, TIMER_MILLISECONDS_MAX } from '../contracts/arguments.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import { codeFor, holdLostOf, withLife } from '../contracts/legacy.ts';
 import { randomWord } from '../runtime/random-word.ts';
 import type { ConsumedMessage } from './consumed-message.ts';
-import { DEFAULT_CONSUMER_CONFIG } from './consumer-config.ts';
-import { type ConsumerEvents, lostChannel, refusedChannel, streamErrorChannel } from './consumer-events.ts';
 import {
   CLOSE_OPTIONS,
   type CloseOptions,
   CONSUMER_OPTIONS,
   type ConsumerOptions,
+  DEFAULT_CONSUMER_CONFIG,
   RUN_OPTIONS,
   type RunOptions,
-} from './consumer-options.ts';
+} from './consumer-config.ts';
+import { type ConsumerEvents, lostChannel, refusedChannel, streamErrorChannel } from './consumer-events.ts';
 import { ConsumerStreams } from './consumer-streams.ts';
 import type { Delivery } from './delivery.ts';
 import { Demand } from './demand.ts';

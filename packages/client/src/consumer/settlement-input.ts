@@ -2,80 +2,23 @@
  * Checks the arguments of settlements early, because a broker ends the whole stream if a row is out
  * of range.
  */
-import { Buffer } from 'node:buffer';
-import { inspect, types } from 'node:util';
 import { LEASE_MILLISECONDS_MAX, NACK_DELAY_MILLISECONDS_MAX } from '@seriatim/protocol';
-import { type Check, options, wholeNumber } from '../contracts/arguments.ts';
+import { type Check, fromDuration, options, wholeNumber } from '../contracts/arguments.ts';
 import type { NackOptions } from './consumed-message.ts';
 
-/** Maximum bytes of UTF-8 that a broker keeps of a reason. */
-const REASON_BYTES_MAX = 1_024;
-const STACK_LINES_MAX = 3;
-/** A reason names this many causes of an error, and leaves out deeper ones. */
-const CAUSES_MAX = 3;
+export { detailedReasonOf, reasonOf } from '../contracts/reason.ts';
 
-const NO_TEXT = 'a value that has no text';
+function durationUpTo(most: number): Check<number> {
+  const check = wholeNumber(0, most);
+  return (value, field) => check(fromDuration(value, field), field);
+}
 
-const delay = wholeNumber(0, NACK_DELAY_MILLISECONDS_MAX);
+const delay = durationUpTo(NACK_DELAY_MILLISECONDS_MAX);
 
-export const NACK_OPTIONS: Check<NackOptions> = options<NackOptions>({
+export const NACK_OPTIONS: Check<NackOptions & { readonly delay?: number | undefined }> = options({
   delay: (value, field) => (value === undefined ? value : delay(value, field)),
   reason: (value) => value,
 });
 
 /** Milliseconds of an extension. */
-export const extension: Check<number> = wholeNumber(0, LEASE_MILLISECONDS_MAX);
-
-/**
- * Turns any value into a reason, and cuts it between characters if it is too long. Never throws.
- */
-export function reasonOf(value: unknown): string {
-  const text = textOf(value);
-  const bytes = Buffer.from(text, 'utf8');
-  if (bytes.length <= REASON_BYTES_MAX) return text;
-  let end = REASON_BYTES_MAX;
-  while (end > 0 && ((bytes[end] as number) & 0xc0) === 0x80) end--;
-  return bytes.toString('utf8', 0, end);
-}
-
-/** Like {@link reasonOf}. An error also gets its name and its first stack lines. */
-export function detailedReasonOf(value: unknown): string {
-  try {
-    if (!isError(value)) return reasonOf(value);
-    const name = value.name === 'Error' ? '' : `${value.name}: `;
-    const frames = String(value.stack)
-      .split('\n')
-      .filter((line) => line.startsWith('    at '));
-    return reasonOf([name + textOf(value), ...frames.slice(0, STACK_LINES_MAX)].join('\n'));
-  } catch {
-    return reasonOf(value);
-  }
-}
-
-/** The text of an error includes its causes, because "fetch failed" alone explains nothing. */
-function textOf(value: unknown, causesLeft = CAUSES_MAX): string {
-  try {
-    if (!isError(value)) return textOfOther(value);
-    const text = String(value.message);
-    const cause: unknown = value.cause ?? (value instanceof AggregateError ? value.errors[0] : undefined);
-    if (!isError(cause) || causesLeft === 0) return text;
-    const more = textOf(cause, causesLeft - 1);
-    if (text.includes(more)) return text;
-    return text === '' ? more : `${text}: ${more}`;
-  } catch {
-    return NO_TEXT;
-  }
-}
-
-/** Also true for an error of another realm, such as the sandbox of a test runner. */
-const isError = (value: unknown): value is Error => value instanceof Error || types.isNativeError(value);
-
-/** Many libraries throw plain objects. Their `message` says most, if they have one. */
-function textOfOther(value: unknown): string {
-  if (typeof value !== 'object' || value === null) return String(value);
-  if ('message' in value && typeof value.message === 'string') return value.message;
-  const text = 'toString' in value ? String(value) : '[object Object]';
-  if (!text.includes('[object ')) return text;
-  if (Object.keys(value).length === 0) return NO_TEXT;
-  return inspect(value, { breakLength: Number.POSITIVE_INFINITY, compact: true, depth: 1 });
-}
+export const extension: Check<number> = durationUpTo(LEASE_MILLISECONDS_MAX);

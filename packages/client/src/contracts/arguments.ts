@@ -3,13 +3,28 @@
  * and then uses only their results, so later changes of the caller's objects have no effect.
  */
 import { isSet } from 'node:util/types';
+import { readTimeOption } from '@seriatim/protocol';
 import { SeriatimError } from './error.ts';
 
 /** Returns the value or a copy of it. Throws INVALID_ARGUMENT, with `field` in its details. */
 export type Check<T> = (value: unknown, field: string) => T;
 
-/** A check for each field of `T`. The compiler complains if one is missing. */
-export type Checks<T> = { readonly [Name in keyof Required<T>]: Check<T[Name]> };
+/** A check for each field of `T`, except short names. The compiler complains if one is missing. */
+export type Checks<T> = {
+  readonly [Name in keyof Required<T> as Exclude<Name, ShortName<keyof T>>]: Check<T[Name]>;
+};
+
+/** Milliseconds, or a whole number with a unit: `'500ms'`, `'30s'`, `'15m'`, `'24h'` or `'7d'`. */
+export type Duration = number | string;
+
+/**
+ * Each option in milliseconds also has a short name without the unit, which takes a
+ * {@link Duration}: `timeout: '5s'` means `timeoutMilliseconds: 5_000`. The short name wins if both
+ * are given, so it can follow a copy of the defaults or of a result.
+ */
+export type Durations<Names> = { readonly [Name in ShortName<Names>]?: Duration | undefined };
+
+type ShortName<Name> = Name extends `${infer Short}${'Milliseconds' | 'Ms'}` ? Short : never;
 
 /** The longest time that a timer can wait: almost 25 days. */
 export const TIMER_MILLISECONDS_MAX = 2_147_483_647;
@@ -26,7 +41,9 @@ export const invalidArgument = (field: string, problem: string): SeriatimError =
 export function accepting<T>(expected: string, test: (value: unknown) => boolean): Check<T> {
   return (value, field) => {
     if (test(value)) return value as T;
-    throw invalidArgument(field, `${shown(value)} is not ${expected}`);
+    const hasUnit = shortName(field) !== field && typeof value === 'string' && /^\d+[a-z]+$/.test(value);
+    const advice = hasUnit ? `; the option "${shortName(field)}" takes a text with a unit` : '';
+    throw invalidArgument(field, `${shown(value)} is not ${expected}${advice}`);
   };
 }
 
@@ -47,6 +64,29 @@ export const fromDigits = (value: unknown): unknown =>
 /** Also takes a number as digits. */
 export function orDigits(check: Check<number>): Check<number> {
   return (value, field) => check(fromDigits(value), field);
+}
+
+/** Turns the text of a {@link Duration} into milliseconds. Other values stay. */
+export function fromDuration(value: unknown, field: string): unknown {
+  if (typeof value !== 'string') return value;
+  // Digits alone could mean seconds as well as milliseconds.
+  const milliseconds = /\d$/.test(value) ? undefined : readTimeOption(value);
+  if (milliseconds !== undefined) return milliseconds;
+  throw invalidArgument(field, `${shown(value)} is not a whole number with a unit: ms, s, m, h or d`);
+}
+
+const shortName = (name: string): string => name.replace(/(Milliseconds|Ms)$/, '');
+
+/** Copies changes, and gives each duration under its name in `checks`, in milliseconds. */
+export function withLongNames(changes: unknown, checks: object): Record<string, unknown> {
+  const copy = { ...object(changes, 'changes') };
+  for (const name of Object.keys(checks)) {
+    const short = shortName(name);
+    if (short === name || copy[short] === undefined) continue;
+    copy[name] = fromDuration(copy[short], short);
+    delete copy[short];
+  }
+  return copy;
 }
 
 /** Accepts the signals of other realms and of polyfills too. */
@@ -134,9 +174,11 @@ function copier<T>(
   checks: Checks<T>,
   ignored: readonly string[],
 ): (given: Readonly<Record<string, unknown>>, prefix: string) => T {
-  const entries = Object.entries<Check<unknown>>(checks);
-  const known = Object.keys(checks);
-  const quiet = new Set([...known, ...ignored]);
+  const entries = Object.entries(checks).map(
+    ([name, check]) => [name, shortName(name), check as Check<unknown>] as const,
+  );
+  const known = entries.map(([, short]) => short);
+  const quiet = new Set([...Object.keys(checks), ...known, ...ignored]);
   const quietMax = quiet.size + WARNINGS_MAX;
   return (given, prefix) => {
     for (const name of Object.keys(given)) {
@@ -148,15 +190,19 @@ function copier<T>(
       );
     }
     const copy: Record<string, unknown> = {};
-    for (const [name, check] of entries) {
-      const value = check(given[name], prefix + name);
+    for (const [name, short, check] of entries) {
+      const duration = short === name ? null : (given[short] ?? null);
+      const value =
+        duration === null
+          ? check(given[name], prefix + name)
+          : check(fromDuration(duration, prefix + short), prefix + short);
       if (value !== undefined) copy[name] = value;
     }
     return copy as T;
   };
 }
 
-/** The known name that is most like `name`. A name that begins like it wins: `timeout`, `lease`. */
+/** The known name that is most like `name`. A name that begins like it wins. */
 function nearest(name: string, known: readonly string[]): string | undefined {
   const given = name.slice(0, SHOWN_CHARACTERS_MAX).toLowerCase();
   const score = (candidate: string): number => {

@@ -4,15 +4,18 @@
  */
 import type { EventEmitter } from 'node:events';
 import type { MessageContent } from '@seriatim/protocol';
-import type { LeaseToken } from '../consumer/consumed-message.ts';
-import type { LeaseLostEvent } from '../consumer/consumer-events.ts';
 import type { Check } from './arguments.ts';
 
-/** @deprecated Use {@link LeaseToken}. */
-export type HoldToken = Pick<LeaseToken, 'epoch' | 'counter'>;
+/** @deprecated Use `LeaseToken`. */
+export type HoldToken = Readonly<Record<'epoch' | 'counter', number>>;
 
-/** @deprecated Use {@link LeaseLostEvent}. */
-export interface HoldLostEvent extends Omit<LeaseLostEvent, 'routeEpoch'>, LegacyRouteEpoch {}
+/** @deprecated Use `LeaseLostEvent`. */
+export interface HoldLostEvent extends LegacyRouteEpoch {
+  readonly topic: string;
+  readonly partition: number;
+  readonly group: string;
+  readonly code: string;
+}
 
 export interface LegacyEvents {
   /** @deprecated Use `leaseLost`. The codes of this event begin with HOLD instead of LEASE. */
@@ -112,11 +115,9 @@ export function withLife<T extends { readonly routeEpoch: number }>(result: T): 
 
 const oldCode = (code: string): string => code.replace(/^LEASE_/, 'HOLD_');
 
-export const holdLostOf = ({ routeEpoch, code, ...place }: LeaseLostEvent): HoldLostEvent => ({
-  ...place,
-  life: routeEpoch,
-  code: oldCode(code),
-});
+export function holdLostOf({ topic, partition, group, life, code }: HoldLostEvent): HoldLostEvent {
+  return { topic, partition, group, life, code: oldCode(code) };
+}
 
 /**
  * A field can hold only one name of a code. So a program that listens to `holdLost`, and not to

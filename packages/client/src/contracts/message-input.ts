@@ -7,10 +7,10 @@
 import { Buffer } from 'node:buffer';
 import { isUint8Array } from 'node:util/types';
 import { DEFAULT_LIMITS, type MessageContent } from '@seriatim/protocol';
-import { reasonOf } from '../consumer/settlement-input.ts';
 import { accepting, fromDigits, list, object, text } from './arguments.ts';
 import { SeriatimError } from './error.ts';
 import { groupOf, oldTimestampOf } from './legacy.ts';
+import { reasonOf } from './reason.ts';
 
 /** A message whose content has the right types. Its group is not checked yet. */
 export interface MessageInput extends MessageContent {

@@ -1,10 +1,15 @@
 import { DEFAULT_LIMITS, type ProduceLimits } from '@seriatim/protocol';
-import type { ClusterConnection, ClusterOptions } from '../connection/cluster-connection.ts';
-import { CLUSTER_CHECKS, sharedCluster } from '../connection/cluster-options.ts';
+import {
+  CLUSTER_CHECKS,
+  type ClusterConnection,
+  type ClusterOptions,
+  sharedCluster,
+} from '../connection/cluster-connection.ts';
 import {
   accepting,
   type Checks,
   choice,
+  type Durations,
   fields,
   flag,
   invalidArgument,
@@ -86,6 +91,9 @@ export interface ProducerConfig extends LegacyProducerOption {
   readonly groupBytesMax: number;
 }
 
+/** The limits of a producer that differ from `DEFAULT_PRODUCER_CONFIG`. */
+export interface ProducerSettings extends Partial<ProducerConfig>, Durations<keyof ProducerConfig> {}
+
 /** The defaults. */
 export const DEFAULT_PRODUCER_CONFIG: ProducerConfig = Object.freeze(
   withOldField(
@@ -133,7 +141,7 @@ const CONNECTION_CHECKS = Object.fromEntries(
 ) as unknown as Checks<ClusterOptions>;
 
 type Shared = { readonly cluster?: ClusterConnection | undefined };
-const configOptions = options(CONFIG_CHECKS, ['withoutOrdered']);
+const configOptions = options<Partial<ProducerConfig>>(CONFIG_CHECKS, ['withoutOrdered']);
 const producerOptions = fields<Partial<ProducerConfig> & ClusterOptions & Shared>(
   {
     ...CONFIG_CHECKS,

@@ -4,7 +4,7 @@ import { ClusterConnection, type ClusterOptions } from '../connection/cluster-co
 import type { LegacyContent, LegacyMessage } from '../contracts/legacy.ts';
 import type { OrderedMessage, Receipt } from '../contracts/message.ts';
 import type { GroupPosition } from './lane-opener.ts';
-import { type ProducerConfig, producerOptionsOf } from './producer-config.ts';
+import { type ProducerSettings, producerOptionsOf } from './producer-config.ts';
 import { ProducerCore, receiptOf, receiptsOf, type TimeLimit } from './producer-core.ts';
 import type { ProducerEvents } from './producer-events.ts';
 import type { SendResult } from './send-call.ts';
@@ -12,12 +12,8 @@ import type { GroupSendOptions, SendOptions } from './send-intake.ts';
 
 export type { GroupSendOptions, SendOptions };
 
-/**
- * How to connect to a cluster, or a shared cluster, and limits that differ from
- * `DEFAULT_PRODUCER_CONFIG`.
- */
-export type ProducerOptions = (ClusterOptions | { readonly cluster: ClusterConnection }) &
-  Partial<ProducerConfig>;
+/** How to connect to a cluster, or a shared cluster, and the producer's settings. */
+export type ProducerOptions = (ClusterOptions | { readonly cluster: ClusterConnection }) & ProducerSettings;
 
 /**
  * Sends messages in order per message group. Calls may overlap: the messages of a group keep the
@@ -33,7 +29,7 @@ export class OrderedProducer {
   /** Events of this producer; see {@link ProducerEvents}. */
   readonly events: EventEmitter<ProducerEvents>;
 
-  /** Throws INVALID_ARGUMENT. */
+  /** `cluster.producer()` calls this. Throws INVALID_ARGUMENT. */
   constructor(options: ProducerOptions) {
     const { config, cluster, connection } = producerOptionsOf(options);
     this.#core = new ProducerCore(

@@ -1,6 +1,13 @@
 import { beginNow, CALL_OPTIONS, ClusterClient } from '../connection/cluster-client.ts';
 import { DEFAULT_TIMEOUT_MILLISECONDS } from '../connection/cluster-connection.ts';
-import { accepting, fields, flag, invalidArgument, optional } from '../contracts/arguments.ts';
+import {
+  accepting,
+  type Durations,
+  fields,
+  flag,
+  invalidArgument,
+  optional,
+} from '../contracts/arguments.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import type { StoredMessage } from '../contracts/record.ts';
 import { nameText, partitionNumber } from '../contracts/request-checks.ts';
@@ -8,7 +15,7 @@ import { MergeQueue } from './merge-queue.ts';
 import { PartitionReader, type ReadFrom } from './partition-reader.ts';
 
 /** What to read. */
-export interface ReadOptions {
+export interface ReadOptions extends Durations<'timeoutMilliseconds'> {
   readonly topic: string;
   /**
    * Default: all partitions, merged as their messages arrive. The order within each partition is

@@ -10,7 +10,7 @@ import {
   isUint8Array,
   isUint8ClampedArray,
 } from 'node:util/types';
-import { reasonOf } from '../consumer/settlement-input.ts';
+import { reasonOf } from '../contracts/reason.ts';
 import type { SchemaIssue, SchemaResult, StandardSchema } from './standard-schema.ts';
 
 /** A text names this many issues, and counts the others. */

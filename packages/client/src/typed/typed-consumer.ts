@@ -1,8 +1,8 @@
 import type { EventEmitter } from 'node:events';
 import type { ConsumedMessage } from '../consumer/consumed-message.ts';
 import type { Consumer } from '../consumer/consumer.ts';
+import type { RunOptions } from '../consumer/consumer-config.ts';
 import type { ConsumerEvents } from '../consumer/consumer-events.ts';
-import type { RunOptions } from '../consumer/consumer-options.ts';
 import { RejectMessage } from '../consumer/handler-pool.ts';
 import { callback } from '../contracts/arguments.ts';
 import { describeIssues, readValue } from './json-value.ts';
@@ -77,6 +77,6 @@ function withValue<Value>(message: ConsumedMessage, value: Value): TypedMessage<
     ackAndWait: () => message.ackAndWait(),
     nack: (options) => message.nack(options),
     reject: (reason) => message.reject(reason),
-    extend: (milliseconds) => message.extend(milliseconds),
+    extend: (duration) => message.extend(duration),
   };
 }

@@ -1,11 +1,11 @@
 import type { EventEmitter } from 'node:events';
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
-import { reasonOf } from '../consumer/settlement-input.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import type { OrderedMessage, Receipt } from '../contracts/message.ts';
 import type { MessageInput } from '../contracts/message-input.ts';
+import { reasonOf } from '../contracts/reason.ts';
 import type { GroupPosition } from '../producer/lane-opener.ts';
-import { type ProducerConfig, producerConfigOf } from '../producer/producer-config.ts';
+import { type ProducerSettings, producerConfigOf } from '../producer/producer-config.ts';
 import { ProducerCore, receiptOf, receiptsOf, type TimeLimit } from '../producer/producer-core.ts';
 import type { ProducerEvents } from '../producer/producer-events.ts';
 import {
@@ -35,7 +35,7 @@ export class TypedProducer<Value> {
   /** Use {@link TypedTopic.producer} to create one. */
   constructor(
     cluster: ClusterConnection,
-    config: Partial<ProducerConfig>,
+    config: ProducerSettings,
     topic: string,
     schema: StandardSchema<Value, unknown>,
   ) {
@@ -144,16 +144,16 @@ function jsonOf(value: unknown): string {
   });
 }
 
-/** Runs a schema and judges its result, at once unless the schema is asynchronous. */
+/** Runs a schema and passes its result on, at once unless the schema is asynchronous. */
 function withResult(
   validate: () => SchemaResult<unknown> | Promise<SchemaResult<unknown>>,
-  judge: (result: SchemaResult<unknown>) => Objection | Promise<Objection>,
+  onResult: (result: SchemaResult<unknown>) => Objection | Promise<Objection>,
   onError: (error: unknown) => Objection,
 ): Objection | Promise<Objection> {
   try {
     const result = validate();
     // A promise from another realm is no instance of Promise.
-    return 'then' in result ? Promise.resolve(result).then(judge).catch(onError) : judge(result);
+    return 'then' in result ? Promise.resolve(result).then(onResult).catch(onError) : onResult(result);
   } catch (error) {
     return onError(error);
   }

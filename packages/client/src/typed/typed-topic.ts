@@ -2,14 +2,15 @@ import { TOPIC_NAME, type TopicInfo } from '@seriatim/protocol';
 import { Admin, type NewTopic } from '../admin/admin.ts';
 import { SubscriptionAdmin } from '../admin/subscription-admin.ts';
 import type { NewSubscription, Subscription } from '../admin/subscription-info.ts';
-import type { Cluster } from '../cluster.ts';
 import { beginNow } from '../connection/cluster-client.ts';
-import type { ConsumerOptions } from '../consumer/consumer-options.ts';
+import type { ClusterConnection } from '../connection/cluster-connection.ts';
+import type { Consumer } from '../consumer/consumer.ts';
+import type { ConsumerOptions } from '../consumer/consumer-config.ts';
 import { accepting, invalidArgument, object } from '../contracts/arguments.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import type { StoredMessage } from '../contracts/record.ts';
 import { textOrBytes } from '../contracts/request-checks.ts';
-import type { ProducerConfig } from '../producer/producer-config.ts';
+import type { ProducerSettings } from '../producer/producer-config.ts';
 import { Reader, type ReadOptions } from '../reader/reader.ts';
 import { describeIssues, readValue } from './json-value.ts';
 import type { StandardSchema } from './standard-schema.ts';
@@ -20,6 +21,9 @@ import { TypedProducer } from './typed-producer.ts';
 export interface TypedStoredMessage<Value> extends Omit<StoredMessage, 'value'> {
   readonly value: Value;
 }
+
+/** What a topic uses of its `Cluster`. */
+type Cluster = ClusterConnection & { consumer(options: ConsumerOptions): Consumer };
 
 const TOPIC = accepting<string>(
   '1 to 128 of [A-Za-z0-9._-]',
@@ -35,7 +39,7 @@ export class TypedTopic<Input, Output = Input> {
   readonly #cluster: Cluster;
   readonly #schema: StandardSchema<Input, Output>;
 
-  /** Use {@link Cluster.topic} to create one. */
+  /** Use `cluster.topic()` to create one. */
   constructor(cluster: Cluster, name: string, schema: StandardSchema<Input, Output>) {
     this.name = TOPIC(name, 'topic');
     if (schema?.['~standard']?.version !== 1 || typeof schema['~standard'].validate !== 'function') {
@@ -62,7 +66,7 @@ export class TypedTopic<Input, Output = Input> {
   }
 
   /** Creates a producer. Keep it and use it for all messages: order holds within one producer. */
-  producer(config: Partial<ProducerConfig> = {}): TypedProducer<Input> {
+  producer(config: ProducerSettings = {}): TypedProducer<Input> {
     object(config ?? {}, 'config');
     return new TypedProducer(this.#cluster, config ?? {}, this.name, this.#schema);
   }

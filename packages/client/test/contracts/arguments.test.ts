@@ -119,8 +119,8 @@ describe('unknown options', () => {
   it.each([
     ['retainUnraed', 'retainUnread'],
     ['retain_unread', 'retainUnread'],
-    ['timeout', 'timeoutMilliseconds'],
-    ['timeoutMs', 'timeoutMilliseconds'],
+    ['timeoutMillis', 'timeout'],
+    ['timeoutMs', 'timeout'],
     ['tag', 'tags'],
   ])('warns once about %s, and names %s', (wrong, right) => {
     const warnings = watchWarnings();

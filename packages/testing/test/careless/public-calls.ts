@@ -115,6 +115,9 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
     make: ({ clientOptions }) => new client.Cluster(clientOptions),
     calls: {
       consumer: now(() => ({ options: { topic, ...consuming() } })),
+      producer: now(() => ({ options: producerConfig() })),
+      partitionProducer: none,
+      reader: none,
       topic: now(() => ({ topic, options: { schema: SCHEMA } })),
       close: none,
     },

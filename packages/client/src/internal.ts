@@ -1,0 +1,13 @@
+/** `@seriatim/client/internal`: for the other packages of this repository. It is not public. */
+
+export * as argumentChecks from './contracts/arguments.ts';
+export { UnreachableError } from './contracts/error.ts';
+export type {
+  BrokerConnection,
+  BrokerTransport,
+  ClientClock,
+  ConsumeCall,
+  ConsumeListener,
+  IncomingStream,
+  TimerKind,
+} from './contracts/ports.ts';
