@@ -10,7 +10,6 @@ export { createBackup } from './backup/create.ts';
 export type { BackupSource } from './backup/shard-copier.ts';
 export { verifyBackup } from './backup/verify.ts';
 export type { LeaderDirectory, Offset, TopicId, TopicView } from './contracts/cluster.ts';
-export { REQUEST_RECORDS } from './contracts/cluster.ts';
 export type { LocalPartitions, Partition } from './contracts/partition.ts';
 export { OperationAdmin } from './control/admin/operations.ts';
 export { MetaSubscriptionAdmin } from './control/admin/subscriptions.ts';
@@ -35,7 +34,7 @@ export { takePart } from './node/joining.ts';
 export { NodeRemoved } from './node/known-members.ts';
 export { nodeHealth } from './node/metrics/node-health.ts';
 export { type Links, statusFor } from './node/peers.ts';
-export { serveRecords } from './node/replica-links.ts';
+export { RECORDS, serveRecords } from './node/replica-links.ts';
 export { restoreBackup } from './node/restore-backup.ts';
 export { type NodeOptions, openApi, openDoor, openGround, openShards, type Shards } from './node/shards.ts';
 export { explain as explainGroup } from './partition/admin/group-explanation.ts';
@@ -50,7 +49,8 @@ export {
   openPartition,
   type RecordSource,
 } from './partition/index.ts';
-export { LeaderAdministration, serveAdministration } from './partition-calls/administration-caller.ts';
+export { LeaderAdministration, serveAdministration } from './partition-calls/administration.ts';
+export { callPeer } from './peer/call.ts';
 export { defaultPeerCallLimits, FramedPeerCalls } from './peer/peer-calls.ts';
 export { openLog } from './runtime/log.ts';
 export { StopList } from './runtime/stop-list.ts';

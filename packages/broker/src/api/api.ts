@@ -3,6 +3,7 @@ import { type MethodName, type SmallCalls, toRefusal } from '@seriatim/protocol'
 import { CALL_RULES, type CallRule } from '../access/call-rules.ts';
 import type { Caller } from '../access/caller.ts';
 import type { AccessAdmin } from '../access/identity.ts';
+import type { BackupAnswers } from '../backup/service.ts';
 import type { MetaView } from '../contracts/cluster.ts';
 import type { MetaNodeAdmin } from '../control/admin/nodes.ts';
 import { pauseUnless } from '../runtime/deadline.ts';
@@ -10,14 +11,7 @@ import type { Desk } from './admin/overview-service.ts';
 import type { ConsumeWire } from './consume/consume-responses.ts';
 import type { ConsumeSession } from './consume/consume-session.ts';
 import type { FrontDoor } from './front-door.ts';
-import {
-  type Answers,
-  type BackupAnswers,
-  type StreamName,
-  type Streams,
-  smallAnswers,
-  smallStreams,
-} from './small-calls.ts';
+import { type Answers, type StreamName, type Streams, smallAnswers, smallStreams } from './small-calls.ts';
 
 /** What one step of a stream may take, milliseconds. */
 const STEP_MILLISECONDS = 30_000;

@@ -28,10 +28,7 @@ import {
   TOPIC_SETTINGS,
   topicSettingNamed,
 } from '@seriatim/protocol';
-import { serveLeader } from '../partition-calls/leader-call.ts';
-import { APPEND } from '../partition-calls/partition-appender.ts';
-import { readQuestion } from '../partition-calls/partition-reader.ts';
-import { GROUP_STATUS, PARTITION_STATUS } from '../partition-calls/peer-status.ts';
+import { servePartitionCalls } from '../partition-calls/service.ts';
 import { describeCluster, describeTopic, getRoute, listRoutes, topicInfo } from './admin/describe.ts';
 import { GroupFront } from './admin/groups.ts';
 import { describeTraffic, listOperations, moveGroups, pinGroup } from './admin/operations.ts';
@@ -41,7 +38,7 @@ import { type ConsumeCounters, ConsumeSession } from './consume/consume-session.
 import { serveFetch } from './fetch/group-fetch.ts';
 import { confirmAbsence, confirmAbsenceInStream } from './look-up.ts';
 import type { FrontPorts } from './ports.ts';
-import { OPEN_WRITER, openWriter } from './produce/open-writer.ts';
+import { openWriter } from './produce/open-writer.ts';
 import { type AdmitProduce, type ProduceCounters, ProduceHandler } from './produce/produce.ts';
 
 /** First epoch of a producer id. */
@@ -69,11 +66,7 @@ export class FrontDoor {
     this.#produce = new ProduceHandler(ports);
     this.subscriptions = new SubscriptionFront(ports);
     this.groups = new GroupFront(ports);
-    serveLeader(ports, APPEND);
-    serveLeader(ports, readQuestion(ports));
-    serveLeader(ports, PARTITION_STATUS);
-    serveLeader(ports, GROUP_STATUS);
-    serveLeader(ports, OPEN_WRITER);
+    servePartitionCalls(ports);
   }
 
   /** Refuses new requests as SHUTTING_DOWN from now on; those under way go on. */

@@ -3,7 +3,6 @@
 import type { MethodDefinition } from '@grpc/grpc-js';
 import type {
   AccessMethod,
-  BackupMethod,
   BrokerMethod,
   DeskMethod,
   Methods,
@@ -13,6 +12,7 @@ import type {
 } from '@seriatim/protocol';
 import type { Caller } from '../access/caller.ts';
 import type { AccessAdmin } from '../access/identity.ts';
+import type { BackupAnswers } from '../backup/service.ts';
 import type { MetaNodeAdmin } from '../control/admin/nodes.ts';
 import type { Desk } from './admin/overview-service.ts';
 import type { FrontDoor } from './front-door.ts';
@@ -42,9 +42,6 @@ type Stream<Method> =
 /** The calls with one request and many responses. */
 export type StreamName = 'Fetch' | 'ListRoutes' | 'ListParkedGroups' | 'WatchOverview';
 export type Streams = { readonly [Name in StreamName]: Stream<Methods[Name]> };
-
-/** Calls of the service Backup. */
-export type BackupAnswers = Answers<BackupMethod>;
 
 /** All unary calls. */
 export const smallAnswers = (

@@ -1,14 +1,27 @@
 /** A node's side of a backup: the calls of the service Backup. */
 import { type LogStore, META_SHARD, type ShardHost, type ShardId } from '@seriatim/multiraft';
-import { type ReadShardImageRequest, type ReadShardLogRequest, RefusalError } from '@seriatim/protocol';
+import {
+  type BackupMethod,
+  type ReadShardImageRequest,
+  type ReadShardLogRequest,
+  RefusalError,
+  type ShardPosition,
+  type SmallCalls,
+} from '@seriatim/protocol';
 import type { Index } from '@seriatim/raft';
 import { encodePiece } from '@seriatim/storage';
-import type { BackupAnswers } from '../api/small-calls.ts';
-import { REQUEST_CUT, REQUEST_SHARD_IMAGE, REQUEST_SHARD_LOG } from '../contracts/cluster.ts';
 import type { MetaState } from '../meta/state.ts';
 import type { OpenPartition } from '../partition/index.ts';
-import { type CallPorts, callLeader } from '../partition-calls/leader-call.ts';
-import { parseAnswer, parseJson, toJson } from '../runtime/json.ts';
+import {
+  askLeader,
+  askRemoteLeader,
+  type CallPorts,
+  type LeaderCall,
+  type ShardRequest,
+  serveLeader,
+} from '../partition-calls/leader-call.ts';
+import { CALL_KINDS, callPeer, type PeerCall, servePeer } from '../peer/call.ts';
+import { json, jsonAnswer, opaque } from '../peer/codec.ts';
 import { answerCut, type CutOptions, type CutStep, takeCut } from './cut.ts';
 import { ImagePages } from './image-pages.ts';
 import { shardNames } from './shard-names.ts';
@@ -29,17 +42,51 @@ export type BackupPorts = {
   readonly catchUp: (deadline: number) => Promise<void>;
 } & CallPorts;
 
+/** Answers the calls of the service Backup by `deadline`, monotonic milliseconds. */
+export type BackupAnswers = {
+  readonly [Name in BackupMethod]: (
+    request: SmallCalls[Name][0],
+    deadline: number,
+  ) => Promise<SmallCalls[Name][1]>;
+};
+
+/** {@link answerCut}, for another node. */
+export const CUT: PeerCall<{ readonly step: CutStep }, readonly ShardPosition[]> = {
+  kind: CALL_KINDS.cut,
+  request: json('question for a cut'),
+  answer: jsonAnswer(),
+};
+
+/** Reads a piece of a shard's committed log. No bytes: retention has removed the first entry. */
+export const SHARD_LOG: LeaderCall<ReadShardLogRequest & ShardRequest, Uint8Array, BackupPorts> = {
+  kind: CALL_KINDS.shardLog,
+  request: json('question for a backup'),
+  answer: opaque,
+  handle: readLog,
+};
+
+/** {@link ImagePages.read}, of a shard's state. */
+export const shardImage = (
+  images: ImagePages,
+): LeaderCall<ReadShardImageRequest & ShardRequest, Uint8Array, BackupPorts> => ({
+  kind: CALL_KINDS.shardImage,
+  request: json('question for a backup'),
+  answer: opaque,
+  async handle(ports, request) {
+    const { shard } = request;
+    const state = shard === META_SHARD ? ports.view : ports.partitions.get(shard)?.state;
+    if (state === undefined || !leads(ports, shard)) throw notLeader(ports, shard);
+    return images.read(state, request);
+  },
+});
+
 /** Answers other nodes from now on, and returns the answers for clients. */
 export function serveBackups(ports: BackupPorts): BackupAnswers {
-  const { clock, view, partitions } = ports;
+  const { clock, view } = ports;
   const ask = serveCuts(ports);
-  const images = new ImagePages(clock);
-  const log = atLeader(ports, REQUEST_SHARD_LOG, (request: ReadShardLogRequest) => readLog(ports, request));
-  const image = atLeader(ports, REQUEST_SHARD_IMAGE, async (request: ReadShardImageRequest) => {
-    const state = request.shard === META_SHARD ? view : partitions.get(request.shard as ShardId)?.state;
-    if (state === undefined) throw notLeader(ports, request.shard);
-    return images.read(state, request);
-  });
+  const image = shardImage(new ImagePages(clock));
+  serveLeader(ports, SHARD_LOG);
+  serveLeader(ports, image);
   return {
     TakeCut: async (_request, deadline) => {
       await ports.catchUp(deadline);
@@ -51,13 +98,14 @@ export function serveBackups(ports: BackupPorts): BackupAnswers {
     },
     ReadShardLog: async (request, deadline) => {
       const { firstIndex, lastIndex } = request;
-      if (firstIndex >= 1 && firstIndex <= lastIndex) return { piece: await log(request, deadline) };
+      if (firstIndex >= 1 && firstIndex <= lastIndex)
+        return { piece: await readShard(ports, SHARD_LOG, request, deadline) };
       const message = `first_index is ${firstIndex}; allowed are 1 to last_index, which is ${lastIndex}`;
       throw new RefusalError('INVALID_REQUEST', message);
     },
     ReadShardImage: async (request, deadline) => {
       const { length } = request.reader;
-      if (length <= READER_LENGTH_MAX) return { page: await image(request, deadline) };
+      if (length <= READER_LENGTH_MAX) return { page: await readShard(ports, image, request, deadline) };
       const message = `reader has ${length} characters, the limit is ${READER_LENGTH_MAX}`;
       throw new RefusalError('INVALID_REQUEST', message);
     },
@@ -71,47 +119,35 @@ export async function isRemovedAtLeader(
   index: number,
   deadline: number,
 ): Promise<boolean> {
-  const request: ReadShardLogRequest = { shard, firstIndex: index, lastIndex: index };
-  return (await callLeader(ports, shard, REQUEST_SHARD_LOG, [toJson(request)], deadline)).length === 0;
+  const request = { shard, firstIndex: index, lastIndex: index };
+  return (await askRemoteLeader(ports, SHARD_LOG, request, deadline)).length === 0;
 }
 
 function serveCuts({ node, clock, calls, host, storage: { pause } }: BackupPorts): CutOptions['ask'] {
   const here = (step: CutStep, deadline: number) => answerCut({ clock, host, pause }, step, deadline);
-  calls.handle(REQUEST_CUT, async (_from, body, deadline) => {
-    const { step } = parseJson<{ readonly step: CutStep }>(body, 'question for a cut');
-    return [toJson(await here(step, deadline))];
-  });
-  return async (to, step, deadline) =>
-    to === node
-      ? here(step, deadline)
-      : parseAnswer(to, await calls.call(to, REQUEST_CUT, [toJson({ step })], deadline));
+  servePeer(calls, CUT, ({ step }, deadline) => here(step, deadline));
+  return (to, step, deadline) =>
+    to === node ? here(step, deadline) : callPeer(calls, to, CUT, { step }, deadline);
 }
 
-/** Returns a function that runs `answer` on the node that leads the request's shard. */
-function atLeader<Request extends { readonly shard: number }>(
+/** Passes a client's request to the leader of its shard. Rejects if the shard does not exist. */
+async function readShard<Request extends { readonly shard: number }>(
   ports: BackupPorts,
-  kind: number,
-  answer: (request: Request) => Promise<Uint8Array>,
-): (request: Request, deadline: number) => Promise<Uint8Array> {
-  const { calls, host, leaders, node, view } = ports;
-  const here = async (request: Request): Promise<Uint8Array> => {
-    if (host.get(request.shard as ShardId)?.leadsForSure() === true) return answer(request);
-    throw notLeader(ports, request.shard);
-  };
-  calls.handle(kind, async (_from, body) => [await here(parseJson(body, 'question for a backup'))]);
-  return async (request, deadline) => {
-    const shard = request.shard as ShardId;
-    const exists = (): boolean => shard === META_SHARD || view.shardOwner(shard) !== undefined;
-    if (!exists()) await ports.catchUp(deadline);
-    if (!exists()) throw new RefusalError('UNKNOWN_PARTITION', `shard ${shard} does not exist`);
-    if (leaders.leader(shard)?.node === node) return here(request);
-    return callLeader(ports, shard, kind, [toJson(request)], deadline);
-  };
+  call: LeaderCall<NoInfer<Request> & ShardRequest, Uint8Array, BackupPorts>,
+  request: Request,
+  deadline: number,
+): Promise<Uint8Array> {
+  const shard = request.shard as ShardId;
+  const exists = (): boolean => shard === META_SHARD || ports.view.shardOwner(shard) !== undefined;
+  if (!exists()) await ports.catchUp(deadline);
+  if (!exists()) throw new RefusalError('UNKNOWN_PARTITION', `shard ${shard} does not exist`);
+  return askLeader(ports, call, { ...request, shard }, deadline);
 }
 
 async function readLog(ports: BackupPorts, request: ReadShardLogRequest): Promise<Uint8Array> {
   const { host, partitions, storage, view } = ports;
   const [shard, first] = [request.shard as ShardId, request.firstIndex as Index];
+  if (!leads(ports, shard)) throw notLeader(ports, shard);
   // The store also has entries that are not committed.
   const last = Math.min(request.lastIndex, host.get(shard)?.status().applied ?? 0);
   const notYet = () => new RefusalError('NOT_READY', `shard ${shard} has not applied entry ${first} yet`);
@@ -130,6 +166,8 @@ async function readLog(ports: BackupPorts, request: ReadShardLogRequest): Promis
   const bytes = entries.reduce((sum, { data }) => sum + data.length, 0);
   return encodePiece({ shard, first, previousTerm: read.previousTerm }, records, bytes);
 }
+
+const leads = ({ host }: BackupPorts, shard: ShardId): boolean => host.get(shard)?.leadsForSure() === true;
 
 const notLeader = ({ node }: BackupPorts, shard: number): RefusalError =>
   new RefusalError('NOT_LEADER', `node ${node} does not lead shard ${shard}; try again`);

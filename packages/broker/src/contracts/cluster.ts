@@ -1,6 +1,6 @@
 /**
- * What the broker's rooms (partition, meta, front, node) need of each other. Each room declares its
- * needs here once. So it runs the same way in a process and in a simulation.
+ * What the broker's folders need of each other. Each need is declared here once, so a folder runs
+ * the same way in a process and in a simulation.
  */
 import type { NodeId, ShardId } from '@seriatim/multiraft';
 import type { ErrorCode, OperationInfo, Route, TopicSettings } from '@seriatim/protocol';
@@ -244,8 +244,8 @@ export interface LeaderDirectory {
 }
 
 /**
- * Requests to other nodes over the peer links. Each is answered or refused once, by its deadline.
- * Its kind is one of the constants {@link REQUEST_APPEND} and following.
+ * Carries the bytes of calls over the peer links. Each is answered or refused once, by its
+ * deadline. Use it through `callPeer` and `servePeer` of peer/call.ts, which know the types.
  */
 export interface PeerCalls {
   /**
@@ -262,27 +262,6 @@ export interface PeerCalls {
     handler: (from: NodeId, body: Uint8Array, deadline: number) => Promise<readonly Uint8Array[]>,
   ): void;
 }
-/** Peer request kinds. Each room encodes and decodes the bodies of its own requests. */
-export const REQUEST_APPEND = 1;
-export const REQUEST_META_COMMAND = 2;
-export const REQUEST_META_ADMIN = 3;
-export const REQUEST_PARTITION_STATUS = 4;
-export const REQUEST_GROUP_STATUS = 5;
-export const REQUEST_FETCH = 6;
-export const REQUEST_OPEN_WRITER = 26;
-export const REQUEST_META_INDEX = 27;
-/**
- * Asks for committed records that are damaged on the asking node. The storage encodes the bodies.
- */
-export const REQUEST_RECORDS = 28;
-/** For backups: the commit indexes of a node's leaders, a shard's entries, and its state. */
-export const REQUEST_CUT = 60;
-export const REQUEST_SHARD_LOG = 61;
-export const REQUEST_SHARD_IMAGE = 62;
-/** Asks a node for its part of an overview. */
-export const REQUEST_REPORT = 29;
-/** What retention would remove in a partition, both ways as JSON. From feature level 8 on. */
-export const REQUEST_RETENTION_PREVIEW = 47;
 
 /** What to change of a topic. Without `partitions`, or with 0, their number stays. */
 export interface TopicChanges extends Partial<TopicSettings> {

@@ -1,4 +1,4 @@
-/** What the other rooms may ask of a partition's replica on their node. */
+/** What the other folders may ask of a partition's replica on their node. */
 import type { Shard, ShardId } from '@seriatim/multiraft';
 import type { AppendAnswer, AppendBatch, Offset, TopicId, WriterOpening, WriterPosition } from './cluster.ts';
 import type { PartitionDispatch } from './consume.ts';
@@ -36,7 +36,7 @@ export interface Partition {
    * group; with `routeEpoch`, only those in this epoch of its route. Refuses with
    * OFFSET_OUT_OF_RANGE below the low or above the high watermark.
    */
-  read(offset: Offset, bytesMax: number, group: string | null, routeEpoch?: number): Promise<RecordStretch>;
+  read(offset: Offset, bytesMax: number, group: string | null, routeEpoch?: number): Promise<RecordRange>;
   /** Says where a group was before its route led here, in this epoch, and whether it has left. */
   stay(group: string, routeEpoch: number): StayStatus;
   /**
@@ -94,10 +94,10 @@ export interface GroupStatus {
 }
 
 /** Records in the order of their offsets, in columns, one row per run. */
-export interface RecordStretch {
+export interface RecordRange {
   readonly baseOffset: Offset;
   /**
-   * Where to read on: the first offset after this stretch and after runs that the filter left out.
+   * Where to read on: the first offset after this range and after runs that the filter left out.
    */
   readonly nextOffset: Offset;
   readonly runLengths: number[];
@@ -108,6 +108,8 @@ export interface RecordStretch {
   /** The messages as they are stored, each as protobuf field 15, run after run. */
   readonly body: readonly Uint8Array[];
 }
+
+export type RecordStretch = RecordRange;
 
 /** The partitions that have a replica on this node. */
 export interface LocalPartitions {

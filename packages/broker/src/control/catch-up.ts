@@ -1,7 +1,10 @@
 /** Makes sure that a node's copy of the meta state is current, without writing to the log. */
+
+import { ByteReader, ByteWriter, DecodeError } from '@seriatim/bytes';
 import { RefusalError } from '@seriatim/protocol';
 import type { Index } from '@seriatim/raft';
-import { REQUEST_META_INDEX } from '../contracts/cluster.ts';
+import { CALL_KINDS, callPeer, type PeerCall, servePeer } from '../peer/call.ts';
+import { empty } from '../peer/codec.ts';
 import { before } from '../runtime/deadline.ts';
 import { type MetaAccess, RETRY_MILLISECONDS, untilApplied } from './client.ts';
 
@@ -9,6 +12,19 @@ import { type MetaAccess, RETRY_MILLISECONDS, untilApplied } from './client.ts';
  * A leader that does not answer in this time may be frozen. The leader known by then is asked next.
  */
 const ANSWER_MILLISECONDS = 1_000;
+
+/** Asks the meta leader for its applied index. The answer is one 64-bit float. */
+export const META_INDEX: PeerCall<null, Index> = {
+  kind: CALL_KINDS.metaIndex,
+  request: empty,
+  answer: {
+    encode: (index) => [new ByteWriter(8).f64(index).view()],
+    decode(bytes) {
+      if (bytes.length === 8) return new ByteReader(bytes).f64() as Index;
+      throw new DecodeError(`an index has 8 bytes, not ${bytes.length}`);
+    },
+  },
+};
 
 /**
  * Asks the meta leader for its applied index and waits until this node has applied it too. The
@@ -23,12 +39,7 @@ export class MetaCatchUp {
 
   constructor(options: MetaAccess) {
     this.#options = options;
-    options.calls.handle(REQUEST_META_INDEX, async (_from, _body, deadline) => {
-      const index = await this.#confirmedIndex(deadline);
-      const answer = Buffer.alloc(8);
-      answer.writeDoubleLE(index);
-      return [answer];
-    });
+    servePeer(options.calls, META_INDEX, (_request, deadline) => this.#confirmedIndex(deadline));
   }
 
   /**
@@ -71,8 +82,7 @@ export class MetaCatchUp {
     if (to === undefined) return null;
     try {
       if (to === node) return await this.#confirmedIndex(deadline);
-      const answer = await calls.call(to, REQUEST_META_INDEX, [], deadline);
-      return answer.length === 8 ? (Buffer.from(answer).readDoubleLE(0) as Index) : null;
+      return await callPeer(calls, to, META_INDEX, null, deadline);
     } catch (error) {
       if (error instanceof RefusalError) return null;
       throw error;

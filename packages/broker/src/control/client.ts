@@ -5,7 +5,7 @@
 import { type Clock, type NodeId, ownBytes, type Shard } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import type { Index, ProposeResult } from '@seriatim/raft';
-import { type PeerCalls, REQUEST_META_COMMAND } from '../contracts/cluster.ts';
+import type { PeerCalls } from '../contracts/cluster.ts';
 import {
   type AppliedCommand,
   decodeApplied,
@@ -16,8 +16,20 @@ import {
 import type { MetaCommand, MetaResult } from '../meta/execute.ts';
 import type { Refused } from '../meta/model.ts';
 import type { MetaState } from '../meta/state.ts';
+import { CALL_KINDS, callPeer, type PeerCall, servePeer } from '../peer/call.ts';
+import { opaque } from '../peer/codec.ts';
 import { before } from '../runtime/deadline.ts';
 import type { MetaLeader } from './meta-leader.ts';
+
+/** Forwards a command to the meta leader, with the bytes that go into the log. */
+export const META_COMMAND: PeerCall<Uint8Array, AppliedCommand> = {
+  kind: CALL_KINDS.metaCommand,
+  request: opaque,
+  answer: {
+    encode: (applied) => [encodeApplied(applied)],
+    decode: (bytes, from) => decodeApplied(from, bytes),
+  },
+};
 
 /** How a node reaches the meta shard. */
 export interface MetaAccess {
@@ -63,7 +75,7 @@ export class MetaClient {
   constructor(options: MetaClientOptions) {
     this.#options = options;
     this.#commandsMax = options.commandsMax ?? 4_096;
-    options.calls.handle(REQUEST_META_COMMAND, (from, body, deadline) => this.#answer(from, body, deadline));
+    servePeer(options.calls, META_COMMAND, (data, deadline) => this.#answer(data, deadline));
   }
 
   /**
@@ -150,9 +162,8 @@ export class MetaClient {
    * it answers.
    */
   async #forward(leader: NodeId, data: Uint8Array, deadline: number): Promise<Attempt> {
-    const answered = this.#options.calls
-      .call(leader, REQUEST_META_COMMAND, [data], deadline)
-      .then((answer): Attempt => ({ type: 'applied', applied: decodeApplied(leader, answer) }))
+    const answered = callPeer(this.#options.calls, leader, META_COMMAND, data, deadline)
+      .then((applied): Attempt => ({ type: 'applied', applied }))
       .catch((error: unknown) => forwardFailed(leader, error));
     let look = (): void => {};
     const replaced = new Promise<Attempt>((resolve) => {
@@ -197,14 +208,14 @@ export class MetaClient {
   }
 
   /** A command from another node: proposed here or refused, never forwarded again. */
-  async #answer(_from: NodeId, body: Uint8Array, deadline: number): Promise<readonly Uint8Array[]> {
+  async #answer(body: Uint8Array, deadline: number): Promise<AppliedCommand> {
     // Decode it first. A command that can't be read would stop the shard if it got into the log.
     decodeCommand(body);
     if (!this.#options.state.leadership.leads) {
       throw new RefusalError('NOT_LEADER', `node ${this.#options.node} does not lead the meta shard`);
     }
     const attempt = await this.#proposeHere(ownBytes(body), deadline);
-    if (attempt.type === 'applied') return [encodeApplied(attempt.applied)];
+    if (attempt.type === 'applied') return attempt.applied;
     throw new RefusalError(attempt.unknown ? 'NOT_COMMITTED' : 'NOT_LEADER', attempt.reason, {
       outcome: attempt.unknown ? 'unknown' : 'not-applied',
     });

@@ -1,7 +1,7 @@
 import type { ShardId } from '@seriatim/multiraft';
 import { replicaInfos } from '../api/admin/describe.ts';
 import type { FrontPorts } from '../api/ports.ts';
-import { partitionStatuses } from '../partition-calls/peer-status.ts';
+import { partitionStatuses } from '../partition-calls/status.ts';
 import type { Logger } from '../runtime/log.ts';
 import type { Page } from './metrics/node-page.ts';
 

@@ -5,15 +5,24 @@
 
 import { type Clock, META_SHARD, type NodeId, type ShardId } from '@seriatim/multiraft';
 import type { NodeStore, ReplicaLinks } from '@seriatim/storage';
-import { type LeaderDirectory, type PeerCalls, REQUEST_RECORDS } from '../contracts/cluster.ts';
+import type { LeaderDirectory, PeerCalls } from '../contracts/cluster.ts';
 import { heldReplicas } from '../meta/model.ts';
 import type { MetaState } from '../meta/state.ts';
+import { CALL_KINDS, callPeer, type PeerCall, servePeer } from '../peer/call.ts';
+import { opaque } from '../peer/codec.ts';
 
 /**
  * Time that one replica has to answer before the next is asked, milliseconds. It is short, because
  * a reader waits.
  */
 const ANSWER_MILLISECONDS = 700;
+
+/** Asks for committed records that are damaged on this node. The storage encodes the bodies. */
+export const RECORDS: PeerCall<Uint8Array, Uint8Array> = {
+  kind: CALL_KINDS.records,
+  request: opaque,
+  answer: opaque,
+};
 
 /** What the links need. */
 export interface ReplicaLinksOptions {
@@ -34,7 +43,7 @@ export function replicaLinks(options: ReplicaLinksOptions): ReplicaLinks {
       const nodes = othersWith(options, shard).sort((a, b) => Number(b === leader) - Number(a === leader));
       for (const node of nodes) {
         const deadline = clock.now() + ANSWER_MILLISECONDS;
-        yield await calls.call(node, REQUEST_RECORDS, [question], deadline).catch(() => null);
+        yield await callPeer(calls, node, RECORDS, question, deadline).catch(() => null);
       }
     },
   };
@@ -42,7 +51,7 @@ export function replicaLinks(options: ReplicaLinksOptions): ReplicaLinks {
 
 /** Answers other nodes from this disk. */
 export function serveRecords(calls: PeerCalls, store: Pick<NodeStore, 'answer'>): void {
-  calls.handle(REQUEST_RECORDS, async (_from, question) => [await store.answer(question)]);
+  servePeer(calls, RECORDS, (question) => store.answer(question));
 }
 
 function othersWith({ node, peers, view }: ReplicaLinksOptions, shard: ShardId): NodeId[] {

@@ -19,7 +19,7 @@ import type { DeadLetterWriter } from '../contracts/consume.ts';
 import type { AdministrationCaller } from '../contracts/subscription.ts';
 import { MetaService } from '../control/service.ts';
 import { MetaState } from '../meta/state.ts';
-import { LeaderAdministration, serveAdministration } from '../partition-calls/administration-caller.ts';
+import { LeaderAdministration, serveAdministration } from '../partition-calls/administration.ts';
 import { SharedLeaderDirectory } from '../peer/leader-directory.ts';
 import { observedHost } from '../peer/observed-host.ts';
 import { defaultPeerCallLimits, FramedPeerCalls } from '../peer/peer-calls.ts';

@@ -1,5 +1,6 @@
 /**
- * Encodes REQUEST_APPEND between nodes. `v` is a varint, `text` is a length v and UTF-8 bytes.
+ * Encodes appends between nodes. Every run of a forwarded batch passes through here, so these are
+ * plain loops over columns, not lists of fields. `v` is a varint, `text` is a length v and UTF-8.
  *
  * Request: u8 version, v shard, v producer id, v producer epoch, v runs, then each run, then the
  * body. A run is:
@@ -21,6 +22,7 @@ import { ByteReader, ByteWriter, DecodeError } from '@seriatim/bytes';
 import type { ShardId } from '@seriatim/multiraft';
 import { ERRORS, type ErrorCode } from '@seriatim/protocol';
 import { type AppendAnswer, type AppendBatch, RUN_UNKNOWN, type RunError } from '../contracts/cluster.ts';
+import { readVersion } from '../peer/codec.ts';
 
 const VERSION = 1;
 const VERSION_WITH_EXPECTATIONS = 2;
@@ -62,7 +64,7 @@ export function encodeAppendBatch(batch: AppendBatch): readonly Uint8Array[] {
 /** Decodes a batch. Its body is a view of `bytes`. Throws a DecodeError for malformed bytes. */
 export function decodeAppendBatch(bytes: Uint8Array): AppendBatch {
   const reader = new ByteReader(bytes);
-  const expecting = readVersion(reader) === VERSION_WITH_EXPECTATIONS;
+  const expecting = readVersion(reader, VERSION_WITH_EXPECTATIONS) === VERSION_WITH_EXPECTATIONS;
   const shard = reader.varint() as ShardId;
   const producerId = reader.varint();
   const producerEpoch = reader.varint();
@@ -138,7 +140,7 @@ export function encodeAppendAnswer(answer: AppendAnswer): Uint8Array {
 /** Decodes the answer to an append. Throws a DecodeError for malformed bytes. */
 export function decodeAppendAnswer(bytes: Uint8Array): AppendAnswer {
   const reader = new ByteReader(bytes);
-  const isLong = readVersion(reader) === VERSION_WITH_EXPECTATIONS;
+  const isLong = readVersion(reader, VERSION_WITH_EXPECTATIONS) === VERSION_WITH_EXPECTATIONS;
   const type = reader.u8();
   if (type === REFUSAL) {
     const notApplied = reader.u8() === 1;
@@ -170,12 +172,6 @@ export function decodeAppendAnswer(bytes: Uint8Array): AppendAnswer {
     partition: reader.varint(),
   }));
   return elsewhere.length === 0 ? receipt : { ...receipt, elsewhere };
-}
-
-function readVersion(reader: ByteReader): number {
-  const version = reader.u8();
-  if (version === VERSION || version === VERSION_WITH_EXPECTATIONS) return version;
-  throw new DecodeError(`version ${version} is not known here`);
 }
 
 /**

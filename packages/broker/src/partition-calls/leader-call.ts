@@ -1,9 +1,9 @@
 /** Asks the leader of a partition, on this node or on another one. Never waits for an election. */
-import type { NodeId, ShardId } from '@seriatim/multiraft';
+import type { Clock, NodeId, ShardId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
-import type { FrontPorts } from '../api/ports.ts';
-import type { Partition } from '../contracts/partition.ts';
-import { readAnswer, readRequest } from '../peer/peer-bytes.ts';
+import type { LeaderDirectory, PeerCalls } from '../contracts/cluster.ts';
+import type { LocalPartitions, Partition } from '../contracts/partition.ts';
+import { callPeer, type PeerCall, servePeer } from '../peer/call.ts';
 
 /**
  * After a hand-over, the old leader has this long to answer the requests that it had accepted,
@@ -12,69 +12,68 @@ import { readAnswer, readRequest } from '../peer/peer-bytes.ts';
 const HANDOVER_MILLISECONDS = 100;
 
 /** What calls need of their node. */
-export type CallPorts = Pick<FrontPorts, 'node' | 'clock' | 'leaders' | 'partitions' | 'calls'>;
+export interface CallPorts {
+  readonly node: NodeId;
+  readonly clock: Clock;
+  readonly leaders: LeaderDirectory;
+  readonly partitions: LocalPartitions;
+  readonly calls: PeerCalls;
+}
 
-/** One kind of question: how a replica answers it, and how it travels between nodes. */
-export interface Question<Asked extends { readonly shard: ShardId }, Answer> {
-  /** Kind of the peer request. */
-  readonly kind: number;
-  readonly answer: (partition: Partition, asked: Asked, deadline: number) => Promise<Answer>;
-  readonly encode: (asked: Asked) => readonly Uint8Array[];
-  /** Throws a DecodeError, as {@link decodeAnswer} does. */
-  readonly decode: (body: Uint8Array) => Asked;
-  readonly encodeAnswer: (answer: Answer) => readonly Uint8Array[];
-  readonly decodeAnswer: (body: Uint8Array) => Answer;
+/** A request for the leader of a shard. */
+export interface ShardRequest {
+  readonly shard: ShardId;
+}
+
+/** A call that the leader of a shard answers, with the same handler for its own node and others. */
+export interface LeaderCall<Request, Answer, Ports = CallPorts> extends PeerCall<Request, Answer> {
+  readonly handle: (ports: Ports, request: Request, deadline: number) => Promise<Answer>;
 }
 
 /**
- * Asks the leader once; `deadline` in monotonic milliseconds. Rejects with NO_LEADER at once, and
- * as {@link callLeader} does.
+ * Asks the leader once; `deadline` is in monotonic milliseconds. Rejects as the handler does, and
+ * as {@link askRemoteLeader} does.
  */
-export async function askLeader<Asked extends { readonly shard: ShardId }, Answer>(
-  ports: CallPorts,
-  question: Question<Asked, Answer>,
-  asked: Asked,
+export async function askLeader<Request extends ShardRequest, Answer, Ports extends CallPorts>(
+  ports: NoInfer<Ports>,
+  call: LeaderCall<Request, Answer, Ports>,
+  request: NoInfer<Request>,
   deadline: number,
 ): Promise<Answer> {
-  const { shard } = asked;
-  if (ports.leaders.leader(shard)?.node === ports.node) {
-    return question.answer(replicaOf(ports, shard), asked, deadline);
-  }
-  const body = await callLeader(ports, shard, question.kind, question.encode(asked), deadline);
-  return readAnswer(question.decodeAnswer, body);
+  return ports.leaders.leader(request.shard)?.node === ports.node
+    ? call.handle(ports, request, deadline)
+    : askRemoteLeader(ports, call, request, deadline);
 }
 
-/** Answers questions of other nodes. Never forwards them again. */
-export function serveLeader<Asked extends { readonly shard: ShardId }, Answer>(
-  ports: CallPorts,
-  question: Question<Asked, Answer>,
+/** Answers a call of other nodes. Never forwards it again. */
+export function serveLeader<Request, Answer, Ports extends CallPorts>(
+  ports: NoInfer<Ports>,
+  call: LeaderCall<Request, Answer, Ports>,
 ): void {
-  ports.calls.handle(question.kind, async (_from, body, deadline) => {
-    const asked = readRequest(question.decode, body);
-    return question.encodeAnswer(await question.answer(replicaOf(ports, asked.shard), asked, deadline));
-  });
+  servePeer(ports.calls, call, (request, deadline) => call.handle(ports, request, deadline));
 }
 
-function replicaOf({ node, partitions }: CallPorts, shard: ShardId): Partition {
+/** This node's replica of a shard. Throws NOT_LEADER if none is open. */
+export function replicaOf({ node, partitions }: CallPorts, shard: ShardId): Partition {
   const partition = partitions.get(shard);
   if (partition !== undefined) return partition;
   throw new RefusalError('NOT_LEADER', `node ${node} has no open replica of shard ${shard}; try again`);
 }
 
 /**
- * Sends a question to the other node that leads a shard. Rejects with NO_LEADER at once, and as
- * {@link PeerCalls.call} does.
+ * Asks a leader that is another node. Rejects with NO_LEADER at once, and as {@link callPeer} and
+ * {@link untilReplaced} do.
  */
-export async function callLeader(
+export function askRemoteLeader<Request extends ShardRequest, Answer>(
   ports: Omit<CallPorts, 'partitions'>,
-  shard: ShardId,
-  kind: number,
-  parts: readonly Uint8Array[],
+  call: PeerCall<Request, Answer>,
+  request: NoInfer<Request>,
   deadline: number,
-): Promise<Uint8Array> {
-  const leader = ports.leaders.leader(shard)?.node;
-  if (leader === undefined) throw new RefusalError('NO_LEADER', 'the partition has no leader at the moment');
-  return untilReplaced(ports, shard, leader, ports.calls.call(leader, kind, parts, deadline));
+): Promise<Answer> {
+  const leader = ports.leaders.leader(request.shard)?.node;
+  return leader === undefined
+    ? Promise.reject(new RefusalError('NO_LEADER', 'the partition has no leader at the moment'))
+    : untilReplaced(ports, request.shard, leader, callPeer(ports.calls, leader, call, request, deadline));
 }
 
 /**
@@ -82,12 +81,12 @@ export async function callLeader(
  * NOT_LEADER, outcome unknown, if `leader` has ceased to lead and has not answered
  * {@link HANDOVER_MILLISECONDS} later. The caller may then ask the new leader.
  */
-function untilReplaced(
+function untilReplaced<Answer>(
   { leaders, clock }: Pick<CallPorts, 'leaders' | 'clock'>,
   shard: ShardId,
   leader: NodeId,
-  answer: Promise<Uint8Array>,
-): Promise<Uint8Array> {
+  answer: Promise<Answer>,
+): Promise<Answer> {
   return new Promise((resolve, reject) => {
     let cancel: (() => void) | null = null;
     const leads = (): boolean => leaders.leader(shard)?.node === leader;

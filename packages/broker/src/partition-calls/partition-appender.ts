@@ -1,19 +1,14 @@
 /** Sends a batch to the leader of its partition. */
 import { type ErrorCode, RefusalError } from '@seriatim/protocol';
-import type { FrontPorts } from '../api/ports.ts';
-import {
-  type AppendAnswer,
-  type AppendBatch,
-  type AppendRefusal,
-  REQUEST_APPEND,
-} from '../contracts/cluster.ts';
+import type { AppendAnswer, AppendBatch, AppendRefusal } from '../contracts/cluster.ts';
+import { CALL_KINDS } from '../peer/call.ts';
 import {
   decodeAppendAnswer,
   decodeAppendBatch,
   encodeAppendAnswer,
   encodeAppendBatch,
 } from './append-codec.ts';
-import { askLeader, type Question } from './leader-call.ts';
+import { askLeader, type CallPorts, type LeaderCall, replicaOf } from './leader-call.ts';
 
 /** An answer, and who gave it (0: this node knew no leader to ask). */
 export interface Appended {
@@ -22,13 +17,11 @@ export interface Appended {
 }
 
 /** {@link Partition.append}. */
-export const APPEND: Question<AppendBatch, AppendAnswer> = {
-  kind: REQUEST_APPEND,
-  answer: (partition, batch, deadline) => partition.append(batch, deadline),
-  encode: encodeAppendBatch,
-  decode: decodeAppendBatch,
-  encodeAnswer: (answer) => [encodeAppendAnswer(answer)],
-  decodeAnswer: decodeAppendAnswer,
+export const APPEND: LeaderCall<AppendBatch, AppendAnswer> = {
+  kind: CALL_KINDS.append,
+  request: { encode: encodeAppendBatch, decode: decodeAppendBatch },
+  answer: { encode: (answer) => [encodeAppendAnswer(answer)], decode: decodeAppendAnswer },
+  handle: (ports, batch, deadline) => replicaOf(ports, batch.shard).append(batch, deadline),
 };
 
 const refusal = (code: ErrorCode, message: string, notApplied: boolean): AppendRefusal => ({
@@ -43,7 +36,7 @@ const refusal = (code: ErrorCode, message: string, notApplied: boolean): AppendR
  * milliseconds).
  */
 export async function appendToLeader(
-  ports: FrontPorts,
+  ports: CallPorts,
   batch: AppendBatch,
   deadline: number,
 ): Promise<Appended> {

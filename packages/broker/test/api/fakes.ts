@@ -23,7 +23,7 @@ import type {
   WriterPosition,
 } from '../../src/contracts/cluster.ts';
 import { RUN_STORED } from '../../src/contracts/cluster.ts';
-import type { Partition, RecordStretch } from '../../src/contracts/partition.ts';
+import type { Partition, RecordRange } from '../../src/contracts/partition.ts';
 import { RealClock } from '../../src/runtime/real-clock.ts';
 import { FakeDefinitions } from '../partition/fake-definitions.ts';
 import { FakeDispatch } from './consume/fake-dispatch.ts';
@@ -152,7 +152,7 @@ export class FakePartition {
     };
   }
 
-  read(offset: Offset, bytesMax: number, group: string | null): RecordStretch {
+  read(offset: Offset, bytesMax: number, group: string | null): RecordRange {
     if (offset > this.records.length) {
       throw new RefusalError('OFFSET_OUT_OF_RANGE', `offset ${offset} is above ${this.records.length}`);
     }

@@ -1,10 +1,10 @@
 import { META_SHARD } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import { beforeEach, describe, expect, test } from 'vitest';
-import { REQUEST_META_COMMAND } from '../../src/contracts/cluster.ts';
 import { MetaClient } from '../../src/control/client.ts';
 import { MetaLeader } from '../../src/control/meta-leader.ts';
 import type { MetaCommand } from '../../src/meta/execute.ts';
+import { CALL_KINDS } from '../../src/peer/call.ts';
 import {
   FakeLeaders,
   FakeMetaShard,
@@ -200,7 +200,7 @@ describe('meta client', () => {
     meta.lead(1);
     const call = network
       .callsOf(2)
-      .call(ids(1)[0] as never, REQUEST_META_COMMAND, [Buffer.from([9, 9])], 5_000);
+      .call(ids(1)[0] as never, CALL_KINDS.metaCommand, [Buffer.from([9, 9])], 5_000);
     await expect(call).rejects.toMatchObject({ code: 'INVALID_REQUEST' });
     expect(meta.propositions).toBe(0);
   });

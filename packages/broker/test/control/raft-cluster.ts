@@ -25,10 +25,7 @@ import { askReplacement, type Replacement } from '../../src/control/member/rejoi
 import { MetaService } from '../../src/control/service.ts';
 import { MetaState } from '../../src/meta/state.ts';
 import { NodePartitions } from '../../src/node/node-partitions.ts';
-import {
-  LeaderAdministration,
-  serveAdministration,
-} from '../../src/partition-calls/administration-caller.ts';
+import { LeaderAdministration, serveAdministration } from '../../src/partition-calls/administration.ts';
 import { SharedLeaderDirectory } from '../../src/peer/leader-directory.ts';
 import { observedHost } from '../../src/peer/observed-host.ts';
 import { defaultPeerCallLimits, FramedPeerCalls } from '../../src/peer/peer-calls.ts';

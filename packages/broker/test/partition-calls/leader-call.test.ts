@@ -1,6 +1,7 @@
 import type { ShardId } from '@seriatim/multiraft';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { type CallPorts, callLeader } from '../../src/partition-calls/leader-call.ts';
+import { SHARD_LOG } from '../../src/backup/service.ts';
+import { askRemoteLeader, type CallPorts } from '../../src/partition-calls/leader-call.ts';
 import { node } from '../api/fakes.ts';
 import { FakeLeaders, ManualClock } from '../meta/fakes.ts';
 
@@ -27,7 +28,10 @@ describe('a call to a leader that is silent', () => {
       calls,
       partitions: { get: () => undefined, all: () => [] },
     };
-    outcome = callLeader(ports, SHARD, 1, [], clock.now() + 5_000).catch((error: unknown) => error);
+    const request = { shard: SHARD, firstIndex: 1, lastIndex: 1 };
+    outcome = askRemoteLeader(ports, SHARD_LOG, request, clock.now() + 5_000).catch(
+      (error: unknown) => error,
+    );
   });
 
   it('goes on when the same node leads again within the time to hand over', async () => {

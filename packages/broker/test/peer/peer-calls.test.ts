@@ -20,6 +20,7 @@ class Wire implements PeerTransport {
   peer: Wire | null = null;
   accepts = true;
   lossy = false;
+  readonly sent: Buffer[] = [];
   readonly #node: NodeId;
   readonly #frames: ((from: NodeId, channel: 'control' | 'bulk', frame: Uint8Array) => void)[] = [];
   readonly #states: ((node: NodeId, state: PeerState) => void)[] = [];
@@ -30,6 +31,7 @@ class Wire implements PeerTransport {
   send(_to: NodeId, channel: 'control' | 'bulk', parts: readonly Uint8Array[]): boolean {
     if (!this.accepts) return false;
     const frame = Buffer.concat(parts);
+    this.sent.push(frame);
     if (!this.lossy)
       for (const handler of this.peer === null ? [] : this.peer.#frames) handler(this.#node, channel, frame);
     return true;
@@ -74,6 +76,23 @@ async function refused(promise: Promise<unknown>): Promise<RefusalError> {
 }
 
 describe('peer calls', () => {
+  test('keep the bytes of their frames, which nodes of other releases read', async () => {
+    const { a, b, clock, caller, callee } = setUp();
+    callee.handle(28, async (_from, body) => {
+      if (body.length > 0) return [body];
+      throw new RefusalError('NOT_LEADER', 'no', { leaderAddress: 'a:1' });
+    });
+    await caller.call(two, 28, [Buffer.from('ab')], clock.now() + 1_000);
+    await refused(caller.call(two, 28, [], clock.now() + 1_000));
+    const refusal = '{"code":"NOT_LEADER","message":"no","outcome":"not-applied","leaderAddress":"a:1"}';
+    expect([...a.sent, ...b.sent].map((frame) => frame.toString('hex'))).toEqual([
+      '401c01000000ca0300006162',
+      '401c02000000ca030000',
+      '4101010000006162',
+      `410002000000${Buffer.from(refusal).toString('hex')}`,
+    ]);
+  });
+
   test('have an unknown outcome if the refusal names none', async () => {
     const { a, b, caller } = setUp();
     a.lossy = true;

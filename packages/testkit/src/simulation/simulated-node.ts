@@ -1,9 +1,10 @@
 /** A simulated node: production code on a simulated process, disk and network. */
 import {
+  callPeer,
   defaultPeerCallLimits,
   type FormationAnswer,
   FramedPeerCalls,
-  REQUEST_RECORDS,
+  RECORDS,
   serveRecords,
 } from '@seriatim/broker/internal';
 import {
@@ -356,7 +357,7 @@ export class SimulatedNode {
       for (const { node } of directory.ofShard(shard)) {
         if (node === this.id) continue;
         const deadline = process.clock.now() + RECORDS_MILLISECONDS;
-        yield await calls.call(node, REQUEST_RECORDS, [question], deadline).catch(() => null);
+        yield await callPeer(calls, node, RECORDS, question, deadline).catch(() => null);
       }
     };
     store.connectReplicas({ ask: ask.bind(this) }, (event) => {

@@ -19,8 +19,12 @@ import {
   topicSettings,
 } from '@seriatim/protocol';
 import { type PartitionView, pinOf, routeOf, type TopicView } from '../../contracts/cluster.ts';
-import { groupStatuses, partitionStatuses } from '../../partition-calls/peer-status.ts';
-import type { MemberStatus, PartitionStatus } from '../../partition-calls/status-codec.ts';
+import {
+  groupStatuses,
+  type MemberStatus,
+  type PartitionStatus,
+  partitionStatuses,
+} from '../../partition-calls/status.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
 import { AbsentError, requireGroupName, requirePartition, requireTopic } from '../look-up.ts';
 import type { FrontPorts } from '../ports.ts';

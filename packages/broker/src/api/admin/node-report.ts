@@ -3,7 +3,9 @@ import { addCause, largestCauses } from '../../contracts/causes.ts';
 import type { KeptMessages } from '../../contracts/consume.ts';
 import type { ClockHealth } from '../../contracts/node-time.ts';
 import type { StuckGroups, SubscriptionFigures } from '../../contracts/repair.ts';
-import { partitionStatus } from '../../partition-calls/status-codec.ts';
+import { partitionStatus } from '../../partition-calls/status.ts';
+import { CALL_KINDS, type PeerCall } from '../../peer/call.ts';
+import { empty, jsonAnswer } from '../../peer/codec.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
 import type { FrontPorts } from '../ports.ts';
 import { replicaInfos } from './describe.ts';
@@ -39,6 +41,13 @@ export interface NodeReport extends NodeHealth {
   }[];
   readonly subscriptions: readonly SubscriptionFigures[];
 }
+
+/** Asks a node for {@link reportOf}. */
+export const REPORT: PeerCall<null, NodeReport> = {
+  kind: CALL_KINDS.report,
+  request: empty,
+  answer: jsonAnswer(),
+};
 
 /** Asks no quorum, so it does not wake idle partitions. */
 export async function reportOf(

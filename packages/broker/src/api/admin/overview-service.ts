@@ -14,13 +14,13 @@ import {
 import { allows } from '@seriatim/protocol/grants';
 import type { Identity } from '../../access/identity.ts';
 import { largestCauses } from '../../contracts/causes.ts';
-import { type NodeView, REQUEST_REPORT } from '../../contracts/cluster.ts';
+import type { NodeView } from '../../contracts/cluster.ts';
 import { serveLeader } from '../../partition-calls/leader-call.ts';
+import { callPeer, servePeer } from '../../peer/call.ts';
 import { pauseUnless } from '../../runtime/deadline.ts';
-import { parseAnswer, toJson } from '../../runtime/json.ts';
 import { requirePartition, requireTopic } from '../look-up.ts';
 import type { FrontPorts } from '../ports.ts';
-import { type NodeHealth, type NodeReport, reportOf } from './node-report.ts';
+import { type NodeHealth, type NodeReport, REPORT, reportOf } from './node-report.ts';
 import { overviewOf } from './overview.ts';
 import { controlRepair, listRepairs, type RepairPorts, startRepair } from './repairs.ts';
 import { previewRetention, RETENTION_PREVIEW } from './retention-preview.ts';
@@ -53,12 +53,12 @@ export class Desk {
     const { calls, clock, health, leaders, node, view } = ports;
     this.#ports = ports;
     const ownReport = shared(clock, () => reportOf(ports, health()));
-    calls.handle(REQUEST_REPORT, async () => [toJson(await ownReport())]);
+    servePeer(calls, REPORT, ownReport);
     serveLeader(ports, RETENTION_PREVIEW);
     const ask = async ({ id }: NodeView): Promise<NodeReport[]> => {
       if (id === node) return [await ownReport()];
       try {
-        return [parseAnswer(id, await calls.call(id, REQUEST_REPORT, [], clock.now() + REPORT_MILLISECONDS))];
+        return [await callPeer(calls, id, REPORT, null, clock.now() + REPORT_MILLISECONDS)];
       } catch (error) {
         if (error instanceof RefusalError) return [];
         throw error;

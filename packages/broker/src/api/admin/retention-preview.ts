@@ -1,28 +1,31 @@
 /** Asks the partitions of a topic what retention would remove after a change. */
-import type { ShardId } from '@seriatim/multiraft';
 import {
   type PreviewRetentionRequest,
   type PreviewRetentionResponse,
   RefusalError,
 } from '@seriatim/protocol';
-import { REQUEST_RETENTION_PREVIEW } from '../../contracts/cluster.ts';
 import type { RetentionChange, RetentionPreview } from '../../contracts/partition.ts';
 import { SAFEGUARDS_LEVEL } from '../../meta/model.ts';
 import type { MetaState } from '../../meta/state.ts';
-import { askLeader, type CallPorts, type Question } from '../../partition-calls/leader-call.ts';
+import {
+  askLeader,
+  type CallPorts,
+  type LeaderCall,
+  replicaOf,
+  type ShardRequest,
+} from '../../partition-calls/leader-call.ts';
+import { CALL_KINDS } from '../../peer/call.ts';
+import { json } from '../../peer/codec.ts';
 import { before } from '../../runtime/deadline.ts';
-import { parseJson, toJson } from '../../runtime/json.ts';
 import { requireTopic } from '../look-up.ts';
 import { requireSubscription } from './subscription-requests.ts';
 
-/** The question to one partition's leader. */
-export const RETENTION_PREVIEW: Question<RetentionChange & { readonly shard: ShardId }, RetentionPreview> = {
-  kind: REQUEST_RETENTION_PREVIEW,
-  answer: (partition, change) => partition.previewRetention(change),
-  encode: (asked) => [toJson(asked)],
-  decode: (body) => parseJson(body, 'a change of retention'),
-  encodeAnswer: (answer) => [toJson(answer)],
-  decodeAnswer: (body) => parseJson(body, 'a preview of retention'),
+/** {@link Partition.previewRetention}. Needs feature level 8. */
+export const RETENTION_PREVIEW: LeaderCall<RetentionChange & ShardRequest, RetentionPreview> = {
+  kind: CALL_KINDS.retentionPreview,
+  request: json('a change of retention'),
+  answer: json('a preview of retention'),
+  handle: (ports, change) => replicaOf(ports, change.shard).previewRetention(change),
 };
 
 /** The call PreviewRetention. It fails if one partition does not answer. */

@@ -1,5 +1,5 @@
 /**
- * The Fetch RPC: stretches of one partition's records, from an offset on, until the reader leaves
+ * The Fetch RPC: ranges of one partition's records, from an offset on, until the reader leaves
  * or the end it asked for. See group-fetch.ts for a group that is followed over partitions.
  */
 import {
@@ -13,8 +13,8 @@ import {
   RefusalError,
 } from '@seriatim/protocol';
 import type { PartitionView } from '../../contracts/cluster.ts';
-import { readFromLeader } from '../../partition-calls/partition-reader.ts';
-import { cutStretch, type ReadAnswer, type ReadFrom } from '../../partition-calls/range-codec.ts';
+import type { ReadAnswer, ReadFrom } from '../../partition-calls/range-codec.ts';
+import { cutRange, readFromLeader } from '../../partition-calls/read-range.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
 import { requirePartition, requireTopic } from '../look-up.ts';
 import type { FrontPorts } from '../ports.ts';
@@ -89,11 +89,11 @@ export async function* fetchRecords(
     if (first && request.untilEnd && !hasLeft) end = answer.highWatermark;
     first = false;
     from = 'offset';
-    const stretch = cutStretch(answer.stretch, end);
-    // With a group filter, an empty stretch can still move on. One that does not move is the end.
-    offset = stretch.nextOffset;
-    if (stretch.runLengths.length > 0 || pins) yield encode(request, place, answer.highWatermark, stretch);
-    else if (!hasLeft && request.untilEnd && answer.stretch.nextOffset === answer.stretch.baseOffset)
+    const range = cutRange(answer.range, end);
+    // With a group filter, an empty range can still move on. One that does not move is the end.
+    offset = range.nextOffset;
+    if (range.runLengths.length > 0 || pins) yield encode(request, place, answer.highWatermark, range);
+    else if (!hasLeft && request.untilEnd && answer.range.nextOffset === answer.range.baseOffset)
       return false;
     if (hasLeft && offset >= answer.highWatermark) return true;
   }
@@ -131,12 +131,12 @@ function encode(
   request: FetchRequest,
   { partition, routeEpoch }: FetchPlace,
   highWatermark: number,
-  stretch: ReadAnswer['stretch'],
+  range: ReadAnswer['range'],
 ): Buffer {
   // Without a filter the offsets have no gaps, so the response leaves them out.
-  const runOffsets = request.group === '' ? [] : stretch.runOffsets;
-  const columns = { ...stretch, partition, highWatermark, runOffsets, routeEpoch };
-  return encodeFetchResponse(columns, stretch.body);
+  const runOffsets = request.group === '' ? [] : range.runOffsets;
+  const columns = { ...range, partition, highWatermark, runOffsets, routeEpoch };
+  return encodeFetchResponse(columns, range.body);
 }
 
 function startOf(request: FetchRequest): ReadFrom {

@@ -1,5 +1,4 @@
 import { Buffer } from 'node:buffer';
-import { ownBytes } from '@seriatim/multiraft';
 import {
   NO_PARTITION,
   OPEN_WRITER_GROUPS_MAX,
@@ -11,22 +10,10 @@ import {
   toRefusal,
   WRITER_INSTANCE_BYTES_MAX,
 } from '@seriatim/protocol';
-import {
-  type OpenedWriter,
-  type PartitionView,
-  REQUEST_OPEN_WRITER,
-  type TopicView,
-  type WriterOpening,
-  type WriterPosition,
-} from '../../contracts/cluster.ts';
+import type { OpenedWriter, PartitionView, TopicView, WriterPosition } from '../../contracts/cluster.ts';
 import { ACCESS_LEVEL } from '../../meta/model.ts';
-import { askLeader, type Question } from '../../partition-calls/leader-call.ts';
-import {
-  decodeWriterOpening,
-  decodeWriterPositions,
-  encodeWriterOpening,
-  encodeWriterPositions,
-} from '../../partition-calls/writer-codec.ts';
+import { askLeader } from '../../partition-calls/leader-call.ts';
+import { OPEN_WRITER } from '../../partition-calls/open-writer.ts';
 import { leaderAddress, readyTopic, requireProducer, withoutRoute } from '../look-up.ts';
 import type { FrontPorts } from '../ports.ts';
 
@@ -39,16 +26,6 @@ interface Asked {
   readonly partition: PartitionView;
   readonly groups: { readonly index: number; readonly name: Uint8Array; readonly routeEpoch: number }[];
 }
-
-/** {@link Partition.openWriter}. */
-export const OPEN_WRITER: Question<WriterOpening, readonly WriterPosition[]> = {
-  kind: REQUEST_OPEN_WRITER,
-  answer: (partition, opening, deadline) => partition.openWriter(opening, deadline),
-  encode: (opening) => [encodeWriterOpening(opening)],
-  decode: (body) => decodeWriterOpening(ownBytes(body)),
-  encodeAnswer: (positions) => [encodeWriterPositions(positions)],
-  decodeAnswer: decodeWriterPositions,
-};
 
 /**
  * The OpenWriter RPC. Takes the producer's next epoch from meta. Then asks the partitions, all in

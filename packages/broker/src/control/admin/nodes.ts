@@ -9,7 +9,7 @@ import {
 import type { LeaderDirectory } from '../../contracts/cluster.ts';
 import { type Member, memberOf, wantedMembers } from '../../meta/membership.ts';
 import { FEATURE_LEVEL, heldReplicas, NODE_ID_MAX, NODES_LEVEL, placedPartitions } from '../../meta/model.ts';
-import { addressSchema } from '../../node/config/settings.ts';
+import { addressSchema } from '../../net/address.ts';
 import { fillingNodes, majorityCheck } from '../leader/filling.ts';
 import { countReplicas } from '../leader/plan.ts';
 import { type MoveProgress, progressOfNodes } from './move-progress.ts';

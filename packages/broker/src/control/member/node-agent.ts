@@ -6,10 +6,12 @@
 import type { Clock, NodeId, Shard, ShardId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import type { Configuration, ConfigurationChange, RaftStatus, ReplicaId, Term } from '@seriatim/raft';
-import { type PeerCalls, REQUEST_META_ADMIN } from '../../contracts/cluster.ts';
+import type { PeerCalls } from '../../contracts/cluster.ts';
 import { hasMembers } from '../../meta/membership.ts';
+import { CALL_KINDS, callPeer, type PeerCall, servePeer } from '../../peer/call.ts';
+import { json, jsonAnswer } from '../../peer/codec.ts';
 import { before } from '../../runtime/deadline.ts';
-import { MetaFormatError, parseAnswer, parseJson, toJson } from '../../runtime/json.ts';
+import { MetaFormatError } from '../../runtime/json.ts';
 
 /** A question of the meta leader; each may be asked again with the same effect. */
 export type AgentQuestion =
@@ -60,6 +62,13 @@ export interface ReplicaReport
   readonly copied: number;
 }
 
+/** {@link NodeAgent.ask}, for another node. */
+export const AGENT: PeerCall<AgentQuestion, AgentAnswer> = {
+  kind: CALL_KINDS.agent,
+  request: json('question of the meta leader'),
+  answer: jsonAnswer(),
+};
+
 /** What the agent needs of its node. */
 export interface NodeAgentOptions {
   readonly node: NodeId;
@@ -94,9 +103,7 @@ export class NodeAgent {
 
   constructor(options: NodeAgentOptions) {
     this.#options = options;
-    options.calls.handle(REQUEST_META_ADMIN, async (_from, body, deadline) => [
-      toJson(await this.#answerIfCurrent(parseJson(body, 'question of the meta leader'), deadline)),
-    ]);
+    servePeer(options.calls, AGENT, (question, deadline) => this.#answerIfCurrent(question, deadline));
   }
 
   /**
@@ -105,8 +112,7 @@ export class NodeAgent {
    */
   async ask(node: NodeId, question: AgentQuestion, deadline: number): Promise<AgentAnswer> {
     if (node === this.#options.node) return this.#answerIfCurrent(question, deadline);
-    const { calls } = this.#options;
-    return parseAnswer(node, await calls.call(node, REQUEST_META_ADMIN, [toJson(question)], deadline));
+    return callPeer(this.#options.calls, node, AGENT, question, deadline);
   }
 
   /**

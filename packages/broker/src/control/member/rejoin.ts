@@ -2,9 +2,11 @@
 import type { Clock, NodeId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import type { ReplicaId } from '@seriatim/raft';
-import { type PeerCalls, REQUEST_META_COMMAND, type ReplicaPlacement } from '../../contracts/cluster.ts';
-import { decodeApplied, encodeCommand } from '../../meta/command-codec.ts';
+import type { PeerCalls, ReplicaPlacement } from '../../contracts/cluster.ts';
+import { encodeCommand } from '../../meta/command-codec.ts';
+import { callPeer } from '../../peer/call.ts';
 import { pauseUnless } from '../../runtime/deadline.ts';
+import { META_COMMAND } from '../client.ts';
 
 /** What {@link askReplacement} needs of its node. */
 export interface RejoinOptions {
@@ -43,8 +45,7 @@ export async function askReplacement(options: RejoinOptions, signal: AbortSignal
       const command = { type: 'replaceReplicas', node, token, time: clock.wallTime() } as const;
       try {
         const deadline = clock.now() + CALL_MILLISECONDS;
-        const body = await calls.call(peer, REQUEST_META_COMMAND, [encodeCommand(command)], deadline);
-        const { result } = decodeApplied(peer, body);
+        const { result } = await callPeer(calls, peer, META_COMMAND, encodeCommand(command), deadline);
         if (result.type === 'replica') return { replica: result.replica, members: result.members };
         options.onWait(result.type === 'refused' ? result.message : `node ${peer} answered ${result.type}`);
       } catch (error) {

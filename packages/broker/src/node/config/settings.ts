@@ -6,6 +6,7 @@
 import { z } from 'zod';
 import { NODES_MAX } from '../../meta/membership.ts';
 import { NODE_ID_MAX } from '../../meta/model.ts';
+import { addressSchema } from '../../net/address.ts';
 
 /**
  * Settings as they are after validation. Addresses are host:port (an IPv6 host in brackets), times
@@ -86,13 +87,6 @@ export interface Settings {
 }
 
 const MEBIBYTE: number = 1024 * 1024;
-
-/** Checks host:port. */
-export const addressSchema: z.ZodString = z
-  .string()
-  .max(260)
-  .regex(/^(\[[0-9a-fA-F:.]+\]|[A-Za-z0-9._-]+):\d{1,5}$/, 'must be host:port')
-  .refine((text) => Number(text.slice(text.lastIndexOf(':') + 1)) <= 65_535, 'must have a port up to 65535');
 
 const whole = (min: number, max: number) => {
   const error = `must be a whole number from ${min} to ${max}`;

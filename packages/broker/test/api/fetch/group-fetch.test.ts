@@ -14,7 +14,7 @@ import { serveFetch } from '../../../src/api/fetch/group-fetch.ts';
 import type { FrontPorts } from '../../../src/api/ports.ts';
 import { encodeRemoveBefore } from '../../../src/partition/state/command.ts';
 import { serveLeader } from '../../../src/partition-calls/leader-call.ts';
-import { readQuestion } from '../../../src/partition-calls/partition-reader.ts';
+import { readRange } from '../../../src/partition-calls/read-range.ts';
 import { MovingTopic } from '../../partition/moves/moving-topic.ts';
 import { receipt } from '../../partition/setup.ts';
 
@@ -77,7 +77,7 @@ class Node {
       },
     } as unknown as FrontPorts;
     const other = { ...this.ports, node: 2 as NodeId };
-    serveLeader(other, readQuestion(other));
+    serveLeader(other, readRange());
   }
 
   catchUp(): void {

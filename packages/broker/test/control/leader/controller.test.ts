@@ -1,6 +1,7 @@
 import type { NodeId } from '@seriatim/multiraft';
 import { beforeEach, describe, expect, test } from 'vitest';
-import { REQUEST_META_ADMIN, type TopicView } from '../../../src/contracts/cluster.ts';
+import type { TopicView } from '../../../src/contracts/cluster.ts';
+import { CALL_KINDS } from '../../../src/peer/call.ts';
 import { FakeCluster } from '../cluster.ts';
 
 let cluster: FakeCluster;
@@ -141,7 +142,7 @@ describe('controller', () => {
     expect(cluster.open.get(1)?.size).toBe(0);
     expect(cluster.open.get(3)?.size).toBe(6);
     expect(operations()).toEqual(['createTopic done', 'deleteTopic running']);
-    expect([...(cluster.network.callers.get(REQUEST_META_ADMIN) ?? [])]).toEqual([1]);
+    expect([...(cluster.network.callers.get(CALL_KINDS.agent) ?? [])]).toEqual([1]);
     cluster.network.cut.clear();
     cluster.meta.slow.clear();
     cluster.meta.catchUp(3);

@@ -1,8 +1,8 @@
 import type { NodeId, Shard, ShardId } from '@seriatim/multiraft';
 import type { ConfigurationChange, ProgressStatus, ReplicaId, Role } from '@seriatim/raft';
 import { beforeEach, describe, expect, test } from 'vitest';
-import { REQUEST_META_ADMIN } from '../../../src/contracts/cluster.ts';
 import { NodeAgent } from '../../../src/control/member/node-agent.ts';
+import { CALL_KINDS } from '../../../src/peer/call.ts';
 import { FakeNetwork, ManualClock } from '../../meta/fakes.ts';
 
 const SHARD = 7 as ShardId;
@@ -189,7 +189,7 @@ describe('node agent', () => {
   test('refuses a question it does not know', async () => {
     const calls = network.callsOf(2);
     for (const text of ['{"type":"explode"}', '{', 'null']) {
-      const call = calls.call(1 as NodeId, REQUEST_META_ADMIN, [Buffer.from(text)], 5_000);
+      const call = calls.call(1 as NodeId, CALL_KINDS.agent, [Buffer.from(text)], 5_000);
       await expect(call).rejects.toMatchObject({ code: 'INVALID_REQUEST' });
     }
   });

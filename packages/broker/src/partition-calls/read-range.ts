@@ -1,24 +1,19 @@
-/** Reads stretches of records from the leader of a partition. */
+/** Reads ranges of records from the leader of a partition. */
+
+import { ByteReader } from '@seriatim/bytes';
 import type { Clock } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
-import type { FrontPorts } from '../api/ports.ts';
-import { type Offset, type PartitionView, REQUEST_FETCH } from '../contracts/cluster.ts';
-import type { Partition, RecordStretch, StayStatus } from '../contracts/partition.ts';
-import { askLeader, type Question } from './leader-call.ts';
-import {
-  decodeReadAnswer,
-  decodeReadRequest,
-  encodeReadAnswer,
-  encodeReadRequest,
-  type ReadAnswer,
-  type ReadRequest,
-} from './range-codec.ts';
+import type { Offset, PartitionView } from '../contracts/cluster.ts';
+import type { Partition, RecordRange, StayStatus } from '../contracts/partition.ts';
+import { CALL_KINDS } from '../peer/call.ts';
+import { askLeader, type CallPorts, type LeaderCall, replicaOf } from './leader-call.ts';
+import { type ReadAnswer, type ReadRequest, readAnswerCodec, readRequestCodec } from './range-codec.ts';
 
-/** Milliseconds that a question to another node may take in addition to its wait. */
+/** Milliseconds that a call to another node may take in addition to its wait. */
 const CALL_MILLISECONDS = 2_000;
 /** A confirmation of the high watermark takes at most this long. */
 const CONFIRM_MILLISECONDS = 1_000;
-/** Most milliseconds that a peer's question may wait at the end of a partition. */
+/** Most milliseconds that a peer's request may wait at the end of a partition. */
 const WAIT_MILLISECONDS_MAX = 10_000;
 
 /**
@@ -26,29 +21,28 @@ const WAIT_MILLISECONDS_MAX = 10_000;
  * or DEADLINE.
  */
 export function readFromLeader(
-  ports: FrontPorts,
+  ports: CallPorts,
   { shard }: PartitionView,
   request: Omit<ReadRequest, 'shard'>,
   signal: AbortSignal,
 ): Promise<ReadAnswer> {
   const deadline = ports.clock.now() + request.waitMilliseconds + CALL_MILLISECONDS;
-  return askLeader(ports, readQuestion(ports, signal), { ...request, shard }, deadline);
+  return askLeader(ports, readRange(signal), { ...request, shard }, deadline);
 }
 
-/** `signal` ends a wait on this node. */
-export const readQuestion = (
-  { node, clock, leaders }: FrontPorts,
+/** {@link Partition.read}. `signal` ends a wait on this node. */
+export const readRange = (
   signal: AbortSignal = new AbortController().signal,
-): Question<ReadRequest, ReadAnswer> => ({
-  kind: REQUEST_FETCH,
-  answer: async (partition, request) => {
+): LeaderCall<ReadRequest, ReadAnswer> => ({
+  kind: CALL_KINDS.readRange,
+  request: readRequestCodec,
+  answer: readAnswerCodec,
+  async handle(ports, request) {
+    const { node, clock, leaders } = ports;
+    const partition = replicaOf(ports, request.shard);
     if (leaders.leader(request.shard)?.node === node) return readHere(clock, partition, request, signal);
     throw new RefusalError('NOT_LEADER', `node ${node} does not lead shard ${request.shard}`);
   },
-  encode: (request) => [encodeReadRequest(request)],
-  decode: decodeReadRequest,
-  encodeAnswer: encodeReadAnswer,
-  decodeAnswer: decodeReadAnswer,
 });
 
 async function readHere(
@@ -72,8 +66,8 @@ async function readHere(
     await waitAtEnd(clock, partition, offset, waits, signal);
   const stay = stayed();
   const read = (from: Offset) => partition.read(from, bytesMax, group === '' ? null : group, routeEpoch);
-  const answer = (stretch: RecordStretch): ReadAnswer => {
-    return { highWatermark: Math.max(confirmed, partition.highWatermark), stretch, stay };
+  const answer = (range: RecordRange): ReadAnswer => {
+    return { highWatermark: Math.max(confirmed, partition.highWatermark), range, stay };
   };
   try {
     return answer(await read(offset));
@@ -117,4 +111,39 @@ async function waitAtEnd(
     cancel();
     signal.removeEventListener('abort', end);
   }
+}
+
+/** The part of a range below `end`. Walks the messages only if the range goes beyond `end`. */
+export function cutRange(range: RecordRange, end: number): RecordRange {
+  if (range.nextOffset <= end) return range;
+  const runs = range.runOffsets.filter((offset) => offset < end);
+  const first = <T>(column: readonly T[]): T[] => column.slice(0, runs.length);
+  const runLengths = runs.map((offset, run) => Math.min(range.runLengths[run] ?? 0, end - offset));
+  const messages = runLengths.reduce((sum, length) => sum + length, 0);
+  return {
+    baseOffset: range.baseOffset,
+    nextOffset: end as Offset,
+    runLengths,
+    runSequences: first(range.runSequences),
+    runRouteEpochs: first(range.runRouteEpochs),
+    runTimestampsMs: first(range.runTimestampsMs),
+    runOffsets: runs,
+    body: firstMessages(range.body, messages),
+  };
+}
+
+/** The parts that hold the first `count` messages. No message crosses the border of a part. */
+function firstMessages(body: readonly Uint8Array[], count: number): Uint8Array[] {
+  const kept: Uint8Array[] = [];
+  let left = count;
+  for (const part of body) {
+    if (left === 0) break;
+    const reader = new ByteReader(part);
+    for (; left > 0 && !reader.done; left--) {
+      reader.advance(1);
+      reader.advance(reader.varint());
+    }
+    kept.push(part.subarray(0, reader.position));
+  }
+  return kept;
 }

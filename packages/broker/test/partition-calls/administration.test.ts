@@ -9,11 +9,8 @@ import type {
   PositionStep,
   SubscriptionId,
 } from '../../src/contracts/subscription.ts';
-import { REQUEST_SUBSCRIPTION } from '../../src/contracts/subscription.ts';
-import {
-  LeaderAdministration,
-  serveAdministration,
-} from '../../src/partition-calls/administration-caller.ts';
+import { LeaderAdministration, serveAdministration } from '../../src/partition-calls/administration.ts';
+import { CALL_KINDS } from '../../src/peer/call.ts';
 import { FakeLeaders, FakeNetwork, ids, ManualClock } from '../meta/fakes.ts';
 
 const SHARD = 7 as ShardId;
@@ -122,7 +119,7 @@ describe('calls of a partition’s administration', () => {
       [SUBSCRIPTION, null, 2_002],
     ]);
     expect(network.calls).toBe(3);
-    expect([...network.callers.keys()]).toEqual([REQUEST_SUBSCRIPTION]);
+    expect([...network.callers.keys()]).toEqual([CALL_KINDS.administration]);
   });
 
   test('are refused with NO_LEADER at once when none is known', async () => {

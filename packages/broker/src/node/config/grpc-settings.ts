@@ -1,6 +1,6 @@
-import { type NodeConfig, splitAddress } from '../node/config/config.ts';
-import { descriptorLimits, openFilesMax } from '../runtime/descriptors.ts';
-import { defaultGrpcLimits, type GrpcServerOptions } from './grpc-server.ts';
+import { descriptorLimits, openFilesMax } from '../../runtime/descriptors.ts';
+import { defaultGrpcLimits, type GrpcServerOptions } from '../../server/grpc-server.ts';
+import { type NodeConfig, splitAddress } from './config.ts';
 
 /** The options of the gRPC server that follow from a node's configuration. */
 export const grpcSettings = ({

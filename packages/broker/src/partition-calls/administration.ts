@@ -1,0 +1,142 @@
+/**
+ * Calls the administration of a partition. All its methods share one call between nodes:
+ * - Request: u8 version, then as varints the shard and the method's number. The arguments follow as
+ *   a JSON array in UTF-8. The fields {@link BYTES} are in base64.
+ * - Answer: u8 version, then the result as JSON.
+ */
+import { ByteReader, ByteWriter } from '@seriatim/bytes';
+import type { NodeId, ShardId } from '@seriatim/multiraft';
+import { RefusalError } from '@seriatim/protocol';
+import type { AdministrationCaller, PartitionAdministration } from '../contracts/subscription.ts';
+import { CALL_KINDS } from '../peer/call.ts';
+import { askLeader, type CallPorts, type LeaderCall, type ShardRequest, serveLeader } from './leader-call.ts';
+
+type Method = keyof PartitionAdministration;
+
+const VERSION = 1;
+/** The number of each method in a request. */
+const METHOD_NUMBERS: Readonly<Record<Method, number>> = {
+  positionStep: 1,
+  preview: 2,
+  lag: 3,
+  explain: 4,
+  parked: 5,
+  act: 6,
+  actions: 7,
+  waitsFor: 8,
+  seal: 9,
+  install: 10,
+  remainders: 11,
+  traffic: 12,
+  plan: 13,
+  repair: 14,
+  offsetAt: 15,
+  quickLag: 16,
+  stays: 17,
+  discardStay: 18,
+};
+const METHODS = Object.keys(METHOD_NUMBERS) as Method[];
+/** Names of fields that are bytes. */
+const BYTES: readonly string[] = ['replacement', 'records', 'headMessage'];
+
+/** A method of {@link PartitionAdministration}, and its arguments without the deadline. */
+interface MethodCall extends ShardRequest {
+  readonly method: Method;
+  readonly values: readonly unknown[];
+}
+
+/** A partition that does not lead refuses the call itself. */
+export const ADMINISTRATION: LeaderCall<MethodCall, unknown> = {
+  kind: CALL_KINDS.administration,
+  request: { encode: encodeCall, decode: decodeCall },
+  answer: { encode: (result) => [Uint8Array.of(VERSION), toJson(result)], decode: decodeResult },
+  async handle({ partitions }, { shard, method, values }, deadline) {
+    const administration = partitions.get(shard)?.administration;
+    if (administration === undefined) {
+      throw new RefusalError('NOT_LEADER', `this node has no replica of shard ${shard}; ask its leader`);
+    }
+    // The arguments are not checked, because nodes of one cluster send the declared types.
+    return Reflect.apply(administration[method], administration, [...values, deadline]);
+  },
+};
+
+/** Answers the calls of other nodes. */
+export const serveAdministration = (ports: CallPorts): void => serveLeader(ports, ADMINISTRATION);
+
+/**
+ * Calls the partition on this node if this node leads it; otherwise asks the leader once. Rejects
+ * with NOT_LEADER if the leader changes before it answers. Never retries: a step may be repeated,
+ * but an operator's action may not.
+ */
+export class LeaderAdministration implements AdministrationCaller {
+  readonly #ports: CallPorts;
+
+  constructor(ports: CallPorts) {
+    this.#ports = ports;
+  }
+
+  leader(shard: ShardId): NodeId | undefined {
+    return this.#ports.leaders.leader(shard)?.node;
+  }
+
+  /** Looks up who leads now, so use the result at once and for one call only. */
+  at(shard: ShardId): PartitionAdministration {
+    const { node, partitions } = this.#ports;
+    const own = this.leader(shard) === node ? partitions.get(shard)?.administration : undefined;
+    if (own !== undefined) return own;
+    const methods = METHODS.map((method) => [method, (...all: unknown[]) => this.#ask(shard, method, all)]);
+    return Object.fromEntries(methods);
+  }
+
+  async #ask(shard: ShardId, method: Method, values: unknown[]): Promise<unknown> {
+    if (this.leader(shard) === this.#ports.node) {
+      const message = `shard ${shard} is led here, but its replica is not open; try again`;
+      throw new RefusalError('NOT_LEADER', message);
+    }
+    const deadline = values.pop() as number;
+    return askLeader(this.#ports, ADMINISTRATION, { shard, method, values }, deadline);
+  }
+}
+
+function encodeCall({ shard, method, values }: MethodCall): readonly Uint8Array[] {
+  return [new ByteWriter(32).u8(VERSION).varint(shard).varint(METHOD_NUMBERS[method]).view(), toJson(values)];
+}
+
+function decodeCall(body: Uint8Array): MethodCall {
+  const reader = new ByteReader(body);
+  const version = reader.u8();
+  if (version !== VERSION) throw broken(`version ${version} is not known here`);
+  const shard = reader.varint() as ShardId;
+  const number = reader.varint();
+  const method = METHODS.find((name) => METHOD_NUMBERS[name] === number);
+  if (method === undefined) throw broken(`method ${number} is not known here`);
+  const values = parse(reader.view(reader.remaining));
+  if (!Array.isArray(values)) throw broken('the arguments are not a list');
+  return { shard, method, values };
+}
+
+function decodeResult(answer: Uint8Array): unknown {
+  if (answer[0] !== VERSION) throw broken(`answer of version ${answer[0]} is not known here`);
+  return parse(answer.subarray(1));
+}
+
+function toJson(value: unknown): Buffer {
+  const json = JSON.stringify(value ?? null, (name, field) =>
+    BYTES.includes(name) ? Buffer.from(field).toString('base64') : field,
+  );
+  return Buffer.from(json, 'utf8');
+}
+
+function parse(bytes: Uint8Array): unknown {
+  try {
+    return JSON.parse(Buffer.from(bytes).toString('utf8'), (name, value) =>
+      BYTES.includes(name) ? new Uint8Array(Buffer.from(String(value), 'base64')) : value,
+    );
+  } catch (error) {
+    throw broken(`invalid JSON: ${error instanceof Error ? error.message : String(error)}`);
+  }
+}
+
+function broken(message: string): RefusalError {
+  return new RefusalError('INVALID_REQUEST', `subscription request between nodes: ${message}`);
+}

@@ -1,0 +1,14 @@
+import { type CallPorts, serveLeader } from './leader-call.ts';
+import { OPEN_WRITER } from './open-writer.ts';
+import { APPEND } from './partition-appender.ts';
+import { readRange } from './read-range.ts';
+import { GROUP_STATUS, PARTITION_STATUS } from './status.ts';
+
+/** Answers the calls that other nodes make for their producers and readers. */
+export function servePartitionCalls(ports: CallPorts): void {
+  serveLeader(ports, APPEND);
+  serveLeader(ports, readRange());
+  serveLeader(ports, PARTITION_STATUS);
+  serveLeader(ports, GROUP_STATUS);
+  serveLeader(ports, OPEN_WRITER);
+}

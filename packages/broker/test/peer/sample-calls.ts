@@ -1,0 +1,206 @@
+/**
+ * Samples of every call between nodes, with the bytes that released nodes send for them. Clusters
+ * of mixed versions rely on these bytes: add samples, but never change one.
+ */
+import { REPORT } from '../../src/api/admin/node-report.ts';
+import { RETENTION_PREVIEW } from '../../src/api/admin/retention-preview.ts';
+import { ImagePages } from '../../src/backup/image-pages.ts';
+import { CUT, SHARD_LOG, shardImage } from '../../src/backup/service.ts';
+import { META_INDEX } from '../../src/control/catch-up.ts';
+import { META_COMMAND } from '../../src/control/client.ts';
+import { AGENT } from '../../src/control/member/node-agent.ts';
+import { RECORDS } from '../../src/node/replica-links.ts';
+import { ADMINISTRATION } from '../../src/partition-calls/administration.ts';
+import { OPEN_WRITER } from '../../src/partition-calls/open-writer.ts';
+import { APPEND } from '../../src/partition-calls/partition-appender.ts';
+import { readRange } from '../../src/partition-calls/read-range.ts';
+import { GROUP_STATUS, PARTITION_STATUS } from '../../src/partition-calls/status.ts';
+import type { PeerCall } from '../../src/peer/call.ts';
+import { RealClock } from '../../src/runtime/real-clock.ts';
+
+/** A value, and its bytes. */
+type Sample = readonly [value: unknown, bytes: Buffer];
+
+export interface SampleCall {
+  readonly call: PeerCall<unknown, unknown>;
+  readonly requests: readonly Sample[];
+  readonly answers: readonly Sample[];
+}
+
+const hex = (digits: string): Buffer => Buffer.from(digits, 'hex');
+const utf8 = (text: string): Buffer => Buffer.from(text);
+const json = (text: string): Sample => [JSON.parse(text), utf8(text)];
+const unchanged = (text: string): Sample => [utf8(text), utf8(text)];
+const samples = <Request, Answer>(
+  call: PeerCall<Request, Answer>,
+  requests: readonly Sample[],
+  answers: readonly Sample[],
+): SampleCall => ({ call: call as PeerCall<unknown, unknown>, requests, answers });
+
+const shard = 5;
+const BODY = '7a031a01617a031a0162';
+const batch = {
+  shard,
+  producerId: 900,
+  producerEpoch: 1,
+  runs: 2,
+  groupStart: [4, 9],
+  groupEnd: [5, 10],
+  routeEpoch: [1, 2],
+  count: [1, 1],
+  producerSequence: [3, 4],
+  checksum: [7, 8],
+  bodyEnd: [5, 10],
+  body: hex(BODY),
+};
+const receipt = {
+  type: 'receipt',
+  timestamp: 1.7e12,
+  status: [0, 2],
+  firstOffset: [300, 0],
+  firstSequence: [4, 0],
+};
+const late = { code: 'DEADLINE', message: 'late' };
+const members = [
+  { replica: 2, state: 'replicate', match: 8, active: true, learner: false },
+  { replica: 3, state: 'snapshot', match: 0, active: false, learner: true },
+];
+const read = { shard, offset: 300, bytesMax: 1000, waitMilliseconds: 50 };
+const range = {
+  baseOffset: 3,
+  nextOffset: 5,
+  runLengths: [2],
+  runSequences: [7],
+  runRouteEpochs: [1],
+  runTimestampsMs: [1.7e12],
+  runOffsets: [3],
+  body: [hex(BODY)],
+};
+const sealed = { groups: ['a'], records: Uint8Array.of(1, 2) };
+
+/** The calls by their numbers on the wire. */
+export const SAMPLE_CALLS = {
+  1: samples(
+    APPEND,
+    [
+      [batch, hex(`0105840701020401010103070000000504010201040800000005${BODY}`)],
+      [
+        { ...batch, expectedSequence: [0, 6] },
+        hex(`02058407010204010101030007000000050401020104060800000005${BODY}`),
+      ],
+    ],
+    [
+      [
+        { ...receipt, errors: [{ run: 1, ...late }] },
+        hex('010080d095ffbc310200ac0204020000010108444541444c494e45046c617465'),
+      ],
+      [
+        {
+          ...receipt,
+          errors: [{ run: 1, ...late, currentSequence: 3 }],
+          elsewhere: [{ run: 0, partition: 2 }],
+        },
+        hex('020080d095ffbc310200ac0204020000010108444541444c494e45046c61746504010002'),
+      ],
+      [{ type: 'refusal', notApplied: true, ...late }, hex('01010108444541444c494e45046c617465')],
+    ],
+  ),
+  2: samples(
+    META_COMMAND,
+    [unchanged('\x02\x01{"type":"replaceReplicas","node":1,"token":"t","time":7}')],
+    [
+      [
+        { index: 12, result: { type: 'replica', replica: 9, members: [] } },
+        utf8('{"version":1,"index":12,"result":{"type":"replica","replica":9,"members":[]}}'),
+      ],
+    ],
+  ),
+  3: samples(
+    AGENT,
+    [json('{"type":"holds","shards":[5]}')],
+    [json('{"done":false,"reason":"1 shards held","shards":[5]}')],
+  ),
+  4: samples(
+    PARTITION_STATUS,
+    [[{ shard }, hex('0105')]],
+    [
+      [
+        { leads: true, term: 3, highWatermark: 300, lowWatermark: 2, lastIndex: 9, groups: 4, members },
+        hex('010103ac02020904020201080103020002'),
+      ],
+    ],
+  ),
+  5: samples(
+    GROUP_STATUS,
+    [[{ shard, groups: ['a', 'grün'] }, hex('0105020161056772c3bc6e')]],
+    [
+      [
+        [null, { routeEpoch: 1, lastSequence: 300, lastOffset: -1, lastTimestamp: 1.7e12 }],
+        hex('0102000101ac020080d095ffbc31'),
+      ],
+    ],
+  ),
+  6: samples(
+    readRange(),
+    [
+      [{ ...read, from: 'latest', confirm: true, group: '', routeEpoch: 0 }, hex('010502ac02e807320100')],
+      [
+        { ...read, from: 'offset', confirm: false, group: 'grün', routeEpoch: 2 },
+        hex('020500ac02e8073200056772c3bc6e02'),
+      ],
+    ],
+    [
+      [{ highWatermark: 9, range, stay: null }, hex(`13000000010903050102010701010180d095ffbc310103${BODY}`)],
+      [
+        { highWatermark: 9, range, stay: { isOver: true, earlier: [{ partition: 4, routeEpoch: 1 }] } },
+        hex(`17000000020903050102010701010180d095ffbc31010301010401${BODY}`),
+      ],
+    ],
+  ),
+  7: samples(
+    ADMINISTRATION,
+    [
+      [
+        { shard, method: 'seal', values: [[{ group: 'a', routeEpoch: 1 }]] },
+        utf8('\x01\x05\x09[[{"group":"a","routeEpoch":1}]]'),
+      ],
+      [
+        { shard, method: 'install', values: [2, sealed] },
+        utf8('\x01\x05\x0a[2,{"groups":["a"],"records":"AQI="}]'),
+      ],
+    ],
+    [
+      [sealed, utf8('\x01{"groups":["a"],"records":"AQI="}')],
+      [null, utf8('\x01null')],
+    ],
+  ),
+  26: samples(
+    OPEN_WRITER,
+    [
+      [
+        { shard, producerId: 900, epoch: 2, groups: [{ name: utf8('group'), routeEpoch: 1 }] },
+        hex('010584070201010567726f7570'),
+      ],
+    ],
+    [[[{ known: true, lastProducerSequence: 300, lastGroupSequence: 70_000 }], hex('010101ac02f0a204')]],
+  ),
+  27: samples(META_INDEX, [[null, hex('')]], [[300, hex('0000000000c07240')]]),
+  28: samples(RECORDS, [unchanged('asked')], [unchanged('found')]),
+  29: samples(
+    REPORT,
+    [[null, hex('')]],
+    [json('{"version":"1","node":2,"partitions":[],"subscriptions":[]}')],
+  ),
+  47: samples(
+    RETENTION_PREVIEW,
+    [json('{"retentionMs":1,"retentionBytes":0,"deleted":false,"subscription":2,"shard":5}')],
+    [json('{"messages":3,"unsettled":[]}')],
+  ),
+  60: samples(CUT, [json('{"step":"look"}')], [json('[{"shard":1,"index":9,"term":2}]')]),
+  61: samples(SHARD_LOG, [json('{"shard":1,"firstIndex":1,"lastIndex":2}')], [unchanged('')]),
+  62: samples(
+    shardImage(new ImagePages(new RealClock())),
+    [json('{"shard":1,"reader":"r","page":0}')],
+    [unchanged('\x01\x01\x02ab')],
+  ),
+};
