@@ -22,9 +22,9 @@ import type {
 } from '../contracts/partition.ts';
 import type { SubscriptionDefinitions } from '../contracts/subscription.ts';
 import { GroupAdministration } from './admin/group-administration.ts';
+import { RetentionCheck } from './admin/retention/retention-check.ts';
 import { GroupExpiry } from './append/group-expiry.ts';
 import { PartitionLeader } from './append/partition-leader.ts';
-import { RetentionCheck } from './append/retention-check.ts';
 import { type PartitionRoutes, UnusedRoutes } from './append/unused-routes.ts';
 import { WriterOpener } from './append/writer-opener.ts';
 import { defaultSubscriptionLimits, type SubscriptionLimits } from './dispatch/limits.ts';

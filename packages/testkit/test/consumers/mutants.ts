@@ -9,7 +9,7 @@ export const consumerMutants: readonly Mutant[] = [
     name: 'the floor passes messages that are not settled',
     edits: [
       {
-        file: 'broker/src/partition/dispatch/offset-window.ts',
+        file: 'broker/src/partition/dispatch/collections/offset-window.ts',
         find: 'for (let at = offset; at < end; at++) this.#ring[at & mask] = key + 1;',
         replace: 'void key; void mask;',
       },

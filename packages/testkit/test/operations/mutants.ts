@@ -61,7 +61,7 @@ export const mutants: readonly OperationMutant[] = [
     rule: 'retention',
     actions: 'poison,explain,retentionByAge,wait',
     seed: 1,
-    edits: edit('broker/src/partition/append/retention-check.ts', 'needed, waiting);', 'needed);'),
+    edits: edit('broker/src/partition/admin/retention/retention-check.ts', 'needed, waiting);', 'needed);'),
   },
   {
     name: 'age removes the later messages of a parked group that has moved',
@@ -69,7 +69,7 @@ export const mutants: readonly OperationMutant[] = [
     actions: 'poison,explain,move,retentionByAge,wait',
     seed: 2,
     edits: edit(
-      'broker/src/partition/dispatch/waiting-groups.ts',
+      'broker/src/partition/admin/retention/waiting-groups.ts',
       'if (!isFree) yield*',
       'if (false) yield*',
     ),
@@ -79,7 +79,7 @@ export const mutants: readonly OperationMutant[] = [
     rule: 'retention',
     actions: 'send,pauseAll,retentionByAge,wait',
     seed: 1,
-    edits: edit('broker/src/partition/dispatch/waiting-groups.ts', 'settings().paused || ', ''),
+    edits: edit('broker/src/partition/admin/retention/waiting-groups.ts', 'settings().paused || ', ''),
   },
   {
     name: 'age removes waiting messages as soon as their group may go on',

@@ -22,9 +22,8 @@ import type {
 import { byLoad, type PartitionTraffic, SETTLED_MILLISECONDS } from '../../contracts/traffic.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
 import type { PartitionLeader } from '../append/partition-leader.ts';
-import { LaterStays, staysOf } from '../dispatch/later-stays.ts';
+import { proposed } from '../append/proposed.ts';
 import { type PartitionSubscriptions, unknown } from '../dispatch/partition-subscriptions.ts';
-import { proposed } from '../dispatch/proposed.ts';
 import { isHeadGone } from '../dispatch/removed-records.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import { subscriptionLag } from '../dispatch/subscription-lag.ts';
@@ -45,6 +44,7 @@ import { explain } from './group-explanation.ts';
 import { GroupOperator } from './group-operator.ts';
 import { planRepair, repairGroups } from './group-repair.ts';
 import { keyOf } from './group-standing.ts';
+import { LaterStays, staysOf } from './later-stays.ts';
 import { positionPreview } from './position-preview.ts';
 import { remainderOf } from './remainders.ts';
 import { startOffset } from './start-offset.ts';

@@ -2,8 +2,7 @@ import type { Clock, Shard } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import type { GroupRoute } from '../../contracts/move.ts';
 import type { Actor, GroupAction, GroupActionResult } from '../../contracts/subscription.ts';
-import type { LaterStays } from '../dispatch/later-stays.ts';
-import { proposed } from '../dispatch/proposed.ts';
+import { proposed } from '../append/proposed.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import type { Head } from '../read/log-reader.ts';
 import { groupAt } from '../state/former-groups.ts';
@@ -27,6 +26,7 @@ import {
   waiting,
 } from './group-outcome.ts';
 import { lastSequence, look, routeEpochOf, standingBy } from './group-standing.ts';
+import type { LaterStays } from './later-stays.ts';
 
 /** How often an action reads a moving group before it gives up. */
 const LOOKS_MAX = 20;

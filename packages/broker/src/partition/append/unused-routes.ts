@@ -2,11 +2,11 @@ import type { Clock } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import type { OldRoute } from '../../contracts/cluster.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
-import { proposed } from '../dispatch/proposed.ts';
 import { groupAt, nameKey } from '../state/former-groups.ts';
 import { encodeSeal } from '../state/group-move.ts';
 import type { PartitionState } from '../state/partition-state.ts';
 import type { PartitionLeader } from './partition-leader.ts';
+import { proposed } from './proposed.ts';
 
 /** Routes that one command closes. */
 const ROUTES_AT_ONCE = 4_096;

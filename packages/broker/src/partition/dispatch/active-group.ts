@@ -1,5 +1,5 @@
+import { NO_RUN, type RunList } from './collections/run-pool.ts';
 import type { Lease } from './lease.ts';
-import { NO_RUN, type RunList } from './run-pool.ts';
 
 /**
  * How the messages of a group come in. The scan reads the log once for all groups. The floor is the

@@ -12,8 +12,8 @@ import type {
   LastAnswers,
   SettlementColumns,
 } from '../../contracts/consume.ts';
+import { NumberQueue } from './collections/queues.ts';
 import type { Lease } from './lease.ts';
-import { NumberQueue } from './number-queue.ts';
 import { Pace } from './pace.ts';
 import type { SubscriptionDispatcher } from './subscription-dispatcher.ts';
 

@@ -4,7 +4,7 @@ import type { DeadLetter, DeadLetterResult, DeadLetterWriter } from '../../contr
 import type { SubscriptionView } from '../../contracts/subscription.ts';
 import type { Head } from '../read/log-reader.ts';
 import { FLAG_DEAD_LETTERING, FLAG_PARKED, type Row } from '../state/subscription-rows.ts';
-import { NumberQueue } from './number-queue.ts';
+import { NumberQueue } from './collections/queues.ts';
 import type { SubscriptionDispatcher } from './subscription-dispatcher.ts';
 
 /** Letters that are written at the same time. Other groups wait in a queue. */

@@ -1,7 +1,7 @@
 import type { Delivery } from '../../contracts/consume.ts';
 import { messageEnd } from '../state/field-walk.ts';
+import type { RunPool } from './collections/run-pool.ts';
 import type { Lease } from './lease.ts';
-import type { RunPool } from './run-pool.ts';
 
 const NO_BYTES = new Uint8Array(0);
 

@@ -2,10 +2,10 @@ import { ByteWriter } from '@seriatim/bytes';
 import { cutBefore, cutFrom, type RecordRun } from '../read/run-cursor.ts';
 import { FLAG_BEHIND, FLAG_REPLACED, FLAG_SUSPECT, FLAGS_BLOCKING } from '../state/subscription-rows.ts';
 import type { ActiveGroup } from './active-group.ts';
+import { hasFewMessages } from './collections/ready-groups.ts';
+import { NO_RUN } from './collections/run-pool.ts';
 import type { GroupQueues } from './group-queues.ts';
-import { hasFewMessages } from './ready-groups.ts';
 import { isDense, passRemoved } from './removed-records.ts';
-import { NO_RUN } from './run-pool.ts';
 
 const MESSAGE_TAG = 0x7a;
 

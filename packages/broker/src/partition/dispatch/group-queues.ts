@@ -7,14 +7,14 @@ import {
   FLAGS_BLOCKING,
 } from '../state/subscription-rows.ts';
 import { ActiveGroup, type GroupPhase } from './active-group.ts';
+import { DelayHeap } from './collections/delay-heap.ts';
+import { isQuiet, ReadyGroups } from './collections/ready-groups.ts';
+import { NO_RUN, type RunPool } from './collections/run-pool.ts';
 import type { ConsumerAttachment } from './consumer-attachment.ts';
-import { DelayHeap } from './delay-heap.ts';
 import { KeyQueue } from './key-queue.ts';
 import { Lease } from './lease.ts';
 import { LeaseDeadlines } from './lease-deadlines.ts';
-import { isQuiet, ReadyGroups } from './ready-groups.ts';
 import { missesRemoved } from './removed-records.ts';
-import { NO_RUN, type RunPool } from './run-pool.ts';
 import { clearSuspicion } from './suspects.ts';
 import type { UncommittedProgress, UncommittedProgressOptions } from './uncommitted-progress.ts';
 

@@ -1,4 +1,4 @@
-import { NumberQueue } from './number-queue.ts';
+import { NumberQueue } from './collections/queues.ts';
 
 /**
  * Keys of groups, first in, first out, but urgent ones before the others. One that waits already is

@@ -2,10 +2,10 @@ import type { ConsumerEvent, LeaseLossReason, ResumedLease } from '../../contrac
 import { groupAt } from '../state/former-groups.ts';
 import { FLAG_BEHIND, FLAG_PARKED, FLAG_REWOUND, FLAGS_BLOCKING } from '../state/subscription-rows.ts';
 import type { ActiveGroup } from './active-group.ts';
+import { NO_RUN } from './collections/run-pool.ts';
 import type { ConsumerAttachment } from './consumer-attachment.ts';
 import type { GroupQueues } from './group-queues.ts';
 import type { Lease } from './lease.ts';
-import { NO_RUN } from './run-pool.ts';
 import { noteInHand } from './suspects.ts';
 
 /** What the recovery works with. */

@@ -18,6 +18,7 @@ import type {
   SubscriptionId,
   SubscriptionView,
 } from '../../contracts/subscription.ts';
+import { SubscriptionMeter } from '../admin/subscription-meter.ts';
 import type { LogReader } from '../read/log-reader.ts';
 import type { PartitionState } from '../state/partition-state.ts';
 import { encodePosition } from '../state/subscription-command.ts';
@@ -25,7 +26,6 @@ import { hasWork } from '../state/subscription-state.ts';
 import type { ConsumerAttachment } from './consumer-attachment.ts';
 import type { SubscriptionLimits } from './limits.ts';
 import { SubscriptionDispatcher } from './subscription-dispatcher.ts';
-import { SubscriptionMeter } from './subscription-meter.ts';
 
 /** What a partition's subscriptions need. */
 export interface PartitionSubscriptionsOptions {

@@ -9,10 +9,10 @@ import {
 } from '@seriatim/protocol';
 import { FLAG_DEAD_LETTERING, FLAG_PARKED, FLAG_SUSPECT } from '../state/subscription-rows.ts';
 import type { ActiveGroup } from './active-group.ts';
+import { isQuiet } from './collections/ready-groups.ts';
 import type { ConsumerAttachment, SettlementResult, SettlementRow } from './consumer-attachment.ts';
 import type { GroupQueues } from './group-queues.ts';
 import type { Lease } from './lease.ts';
-import { isQuiet } from './ready-groups.ts';
 
 /** SKIP in the API's PoisonPolicy. */
 const POLICY_SKIP = 1;

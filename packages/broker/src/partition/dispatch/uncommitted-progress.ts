@@ -1,8 +1,8 @@
 import type { Fate } from '@seriatim/multiraft';
 import { encodeProgress, type Totals } from '../state/subscription-command.ts';
 import { FLAG_DEAD_LETTERING, type Row, type SubscriptionRows } from '../state/subscription-rows.ts';
+import type { OffsetWindow } from './collections/offset-window.ts';
 import type { ConsumerAttachment } from './consumer-attachment.ts';
-import type { OffsetWindow } from './offset-window.ts';
 import type { SubscriptionDispatcherOptions } from './subscription-dispatcher.ts';
 
 /** Milliseconds before a command that Raft refused is proposed again. */

@@ -5,7 +5,7 @@
 
 import { knownRow } from '../../../src/partition/admin/group-standing.ts';
 import type { ActiveGroup } from '../../../src/partition/dispatch/active-group.ts';
-import { NO_RUN, type RunList } from '../../../src/partition/dispatch/run-pool.ts';
+import { NO_RUN, type RunList } from '../../../src/partition/dispatch/collections/run-pool.ts';
 import type { SubscriptionDispatcher } from '../../../src/partition/dispatch/subscription-dispatcher.ts';
 import { FLAG_BEHIND, FLAG_SUSPECT, FLAGS_BLOCKING } from '../../../src/partition/state/subscription-rows.ts';
 

@@ -1,25 +1,25 @@
 import type { Clock, Shard } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
-import type { KeptMessages } from '../../contracts/consume.ts';
-import { timeAgo } from '../../contracts/node-time.ts';
-import type { RetentionChange, RetentionPreview } from '../../contracts/partition.ts';
-import type { SubscriptionDefinitions, SubscriptionId } from '../../contracts/subscription.ts';
-import { neededFrom } from '../admin/needed-records.ts';
-import { positionPreview } from '../admin/position-preview.ts';
-import type { PartitionSubscriptions } from '../dispatch/partition-subscriptions.ts';
-import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
-import { WaitingGroups } from '../dispatch/waiting-groups.ts';
-import type { RecordSource } from '../read/record-source.ts';
-import { encodeRemoveBefore } from '../state/command.ts';
-import type { PartitionState } from '../state/partition-state.ts';
-import { FutureStamps } from './future-stamps.ts';
+import type { KeptMessages } from '../../../contracts/consume.ts';
+import { timeAgo } from '../../../contracts/node-time.ts';
+import type { RetentionChange, RetentionPreview } from '../../../contracts/partition.ts';
+import type { SubscriptionDefinitions, SubscriptionId } from '../../../contracts/subscription.ts';
+import { FutureStamps } from '../../append/future-stamps.ts';
 import {
   decideRetention,
   keptMessages,
   type RetentionCut,
   type RetentionLimits,
   yieldToDisk,
-} from './retention.ts';
+} from '../../append/retention.ts';
+import type { PartitionSubscriptions } from '../../dispatch/partition-subscriptions.ts';
+import type { SubscriptionDispatcher } from '../../dispatch/subscription-dispatcher.ts';
+import type { RecordSource } from '../../read/record-source.ts';
+import { encodeRemoveBefore } from '../../state/command.ts';
+import type { PartitionState } from '../../state/partition-state.ts';
+import { neededFrom } from '../needed-records.ts';
+import { positionPreview } from '../position-preview.ts';
+import { WaitingGroups } from './waiting-groups.ts';
 
 /** After an operator's action, consumers have one retention period, and at least this long. */
 const GRACE_MILLISECONDS_MIN = 60_000;

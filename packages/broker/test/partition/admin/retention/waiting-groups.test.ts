@@ -1,14 +1,23 @@
 import { POISON_POLICY_SKIP } from '@seriatim/protocol';
 import { describe, expect, it, vi } from 'vitest';
-import { retentionFindings } from '../../../src/api/admin/findings.ts';
-import type { TopicId } from '../../../src/contracts/cluster.ts';
-import type { GroupAction, SubscriptionId } from '../../../src/contracts/subscription.ts';
-import { WaitingGroups } from '../../../src/partition/dispatch/waiting-groups.ts';
-import { SubscriptionProgress } from '../../../src/partition/state/subscription-progress.ts';
-import { MovingTopic } from '../moves/moving-topic.ts';
-import type { Setup } from '../setup.ts';
-import type { FakeConsumer } from './fake-consumer.ts';
-import { consumer, nextLeader, pass, pin, produce, progress, subscribed, turn } from './subscribed.ts';
+import { retentionFindings } from '../../../../src/api/admin/findings.ts';
+import type { TopicId } from '../../../../src/contracts/cluster.ts';
+import type { GroupAction, SubscriptionId } from '../../../../src/contracts/subscription.ts';
+import { WaitingGroups } from '../../../../src/partition/admin/retention/waiting-groups.ts';
+import { SubscriptionProgress } from '../../../../src/partition/state/subscription-progress.ts';
+import type { FakeConsumer } from '../../dispatch/fake-consumer.ts';
+import {
+  consumer,
+  nextLeader,
+  pass,
+  pin,
+  produce,
+  progress,
+  subscribed,
+  turn,
+} from '../../dispatch/subscribed.ts';
+import { MovingTopic } from '../../moves/moving-topic.ts';
+import type { Setup } from '../../setup.ts';
 
 const ID = 1 as SubscriptionId;
 const ACTOR = { who: '', why: '' };

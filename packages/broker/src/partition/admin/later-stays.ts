@@ -2,8 +2,8 @@ import type { Clock } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import type { PartitionMoves, StaySize } from '../../contracts/move.ts';
 import type { Actor, SubscriptionId } from '../../contracts/subscription.ts';
+import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import type { PartitionState } from '../state/partition-state.ts';
-import type { SubscriptionDispatcher } from './subscription-dispatcher.ts';
 
 /** Time for another partition to answer, milliseconds. */
 const ANSWER_MILLISECONDS = 2_000;

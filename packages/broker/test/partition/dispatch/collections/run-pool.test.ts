@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { NO_RUN, RunPool } from '../../../src/partition/dispatch/run-pool.ts';
+import { NO_RUN, RunPool } from '../../../../src/partition/dispatch/collections/run-pool.ts';
 
 const KIBIBYTE = 1_024;
 

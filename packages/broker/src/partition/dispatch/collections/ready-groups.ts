@@ -1,6 +1,6 @@
-import type { ActiveGroup } from './active-group.ts';
-import type { GroupQueuesOptions } from './group-queues.ts';
-import { NumberQueue } from './number-queue.ts';
+import type { ActiveGroup } from '../active-group.ts';
+import type { GroupQueuesOptions } from '../group-queues.ts';
+import { NumberQueue } from './queues.ts';
 
 /** After this many quiet groups in a row, a busy group has its turn. */
 const QUIET_IN_A_ROW_MAX = 8;

@@ -1,4 +1,4 @@
-import { invariant } from '../state/invariant.ts';
+import { invariant } from '../../state/invariant.ts';
 
 const CAPACITY_AT_FIRST = 1024;
 

@@ -1,9 +1,9 @@
 import { addCause, largestCauses } from '../../contracts/causes.ts';
 import type { CauseFigures, SubscriptionFigures } from '../../contracts/repair.ts';
-import { eachParked } from '../admin/parked-groups.ts';
-import { stuckGroups } from './stuck-groups.ts';
-import type { SubscriptionDispatcher } from './subscription-dispatcher.ts';
-import { subscriptionLag } from './subscription-lag.ts';
+import { stuckGroups } from '../dispatch/stuck-groups.ts';
+import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
+import { subscriptionLag } from '../dispatch/subscription-lag.ts';
+import { eachParked } from './parked-groups.ts';
 
 const CAUSES_MAX = 50;
 /** Finding the oldest message may read the disk, so it is done only this often. */

@@ -1,11 +1,11 @@
 import { RefusalError } from '@seriatim/protocol';
-import type { SubscriptionId } from '../../contracts/subscription.ts';
-import { FirstItems } from '../admin/first-items.ts';
-import { hasContinued } from '../admin/needed-records.ts';
-import { isSettled } from '../admin/remainders.ts';
-import { letsContinue } from '../state/subscription-progress.ts';
-import { FLAG_BEHIND, FLAGS_BLOCKING, type SubscriptionRows } from '../state/subscription-rows.ts';
-import type { SubscriptionDispatcher } from './subscription-dispatcher.ts';
+import type { SubscriptionId } from '../../../contracts/subscription.ts';
+import type { SubscriptionDispatcher } from '../../dispatch/subscription-dispatcher.ts';
+import { letsContinue } from '../../state/subscription-progress.ts';
+import { FLAG_BEHIND, FLAGS_BLOCKING, type SubscriptionRows } from '../../state/subscription-rows.ts';
+import { FirstItems } from '../first-items.ts';
+import { hasContinued } from '../needed-records.ts';
+import { isSettled } from '../remainders.ts';
 
 /** Heads that one refresh reads. Until the others are read, retention keeps more than it must. */
 const HEADS_AT_ONCE = 16;

@@ -1,5 +1,5 @@
 import { ownBytes } from '@seriatim/multiraft';
-import { skipMessages } from '../state/field-walk.ts';
+import { skipMessages } from '../../state/field-walk.ts';
 
 /** End of a list. */
 export const NO_RUN = -1;
