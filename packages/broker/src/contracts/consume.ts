@@ -1,7 +1,7 @@
 /**
- * How partitions and the front door work together to consume. Deliveries and settlements are
- * columns, without an object per message. See subscription-contracts.ts for definitions and
- * administration, and docs/subscriptions.md for how it works.
+ * How partitions and the API work together to consume. Deliveries and settlements are columns,
+ * without an object per message. See subscription.ts for definitions and administration, and
+ * docs/subscriptions.md for how it works.
  */
 
 import type { ErrorCode, RefusalError } from '@seriatim/protocol';
@@ -100,7 +100,7 @@ export type ConsumerEvent =
   | { readonly type: 'leadership-ended' };
 
 /**
- * The front door's side of an attachment. The partition never calls it during a call of an
+ * The API's side of an attachment. The partition never calls it during a call of an
  * {@link Attachment} method.
  */
 export interface ConsumerSink {
@@ -163,7 +163,7 @@ export interface LastAnswers {
 export interface Attachment {
   /** True while a new leader waits for this consumer to name its leases. */
   readonly awaitsResume: boolean;
-  /** Credit was granted or the stream drained: look for work again. */
+  /** Credit was granted or the stream's write buffer has emptied: look for work again. */
   creditGranted(): void;
   /**
    * Handles rows in order; each is answered by {@link ConsumerSink.settled} exactly once, unless
@@ -251,7 +251,7 @@ export interface PartitionDispatch {
 }
 
 /**
- * A message that the SKIP policy moves to the dead-letter topic. Everything in it comes from
+ * A message that the SKIP policy sends to the dead-letter topic. Everything in it comes from
  * replicated state, so a repeated letter has the same bytes.
  */
 export interface DeadLetter {
@@ -264,7 +264,8 @@ export interface DeadLetter {
   /** Store nothing. A letter that would be stored is refused with SEQUENCE_CONFLICT. */
   readonly probe?: boolean;
   /**
-   * Original Message, without tag and length. The writer adds the headers `seriatim-dead-letter-…`.
+   * The original Message, without tag and length. The writer adds the headers
+   * `seriatim-dead-letter-…`.
    */
   readonly message: Uint8Array;
   readonly origin: {

@@ -10,6 +10,12 @@ export interface GroupRoute {
   readonly routeEpoch: number;
 }
 
+/** A subscription between two resets. */
+export interface SubscriptionGeneration {
+  readonly id: SubscriptionId;
+  readonly generation: number;
+}
+
 /** One stay of a group in a partition, and how many messages the group got there. */
 export interface StaySize {
   readonly partition: number;
@@ -52,11 +58,7 @@ export interface PartitionMoves {
    * operator, or may have done so since then. Older nodes ignore it, and so keep more messages.
    */
   remainders(
-    subscription: {
-      readonly id: SubscriptionId;
-      readonly generation: number;
-      readonly waitedSince?: number;
-    } | null,
+    subscription: (SubscriptionGeneration & { readonly waitedSince?: number }) | null,
     groups: readonly GroupRoute[],
     deadline: number,
   ): Promise<readonly Remainder[]>;
@@ -70,7 +72,7 @@ export interface PartitionMoves {
    * still wait for an earlier partition. May be repeated. Since feature level 8.
    */
   discardStay(
-    subscription: { readonly id: SubscriptionId; readonly generation: number },
+    subscription: SubscriptionGeneration,
     route: GroupRoute,
     actor: Actor,
     deadline: number,

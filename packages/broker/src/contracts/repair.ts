@@ -1,4 +1,4 @@
-/** What the repair desk needs of partitions. */
+/** What a repair needs of partitions. */
 import type { Cause, SubscriptionSummary } from '@seriatim/protocol';
 import type { KeptMessages } from './consume.ts';
 

@@ -1,6 +1,7 @@
 /** Wires a partition's replica: state, leader, reader, retention, around one shard. */
+
 import type { Clock, Leadership, Shard, ShardId, StateMachine } from '@seriatim/multiraft';
-import { RefusalError, type TopicSettings } from '@seriatim/protocol';
+import { RefusalError } from '@seriatim/protocol';
 import type {
   AppendAnswer,
   AppendBatch,
@@ -10,8 +11,7 @@ import type {
   WriterOpening,
   WriterPosition,
 } from '../contracts/cluster.ts';
-import type { DeadLetterWriter, PartitionDispatch } from '../contracts/consume.ts';
-import type { PartitionMoves } from '../contracts/move.ts';
+import type { PartitionDispatch } from '../contracts/consume.ts';
 import type {
   GroupStatus,
   Partition,
@@ -20,91 +20,40 @@ import type {
   RetentionPreview,
   StayStatus,
 } from '../contracts/partition.ts';
-import type { SubscriptionDefinitions } from '../contracts/subscription.ts';
+import type { SubscriptionDefinitions, SubscriptionId } from '../contracts/subscription.ts';
 import { GroupAdministration } from './admin/group-administration.ts';
 import { RetentionCheck } from './admin/retention/retention-check.ts';
+import { SubscriptionMeter } from './admin/subscription-meter.ts';
 import { GroupExpiry } from './append/group-expiry.ts';
 import { PartitionLeader } from './append/partition-leader.ts';
-import { type PartitionRoutes, UnusedRoutes } from './append/unused-routes.ts';
+import { notLeading } from './append/proposed.ts';
+import { UnusedRoutes } from './append/unused-routes.ts';
 import { WriterOpener } from './append/writer-opener.ts';
 import { defaultSubscriptionLimits, type SubscriptionLimits } from './dispatch/limits.ts';
 import { PartitionSubscriptions } from './dispatch/partition-subscriptions.ts';
 import { LogReader } from './read/log-reader.ts';
-import { readStretch } from './read/range-reader.ts';
+import { readRange } from './read/range-reader.ts';
 import type { RecordSource } from './read/record-source.ts';
 import { WatermarkWaiters } from './read/watermark-waiters.ts';
 import { defaultPartitionConfig, type PartitionConfig } from './state/config.ts';
-import { stayOf } from './state/group-stay.ts';
+import { stayOf } from './state/group-move.ts';
+import type { NodeServices, PartitionContext } from './state/partition-context.ts';
 import { PartitionState } from './state/partition-state.ts';
 
+/** The services without a default. {@link withDefaults} has the defaults of the others. */
+type Essential = 'topic' | 'partition' | 'clock' | 'settings' | 'clockTrusted' | 'diskHasRoom';
+type Optional<T> = { readonly [Field in keyof T]?: T[Field] | undefined };
+
 /** What a partition's replica is made of. */
-export interface PartitionOptions {
+export interface PartitionOptions
+  extends Pick<NodeServices, Essential>,
+    Optional<Omit<NodeServices, Essential>> {
   readonly shard: ShardId;
-  readonly topic: TopicId;
-  readonly partition: number;
-  readonly clock: Clock;
   readonly source: RecordSource;
-  /** The topic's current settings. */
-  readonly settings: () => TopicSettings;
-  /**
-   * Removes these routes of the topic. A route that has a newer epoch now stays. Default: all
-   * routes stay.
-   */
-  readonly removeRoutes?: ((routes: readonly OldRoute[]) => Promise<void>) | undefined;
-  /** Epoch of a group's route, as this node knows it; 0: it has none, which is the default. */
-  readonly routeEpochOf?: ((name: Uint8Array) => number) | undefined;
-  /** Partition of a group's route, as this node knows it; -1: it has none, which is the default. */
-  readonly routePartitionOf?: ((name: Uint8Array) => number) | undefined;
-  /** The routes that lead to this partition. Default: none. */
-  readonly routes?: PartitionRoutes | undefined;
-  /** True when the cluster has the feature level of safeguards. Default: false. */
-  readonly hasSafeguards?: (() => boolean) | undefined;
-  /** Groups of the topic that have a route. Default: none. */
-  readonly routeCount?: (() => number) | undefined;
-  /** The leader of any partition of the topic, for groups that move. Default: none can be asked. */
-  readonly movesOf?: ((partition: number) => PartitionMoves) | undefined;
-  /** Called after each search for unused groups with its duration in milliseconds. */
-  readonly onCleanup?: ((milliseconds: number) => void) | undefined;
-  /** False while no majority of the nodes agrees on the time. Retention then ignores age. */
-  readonly clockTrusted: () => boolean;
-  /**
-   * False while this node's disk is too full for new records. Appends are then refused with
-   * DISK_FULL.
-   */
-  readonly diskHasRoom: () => boolean;
-  /**
-   * False while appends would be refused even if all nodes ran. Only then does retention give up
-   * waiting messages. Default: `diskHasRoom`.
-   */
-  readonly majorityHasRoom?: (() => boolean) | undefined;
-  /**
-   * Resolves when `settings` and `definitions` are current, or rejects with a RefusalError.
-   * Retention by age waits for that. Default: they always are.
-   */
-  readonly catchUp?: ((deadline: number) => Promise<void>) | undefined;
   /** Opens the shard around the state machine: `spec => host.open(...)`. */
   readonly openShard: (stateMachine: StateMachine) => Promise<Shard>;
-  /** Default: there are no subscriptions. */
-  readonly definitions?: SubscriptionDefinitions | undefined;
-  /** Default: no dead letter can be written, so its group waits. */
-  readonly deadLetters?: DeadLetterWriter | undefined;
-  readonly config?: PartitionConfig;
   readonly subscriptionLimits?: SubscriptionLimits;
 }
-
-const NO_SUBSCRIPTIONS: SubscriptionDefinitions = {
-  subscriptions: () => [],
-  subscription: () => undefined,
-  subscriptionById: () => undefined,
-  wasDeleted: () => false,
-  subscriptionActions: () => [],
-  onSubscriptionChange: () => {},
-};
-const noMoves = (): never => {
-  throw new RefusalError('NOT_READY', 'other partitions can not be asked here');
-};
-const NO_ROUTES: PartitionRoutes = { partition: 0, count: () => 0, list: () => [] };
-const NO_DEAD_LETTERS: DeadLetterWriter = { write: () => Promise.resolve({ type: 'retry' }) };
 
 /** An open partition. The node that opened it closes it. */
 export interface OpenPartition extends Partition {
@@ -129,7 +78,7 @@ class LocalPartition implements OpenPartition {
   readonly state: PartitionState;
   readonly administration: GroupAdministration;
   readonly #subscriptions: PartitionSubscriptions;
-  readonly #options: PartitionOptions;
+  readonly #clock: Clock;
   readonly #config: PartitionConfig;
   readonly #waiters: WatermarkWaiters;
   readonly #log: LogReader;
@@ -143,75 +92,56 @@ class LocalPartition implements OpenPartition {
   #closed = false;
 
   constructor(options: PartitionOptions) {
-    this.#options = options;
+    const services = withDefaults(options);
+    const { clock, config } = services;
+    const { source, subscriptionLimits: limits = defaultSubscriptionLimits } = options;
+    const state = new PartitionState({ tailBytesMax: config.tailBytesMax, now: () => clock.now() });
     this.topic = options.topic;
     this.partition = options.partition;
-    this.#config = options.config ?? defaultPartitionConfig;
-    const { clock, source } = options;
-    const config = this.#config;
-    this.state = new PartitionState({
-      tailBytesMax: config.tailBytesMax,
-      now: () => clock.now(),
-    });
+    this.state = state;
+    this.#clock = clock;
+    this.#config = config;
     this.#waiters = new WatermarkWaiters(config.waitersMax);
-    this.#log = new LogReader(this.state, source, clock);
+    this.#log = new LogReader(state, source, clock);
     // The shard is opened with the state machine, so it does not exist yet. Nothing uses it before
     // this replica leads.
-    const shard: Pick<Shard, 'propose' | 'read' | 'leadsForSure'> = {
+    const shard: PartitionContext['shard'] = {
       propose: (data, settle) => this.shard.propose(data, settle),
       read: (done) => this.shard.read(done),
       leadsForSure: () => this.shard.leadsForSure(),
     };
-    const { diskHasRoom } = options;
-    const { state } = this;
+    const context = { ...services, state, shard, limits, log: this.#log };
+
     const onOldRoutes = (routes: readonly OldRoute[]): void => this.#expiry.removeRoutes(routes);
-    this.#leader = new PartitionLeader({ shard, state, clock, config, diskHasRoom, onOldRoutes });
-    const { hasSafeguards = () => false, routes = NO_ROUTES } = options;
-    const unusedRoutes = new UnusedRoutes({ clock, state, leader: this.#leader, routes, onOldRoutes });
+    const leader = new PartitionLeader({ ...context, onOldRoutes });
+    const unusedRoutes = new UnusedRoutes({ ...context, leader, onOldRoutes });
     // A first message by such a route may be in the log behind the producer's fence.
     const close = (old: readonly OldRoute[]): void => void unusedRoutes.close(old);
-    this.#opener = new WriterOpener({ state, leader: this.#leader, clock, onOldRoutes: close });
-    this.#subscriptions = this.#subscribe(options, shard);
-    this.#expiry = new GroupExpiry({
-      clock,
-      state: this.state,
-      leader: this.#leader,
-      settings: options.settings,
-      clockTrusted: options.clockTrusted,
-      knowsEnd: hasSafeguards,
-      unusedRoutes,
-      inUse: (group) => this.#subscriptions.uses(group),
-      routeEpochOf: options.routeEpochOf ?? (() => 0),
-      routeCount: options.routeCount ?? (() => 0),
-      movesOf: options.movesOf ?? noMoves,
-      removeRoutes: options.removeRoutes ?? (async () => {}),
-      onRound: options.onCleanup ?? (() => {}),
+    const meter = new SubscriptionMeter();
+    const subscriptions = new PartitionSubscriptions({
+      ...context,
+      figuresOf: (dispatcher) => meter.figures(dispatcher),
+      keptFor: (subscription) => this.#retention.keptFor(subscription),
     });
-    this.administration = new GroupAdministration({
-      clock,
-      shard,
-      log: this.#log,
-      state: this.state,
-      subscriptions: this.#subscriptions,
-      leader: this.#leader,
-      partition: options.partition,
-      hasSafeguards,
-      routePartitionOf: options.routePartitionOf ?? (() => -1),
-      movesOf: options.movesOf ?? noMoves,
-    });
-    this.#retention = this.#retain(options, shard);
-    this.#listen();
+    const inUse = (group: number): boolean => subscriptions.uses(group);
+    const goesBack = (): boolean => this.administration.goesBack;
+    this.#leader = leader;
+    this.#subscriptions = subscriptions;
+    this.#opener = new WriterOpener({ ...context, leader, onOldRoutes: close });
+    this.#expiry = new GroupExpiry({ ...context, leader, unusedRoutes, inUse });
+    this.administration = new GroupAdministration({ ...context, leader, subscriptions });
+    this.#retention = new RetentionCheck({ ...context, source, subscriptions, goesBack });
+    this.#listen(source);
   }
 
-  #listen(): void {
-    const { source } = this.#options;
+  #listen(source: RecordSource): void {
     this.state.listen({
       advanced: () => {
         this.#waiters.advanced(this.state.nextOffset);
         this.#subscriptions.advanced();
       },
       sealed: () => this.#waiters.wakeAll(),
-      repositioned: (subscription) => this.#subscriptions.repositioned(subscription),
+      repositioned: (subscription) => this.#subscriptions.repositioned(subscription as SubscriptionId),
       forgotten: (groups) => this.#subscriptions.forgotten(groups),
       removed: (_lowWatermark, firstIndex) => source.removeBefore(firstIndex),
       restored: (firstIndex, nextOffset) => source.expect(firstIndex, nextOffset),
@@ -220,39 +150,6 @@ class LocalPartition implements OpenPartition {
         this.#leader.onLeadership(leadership);
         this.#subscriptions.onLeadership(leadership);
       },
-    });
-  }
-
-  #subscribe(
-    options: PartitionOptions,
-    shard: Pick<Shard, 'propose' | 'read' | 'leadsForSure'>,
-  ): PartitionSubscriptions {
-    const { clock, topic, partition } = options;
-    return new PartitionSubscriptions({
-      clock,
-      shard,
-      topic,
-      partition,
-      log: this.#log,
-      definitions: options.definitions ?? NO_SUBSCRIPTIONS,
-      deadLetters: options.deadLetters ?? NO_DEAD_LETTERS,
-      state: this.state,
-      limits: options.subscriptionLimits ?? defaultSubscriptionLimits,
-      movesOf: options.movesOf ?? noMoves,
-      keptFor: (subscription) => this.#retention.keptFor(subscription),
-    });
-  }
-
-  #retain(options: PartitionOptions, shard: Pick<Shard, 'propose'>): RetentionCheck {
-    return new RetentionCheck({
-      ...options,
-      shard,
-      state: this.state,
-      subscriptions: this.#subscriptions,
-      definitions: options.definitions ?? NO_SUBSCRIPTIONS,
-      majorityHasRoom: options.majorityHasRoom ?? options.diskHasRoom,
-      catchUp: options.catchUp ?? (async () => {}),
-      goesBack: () => this.administration.goesBack,
     });
   }
 
@@ -294,10 +191,10 @@ class LocalPartition implements OpenPartition {
   }
 
   confirmedHighWatermark(deadline: number): Promise<Offset> {
-    const { clock } = this.#options;
+    const clock = this.#clock;
     return new Promise((resolve, reject) => {
       if (this.#closed || this.#leadership?.leads !== true) {
-        reject(new RefusalError('NOT_LEADER', 'this replica does not lead the partition; ask its leader'));
+        reject(notLeading());
         return;
       }
       const cancel = clock.after(Math.max(0, deadline - clock.now()), () => {
@@ -305,17 +202,15 @@ class LocalPartition implements OpenPartition {
       });
       this.shard.read((confirmed) => {
         cancel();
+        const lost = 'leadership was lost before it was confirmed; ask the new leader';
         if (confirmed) resolve(this.highWatermark);
-        else
-          reject(
-            new RefusalError('NOT_LEADER', 'leadership was lost before it was confirmed; ask the new leader'),
-          );
+        else reject(new RefusalError('NOT_LEADER', lost));
       });
     });
   }
 
   read(offset: Offset, bytesMax: number, group: string | null, routeEpoch?: number): Promise<RecordStretch> {
-    return readStretch(this.#log, offset, bytesMax, group, this.#config.scanBytesMax, routeEpoch);
+    return readRange(this.#log, offset, bytesMax, group, this.#config.scanBytesMax, routeEpoch);
   }
 
   stay(group: string, routeEpoch: number): StayStatus {
@@ -361,9 +256,42 @@ class LocalPartition implements OpenPartition {
 
   #scheduleRetention(): void {
     if (this.#closed) return;
-    this.#cancelRetention = this.#options.clock.after(this.#config.retentionIntervalMilliseconds, () => {
+    this.#cancelRetention = this.#clock.after(this.#config.retentionIntervalMilliseconds, () => {
       void this.#retention.run();
       this.#scheduleRetention();
     });
   }
+}
+
+const NO_SUBSCRIPTIONS: SubscriptionDefinitions = {
+  subscriptions: () => [],
+  subscription: () => undefined,
+  subscriptionById: () => undefined,
+  wasDeleted: () => false,
+  subscriptionActions: () => [],
+  onSubscriptionChange: () => {},
+};
+
+/** The defaults describe a partition alone: it has no routes, subscriptions or other partitions. */
+function withDefaults(options: PartitionOptions): NodeServices {
+  return {
+    ...options,
+    config: options.config ?? defaultPartitionConfig,
+    definitions: options.definitions ?? NO_SUBSCRIPTIONS,
+    deadLetters: options.deadLetters ?? { write: () => Promise.resolve({ type: 'retry' }) },
+    routes: options.routes ?? { partition: 0, count: () => 0, list: () => [] },
+    routeCount: options.routeCount ?? (() => 0),
+    routeEpochOf: options.routeEpochOf ?? (() => 0),
+    routePartitionOf: options.routePartitionOf ?? (() => -1),
+    removeRoutes: options.removeRoutes ?? (async () => {}),
+    movesOf: options.movesOf ?? noMoves,
+    hasSafeguards: options.hasSafeguards ?? (() => false),
+    onCleanup: options.onCleanup ?? (() => {}),
+    majorityHasRoom: options.majorityHasRoom ?? options.diskHasRoom,
+    catchUp: options.catchUp ?? (async () => {}),
+  };
+}
+
+function noMoves(): never {
+  throw new RefusalError('NOT_READY', 'other partitions can not be asked here');
 }

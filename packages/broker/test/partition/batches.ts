@@ -70,7 +70,7 @@ export function batch(
   };
 }
 
-/** Contents of the messages in stretches of body, group and value in one. */
+/** Contents of the messages in parts of a body, group and value in one. */
 export function contents(body: readonly Uint8Array[]): string[] {
   const bytes = Buffer.concat(body);
   const found: string[] = [];

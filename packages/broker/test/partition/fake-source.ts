@@ -1,7 +1,8 @@
 import type { Entry } from '@seriatim/raft';
-import type { EntriesFound, RecordSource, SegmentView } from '../../src/partition/read/record-source.ts';
+import type { RecordSource, SegmentView } from '../../src/partition/read/record-source.ts';
 import { AppendHeader } from '../../src/partition/state/append-header.ts';
 import { COMMAND_APPEND, commandKind } from '../../src/partition/state/command.ts';
+import type { EntriesFound } from '../../src/partition/state/memory-tail.ts';
 import type { FakeShard } from './fake-shard.ts';
 
 /** Committed entries of a fake shard as if they lay in segments. */

@@ -142,16 +142,16 @@ function step(setup: Setup, lanes: Lanes, [operation, a, b]: Step): void {
 async function readAll({ partition }: Setup) {
   const records: { content: string; offset: number; sequence: number }[] = [];
   for (let next = 0 as Offset; next < partition.highWatermark; ) {
-    const stretch = await partition.read(next, 50, null);
-    const found = contents(stretch.body);
-    stretch.runLengths.forEach((length, run) => {
+    const range = await partition.read(next, 50, null);
+    const found = contents(range.body);
+    range.runLengths.forEach((length, run) => {
       for (let n = 0; n < length; n++) {
         const content = found.shift() ?? '';
-        const sequence = (stretch.runSequences[run] ?? 0) + n;
-        records.push({ content, offset: (stretch.runOffsets[run] ?? 0) + n, sequence });
+        const sequence = (range.runSequences[run] ?? 0) + n;
+        records.push({ content, offset: (range.runOffsets[run] ?? 0) + n, sequence });
       }
     });
-    next = stretch.nextOffset;
+    next = range.nextOffset;
   }
   return records;
 }

@@ -8,7 +8,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Offset } from '../../src/contracts/cluster.ts';
 import { segmentSource } from '../../src/node/disk/segment-source.ts';
 import { LogReader } from '../../src/partition/read/log-reader.ts';
-import { readStretch } from '../../src/partition/read/range-reader.ts';
+import { readRange } from '../../src/partition/read/range-reader.ts';
 import { PartitionState } from '../../src/partition/state/partition-state.ts';
 import { RealClock } from '../../src/runtime/real-clock.ts';
 import { batch, contents } from './batches.ts';
@@ -68,15 +68,15 @@ describe('a partition whose records lie in real segments', () => {
     }
     const source = segmentSource(store.segments, SHARD);
     const log = new LogReader(state, source, new RealClock());
-    const stretchAt = (offset: number, group: string | null) =>
-      readStretch(log, offset as Offset, 700, group, 1_000_000);
+    const rangeAt = (offset: number, group: string | null) =>
+      readRange(log, offset as Offset, 700, group, 1_000_000);
     const read = async (offset: number, group: string | null): Promise<string[]> => {
       const found: string[] = [];
       for (let next = offset; next < state.nextOffset; ) {
-        const stretch = await stretchAt(next, group);
-        expect(stretch.nextOffset).toBeGreaterThan(next);
-        found.push(...contents(stretch.body).map((content) => content.replaceAll('.', '')));
-        next = stretch.nextOffset;
+        const range = await rangeAt(next, group);
+        expect(range.nextOffset).toBeGreaterThan(next);
+        found.push(...contents(range.body).map((content) => content.replaceAll('.', '')));
+        next = range.nextOffset;
       }
       return found;
     };
@@ -95,7 +95,7 @@ describe('a partition whose records lie in real segments', () => {
     await store.checkpoint(SHARD, 1 as ReplicaId, meta, state.image());
     source.removeBefore((views[2]?.lastIndex ?? 0) + 1);
     await expect.poll(() => source.segments().length).toBe(views.length - 3);
-    await expect(stretchAt(0, null)).rejects.toMatchObject({ code: 'NOT_READY' });
+    await expect(rangeAt(0, null)).rejects.toMatchObject({ code: 'NOT_READY' });
     expect(await read(views[2]?.nextOffset ?? 0, null)).toEqual(everything.slice(views[2]?.nextOffset));
     await store.close();
   });

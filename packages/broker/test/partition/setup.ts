@@ -20,7 +20,7 @@ export interface Setup {
   readonly letters: DeadLetter[];
   letterResult: DeadLetterResult;
   /** Decides in place of {@link letterResult}. */
-  judgeLetter: ((letter: DeadLetter) => DeadLetterResult) | null;
+  answerLetter: ((letter: DeadLetter) => DeadLetterResult) | null;
   settings: TopicSettings;
   /** Routes that the partition had removed. */
   readonly removedRoutes: OldRoute[];
@@ -52,7 +52,7 @@ export async function setUp(
   const letters: DeadLetter[] = [];
   const holder = {
     letterResult: { type: 'stored' } as DeadLetterResult,
-    judgeLetter: null as Setup['judgeLetter'],
+    answerLetter: null as Setup['answerLetter'],
     settings: { ...DEFAULT_TOPIC_SETTINGS, ...settings },
     removedRoutes: [] as OldRoute[],
     routesFail: null as Error | null,
@@ -87,7 +87,7 @@ export async function setUp(
     deadLetters: {
       write: (letter) => {
         letters.push(letter);
-        return Promise.resolve(holder.judgeLetter?.(letter) ?? holder.letterResult);
+        return Promise.resolve(holder.answerLetter?.(letter) ?? holder.letterResult);
       },
     },
     subscriptionLimits: { ...defaultSubscriptionLimits, ...limits },

@@ -9,9 +9,9 @@ export const modelMutants: readonly Mutant[] = [
     name: 'a group that catches up is taken for ordinary one message early',
     edits: [
       {
-        file: 'broker/src/partition/dispatch/record-scan.ts',
-        find: 'if (group.readFrom >= end) group.phase =',
-        replace: 'if (group.readFrom >= end - 1) group.phase =',
+        file: 'broker/src/partition/dispatch/active-group.ts',
+        find: 'this.readFrom >= scanPosition ?',
+        replace: 'this.readFrom >= scanPosition - 1 ?',
       },
     ],
   },
@@ -31,8 +31,7 @@ export const modelMutants: readonly Mutant[] = [
       {
         file: 'broker/src/partition/dispatch/lease-recovery.ts',
         find: 'this.#deliverAgain(group, named.lastSequence);',
-        replace:
-          'if (named.tokenEpoch === groups.options.tokenEpoch) this.#deliverAgain(group, named.lastSequence);',
+        replace: 'if (named.tokenEpoch === tokenEpoch) this.#deliverAgain(group, named.lastSequence);',
       },
     ],
   },
@@ -42,7 +41,7 @@ export const modelMutants: readonly Mutant[] = [
       {
         file: 'broker/src/partition/dispatch/group-queues.ts',
         find: 'group.readAgainFrom(pool.offset[group.readAhead.first] as number);',
-        replace: "group.phase = 'catchUp';",
+        replace: 'group.leaveScan(); group.cancelRead();',
       },
     ],
   },
@@ -100,7 +99,7 @@ export const modelMutants: readonly Mutant[] = [
     name: 'a group reads by its index past the scan',
     edits: [
       {
-        file: 'broker/src/partition/dispatch/group-queues.ts',
+        file: 'broker/src/partition/dispatch/group-positions.ts',
         find: 'if (!group.empty && (group.next < window.floor || group.readFrom > window.end)) return;',
         replace: 'if (!group.empty && group.next < window.floor) return;',
       },
@@ -112,7 +111,7 @@ export const modelMutants: readonly Mutant[] = [
       {
         file: 'broker/src/partition/dispatch/record-scan.ts',
         find: 'if (run.offset >= window.end) break;',
-        replace: 'if (run.offset >= groups.options.state.nextOffset) break;',
+        replace: 'if (run.offset >= this.#options.state.nextOffset) break;',
       },
       {
         file: 'broker/src/partition/dispatch/record-scan.ts',
@@ -125,7 +124,7 @@ export const modelMutants: readonly Mutant[] = [
     name: 'settled messages are counted twice',
     edits: [
       {
-        file: 'broker/src/partition/dispatch/group-queues.ts',
+        file: 'broker/src/partition/dispatch/group-positions.ts',
         find: 'progress.done += settled;',
         replace: 'progress.done += settled + (settled > 2 ? 1 : 0);',
       },
@@ -201,7 +200,7 @@ export const modelMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'broker/src/partition/admin/group-operator.ts',
-        find: 'const stored = dispatcher.options.applied.rows.flagsOf(key) & FLAG_PAUSED;',
+        find: 'const stored = dispatcher.applied.rows.flagsOf(key) & FLAG_PAUSED;',
         replace: 'void dispatcher; void key; const stored = before.flags & FLAG_PAUSED;',
       },
     ],

@@ -20,7 +20,7 @@ export const consumerMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'broker/src/partition/dispatch/group-queues.ts',
-        find: 'this.markBehind(group);\n    this.#releaseReadAhead(group);\n    pool.releaseAll(group.inFlight);',
+        find: 'positions.markBehind(group);\n    this.#releaseReadAhead(group);\n    pool.releaseAll(group.inFlight);',
         replace: 'this.#releaseReadAhead(group);\n    pool.releaseAll(group.inFlight);',
       },
     ],
@@ -50,9 +50,9 @@ export const consumerMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'broker/src/partition/dispatch/settlements.ts',
-        find: 'this.fail(group, row.reason, delay, row.kind === SETTLEMENT_KIND_REJECT);',
+        find: 'this.#fail(group, row.reason, delay, row.kind === SETTLEMENT_KIND_REJECT);',
         replace:
-          'this.#groups.settleTo(group, row.sequence); this.fail(group, row.reason, delay, row.kind === SETTLEMENT_KIND_REJECT);',
+          'this.#options.positions.settleTo(group, row.sequence); this.#fail(group, row.reason, delay, row.kind === SETTLEMENT_KIND_REJECT);',
       },
     ],
   },
@@ -83,8 +83,7 @@ export const consumerMutants: readonly Mutant[] = [
       {
         file: 'broker/src/partition/dispatch/lease-recovery.ts',
         find: 'this.#deliverAgain(group, named.lastSequence);',
-        replace:
-          'if (named.tokenEpoch !== groups.options.tokenEpoch) this.#deliverAgain(group, named.lastSequence);',
+        replace: 'if (named.tokenEpoch !== tokenEpoch) this.#deliverAgain(group, named.lastSequence);',
       },
     ],
   },

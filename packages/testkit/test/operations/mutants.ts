@@ -87,7 +87,7 @@ export const mutants: readonly OperationMutant[] = [
     actions: 'poison,explain,retry,retentionByAge,wait,killConsumer',
     seed: 1,
     edits: edit(
-      'broker/src/partition/admin/needed-records.ts',
+      'broker/src/partition/admin/remainders.ts',
       'return noted.continuedAt >= since;',
       'return false;',
     ),
@@ -100,7 +100,7 @@ export const mutants: readonly OperationMutant[] = [
     edits: edit(
       'broker/src/partition/dispatch/group-intake.ts',
       '    cutBefore(run, state.lowWatermark);',
-      'if (!isDense(this.#groups, run.key)) cutBefore(run, state.lowWatermark);',
+      'if (!state.isDense(run.key)) cutBefore(run, state.lowWatermark);',
     ),
   },
   {
@@ -110,7 +110,7 @@ export const mutants: readonly OperationMutant[] = [
     seed: 1,
     edits: edit(
       'broker/src/partition/dispatch/record-scan.ts',
-      'if (this.#droppedTo < lowWatermark) dropRemoved(groups);',
+      'if (this.#droppedTo < lowWatermark) groups.dropRemoved();',
       '',
     ),
   },
@@ -132,8 +132,8 @@ export const mutants: readonly OperationMutant[] = [
     seed: 1,
     edits: edit(
       'broker/src/partition/open-partition.ts',
-      'knowsEnd: hasSafeguards,',
-      'knowsEnd: () => false,',
+      'leader, unusedRoutes, inUse }',
+      'leader, unusedRoutes, inUse, hasSafeguards: () => false }',
     ),
   },
   {

@@ -99,9 +99,9 @@ export const producerMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'broker/src/partition/append/run-checker.ts',
-        find: 'return verdict === VERDICT_TAKE ? this.#judgeExpectation(batch, run) : verdict;\n  }\n\n  #judgeNew',
+        find: 'return verdict === VERDICT_TAKE ? this.#checkExpectation(batch, run) : verdict;\n  }\n\n  #checkNew',
         replace:
-          'return verdict === VERDICT_REFUSE ? verdict : this.#judgeExpectation(batch, run);\n  }\n\n  #judgeNew',
+          'return verdict === VERDICT_REFUSE ? verdict : this.#checkExpectation(batch, run);\n  }\n\n  #checkNew',
       },
     ],
   },
@@ -157,12 +157,12 @@ export const producerMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'broker/src/partition/append/entry-planner.ts',
-        find: 'count(this.#judge.closing, closing, 1);',
+        find: 'count(this.#checker.closing, closing, 1);',
         replace: '',
       },
       {
         file: 'broker/src/partition/append/entry-planner.ts',
-        find: 'count(this.#judge.closingNames, closingNames, 1);',
+        find: 'count(this.#checker.closingNames, closingNames, 1);',
         replace: '',
       },
     ],

@@ -1,7 +1,17 @@
-import type { Clock, Shard } from '@seriatim/multiraft';
-import { RefusalError } from '@seriatim/protocol';
+import {
+  RefusalError,
+  SUBSCRIPTION_START_EARLIEST,
+  SUBSCRIPTION_START_LATEST,
+  SUBSCRIPTION_START_OFFSET,
+} from '@seriatim/protocol';
 import type { Offset } from '../../contracts/cluster.ts';
-import type { GroupRoute, PartitionMoves, Remainder, SealedGroups, StaySize } from '../../contracts/move.ts';
+import type {
+  GroupRoute,
+  Remainder,
+  SealedGroups,
+  StaySize,
+  SubscriptionGeneration,
+} from '../../contracts/move.ts';
 import type { GroupResult, PartitionPlan, PlannedGroup } from '../../contracts/repair.ts';
 import type {
   ActionRecord,
@@ -23,8 +33,8 @@ import { byLoad, type PartitionTraffic, SETTLED_MILLISECONDS } from '../../contr
 import { timeSlices } from '../../runtime/time-slices.ts';
 import type { PartitionLeader } from '../append/partition-leader.ts';
 import { proposed } from '../append/proposed.ts';
+import type { SubscriptionsContext } from '../dispatch/dispatch-context.ts';
 import { type PartitionSubscriptions, unknown } from '../dispatch/partition-subscriptions.ts';
-import { isHeadGone } from '../dispatch/removed-records.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import { subscriptionLag } from '../dispatch/subscription-lag.ts';
 import type { LogReader } from '../read/log-reader.ts';
@@ -36,37 +46,27 @@ import {
   requireInstalled,
   sealedRecords,
 } from '../state/group-move.ts';
-import type { PartitionState } from '../state/partition-state.ts';
 import { encodePosition } from '../state/subscription-command.ts';
 import { FLAG_PARKED, FLAG_PAUSED } from '../state/subscription-rows.ts';
 import { FirstItems } from './first-items.ts';
 import { explain } from './group-explanation.ts';
 import { GroupOperator } from './group-operator.ts';
 import { planRepair, repairGroups } from './group-repair.ts';
-import { keyOf } from './group-standing.ts';
-import { LaterStays, staysOf } from './later-stays.ts';
+import { isHeadGone, keyOf } from './group-standing.ts';
+import { LaterStays, type LaterStaysOptions, staysOf } from './later-stays.ts';
 import { positionPreview } from './position-preview.ts';
 import { remainderOf } from './remainders.ts';
-import { startOffset } from './start-offset.ts';
 
 /** Parked groups in one answer. */
 const PARKED_MAX = 1_000;
 const QUICK_RECORDS_MAX = 4_096;
 
 /** What administration needs. */
-export interface GroupAdministrationOptions {
-  readonly clock: Clock;
-  readonly shard: Pick<Shard, 'propose'>;
-  readonly log: LogReader;
-  readonly state: PartitionState;
+export interface GroupAdministrationOptions
+  extends Pick<SubscriptionsContext, 'limits' | 'log' | 'partition' | 'shard'>,
+    LaterStaysOptions {
   readonly subscriptions: PartitionSubscriptions;
   readonly leader: Pick<PartitionLeader, 'changeGroups'>;
-  /** This partition's number in the topic. */
-  readonly partition: number;
-  readonly hasSafeguards: () => boolean;
-  readonly routePartitionOf: (name: Uint8Array) => number;
-  /** The leader of any partition of the topic. */
-  readonly movesOf: (partition: number) => PartitionMoves;
 }
 
 /**
@@ -83,7 +83,7 @@ export class GroupAdministration implements PartitionAdministration {
   constructor(options: GroupAdministrationOptions) {
     this.#options = options;
     this.#openedAt = options.clock.now();
-    this.#later = new LaterStays({ ...options, isKnown: options.hasSafeguards });
+    this.#later = new LaterStays(options);
     this.#operator = new GroupOperator({ ...options, later: this.#later });
   }
 
@@ -153,7 +153,7 @@ export class GroupAdministration implements PartitionAdministration {
     return this.#by(deadline, async () => {
       const dispatcher = this.#dispatcher(subscription);
       const from = after === null ? -1 : this.#key(dispatcher, after);
-      const { rows } = dispatcher.options.applied;
+      const { rows } = dispatcher.applied;
       const keys = new FirstItems<number>(PARKED_MAX, (a, b) => a - b);
       await timeSlices(this.#options.clock).each(
         () => rows.count,
@@ -191,7 +191,9 @@ export class GroupAdministration implements PartitionAdministration {
     groupsMax: number,
     deadline: number,
   ): Promise<PartitionPlan> {
-    return this.#by(deadline, () => planRepair(this.#dispatcher(subscription), cause, groupsMax));
+    return this.#by(deadline, () =>
+      planRepair(this.#dispatcher(subscription), this.#options.partition, cause, groupsMax),
+    );
   }
 
   repair(
@@ -212,10 +214,10 @@ export class GroupAdministration implements PartitionAdministration {
   waitsFor(subscription: SubscriptionId, group: string, deadline: number): Promise<number | null> {
     return this.#by(deadline, async () => {
       const { state, movesOf } = this.#options;
-      const { id, generation } = this.#dispatcher(subscription).options.applied;
+      const { id, generation } = this.#dispatcher(subscription).applied;
       // The group may be on its way to yet another partition.
       const known = groupNumbers(state, group).at(-1) ?? -1;
-      const about = { id: id as SubscriptionId, generation };
+      const about = { id: id, generation };
       for (const { partition: earlier, routeEpoch } of known < 0 ? [] : state.records.stays(known)) {
         const [left] = await movesOf(earlier).remainders(about, [{ group, routeEpoch }], deadline);
         if (left === 'unsettled') return earlier;
@@ -255,7 +257,7 @@ export class GroupAdministration implements PartitionAdministration {
   }
 
   remainders(
-    subscription: { readonly id: SubscriptionId; readonly generation: number } | null,
+    subscription: SubscriptionGeneration | null,
     groups: readonly GroupRoute[],
     deadline: number,
   ): Promise<readonly Remainder[]> {
@@ -279,7 +281,7 @@ export class GroupAdministration implements PartitionAdministration {
   }
 
   discardStay(
-    { id, generation }: { readonly id: SubscriptionId; readonly generation: number },
+    { id, generation }: SubscriptionGeneration,
     route: GroupRoute,
     actor: Actor,
     deadline: number,
@@ -301,7 +303,7 @@ export class GroupAdministration implements PartitionAdministration {
         .filter(([group]) => names.has(group) && !former.has(group))
         .sort(([, left], [, right]) => byLoad(left, right))
         .slice(0, groupsMax)
-        .map(([group, rates]) => ({ group: Buffer.from(names.view(group)).toString('utf8'), ...rates }));
+        .map(([group, rates]) => ({ group: state.nameOf(group + 1), ...rates }));
       return { ...traffic.total(time), groups };
     });
   }
@@ -315,13 +317,13 @@ export class GroupAdministration implements PartitionAdministration {
     return this.#by(deadline, async () => {
       const dispatcher = this.#dispatcher(subscription);
       const found: ActionRecord[] = [];
-      const { actions } = dispatcher.options.applied;
+      const { actions } = dispatcher.applied;
       for (let at = actions.length - 1; at >= 0 && found.length < limit; at--) {
         const kept = actions[at];
         if (kept === undefined) continue;
         const { time, action, key, ended, sequence, who, why } = kept;
         // Each stay of a group has its own key, so only the name finds all of its actions.
-        const name = ended ?? dispatcher.groups.name(key);
+        const name = ended ?? dispatcher.state.nameOf(key);
         if (group === null || name === group) found.push({ time, action, group: name, sequence, who, why });
       }
       return found;
@@ -329,7 +331,7 @@ export class GroupAdministration implements PartitionAdministration {
   }
 
   async #parkedStatus(dispatcher: SubscriptionDispatcher, key: number): Promise<ParkedGroupStatus | null> {
-    const { rows } = dispatcher.options.applied;
+    const { rows } = dispatcher.applied;
     const at = rows.find(key);
     if (at < 0 || (rows.flags(at) & FLAG_PARKED) === 0) return null;
     const row = rows.row(at);
@@ -339,7 +341,7 @@ export class GroupAdministration implements PartitionAdministration {
     const isGone = head !== undefined && isHeadGone(key, row, head, this.#options.state.lowWatermark);
     const last = key === 0 ? row.settled + 1 : this.#options.state.records.lastSequence(key - 1);
     return {
-      group: dispatcher.groups.name(key),
+      group: dispatcher.state.nameOf(key),
       routeEpoch: row.routeEpoch,
       headSequence: row.settled + 1,
       headOffset: isGone ? row.next : (head?.offset ?? row.next),
@@ -354,7 +356,7 @@ export class GroupAdministration implements PartitionAdministration {
   #isPaused(key: number): boolean {
     const { state, subscriptions } = this.#options;
     return [...state.subscriptions.all()].some(({ id, rows }) => {
-      const proposedFlags = subscriptions.dispatcher(id as SubscriptionId)?.progress.rows.flagsOf(key) ?? 0;
+      const proposedFlags = subscriptions.dispatcher(id)?.progress.rows.flagsOf(key) ?? 0;
       return ((rows.flagsOf(key) | proposedFlags) & FLAG_PAUSED) !== 0;
     });
   }
@@ -400,4 +402,22 @@ export class GroupAdministration implements PartitionAdministration {
 
 function pinned(generation: number, floor: number): PinnedStart {
   return { generation, floor: floor as Offset };
+}
+
+/**
+ * Where a subscription begins: a start position as an offset of this partition. Rejects as
+ * LogReader.read.
+ */
+async function startOffset(start: StartPosition, log: LogReader): Promise<number> {
+  const { lowWatermark, nextOffset } = log.state;
+  switch (start.kind) {
+    case SUBSCRIPTION_START_EARLIEST:
+      return lowWatermark;
+    case SUBSCRIPTION_START_LATEST:
+      return nextOffset;
+    case SUBSCRIPTION_START_OFFSET:
+      return Math.min(Math.max(start.offset, lowWatermark), nextOffset);
+    default:
+      return log.offsetAtTime(start.time);
+  }
 }

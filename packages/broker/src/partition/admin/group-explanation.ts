@@ -13,10 +13,9 @@ import {
 } from '@seriatim/protocol';
 import { count } from '@seriatim/protocol/words';
 import type { GroupExplanation } from '../../contracts/subscription.ts';
-import { isHeadGone } from '../dispatch/removed-records.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import type { Row } from '../state/subscription-rows.ts';
-import { lastSequence, standingOf, stateOf } from './group-standing.ts';
+import { isHeadGone, standingOf, stateOf } from './group-standing.ts';
 
 /** A failed head, and which messages retention removed with it; empty: it is stored. */
 interface FailedHead {
@@ -30,14 +29,13 @@ export async function explain(dispatcher: SubscriptionDispatcher, key: number): 
   let row = await standingOf(dispatcher, key);
   // Other groups' messages leave gaps in the sequences of messages without a group. So only a read
   // shows whether one of them is left.
-  const mayBeDrained = key === 0 && stateOf(dispatcher, key, row) === GROUP_STATE_READY;
-  if (mayBeDrained && (await dispatcher.options.log.head(key, row.next)) === null)
-    row = { ...row, settled: lastSequence(dispatcher, key) };
+  const mayBeEmpty = key === 0 && stateOf(dispatcher, key, row) === GROUP_STATE_READY;
+  if (mayBeEmpty && (await dispatcher.log.head(key, row.next)) === null)
+    row = { ...row, settled: dispatcher.state.lastSequenceOf(key) };
   const head = row.failures === 0 ? NO_HEAD : await headOf(dispatcher, key, row);
   const state = stateOf(dispatcher, key, row);
   const group = dispatcher.groups.active.get(key);
-  const detail =
-    dispatcher.options.applied.rows.details.get(key) ?? dispatcher.progress.rows.details.get(key);
+  const detail = dispatcher.applied.rows.details.get(key) ?? dispatcher.progress.rows.details.get(key);
   const lease = state === GROUP_STATE_HELD ? (group?.lease ?? null) : null;
   const blocked =
     state === GROUP_STATE_PARKED || state === GROUP_STATE_PAUSED || state === GROUP_STATE_DEAD_LETTERING;
@@ -46,10 +44,10 @@ export async function explain(dispatcher: SubscriptionDispatcher, key: number): 
     state,
     sinceMs: lease?.since ?? (blocked || state === GROUP_STATE_DELAYED ? (detail?.time ?? 0) : 0),
     settledSequence: row.settled,
-    lastSequence: lastSequence(dispatcher, key),
+    lastSequence: dispatcher.state.lastSequenceOf(key),
     failures: row.failures,
     consumer: lease?.holder.identity.consumer ?? '',
-    tokenEpoch: lease === null ? 0 : dispatcher.options.tokenEpoch,
+    tokenEpoch: lease === null ? 0 : dispatcher.tokenEpoch,
     tokenCounter: lease?.counter ?? 0,
     deliveredSequence: lease === null ? 0 : Math.max(lease.group.lastFound, lease.resumedTo),
     untilMs: untilOf(dispatcher, key, state),
@@ -61,12 +59,12 @@ export async function explain(dispatcher: SubscriptionDispatcher, key: number): 
 
 /** The message that consumers get as the group's head. It is empty if it can't be read now. */
 async function headOf(dispatcher: SubscriptionDispatcher, key: number, row: Row): Promise<FailedHead> {
-  const { applied, log, state } = dispatcher.options;
+  const { applied, log, state } = dispatcher;
   const first = await log.head(key, row.next).catch(() => undefined);
   if (first === undefined || !isHeadGone(key, row, first, state.lowWatermark)) {
     return { message: applied.rows.replacements.get(key) ?? first?.message ?? NO_HEAD.message, removed: '' };
   }
-  const last = first === null ? lastSequence(dispatcher, key) : first.sequence - 1;
+  const last = first === null ? dispatcher.state.lastSequenceOf(key) : first.sequence - 1;
   const later = key === 0 ? 0 : last - row.settled - 1;
   return {
     ...NO_HEAD,
@@ -86,7 +84,7 @@ function nextAfterRemoval(dispatcher: SubscriptionDispatcher, state: number, rem
 
 /** When the state ends by itself, milliseconds since 1970; 0: it does not. */
 function untilOf(dispatcher: SubscriptionDispatcher, key: number, state: number): number {
-  const { clock } = dispatcher.options;
+  const { clock } = dispatcher;
   const wall = (monotonic: number): number =>
     Math.max(0, Math.round(clock.wallTime() + monotonic - clock.now()));
   switch (state) {

@@ -1,8 +1,8 @@
-import type { Clock, Shard } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import type { GroupRoute } from '../../contracts/move.ts';
 import type { Actor, GroupAction, GroupActionResult } from '../../contracts/subscription.ts';
 import { proposed } from '../append/proposed.ts';
+import type { SubscriptionsContext } from '../dispatch/dispatch-context.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import type { Head } from '../read/log-reader.ts';
 import { groupAt } from '../state/former-groups.ts';
@@ -25,16 +25,14 @@ import {
   removedOf,
   waiting,
 } from './group-outcome.ts';
-import { lastSequence, look, routeEpochOf, standingBy } from './group-standing.ts';
+import { look, standingBy } from './group-standing.ts';
 import type { LaterStays } from './later-stays.ts';
 
-/** How often an action reads a moving group before it gives up. */
+/** How often an action reads a group that keeps changing before it gives up. */
 const LOOKS_MAX = 20;
 
 /** What an operator's command needs. */
-export interface GroupOperatorOptions {
-  readonly shard: Pick<Shard, 'propose'>;
-  readonly clock: Clock;
+export interface GroupOperatorOptions extends Pick<SubscriptionsContext, 'clock' | 'limits' | 'shard'> {
   readonly later: LaterStays;
 }
 
@@ -78,7 +76,7 @@ export class GroupOperator {
     { group, routeEpoch }: GroupRoute,
     actor: Actor,
   ): Promise<number> {
-    const { applied, state } = dispatcher.options;
+    const { applied, state } = dispatcher;
     if (applied.generation !== generation) {
       throw new RefusalError('SUBSCRIPTION_NOT_READY', 'the subscription is being reset; try again');
     }
@@ -88,10 +86,10 @@ export class GroupOperator {
     const operation: Operation = { dispatcher, key, action, target: null, seen: null, ungrouped: null };
     return this.#whenSeen(operation, async (before) => {
       requireServing(dispatcher);
-      if (routeEpochOf(dispatcher, key) !== routeEpoch) return 0;
-      if (before.settled >= lastSequence(dispatcher, key)) return 0;
+      if (dispatcher.state.routeEpochOf(key) !== routeEpoch) return 0;
+      if (before.settled >= dispatcher.state.lastSequenceOf(key)) return 0;
       const isHeld = (dispatcher.groups.active.get(key)?.lease ?? null) !== null;
-      if (isHeld || !dispatcher.earlier.holdsBack({ key })) {
+      if (isHeld || !dispatcher.earlier.holdsBack(key)) {
         throw new RefusalError('HEAD_CHANGED', 'the group went on during the discard; look again');
       }
       const outcome = discarded(operation, before);
@@ -129,7 +127,7 @@ export class GroupOperator {
     outcomeOf(operation, parked);
     let settled = 0;
     try {
-      await this.#options.later.discard(dispatcher, key, action, (messages) => {
+      await this.#options.later.discard(dispatcher.applied, key, action, (messages) => {
         settled += messages;
       });
       const here = await this.#whenSeen(operation, (before) => this.#decide(operation, before));
@@ -153,7 +151,7 @@ export class GroupOperator {
   }
 
   async #target(dispatcher: SubscriptionDispatcher, key: number, sequence: number): Promise<Head> {
-    const { log, state } = dispatcher.options;
+    const { log, state } = dispatcher;
     const found = await log.head(key, state.lowWatermark, sequence);
     if (found === null || found.sequence !== sequence) throw outOfRange(sequence);
     return found;
@@ -161,7 +159,7 @@ export class GroupOperator {
 
   async #look(operation: Operation, before: Row | null): Promise<void> {
     const { dispatcher, key, action, target, seen } = operation;
-    const { log, state } = dispatcher.options;
+    const { log, state } = dispatcher;
     if (before === null || (isResolution(action) && seen?.from !== before.next)) {
       operation.seen = await look(dispatcher, key, before?.next ?? dispatcher.window.floor);
       return;
@@ -182,13 +180,13 @@ export class GroupOperator {
       const message = 'the subscription works on this group in another partition now; try again';
       throw new RefusalError('STALE_ROUTE', message);
     }
-    checkReplacements(operation);
+    checkReplacements(operation, this.#options.limits.replacementBytesMax);
     if (isDone(operation, before)) return { settled: 0, waiting: waiting(dispatcher, key, before) };
     const outcome = outcomeOf(operation, before);
-    const routeEpoch = routeEpochOf(dispatcher, key);
+    const routeEpoch = dispatcher.state.routeEpochOf(key);
     await this.#propose(operation, before, outcome);
     // The group's end was in the log before this action, which then had no effect.
-    if (routeEpochOf(dispatcher, key) !== routeEpoch) {
+    if (dispatcher.state.routeEpochOf(key) !== routeEpoch) {
       const message = 'the group was not used for long and has ended; its next message begins it anew';
       throw new RefusalError('UNKNOWN_GROUP', message);
     }
@@ -199,8 +197,8 @@ export class GroupOperator {
 
   #propose(operation: Operation, before: Row, outcome: Outcome): Promise<void> {
     const { dispatcher, key, action } = operation;
-    const { progress, options } = dispatcher;
-    const { id: subscription, generation } = options.applied;
+    const { applied, progress } = dispatcher;
+    const { id: subscription, generation } = applied;
     progress.flushAll();
     const { floor, done, lost } = progress.totalsTold;
     // After the other resolutions, the group counts its removed messages when it reads on.
@@ -240,25 +238,24 @@ function requireServing({ ended }: SubscriptionDispatcher): void {
  * rewind here would then deliver earlier messages beside later ones.
  */
 function hasMovedOn({ dispatcher, key }: Operation, { settled, flags }: Row): boolean {
-  if (!dispatcher.options.state.former.has(key - 1)) return false;
-  return settled >= lastSequence(dispatcher, key) && (flags & FLAGS_BLOCKING) === 0;
+  if (!dispatcher.state.former.has(key - 1)) return false;
+  return settled >= dispatcher.state.lastSequenceOf(key) && (flags & FLAGS_BLOCKING) === 0;
 }
 
 /**
- * True if the stored state is already paused or resumed as requested. A change that is only
+ * True if the stored state is already paused or unpaused as requested. A change that is only
  * proposed does not count, because it may still be lost.
  */
 function isDone({ dispatcher, key, action: { type } }: Operation, before: Row): boolean {
   if (type !== 'pause' && type !== 'resume') return false;
-  const stored = dispatcher.options.applied.rows.flagsOf(key) & FLAG_PAUSED;
+  const stored = dispatcher.applied.rows.flagsOf(key) & FLAG_PAUSED;
   return stored === (before.flags & FLAG_PAUSED) && (stored !== 0) === (type === 'pause');
 }
 
-function checkReplacements({ dispatcher, action }: Operation): void {
+function checkReplacements({ dispatcher, action }: Operation, max: number): void {
   if (action.type !== 'replace') return;
   let bytes = action.replacement.length;
   for (const [, kept] of dispatcher.progress.rows.replacements.entries()) bytes += kept.length;
-  const max = dispatcher.options.limits.replacementBytesMax;
   if (bytes <= max) return;
   const message = `replacements of this subscription would take ${bytes} bytes here, the limit is ${max}; settle others first`;
   throw new RefusalError('OVERLOADED', message);

@@ -2,9 +2,9 @@
  * Calculates what an operator's action does to one group: its new row, and how many messages become
  * settled or unsettled.
  */
+
 import { RefusalError } from '@seriatim/protocol';
 import type { GroupAction } from '../../contracts/subscription.ts';
-import { isHeadGone } from '../dispatch/removed-records.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import type { Head } from '../read/log-reader.ts';
 import {
@@ -17,7 +17,7 @@ import {
   FLAGS_OF_HEAD,
   type Row,
 } from '../state/subscription-rows.ts';
-import { lastSequence, type Seen } from './group-standing.ts';
+import { isHeadGone, type Seen } from './group-standing.ts';
 
 /** The group's new row, and how many messages the action settles. */
 export interface Outcome {
@@ -68,13 +68,13 @@ export function isSeen({ key, action, seen, ungrouped, target }: Operation, befo
  */
 export function outcomeOf(operation: Operation, before: Row): Outcome {
   const { dispatcher, key, action, target, ungrouped } = operation;
-  const unsettled = lastSequence(dispatcher, key) > before.settled ? FLAG_BEHIND : 0;
+  const unsettled = dispatcher.state.lastSequenceOf(key) > before.settled ? FLAG_BEHIND : 0;
   const unchanged = { settled: 0, reopened: 0 };
   switch (action.type) {
     case 'pause':
       return { row: { ...before, flags: before.flags | FLAG_PAUSED | unsettled }, ...unchanged };
     case 'resume':
-      // An earlier resume may have let the group catch up. It now reads through its index again.
+      // The group may have caught up when it was unpaused before. It reads through its index again.
       return { row: { ...before, flags: (before.flags & ~FLAG_PAUSED) | unsettled }, ...unchanged };
     case 'rewind': {
       if (target === null || action.sequence > before.settled + 1) throw outOfRange(action.sequence);
@@ -120,7 +120,7 @@ function resolution(
   const flags = before.flags & ~FLAG_PARKED;
   const again = { failures: 0, delay: 0 };
   // Retention removed the head. The next message has not failed, so it is delivered.
-  const isGone = isHeadGone(operation.key, before, head, operation.dispatcher.options.state.lowWatermark);
+  const isGone = isHeadGone(operation.key, before, head, operation.dispatcher.state.lowWatermark);
   const retried = { row: { ...before, ...again, flags }, settled: 0, reopened: 0 };
   switch (action.type) {
     case 'retry':
@@ -142,9 +142,9 @@ function resolution(
 
 /** Settles all messages that this partition stores of the group. */
 export function discarded({ dispatcher, key, ungrouped }: Operation, row: Row): Outcome {
-  const { records, nextOffset } = dispatcher.options.state;
+  const { records, nextOffset } = dispatcher.state;
   if (key !== 0) {
-    const settled = lastSequence(dispatcher, key);
+    const settled = dispatcher.state.lastSequenceOf(key);
     const flags = row.flags & ~FLAG_BEHIND;
     const all = { ...row, settled, next: records.lastOffset(key - 1) + 1, flags };
     return { row: all, settled: settled - row.settled, reopened: 0 };
@@ -167,7 +167,7 @@ export function removedOf({ key, action, seen }: Operation, before: Row): number
  * any, or 0.
  */
 export function waiting(dispatcher: SubscriptionDispatcher, key: number, row: Row): number {
-  const behind = lastSequence(dispatcher, key) - row.settled;
+  const behind = dispatcher.state.lastSequenceOf(key) - row.settled;
   return key === 0 ? Math.min(1, behind) : behind;
 }
 

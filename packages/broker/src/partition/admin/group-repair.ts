@@ -1,4 +1,5 @@
 /** A partition's part of a repair. */
+
 import { ERRORS, encodeGroupField, GROUP_STATE_PAUSED, RefusalError } from '@seriatim/protocol';
 import {
   ALL_CAUSES,
@@ -11,7 +12,7 @@ import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher
 import { FLAG_PARKED, FLAG_PAUSED } from '../state/subscription-rows.ts';
 import { FirstItems } from './first-items.ts';
 import type { GroupOperator } from './group-operator.ts';
-import { keyOf, routeEpochOf, standingOf, stateOf } from './group-standing.ts';
+import { keyOf, standingOf, stateOf } from './group-standing.ts';
 import { eachParked } from './parked-groups.ts';
 
 /** The next messages often fail like the first. So a group succeeds only after this many. */
@@ -27,10 +28,10 @@ const SUCCEEDED: GroupResult = { type: 'succeeded', reason: '' };
 /** See PartitionAdministration.plan. */
 export async function planRepair(
   dispatcher: SubscriptionDispatcher,
+  partition: number,
   causeId: string,
   groupsMax: number,
 ): Promise<PartitionPlan> {
-  const { log, partition } = dispatcher.options;
   const groups = new FirstItems<PlannedGroup>(groupsMax, (a, b) => a.parkedAt - b.parkedAt);
   let text = '';
   await eachParked(
@@ -55,7 +56,7 @@ export async function planRepair(
   const planned = groups.take();
   // The sequences of messages without a group are their offsets plus 1, so they have gaps.
   const nameless = planned.find(({ group }) => group === '');
-  const head = nameless && (await log.head(0, nameless.headSequence - 1));
+  const head = nameless && (await dispatcher.log.head(0, nameless.headSequence - 1));
   return {
     text,
     groups: planned.map((one) => (one === nameless && head ? { ...one, goalSequence: head.sequence } : one)),
@@ -69,7 +70,7 @@ export async function repairGroups(
   groups: readonly PlannedGroup[],
   resolution: Resolution | null,
 ): Promise<GroupResult[]> {
-  const { clock } = dispatcher.options;
+  const { clock } = dispatcher;
   const end = clock.now() + STEP_MILLISECONDS;
   const results: GroupResult[] = [];
   while (results.length < groups.length && clock.now() < end) {
@@ -90,10 +91,10 @@ async function repairGroup(
   const { group, headSequence } = planned;
   const key = keyOf(dispatcher, group);
   // A group ends only when nothing of it is left.
-  if (key < 0 || routeEpochOf(dispatcher, key) !== planned.routeEpoch) return SUCCEEDED;
+  if (key < 0 || dispatcher.state.routeEpochOf(key) !== planned.routeEpoch) return SUCCEEDED;
   // An action that is not committed may still be lost. Neither repeat it nor count on it.
   if (operator.isActing(dispatcher, key)) return PENDING;
-  const { rows } = dispatcher.options.applied;
+  const { rows } = dispatcher.applied;
   const isUntouched =
     (rows.flagsOf(key) & FLAG_PARKED) !== 0 && rows.details.get(key)?.time === planned.parkedAt;
   try {

@@ -1,4 +1,4 @@
-/** Finds where one group stands, and the name of its state. */
+/** Finds the position of one group, and the name of its state. */
 import {
   GROUP_STATE_DEAD_LETTERING,
   GROUP_STATE_DELAYED,
@@ -28,9 +28,8 @@ import { isSettled } from './remainders.ts';
  * without group. If the group has left the partition, this is its first stay with unsettled
  * messages.
  */
-export function keyOf(dispatcher: SubscriptionDispatcher, name: string): number {
+export function keyOf({ applied, state }: SubscriptionDispatcher, name: string): number {
   if (name === '') return 0;
-  const { state, applied } = dispatcher.options;
   const known = groupNumbers(state, name);
   // Nobody waits for messages that retention removed, unless an operator holds the group up.
   const isOpen = (stay: number): boolean =>
@@ -40,44 +39,32 @@ export function keyOf(dispatcher: SubscriptionDispatcher, name: string): number 
   return group < 0 ? -1 : group + 1;
 }
 
-/** Last sequence stored of a group; of messages without group the high watermark. */
-export function lastSequence(dispatcher: SubscriptionDispatcher, key: number): number {
-  const { state } = dispatcher.options;
-  return key === 0 ? state.nextOffset : state.records.lastSequence(key - 1);
-}
-
-/** Epoch of the group's route; 0 for messages without a group, and for a group that has ended. */
-export function routeEpochOf(dispatcher: SubscriptionDispatcher, key: number): number {
-  return key === 0 ? 0 : dispatcher.options.state.records.routeEpoch(key - 1);
-}
-
 /**
  * The group's row if it belongs to the current epoch, or zeros. The count of dead letters is valid
  * in all epochs.
  */
-function presentRow(dispatcher: SubscriptionDispatcher, key: number): Row {
-  const { rows } = dispatcher.progress;
-  const routeEpoch = routeEpochOf(dispatcher, key);
+function presentRow({ progress: { rows }, state }: SubscriptionDispatcher, key: number): Row {
+  const routeEpoch = state.routeEpochOf(key);
   const at = rows.find(key);
   const row = at < 0 ? NO_ROW : rows.row(at);
   return row.routeEpoch === routeEpoch ? row : { ...NO_ROW, routeEpoch, deadLetters: row.deadLetters };
 }
 
 /**
- * Returns where the group stands if the leader knows it without reading. Null: the leader must read
+ * Returns the group's position if the leader knows it without reading. Null: the leader must read
  * the group's first message after the floor to find out.
  */
 export function knownRow(dispatcher: SubscriptionDispatcher, key: number): Row | null {
-  const { state } = dispatcher.options;
+  const { state } = dispatcher;
   const row = presentRow(dispatcher, key);
   const group = dispatcher.groups.active.get(key);
   if (group !== undefined && group.settled >= 0 && group.routeEpoch === row.routeEpoch)
     return { ...row, settled: group.settled, next: group.next };
   if (row.flags !== 0 || row.next > dispatcher.window.floor) return row;
-  const last = key === 0 ? state.nextOffset - 1 : state.records.lastOffset(key - 1);
+  const last = state.lastOffsetOf(key);
   // Nothing of the group is open below the scan position, so all its messages there are settled.
   if (last >= dispatcher.window.end) return null;
-  return { ...row, settled: lastSequence(dispatcher, key), next: last + 1 };
+  return { ...row, settled: state.lastSequenceOf(key), next: last + 1 };
 }
 
 /** What a read has found out about a group. */
@@ -92,9 +79,8 @@ export interface Seen {
 }
 
 /** Reads the group's first message at or after `from`. Rejects like LogReader.read. */
-export async function look(dispatcher: SubscriptionDispatcher, key: number, from: number): Promise<Seen> {
-  const last = lastSequence(dispatcher, key);
-  const { log, state } = dispatcher.options;
+export async function look({ log, state }: SubscriptionDispatcher, key: number, from: number): Promise<Seen> {
+  const last = state.lastSequenceOf(key);
   const end = state.nextOffset;
   return { from, head: await log.head(key, from), last, end };
 }
@@ -125,12 +111,21 @@ export async function standingOf(dispatcher: SubscriptionDispatcher, key: number
 export function stateOf(dispatcher: SubscriptionDispatcher, key: number, row: Row): number {
   if ((row.flags & FLAG_PARKED) !== 0) return GROUP_STATE_PARKED;
   if ((row.flags & FLAG_DEAD_LETTERING) !== 0) return GROUP_STATE_DEAD_LETTERING;
-  if ((row.flags & FLAG_PAUSED) !== 0 || dispatcher.options.settings().paused) return GROUP_STATE_PAUSED;
-  if (row.settled >= lastSequence(dispatcher, key)) return GROUP_STATE_DRAINED;
+  if ((row.flags & FLAG_PAUSED) !== 0 || dispatcher.settings().paused) return GROUP_STATE_PAUSED;
+  if (row.settled >= dispatcher.state.lastSequenceOf(key)) return GROUP_STATE_DRAINED;
   const lease = dispatcher.groups.active.get(key)?.lease ?? null;
   if (lease !== null) return lease.waiting ? GROUP_STATE_WAITING_FOR_HOLDER : GROUP_STATE_HELD;
   if (dispatcher.recovery.waitsUntil(key) > 0) return GROUP_STATE_WAITING_FOR_HOLDER;
   if (dispatcher.earlier.waits(key)) return GROUP_STATE_MOVING;
   if (dispatcher.groups.delays.get(key) !== undefined) return GROUP_STATE_DELAYED;
   return GROUP_STATE_READY;
+}
+
+/**
+ * True if retention removed the head of a group. `first` is the group's first stored message from
+ * `row.next` on. Messages without a group have gaps in their sequences even without retention.
+ */
+export function isHeadGone(key: number, row: Row, first: Head | null, lowWatermark: number): boolean {
+  if (first === null) return true;
+  return first.sequence !== row.settled + 1 && (key !== 0 || row.next < lowWatermark);
 }

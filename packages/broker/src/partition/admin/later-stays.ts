@@ -1,24 +1,15 @@
-import type { Clock } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
-import type { PartitionMoves, StaySize } from '../../contracts/move.ts';
-import type { Actor, SubscriptionId } from '../../contracts/subscription.ts';
-import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
+import type { StaySize, SubscriptionGeneration } from '../../contracts/move.ts';
+import type { Actor } from '../../contracts/subscription.ts';
+import { ANSWER_MILLISECONDS } from '../append/ask-remainders.ts';
+import type { PartitionContext } from '../state/partition-context.ts';
 import type { PartitionState } from '../state/partition-state.ts';
 
-/** Time for another partition to answer, milliseconds. */
-const ANSWER_MILLISECONDS = 2_000;
-
 /** What a partition needs to reach the later stays of its former groups. */
-export interface LaterStaysOptions {
-  readonly clock: Clock;
-  readonly state: PartitionState;
-  /** False until every node of the cluster knows the calls. */
-  readonly isKnown: () => boolean;
-  /** The partition that a group's route leads to, as this node knows it; -1: it has no route. */
-  readonly routePartitionOf: (name: Uint8Array) => number;
-  /** The leader of any partition of the topic. */
-  readonly movesOf: (partition: number) => Pick<PartitionMoves, 'stays' | 'discardStay'>;
-}
+export type LaterStaysOptions = Pick<
+  PartitionContext,
+  'clock' | 'hasSafeguards' | 'movesOf' | 'routePartitionOf' | 'state'
+>;
 
 /**
  * Reaches the messages that a group got after it moved away from this partition. They wait for the
@@ -33,8 +24,8 @@ export class LaterStays {
 
   /** True if the group with this key has moved away, and its later stays can be reached. */
   has(key: number): boolean {
-    const { isKnown, state } = this.#options;
-    return state.former.has(key - 1) && isKnown();
+    const { hasSafeguards, state } = this.#options;
+    return state.former.has(key - 1) && hasSafeguards();
   }
 
   /** Counts the later messages of each group. Leaves out a partition that can't be asked. */
@@ -63,19 +54,18 @@ export class LaterStays {
    * of each stay. Rejects with STALE_ROUTE during a move, or with the refusal of another partition.
    */
   async discard(
-    dispatcher: SubscriptionDispatcher,
+    { id, generation }: SubscriptionGeneration,
     key: number,
     { who, why }: Actor,
     onDiscarded: (messages: number) => void,
   ): Promise<void> {
-    const { clock, movesOf } = this.#options;
+    const { clock, movesOf, state } = this.#options;
     const present = this.#partitionOf(key);
     if (present < 0) return;
-    const group = dispatcher.groups.name(key);
+    const group = state.nameOf(key);
     const stays = (await this.#ask(present, [key])).get(key) ?? [];
     if (stays.length === 0) throw new RefusalError('STALE_ROUTE', 'the group is being moved; try again');
-    const { id, generation } = dispatcher.options.applied;
-    const subscription = { id: id as SubscriptionId, generation };
+    const subscription = { id: id, generation };
     for (const { partition, routeEpoch, messages } of stays) {
       if (messages === 0) continue;
       const deadline = clock.now() + ANSWER_MILLISECONDS;
@@ -93,7 +83,7 @@ export class LaterStays {
   /** The stays after the one here, by key. None: the group is not in that partition now. */
   async #ask(partition: number, keys: readonly number[]): Promise<ReadonlyMap<number, readonly StaySize[]>> {
     const { clock, movesOf, state } = this.#options;
-    const names = keys.map((key) => Buffer.from(state.names.view(key - 1)).toString('utf8'));
+    const names = keys.map((key) => state.nameOf(key));
     const epochs = keys.map((key) => state.records.routeEpoch(key - 1));
     const answers = await movesOf(partition).stays(names, clock.now() + ANSWER_MILLISECONDS);
     const later = (at: number): readonly StaySize[] =>

@@ -21,7 +21,7 @@ export async function eachParked(
   dispatcher: SubscriptionDispatcher,
   take: (parking: Parking, row: Row, waiting: number) => void,
 ): Promise<void> {
-  const { applied, clock, state } = dispatcher.options;
+  const { applied, clock, state } = dispatcher;
   const { rows } = applied;
   if (rows.details.size === 0) return;
   const slices = timeSlices(clock);
@@ -32,7 +32,7 @@ export async function eachParked(
     if (detail === undefined || (rows.flagsOf(key) & FLAG_PARKED) === 0) continue;
     let parking = parkings.get(detail);
     if (parking === undefined) {
-      const group = dispatcher.groups.name(key);
+      const group = dispatcher.state.nameOf(key);
       parking = { group, cause: causeOf(detail.reason, group), time: detail.time };
       parkings.set(detail, parking);
     }

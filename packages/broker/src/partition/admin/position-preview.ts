@@ -13,7 +13,7 @@ export async function positionPreview(
   dispatcher: SubscriptionDispatcher,
   to: number,
 ): Promise<PositionPreview> {
-  const { state, clock, log } = dispatcher.options;
+  const { state, clock, log } = dispatcher;
   const { rows } = dispatcher.progress;
   const { floor } = dispatcher.window;
   let [from, ahead] = [floor, floor];

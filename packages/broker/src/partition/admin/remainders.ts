@@ -1,15 +1,14 @@
 import type { Clock } from '@seriatim/multiraft';
 import type { GroupRoute, PartitionMoves, Remainder } from '../../contracts/move.ts';
+import { isFuture } from '../../contracts/node-time.ts';
 import { groupAt } from '../state/former-groups.ts';
+import type { PartitionContext } from '../state/partition-context.ts';
 import type { PartitionState } from '../state/partition-state.ts';
 import type { SubscriptionProgress } from '../state/subscription-progress.ts';
 import { FLAG_BEHIND, FLAGS_BLOCKING } from '../state/subscription-rows.ts';
-import { hasWaited } from './needed-records.ts';
 
 /** What the answer depends on. */
-export interface RemainderOptions {
-  readonly clock: Clock;
-  readonly state: PartitionState;
+export interface RemainderOptions extends Pick<PartitionContext, 'clock' | 'state'> {
   /** True while a consumer or an operator works on a group. */
   readonly inUse: (group: number) => boolean;
 }
@@ -48,4 +47,28 @@ export function isSettled(
   const isBehind = row >= 0 && (rows.flags(row) & FLAG_BEHIND) !== 0;
   const next = isBehind ? rows.next(row) : Math.max(floor, row < 0 ? 0 : rows.next(row));
   return next > records.lastOffset(group) && (rows.flagsOf(key) & FLAGS_BLOCKING) === 0;
+}
+
+/**
+ * True if waiting messages could continue at `since` or later. It replaces a stamp from the future
+ * with the present, so that retention does not wait until that date.
+ */
+export function hasContinued(clock: Clock, noted: { continuedAt: number }, since: number): boolean {
+  if (isFuture(clock, noted.continuedAt)) noted.continuedAt = clock.wallTime();
+  return noted.continuedAt >= since;
+}
+
+/**
+ * True if a group waits here for an operator, or may have done so until `since` or later. `group`
+ * is -1 if the partition has forgotten it.
+ */
+function hasWaited(
+  clock: Clock,
+  progress: SubscriptionProgress | undefined,
+  group: number,
+  since: number,
+): boolean {
+  if (progress === undefined) return false;
+  const isBlocked = group >= 0 && (progress.rows.flagsOf(group + 1) & FLAGS_BLOCKING) !== 0;
+  return isBlocked || hasContinued(clock, progress, since);
 }

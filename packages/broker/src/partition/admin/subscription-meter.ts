@@ -1,6 +1,6 @@
 import { addCause, largestCauses } from '../../contracts/causes.ts';
-import type { CauseFigures, SubscriptionFigures } from '../../contracts/repair.ts';
-import { stuckGroups } from '../dispatch/stuck-groups.ts';
+import type { CauseFigures, StuckGroups, SubscriptionFigures } from '../../contracts/repair.ts';
+import type { Lease } from '../dispatch/lease.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import { subscriptionLag } from '../dispatch/subscription-lag.ts';
 import { eachParked } from './parked-groups.ts';
@@ -10,6 +10,8 @@ const CAUSES_MAX = 50;
 const AGE_MILLISECONDS = 5_000;
 /** Rates over a longer time say nothing about the present. */
 const RATE_MILLISECONDS_MAX = 60_000;
+/** A held group is stuck after this time without an acknowledgement, and after two lease times. */
+const STUCK_MILLISECONDS_MIN = 60_000;
 
 /** A subscription's position at one time. */
 interface Reading {
@@ -32,7 +34,7 @@ export class SubscriptionMeter {
       parkedMessages += waiting;
       addCause(causes, { id, text, groups: 1, waiting, firstMs: time, lastMs: time, examples: [group] });
     });
-    const { applied, clock, state } = dispatcher.options;
+    const { applied, clock, state } = dispatcher;
     const now = { at: clock.now(), done: dispatcher.progress.done, stored: state.nextOffset };
     const last = this.#last.get(dispatcher) ?? now;
     this.#last.set(dispatcher, now);
@@ -74,12 +76,25 @@ export class SubscriptionMeter {
       const { done } = dispatcher.progress;
       // The records may be unreadable now. The next measurement tries again.
       const lag = dispatcher.ended ? null : await subscriptionLag(dispatcher, 0).catch(() => null);
-      this.#ages.set(dispatcher, {
-        at: dispatcher.options.clock.now(),
-        done,
-        age: lag?.oldestUnsettledMs ?? 0,
-      });
+      this.#ages.set(dispatcher, { at: dispatcher.clock.now(), done, age: lag?.oldestUnsettledMs ?? 0 });
       this.#due.delete(dispatcher);
     }
   }
+}
+
+/** Finds the groups whose handlers seem to hang. */
+function stuckGroups({ clock, groups, settings, state }: SubscriptionDispatcher): StuckGroups | undefined {
+  const now = clock.now();
+  const limit = Math.max(STUCK_MILLISECONDS_MIN, 2 * settings().leaseMilliseconds);
+  let count = 0;
+  let longest: Lease | undefined;
+  for (const lease of groups.leases.values()) {
+    if (now - lease.progressAt < limit) continue;
+    count++;
+    if (longest === undefined || lease.progressAt < longest.progressAt) longest = lease;
+  }
+  if (longest === undefined) return undefined;
+  const { group, holder, progressAt } = longest;
+  const milliseconds = Math.round(now - progressAt);
+  return { groups: count, group: state.nameOf(group.key), consumer: holder.identity.consumer, milliseconds };
 }

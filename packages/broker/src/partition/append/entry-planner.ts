@@ -5,7 +5,7 @@ import { WriterFences } from '../state/writer-fences.ts';
 import { AppendBuilder } from './append-builder.ts';
 import type { PendingBatch } from './pending-batch.ts';
 import { PendingRuns } from './pending-runs.ts';
-import { RunJudge, VERDICT_DUPLICATE, VERDICT_TAKE } from './run-checker.ts';
+import { RunChecker, VERDICT_DUPLICATE, VERDICT_TAKE } from './run-checker.ts';
 
 /**
  * What an entry added to the planner's overlay. It is removed when the entry's outcome is known.
@@ -45,7 +45,7 @@ export class EntryPlanner {
   readonly #state: PartitionState;
   readonly #pending = new PendingRuns();
   readonly #fences = new WriterFences();
-  readonly #judge: RunJudge;
+  readonly #checker: RunChecker;
   readonly #builder = new AppendBuilder();
   #generation = 0;
   #nextOffset = 0;
@@ -64,7 +64,7 @@ export class EntryPlanner {
 
   constructor(state: PartitionState) {
     this.#state = state;
-    this.#judge = new RunJudge(state, this.#pending, this.#fences);
+    this.#checker = new RunChecker(state, this.#pending, this.#fences);
   }
 
   /**
@@ -102,15 +102,15 @@ export class EntryPlanner {
   /** A command is proposed: nothing more is planned for the groups that it closes. */
   change({ closing, closingNames, fences = [] }: GroupChange): void {
     for (const [producerId, epoch] of fences) this.#fences.raise(producerId, epoch);
-    count(this.#judge.closing, closing, 1);
-    count(this.#judge.closingNames, closingNames, 1);
+    count(this.#checker.closing, closing, 1);
+    count(this.#checker.closingNames, closingNames, 1);
   }
 
   /** The command is applied. Numbers that are free now can be given again. */
   changed({ closing, closingNames, arriving, fences = [] }: GroupChange): void {
     for (const [producerId, epoch] of fences) this.#fences.release(producerId, epoch);
-    count(this.#judge.closing, closing, -1);
-    count(this.#judge.closingNames, closingNames, -1);
+    count(this.#checker.closing, closing, -1);
+    count(this.#checker.closingNames, closingNames, -1);
     this.#release(closing);
     this.changeRefused({ arriving });
   }
@@ -140,8 +140,8 @@ export class EntryPlanner {
     this.#generation++;
     this.#pending.clear();
     this.#fences.clear();
-    this.#judge.closing.clear();
-    this.#judge.closingNames.clear();
+    this.#checker.closing.clear();
+    this.#checker.closingNames.clear();
     this.#arriving.clear();
   }
 
@@ -204,7 +204,7 @@ export class EntryPlanner {
   /** Adds a batch to the entry; what becomes of each run is noted in `pending`. */
   plan(pending: PendingBatch): void {
     const batch = pending.batch;
-    const judge = this.#judge;
+    const checker = this.#checker;
     pending.begin(this.#timestamp);
     let place = 0;
     let start = 0;
@@ -212,7 +212,7 @@ export class EntryPlanner {
     let taken = 0;
     for (let run = 0; run < batch.runs; run++) {
       const end = batch.bodyEnd[run] as number;
-      const verdict = judge.judge(batch, run, this.#nextGroup);
+      const verdict = checker.check(batch, run, this.#nextGroup);
       if (verdict === VERDICT_TAKE) {
         if (place === 0 && batch.producerId !== 0) {
           place = this.#builder.producer(batch.producerId, batch.producerEpoch);
@@ -222,11 +222,11 @@ export class EntryPlanner {
         if (start > taken) this.#builder.body(batch.body.subarray(taken, start));
         taken = end;
         if (verdict === VERDICT_DUPLICATE) {
-          pending.duplicate(judge.offset, judge.sequence, judge.inFlight, judge.partition);
-          pending.timestamp = judge.timestamp;
+          pending.duplicate(checker.offset, checker.sequence, checker.inFlight, checker.partition);
+          pending.timestamp = checker.timestamp;
         } else {
-          if (judge.isForgotten) this.#noteForgotten(batch, run);
-          pending.refuse(judge.code, judge.message, judge.currentSequence ?? undefined);
+          if (checker.isForgotten) this.#noteForgotten(batch, run);
+          pending.refuse(checker.code, checker.message, checker.currentSequence ?? undefined);
         }
       }
       start = end;
@@ -242,8 +242,8 @@ export class EntryPlanner {
 
   #take(pending: PendingBatch, run: number, place: number, bodyBytes: number): void {
     const batch = pending.batch;
-    const judge = this.#judge;
-    const group = judge.group;
+    const checker = this.#checker;
+    const group = checker.group;
     const count = batch.count[run] as number;
     const checksum = batch.checksum[run] as number;
     const offset = this.#nextOffset;
@@ -253,15 +253,16 @@ export class EntryPlanner {
       this.#builder.run(group, 0, count, 0, 0, 0, checksum, bodyBytes);
       return;
     }
-    if (judge.isNew) this.#declare(pending, run);
+    if (checker.isNew) this.#declare(pending, run);
     const routeEpoch = batch.routeEpoch[run] as number;
     const sequence = batch.producerSequence[run] as number;
-    pending.store(offset, judge.lastSequence + 1);
-    this.#builder.run(group, place, count, routeEpoch, judge.lastSequence + 1, sequence, checksum, bodyBytes);
+    const first = checker.lastSequence + 1;
+    pending.store(offset, first);
+    this.#builder.run(group, place, count, routeEpoch, first, sequence, checksum, bodyBytes);
     this.#pending.push(
       group,
       routeEpoch,
-      judge.lastSequence + count,
+      checker.lastSequence + count,
       batch.producerId,
       batch.producerEpoch,
       sequence,
@@ -273,7 +274,7 @@ export class EntryPlanner {
   }
 
   #declare({ batch }: PendingBatch, run: number): void {
-    const { group, nameKey } = this.#judge;
+    const { group, nameKey } = this.#checker;
     this.#nextGroup = this.#freeNumber(group + 1);
     this.#pending.addName(nameKey, group);
     this.#names.push(nameKey);

@@ -3,19 +3,15 @@
  * topic's `groupTtlMs`, and no subscription needs them. Also removes what is left of groups that
  * moved away. Only the partition's leader does this.
  */
-import type { Clock } from '@seriatim/multiraft';
-import {
-  DEFAULT_TOPIC_SETTINGS,
-  GROUP_IDLE_MILLISECONDS_MIN,
-  RefusalError,
-  type TopicSettings,
-} from '@seriatim/protocol';
+
+import { DEFAULT_TOPIC_SETTINGS, GROUP_IDLE_MILLISECONDS_MIN, RefusalError } from '@seriatim/protocol';
 import type { OldRoute } from '../../contracts/cluster.ts';
-import type { GroupRoute, PartitionMoves, Remainder } from '../../contracts/move.ts';
+import type { GroupRoute } from '../../contracts/move.ts';
 import { timeAgo } from '../../contracts/node-time.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
 import { COMMAND_END, COMMAND_FORGET, encodeForget, type GroupEnd } from '../state/command.ts';
-import type { PartitionState } from '../state/partition-state.ts';
+import type { PartitionContext } from '../state/partition-context.ts';
+import { askRemainders } from './ask-remainders.ts';
 import { FutureStamps } from './future-stamps.ts';
 import type { PartitionLeader } from './partition-leader.ts';
 import type { UnusedRoutes } from './unused-routes.ts';
@@ -26,8 +22,6 @@ const GROUPS_AT_ONCE = 512;
 const ROUTES_WAITING_MAX = 100_000;
 /** Pause before the next attempt to remove routes, milliseconds. */
 const RETRY_MILLISECONDS = 500;
-/** Time for another partition to answer, milliseconds. */
-const ANSWER_MILLISECONDS = 2_000;
 /** Longest time until changed settings take effect, milliseconds. */
 const LOOK_MILLISECONDS_MAX = 10_000;
 
@@ -39,29 +33,15 @@ const NEARLY_FULL = 0.9;
 /** Exactness of the time that groups may stay when the topic is nearly full. */
 const IDLE_STEPS = 64;
 
+type Shared = 'clock' | 'clockTrusted' | 'hasSafeguards' | 'onCleanup' | 'settings' | 'state';
+type Routing = 'movesOf' | 'removeRoutes' | 'routeCount' | 'routeEpochOf';
+
 /** What expiry needs of its partition. */
-export interface GroupExpiryOptions {
-  readonly clock: Clock;
-  readonly state: PartitionState;
+export interface GroupExpiryOptions extends Pick<PartitionContext, Shared | Routing> {
   readonly leader: Pick<PartitionLeader, 'changeGroups' | 'leads'>;
-  readonly settings: () => Pick<TopicSettings, 'groupTtlMs' | 'cleanupIntervalMs' | 'groupsMax'>;
-  /** Groups of the topic that have a route. */
-  readonly routeCount: () => number;
-  /** False while the times of messages can not be compared with this node's clock. */
-  readonly clockTrusted: () => boolean;
-  /** True when every node knows {@link COMMAND_END}. */
-  readonly knowsEnd: () => boolean;
   readonly unusedRoutes: Pick<UnusedRoutes, 'search'>;
   /** True while a consumer or an operator works on a group. */
   readonly inUse: (group: number) => boolean;
-  /** Epoch of a group's route in the topic's table, as this node knows it; 0: it has none. */
-  readonly routeEpochOf: (name: Uint8Array) => number;
-  /** The leader of any partition of the topic. */
-  readonly movesOf: (partition: number) => Pick<PartitionMoves, 'remainders'>;
-  /** Removes routes from the topic's table, each if it still has this epoch. */
-  readonly removeRoutes: (routes: readonly OldRoute[]) => Promise<void>;
-  /** Called after each round with its duration in milliseconds. */
-  readonly onRound: (milliseconds: number) => void;
 }
 
 /**
@@ -110,7 +90,7 @@ export class GroupExpiry {
   }
 
   async #round(): Promise<void> {
-    const { clock, leader, onRound, state } = this.#options;
+    const { clock, leader, onCleanup, state } = this.#options;
     const began = clock.now();
     this.#lastRound = began;
     if (!leader.leads) return;
@@ -127,7 +107,7 @@ export class GroupExpiry {
       const groups = await this.#storedNowhere(unused.splice(-GROUPS_AT_ONCE));
       if (!(await this.#end(groups, idle))) break;
     }
-    onRound(clock.now() - began);
+    onCleanup(clock.now() - began);
   }
 
   /** The part of the groups that should end, because the topic is nearly full. */
@@ -178,7 +158,7 @@ export class GroupExpiry {
     const now = clock.wallTime();
     const isIdle = (stamp: number, offset: number): boolean =>
       stamp > now ? offset >= 0 && offset < idleBelow : stamp < idleSince;
-    const isNeeded = state.subscriptions.needed(!this.#options.knowsEnd());
+    const isNeeded = state.subscriptions.needed(!this.#options.hasSafeguards());
     return (group) =>
       state.names.has(group) &&
       state.records.lastOffset(group) < state.lowWatermark &&
@@ -204,12 +184,12 @@ export class GroupExpiry {
    * Otherwise the group's sequences would begin at 1 again while others can still be read.
    */
   async #storedNowhere(groups: readonly number[]): Promise<readonly number[]> {
-    const { clock, movesOf, state } = this.#options;
+    const { state } = this.#options;
     const stored = new Set<number>();
     const earlier = new Map<number, { readonly groups: number[]; readonly routes: GroupRoute[] }>();
     for (const group of groups) {
       if (state.former.has(group)) continue;
-      const name = Buffer.from(state.names.view(group)).toString('utf8');
+      const name = state.nameOf(group + 1);
       for (const { partition, routeEpoch } of state.records.stays(group)) {
         const asked = earlier.get(partition) ?? { groups: [], routes: [] };
         earlier.set(partition, asked);
@@ -218,9 +198,7 @@ export class GroupExpiry {
       }
     }
     for (const [partition, asked] of earlier) {
-      const answers = await answersOf(() =>
-        movesOf(partition).remainders(null, asked.routes, clock.now() + ANSWER_MILLISECONDS),
-      );
+      const answers = await askRemainders(this.#options, partition, null, asked.routes);
       asked.groups.forEach((group, at) => void (answers[at] !== 'nothing' && stored.add(group)));
     }
     return groups.filter((group) => !stored.has(group));
@@ -228,7 +206,7 @@ export class GroupExpiry {
 
   /** Returns false if this replica may not lead any more. */
   async #end(groups: readonly number[], idleMilliseconds: number): Promise<boolean> {
-    const { knowsEnd, leader, state } = this.#options;
+    const { hasSafeguards, leader, state } = this.#options;
     const { names, records } = state;
     const ends: GroupEnd[] = [];
     const routes: OldRoute[] = [];
@@ -240,7 +218,7 @@ export class GroupExpiry {
     if (ends.length === 0) return true;
     const change = { closing: ends.map(({ group }) => group), closingNames: [], arriving: [] };
     const isApplied = await new Promise<boolean>((resolve) => {
-      const command = { data: encodeForget(ends, knowsEnd() ? COMMAND_END : COMMAND_FORGET), change };
+      const command = { data: encodeForget(ends, hasSafeguards() ? COMMAND_END : COMMAND_FORGET), change };
       const result = leader.changeGroups(
         () => command,
         (fate) => resolve(fate.type === 'applied'),
@@ -265,15 +243,5 @@ export class GroupExpiry {
       }
     }
     this.#isRemoving = false;
-  }
-}
-
-/** No answers if the partition can not be asked now: its groups are looked at again later. */
-async function answersOf(ask: () => Promise<readonly Remainder[]>): Promise<readonly Remainder[]> {
-  try {
-    return await ask();
-  } catch (error) {
-    if (error instanceof RefusalError) return [];
-    throw error;
   }
 }

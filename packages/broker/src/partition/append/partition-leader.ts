@@ -4,7 +4,7 @@ import type { AppendAnswer, AppendBatch, OldRoute } from '../../contracts/cluste
 import { canStamp } from '../../contracts/node-time.ts';
 import { encodeOpenWriter } from '../state/command.ts';
 import type { PartitionConfig } from '../state/config.ts';
-import type { PartitionState } from '../state/partition-state.ts';
+import type { PartitionContext } from '../state/partition-context.ts';
 import { EntryPlanner, type GroupChange, type PlannedEntry } from './entry-planner.ts';
 import {
   appendRefusal,
@@ -18,13 +18,8 @@ const SWEEP_SLACK_MILLISECONDS = 1;
 const SWEEP_DELAY_MILLISECONDS_MAX = 60_000;
 
 /** What the leader needs. */
-export interface PartitionLeaderOptions {
-  readonly shard: Pick<Shard, 'propose' | 'read'>;
-  readonly state: PartitionState;
-  readonly clock: Clock;
-  readonly config: PartitionConfig;
-  /** False while this node's disk is too full to take records. */
-  readonly diskHasRoom: () => boolean;
+export interface PartitionLeaderOptions
+  extends Pick<PartitionContext, 'clock' | 'config' | 'diskHasRoom' | 'shard' | 'state'> {
   /** Called with routes that clients still use although their groups ended here. */
   readonly onOldRoutes: (routes: readonly OldRoute[]) => void;
 }

@@ -22,5 +22,10 @@ export function proposed(propose: (settle: (fate: Fate) => void) => ProposeResul
   if (result.reason === 'tooMuchUncommitted') {
     throw new RefusalError('OVERLOADED', 'too much is not committed yet in this partition; try again');
   }
-  throw new RefusalError('NOT_LEADER', 'this replica does not lead the partition; ask its leader');
+  throw notLeading();
+}
+
+/** Refuses a call that only the partition's leader can answer. */
+export function notLeading(): RefusalError {
+  return new RefusalError('NOT_LEADER', 'this replica does not lead the partition; ask its leader');
 }

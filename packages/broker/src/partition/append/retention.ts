@@ -60,7 +60,7 @@ export function decideRetention(
 
 /**
  * Returns the `waitingFrom` for a full disk: the end of the oldest segments that only waiting
- * messages keep. It gives up a few segments at a time, because the disk may have room after those.
+ * messages keep. It gives up a few segments at a time, because these may free enough of the disk.
  */
 export function yieldToDisk(
   segments: readonly SegmentView[],

@@ -17,9 +17,9 @@ import type { PendingRuns } from './pending-runs.ts';
 
 /** The run is stored. */
 export const VERDICT_TAKE = 0;
-/** The run was stored before: the original receipt is in the judge's fields. */
+/** The run was stored before: the original receipt is in the checker's fields. */
 export const VERDICT_DUPLICATE = 1;
-/** The run is refused: code and message are in the judge's fields. */
+/** The run is refused: code and message are in the checker's fields. */
 export const VERDICT_REFUSE = 2;
 
 const CURRENT = 0;
@@ -30,7 +30,7 @@ const UNKNOWN = -1;
  * at the runs in flight, and changes neither. The details are in its fields until the next call.
  * This saves an object for each run.
  */
-export class RunJudge {
+export class RunChecker {
   /** Group number to use; {@link NO_GROUP} for a run without group. */
   group: number = NO_GROUP;
   /** True if the entry must add the group. Its number is then the `nextGroup` that was passed. */
@@ -72,7 +72,7 @@ export class RunJudge {
   }
 
   /** Returns one of the VERDICT_ values. `nextGroup` is the number that a new group would get. */
-  judge(batch: AppendBatch, run: number, nextGroup: number): number {
+  check(batch: AppendBatch, run: number, nextGroup: number): number {
     const start = batch.groupStart[run] as number;
     const end = batch.groupEnd[run] as number;
     this.isNew = false;
@@ -94,23 +94,23 @@ export class RunJudge {
       this.nameKey = nameKey(batch.body, start, end);
       group = this.#pending.name(this.nameKey) ?? UNKNOWN;
     }
-    if (group < 0) return this.#judgeNew(batch, run, routeEpoch, nextGroup);
+    if (group < 0) return this.#checkNew(batch, run, routeEpoch, nextGroup);
     this.group = group;
     if (this.closing.has(group)) return this.#stale(routeEpoch, 'the group ends or moves');
     const newest = this.#pending.newest(group);
     const current = newest >= 0 ? this.#pending.routeEpoch(newest) : this.#state.records.routeEpoch(group);
     if (routeEpoch !== current) {
       if (routeEpoch < current) return this.#stale(routeEpoch, `the group has epoch ${current} here`);
-      return this.#judgeFirst(batch, run);
+      return this.#checkFirst(batch, run);
     }
     this.lastSequence =
       newest >= 0 ? this.#pending.lastSequence(newest) : this.#state.records.lastSequence(group);
     if (batch.producerId === 0) return VERDICT_TAKE;
-    const verdict = this.#judgeWriter(batch, run, newest, routeEpoch);
-    return verdict === VERDICT_TAKE ? this.#judgeExpectation(batch, run) : verdict;
+    const verdict = this.#checkWriter(batch, run, newest, routeEpoch);
+    return verdict === VERDICT_TAKE ? this.#checkExpectation(batch, run) : verdict;
   }
 
-  #judgeNew(batch: AppendBatch, run: number, routeEpoch: number, nextGroup: number): number {
+  #checkNew(batch: AppendBatch, run: number, routeEpoch: number, nextGroup: number): number {
     const { former, highestForgotten, records } = this.#state;
     const left = former.of(this.nameKey).at(-1);
     const hasMoved = left !== undefined && routeEpoch <= records.routeEpoch(left);
@@ -120,19 +120,19 @@ export class RunJudge {
       return this.#stale(routeEpoch, `groups up to epoch ${highestForgotten} were forgotten here`);
     this.group = nextGroup;
     this.isNew = true;
-    return this.#judgeFirst(batch, run);
+    return this.#checkFirst(batch, run);
   }
 
-  /** Judges the first run of a route epoch. */
-  #judgeFirst(batch: AppendBatch, run: number): number {
-    const verdict = this.#judgeUnknownWriter(batch, run, 0);
-    return verdict === VERDICT_TAKE ? this.#judgeExpectation(batch, run) : verdict;
+  /** Checks the first run of a route epoch. */
+  #checkFirst(batch: AppendBatch, run: number): number {
+    const verdict = this.#checkUnknownWriter(batch, run, 0);
+    return verdict === VERDICT_TAKE ? this.#checkExpectation(batch, run) : verdict;
   }
 
   /**
    * Compare-and-append: if several writers expect the same sequence, only the first one succeeds.
    */
-  #judgeExpectation(batch: AppendBatch, run: number): number {
+  #checkExpectation(batch: AppendBatch, run: number): number {
     const expected = batch.expectedSequence?.[run] ?? 0;
     const next = this.lastSequence + 1;
     if (expected === 0 || expected === next) return VERDICT_TAKE;
@@ -147,7 +147,7 @@ export class RunJudge {
     return Math.max(this.#state.fences.epoch(producer), this.#fences.epoch(producer));
   }
 
-  #judgeWriter(batch: AppendBatch, run: number, newest: number, routeEpoch: number): number {
+  #checkWriter(batch: AppendBatch, run: number, newest: number, routeEpoch: number): number {
     const producer = batch.producerId;
     const pending = this.#pending;
     const id = newest < 0 ? UNKNOWN : pending.ofProducer(newest, producer);
@@ -157,7 +157,7 @@ export class RunJudge {
       this.offset = pending.firstOffset(id);
       this.sequence = pending.lastSequence(id) - pending.runLength(id) + 1;
       this.timestamp = pending.timestamp(id);
-      return this.#judgeLastRun(
+      return this.#checkLastRun(
         batch,
         run,
         pending.epoch(id),
@@ -170,17 +170,17 @@ export class RunJudge {
     // The group has no record yet, or its record is from an older epoch. So it has no writer of
     // this epoch.
     if (!this.#state.names.has(this.group) || records.routeEpoch(this.group) !== routeEpoch) {
-      return this.#judgeUnknownWriter(batch, run, 0);
+      return this.#checkUnknownWriter(batch, run, 0);
     }
     const place = records.writer(this.group, producer);
-    if (place === null) return this.#judgeUnknownWriter(batch, run, records.displacedProducer(this.group));
+    if (place === null) return this.#checkUnknownWriter(batch, run, records.displacedProducer(this.group));
     const { rows, at } = place;
     this.inFlight = false;
     this.offset = rows[at + WRITER_FIRST_OFFSET] as number;
     this.sequence = rows[at + WRITER_FIRST_SEQUENCE] as number;
     this.timestamp = rows[at + WRITER_TIMESTAMP] as number;
     this.partition = records.earlierPartition(this.group, this.sequence);
-    return this.#judgeLastRun(
+    return this.#checkLastRun(
       batch,
       run,
       rows[at + WRITER_EPOCH] as number,
@@ -191,7 +191,7 @@ export class RunJudge {
   }
 
   /** Compares a run with its writer's last one. */
-  #judgeLastRun(
+  #checkLastRun(
     batch: AppendBatch,
     run: number,
     epoch: number,
@@ -227,10 +227,10 @@ export class RunJudge {
   }
 
   /**
-   * Judges a writer without a row. A new writer begins at sequence 1. Any other sequence may be a
+   * Checks a writer without a row. A new writer begins at sequence 1. Any other sequence may be a
    * retry of a run that the group has forgotten.
    */
-  #judgeUnknownWriter(batch: AppendBatch, run: number, displaced: number): number {
+  #checkUnknownWriter(batch: AppendBatch, run: number, displaced: number): number {
     const producer = batch.producerId;
     const sequence = batch.producerSequence[run] as number;
     if (producer === 0 || (sequence === 1 && producer > displaced)) return VERDICT_TAKE;

@@ -1,30 +1,18 @@
-import type { Clock } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import type { OldRoute } from '../../contracts/cluster.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
 import { groupAt, nameKey } from '../state/former-groups.ts';
 import { encodeSeal } from '../state/group-move.ts';
-import type { PartitionState } from '../state/partition-state.ts';
+import type { PartitionContext } from '../state/partition-context.ts';
 import type { PartitionLeader } from './partition-leader.ts';
 import { proposed } from './proposed.ts';
 
 /** Routes that one command closes. */
 const ROUTES_AT_ONCE = 4_096;
 
-/** The routes that lead to one partition, as this node knows them. */
-export interface PartitionRoutes {
-  readonly partition: number;
-  count(): number;
-  /** The routes of the whole topic, read lazily. They may change meanwhile. */
-  list(): Iterable<{ readonly group: string; readonly partition: number; readonly epoch: number }>;
-}
-
 /** What the search for unused routes needs of its partition. */
-export interface UnusedRoutesOptions {
-  readonly clock: Clock;
-  readonly state: PartitionState;
+export interface UnusedRoutesOptions extends Pick<PartitionContext, 'clock' | 'state' | 'routes'> {
   readonly leader: Pick<PartitionLeader, 'changeGroups'>;
-  readonly routes: PartitionRoutes;
   /** Called with routes that the partition refuses for ever. */
   readonly onOldRoutes: (routes: readonly OldRoute[]) => void;
 }

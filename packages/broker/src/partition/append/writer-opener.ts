@@ -1,16 +1,14 @@
-import type { Clock, Fate } from '@seriatim/multiraft';
+import type { Fate } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import type { OldRoute, WriterOpening, WriterPosition } from '../../contracts/cluster.ts';
 import { groupAt } from '../state/former-groups.ts';
-import type { PartitionState } from '../state/partition-state.ts';
+import type { PartitionContext } from '../state/partition-context.ts';
 import { WRITER_COUNT, WRITER_SEQUENCE } from '../state/writer-rows.ts';
 import type { PartitionLeader } from './partition-leader.ts';
 
 /** What opening a producer needs. */
-export interface WriterOpenerOptions {
-  readonly state: PartitionState;
+export interface WriterOpenerOptions extends Pick<PartitionContext, 'clock' | 'state'> {
   readonly leader: PartitionLeader;
-  readonly clock: Clock;
   /** As in PartitionLeaderOptions. */
   readonly onOldRoutes: (routes: readonly OldRoute[]) => void;
 }

@@ -11,17 +11,32 @@ import type { Lease } from './lease.ts';
  * - `catchUp`: The group reads through its index, and the scan skips it.
  * - `reading`: Such a read is queued or in progress.
  *
- * A slow group goes down this list. It goes up again when it has caught up.
+ * A slow group goes down this list, and up again when it has caught up:
+ *
+ * ```
+ *           fallBehind           leaveScan             beginRead
+ * ordinary ───────────▶ behind ────────────▶ catchUp ───────────▶ reading
+ *          ◀───────────   ▲                          ◀───────────    │
+ *         becomeOrdinary  │                       cancelRead, endRead│
+ *                         └──────── endRead, at the scan position ───┘
+ * ```
  */
 export type GroupPhase = 'ordinary' | 'behind' | 'catchUp' | 'reading';
+/** A group becomes active in `catchUp` if its row says that it is behind. */
+export type FirstPhase = 'ordinary' | 'catchUp';
 
 /**
  * A group that a consumer holds, or that has messages read ahead. Only active groups have such an
  * object. Other groups have a row, or nothing.
+ *
+ * Between two events, for a group whose position is known:
+ * - Its settled messages come first, then those in flight, then those read ahead, then `readFrom`.
+ * - Its messages in memory are open in the offset window only in phase `ordinary`. In all other
+ *   phases its row has FLAG_BEHIND. GroupPositions changes phase, window and row together.
+ * - In phase `reading`, its key is in the queue of groups to read, or one read is in progress.
  */
 export class ActiveGroup {
   readonly key: number;
-  phase: GroupPhase;
   routeEpoch: number;
   /** Last settled sequence; -1: not known until the scan meets the group. */
   settled: number;
@@ -52,26 +67,24 @@ export class ActiveGroup {
   turnMessages = 0;
   /** Messages that retention removed and that no holder was told about yet. */
   gap: { readonly first: number; readonly last: number } | null = null;
+  #phase: GroupPhase;
 
-  constructor(key: number, phase: GroupPhase, routeEpoch: number, settled: number, next: number) {
+  constructor(key: number, phase: FirstPhase, routeEpoch: number, settled: number, next: number) {
     this.key = key;
-    this.phase = phase;
+    this.#phase = phase;
     this.routeEpoch = routeEpoch;
     this.settled = settled;
     this.next = next;
     this.readFrom = next;
   }
 
-  /** True if the scan skips the group, because it reads through its index. */
-  get catchUp(): boolean {
-    return this.phase === 'catchUp' || this.phase === 'reading';
+  get phase(): GroupPhase {
+    return this.#phase;
   }
 
-  /** Makes the group read again through its index, from `offset` on. */
-  readAgainFrom(offset: number): void {
-    if (this.phase !== 'reading') this.phase = 'catchUp';
-    this.readFrom = offset;
-    this.readTurn++;
+  /** True if the scan skips the group, because it reads through its index. */
+  get catchUp(): boolean {
+    return this.#phase === 'catchUp' || this.#phase === 'reading';
   }
 
   /** True if no message is in flight or read ahead. */
@@ -90,5 +103,43 @@ export class ActiveGroup {
   /** Last sequence in flight or settled. */
   get lastFound(): number {
     return this.inFlightMessages === 0 ? this.settled : this.lastInFlight;
+  }
+
+  /** From `ordinary`: the floor stops waiting for the group. */
+  fallBehind(): void {
+    this.#phase = 'behind';
+  }
+
+  /** From `behind`: the floor waits for the group again. */
+  becomeOrdinary(): void {
+    this.#phase = 'ordinary';
+  }
+
+  /** From any phase but `ordinary`: the scan skips the group. A read that has begun continues. */
+  leaveScan(): void {
+    if (this.#phase !== 'reading') this.#phase = 'catchUp';
+  }
+
+  /** Like {@link leaveScan}, but reads from `offset` on. A read in progress is ignored. */
+  readAgainFrom(offset: number): void {
+    this.leaveScan();
+    this.readFrom = offset;
+    this.readTurn++;
+  }
+
+  /** From `catchUp` or `reading`: a read is queued, or starts. */
+  beginRead(): void {
+    this.#phase = 'reading';
+  }
+
+  /** Gives up the group's read, if it has one. */
+  cancelRead(): void {
+    if (this.#phase === 'reading') this.#phase = 'catchUp';
+  }
+
+  /** From `reading`: the read came to `reached`. At the scan position, the scan takes over. */
+  endRead(reached: number, scanPosition: number): void {
+    this.readFrom = Math.max(this.readFrom, Math.min(reached, scanPosition));
+    this.#phase = this.readFrom >= scanPosition ? 'behind' : 'catchUp';
   }
 }

@@ -1,81 +1,34 @@
+import type { Clock } from '@seriatim/multiraft';
 import {
   type ErrorCode,
-  RefusalError,
+  type RefusalError,
   SETTLEMENT_KIND_NACK,
   SETTLEMENT_KIND_REJECT,
 } from '@seriatim/protocol';
 import type {
   Attachment,
-  ConsumerEvent,
   ConsumerIdentity,
   ConsumerSink,
   LastAnswers,
   SettlementColumns,
 } from '../../contracts/consume.ts';
-import { NumberQueue } from './collections/queues.ts';
-import type { Lease } from './lease.ts';
-import { Pace } from './pace.ts';
+import { type HolderOptions, LeaseHolder } from './lease-holder.ts';
+import type { SettlementResult, SettlementRow } from './settlements.ts';
 import type { SubscriptionDispatcher } from './subscription-dispatcher.ts';
 
-/** `run` asks for turns of this length until its first handler has ended. */
-const FIRST_TURN_MESSAGES = 1;
-
-/** One settlement row; overwritten by the next one. */
-export interface SettlementRow {
-  number: number;
-  kind: number;
-  tokenEpoch: number;
-  tokenCounter: number;
-  sequence: number;
-  milliseconds: number;
-  groupMessages: number;
-  reason: string;
-}
-
 /**
- * Result of a settlement row. An error code refuses the row and `null` accepts it. `later` keeps it
- * until the position of its group is found.
+ * Takes the calls of one consumer that is attached to this leader. It handles the settlement rows
+ * in order, and answers them. The dispatcher applies the rows to groups.
  */
-export type SettlementResult = ErrorCode | null | 'later';
-
-/**
- * One consumer that is attached to this leader. It handles the consumer's settlement rows in order,
- * and sends answers and events. The dispatcher applies the rows to groups.
- */
-export class ConsumerAttachment implements Attachment {
-  readonly identity: ConsumerIdentity;
-  readonly sink: ConsumerSink;
+export class ConsumerAttachment extends LeaseHolder implements Attachment {
   readonly replaced: (reason: RefusalError) => void;
   /** Replaced when a new generation of the subscription begins. */
   dispatcher: SubscriptionDispatcher;
-  /**
-   * Counters of the leases whose groups have more messages for this consumer. Leases that are over
-   * are skipped.
-   */
-  readonly more: NumberQueue = new NumberQueue();
-  readonly pace: Pace = new Pace();
-  /** Leases of suspects that it holds. */
-  readonly suspects: Set<Lease> = new Set();
-  /** How many suspects it may hold. */
-  suspectsMax = 1;
-  /** Monotonic milliseconds from which on it may hold suspects. */
-  suspectsFrom = 0;
-  /** True if a lease of this consumer expired and the consumer has sent nothing since. */
-  stalled = false;
   /** Number of the last handled row. `rowsTaken` counts the handled rows. */
   lastNumber = 0;
   rowsTaken = 0;
-  /**
-   * - `attaching`: The call to attach is not answered yet.
-   * - `attached`: The call is answered, but the leases that the consumer named are not.
-   * - `active`: The leases are answered too. Events and deliveries may be sent.
-   * - `left`: Nothing is sent any more.
-   */
-  phase: 'attaching' | 'attached' | 'active' | 'left' = 'attaching';
-  /** The high watermark when it was attached. */
-  readonly #cameAt: number;
-  /** Monotonic milliseconds since which its write buffer was found full; null: it was not. */
-  #unwritableSince: number | null = null;
+  readonly #clock: Clock;
+  readonly #unansweredMax: number;
   #answeredNumber = 0;
   #rowsAnswered = 0;
   // One row object, overwritten by each row, because rows come for each message.
@@ -98,63 +51,20 @@ export class ConsumerAttachment implements Attachment {
   #refused: number[] = [];
   #codes: ErrorCode[] = [];
   #tellScheduled = false;
-  /** Events from before it was active. */
-  readonly #early: ConsumerEvent[] = [];
   #waiting: ((durable: boolean) => void) | null = null;
 
   constructor(
+    options: HolderOptions,
     dispatcher: SubscriptionDispatcher,
     identity: ConsumerIdentity,
     sink: ConsumerSink,
     replaced: (reason: RefusalError) => void,
   ) {
+    super(options, identity, sink);
+    this.#clock = options.clock;
+    this.#unansweredMax = options.limits.unansweredRowsMax;
     this.dispatcher = dispatcher;
-    this.#cameAt = dispatcher.options.state.nextOffset;
-    this.identity = identity;
-    this.sink = sink;
     this.replaced = replaced;
-  }
-
-  get left(): boolean {
-    return this.phase === 'left';
-  }
-
-  /** Something may be delivered to it now. */
-  get hasCredit(): boolean {
-    const { sink } = this;
-    return this.phase === 'active' && sink.writable && sink.creditMessages > 0 && sink.creditBytes > 0;
-  }
-
-  /** A quiet group may be delivered to it now, even without other credit. */
-  get hasReserve(): boolean {
-    return this.phase === 'active' && this.sink.writable && this.sink.hasReserve === true;
-  }
-
-  /**
-   * True if the scan is to search for quiet groups. A consumer asks only after a slow handler has
-   * ended. Messages that come during its first handlers must not wait for that.
-   */
-  get seeksQuiet(): boolean {
-    const { seeksQuiet, hasReserve, groupMessages } = this.sink;
-    if (seeksQuiet === true) return true;
-    const mayBeInFirstHandlers = hasReserve === true && groupMessages === FIRST_TURN_MESSAGES;
-    return mayBeInFirstHandlers && this.dispatcher.options.state.nextOffset > this.#cameAt;
-  }
-
-  /** True if its handlers are slow enough for groups to take turns. */
-  get takesTurns(): boolean {
-    const { groupMessages = 0, seeksQuiet = false } = this.sink;
-    return (
-      seeksQuiet || (groupMessages > 0 && groupMessages < this.dispatcher.options.limits.groupInFlightMax)
-    );
-  }
-
-  /** How long it is likely to go without credit. A full write buffer counts as no credit. */
-  get busyMilliseconds(): number {
-    const { writable, busyMilliseconds = 0 } = this.sink;
-    const now = this.dispatcher.options.clock.now();
-    this.#unwritableSince = writable ? null : (this.#unwritableSince ?? now);
-    return Math.max(busyMilliseconds, now - (this.#unwritableSince ?? now));
   }
 
   get awaitsResume(): boolean {
@@ -166,8 +76,7 @@ export class ConsumerAttachment implements Attachment {
   }
 
   creditGranted(): void {
-    this.stalled = false;
-    if (this.sink.writable) this.#unwritableSince = null;
+    this.noteCredit();
     if (!this.left) this.dispatcher.wake();
   }
 
@@ -213,21 +122,6 @@ export class ConsumerAttachment implements Attachment {
     this.#tellSoon();
   }
 
-  /** Sends an event after the current code. Until the consumer is active, events wait. */
-  event(event: ConsumerEvent): void {
-    this.dispatcher.options.clock.soon(() => {
-      if (this.left) return;
-      if (this.phase === 'active') this.sink.event(event);
-      else this.#early.push(event);
-    });
-  }
-
-  /** Starts events and deliveries. Call it when the leases that the consumer named are answered. */
-  activate(): void {
-    this.phase = 'active';
-    for (const event of this.#early.splice(0)) this.sink.event(event);
-  }
-
   async detach(how: 'clean' | 'broken'): Promise<LastAnswers> {
     // Rows that still wait for their group settle nothing. Their messages are delivered again.
     for (const row of this.#deferred) this.#note(row.number, 'LEASE_LOST');
@@ -253,9 +147,8 @@ export class ConsumerAttachment implements Attachment {
     this.#waiting?.(false);
   }
 
-  /** Stops all answers, events and deliveries. */
-  close(): void {
-    this.phase = 'left';
+  override close(): void {
+    super.close();
     this.#deferred = [];
   }
 
@@ -285,10 +178,6 @@ export class ConsumerAttachment implements Attachment {
     }
   }
 
-  get #unansweredMax(): number {
-    return this.dispatcher.options.limits.unansweredRowsMax;
-  }
-
   #refuse(number: number, code: ErrorCode): void {
     this.#note(number, code);
     this.#tellSoon();
@@ -302,7 +191,7 @@ export class ConsumerAttachment implements Attachment {
   #tellSoon(): void {
     if (this.#tellScheduled) return;
     this.#tellScheduled = true;
-    this.dispatcher.options.clock.soon(() => {
+    this.#clock.soon(() => {
       this.#tellScheduled = false;
       const refused = this.#refused;
       const codes = this.#codes;
@@ -311,17 +200,4 @@ export class ConsumerAttachment implements Attachment {
       if (!this.left) this.sink.settled(this.#answeredNumber, refused, codes);
     });
   }
-}
-
-/** Refuses a consumer, because the limit is reached. */
-export function tooMany(max: number): RefusalError {
-  return new RefusalError(
-    'TOO_MANY_CONSUMERS',
-    `the subscription has ${max} consumers in this partition, which is the limit; close some`,
-  );
-}
-
-/** Refuses a consumer whose dispatcher ended before the consumer was attached. */
-export function attachingLost(): RefusalError {
-  return new RefusalError('NOT_LEADER', 'leadership was lost while the consumer was being attached');
 }

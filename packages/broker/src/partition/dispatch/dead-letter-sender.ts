@@ -1,11 +1,10 @@
 import type { ErrorCode } from '@seriatim/protocol';
-import type { TopicId } from '../../contracts/cluster.ts';
-import type { DeadLetter, DeadLetterResult, DeadLetterWriter } from '../../contracts/consume.ts';
-import type { SubscriptionView } from '../../contracts/subscription.ts';
+import type { DeadLetter, DeadLetterResult } from '../../contracts/consume.ts';
 import type { Head } from '../read/log-reader.ts';
 import { FLAG_DEAD_LETTERING, FLAG_PARKED, type Row } from '../state/subscription-rows.ts';
 import { NumberQueue } from './collections/queues.ts';
-import type { SubscriptionDispatcher } from './subscription-dispatcher.ts';
+import type { DispatchContext } from './dispatch-context.ts';
+import type { UncommittedProgress } from './uncommitted-progress.ts';
 
 /** Letters that are written at the same time. Other groups wait in a queue. */
 const LETTERS_MAX = 8;
@@ -30,13 +29,13 @@ interface Written {
 }
 const NOT_WRITTEN: Written = { result: { type: 'retry' }, sequence: 0 };
 
+type Shared = 'applied' | 'clock' | 'deadLetters' | 'log' | 'settings' | 'shard' | 'state';
+
 /** What writing needs. */
-export interface DeadLetterSenderOptions {
-  readonly dispatcher: SubscriptionDispatcher;
-  readonly settings: () => SubscriptionView;
-  readonly topic: TopicId;
-  readonly partition: number;
-  readonly writer: DeadLetterWriter;
+export interface DeadLetterSenderOptions extends Pick<DispatchContext, Shared | 'partition' | 'topic'> {
+  readonly progress: UncommittedProgress;
+  /** The group's head is settled or gone, so the group may continue. */
+  readonly onContinued: (key: number) => void;
 }
 
 /**
@@ -63,10 +62,8 @@ export class DeadLetterSender {
 
   constructor(options: DeadLetterSenderOptions) {
     this.#options = options;
-    const { progress } = options.dispatcher;
-    progress.onApplied = () => this.#next();
     // Continue the letters that were in progress when the last term ended.
-    const { rows } = progress;
+    const { rows } = options.progress;
     for (let row = 0; row < rows.count; row++) {
       if ((rows.flags(row) & FLAG_DEAD_LETTERING) !== 0) this.add(rows.key(row));
     }
@@ -80,14 +77,15 @@ export class DeadLetterSender {
   /** Queues the letter for a group's head. The row that marks the head may not be applied yet. */
   add(key: number): void {
     this.#queue.push(key);
-    this.#options.dispatcher.options.clock.soon(() => this.#next());
+    this.#options.clock.soon(() => this.writeNext());
   }
 
   end(): void {
     this.#ended = true;
   }
 
-  #next(): void {
+  /** Starts the letters that may be written. Call it after each applied progress command. */
+  writeNext(): void {
     for (let left = this.#queue.length; left > 0 && this.#writing < LETTERS_MAX; left--) {
       if (this.#ended) return;
       const key = this.#queue.shift();
@@ -99,25 +97,23 @@ export class DeadLetterSender {
   }
 
   #isWanted(key: number): boolean {
-    const { rows } = this.#options.dispatcher.progress;
-    const row = rows.find(key);
-    return row >= 0 && (rows.flags(row) & FLAG_DEAD_LETTERING) !== 0;
+    return (this.#options.progress.rows.flagsOf(key) & FLAG_DEAD_LETTERING) !== 0;
   }
 
   #isApplied(key: number): boolean {
-    const { rows } = this.#options.dispatcher.options.applied;
+    const { rows } = this.#options.applied;
     const row = rows.find(key);
     if (row < 0 || (rows.flags(row) & FLAG_DEAD_LETTERING) === 0 || !this.#isWanted(key)) return false;
     // The applied row may still belong to the previous letter, or to a head that is gone.
-    const working = this.#options.dispatcher.progress.rows;
+    const working = this.#options.progress.rows;
     const at = working.find(key);
     return working.next(at) === rows.next(row) && working.deadLetters(at) === rows.deadLetters(row);
   }
 
   async #write(key: number): Promise<void> {
-    const { clock } = this.#options.dispatcher.options;
+    const { clock } = this.#options;
     this.#writing++;
-    const { rows } = this.#options.dispatcher.options.applied;
+    const { rows } = this.#options.applied;
     const row = rows.row(rows.find(key));
     const letter = await this.#letter(key, row);
     const isLetter = letter !== null && typeof letter !== 'symbol';
@@ -130,7 +126,7 @@ export class DeadLetterSender {
     else if (written.result.type === 'recount') this.#recount(key, row, written.sequence);
     else if (isLetter && written.result.type !== 'retry') this.#finish(key, row, letter, written);
     else clock.after(RETRY_MILLISECONDS, () => this.#ended || this.add(key));
-    this.#next();
+    this.writeNext();
   }
 
   /** Writes the letter, or finds the sequence that the topic expects in place of its own. */
@@ -170,20 +166,20 @@ export class DeadLetterSender {
   }
 
   async #send(letter: DeadLetter): Promise<DeadLetterResult> {
-    const { writer, dispatcher } = this.#options;
+    const { clock, deadLetters } = this.#options;
     if (this.#ended) return { type: 'retry' };
-    return writer.write(letter, dispatcher.options.clock.now() + ATTEMPT_MILLISECONDS);
+    return deadLetters.write(letter, clock.now() + ATTEMPT_MILLISECONDS);
   }
 
   #leads(): Promise<boolean> {
-    const { shard } = this.#options.dispatcher.options;
+    const { shard } = this.#options;
     return new Promise((resolve) => (this.#ended ? resolve(false) : shard.read(resolve)));
   }
 
   /** Corrects the group's count of letters. The letter is written when that row is applied. */
   #recount(key: number, begun: Row, letters: number): void {
     if (!this.#isAt(key, begun)) return;
-    const { progress } = this.#options.dispatcher;
+    const { progress } = this.#options;
     progress.rows.setDeadLetters(progress.rows.find(key), letters);
     progress.touch(key);
     this.add(key);
@@ -191,14 +187,14 @@ export class DeadLetterSender {
 
   /** Builds the letter for a group's head. Returns null if that is not possible now. */
   async #letter(key: number, row: Row): Promise<DeadLetter | typeof HEAD_GONE | typeof POLICY_GONE | null> {
-    const { dispatcher, settings, topic, partition } = this.#options;
-    const { rows } = dispatcher.options.applied;
+    const { applied, log, settings, state, topic, partition } = this.#options;
+    const { rows } = applied;
     const view = settings();
     const reason = rows.details.get(key)?.reason ?? '';
     const replacement = rows.replacements.get(key);
     let head: Head | null;
     try {
-      head = await dispatcher.options.log.head(key, row.next);
+      head = await log.head(key, row.next);
     } catch {
       return null;
     }
@@ -207,7 +203,7 @@ export class DeadLetterSender {
     if (view.deadLetterTopic === null) return POLICY_GONE;
     return {
       topic: view.deadLetterTopic,
-      group: dispatcher.groups.name(key),
+      group: state.nameOf(key),
       producerId: view.deadLetterProducer,
       producerSequence: row.deadLetters + 1,
       message: replacement ?? head.message,
@@ -226,7 +222,7 @@ export class DeadLetterSender {
 
   /** True if the group has not moved since its letter was begun. */
   #isAt(key: number, begun: Row): boolean {
-    const { rows } = this.#options.dispatcher.progress;
+    const { rows } = this.#options.progress;
     const row = rows.find(key);
     if (!this.#isWanted(key)) return false;
     return rows.next(row) === begun.next && rows.deadLetters(row) === begun.deadLetters;
@@ -238,10 +234,8 @@ export class DeadLetterSender {
    */
   #dropHead(key: number, begun: Row): void {
     if (!this.#isAt(key, begun)) return;
-    const { dispatcher } = this.#options;
-    dispatcher.progress.dropHead(key);
-    dispatcher.groups.wake(key);
-    dispatcher.wake();
+    this.#options.progress.dropHead(key);
+    this.#options.onContinued(key);
   }
 
   /**
@@ -249,8 +243,7 @@ export class DeadLetterSender {
    * for an operator.
    */
   #finish(key: number, begun: Row, letter: DeadLetter, { result, sequence }: Written): void {
-    const { dispatcher } = this.#options;
-    const { progress, groups } = dispatcher;
+    const { progress, onContinued } = this.#options;
     const { rows } = progress;
     if (result.type === 'refused') {
       this.#park(key, begun, result.code);
@@ -264,18 +257,17 @@ export class DeadLetterSender {
     // Replicas list an action when they see the flag rise. So they must see it fall before the next
     // head fails.
     progress.flushAll();
-    groups.wake(key);
-    dispatcher.wake();
+    onContinued(key);
   }
 
   /** Gives the group to an operator. */
   #park(key: number, begun: Row, reason: string): void {
-    const { progress, options } = this.#options.dispatcher;
+    const { clock, progress } = this.#options;
     const { rows } = progress;
     if (!this.#isAt(key, begun)) return;
     const row = rows.find(key);
     rows.setFlags(row, (rows.flags(row) & ~FLAG_DEAD_LETTERING) | FLAG_PARKED);
-    rows.details.set(key, { reason, time: options.clock.wallTime() });
+    rows.details.set(key, { reason, time: clock.wallTime() });
     progress.touch(key);
   }
 }

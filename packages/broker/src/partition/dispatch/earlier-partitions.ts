@@ -1,22 +1,18 @@
-import { RefusalError } from '@seriatim/protocol';
-import type { GroupRoute, PartitionMoves, Remainder } from '../../contracts/move.ts';
-import type { SubscriptionId } from '../../contracts/subscription.ts';
+import { askRemainders } from '../append/ask-remainders.ts';
 import type { Stay } from '../state/group-records.ts';
-import type { ActiveGroup } from './active-group.ts';
+import type { DispatchContext } from './dispatch-context.ts';
 import type { GroupQueues } from './group-queues.ts';
 
 /** Pause before partitions are asked again; doubles while no answer lets a group pass. */
 const ASK_MILLISECONDS_MIN = 5;
 const ASK_MILLISECONDS_MAX = 500;
-const ANSWER_MILLISECONDS = 2_000;
 /** About as many stays are in one question. */
 const STAYS_AT_ONCE = 1_000;
 
 /** What the questions need. */
-export interface EarlierPartitionsOptions {
-  readonly groups: GroupQueues;
-  /** The leader of another partition of the topic, or of this one. */
-  readonly movesOf: (partition: number) => Pick<PartitionMoves, 'remainders'>;
+export interface EarlierPartitionsOptions
+  extends Pick<DispatchContext, 'applied' | 'clock' | 'movesOf' | 'state'> {
+  readonly groups: Pick<GroupQueues, 'offerAgain'>;
   /** Groups may be given to consumers now. */
   readonly onPassed: () => void;
 }
@@ -49,10 +45,10 @@ export class EarlierPartitions {
   }
 
   /** True while nobody may get the group here. */
-  holdsBack({ key }: Pick<ActiveGroup, 'key'>): boolean {
+  holdsBack(key: number): boolean {
     if (key === 0 || this.#passed.has(key)) return false;
     if (this.#waiting.has(key)) return true;
-    const stays = this.#options.groups.options.state.records.stays(key - 1);
+    const stays = this.#options.state.records.stays(key - 1);
     if (stays.length > 0) this.#wait(key, stays);
     return stays.length > 0;
   }
@@ -87,10 +83,7 @@ export class EarlierPartitions {
   #askLater(partition: number, queue: Queue): void {
     if (queue.isAsking || this.#ended) return;
     queue.cancel();
-    queue.cancel = this.#options.groups.options.clock.after(
-      queue.pause,
-      () => void this.#ask(partition, queue),
-    );
+    queue.cancel = this.#options.clock.after(queue.pause, () => void this.#ask(partition, queue));
   }
 
   async #ask(partition: number, queue: Queue): Promise<void> {
@@ -104,13 +97,10 @@ export class EarlierPartitions {
       asked.push(...here.slice(0, STAYS_AT_ONCE).map((stay) => ({ key, stay })));
     }
     queue.isAsking = true;
-    const answers = await this.#answersOf(
-      partition,
-      asked.map(({ key, stay: { routeEpoch } }) => ({
-        group: this.#options.groups.name(key),
-        routeEpoch,
-      })),
-    );
+    const { applied, state } = this.#options;
+    const routes = asked.map(({ key, stay }) => ({ group: state.nameOf(key), routeEpoch: stay.routeEpoch }));
+    const subscription = { id: applied.id, generation: applied.generation };
+    const answers = await askRemainders(this.#options, partition, subscription, routes);
     queue.isAsking = false;
     if (this.#ended) return;
     const settled = new Set(
@@ -120,19 +110,6 @@ export class EarlierPartitions {
     for (const key of new Set(asked.map(({ key }) => key))) this.#answered(key, queue, settled);
     if (settled.size > 0) this.#options.onPassed();
     if (queue.keys.size > 0) this.#askLater(partition, queue);
-  }
-
-  /** No answers if the partition can't be asked now. */
-  async #answersOf(partition: number, routes: readonly GroupRoute[]): Promise<readonly Remainder[]> {
-    const { groups, movesOf } = this.#options;
-    const { applied, clock } = groups.options;
-    const subscription = { id: applied.id as SubscriptionId, generation: applied.generation };
-    try {
-      return await movesOf(partition).remainders(subscription, routes, clock.now() + ANSWER_MILLISECONDS);
-    } catch (error) {
-      if (error instanceof RefusalError) return [];
-      throw error;
-    }
   }
 
   #answered(key: number, queue: Queue, settled: ReadonlySet<Stay>): void {
@@ -150,9 +127,6 @@ export class EarlierPartitions {
     }
     this.#waiting.delete(key);
     this.#passed.add(key);
-    const { groups } = this.#options;
-    const group = groups.active.get(key);
-    if (group === undefined) groups.wake(key);
-    else groups.offer(group);
+    this.#options.groups.offerAgain(key);
   }
 }

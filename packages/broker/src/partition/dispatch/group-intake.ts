@@ -1,23 +1,32 @@
 import { ByteWriter } from '@seriatim/bytes';
 import { cutBefore, cutFrom, type RecordRun } from '../read/run-cursor.ts';
+import { MESSAGE_TAG } from '../state/field-walk.ts';
 import { FLAG_BEHIND, FLAG_REPLACED, FLAG_SUSPECT, FLAGS_BLOCKING } from '../state/subscription-rows.ts';
 import type { ActiveGroup } from './active-group.ts';
-import { hasFewMessages } from './collections/ready-groups.ts';
 import { NO_RUN } from './collections/run-pool.ts';
+import type { DispatchContext } from './dispatch-context.ts';
+import type { GroupPositions } from './group-positions.ts';
 import type { GroupQueues } from './group-queues.ts';
-import { isDense, passRemoved } from './removed-records.ts';
+import type { UncommittedProgress } from './uncommitted-progress.ts';
 
-const MESSAGE_TAG = 0x7a;
+/** What the intake works with. */
+export interface GroupIntakeOptions extends Pick<DispatchContext, 'limits' | 'pool' | 'state' | 'window'> {
+  readonly groups: GroupQueues;
+  readonly positions: GroupPositions;
+  readonly progress: UncommittedProgress;
+}
 
 /**
  * Adds runs of records to the groups that they belong to. The scan or a group's own read has found
  * them.
  */
 export class GroupIntake {
+  readonly #options: GroupIntakeOptions;
   readonly #groups: GroupQueues;
 
-  constructor(groups: GroupQueues) {
-    this.#groups = groups;
+  constructor(options: GroupIntakeOptions) {
+    this.#options = options;
+    this.#groups = options.groups;
   }
 
   /**
@@ -25,7 +34,7 @@ export class GroupIntake {
    * with many messages reads the run later through its index.
    */
   scanned(run: RecordRun, onlyQuiet: boolean): void {
-    const { window, limits } = this.#groups.options;
+    const { window, limits, positions } = this.#options;
     const end = run.offset + run.count;
     const group = this.#groups.active.get(run.key) ?? this.#meet(run);
     if (group === null || group.catchUp || end <= group.readFrom) {
@@ -33,13 +42,13 @@ export class GroupIntake {
       return;
     }
     this.#position(group, run);
-    const isPassed = onlyQuiet && !hasFewMessages(this.#groups.options, group);
+    const isPassed = onlyQuiet && !this.#groups.hasFewMessages(group);
     const isFull = isPassed || group.readAheadMessages >= limits.groupReadAheadMax;
     if (isFull || group.lease?.paused === true || this.#leavesGap(group, run)) {
       // The group reads on through its index later: when its holder has taken or settled these
-      // messages, or when the group is resumed.
-      this.#groups.markBehind(group);
-      group.phase = 'catchUp';
+      // messages, or when the group is unpaused.
+      positions.markBehind(group);
+      group.leaveScan();
       this.#pass(end);
       if (isPassed) this.#groups.readOn(group);
       return;
@@ -62,7 +71,7 @@ export class GroupIntake {
    * run, because the group would have more than `messagesMax` read ahead.
    */
   readByIndex(group: ActiveGroup, run: RecordRun, messagesMax: number): boolean {
-    const { state, window } = this.#groups.options;
+    const { state, window } = this.#options;
     cutFrom(run, window.end);
     // Memory and segments may still have records below the low watermark.
     cutBefore(run, state.lowWatermark);
@@ -71,9 +80,9 @@ export class GroupIntake {
     if (this.#leavesGap(group, run)) return false;
     cutBefore(run, group.readFrom);
     if (group.empty) this.#replaceHead(group, run);
-    const room = Math.max(0, messagesMax - group.readAheadMessages);
-    const fits = run.count <= room;
-    if (!fits) cutFrom(run, run.offset + room);
+    const wanted = Math.max(0, messagesMax - group.readAheadMessages);
+    const fits = run.count <= wanted;
+    if (!fits) cutFrom(run, run.offset + wanted);
     if (run.count > 0) this.#push(group, run);
     return fits;
   }
@@ -87,13 +96,13 @@ export class GroupIntake {
 
   /** True when retention removed messages between what is read of the group and this run. */
   #leavesGap(group: ActiveGroup, run: RecordRun): boolean {
-    if (!isDense(this.#groups, run.key) || group.empty || run.offset < group.readFrom) return false;
+    if (!this.#options.state.isDense(run.key) || group.empty || run.offset < group.readFrom) return false;
     return run.sequence > this.#lastRead(group) + 1;
   }
 
   /** Last sequence that is read ahead, in flight or settled. */
   #lastRead(group: ActiveGroup): number {
-    const { pool } = this.#groups.options;
+    const { pool } = this.#options;
     const { last } = group.readAhead;
     if (last === NO_RUN) return group.lastFound;
     return (pool.sequence[last] as number) + (pool.count[last] as number) - 1;
@@ -104,7 +113,7 @@ export class GroupIntake {
    * the scan has to skip the run.
    */
   #meet(run: RecordRun): ActiveGroup | null {
-    const { progress } = this.#groups.options;
+    const { progress } = this.#options;
     const { rows } = progress;
     const row = rows.find(run.key);
     if (row < 0) return this.#groups.create(run.key, run.routeEpoch, run.sequence - 1, run.offset);
@@ -147,23 +156,19 @@ export class GroupIntake {
       return;
     }
     if (run.sequence <= group.settled + 1) return;
-    const showsLoss = isDense(this.#groups, run.key) && (run.key !== 0 || group.phase !== 'ordinary');
-    if (showsLoss) passRemoved(this.#groups, group, run.sequence, run.offset);
-    else this.#moveOn(group, run);
-  }
-
-  /**
-   * Moves the position of the messages without a group to this run. Their sequences have gaps, so
-   * nothing is lost.
-   */
-  #moveOn(group: ActiveGroup, run: RecordRun): void {
+    const { positions, state } = this.#options;
+    if (state.isDense(run.key) && (run.key !== 0 || group.phase !== 'ordinary')) {
+      positions.passRemoved(group, run.sequence, run.offset);
+      return;
+    }
+    // The sequences of messages without a group have gaps, so nothing is lost.
     group.settled = run.sequence - 1;
     group.next = run.offset;
-    this.#groups.writeRow(group, true);
+    positions.writeRow(group, true);
   }
 
   #push(group: ActiveGroup, run: RecordRun): void {
-    const { pool } = this.#groups.options;
+    const { pool } = this.#options;
     const held = Math.min(run.count, (group.lease?.resumedTo ?? 0) - run.sequence + 1);
     if (held > 0) {
       // Its holder has these already.
@@ -183,7 +188,7 @@ export class GroupIntake {
 
   /** Delivers the operator's replacement in place of the group's head. */
   #replaceHead(group: ActiveGroup, run: RecordRun): void {
-    const { rows } = this.#groups.options.progress;
+    const { rows } = this.#options.progress;
     if (rows.replacements.size === 0) return;
     const row = rows.find(group.key);
     const replacement = rows.replacements.get(group.key);
@@ -199,12 +204,12 @@ export class GroupIntake {
    * floor as behind. This limits what the next leader has to scan again.
    */
   #pass(end: number): void {
-    const { window, limits } = this.#groups.options;
+    const { window, limits, positions } = this.#options;
     window.pass(end);
     while (window.end - window.floor > limits.floorDistanceMax) {
       const group = this.#groups.active.get(window.blockingKey);
       if (group === undefined) return;
-      this.#groups.markBehind(group);
+      positions.markBehind(group);
     }
   }
 }

@@ -6,22 +6,23 @@ import {
   FLAG_SUSPECT,
   FLAGS_BLOCKING,
 } from '../state/subscription-rows.ts';
-import { ActiveGroup, type GroupPhase } from './active-group.ts';
+import { ActiveGroup, type FirstPhase } from './active-group.ts';
 import { DelayHeap } from './collections/delay-heap.ts';
-import { isQuiet, ReadyGroups } from './collections/ready-groups.ts';
-import { NO_RUN, type RunPool } from './collections/run-pool.ts';
-import type { ConsumerAttachment } from './consumer-attachment.ts';
-import { KeyQueue } from './key-queue.ts';
-import { Lease } from './lease.ts';
-import { LeaseDeadlines } from './lease-deadlines.ts';
-import { missesRemoved } from './removed-records.ts';
-import { clearSuspicion } from './suspects.ts';
-import type { UncommittedProgress, UncommittedProgressOptions } from './uncommitted-progress.ts';
+import { KeyQueue } from './collections/queues.ts';
+import { ReadyGroups } from './collections/ready-groups.ts';
+import { NO_RUN } from './collections/run-pool.ts';
+import type { DispatchContext } from './dispatch-context.ts';
+import type { GroupPositions } from './group-positions.ts';
+import { Lease, LeaseDeadlines } from './lease.ts';
+import type { LeaseHolder } from './lease-holder.ts';
+import type { UncommittedProgress } from './uncommitted-progress.ts';
+
+type Shared = 'clock' | 'limits' | 'nextCounter' | 'pool' | 'settings' | 'state' | 'tokenEpoch';
 
 /** What the queues work with. */
-export interface GroupQueuesOptions extends UncommittedProgressOptions {
-  readonly pool: RunPool;
+export interface GroupQueuesOptions extends Pick<DispatchContext, Shared> {
   readonly progress: UncommittedProgress;
+  readonly positions: GroupPositions;
   /**
    * True while nobody may get this group: its holder from an earlier term may resume its lease, or
    * an earlier partition still has messages of it. The group is offered again later.
@@ -31,11 +32,10 @@ export interface GroupQueuesOptions extends UncommittedProgressOptions {
 
 /**
  * The groups of one subscription in the leader's memory: those that are held, ready, behind or
- * delayed. The methods move a group between these states. Each method is synchronous, and leaves
+ * delayed. The methods take a group from state to state. Each method is synchronous, and leaves
  * rows, window and queues consistent.
  */
 export class GroupQueues {
-  readonly options: GroupQueuesOptions;
   readonly active: Map<number, ActiveGroup> = new Map();
   readonly ready: ReadyGroups = new ReadyGroups();
   /** Groups to be read by their index, by arrival; those that were given back first. */
@@ -43,17 +43,16 @@ export class GroupQueues {
   /** Suspects that no consumer holds, by arrival. */
   readonly suspects: KeyQueue = new KeyQueue();
   /** Consumers that hold groups with more messages for them. */
-  readonly wanting: Set<ConsumerAttachment> = new Set();
+  readonly wanting: Set<LeaseHolder> = new Set();
   readonly delays: DelayHeap = new DelayHeap();
   /** Leases by the counter of their token. */
   readonly leases: Map<number, Lease> = new Map();
   readonly deadlines: LeaseDeadlines = new LeaseDeadlines();
   readAheadBytes = 0;
-  /** The consumer that is told of removed messages of a group without a holder. */
-  witness: ConsumerAttachment | null = null;
+  readonly #options: GroupQueuesOptions;
 
   constructor(options: GroupQueuesOptions) {
-    this.options = options;
+    this.#options = options;
   }
 
   create(
@@ -61,7 +60,7 @@ export class GroupQueues {
     routeEpoch: number,
     settled: number,
     next: number,
-    phase: GroupPhase = 'ordinary',
+    phase: FirstPhase = 'ordinary',
   ): ActiveGroup {
     const group = new ActiveGroup(key, phase, routeEpoch, settled, next);
     this.active.set(key, group);
@@ -73,7 +72,7 @@ export class GroupQueues {
    * Returns null if the group is already active, is delayed or blocked, or is not behind.
    */
   createFromRow(key: number): ActiveGroup | null {
-    const { rows } = this.options.progress;
+    const { rows } = this.#options.progress;
     const row = rows.find(key);
     if (row < 0 || this.active.has(key) || this.delays.get(key) !== undefined) return null;
     if ((rows.flags(row) & (FLAG_BEHIND | FLAGS_BLOCKING)) !== FLAG_BEHIND) return null;
@@ -81,9 +80,9 @@ export class GroupQueues {
   }
 
   /** Messages that the group's holder may be given beyond what it has. */
-  roomOf({ lease, inFlightMessages, turnMessages }: ActiveGroup): number {
+  allowanceOf({ lease, inFlightMessages, turnMessages }: ActiveGroup): number {
     const alone = lease !== null && lease.suspect !== 'no';
-    const { groupInFlightMax } = this.options.limits;
+    const { groupInFlightMax } = this.#options.limits;
     const wanted = alone ? 1 : lease?.holder.identity.groupMessagesMax || groupInFlightMax;
     const usual = lease?.holder.sink.groupMessages ?? 0;
     const turn = usual === 0 ? wanted : turnMessages || usual;
@@ -92,7 +91,7 @@ export class GroupQueues {
 
   /** The group's name; empty for messages without a group. */
   name(key: number): string {
-    return key === 0 ? '' : Buffer.from(this.options.state.names.view(key - 1)).toString('utf8');
+    return this.#options.state.nameOf(key);
   }
 
   /**
@@ -103,7 +102,7 @@ export class GroupQueues {
     const { lease } = group;
     if (group.readAheadMessages === 0) this.readOn(group);
     else if (lease === null) this.#queueReady(group);
-    else if (!lease.waiting && this.roomOf(group) > 0) this.#queueFor(lease);
+    else if (!lease.waiting && this.allowanceOf(group) > 0) this.#queueFor(lease);
   }
 
   /**
@@ -114,20 +113,20 @@ export class GroupQueues {
     if (group.phase !== 'catchUp' || group.readAheadMessages > 0 || this.isBlocked(group.key)) return;
     if (group.lease !== null && group.located) {
       const { holder } = group.lease;
-      if (group.lease.waiting || this.roomOf(group) <= 0) return;
+      if (group.lease.waiting || this.allowanceOf(group) <= 0) return;
       if (!holder.hasCredit) {
         // It asks again when its turn comes.
         this.#queueFor(group.lease);
         return;
       }
     }
-    group.phase = 'reading';
+    group.beginRead();
     this.toRead.push(group.key, group.returned);
   }
 
   /** Gives the group to a consumer, with a lease of the subscription's usual length. */
-  grantLease(group: ActiveGroup, holder: ConsumerAttachment): Lease {
-    const { clock, nextCounter } = this.options;
+  grantLease(group: ActiveGroup, holder: LeaseHolder): Lease {
+    const { clock, nextCounter, positions } = this.#options;
     const lease = new Lease(group, holder, nextCounter(), clock);
     group.lease = lease;
     group.returned = false;
@@ -137,8 +136,32 @@ export class GroupQueues {
     this.leases.set(lease.counter, lease);
     this.#readRow(lease);
     this.renew(lease);
-    this.tellGap(group);
+    positions.tellGap(group);
     return lease;
+  }
+
+  /**
+   * Gives a consumer leases of up to `share` suspects, within its credit and its limit. Then their
+   * heads are read.
+   */
+  grantSuspects(consumer: LeaseHolder, share: number): void {
+    const { clock, heldBack } = this.#options;
+    if (this.suspects.length === 0 || clock.now() < consumer.suspectsFrom) return;
+    let left = Math.min(share, consumer.sink.creditMessages);
+    while (left > 0 && consumer.suspects.size < consumer.suspectsMax) {
+      const key = this.suspects.shift();
+      if (key < 0) return;
+      const group = this.createFromRow(key);
+      if (group === null) continue;
+      if (heldBack(group)) {
+        // The group is offered again when nobody waits for its earlier holder any more.
+        this.active.delete(key);
+        continue;
+      }
+      this.grantLease(group, consumer);
+      this.offer(group);
+      left--;
+    }
   }
 
   /**
@@ -146,8 +169,8 @@ export class GroupQueues {
    * never shortens a lease.
    */
   renew(lease: Lease, milliseconds = 0): void {
-    const length = milliseconds === 0 ? this.options.settings().leaseMilliseconds : milliseconds;
-    const deadline = this.options.clock.now() + length;
+    const length = milliseconds === 0 ? this.#options.settings().leaseMilliseconds : milliseconds;
+    const deadline = this.#options.clock.now() + length;
     if (deadline > lease.deadline) this.deadlines.renew(lease, deadline, milliseconds === 0);
   }
 
@@ -157,7 +180,7 @@ export class GroupQueues {
     if (lease === null) return;
     this.deadlines.remove(lease);
     this.leases.delete(lease.counter);
-    lease.holder.pace.freed(this.options.clock.now());
+    lease.holder.pace.freed(this.#options.clock.now());
     lease.holder.suspects.delete(lease);
     group.lease = null;
     group.queued = false;
@@ -165,28 +188,24 @@ export class GroupQueues {
 
   /** Tells the holder that its lease is over. */
   tellLost({ group, holder, counter: tokenCounter }: Lease, reason: LeaseLossReason): void {
-    const { tokenEpoch } = this.options;
+    const { state, tokenEpoch } = this.#options;
     const { key, routeEpoch } = group;
-    holder.event({ type: 'lease-lost', group: this.name(key), routeEpoch, tokenEpoch, tokenCounter, reason });
-  }
-
-  /** Tells the holder, or else `other`, which messages of the group retention removed. */
-  tellGap(group: ActiveGroup, other: ConsumerAttachment | null = null): void {
-    const { gap, lease, key, routeEpoch } = group;
-    const consumer = lease?.holder ?? other;
-    if (gap === null || consumer === null || lease?.waiting === true) return;
-    group.gap = null;
-    const { first: firstSequence, last: lastSequence } = gap;
-    const name = this.name(key);
-    consumer.event({ type: 'fell-behind', group: name, routeEpoch, firstSequence, lastSequence });
+    holder.event({
+      type: 'lease-lost',
+      group: state.nameOf(key),
+      routeEpoch,
+      tokenEpoch,
+      tokenCounter,
+      reason,
+    });
   }
 
   /**
    * Moves messages from the first run that was read ahead to those in flight. `messages` is at most
    * the length of this run.
    */
-  moveToFlight(group: ActiveGroup, messages: number): void {
-    const { pool } = this.options;
+  putInFlight(group: ActiveGroup, messages: number): void {
+    const { pool } = this.#options;
     if (messages < (pool.count[group.readAhead.first] as number)) pool.split(group.readAhead, messages);
     const run = pool.shift(group.readAhead);
     pool.append(group.inFlight, run);
@@ -196,90 +215,32 @@ export class GroupQueues {
     group.lastInFlight = (pool.sequence[run] as number) + messages - 1;
   }
 
-  /** Settles all messages in flight up to `sequence`. */
-  settleTo(group: ActiveGroup, sequence: number): void {
-    const { pool, window, progress } = this.options;
-    let settled = 0;
-    while (group.inFlight.first !== NO_RUN) {
-      const run = group.inFlight.first;
-      const first = pool.sequence[run] as number;
-      if (first > sequence) break;
-      const count = Math.min(pool.count[run] as number, sequence - first + 1);
-      const offset = pool.offset[run] as number;
-      if (group.phase === 'ordinary') window.close(offset, count);
-      settled += count;
-      group.settled = first + count - 1;
-      group.next = offset + count;
-      if (count === pool.count[run]) {
-        pool.release(pool.shift(group.inFlight));
-      } else {
-        pool.sequence[run] = first + count;
-        pool.offset[run] = offset + count;
-        pool.count[run] = (pool.count[run] as number) - count;
-      }
-    }
-    group.inFlightMessages -= settled;
-    progress.done += settled;
-    this.writeRow(group, settled > 0);
-  }
-
-  /** Writes the group's position into its row. If the head has moved, clears its failures. */
-  writeRow(group: ActiveGroup, headMoved: boolean): void {
-    const { progress } = this.options;
-    const { rows } = progress;
-    const row = progress.rowOf(group.key);
-    rows.setPosition(row, group.routeEpoch, group.settled, group.next);
-    if (headMoved) {
-      rows.forgetHead(row);
-      if (group.lease !== null && group.lease.suspect !== 'no') clearSuspicion(group.lease);
-    }
-    progress.touch(group.key);
-  }
-
-  /** Marks an ordinary group as behind: the floor does not wait for it any more. */
-  markBehind(group: ActiveGroup): void {
-    if (group.phase !== 'ordinary') return;
-    const { progress, window } = this.options;
-    group.phase = 'behind';
-    const row = progress.rowOf(group.key);
-    progress.rows.setPosition(row, group.routeEpoch, group.settled, group.next);
-    progress.rows.setFlags(row, progress.rows.flags(row) | FLAG_BEHIND);
-    this.#eachOpen(group, (offset, count) => window.close(offset, count));
-    progress.touch(group.key);
-  }
-
-  /**
-   * Makes a group ordinary again if it has reached the scan, and has no open messages below the
-   * floor.
-   */
-  clearBehind(group: ActiveGroup): void {
-    const { progress, window } = this.options;
-    if (group.phase !== 'behind') return;
-    // Open messages have to be between the floor and the scan position.
-    if (!group.empty && (group.next < window.floor || group.readFrom > window.end)) return;
-    if (missesRemoved(this, group)) return;
-    group.phase = 'ordinary';
-    const row = progress.rowOf(group.key);
-    progress.rows.setFlags(row, progress.rows.flags(row) & ~FLAG_BEHIND);
-    this.#eachOpen(group, (offset, count) => window.open(offset, count, group.key));
-    progress.touch(group.key);
-  }
-
   /** Removes a group that has no holder and no messages. */
   retire(group: ActiveGroup): void {
     if (!group.empty || group.lease !== null || group.catchUp) return;
-    this.clearBehind(group);
+    this.#options.positions.clearBehind(group);
     if (group.phase === 'ordinary') this.active.delete(group.key);
   }
 
   /** Drops what was read ahead. The group reads it again through its index. */
   dropReadAhead(group: ActiveGroup): void {
     if (group.readAheadMessages === 0) return;
-    const { pool } = this.options;
-    this.markBehind(group);
+    const { pool, positions } = this.#options;
+    positions.markBehind(group);
     group.readAgainFrom(pool.offset[group.readAhead.first] as number);
     this.#releaseReadAhead(group);
     group.queued = false;
+  }
+
+  /** Drops what was read ahead of groups whose next message retention has removed. */
+  dropRemoved(): void {
+    const { pool, state } = this.#options;
+    for (const group of this.active.values()) {
+      if (group.readAheadMessages === 0) continue;
+      if ((pool.offset[group.readAhead.first] as number) >= state.lowWatermark) continue;
+      this.dropReadAhead(group);
+      this.readOn(group);
+    }
   }
 
   /**
@@ -287,15 +248,15 @@ export class GroupQueues {
    * from its head through its index, after {@link wake}.
    */
   leaveToIndex(group: ActiveGroup): void {
-    const { pool, progress } = this.options;
+    const { pool, positions, progress } = this.#options;
     this.releaseLease(group);
     this.active.delete(group.key);
     if (group.empty && !group.catchUp && group.settled >= 0) {
-      this.clearBehind(group);
+      positions.clearBehind(group);
       return;
     }
     if (group.settled < 0) return;
-    this.markBehind(group);
+    positions.markBehind(group);
     this.#releaseReadAhead(group);
     pool.releaseAll(group.inFlight);
     group.inFlightMessages = 0;
@@ -307,7 +268,7 @@ export class GroupQueues {
    * delayed.
    */
   wake(key: number): void {
-    const flags = this.options.progress.rows.flagsOf(key);
+    const flags = this.#options.progress.rows.flagsOf(key);
     if ((flags & (FLAG_BEHIND | FLAGS_BLOCKING)) !== FLAG_BEHIND) return;
     if (this.delays.get(key) !== undefined) return;
     const group = this.active.get(key);
@@ -316,12 +277,19 @@ export class GroupQueues {
     else this.toRead.push(key);
   }
 
+  /** Offers a group that was held back. */
+  offerAgain(key: number): void {
+    const group = this.active.get(key);
+    if (group === undefined) this.wake(key);
+    else this.offer(group);
+  }
+
   /**
    * Ends a lease after the holder has settled everything. Queues the group again if it has more
    * messages.
    */
   free(group: ActiveGroup): void {
-    this.clearBehind(group);
+    this.#options.positions.clearBehind(group);
     this.releaseLease(group);
     if (this.isBlocked(group.key)) {
       this.leaveToIndex(group);
@@ -334,13 +302,24 @@ export class GroupQueues {
 
   /** True if the group is parked, is paused, or sends its head to the dead-letter topic. */
   isBlocked(key: number): boolean {
-    return (this.options.progress.rows.flagsOf(key) & FLAGS_BLOCKING) !== 0;
+    return (this.#options.progress.rows.flagsOf(key) & FLAGS_BLOCKING) !== 0;
+  }
+
+  /** True if the group has few unsettled messages, and has had no turn since it was empty. */
+  isQuiet(group: ActiveGroup): boolean {
+    return !group.hadTurn && this.hasFewMessages(group);
+  }
+
+  /** True if the group has no more unsettled messages than a quiet one may have. */
+  hasFewMessages({ key, settled }: ActiveGroup): boolean {
+    const { state, limits } = this.#options;
+    return state.lastSequenceOf(key) - settled <= limits.quietMessagesMax;
   }
 
   #queueReady(group: ActiveGroup): void {
-    if (group.queued || this.options.heldBack(group)) return;
+    if (group.queued || this.#options.heldBack(group)) return;
     group.queued = true;
-    this.ready.push(group, isQuiet(this.options, group));
+    this.ready.push(group.key, this.isQuiet(group), group.returned);
   }
 
   #queueFor({ group, holder, counter }: Lease): void {
@@ -352,7 +331,7 @@ export class GroupQueues {
 
   /** Sets the state of a new lease from the group's row. */
   #readRow(lease: Lease): void {
-    const { progress } = this.options;
+    const { progress } = this.#options;
     const { key } = lease.group;
     const flags = progress.rows.flagsOf(key);
     lease.paused = (flags & FLAG_PAUSED) !== 0;
@@ -367,18 +346,8 @@ export class GroupQueues {
     progress.touch(key);
   }
 
-  /** Calls `take` for each run that is in flight or read ahead. */
-  #eachOpen(group: ActiveGroup, take: (offset: number, count: number) => void): void {
-    const { pool } = this.options;
-    for (const list of [group.inFlight, group.readAhead]) {
-      for (let run = list.first; run !== NO_RUN; run = pool.next[run] as number) {
-        take(pool.offset[run] as number, pool.count[run] as number);
-      }
-    }
-  }
-
   #releaseReadAhead(group: ActiveGroup): void {
-    const { pool } = this.options;
+    const { pool } = this.#options;
     for (let run = group.readAhead.first; run !== NO_RUN; run = pool.next[run] as number) {
       this.readAheadBytes -= (pool.end[run] as number) - (pool.start[run] as number);
     }

@@ -3,14 +3,20 @@ import { groupAt } from '../state/former-groups.ts';
 import { FLAG_BEHIND, FLAG_PARKED, FLAG_REWOUND, FLAGS_BLOCKING } from '../state/subscription-rows.ts';
 import type { ActiveGroup } from './active-group.ts';
 import { NO_RUN } from './collections/run-pool.ts';
-import type { ConsumerAttachment } from './consumer-attachment.ts';
+import type { DispatchContext } from './dispatch-context.ts';
+import type { GroupPositions } from './group-positions.ts';
 import type { GroupQueues } from './group-queues.ts';
 import type { Lease } from './lease.ts';
+import type { LeaseHolder } from './lease-holder.ts';
 import { noteInHand } from './suspects.ts';
+import type { UncommittedProgress } from './uncommitted-progress.ts';
 
 /** What the recovery works with. */
-export interface LeaseRecoveryOptions {
+export interface LeaseRecoveryOptions
+  extends Pick<DispatchContext, 'applied' | 'clock' | 'limits' | 'pool' | 'state' | 'tokenEpoch' | 'window'> {
   readonly groups: GroupQueues;
+  readonly positions: GroupPositions;
+  readonly progress: UncommittedProgress;
   /** The group's holder did not resume its lease, and had not settled its head. */
   readonly abandon: (lease: Lease) => void;
   /** A session did not resume in time. */
@@ -43,7 +49,7 @@ export class LeaseRecovery {
 
   constructor(options: LeaseRecoveryOptions) {
     this.#options = options;
-    const { applied, clock, limits, progress, state, tokenEpoch } = options.groups.options;
+    const { applied, clock, limits, progress, state, tokenEpoch } = options;
     this.#startWatermark = state.nextOffset;
     this.#known = new Set(applied.sessions);
     this.#missing = new Set(this.#known);
@@ -84,7 +90,7 @@ export class LeaseRecovery {
   /** True while nobody may be given the group. */
   holdsBack(group: ActiveGroup): boolean {
     if (!this.#open) return false;
-    const { pool } = this.#options.groups.options;
+    const { pool } = this.#options;
     const { first } = group.readAhead;
     const next = first === NO_RUN ? group.next : (pool.offset[first] as number);
     if (next >= this.#startWatermark) return false;
@@ -103,9 +109,8 @@ export class LeaseRecovery {
   }
 
   /** Keeps the groups of a consumer whose stream broke, until it resumes or its time is over. */
-  await(consumer: ConsumerAttachment): void {
-    const { groups, onGone } = this.#options;
-    const { clock, limits } = groups.options;
+  await(consumer: LeaseHolder): void {
+    const { groups, onGone, clock, limits } = this.#options;
     const { session } = consumer.identity;
     noteInHand(consumer);
     for (const lease of groups.leases.values()) {
@@ -142,9 +147,8 @@ export class LeaseRecovery {
   }
 
   /** Answers one lease that a consumer names: it continues, or is lost. */
-  resume(consumer: ConsumerAttachment, named: ResumedLease): ConsumerEvent {
-    const { groups } = this.#options;
-    const { tokenEpoch, applied } = groups.options;
+  resume(consumer: LeaseHolder, named: ResumedLease): ConsumerEvent {
+    const { groups, tokenEpoch, applied } = this.#options;
     const { session } = consumer.identity;
     const key = this.#key(named);
     const group = groups.active.get(key);
@@ -184,19 +188,14 @@ export class LeaseRecovery {
   #finish(): void {
     const { groups, onFreed } = this.#options;
     this.#open = false;
-    for (const key of this.#heldBack) {
-      const group = groups.active.get(key);
-      if (group === undefined) groups.wake(key);
-      else groups.offer(group);
-    }
+    for (const key of this.#heldBack) groups.offerAgain(key);
     this.#heldBack.clear();
     onFreed();
   }
 
   /** Holds back a group that is behind. If the group is delayed, its delay continues. */
   #meetRow(key: number, row: number): void {
-    const { groups } = this.#options;
-    const { clock, progress } = groups.options;
+    const { groups, clock, progress } = this.#options;
     const { rows } = progress;
     if ((rows.flags(row) & FLAG_BEHIND) === 0) return;
     const end = (rows.delayedAt.get(key) ?? clock.now()) + rows.delay(row);
@@ -205,7 +204,7 @@ export class LeaseRecovery {
   }
 
   #key(named: ResumedLease): number {
-    const { state } = this.#options.groups.options;
+    const { state } = this.#options;
     if (named.group === '') return named.routeEpoch === 0 && named.lastSequence <= state.nextOffset ? 0 : -1;
     const bytes = Buffer.from(named.group, 'utf8');
     const group = groupAt(state, bytes, named.routeEpoch);
@@ -218,7 +217,7 @@ export class LeaseRecovery {
    * not know it yet.
    */
   #overFor(key: number, named: ResumedLease): LeaseLossReason | null {
-    const { rows } = this.#options.groups.options.progress;
+    const { rows } = this.#options.progress;
     const { settled, next } = this.#standing(key, named.routeEpoch);
     const row = rows.find(key);
     const ofEpoch = row >= 0 && rows.routeEpoch(row) === named.routeEpoch;
@@ -235,10 +234,9 @@ export class LeaseRecovery {
    * group is settled.
    */
   #standing(key: number, routeEpoch: number): { readonly settled: number; readonly next: number } {
-    const { active, options } = this.#options.groups;
-    const { progress, window } = options;
+    const { groups, progress, window } = this.#options;
     const { rows } = progress;
-    const group = active.get(key);
+    const group = groups.active.get(key);
     if (group !== undefined && group.settled >= 0) return group;
     const row = rows.find(key);
     // Use the row only if the group is behind, or ahead of the scan. Other rows may be out of date.
@@ -249,8 +247,8 @@ export class LeaseRecovery {
   }
 
   #blockedBy(key: number, named: ResumedLease): LeaseLossReason | null {
-    const { groups } = this.#options;
-    const { rows } = groups.options.progress;
+    const { groups, progress } = this.#options;
+    const { rows } = progress;
     const flags = rows.flagsOf(key);
     if ((flags & FLAG_PARKED) !== 0) return 'GROUP_PARKED';
     if ((flags & FLAGS_BLOCKING) !== 0) return 'LEASE_EXPIRED';
@@ -262,8 +260,8 @@ export class LeaseRecovery {
   }
 
   /** Continues a lease after the last message that the consumer has. */
-  #grant(group: ActiveGroup, consumer: ConsumerAttachment, named: ResumedLease): ConsumerEvent {
-    const { groups } = this.#options;
+  #grant(group: ActiveGroup, consumer: LeaseHolder, named: ResumedLease): ConsumerEvent {
+    const { groups, tokenEpoch } = this.#options;
     if (group.lease !== null) {
       groups.releaseLease(group);
       this.#deliverAgain(group, named.lastSequence);
@@ -272,28 +270,26 @@ export class LeaseRecovery {
     const lease = groups.grantLease(group, consumer);
     lease.resumedTo = named.lastSequence;
     lease.resumed = named;
-    this.#moveToFlight(group, named.lastSequence);
+    this.#putInFlight(group, named.lastSequence);
     groups.offer(group);
     const { group: name, routeEpoch } = named;
-    const { tokenEpoch } = groups.options;
     return { type: 'held', group: name, routeEpoch, tokenEpoch, tokenCounter: lease.counter };
   }
 
   /** The consumer has no messages after `lastSequence`, so the group reads them again. */
   #deliverAgain(group: ActiveGroup, lastSequence: number): void {
     if (group.inFlightMessages === 0 || lastSequence >= group.lastInFlight) return;
-    const { groups } = this.#options;
-    groups.markBehind(group);
+    const { groups, pool, positions } = this.#options;
+    positions.markBehind(group);
     groups.dropReadAhead(group);
-    groups.options.pool.releaseAll(group.inFlight);
+    pool.releaseAll(group.inFlight);
     group.inFlightMessages = 0;
     group.readAgainFrom(group.next);
   }
 
   /** Creates the object of a group that is not active in this term. */
   #find(key: number, named: ResumedLease): ActiveGroup {
-    const { groups } = this.#options;
-    const { progress, state, window } = groups.options;
+    const { groups, progress, state, window } = this.#options;
     const { rows } = progress;
     const row = rows.find(key);
     if (row >= 0 && rows.routeEpoch(row) === named.routeEpoch) {
@@ -308,14 +304,13 @@ export class LeaseRecovery {
   }
 
   /** Moves messages that the holder already has from those read ahead to those in flight. */
-  #moveToFlight(group: ActiveGroup, resumedTo: number): void {
-    const { groups } = this.#options;
-    const { pool } = groups.options;
+  #putInFlight(group: ActiveGroup, resumedTo: number): void {
+    const { groups, pool } = this.#options;
     while (group.readAheadMessages > 0) {
       const run = group.readAhead.first;
       const fits = resumedTo - (pool.sequence[run] as number) + 1;
       if (fits <= 0) return;
-      groups.moveToFlight(group, Math.min(fits, pool.count[run] as number));
+      groups.putInFlight(group, Math.min(fits, pool.count[run] as number));
       pool.forgetBytes(run);
     }
   }

@@ -1,45 +1,29 @@
-import type { Clock, Leadership, Shard } from '@seriatim/multiraft';
+import type { Leadership } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
-import type { TopicId } from '../../contracts/cluster.ts';
 import type {
   Attachment,
   ConsumerIdentity,
   ConsumerSink,
-  DeadLetterWriter,
   KeptMessages,
   PartitionDispatch,
   ResumedLease,
   SubscriptionStanding,
 } from '../../contracts/consume.ts';
-import type { PartitionMoves } from '../../contracts/move.ts';
 import type { SubscriptionFigures } from '../../contracts/repair.ts';
-import type {
-  SubscriptionDefinitions,
-  SubscriptionId,
-  SubscriptionView,
-} from '../../contracts/subscription.ts';
-import { SubscriptionMeter } from '../admin/subscription-meter.ts';
-import type { LogReader } from '../read/log-reader.ts';
-import type { PartitionState } from '../state/partition-state.ts';
+import type { SubscriptionId, SubscriptionView } from '../../contracts/subscription.ts';
+import { notLeading } from '../append/proposed.ts';
+import type { PartitionContext } from '../state/partition-context.ts';
 import { encodePosition } from '../state/subscription-command.ts';
 import { hasWork } from '../state/subscription-state.ts';
 import type { ConsumerAttachment } from './consumer-attachment.ts';
-import type { SubscriptionLimits } from './limits.ts';
+import type { SubscriptionsContext } from './dispatch-context.ts';
 import { SubscriptionDispatcher } from './subscription-dispatcher.ts';
 
 /** What a partition's subscriptions need. */
-export interface PartitionSubscriptionsOptions {
-  readonly clock: Clock;
-  readonly shard: Pick<Shard, 'propose' | 'read' | 'leadsForSure'>;
-  readonly topic: TopicId;
-  readonly partition: number;
-  readonly state: PartitionState;
-  readonly log: LogReader;
-  readonly limits: SubscriptionLimits;
-  readonly definitions: SubscriptionDefinitions;
-  readonly deadLetters: DeadLetterWriter;
-  /** The leader of any partition of the topic. */
-  readonly movesOf: (partition: number) => Pick<PartitionMoves, 'remainders'>;
+export interface PartitionSubscriptionsOptions
+  extends SubscriptionsContext,
+    Pick<PartitionContext, 'definitions'> {
+  readonly figuresOf: (dispatcher: SubscriptionDispatcher) => Promise<SubscriptionFigures>;
   /** What retention keeps because a subscription waits for an operator. */
   readonly keptFor: (subscription: number) => KeptMessages | undefined;
 }
@@ -51,9 +35,8 @@ export interface PartitionSubscriptionsOptions {
  */
 export class PartitionSubscriptions implements PartitionDispatch {
   readonly #options: PartitionSubscriptionsOptions;
-  readonly #dispatchers = new Map<number, SubscriptionDispatcher>();
+  readonly #dispatchers = new Map<SubscriptionId, SubscriptionDispatcher>();
   readonly #listeners = new Set<(leads: boolean) => void>();
-  readonly #meter = new SubscriptionMeter();
   #term = 0;
   #leads = false;
   #counter = 0;
@@ -73,19 +56,14 @@ export class PartitionSubscriptions implements PartitionDispatch {
     if (!this.#leads) return;
     for (const [id, dispatcher] of this.#dispatchers) {
       const { parked } = dispatcher.progress.rows;
-      yield {
-        subscription: id as SubscriptionId,
-        ...dispatcher.totals,
-        parked,
-        kept: this.#options.keptFor(id),
-      };
+      yield { subscription: id, ...dispatcher.totals, parked, kept: this.#options.keptFor(id) };
     }
   }
 
   async figures(): Promise<readonly SubscriptionFigures[]> {
     const figures: SubscriptionFigures[] = [];
     for (const [id, dispatcher] of this.#dispatchers)
-      figures.push({ ...(await this.#meter.figures(dispatcher)), kept: this.#options.keptFor(id) });
+      figures.push({ ...(await this.#options.figuresOf(dispatcher)), kept: this.#options.keptFor(id) });
     return figures;
   }
 
@@ -109,7 +87,7 @@ export class PartitionSubscriptions implements PartitionDispatch {
     const view = this.#options.definitions.subscriptionById(identity.subscription);
     if (view === undefined || view.topic !== this.#options.topic) throw unknown(identity.subscription);
     const dispatcher = view.ready ? this.dispatcher(identity.subscription) : undefined;
-    if (dispatcher === undefined || dispatcher.options.applied.generation !== view.generation) {
+    if (dispatcher === undefined || dispatcher.applied.generation !== view.generation) {
       throw new RefusalError(
         'SUBSCRIPTION_NOT_READY',
         `subscription ${view.name} is being changed; try again`,
@@ -121,10 +99,10 @@ export class PartitionSubscriptions implements PartitionDispatch {
   /** Resolves when a quorum has confirmed that this replica leads; rejects with NOT_LEADER. */
   confirm(): Promise<void> {
     const { shard } = this.#options;
-    if (!this.#leads) return Promise.reject(notLeader());
+    if (!this.#leads) return Promise.reject(notLeading());
     if (shard.leadsForSure()) return Promise.resolve();
     return new Promise((resolve, reject) => {
-      shard.read((confirmed) => (confirmed && this.#leads ? resolve() : reject(notLeader())));
+      shard.read((confirmed) => (confirmed && this.#leads ? resolve() : reject(notLeading())));
     });
   }
 
@@ -151,7 +129,7 @@ export class PartitionSubscriptions implements PartitionDispatch {
     this.#leads = leads;
     if (leads) {
       this.#counter = 0;
-      for (const { id } of this.#options.state.subscriptions.all()) this.#open(id as SubscriptionId);
+      for (const { id } of this.#options.state.subscriptions.all()) this.#open(id);
     }
     if (before !== leads) for (const listener of this.#listeners) listener(leads);
   }
@@ -165,10 +143,10 @@ export class PartitionSubscriptions implements PartitionDispatch {
     for (const { id } of this.#options.state.subscriptions.all()) {
       const dispatcher = this.#dispatchers.get(id);
       if (dispatcher === undefined || dispatcher.recovery.open) return true;
-      const { groups, options, progress } = dispatcher;
+      const { applied, groups, progress } = dispatcher;
       const row = progress.rows.find(key);
       const isKnown = groups.active.has(key) || groups.delays.get(key) !== undefined;
-      if (isKnown || (row >= 0 && hasWork(progress.rows, row, options.applied.floor))) return true;
+      if (isKnown || (row >= 0 && hasWork(progress.rows, row, applied.floor))) return true;
     }
     return false;
   }
@@ -192,10 +170,10 @@ export class PartitionSubscriptions implements PartitionDispatch {
    * Call it after a command has created, reset or deleted a subscription here. Its dispatcher is
    * replaced or closed.
    */
-  repositioned(id: number): void {
+  repositioned(id: SubscriptionId): void {
     const dispatcher = this.#dispatchers.get(id);
     if (dispatcher === undefined) {
-      this.#open(id as SubscriptionId);
+      this.#open(id);
       return;
     }
     for (const lease of dispatcher.groups.leases.values()) {
@@ -209,7 +187,7 @@ export class PartitionSubscriptions implements PartitionDispatch {
     for (const consumer of active) consumer.answered(consumer.lastNumber, consumer.rowsTaken);
     this.#dismiss(consumers.filter(({ phase }) => phase !== 'active'));
     this.#dispatchers.delete(id);
-    const next = this.#open(id as SubscriptionId);
+    const next = this.#open(id);
     if (next === undefined) this.#dismiss(active);
     else next.adopt(active);
   }
@@ -217,8 +195,7 @@ export class PartitionSubscriptions implements PartitionDispatch {
   /** A definition of this topic changed. */
   definitionsChanged(): void {
     if (!this.#leads) return;
-    for (const { id } of this.#options.state.subscriptions.all())
-      this.dispatcher(id as SubscriptionId)?.wake();
+    for (const { id } of this.#options.state.subscriptions.all()) this.dispatcher(id)?.wake();
   }
 
   /**
@@ -229,7 +206,7 @@ export class PartitionSubscriptions implements PartitionDispatch {
     const { state, definitions, shard, clock } = this.#options;
     const none = { operation: 0, floor: 0, done: 0 };
     for (const { id: subscription, generation } of state.subscriptions.all()) {
-      if (!definitions.wasDeleted(subscription as SubscriptionId)) continue;
+      if (!definitions.wasDeleted(subscription)) continue;
       const drop = { type: 'drop', time: clock.wallTime(), subscription, generation, ...none } as const;
       shard.propose(encodePosition(drop), () => {});
     }
@@ -281,10 +258,6 @@ export class PartitionSubscriptions implements PartitionDispatch {
       consumer.close();
     }
   }
-}
-
-function notLeader(): RefusalError {
-  return new RefusalError('NOT_LEADER', 'this replica does not lead the partition; ask its leader');
 }
 
 /** Refuses a call for a subscription that is not in this partition. */

@@ -1,13 +1,16 @@
 import type { Entry } from '@seriatim/raft';
-import { EVERY_GROUP, type LogReader } from '../read/log-reader.ts';
-import type { EntriesFound } from '../read/record-source.ts';
+import { EVERY_GROUP } from '../read/log-reader.ts';
 import { cutBefore, type RecordRun, RunCursor } from '../read/run-cursor.ts';
+import type { EntriesFound } from '../state/memory-tail.ts';
 import { FLAG_SUSPECT } from '../state/subscription-rows.ts';
 import type { ActiveGroup } from './active-group.ts';
-import type { ConsumerAttachment } from './consumer-attachment.ts';
+import type { DispatchContext } from './dispatch-context.ts';
 import type { GroupIntake } from './group-intake.ts';
+import type { GroupPositions } from './group-positions.ts';
 import type { GroupQueues } from './group-queues.ts';
-import { countRemoved, dropRemoved } from './removed-records.ts';
+import type { LeaseHolder } from './lease-holder.ts';
+import { countRemoved } from './removed-records.ts';
+import type { UncommittedProgress } from './uncommitted-progress.ts';
 
 /**
  * Milliseconds before a failed read is repeated. This replica may lack a segment that it is
@@ -22,16 +25,16 @@ const DELIVERIES_PER_SCAN_READ = 4;
 const TURNS_PART = 2;
 
 /** What reading needs. */
-export interface RecordScanOptions {
+export interface RecordScanOptions
+  extends Pick<DispatchContext, 'clock' | 'countRead' | 'limits' | 'log' | 'pool' | 'state' | 'window'> {
   readonly groups: GroupQueues;
+  readonly positions: GroupPositions;
+  readonly progress: UncommittedProgress;
   readonly intake: GroupIntake;
-  readonly log: LogReader;
   /** Something was read that may be delivered. */
   readonly onRead: () => void;
   /** Retention removed the records in `[from, to)` before they were looked at. */
   readonly onLost: (from: number, to: number) => void;
-  /** Told how many records were looked at. */
-  readonly count: (records: number) => void;
 }
 
 /**
@@ -67,11 +70,11 @@ export class RecordScan {
    * Notes what the consumers need, and drops what retention removed since it was read. Call it
    * before the steps and any delivery.
    */
-  serve(consumers: readonly ConsumerAttachment[]): void {
-    const { groups } = this.#options;
-    const { lowWatermark } = groups.options.state;
-    groups.witness = consumers.find(({ left }) => !left) ?? null;
-    if (this.#droppedTo < lowWatermark) dropRemoved(groups);
+  serve(consumers: readonly LeaseHolder[]): void {
+    const { groups, positions, state } = this.#options;
+    const { lowWatermark } = state;
+    positions.witness = consumers.find(({ left }) => !left) ?? null;
+    if (this.#droppedTo < lowWatermark) groups.dropRemoved();
     this.#droppedTo = lowWatermark;
     this.#seeksQuiet = consumers.some((consumer) => consumer.seeksQuiet);
     this.#takesTurns = consumers.some((consumer) => consumer.takesTurns);
@@ -79,8 +82,7 @@ export class RecordScan {
 
   /** Makes one step of the scan. Returns true if it moved and may move again at once. */
   step(): boolean {
-    const { groups, log } = this.#options;
-    const { state, window } = groups.options;
+    const { log, state, window } = this.#options;
     if (this.#scanReading || (this.#isFull && !this.#searches)) return false;
     if (window.end < state.lowWatermark) {
       this.#scanReading = true;
@@ -102,22 +104,22 @@ export class RecordScan {
   }
 
   get #isFull(): boolean {
-    const { groups } = this.#options;
-    return groups.readAheadBytes >= groups.options.limits.readAheadBytesMax;
+    const { groups, limits } = this.#options;
+    return groups.readAheadBytes >= limits.readAheadBytesMax;
   }
 
   /** True while reading goes on with a full read-ahead, because no quiet group is ready. */
   get #searches(): boolean {
     if (!this.#seeksQuiet) return false;
-    const { ready, toRead, readAheadBytes, options } = this.#options.groups;
-    const { searchBytesMax, searchGroupsMax } = options.limits;
+    const { ready, toRead, readAheadBytes } = this.#options.groups;
+    const { searchBytesMax, searchGroupsMax } = this.#options.limits;
     return ready.quietLength === 0 && readAheadBytes < searchBytesMax && toRead.length < searchGroupsMax;
   }
 
   /** True if a group waits to be read, and the limits allow it. */
   get canReadGroups(): boolean {
-    const { toRead, ready, readAheadBytes, options } = this.#options.groups;
-    const { catchUpReadsMax, searchBytesMax } = options.limits;
+    const { toRead, ready, readAheadBytes } = this.#options.groups;
+    const { catchUpReadsMax, searchBytesMax } = this.#options.limits;
     if (toRead.length === 0 || this.#groupsReading >= catchUpReadsMax) return false;
     // A group that was given back must not wait for the younger messages that fill the read-ahead.
     const isDue =
@@ -127,8 +129,8 @@ export class RecordScan {
 
   /** True if a full read-ahead may grow by one turn of a group. */
   get #readsTurns(): boolean {
-    const { readAheadBytes, options } = this.#options.groups;
-    return this.#takesTurns && readAheadBytes * TURNS_PART < options.limits.searchBytesMax;
+    const { groups, limits } = this.#options;
+    return this.#takesTurns && groups.readAheadBytes * TURNS_PART < limits.searchBytesMax;
   }
 
   /**
@@ -145,7 +147,7 @@ export class RecordScan {
   /** How many messages a group may read ahead through its index now. */
   #messagesMax({ located, turnMessages }: ActiveGroup): number {
     if (!this.#takesTurns || !this.#isFull || !located) return Number.POSITIVE_INFINITY;
-    return Math.max(turnMessages, this.#options.groups.options.limits.quietMessagesMax);
+    return Math.max(turnMessages, this.#options.limits.quietMessagesMax);
   }
 
   /**
@@ -153,15 +155,14 @@ export class RecordScan {
    * was read from memory.
    */
   readGroups(): boolean {
-    const { groups, log } = this.#options;
-    const { deliveryBytesMax } = groups.options.limits;
+    const { groups, limits, log } = this.#options;
     let gave = false;
     this.#beginRound();
     while (this.canReadGroups) {
       if (this.#roundGroups > 0) this.#roundGroups--;
       const group = this.#begin(groups.toRead.shift());
       if (group === null) continue;
-      const found = log.readMemory(group.readFrom, deliveryBytesMax, group.key);
+      const found = log.readMemory(group.readFrom, limits.deliveryBytesMax, group.key);
       if (found === null) void this.#readSegments(group);
       else this.#take(group, found);
       gave ||= found !== null;
@@ -174,11 +175,10 @@ export class RecordScan {
    * continue as groups that are behind.
    */
   async #passRemoved(): Promise<void> {
-    const { groups, log, onLost, onRead } = this.#options;
-    const { state, window, progress } = groups.options;
+    const { groups, positions, onLost, onRead, state, window, progress } = this.#options;
     const { lowWatermark } = state;
-    for (const group of groups.active.values()) if (!group.empty) groups.markBehind(group);
-    const lost = await countRemoved(groups, log).catch(() => null);
+    for (const group of groups.active.values()) if (!group.empty) positions.markBehind(group);
+    const lost = await countRemoved(this.#options).catch(() => null);
     if (lost === null) await this.#pause();
     this.#scanReading = false;
     if (this.#ended) return;
@@ -199,19 +199,18 @@ export class RecordScan {
     if (this.#ended) return;
     // Retention may have removed these records meanwhile. Then their groups may have ended, and
     // other groups may have their numbers. The next step counts the records as lost.
-    const isStored = offset >= this.#options.groups.options.state.lowWatermark;
+    const isStored = offset >= this.#options.state.lowWatermark;
     if (isStored) for (const entry of found?.entries ?? []) this.#scanEntry(entry);
     this.#options.onRead();
   }
 
   #scanEntry(entry: Entry): void {
-    const { groups, intake, count } = this.#options;
-    const { window, state, pool } = groups.options;
+    const { intake, countRead, window, state, pool } = this.#options;
     const run = this.#runs;
     pool.passed(entry.data);
     for (run.open(entry); run.next(); ) {
       if (run.offset + run.count <= window.end || run.offset >= state.nextOffset) continue;
-      count(run.count);
+      countRead(run.count);
       cutBefore(run, window.end);
       intake.scanned(run, this.#seeksQuiet && this.#isFull);
     }
@@ -219,36 +218,33 @@ export class RecordScan {
 
   /** Returns null if the records can't be read now. */
   #read(offset: number, key: number): Promise<EntriesFound | null> {
-    const { groups, log } = this.#options;
+    const { limits, log } = this.#options;
     const deliveries = key === EVERY_GROUP ? DELIVERIES_PER_SCAN_READ : 1;
-    return log.read(offset, deliveries * groups.options.limits.deliveryBytesMax, key).catch(() => null);
+    return log.read(offset, deliveries * limits.deliveryBytesMax, key).catch(() => null);
   }
 
   #pause(): Promise<void> {
-    const { clock } = this.#options.groups.options;
-    return new Promise((resolve) => clock.after(RETRY_MILLISECONDS, resolve));
+    return new Promise((resolve) => this.#options.clock.after(RETRY_MILLISECONDS, resolve));
   }
 
   /** Takes a group from the queue to read it. Returns null if there is nothing to read any more. */
   #begin(key: number): ActiveGroup | null {
     const group = this.#waiting(key);
-    const known = group ?? this.#options.groups.active.get(key);
-    if (known === undefined) return null;
-    if (known.phase === 'reading') known.phase = 'catchUp';
-    if (group === null || group.readAheadMessages > 0) return null;
-    group.phase = 'reading';
+    if (group === null || group.readAheadMessages > 0) {
+      this.#options.groups.active.get(key)?.cancelRead();
+      return null;
+    }
+    group.beginRead();
     return group;
   }
 
   /** Returns a group if it still has to be read through its index, or null. */
   #waiting(key: number): ActiveGroup | null {
-    const { groups } = this.#options;
+    const { groups, progress } = this.#options;
     const known = groups.active.get(key);
     if (known !== undefined) return known.catchUp && !groups.isBlocked(key) ? known : null;
-    const { rows } = groups.options.progress;
-    const row = rows.find(key);
     // The group became a suspect while it waited. Now a consumer has to take it before it is read.
-    if (row >= 0 && (rows.flags(row) & FLAG_SUSPECT) !== 0) return null;
+    if ((progress.rows.flagsOf(key) & FLAG_SUSPECT) !== 0) return null;
     return groups.createFromRow(key);
   }
 
@@ -256,7 +252,7 @@ export class RecordScan {
     const { groups, onRead } = this.#options;
     const { readTurn } = group;
     this.#groupsReading++;
-    const found = await this.#read(Math.max(group.readFrom, groups.options.state.lowWatermark), group.key);
+    const found = await this.#read(Math.max(group.readFrom, this.#options.state.lowWatermark), group.key);
     this.#groupsReading--;
     if (found === null) await this.#pause();
     if (this.#ended) return;
@@ -264,7 +260,7 @@ export class RecordScan {
       if (found !== null && group.readTurn === readTurn) {
         this.#take(group, found);
       } else {
-        group.phase = 'catchUp';
+        group.cancelRead();
         groups.readOn(group);
       }
     }
@@ -273,8 +269,7 @@ export class RecordScan {
 
   /** Takes what was found of a group, up to one delivery. */
   #take(group: ActiveGroup, { entries, nextOffset }: EntriesFound): void {
-    const { groups } = this.#options;
-    const { window, limits } = groups.options;
+    const { groups, window, limits } = this.#options;
     const bytesMax = groups.readAheadBytes + limits.deliveryBytesMax;
     let reached = group.readFrom;
     for (const entry of entries) {
@@ -297,8 +292,7 @@ export class RecordScan {
    * Returns false like GroupIntake.readByIndex.
    */
   #takeOf(group: ActiveGroup, entry: Entry): boolean {
-    const { groups, intake, count } = this.#options;
-    const { window, pool } = groups.options;
+    const { groups, intake, countRead, window, pool } = this.#options;
     const run = this.#runs;
     const sharing = new Set<ActiveGroup>();
     let whole = true;
@@ -306,7 +300,7 @@ export class RecordScan {
     for (run.open(entry); run.next(); ) {
       if (run.offset >= window.end) break;
       if (run.key !== group.key && !groups.toRead.has(run.key)) continue;
-      count(run.count);
+      countRead(run.count);
       if (run.key !== group.key) this.#share(run, sharing);
       else whole &&= intake.readByIndex(group, run, this.#messagesMax(group));
     }
@@ -322,10 +316,10 @@ export class RecordScan {
     const { groups, intake } = this.#options;
     const group = this.#waiting(run.key);
     if (group === null) return;
-    const { searchBytesMax, readAheadBytesMax } = groups.options.limits;
+    const { searchBytesMax, readAheadBytesMax } = this.#options.limits;
     const bytesMax = group.returned && group.readAheadMessages === 0 ? searchBytesMax : readAheadBytesMax;
     const hasBytes = groups.readAheadBytes < bytesMax || this.#readsTurns;
-    const isFull = !hasBytes || groups.roomOf(group) <= group.readAheadMessages;
+    const isFull = !hasBytes || groups.allowanceOf(group) <= group.readAheadMessages;
     if (isFull || !intake.continues(group, run)) {
       sharing.delete(group);
       return;
@@ -340,11 +334,8 @@ export class RecordScan {
    * messages. `whole` is false if the read stopped at a gap, or after a turn.
    */
   #readDone(group: ActiveGroup, reached: number, whole: boolean): void {
-    const { groups } = this.#options;
-    const { end } = groups.options.window;
-    group.phase = 'catchUp';
-    group.readFrom = Math.max(group.readFrom, Math.min(reached, end));
-    if (group.readFrom >= end) group.phase = 'behind';
+    const { groups, window } = this.#options;
+    group.endRead(reached, window.end);
     if (group.readAheadMessages > 0) groups.offer(group);
     // The holder waited for messages that retention has removed.
     else if (!group.catchUp && group.lease !== null && group.empty && group.located) groups.free(group);

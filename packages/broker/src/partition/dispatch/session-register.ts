@@ -1,10 +1,16 @@
 import { encodeSessions } from '../state/subscription-command.ts';
-import type { SubscriptionDispatcherOptions } from './subscription-dispatcher.ts';
+import type { DispatchContext } from './dispatch-context.ts';
 
 /** Milliseconds before a command that Raft refused is proposed again. */
 const RETRY_MILLISECONDS = 1;
 
 const NOT_LEADER = { type: 'refused', reason: 'notLeader' } as const;
+
+/** What the register works with. */
+export type SessionRegisterOptions = Pick<
+  DispatchContext,
+  'applied' | 'clock' | 'shard' | 'state' | 'tokenEpoch'
+>;
 
 interface Telling {
   readonly data: Uint8Array;
@@ -17,7 +23,7 @@ interface Telling {
  * durable, or its time to resume is over.
  */
 export class SessionRegister {
-  readonly #options: SubscriptionDispatcherOptions;
+  readonly #options: SessionRegisterOptions;
   /** Sessions whose removal is not applied yet. A session is here once for each removal. */
   readonly #going: string[] = [];
   readonly #queue: Telling[] = [];
@@ -30,7 +36,7 @@ export class SessionRegister {
   #pausing = false;
   #ended = false;
 
-  constructor(options: SubscriptionDispatcherOptions) {
+  constructor(options: SessionRegisterOptions) {
     this.#options = options;
     this.#untoldEpoch = options.state.subscriptions.hasCountedResets ? options.tokenEpoch : 0;
   }

@@ -1,4 +1,5 @@
 import {
+  type ErrorCode,
   NACK_BACKOFF,
   SETTLEMENT_KIND_ACK,
   SETTLEMENT_KIND_BEGIN,
@@ -9,34 +10,62 @@ import {
 } from '@seriatim/protocol';
 import { FLAG_DEAD_LETTERING, FLAG_PARKED, FLAG_SUSPECT } from '../state/subscription-rows.ts';
 import type { ActiveGroup } from './active-group.ts';
-import { isQuiet } from './collections/ready-groups.ts';
-import type { ConsumerAttachment, SettlementResult, SettlementRow } from './consumer-attachment.ts';
+import type { DispatchContext } from './dispatch-context.ts';
+import type { GroupPositions } from './group-positions.ts';
 import type { GroupQueues } from './group-queues.ts';
 import type { Lease } from './lease.ts';
+import type { LeaseHolder } from './lease-holder.ts';
+import type { UncommittedProgress } from './uncommitted-progress.ts';
 
 /** SKIP in the API's PoisonPolicy. */
 const POLICY_SKIP = 1;
 /** A busy group that is given back loses its place if so many groups wait to be read. */
 const RETURNED_BUSY_MAX = 128;
 
+/** One settlement row; overwritten by the next one. */
+export interface SettlementRow {
+  number: number;
+  kind: number;
+  tokenEpoch: number;
+  tokenCounter: number;
+  sequence: number;
+  milliseconds: number;
+  groupMessages: number;
+  reason: string;
+}
+
+/**
+ * Result of a settlement row. An error code refuses the row and `null` accepts it. `later` keeps it
+ * until the position of its group is found.
+ */
+export type SettlementResult = ErrorCode | null | 'later';
+
+/** What settling works with. */
+export interface SettlementsOptions
+  extends Pick<DispatchContext, 'clock' | 'limits' | 'pool' | 'settings' | 'state' | 'tokenEpoch'> {
+  readonly groups: GroupQueues;
+  readonly positions: GroupPositions;
+  readonly progress: UncommittedProgress;
+  /** A head is on its way to the dead-letter topic. */
+  readonly onDeadLetter: (key: number) => void;
+}
+
 /**
  * Applies the settlement rows of consumers: checks who may settle, settles messages, and handles
  * failures.
  */
 export class Settlements {
-  readonly #groups: GroupQueues;
-  /** A head is on its way to the dead-letter topic. */
-  readonly #onDeadLetter: (key: number) => void;
+  readonly #options: SettlementsOptions;
 
-  constructor(groups: GroupQueues, onDeadLetter: (key: number) => void) {
-    this.#groups = groups;
-    this.#onDeadLetter = onDeadLetter;
+  constructor(options: SettlementsOptions) {
+    this.#options = options;
   }
 
   /** Handles one row of a consumer. */
-  settle(consumer: ConsumerAttachment, row: SettlementRow): SettlementResult {
-    const lease = this.#groups.leases.get(row.tokenCounter);
-    const valid = row.tokenEpoch === this.#groups.options.tokenEpoch && lease?.holder === consumer;
+  settle(consumer: LeaseHolder, row: SettlementRow): SettlementResult {
+    const { groups, tokenEpoch } = this.#options;
+    const lease = groups.leases.get(row.tokenCounter);
+    const valid = row.tokenEpoch === tokenEpoch && lease?.holder === consumer;
     if (lease === undefined || !valid) return 'LEASE_LOST';
     if (row.groupMessages > 0) lease.group.turnMessages = row.groupMessages;
     switch (row.kind) {
@@ -46,7 +75,7 @@ export class Settlements {
       case SETTLEMENT_KIND_REJECT:
         return this.#failHead(lease.group, row);
       case SETTLEMENT_KIND_EXTEND:
-        this.#groups.renew(lease, row.milliseconds);
+        groups.renew(lease, row.milliseconds);
         return null;
       case SETTLEMENT_KIND_BEGIN:
         return this.#begin(lease);
@@ -62,9 +91,8 @@ export class Settlements {
    * `delay` milliseconds. After too many failures, or with `atOnce`, the group is parked or its
    * head goes to the dead-letter topic. This takes at least `failuresMin` failures.
    */
-  fail(group: ActiveGroup, reason: string, delay: number, atOnce: boolean, failuresMin = 1): void {
-    const groups = this.#groups;
-    const { progress, clock, limits, settings } = groups.options;
+  #fail(group: ActiveGroup, reason: string, delay: number, atOnce: boolean, failuresMin = 1): void {
+    const { groups, progress, clock, limits, settings, onDeadLetter } = this.#options;
     const { maxDeliveries, poisonPolicy } = settings();
     const { rows } = progress;
     const { key, lease } = group;
@@ -77,7 +105,7 @@ export class Settlements {
       const flag = poisonPolicy === POLICY_SKIP ? FLAG_DEAD_LETTERING : FLAG_PARKED;
       rows.setFailures(row, failures, 0);
       rows.setFlags(row, rows.flags(row) | flag);
-      if (flag === FLAG_DEAD_LETTERING) this.#onDeadLetter(key);
+      if (flag === FLAG_DEAD_LETTERING) onDeadLetter(key);
       else if (lease !== null) groups.tellLost(lease, 'GROUP_PARKED');
       return;
     }
@@ -92,11 +120,10 @@ export class Settlements {
    * may have caused the first such failure, so it parks no group.
    */
   abandon({ group, suspect }: Lease, reason: string): void {
-    const groups = this.#groups;
-    const { progress } = groups.options;
+    const { groups, progress } = this.#options;
     const { key } = group;
     if (suspect === 'begun') {
-      this.fail(group, reason, this.#backoff(key), false, 2);
+      this.#fail(group, reason, this.#backoff(key), false, 2);
       return;
     }
     groups.leaveToIndex(group);
@@ -108,13 +135,13 @@ export class Settlements {
 
   /** Frees a group that was given back. It keeps its place, and what is known of its pace. */
   #release(group: ActiveGroup): null {
-    const groups = this.#groups;
+    const { groups, progress } = this.#options;
     const { key } = group;
     groups.leaveToIndex(group);
     // A suspect is read only when a consumer takes it.
-    const isSuspect = (groups.options.progress.rows.flagsOf(key) & FLAG_SUSPECT) !== 0;
+    const isSuspect = (progress.rows.flagsOf(key) & FLAG_SUSPECT) !== 0;
     // Many busy groups read faster if they wait for each other, and share their reads.
-    const waits = groups.toRead.length >= RETURNED_BUSY_MAX && !isQuiet(groups.options, group);
+    const waits = groups.toRead.length >= RETURNED_BUSY_MAX && !groups.isQuiet(group);
     const again = isSuspect || waits ? null : groups.createFromRow(key);
     if (again !== null) {
       again.hadTurn = group.hadTurn;
@@ -127,28 +154,28 @@ export class Settlements {
 
   #begin(lease: Lease): null {
     const { group, holder, counter: tokenCounter } = lease;
-    const { tokenEpoch } = this.#groups.options;
+    const { state, tokenEpoch } = this.#options;
     if (lease.suspect === 'given') lease.suspect = 'begun';
-    const name = this.#groups.name(group.key);
+    const name = state.nameOf(group.key);
     holder.event({ type: 'begun', group: name, routeEpoch: group.routeEpoch, tokenEpoch, tokenCounter });
     return null;
   }
 
   #ack(lease: Lease, sequence: number): SettlementResult {
-    const groups = this.#groups;
+    const { clock, groups, positions } = this.#options;
     const { group } = lease;
     // The message is already settled: the ACK was repeated after a resume, or a later ACK came
     // first.
     if (group.settled >= 0 && sequence <= group.settled) return null;
     if (!group.located) return 'later';
     if (sequence > group.lastFound) return 'SETTLEMENT_OUT_OF_ORDER';
-    groups.settleTo(group, sequence);
+    positions.settleTo(group, sequence);
     if (group.inFlightMessages === 0) {
       groups.free(group);
     } else {
-      lease.progressAt = groups.options.clock.now();
+      lease.progressAt = clock.now();
       groups.renew(lease);
-      groups.clearBehind(group);
+      positions.clearBehind(group);
       groups.offer(group);
     }
     return null;
@@ -156,16 +183,16 @@ export class Settlements {
 
   #failHead(group: ActiveGroup, row: SettlementRow): SettlementResult {
     if (!group.located) return 'later';
-    const head = group.inFlightMessages === 0 ? -1 : this.#groups.options.pool.sequence[group.inFlight.first];
+    const head = group.inFlightMessages === 0 ? -1 : this.#options.pool.sequence[group.inFlight.first];
     if (row.sequence !== head) return 'SETTLEMENT_OUT_OF_ORDER';
     const delay = row.milliseconds === NACK_BACKOFF ? this.#backoff(group.key) : row.milliseconds;
-    this.fail(group, row.reason, delay, row.kind === SETTLEMENT_KIND_REJECT);
+    this.#fail(group, row.reason, delay, row.kind === SETTLEMENT_KIND_REJECT);
     return null;
   }
 
   /** Milliseconds before the next delivery. They double with each earlier failure. */
   #backoff(key: number): number {
-    const { progress, settings } = this.#groups.options;
+    const { progress, settings } = this.#options;
     const { backoffMilliseconds, backoffMaxMilliseconds } = settings();
     const row = progress.rows.find(key);
     const failures = row < 0 ? 0 : progress.rows.failures(row);

@@ -1,19 +1,24 @@
+import type { Clock } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import type { ConsumerEvent, ConsumerIdentity, ConsumerSink, ResumedLease } from '../../contracts/consume.ts';
 import type { SubscriptionView } from '../../contracts/subscription.ts';
+import type { LogReader } from '../read/log-reader.ts';
+import type { PartitionState } from '../state/partition-state.ts';
 import type { Totals } from '../state/subscription-command.ts';
 import type { SubscriptionProgress } from '../state/subscription-progress.ts';
 import { FLAG_BEHIND, FLAG_PAUSED, FLAG_REPLACED, type Row } from '../state/subscription-rows.ts';
+import type { ActiveGroup } from './active-group.ts';
 import { OffsetWindow } from './collections/offset-window.ts';
 import { RunPool } from './collections/run-pool.ts';
-import { attachingLost, ConsumerAttachment, tooMany } from './consumer-attachment.ts';
+import { ConsumerAttachment } from './consumer-attachment.ts';
 import { DeadLetterSender } from './dead-letter-sender.ts';
+import type { DispatchContext } from './dispatch-context.ts';
 import { EarlierPartitions } from './earlier-partitions.ts';
 import { GroupIntake } from './group-intake.ts';
+import { GroupPositions } from './group-positions.ts';
 import { GroupQueues } from './group-queues.ts';
 import type { Lease } from './lease.ts';
 import { LeaseRecovery, lostLease } from './lease-recovery.ts';
-import type { PartitionSubscriptionsOptions } from './partition-subscriptions.ts';
 import { RecordScan } from './record-scan.ts';
 import { SessionRegister } from './session-register.ts';
 import { Settlements } from './settlements.ts';
@@ -25,22 +30,6 @@ import { UncommittedProgress } from './uncommitted-progress.ts';
 const ROUNDS_MAX = 8;
 /** A timer may fire early by less than this, milliseconds. */
 const TIMER_SLACK = 1;
-
-/** What a dispatcher works with. */
-export interface SubscriptionDispatcherOptions extends PartitionSubscriptionsOptions {
-  /**
-   * The subscription's replicated progress in this generation. Applied commands change this object.
-   */
-  readonly applied: SubscriptionProgress;
-  readonly tokenEpoch: number;
-  readonly nextCounter: () => number;
-  /** The subscription's definition, or the last known one after it was deleted. */
-  readonly settings: () => SubscriptionView;
-  /** False while the definition is being changed or paused: nothing is delivered. */
-  readonly delivers: () => boolean;
-  /** Told how many records were looked at to find what to deliver. */
-  readonly countRead: (records: number) => void;
-}
 
 /** What an operator's command changes besides the group's row. */
 export interface OperatorCommand {
@@ -55,16 +44,36 @@ export interface OperatorCommand {
  * Serves one subscription at its partition's leader, during one term and one generation. It
  * attaches consumers, delivers messages and takes settlements. {@link wake} schedules the work, and
  * one synchronous pump does it when the event loop is free.
+ *
+ * ```
+ * log ─▶ RecordScan ─▶ GroupIntake ─▶ GroupQueues ─▶ Turns ───▶ consumer
+ *                                                                  ▼
+ * Raft ◀─ UncommittedProgress ◀─ GroupPositions ◀─ Settlements ◀─ ConsumerAttachment
+ * ```
+ *
+ * LeaseRecovery and EarlierPartitions hold groups back. DeadLetterSender settles heads that failed
+ * too often, and SessionRegister replicates who is attached. The constructor connects these parts.
+ * Only a ConsumerAttachment knows the dispatcher.
  */
 export class SubscriptionDispatcher {
+  readonly clock: Clock;
+  readonly state: PartitionState;
+  readonly log: LogReader;
+  /** See {@link DispatchContext} for these. */
+  readonly applied: SubscriptionProgress;
+  readonly tokenEpoch: number;
+  readonly settings: () => SubscriptionView;
+  readonly window: OffsetWindow;
+  readonly pool: RunPool = new RunPool();
   readonly groups: GroupQueues;
   readonly progress: UncommittedProgress;
-  readonly window: OffsetWindow;
   readonly recovery: LeaseRecovery;
   readonly earlier: EarlierPartitions;
   readonly settlements: Settlements;
   readonly letters: DeadLetterSender;
-  readonly options: SubscriptionDispatcherOptions;
+  readonly options: Pick<DispatchContext, 'settings'>;
+  readonly #context: DispatchContext;
+  readonly #positions: GroupPositions;
   readonly #scan: RecordScan;
   readonly #turns: Turns;
   readonly #sessions: SessionRegister;
@@ -77,45 +86,53 @@ export class SubscriptionDispatcher {
   #cancelTimer: () => void = () => {};
   #ended = false;
 
-  constructor(options: SubscriptionDispatcherOptions) {
+  constructor(options: Omit<DispatchContext, 'pool' | 'window'>) {
     this.options = options;
-    const { log, applied, countRead: count } = options;
+    this.clock = options.clock;
+    this.state = options.state;
+    this.log = options.log;
+    this.applied = options.applied;
+    this.tokenEpoch = options.tokenEpoch;
+    this.settings = options.settings;
     // The floor may lie below the low watermark. Then the scan counts what retention removed.
-    this.window = new OffsetWindow(applied.floor);
-    this.progress = new UncommittedProgress({ ...options, window: this.window });
-    this.groups = new GroupQueues({
-      ...options,
-      window: this.window,
-      pool: new RunPool(),
-      progress: this.progress,
-      heldBack: (group) => this.recovery.holdsBack(group) || this.earlier.holdsBack(group),
-    });
-    this.settlements = new Settlements(this.groups, (key) => this.letters.add(key));
-    const intake = new GroupIntake(this.groups);
-    const onRead = (): void => this.wake();
+    this.window = new OffsetWindow(options.applied.floor);
+    const context = { ...options, pool: this.pool, window: this.window };
+    const progress = new UncommittedProgress({ ...context, onApplied: () => this.letters.writeNext() });
+    const positions = new GroupPositions({ ...context, progress });
+    const heldBack = (group: ActiveGroup) =>
+      this.recovery.holdsBack(group) || this.earlier.holdsBack(group.key);
+    const groups = new GroupQueues({ ...context, progress, positions, heldBack });
+    this.#context = context;
+    this.progress = progress;
+    this.#positions = positions;
+    this.groups = groups;
+
+    const shared = { ...context, progress, positions, groups };
+    const wake = (): void => this.wake();
     const onLost = (from: number, to: number): void => {
       // Retention removed the records, so their groups are unknown. Report offsets in place of
       // sequences.
       const gap = { group: '', routeEpoch: 0, firstSequence: from + 1, lastSequence: to };
       for (const consumer of this.#consumers) consumer.event({ type: 'fell-behind', ...gap });
     };
-    this.#scan = new RecordScan({ groups: this.groups, intake, log, onRead, onLost, count });
-    this.#turns = new Turns(this.groups);
-    this.#sessions = new SessionRegister(options);
+    this.#scan = new RecordScan({ ...shared, intake: new GroupIntake(shared), onRead: wake, onLost });
+    this.#turns = new Turns(shared);
+    this.settlements = new Settlements({ ...shared, onDeadLetter: (key) => this.letters.add(key) });
+    this.#sessions = new SessionRegister(context);
     this.recovery = new LeaseRecovery({
-      groups: this.groups,
+      ...shared,
       abandon: (lease) => this.settlements.abandon(lease, 'the consumer did not resume its lease'),
       onGone: (session) => {
         if (!this.#isAttached(session)) void this.#sessions.gone(session);
       },
-      onFreed: () => this.wake(),
+      onFreed: wake,
     });
-    this.earlier = new EarlierPartitions({
-      groups: this.groups,
-      movesOf: options.movesOf,
-      onPassed: () => this.wake(),
-    });
-    this.letters = new DeadLetterSender({ ...options, dispatcher: this, writer: options.deadLetters });
+    this.earlier = new EarlierPartitions({ ...context, groups, onPassed: wake });
+    const onContinued = (key: number): void => {
+      groups.wake(key);
+      this.wake();
+    };
+    this.letters = new DeadLetterSender({ ...context, progress, onContinued });
   }
 
   /** It serves nobody any more: leadership is over, or a new generation has begun. */
@@ -128,7 +145,7 @@ export class SubscriptionDispatcher {
    * that retention removed and that are not counted yet, because no consumer is attached.
    */
   get totals(): { readonly unsettled: number; readonly lost: number } {
-    const { lowWatermark, nextOffset } = this.options.state;
+    const { lowWatermark, nextOffset } = this.state;
     const { done, lost } = this.progress;
     const uncounted = Math.max(0, lowWatermark - done);
     return { unsettled: Math.max(0, nextOffset - done - uncounted), lost: lost + uncounted };
@@ -145,13 +162,15 @@ export class SubscriptionDispatcher {
     resumed: readonly ResumedLease[] | null,
     replaced: (reason: RefusalError) => void,
   ): Promise<ConsumerAttachment> {
-    const { clock, limits, applied } = this.options;
+    const { clock, limits, applied } = this.#context;
     const { session } = identity;
     this.#replace(session);
-    if (this.#consumers.length + this.recovery.awaited >= limits.consumersMax) {
-      if (!applied.sessions.has(session)) throw tooMany(limits.consumersMax);
+    const max = limits.consumersMax;
+    if (this.#consumers.length + this.recovery.awaited >= max && !applied.sessions.has(session)) {
+      const message = `the subscription has ${max} consumers in this partition, which is the limit; close some`;
+      throw new RefusalError('TOO_MANY_CONSUMERS', message);
     }
-    const consumer = new ConsumerAttachment(this, identity, sink, replaced);
+    const consumer = new ConsumerAttachment(this.#context, this, identity, sink, replaced);
     this.#consumers.push(consumer);
     const named = resumed ?? [];
     const events = named.map((lease) => this.recovery.resume(consumer, lease));
@@ -159,8 +178,7 @@ export class SubscriptionDispatcher {
     await this.#register(consumer);
     // The entry may have been applied in the same turn in which leadership ended.
     if (this.#ended) throw attachingLost();
-    // A newer attachment of its session may have come meanwhile.
-    if (consumer.phase === 'attaching') consumer.phase = 'attached';
+    consumer.becomeAttached();
     clock.soon(() => this.#begin(consumer, named, events));
     return consumer;
   }
@@ -193,7 +211,7 @@ export class SubscriptionDispatcher {
   wake(): void {
     if (this.#pumpScheduled || this.#ended) return;
     this.#pumpScheduled = true;
-    this.options.clock.soon(() => {
+    this.clock.soon(() => {
       this.#pumpScheduled = false;
       this.#pump();
     });
@@ -238,7 +256,7 @@ export class SubscriptionDispatcher {
       groups.leaveToIndex(group);
     } else if (group !== undefined && (row.flags & FLAG_BEHIND) !== 0) {
       // Its holder may settle what it has; the rest is read when nothing blocks the group any more.
-      groups.markBehind(group);
+      this.#positions.markBehind(group);
       groups.dropReadAhead(group);
       // The result of a read in progress is ignored.
       group.readAgainFrom(group.readFrom);
@@ -252,7 +270,7 @@ export class SubscriptionDispatcher {
   }
 
   #pump(): void {
-    const { shard, delivers } = this.options;
+    const { shard, delivers } = this.#context;
     if (this.#ended) return;
     if (this.#consumers.length > 0 && delivers()) {
       if (!shard.leadsForSure()) this.#confirm();
@@ -271,10 +289,10 @@ export class SubscriptionDispatcher {
   #confirm(): void {
     if (this.#confirming) return;
     this.#confirming = true;
-    this.options.shard.read((confirmed) => {
+    this.#context.shard.read((confirmed) => {
       this.#confirming = false;
       if (!confirmed || this.#ended) return;
-      if (this.options.delivers()) this.#work();
+      if (this.#context.delivers()) this.#work();
       this.#arm();
     });
   }
@@ -287,7 +305,7 @@ export class SubscriptionDispatcher {
       const read = this.#scan.readGroups();
       const delivered = this.#turns.round(this.#consumers);
       // A consumer's turn may have found that it wants more of a group that is behind.
-      if (!moved && !read && !delivered && !this.#scan.canReadGroups && !this.#makeRoom()) break;
+      if (!moved && !read && !delivered && !this.#scan.canReadGroups && !this.#shrinkReadAhead()) break;
     }
     if (rounds === ROUNDS_MAX) this.wake();
     this.#retryDeferred();
@@ -298,9 +316,9 @@ export class SubscriptionDispatcher {
   }
 
   /** When memory is short, drops messages that nobody can take now; they are read again later. */
-  #makeRoom(): boolean {
+  #shrinkReadAhead(): boolean {
     const { groups } = this;
-    if (groups.readAheadBytes < this.options.limits.readAheadBytesMax) return false;
+    if (groups.readAheadBytes < this.#context.limits.readAheadBytesMax) return false;
     if (!this.#consumers.some((consumer) => consumer.hasCredit)) return false;
     const before = groups.readAheadBytes;
     for (const group of groups.active.values()) {
@@ -328,7 +346,9 @@ export class SubscriptionDispatcher {
       consumer.sink.event(taken && named !== undefined ? lostLease(named, 'LEASE_TAKEN') : event);
     });
     consumer.activate();
-    admitLater(consumer);
+    const wait = admitLater(consumer, this.#context.partition, this.clock.now());
+    // The consumer may have the dispatcher of a later generation by then.
+    if (wait > 0) this.clock.after(wait, () => consumer.dispatcher.wake());
     this.wake();
   }
 
@@ -343,7 +363,7 @@ export class SubscriptionDispatcher {
       'SESSION_REPLACED',
       `a newer stream of session ${session} replaced this one`,
     );
-    this.options.clock.soon(() => before.replaced(reason));
+    this.clock.soon(() => before.replaced(reason));
   }
 
   /** Adds the consumer's session to the replicated list. Rejects if leadership is lost before. */
@@ -361,8 +381,7 @@ export class SubscriptionDispatcher {
     if (next >= this.#timerAt) return;
     this.#cancelTimer();
     this.#timerAt = next;
-    const { clock } = this.options;
-    this.#cancelTimer = clock.after(Math.max(0, next - clock.now()), () => {
+    this.#cancelTimer = this.clock.after(Math.max(0, next - this.clock.now()), () => {
       this.#timerAt = Number.POSITIVE_INFINITY;
       this.#due();
     });
@@ -370,7 +389,7 @@ export class SubscriptionDispatcher {
 
   #due(): void {
     const { groups } = this;
-    const now = this.options.clock.now() + TIMER_SLACK;
+    const now = this.clock.now() + TIMER_SLACK;
     const due = groups.deadlines.takeDue(now);
     for (const { holder } of due) noteInHand(holder);
     for (const lease of due) this.#expire(lease);
@@ -394,4 +413,9 @@ export class SubscriptionDispatcher {
   #isAttached(session: string): boolean {
     return this.#consumers.some(({ identity }) => identity.session === session);
   }
+}
+
+/** Refuses a consumer whose dispatcher ended before the consumer was attached. */
+function attachingLost(): RefusalError {
+  return new RefusalError('NOT_LEADER', 'leadership was lost while the consumer was being attached');
 }

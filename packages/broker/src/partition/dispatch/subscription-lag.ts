@@ -1,8 +1,9 @@
 /** How far a subscription is behind, as a whole and group by group. */
+
 import type { PartitionLagStatus } from '../../contracts/subscription.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
 import { FirstItems } from '../admin/first-items.ts';
-import { knownRow, lastSequence, stateOf } from '../admin/group-standing.ts';
+import { knownRow, stateOf } from '../admin/group-standing.ts';
 import { EVERY_GROUP } from '../read/log-reader.ts';
 import { FLAG_BEHIND, FLAG_PARKED, NO_ROW } from '../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from './subscription-dispatcher.ts';
@@ -16,7 +17,7 @@ export async function subscriptionLag(
   topGroups: number,
   recordsMax: number = LOOK_RECORDS_MAX,
 ): Promise<PartitionLagStatus> {
-  const { state, clock } = dispatcher.options;
+  const { state, clock } = dispatcher;
   const { groupsBehind, groupsParked, firstBehind } = await countGroups(dispatcher);
   const oldest = await oldestTimestamp(dispatcher, firstBehind);
   const unseen = topGroups > 0 ? await unseenGroups(dispatcher, recordsMax) : new Map<number, number>();
@@ -45,9 +46,9 @@ interface GroupCounts {
 
 async function countGroups(dispatcher: SubscriptionDispatcher): Promise<GroupCounts> {
   const { rows } = dispatcher.progress;
-  const { records, lowWatermark } = dispatcher.options.state;
+  const { records, lowWatermark } = dispatcher.state;
   const counts: GroupCounts = { groupsBehind: 0, groupsParked: 0, firstBehind: null };
-  await timeSlices(dispatcher.options.clock).each(
+  await timeSlices(dispatcher.clock).each(
     () => rows.count,
     (row) => {
       if ((rows.flags(row) & FLAG_PARKED) !== 0) counts.groupsParked++;
@@ -70,7 +71,7 @@ async function oldestTimestamp(
   dispatcher: SubscriptionDispatcher,
   firstBehind: GroupCounts['firstBehind'],
 ): Promise<number | null> {
-  const { log } = dispatcher.options;
+  const { log } = dispatcher;
   const { floor } = dispatcher.window;
   // If retention has passed the floor, the first messages that are left may be settled.
   const open = await log.findRun(EVERY_GROUP, floor, Number.POSITIVE_INFINITY, (run) => {
@@ -90,7 +91,7 @@ async function unseenGroups(
   dispatcher: SubscriptionDispatcher,
   recordsMax: number,
 ): Promise<Map<number, number>> {
-  const { state, log } = dispatcher.options;
+  const { state, log } = dispatcher;
   const from = dispatcher.window.end;
   const unseen = new Map<number, number>();
   const to = Math.min(state.nextOffset, from + recordsMax);
@@ -112,7 +113,7 @@ async function topOf(
   unseen: ReadonlyMap<number, number>,
 ): Promise<PartitionLagStatus['top']> {
   const { rows } = dispatcher.progress;
-  const slices = timeSlices(dispatcher.options.clock);
+  const slices = timeSlices(dispatcher.clock);
   const settled = new Map(unseen);
   for (const [key, group] of dispatcher.groups.active)
     if (key !== 0 && group.settled >= 0) settled.set(key, group.settled);
@@ -127,11 +128,11 @@ async function topOf(
   const lagging = new FirstItems<Lag>(count, (a, b) => b.unsettled - a.unsettled || a.key - b.key);
   for (const [key, sequence] of settled) {
     if (slices.over) await slices.next();
-    const unsettled = lastSequence(dispatcher, key) - sequence;
+    const unsettled = dispatcher.state.lastSequenceOf(key) - sequence;
     if (unsettled > 0) lagging.add({ key, settled: sequence, unsettled });
   }
   return lagging.take().map(({ key, unsettled, settled: sequence }) => {
     const state = stateOf(dispatcher, key, knownRow(dispatcher, key) ?? { ...NO_ROW, settled: sequence });
-    return { group: dispatcher.groups.name(key), unsettled, state };
+    return { group: dispatcher.state.nameOf(key), unsettled, state };
   });
 }

@@ -4,10 +4,10 @@
  * delivered again with its head only, until the head is settled. If a consumer dies again, only the
  * suspects that it was handling count a failure.
  */
+
 import { crc32 } from '@seriatim/bytes';
-import type { ConsumerAttachment } from './consumer-attachment.ts';
-import type { GroupQueues } from './group-queues.ts';
 import type { Lease } from './lease.ts';
+import type { LeaseHolder } from './lease-holder.ts';
 
 /**
  * Suspects that one consumer holds at the same time. A consumer that does not announce what it
@@ -21,38 +21,13 @@ const SUSPECTS_MAX = 64;
  */
 export const SPREAD_MILLISECONDS = 5_000;
 
-/** A consumer was attached: notes when it may have its first suspect. */
-export function admitLater(consumer: ConsumerAttachment): void {
-  const { dispatcher, identity } = consumer;
-  const { clock, partition } = dispatcher.options;
+/** Notes when a new consumer may have its first suspect. Returns the milliseconds until then. */
+export function admitLater(consumer: LeaseHolder, partition: number, now: number): number {
+  const { identity } = consumer;
   const wait = identity.announces ? 0 : crc32(`${partition}/${identity.session}`) % SPREAD_MILLISECONDS;
-  consumer.suspectsFrom = clock.now() + wait;
+  consumer.suspectsFrom = now + wait;
   if (identity.announces) consumer.suspectsMax = SUSPECTS_MAX;
-  if (wait > 0) clock.after(wait, () => consumer.dispatcher.wake());
-}
-
-/**
- * Gives a consumer leases of up to `share` suspects, within its credit and its limit. Then their
- * heads are read.
- */
-export function giveSuspects(groups: GroupQueues, consumer: ConsumerAttachment, share: number): void {
-  const { clock, heldBack } = groups.options;
-  if (groups.suspects.length === 0 || clock.now() < consumer.suspectsFrom) return;
-  let left = Math.min(share, consumer.sink.creditMessages);
-  while (left > 0 && consumer.suspects.size < consumer.suspectsMax) {
-    const key = groups.suspects.shift();
-    if (key < 0) return;
-    const group = groups.createFromRow(key);
-    if (group === null) continue;
-    if (heldBack(group)) {
-      // The group is offered again when nobody waits for its earlier holder any more.
-      groups.active.delete(key);
-      continue;
-    }
-    groups.grantLease(group, consumer);
-    groups.offer(group);
-    left--;
-  }
+  return wait;
 }
 
 /** The head was settled, or is gone: its group is an ordinary one. */
@@ -68,7 +43,7 @@ export function clearSuspicion(lease: Lease): void {
  * needs no note. If it has several suspects, nobody can tell which one it was. If it hung before it
  * got its suspect, it was not handling that one.
  */
-export function noteInHand({ identity, suspects, stalled }: ConsumerAttachment): void {
+export function noteInHand({ identity, suspects, stalled }: LeaseHolder): void {
   if (identity.announces) return;
   const given = [...suspects].filter(({ group }) => group.inFlightMessages > 0);
   for (const lease of given) lease.suspect = given.length === 1 && !stalled ? 'begun' : 'given';

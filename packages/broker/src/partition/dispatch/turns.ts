@@ -1,9 +1,10 @@
 import type { ActiveGroup } from './active-group.ts';
-import type { ConsumerAttachment } from './consumer-attachment.ts';
 import { DeliveryBuilder } from './delivery-builder.ts';
+import type { DispatchContext } from './dispatch-context.ts';
 import type { GroupQueues } from './group-queues.ts';
 import type { Lease } from './lease.ts';
-import { giveSuspects } from './suspects.ts';
+import type { LeaseHolder } from './lease-holder.ts';
+import type { UncommittedProgress } from './uncommitted-progress.ts';
 
 /** A new group gets at most 1/16 of a consumer's credit, but at least one message. */
 const GROUPS_TOGETHER = 16;
@@ -11,25 +12,34 @@ const GROUPS_TOGETHER = 16;
 const BUSIER_TIMES = 2;
 const BUSIER_MILLISECONDS = 50;
 
+/** What deliveries are made from. */
+export interface TurnsOptions
+  extends Pick<DispatchContext, 'applied' | 'limits' | 'pool' | 'settings' | 'tokenEpoch'> {
+  readonly groups: GroupQueues;
+  readonly progress: UncommittedProgress;
+}
+
 /**
  * Delivers messages to consumers with credit, in turns: more of the groups that they hold, and
  * ready groups.
  */
 export class Turns {
+  readonly #options: TurnsOptions;
   readonly #groups: GroupQueues;
   readonly #builder = new DeliveryBuilder();
   /** Whose turn it is. */
   #next = 0;
 
-  constructor(groups: GroupQueues) {
-    this.#groups = groups;
+  constructor(options: TurnsOptions) {
+    this.#options = options;
+    this.#groups = options.groups;
   }
 
   /**
    * Makes one round. Consumers share the ready groups evenly, but quick consumers may get more.
    * Returns false if nothing was delivered.
    */
-  round(consumers: readonly ConsumerAttachment[]): boolean {
+  round(consumers: readonly LeaseHolder[]): boolean {
     const { ready, suspects, wanting } = this.#groups;
     let delivered = false;
     if (ready.length + suspects.length > 0) {
@@ -40,7 +50,7 @@ export class Turns {
       for (let left = consumers.length; left > 0 && ready.length + suspects.length > 0; left--) {
         const consumer = consumers[this.#next++ % consumers.length];
         if (consumer?.hasCredit !== true) continue;
-        giveSuspects(this.#groups, consumer, suspectsShare);
+        this.#groups.grantSuspects(consumer, suspectsShare);
         if (this.#deliver(consumer, Math.max(share, consumer.pace.groups))) delivered = true;
       }
     }
@@ -55,7 +65,7 @@ export class Turns {
    * Gives quiet groups to consumers that have only reserved credit, the least busy one first. A
    * group stays here if another consumer is likely to have a free handler much sooner.
    */
-  #useReserves(consumers: readonly ConsumerAttachment[]): boolean {
+  #useReserves(consumers: readonly LeaseHolder[]): boolean {
     const { ready } = this.#groups;
     if (ready.quietLength === 0 || consumers.some((consumer) => consumer.hasCredit)) return false;
     if (!consumers.some((consumer) => consumer.hasReserve)) return false;
@@ -73,11 +83,11 @@ export class Turns {
     return delivered;
   }
 
-  #deliver(consumer: ConsumerAttachment, share: number): boolean {
+  #deliver(consumer: LeaseHolder, share: number): boolean {
     const { sink, more } = consumer;
-    const { leases, ready, options } = this.#groups;
+    const { leases, ready } = this.#groups;
     const builder = this.#builder;
-    builder.begin(sink.creditMessages, Math.min(sink.creditBytes, options.limits.deliveryBytesMax));
+    builder.begin(sink.creditMessages, Math.min(sink.creditBytes, this.#options.limits.deliveryBytesMax));
     // Nobody else gets a suspect that this consumer holds, so it must not wait behind other groups.
     for (const lease of consumer.suspects) if (!builder.full) this.#takeMore(lease);
     // New groups come next and share the credit, because the consumer handles groups in parallel.
@@ -101,7 +111,7 @@ export class Turns {
   }
 
   /** Leases a ready group, and adds up to `most` of its messages. False: it is no longer ready. */
-  #lease(key: number, consumer: ConsumerAttachment, most: number): boolean {
+  #lease(key: number, consumer: LeaseHolder, most: number): boolean {
     const group = this.#groups.active.get(key);
     if (group === undefined || group.lease !== null || !group.queued) return false;
     this.#take(this.#groups.grantLease(group, consumer), most);
@@ -109,12 +119,11 @@ export class Turns {
   }
 
   /** Returns false if the delivery is empty. */
-  #send({ sink }: ConsumerAttachment): boolean {
-    const { options } = this.#groups;
+  #send({ sink }: LeaseHolder): boolean {
     const builder = this.#builder;
     if (builder.empty) return false;
-    const { applied, tokenEpoch } = options;
-    const { leaseMilliseconds } = options.settings();
+    const { applied, settings, tokenEpoch } = this.#options;
+    const { leaseMilliseconds } = settings();
     sink.deliver(builder.finish({ generation: applied.generation, tokenEpoch, leaseMilliseconds }));
     return true;
   }
@@ -129,15 +138,15 @@ export class Turns {
   /** Adds up to `most` of the group's messages to the delivery. They are in flight now. */
   #take(lease: Lease, most = Number.POSITIVE_INFINITY): void {
     const { group } = lease;
-    const { pool } = this.#groups.options;
+    const { pool } = this.#options;
     const builder = this.#builder;
     const lastMessagesLeft = builder.messagesLeft - most;
     while (group.readAheadMessages > 0 && !builder.full) {
-      const room = Math.min(this.#groups.roomOf(group), builder.messagesLeft - lastMessagesLeft);
-      if (room <= 0) break;
+      const wanted = Math.min(this.#groups.allowanceOf(group), builder.messagesLeft - lastMessagesLeft);
+      if (wanted <= 0) break;
       const run = group.readAhead.first;
       const attempts = this.#attempts(group, pool.sequence[run] as number);
-      this.#groups.moveToFlight(group, builder.fitting(pool, run, room));
+      this.#groups.putInFlight(group, builder.fitting(pool, run, wanted));
       builder.add(pool, run, lease, attempts);
       pool.forgetBytes(run);
     }
@@ -146,7 +155,7 @@ export class Turns {
 
   #attempts(group: ActiveGroup, sequence: number): number {
     if (sequence !== group.settled + 1 && group.key !== 0) return 1;
-    const { rows } = this.#groups.options.progress;
+    const { rows } = this.#options.progress;
     if (group.inFlightMessages > 0 || rows.count === 0) return 1;
     const row = rows.find(group.key);
     return row < 0 ? 1 : 1 + rows.tries(row);

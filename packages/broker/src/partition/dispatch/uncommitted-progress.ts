@@ -1,21 +1,28 @@
 import type { Fate } from '@seriatim/multiraft';
 import { encodeProgress, type Totals } from '../state/subscription-command.ts';
 import { FLAG_DEAD_LETTERING, type Row, type SubscriptionRows } from '../state/subscription-rows.ts';
-import type { OffsetWindow } from './collections/offset-window.ts';
-import type { ConsumerAttachment } from './consumer-attachment.ts';
-import type { SubscriptionDispatcherOptions } from './subscription-dispatcher.ts';
+import type { DispatchContext } from './dispatch-context.ts';
 
 /** Milliseconds before a command that Raft refused is proposed again. */
 const RETRY_MILLISECONDS = 5;
 
 /** What proposing needs. */
-export interface UncommittedProgressOptions extends SubscriptionDispatcherOptions {
-  readonly window: OffsetWindow;
+export interface UncommittedProgressOptions
+  extends Pick<DispatchContext, 'applied' | 'clock' | 'limits' | 'shard' | 'state' | 'window'> {
+  /** Called after each command that was applied. */
+  readonly onApplied: () => void;
+}
+
+/** A consumer whose settlement rows wait for a command. See ConsumerAttachment. */
+export interface Settler {
+  readonly lastNumber: number;
+  readonly rowsTaken: number;
+  answered(number: number, rows: number): void;
 }
 
 /** Settlement rows of one consumer that a command answers. */
 interface Answer {
-  readonly consumer: ConsumerAttachment;
+  readonly consumer: Settler;
   readonly number: number;
   readonly rows: number;
 }
@@ -38,7 +45,7 @@ export class UncommittedProgress {
    */
   readonly #told: Set<number> = new Set();
   /** Consumers with rows that are not part of a command yet. */
-  #unanswered = new Set<ConsumerAttachment>();
+  #unanswered = new Set<Settler>();
   readonly #flights: Answer[][] = [];
   #changed = false;
   /**
@@ -49,15 +56,13 @@ export class UncommittedProgress {
   /** Totals of the last accepted command that covers all changes. */
   #totalsTold: Totals;
   /**
-   * What the timer waits for. `rows`: more rows to collect. `room`: to repeat a command that Raft
-   * refused. Null: there is no timer.
+   * What the timer waits for. `rows`: more rows to collect. `retry`: to repeat a command that
+   * Raft refused. Null: there is no timer.
    */
-  #wait: 'rows' | 'room' | null = null;
+  #wait: 'rows' | 'retry' | null = null;
   #soon = false;
   #cancelTimer: () => void = () => {};
   #ended = false;
-  /** Called after each command that was applied. */
-  onApplied: () => void = () => {};
 
   constructor(options: UncommittedProgressOptions) {
     this.#options = options;
@@ -106,7 +111,7 @@ export class UncommittedProgress {
   }
 
   /** This consumer's rows are answered with the next command, or at once when none is needed. */
-  answerLater(consumer: ConsumerAttachment): void {
+  answerLater(consumer: Settler): void {
     this.#unanswered.add(consumer);
     this.#schedule();
   }
@@ -159,7 +164,7 @@ export class UncommittedProgress {
 
   /** Proposes the collected changes, up to the limit of commands in flight. */
   flush(): void {
-    if (!this.#ended && this.#wait !== 'room') this.#flush(this.#options.limits.progressInFlightMax);
+    if (!this.#ended && this.#wait !== 'retry') this.#flush(this.#options.limits.progressInFlightMax);
   }
 
   /**
@@ -214,7 +219,7 @@ export class UncommittedProgress {
     const data = encodeProgress(head, totals, this.rows, keys);
     const result = shard.propose(data, (fate) => this.#settled(flight, fate));
     if (result.type === 'refused') {
-      if (result.reason !== 'notLeader') this.#flushAfter(RETRY_MILLISECONDS, 'room');
+      if (result.reason !== 'notLeader') this.#flushAfter(RETRY_MILLISECONDS, 'retry');
       return false;
     }
     this.#flights.push(flight);
@@ -267,7 +272,7 @@ export class UncommittedProgress {
     );
   }
 
-  #flushAfter(milliseconds: number, wait: 'rows' | 'room'): void {
+  #flushAfter(milliseconds: number, wait: 'rows' | 'retry'): void {
     this.#wait = wait;
     this.#cancelTimer = this.#options.clock.after(milliseconds, () => {
       this.#wait = null;
@@ -307,7 +312,7 @@ export class UncommittedProgress {
     // here.
     if (fate.type !== 'applied') return;
     for (const { consumer, number, rows } of flight) consumer.answered(number, rows);
-    this.onApplied();
+    this.#options.onApplied();
     // If no timer is set, the limit of commands in flight has held these changes back.
     if (this.#wait === null && (this.#changed || this.#unanswered.size > 0)) this.flush();
   }

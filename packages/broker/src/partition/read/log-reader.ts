@@ -2,8 +2,9 @@ import type { Clock } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import { timeSlices } from '../../runtime/time-slices.ts';
 import { messageEnd } from '../state/field-walk.ts';
+import type { EntriesFound } from '../state/memory-tail.ts';
 import type { PartitionState } from '../state/partition-state.ts';
-import type { EntriesFound, RecordSource } from './record-source.ts';
+import type { RecordSource } from './record-source.ts';
 import { cutBefore, cutFrom, type RecordRun, RunCursor } from './run-cursor.ts';
 
 /** Stands for all groups in place of a group's key. */

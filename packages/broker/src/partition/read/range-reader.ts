@@ -3,7 +3,8 @@ import type { Entry } from '@seriatim/raft';
 import type { Offset } from '../../contracts/cluster.ts';
 import type { RecordStretch } from '../../contracts/partition.ts';
 import { messageEnd } from '../state/field-walk.ts';
-import { nameKey } from '../state/former-groups.ts';
+import { groupNumbers } from '../state/former-groups.ts';
+import type { PartitionState } from '../state/partition-state.ts';
 import { EVERY_GROUP, type LogReader } from './log-reader.ts';
 import { cutBefore, type RecordRun, RunCursor } from './run-cursor.ts';
 
@@ -11,7 +12,7 @@ import { cutBefore, type RecordRun, RunCursor } from './run-cursor.ts';
  * Implements Partition.read. A read of one group stops after `lookBytesMax` bytes of entries, and
  * returns what it has found. Rejects with OFFSET_OUT_OF_RANGE, and like LogReader.read.
  */
-export async function readStretch(
+export async function readRange(
   log: LogReader,
   offset: Offset,
   bytesMax: number,
@@ -21,28 +22,28 @@ export async function readStretch(
 ): Promise<RecordStretch> {
   const { nextOffset: end } = log.state;
   mustBeStored(offset, log);
-  const stretch = new GrowingStretch(offset, bytesMax);
+  const range = new GrowingRange(offset, bytesMax);
   const stays = group === null ? [] : staysOf(log.state, group, routeEpoch);
-  for (let looked = 0; stretch.nextOffset < end && !stretch.isFull && looked < lookBytesMax; ) {
-    const stay = stays.find(({ lastOffset }) => lastOffset >= stretch.nextOffset);
+  for (let looked = 0; range.nextOffset < end && !range.isFull && looked < lookBytesMax; ) {
+    const stay = stays.find(({ lastOffset }) => lastOffset >= range.nextOffset);
     const { key, lastOffset } = group === null ? EVERYTHING : (stay ?? NOTHING);
     if (key === NOTHING.key) {
-      stretch.nextOffset = end as Offset;
+      range.nextOffset = end as Offset;
       break;
     }
-    const found = await log.read(stretch.nextOffset, bytesMax, key);
+    const found = await log.read(range.nextOffset, bytesMax, key);
     // If retention removed these records meanwhile, another group may have the key now.
-    mustBeStored(stretch.nextOffset, log);
+    mustBeStored(range.nextOffset, log);
     for (const entry of found.entries) {
-      if (stretch.isFull) break;
+      if (range.isFull) break;
       looked += entry.data.length;
-      stretch.add(entry, key, end);
+      range.add(entry, key, end);
     }
-    if (!stretch.isFull) stretch.nextOffset = Math.min(found.nextOffset, lastOffset + 1, end) as Offset;
+    if (!range.isFull) range.nextOffset = Math.min(found.nextOffset, lastOffset + 1, end) as Offset;
     // Without a filter the first round finds records. A second round would only delay the answer.
     if (key === EVERY_GROUP) break;
   }
-  return stretch;
+  return range;
 }
 
 function mustBeStored(offset: number, { state: { lowWatermark, nextOffset } }: LogReader): void {
@@ -60,14 +61,10 @@ const EVERYTHING: Stay = { key: EVERY_GROUP, lastOffset: Number.POSITIVE_INFINIT
 const NOTHING: Stay = { key: 0, lastOffset: Number.POSITIVE_INFINITY };
 
 /** The first stay comes first. With a route epoch, there is at most one. */
-function staysOf(
-  { names, former, records }: LogReader['state'],
-  group: string,
-  routeEpoch: number,
-): readonly Stay[] {
-  const name = Buffer.from(group, 'utf8');
-  return [...former.of(nameKey(name)), names.find(name, 0, name.length)]
-    .filter((number) => number >= 0 && (routeEpoch === 0 || records.routeEpoch(number) === routeEpoch))
+function staysOf(state: PartitionState, group: string, routeEpoch: number): readonly Stay[] {
+  const { records } = state;
+  return groupNumbers(state, group)
+    .filter((number) => routeEpoch === 0 || records.routeEpoch(number) === routeEpoch)
     .map((number) => ({ key: number + 1, lastOffset: records.lastOffset(number) }));
 }
 
@@ -75,7 +72,7 @@ function staysOf(
  * Collects runs without copying their messages. The first and the last run may be cut between two
  * messages.
  */
-class GrowingStretch implements RecordStretch {
+class GrowingRange implements RecordStretch {
   baseOffset: Offset;
   nextOffset: Offset;
   readonly runLengths: number[] = [];
@@ -101,7 +98,7 @@ class GrowingStretch implements RecordStretch {
     return this.#bytes > 0 && this.#bytes >= this.#bytesMax;
   }
 
-  /** Takes a group's runs between {@link nextOffset} and `end`, until the stretch is full. */
+  /** Takes a group's runs between {@link nextOffset} and `end`, until the range is full. */
   add(entry: Entry, key: number, end: number): void {
     const run = this.#runs;
     for (run.open(entry); !this.isFull && run.next(); ) {
@@ -130,7 +127,7 @@ class GrowingStretch implements RecordStretch {
     this.#to = run.end;
   }
 
-  /** Keeps as many messages of a run as it takes to fill the stretch. */
+  /** Keeps as many messages of a run as it takes to fill the range. */
   #cutToSize(run: RecordRun): void {
     const wanted = this.#bytesMax - this.#bytes;
     if (run.end - run.start <= wanted) return;

@@ -2,14 +2,7 @@
  * How a partition reads and removes the node's segments. The `storage` package does the work. Tests
  * keep entries in memory instead.
  */
-import type { Entry } from '@seriatim/raft';
-
-/** Entries with records, and how far the search went. */
-export interface EntriesFound {
-  readonly entries: readonly Entry[];
-  /** Everything that was asked for below this offset is in `entries`. */
-  readonly nextOffset: number;
-}
+import type { EntriesFound } from '../state/memory-tail.ts';
 
 /** A closed or open segment. */
 export interface SegmentView {

@@ -13,7 +13,7 @@
  * | 3 openWriter | v timestamp, v producer id, v epoch |
  * | 4 forget | v groups, each (v group number, v route epoch, v last sequence) |
  * | 5 seal, 6 install | see group-move.ts |
- * | 7 to 10 | see subscription/subscription-command.ts |
+ * | 7 to 10 | see subscription-command.ts |
  * | 11 end | as forget; since feature level 8 |
  *
  * After an openWriter command, the log has no append of this producer with a lower epoch. A forget
@@ -90,11 +90,14 @@ export function commandKind(data: Uint8Array): number {
   return data[1] as number;
 }
 
+/** Returns a writer that has the version and kind of a command. `bytes` is its first capacity. */
+export function beginCommand(kind: number, bytes = 256): ByteWriter {
+  return new ByteWriter(bytes).u8(COMMAND_VERSION).u8(kind);
+}
+
 /** The command's bytes. */
 export function encodeRemoveBefore(command: RemoveBefore): Uint8Array {
-  const writer = new ByteWriter(32);
-  writer.u8(COMMAND_VERSION);
-  writer.u8(COMMAND_REMOVE_BEFORE);
+  const writer = beginCommand(COMMAND_REMOVE_BEFORE, 32);
   writer.varint(command.timestamp);
   writer.varint(command.lowWatermark);
   writer.varint(command.firstIndex);
@@ -109,9 +112,7 @@ export function decodeRemoveBefore(data: Uint8Array): RemoveBefore {
 
 /** The command's bytes. */
 export function encodeOpenWriter(command: OpenWriter): Uint8Array {
-  const writer = new ByteWriter(32);
-  writer.u8(COMMAND_VERSION);
-  writer.u8(COMMAND_OPEN_WRITER);
+  const writer = beginCommand(COMMAND_OPEN_WRITER, 32);
   writer.varint(command.timestamp);
   writer.varint(command.producerId);
   writer.varint(command.epoch);
@@ -126,9 +127,7 @@ export function decodeOpenWriter(data: Uint8Array): OpenWriter {
 
 /** The command's bytes. */
 export function encodeForget(groups: readonly GroupEnd[], kind: number = COMMAND_FORGET): Uint8Array {
-  const writer = new ByteWriter(16 + groups.length * 16);
-  writer.u8(COMMAND_VERSION);
-  writer.u8(kind);
+  const writer = beginCommand(kind, 16 + groups.length * 16);
   writer.varint(groups.length);
   for (const { group, routeEpoch, lastSequence } of groups) {
     writer.varint(group);

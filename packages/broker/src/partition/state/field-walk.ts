@@ -2,7 +2,7 @@
 import { ByteReader, DecodeError } from '@seriatim/bytes';
 
 /** Tag of field 15 with wire type 2. */
-const MESSAGE_TAG = 0x7a;
+export const MESSAGE_TAG = 0x7a;
 
 /** One for all calls, so that a walk over many messages allocates nothing. */
 const reader: ByteReader = new ByteReader(new Uint8Array(0));

@@ -42,16 +42,19 @@ export class FormerGroups {
   }
 }
 
+/** The part of a partition's state that knows its groups. */
+export interface GroupTables {
+  readonly names: KeyTable;
+  readonly records: GroupRecords;
+  readonly former: FormerGroups;
+}
+
 /**
  * Number of a group in one epoch of its route, also if the group has moved away since; -1: it has
  * no record here.
  */
 export function groupAt(
-  {
-    names,
-    records,
-    former,
-  }: { readonly names: KeyTable; readonly records: GroupRecords; readonly former: FormerGroups },
+  { names, records, former }: GroupTables,
   name: Uint8Array,
   routeEpoch: number,
 ): number {
@@ -62,10 +65,7 @@ export function groupAt(
 }
 
 /** Numbers of all stays of a group in this partition, the oldest first. */
-export function groupNumbers(
-  { names, former }: { readonly names: KeyTable; readonly former: FormerGroups },
-  group: string,
-): readonly number[] {
+export function groupNumbers({ names, former }: GroupTables, group: string): readonly number[] {
   const name = Buffer.from(group, 'utf8');
   return [...former.of(nameKey(name)), names.find(name, 0, name.length)].filter((number) => number >= 0);
 }

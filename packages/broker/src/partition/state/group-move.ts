@@ -14,7 +14,8 @@
 import { ByteReader, ByteWriter } from '@seriatim/bytes';
 import { RefusalError } from '@seriatim/protocol';
 import type { GroupRoute, SealedGroups } from '../../contracts/move.ts';
-import { COMMAND_VERSION } from './command.ts';
+import type { StayStatus } from '../../contracts/partition.ts';
+import { beginCommand } from './command.ts';
 import { groupAt, nameKey } from './former-groups.ts';
 import type { PartitionState } from './partition-state.ts';
 
@@ -40,9 +41,7 @@ export interface Installation {
 
 /** The command's bytes. */
 export function encodeSeal(routes: readonly GroupRoute[]): Uint8Array {
-  const writer = new ByteWriter(16 + routes.length * 48);
-  writer.u8(COMMAND_VERSION);
-  writer.u8(COMMAND_SEAL);
+  const writer = beginCommand(COMMAND_SEAL, 16 + routes.length * 48);
   writer.varint(routes.length);
   for (const { group, routeEpoch } of routes) {
     writer.string(group);
@@ -62,9 +61,7 @@ export function decodeSeal(data: Uint8Array): readonly GroupRoute[] {
 
 /** The command's bytes. */
 export function encodeInstall({ routeEpoch, fences, groups }: Installation): Uint8Array {
-  const writer = new ByteWriter(16 + fences.length * 8 + groups.length * 256);
-  writer.u8(COMMAND_VERSION);
-  writer.u8(COMMAND_INSTALL);
+  const writer = beginCommand(COMMAND_INSTALL, 16 + fences.length * 8 + groups.length * 256);
   writer.varint(routeEpoch);
   writer.varint(fences.length);
   for (const [producerId, epoch] of fences) writer.varint(producerId).varint(epoch);
@@ -179,4 +176,18 @@ export function requireInstalled(
     const message = `epoch ${routeEpoch} is too low for group ${JSON.stringify(group)}; take a higher one`;
     throw new RefusalError('STALE_ROUTE', message);
   }
+}
+
+/** What this replica knows of a group in one epoch of its route. See {@link StayStatus}. */
+export function stayOf(state: PartitionState, group: string, routeEpoch: number): StayStatus {
+  const { former, names, records } = state;
+  const name = Buffer.from(group, 'utf8');
+  const newest = names.find(name, 0, name.length);
+  const left = former.of(nameKey(name)).at(-1);
+  const isOver =
+    newest >= 0
+      ? routeEpoch < records.routeEpoch(newest)
+      : routeEpoch <= Math.max(state.highestForgotten, left === undefined ? 0 : records.routeEpoch(left));
+  const number = groupAt(state, name, routeEpoch);
+  return { isOver, earlier: number < 0 ? [] : records.stays(number) };
 }

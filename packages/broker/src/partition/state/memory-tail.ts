@@ -1,5 +1,11 @@
 import type { Entry } from '@seriatim/raft';
-import type { EntriesFound } from '../read/record-source.ts';
+
+/** Entries with records, and how far the search went. */
+export interface EntriesFound {
+  readonly entries: readonly Entry[];
+  /** Everything that was asked for below this offset is in `entries`. */
+  readonly nextOffset: number;
+}
 
 /** An applied entry with records, as the tail keeps it. */
 export interface TailEntry {

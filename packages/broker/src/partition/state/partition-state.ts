@@ -28,7 +28,6 @@ import { GroupRecords } from './group-records.ts';
 import { readImage, writeImage } from './image-codec.ts';
 import { MemoryTail } from './memory-tail.ts';
 import { mustHold, ShardFault } from './shard-fault.ts';
-import type { StateListener } from './state-listener.ts';
 import {
   COMMAND_GROUP_ACTION,
   COMMAND_POSITION,
@@ -49,6 +48,29 @@ export interface PartitionStateOptions {
    * 0.
    */
   readonly now?: () => number;
+}
+
+/** Hears what applying an entry has changed. The state itself has no side effects. */
+export interface StateListener {
+  /** Records up to the new high watermark can be read. */
+  advanced?(): void;
+  /**
+   * Retention removed the records below `lowWatermark`, or an image with this low watermark was
+   * restored.
+   */
+  removed?(lowWatermark: number, firstIndex: number): void;
+  /**
+   * An image replaced the state. The segments must hold the entries from `firstIndex` on, with the
+   * records up to `nextOffset`.
+   */
+  restored?(firstIndex: number, nextOffset: number): void;
+  leadership?(leadership: Leadership): void;
+  /** Groups moved away. */
+  sealed?(): void;
+  /** These groups ended. New groups may get their numbers. */
+  forgotten?(groups: readonly number[]): void;
+  /** A subscription was created, reset or deleted in this partition. */
+  repositioned?(subscription: number): void;
 }
 
 /**
@@ -108,6 +130,30 @@ export class PartitionState implements StateMachine {
   /** Time stamp of the newest record, milliseconds since 1970. */
   get lastTimestamp(): number {
     return this.#lastTimestamp;
+  }
+
+  /** The name of a key's group. A key is the group's number + 1; 0: messages without a group. */
+  nameOf(key: number): string {
+    return key === 0 ? '' : Buffer.from(this.names.view(key - 1)).toString('utf8');
+  }
+  /** The sequences of messages without a group are their offsets + 1, so theirs may be too high. */
+  lastSequenceOf(key: number): number {
+    return key === 0 ? this.#nextOffset : this.records.lastSequence(key - 1);
+  }
+  /** For messages without a group, the offset of the partition's last record. */
+  lastOffsetOf(key: number): number {
+    return key === 0 ? this.#nextOffset - 1 : this.records.lastOffset(key - 1);
+  }
+  /** 0 for messages without a group, and for a group that has ended. */
+  routeEpochOf(key: number): number {
+    return key === 0 ? 0 : this.records.routeEpoch(key - 1);
+  }
+  /**
+   * True if a gap in the sequences of a key shows that retention removed messages. Messages without
+   * a group have no other gaps only while there are no groups.
+   */
+  isDense(key: number): boolean {
+    return key !== 0 || this.names.size === 0;
   }
 
   listen(listener: StateListener): void {
@@ -350,7 +396,7 @@ export class PartitionState implements StateMachine {
         records.routeEpoch(group) === routeEpoch &&
         records.lastSequence(group) === lastSequence;
       if (!isUnchanged || isNeeded(group)) continue;
-      forgotten.set(group, Buffer.from(names.view(group)).toString('utf8'));
+      forgotten.set(group, this.nameOf(group + 1));
       names.remove(group);
       this.former.remove(group);
       records.remove(group);

@@ -15,11 +15,11 @@
  * - v flags · 2, plus 1 if the next line follows
  * - v failures, v delay, v dead letters, text reason
  */
-import { ByteReader, ByteWriter } from '@seriatim/bytes';
+import { ByteReader, type ByteWriter } from '@seriatim/bytes';
 import { ownBytes } from '@seriatim/multiraft';
-import { COMMAND_VERSION } from './command.ts';
+import { beginCommand } from './command.ts';
 import { ShardFault } from './shard-fault.ts';
-import { readText, type SubscriptionRows, writeBytes } from './subscription-rows.ts';
+import type { SubscriptionRows } from './subscription-rows.ts';
 
 /** Kind: creates, resets or deletes a subscription in this partition. */
 export const COMMAND_POSITION = 7;
@@ -87,15 +87,8 @@ export interface Sessions {
   readonly tokenEpoch: number;
 }
 
-function begin(kind: number): ByteWriter {
-  const writer = new ByteWriter(256);
-  writer.u8(COMMAND_VERSION);
-  writer.u8(kind);
-  return writer;
-}
-
 export function encodePosition(position: Position): Uint8Array {
-  const writer = begin(COMMAND_POSITION);
+  const writer = beginCommand(COMMAND_POSITION);
   writer.varint(position.time);
   writer.u8(position.type === 'pin' ? PIN : DROP);
   writer.varint(position.subscription);
@@ -129,7 +122,7 @@ export function encodeProgress(
   rows: SubscriptionRows,
   keys: readonly number[],
 ): Uint8Array {
-  const writer = begin(COMMAND_PROGRESS);
+  const writer = beginCommand(COMMAND_PROGRESS);
   writeHead(writer, head);
   writeStanding(writer, totals, rows, keys);
   return writer.copy();
@@ -154,7 +147,7 @@ function writeStanding(
     writer.varint(rows.failures(row));
     writer.varint(rows.delay(row));
     writer.varint(rows.deadLetters(row));
-    writeText(writer, rows.details.get(key)?.reason ?? '');
+    writer.string(rows.details.get(key)?.reason ?? '');
   }
 }
 
@@ -165,24 +158,24 @@ export function encodeAction(
   rows: SubscriptionRows,
   key: number,
 ): Uint8Array {
-  const writer = begin(COMMAND_GROUP_ACTION);
+  const writer = beginCommand(COMMAND_GROUP_ACTION);
   writeHead(writer, head);
   writer.u8(head.action);
   writer.varint(head.headBefore);
-  writeText(writer, head.who);
-  writeText(writer, head.why);
-  writeBytes(writer, head.replacement);
+  writer.string(head.who);
+  writer.string(head.why);
+  writer.delimited(head.replacement);
   writeStanding(writer, totals, rows, [key]);
   return writer.copy();
 }
 
 export function encodeSessions(sessions: Sessions): Uint8Array {
-  const writer = begin(COMMAND_SESSIONS);
+  const writer = beginCommand(COMMAND_SESSIONS);
   writer.varint(sessions.subscription);
   writer.varint(sessions.generation);
   for (const list of [sessions.attached, sessions.gone]) {
     writer.varint(list.length);
-    for (const session of list) writeText(writer, session);
+    for (const session of list) writer.string(session);
   }
   if (sessions.tokenEpoch > 0) writer.varint(sessions.tokenEpoch);
   return writer.copy();
@@ -193,9 +186,9 @@ export function decodeSessions(data: Uint8Array): Sessions {
   const subscription = reader.varint();
   const generation = reader.varint();
   const attached: string[] = [];
-  for (let left = reader.varint(); left > 0; left--) attached.push(readText(reader));
+  for (let left = reader.varint(); left > 0; left--) attached.push(reader.string());
   const gone: string[] = [];
-  for (let left = reader.varint(); left > 0; left--) gone.push(readText(reader));
+  for (let left = reader.varint(); left > 0; left--) gone.push(reader.string());
   return { subscription, generation, attached, gone, tokenEpoch: reader.done ? 0 : reader.varint() };
 }
 
@@ -211,8 +204,8 @@ export function readAction(reader: ByteReader, head: CommandHead): ActionHead {
     ...head,
     action,
     headBefore: reader.varint(),
-    who: readText(reader),
-    why: readText(reader),
+    who: reader.string(),
+    why: reader.string(),
     replacement: ownBytes(reader.delimited()),
   };
 }
@@ -225,8 +218,4 @@ function writeHead(writer: ByteWriter, head: CommandHead): void {
   writer.varint(head.time);
   writer.varint(head.subscription);
   writer.varint(head.generation);
-}
-
-function writeText(writer: ByteWriter, text: string): void {
-  writeBytes(writer, Buffer.from(text, 'utf8'));
 }

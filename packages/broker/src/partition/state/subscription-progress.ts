@@ -1,6 +1,6 @@
 import type { ByteReader, ByteWriter } from '@seriatim/bytes';
-import type { ActionRecord } from '../../contracts/subscription.ts';
-import { readText, SubscriptionRows, writeBytes } from './subscription-rows.ts';
+import type { ActionRecord, SubscriptionId } from '../../contracts/subscription.ts';
+import { SubscriptionRows } from './subscription-rows.ts';
 
 /**
  * Actions kept of a subscription. At this limit the oldest is removed. Part of the replicated
@@ -23,7 +23,7 @@ export interface KeptAction extends Omit<ActionRecord, 'group'> {
 
 /** How far one subscription has come in a partition, and what was done to its groups. */
 export class SubscriptionProgress {
-  readonly id: number;
+  readonly id: SubscriptionId;
   generation = 0;
   /**
    * Lowest token epoch of this generation's leases. Leases of earlier generations have lower ones.
@@ -47,7 +47,7 @@ export class SubscriptionProgress {
   continuedAt: number = Number.NEGATIVE_INFINITY;
 
   constructor(id: number) {
-    this.id = id;
+    this.id = id as SubscriptionId;
   }
 
   note(action: KeptAction): void {
@@ -91,7 +91,7 @@ export function* writeSubscription(
   writer.varint(subscription.done);
   writer.varint(subscription.lost);
   writer.varint(subscription.sessions.size);
-  for (const session of subscription.sessions) writeBytes(writer, Buffer.from(session, 'utf8'));
+  for (const session of subscription.sessions) writer.string(session);
   yield;
   yield* subscription.rows.write(writer);
   writer.varint(subscription.actions.length);
@@ -100,7 +100,7 @@ export function* writeSubscription(
     if (version >= ENDED_NAMES_SINCE) writer.string(action.ended ?? '');
     if (action.ended === undefined) writer.varint(action.key);
     writer.varint(action.sequence);
-    for (const text of [action.action, action.who, action.why]) writeBytes(writer, Buffer.from(text, 'utf8'));
+    for (const text of [action.action, action.who, action.why]) writer.string(text);
     yield;
   }
 }
@@ -119,16 +119,16 @@ export function* readSubscription(
   subscription.floor = reader.varint();
   subscription.done = reader.varint();
   subscription.lost = reader.varint();
-  for (let left = reader.varint(); left > 0; left--) subscription.sessions.add(readText(reader));
+  for (let left = reader.varint(); left > 0; left--) subscription.sessions.add(reader.string());
   subscription.rows = yield* SubscriptionRows.read(reader);
   for (let left = reader.varint(); left > 0; left--) {
     const time = reader.varint();
-    const ended = version >= ENDED_NAMES_SINCE ? readText(reader) : '';
+    const ended = version >= ENDED_NAMES_SINCE ? reader.string() : '';
     const group = ended === '' ? { key: reader.varint() } : { key: ENDED, ended };
     const sequence = reader.varint();
-    const action = readText(reader);
-    const who = readText(reader);
-    subscription.actions.push({ time, ...group, sequence, action, who, why: readText(reader) });
+    const action = reader.string();
+    const who = reader.string();
+    subscription.actions.push({ time, ...group, sequence, action, who, why: reader.string() });
   }
   // A full list may have lost the action, which is then older than the list's first one.
   const { actions } = subscription;

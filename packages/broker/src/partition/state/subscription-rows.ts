@@ -85,9 +85,9 @@ const SLOTS_MIN = 32;
 const SWEEP_ROWS_MIN = 1024;
 
 /**
- * Where groups stand in one subscription. Only a group that is ahead of the floor, is behind it, or
- * has failed needs a row. A group's key is its number + 1. Key 0 stands for all messages without a
- * group.
+ * The positions of groups in one subscription. Only a group that is ahead of the floor, is behind
+ * it, or has failed needs a row. A group's key is its number + 1. Key 0 stands for all messages
+ * without a group.
  *
  * A row has 64 bytes in a page of numbers, and about 8 bytes in a hash index. The garbage collector
  * has nothing to walk. Maps hold the reasons and replacements.
@@ -310,13 +310,13 @@ export class SubscriptionRows {
     for (const [key, { time, reason }] of this.details.entries()) {
       writer.varint(key);
       writer.varint(time);
-      writeBytes(writer, Buffer.from(reason, 'utf8'));
+      writer.string(reason);
       yield;
     }
     writer.varint(this.replacements.size);
     for (const [key, replacement] of this.replacements.entries()) {
       writer.varint(key);
-      writeBytes(writer, replacement);
+      writer.delimited(replacement);
       yield;
     }
   }
@@ -335,7 +335,7 @@ export class SubscriptionRows {
     for (let left = reader.varint(); left > 0; left--) {
       const key = reader.varint();
       const time = reader.varint();
-      rows.details.set(key, { time, reason: readText(reader) });
+      rows.details.set(key, { time, reason: reader.string() });
       yield;
     }
     for (let left = reader.varint(); left > 0; left--) {
@@ -387,13 +387,4 @@ function hash(key: number): number {
   let mixed = Math.imul(key ^ (key >>> 16), 0x85ebca6b);
   mixed = Math.imul(mixed ^ (mixed >>> 13), 0xc2b2ae35);
   return (mixed ^ (mixed >>> 16)) >>> 0;
-}
-
-/** A length and that many bytes. */
-export function writeBytes(writer: ByteWriter, bytes: Uint8Array): void {
-  writer.delimited(bytes);
-}
-
-export function readText(reader: ByteReader): string {
-  return reader.string();
 }

@@ -28,7 +28,6 @@ import {
   FLAG_REPLACED,
   FLAGS_BLOCKING,
   FLAGS_FAILED,
-  readText,
   type SubscriptionRows,
 } from './subscription-rows.ts';
 
@@ -269,7 +268,7 @@ function applyRow(
   if (packed % 2 === 1) {
     rows.setFailures(row, reader.varint(), reader.varint());
     rows.setDeadLetters(row, reader.varint());
-    reason = readText(reader);
+    reason = reader.string();
   } else {
     rows.setFailures(row, 0, 0);
     rows.setDeadLetters(row, 0);

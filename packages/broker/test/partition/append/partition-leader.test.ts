@@ -151,8 +151,8 @@ describe('a partition leader and retries', () => {
     ]);
     expect(answer.status).toEqual([RUN_STORED, RUN_DUPLICATE, RUN_STORED, RUN_STORED]);
     expect(answer.firstOffset).toEqual([1, 0, 2, 3]);
-    const stretch = await setup.partition.read(0 as never, 1_000, null);
-    expect(contents(stretch.body)).toEqual(['bold', 'a1', 'c2', 'd3']);
+    const range = await setup.partition.read(0 as never, 1_000, null);
+    expect(contents(range.body)).toEqual(['bold', 'a1', 'c2', 'd3']);
   });
 
   it.each([
@@ -170,7 +170,7 @@ describe('a partition leader and retries', () => {
     expect(setup.partition.highWatermark).toBe(3);
   });
 
-  it('refuses the same while the runs it is judged by are in flight', async () => {
+  it('refuses the same while the runs it is checked against are in flight', async () => {
     const setup = await leading();
     void send(setup, [{ group: 'a', sequence: 1, values: ['1', '2'] }]);
     setup.clock.turn();

@@ -173,14 +173,14 @@ describe('a head that goes to the dead-letter topic', () => {
     const one = await consumer(setup, 'one');
     fail(one, 'a:1');
     // The letter of a:1 is stored, and the subscription begins anew before that is noted.
-    setup.judgeLetter = (letter) => {
-      topic.judge(letter);
+    setup.answerLetter = (letter) => {
+      topic.answer(letter);
       return { type: 'retry' };
     };
     await progress(setup);
     setup.definitions.change(1, { generation: 2, ready: true });
     await pin(setup, 1, 2);
-    setup.judgeLetter = (letter) => topic.judge(letter);
+    setup.answerLetter = (letter) => topic.answer(letter);
     await turn(setup);
     fail(one, 'a:1');
     await passInSteps(setup);
@@ -205,20 +205,20 @@ describe('a head that goes to the dead-letter topic', () => {
   it('is stored once if the topic forgot the group, and the leader falls before it knows of the letter', async () => {
     const setup = await subscribed(SKIP);
     const topic = new LetterTopic();
-    setup.judgeLetter = (letter) => topic.judge(letter);
+    setup.answerLetter = (letter) => topic.answer(letter);
     await produce(setup, 'a1 a2');
     const one = await consumer(setup, 'one');
     fail(one, 'a:1');
     await passInSteps(setup);
     topic.forget();
-    setup.judgeLetter = (letter) => {
-      const result = topic.judge(letter);
+    setup.answerLetter = (letter) => {
+      const result = topic.answer(letter);
       return result.type === 'stored' ? { type: 'retry' } : result;
     };
     fail(one, 'a:2');
     await passInSteps(setup);
     expect(topic.stored).toEqual(['1: a1', '1: a2']);
-    setup.judgeLetter = (letter) => topic.judge(letter);
+    setup.answerLetter = (letter) => topic.answer(letter);
     await nextLeader(setup);
     await passInSteps(setup);
     expect(topic.stored).toEqual(['1: a1', '1: a2']);
@@ -230,15 +230,15 @@ describe('a head that goes to the dead-letter topic', () => {
     async (earlier) => {
       const setup = await subscribed(SKIP);
       const topic = new LetterTopic();
-      setup.judgeLetter = (letter) => {
+      setup.answerLetter = (letter) => {
         for (let sequence = topic.stored.length + 1; sequence <= earlier + 1; sequence++)
-          topic.judge({
+          topic.answer({
             ...letter,
             producerSequence: sequence,
             probe: false,
             ...(sequence <= earlier && { reason: 'earlier' }),
           });
-        return topic.judge(letter);
+        return topic.answer(letter);
       };
       await produce(setup, 'a1');
       fail(await consumer(setup, 'one'), 'a:1');
@@ -251,10 +251,10 @@ describe('a head that goes to the dead-letter topic', () => {
   it('follows thousands of letters of an earlier epoch after a few probes', async () => {
     const setup = await subscribed(SKIP);
     const topic = new LetterTopic();
-    setup.judgeLetter = (letter) => {
+    setup.answerLetter = (letter) => {
       for (let sequence = topic.stored.length + 1; sequence <= 5_000; sequence++)
-        topic.judge({ ...letter, producerSequence: sequence, reason: 'earlier' });
-      return topic.judge(letter);
+        topic.answer({ ...letter, producerSequence: sequence, reason: 'earlier' });
+      return topic.answer(letter);
     };
     await produce(setup, 'a1');
     fail(await consumer(setup, 'one'), 'a:1');
@@ -268,15 +268,15 @@ describe('a head that goes to the dead-letter topic', () => {
     const topic = new LetterTopic();
     await produce(setup, 'a1 a2');
     const one = await consumer(setup, 'one');
-    setup.judgeLetter = (letter) => {
-      topic.judge(letter);
+    setup.answerLetter = (letter) => {
+      topic.answer(letter);
       return { type: 'retry' };
     };
     fail(one, 'a:1');
     await progress(setup);
     setup.definitions.change(1, { generation: 2, ready: true });
     await pin(setup, 1, 2, { kind: 2, offset: 1, time: 0 });
-    setup.judgeLetter = (letter) => topic.judge(letter);
+    setup.answerLetter = (letter) => topic.answer(letter);
     await turn(setup);
     fail(one, 'a:2');
     await passInSteps(setup);

@@ -40,7 +40,7 @@ function isKept(dispatcher: SubscriptionDispatcher, { key, offset }: KnownRecord
 }
 
 function covers(dispatcher: SubscriptionDispatcher, list: RunList, offset: number): boolean {
-  const { pool } = dispatcher.groups.options;
+  const { pool } = dispatcher;
   for (let run = list.first; run !== NO_RUN; run = pool.next[run] as number) {
     const first = pool.offset[run] as number;
     if (offset >= first && offset < first + (pool.count[run] as number)) return true;
@@ -59,6 +59,14 @@ export function readPastScan(
       group !== undefined && offset >= dispatcher.window.end && covers(dispatcher, group.readAhead, offset)
     );
   });
+}
+
+/** Keys of the groups whose phase and row disagree on whether the group is behind. */
+export function phasesAgainstRows({ groups, progress }: SubscriptionDispatcher): number[] {
+  const isBehind = (key: number): boolean => (progress.rows.flagsOf(key) & FLAG_BEHIND) !== 0;
+  return [...groups.active.values()]
+    .filter(({ key, phase, settled }) => settled >= 0 && isBehind(key) === (phase === 'ordinary'))
+    .map(({ key }) => key);
 }
 
 /** How many of the records are settled, counted one by one. */

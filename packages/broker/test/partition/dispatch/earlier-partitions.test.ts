@@ -124,7 +124,7 @@ it('goes on with the dead letters of a group that had many before it moved', asy
   for (const setup of topic.partitions) {
     const deadLetterTopic = 5 as TopicId;
     setup.definitions.change(1, { maxDeliveries: 1, poisonPolicy: POISON_POLICY_SKIP, deadLetterTopic });
-    setup.judgeLetter = ({ producerSequence: sequence }) => {
+    setup.answerLetter = ({ producerSequence: sequence }) => {
       if (sequence <= stored) return { type: 'refused', code: 'WRITER_UNKNOWN' };
       if (sequence > stored + 1) return { type: 'refused', code: 'SEQUENCE_GAP' };
       stored++;

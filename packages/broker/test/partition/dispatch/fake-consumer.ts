@@ -1,5 +1,5 @@
 /**
- * A consumer as the front door would be one: takes deliveries apart, settles, remembers what it was
+ * A consumer like those of the API: takes deliveries apart, settles, remembers what it was
  * told.
  */
 

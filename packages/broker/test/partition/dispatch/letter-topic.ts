@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { DeadLetter, DeadLetterResult } from '../../../src/contracts/consume.ts';
 
-/** A dead-letter topic that takes the letters of one producer as RunJudge would. */
+/** A dead-letter topic that takes the letters of one producer as RunChecker would. */
 export class LetterTopic {
   /** Producer's sequence, group and sequence of each. */
   readonly stored: string[] = [];
@@ -11,7 +11,7 @@ export class LetterTopic {
     this.#last = null;
   }
 
-  judge({ probe, ...letter }: DeadLetter): DeadLetterResult {
+  answer({ probe, ...letter }: DeadLetter): DeadLetterResult {
     const last = this.#last;
     const expected = (last?.producerSequence ?? 0) + 1;
     const { producerSequence: sequence, group, origin } = letter;

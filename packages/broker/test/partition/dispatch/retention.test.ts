@@ -1,7 +1,7 @@
 import { DEFAULT_TOPIC_SETTINGS } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
 import type { SubscriptionId } from '../../../src/contracts/subscription.ts';
-import { neededFrom } from '../../../src/partition/admin/needed-records.ts';
+import { neededFrom } from '../../../src/partition/admin/retention/retention-check.ts';
 import { store } from '../append/appending.ts';
 import { definition, FakeDefinitions } from '../fake-definitions.ts';
 import { type Setup, settle } from '../setup.ts';

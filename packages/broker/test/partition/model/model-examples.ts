@@ -1,6 +1,6 @@
 /**
  * Runs of the model that once went wrong, shrunk: steps as `operation,a,b`. Each failed before what
- * it found was mended.
+ * it found was fixed.
  */
 const RUNS: readonly string[] = [
   '10,1,0 0,0,0 0,0,0 0,0,0 0,0,0 0,0,0 0,0,0 0,0,0 5,0,0 3,0,0 5,0,0 0,0,0 0,0,0 7,10,0 0,0,0 11,0,0 0,0,0 0,0,0 0,0,0 0,0,0 0,0,0 0,0,0 0,0,0 0,0,0 0,0,0 0,0,0 0,0,0 0,0,0 0,0,0 12,5,0 0,0,0',

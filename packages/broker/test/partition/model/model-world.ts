@@ -17,6 +17,7 @@ import { batch } from '../batches.ts';
 import {
   type KnownRecord,
   lostRecords,
+  phasesAgainstRows,
   readPastScan,
   settledRecords,
   stuckGroups,
@@ -132,7 +133,7 @@ class World {
   }
 
   /** In the end all is well: everybody comes, and acknowledges whatever comes. */
-  async drain(): Promise<void> {
+  async finish(): Promise<void> {
     const { setup } = this;
     for (let round = 0; round < 60; round++) {
       if (!setup.shard.leads) setup.shard.lead();
@@ -184,6 +185,7 @@ class World {
     assert(distance <= LIMITS.floorDistanceMax, `the floor lies ${distance} below the scan`);
     assert.equal(dispatcher.progress.done, settledRecords(dispatcher, known), 'messages counted as settled');
     assert.deepEqual(readPastScan(dispatcher, known), [], 'records were read past the scan');
+    assert.deepEqual(phasesAgainstRows(dispatcher), [], 'phases and rows disagree');
     for (const what of lostRecords(dispatcher, known, this.#sent)) this.oracle.violate(what);
   }
 
@@ -256,11 +258,11 @@ async function readAll({ partition }: Setup): Promise<StoredRecord[]> {
   const records: StoredRecord[] = [];
   for (let next = 0 as Offset; next < partition.highWatermark; ) {
     for (const group of GROUPS) {
-      const stretch = await partition.read(next, 1_000_000, group);
-      stretch.runLengths.forEach((length, run) => {
+      const range = await partition.read(next, 1_000_000, group);
+      range.runLengths.forEach((length, run) => {
         for (let n = 0; n < length; n++) {
-          const offset = (stretch.runOffsets[run] ?? 0) + n;
-          records.push({ group, offset, sequence: (stretch.runSequences[run] ?? 0) + n });
+          const offset = (range.runOffsets[run] ?? 0) + n;
+          records.push({ group, offset, sequence: (range.runSequences[run] ?? 0) + n });
         }
       });
     }
@@ -332,7 +334,7 @@ export async function runModel(options: {
         if (step[0] === 6 && step[2] % 4 === 0) await world.checkRest();
         assert.deepEqual(world.oracle.violations, []);
       }
-      await world.drain();
+      await world.finish();
       await world.checkFloors();
       await checkEnd(world, imageAt);
       setup.partition.close();

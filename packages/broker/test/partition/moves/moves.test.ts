@@ -161,11 +161,11 @@ describe('a group that moves', () => {
     const { partition } = topic.at(from);
     const sequences: number[] = [];
     for (let at = partition.lowWatermark; at < partition.highWatermark; ) {
-      const stretch = await partition.read(at, 1, 'a');
-      stretch.runSequences.forEach((first, run) => {
-        for (let more = 0; more < (stretch.runLengths[run] ?? 0); more++) sequences.push(first + more);
+      const range = await partition.read(at, 1, 'a');
+      range.runSequences.forEach((first, run) => {
+        for (let more = 0; more < (range.runLengths[run] ?? 0); more++) sequences.push(first + more);
       });
-      at = stretch.nextOffset;
+      at = range.nextOffset;
     }
     expect(sequences).toEqual([1, 2, 3]);
   });

@@ -28,16 +28,16 @@ const at = (offset: number): Offset => offset as Offset;
 async function readAll({ partition }: Setup, offset: number, bytesMax: number, group: string | null) {
   const all = { values: [] as string[], offsets: [] as number[], sequences: [] as number[], steps: 0 };
   for (let next = at(offset); next < partition.highWatermark; all.steps++) {
-    const stretch = await partition.read(next, bytesMax, group);
-    expect(stretch.nextOffset).toBeGreaterThan(next);
-    all.values.push(...contents(stretch.body));
-    stretch.runLengths.forEach((length, run) => {
+    const range = await partition.read(next, bytesMax, group);
+    expect(range.nextOffset).toBeGreaterThan(next);
+    all.values.push(...contents(range.body));
+    range.runLengths.forEach((length, run) => {
       for (let message = 0; message < length; message++) {
-        all.offsets.push((stretch.runOffsets[run] ?? 0) + message);
-        all.sequences.push(stretch.runSequences[run] === 0 ? 0 : (stretch.runSequences[run] ?? 0) + message);
+        all.offsets.push((range.runOffsets[run] ?? 0) + message);
+        all.sequences.push(range.runSequences[run] === 0 ? 0 : (range.runSequences[run] ?? 0) + message);
       }
     });
-    next = stretch.nextOffset;
+    next = range.nextOffset;
   }
   return all;
 }
@@ -82,18 +82,18 @@ describe('a partition that is read', () => {
 
   it('gives epochs, sequences and times of each run, and bodies without copying', async () => {
     const setup = await filled();
-    const stretch = await setup.partition.read(at(6), 25, null);
-    expect(stretch).toMatchObject({
+    const range = await setup.partition.read(at(6), 25, null);
+    expect(range).toMatchObject({
       baseOffset: 6,
       runOffsets: [6, 8, 9],
       runLengths: [2, 1, 1],
       runSequences: [5, 1, 0],
       runRouteEpochs: [3, 1, 0],
     });
-    expect(new Set(stretch.runTimestampsMs).size).toBe(1);
+    expect(new Set(range.runTimestampsMs).size).toBe(1);
     const data = setup.shard.log[2]?.data;
-    expect(stretch.body.every((part) => part.buffer === data?.buffer)).toBe(true);
-    expect(stretch.body).toHaveLength(1);
+    expect(range.body.every((part) => part.buffer === data?.buffer)).toBe(true);
+    expect(range.body).toHaveLength(1);
   });
 
   it('is empty at the high watermark and refuses outside of what is stored', async () => {

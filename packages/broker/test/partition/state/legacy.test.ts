@@ -1,7 +1,9 @@
 import { ByteReader } from '@seriatim/bytes';
 import { describe, expect, test } from 'vitest';
-import { SessionRegister } from '../../../src/partition/dispatch/session-register.ts';
-import type { SubscriptionDispatcherOptions } from '../../../src/partition/dispatch/subscription-dispatcher.ts';
+import {
+  SessionRegister,
+  type SessionRegisterOptions,
+} from '../../../src/partition/dispatch/session-register.ts';
 import {
   COMMAND_POSITION,
   COMMAND_SESSIONS,
@@ -44,7 +46,7 @@ async function lead(leader: SubscriptionsState, replicas: readonly Subscriptions
     tokenEpoch,
     shard: { propose },
   };
-  const register = new SessionRegister(options as unknown as SubscriptionDispatcherOptions);
+  const register = new SessionRegister(options as unknown as SessionRegisterOptions);
   if (!register.isKnown('session')) await register.came('session');
   expect(register.isKnown('session')).toBe(true);
   return tokenEpoch;

@@ -1,9 +1,8 @@
-import type { Clock, Shard } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import type { KeptMessages } from '../../../contracts/consume.ts';
 import { timeAgo } from '../../../contracts/node-time.ts';
 import type { RetentionChange, RetentionPreview } from '../../../contracts/partition.ts';
-import type { SubscriptionDefinitions, SubscriptionId } from '../../../contracts/subscription.ts';
+import type { SubscriptionDefinitions } from '../../../contracts/subscription.ts';
 import { FutureStamps } from '../../append/future-stamps.ts';
 import {
   decideRetention,
@@ -16,10 +15,12 @@ import type { PartitionSubscriptions } from '../../dispatch/partition-subscripti
 import type { SubscriptionDispatcher } from '../../dispatch/subscription-dispatcher.ts';
 import type { RecordSource } from '../../read/record-source.ts';
 import { encodeRemoveBefore } from '../../state/command.ts';
-import type { PartitionState } from '../../state/partition-state.ts';
-import { neededFrom } from '../needed-records.ts';
+import type { PartitionContext } from '../../state/partition-context.ts';
+import type { SubscriptionProgress } from '../../state/subscription-progress.ts';
+import { FLAG_BEHIND } from '../../state/subscription-rows.ts';
+import type { SubscriptionsState } from '../../state/subscription-state.ts';
 import { positionPreview } from '../position-preview.ts';
-import { WaitingGroups } from './waiting-groups.ts';
+import { WaitingGroups, type WaitingGroupsOptions } from './waiting-groups.ts';
 
 /** After an operator's action, consumers have one retention period, and at least this long. */
 const GRACE_MILLISECONDS_MIN = 60_000;
@@ -27,18 +28,12 @@ const CATCH_UP_MILLISECONDS = 2_000;
 /** Waiting messages yield to disks that have been full for this long, not to a short peak. */
 const FULL_MILLISECONDS_MIN = 5_000;
 
-/** What retention works with. See PartitionOptions. */
-export interface RetentionCheckOptions {
-  readonly clock: Clock;
-  readonly shard: Pick<Shard, 'propose'>;
-  readonly state: PartitionState;
+type Shared = 'catchUp' | 'clock' | 'clockTrusted' | 'majorityHasRoom' | 'settings' | 'shard';
+
+/** What retention works with. */
+export interface RetentionCheckOptions extends Pick<PartitionContext, Shared>, WaitingGroupsOptions {
   readonly source: Pick<RecordSource, 'segments'>;
   readonly subscriptions: PartitionSubscriptions;
-  readonly definitions: SubscriptionDefinitions;
-  readonly settings: () => RetentionLimits;
-  readonly clockTrusted: () => boolean;
-  readonly majorityHasRoom: () => boolean;
-  readonly catchUp: (deadline: number) => Promise<void>;
   /** True while a rewind or a new start is pending. It needs older records. */
   readonly goesBack: () => boolean;
 }
@@ -91,16 +86,15 @@ export class RetentionCheck {
   async preview(change: RetentionChange): Promise<RetentionPreview> {
     const { clock, state, subscriptions } = this.#options;
     await subscriptions.confirm();
-    const waiting = await Promise.all(this.#staying(change).map(WaitingGroups.preview));
+    const waiting = await Promise.all(
+      this.#staying(change).map((one) => WaitingGroups.preview(this.#options, one)),
+    );
     const { lowWatermark } = this.#cut(change, clock.wallTime(), waiting, change);
     const messages = Math.max(0, lowWatermark - state.lowWatermark);
     const unsettled: RetentionPreview['unsettled'][number][] = [];
     for (const dispatcher of this.#staying(change)) {
       const { skippedMessages } = await positionPreview(dispatcher, lowWatermark);
-      unsettled.push({
-        subscription: dispatcher.options.applied.id as SubscriptionId,
-        messages: skippedMessages,
-      });
+      unsettled.push({ subscription: dispatcher.applied.id, messages: skippedMessages });
     }
     // Another leader may have settled or stored messages meanwhile.
     await subscriptions.confirm();
@@ -164,12 +158,12 @@ export class RetentionCheck {
     const deleted = change?.deleted === true ? change.subscription : 0;
     const { state, subscriptions } = this.#options;
     return [...state.subscriptions.all()].flatMap(({ id }) =>
-      id === deleted ? [] : (subscriptions.dispatcher(id as SubscriptionId) ?? []),
+      id === deleted ? [] : (subscriptions.dispatcher(id) ?? []),
     );
   }
 
   #waitingOf(dispatcher: SubscriptionDispatcher): WaitingGroups {
-    const waiting = this.#waiting.get(dispatcher) ?? new WaitingGroups(dispatcher);
+    const waiting = this.#waiting.get(dispatcher) ?? new WaitingGroups(this.#options, dispatcher);
     this.#waiting.set(dispatcher, waiting);
     return waiting;
   }
@@ -189,7 +183,7 @@ export class RetentionCheck {
     const since = this.#graceStart(this.#options.settings());
     const firsts = this.#staying().map(async (one) => {
       const { offset } = await this.#waitingOf(one).refresh(since);
-      return [one.options.applied.id, offset] as const;
+      return [one.applied.id, offset] as const;
     });
     return new Map(await Promise.all(firsts));
   }
@@ -205,4 +199,32 @@ export class RetentionCheck {
       throw error;
     }
   }
+}
+
+/**
+ * Returns the first offset that a subscription with `retainUnread` has not settled, as far as its
+ * progress is replicated. Infinity: there is none. If this node does not know the definition of a
+ * subscription yet, it assumes `retainUnread`. The subscription `except` does not count.
+ */
+export function neededFrom(
+  definitions: SubscriptionDefinitions,
+  state: SubscriptionsState,
+  except = 0,
+): number {
+  let needed = Number.POSITIVE_INFINITY;
+  for (const progress of state.all()) {
+    const { id } = progress;
+    const retains = definitions.subscriptionById(id)?.retainUnread ?? !definitions.wasDeleted(id);
+    if (retains && id !== except) needed = Math.min(needed, firstUnsettled(progress));
+  }
+  return needed;
+}
+
+/** The floor, or where the group that is furthest behind goes on. */
+function firstUnsettled({ floor, rows }: SubscriptionProgress): number {
+  let first = floor;
+  for (let row = 0; row < rows.count; row++) {
+    if ((rows.flags(row) & FLAG_BEHIND) !== 0) first = Math.min(first, rows.next(row));
+  }
+  return first;
 }

@@ -1,18 +1,21 @@
 import { RefusalError } from '@seriatim/protocol';
-import type { SubscriptionId } from '../../../contracts/subscription.ts';
+import { ANSWER_MILLISECONDS } from '../../append/ask-remainders.ts';
 import type { SubscriptionDispatcher } from '../../dispatch/subscription-dispatcher.ts';
+import type { PartitionContext } from '../../state/partition-context.ts';
 import { letsContinue } from '../../state/subscription-progress.ts';
 import { FLAG_BEHIND, FLAGS_BLOCKING, type SubscriptionRows } from '../../state/subscription-rows.ts';
 import { FirstItems } from '../first-items.ts';
-import { hasContinued } from '../needed-records.ts';
-import { isSettled } from '../remainders.ts';
+import { hasContinued, isSettled } from '../remainders.ts';
 
 /** Heads that one refresh reads. Until the others are read, retention keeps more than it must. */
 const HEADS_AT_ONCE = 16;
 /** Heads that a preview reads before it gives up. */
 const PREVIEW_HEADS_MAX = 1_000;
 const STAYS_AT_ONCE = 1_000;
-const ANSWER_MILLISECONDS = 2_000;
+
+/** What the search needs of its partition. */
+export type WaitingGroupsOptions = Pick<PartitionContext, 'clock' | 'definitions' | 'movesOf' | 'state'>;
+type Subscription = Pick<SubscriptionDispatcher, 'applied' | 'log' | 'progress' | 'settings'>;
 
 /** A group whose unsettled messages lie at `from` or later. */
 interface Waiting {
@@ -38,7 +41,7 @@ export interface FirstWaiting {
  * {@link refresh} only narrows it: what is not known yet counts as waiting.
  */
 export class WaitingGroups {
-  readonly #dispatcher: SubscriptionDispatcher;
+  readonly #options: WaitingGroupsOptions & Subscription;
   /** Offsets of heads by key. A row has only the end of what is settled, which may be older. */
   #heads = new Map<number, { readonly from: number; readonly offset: number }>();
   /** Route epochs, by key, of moved groups that no earlier partition holds up for an operator. */
@@ -46,17 +49,17 @@ export class WaitingGroups {
   /** The last action that let the whole subscription continue. */
   #whole = { stamp: Number.NEGATIVE_INFINITY, continuedAt: Number.NEGATIVE_INFINITY };
 
-  constructor(dispatcher: SubscriptionDispatcher) {
-    this.#dispatcher = dispatcher;
+  constructor(options: WaitingGroupsOptions, { applied, log, progress, settings }: Subscription) {
+    this.#options = { ...options, applied, log, progress, settings };
   }
 
   /**
    * What {@link firstOffset} comes to when the periods after operators' actions are over, because
    * these end by themselves. It rejects if it can't find that out now.
    */
-  static async preview(dispatcher: SubscriptionDispatcher): Promise<number> {
-    const since = Number.MAX_SAFE_INTEGER;
-    const { offset, isExact } = await new WaitingGroups(dispatcher).refresh(since, PREVIEW_HEADS_MAX);
+  static async preview(options: WaitingGroupsOptions, subscription: Subscription): Promise<number> {
+    const waiting = new WaitingGroups(options, subscription);
+    const { offset, isExact } = await waiting.refresh(Number.MAX_SAFE_INTEGER, PREVIEW_HEADS_MAX);
     if (isExact) return offset;
     throw new RefusalError(
       'NOT_READY',
@@ -72,12 +75,12 @@ export class WaitingGroups {
     const keepsAll = this.#keepsAll(since);
     let first = this.#floor(keepsAll);
     for (const group of this.#groups(keepsAll)) first = Math.min(first, this.#head(group) ?? group.from);
-    return Math.max(first, this.#dispatcher.options.state.lowWatermark);
+    return Math.max(first, this.#options.state.lowWatermark);
   }
 
   /** Asks the earlier partitions of moved groups, and reads where the oldest heads are. */
   async refresh(since: number, headsMax: number = HEADS_AT_ONCE): Promise<FirstWaiting> {
-    const { log, state } = this.#dispatcher.options;
+    const { log, state } = this.#options;
     const allAnswered = await this.#askEarlier(since);
     const keepsAll = this.#keepsAll(since);
     const froms = new Map<number, number>();
@@ -106,7 +109,7 @@ export class WaitingGroups {
   }
 
   #floor(keepsAll: boolean): number {
-    const { applied, state } = this.#dispatcher.options;
+    const { applied, state } = this.#options;
     return keepsAll && applied.floor < state.nextOffset ? applied.floor : Number.POSITIVE_INFINITY;
   }
 
@@ -116,8 +119,8 @@ export class WaitingGroups {
   }
 
   #keepsAll(since: number): boolean {
-    const { applied, clock, definitions, settings } = this.#dispatcher.options;
-    const actions = definitions.subscriptionActions(applied.id as SubscriptionId);
+    const { applied, clock, definitions, settings } = this.#options;
+    const actions = definitions.subscriptionActions(applied.id);
     const stamp = actions.findLast(letsContinue)?.time ?? Number.NEGATIVE_INFINITY;
     if (stamp !== this.#whole.stamp) this.#whole = { stamp, continuedAt: stamp };
     return (
@@ -127,8 +130,7 @@ export class WaitingGroups {
 
   /** The waiting groups that have stored messages. A group may come more than once. */
   *#groups(withBehind: boolean): Generator<Waiting> {
-    const { options, progress } = this.#dispatcher;
-    const { applied, state } = options;
+    const { applied, progress, state } = this.#options;
     const flags = FLAGS_BLOCKING | (withBehind ? FLAG_BEHIND : 0);
     // The leader's own rows also have what is proposed. A removal would follow that in the log.
     for (const rows of [applied.rows, progress.rows]) {
@@ -143,18 +145,17 @@ export class WaitingGroups {
   }
 
   #ifStored(rows: SubscriptionRows, key: number): readonly Waiting[] {
-    const { applied, state } = this.#dispatcher.options;
+    const { applied, state } = this.#options;
     const row = rows.find(key);
     const next = row < 0 ? 0 : rows.next(row);
     const isBehind = (rows.flagsOf(key) & FLAG_BEHIND) !== 0;
     const from = Math.max(next, isBehind ? 0 : applied.floor, state.lowWatermark);
-    const last = key === 0 ? state.nextOffset - 1 : state.records.lastOffset(key - 1);
-    return from <= last ? [{ key, from }] : [];
+    return from <= state.lastOffsetOf(key) ? [{ key, from }] : [];
   }
 
   /** Keys of the groups that came from another partition, and have unsettled messages here. */
   *#moved(): Generator<number> {
-    const { applied, state } = this.#dispatcher.options;
+    const { applied, state } = this.#options;
     for (const group of state.records.moved()) {
       const isStored = state.records.lastOffset(group) >= state.lowWatermark;
       if (isStored && !isSettled(state, applied, group)) yield group + 1;
@@ -163,8 +164,7 @@ export class WaitingGroups {
 
   /** Finds the moved groups that are free. False if a partition did not answer. */
   async #askEarlier(waitedSince: number): Promise<boolean> {
-    const { groups, options } = this.#dispatcher;
-    const { applied, clock, movesOf, state } = options;
+    const { applied, clock, movesOf, state } = this.#options;
     const free = new Map<number, number>();
     const stays = new Map<number, { key: number; group: string; routeEpoch: number }[]>();
     for (const key of this.#moved()) {
@@ -172,10 +172,10 @@ export class WaitingGroups {
       for (const { partition, routeEpoch } of state.records.stays(key - 1)) {
         const list = stays.get(partition) ?? [];
         stays.set(partition, list);
-        list.push({ key, group: groups.name(key), routeEpoch });
+        list.push({ key, group: state.nameOf(key), routeEpoch });
       }
     }
-    const subscription = { id: applied.id as SubscriptionId, generation: applied.generation, waitedSince };
+    const subscription = { id: applied.id, generation: applied.generation, waitedSince };
     const deadline = clock.now() + ANSWER_MILLISECONDS;
     let allAnswered = true;
     for (const [partition, list] of stays) {

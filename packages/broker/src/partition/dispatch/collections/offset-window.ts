@@ -1,5 +1,3 @@
-import { invariant } from '../../state/invariant.ts';
-
 const CAPACITY_AT_FIRST = 1024;
 
 /**
@@ -35,7 +33,7 @@ export class OffsetWindow {
   /** Moves the scan position over records that are settled, or that their group reads later. */
   pass(end: number): void {
     if (end <= this.#end) return;
-    // If nothing is open, the floor moves too, and the ring needs no room.
+    // If nothing is open, the floor moves too, and the ring need not grow.
     if (this.#floor < this.#end) this.#reserve(end);
     else this.#floor = end;
     this.#end = end;
@@ -44,7 +42,7 @@ export class OffsetWindow {
   /** Marks records as not settled. If they end after the scan position, it moves to their end. */
   open(offset: number, count: number, key: number): void {
     const end = offset + count;
-    invariant(offset <= this.#end, `offset ${offset} opened after the scan position ${this.#end}`);
+    if (offset > this.#end) throw new Error(`offset ${offset} opened after the scan position ${this.#end}`);
     this.#reserve(Math.max(end, this.#end));
     const mask = this.#ring.length - 1;
     for (let at = offset; at < end; at++) this.#ring[at & mask] = key + 1;
@@ -62,7 +60,7 @@ export class OffsetWindow {
     this.#floor = floor;
   }
 
-  /** Grows the ring until it has room up to `end`. It holds zeros outside floor and end. */
+  /** Grows the ring until it reaches `end`. It holds zeros outside floor and end. */
   #reserve(end: number): void {
     const needed = end - this.#floor;
     const old = this.#ring;

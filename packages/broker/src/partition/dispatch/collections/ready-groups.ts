@@ -1,5 +1,3 @@
-import type { ActiveGroup } from '../active-group.ts';
-import type { GroupQueuesOptions } from '../group-queues.ts';
 import { NumberQueue } from './queues.ts';
 
 /** After this many quiet groups in a row, a busy group has its turn. */
@@ -37,7 +35,7 @@ export class ReadyGroups {
     return this.quietLength > 0 && (this.#quietInARow < QUIET_IN_A_ROW_MAX || this.busyLength === 0);
   }
 
-  push({ key, returned }: ActiveGroup, quiet: boolean): void {
+  push(key: number, quiet: boolean, returned: boolean): void {
     const kind = quiet ? this.#quiet : this.#busy;
     (returned ? kind.returned : kind.others).push(key);
   }
@@ -49,19 +47,4 @@ export class ReadyGroups {
     this.turns++;
     return (returned.length > 0 ? returned : others).shift();
   }
-}
-
-/** True if the group has few unsettled messages, and has had no turn since it was drained. */
-export function isQuiet(options: GroupQueuesOptions, group: ActiveGroup): boolean {
-  return !group.hadTurn && hasFewMessages(options, group);
-}
-
-/** True if the group has no more unsettled messages than a quiet one may have. */
-export function hasFewMessages(
-  { state, limits }: GroupQueuesOptions,
-  { key, settled }: ActiveGroup,
-): boolean {
-  // The sequences of messages without a group are offsets, so this counts too many of them.
-  const last = key === 0 ? state.nextOffset : state.records.lastSequence(key - 1);
-  return last - settled <= limits.quietMessagesMax;
 }

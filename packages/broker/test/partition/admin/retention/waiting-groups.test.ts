@@ -269,7 +269,7 @@ describe('messages of a parked group', () => {
       return lowWatermark;
     };
     const lows: number[] = [];
-    for (const hasRoom of [false, true, false, false, true]) lows.push(await afterCheck(hasRoom));
+    for (const isWritable of [false, true, false, false, true]) lows.push(await afterCheck(isWritable));
     expect(lows).toEqual([2, 2, 2, 3, 4]);
   });
 

@@ -1,0 +1,32 @@
+import type { SubscriptionView } from '../../contracts/subscription.ts';
+import type { LogReader } from '../read/log-reader.ts';
+import type { PartitionContext } from '../state/partition-context.ts';
+import type { SubscriptionProgress } from '../state/subscription-progress.ts';
+import type { OffsetWindow } from './collections/offset-window.ts';
+import type { RunPool } from './collections/run-pool.ts';
+import type { SubscriptionLimits } from './limits.ts';
+
+type Shared = 'clock' | 'deadLetters' | 'movesOf' | 'partition' | 'shard' | 'state' | 'topic';
+
+/** What the dispatchers of a partition share. */
+export interface SubscriptionsContext extends Pick<PartitionContext, Shared> {
+  readonly log: LogReader;
+  readonly limits: SubscriptionLimits;
+}
+
+/** What is fixed for the life of one dispatcher. Each part picks the fields that it uses. */
+export interface DispatchContext extends SubscriptionsContext {
+  /** The subscription's replicated progress in this generation. Applied commands change it. */
+  readonly applied: SubscriptionProgress;
+  readonly tokenEpoch: number;
+  /** Gives the counter of a new token. */
+  readonly nextCounter: () => number;
+  /** The subscription's definition, or the last known one after it was deleted. */
+  readonly settings: () => SubscriptionView;
+  /** False while the definition is being changed or paused: nothing is delivered. */
+  readonly delivers: () => boolean;
+  /** Told how many records were looked at to find what to deliver. */
+  readonly countRead: (records: number) => void;
+  readonly window: OffsetWindow;
+  readonly pool: RunPool;
+}

@@ -1,0 +1,65 @@
+import type { Clock, Shard } from '@seriatim/multiraft';
+import type { TopicSettings } from '@seriatim/protocol';
+import type { OldRoute, TopicId } from '../../contracts/cluster.ts';
+import type { DeadLetterWriter } from '../../contracts/consume.ts';
+import type { PartitionMoves } from '../../contracts/move.ts';
+import type { SubscriptionDefinitions } from '../../contracts/subscription.ts';
+import type { PartitionConfig } from './config.ts';
+import type { PartitionState } from './partition-state.ts';
+
+/** What a partition's replica gets from its node. */
+export interface NodeServices {
+  readonly topic: TopicId;
+  /** This partition's number in the topic. */
+  readonly partition: number;
+  readonly clock: Clock;
+  readonly config: PartitionConfig;
+  /** The topic's current settings. */
+  readonly settings: () => TopicSettings;
+  readonly definitions: SubscriptionDefinitions;
+  readonly deadLetters: DeadLetterWriter;
+  /** The routes that lead to this partition. */
+  readonly routes: PartitionRoutes;
+  /** Groups of the topic that have a route. */
+  readonly routeCount: () => number;
+  /** Epoch of a group's route, as this node knows it; 0: it has none. */
+  readonly routeEpochOf: (name: Uint8Array) => number;
+  /** Partition of a group's route, as this node knows it; -1: it has none. */
+  readonly routePartitionOf: (name: Uint8Array) => number;
+  /** Removes these routes of the topic. A route that has a newer epoch now stays. */
+  readonly removeRoutes: (routes: readonly OldRoute[]) => Promise<void>;
+  /** The leader of any partition of the topic, for groups that move. */
+  readonly movesOf: (partition: number) => PartitionMoves;
+  /** True when all nodes know COMMAND_END and the calls about a group's later stays. */
+  readonly hasSafeguards: () => boolean;
+  /** Called after each search for unused groups with its duration in milliseconds. */
+  readonly onCleanup: (milliseconds: number) => void;
+  /** False while no majority of the nodes agrees on the time. Nothing ends by age then. */
+  readonly clockTrusted: () => boolean;
+  /** False while this node's disk is too full. Appends are then refused with DISK_FULL. */
+  readonly diskHasRoom: () => boolean;
+  /**
+   * False while appends would be refused even if all nodes ran. Only then does retention give up
+   * waiting messages.
+   */
+  readonly majorityHasRoom: () => boolean;
+  /**
+   * Resolves when `settings` and `definitions` are current, or rejects with a RefusalError.
+   * Retention by age waits for that.
+   */
+  readonly catchUp: (deadline: number) => Promise<void>;
+}
+
+/** What the parts of a replica share. Each part picks the fields that it uses. */
+export interface PartitionContext extends NodeServices {
+  readonly state: PartitionState;
+  readonly shard: Pick<Shard, 'propose' | 'read' | 'leadsForSure'>;
+}
+
+/** The routes that lead to one partition, as this node knows them. */
+export interface PartitionRoutes {
+  readonly partition: number;
+  count(): number;
+  /** The routes of the whole topic, read lazily. They may change meanwhile. */
+  list(): Iterable<{ readonly group: string; readonly partition: number; readonly epoch: number }>;
+}
