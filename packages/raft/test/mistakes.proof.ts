@@ -1,10 +1,11 @@
 import { describe, expect, test } from 'vitest';
+import { mutantLoader } from '../../testkit/test/mutants/mistakes.ts';
 import * as library from '../src/index.ts';
 import { logMistakes } from './mistakes-log.ts';
 import { timeMistakes } from './mistakes-time.ts';
-import { loadMutant } from './mutants.ts';
 
 const mistakes = [...logMistakes, ...timeMistakes].sort((a, b) => a.number - b.number);
+const loadMutant = mutantLoader<typeof library>('raft', 'src/index.ts', mistakes);
 
 test('all sixteen mistakes are looked at', () => {
   expect(mistakes.map((mistake) => mistake.number)).toEqual(Array.from({ length: 16 }, (_, i) => i + 1));

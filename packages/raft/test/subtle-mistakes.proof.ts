@@ -1,10 +1,13 @@
 import { describe, expect, test } from 'vitest';
+import { mutantLoader } from '../../testkit/test/mutants/mistakes.ts';
 import * as library from '../src/index.ts';
-import { loadMutant } from './mutants.ts';
 import { subtleMistakes } from './subtle-mistakes.ts';
 import { subtleTimeMistakes } from './subtle-mistakes-time.ts';
 
-describe.each([...subtleMistakes, ...subtleTimeMistakes])('$title', ({ check, mutants }) => {
+const mistakes = [...subtleMistakes, ...subtleTimeMistakes];
+const loadMutant = mutantLoader<typeof library>('raft', 'src/index.ts', mistakes);
+
+describe.each(mistakes)('$title', ({ check, mutants }) => {
   test('is not so', () => {
     check(library);
   });

@@ -4,9 +4,8 @@ import { modelMutants } from './model-mutants.ts';
 testMutants(
   {
     name: 'the model of a subscription',
-    program: 'broker/test/partition/model/model-main.ts',
-    args: ['20000'],
-    found: /^noticed/m,
+    program: 'testkit/test/consumers/model-main.ts',
+    search: () => ({ seed: 0, count: 20_000, found: /^noticed in run (\d+)/m }),
   },
   modelMutants,
 );

@@ -5,8 +5,7 @@ testMutants(
   {
     name: 'the simulation of consumers',
     program: 'testkit/src/bin/simulate-consumers.ts',
-    args: ['--count', '150', '--messages', '300', '--first'],
-    found: /^seed \d+ at/m,
+    search: () => ({ seed: 1, count: 150, args: ['--messages', '300', '--first'], found: /^seed (\d+) at/m }),
   },
   consumerMutants,
 );

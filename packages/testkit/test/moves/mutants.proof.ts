@@ -4,9 +4,8 @@ import { moveMutants } from './mutants.ts';
 testMutants(
   {
     name: 'the model of moves',
-    program: 'broker/test/partition/moves/moves-main.ts',
-    args: ['10000'],
-    found: /^noticed/m,
+    program: 'testkit/test/moves/model-main.ts',
+    search: () => ({ seed: 0, count: 10_000, found: /^noticed in run (\d+)/m }),
   },
   moveMutants,
 );

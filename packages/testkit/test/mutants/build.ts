@@ -1,54 +1,95 @@
-import { readFile } from 'node:fs/promises';
-import { dirname, join, relative } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { build, type Plugin } from 'esbuild';
-import type { Mutant } from './mutants.ts';
+/** Bundles of our sources, as they are or with a mutant's edits. */
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { type BuildContext, context, type Plugin } from 'esbuild';
+import type { Edit } from './mutants.ts';
 
-const PACKAGES = join(dirname(fileURLToPath(import.meta.url)), '../../..');
+const PACKAGES = fileURLToPath(new URL('../../..', import.meta.url));
 
 /**
- * Bundles a program, named by its path in `packages`, with a mutant's edits. Fails when a text to
- * be replaced is not there exactly once.
+ * Bundles one program again and again, one build at a time. It parses each source once, and after
+ * that only the files that a mutant edits.
  */
-export async function buildProgram(file: string, mutant: Mutant | null, entry: string): Promise<void> {
-  const done = new Set<number>();
-  const edits: Plugin = {
-    name: 'mutant',
-    setup({ onLoad, onResolve }) {
-      // A bundle can't load LevelDB, which only locks directories against other processes.
-      onResolve({ filter: /^level$/ }, () => ({ path: 'level', namespace: 'empty' }));
-      onLoad({ filter: /.*/, namespace: 'empty' }, () => ({
-        contents: 'export class Level { open() {} async close() {} }',
-      }));
-      onLoad({ filter: /packages\/[^/]+\/src\/.*\.ts$/ }, async ({ path }) => {
-        let contents = await readFile(path, 'utf8');
-        for (const [n, edit] of (mutant?.edits ?? []).entries()) {
-          if (relative(PACKAGES, path) !== edit.file) continue;
-          if (contents.split(edit.find).length !== 2) {
-            throw new Error(`mutant "${mutant?.name}": ${edit.file} does not hold its text exactly once`);
-          }
-          contents = contents.replace(edit.find, () => edit.replace);
-          done.add(n);
-        }
-        return { contents, loader: 'ts' };
-      });
-    },
-  };
-  await build({
-    entryPoints: [join(PACKAGES, entry)],
-    outfile: file,
-    bundle: true,
-    platform: 'node',
-    format: 'esm',
-    // Dependencies that are CommonJS ask for Node's own modules so.
-    banner: {
-      js: "import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);",
-    },
-    conditions: ['seriatim-source'],
-    plugins: [edits],
-    logLevel: 'silent',
-  });
-  if (done.size !== (mutant?.edits.length ?? 0)) {
-    throw new Error(`mutant "${mutant?.name}": one of its files is not part of the simulation`);
+export class Bundler {
+  readonly #context: Promise<BuildContext<{ write: false }>>;
+  /** The edited sources that the running build has yet to load, by path. */
+  readonly #edited = new Map<string, string>();
+
+  /** `entry` and `editable` are paths in `packages`. Only the `editable` files may get edits. */
+  constructor(entry: string, editable: readonly string[] = []) {
+    this.#context = context({
+      entryPoints: [join(PACKAGES, entry)],
+      write: false,
+      bundle: true,
+      platform: 'node',
+      format: 'esm',
+      // Dependencies that are CommonJS load Node's own modules with `require`.
+      banner: {
+        js: "import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);",
+      },
+      conditions: ['seriatim-source'],
+      plugins: [this.#plugin(editable)],
+      logLevel: 'silent',
+    });
+  }
+
+  /** Writes the bundle to a temporary file, which exists while `use` runs. */
+  async withFile<T>(edits: readonly Edit[], use: (file: string) => Promise<T>): Promise<T> {
+    const bundle = await this.#build(edits);
+    const directory = await mkdtemp(join(tmpdir(), 'seriatim-bundle-'));
+    try {
+      const file = join(directory, 'bundle.mjs');
+      await writeFile(file, bundle);
+      return await use(file);
+    } finally {
+      await rm(directory, { recursive: true });
+    }
+  }
+
+  /** Imports the bundle. It shares no class with the sources that a test imports. */
+  load<Exports>(edits: readonly Edit[] = []): Promise<Exports> {
+    return this.withFile(edits, (file) => import(/* @vite-ignore */ pathToFileURL(file).href));
+  }
+
+  async close(): Promise<void> {
+    await (await this.#context).dispose();
+  }
+
+  /** Fails unless each text to be replaced occurs exactly once, in a file of the program. */
+  async #build(edits: readonly Edit[]): Promise<Uint8Array> {
+    this.#edited.clear();
+    for (const { file, find, replace } of edits) {
+      const path = join(PACKAGES, file);
+      const parts = (this.#edited.get(path) ?? (await readFile(path, 'utf8'))).split(find);
+      if (parts.length !== 2) throw new Error(`${file} has ${parts.length - 1} places like: ${find}`);
+      this.#edited.set(path, parts.join(replace));
+    }
+    const [output] = (await (await this.#context).rebuild()).outputFiles;
+    const [unused] = this.#edited.keys();
+    if (unused !== undefined) throw new Error(`${unused} is not part of the program`);
+    if (output === undefined) throw new Error('esbuild made no bundle');
+    return output.contents;
+  }
+
+  #plugin(editable: readonly string[]): Plugin {
+    return {
+      name: 'mutant',
+      setup: ({ onLoad, onResolve }) => {
+        // A bundle can't load LevelDB, which only locks directories against other processes.
+        onResolve({ filter: /^level$/ }, () => ({ path: 'level', namespace: 'empty' }));
+        onLoad({ filter: /.*/, namespace: 'empty' }, () => ({
+          contents: 'export class Level { open() {} async close() {} }',
+        }));
+        if (editable.length === 0) return;
+        // Each match costs a call from esbuild's process into this one.
+        onLoad({ filter: new RegExp(`(${[...new Set(editable)].join('|')})$`) }, ({ path }) => {
+          const contents = this.#edited.get(path);
+          this.#edited.delete(path);
+          return contents === undefined ? undefined : { contents, loader: 'ts' };
+        });
+      },
+    };
   }
 }

@@ -1,10 +1,6 @@
 /** Deliberate mistakes in a package: checks, each with source edits that must make it fail. */
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
-import { describe, expect, test } from 'vitest';
-import { buildProgram } from './build.ts';
+import { afterAll, describe, expect, test } from 'vitest';
+import { Bundler } from './build.ts';
 import type { Edit } from './mutants.ts';
 
 /**
@@ -20,33 +16,37 @@ export interface Mistake<Library> {
 
 /**
  * Registers the tests: each check passes, and fails by an assertion with each of its mistakes.
- * `library` is `test/mistakes/library.ts` of the package `name`, which is bundled anew each time.
+ * `library` is `test/mistakes/library.ts` of the package `name`.
  */
 export function testMistakes<Library>(
   name: string,
   library: Library,
   mistakes: readonly Mistake<Library>[],
 ): void {
+  const load = mutantLoader<Library>(name, 'test/mistakes/library.ts', mistakes);
   describe.each(mistakes)('$title', ({ check, mutants }) => {
     test('holds', async () => {
       await check(library);
     });
 
     test.each(mutants)('is checked: $file without $find', async (mutant) => {
-      const broken = await loadMutant<Library>(name, mutant);
+      const broken = await load(mutant);
       await expect((async () => check(broken))()).rejects.toMatchObject({ name: 'AssertionError' });
     });
   });
 }
 
-async function loadMutant<Library>(name: string, mutant: Edit): Promise<Library> {
-  const directory = await mkdtemp(join(tmpdir(), `${name}-mutant-`));
-  try {
-    const program = join(directory, 'library.mjs');
-    const edits = [{ ...mutant, file: `${name}/src/${mutant.file}` }];
-    await buildProgram(program, { name: mutant.find, edits }, `${name}/test/mistakes/library.ts`);
-    return (await import(/* @vite-ignore */ pathToFileURL(program).href)) as Library;
-  } finally {
-    await rm(directory, { recursive: true });
-  }
+/** Returns a function that loads `entry` of the package `name` with one of these mistakes in it. */
+export function mutantLoader<Library>(
+  name: string,
+  entry: string,
+  mistakes: readonly Pick<Mistake<Library>, 'mutants'>[],
+): (mutant: Edit) => Promise<Library> {
+  const pathOf = ({ file }: Edit): string => `${name}/src/${file}`;
+  const bundler = new Bundler(
+    `${name}/${entry}`,
+    mistakes.flatMap(({ mutants }) => mutants.map(pathOf)),
+  );
+  afterAll(() => bundler.close());
+  return (mutant) => bundler.load([{ ...mutant, file: pathOf(mutant) }]);
 }

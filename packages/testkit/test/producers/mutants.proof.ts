@@ -5,8 +5,7 @@ testMutants(
   {
     name: 'the simulation of producers',
     program: 'testkit/src/bin/simulate-producers.ts',
-    args: ['--count', '40', '--rounds', '60', '--first'],
-    found: /^seed \d+ at/m,
+    search: () => ({ seed: 1, count: 40, args: ['--rounds', '60', '--first'], found: /^seed (\d+) at/m }),
   },
   producerMutants,
 );

@@ -1,0 +1,4 @@
+import { runMovesModel } from '../../../broker/test/partition/moves/moves-world.ts';
+import { runModelProgram } from '../mutants/model-program.ts';
+
+await runModelProgram(runMovesModel);
