@@ -49,7 +49,7 @@ async function withTopic(...[simulation, connect]: Parameters<Parameters<typeof 
     },
     retain: (limits: { retentionMs: number } | { retentionBytes: number }) =>
       world.call(({ meta }, end) => meta.admin.alterTopic('big', limits, end)),
-    untilRoom: () => simulation.until('all have room', () => statuses().every((status) => status === 'ok')),
+    untilSpace: () => simulation.until('all have space', () => statuses().every((status) => status === 'ok')),
     untilEqual: () =>
       simulation.until(
         'equal replicas',
@@ -64,12 +64,12 @@ async function withTopic(...[simulation, connect]: Parameters<Parameters<typeof 
 }
 
 test('produce is refused when most replicas run short, and a short retention ends that', () =>
-  simulate(async ({ leaveFree, retain, send, statuses, untilRoom, world }) => {
+  simulate(async ({ leaveFree, retain, send, statuses, untilSpace, world }) => {
     for (const node of [1, 2]) leaveFree(node, 2_400 * KIB);
     expect(await send(300)).toBe('DISK_FULL');
     expect(statuses()).toEqual(['refuse', 'refuse', 'ok']);
     await retain({ retentionMs: 1_000 });
-    await untilRoom();
+    await untilSpace();
     await world.scheduler.sleep(2_000);
     expect(await send(3)).toBeNull();
   }));

@@ -117,7 +117,7 @@ describe('an image transfer', () => {
     'torn writes of the receiver': restart(NEW, 'torn'),
   };
 
-  test.each(Object.entries(interruptions))('resumes after %s', async (_name, interrupt) => {
+  test.each(Object.entries(interruptions))('continues after %s', async (_name, interrupt) => {
     const cluster = await copying('image');
     await cluster.run(6_000);
     expect(cluster.sentBytes).toBeGreaterThan(KEPT_BYTES / 2);

@@ -1,0 +1,54 @@
+/** Each seed is 60 simulated seconds with faults. */
+import { describe, expect, test } from 'vitest';
+import type { SimulationOptions, SimulationResult } from '../src/simulation/simulation.ts';
+import { bundled } from './support/bundled.ts';
+import { seeds } from './support/seeds.ts';
+
+const BATCH = 25;
+
+describe('every guarantee holds', { timeout: 600_000 }, () => {
+  const all = seeds(75, 500);
+  for (let from = 0; from < all.length; from += BATCH) {
+    const batch = all.slice(from, from + BATCH);
+    test(`under faults, with seeds ${batch[0]} to ${batch.at(-1)}`, async () => {
+      const sum = await runSeeds(batch);
+      // Faults without an effect would prove nothing.
+      expect({
+        acknowledged: sum(({ acknowledged }) => acknowledged),
+        readBack: sum(({ readBack }) => readBack),
+        memoryLosses: sum(({ effects }) => effects.memoryLosses),
+        repairedSegments: sum(({ effects }) => effects.repairedSegments),
+        slowWrites: sum(({ effects }) => effects.slowWrites),
+        wrongStarts: sum(({ effects }) => effects.wrongStarts),
+        refusals: sum(({ effects }) => effects.refusals),
+      }).toSatisfy((effects: object) => Object.values(effects).every((count) => count > 0));
+    });
+  }
+
+  test('while one node loses states of its shards', async () => {
+    const some = seeds(10);
+    const sum = await runSeeds(some, { losesStates: true }, ' --lose-states');
+    expect(sum(({ effects }) => effects.lostStates)).toBeGreaterThan(some.length);
+  });
+
+  test('while throttled image transfers are interrupted', async () => {
+    const some = seeds(15, 30);
+    const sum = await runSeeds(some, { slowCatchUp: true }, ' --slow-catch-up');
+    expect(sum(({ resumedTransfers }) => resumedTransfers)).toBeGreaterThan(some.length / 2);
+  });
+});
+
+/** Expects no violation. Returns a function that sums a count over all results. */
+async function runSeeds(some: readonly number[], options: Partial<SimulationOptions> = {}, flags = '') {
+  const results: SimulationResult[] = [];
+  for (const seed of some) results.push(await bundled.simulate({ ...options, seed }));
+  const violations = results.flatMap(({ seed, violation, simulatedMilliseconds }) => {
+    const replay = `npm run simulate -- --seed ${seed}${flags}`;
+    return violation === null
+      ? []
+      : `at ${simulatedMilliseconds} ms: ${violation.message}; replay: ${replay}`;
+  });
+  expect(violations).toEqual([]);
+  return (count: (result: SimulationResult) => number): number =>
+    results.reduce((total, result) => total + count(result), 0);
+}

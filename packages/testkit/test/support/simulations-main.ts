@@ -1,0 +1,8 @@
+/** The entry point of the bundle that bundled.ts loads. */
+export { simulateConsumers } from '../../src/consumers/consumer-simulation.ts';
+export { NodeSimulation } from '../../src/nodes/node-simulation.ts';
+export { simulateOperations } from '../../src/operations/operation-simulation.ts';
+export { simulateProducers } from '../../src/producers/producer-simulation.ts';
+export { simulate } from '../../src/simulation/simulation.ts';
+export { simulateBalance } from '../timing/balance.ts';
+export { cutOff, frozen, leaderless, oneDiskFull, replaceNodes } from '../timing/pauses.ts';
