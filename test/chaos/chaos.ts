@@ -46,7 +46,7 @@ export interface ChaosReport {
 
 /**
  * Nodes and consumers are killed, frozen and started again while all work, and topics change. At
- * the end everything is read, settled and judged.
+ * the end everything is read, settled and checked.
  */
 export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
   let peerPorts: readonly number[] = [];
@@ -124,7 +124,7 @@ async function torment(context: ChaosContext, { seconds, seed }: ChaosOptions): 
   const [entries = [], endingEntries = []] = fleets.map((fleet) => fleet.entries());
   const handled = checkHandled(entries, history.stored(), repetitions);
   const failures = producers.flatMap((producer) =>
-    producer.topic === ENDING.name ? ending.judgeFailures(producer.failures) : producer.failures,
+    producer.topic === ENDING.name ? ending.realFailures(producer.failures) : producer.failures,
   );
   const { violations } = checkHandled(ending.withoutEnds(endingEntries), ending.stored);
   counts.set('groups ended and begun again', ending.ended);

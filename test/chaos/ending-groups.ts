@@ -29,7 +29,7 @@ export class EndingGroups {
     this.#messages.set(id, { at: Date.now(), earlier: 0 });
   }
 
-  /** See {@link judgeFailures}. */
+  /** See {@link realFailures}. */
   failed(): void {}
 
   acknowledged(group: string, id: string, { sequence }: Receipt): void {
@@ -54,10 +54,10 @@ export class EndingGroups {
   /**
    * Returns the failures that are problems. One kind is not: an attempt to send a message got no
    * answer, and its group may have ended before the next attempt. Then nobody knows whether the
-   * message was stored, and the producer stops. Such a group is not judged. A producer stops its
+   * message was stored, and the producer stops. Such a group is not checked. A producer stops its
    * first send to a group after half of the time to live, because the broker can't tell.
    */
-  judgeFailures(failures: readonly SendFailure[]): SendFailure[] {
+  realFailures(failures: readonly SendFailure[]): SendFailure[] {
     const unknown = new Set<string>();
     return failures.filter(({ at, group, id, error }) => {
       const last = this.#messages.get(this.stored.get(group)?.at(-1) ?? '');

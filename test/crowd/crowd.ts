@@ -21,7 +21,7 @@ export interface Crowd {
   readonly garbage: number;
 }
 
-/** What was seen in one stretch of time. */
+/** What was seen in one period. */
 export interface Sight {
   readonly sent: number;
   readonly failed: readonly string[];

@@ -49,7 +49,7 @@ export interface DamageReport {
 
 /**
  * Damages the files of one node after the other, `rounds` times in all, while clients write and
- * read; then judges everything.
+ * read; then checks everything.
  */
 export async function runDamage(options: DamageOptions): Promise<DamageReport> {
   const cluster = await ProcessCluster.start({ settings });
@@ -134,7 +134,8 @@ class Damages {
     let done: readonly Damage[];
     if (this.#random() < runningPart) {
       done = await files.damageRunning(this.#random);
-      for (const { what, isMended } of done) await until(`repair of "${what}"`, wholeMilliseconds, isMended);
+      for (const { what, isRestored } of done)
+        await until(`"${what}" is restored`, wholeMilliseconds, isRestored);
     } else {
       how = this.#random() < stopPart ? 'stopped' : 'killed';
       if (how === 'killed') await this.#cluster.kill(node);
@@ -154,7 +155,7 @@ class Damages {
     this.#log(`damaged after ${damaged} s, all partitions led after ${led} s, whole after ${seconds()} s`);
   }
 
-  /** Every replica is there and keeps up, and nothing on the node waits for its repair. */
+  /** Every replica is there and keeps up, and nothing on the node waits to be restored. */
   async #whole(id: number): Promise<void> {
     const { admin } = this.#cluster;
     await until(`node ${id} whole again`, wholeMilliseconds, async () => {
@@ -172,7 +173,7 @@ class Damages {
       }
       const metrics = await (await this.#cluster.http(this.#cluster.node(id), '/metrics')).text();
       const left = /^seriatim_segments_to_repair (\d+)$/m.exec(metrics)?.[1];
-      if (left !== '0') throw new Error(`${left} segments wait for their repair`);
+      if (left !== '0') throw new Error(`${left} segments wait to be restored`);
       if (existsSync(join(this.#cluster.node(id).directory, 'set-aside'))) {
         throw new Error('its replicas are being replaced: what it lost is still set aside');
       }

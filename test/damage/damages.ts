@@ -60,7 +60,7 @@ const names = Object.keys(damages) as DamageName[];
 export interface Damage {
   readonly what: string;
   /** Whether the file is again, byte for byte, what it was. */
-  readonly isMended: () => boolean;
+  readonly isRestored: () => boolean;
 }
 
 /** A file that can be damaged. */
@@ -117,7 +117,7 @@ export class NodeFiles {
       const detail = await damages[name](path, random, join(this.#copies, target.name));
       if (detail === null) continue;
       const what = `${name}: ${target.name} ${detail}`.trimEnd();
-      return [{ what, isMended: () => existsSync(path) && readFileSync(path).equals(before) }];
+      return [{ what, isRestored: () => existsSync(path) && readFileSync(path).equals(before) }];
     }
   }
 

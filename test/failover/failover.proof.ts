@@ -1,30 +1,31 @@
-/** What befalls producers, in short; `npm run failover` takes longer and prints figures. */
+/**
+ * What happens to producers, in short. Times depend on the machine, so they are only printed:
+ * packages/testkit/test/timing holds their limits in virtual time, and `npm run failover` does so
+ * for real processes.
+ */
 import { expect, it } from 'vitest';
 import { cutOff, frozen, killed, leaderless, lostAnswers } from './scenarios.ts';
 
-/** Three election timeouts: a frozen node is replaced within them. */
-const FROZEN_MILLISECONDS_MAX = 3_000;
-const CUT_OFF_MILLISECONDS_MAX = 2_000;
-
 it('a partition without a leader does not hold up the others', async () => {
-  const { figures, wrong } = await leaderless(3);
+  const { figures, wrong } = await leaderless(2);
+  console.log(figures);
   expect(wrong).toEqual([]);
-  // The rate itself is a figure of `npm run failover`: this only tells going on from standing
-  // still.
-  expect(figures['ratio']).toBeGreaterThan(0.5);
+  expect(figures['messagesPerSecondWithout']).toBeGreaterThan(0);
 });
 
 it('a client that is cut off from the leader only goes through another node', async () => {
   const { figures, wrong } = await cutOff();
+  console.log(figures);
   expect(wrong).toEqual([]);
   expect(figures['leaderMoved']).toBe(0);
-  expect(figures['gapMilliseconds']).toBeLessThan(CUT_OFF_MILLISECONDS_MAX);
+  expect(figures['gapMilliseconds'], 'a message is stored while the cut lasts').toSatisfy(Number.isFinite);
 });
 
 it('a frozen leader is replaced, and nothing is twice when it goes on', async () => {
   const { figures, wrong } = await frozen();
+  console.log(figures);
   expect(wrong).toEqual([]);
-  expect(figures['gapMilliseconds']).toBeLessThan(FROZEN_MILLISECONDS_MAX);
+  expect(figures['gapMilliseconds'], 'a message is stored while it is frozen').toSatisfy(Number.isFinite);
 });
 
 it('leaders that are killed again and again cost no message and no order', async () => {

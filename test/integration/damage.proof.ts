@@ -1,6 +1,6 @@
 /**
  * Records that are damaged on the disk of their partition's leader: read from another replica at
- * once, and repaired.
+ * once, and restored from it.
  */
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -58,7 +58,7 @@ async function metric(name: string): Promise<number> {
 
 const sorted = (values: readonly string[]): string[] => [...values].sort();
 
-it('serves what is damaged to readers, and mends the files while it runs', async () => {
+it('serves what is damaged to readers, and restores the files while it runs', async () => {
   // The leader writes its files later than it acknowledges the messages.
   await until('closed segments', 10_000, async () => (await closedSegments()).length > 5);
   const files = await closedSegments();
@@ -74,7 +74,7 @@ it('serves what is damaged to readers, and mends the files while it runs', async
   );
   expect(sorted(await read())).toEqual(sorted(expected));
   // Readers find the newest messages in memory: their files are left to the scrub.
-  await until('the repair', 20_000, async () => {
+  await until('the files are restored', 20_000, async () => {
     return (await metric('seriatim_repaired_segments_total')) >= files.length;
   });
   for (const [i, path] of files.entries())

@@ -34,8 +34,8 @@ afterAll(async () => {
 });
 
 /**
- * With the default window `bytes` take at least this many round trips; half of them leave room for
- * a slow machine.
+ * With the default window `bytes` take at least this many round trips; half of them allow for a
+ * slow machine.
  */
 const halfOfDefault = (bytes: number): number => bytes / DEFAULT_WINDOW_BYTES / 2;
 

@@ -2,7 +2,7 @@
  * Messages that nobody can handle: their group waits, others flow, an operator decides; and a
  * consumer that freezes loses its groups.
  */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import {
@@ -85,15 +85,15 @@ const json = (text: string): Record<string, unknown>[] =>
     .filter((line) => line !== '')
     .map((line) => JSON.parse(line) as Record<string, unknown>);
 
-async function parked(subscription: string): Promise<Record<string, unknown>[]> {
-  return json((await seriatim(cluster.endpoints, 'group', 'parked', TOPIC, subscription, '--json')).stdout);
+async function parked(subscription: string, topic = TOPIC): Promise<Record<string, unknown>[]> {
+  return json((await seriatim(cluster.endpoints, 'group', 'parked', topic, subscription, '--json')).stdout);
 }
 
 describe('a group whose head fails for good', () => {
   it.each([
     ['retry', ['--retry'], ['bad', 'after', 'later', 'newest'], true],
     ['skip', ['--skip'], ['after', 'later', 'newest'], false],
-    ['replace', ['--replace'], ['mended', 'after', 'later', 'newest'], false],
+    ['replace', ['--replace'], ['fixed', 'after', 'later', 'newest'], false],
     ['discard', ['--discard'], ['newest'], false],
   ])('is parked, survives its leader, and %s takes it up in order', async (name, flags, expected, heals) => {
     const subscription = `by-${name}`;
@@ -136,8 +136,7 @@ describe('a group whose head fails for good', () => {
 
     if (heals) broken.value = false;
     const file = join(directory, 'replacement');
-    const { writeFileSync } = await import('node:fs');
-    writeFileSync(file, 'mended');
+    writeFileSync(file, 'fixed');
     const given = name === 'replace' ? [...flags, file] : flags;
     const resolved = await seriatim(
       cluster.endpoints,
@@ -225,41 +224,48 @@ describe('operators', () => {
 });
 
 describe('a message that kills its process', () => {
-  it.each([
+  // Both mostly wait, so they run side by side. Each has its own topic, for its own deadly message.
+  it.concurrent.each([
     [3_000, 'handlers in parallel', 16],
     [300, 'iteration by hand', 0],
   ])(
     'is parked alone after six deaths, with %i groups handed out beside it: %s',
     async (groups, _name, concurrency) => {
       const subscription = `deadly-${concurrency}`;
+      const topic = subscription;
+      await cluster.admin.createTopic({ name: topic, partitions: 4, replicas: 3 });
       await subscriptions.create({
-        topic: TOPIC,
+        topic,
         name: subscription,
         start: 'latest',
         backoffMilliseconds: 1,
       });
-      await send(`${subscription}-killer`, 'kill');
+      await producer.send(topic, { group: `${subscription}-killer`, value: 'kill' });
       const calm = Array.from({ length: groups }, (_, number) => `${subscription}-${number}`);
-      await Promise.all(calm.map((group) => send(group, 'calm')));
+      await Promise.all(calm.map((group) => producer.send(topic, { group, value: 'calm' })));
       const { endpoints } = cluster;
-      const options = { endpoints, topic: TOPIC, subscription, directory, deadly: 'kill', concurrency };
+      const options = { endpoints, topic, subscription, directory, deadly: 'kill', concurrency };
       const fleet = new ConsumerFleet(options);
       let deaths = 0;
       try {
-        for (; (await parked(subscription)).length === 0; deaths++) {
+        for (; (await parked(subscription, topic)).length === 0; deaths++) {
           expect(deaths).toBeLessThan(6);
           fleet.start();
           await until('it dies', () => fleet.names.length === 0, 60_000);
           // Its groups wait for it to resume.
           await pause(2_500);
         }
-        expect((await parked(subscription)).map(({ group }) => group)).toEqual([`${subscription}-killer`]);
+        expect((await parked(subscription, topic)).map(({ group }) => group)).toEqual([
+          `${subscription}-killer`,
+        ]);
         expect(deaths).toBe(6);
         fleet.start();
         await until('all others are handled', async () => {
-          return (await unsettled(endpoints[0] ?? '', TOPIC, subscription)) === 1;
+          return (await unsettled(endpoints[0] ?? '', topic, subscription)) === 1;
         });
-        expect((await parked(subscription)).map(({ group }) => group)).toEqual([`${subscription}-killer`]);
+        expect((await parked(subscription, topic)).map(({ group }) => group)).toEqual([
+          `${subscription}-killer`,
+        ]);
         await fleet.stopAll();
         const handled = new Set(
           fleet.entries().flatMap(({ what, group }) => (what === 'ack' ? [group] : [])),
@@ -300,7 +306,7 @@ describe('a consumer that is frozen for longer than its lease', () => {
       const entries = fleet.entries();
       const acks = entries.filter(({ what }) => what === 'ack');
       // What it settled when it woke was refused: it was handled again, with a higher token.
-      const late = acks.filter((one) => one.consumer === frozen && one.at >= woken && one.at < woken + 300);
+      const late = acks.filter((one) => one.consumer === frozen && one.at >= woken);
       expect(late.length).toBeGreaterThan(0);
       for (const stale of late) {
         const again = acks.filter(

@@ -14,7 +14,8 @@ const MESSAGES = 50;
 let cluster: ProcessCluster;
 
 beforeEach(async () => {
-  cluster = await ProcessCluster.start();
+  // Nodes that stop together wait in vain to hand their leaderships over.
+  cluster = await ProcessCluster.start({ settings: { shutdownMilliseconds: 2_000 } });
   await cluster.admin.createTopic({ name: 'orders', partitions: 2, replicas: 3 });
   const producer = new OrderedProducer({ cluster: cluster.cluster });
   for (let n = 1; n <= MESSAGES; n++) {
