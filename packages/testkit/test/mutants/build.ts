@@ -1,8 +1,9 @@
 /** Bundles of our sources, as they are or with a mutant's edits. */
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath, pathToFileURL } from 'node:url';
+import { fileURLToPath } from 'node:url';
 import { type BuildContext, context, type Plugin } from 'esbuild';
 import type { Edit } from './mutants.ts';
 
@@ -48,9 +49,10 @@ export class Bundler {
     }
   }
 
-  /** Imports the bundle. It shares no class with the sources that a test imports. */
+  /** Loads the bundle. It shares no class with the sources that a test imports. */
   load<Exports>(edits: readonly Edit[] = []): Promise<Exports> {
-    return this.withFile(edits, (file) => import(/* @vite-ignore */ pathToFileURL(file).href));
+    // Vitest would transform the file of an `import()`, which takes seconds.
+    return this.withFile(edits, async (file) => createRequire(import.meta.url)(file));
   }
 
   async close(): Promise<void> {
