@@ -4,9 +4,9 @@ import { count } from '@seriatim/protocol/words';
 import { clusterOf } from '../options/clients.ts';
 import type { CommonOptions } from '../options/usage.ts';
 import { note, Progress, type Terminal } from '../output/terminal.ts';
+import { readBack } from './bench-check.ts';
 import { type ClientLibrary, ConsumeCheck, type ConsumeCheckOptions } from './bench-consume.ts';
 import { Load } from './bench-load.ts';
-import { readBack } from './bench-read.ts';
 import {
   consumeFigures,
   percentiles,

@@ -7,7 +7,7 @@ import {
   protoName,
 } from '@seriatim/protocol';
 import { fromNow } from '@seriatim/protocol/words';
-import { callOf, say, withClient } from '../options/clients.ts';
+import { say, withClient } from '../options/clients.ts';
 import type { CommonOptions } from '../options/usage.ts';
 import { type Columns, writeFields, writeTable } from '../output/table.ts';
 import { note, type Terminal, write, writeJson } from '../output/terminal.ts';
@@ -53,9 +53,9 @@ const EVENTS: Columns<AuditEvent> = {
 /** `token create` */
 export async function createToken(terminal: Terminal, options: RightsOptions): Promise<void> {
   const { name } = options;
-  const token = await withAccess(options, async (admin) => {
-    if ((await admin.caller(callOf(options))).name === '') note(terminal, NOT_SECURED);
-    return admin.createToken(identityOf(options), callOf(options));
+  const token = await withAccess(options, async (admin, call) => {
+    if ((await admin.caller(call)).name === '') note(terminal, NOT_SECURED);
+    return admin.createToken(identityOf(options), call);
   });
   if (options.json) return writeJson(terminal, { name, token });
   await write(terminal.stdout, `${token}\n`);
@@ -65,30 +65,27 @@ export async function createToken(terminal: Terminal, options: RightsOptions): P
 /** `certificates allow` */
 export async function allowCertificate(terminal: Terminal, options: RightsOptions): Promise<void> {
   const { name } = options;
-  await withAccess(options, (admin) => admin.allowCertificate(identityOf(options), callOf(options)));
+  await withAccess(options, (admin, call) => admin.allowCertificate(identityOf(options), call));
   await say(terminal, options, { name }, `Certificates with the name "${name}" have these rights now.`);
 }
 
 /** `token list` */
 export async function listIdentities(terminal: Terminal, options: CommonOptions): Promise<void> {
-  const identities = await withAccess(options, (admin) => admin.list(callOf(options)));
+  const identities = await withAccess(options, (admin, call) => admin.list(call));
   if (options.json) await writeJson(terminal, { identities });
   else await writeTable(terminal, identities, IDENTITIES, 'No identities. `seriatim token create` adds one.');
 }
 
 /** `token revoke` */
-export async function revokeIdentity(
-  terminal: Terminal,
-  name: string,
-  options: CommonOptions,
-): Promise<void> {
-  await withAccess(options, (admin) => admin.revoke(name, callOf(options)));
+export async function revokeIdentity(terminal: Terminal, options: RightsOptions): Promise<void> {
+  const { name } = options;
+  await withAccess(options, (admin, call) => admin.revoke(name, call));
   await say(terminal, options, { name }, `Revoked "${name}".`);
 }
 
 /** `whoami` */
 export async function describeCaller(terminal: Terminal, options: CommonOptions): Promise<void> {
-  const caller = await withAccess(options, (admin) => admin.caller(callOf(options)));
+  const caller = await withAccess(options, (admin, call) => admin.caller(call));
   if (options.json || caller.name === '') await say(terminal, options, caller, NOT_SECURED);
   else await writeFields(terminal, { Name: caller.name, Allowed: caller.grants.join(' ') });
 }
@@ -97,7 +94,7 @@ export async function describeCaller(terminal: Terminal, options: CommonOptions)
 export async function listAuditEvents(terminal: Terminal, options: AuditOptions): Promise<void> {
   const { limit, who = '', actions = false, refused = false } = options;
   const filter = { limit, who, withoutActions: refused && !actions, withoutRefusals: actions && !refused };
-  const events = await withAccess(options, (admin) => admin.audit(filter, callOf(options)));
+  const events = await withAccess(options, (admin, call) => admin.audit(filter, call));
   if (options.json) await writeJson(terminal, { events });
   else await writeTable(terminal, events, EVENTS, 'No events.');
 }

@@ -9,18 +9,32 @@ import {
 } from '@seriatim/broker';
 import { Cluster, SeriatimError } from '@seriatim/client';
 import { count, size } from '@seriatim/protocol/words';
-import { callOf, say, withClient } from '../options/clients.ts';
+import { say, withClient } from '../options/clients.ts';
 import { type CommonOptions, UsageError } from '../options/usage.ts';
 import { writeTable } from '../output/table.ts';
 import { note, type Terminal, writeJson } from '../output/terminal.ts';
 
+/** `verify` and `restore` need no cluster, so they lack the common options. */
+interface BackupOptions {
+  readonly directory: string;
+  readonly json?: boolean;
+}
+
+/** Options of `backup restore`. */
+interface RestoreOptions extends BackupOptions {
+  readonly config?: string;
+  readonly processes?: string;
+  readonly topic?: readonly string[];
+}
+
 const asOf = (timeMs: number): string => `as of ${new Date(timeMs).toISOString()}`;
 
-export async function create(terminal: Terminal, directory: string, options: CommonOptions): Promise<void> {
-  const created = await withClient(Cluster)(options, (cluster) => {
+export async function create(terminal: Terminal, options: BackupOptions & CommonOptions): Promise<void> {
+  const { directory } = options;
+  const created = await withClient(Cluster)(options, (cluster, call) => {
     const source: BackupSource = (name, request) =>
       cluster
-        .retrying(name, callOf(options), ({ connection, timeoutMilliseconds }) =>
+        .retrying(name, call, ({ connection, timeoutMilliseconds }) =>
           connection.call(name, request, timeoutMilliseconds),
         )
         .catch(explainOldNode);
@@ -47,12 +61,8 @@ function explainOldNode(error: unknown): never {
 }
 
 /** Resolves with true if the backup is sound. */
-export async function verify(
-  terminal: Terminal,
-  directory: string,
-  options: { readonly json?: true },
-): Promise<boolean> {
-  const verified = await verifyBackup(directory);
+export async function verify(terminal: Terminal, options: BackupOptions): Promise<boolean> {
+  const verified = await verifyBackup(options.directory);
   const problems = verified.topics.flatMap((topic) => topic.problems);
   if (options.json) await writeJson(terminal, verified);
   else {
@@ -72,16 +82,7 @@ export async function verify(
   return problems.length === 0;
 }
 
-export async function restore(
-  terminal: Terminal,
-  directory: string,
-  options: {
-    readonly config?: string;
-    readonly processes?: string;
-    readonly topic?: readonly string[];
-    readonly json?: true;
-  },
-): Promise<void> {
+export async function restore(terminal: Terminal, options: RestoreOptions): Promise<void> {
   const { env: environment } = terminal;
   if ((options.config ?? environment['SERIATIM_CONFIG'] ?? environment['SERIATIM_NODE_ID']) === undefined) {
     throw new UsageError('name the configuration of the new node with --config');
@@ -94,7 +95,7 @@ export async function restore(
     },
   });
   for (const node of machineNodes(config)) {
-    const restored = await restoreBackup(directory, node, options.topic ?? []);
+    const restored = await restoreBackup(options.directory, node, options.topic ?? []);
     const { topics, timeMs, clusterId, notes } = restored;
     const done = `Restored ${count(topics.length, 'topic')} ${asOf(timeMs)} for node ${node.nodeId} of cluster ${clusterId}.`;
     if (options.json) await writeJson(terminal, restored);

@@ -43,14 +43,14 @@ interface Status extends DescribeClusterResponse {
 }
 
 /**
- * `cluster status`. Returns whether the cluster is healthy; `--json` judges only with `--wait`. In
- * the JSON, leaders are node ids; 0 means that no leader is known.
+ * `cluster status`. Returns whether the cluster is healthy. With `--json` it checks that only if
+ * `--wait` is given too. In the JSON, leaders are node ids; 0 means that no leader is known.
  */
 export function clusterStatus(terminal: Terminal, options: StatusOptions): Promise<boolean> {
-  return withAdmin(options, async (admin) => {
+  return withAdmin(options, async (admin, call) => {
     const awaited = options.wait === true ? await whenHealthy(admin, options) : undefined;
     if (options.json) {
-      await writeJson(terminal, forScripts(awaited ?? (await admin.describeCluster(callOf(options)))));
+      await writeJson(terminal, forScripts(awaited ?? (await admin.describeCluster(call))));
       return awaited?.isHealthy ?? true;
     }
     const status = awaited ?? (await statusOf(admin, options));

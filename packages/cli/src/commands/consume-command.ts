@@ -1,12 +1,12 @@
 import { Cluster, type Consumer, SubscriptionAdmin } from '@seriatim/client';
-import { clusterOf } from '../options/clients.ts';
-import type { CommonOptions } from '../options/usage.ts';
+import { withClient } from '../options/clients.ts';
+import type { TopicOptions } from '../options/usage.ts';
 import { lineOf } from '../output/message-line.ts';
 import { note, type Terminal, write } from '../output/terminal.ts';
 import { IdleWatch } from './idle-watch.ts';
 
 /** Options of `consume`. */
-export interface ConsumeCommandOptions extends CommonOptions {
+export interface ConsumeCommandOptions extends TopicOptions {
   readonly subscription: string;
   readonly consumer?: string;
   /**
@@ -18,15 +18,10 @@ export interface ConsumeCommandOptions extends CommonOptions {
 }
 
 /** `consume`: messages of a subscription as NDJSON, each acknowledged when its line is written. */
-export async function consume(
-  terminal: Terminal,
-  topic: string,
-  options: ConsumeCommandOptions,
-): Promise<void> {
-  const cluster = new Cluster(clusterOf(options));
-  const { subscription, consumer: name, timeout } = options;
-  try {
-    const consumer = cluster.consumer({ topic, subscription, name, timeoutMilliseconds: timeout });
+export async function consume(terminal: Terminal, options: ConsumeCommandOptions): Promise<void> {
+  const { topic, subscription, consumer: name } = options;
+  await withClient(Cluster)(options, async (cluster, call) => {
+    const consumer = cluster.consumer({ topic, subscription, name, ...call });
     noteTroubles(terminal, consumer);
     const callOff = terminal.onInterrupt?.(() => consumer.stop());
     try {
@@ -35,9 +30,7 @@ export async function consume(
       callOff?.();
       await consumer.close();
     }
-  } finally {
-    cluster.close();
-  }
+  });
 }
 
 /**

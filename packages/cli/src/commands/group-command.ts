@@ -4,20 +4,23 @@ import { buffer } from 'node:stream/consumers';
 import { type GroupExplanation, type GroupResolution, SeriatimError } from '@seriatim/client';
 import type { ParkedGroup } from '@seriatim/protocol';
 import { about, count, fromNow } from '@seriatim/protocol/words';
-import { type ActorCommandOptions, actorOf, callOf, say, withSubscriptions } from '../options/clients.ts';
-import { type CommonOptions, UsageError } from '../options/usage.ts';
+import { type ActorCommandOptions, actorOf, say, withSubscriptions } from '../options/clients.ts';
+import { type TopicOptions, UsageError } from '../options/usage.ts';
 import { type Columns, writeFields, writeTable } from '../output/table.ts';
 import { note, type Terminal, writeJson } from '../output/terminal.ts';
 
-/** A group of a subscription. */
-interface GroupPlace {
-  readonly topic: string;
+/** What a command on the groups of a subscription gets. */
+export interface GroupsOptions extends TopicOptions, ActorCommandOptions {
   readonly subscription: string;
+}
+
+/** What a command on one group gets. */
+interface GroupOptions extends GroupsOptions {
   readonly group: string;
 }
 
 /** Options of `group resolve`: exactly one of the first four. */
-export interface ResolveCommandOptions extends ActorCommandOptions {
+export interface ResolveCommandOptions extends GroupsOptions {
   readonly retry?: boolean;
   readonly skip?: boolean;
   readonly discard?: boolean;
@@ -50,18 +53,11 @@ function forScripts<T extends { readonly routeEpoch: number }>({ routeEpoch, ...
 }
 
 /** `group explain` */
-export async function explainGroup(
-  terminal: Terminal,
-  place: GroupPlace,
-  options: CommonOptions,
-): Promise<void> {
-  const { headValue, ...found } = await withSubscriptions(options, (admin) =>
-    admin.explainGroup(place.topic, place.subscription, place.group, callOf(options)),
+export async function explainGroup(terminal: Terminal, options: GroupOptions): Promise<void> {
+  const { headValue, ...found } = await withSubscriptions(options, (admin, call) =>
+    admin.explainGroup(options.topic, options.subscription, options.group, call),
   );
-  if (options.json) {
-    await writeJson(terminal, forScripts(found));
-    return;
-  }
+  if (options.json) return writeJson(terminal, forScripts(found));
   const { failures, why, consumer, settledSequence: settled, lastSequence: last } = found;
   await writeFields(terminal, {
     Group: `${found.group}, in partition ${found.partition}`,
@@ -73,7 +69,7 @@ export async function explainGroup(
     Failures: failures === 0 ? '' : failures,
     Next: found.next,
   });
-  const commands = commandsFor(place, found);
+  const commands = commandsFor(options, found);
   if (commands !== '') note(terminal, `\n${commands}`);
 }
 
@@ -93,7 +89,7 @@ function shortened(value: Uint8Array): string {
 
 /** What an operator may do now, as commands to paste. */
 function commandsFor(
-  { topic, subscription, group }: GroupPlace,
+  { topic, subscription, group }: GroupOptions,
   { state, lastSequence, settledSequence }: Shown,
 ): string {
   const place = `${topic} ${subscription}`;
@@ -119,13 +115,10 @@ const quoted = (name: string): string =>
   /^[\w.:@/+-]+$/.test(name) ? name : `'${name.replaceAll("'", "'\\''")}'`;
 
 /** `group parked`: the oldest first; with `--json` as they arrive. */
-export async function parkedGroups(
-  terminal: Terminal,
-  { topic, subscription }: Omit<GroupPlace, 'group'>,
-  options: CommonOptions,
-): Promise<void> {
-  await withSubscriptions(options, async (admin) => {
-    const groups = admin.parkedGroups(topic, subscription, callOf(options));
+export async function parkedGroups(terminal: Terminal, options: GroupsOptions): Promise<void> {
+  const { topic, subscription } = options;
+  await withSubscriptions(options, async (admin, call) => {
+    const groups = admin.parkedGroups(topic, subscription, call);
     if (options.json) {
       for await (const one of groups) await writeJson(terminal, forScripts(one));
       return;
@@ -160,10 +153,9 @@ function sharedReasons(groups: readonly ParkedGroup[]): string[] {
 /** `group rewind` */
 export async function rewindGroup(
   terminal: Terminal,
-  place: GroupPlace & { readonly sequence: number },
-  options: ActorCommandOptions,
+  options: GroupOptions & { readonly sequence: number },
 ): Promise<void> {
-  const { topic, subscription, group, sequence } = place;
+  const { topic, subscription, group, sequence } = options;
   const repeated = await withSubscriptions(options, (admin) =>
     admin.rewindGroup(topic, subscription, group, sequence, actorOf(terminal, options)),
   );
@@ -178,10 +170,9 @@ export async function rewindGroup(
 /** `group resolve` */
 export async function resolveGroup(
   terminal: Terminal,
-  place: GroupPlace,
-  options: ResolveCommandOptions,
+  options: GroupOptions & ResolveCommandOptions,
 ): Promise<void> {
-  const { topic, subscription, group } = place;
+  const { topic, subscription, group } = options;
   const resolution = await resolutionOf(options);
   const result = await withSubscriptions(options, (admin) =>
     admin.resolveGroup(topic, subscription, group, resolution, {
@@ -203,18 +194,15 @@ export async function resolveGroup(
 }
 
 /** `group resolve --all --retry`. It retries each group once, even if the group is parked again. */
-export async function retryAllGroups(
-  terminal: Terminal,
-  { topic, subscription }: Omit<GroupPlace, 'group'>,
-  options: ResolveCommandOptions,
-): Promise<void> {
+export async function retryAllGroups(terminal: Terminal, options: ResolveCommandOptions): Promise<void> {
+  const { topic, subscription } = options;
   const resolution = await resolutionOf(options);
   if (resolution.type !== 'retry' || options.head !== undefined)
     throw new UsageError('--all works only with --retry, and without --head');
   let retried = 0;
-  await withSubscriptions(options, async (admin) => {
+  await withSubscriptions(options, async (admin, call) => {
     const groups = new Set<string>();
-    for await (const { group } of admin.parkedGroups(topic, subscription, callOf(options))) groups.add(group);
+    for await (const { group } of admin.parkedGroups(topic, subscription, call)) groups.add(group);
     for (const group of groups) {
       try {
         await admin.resolveGroup(topic, subscription, group, resolution, actorOf(terminal, options));

@@ -45,10 +45,10 @@ const SHARDS: Columns<RecoveredShardInfo> = {
 
 /** `node list`. */
 export function listNodes(terminal: Terminal, options: NodeOptions): Promise<void> {
-  return withNodes(options, async (admin) => {
+  return withNodes(options, async (admin, call) => {
     const list = options.wait
       ? await whenDone(terminal, admin, () => true, options)
-      : await admin.listNodes(callOf(options));
+      : await admin.listNodes(call);
     if (options.json) return writeJson(terminal, list);
     await writeTable(terminal, list.nodes, NODES);
     await writeSummary(terminal, [...workOf(list), upgradeOf(list)].join('\n'));
@@ -56,10 +56,13 @@ export function listNodes(terminal: Terminal, options: NodeOptions): Promise<voi
 }
 
 /** `node add`, `node drain`, `node remove` and `node replace`. */
-export function changeNodes(terminal: Terminal, change: Change, options: NodeOptions): Promise<void> {
+export function changeNodes(
+  terminal: Terminal,
+  options: NodeOptions & { readonly change: Change },
+): Promise<void> {
+  const { change } = options;
   const { add, drain, keep, remove } = change;
-  const call = callOf(options);
-  return withNodes(options, async (admin) => {
+  return withNodes(options, async (admin, call) => {
     if (add !== undefined && remove !== undefined) {
       if (add === remove) throw new UsageError('the new node needs another id than the old one');
       const { nodes } = await admin.listNodes(call);
@@ -98,9 +101,9 @@ export function upgradeCluster(
   options: CommonOptions & { readonly finish?: boolean },
 ): Promise<void> {
   if (!options.finish) return listNodes(terminal, options);
-  return withNodes(options, async (admin) => {
-    const { nodes } = await admin.listNodes(callOf(options));
-    const featureLevel = await admin.finishUpgrade(callOf(options));
+  return withNodes(options, async (admin, call) => {
+    const { nodes } = await admin.listNodes(call);
+    const featureLevel = await admin.finishUpgrade(call);
     // A node of an earlier version knows no higher level, so it finds nothing to do.
     const earlier = nodes.find((node) => node.featureLevel === featureLevel);
     if (earlier !== undefined && nodes.some((node) => node.featureLevel > featureLevel))
@@ -120,8 +123,8 @@ export function recoverCluster(
   options: CommonOptions & { readonly lost?: readonly number[]; readonly acceptDataLoss?: boolean },
 ): Promise<boolean> {
   const { lost: lostNodes = [], acceptDataLoss = false } = options;
-  return withNodes(options, async (admin) => {
-    const shards = await admin.recover({ lostNodes, acceptDataLoss }, callOf(options));
+  return withNodes(options, async (admin, call) => {
+    const shards = await admin.recover({ lostNodes, acceptDataLoss }, call);
     if (options.json) await writeJson(terminal, { applied: acceptDataLoss, shards });
     else await writeTable(terminal, shards, SHARDS, 'Every shard has a majority. Nothing is lost.');
     if (shards.length === 0) return true;

@@ -1,6 +1,6 @@
 import type { OperationInfo } from '@seriatim/protocol';
 import { about, count, fromNow } from '@seriatim/protocol/words';
-import { callOf, withAdmin } from '../options/clients.ts';
+import { withAdmin } from '../options/clients.ts';
 import type { CommonOptions } from '../options/usage.ts';
 import { type Columns, writeTable } from '../output/table.ts';
 import { type Terminal, writeJson } from '../output/terminal.ts';
@@ -22,7 +22,7 @@ const OPERATIONS: Columns<OperationInfo> = {
 
 /** `operation list` */
 export async function listOperations(terminal: Terminal, options: CommonOptions): Promise<void> {
-  const operations = await withAdmin(options, (admin) => admin.listOperations(callOf(options)));
+  const operations = await withAdmin(options, (admin, call) => admin.listOperations(call));
   if (options.json) await writeJson(terminal, { operations });
   else await writeTable(terminal, operations, OPERATIONS, 'No operation runs, and none has ended lately.');
 }

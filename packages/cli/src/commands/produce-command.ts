@@ -4,12 +4,12 @@ import { resolve } from 'node:path';
 import { type OrderedMessage, OrderedProducer, SeriatimError } from '@seriatim/client';
 import { count } from '@seriatim/protocol/words';
 import { clusterOf, say } from '../options/clients.ts';
-import { type CommonOptions, UsageError } from '../options/usage.ts';
+import { type TopicOptions, UsageError } from '../options/usage.ts';
 import { note, Progress, type Terminal, write, writeJson } from '../output/terminal.ts';
 import { linesOf, openLines } from './line-source.ts';
 
 /** Options of `produce`: a file and the field of its lines that has the group, or one message. */
-export interface ProduceOptions extends CommonOptions {
+export interface ProduceOptions extends TopicOptions {
   readonly file?: string;
   readonly groupField?: string;
   /** Gets the lines that failed. */
@@ -45,16 +45,16 @@ const FAILURES_SHOWN = 5;
 const NEWLINE = Buffer.from('\n');
 
 /** `produce`. Returns true if all messages are stored. */
-export async function produce(terminal: Terminal, topic: string, options: ProduceOptions): Promise<boolean> {
+export async function produce(terminal: Terminal, options: ProduceOptions): Promise<boolean> {
   const { file, groupField, failed, group, value } = options;
   if (failed !== undefined && (file === undefined || resolve(failed) === resolve(file))) {
     throw new UsageError('--failed needs --file, and another file than that');
   }
   if (file !== undefined && groupField !== undefined && (group ?? value) === undefined) {
-    return produceFile(terminal, topic, { ...options, file, groupField });
+    return produceFile(terminal, { ...options, file, groupField });
   }
   if (group !== undefined && value !== undefined && (file ?? groupField) === undefined) {
-    await produceOne(terminal, topic, { ...options, group, value });
+    await produceOne(terminal, { ...options, group, value });
     return true;
   }
   throw new UsageError('give either --group and --value for one message, or --file and --group-field');
@@ -62,10 +62,9 @@ export async function produce(terminal: Terminal, topic: string, options: Produc
 
 async function produceOne(
   terminal: Terminal,
-  topic: string,
   options: ProduceOptions & { readonly group: string; readonly value: string },
 ): Promise<void> {
-  const { group, value, key, timeout: timeoutMilliseconds } = options;
+  const { topic, group, value, key, timeout: timeoutMilliseconds } = options;
   const producer = new OrderedProducer({ ...clusterOf(options), timeoutMilliseconds });
   try {
     const receipt = await producer.send(topic, { group, value, key });
@@ -80,7 +79,6 @@ async function produceOne(
 /** Makes each line of a file a message. */
 async function produceFile(
   terminal: Terminal,
-  topic: string,
   options: ProduceOptions & { readonly file: string; readonly groupField: string },
 ): Promise<boolean> {
   if (options.failed !== undefined) writeFileSync(options.failed, '');
@@ -89,7 +87,7 @@ async function produceFile(
     timeoutMilliseconds: options.timeout,
   });
   const started = performance.now();
-  const run = new FileProduce(terminal, producer, topic, options);
+  const run = new FileProduce(terminal, producer, options);
   const stream = openLines(options.file);
   let broken: unknown = null;
   try {
@@ -139,8 +137,7 @@ class FileProduce {
   constructor(
     terminal: Terminal,
     producer: OrderedProducer,
-    topic: string,
-    { groupField, failed }: { readonly groupField: string; readonly failed?: string },
+    { topic, groupField, failed }: ProduceOptions & { readonly groupField: string },
   ) {
     this.#terminal = terminal;
     this.#producer = producer;

@@ -1,11 +1,11 @@
 import { Reader, type SubscriptionStart } from '@seriatim/client';
-import { clusterOf } from '../options/clients.ts';
-import { type CommonOptions, UsageError } from '../options/usage.ts';
+import { withClient } from '../options/clients.ts';
+import { type TopicOptions, UsageError } from '../options/usage.ts';
 import { lineOf } from '../output/message-line.ts';
 import { note, type Terminal, write } from '../output/terminal.ts';
 
 /** Options of `read`. */
-export interface ReadCommandOptions extends CommonOptions {
+export interface ReadCommandOptions extends TopicOptions {
   readonly partition?: number;
   readonly group?: string;
   readonly from: SubscriptionStart;
@@ -14,23 +14,15 @@ export interface ReadCommandOptions extends CommonOptions {
 }
 
 /** `read`: prints stored messages as NDJSON, one per line. */
-export async function read(terminal: Terminal, topic: string, options: ReadCommandOptions): Promise<void> {
-  const { partition, group, from: place, untilEnd, limit = Number.POSITIVE_INFINITY } = options;
+export async function read(terminal: Terminal, options: ReadCommandOptions): Promise<void> {
+  const { topic, partition, group, from: place, untilEnd, limit = Number.POSITIVE_INFINITY } = options;
   if (typeof place === 'object' && 'offset' in place && partition === undefined) {
     throw new UsageError('--from with an offset needs --partition');
   }
   const since = typeof place === 'object' && 'time' in place ? Number(place.time) : 0;
   const from = typeof place === 'string' ? place : 'offset' in place ? place.offset : 'earliest';
-  const reader = new Reader(clusterOf(options));
-  try {
-    const batches = reader.readBatches({
-      topic,
-      partition,
-      group,
-      from,
-      untilEnd,
-      timeoutMilliseconds: options.timeout,
-    });
+  await withClient(Reader)(options, async (reader, call) => {
+    const batches = reader.readBatches({ topic, partition, group, from, untilEnd, ...call });
     let left = limit;
     let isEmpty = true;
     for await (const batch of batches) {
@@ -47,7 +39,5 @@ export async function read(terminal: Terminal, topic: string, options: ReadComma
       if (left <= 0) break;
     }
     if (isEmpty) note(terminal, group === undefined ? 'no messages' : `no messages of group ${group}`);
-  } finally {
-    reader.close();
-  }
+  });
 }

@@ -54,8 +54,8 @@ async function removalOf(change: Change, options: CommonOptions): Promise<Remova
     const releases = subscription !== undefined && retentionMs + retentionBytes > 0;
     if (!tightens && !releases) return null;
     const previewOf = (about: Change): Promise<PreviewRetentionResponse> =>
-      withClient(RepairDesk)(options, (desk) =>
-        desk.previewRetention({ ...about, retentionMs, retentionBytes }, call),
+      withClient(RepairDesk)(options, (admin) =>
+        admin.previewRetention({ ...about, retentionMs, retentionBytes }, call),
       );
     const preview = await previewOf(change);
     const text = previewText(change.topic, preview);

@@ -2,19 +2,14 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { RepairDesk } from '@seriatim/client';
 import type { Cause, RepairInfo } from '@seriatim/protocol';
 import { count, fromNow } from '@seriatim/protocol/words';
-import { type ActorCommandOptions, actorOf, callOf, say, withClient } from '../options/clients.ts';
+import { type ActorCommandOptions, actorOf, say, withClient } from '../options/clients.ts';
 import { type CommonOptions, UsageError } from '../options/usage.ts';
 import { type Columns, writeFields, writeTable } from '../output/table.ts';
 import { note, Progress, type Terminal, write, writeJson } from '../output/terminal.ts';
-import { type ResolveCommandOptions, resolutionOf } from './group-command.ts';
+import { type GroupsOptions, type ResolveCommandOptions, resolutionOf } from './group-command.ts';
 
-const withDesk = withClient(RepairDesk);
+const withRepairs = withClient(RepairDesk);
 const LOOK_MILLISECONDS = 250;
-
-interface Place {
-  readonly topic: string;
-  readonly subscription: string;
-}
 
 /** Options of `group resolve --cause`. */
 interface RepairOptions extends ResolveCommandOptions {
@@ -48,8 +43,8 @@ const REPAIRS: Columns<RepairInfo> = {
 
 /** `doctor`. Returns true if nothing is wrong. */
 export async function doctor(terminal: Terminal, options: CommonOptions): Promise<boolean> {
-  const { findings, nodes, topics, subscriptions } = await withDesk(options, (desk) =>
-    desk.overview(undefined, callOf(options)),
+  const { findings, nodes, topics, subscriptions } = await withRepairs(options, (admin, call) =>
+    admin.overview(undefined, call),
   );
   if (options.json) await writeJson(terminal, { findings });
   else {
@@ -68,28 +63,28 @@ export async function doctor(terminal: Terminal, options: CommonOptions): Promis
 }
 
 /** `group causes` */
-export async function listCauses(terminal: Terminal, place: Place, options: CommonOptions): Promise<void> {
-  const { causes, topics } = await withDesk(options, (desk) => desk.overview(place, callOf(options)));
+export async function listCauses(terminal: Terminal, options: GroupsOptions): Promise<void> {
+  const { topic, subscription } = options;
+  const { causes, topics } = await withRepairs(options, (admin, call) =>
+    admin.overview({ topic, subscription }, call),
+  );
   const silent = topics[0]?.silentPartitions ?? 0;
   if (silent > 0)
     note(terminal, `The list is not complete: no leader answers for ${count(silent, 'partition')}.`);
   if (options.json) return writeJson(terminal, { causes });
   await writeTable(terminal, causes, CAUSES, 'No group waits for an operator.');
-  const command = `npx seriatim group resolve ${place.topic} ${place.subscription} --cause ID --retry`;
+  const command = `npx seriatim group resolve ${topic} ${subscription} --cause ID --retry`;
   if (causes.length > 0) note(terminal, `\nAfter you have fixed a cause: ${command}`);
 }
 
 /** `group resolve --cause`. Returns true if all groups have succeeded, or if it does not wait. */
-export async function repairCause(
-  terminal: Terminal,
-  place: Place,
-  options: RepairOptions,
-): Promise<boolean> {
+export async function repairCause(terminal: Terminal, options: RepairOptions): Promise<boolean> {
   if (options.head !== undefined) throw new UsageError('--head works only with one group');
-  const { cause, trial, rate: groupsPerSecond, detach = false } = options;
-  const order = { ...place, cause, trial, groupsPerSecond, resolution: await resolutionOf(options) };
-  return withDesk(options, async (desk) => {
-    let repair = await desk.start(order, actorOf(terminal, options));
+  const { topic, subscription, cause, trial, rate: groupsPerSecond, detach = false } = options;
+  const resolution = await resolutionOf(options);
+  const order = { topic, subscription, cause, trial, groupsPerSecond, resolution };
+  return withRepairs(options, async (admin, call) => {
+    let repair = await admin.start(order, actorOf(terminal, options));
     const { id, groups } = repair;
     note(
       terminal,
@@ -98,7 +93,7 @@ export async function repairCause(
     const progress = new Progress(terminal);
     while (!detach && repair.state === 'running') {
       await pause(LOOK_MILLISECONDS);
-      repair = (await desk.repairs(callOf(options))).find((one) => one.id === id) ?? repair;
+      repair = (await admin.repairs(call)).find((one) => one.id === id) ?? repair;
       // A note may quote a consumer. It must not control the terminal.
       progress.bar(
         repair.succeeded + repair.failed,
@@ -122,7 +117,7 @@ export async function repairCause(
 
 /** `repair list` */
 export async function listRepairs(terminal: Terminal, options: CommonOptions): Promise<void> {
-  const repairs = await withDesk(options, (desk) => desk.repairs(callOf(options)));
+  const repairs = await withRepairs(options, (admin, call) => admin.repairs(call));
   if (options.json) await writeJson(terminal, { repairs });
   else await writeTable(terminal, repairs, REPAIRS, 'No repair runs, and none has ended lately.');
 }
@@ -130,15 +125,17 @@ export async function listRepairs(terminal: Terminal, options: CommonOptions): P
 /** `repair pause`, `repair continue` and `repair cancel` */
 export function controlRepair(
   terminal: Terminal,
-  id: number,
-  state: Parameters<RepairDesk['control']>[1],
-  options: ActorCommandOptions,
+  options: ActorCommandOptions & {
+    readonly id: number;
+    readonly state: Parameters<RepairDesk['control']>[1];
+  },
 ): Promise<void> {
-  return withDesk(options, async (desk) => {
-    const repair = (await desk.repairs(callOf(options))).find((one) => one.id === id);
+  const { id, state } = options;
+  return withRepairs(options, async (admin, call) => {
+    const repair = (await admin.repairs(call)).find((one) => one.id === id);
     if (repair === undefined)
       throw new Error(`this node knows no repair ${id}; see \`npx seriatim repair list\``);
-    await desk.control(repair, state, actorOf(terminal, options));
+    await admin.control(repair, state, actorOf(terminal, options));
     await say(terminal, options, { id, state }, `Repair ${id} is ${state}.`);
   });
 }

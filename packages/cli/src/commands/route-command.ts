@@ -7,8 +7,8 @@ import type {
   Route,
 } from '@seriatim/protocol';
 import { count, fromNow, size } from '@seriatim/protocol/words';
-import { withAdmin } from '../options/clients.ts';
-import { type CommonOptions, UsageError } from '../options/usage.ts';
+import { say, withAdmin } from '../options/clients.ts';
+import { type TopicOptions, UsageError } from '../options/usage.ts';
 import { type Columns, writeTable } from '../output/table.ts';
 import { note, type Terminal, write, writeJson } from '../output/terminal.ts';
 
@@ -51,86 +51,70 @@ const MOVES: Columns<PlannedMove> = {
 /** `route get` */
 export async function getRoute(
   terminal: Terminal,
-  topic: string,
-  group: string,
-  options: CommonOptions,
+  options: TopicOptions & { readonly group: string },
 ): Promise<void> {
-  const route = await withAdmin(options, (admin) =>
-    admin.getRoute(topic, group, { timeoutMilliseconds: options.timeout }),
-  );
+  const route = await withAdmin(options, (admin, call) => admin.getRoute(options.topic, options.group, call));
   if (options.json) await writeJson(terminal, routeLine(route));
   else await writeTable(terminal, [route], ROUTES);
 }
 
 /** `route list`: routes are shown as they arrive, so that a million of them need little memory. */
-export async function listRoutes(
-  terminal: Terminal,
-  filter: RouteFilter,
-  options: CommonOptions,
-): Promise<void> {
+export async function listRoutes(terminal: Terminal, options: TopicOptions & RouteFilter): Promise<void> {
+  const { topic, partition, prefix } = options;
   await withAdmin(options, async (admin) => {
-    const routes = admin.listRoutes(filter);
+    const routes = admin.listRoutes({ topic, partition, prefix });
     if (options.json) for await (const route of routes) await writeJson(terminal, routeLine(route));
     else await writeTable(terminal, routes, ROUTES, 'There are no such groups.');
   });
 }
 
 /** Options of `route move`. */
-interface MoveOptions extends CommonOptions {
+interface MoveOptions extends TopicOptions {
+  readonly group?: string;
   readonly to: number;
   readonly from?: number;
   readonly count?: number;
 }
 
 /** `route move` */
-export async function moveGroups(
-  terminal: Terminal,
-  topic: string,
-  group: string | undefined,
-  options: MoveOptions,
-): Promise<void> {
-  const { count: wanted, from, to } = options;
+export async function moveGroups(terminal: Terminal, options: MoveOptions): Promise<void> {
+  const { topic, group, count: wanted, from, to } = options;
   const isOne = group !== undefined && from === undefined && wanted === undefined;
   const areSome = group === undefined && from !== undefined && wanted !== undefined;
   if (!isOne && !areSome) throw new UsageError('name either a group, or both --from and --count');
-  await withAdmin(options, async (admin) => {
+  await withAdmin(options, async (admin, call) => {
     const groups = group === undefined ? await firstGroups(admin, topic, from, wanted) : [group];
-    const moved = await admin.moveGroups(topic, groups, to, { timeoutMilliseconds: options.timeout });
-    if (options.json) await writeJson(terminal, { topic, partition: to, moved });
-    else note(terminal, `${count(moved, 'group')} now in partition ${to}`);
+    const moved = await admin.moveGroups(topic, groups, to, call);
+    const text = `${count(moved, 'group')} now in partition ${to}`;
+    await say(terminal, options, { topic, partition: to, moved }, text);
   });
 }
 
 /** `route pin` and `route unpin`. `to`: null lets the group move again. */
 export async function pinGroup(
   terminal: Terminal,
-  topic: string,
-  group: string,
-  options: CommonOptions & { readonly to?: number | null },
+  options: TopicOptions & { readonly group: string; readonly to?: number | null },
 ): Promise<void> {
-  const call = { timeoutMilliseconds: options.timeout };
-  const partition = await withAdmin(options, async (admin) => {
+  const { topic, group } = options;
+  const partition = await withAdmin(options, async (admin, call) => {
     const to = options.to === undefined ? (await admin.getRoute(topic, group, call)).partition : options.to;
     await admin.pinGroup(topic, group, to, call);
     return to;
   });
-  if (options.json) await writeJson(terminal, { topic, group, pinnedTo: partition });
-  else note(terminal, partition === null ? 'the group may move again' : `pinned to partition ${partition}`);
+  const text = partition === null ? 'the group may move again' : `pinned to partition ${partition}`;
+  await say(terminal, options, { topic, group, pinnedTo: partition }, text);
 }
 
 /** `route stats` */
 export async function showTraffic(
   terminal: Terminal,
-  topic: string,
-  options: CommonOptions & { readonly top: number },
+  options: TopicOptions & { readonly top: number },
 ): Promise<void> {
-  const { partitions, groups } = await withAdmin(options, (admin) =>
-    admin.describeTraffic(topic, options.top, { timeoutMilliseconds: options.timeout }),
+  const { topic, top } = options;
+  const { partitions, groups } = await withAdmin(options, (admin, call) =>
+    admin.describeTraffic(topic, top, call),
   );
-  if (options.json) {
-    await writeJson(terminal, { topic, partitions, groups });
-    return;
-  }
+  if (options.json) return writeJson(terminal, { topic, partitions, groups });
   const notYet = 'No figures yet; try again in 30 s.';
   const young = partitions.filter(({ code }) => code === NOT_MEASURED).length;
   if (young === partitions.length) {
@@ -156,12 +140,11 @@ function leavesOutGroups(partitions: readonly PartitionTraffic[]): boolean {
 /** `route rebalance` */
 export async function rebalance(
   terminal: Terminal,
-  topic: string,
-  options: CommonOptions & { readonly dryRun: boolean },
+  options: TopicOptions & { readonly dryRun: boolean },
 ): Promise<void> {
-  await withAdmin(options, async (admin) => {
-    const callOptions = { timeoutMilliseconds: options.timeout };
-    const { partitions, moves } = await admin.describeTraffic(topic, 0, callOptions);
+  const { topic } = options;
+  await withAdmin(options, async (admin, call) => {
+    const { partitions, moves } = await admin.describeTraffic(topic, 0, call);
     const unknown = partitions.filter(({ code }) => code !== '');
     for (const { partition, code } of unknown) {
       note(terminal, `partition ${partition}: ${code === NOT_MEASURED ? 'no figures yet' : code}`);
@@ -172,7 +155,7 @@ export async function rebalance(
     else await writeTable(terminal, moves, MOVES);
     if (options.dryRun) return;
     for (const [to, groups] of groupsByTarget(moves)) {
-      const moved = await admin.moveGroups(topic, groups, to, callOptions);
+      const moved = await admin.moveGroups(topic, groups, to, call);
       note(terminal, `${count(moved, 'group')} moved to partition ${to}`);
     }
   });

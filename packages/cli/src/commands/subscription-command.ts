@@ -1,6 +1,5 @@
 import type {
   LaggingGroup,
-  NewSubscription,
   Subscription,
   SubscriptionChanges,
   SubscriptionDescription,
@@ -8,20 +7,19 @@ import type {
 } from '@seriatim/client';
 import type { PartitionLag, PartitionReset, SubscriptionAction } from '@seriatim/protocol';
 import { about, count, fromNow, span } from '@seriatim/protocol/words';
-import { type ActorCommandOptions, actorOf, callOf, say, withSubscriptions } from '../options/clients.ts';
-import { type CommonOptions, UsageError } from '../options/usage.ts';
+import { type ActorCommandOptions, actorOf, say, withSubscriptions } from '../options/clients.ts';
+import { type CommonOptions, type TopicOptions, UsageError } from '../options/usage.ts';
 import { type Columns, writeFields, writeSummary, writeTable } from '../output/table.ts';
 import { type ConfirmOptions, note, type Terminal, write, writeJson } from '../output/terminal.ts';
 import { confirmRemoval } from './removal-notice.ts';
 
-/** Options of `subscription pause` and `resume`. */
-interface PauseCommandOptions extends ActorCommandOptions {
-  /** Only this group. */
-  readonly group?: string;
+/** What a command on one subscription gets. */
+interface SubscriptionOptions extends TopicOptions, ActorCommandOptions, ConfirmOptions {
+  readonly name: string;
 }
 
 /** Options of `subscription describe` and `lag`, and of `group list`. */
-interface TopOptions extends CommonOptions {
+interface TopOptions extends SubscriptionOptions {
   /** How many groups to show. */
   readonly top: number;
 }
@@ -88,12 +86,12 @@ const RESET: Columns<PartitionReset> = {
 /** `subscription create` */
 export async function createSubscription(
   terminal: Terminal,
-  subscription: NewSubscription,
-  options: CommonOptions,
+  options: SubscriptionOptions & { readonly from: SubscriptionStart; readonly settings: SubscriptionChanges },
 ): Promise<void> {
+  const { topic, name, from: start, settings } = options;
   const onHint = (hint: string): void => note(terminal, hint);
-  const made = await withSubscriptions(options, (admin) =>
-    admin.create(subscription, { ...callOf(options), onHint }),
+  const made = await withSubscriptions(options, (admin, call) =>
+    admin.create({ topic, name, start, ...settings }, { ...call, onHint }),
   );
   if (options.json) await writeJson(terminal, forScripts(made));
   else await writeTable(terminal, [made], SUBSCRIPTIONS);
@@ -102,10 +100,9 @@ export async function createSubscription(
 /** `subscription alter` */
 export async function alterSubscription(
   terminal: Terminal,
-  place: { readonly topic: string; readonly name: string; readonly changes: SubscriptionChanges },
-  options: ActorCommandOptions & ConfirmOptions,
+  options: SubscriptionOptions & { readonly changes: SubscriptionChanges },
 ): Promise<void> {
-  const { topic, name, changes } = place;
+  const { topic, name, changes } = options;
   if (Object.keys(changes).length === 0) throw new UsageError('name at least one thing to change');
   if (changes.retainUnread === false) await confirmRemoval(terminal, { topic, subscription: name }, options);
   const altered = await withSubscriptions(options, (admin) =>
@@ -118,20 +115,17 @@ export async function alterSubscription(
 /** `subscription list` */
 export async function listSubscriptions(
   terminal: Terminal,
-  topic: string | undefined,
-  options: CommonOptions,
+  options: CommonOptions & { readonly topic?: string },
 ): Promise<void> {
-  const subscriptions = await withSubscriptions(options, (admin) => admin.list(topic, callOf(options)));
-  if (options.json) {
-    await writeJson(terminal, { subscriptions: subscriptions.map(forScripts) });
-    return;
-  }
+  const { topic } = options;
+  const subscriptions = await withSubscriptions(options, (admin, call) => admin.list(topic, call));
+  if (options.json) return writeJson(terminal, { subscriptions: subscriptions.map(forScripts) });
   const create = `npx seriatim subscription create ${topic ?? 'orders'} billing`;
   const empty = `There are no subscriptions${topic === undefined ? '' : ` of ${topic}`}. To create one: ${create}`;
-  await withSubscriptions(options, async (admin) => {
+  await withSubscriptions(options, async (admin, call) => {
     const rows = [];
     for (const one of subscriptions) {
-      const { partitions } = await admin.describe(one.topic, one.name, callOf(options));
+      const { partitions } = await admin.describe(one.topic, one.name, call);
       rows.push({ ...one, partitions });
     }
     await writeTable(terminal, rows, OVERVIEW, empty);
@@ -145,51 +139,33 @@ function totalOf(partitions: readonly PartitionLag[], figure: 'unsettled' | 'gro
 }
 
 /** `subscription describe`: settings, then lag. */
-export async function describeSubscription(
-  terminal: Terminal,
-  place: { readonly topic: string; readonly name: string },
-  options: TopOptions,
-): Promise<void> {
-  const described = await describe(place, options);
-  if (options.json) {
-    await writeJson(terminal, { ...described, subscription: forScripts(described.subscription) });
-    return;
-  }
+export async function describeSubscription(terminal: Terminal, options: TopOptions): Promise<void> {
+  const described = await describe(options);
+  if (options.json)
+    return writeJson(terminal, { ...described, subscription: forScripts(described.subscription) });
   await writeSettings(terminal, described.subscription);
   await write(terminal.stdout, '\n');
   await writeLag(terminal, described);
 }
 
 /** `subscription lag`: the lag of each partition, and the groups that lag most. */
-export async function subscriptionLag(
-  terminal: Terminal,
-  place: { readonly topic: string; readonly name: string },
-  options: TopOptions,
-): Promise<void> {
-  const described = await describe(place, options);
+export async function subscriptionLag(terminal: Terminal, options: TopOptions): Promise<void> {
+  const described = await describe(options);
   const { partitions, groups } = described;
   if (options.json) await writeJson(terminal, { unsettled: unsettledOf(partitions), partitions, groups });
   else await writeLag(terminal, described);
 }
 
 /** `group list`: the groups that lag most. */
-export async function listGroups(
-  terminal: Terminal,
-  place: { readonly topic: string; readonly name: string },
-  options: TopOptions,
-): Promise<void> {
-  const { groups } = await describe(place, options);
+export async function listGroups(terminal: Terminal, options: TopOptions): Promise<void> {
+  const { groups } = await describe(options);
   if (options.json) await writeJson(terminal, { groups });
   else await writeTable(terminal, groups, GROUPS, 'No group has messages that wait.');
 }
 
 /** `subscription consumers` */
-export async function listConsumers(
-  terminal: Terminal,
-  place: { readonly topic: string; readonly name: string },
-  options: CommonOptions,
-): Promise<void> {
-  const { partitions } = await describe(place, { ...options, top: 0 });
+export async function listConsumers(terminal: Terminal, options: SubscriptionOptions): Promise<void> {
+  const { partitions } = await describe({ ...options, top: 0 });
   const attached = new Map<string, number>();
   for (const name of partitions.flatMap(({ consumerNames }) => consumerNames)) {
     attached.set(name, (attached.get(name) ?? 0) + 1);
@@ -200,14 +176,10 @@ export async function listConsumers(
 }
 
 /** `subscription delete` */
-export async function deleteSubscription(
-  terminal: Terminal,
-  topic: string,
-  name: string,
-  options: CommonOptions & ConfirmOptions,
-): Promise<void> {
+export async function deleteSubscription(terminal: Terminal, options: SubscriptionOptions): Promise<void> {
+  const { topic, name } = options;
   await confirmRemoval(terminal, { topic, subscription: name, deleted: true }, options);
-  await withSubscriptions(options, (admin) => admin.delete(topic, name, callOf(options)));
+  await withSubscriptions(options, (admin, call) => admin.delete(topic, name, call));
   await say(terminal, options, { deleted: name }, `subscription ${name} of ${topic} deleted`);
 }
 
@@ -216,18 +188,13 @@ export async function deleteSubscription(
  */
 export async function resetSubscription(
   terminal: Terminal,
-  place: { readonly topic: string; readonly name: string; readonly from: SubscriptionStart },
-  options: ActorCommandOptions & { readonly dryRun: boolean },
+  options: SubscriptionOptions & { readonly from: SubscriptionStart; readonly dryRun: boolean },
 ): Promise<void> {
-  const { topic, name, from } = place;
-  const { dryRun } = options;
+  const { topic, name, from, dryRun } = options;
   const reset = await withSubscriptions(options, (admin) =>
     admin.reset(topic, name, from, { ...actorOf(terminal, options), dryRun }),
   );
-  if (options.json) {
-    await writeJson(terminal, { ...reset, dryRun });
-    return;
-  }
+  if (options.json) return writeJson(terminal, { ...reset, dryRun });
   await writeTable(terminal, reset.partitions, RESET);
   const sum = (of: (partition: PartitionReset) => number): number =>
     reset.partitions.reduce((total, partition) => total + of(partition), 0);
@@ -244,11 +211,9 @@ export async function resetSubscription(
 /** `subscription pause` and `subscription resume`. */
 export async function pauseSubscription(
   terminal: Terminal,
-  place: { readonly topic: string; readonly name: string; readonly paused: boolean },
-  options: PauseCommandOptions,
+  options: SubscriptionOptions & { readonly paused: boolean; readonly group?: string },
 ): Promise<void> {
-  const { topic, name, paused } = place;
-  const { group } = options;
+  const { topic, name, paused, group } = options;
   const how = { ...actorOf(terminal, options), group };
   await withSubscriptions(options, (admin) =>
     paused ? admin.pause(topic, name, how) : admin.resume(topic, name, how),
@@ -265,23 +230,19 @@ export async function pauseSubscription(
 /** `subscription actions`: who did what, newest first. */
 export async function subscriptionActions(
   terminal: Terminal,
-  place: { readonly topic: string; readonly name: string },
-  options: CommonOptions & { readonly group?: string; readonly limit: number },
+  options: SubscriptionOptions & { readonly group?: string; readonly limit: number },
 ): Promise<void> {
-  const { group, limit } = options;
-  const actions = await withSubscriptions(options, (admin) =>
-    admin.actions(place.topic, place.name, { ...callOf(options), group, limit }),
+  const { topic, name, group, limit } = options;
+  const actions = await withSubscriptions(options, (admin, call) =>
+    admin.actions(topic, name, { ...call, group, limit }),
   );
   if (options.json) await writeJson(terminal, { actions });
   else await writeTable(terminal, actions, ACTIONS, 'Nobody has done anything to this group.');
 }
 
-const describe = (
-  { topic, name }: { readonly topic: string; readonly name: string },
-  options: TopOptions,
-): Promise<SubscriptionDescription> =>
-  withSubscriptions(options, (admin) =>
-    admin.describe(topic, name, { ...callOf(options), topGroups: options.top }),
+const describe = (options: TopOptions): Promise<SubscriptionDescription> =>
+  withSubscriptions(options, (admin, call) =>
+    admin.describe(options.topic, options.name, { ...call, topGroups: options.top }),
   );
 
 /** The JSON of a subscription. Existing scripts know its lease time as `holdMilliseconds`. */

@@ -1,8 +1,8 @@
 import type { NewTopic, TopicChanges } from '@seriatim/client';
 import type { PartitionInfo, TopicInfo } from '@seriatim/protocol';
 import { count, size, span } from '@seriatim/protocol/words';
-import { callOf, say, withAdmin } from '../options/clients.ts';
-import { type CommonOptions, UsageError } from '../options/usage.ts';
+import { say, withAdmin } from '../options/clients.ts';
+import { type CommonOptions, type TopicOptions, UsageError } from '../options/usage.ts';
 import { type Columns, writeSummary, writeTable } from '../output/table.ts';
 import { type ConfirmOptions, confirm, note, type Terminal, write, writeJson } from '../output/terminal.ts';
 import { confirmRemoval, storedText } from './removal-notice.ts';
@@ -30,11 +30,12 @@ const TWO_REPLICAS =
 /** `topic create` */
 export async function createTopic(
   terminal: Terminal,
-  topic: NewTopic,
-  options: CommonOptions,
+  options: CommonOptions & { readonly wanted: NewTopic },
 ): Promise<void> {
   const onHint = (hint: string): void => note(terminal, hint);
-  const made = await withAdmin(options, (admin) => admin.createTopic(topic, { ...callOf(options), onHint }));
+  const made = await withAdmin(options, (admin, call) =>
+    admin.createTopic(options.wanted, { ...call, onHint }),
+  );
   if (made.replicas === 2) note(terminal, TWO_REPLICAS);
   if (options.json) await writeJson(terminal, made);
   else await writeTable(terminal, [made], TOPICS);
@@ -43,42 +44,32 @@ export async function createTopic(
 /** `topic alter` */
 export async function alterTopic(
   terminal: Terminal,
-  name: string,
-  changes: TopicChanges,
-  options: CommonOptions & ConfirmOptions,
+  options: TopicOptions & ConfirmOptions & { readonly changes: TopicChanges },
 ): Promise<void> {
+  const { topic: name, changes } = options;
   if (Object.keys(changes).length === 0) throw new UsageError('name at least one thing to change');
   const { retentionMs, retentionBytes } = changes;
   if (retentionMs || retentionBytes)
     await confirmRemoval(terminal, { topic: name, retentionMs, retentionBytes }, options);
-  const altered = await withAdmin(options, (admin) => admin.alterTopic(name, changes, callOf(options)));
+  const altered = await withAdmin(options, (admin, call) => admin.alterTopic(name, changes, call));
   if (options.json) await writeJson(terminal, altered);
   else await writeTable(terminal, [altered], TOPICS);
 }
 
 /** `topic list` */
 export async function listTopics(terminal: Terminal, options: CommonOptions): Promise<void> {
-  const topics = await withAdmin(options, (admin) => admin.listTopics(callOf(options)));
+  const topics = await withAdmin(options, (admin, call) => admin.listTopics(call));
+  const empty = 'There are no topics. To create one: npx seriatim topic create orders';
   if (options.json) await writeJson(terminal, { topics });
-  else {
-    await writeTable(
-      terminal,
-      topics,
-      TOPICS,
-      'There are no topics. To create one: npx seriatim topic create orders',
-    );
-  }
+  else await writeTable(terminal, topics, TOPICS, empty);
 }
 
 /** `topic describe`: each partition, and which replica is behind, by how much and why. */
-export async function describeTopic(terminal: Terminal, name: string, options: CommonOptions): Promise<void> {
-  const { topic, partitions } = await withAdmin(options, (admin) =>
-    admin.describeTopic(name, callOf(options)),
+export async function describeTopic(terminal: Terminal, options: TopicOptions): Promise<void> {
+  const { topic, partitions } = await withAdmin(options, (admin, call) =>
+    admin.describeTopic(options.topic, call),
   );
-  if (options.json) {
-    await writeJson(terminal, { topic, partitions: partitions.map(describedPartition) });
-    return;
-  }
+  if (options.json) return writeJson(terminal, { topic, partitions: partitions.map(describedPartition) });
   if (topic !== null) {
     await writeTable(terminal, [topic], TOPICS);
     await write(terminal.stdout, `\n${groupsText(topic, partitions)}\n`);
@@ -89,16 +80,13 @@ export async function describeTopic(terminal: Terminal, name: string, options: C
 }
 
 /** `topic delete` */
-export async function deleteTopic(
-  terminal: Terminal,
-  name: string,
-  options: CommonOptions & ConfirmOptions,
-): Promise<void> {
+export async function deleteTopic(terminal: Terminal, options: TopicOptions & ConfirmOptions): Promise<void> {
+  const name = options.topic;
   await confirm(terminal, options, async () => {
-    const described = await withAdmin(options, (admin) => admin.describeTopic(name, callOf(options)));
+    const described = await withAdmin(options, (admin, call) => admin.describeTopic(name, call));
     return `This deletes topic ${name} with ${storedText(described)} and all its subscriptions.`;
   });
-  await withAdmin(options, (admin) => admin.deleteTopic(name, callOf(options)));
+  await withAdmin(options, (admin, call) => admin.deleteTopic(name, call));
   await say(terminal, options, { deleted: name }, `topic ${name} deleted`);
 }
 

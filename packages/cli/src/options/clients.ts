@@ -1,11 +1,16 @@
 /** What commands need to call the cluster. */
 import { userInfo } from 'node:os';
-import { Admin, type CallOptions, type ClusterOptions, SubscriptionAdmin } from '@seriatim/client';
+import { Admin, type ClusterOptions, SubscriptionAdmin } from '@seriatim/client';
 import { note, type Terminal, writeJson } from '../output/terminal.ts';
 import { type CommonOptions, usesTls } from './usage.ts';
 
-/** Runs `task` with a new client, and closes the client afterwards. */
-type WithClient<Client> = <T>(options: CommonOptions, task: (client: Client) => Promise<T>) => Promise<T>;
+/** Runs `task` with a new client and the options for its calls. Closes the client afterwards. */
+type WithClient<Client> = <T>(
+  options: CommonOptions,
+  task: (client: Client, call: Call) => Promise<T>,
+) => Promise<T>;
+
+type Call = { readonly timeoutMilliseconds: number };
 
 /** Makes a {@link WithClient} for a class of the SDK. */
 export function withClient<Client extends { close(): void }>(
@@ -14,7 +19,7 @@ export function withClient<Client extends { close(): void }>(
   return async (options, task) => {
     const client = new Kind(clusterOf(options));
     try {
-      return await task(client);
+      return await task(client, callOf(options));
     } finally {
       client.close();
     }
@@ -42,9 +47,7 @@ export function clusterOf(options: CommonOptions): ClusterOptions {
 }
 
 /** Options of a call. */
-export const callOf = (options: CommonOptions): Pick<CallOptions, 'timeoutMilliseconds'> => ({
-  timeoutMilliseconds: options.timeout,
-});
+export const callOf = (options: CommonOptions): Call => ({ timeoutMilliseconds: options.timeout });
 
 /** Options of commands that change something. The broker stores who did it and why. */
 export interface ActorCommandOptions extends CommonOptions {

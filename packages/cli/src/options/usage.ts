@@ -17,6 +17,11 @@ export interface CommonOptions {
   readonly tlsKey?: string;
 }
 
+/** What a command on one topic gets. */
+export interface TopicOptions extends CommonOptions {
+  readonly topic: string;
+}
+
 /** Each option for TLS switches it on. */
 export const usesTls = ({ tls, tlsAuthority, tlsCertificate, tlsKey }: CommonOptions): boolean =>
   Boolean(tls || tlsAuthority || tlsCertificate || tlsKey);
@@ -108,9 +113,6 @@ export function withCommonOptions(
   }
   return command;
 }
-
-/** Adds a command with the common options to its parent. */
-export type Leaf = (parent: Command, usage: string, description: string) => Command;
 
 /** The option `--why` of commands that change something. The broker stores who did it and why. */
 export const WHY = ['--why <text>', 'reason; `subscription actions` shows it with your user name'] as const;

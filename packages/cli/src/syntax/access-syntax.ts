@@ -1,20 +1,18 @@
 /** The commands `token …`, `certificates …`, `audit` and `whoami`, with their options. */
 import type { Command } from 'commander';
-import { byteCount, type Leaf, wholeNumber } from '../options/usage.ts';
-import type { Terminal } from '../output/terminal.ts';
+import { byteCount, wholeNumber } from '../options/usage.ts';
+import type { CommandLine } from './command-line.ts';
 
 const commands = () => import('../commands/access-command.ts');
 const collect = (text: string, earlier: readonly string[] = []): string[] => [...earlier, text];
 
 /** Adds the commands to the program. */
-export function addAccessCommands(program: Command, leaf: Leaf, terminal: Terminal): void {
-  const token = program.command('token').description('Give applications and people their rights.');
-  withRights(leaf(token, 'create', 'Create a token, and print it once.')).action(async (options) =>
-    (await commands()).createToken(terminal, options),
+export function addAccessCommands({ root, leaf, run }: CommandLine): void {
+  const token = root.command('token').description('Give applications and people their rights.');
+  withRights(leaf(token, 'create', 'Create a token, and print it once.')).action(
+    run(commands, 'createToken'),
   );
-  const certificates = program
-    .command('certificates')
-    .description('Create certificates, and give them rights.');
+  const certificates = root.command('certificates').description('Create certificates, and give them rights.');
   certificates
     .command('create')
     .description('Create or renew certificates. The first run also creates an authority and the secrets.')
@@ -26,29 +24,25 @@ export function addAccessCommands(program: Command, leaf: Leaf, terminal: Termin
     .option('--client <name>', 'a client; repeat it', collect)
     .option('--out <directory>', 'where the files go', 'certificates')
     .option('--days <n>', 'how long the certificates are valid', wholeNumber(1, 3_650), 365)
-    .action(async (options) =>
-      (await import('../commands/certificates-command.ts')).createCertificates(terminal, options),
-    );
+    .action(run(() => import('../commands/certificates-command.ts'), 'createCertificates'));
   withRights(leaf(certificates, 'allow', 'Give rights to the client certificates with a name.')).action(
-    async (options) => (await commands()).allowCertificate(terminal, options),
+    run(commands, 'allowCertificate'),
   );
   for (const parent of [token, certificates]) {
-    leaf(parent, 'list', 'List all identities with their rights and limits.').action(async (options) =>
-      (await commands()).listIdentities(terminal, options),
+    leaf(parent, 'list', 'List all identities with their rights and limits.').action(
+      run(commands, 'listIdentities'),
     );
     leaf(parent, 'revoke <name>', 'Remove an identity, and close its connections.').action(
-      async (name, options) => (await commands()).revokeIdentity(terminal, name, options),
+      run(commands, 'revokeIdentity'),
     );
   }
-  leaf(program, 'whoami', 'Show your own name and rights.').action(async (options) =>
-    (await commands()).describeCaller(terminal, options),
-  );
-  leaf(program, 'audit', 'List administrative actions and refused access.')
+  leaf(root, 'whoami', 'Show your own name and rights.').action(run(commands, 'describeCaller'));
+  leaf(root, 'audit', 'List administrative actions and refused access.')
     .option('--who <name>', 'only those of this identity')
     .option('--actions', 'only administrative actions')
     .option('--refused', 'only refused access')
     .option('--limit <n>', 'number of events to show', wholeNumber(1, 4_000), 100)
-    .action(async (options) => (await commands()).listAuditEvents(terminal, options));
+    .action(run(commands, 'listAuditEvents'));
 }
 
 const withRights = (command: Command): Command =>

@@ -1,29 +1,20 @@
 /** The commands `backup …`, with their options. */
-import type { Command } from 'commander';
-import type { Leaf } from '../options/usage.ts';
-import type { Terminal } from '../output/terminal.ts';
+import type { CommandLine } from './command-line.ts';
 
 const commands = () => import('../commands/backup-command.ts');
 const JSON_OPTION = ['--json', 'print the result as JSON'] as const;
 
 /** Adds the commands to the program. */
-export function addBackupCommands(
-  program: Command,
-  leaf: Leaf,
-  terminal: Terminal,
-  failed: (ok: boolean) => void,
-): void {
-  const backup = program.command('backup').description('Back a cluster up, and restore it.');
+export function addBackupCommands({ root, leaf, run }: CommandLine): void {
+  const backup = root.command('backup').description('Back a cluster up, and restore it.');
   leaf(backup, 'create <directory>', 'Copy a running cluster. A second run adds what is new.').action(
-    async (directory, options) => (await commands()).create(terminal, directory, options),
+    run(commands, 'create'),
   );
   backup
     .command('verify <directory>')
     .description('Read a whole backup, and list its topics (if it is damaged: exit code 1).')
     .option(...JSON_OPTION)
-    .action(async (directory, options) =>
-      failed(await (await commands()).verify(terminal, directory, options)),
-    );
+    .action(run(commands, 'verify'));
   backup
     .command('restore <directory>')
     .description('Write the data of a new node. Do it for each node, before its first start.')
@@ -34,5 +25,5 @@ export function addBackupCommands(
       name,
     ])
     .option(...JSON_OPTION)
-    .action(async (directory, options) => (await commands()).restore(terminal, directory, options));
+    .action(run(commands, 'restore'));
 }

@@ -1,6 +1,6 @@
 /** Completes commands and options in shells. */
 import { Argument, type Command } from 'commander';
-import type { Terminal } from '../output/terminal.ts';
+import type { CommandLine } from './command-line.ts';
 
 /**
  * What each shell does when somebody presses the tabulator. It passes the words that are typed, the
@@ -22,7 +22,7 @@ compdef _seriatim seriatim
 } as const;
 
 /** Adds `completion`, which prints a shell's script, and `complete`, which that script calls. */
-export function addCompletion(root: Command, terminal: Terminal): void {
+export function addCompletion({ root, terminal }: CommandLine): void {
   const usage = 'Print a script that completes commands:\neval "$(seriatim completion bash)"';
   root
     .command('completion')
@@ -43,7 +43,7 @@ export function addCompletion(root: Command, terminal: Terminal): void {
     });
 }
 
-/** The words that may stand in place of the last one. */
+/** The words that can complete the last one. */
 function completions(root: Command, words: readonly string[]): readonly string[] {
   const begun = words.at(-1) ?? '';
   let command = root;

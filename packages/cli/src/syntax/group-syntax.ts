@@ -1,51 +1,42 @@
 /** The commands `group …`, `repair …` and `doctor`, with their arguments and options. */
-import { type Command, Option } from 'commander';
-import { type Leaf, UsageError, WHY, wholeNumber } from '../options/usage.ts';
-import type { Terminal } from '../output/terminal.ts';
+import { Option } from 'commander';
+import { UsageError, WHY, wholeNumber } from '../options/usage.ts';
+import type { CommandLine } from './command-line.ts';
 
 const commands = () => import('../commands/group-command.ts');
+const subscriptions = () => import('../commands/subscription-command.ts');
 const repairs = () => import('../commands/repair-command.ts');
 const rate = (text: string): number => wholeNumber(1, 1_000)(text.replace(/\/s$/, ''));
 
 /** Adds the commands `group …` to the program. */
-export function addGroupCommands(
-  program: Command,
-  leaf: Leaf,
-  terminal: Terminal,
-  failed: (ok: boolean) => void,
-): void {
-  const root = program
+export function addGroupCommands({ root, leaf, run }: CommandLine): void {
+  const parent = root
     .command('group')
     .description('Inspect and repair message groups in a subscription.')
-    // With their arguments, the commands would not leave room for what they do.
-    .configureHelp({ ...program.configureHelp(), subcommandTerm: (command) => command.name() });
+    // With their arguments, the commands would not leave space for what they do.
+    .configureHelp({ ...root.configureHelp(), subcommandTerm: (command) => command.name() });
   leaf(
-    root,
+    parent,
     'explain <topic> <subscription> <group>',
     'Show the state of a group, and what happens next.',
-  ).action(async (topic, subscription, group, options) =>
-    (await commands()).explainGroup(terminal, { topic, subscription, group }, options),
-  );
-  leaf(root, 'list <topic> <subscription>', 'List the groups with the most messages that wait.')
+  ).action(run(commands, 'explainGroup'));
+  leaf(parent, 'list <topic> <subscription>', 'List the groups with the most messages that wait.')
     .option('--top <n>', 'number of groups to show', wholeNumber(1, 1000), 100)
-    .action(async (topic, name, options) =>
-      (await import('../commands/subscription-command.ts')).listGroups(terminal, { topic, name }, options),
-    );
-  leaf(root, 'parked <topic> <subscription>', 'List the groups that wait for an operator.').action(
-    async (topic, subscription, options) =>
-      (await commands()).parkedGroups(terminal, { topic, subscription }, options),
+    .action(run(subscriptions, 'listGroups', ({ subscription }) => ({ name: subscription })));
+  leaf(parent, 'parked <topic> <subscription>', 'List the groups that wait for an operator.').action(
+    run(commands, 'parkedGroups'),
   );
-  leaf(root, 'causes <topic> <subscription>', 'Show why groups are parked.').action(
-    async (topic, subscription, options) =>
-      (await repairs()).listCauses(terminal, { topic, subscription }, options),
+  leaf(parent, 'causes <topic> <subscription>', 'Show why groups are parked.').action(
+    run(repairs, 'listCauses'),
   );
-  leaf(root, 'rewind <topic> <subscription> <group> <sequence>', 'Deliver a group again from a sequence on.')
+  leaf(
+    parent,
+    'rewind <topic> <subscription> <group> <sequence>',
+    'Deliver a group again from a sequence on.',
+  )
     .option(...WHY)
-    .action(async (topic, subscription, group, sequence, options) => {
-      const place = { topic, subscription, group, sequence: wholeNumber(1)(sequence) };
-      return (await commands()).rewindGroup(terminal, place, options);
-    });
-  leaf(root, 'resolve <topic> <subscription> [group]', 'Let parked groups continue.')
+    .action(run(commands, 'rewindGroup', ({ sequence }) => ({ sequence: wholeNumber(1)(sequence) })));
+  leaf(parent, 'resolve <topic> <subscription> [group]', 'Let parked groups continue.')
     .option('--retry', 'deliver the failed message again')
     .option('--all', 'retry all parked groups (needs --retry)')
     .option('--skip', 'leave the failed message out, and continue')
@@ -61,42 +52,30 @@ export function addGroupCommands(
     .option('--detach', "with --cause: don't wait for the end")
     .option('--head <sequence>', 'only if the failed message has this sequence', wholeNumber(1))
     .option(...WHY)
-    .action(async (topic, subscription, group, options) => {
+    .action(function (_topic, _subscription, group, options) {
       if ([group, options.all, options.cause].filter((given) => given !== undefined).length !== 1)
         throw new UsageError('give either a group or --all or --cause');
-      if (options.cause !== undefined)
-        return failed(await (await repairs()).repairCause(terminal, { topic, subscription }, options));
+      if (options.cause !== undefined) return run(repairs, 'repairCause').call(this);
       if ((options.trial ?? options.rate ?? options.detach) !== undefined)
         throw new UsageError('--trial, --rate and --detach need --cause');
-      if (group === undefined)
-        return (await commands()).retryAllGroups(terminal, { topic, subscription }, options);
-      return (await commands()).resolveGroup(terminal, { topic, subscription, group }, options);
+      return run(commands, group === undefined ? 'retryAllGroups' : 'resolveGroup').call(this);
     });
 }
 
 /** Adds the commands `repair …` and `doctor` to the program. */
-export function addRepairCommands(
-  program: Command,
-  leaf: Leaf,
-  terminal: Terminal,
-  failed: (ok: boolean) => void,
-): void {
-  const root = program.command('repair').description('Follow what `group resolve --cause` has started.');
-  leaf(root, 'list', 'Show how far the repairs are.').action(async (options) =>
-    (await repairs()).listRepairs(terminal, options),
-  );
+export function addRepairCommands({ root, leaf, run }: CommandLine): void {
+  const parent = root.command('repair').description('Follow what `group resolve --cause` has started.');
+  leaf(parent, 'list', 'Show how far the repairs are.').action(run(repairs, 'listRepairs'));
   for (const [name, state, description] of [
     ['pause', 'paused', 'Resolve no more groups for now.'],
     ['continue', 'running', 'Go on after a pause.'],
     ['cancel', 'cancelled', 'End a repair. Its remaining groups stay parked.'],
   ] as const) {
-    leaf(root, `${name} <id>`, description)
+    leaf(parent, `${name} <id>`, description)
       .option(...WHY)
-      .action(async (id, options) =>
-        (await repairs()).controlRepair(terminal, wholeNumber(1)(id), state, options),
-      );
+      .action(run(repairs, 'controlRepair', ({ id }) => ({ id: wholeNumber(1)(id), state })));
   }
-  leaf(program, 'doctor', 'Say what is wrong and what to do (if anything: exit code 1).').action(
-    async (options) => failed(await (await repairs()).doctor(terminal, options)),
+  leaf(root, 'doctor', 'Say what is wrong and what to do (if anything: exit code 1).').action(
+    run(repairs, 'doctor'),
   );
 }

@@ -1,8 +1,7 @@
 /** The commands that send and receive messages, with their arguments and options. */
-import type { Command } from 'commander';
 import { PLACES, placeOf } from '../options/place.ts';
-import { duration, type Leaf, wholeNumber } from '../options/usage.ts';
-import type { Terminal } from '../output/terminal.ts';
+import { duration, wholeNumber } from '../options/usage.ts';
+import type { CommandLine } from './command-line.ts';
 
 const LINES = `
 Each line has partition, offset, group, sequence, timestamp, key and value, and
@@ -10,13 +9,9 @@ headers if the message has any. With consume it also has attempt and token.
 Headers are a list of {"name", "value"} in their order. If a key or value is not
 UTF-8, the line has keyBase64 or valueBase64 instead.`;
 
-/** Adds `produce`, `read`, `consume` and `bench`. They tell `failed` whether all went well. */
-export function addMessageCommands(
-  root: Command,
-  leaf: Leaf,
-  terminal: Terminal,
-  failed: (ok: boolean) => void,
-): void {
+/** Adds `produce`, `read`, `consume` and `bench`. */
+export function addMessageCommands(line: CommandLine): void {
+  const { root, leaf, run } = line;
   leaf(root, 'produce <topic>', 'Send a message, or each line of a file as a message.')
     .option('--group <group>', 'message group of the message')
     .option('--value <text>', 'content of the message')
@@ -24,9 +19,7 @@ export function addMessageCommands(
     .option('--file <file>', 'NDJSON file, may be .gz; - is standard input')
     .option('--group-field <name>', "with --file: the JSON field that has the line's message group")
     .option('--failed <file>', 'with --file: write the lines that failed to this file, to send them again')
-    .action(async (topic, options) =>
-      failed(await (await import('../commands/produce-command.ts')).produce(terminal, topic, options)),
-    );
+    .action(run(() => import('../commands/produce-command.ts'), 'produce'));
   leaf(root, 'read <topic>', 'Print stored messages as NDJSON.')
     .addHelpText('after', LINES)
     .option('--partition <n>', 'only this partition', wholeNumber(0))
@@ -34,9 +27,7 @@ export function addMessageCommands(
     .option('--from <place>', `${PLACES}; an offset needs --partition`, placeOf, 'earliest')
     .option('--until-end', 'stop at the end instead of waiting for more', false)
     .option('--limit <n>', 'stop after this many messages', wholeNumber(1))
-    .action(async (topic, options) =>
-      (await import('../commands/read-command.ts')).read(terminal, topic, options),
-    );
+    .action(run(() => import('../commands/read-command.ts'), 'read'));
   leaf(root, 'consume <topic>', 'Print the messages of a subscription as NDJSON, and acknowledge each one.')
     .addHelpText('after', LINES)
     .requiredOption('--subscription <name>', 'an existing subscription; its consumers share the messages')
@@ -47,13 +38,11 @@ export function addMessageCommands(
       duration,
     )
     .option('--max <n>', 'stop after this many messages', wholeNumber(1))
-    .action(async (topic, options) =>
-      (await import('../commands/consume-command.ts')).consume(terminal, topic, options),
-    );
-  addBench(root, leaf, terminal, failed);
+    .action(run(() => import('../commands/consume-command.ts'), 'consume'));
+  addBench(line);
 }
 
-function addBench(root: Command, leaf: Leaf, terminal: Terminal, failed: (ok: boolean) => void): void {
+function addBench({ root, leaf, run }: CommandLine): void {
   leaf(root, 'bench', 'Produce, read back, check the order of every group, and measure.')
     .option(
       '--messages <n>',
@@ -94,7 +83,5 @@ function addBench(root: Command, leaf: Leaf, terminal: Terminal, failed: (ok: bo
       '--compare <directory>',
       'measure this clone and another one in turns; each gets a new cluster in $TMPDIR',
     )
-    .action(async (options) =>
-      failed(await (await import('../bench/bench-command.ts')).bench(terminal, options)),
-    );
+    .action(run(() => import('../bench/bench-command.ts'), 'bench'));
 }

@@ -1,11 +1,11 @@
 /** The command `sqs`, with its options. */
-import { type Command, InvalidArgumentError } from 'commander';
-import { duration, type Leaf, wholeNumber } from '../options/usage.ts';
-import type { Terminal } from '../output/terminal.ts';
+import { InvalidArgumentError } from 'commander';
+import { duration, wholeNumber } from '../options/usage.ts';
+import type { CommandLine } from './command-line.ts';
 
 /** Adds the command to the program. */
-export function addSqsCommand(program: Command, leaf: Leaf, terminal: Terminal): void {
-  leaf(program, 'sqs', 'Run an endpoint for SQS FIFO clients, until Ctrl-C or SIGTERM.')
+export function addSqsCommand({ root, leaf, run }: CommandLine): void {
+  leaf(root, 'sqs', 'Run an endpoint for SQS FIFO clients, until Ctrl-C or SIGTERM.')
     .option('--port <port>', 'port for SQS clients; 0: any free one', wholeNumber(0, 65_535), 9324)
     .option('--host <address>', 'address to listen on', '127.0.0.1')
     .option('--access-keys <file>', 'accept only these keys: JSON such as {"ID": "SECRET"}')
@@ -14,9 +14,7 @@ export function addSqsCommand(program: Command, leaf: Leaf, terminal: Terminal):
     .option('--insecure', 'listen beyond this machine without access keys or HTTPS')
     .option('--drain <time>', 'at the end, wait this long for messages in flight (default: 5s)', duration)
     .option('--limit <name=n>', 'change a limit, such as openQueuesMax=500; repeat it', withLimit)
-    .action(async (options) =>
-      (await import('../commands/sqs-command.ts')).runSqsEndpoint(terminal, options),
-    );
+    .action(run(() => import('../commands/sqs-command.ts'), 'runSqsEndpoint'));
 }
 
 function withLimit(text: string, earlier: Readonly<Record<string, number>> = {}): Record<string, number> {

@@ -4,8 +4,9 @@ import { SUBSCRIPTION_SETTINGS, type SubscriptionSetting } from '@seriatim/proto
 import { type Command, InvalidArgumentError } from 'commander';
 import { PLACES, placeOf } from '../options/place.ts';
 import { addSettings } from '../options/setting-options.ts';
-import { type Leaf, WHY, wholeNumber } from '../options/usage.ts';
-import { type Terminal, YES } from '../output/terminal.ts';
+import { WHY, wholeNumber } from '../options/usage.ts';
+import { YES } from '../output/terminal.ts';
+import type { CommandLine } from './command-line.ts';
 
 const LAG_WORDS = `
 Words in the tables:
@@ -17,28 +18,22 @@ Words in the tables:
 const commands = () => import('../commands/subscription-command.ts');
 
 /** Adds the commands `subscription …` to the program. */
-export function addSubscriptionCommands(root: Command, leaf: Leaf, terminal: Terminal): void {
-  const subscription = root
+export function addSubscriptionCommands(line: CommandLine): void {
+  const subscription = line.root
     .command('subscription')
     .description('Manage subscriptions: durable positions in a topic that consumers share.');
-  addDefinitions(subscription, leaf, terminal);
-  addPositions(subscription, leaf, terminal);
+  addDefinitions(line, subscription);
+  addPositions(line, subscription);
 }
 
-function addDefinitions(subscription: Command, leaf: Leaf, terminal: Terminal): void {
+function addDefinitions({ leaf, run, terminal }: CommandLine, subscription: Command): void {
   const create = leaf(
     subscription,
     'create <topic> <name>',
     'Create a subscription, and wait until each partition has stored its start.',
   ).option('--from <place>', PLACES, placeOf, 'earliest');
   const settings = addSettings(create, SUBSCRIPTION_SETTINGS, terminal);
-  create.action(async (topic, name, options) =>
-    (await commands()).createSubscription(
-      terminal,
-      { topic, name, start: options.from, ...changesOf(settings()) },
-      options,
-    ),
-  );
+  create.action(run(commands, 'createSubscription', () => ({ settings: changesOf(settings()) })));
   const alter = leaf(
     subscription,
     'alter <topic> <name>',
@@ -49,22 +44,16 @@ function addDefinitions(subscription: Command, leaf: Leaf, terminal: Terminal): 
     .option('--no-retain-unread', 'let retention remove messages that are not settled')
     .option(...YES)
     .option(...WHY)
-    .action(async (topic, name, options) =>
-      (await commands()).alterSubscription(terminal, { topic, name, changes: changesOf(changes()) }, options),
-    );
+    .action(run(commands, 'alterSubscription', () => ({ changes: changesOf(changes()) })));
   leaf(subscription, 'list [topic]', 'List the subscriptions of a topic, or all.').action(
-    async (topic, options) => (await commands()).listSubscriptions(terminal, topic, options),
+    run(commands, 'listSubscriptions'),
   );
   leaf(subscription, 'describe <topic> <name>', 'Show the settings, the lag, and the groups that lag most.')
     .option('--top <n>', 'number of groups to show', wholeNumber(0, 1000), 10)
-    .action(async (topic, name, options) =>
-      (await commands()).describeSubscription(terminal, { topic, name }, options),
-    );
+    .action(run(commands, 'describeSubscription'));
   leaf(subscription, 'delete <topic> <name>', 'Delete a subscription with its progress.')
     .option(...YES)
-    .action(async (topic, name, options) =>
-      (await commands()).deleteSubscription(terminal, topic, name, options),
-    );
+    .action(run(commands, 'deleteSubscription'));
   leaf(
     subscription,
     'actions <topic> <name>',
@@ -72,9 +61,7 @@ function addDefinitions(subscription: Command, leaf: Leaf, terminal: Terminal): 
   )
     .option('--group <group>', 'only actions on this group', groupName)
     .option('--limit <n>', 'number of actions to show', wholeNumber(1, 1000), 100)
-    .action(async (topic, name, options) =>
-      (await commands()).subscriptionActions(terminal, { topic, name }, options),
-    );
+    .action(run(commands, 'subscriptionActions'));
 }
 
 /** Gives settings the names that the client has for them: `leaseMs` is `leaseMilliseconds`. */
@@ -84,15 +71,13 @@ function changesOf(settings: Partial<Record<SubscriptionSetting, unknown>>): Sub
   );
 }
 
-function addPositions(subscription: Command, leaf: Leaf, terminal: Terminal): void {
+function addPositions({ leaf, run }: CommandLine, subscription: Command): void {
   leaf(subscription, 'lag <topic> <name>', 'Show the lag of each partition, and the groups that lag most.')
     .addHelpText('after', LAG_WORDS)
     .option('--top <n>', 'number of groups to show', wholeNumber(0, 1000), 10)
-    .action(async (topic, name, options) =>
-      (await commands()).subscriptionLag(terminal, { topic, name }, options),
-    );
+    .action(run(commands, 'subscriptionLag'));
   leaf(subscription, 'consumers <topic> <name>', 'List the consumers that are attached.').action(
-    async (topic, name, options) => (await commands()).listConsumers(terminal, { topic, name }, options),
+    run(commands, 'listConsumers'),
   );
   leaf(
     subscription,
@@ -102,9 +87,7 @@ function addPositions(subscription: Command, leaf: Leaf, terminal: Terminal): vo
     .requiredOption('--from <place>', PLACES, placeOf)
     .option('--dry-run', 'only show what would be delivered again or skipped', false)
     .option(...WHY)
-    .action(async (topic, name, options) =>
-      (await commands()).resetSubscription(terminal, { topic, name, from: options.from }, options),
-    );
+    .action(run(commands, 'resetSubscription'));
   for (const [command, paused, text] of [
     ['pause', true, 'Stop delivery; consumers may still settle the messages that they hold.'],
     ['resume', false, 'End a pause.'],
@@ -112,9 +95,7 @@ function addPositions(subscription: Command, leaf: Leaf, terminal: Terminal): vo
     leaf(subscription, `${command} <topic> <name>`, text)
       .option('--group <group>', 'only this group', groupName)
       .option(...WHY)
-      .action(async (topic, name, options) =>
-        (await commands()).pauseSubscription(terminal, { topic, name, paused }, options),
-      );
+      .action(run(commands, 'pauseSubscription', () => ({ paused })));
   }
 }
 
