@@ -59,7 +59,7 @@ export function toServiceError(error: unknown): GrpcFailure {
  * newer node.
  */
 const BY_STATUS: Readonly<Partial<Record<status, ErrorCode>>> = {
-  [status.CANCELLED]: 'SHUTTING_DOWN', // forceShutdown of a draining node
+  [status.CANCELLED]: 'SHUTTING_DOWN', // forceShutdown of a node that shuts down
   [status.UNAVAILABLE]: 'PEER_UNREACHABLE',
   [status.DEADLINE_EXCEEDED]: 'DEADLINE',
   [status.RESOURCE_EXHAUSTED]: 'OVERLOADED', // ENHANCE_YOUR_CALM, or the rate limit of a proxy

@@ -59,7 +59,7 @@ export class GroupSlots {
     return this.#hashes.byteLength + this.#slots.byteLength + (this.#old?.byteLength ?? 0);
   }
 
-  /** Allocates space for `count` numbers in an empty table, so that it need not grow step by step. */
+  /** Sizes an empty table for `count` numbers, so that it need not grow step by step. */
   reserve(count: number): void {
     if (this.#size > 0) return;
     let slots = SLOTS_MIN;

@@ -78,7 +78,7 @@ export class GroupTable<C extends Columns> {
     return number;
   }
 
-  /** Allocates space for `groups` groups in an empty table, so that it need not grow while it fills. */
+  /** Sizes an empty table for `groups` groups, so that it need not grow while it fills. */
   reserve(groups: number): void {
     this.#keys.reserve(groups);
   }

@@ -9,7 +9,7 @@ import { DONE, type Done, type GroupColumns, type Refused, refused } from '../mo
  * Gives a route to each group that has none. Its epoch is the log index of this command, so it
  * rises with each new assignment.
  *
- * @returns `assigned` new routes; `full`: groups left out because their topic is at its `groupsMax`.
+ * @returns `assigned`: new routes. `full`: groups left out because their topic is at `groupsMax`.
  */
 export function assignRoutes(
   tables: MetaTables,
