@@ -19,7 +19,8 @@ const commands = blocks('')
   .map((block) => [...block.matchAll(/^npx seriatim ([^#\n]+)/gm)].map((match) => match[1]?.trim() ?? ''))
   .filter((block) => block.length > 0)
   .map((block) => block.map((text) => text.split(/\s+/)));
-const [works = '', fails = ''] = blocks('ts');
+const [resolving, storing, watching] = commands;
+const [works = '', fails = ''] = blocks('js');
 
 let cluster: ProcessCluster;
 beforeAll(async () => {
@@ -38,8 +39,8 @@ async function typed(block: readonly (readonly string[])[] | undefined): Promise
 }
 
 /**
- * Runs a program from the clone's top, at this cluster's addresses. Sends SIGTERM once `isDone`.
- * Returns what it printed, without its error output.
+ * Runs a program from the clone's top, at this cluster's addresses. Sends SIGINT once `isDone`.
+ * Returns what it printed, without its error output, and its exit code.
  */
 async function program(code: string, isDone: (output: string) => boolean | Promise<boolean>, env = {}) {
   const addresses = cluster.endpoints.map((endpoint) => `'${endpoint}'`).join(', ');
@@ -56,41 +57,41 @@ async function program(code: string, isDone: (output: string) => boolean | Promi
   });
   try {
     await until('what the program prints', 60_000, () => child.exitCode !== null || isDone(output));
-    child.kill('SIGTERM');
+    child.kill('SIGINT');
     await ended;
-    return output;
+    return { output, code: child.exitCode };
   } finally {
     child.kill('SIGKILL');
   }
 }
 
 it('stores and reads orders on the command line', async () => {
-  expect(await typed(commands[0])).toContain('order-17');
-  expect(await typed(commands[0])).toContain('order-17');
+  expect(await typed(storing)).toContain('order-17');
+  expect(await typed(storing)).toContain('order-17');
 });
 
 it('sends and handles messages, each time it is started', async () => {
   const first = await program(works, (output) => output.includes('paid'));
-  expect(first).toBe('order-17 1 created\norder-17 2 paid\n');
+  expect(first).toEqual({ output: 'order-17 1 created\norder-17 2 paid\n', code: 0 });
   const second = await program(works, (output) => output.includes('paid'));
-  expect(second).toBe('order-17 3 created\norder-17 4 paid\n');
+  expect(second).toEqual({ output: 'order-17 3 created\norder-17 4 paid\n', code: 0 });
 });
 
 it('parks an order that fails, explains it, and goes on in order', async () => {
-  const [parked = []] = commands[1] ?? [];
+  const [parked = []] = resolving ?? [];
   const isParked = async (): Promise<boolean> =>
     (await seriatim(cluster.endpoints, ...parked, '--json')).stdout.includes('order-1');
   const failing = await program(fails, isParked);
-  expect(failing).toBe('order-2 created\norder-2 paid\norder-2 shipped\n');
+  expect(failing.output).toBe('order-2 created\norder-2 paid\norder-2 shipped\n');
   expect(await typed([['status', '--wait']])).toContain('1 group parked');
-  expect(await typed(commands[1])).toContain('no such customer');
-  const mended = await program(fails, (output) => output.includes('order-1 shipped'), { FIXED: '1' });
-  const ofFirst = mended.split('\n').filter((line) => line.startsWith('order-1'));
+  expect(await typed(resolving)).toContain('no such customer');
+  const fixed = await program(fails, (output) => output.includes('order-1 shipped'), { FIXED: '1' });
+  const ofFirst = fixed.output.split('\n').filter((line) => line.startsWith('order-1'));
   expect(ofFirst.slice(0, 3)).toEqual(['order-1 created', 'order-1 paid', 'order-1 shipped']);
 });
 
 it('shows how the cluster is', async () => {
   await typed([['status', '--wait']]);
-  expect(await typed(commands[2])).toContain('sales');
+  expect(await typed(watching)).toContain('sales');
   expect(commands).toHaveLength(3);
 });

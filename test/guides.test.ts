@@ -1,0 +1,178 @@
+/** The README and the pages for application authors say what the client does. */
+import { existsSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { DEFAULT_CONSUMER_CONFIG, DEFAULT_PRODUCER_CONFIG } from '@seriatim/client';
+import { DEFAULT_TOPIC_SETTINGS, timeOption } from '@seriatim/protocol';
+import { TestBroker } from '@seriatim/testing';
+import ts from 'typescript-oldest';
+import { describe, expect, it } from 'vitest';
+import { repository, sourceFiles } from './support/source-files.ts';
+
+const PAGE_BYTES_MAX = 10_000;
+const GUIDES = ['README.md', ...sourceFiles('docs/guides', ['.md']).map(({ path }) => path)];
+const PAGES = [
+  ...GUIDES,
+  'docs/reference/client.md',
+  ...['dispatcher', 'leases', 'fairness'].map((name) => `docs/internals/${name}.md`),
+];
+
+/** The anchors of the releases c67531c and 22d8508. Links from outside may still name them. */
+const RELEASED_ANCHORS: Readonly<Record<string, string>> = {
+  'README.md':
+    'seriatim try-it how-it-fits-together use-it measured limits-honestly more start-a-cluster use-it-in-your-project when-a-message-fails test-your-code operate-it limits',
+  'docs/client.md':
+    'client-guide sending handling typed-topics when-nodes-come-and-go from-bullmq-or-sqs-fifo',
+  'docs/subscriptions.md':
+    'subscriptions in-short states-of-a-group what-is-replicated how-the-dispatcher-works what-a-consumer-takes settling after-a-change-of-leader when-a-consumer-crashes when-a-message-keeps-failing retention create-reset-delete actions-on-one-group how-it-is-checked',
+  'docs/python.md':
+    'python a-secured-cluster traces from-sqs-fifo limits-of-this-example a-message-can-come-twice',
+  'docs/recipes.md':
+    'recipes transactional-outbox-with-postgres a-nestjs-module graceful-shutdown moving-from-bullmq moving-from-sqs',
+  'docs/opentelemetry.md': 'opentelemetry spans metrics loops headers if-tracing-fails',
+  'docs/test-broker.md': 'the-test-broker time faults questions what-differs-from-a-cluster',
+  'docs/sqs.md':
+    'your-sqs-code-runs-unchanged what-is-what a-failing-message when-a-message-comes-twice other-differences running-it how-it-is-checked',
+};
+
+/** What a sample may use without declaring it. */
+const SAMPLE_CONTEXT = `
+  const cluster: import('@seriatim/client').Cluster;
+  const producer: import('@seriatim/client').OrderedProducer;
+  const consumer: import('@seriatim/client').Consumer;
+  const subscriptions: typeof cluster.admin.subscriptions;
+  const broker: import('@seriatim/testing').TestBroker;
+  const Cluster: typeof import('@seriatim/client').Cluster;
+  const TestBroker: typeof import('@seriatim/testing').TestBroker;
+  const tracer: import('@opentelemetry/api').Tracer;
+  const bill: Application, book: Application, startMyService: Application;
+  type Application = (...given: unknown[]) => Promise<void>;
+`;
+
+const page = (path: string): string => readFileSync(join(repository, path), 'utf8');
+const matches = (text: string, pattern: RegExp): string[] =>
+  [...text.matchAll(pattern)].map((match) => match[1] ?? '');
+const prose = (path: string): string => page(path).replace(/^```.*?^```$/gms, '');
+
+function anchorsOf(path: string): string[] {
+  const headings = matches(prose(path), /^#+ (.*)$/gm);
+  return [
+    ...headings.map((text) =>
+      text
+        .toLowerCase()
+        .replace(/[^\w -]/g, '')
+        .replaceAll(' ', '-'),
+    ),
+    ...matches(page(path), /<a id="([^"]+)">/g),
+  ];
+}
+
+/** The first two cells of each table row under a heading, without backticks. */
+function tableUnder(path: string, heading: string): Record<string, string> {
+  const section =
+    page(path)
+      .split(/^#+ /m)
+      .find((text) => text.startsWith(`${heading}\n`)) ?? '';
+  const rows = section.replaceAll('`', '').matchAll(/^\| ([a-z]\w*) \| (.*?) \|/gm);
+  return Object.fromEntries([...rows].map(([, name, value]) => [name, value]));
+}
+
+/** Defaults as the reference writes them: a duration has its short name and a unit. */
+function asDocumented(defaults: object): Record<string, string> {
+  return Object.fromEntries(
+    Object.entries(defaults).map(([name, value]) => {
+      const short = name.replace(/(Milliseconds|Ms)$/, '');
+      return [short, short === name ? `${value}` : timeOption(value)];
+    }),
+  );
+}
+
+describe('a page', () => {
+  it.each(PAGES)('%s is short enough to read at once', (path) => {
+    expect(Buffer.byteLength(page(path))).toBeLessThan(PAGE_BYTES_MAX);
+  });
+
+  it.each([...new Set([...PAGES, 'CHANGELOG.md', ...Object.keys(RELEASED_ANCHORS)])])(
+    '%s links to files and sections that exist',
+    (path) => {
+      const broken = matches(prose(path), /\]\((?![a-z]+:)([^)]+)\)/g).filter((link) => {
+        const [file = '', anchor] = link.split('#');
+        const target = file === '' ? path : join(dirname(path), file);
+        if (!existsSync(join(repository, target))) return true;
+        return anchor !== undefined && !anchorsOf(target).includes(anchor);
+      });
+      expect(broken).toEqual([]);
+    },
+  );
+
+  it.each(Object.entries(RELEASED_ANCHORS))('%s keeps its released anchors', (path, anchors) => {
+    expect(anchorsOf(path)).toEqual(expect.arrayContaining(anchors.split(' ')));
+  });
+});
+
+describe('the guides', () => {
+  it('and the examples get all their clients from a Cluster', () => {
+    const files = [...GUIDES, ...sourceFiles('examples', ['.mjs', '.ts']).map(({ path }) => path)];
+    const oldForm = /new (\w*Admin|RepairDesk|OrderedProducer|PartitionProducer|Reader|Consumer)\(/;
+    expect(files.filter((path) => oldForm.test(page(path)))).toEqual([]);
+  });
+
+  it('list exactly the administrative calls', async () => {
+    await using broker = await TestBroker.start();
+    const calls = Object.entries(broker.cluster.admin).map(([name, verbs]) => [
+      name,
+      Object.keys(verbs).join(', '),
+    ]);
+    const documented = tableUnder('docs/guides/administration.md', 'Administration');
+    expect(documented).toEqual(Object.fromEntries(calls));
+  });
+
+  it('have TypeScript samples that compile', { timeout: 60_000 }, () => {
+    const samples = new Map([
+      [join(repository, 'sample-context.ts'), `export {}; declare global {${SAMPLE_CONTEXT}}`],
+    ]);
+    for (const path of GUIDES) {
+      for (const [index, code] of matches(page(path), /^```ts\n(.*?)^```$/gms).entries())
+        samples.set(join(repository, `${path}.${index}.ts`), `${code}export {};`);
+    }
+    const options: ts.CompilerOptions = {
+      strict: true,
+      noEmit: true,
+      target: ts.ScriptTarget.ESNext,
+      module: ts.ModuleKind.NodeNext,
+      types: ['node'],
+      typeRoots: [join(repository, 'node_modules/@types')],
+    };
+    const host = ts.createCompilerHost(options);
+    host.readFile = (path) => samples.get(path) ?? ts.sys.readFile(path);
+    const program = ts.createProgram([...samples.keys()], options, host);
+    const problems = [...samples.keys()].flatMap((path) => {
+      const file = program.getSourceFile(path);
+      return [...program.getSyntacticDiagnostics(file), ...program.getSemanticDiagnostics(file)];
+    });
+    expect(samples.size).toBeGreaterThan(20);
+    expect(ts.formatDiagnostics(problems, host)).toBe('');
+  });
+});
+
+describe('the client reference', () => {
+  const reference = 'docs/reference/client.md';
+
+  it('has exactly the defaults of producers and consumers', () => {
+    expect(tableUnder(reference, 'Producer')).toEqual(asDocumented(DEFAULT_PRODUCER_CONFIG));
+    expect(tableUnder(reference, 'Consumer')).toEqual(asDocumented(DEFAULT_CONSUMER_CONFIG));
+  });
+
+  it('has the defaults of topics and subscriptions', async () => {
+    await using broker = await TestBroker.start();
+    const { partitions } = await broker.cluster.admin.topics.create({ name: 't' });
+    expect(tableUnder(reference, 'Topic')).toMatchObject(
+      asDocumented({ partitions, ...DEFAULT_TOPIC_SETTINGS }),
+    );
+    const created = await broker.cluster.admin.subscriptions.create({ topic: 't', name: 's' });
+    const documented = tableUnder(reference, 'Subscription');
+    expect(Object.keys(documented)).toHaveLength(8);
+    expect(asDocumented({ ...created, deadLetterTopic: created.deadLetterTopic || 'none' })).toMatchObject(
+      documented,
+    );
+  });
+});
