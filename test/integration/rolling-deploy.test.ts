@@ -14,9 +14,7 @@ it('replaces workers, some of them slow, without handling a message twice', asyn
     workers: 4,
     steps: 2,
     slowWorkers: 1,
-    // The limit below holds only while a quick worker has credit left. Otherwise the slow worker
-    // gets a quiet group, and keeps it for one handler time. A higher rate makes that more likely.
-    messagesPerSecond: 30,
+    messagesPerSecond: 100,
     messagesMin: 200,
     groups: 60,
   };

@@ -21,6 +21,9 @@ import type { CreditAccount } from './credit.ts';
 import type { Failure, Lease } from './lease.ts';
 import { detailedReasonOf, extension, NACK_OPTIONS } from './settlement-input.ts';
 
+/** A quiet group waits this long for a handler. Then other consumers get a chance to take it. */
+const QUIET_KEPT_MILLISECONDS = 300;
+
 /** Tells tracing tools of each settlement. */
 export const settleChannel: TypedChannel<'seriatim:settle:start'> = tracingChannel('seriatim:settle:start');
 const settleEndChannel = tracingChannel('seriatim:settle:end');
@@ -84,9 +87,9 @@ export class DeliveredRun {
   }
 
   /** It goes before the runs of busy groups, and uses reserved credit while it waits. */
-  goFirst(): void {
+  goFirst(now: number): void {
     this.#first = true;
-    this.lease.kept = true;
+    this.lease.keptUntil = Math.max(this.lease.keptUntil, now + QUIET_KEPT_MILLISECONDS);
     this.#account.wentFirst(this.length);
   }
 

@@ -31,7 +31,7 @@ export class LeaseKeeper {
   #passAt = 0;
   /** True if groups waited too long at the last look. */
   #wasSlow = false;
-  /** Keys of groups that were given back lately. */
+  /** The first messages of the groups that were given back lately. */
   readonly #givenBack = new Set<string>();
 
   constructor(config: ConsumerConfig, leases: LeaseRegistry, intake: Intake) {
@@ -65,36 +65,39 @@ export class LeaseKeeper {
     demand.measure(now);
     demand.pace.look(now);
     demand.onChange();
-    const surplus = this.#surplus(demand.waitingMax);
+    const surplus = this.#surplus(demand.waitingMax, now);
     for (const lease of this.#wasSlow || demand.pace.overdue ? surplus : []) {
       if (this.#givenBack.size >= GIVEN_BACK_MAX) this.#givenBack.clear();
-      this.#givenBack.add(lease.key);
+      this.#givenBack.add(headOf(lease));
       lease.release();
+      // A quiet group needs the reserved credit to come back if no other consumer takes it.
+      if (Number.isFinite(lease.keptUntil) && !demand.pace.overdue) lease.freeCredit();
     }
     this.#wasSlow = surplus.length > 0;
   }
 
   /** The leases that wait behind at least `most` messages of other groups. */
-  #surplus(most: number): Lease[] {
+  #surplus(most: number, now: number): Lease[] {
     const surplus: Lease[] = [];
     if (most >= this.#config.creditMessages) return surplus;
     let waiting = 0;
     for (const lease of this.#leases.all()) {
       if (lease.ended || lease.inHand || lease.settled) continue;
       if (waiting < most) waiting += lease.last - lease.taken;
-      else if (!this.#keeps(lease)) surplus.push(lease);
+      else if (!this.#keeps(lease, now)) surplus.push(lease);
     }
     return surplus;
   }
 
   /**
-   * A quiet group keeps its place. So does a group that came again after it was given back: no
-   * other consumer took it, and it could lose each time to the groups of a nearer node. When the
-   * handlers are overdue, the leader gets the chance to find a better consumer for both.
+   * A quiet group keeps its place for a short time. A group that came again with the message that
+   * was given back keeps it for good: no other consumer took it, and it could lose each time to the
+   * groups of a nearer node. When the handlers are overdue, the leader gets the chance to find a
+   * better consumer for both.
    */
-  #keeps(lease: Lease): boolean {
-    lease.kept ||= this.#givenBack.delete(lease.key);
-    return lease.kept && !this.#intake.demand.pace.overdue;
+  #keeps(lease: Lease, now: number): boolean {
+    if (this.#givenBack.delete(headOf(lease))) lease.keptUntil = Number.POSITIVE_INFINITY;
+    return now < lease.keptUntil && !this.#intake.demand.pace.overdue;
   }
 
   /** Extends the leases that are in use: `all` of them, or those that are due. */
@@ -114,3 +117,6 @@ export class LeaseKeeper {
     this.#passAt = now + Math.min(pause, PASS_MILLISECONDS_MAX);
   }
 }
+
+/** Identifies the first unsettled message of a lease among all partitions. */
+const headOf = ({ key, ackTo }: Lease): string => `${key}/${ackTo + 1}`;

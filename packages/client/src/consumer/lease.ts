@@ -95,8 +95,8 @@ export class Lease {
   groupMessages = 0;
   /** True if its waiting messages were dropped. It is given back when its handler ends. */
   shed = false;
-  /** True if it may wait for a handler until the handlers are overdue. */
-  kept = false;
+  /** Until then it may wait for a handler, unless the handlers are overdue; monotonic. */
+  keptUntil: number = Number.NEGATIVE_INFINITY;
   /** The subscription's name. */
   subscription = '';
   /** Of the subscription. A reset ends the lease. */
@@ -243,6 +243,11 @@ export class Lease {
   release(): void {
     if (this.#ended || this.settled || this.inHand) return;
     this.#endWith({ kind: SETTLEMENT_KIND_RELEASE, sequence: 0, milliseconds: 0, reason: '' });
+  }
+
+  /** Its messages no longer count as waiting for a handler, so their credit is granted again. */
+  freeCredit(): void {
+    for (let run = this.#headRun(); run !== null; run = run.next) run.begin();
   }
 
   /** Asks for a longer lease. Returns false if the lease has ended. */

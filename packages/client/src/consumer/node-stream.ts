@@ -172,10 +172,10 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     { partition, suspectRuns, quietRuns }: DecodedConsumeResponse,
     runs: readonly DeliveredRun[],
   ): void {
-    const { listener, account } = this.#options;
+    const { listener, account, clock } = this.#options;
     const others = suspectRuns.length === 0 ? runs : runs.filter((_run, at) => !suspectRuns.includes(at));
     const first = quietRuns > 0 && account.reservedMessages > 0 ? others.filter((run) => run.quiet) : [];
-    for (const run of first) run.goFirst();
+    for (const run of first) run.goFirst(clock.now());
     if (first.length > 0) listener.delivered({ partition, runs: first, suspect: false, first: true });
     if (others.length > first.length)
       listener.delivered({ partition, runs: others.slice(first.length), suspect: false });

@@ -81,16 +81,44 @@ describe.each([1, 3] as const)('with the leaders on %i nodes', (nodes) => {
     }),
   );
 
+  it('groups do not wait in a consumer with slow handlers while other consumers are free', () =>
+    run(async (script, { now, sleep }) => {
+      const groups = names('account', 60);
+      const sentAt: number[] = [];
+      const freeAt = new Map<string, number>();
+      let longestWait = 0;
+      for (const milliseconds of [3_000, 20, 20, 20]) {
+        script.consume(4, ({ group, sequence }) => {
+          const round = (sequence - 1) * 6 + Math.floor(groups.indexOf(group) / 10);
+          const since = Math.max(sentAt[round] as number, freeAt.get(group) ?? 0);
+          longestWait = Math.max(longestWait, now() - since);
+          freeAt.set(group, now() + milliseconds);
+          return milliseconds;
+        });
+      }
+      await sleep(500);
+      // Each group comes many times, also after the slow consumer has given it back.
+      for (let round = 0; round < 120; round++) {
+        const first = (round % 6) * 10;
+        sentAt.push(now());
+        await script.send(groups.slice(first, first + 10));
+        await sleep(100);
+      }
+      await sleep(10_000);
+      expect(script.calls).toHaveLength(1_200);
+      expect(longestWait).toBeLessThan(1_000);
+    }));
+
   it('a pause of all handlers makes the consumer give back none of their groups', () =>
     run(async (script, { now, sleep }) => {
       const groups = names('bulk', 2);
       await script.send(groups, 500);
-      const resumeAt = now() + 3_000;
+      const continueAt = now() + 3_000;
       const signals: AbortSignal[] = [];
       script.consume(2, ({ sequence, signal }) => {
         if (sequence !== 200) return 0;
         signals.push(signal);
-        return resumeAt - now();
+        return continueAt - now();
       });
       await sleep(4_000);
       expect(script.calls).toHaveLength(1_000);

@@ -55,14 +55,17 @@ const BUSY: Readonly<Record<string, Mix>> = {
 };
 
 describe.each([1, 3] as const)('with the leaders on %i nodes', (nodes) => {
-  it.each(Object.entries(BUSY))('quiet groups start soon, and all busy ones move: %s', async (_name, mix) => {
-    const report = await simulateFairness(mix, nodes);
-    expect(report.quietWaits.length).toBeGreaterThan(10);
-    expect(quietP99(report)).toBeLessThan((mix.backlogs[0]?.milliseconds ?? 0) + 250);
-    expect(report.busyPart).toBeGreaterThan(0.9);
-    expect(report.fewestBegun[0]).toBeGreaterThan(1);
-    expect(report.outOfOrder).toBe(0);
-  });
+  it.each(Object.entries(BUSY))(
+    'quiet groups start soon, and all busy ones advance: %s',
+    async (_name, mix) => {
+      const report = await simulateFairness(mix, nodes);
+      expect(report.quietWaits.length).toBeGreaterThan(10);
+      expect(quietP99(report)).toBeLessThan((mix.backlogs[0]?.milliseconds ?? 0) + 250);
+      expect(report.busyPart).toBeGreaterThan(0.9);
+      expect(report.fewestBegun[0]).toBeGreaterThan(1);
+      expect(report.outOfOrder).toBe(0);
+    },
+  );
 
   it.each([
     ['one slow group', backlog(1, 1_000, 10 * KIB, 1_000)],
