@@ -3,8 +3,8 @@
 export { ConfigError, loadConfig, type NodeConfig, settingNames } from './node/config/config.ts';
 export { machineNodes } from './node/config/machine-nodes.ts';
 export { main as runNode } from './node/program/main.ts';
-export type { NodeOptions } from './node/shards.ts';
 export { type RunningNode, startNode } from './node/start.ts';
+export type { NodeOptions } from './node/wiring.ts';
 export type { ClusterSecret } from './peer/cluster-secret.ts';
 export { defaultPeerLimits, type PeerLimits } from './peer/peer-limits.ts';
 export { PeerLinks, type PeerLinksOptions } from './peer/peer-links.ts';

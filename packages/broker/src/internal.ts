@@ -1,28 +1,12 @@
 // For simulations and the test broker: the parts of a node that run without gRPC, disk and process.
 
-export { AuditLog } from './access/audit-log.ts';
-export { Caller } from './access/caller.ts';
-export { ANYBODY } from './access/guard.ts';
-export { Quota } from './access/quota.ts';
-export type { Api } from './api/api.ts';
-export { FrontDoor } from './api/front-door.ts';
 export { createBackup } from './backup/create.ts';
 export type { BackupSource } from './backup/shard-copier.ts';
 export { verifyBackup } from './backup/verify.ts';
 export type { LeaderDirectory, Offset, TopicId, TopicView } from './contracts/cluster.ts';
 export type { LocalPartitions, Partition } from './contracts/partition.ts';
-export { OperationAdmin } from './control/admin/operations.ts';
-export { MetaSubscriptionAdmin } from './control/admin/subscriptions.ts';
-export { MetaAdmin } from './control/admin/topics.ts';
-export { MetaCatchUp } from './control/catch-up.ts';
-export { MetaClient } from './control/client.ts';
-export { OperationDriver } from './control/leader/operation-driver.ts';
-export { OperationSteps } from './control/leader/operation-steps.ts';
 export { type FormationAnswer, formationAnswer, ownIdentity } from './control/member/formation.ts';
 export { formCluster } from './control/member/forming.ts';
-export { MetaLeader } from './control/meta-leader.ts';
-export { GatheringRouteAssigner } from './control/route-assigner.ts';
-export { Router } from './control/router.ts';
 export { encodeCommand } from './meta/command-codec.ts';
 export type { MetaCommand } from './meta/execute.ts';
 export { hasMembers, wantedMembers } from './meta/membership.ts';
@@ -30,13 +14,12 @@ export { FEATURE_LEVEL } from './meta/model.ts';
 export { MetaState } from './meta/state.ts';
 export { loadConfig } from './node/config/config.ts';
 export { NodeStorage } from './node/disk/open-storage.ts';
-export { takePart } from './node/joining.ts';
 export { NodeRemoved } from './node/known-members.ts';
-export { nodeHealth } from './node/metrics/node-health.ts';
 export { type Links, statusFor } from './node/peers.ts';
 export { RECORDS, serveRecords } from './node/replica-links.ts';
 export { restoreBackup } from './node/restore-backup.ts';
-export { type NodeOptions, openApi, openDoor, openGround, openShards, type Shards } from './node/shards.ts';
+export { openServices, type Services } from './node/services.ts';
+export { type NodeOptions, type OpenNode, openNode } from './node/wiring.ts';
 export { explain as explainGroup } from './partition/admin/group-explanation.ts';
 export { defaultSubscriptionLimits } from './partition/dispatch/limits.ts';
 export { PartitionSubscriptions } from './partition/dispatch/partition-subscriptions.ts';
@@ -49,7 +32,6 @@ export {
   openPartition,
   type RecordSource,
 } from './partition/index.ts';
-export { LeaderAdministration, serveAdministration } from './partition-calls/administration.ts';
 export { callPeer } from './peer/call.ts';
 export { defaultPeerCallLimits, FramedPeerCalls } from './peer/peer-calls.ts';
 export { openLog } from './runtime/log.ts';

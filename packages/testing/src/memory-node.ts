@@ -29,10 +29,7 @@ const NO_LINKS: broker.Links = {
 };
 
 /** A real node without sockets, from its start until it is killed. */
-export interface MemoryNode {
-  readonly api: broker.Api;
-  /** A caller with all rights. */
-  readonly caller: broker.Caller;
+export interface MemoryNode extends Pick<broker.OpenNode, 'api' | 'caller'> {
   /** Aborts when the node is killed. */
   readonly killed: AbortSignal;
   /** Number of messages that the node has delivered. */
@@ -65,19 +62,14 @@ export async function startMemoryNode(
   // Nobody runs this list: without timers, a node does nothing and holds no resources.
   const stops = new broker.StopList(() => {});
   const machine = { storage, links: NO_LINKS, random, token: () => `${random()}` };
-  const ground = broker.openGround(options, stops, machine);
-  const part = await broker.takePart({ ...options, ...ground, tell: () => {} }, killed);
-  const shards = await broker.openShards(options, stops, ground, part);
-  const front = broker.openDoor(options, ground, shards);
-  const api = broker.openApi(ground, shards, front, () => broker.nodeHealth(config, storage, { tls: null }));
-  while (!shards.meta.ready) await new Promise<void>((resolve) => clock.after(1, resolve));
-  const audit = new broker.AuditLog(config.nodeId, clock, () => {});
+  const { api, caller, meta, partitions } = await broker.openNode(options, stops, machine);
+  while (!meta.ready) await new Promise<void>((resolve) => clock.after(1, resolve));
   return {
     api,
-    caller: new broker.Caller(broker.ANYBODY, '', new broker.Quota(clock, broker.ANYBODY), audit),
+    caller,
     killed,
-    delivered: () => front.door.consumed.delivered,
-    dispatchers: () => [...shards.partitions.all()].flatMap(dispatchersOf),
+    delivered: () => api.consumed.delivered,
+    dispatchers: () => [...partitions.all()].flatMap(dispatchersOf),
   };
 }
 

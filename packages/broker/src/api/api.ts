@@ -1,49 +1,58 @@
-import type { Clock } from '@seriatim/multiraft';
-import { type MethodName, type SmallCalls, toRefusal } from '@seriatim/protocol';
+import { type MethodName, RefusalError, type SmallCalls, toRefusal } from '@seriatim/protocol';
 import { CALL_RULES, type CallRule } from '../access/call-rules.ts';
 import type { Caller } from '../access/caller.ts';
-import type { AccessAdmin } from '../access/identity.ts';
 import type { BackupAnswers } from '../backup/service.ts';
-import type { MetaView } from '../contracts/cluster.ts';
-import type { MetaNodeAdmin } from '../control/admin/nodes.ts';
+import { servePartitionCalls } from '../partition-calls/service.ts';
 import { pauseUnless } from '../runtime/deadline.ts';
-import type { Desk } from './admin/overview-service.ts';
+import { type Answers, callsOf, STEP_MILLISECONDS, type StreamName, type Streams } from './calls.ts';
 import type { ConsumeWire } from './consume/consume-responses.ts';
-import type { ConsumeSession } from './consume/consume-session.ts';
-import type { FrontDoor } from './front-door.ts';
-import { type Answers, type StreamName, type Streams, smallAnswers, smallStreams } from './small-calls.ts';
+import { type ConsumeCounters, ConsumeSession } from './consume/consume-session.ts';
+import type { ApiContext } from './context.ts';
+import { confirmAbsence, confirmAbsenceInStream } from './look-up.ts';
+import { type ProduceCounters, ProduceHandler } from './produce/produce.ts';
 
-/** What one step of a stream may take, milliseconds. */
-const STEP_MILLISECONDS = 30_000;
+/** Unary calls that a node refuses while it shuts down. It refuses to produce and to read too. */
+const REFUSED_WHILE_CLOSING: ReadonlySet<MethodName> = new Set<MethodName>([
+  'InitProducer',
+  'OpenWriter',
+  'CreateTopic',
+  'AlterTopic',
+  'DeleteTopic',
+  'MoveGroups',
+  'PinGroup',
+]);
 /** Fields of requests that the audit log leaves out. */
 const CONFIDENTIAL: ReadonlySet<string> = new Set(['tokenHash', 'replacement']);
 /** Characters of `who` that are kept beside the identity's name. Both fit into 256 bytes. */
 const WHO_LENGTH_MAX = 30;
 
-/** What the API is built on. */
-export interface ApiOptions {
-  readonly door: FrontDoor;
-  readonly clock: Clock;
-  readonly view: MetaView;
-  readonly access: AccessAdmin;
-  readonly desk: Desk;
-  readonly nodes: MetaNodeAdmin;
-  readonly backup: BackupAnswers;
-}
-
 /**
- * The only way from the network to the front door, for gRPC and for HTTP. It applies the rule of
- * each call to its caller, and records administrative actions.
+ * Everything that a client can ask of a node, for gRPC, for HTTP and for simulations. It applies
+ * the rule of each call to its caller, records administrative actions, and refuses with a
+ * {@link RefusalError}. It says that something does not exist only if that is certain.
  */
 export class Api {
-  readonly #options: ApiOptions;
+  /** What went through consumers' streams since the start. */
+  readonly consumed: ConsumeCounters = { streams: 0, delivered: 0, settlements: 0, refusedSettlements: 0 };
+  /** Produce requests since the start. */
+  readonly produced: Readonly<ProduceCounters>;
+  readonly #context: ApiContext;
+  readonly #produce: ProduceHandler;
   readonly #answers: Answers;
   readonly #streams: Streams;
+  #isClosing = false;
 
-  constructor(options: ApiOptions) {
-    this.#options = options;
-    this.#answers = smallAnswers(options.door, options.access, options.desk, options.nodes, options.backup);
-    this.#streams = smallStreams(options.door, options.desk, () => options.clock.now() + STEP_MILLISECONDS);
+  constructor(context: ApiContext, backup: BackupAnswers) {
+    this.#context = context;
+    this.#produce = new ProduceHandler(context);
+    this.produced = this.#produce.counters;
+    ({ answers: this.#answers, streams: this.#streams } = callsOf(context, backup));
+    servePartitionCalls(context);
+  }
+
+  /** Refuses new requests as SHUTTING_DOWN from now on; those under way go on. */
+  close(): void {
+    this.#isClosing = true;
   }
 
   /** True for the calls of {@link answer}. */
@@ -65,12 +74,13 @@ export class Api {
   ): Promise<SmallCalls[Name][1]> {
     this.#check(name, caller, request);
     const { audited } = CALL_RULES[name];
-    const answer = () => {
+    const answer = async () => {
       // It may run again after a catch-up, and the rule may then need more.
       this.#check(name, caller, request);
+      if (REFUSED_WHILE_CLOSING.has(name)) this.#checkOpen();
       return this.#answers[name](audited ? signed(request, caller) : request, deadline, caller);
     };
-    const answered = this.#options.door.confirmed(answer, deadline);
+    const answered = confirmAbsence(answer, () => this.#context.catchUp(deadline));
     if (audited) {
       const code = await answered.then(
         () => 'OK',
@@ -89,38 +99,59 @@ export class Api {
     signal: AbortSignal,
     responseBytesMax: () => number,
   ): AsyncGenerator<unknown> {
-    const { clock, door } = this.#options;
+    const { catchUp, clock } = this.#context;
     this.#check(name, caller, request);
-    const open = () => this.#streams[name](request as never, signal, responseBytesMax, caller);
-    for await (const response of door.confirmedStream<unknown>(open, clock.now() + STEP_MILLISECONDS)) {
+    const open = () => {
+      if (name === 'Fetch') this.#checkOpen();
+      return this.#streams[name](request as never, signal, responseBytesMax, caller);
+    };
+    const deadline = clock.now() + STEP_MILLISECONDS;
+    for await (const response of confirmAbsenceInStream<unknown>(open, () => catchUp(deadline))) {
       const wait = Buffer.isBuffer(response) ? caller.fetch(response.length) : 0;
       if (wait > 0) await pauseUnless(clock, wait, signal);
       yield response;
     }
   }
 
-  /** Answers one produce request. */
-  produce(name: ProduceName, caller: Caller, request: Buffer, deadline: number): Promise<Buffer> {
-    const { door } = this.#options;
+  /** Answers one produce request. The node's own requests have no caller, and no limits. */
+  async produce(
+    name: ProduceName,
+    caller: Caller | null,
+    request: Buffer,
+    deadline: number,
+  ): Promise<Buffer> {
+    this.#checkOpen();
+    const { catchUp, clock, onProduced } = this.#context;
+    const start = clock.now();
     let isCounted = false;
     const admit = (topic: string, messages: number): void => {
+      if (caller === null) return;
       this.#check(name, caller, { topic });
       if (!isCounted) caller.produce(name, messages, request.length);
       isCounted = true;
     };
-    return name === 'Produce'
-      ? door.produce(request, deadline, admit)
-      : door.orderedProduce(request, deadline, admit);
+    const method = name === 'Produce' ? 'produce' : 'orderedProduce';
+    const produce = () => this.#produce[method](request, deadline, admit);
+    const answer = await confirmAbsence(produce, () => catchUp(deadline));
+    onProduced?.(clock.now() - start);
+    return answer;
   }
 
-  /** Opens a consumer's stream. */
+  /** Opens a consumer's stream. Pass its requests to the returned session. */
   consume(caller: Caller, wire: ConsumeWire): ConsumeSession {
-    return this.#options.door.consume(wire, (topic) => this.#check('Consume', caller, { topic }));
+    this.#checkOpen();
+    const admit = (topic: string): void => this.#check('Consume', caller, { topic });
+    return new ConsumeSession(this.#context, wire, this.consumed, admit);
+  }
+
+  #checkOpen(): void {
+    if (!this.#isClosing) return;
+    throw new RefusalError('SHUTTING_DOWN', `node ${this.#context.node} is shutting down; ask another node`);
   }
 
   #check(name: MethodName, caller: Caller, request: unknown): void {
     const { needs } = CALL_RULES[name] as CallRule<unknown>;
-    for (const need of needs(request, this.#options.view)) caller.require(name, need);
+    for (const need of needs(request, this.#context.view)) caller.require(name, need);
   }
 }
 

@@ -2,10 +2,10 @@
  * Sends commands to the meta shard from any node, and waits until the local replica shows their
  * effect.
  */
-import { type Clock, type NodeId, ownBytes, type Shard } from '@seriatim/multiraft';
+import { type NodeId, ownBytes, type Shard } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import type { Index, ProposeResult } from '@seriatim/raft';
-import type { PeerCalls } from '../contracts/cluster.ts';
+import type { NodeContext } from '../contracts/context.ts';
 import {
   type AppliedCommand,
   decodeApplied,
@@ -32,14 +32,11 @@ export const META_COMMAND: PeerCall<Uint8Array, AppliedCommand> = {
 };
 
 /** How a node reaches the meta shard. */
-export interface MetaAccess {
-  readonly node: NodeId;
-  readonly clock: Clock;
+export interface MetaAccess extends Pick<NodeContext, 'node' | 'clock' | 'calls'> {
   readonly state: MetaState;
   readonly leader: MetaLeader;
   /** The local replica of the meta shard; undefined while it is not open. */
   readonly shard: () => Shard | undefined;
-  readonly calls: PeerCalls;
 }
 
 /** What the client needs of its node. */

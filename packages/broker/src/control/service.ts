@@ -1,5 +1,5 @@
 /**
- * Wires the meta room of a node. The node first does the following, in this order:
+ * Wires the folder `control` of a node. The node first does the following, in this order:
  * 1. open the disk;
  * 2. {@link formCluster};
  * 3. store cluster id, boot number and losses durably;
@@ -9,10 +9,9 @@
  *    `lostIdentity`. {@link MetaState.metaNode} locates its replicas.
  */
 
-import { type Clock, META_SHARD, type NodeId, type Shard, type ShardId } from '@seriatim/multiraft';
+import { META_SHARD, type Shard, type ShardId } from '@seriatim/multiraft';
 import type { ReplicaId } from '@seriatim/raft';
-import type { LeaderDirectory, OldRoute, PeerCalls, TopicId } from '../contracts/cluster.ts';
-import type { AdministrationCaller } from '../contracts/subscription.ts';
+import type { OldRoute, TopicId } from '../contracts/cluster.ts';
 import { wantedMembers } from '../meta/membership.ts';
 import { FEATURE_LEVEL, type NodeRecord, placedPartitions } from '../meta/model.ts';
 import type { MetaState } from '../meta/state.ts';
@@ -23,6 +22,7 @@ import { MetaSubscriptionAdmin } from './admin/subscriptions.ts';
 import { MetaAdmin } from './admin/topics.ts';
 import { MetaCatchUp } from './catch-up.ts';
 import { MetaClient } from './client.ts';
+import type { ControlContext } from './context.ts';
 import { Controller } from './leader/controller.ts';
 import { NodeBalancer } from './leader/node-balancer.ts';
 import { OperationDriver } from './leader/operation-driver.ts';
@@ -30,7 +30,7 @@ import { OperationSteps } from './leader/operation-steps.ts';
 import { driveRepairs } from './leader/repair-driver.ts';
 import { TrafficBalancer } from './leader/traffic-balancer.ts';
 import { campaignFirst } from './member/first-campaign.ts';
-import { type AskAgent, NodeAgent } from './member/node-agent.ts';
+import { NodeAgent } from './member/node-agent.ts';
 import { type LocalReplica, PlacementWatcher } from './member/placement-watcher.ts';
 import { registerNode } from './member/registration.ts';
 import { MetaLeader } from './meta-leader.ts';
@@ -40,16 +40,9 @@ import { Router } from './router.ts';
 /** What removing routes may take. */
 const REMOVE_MILLISECONDS = 5_000;
 
-/** What the meta room needs of its node. */
-export interface MetaServiceOptions {
-  readonly node: NodeId;
-  readonly clock: Clock;
-  readonly calls: PeerCalls;
-  readonly leaders: LeaderDirectory;
-  /** How operations on subscriptions reach the partitions. */
-  readonly administration: AdministrationCaller;
-  /** The state machine that the local replica of {@link META_SHARD} was or will be opened with. */
-  readonly state: MetaState;
+/** What `control` needs of its node. `state` is the machine of the local meta replica. */
+export interface MetaServiceOptions
+  extends Omit<ControlContext, 'leader' | 'shard' | 'submit' | 'submitChecked' | 'ask' | 'catchUp'> {
   /** The local replica of a shard, the meta shard's included. */
   readonly shard: (id: ShardId) => Shard | undefined;
   /** The first offset that the local replica of a partition has not applied. */
@@ -57,9 +50,8 @@ export interface MetaServiceOptions {
   readonly diskHasRoom: () => boolean;
   /** Replica id of this node in the meta shard. */
   readonly metaReplica: ReplicaId;
-  readonly cluster: { readonly id: string; readonly nodes: readonly NodeId[] };
   /** How this node is to be registered. */
-  readonly registration: Omit<NodeRecord, 'id' | 'featureLevel'>;
+  readonly registration: Omit<NodeRecord, 'id' | 'featureLevel' | 'bootNumber'>;
   /** Shards found on disk, with the replica that wrote them. */
   readonly found: ReadonlyMap<ShardId, ReplicaId>;
   readonly open: (replica: LocalReplica) => Promise<void>;
@@ -67,14 +59,6 @@ export interface MetaServiceOptions {
   readonly remove: (shard: ShardId) => Promise<void>;
   /** See {@link PlacementWatcher}: the node must start over. */
   readonly onReplaced: () => void;
-  /** True while a peer's process answers; not asked about this node. */
-  readonly peerUp: (node: NodeId) => boolean;
-  /** The members of the newest membership that this node has heard of. */
-  readonly knownNodes: () => readonly NodeId[];
-  /** A random word. */
-  readonly token: () => string;
-  /** One line for the log. */
-  readonly onEvent: (event: string) => void;
 }
 
 function isMember(shard: Shard | undefined, replica: ReplicaId, state: MetaState): boolean {
@@ -86,10 +70,9 @@ function isMember(shard: Shard | undefined, replica: ReplicaId, state: MetaState
   return configuration.outgoing.length === 0 && members.includes(replica);
 }
 
-/** Creates the parts of the meta room, and starts and stops them. */
+/** Creates the parts of `control`, and starts and stops them. */
 export class MetaService {
-  readonly client: MetaClient;
-  readonly current: MetaCatchUp;
+  readonly context: ControlContext;
   readonly router: Router;
   readonly assigner: GatheringRouteAssigner;
   readonly admin: MetaAdmin;
@@ -98,60 +81,48 @@ export class MetaService {
   readonly access: MetaAccessAdmin;
   readonly nodes: MetaNodeAdmin;
   readonly watcher: PlacementWatcher;
-  readonly ask: AskAgent;
+  readonly driver: OperationDriver;
   readonly #options: MetaServiceOptions;
+  readonly #client: MetaClient;
   readonly #controller: Controller;
-  readonly #driver: OperationDriver;
   readonly #stopping = new AbortController();
   #running: Promise<unknown> = Promise.resolve();
 
   constructor(options: MetaServiceOptions) {
-    const { node, clock, calls, leaders, state, shard, token, onEvent } = options;
+    const { leaders, state } = options;
     this.#options = options;
-    const leader = new MetaLeader(state, leaders);
-    const metaShard = (): Shard | undefined => shard(META_SHARD);
-    const client = new MetaClient({ node, clock, state, leader, calls, shard: metaShard });
-    this.current = new MetaCatchUp({ node, clock, state, leader, calls, shard: metaShard });
-    const catchUp = this.current.catchUp.bind(this.current);
-    const watcher = this.#newWatcher();
-    const agent = new NodeAgent({
+    const access = {
       ...options,
+      leader: new MetaLeader(state, leaders),
+      shard: () => options.shard(META_SHARD),
+    };
+    const client = new MetaClient(access);
+    this.#client = client;
+    const current = new MetaCatchUp(access);
+    const catchUp = current.catchUp.bind(current);
+    this.watcher = this.#newWatcher();
+    const holds = (id: ShardId): boolean => this.watcher.holds(id);
+    const agent = new NodeAgent({ ...options, catchUp, holds, wanted: (id) => wantedMembers(state, id) });
+    const context: ControlContext = {
+      ...access,
       catchUp,
-      holds: (id) => watcher.holds(id),
-      wanted: (id) => wantedMembers(state, id),
-    });
-    const submit = client.submit.bind(client);
-    const submitChecked = client.submitChecked.bind(client);
-    const ask = agent.ask.bind(agent);
-    const alive = (id: NodeId): boolean => id === node || options.peerUp(id);
-    const { administration, cluster } = options;
-    const steps = new OperationSteps({ clock, state, leaders, administration, submit, ask, alive });
-    this.client = client;
-    this.ask = ask;
-    this.watcher = watcher;
+      submit: client.submit.bind(client),
+      submitChecked: client.submitChecked.bind(client),
+      ask: agent.ask.bind(agent),
+    };
+    this.context = context;
+    const steps = new OperationSteps(context);
     this.router = new Router(state);
-    this.assigner = new GatheringRouteAssigner({ clock, view: state, submit });
-    this.admin = new MetaAdmin({
-      clock,
-      leaders,
-      token,
-      view: state,
-      submit: submitChecked,
-      nodesConfigured: () =>
-        state.membership?.members.filter((one) => one.state === 'active').length || cluster.nodes.length,
-      peerUp: alive,
-    });
-    this.subscriptions = new MetaSubscriptionAdmin({ clock, state, token, submit: submitChecked });
-    this.operations = new OperationAdmin({ clock, state, steps, token, submit: submitChecked });
-    const { bootNumber } = options.registration;
-    this.access = new MetaAccessAdmin({ node, bootNumber, clock, state, token, submit: submitChecked });
-    const stepsOf = steps.of.bind(steps);
-    this.#driver = new OperationDriver({ clock, state, leaders, submit, stepsOf, onEvent });
-    const traffic = new TrafficBalancer({ clock, state, administration, submit, token, onEvent });
-    const nodes = new NodeBalancer({ ...options, metaShard, submit, ask, alive });
-    const isSettled = nodes.isSettled.bind(nodes);
-    this.nodes = new MetaNodeAdmin({ ...options, submit: submitChecked, ask, alive, catchUp, isSettled });
-    this.#controller = new Controller({ ...options, submit, ask, alive, traffic, nodes });
+    this.assigner = new GatheringRouteAssigner({ ...context, view: state });
+    this.admin = new MetaAdmin(context);
+    this.subscriptions = new MetaSubscriptionAdmin(context);
+    this.operations = new OperationAdmin({ ...context, steps });
+    this.access = new MetaAccessAdmin(context);
+    this.nodes = new MetaNodeAdmin(context, () => nodes.isSettled());
+    this.driver = new OperationDriver({ ...context, stepsOf: steps.of.bind(steps) });
+    const traffic = new TrafficBalancer(context);
+    const nodes: NodeBalancer = new NodeBalancer(context);
+    this.#controller = new Controller({ ...context, traffic, nodes });
   }
 
   #newWatcher(): PlacementWatcher {
@@ -175,21 +146,16 @@ export class MetaService {
    * Call it once the local replica of the meta shard is open.
    */
   start(): void {
-    const { clock, node, onEvent, registration, state } = this.#options;
+    const { bootNumber, clock, node, registration, state } = this.#options;
     const { signal } = this.#stopping;
     this.watcher.start();
     const restoredAt = state.isRestored ? clock.wallTime() : undefined;
-    const registering = {
-      clock,
-      node: { id: node, ...registration, featureLevel: FEATURE_LEVEL, restoredAt },
-      submit: this.client.submit.bind(this.client),
-      onWait: (reason: string) => onEvent(`this node is not registered yet: ${reason}`),
-    };
-    driveRepairs({ ...this.#options, submit: registering.submit }, signal);
+    const record = { id: node, ...registration, bootNumber, featureLevel: FEATURE_LEVEL, restoredAt };
+    driveRepairs(this.context, signal);
     this.#running = Promise.all([
-      registerNode(registering, signal),
+      registerNode(this.context, record, signal),
       this.#controller.run(signal),
-      this.#driver.run(signal),
+      this.driver.run(signal),
     ]);
   }
 
@@ -199,8 +165,8 @@ export class MetaService {
   }
 
   get #isRegistered(): boolean {
-    const { node, registration, state } = this.#options;
-    return state.node(node)?.bootNumber === registration.bootNumber;
+    const { bootNumber, node, state } = this.#options;
+    return state.node(node)?.bootNumber === bootNumber;
   }
 
   /**
@@ -227,7 +193,7 @@ export class MetaService {
    * True when data that was set aside can't be the last copy of anything. That data may belong to a
    * replica that was leaving this node, so every partition must have a leader.
    */
-  get isRepaired(): boolean {
+  get needsNoOldData(): boolean {
     const { leaders, state } = this.#options;
     const partitions = state.topics().flatMap(placedPartitions);
     return (
@@ -236,18 +202,18 @@ export class MetaService {
     );
   }
 
-  /** Removes routes of a topic, each if it still has its epoch. Rejects as {@link client} does. */
+  /** Removes routes of a topic, each if it still has its epoch. Rejects as `submit` does. */
   async removeRoutes(topic: TopicId, routes: readonly OldRoute[]): Promise<void> {
     const groups = routes.map(({ name }) => Buffer.from(name).toString('utf8'));
     const epochs = routes.map(({ epoch }) => epoch);
     const deadline = this.#options.clock.now() + REMOVE_MILLISECONDS;
-    await this.client.submit({ type: 'removeRoutes', topic, groups, epochs }, deadline);
+    await this.#client.submit({ type: 'removeRoutes', topic, groups, epochs }, deadline);
   }
 
   /** Ends all of it; replicas stay open. */
   async stop(): Promise<void> {
     this.#stopping.abort();
-    this.client.stop();
+    this.#client.stop();
     await Promise.all([this.#running, this.watcher.stop()]);
   }
 }

@@ -2,9 +2,10 @@
  * How a node comes to take part in its cluster. It forms the cluster, joins it, returns to it, or
  * returns after it has lost its data.
  */
-import { type Clock, META_SHARD, type NodeId } from '@seriatim/multiraft';
+import { META_SHARD, type NodeId } from '@seriatim/multiraft';
 import type { Configuration, ReplicaId } from '@seriatim/raft';
-import type { PeerCalls, ReplicaPlacement } from '../contracts/cluster.ts';
+import type { ReplicaPlacement } from '../contracts/cluster.ts';
+import type { NodeContext } from '../contracts/context.ts';
 import { firstMetaConfiguration } from '../control/member/formation.ts';
 import { formCluster } from '../control/member/forming.ts';
 import { askReplacement } from '../control/member/rejoin.ts';
@@ -15,16 +16,11 @@ import { restoreHint } from './disk/set-aside-watch.ts';
 import type { KnownMembers } from './known-members.ts';
 import type { Links } from './peers.ts';
 
-/** What taking part needs. */
-export interface JoiningOptions {
+interface Context extends Pick<NodeContext, 'clock' | 'calls' | 'token'> {
   readonly config: NodeConfig;
-  readonly clock: Clock;
   readonly storage: NodeStorage;
   readonly links: Links;
   readonly members: KnownMembers;
-  /** Draws a random word. */
-  readonly token: () => string;
-  readonly calls: PeerCalls;
   readonly log: Logger;
   /** Says on the readiness page what the node waits for. */
   readonly tell: (state: string) => void;
@@ -50,12 +46,12 @@ export interface ClusterPart {
  * Resolves when the node may take part; its links are being opened then. Rejects with SHUTTING_DOWN
  * when `signal` aborts.
  */
-export async function takePart(options: JoiningOptions, signal: AbortSignal): Promise<ClusterPart> {
-  const { config, clock, storage, links, members, calls, log } = options;
+export async function takePart(context: Context, signal: AbortSignal): Promise<ClusterPart> {
+  const { config, clock, storage, links, members, calls, log } = context;
   const node = config.nodeId as NodeId;
   const configured = config.peers.map((peer) => peer.id as NodeId);
   const found = storage.recovered.find((shard) => shard.shard === META_SHARD);
-  if (storage.identity().type === 'lost') await tellOfLoss(options);
+  if (storage.identity().type === 'lost') await tellOfLoss(context);
   const formed = await formCluster(
     {
       clock,
@@ -66,15 +62,15 @@ export async function takePart(options: JoiningOptions, signal: AbortSignal): Pr
       withoutMajority: config.withoutMajority,
       membership: () => members.current,
       ask: (peer) => members.ask(peer),
-      drawClusterId: options.token,
+      drawClusterId: context.token,
       onDecision: (decision) =>
-        decision.type === 'notMember' ? tellHowToJoin(options) : log.info({ decision }, 'forming'),
+        decision.type === 'notMember' ? tellHowToJoin(context) : log.info({ decision }, 'forming'),
     },
     signal,
   );
   if (formed.type === 'lostIdentity') {
     await storage.startOver();
-    await tellOfLoss(options);
+    await tellOfLoss(context);
   }
   const { joinedBoot, isRestored = false } = storage.store.identity.current;
   await storage.takePart(formed.clusterId, formed.bootNumber);
@@ -97,7 +93,7 @@ export async function takePart(options: JoiningOptions, signal: AbortSignal): Pr
       node,
       calls,
       peers: () => members.peers(),
-      token: options.token(),
+      token: context.token(),
       onWait: (reason) => log.info({ reason }, 'waiting for new replicas'),
     },
     signal,
@@ -115,7 +111,7 @@ export async function takePart(options: JoiningOptions, signal: AbortSignal): Pr
  * Says that this node has lost its data, and how to use the old data again. If no other node knows
  * the cluster, the old data is all there is. Only people can know that.
  */
-async function tellOfLoss({ storage, log, tell }: JoiningOptions): Promise<void> {
+async function tellOfLoss({ storage, log, tell }: Context): Promise<void> {
   const waits = 'this node is new or lost its data: it waits for new replicas and takes no part in decisions';
   const isAside = (await storage.setAside()).length > 0;
   const state = isAside
@@ -125,7 +121,7 @@ async function tellOfLoss({ storage, log, tell }: JoiningOptions): Promise<void>
   tell(state);
 }
 
-function tellHowToJoin({ config, log, tell }: JoiningOptions): void {
+function tellHowToJoin({ config, log, tell }: Context): void {
   const state = `this node waits to be added: seriatim node add ${config.nodeId} --peer ${config.advertise.peer}. If you have done that, check its peers and its cluster secret. A node that was removed waits like this too`;
   log.warn(state);
   tell(state);

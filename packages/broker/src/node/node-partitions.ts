@@ -1,11 +1,11 @@
-import type { Clock, NodeId, RecoveredShard, ShardHost, ShardId } from '@seriatim/multiraft';
+import type { RecoveredShard, ShardHost, ShardId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import type { ReplicaId } from '@seriatim/raft';
-import type { MetaView, OldRoute, TopicId, TopicView } from '../contracts/cluster.ts';
+import type { OldRoute, TopicId, TopicView } from '../contracts/cluster.ts';
 import type { DeadLetterWriter } from '../contracts/consume.ts';
 import type { PartitionMoves } from '../contracts/move.ts';
 import type { LocalPartitions, Partition } from '../contracts/partition.ts';
-import type { AdministrationCaller, SubscriptionDefinitions } from '../contracts/subscription.ts';
+import type { ControlContext } from '../control/context.ts';
 import { SAFEGUARDS_LEVEL } from '../meta/model.ts';
 import {
   defaultPartitionConfig,
@@ -23,32 +23,29 @@ export interface WantedReplica {
   readonly initial: Parameters<ShardHost['open']>[0]['initial'];
 }
 
-/** What {@link NodePartitions} needs of its node. */
-export interface NodePartitionsOptions {
-  readonly clock: Clock;
-  readonly host: ShardHost;
-  readonly view: MetaView;
-  /** Node of a replica; asked for each message. */
-  readonly locate: (shard: ShardId, replica: ReplicaId) => NodeId | undefined;
+/** What partitions need of the node's disk. */
+export interface PartitionStorage {
+  /** Shards found on disk at the start. */
+  readonly recovered: readonly RecoveredShard[];
   readonly sourceOf: (shard: ShardId) => RecordSource;
-  /** Shards found on disk at start; each is used once. */
-  readonly recovered: Map<ShardId, RecoveredShard>;
   /** Removes a closed shard's files. */
-  readonly removeFiles: (shard: ShardId) => Promise<void>;
-  readonly clockTrusted: () => boolean;
+  readonly remove: (shard: ShardId) => Promise<void>;
   /** False: appends are refused until there is more room on the disks. */
-  readonly diskHasRoom: (shard: ShardId) => boolean;
+  readonly hasRoom: (shard: ShardId) => boolean;
   /** See PartitionOptions. */
-  readonly majorityHasRoom?: ((shard: ShardId) => boolean) | undefined;
+  readonly majorityHasRoom: (shard: ShardId) => boolean;
+}
+
+interface Context extends Pick<ControlContext, 'clock' | 'state' | 'catchUp'> {
+  readonly host: ShardHost;
+  readonly disk: PartitionStorage;
+  readonly clockTrusted: () => boolean;
   readonly retentionMs: number;
   /** Removes routes of a topic, each if it still has its epoch. */
-  readonly removeRoutes?: ((topic: TopicId, routes: readonly OldRoute[]) => Promise<void>) | undefined;
-  /** Asks partitions, wherever their leaders are. */
-  readonly administration?: (() => AdministrationCaller) | undefined;
-  /** See PartitionOptions. */
-  readonly definitions?: SubscriptionDefinitions | undefined;
-  readonly deadLetters?: DeadLetterWriter | undefined;
-  readonly catchUp?: ((deadline: number) => Promise<void>) | undefined;
+  readonly removeRoutes: (topic: TopicId, routes: readonly OldRoute[]) => Promise<void>;
+  /** Asks another partition, wherever its leader is. */
+  readonly movesAt: (shard: ShardId) => PartitionMoves;
+  readonly deadLetters: DeadLetterWriter;
 }
 
 /**
@@ -56,19 +53,22 @@ export interface NodePartitionsOptions {
  * where it no longer does.
  */
 export class NodePartitions implements LocalPartitions {
-  readonly #options: NodePartitionsOptions;
+  readonly #context: Context;
   readonly #config: PartitionConfig;
   /** How long the last look for unused groups took, of any partition; 0: there was none. */
   cleanupMilliseconds = 0;
+  /** Each is used once. */
+  readonly #recovered: Map<ShardId, RecoveredShard>;
   readonly #open = new Map<ShardId, OpenPartition>();
 
-  constructor(options: NodePartitionsOptions) {
-    this.#options = options;
+  constructor(context: Context) {
+    this.#context = context;
     this.#config = {
       ...defaultPartitionConfig,
-      retentionIntervalMilliseconds: options.retentionMs,
+      retentionIntervalMilliseconds: context.retentionMs,
     };
-    options.definitions?.onSubscriptionChange((topic) => {
+    this.#recovered = new Map(context.disk.recovered.map((found) => [found.shard, found]));
+    context.state.onSubscriptionChange((topic) => {
       for (const partition of this.#open.values()) {
         if (partition.topic === topic) partition.definitionsChanged();
       }
@@ -85,22 +85,30 @@ export class NodePartitions implements LocalPartitions {
 
   /** Opens a replica, with the data on disk if this replica wrote it. */
   async open(wanted: WantedReplica): Promise<void> {
-    const { clock, host, view, sourceOf, recovered, clockTrusted, diskHasRoom, locate } = this.#options;
+    const {
+      catchUp,
+      clock,
+      clockTrusted,
+      deadLetters,
+      disk,
+      host,
+      removeRoutes,
+      state: view,
+    } = this.#context;
     const { shard, partition } = wanted.partition;
-    const { removeRoutes = async () => {}, majorityHasRoom = diskHasRoom } = this.#options;
-    const found = recovered.get(shard) ?? null;
+    const found = this.#recovered.get(shard) ?? null;
     const opened = await openPartition({
       shard,
       partition,
       clock,
       clockTrusted,
-      diskHasRoom: () => diskHasRoom(shard),
-      majorityHasRoom: () => majorityHasRoom(shard),
+      diskHasRoom: () => disk.hasRoom(shard),
+      majorityHasRoom: () => disk.majorityHasRoom(shard),
       topic: wanted.topic.id,
-      definitions: this.#options.definitions,
-      deadLetters: this.#options.deadLetters,
-      catchUp: this.#options.catchUp,
-      source: sourceOf(shard),
+      definitions: view,
+      deadLetters,
+      catchUp,
+      source: disk.sourceOf(shard),
       config: this.#config,
       removeRoutes: (routes) => removeRoutes(wanted.topic.id, routes),
       routeEpochOf: (name) => {
@@ -130,18 +138,18 @@ export class NodePartitions implements LocalPartitions {
           replica: wanted.replica,
           initial: wanted.initial,
           followersRead: false,
-          locate: (replica) => locate(shard, replica),
+          locate: (replica) => view.partitionNode(shard, replica),
           recovered: found?.replica === wanted.replica ? found : null,
         }),
     });
-    recovered.delete(shard);
+    this.#recovered.delete(shard);
     this.#open.set(shard, opened);
   }
 
   #movesOf(topic: TopicId, partition: number): PartitionMoves {
-    const { administration, view } = this.#options;
+    const { movesAt, state: view } = this.#context;
     const shard = view.topicById(topic)?.partitions[partition]?.shard;
-    if (shard !== undefined && administration !== undefined) return administration().at(shard);
+    if (shard !== undefined) return movesAt(shard);
     throw new RefusalError('UNKNOWN_PARTITION', `partition ${partition} of topic ${topic} is not known here`);
   }
 
@@ -149,13 +157,13 @@ export class NodePartitions implements LocalPartitions {
   async close(shard: ShardId): Promise<void> {
     this.#open.get(shard)?.close();
     this.#open.delete(shard);
-    await this.#options.host.close(shard);
+    await this.#context.host.close(shard);
   }
 
   /** Forgets a closed replica and its files. */
   async remove(shard: ShardId): Promise<void> {
-    this.#options.recovered.delete(shard);
-    await this.#options.removeFiles(shard);
+    this.#recovered.delete(shard);
+    await this.#context.disk.remove(shard);
   }
 
   /** Ends all waits; shards are closed by their host. */

@@ -1,6 +1,6 @@
 import type { ShardId } from '@seriatim/multiraft';
 import { replicaInfos } from '../api/admin/describe.ts';
-import type { FrontPorts } from '../api/ports.ts';
+import type { ApiContext } from '../api/context.ts';
 import { partitionStatuses } from '../partition-calls/status.ts';
 import type { Logger } from '../runtime/log.ts';
 import type { Page } from './metrics/node-page.ts';
@@ -23,7 +23,7 @@ type Goals = Map<ShardId, number | 'reached'>;
  * the watch.
  */
 export function watchReadiness(
-  ports: FrontPorts,
+  ports: ApiContext,
   meta: { readonly isWhole: boolean },
   page: Pick<Page, 'notReady'>,
   log: Pick<Logger, 'info'>,
@@ -52,7 +52,7 @@ export function watchReadiness(
 }
 
 /** Asks the leaders about this node's replicas, and updates `goals`. */
-async function whyBehind(ports: FrontPorts, goals: Goals): Promise<string | null> {
+async function whyBehind(ports: ApiContext, goals: Goals): Promise<string | null> {
   const isOwn = ({ node }: { readonly node: number }): boolean => node === ports.node;
   const pending = ports.view
     .topics()

@@ -3,11 +3,11 @@
  * questions.
  */
 
-import { type Clock, META_SHARD, type NodeId, type ShardId } from '@seriatim/multiraft';
+import { META_SHARD, type NodeId, type ShardId } from '@seriatim/multiraft';
 import type { NodeStore, ReplicaLinks } from '@seriatim/storage';
-import type { LeaderDirectory, PeerCalls } from '../contracts/cluster.ts';
+import type { PeerCalls } from '../contracts/cluster.ts';
+import type { ControlContext } from '../control/context.ts';
 import { heldReplicas } from '../meta/model.ts';
-import type { MetaState } from '../meta/state.ts';
 import { CALL_KINDS, callPeer, type PeerCall, servePeer } from '../peer/call.ts';
 import { opaque } from '../peer/codec.ts';
 
@@ -24,23 +24,15 @@ export const RECORDS: PeerCall<Uint8Array, Uint8Array> = {
   answer: opaque,
 };
 
-/** What the links need. */
-export interface ReplicaLinksOptions {
-  readonly node: NodeId;
-  readonly peers: () => readonly NodeId[];
-  readonly clock: Clock;
-  readonly calls: PeerCalls;
-  readonly view: MetaState;
-  readonly leaders: LeaderDirectory;
-}
+type Context = Pick<ControlContext, 'node' | 'clock' | 'calls' | 'leaders' | 'state' | 'knownNodes'>;
 
 /** Asks the leader first: it certainly has what was committed. */
-export function replicaLinks(options: ReplicaLinksOptions): ReplicaLinks {
-  const { clock, calls, leaders } = options;
+export function replicaLinks(context: Context): ReplicaLinks {
+  const { clock, calls, leaders } = context;
   return {
     async *ask(shard, question) {
       const leader = leaders.leader(shard)?.node;
-      const nodes = othersWith(options, shard).sort((a, b) => Number(b === leader) - Number(a === leader));
+      const nodes = othersWith(context, shard).sort((a, b) => Number(b === leader) - Number(a === leader));
       for (const node of nodes) {
         const deadline = clock.now() + ANSWER_MILLISECONDS;
         yield await callPeer(calls, node, RECORDS, question, deadline).catch(() => null);
@@ -54,9 +46,9 @@ export function serveRecords(calls: PeerCalls, store: Pick<NodeStore, 'answer'>)
   servePeer(calls, RECORDS, (question) => store.answer(question));
 }
 
-function othersWith({ node, peers, view }: ReplicaLinksOptions, shard: ShardId): NodeId[] {
-  const owner = view.shardOwner(shard);
+function othersWith({ knownNodes, node, state }: Context, shard: ShardId): NodeId[] {
+  const owner = state.shardOwner(shard);
   const placed = owner && heldReplicas(owner.partition).map((replica) => replica.node);
-  const nodes = shard === META_SHARD || placed === undefined ? peers() : placed;
+  const nodes = shard === META_SHARD || placed === undefined ? knownNodes() : placed;
   return nodes.filter((other) => other !== node);
 }

@@ -1,4 +1,4 @@
-/** Wires a node. Each step starts one part and says how to stop it; a stop goes backwards. */
+/** Starts a node in a process: gives the wiring its files and sockets, and opens the servers. */
 
 import { randomUUID } from 'node:crypto';
 import { rm, writeFile } from 'node:fs/promises';
@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { META_SHARD } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import { nodeFileSystem } from '@seriatim/storage';
-import type { FrontDoor } from '../api/front-door.ts';
 import { StopList } from '../runtime/stop-list.ts';
 import { GrpcServer } from '../server/grpc-server.ts';
 import { HttpApi } from '../server/http-api.ts';
@@ -14,27 +13,16 @@ import { grpcSettings } from './config/grpc-settings.ts';
 import { keepReserveWhenRoom, releaseReserve } from './disk/disk-reserve.ts';
 import { openStorage } from './disk/open-storage.ts';
 import { handOverLeaderships } from './hand-over.ts';
-import { takePart } from './joining.ts';
 import { NodeMetrics } from './metrics/metrics.ts';
-import { nodeHealth } from './metrics/node-health.ts';
 import { openPage, type Page } from './metrics/node-page.ts';
 import { openPeerLinks } from './peers.ts';
 import { watchReadiness } from './readiness.ts';
 import { openSecurity, type Security } from './security.ts';
-import {
-  type Ground,
-  type Machine,
-  type NodeOptions,
-  openApi,
-  openDoor,
-  openGround,
-  openShards,
-  type Shards,
-} from './shards.ts';
+import { type Machine, type NodeOptions, type OpenNode, openNode } from './wiring.ts';
 
 /** A node that runs. */
 export interface RunningNode {
-  /** Hands over, drains and closes everything. */
+  /** Hands over, finishes what is under way, and closes everything. */
   stop(): Promise<void>;
 }
 
@@ -43,7 +31,7 @@ export const PID_FILE = 'node.pid';
 
 /** Parts of the time for stopping: handing leaderships over, and answering what is under way. */
 const HAND_OVER_PART = 0.4;
-const DRAIN_PART = 0.3;
+const FINISH_PART = 0.3;
 const READY_LOOK_MILLISECONDS = 20;
 
 /**
@@ -55,16 +43,9 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   try {
     const security = await openSecurity(options, stops);
     const page = await openPage(options, stops, security);
-    const ground = openGround(options, stops, await openMachine(options, stops, page, security));
-    security.audit.stampWith(ground.clock);
-    page.notReady = 'the node waits for the other nodes; its log says which ones it has not reached, and why';
-    const tell = (state: string): void => {
-      page.notReady = state;
-    };
-    const part = await takePart({ ...options, ...ground, tell }, options.signal);
-    page.notReady = 'the node is being registered and opens its replicas';
-    const shards = await openShards(options, stops, ground, part);
-    await openFront(options, stops, page, { ...ground, security }, shards);
+    const node = await openNode(options, stops, await openMachine(options, stops, page, security));
+    security.audit.stampWith(node.clock);
+    await serve(options, stops, page, security, node);
     return { stop: () => stops.stop() };
   } catch (error) {
     await stops.stop();
@@ -99,24 +80,29 @@ async function openMachine(
 
   const links = await openPeerLinks(config, storage, log, security);
   stops.add('peer links', () => links.close());
-  return { storage, links, random: Math.random, token: randomUUID };
+  return {
+    storage,
+    links,
+    random: Math.random,
+    token: randomUUID,
+    tls: security.tls,
+    tell: (state) => {
+      page.notReady = state;
+    },
+    onProduced: (milliseconds) => page.metrics?.produced(milliseconds),
+  };
 }
 
-async function openFront(
+async function serve(
   options: NodeOptions,
   stops: StopList,
   page: Page,
-  ground: Ground & { readonly security: Security },
-  shards: Shards,
+  security: Security,
+  node: OpenNode,
 ): Promise<void> {
   const { config, clock, log } = options;
-  const { security, storage } = ground;
-  const { clusterId, isNew, host, state, meta } = shards;
-  const { door, ports } = openDoor(options, ground, shards, (milliseconds) =>
-    page.metrics?.produced(milliseconds),
-  );
+  const { api, clusterId, context, host, isNew, meta, state, storage } = node;
   security.guard.cluster = { state, storedId: clusterId, isNew };
-  const api = openApi(ground, shards, { door, ports }, () => nodeHealth(config, storage, security));
   const grpc = new GrpcServer({
     ...security,
     ...grpcSettings(config),
@@ -125,7 +111,7 @@ async function openFront(
     onFailure: page.onFailure,
   });
   page.api = new HttpApi(api, clock);
-  page.metrics = openMetrics(options, ground, shards, door, grpc);
+  page.metrics = new NodeMetrics({ ...node, security, grpc }, clock);
   await grpc.listen();
   stops.add('grpc', () => grpc.close());
   stops.add('clients', async () => {
@@ -133,47 +119,20 @@ async function openFront(
     page.notReady = 'the node is shutting down';
     const left = await handOverLeaderships(host, clock, config.shutdownMilliseconds * HAND_OVER_PART);
     if (left > 0) log.warn({ shards: left }, 'no other node took over these leaderships');
-    door.close();
-    await grpc.drain(config.shutdownMilliseconds * DRAIN_PART);
+    api.close();
+    await grpc.drain(config.shutdownMilliseconds * FINISH_PART);
   });
 
-  await untilReady(options, shards);
-  security.guard.lookUpIn({ identities: () => state.access, catchUp: ports.catchUp });
+  await untilReady(options, node);
+  security.guard.lookUpIn({ identities: () => state.access, catchUp: context.catchUp });
   security.audit.storeWith((batch, events) => meta.access.record(batch, events));
-  stops.add('readiness', watchReadiness(ports, meta, page, log));
+  stops.add('readiness', watchReadiness(context, meta, page, log));
   grpc.serve(true);
   log.info({ client: config.listen.client, bootNumber: storage.bootNumber, clusterId }, 'ready');
 }
 
-function openMetrics(
-  { clock }: NodeOptions,
-  { clock: time, security, storage, links, leaders, members }: Ground & { readonly security: Security },
-  { host, state, meta, partitions }: Shards,
-  door: FrontDoor,
-  grpc: GrpcServer,
-): NodeMetrics {
-  return new NodeMetrics({
-    clock,
-    clockHealth: () => time.health(),
-    view: state,
-    leaders,
-    host,
-    partitions,
-    security,
-    routingHitRate: () => meta.router.hitRate(),
-    produced: () => door.counters,
-    definitions: state,
-    consumed: () => door.consumed,
-    peers: () => members.peers().map((id) => ({ id, state: links.peerState(id) })),
-    callsInFlight: () => grpc.callsInFlight,
-    requestBytesInFlight: () => grpc.requestBytesInFlight,
-    unsentBytes: () => grpc.unsentBytes,
-    storage: () => storage.store.statistics(),
-  });
-}
-
 /** Resolves when the node is registered and has its replicas. */
-async function untilReady({ clock, signal }: NodeOptions, { meta, faults }: Shards): Promise<void> {
+async function untilReady({ clock, signal }: NodeOptions, { meta, faults }: OpenNode): Promise<void> {
   while (!meta.ready) {
     // Without the meta state this node would never be ready.
     const fault = faults.get(META_SHARD);

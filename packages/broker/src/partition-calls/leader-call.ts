@@ -1,8 +1,8 @@
 /** Asks the leader of a partition, on this node or on another one. Never waits for an election. */
-import type { Clock, NodeId, ShardId } from '@seriatim/multiraft';
+import type { NodeId, ShardId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
-import type { LeaderDirectory, PeerCalls } from '../contracts/cluster.ts';
-import type { LocalPartitions, Partition } from '../contracts/partition.ts';
+import type { NodeContext } from '../contracts/context.ts';
+import type { Partition } from '../contracts/partition.ts';
 import { callPeer, type PeerCall, servePeer } from '../peer/call.ts';
 
 /**
@@ -12,13 +12,7 @@ import { callPeer, type PeerCall, servePeer } from '../peer/call.ts';
 const HANDOVER_MILLISECONDS = 100;
 
 /** What calls need of their node. */
-export interface CallPorts {
-  readonly node: NodeId;
-  readonly clock: Clock;
-  readonly leaders: LeaderDirectory;
-  readonly partitions: LocalPartitions;
-  readonly calls: PeerCalls;
-}
+export type CallPorts = Pick<NodeContext, 'node' | 'clock' | 'leaders' | 'partitions' | 'calls'>;
 
 /** A request for the leader of a shard. */
 export interface ShardRequest {

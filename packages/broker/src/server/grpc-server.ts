@@ -25,7 +25,7 @@ import { HealthImplementation } from 'grpc-health-check';
 import type { Caller } from '../access/caller.ts';
 import type { Guard } from '../access/guard.ts';
 import type { Api, ProduceName } from '../api/api.ts';
-import type { StreamName } from '../api/small-calls.ts';
+import type { StreamName } from '../api/calls.ts';
 import type { ConnectionLimits } from '../net/connection-table.ts';
 import type { TlsOptions } from '../net/tls-gate.ts';
 import { methodAt } from './call-headers.ts';

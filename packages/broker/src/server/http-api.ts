@@ -5,7 +5,7 @@ import type { Clock } from '@seriatim/multiraft';
 import { ERRORS, RefusalError, requestFromJson, responseToJson } from '@seriatim/protocol';
 import type { Caller } from '../access/caller.ts';
 import type { Api } from '../api/api.ts';
-import type { StreamName } from '../api/small-calls.ts';
+import type { StreamName } from '../api/calls.ts';
 import { slowLinkMilliseconds } from './unsent-bytes.ts';
 
 /** Largest request. A message of the default maximum size fits, in Base64. */

@@ -1,5 +1,5 @@
 /**
- * Subscriptions behind the front door, in memory: definitions that are ready at once, partitions
+ * Subscriptions behind the API, in memory: definitions that are ready at once, partitions
  * that answer what a test sets.
  */
 import type { ShardId } from '@seriatim/multiraft';

@@ -1,5 +1,5 @@
 /**
- * A node around the front door, in memory: partitions that store, a route table that is a Map,
+ * A node around the API, in memory: partitions that store, a route table that is a Map,
  * peers that are other such nodes.
  */
 import { crc32 } from 'node:zlib';
@@ -7,8 +7,7 @@ import { ByteReader } from '@seriatim/bytes';
 import type { Clock, NodeId, Shard, ShardId } from '@seriatim/multiraft';
 import { DEFAULT_LIMITS, DEFAULT_TOPIC_SETTINGS, type ProduceLimits, RefusalError } from '@seriatim/protocol';
 import type { ReplicaId } from '@seriatim/raft';
-import { FrontDoor } from '../../src/api/front-door.ts';
-import type { FrontPorts } from '../../src/api/ports.ts';
+import type { ApiContext } from '../../src/api/context.ts';
 import type {
   Admin,
   AppendAnswer,
@@ -26,6 +25,7 @@ import { RUN_STORED } from '../../src/contracts/cluster.ts';
 import type { Partition, RecordRange } from '../../src/contracts/partition.ts';
 import { RealClock } from '../../src/runtime/real-clock.ts';
 import { FakeDefinitions } from '../partition/fake-definitions.ts';
+import { type ApiClient, apiClient } from './api-client.ts';
 import { FakeDispatch } from './consume/fake-dispatch.ts';
 import { FakeAdministrationCaller, FakeSubscriptionAdmin } from './fake-administration.ts';
 
@@ -201,7 +201,7 @@ export class FakeCluster {
   /** Node that leads a partition; 0: nobody. */
   readonly leaders: number[];
   readonly handlers = new Map<number, Map<number, Parameters<PeerCalls['handle']>[1]>>();
-  readonly doors: FrontDoor[] = [];
+  readonly clients: ApiClient[] = [];
   topic: TopicView;
   readonly leaderListeners = new Set<(shard: ShardId) => void>();
   /** Calls between nodes are never answered. */
@@ -219,13 +219,13 @@ export class FakeCluster {
     this.partitions = Array.from({ length: partitions }, (_, partition) => new FakePartition(partition));
     this.leaders = this.partitions.map((_, partition) => (partition % nodes) + 1);
     this.topic = this.#topic(partitions);
-    for (let id = 1; id <= nodes; id++) this.doors.push(new FrontDoor(this.ports(node(id), limits)));
+    for (let id = 1; id <= nodes; id++) this.clients.push(apiClient(this.context(node(id), limits)));
   }
 
-  get door(): FrontDoor {
-    const [door] = this.doors;
-    if (door === undefined) throw new Error('no node');
-    return door;
+  get client(): ApiClient {
+    const [client] = this.clients;
+    if (client === undefined) throw new Error('no node');
+    return client;
   }
 
   deadline(milliseconds = 2_000): number {
@@ -270,7 +270,7 @@ export class FakeCluster {
     };
   }
 
-  ports(id: NodeId, limits: ProduceLimits = DEFAULT_LIMITS): FrontPorts {
+  context(id: NodeId, limits: ProduceLimits = DEFAULT_LIMITS): ApiContext {
     const view = this.#view();
     return {
       node: id,
@@ -278,7 +278,9 @@ export class FakeCluster {
       view,
       catchUp: () => this.catchUp(),
       limits,
-      version: '0.0.0-test',
+      token: () => 'token',
+      // Only overviews, repairs, identities and nodes need these.
+      ...({} as Pick<ApiContext, 'state' | 'submitChecked' | 'access' | 'nodes' | 'health'>),
       definitions: this.definitions,
       subscriptions: this.subscriptions,
       administration: this.administration,
@@ -321,7 +323,7 @@ export class FakeCluster {
         all: () => [],
       },
       calls: this.#calls(id),
-      peerState: () => 'up',
+      alive: () => true,
     };
   }
 

@@ -8,8 +8,7 @@ import {
   writeOrderedProduceRequest,
 } from '@seriatim/protocol';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { FrontDoor } from '../../src/api/front-door.ts';
-import type { FrontPorts } from '../../src/api/ports.ts';
+import type { ApiContext } from '../../src/api/context.ts';
 import type { TopicView } from '../../src/contracts/cluster.ts';
 import { MetaClient } from '../../src/control/client.ts';
 import { MetaLeader } from '../../src/control/meta-leader.ts';
@@ -23,12 +22,13 @@ import {
   registerNodes,
   topicCommand,
 } from '../meta/fakes.ts';
+import { type ApiClient, apiClient } from './api-client.ts';
 import { FakeCluster, FakePartition, node } from './fakes.ts';
 
 const GROUPS_MAX = 3;
 
-/** The front door of a node with the real meta state and the real assigner of routes. */
-function newDoor(): { readonly door: FrontDoor; readonly deadline: () => number } {
+/** The API of a node with the real meta state and the real assigner of routes. */
+function newClient(): { readonly client: ApiClient; readonly deadline: () => number } {
   const clock = new ManualClock();
   const meta = new FakeMetaShard(1);
   registerNodes(meta, 1);
@@ -36,7 +36,7 @@ function newDoor(): { readonly door: FrontDoor; readonly deadline: () => number 
   const view = meta.state(1);
   for (const { id } of view.operations()) meta.apply({ type: 'endOperation', operation: id, time: 1 });
   meta.lead(1);
-  const client = new MetaClient({
+  const metaClient = new MetaClient({
     node: node(1),
     clock,
     leader: new MetaLeader(view, new FakeLeaders()),
@@ -46,20 +46,20 @@ function newDoor(): { readonly door: FrontDoor; readonly deadline: () => number 
   });
   const topic = view.topic('orders') as TopicView;
   const partition = new FakePartition(0).asPartition(topic.id, 0);
-  const ports: FrontPorts = {
-    ...new FakeCluster(1, 1).ports(node(1)),
+  const context: ApiContext = {
+    ...new FakeCluster(1, 1).context(node(1)),
     clock,
     view,
     router: new Router(view),
     assigner: new GatheringRouteAssigner({
       clock,
       view,
-      submit: (command, deadline) => client.submit(command, deadline),
+      submit: (command, deadline) => metaClient.submit(command, deadline),
     }),
     leaders: { leader: () => ({ node: node(1), term: 1 }), onChange: () => () => {} },
     partitions: { get: () => partition, all: () => [partition] },
   };
-  return { door: new FrontDoor(ports), deadline: () => clock.now() + 1_000 };
+  return { client: apiClient(context), deadline: () => clock.now() + 1_000 };
 }
 
 function request(groups: readonly string[]): Buffer {
@@ -74,15 +74,15 @@ function request(groups: readonly string[]): Buffer {
 }
 
 describe('a topic with as many groups as it allows', () => {
-  let door: FrontDoor;
+  let client: ApiClient;
   let deadline: () => number;
   beforeEach(() => {
-    ({ door, deadline } = newDoor());
+    ({ client, deadline } = newClient());
   });
 
   it('refuses messages of new groups for good, and stores those of known groups', async () => {
-    await door.orderedProduce(request(['a', 'b']), deadline());
-    const response = await door.orderedProduce(request(['new 1', 'a', 'new 2', 'b']), deadline());
+    await client.orderedProduce(request(['a', 'b']), deadline());
+    const response = await client.orderedProduce(request(['new 1', 'a', 'new 2', 'b']), deadline());
     const answer = decodeOrderedProduceResponse(response);
     expect(answer.successfulMessages).toBe(3);
     expect(answer.partitionErrors).toMatchObject([
@@ -91,10 +91,11 @@ describe('a topic with as many groups as it allows', () => {
   });
 
   it('tells a named producer which groups are refused, and where it stands in the others', async () => {
-    await door.orderedProduce(request(['a', 'b', 'c']), deadline());
+    await client.orderedProduce(request(['a', 'b', 'c']), deadline());
     const opening = { topic: 'orders', producerName: 'billing', epoch: 0, producerId: 0 };
     const groups = ['new 1', 'a', 'new 2', 'c'];
-    const answer = await door.openWriter(
+    const answer = await client.call(
+      'OpenWriter',
       { ...opening, instance: 'one', previousEpoch: 0, groups },
       deadline(),
     );

@@ -88,7 +88,8 @@ export class FakeCluster {
       highWatermark: () => 0,
       diskHasRoom: () => true,
       cluster: { id: 'c', nodes: ids(nodes) },
-      registration: { clientAddress: `c${node}`, peerAddress: `p${node}`, pid: node, bootNumber: 1 },
+      registration: { clientAddress: `c${node}`, peerAddress: `p${node}`, pid: node },
+      bootNumber: 1,
       found: new Map(),
       open: async (replica) => {
         open.set(replica.partition.shard, replica);
@@ -100,7 +101,7 @@ export class FakeCluster {
       },
       remove: async () => {},
       onReplaced: () => {},
-      peerUp: (peer) => !this.network.cut.has(peer),
+      alive: (peer) => peer === node || !this.network.cut.has(peer),
       token: () => `token ${this.#tokens++}`,
       onEvent: (event) => this.events.push(`node ${node}: ${event}`),
     });

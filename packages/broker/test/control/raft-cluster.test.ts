@@ -157,7 +157,7 @@ describe('meta over real Raft', () => {
       expect(before).toHaveLength(4);
       const { service: other, process } = cluster.node(1);
       const late = { type: 'replaceReplicas', node: 2 as NodeId, token: 'late', time: 1 } as const;
-      await finish(cluster, other.client.submit(late, process.clock.now() + 5_000));
+      await finish(cluster, other.context.submit(late, process.clock.now() + 5_000));
       await cluster.run(10_000);
       expect(cluster.events).toContain('node 2: was given new replicas while it ran');
       expect([...host.shards()].map(({ id, replica }) => [id, replica])).toEqual(before);

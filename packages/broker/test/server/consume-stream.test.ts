@@ -70,7 +70,7 @@ async function served() {
     signal: controller.signal,
     unsent: new UnsentBytes(cluster.clock, 1),
     onStalled: () => undefined,
-    open: (wire) => cluster.door.consume(wire),
+    open: (wire) => cluster.client.consume(wire),
   }).then(
     () => 'in order',
     (error: unknown) => (error instanceof RefusalError ? error.code : error),

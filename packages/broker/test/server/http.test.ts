@@ -60,30 +60,33 @@ function metrics(): NodeMetrics {
   } as unknown as Partition;
   const definitions = new FakeDefinitions();
   definitions.set(definition(6, { name: 'billing' }));
-  return new NodeMetrics({
-    clock: new RealClock(),
-    clockHealth: () => ({ offset: -1_500, isDisputed: true, spread: 60_000, jump: 60_000 }),
+  const statistics = {
+    journal: { flushes: 6, bytes: 7, files: 1, lastFlushMilliseconds: 1 },
+    journalFileBytes: 8,
+    freeBytes: 9,
+    status: 'ok',
+    repairs: { found: 3, repaired: 2, waiting: 1 },
+  };
+  const partitions = { cleanupMilliseconds: 0, get: () => undefined, all: () => [partition] };
+  const node = {
+    clock: { health: () => ({ offset: -1_500, isDisputed: true, spread: 60_000, jump: 60_000 }) },
     security: noSecurity(new RealClock()),
-    view,
-    leaders: { leader: (shard) => (shard === 5 ? { node: 2 as NodeId, term: 4 } : undefined) },
+    state: view,
+    leaders: { leader: (shard: number) => (shard === 5 ? { node: 2 as NodeId, term: 4 } : undefined) },
     host,
-    partitions: { cleanupMilliseconds: 0, get: () => undefined, all: () => [partition] },
-    routingHitRate: () => 0.75,
-    definitions,
-    consumed: () => ({ streams: 2, delivered: 30, settlements: 20, refusedSettlements: 1 }),
-    produced: () => ({ requests: 1, messages: 2, bytes: 3, unrouted: new Map([['NO_META_LEADER', 4]]) }),
-    peers: () => [{ id: 2 as NodeId, state: 'up' }],
-    callsInFlight: () => 4,
-    requestBytesInFlight: () => 5,
-    unsentBytes: () => 6,
-    storage: () => ({
-      journal: { flushes: 6, bytes: 7, files: 1, lastFlushMilliseconds: 1 },
-      journalFileBytes: 8,
-      freeBytes: 9,
-      status: 'ok',
-      repairs: { found: 3, repaired: 2, waiting: 1 },
-    }),
-  });
+    partitions,
+    context: { view, definitions, partitions },
+    meta: { router: { hitRate: () => 0.75 } },
+    api: {
+      consumed: { streams: 2, delivered: 30, settlements: 20, refusedSettlements: 1 },
+      produced: { requests: 1, messages: 2, bytes: 3, unrouted: new Map([['NO_META_LEADER', 4]]) },
+    },
+    members: { peers: () => [2] },
+    links: { peerState: () => 'up' },
+    grpc: { callsInFlight: 4, requestBytesInFlight: 5, unsentBytes: 6 },
+    storage: { store: { statistics: () => statistics } },
+  };
+  return new NodeMetrics(node as never, new RealClock());
 }
 
 async function serve(notReady: string | null): Promise<{ url: string; port: number; page: NodeMetrics }> {

@@ -13,7 +13,7 @@ const FULL_PART = 0.05;
 /** Milliseconds for which a stalled client does not read. */
 const UNREAD = [500, 8_000] as const;
 
-type ConsumeSession = ReturnType<ReachedNode['door']['consume']>;
+type ConsumeSession = ReturnType<ReachedNode['api']['consume']>;
 
 /** What a channel connects. */
 export interface ConsumeChannelOptions {
@@ -70,7 +70,8 @@ export class ConsumeChannel implements ConsumeCall {
   #take(bytes: Buffer): void {
     if (this.#session === null) {
       try {
-        this.#session = this.#options.broker.door.consume({
+        const { api, caller } = this.#options.broker;
+        this.#session = api.consume(caller, {
           write: (response) => this.#write(Buffer.from(response)),
           end: (refusal) => this.#ended(refusal),
         });

@@ -5,8 +5,9 @@
  */
 import { OrderedProducer } from '@seriatim/client';
 import { checkHandled, type HandledEntry } from '../handled-history.ts';
+import { addressOf } from '../producers/broker-node.ts';
 import { CutTransport, clientClock, NO_CUTS } from '../producers/cut-transport.ts';
-import { addressOf, SimulatedBrokers, SUBSCRIPTION_ID, TOPIC } from '../producers/simulated-brokers.ts';
+import { SimulatedBrokers, SUBSCRIPTION_ID, TOPIC } from '../producers/simulated-brokers.ts';
 import { readLog } from '../producers/stored-messages.ts';
 import { Random } from '../simulation/random.ts';
 import { Scheduler } from '../simulation/scheduler.ts';

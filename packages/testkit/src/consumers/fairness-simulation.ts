@@ -1,6 +1,7 @@
 import { Cluster } from '@seriatim/client';
+import { addressOf } from '../producers/broker-node.ts';
 import { CutTransport, clientClock, NO_CUTS } from '../producers/cut-transport.ts';
-import { addressOf, SimulatedBrokers, SUBSCRIPTION, TOPIC } from '../producers/simulated-brokers.ts';
+import { SimulatedBrokers, SUBSCRIPTION, TOPIC } from '../producers/simulated-brokers.ts';
 import { Random } from '../simulation/random.ts';
 import { Scheduler } from '../simulation/scheduler.ts';
 import { SimulatedProcess } from '../simulation/simulated-process.ts';

@@ -1,7 +1,8 @@
 import { Cluster, type ConsumedMessage, type Consumer } from '@seriatim/client';
 import type { HandledEntry } from '../handled-history.ts';
+import { addressOf } from '../producers/broker-node.ts';
 import { type Cuts, CutTransport, clientClock, NO_CUTS } from '../producers/cut-transport.ts';
-import { addressOf, type SimulatedBrokers, SUBSCRIPTION, TOPIC } from '../producers/simulated-brokers.ts';
+import { type SimulatedBrokers, SUBSCRIPTION, TOPIC } from '../producers/simulated-brokers.ts';
 import type { Random } from '../simulation/random.ts';
 import type { Scheduler } from '../simulation/scheduler.ts';
 import { SimulatedProcess } from '../simulation/simulated-process.ts';

@@ -1,7 +1,8 @@
 import { Cluster, OrderedProducer } from '@seriatim/client';
 import { requestFromJson, SUBSCRIPTION_START_EARLIEST } from '@seriatim/protocol';
+import { addressOf } from '../producers/broker-node.ts';
 import { CutTransport, clientClock, NO_CUTS } from '../producers/cut-transport.ts';
-import { addressOf, TOPIC } from '../producers/simulated-brokers.ts';
+import { TOPIC } from '../producers/simulated-brokers.ts';
 import type { Random } from '../simulation/random.ts';
 import { SimulatedProcess } from '../simulation/simulated-process.ts';
 import type { SimulatedCluster } from './simulated-cluster.ts';
@@ -44,7 +45,9 @@ export class CountingClients {
   async consume(name: string): Promise<() => boolean> {
     const fields = { topic: TOPIC, name, start: SUBSCRIPTION_START_EARLIEST };
     const request = requestFromJson('CreateSubscription', JSON.stringify(fields));
-    await this.#world.call(({ door }, deadline) => door.subscriptions.create(request as never, deadline));
+    await this.#world.call(({ answer }, deadline) =>
+      answer('CreateSubscription', request as never, deadline),
+    );
     const consumer = this.#cluster.consumer({ topic: TOPIC, subscription: name, name });
     for (const event of ['connected', 'disconnected', 'leaseLost'] as const)
       consumer.events.on(event, () => {});

@@ -1,10 +1,11 @@
 import { hasMembers, type OpenPartition, wantedMembers } from '@seriatim/broker/internal';
 import type { NodeId } from '@seriatim/multiraft';
 import { type ListNodesResponse, RefusalError } from '@seriatim/protocol';
+import { peerAddressOf } from '../producers/broker-node.ts';
 import { TOPIC } from '../producers/simulated-brokers.ts';
 import { Random } from '../simulation/random.ts';
 import { CountingClients } from './counting-clients.ts';
-import { peerAddressOf, type ServingNode, SimulatedCluster } from './simulated-cluster.ts';
+import { type ServingNode, SimulatedCluster } from './simulated-cluster.ts';
 
 /** Few ids, so that removed nodes are added again with their old disks. */
 const IDS = [1, 2, 3, 4, 5, 6] as NodeId[];

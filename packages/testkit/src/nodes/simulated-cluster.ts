@@ -2,8 +2,7 @@ import * as broker from '@seriatim/broker/internal';
 import type { NodeId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import type { StorageConfig } from '@seriatim/storage';
-import type { ReachedNode } from '../producers/broker-node.ts';
-import { addressOf } from '../producers/simulated-brokers.ts';
+import { configOf, type ReachedNode, reach } from '../producers/broker-node.ts';
 import { SimulatedNetwork } from '../simulation/network.ts';
 import { DiskStorage } from '../simulation/node-storage.ts';
 import type { Random } from '../simulation/random.ts';
@@ -12,19 +11,14 @@ import { SimulatedDisk } from '../simulation/simulated-disk.ts';
 import { SimulatedFileSystem } from '../simulation/simulated-file-system.ts';
 import { SimulatedProcess } from '../simulation/simulated-process.ts';
 
-/** A node whose front door is open. */
-export interface ServingNode extends broker.Shards, ReachedNode {
-  readonly node: NodeId;
-  readonly storage: broker.NodeStorage;
-}
+/** A node that has joined its cluster. */
+export interface ServingNode extends broker.OpenNode, ReachedNode {}
 
 /** Changes to limits that a node has no settings for. */
 export interface Tuning {
   readonly raft?: { readonly tickMilliseconds: number };
   readonly storage?: Partial<StorageConfig>;
 }
-
-export const peerAddressOf = (node: number): string => `broker${node}:7201`;
 
 /** Whole nodes with the production wiring, on simulated disks and a simulated network. */
 export class SimulatedCluster {
@@ -54,19 +48,12 @@ export class SimulatedCluster {
     const process = new SimulatedProcess(this.scheduler, ++this.#starts, 1, this.#clockErrors.get(node));
     this.processes.set(node, process);
     this.note(`node ${node} starts`);
-    const environment = {
-      SERIATIM_NODE_ID: `${node}`,
-      SERIATIM_DATA_DIRECTORY: '/data',
-      SERIATIM_ADVERTISE_CLIENT: addressOf(node),
-      SERIATIM_ADVERTISE_PEER: peerAddressOf(node),
-      SERIATIM_PEERS: peers.map((id) => `${id}=${peerAddressOf(id)}`).join(),
-    };
     const onFault = (error: Error): void => {
       const isExpected = error instanceof broker.NodeRemoved || error.message.includes('new replicas');
       if (!isExpected) this.faults.push(`node ${node}: ${error.stack}`);
       if (!process.dead) this.kill(node);
     };
-    const loaded = broker.loadConfig({ arguments: flags, environment });
+    const loaded = configOf(node, peers, flags);
     // Less than the settings allow, so that the nodes trim their short meta logs.
     const config = {
       ...loaded,
@@ -133,23 +120,13 @@ export class SimulatedCluster {
     const storage = new broker.NodeStorage('/data', nodeStore, new SimulatedFileSystem(disk, process));
     this.#storages.set(node, storage);
     const stops = new broker.StopList(() => {});
-    const ground = broker.openGround(options, stops, {
+    const opened = await broker.openNode(options, stops, {
       storage,
       links: this.#links(node, process, storage),
       random: () => random.next(),
       token: () => `${random.next()}`,
     });
-    const part = await broker.takePart({ ...options, ...ground, tell: () => {} }, options.signal);
-    const shards = await broker.openShards(options, stops, ground, part);
-    const front = broker.openDoor(options, ground, shards);
-    const { config, clock } = options;
-    const api = broker.openApi(ground, shards, front, () =>
-      broker.nodeHealth(config, storage, { tls: null }),
-    );
-    const audit = new broker.AuditLog(node, clock, () => {});
-    const caller = new broker.Caller(broker.ANYBODY, '', new broker.Quota(clock, broker.ANYBODY), audit);
-    const answer: ServingNode['answer'] = (name, request, end) => api.answer(name, caller, request, end);
-    if (!process.dead) this.nodes.set(node, { ...shards, node, process, storage, door: front.door, answer });
+    if (!process.dead) this.nodes.set(node, { ...opened, ...reach(opened), process });
   }
 
   /** Like real links, these connect only nodes that know each other. */

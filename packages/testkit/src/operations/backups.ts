@@ -11,7 +11,7 @@ import {
   verifyBackup,
 } from '@seriatim/broker/internal';
 import type { NodeId } from '@seriatim/multiraft';
-import { peerAddressOf } from '../nodes/simulated-cluster.ts';
+import { peerAddressOf } from '../producers/broker-node.ts';
 import type { SimulatedDisk } from '../simulation/simulated-disk.ts';
 import { DEAD_LETTERS, isRemoved, nameOf, ORDERS, readMessages, type Stored } from './ledger.ts';
 import type { Scene } from './scene.ts';

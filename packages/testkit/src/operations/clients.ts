@@ -10,8 +10,8 @@ import {
 } from '@seriatim/client';
 import type { NodeId } from '@seriatim/multiraft';
 import type { SimulatedCluster } from '../nodes/simulated-cluster.ts';
+import { addressOf } from '../producers/broker-node.ts';
 import { CutTransport, clientClock, NO_CUTS } from '../producers/cut-transport.ts';
-import { addressOf } from '../producers/simulated-brokers.ts';
 import type { Random } from '../simulation/random.ts';
 import { SimulatedProcess } from '../simulation/simulated-process.ts';
 import { ORDERS } from './ledger.ts';

@@ -1,46 +1,60 @@
+import * as broker from '@seriatim/broker/internal';
 import {
-  defaultPartitionConfig,
-  defaultPeerCallLimits,
-  FramedPeerCalls,
-  FrontDoor,
-  GatheringRouteAssigner,
-  LeaderAdministration,
-  type LeaderDirectory,
-  MetaAdmin,
-  MetaCatchUp,
-  MetaClient,
-  MetaLeader,
-  MetaState,
-  MetaSubscriptionAdmin,
-  type OpenPartition,
-  OperationAdmin,
-  OperationDriver,
-  OperationSteps,
-  openPartition,
-  type RecordSource,
-  Router,
-  serveAdministration,
-} from '@seriatim/broker/internal';
-import { META_SHARD, type NodeId, type PeerTransport, type ShardId } from '@seriatim/multiraft';
+  META_SHARD,
+  type NodeId,
+  type PeerTransport,
+  type ShardHost,
+  type ShardId,
+  type ShardSpec,
+  type StateMachine,
+} from '@seriatim/multiraft';
 import type { SmallCalls } from '@seriatim/protocol';
-import { DEFAULT_LIMITS } from '@seriatim/protocol';
 import type { Entry, ReplicaId } from '@seriatim/raft';
 import type { SimulatedProcess } from '../simulation/simulated-process.ts';
 import type { LogReplica, ReplicatedLog } from './replicated-log.ts';
 
+/** Where clients reach a node. */
+export const addressOf = (node: NodeId): string => `broker${node}:7101`;
+/** Where other nodes reach a node. */
+export const peerAddressOf = (node: number): string => `broker${node}:7201`;
+
+/** The settings of a simulated node. */
+export function configOf(
+  node: NodeId,
+  peers: readonly number[],
+  flags: readonly string[] = [],
+): broker.NodeOptions['config'] {
+  const environment = {
+    SERIATIM_NODE_ID: `${node}`,
+    SERIATIM_DATA_DIRECTORY: '/data',
+    SERIATIM_ADVERTISE_CLIENT: addressOf(node),
+    SERIATIM_ADVERTISE_PEER: peerAddressOf(node),
+    SERIATIM_PEERS: peers.map((id) => `${id}=${peerAddressOf(id)}`).join(),
+  };
+  return broker.loadConfig({ arguments: flags, environment });
+}
+
 /** What a client's connection needs of a node. */
-export type ReachedNode = Pick<BrokerNode, 'door' | 'process'> & {
-  /** A whole node answers every call. */
-  readonly answer?: <Name extends keyof SmallCalls>(
+export interface ReachedNode extends Pick<broker.Services, 'api' | 'caller'> {
+  readonly process: SimulatedProcess;
+  /** Answers a unary call of a caller with all rights. */
+  readonly answer: <Name extends keyof SmallCalls>(
     name: Name,
     request: SmallCalls[Name][0],
     deadline: number,
   ) => Promise<SmallCalls[Name][1]>;
-};
+}
+
+/** Lets clients reach these services. */
+export const reach = ({ api, caller }: broker.Services): Omit<ReachedNode, 'process'> => ({
+  api,
+  caller,
+  answer: (name, request, deadline) => api.answer(name, caller, request, deadline),
+});
 
 /** What a node is started with. */
 export interface BrokerNodeOptions {
-  readonly node: NodeId;
+  readonly config: broker.NodeOptions['config'];
   readonly process: SimulatedProcess;
   readonly transport: PeerTransport;
   readonly logs: ReadonlyMap<ShardId, ReplicatedLog>;
@@ -48,167 +62,109 @@ export interface BrokerNodeOptions {
   readonly token: () => string;
 }
 
-/**
- * A node's broker above its ports, wired as a process wires it, on replicated logs in virtual time.
- */
-export class BrokerNode {
+/** A node's services on replicated logs, which are models of consensus and storage. */
+export interface BrokerNode extends ReachedNode, Pick<broker.Services, 'partitions'> {
   readonly node: NodeId;
-  readonly process: SimulatedProcess;
-  readonly partitions: Map<ShardId, OpenPartition> = new Map();
-  #door: FrontDoor | null = null;
-  readonly #leaders = new Map<ShardId, { readonly node: NodeId; readonly term: number }>();
-  readonly #leaderListeners = new Set<(shard: ShardId) => void>();
-
-  private constructor(options: BrokerNodeOptions) {
-    this.node = options.node;
-    this.process = options.process;
-  }
-
-  static async start(options: BrokerNodeOptions): Promise<BrokerNode> {
-    const node = new BrokerNode(options);
-    await node.#start(options);
-    return node;
-  }
-
-  get door(): FrontDoor {
-    if (this.#door === null) throw new Error(`node ${this.node} is being started`);
-    return this.#door;
-  }
-
   /** News of a leader, perhaps late; an older term changes nothing. */
-  learnLeader(shard: ShardId, node: NodeId, term: number): void {
-    if ((this.#leaders.get(shard)?.term ?? -1) >= term) return;
-    this.#leaders.set(shard, { node, term });
-    for (const listener of this.#leaderListeners) listener(shard);
-  }
-
-  async #openPartitions(
-    state: MetaState,
-    { process, logs }: BrokerNodeOptions,
-    parts: {
-      readonly administration: LeaderAdministration;
-      readonly submit: MetaClient['submit'];
-    },
-  ): Promise<void> {
-    const { clock } = process;
-    const { administration, submit } = parts;
-    for (const topic of state.topics()) {
-      for (const { shard, partition, replicas } of topic.partitions) {
-        const placed = replicas.find((replica) => replica.node === this.node);
-        if (placed === undefined) continue;
-        const opened = await openPartition({
-          shard,
-          partition,
-          clock,
-          topic: topic.id,
-          source: logSource(logs, shard, () => this.partitions.get(shard)),
-          definitions: state,
-          settings: () => topic,
-          removeRoutes: async (routes) => {
-            const groups = routes.map(({ name }) => Buffer.from(name).toString('utf8'));
-            const epochs = routes.map(({ epoch }) => epoch);
-            const command = { type: 'removeRoutes', topic: topic.id, groups, epochs } as const;
-            await submit(command, clock.now() + 5_000);
-          },
-          routeEpochOf: (name) => {
-            const row = state.findRoute(topic.id, name, 0, name.length);
-            return row < 0 ? 0 : state.routeEpoch(topic.id, row);
-          },
-          routeCount: () => state.routeCount(topic.id),
-          movesOf: (other) => administration.at(topic.partitions[other]?.shard as ShardId),
-          clockTrusted: () => true,
-          diskHasRoom: () => true,
-          config: CONFIG,
-          openShard: async (machine) => openReplica(logs, shard, placed.replica, process, machine),
-        });
-        this.partitions.set(shard, opened);
-        state.onSubscriptionChange(() => opened.definitionsChanged());
-      }
-    }
-  }
-
-  async #start(options: BrokerNodeOptions): Promise<void> {
-    const { node, process, transport, logs, token } = options;
-    const { clock } = process;
-    const state = new MetaState();
-    const directory: LeaderDirectory = {
-      leader: (shard) => this.#leaders.get(shard),
-      onChange: (listener) => {
-        this.#leaderListeners.add(listener);
-        return () => this.#leaderListeners.delete(listener);
-      },
-    };
-    const calls = new FramedPeerCalls(transport, clock, defaultPeerCallLimits);
-    const leader = new MetaLeader(state, directory);
-    let meta: LogReplica | undefined;
-    const client = new MetaClient({
-      node,
-      clock,
-      state,
-      calls,
-      leader,
-      shard: () => meta,
-    });
-    const current = new MetaCatchUp({ node, clock, state, calls, leader, shard: () => meta });
-    meta = openReplica(logs, META_SHARD, node as number as ReplicaId, process, state);
-    const submit = client.submit.bind(client);
-    const submitChecked = client.submitChecked.bind(client);
-    const partitions = {
-      get: (shard: ShardId) => this.partitions.get(shard),
-      all: () => this.partitions.values(),
-    };
-    const leaders = directory;
-    const administration = new LeaderAdministration({ node, clock, leaders, partitions, calls });
-    serveAdministration({ node, clock, leaders, partitions, calls });
-    await this.#openPartitions(state, options, { administration, submit });
-    const ask = async () => ({ done: true, reason: '', shards: [] });
-    const alive = () => true;
-    const steps = new OperationSteps({ clock, state, leaders, administration, submit, ask, alive });
-    const stepsOf = steps.of.bind(steps);
-    const driver = new OperationDriver({ clock, state, leaders, submit, stepsOf, onEvent: () => {} });
-    void driver.run(new AbortController().signal);
-    this.#door = new FrontDoor({
-      node,
-      clock,
-      view: state,
-      catchUp: (deadline) => current.catchUp(deadline),
-      definitions: state,
-      // Producers ask nothing about subscriptions.
-      subscriptions: new MetaSubscriptionAdmin({ clock, state, token, submit: submitChecked }),
-      administration,
-      operations: new OperationAdmin({ clock, state, steps, token, submit: submitChecked }),
-      router: new Router(state),
-      assigner: new GatheringRouteAssigner({ clock, view: state, submit }),
-      admin: new MetaAdmin({
-        clock,
-        token,
-        view: state,
-        leaders,
-        submit: submitChecked,
-        nodesConfigured: () => state.nodes().length,
-        peerUp: () => true,
-      }),
-      leaders,
-      partitions,
-      calls,
-      peerState: () => 'up',
-      limits: DEFAULT_LIMITS,
-      version: 'simulated',
-    });
-  }
+  learnLeader(shard: ShardId, node: NodeId, term: number): void;
 }
 
 /**
- * Hours pass in a simulation: retention, which has nothing to do here, must not fill them with
- * events.
+ * The logs have fixed members and choose their leaders themselves. So the node does not register or
+ * balance: it opens its replicas at once, and only drives operations.
  */
-const CONFIG = { ...defaultPartitionConfig, retentionIntervalMilliseconds: 24 * 60 * 60 * 1000 };
+export async function startBrokerNode(options: BrokerNodeOptions): Promise<BrokerNode> {
+  const { config, logs, process, token, transport } = options;
+  const { clock } = process;
+  const node = config.nodeId as NodeId;
+  const metaReplica = node as number as ReplicaId;
+  const state = new broker.MetaState();
+  const leaders = new LateLeaders();
+  const host = modelHost(logs, process);
+  const meta = { shard: META_SHARD, replica: metaReplica, stateMachine: state as StateMachine };
+  await host.open(meta as ShardSpec);
+  const services: broker.Services = broker.openServices({
+    ...{ node, clock, state, leaders, host, token, metaReplica },
+    // Hours pass in a simulation. Retention has nothing to do, and must not fill them with events.
+    config: { ...config, retentionCheckMilliseconds: 24 * 60 * 60 * 1000 },
+    calls: new broker.FramedPeerCalls(transport, clock, broker.defaultPeerCallLimits),
+    log: { info: () => {} } as unknown as broker.NodeOptions['log'],
+    clusterId: state.clusterId,
+    bootNumber: 1,
+    knownNodes: () => config.peers.map(({ id }) => id as NodeId),
+    alive: () => true,
+    clockTrusted: () => true,
+    diskHasRoom: () => true,
+    onReplaced: missing,
+    health: missing,
+    // Only backups read it.
+    storage: {} as never,
+    disk: {
+      recovered: [],
+      sourceOf: (shard) => logSource(logs, shard, () => services.partitions.get(shard)),
+      remove: missing,
+      hasRoom: () => true,
+      majorityHasRoom: () => true,
+    },
+  });
+  for (const topic of state.topics()) {
+    for (const partition of topic.partitions) {
+      const placed = partition.replicas.find((replica) => replica.node === node);
+      const initial = { voters: [], outgoing: [], learners: [], learnersNext: [] };
+      if (placed !== undefined) await services.partitions.open({ topic, partition, ...placed, initial });
+    }
+  }
+  void services.meta.driver.run(new AbortController().signal);
+  const { partitions } = services;
+  return { ...reach(services), node, process, partitions, learnLeader: leaders.learn.bind(leaders) };
+}
+
+function missing(): never {
+  throw new Error('a node on replicated logs has no disk');
+}
+
+/** Opens replicas of the logs. The services use no other methods of a host here. */
+function modelHost(logs: ReadonlyMap<ShardId, ReplicatedLog>, process: SimulatedProcess): ShardHost {
+  const replicas = new Map<ShardId, LogReplica>();
+  const host: Pick<ShardHost, 'open' | 'get'> = {
+    get: (shard) => replicas.get(shard),
+    open: async ({ shard, replica, stateMachine }) => {
+      const opened = logs.get(shard)?.open(replica, process, stateMachine);
+      if (opened === undefined) throw new Error(`shard ${shard} has no log`);
+      replicas.set(shard, opened);
+      return opened;
+    },
+  };
+  return host as ShardHost;
+}
+
+/** Knows only what the simulation has told it. */
+class LateLeaders implements broker.LeaderDirectory {
+  readonly #leaders = new Map<ShardId, { readonly node: NodeId; readonly term: number }>();
+  readonly #listeners = new Set<(shard: ShardId) => void>();
+
+  leader(shard: ShardId): ReturnType<broker.LeaderDirectory['leader']> {
+    return this.#leaders.get(shard);
+  }
+
+  onChange(listener: (shard: ShardId) => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  learn(shard: ShardId, node: NodeId, term: number): void {
+    if ((this.#leaders.get(shard)?.term ?? -1) >= term) return;
+    this.#leaders.set(shard, { node, term });
+    for (const listener of this.#listeners) listener(shard);
+  }
+}
+
 /** What is stored is read from the log itself. */
 function logSource(
   logs: ReadonlyMap<ShardId, ReplicatedLog>,
   shard: ShardId,
-  partition: () => OpenPartition | undefined,
-): RecordSource {
+  partition: () => ReturnType<BrokerNode['partitions']['get']>,
+): broker.RecordSource {
   const stored = function* (offset: number) {
     const log = logs.get(shard);
     const state = partition()?.state;
@@ -240,16 +196,4 @@ function logSource(
     removeBefore: () => {},
     expect: () => {},
   };
-}
-
-function openReplica(
-  logs: ReadonlyMap<ShardId, ReplicatedLog>,
-  shard: ShardId,
-  replica: ReplicaId,
-  process: SimulatedProcess,
-  machine: Parameters<ReplicatedLog['open']>[2],
-): LogReplica {
-  const log = logs.get(shard);
-  if (log === undefined) throw new Error(`shard ${shard} has no log`);
-  return log.open(replica, process, machine);
 }

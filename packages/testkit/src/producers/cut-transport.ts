@@ -7,14 +7,12 @@ import type {
 } from '@seriatim/client';
 import { UnreachableError } from '@seriatim/client';
 import type { NodeId } from '@seriatim/multiraft';
-import type { SmallCalls } from '@seriatim/protocol';
 import { RefusalError } from '@seriatim/protocol';
 import { ConsumeChannel } from '../consumers/consume-channel.ts';
 import type { Random } from '../simulation/random.ts';
 import type { Scheduler } from '../simulation/scheduler.ts';
 import type { SimulatedProcess } from '../simulation/simulated-process.ts';
-import type { ReachedNode } from './broker-node.ts';
-import { addressOf } from './simulated-brokers.ts';
+import { addressOf, type ReachedNode } from './broker-node.ts';
 
 const WAY = [0.2, 3] as const;
 const STEP = 0.001;
@@ -84,16 +82,14 @@ export class CutTransport implements BrokerTransport {
     const produce = (bytes: Buffer, timeout: number): Promise<Buffer> => {
       // The producer uses its memory again once it is answered.
       const request = Buffer.from(bytes);
-      return this.#call(broker, timeout, ({ door }, deadline) => door.orderedProduce(request, deadline));
+      return this.#call(broker, timeout, ({ api, caller }, deadline) =>
+        api.produce('OrderedProduce', caller, request, deadline),
+      );
     };
     return {
       ready: () => broker() !== undefined,
       call: (name, request, timeout) =>
-        this.#call(
-          broker,
-          timeout,
-          (to, deadline) => to.answer?.(name, request, deadline) ?? small(to, name, request, deadline),
-        ),
+        this.#call(broker, timeout, (to, deadline) => to.answer(name, request, deadline)),
       orderedProduce: produce,
       produce,
       fetch: () => {
@@ -209,26 +205,4 @@ export class CutTransport implements BrokerTransport {
   #back(act: () => void): void {
     this.#scheduler.after(this.#random.between(...WAY), 'frame', this.#process, act);
   }
-}
-
-async function small<Name extends keyof SmallCalls>(
-  { door }: ReachedNode,
-  name: Name,
-  request: SmallCalls[Name][0],
-  deadline: number,
-): Promise<SmallCalls[Name][1]> {
-  const answers: {
-    readonly [N in keyof SmallCalls]?: (request: SmallCalls[N][0]) => Promise<SmallCalls[N][1]>;
-  } = {
-    GetCapabilities: () => door.capabilities(),
-    DescribeCluster: () => door.describeCluster(),
-    DescribeTopic: (topic) => door.describeTopic(topic),
-    ListTopics: () => door.listTopics(),
-    InitProducer: () => door.initProducer(deadline),
-    OpenWriter: (opening) => door.openWriter(opening, deadline),
-  };
-  const answer = answers[name];
-  if (answer === undefined) throw new RefusalError('UNSUPPORTED', name);
-  // As the gRPC server does.
-  return door.confirmed(() => answer(request), deadline);
 }

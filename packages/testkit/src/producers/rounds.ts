@@ -3,8 +3,9 @@ import { History } from '../history.ts';
 import type { Random } from '../simulation/random.ts';
 import type { Scheduler } from '../simulation/scheduler.ts';
 import { SimulatedProcess } from '../simulation/simulated-process.ts';
+import { addressOf } from './broker-node.ts';
 import { type Cuts, CutTransport, clientClock, NO_CUTS } from './cut-transport.ts';
-import { addressOf, type SimulatedBrokers, TOPIC } from './simulated-brokers.ts';
+import { type SimulatedBrokers, TOPIC } from './simulated-brokers.ts';
 
 /** How long brokers remember a group here; a retry may come up to half of it late. */
 export const GROUP_TTL_MILLISECONDS: number = 24 * 60 * 60 * 1000;

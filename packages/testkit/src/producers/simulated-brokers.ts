@@ -13,7 +13,7 @@ import type { ReplicaId } from '@seriatim/raft';
 import type { Random } from '../simulation/random.ts';
 import type { Scheduler } from '../simulation/scheduler.ts';
 import { SimulatedProcess } from '../simulation/simulated-process.ts';
-import { BrokerNode } from './broker-node.ts';
+import { addressOf, type BrokerNode, configOf, peerAddressOf, startBrokerNode } from './broker-node.ts';
 import { PeerWires } from './peer-wires.ts';
 import { ReplicatedLog } from './replicated-log.ts';
 
@@ -36,9 +36,6 @@ const NEWS = [0, 80] as const;
 const MOVE_MILLISECONDS = 20_000;
 /** Milliseconds that a process is gone. */
 const DOWN = [100, 1500] as const;
-
-/** Where clients reach a node. */
-export const addressOf = (node: NodeId): string => `broker${node}:7101`;
 
 /** Three brokers with one topic, in virtual time: their logs, elections, crashes and restarts. */
 export class SimulatedBrokers {
@@ -109,7 +106,7 @@ export class SimulatedBrokers {
     const node = this.nodes.get(this.#random.pick(NODES));
     if (node === undefined) return;
     const deadline = node.process.clock.now() + MOVE_MILLISECONDS;
-    node.door.moveGroups({ topic: TOPIC, groups, toPartition }, deadline).then(
+    node.answer('MoveGroups', { topic: TOPIC, groups, toPartition }, deadline).then(
       ({ movedGroups }) => {
         this.movedGroups += movedGroups;
       },
@@ -159,8 +156,8 @@ export class SimulatedBrokers {
   async #startNode(node: NodeId): Promise<void> {
     const process = new SimulatedProcess(this.#scheduler, this.#processes++, 1);
     process.jump(this.#clockError());
-    const started = await BrokerNode.start({
-      node,
+    const started = await startBrokerNode({
+      config: configOf(node, NODES),
       process,
       transport: this.#wires.open(node, process),
       logs: this.logs,
@@ -215,7 +212,7 @@ function founding(): readonly MetaCommand[] {
       type: 'registerNode',
       id,
       clientAddress: addressOf(id),
-      peerAddress: `broker${id}:7201`,
+      peerAddress: peerAddressOf(id),
       pid: id,
       bootNumber: 1,
       featureLevel: FEATURE_LEVEL,

@@ -86,9 +86,9 @@ test('waiting messages yield to a majority of short replicas, but not to a node 
   simulate(async ({ leaveFree, replicaOn, retain, send, simulation, world }) => {
     const [two, three] = [2, 3] as [NodeId, NodeId];
     const request = requestFromJson('CreateSubscription', '{"topic":"big","name":"s"}');
-    await world.call(({ door }, end) => door.subscriptions.create(request as never, end));
+    await world.call(({ answer }, end) => answer('CreateSubscription', request as never, end));
     const pause = requestFromJson('PauseSubscription', '{"topic":"big","name":"s"}');
-    await world.call(({ door }, end) => door.subscriptions.pause(pause as never, true, end));
+    await world.call(({ answer }, end) => answer('PauseSubscription', pause as never, end));
     // Retention gives up nothing for less than 1 MiB.
     await send(300);
     await retain({ retentionMs: 1_000 });

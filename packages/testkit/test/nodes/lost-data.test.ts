@@ -26,14 +26,14 @@ test('fencing tokens rise after a recovery that has lost a move', () =>
       meta.admin.createTopic({ name: 'moving', partitions: 2, replicas: 3 }, end),
     );
     const request = requestFromJson('CreateSubscription', '{"topic":"moving","name":"s"}');
-    await world.call(({ door }, end) => door.subscriptions.create(request as never, end));
+    await world.call(({ answer }, end) => answer('CreateSubscription', request as never, end));
     const first = await nextToken();
     await world.scheduler.sleep(2_000);
     world.kill(one);
     await world.scheduler.sleep(3_000);
     for (const to of [0, 1]) {
       await world.call(({ meta, state }, end) =>
-        meta.client.submit(
+        meta.context.submit(
           {
             type: 'moveGroups',
             topic: state.topic('moving')?.id ?? expect.unreachable(),

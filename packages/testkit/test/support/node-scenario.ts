@@ -1,8 +1,8 @@
 import { Cluster } from '@seriatim/client';
 import { expect } from 'vitest';
 import { NodeSimulation } from '../../src/nodes/node-simulation.ts';
+import { addressOf } from '../../src/producers/broker-node.ts';
 import { CutTransport, clientClock, NO_CUTS } from '../../src/producers/cut-transport.ts';
-import { addressOf } from '../../src/producers/simulated-brokers.ts';
 import { Random } from '../../src/simulation/random.ts';
 import { SimulatedProcess } from '../../src/simulation/simulated-process.ts';
 

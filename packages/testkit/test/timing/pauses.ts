@@ -4,8 +4,7 @@
  */
 import type { NodeId } from '@seriatim/multiraft';
 import { defaultStorageConfig } from '@seriatim/storage';
-import { peerAddressOf } from '../../src/nodes/simulated-cluster.ts';
-import { addressOf } from '../../src/producers/simulated-brokers.ts';
+import { addressOf, peerAddressOf } from '../../src/producers/broker-node.ts';
 import { TimedCluster } from './timed-cluster.ts';
 
 const TOPIC = 'orders';

@@ -2,8 +2,8 @@ import type { Socket } from 'node:net';
 import { type BrokerConnection, type BrokerTransport, UnreachableError } from '@seriatim/client';
 import { SocketWatch } from '../../../client/src/connection/socket-watch.ts';
 import type { SimulatedCluster } from '../../src/nodes/simulated-cluster.ts';
+import { addressOf } from '../../src/producers/broker-node.ts';
 import { CutTransport, NO_CUTS } from '../../src/producers/cut-transport.ts';
-import { addressOf } from '../../src/producers/simulated-brokers.ts';
 import type { Random } from '../../src/simulation/random.ts';
 import type { SimulatedProcess } from '../../src/simulation/simulated-process.ts';
 

@@ -26,21 +26,21 @@ import {
   partitionStatuses,
 } from '../../partition-calls/status.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
+import type { ApiContext } from '../context.ts';
 import { AbsentError, requireGroupName, requirePartition, requireTopic } from '../look-up.ts';
-import type { FrontPorts } from '../ports.ts';
 
 /** A replica is in sync if it lacks at most this many entries: they may be on their way. */
 const IN_FLIGHT_ENTRIES_MAX = 64;
 
 /** DescribeCluster. */
 export async function describeCluster(
-  ports: FrontPorts,
+  context: ApiContext,
   nodesOnly: boolean,
 ): Promise<DescribeClusterResponse> {
-  const { view, leaders } = ports;
+  const { view, leaders } = context;
   const topics = nodesOnly ? [] : view.topics();
   const shards = topics.flatMap((topic) => topic.partitions.map((partition) => partition.shard));
-  const statuses = await partitionStatuses(ports, shards);
+  const statuses = await partitionStatuses(context, shards);
   const meta = leaders.leader(META_SHARD);
   return {
     clusterId: view.clusterId,
@@ -48,31 +48,31 @@ export async function describeCluster(
     nodes: view.nodes().map((node) => ({
       id: node.id,
       address: node.clientAddress,
-      alive: node.id === ports.node || ports.peerState(node.id) === 'up',
+      alive: context.alive(node.id),
       pid: node.pid,
     })),
     meta: { leader: meta?.node ?? 0, term: meta?.term ?? 0 },
     partitions: topics.flatMap((topic) => {
       const loads = view.loads(topic.id);
       return topic.partitions.map((partition) =>
-        partitionInfo(ports, topic, partition, statuses.get(partition.shard), loads, false),
+        partitionInfo(context, topic, partition, statuses.get(partition.shard), loads, false),
       );
     }),
   };
 }
 
 /** DescribeTopic: the same facts as DescribeCluster, and how far each replica is behind. */
-export async function describeTopic(ports: FrontPorts, name: string): Promise<DescribeTopicResponse> {
-  const topic = requireTopic(ports.view, name);
-  const loads = ports.view.loads(topic.id);
+export async function describeTopic(context: ApiContext, name: string): Promise<DescribeTopicResponse> {
+  const topic = requireTopic(context.view, name);
+  const loads = context.view.loads(topic.id);
   const statuses = await partitionStatuses(
-    ports,
+    context,
     topic.partitions.map((partition) => partition.shard),
   );
   return {
     topic: topicInfo(topic),
     partitions: topic.partitions.map((partition) =>
-      partitionInfo(ports, topic, partition, statuses.get(partition.shard), loads, true),
+      partitionInfo(context, topic, partition, statuses.get(partition.shard), loads, true),
     ),
   };
 }
@@ -89,41 +89,41 @@ export function topicInfo(topic: TopicView): TopicInfo {
 }
 
 /** GetRoute. UNKNOWN_GROUP when the group has none. */
-export async function getRoute(ports: FrontPorts, request: GetRouteRequest): Promise<GetRouteResponse> {
-  const topic = requireTopic(ports.view, request.topic);
-  requireGroupName(ports.limits, request.group);
-  const found = routeOf(ports.view, topic.id, request.group);
+export async function getRoute(context: ApiContext, request: GetRouteRequest): Promise<GetRouteResponse> {
+  const topic = requireTopic(context.view, request.topic);
+  requireGroupName(context.limits, request.group);
+  const found = routeOf(context.view, topic.id, request.group);
   if (found === undefined) {
     throw new AbsentError(
       'UNKNOWN_GROUP',
       `group ${JSON.stringify(request.group)} of topic "${topic.name}" has no route`,
     );
   }
-  const [route] = await withLastAppends(ports, topic, [{ group: request.group, ...found }]);
+  const [route] = await withLastAppends(context, topic, [{ group: request.group, ...found }]);
   return { route: route ?? null };
 }
 
 /** ListRoutes in pages of at most {@link ROUTES_PAGE_MAX}. */
 export async function* listRoutes(
-  ports: FrontPorts,
+  context: ApiContext,
   request: ListRoutesRequest,
   signal: AbortSignal,
 ): AsyncGenerator<ListRoutesResponse, void, undefined> {
-  const topic = requireTopic(ports.view, request.topic);
+  const topic = requireTopic(context.view, request.topic);
   if (!request.anyPartition) requirePartition(topic, request.partition);
-  const slices = timeSlices(ports.clock);
+  const slices = timeSlices(context.clock);
   let page: KnownRoute[] = [];
-  for (const route of ports.view.routes(topic.id)) {
+  for (const route of context.view.routes(topic.id)) {
     if (slices.over) await slices.next();
     if (signal.aborted) return;
     if (!request.anyPartition && route.partition !== request.partition) continue;
     if (!route.group.startsWith(request.prefix)) continue;
     page.push(route);
     if (page.length < ROUTES_PAGE_MAX) continue;
-    yield { routes: await withLastAppends(ports, topic, page) };
+    yield { routes: await withLastAppends(context, topic, page) };
     page = [];
   }
-  if (page.length > 0) yield { routes: await withLastAppends(ports, topic, page) };
+  if (page.length > 0) yield { routes: await withLastAppends(context, topic, page) };
 }
 
 interface KnownRoute {
@@ -133,7 +133,7 @@ interface KnownRoute {
 }
 
 async function withLastAppends(
-  ports: FrontPorts,
+  context: ApiContext,
   topic: TopicView,
   routes: readonly KnownRoute[],
 ): Promise<Route[]> {
@@ -147,7 +147,7 @@ async function withLastAppends(
   await Promise.all(
     [...groupsOf].map(async ([partition, groups]) => {
       const shard = topic.partitions[partition]?.shard;
-      const found = shard === undefined ? null : await groupStatuses(ports, shard, groups);
+      const found = shard === undefined ? null : await groupStatuses(context, shard, groups);
       found?.forEach((state, index) => {
         if (state !== null) states.set(groups[index] ?? '', state);
       });
@@ -160,7 +160,7 @@ async function withLastAppends(
       group,
       partition,
       epoch,
-      leader: shard === undefined ? 0 : (ports.leaders.leader(shard)?.node ?? 0),
+      leader: shard === undefined ? 0 : (context.leaders.leader(shard)?.node ?? 0),
       lastSequence: states.get(group)?.lastSequence ?? 0,
       lastAccessMs: states.get(group)?.lastTimestamp ?? 0,
       pinned: pinOf(topic, group) !== undefined,
@@ -169,14 +169,14 @@ async function withLastAppends(
 }
 
 function partitionInfo(
-  ports: FrontPorts,
+  context: ApiContext,
   topic: TopicView,
   partition: PartitionView,
   status: PartitionStatus | undefined,
   loads: readonly number[],
   withReplicas: boolean,
 ): PartitionInfo {
-  const leader = ports.leaders.leader(partition.shard);
+  const leader = context.leaders.leader(partition.shard);
   return {
     topic: topic.name,
     partition: partition.partition,

@@ -5,7 +5,6 @@ import {
   type ListParkedGroupsRequest,
   type ListParkedGroupsResponse,
   type PauseSubscriptionRequest,
-  type ProduceLimits,
   RefusalError,
   type ResolveGroupRequest,
   type ResolveGroupResponse,
@@ -14,19 +13,14 @@ import {
 } from '@seriatim/protocol';
 import { type PartitionView, routeOf, type TopicView } from '../../contracts/cluster.ts';
 import type { GroupAction, GroupActionResult, SubscriptionView } from '../../contracts/subscription.ts';
+import type { ApiContext } from '../context.ts';
 import { AbsentError, requireGroupName } from '../look-up.ts';
 import { actorOf, requireSubscription, resolutionOf } from './subscription-requests.ts';
-import type { SubscriptionFrontPorts } from './subscriptions.ts';
 
 /** Weight of a refusal that decides the whole answer, whatever the other partitions said. */
 const OF_ALL = 2;
 /** Bytes of a failed message's value that an explanation has. */
 const HEAD_BYTES_SHOWN = 1_024;
-
-/** What the RPCs on groups are built on. */
-export interface GroupFrontPorts extends SubscriptionFrontPorts {
-  readonly limits: ProduceLimits;
-}
 
 interface Named {
   readonly topic: string;
@@ -37,15 +31,13 @@ interface Named {
 /**
  * The RPCs on one group of a subscription. The leader of the group's partition answers them.
  * Messages without a group form one nameless group in each partition. Only
- * {@link GroupFront.parked} and {@link GroupFront.resolve} handle these, in all partitions.
- *
- * Deadlines are monotonic milliseconds of the node's clock.
+ * {@link GroupCalls.parked} and {@link GroupCalls.resolve} handle these, in all partitions.
  */
-export class GroupFront {
-  readonly #ports: GroupFrontPorts;
+export class GroupCalls {
+  readonly #context: ApiContext;
 
-  constructor(ports: GroupFrontPorts) {
-    this.#ports = ports;
+  constructor(context: ApiContext) {
+    this.#context = context;
   }
 
   async pause(
@@ -67,7 +59,7 @@ export class GroupFront {
   async explain(request: ExplainGroupRequest, deadline: number): Promise<ExplainGroupResponse> {
     const { subscription, partition } = await this.#place(request, deadline);
     const { shard, partition: number } = partition;
-    const { administration } = this.#ports;
+    const { administration } = this.#context;
     // Nodes before feature level 4 don't tell the head.
     const { headMessage = new Uint8Array(0), ...explanation } = await administration
       .at(shard)
@@ -85,7 +77,7 @@ export class GroupFront {
     signal: AbortSignal,
     deadline: () => number,
   ): AsyncGenerator<ListParkedGroupsResponse> {
-    const { view, definitions, administration } = this.#ports;
+    const { view, definitions, administration } = this.#context;
     const { topic, subscription } = requireSubscription(view, definitions, request.topic, request.name);
     for (const { partition, shard } of topic.partitions) {
       for (let after: string | null = null, more = true; more && !signal.aborted; ) {
@@ -99,7 +91,7 @@ export class GroupFront {
   }
 
   async resolve(request: ResolveGroupRequest, deadline: number): Promise<ResolveGroupResponse> {
-    const action = { ...resolutionOf(this.#ports.limits, request), headSequence: request.headSequence };
+    const action = { ...resolutionOf(this.#context.limits, request), headSequence: request.headSequence };
     const result =
       request.group === ''
         ? await this.#actWithoutGroup(request, action, deadline)
@@ -109,7 +101,7 @@ export class GroupFront {
 
   async #act(request: Named, action: GroupAction, deadline: number): Promise<GroupActionResult> {
     const { subscription, partition } = await this.#place(request, deadline);
-    return this.#ports.administration
+    return this.#context.administration
       .at(partition.shard)
       .act(subscription.id, request.group, action, deadline);
   }
@@ -131,7 +123,9 @@ export class GroupFront {
     let refusal: unknown = null;
     for (const { shard } of topic.partitions) {
       try {
-        const result = await this.#ports.administration.at(shard).act(subscription.id, '', action, deadline);
+        const result = await this.#context.administration
+          .at(shard)
+          .act(subscription.id, '', action, deadline);
         sum.settled += result.settled;
         sum.waiting += result.waiting;
         sum.done++;
@@ -149,7 +143,7 @@ export class GroupFront {
     readonly topic: TopicView;
     readonly subscription: SubscriptionView;
   } {
-    return requireSubscription(this.#ports.view, this.#ports.definitions, topic, name);
+    return requireSubscription(this.#context.view, this.#context.definitions, topic, name);
   }
 
   /**
@@ -160,7 +154,7 @@ export class GroupFront {
     request: Named,
     deadline: number,
   ): Promise<{ readonly subscription: SubscriptionView; readonly partition: PartitionView }> {
-    const { administration, view, limits } = this.#ports;
+    const { administration, view, limits } = this.#context;
     const { topic, subscription } = this.#subscription(request);
     requireGroupName(limits, request.group);
     const route = routeOf(view, topic.id, request.group);

@@ -7,7 +7,7 @@ import { partitionStatus } from '../../partition-calls/status.ts';
 import { CALL_KINDS, type PeerCall } from '../../peer/call.ts';
 import { empty, jsonAnswer } from '../../peer/codec.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
-import type { FrontPorts } from '../ports.ts';
+import type { ApiContext } from '../context.ts';
 import { replicaInfos } from './describe.ts';
 
 /** Most causes of one subscription in a report. */
@@ -51,7 +51,7 @@ export const REPORT: PeerCall<null, NodeReport> = {
 
 /** Asks no quorum, so it does not wake idle partitions. */
 export async function reportOf(
-  { clock, node, partitions, view }: Pick<FrontPorts, 'clock' | 'node' | 'partitions' | 'view'>,
+  { clock, node, partitions, view }: ApiContext,
   health: NodeHealth,
 ): Promise<NodeReport> {
   const slices = timeSlices(clock);

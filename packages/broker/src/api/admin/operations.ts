@@ -1,8 +1,7 @@
-/** MoveGroups, PinGroup, DescribeTraffic and ListOperations. */
+/** MoveGroups, PinGroup and DescribeTraffic. */
 import {
   type DescribeTrafficRequest,
   type DescribeTrafficResponse,
-  type ListOperationsResponse,
   MOVED_GROUPS_MAX,
   type MoveGroupsRequest,
   type MoveGroupsResponse,
@@ -12,12 +11,12 @@ import {
 } from '@seriatim/protocol';
 import { pinOf, routeOf } from '../../contracts/cluster.ts';
 import { byLoad, compareLoads, groupsToAsk, planMoves, type Traffic } from '../../contracts/traffic.ts';
+import type { ApiContext } from '../context.ts';
 import { AbsentError, requireGroupName, requirePartition, requireTopic } from '../look-up.ts';
-import type { FrontPorts } from '../ports.ts';
 
 /** Resolves when the groups have moved. */
 export async function moveGroups(
-  { operations, view }: FrontPorts,
+  { operations, view }: ApiContext,
   request: MoveGroupsRequest,
   deadline: number,
 ): Promise<MoveGroupsResponse> {
@@ -43,7 +42,7 @@ export async function moveGroups(
 
 /** Resolves when the group is in its partition. */
 export async function pinGroup(
-  { limits, operations, view }: FrontPorts,
+  { limits, operations, view }: ApiContext,
   { group, partition, topic: name, unpin }: PinGroupRequest,
   deadline: number,
 ): Promise<Record<never, never>> {
@@ -56,7 +55,7 @@ export async function pinGroup(
 
 /** Asks the leaders of all partitions, and plans moves if each of them answers. */
 export async function describeTraffic(
-  { administration, view }: FrontPorts,
+  { administration, view }: ApiContext,
   { topGroups, ...request }: DescribeTrafficRequest,
   deadline: number,
 ): Promise<DescribeTrafficResponse> {
@@ -105,8 +104,3 @@ const rounded = <Rates extends Traffic>(rates: Rates): Rates => ({
   bytesPerSecond: Math.round(rates.bytesPerSecond),
   messagesPerSecond: Math.round(rates.messagesPerSecond),
 });
-
-/** Lists what this node knows; it may be a moment behind the meta leader. */
-export async function listOperations({ operations }: FrontPorts): Promise<ListOperationsResponse> {
-  return { operations: operations.list() };
-}

@@ -1,29 +1,20 @@
 import { type Clock, META_SHARD } from '@seriatim/multiraft';
 import {
-  type ControlRepairRequest,
-  type FindOffsetRequest,
   type GetOverviewRequest,
   type Overview,
-  type PreviewRetentionRequest,
-  type PreviewRetentionResponse,
   RefusalError,
-  type RepairInfo,
-  type StartRepairRequest,
   type WatchOverviewResponse,
 } from '@seriatim/protocol';
 import { allows } from '@seriatim/protocol/grants';
 import type { Identity } from '../../access/identity.ts';
 import { largestCauses } from '../../contracts/causes.ts';
 import type { NodeView } from '../../contracts/cluster.ts';
-import { serveLeader } from '../../partition-calls/leader-call.ts';
 import { callPeer, servePeer } from '../../peer/call.ts';
 import { pauseUnless } from '../../runtime/deadline.ts';
-import { requirePartition, requireTopic } from '../look-up.ts';
-import type { FrontPorts } from '../ports.ts';
-import { type NodeHealth, type NodeReport, REPORT, reportOf } from './node-report.ts';
+import type { ApiContext } from '../context.ts';
+import { type NodeReport, REPORT, reportOf } from './node-report.ts';
 import { overviewOf } from './overview.ts';
-import { controlRepair, listRepairs, type RepairPorts, startRepair } from './repairs.ts';
-import { previewRetention, RETENTION_PREVIEW } from './retention-preview.ts';
+import { listRepairs } from './repairs.ts';
 import { requireSubscription } from './subscription-requests.ts';
 
 /** Time between two overviews of a stream: while a repair runs, and otherwise. */
@@ -36,25 +27,17 @@ const REPORT_MILLISECONDS = 2_000;
 /** Most findings, and most causes, in an overview. */
 const ITEMS_MAX = 200;
 
-/** What the desk is built on. */
-export interface DeskPorts
-  extends RepairPorts,
-    Pick<FrontPorts, 'node' | 'calls' | 'leaders' | 'partitions'> {
-  readonly health: () => NodeHealth;
-}
-
-/** The service Desk. Deadlines are monotonic milliseconds. */
-export class Desk {
-  readonly #ports: DeskPorts;
+/** Collects the reports of all nodes, and shares the overview between its callers. */
+export class OverviewService {
+  readonly #context: ApiContext;
   readonly #overview: () => Promise<ReturnType<typeof overviewOf>>;
   readonly #watched = new WeakMap<Identity, () => Promise<{ readonly overview: Overview }>>();
 
-  constructor(ports: DeskPorts) {
-    const { calls, clock, health, leaders, node, view } = ports;
-    this.#ports = ports;
-    const ownReport = shared(clock, () => reportOf(ports, health()));
+  constructor(context: ApiContext) {
+    const { calls, clock, health, leaders, node, state: view } = context;
+    this.#context = context;
+    const ownReport = shared(clock, () => reportOf(context, health()));
     servePeer(calls, REPORT, ownReport);
-    serveLeader(ports, RETENTION_PREVIEW);
     const ask = async ({ id }: NodeView): Promise<NodeReport[]> => {
       if (id === node) return [await ownReport()];
       try {
@@ -71,7 +54,7 @@ export class Desk {
   }
 
   async overview(request: GetOverviewRequest, identity: Identity): Promise<Overview> {
-    const { node, view } = this.#ports;
+    const { node, state: view } = this.#context;
     if (request.topic !== '') requireSubscription(view, view, request.topic, request.name);
     const all = await this.#overview();
     const topics = all.topics.filter(
@@ -96,7 +79,7 @@ export class Desk {
 
   /** After their first overview, the streams of an identity send the same one at the same time. */
   async *watch(identity: Identity, signal: AbortSignal): AsyncGenerator<WatchOverviewResponse> {
-    const { clock } = this.#ports;
+    const { clock } = this.#context;
     const make = async () => ({ overview: await this.overview({ topic: '', name: '' }, identity) });
     const next = this.#watched.get(identity) ?? shared(clock, make);
     this.#watched.set(identity, next);
@@ -109,32 +92,10 @@ export class Desk {
       if (signal.aborted) return;
     }
   }
-
-  startRepair(request: StartRepairRequest, deadline: number): Promise<RepairInfo | null> {
-    return startRepair(this.#ports, request, deadline);
-  }
-
-  controlRepair(request: ControlRepairRequest, deadline: number): Promise<void> {
-    return controlRepair(this.#ports, request, deadline);
-  }
-
-  repairs(identity: Identity): RepairInfo[] {
-    return listRepairs(this.#ports.view).filter(({ topic }) => maySee(identity, topic));
-  }
-
-  previewRetention(request: PreviewRetentionRequest, deadline: number): Promise<PreviewRetentionResponse> {
-    return previewRetention(this.#ports, request, deadline);
-  }
-
-  findOffset({ topic, partition, timeMs }: FindOffsetRequest, deadline: number): Promise<number> {
-    const { administration, view } = this.#ports;
-    return administration
-      .at(requirePartition(requireTopic(view, topic), partition).shard)
-      .offsetAt(timeMs, deadline);
-  }
 }
 
-const maySee = ({ grants }: Identity, topic: string): boolean =>
+/** True if overviews and lists of repairs show the topic to this identity. */
+export const maySee = ({ grants }: Identity, topic: string): boolean =>
   allows(grants, { rights: ['consume', 'resolve'], topic });
 
 /** Calls `make` once for all who ask while it runs, or shortly afterwards. */

@@ -6,11 +6,10 @@ import {
   type StartRepairRequest,
 } from '@seriatim/protocol';
 import type { PlannedGroup } from '../../contracts/repair.ts';
-import type { SubmitChecked } from '../../control/client.ts';
 import { REPAIRS_LEVEL } from '../../meta/model.ts';
 import type { MetaState } from '../../meta/state.ts';
+import type { ApiContext } from '../context.ts';
 import { requireTopic } from '../look-up.ts';
-import type { FrontPorts } from '../ports.ts';
 import { actorOf, requireSubscription, resolutionOf } from './subscription-requests.ts';
 
 /** The meta state holds the names of a repair's groups. */
@@ -21,19 +20,13 @@ const GROUPS_PER_SECOND_DEFAULT = 50;
 const GROUPS_PER_SECOND_MAX = 1_000;
 const REPLACEMENT_BYTES_MAX: number = 64 * 1024;
 
-/** What the calls on repairs are built on. */
-export interface RepairPorts extends Pick<FrontPorts, 'clock' | 'administration' | 'limits'> {
-  readonly view: MetaState;
-  readonly submit: SubmitChecked;
-}
-
 /** StartRepair. */
 export async function startRepair(
-  ports: RepairPorts,
+  context: ApiContext,
   request: StartRepairRequest,
   deadline: number,
 ): Promise<RepairInfo | null> {
-  const { administration, clock, limits, submit, view } = ports;
+  const { administration, clock, limits, state: view, submitChecked } = context;
   const { cause, resolution, trial } = request;
   const { topic, subscription } = requireSubscription(view, view, request.topic, request.name);
   requireLevel(view);
@@ -81,7 +74,7 @@ export async function startRepair(
     groups: plan.length,
     plan,
   };
-  const { id } = await submit({ type: 'startRepair', ...order }, deadline);
+  const { id } = await submitChecked({ type: 'startRepair', ...order }, deadline);
   return listRepairs(view).find((repair) => repair.id === id) ?? null;
 }
 
@@ -100,7 +93,7 @@ function planOf(found: PlannedGroup[], groupsMax: number, trial: number): Planne
 
 /** ControlRepair. */
 export async function controlRepair(
-  { clock, submit, view }: RepairPorts,
+  { clock, state: view, submitChecked }: ApiContext,
   request: ControlRepairRequest,
   deadline: number,
 ): Promise<void> {
@@ -110,7 +103,7 @@ export async function controlRepair(
     throw new RefusalError('INVALID_REQUEST', 'state must be running, paused or cancelled');
   }
   requireLevel(view);
-  await submit(
+  await submitChecked(
     { type: 'controlRepair', id, topic, state, ...actorOf(request), time: clock.wallTime() },
     deadline,
   );

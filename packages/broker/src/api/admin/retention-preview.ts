@@ -6,10 +6,8 @@ import {
 } from '@seriatim/protocol';
 import type { RetentionChange, RetentionPreview } from '../../contracts/partition.ts';
 import { SAFEGUARDS_LEVEL } from '../../meta/model.ts';
-import type { MetaState } from '../../meta/state.ts';
 import {
   askLeader,
-  type CallPorts,
   type LeaderCall,
   replicaOf,
   type ShardRequest,
@@ -17,6 +15,7 @@ import {
 import { CALL_KINDS } from '../../peer/call.ts';
 import { json } from '../../peer/codec.ts';
 import { before } from '../../runtime/deadline.ts';
+import type { ApiContext } from '../context.ts';
 import { requireTopic } from '../look-up.ts';
 import { requireSubscription } from './subscription-requests.ts';
 
@@ -30,11 +29,11 @@ export const RETENTION_PREVIEW: LeaderCall<RetentionChange & ShardRequest, Reten
 
 /** The call PreviewRetention. It fails if one partition does not answer. */
 export async function previewRetention(
-  ports: CallPorts & { readonly view: MetaState },
+  context: ApiContext,
   { topic: name, subscription: released, ...change }: PreviewRetentionRequest,
   deadline: number,
 ): Promise<PreviewRetentionResponse> {
-  const { view } = ports;
+  const { state: view } = context;
   const topic = requireTopic(view, name);
   const subscription = released === '' ? 0 : requireSubscription(view, view, name, released).subscription.id;
   if (view.featureLevel < SAFEGUARDS_LEVEL) {
@@ -42,9 +41,9 @@ export async function previewRetention(
     throw new RefusalError('UNSUPPORTED', message);
   }
   const asked = topic.partitions.map(({ shard }) =>
-    askLeader(ports, RETENTION_PREVIEW, { ...change, subscription, shard }, deadline),
+    askLeader(context, RETENTION_PREVIEW, { ...change, subscription, shard }, deadline),
   );
-  const previews = await before(ports.clock, deadline, Promise.all(asked), tooSlow);
+  const previews = await before(context.clock, deadline, Promise.all(asked), tooSlow);
   const parts = previews.flatMap(({ unsettled }) => unsettled);
   const unsettled = view.subscriptions(topic.id).map(({ id, name: subscription }) => ({
     subscription,

@@ -1,4 +1,3 @@
-import type { Clock } from '@seriatim/multiraft';
 import {
   type AlterSubscriptionRequest,
   type AlterSubscriptionResponse,
@@ -23,15 +22,10 @@ import {
   SUBSCRIPTION_SETTINGS,
   toRefusal,
 } from '@seriatim/protocol';
-import type { MetaView, PartitionView } from '../../contracts/cluster.ts';
-import type {
-  AdministrationCaller,
-  PartitionAdministration,
-  PositionStep,
-  SubscriptionAdmin,
-  SubscriptionDefinitions,
-} from '../../contracts/subscription.ts';
+import type { PartitionView } from '../../contracts/cluster.ts';
+import type { PartitionAdministration, PositionStep } from '../../contracts/subscription.ts';
 import { REPAIRS_LEVEL } from '../../meta/model.ts';
+import type { ApiContext } from '../context.ts';
 import { readyTopic, requireTopic } from '../look-up.ts';
 import {
   actorOf,
@@ -49,32 +43,19 @@ const ACTIONS_DEFAULT = 100;
 /** Pause before a partition without a leader is asked again. */
 const RETRY_MILLISECONDS = 25;
 
-/** What administration is built on. */
-export interface SubscriptionFrontPorts {
-  readonly clock: Clock;
-  readonly view: MetaView;
-  /** See FrontPorts. */
-  readonly catchUp: (deadline: number) => Promise<void>;
-  readonly definitions: SubscriptionDefinitions;
-  readonly subscriptions: SubscriptionAdmin;
-  readonly administration: AdministrationCaller;
-}
-
 /**
  * The RPCs on whole subscriptions. The meta leader changes their definitions. Each partition's
  * leader knows their progress there.
- *
- * Deadlines are monotonic milliseconds of the node's clock.
  */
-export class SubscriptionFront {
-  readonly #ports: SubscriptionFrontPorts;
+export class SubscriptionCalls {
+  readonly #context: ApiContext;
 
-  constructor(ports: SubscriptionFrontPorts) {
-    this.#ports = ports;
+  constructor(context: ApiContext) {
+    this.#context = context;
   }
 
   async create(request: CreateSubscriptionRequest, deadline: number): Promise<CreateSubscriptionResponse> {
-    const { view, subscriptions } = this.#ports;
+    const { view, subscriptions } = this.#context;
     const topic = readyTopic(view, request.topic);
     const settings = settingsOf(view, topic, request);
     const created = await subscriptions.create(topic.id, request.name, settings, deadline);
@@ -84,7 +65,7 @@ export class SubscriptionFront {
   }
 
   async alter(request: AlterSubscriptionRequest, deadline: number): Promise<AlterSubscriptionResponse> {
-    const { view, catchUp, definitions, subscriptions } = this.#ports;
+    const { view, catchUp, definitions, subscriptions } = this.#context;
     const { topic: topicName = '', name = '' } = request.subscription ?? {};
     // Only values that differ are sent, so this node has to know the present ones.
     await catchUp(deadline);
@@ -96,7 +77,7 @@ export class SubscriptionFront {
   }
 
   async list({ topic: name }: ListSubscriptionsRequest): Promise<ListSubscriptionsResponse> {
-    const { view, definitions } = this.#ports;
+    const { view, definitions } = this.#context;
     const topics = name === '' ? view.topics() : [requireTopic(view, name)];
     const found = topics.flatMap((topic) => [...definitions.subscriptions(topic.id)]);
     const infos = found.map((subscription) => subscriptionInfo(view, subscription));
@@ -108,7 +89,7 @@ export class SubscriptionFront {
     request: DescribeSubscriptionRequest,
     deadline: number,
   ): Promise<DescribeSubscriptionResponse> {
-    const { view, definitions } = this.#ports;
+    const { view, definitions } = this.#context;
     const { topGroups } = request;
     if (topGroups > TOP_GROUPS_MAX) {
       throw new RefusalError('INVALID_REQUEST', `top_groups is ${topGroups}, the limit is ${TOP_GROUPS_MAX}`);
@@ -137,14 +118,14 @@ export class SubscriptionFront {
   }
 
   async delete(request: DeleteSubscriptionRequest, deadline: number): Promise<Record<never, never>> {
-    const { view, definitions, subscriptions } = this.#ports;
+    const { view, definitions, subscriptions } = this.#context;
     const { subscription } = requireSubscription(view, definitions, request.topic, request.name);
     await subscriptions.delete(subscription.id, { who: '', why: '' }, deadline);
     return {};
   }
 
   async reset(request: ResetSubscriptionRequest, deadline: number): Promise<ResetSubscriptionResponse> {
-    const { view, definitions, subscriptions } = this.#ports;
+    const { view, definitions, subscriptions } = this.#context;
     const { topic, subscription } = requireSubscription(view, definitions, request.topic, request.name);
     const start = startOf(request);
     // Check this first, so that a dry run refuses what the reset would refuse.
@@ -165,13 +146,13 @@ export class SubscriptionFront {
     return { generation, partitions: await Promise.all(begun) };
   }
 
-  /** Pauses or resumes the whole subscription. {@link GroupFront.pause} does it for one group. */
+  /** Pauses or resumes the whole subscription. {@link GroupCalls.pause} does it for one group. */
   async pause(
     request: PauseSubscriptionRequest,
     paused: boolean,
     deadline: number,
   ): Promise<Record<never, never>> {
-    const { view, definitions, subscriptions } = this.#ports;
+    const { view, definitions, subscriptions } = this.#context;
     const { subscription } = requireSubscription(view, definitions, request.topic, request.name);
     const { who, why } = request;
     await subscriptions.pause(subscription.id, paused, { who, why }, deadline);
@@ -182,7 +163,7 @@ export class SubscriptionFront {
     request: ListSubscriptionActionsRequest,
     deadline: number,
   ): Promise<ListSubscriptionActionsResponse> {
-    const { view, definitions, subscriptions } = this.#ports;
+    const { view, definitions, subscriptions } = this.#context;
     const { topic, subscription } = requireSubscription(view, definitions, request.topic, request.name);
     if (request.limit > ACTIONS_MAX) {
       throw new RefusalError('INVALID_REQUEST', `limit is ${request.limit}, the most is ${ACTIONS_MAX}`);
@@ -204,7 +185,7 @@ export class SubscriptionFront {
    * and changes nothing. Asks again while the partition has no leader, because the reset is done.
    */
   async #startAt(shard: PartitionView['shard'], step: PositionStep, deadline: number): Promise<number> {
-    const { clock } = this.#ports;
+    const { clock } = this.#context;
     for (;;) {
       try {
         return (await this.#at(shard).positionStep(step, deadline)).floor;
@@ -220,7 +201,7 @@ export class SubscriptionFront {
   }
 
   #at(shard: PartitionView['shard']): PartitionAdministration {
-    return this.#ports.administration.at(shard);
+    return this.#context.administration.at(shard);
   }
 }
 

@@ -15,8 +15,8 @@ import {
 import type { PartitionView, TopicId, TopicView } from '../../contracts/cluster.ts';
 import type { ConsumerEvent, ConsumerIdentity, Delivery, ResumedLease } from '../../contracts/consume.ts';
 import { requireSubscription } from '../admin/subscription-requests.ts';
+import type { ApiContext } from '../context.ts';
 import { AbsentError, leaderAddress } from '../look-up.ts';
-import type { FrontPorts } from '../ports.ts';
 import { ConsumeCredit } from './consume-credit.ts';
 import { leasesToResume } from './consume-open.ts';
 import { ConsumeResponses, type ConsumeWire, consumeEvent } from './consume-responses.ts';
@@ -50,7 +50,7 @@ export interface ConsumeCounters {
  */
 export class ConsumeSession implements ConsumerStream {
   readonly credit: ConsumeCredit;
-  readonly #ports: FrontPorts;
+  readonly #context: ApiContext;
   readonly #counters: ConsumeCounters;
   /** Throws if the caller may not consume the topic. */
   readonly #admit: (topic: string) => void;
@@ -66,16 +66,16 @@ export class ConsumeSession implements ConsumerStream {
   #cancelLook: () => void = () => {};
 
   constructor(
-    ports: FrontPorts,
+    context: ApiContext,
     wire: ConsumeWire,
     counters: ConsumeCounters,
     admit: (topic: string) => void,
   ) {
     this.#admit = admit;
-    this.#ports = ports;
-    this.credit = new ConsumeCredit(ports.clock);
+    this.#context = context;
+    this.credit = new ConsumeCredit(context.clock);
     this.#counters = counters;
-    this.#responses = new ConsumeResponses(ports.clock, wire, (rows) => {
+    this.#responses = new ConsumeResponses(context.clock, wire, (rows) => {
       counters.refusedSettlements += rows;
     });
     counters.streams++;
@@ -119,12 +119,12 @@ export class ConsumeSession implements ConsumerStream {
     if (this.#over || this.credit.draining) return;
     this.credit.draining = true;
     this.#responses.event({ kind: CONSUME_EVENT_KIND_DRAINING });
-    this.#ports.clock.after(DRAIN_MILLISECONDS, () => this.#end(refusal));
+    this.#context.clock.after(DRAIN_MILLISECONDS, () => this.#end(refusal));
   }
 
   deliver(partition: number, delivery: Delivery): void {
     this.#counters.delivered += delivery.messages;
-    this.#responses.deliver(partition, delivery, this.#ports.view.generationOffset ?? 0);
+    this.#responses.deliver(partition, delivery, this.#context.view.generationOffset ?? 0);
   }
 
   settled(partition: number, row: number, refused: readonly number[], codes: readonly ErrorCode[]): void {
@@ -181,7 +181,7 @@ export class ConsumeSession implements ConsumerStream {
 
   #open(open: ConsumeOpen): void {
     this.#admit(open.topic);
-    const { view, definitions } = this.#ports;
+    const { view, definitions } = this.#context;
     const { topic, subscription } = requireSubscription(view, definitions, open.topic, open.subscription);
     if (!subscription.ready) {
       const message = `subscription "${subscription.name}" is being changed; try again`;
@@ -208,7 +208,7 @@ export class ConsumeSession implements ConsumerStream {
    */
   async #confirmAbsence(open: ConsumeOpen): Promise<void> {
     this.#leaving = true;
-    const { clock, catchUp, view, definitions } = this.#ports;
+    const { clock, catchUp, view, definitions } = this.#context;
     try {
       await catchUp(clock.now() + CATCH_UP_MILLISECONDS);
       leasesToResume(requireSubscription(view, definitions, open.topic, open.subscription).topic, open);
@@ -222,14 +222,14 @@ export class ConsumeSession implements ConsumerStream {
   #look(opening = false): void {
     if (this.#opened === null || this.#over || this.#leaving) return;
     const { identity } = this.#opened;
-    const view = this.#ports.definitions.subscriptionById(identity.subscription);
-    const topic = view === undefined ? undefined : this.#ports.view.topicById(view.topic);
+    const view = this.#context.definitions.subscriptionById(identity.subscription);
+    const topic = view === undefined ? undefined : this.#context.view.topicById(view.topic);
     if (topic === undefined) {
       this.#end(new RefusalError('UNKNOWN_SUBSCRIPTION', 'the subscription was deleted'));
       return;
     }
     for (const { shard, partition } of topic.partitions) {
-      const local = this.#ports.partitions.get(shard);
+      const local = this.#context.partitions.get(shard);
       const known = this.#consumers.get(partition);
       if (known !== undefined && known.partition !== local) {
         this.#consumers.delete(partition);
@@ -245,18 +245,18 @@ export class ConsumeSession implements ConsumerStream {
     }
     this.#tellNewPartitions(topic);
     this.#cancelLook();
-    this.#cancelLook = this.#ports.clock.after(LOOK_MILLISECONDS, () => this.#look());
+    this.#cancelLook = this.#context.clock.after(LOOK_MILLISECONDS, () => this.#look());
   }
 
   /** Tells the consumer who leads new partitions of the topic. It may have no stream there. */
   #tellNewPartitions({ partitions }: TopicView): void {
     for (; this.#knownPartitions < partitions.length; this.#knownPartitions++) {
       const partition = this.#knownPartitions;
-      const leader = this.#ports.leaders.leader((partitions[partition] as PartitionView).shard);
+      const leader = this.#context.leaders.leader((partitions[partition] as PartitionView).shard);
       // The next look tries again.
       if (leader === undefined) return;
       // An own partition says ATTACHED.
-      if (leader.node === this.#ports.node) continue;
+      if (leader.node === this.#context.node) continue;
       const leaderAddress = this.#leaderOf(partition);
       this.#responses.event({ kind: CONSUME_EVENT_KIND_LEADER_CHANGED, partition, leaderAddress });
     }
@@ -328,11 +328,11 @@ export class ConsumeSession implements ConsumerStream {
 
   /** Address of a partition's leader; empty if it is unknown or this node. */
   #leaderOf(partition: number): string {
-    const { view } = this.#ports;
+    const { view } = this.#context;
     const topic = this.#opened === null ? undefined : view.topicById(this.#opened.topic);
     const shard = topic?.partitions[partition]?.shard;
-    const leader = shard === undefined ? undefined : this.#ports.leaders.leader(shard)?.node;
-    return leader === undefined || leader === this.#ports.node ? '' : leaderAddress(view, leader);
+    const leader = shard === undefined ? undefined : this.#context.leaders.leader(shard)?.node;
+    return leader === undefined || leader === this.#context.node ? '' : leaderAddress(view, leader);
   }
 
   #end(refusal: unknown): void {

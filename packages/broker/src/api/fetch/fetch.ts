@@ -16,8 +16,8 @@ import type { PartitionView } from '../../contracts/cluster.ts';
 import type { ReadAnswer, ReadFrom } from '../../partition-calls/range-codec.ts';
 import { cutRange, readFromLeader } from '../../partition-calls/read-range.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
+import type { ApiContext } from '../context.ts';
 import { requirePartition, requireTopic } from '../look-up.ts';
-import type { FrontPorts } from '../ports.ts';
 
 /**
  * A question waits this long at the end of a partition, milliseconds. Then it is asked again, since
@@ -41,8 +41,8 @@ export interface FetchPlace {
 }
 
 /** Where a request begins. Throws INVALID_REQUEST, INVALID_GROUP. */
-export function placeOf(ports: FrontPorts, request: FetchRequest): FetchPlace {
-  checkGroup(ports, request.group);
+export function placeOf(context: ApiContext, request: FetchRequest): FetchPlace {
+  checkGroup(context, request.group);
   const { partition, offset } = request;
   return { partition, from: startOf(request), offset, routeEpoch: 0 };
 }
@@ -55,19 +55,19 @@ export function placeOf(ports: FrontPorts, request: FetchRequest): FetchPlace {
  * OFFSET_OUT_OF_RANGE, …
  */
 export async function* fetchRecords(
-  ports: FrontPorts,
+  context: ApiContext,
   request: FetchRequest,
   place: FetchPlace,
   signal: AbortSignal,
   responseBytesMax: () => number,
 ): AsyncGenerator<Buffer, boolean, undefined> {
-  const topic = requireTopic(ports.view, request.topic);
+  const topic = requireTopic(context.view, request.topic);
   const partition = requirePartition(topic, place.partition);
   const bytesMax = responseBytes(request);
   let { from, offset } = place;
   let end = Number.POSITIVE_INFINITY;
   let first = true;
-  const slices = timeSlices(ports.clock, 'records');
+  const slices = timeSlices(context.clock, 'records');
   while (!signal.aborted && offset < end) {
     if (slices.over) await slices.next();
     // Answer at once, if need be without messages. So the reader knows that it was heard. If the
@@ -82,7 +82,7 @@ export async function* fetchRecords(
       waitMilliseconds: request.untilEnd || pins ? 0 : WAIT_MILLISECONDS,
       confirm: first && (request.untilEnd || from === 'latest'),
     };
-    const answer = await untilLed(ports, partition, question, signal);
+    const answer = await untilLed(context, partition, question, signal);
     if (answer === null) return false;
     if (slices.over) await slices.next();
     const hasLeft = answer.stay?.isOver === true;
@@ -105,16 +105,16 @@ export async function* fetchRecords(
  * `signal` aborted.
  */
 export async function untilLed(
-  ports: FrontPorts,
+  context: ApiContext,
   partition: PartitionView,
   question: Parameters<typeof readFromLeader>[2],
   signal: AbortSignal,
 ): Promise<ReadAnswer | null> {
-  const { clock, view } = ports;
+  const { clock, view } = context;
   const giveUp = clock.now() + LEADERLESS_MILLISECONDS;
   while (!signal.aborted) {
     try {
-      return await readFromLeader(ports, partition, question, signal);
+      return await readFromLeader(context, partition, question, signal);
     } catch (error) {
       if (!(error instanceof RefusalError) || !ERRORS[error.code].retryable || clock.now() >= giveUp)
         throw error;
@@ -164,11 +164,11 @@ function responseBytes(request: FetchRequest): number {
   );
 }
 
-function checkGroup(ports: FrontPorts, group: string): void {
+function checkGroup(context: ApiContext, group: string): void {
   const bytes = Buffer.byteLength(group);
-  if (bytes <= ports.limits.groupBytesMax) return;
+  if (bytes <= context.limits.groupBytesMax) return;
   throw new RefusalError(
     'INVALID_GROUP',
-    `the group to read has ${bytes} bytes, the limit is ${ports.limits.groupBytesMax}`,
+    `the group to read has ${bytes} bytes, the limit is ${context.limits.groupBytesMax}`,
   );
 }

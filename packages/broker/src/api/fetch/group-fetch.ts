@@ -5,8 +5,8 @@
 import { encodeFetchResponse, type FetchRequest, RefusalError } from '@seriatim/protocol';
 import { routeOf } from '../../contracts/cluster.ts';
 import type { GroupStay } from '../../contracts/partition.ts';
+import type { ApiContext } from '../context.ts';
 import { requirePartition, requireTopic } from '../look-up.ts';
-import type { FrontPorts } from '../ports.ts';
 import { type FetchPlace, fetchRecords, placeOf, untilLed } from './fetch.ts';
 
 /** Pause before the route table is read again for a group without a new route, milliseconds. */
@@ -19,23 +19,23 @@ const CATCH_UP_MILLISECONDS = 5_000;
  * in. Throws as {@link fetchRecords} does.
  */
 export async function* serveFetch(
-  ports: FrontPorts,
+  context: ApiContext,
   request: FetchRequest,
   signal: AbortSignal,
   responseBytesMax: () => number,
 ): AsyncGenerator<Buffer, void, undefined> {
-  const begin = placeOf(ports, request);
+  const begin = placeOf(context, request);
   if (!request.followGroup) {
-    yield* fetchRecords(ports, request, begin, signal, responseBytesMax);
+    yield* fetchRecords(context, request, begin, signal, responseBytesMax);
     return;
   }
   if (request.group === '') throw new RefusalError('INVALID_REQUEST', 'follow_group needs a group');
-  let place = await firstPlace(ports, request, begin, signal);
+  let place = await firstPlace(context, request, begin, signal);
   if (place === null && !request.untilEnd) yield beforeAll();
   for (let after = 0; !signal.aborted; place = null) {
-    place ??= await nextPlace(ports, request, after, signal);
+    place ??= await nextPlace(context, request, after, signal);
     if (place === null) return;
-    const hasLeft = yield* fetchRecords(ports, request, place, signal, responseBytesMax);
+    const hasLeft = yield* fetchRecords(context, request, place, signal, responseBytesMax);
     if (!hasLeft) return;
     after = place.routeEpoch;
   }
@@ -43,7 +43,7 @@ export async function* serveFetch(
 
 /** Where the request says that it begins; null: with the group's first message. */
 async function firstPlace(
-  ports: FrontPorts,
+  context: ApiContext,
   request: FetchRequest,
   { from, partition, offset }: FetchPlace,
   signal: AbortSignal,
@@ -52,19 +52,19 @@ async function firstPlace(
   if (from === 'offset') return routeEpoch === 0 ? null : { partition, from, offset, routeEpoch };
   if (from === 'earliest') return null;
   // An old route would lead to messages that are not new.
-  await ports.catchUp(ports.clock.now() + CATCH_UP_MILLISECONDS);
-  const route = signal.aborted ? null : presentStay(ports, request);
+  await context.catchUp(context.clock.now() + CATCH_UP_MILLISECONDS);
+  const route = signal.aborted ? null : presentStay(context, request);
   return route === null ? null : { ...route, from, offset: 0 };
 }
 
 /** The group's first stay after a route epoch; null: there is none, or `signal` aborted. */
 async function nextPlace(
-  ports: FrontPorts,
+  context: ApiContext,
   request: FetchRequest,
   after: number,
   signal: AbortSignal,
 ): Promise<FetchPlace | null> {
-  const present = await newerRoute(ports, request, after, signal);
+  const present = await newerRoute(context, request, after, signal);
   if (present === null) return null;
   const question = {
     from: 'earliest',
@@ -76,8 +76,8 @@ async function nextPlace(
     // A new leader may not know yet that the group has arrived.
     confirm: true,
   } as const;
-  const partition = requirePartition(requireTopic(ports.view, request.topic), present.partition);
-  const answer = await untilLed(ports, partition, question, signal);
+  const partition = requirePartition(requireTopic(context.view, request.topic), present.partition);
+  const answer = await untilLed(context, partition, question, signal);
   if (answer === null) return null;
   const earlier = answer.stay?.earlier.find(({ routeEpoch }) => routeEpoch > after);
   const { partition: number, routeEpoch } = earlier ?? present;
@@ -89,19 +89,19 @@ async function nextPlace(
  * has none now.
  */
 async function newerRoute(
-  ports: FrontPorts,
+  context: ApiContext,
   request: FetchRequest,
   after: number,
   signal: AbortSignal,
 ): Promise<GroupStay | null> {
-  const { clock } = ports;
+  const { clock } = context;
   const newer = (): GroupStay | null => {
-    const route = presentStay(ports, request);
+    const route = presentStay(context, request);
     return route !== null && route.routeEpoch > after ? route : null;
   };
   let route = newer();
   if (route === null && request.untilEnd) {
-    await ports.catchUp(clock.now() + CATCH_UP_MILLISECONDS);
+    await context.catchUp(clock.now() + CATCH_UP_MILLISECONDS);
     return newer();
   }
   for (; route === null && !signal.aborted; route = newer()) {
@@ -111,7 +111,7 @@ async function newerRoute(
 }
 
 /** Where the group's route leads, as this node knows it. Throws UNKNOWN_TOPIC. */
-function presentStay({ view }: FrontPorts, request: FetchRequest): GroupStay | null {
+function presentStay({ view }: ApiContext, request: FetchRequest): GroupStay | null {
   const route = routeOf(view, requireTopic(view, request.topic).id, request.group);
   return route === undefined ? null : { partition: route.partition, routeEpoch: route.epoch };
 }

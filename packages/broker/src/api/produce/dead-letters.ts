@@ -8,9 +8,8 @@ import {
   WireWriter,
   writeOrderedProduceRequest,
 } from '@seriatim/protocol';
-import type { MetaView } from '../../contracts/cluster.ts';
 import type { DeadLetter, DeadLetterResult, DeadLetterWriter } from '../../contracts/consume.ts';
-import type { SubscriptionDefinitions } from '../../contracts/subscription.ts';
+import type { ApiContext } from '../context.ts';
 
 /** Prefix of the headers that a dead letter gets. */
 export const DEAD_LETTER_HEADER = 'seriatim-dead-letter-';
@@ -24,28 +23,25 @@ const EPOCH = 1;
 /** A probe expects this group sequence, which no group has. */
 const PROBE_SEQUENCE = Number.MAX_SAFE_INTEGER;
 
-/** What writing needs. */
-export interface DeadLettersOptions {
-  /** FrontDoor.orderedProduce. */
+type Context = Pick<ApiContext, 'view' | 'definitions'> & {
+  /** Handles an OrderedProduceRequest. */
   readonly produce: (request: Buffer, deadline: number) => Promise<Buffer>;
-  readonly view: MetaView;
-  readonly definitions: SubscriptionDefinitions;
-}
+};
 
 /**
  * Writes dead letters through this node's own produce path, with the subscription's own producer. A
  * letter is the original message with more headers. All of its bytes come from replicated state, so
  * a repeated letter is answered as a duplicate.
  */
-export class FrontDeadLetters implements DeadLetterWriter {
-  readonly #options: DeadLettersOptions;
+export class DeadLetterProducer implements DeadLetterWriter {
+  readonly #context: Context;
 
-  constructor(options: DeadLettersOptions) {
-    this.#options = options;
+  constructor(context: Context) {
+    this.#context = context;
   }
 
   async write(letter: DeadLetter, deadline: number): Promise<DeadLetterResult> {
-    const { view, definitions, produce } = this.#options;
+    const { view, definitions, produce } = this.#context;
     const target = view.topicById(letter.topic);
     const origin = view.topicById(letter.origin.topic);
     const subscription = definitions.subscriptionById(letter.origin.subscription);

@@ -14,8 +14,8 @@ import type { OpenedWriter, PartitionView, TopicView, WriterPosition } from '../
 import { ACCESS_LEVEL } from '../../meta/model.ts';
 import { askLeader } from '../../partition-calls/leader-call.ts';
 import { OPEN_WRITER } from '../../partition-calls/open-writer.ts';
+import type { ApiContext } from '../context.ts';
 import { leaderAddress, readyTopic, requireProducer, withoutRoute } from '../look-up.ts';
-import type { FrontPorts } from '../ports.ts';
 
 /** Matches no epoch. The answer then gives the newest one, and the client asks again. */
 const NO_EPOCH = -1;
@@ -34,15 +34,15 @@ interface Asked {
  * Throws if the whole request is wrong. The answer lists what single partitions refuse.
  */
 export async function openWriter(
-  ports: FrontPorts,
+  context: ApiContext,
   request: OpenWriterRequest,
   deadline: number,
 ): Promise<OpenWriterResponse> {
-  const topic = readyTopic(ports.view, request.topic);
-  const names = checked(ports, request);
-  const { opened, ...writer } = await instance(ports, request, deadline);
+  const topic = readyTopic(context.view, request.topic);
+  const names = checked(context, request);
+  const { opened, ...writer } = await instance(context, request, deadline);
   if (!opened) return { ...NOTHING, ...writer, opened };
-  const { asked, unrouted } = await askedOf(ports, topic, names, deadline);
+  const { asked, unrouted } = await askedOf(context, topic, names, deadline);
   // A producer that opens, or comes to another topic, fences lower epochs in every partition. A
   // question about groups goes only to their partitions.
   const everywhere = request.epoch === 0 || names.length === 0;
@@ -52,7 +52,7 @@ export async function openWriter(
     ...writer,
     opened,
     partitionErrors:
-      unrouted.length === 0 ? [] : [errorOf(NO_PARTITION, withoutRoute(ports.view, topic), unrouted, '')],
+      unrouted.length === 0 ? [] : [errorOf(NO_PARTITION, withoutRoute(context.view, topic), unrouted, '')],
     partitions: zeros(),
     lastProducerSequences: zeros(),
     lastGroupSequences: zeros(),
@@ -62,13 +62,13 @@ export async function openWriter(
       const { partition, groups } = target;
       const opening = { shard: partition.shard, ...writer, groups };
       try {
-        const positions = await askLeader(ports, OPEN_WRITER, opening, deadline);
+        const positions = await askLeader(context, OPEN_WRITER, opening, deadline);
         if (positions.length !== groups.length) {
           throw new RefusalError('INTERNAL', `${positions.length} positions for ${groups.length} groups`);
         }
         answer.partitionErrors.push(...fill(answer, target, positions));
       } catch (error) {
-        answer.partitionErrors.push(failureOf(ports, target, error));
+        answer.partitionErrors.push(failureOf(context, target, error));
       }
     }),
   );
@@ -76,7 +76,7 @@ export async function openWriter(
   return answer;
 }
 
-function checked(ports: FrontPorts, request: OpenWriterRequest): readonly Buffer[] {
+function checked(context: ApiContext, request: OpenWriterRequest): readonly Buffer[] {
   const { producerName, epoch, producerId, groups, instance: word } = request;
   const nameBytes = Buffer.byteLength(producerName);
   if (nameBytes === 0 || nameBytes > PRODUCER_NAME_BYTES_MAX) {
@@ -98,7 +98,7 @@ function checked(ports: FrontPorts, request: OpenWriterRequest): readonly Buffer
     const message = `${groups.length} groups, the limit is ${OPEN_WRITER_GROUPS_MAX}; ask for the others in another request`;
     throw new RefusalError('BATCH_TOO_LARGE', message);
   }
-  const limit = ports.limits.groupBytesMax;
+  const limit = context.limits.groupBytesMax;
   return groups.map((group, index) => {
     const bytes = Buffer.from(group, 'utf8');
     if (bytes.length > 0 && bytes.length <= limit) return bytes;
@@ -111,18 +111,18 @@ function checked(ports: FrontPorts, request: OpenWriterRequest): readonly Buffer
  * Opens a new instance, or confirms the one that asks. Throws if this node knows of a newer one.
  */
 async function instance(
-  ports: FrontPorts,
+  context: ApiContext,
   request: OpenWriterRequest,
   deadline: number,
 ): Promise<OpenedWriter> {
   const { producerName: name, epoch, producerId, previousEpoch } = request;
-  requireProducer(ports.view, producerId);
-  const newest = ports.view.writer(name);
+  requireProducer(context.view, producerId);
+  const newest = context.view.writer(name);
   if (epoch === 0) {
     // This node can't check who owns a name that it does not know yet, so it fences nobody.
     const previous = newest === undefined && previousEpoch > 0 ? NO_EPOCH : previousEpoch;
-    const owner = ports.view.featureLevel >= ACCESS_LEVEL ? { topic: request.topic } : {};
-    return ports.admin.openWriter(
+    const owner = context.view.featureLevel >= ACCESS_LEVEL ? { topic: request.topic } : {};
+    return context.admin.openWriter(
       { name, previousEpoch: previous, instance: request.instance, ...owner },
       deadline,
     );
@@ -146,12 +146,12 @@ async function instance(
  * command to meta shows for certain that a group is new.
  */
 async function askedOf(
-  ports: FrontPorts,
+  context: ApiContext,
   topic: TopicView,
   names: readonly Buffer[],
   deadline: number,
 ): Promise<{ readonly asked: readonly Asked[]; readonly unrouted: readonly number[] }> {
-  const { view, assigner } = ports;
+  const { view, assigner } = context;
   const find = (name: Buffer): number => view.findRoute(topic.id, name, 0, name.length);
   const unknown = names.filter((name) => find(name) < 0);
   if (unknown.length > 0) await assigner.assign(topic.id, unknown, deadline);
@@ -199,10 +199,10 @@ function fill(
   return [errorOf(partition.partition, refusal, unknown, '')];
 }
 
-function failureOf(ports: FrontPorts, { partition, groups }: Asked, error: unknown): PartitionError {
+function failureOf(context: ApiContext, { partition, groups }: Asked, error: unknown): PartitionError {
   const refusal = toRefusal(error);
   const indexes = groups.map(({ index }) => index);
-  const address = leaderAddress(ports.view, ports.leaders.leader(partition.shard)?.node ?? 0);
+  const address = leaderAddress(context.view, context.leaders.leader(partition.shard)?.node ?? 0);
   return errorOf(partition.partition, refusal, indexes, address);
 }
 

@@ -10,8 +10,8 @@ import {
 import { type AppendReceipt, RUN_REFUSED, RUN_STORED, type TopicView } from '../../contracts/cluster.ts';
 import { appendToLeader } from '../../partition-calls/partition-appender.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
+import type { ApiContext } from '../context.ts';
 import { leaderAddress, readyTopic, requirePartition, requireProducer, withoutRoute } from '../look-up.ts';
-import type { FrontPorts } from '../ports.ts';
 import { type PlannedBatch, planBatches } from './batch-builder.ts';
 import { ProduceAnswer } from './produce-answer.ts';
 import { type RequestRuns, RunBuilder, routeAgain, UNROUTED } from './request-runs.ts';
@@ -28,20 +28,20 @@ export interface ProduceCounters {
   readonly unrouted: Map<ErrorCode, number>;
 }
 
-/** Throws if the caller may not produce this. The broker's own requests need no such check. */
-export type AdmitProduce = (topic: string, messages: number) => void;
+/** Throws if the caller may not produce this. */
+type AdmitProduce = (topic: string, messages: number) => void;
 
 /** Serves OrderedProduce and Produce. */
 export class ProduceHandler {
   readonly counters: ProduceCounters = { requests: 0, messages: 0, bytes: 0, unrouted: new Map() };
-  readonly #ports: FrontPorts;
+  readonly #context: ApiContext;
   readonly #walker: MessageWalker;
   readonly #runs: RunBuilder;
 
-  constructor(ports: FrontPorts) {
-    this.#ports = ports;
-    this.#walker = new MessageWalker(ports.limits);
-    this.#runs = new RunBuilder(ports.view, ports.router);
+  constructor(context: ApiContext) {
+    this.#context = context;
+    this.#walker = new MessageWalker(context.limits);
+    this.#runs = new RunBuilder(context.view, context.router);
   }
 
   /**
@@ -49,14 +49,14 @@ export class ProduceHandler {
    * those of new groups as soon as they have one. Throws a {@link RefusalError} if the request is
    * wrong, or as {@link ProduceAnswer.encode} does.
    */
-  async orderedProduce(bytes: Buffer, deadline: number, admit?: AdmitProduce): Promise<Buffer> {
+  async orderedProduce(bytes: Buffer, deadline: number, admit: AdmitProduce): Promise<Buffer> {
     const walked = this.#walker.orderedProduce(bytes);
-    admit?.(walked.topic, walked.count);
-    requireProducer(this.#ports.view, walked.producerId);
-    const topic = readyTopic(this.#ports.view, walked.topic);
+    admit(walked.topic, walked.count);
+    requireProducer(this.#context.view, walked.producerId);
+    const topic = readyTopic(this.#context.view, walked.topic);
     this.#count(walked.count, bytes.length);
     const runs = this.#runs.build(walked, topic);
-    const answer = new ProduceAnswer(walked.count, runs, (node) => leaderAddress(this.#ports.view, node));
+    const answer = new ProduceAnswer(walked.count, runs, (node) => leaderAddress(this.#context.view, node));
     const routed: number[] = [];
     const unrouted: number[] = [];
     for (let run = 0; run < runs.count; run++) {
@@ -72,20 +72,20 @@ export class ProduceHandler {
   /**
    * Handles a ProduceRequest: messages without a group go to the partition that it names, in order.
    */
-  async produce(bytes: Buffer, deadline: number, admit?: AdmitProduce): Promise<Buffer> {
+  async produce(bytes: Buffer, deadline: number, admit: AdmitProduce): Promise<Buffer> {
     const walked = this.#walker.produce(bytes);
-    admit?.(walked.topic, walked.count);
-    const topic = readyTopic(this.#ports.view, walked.topic);
+    admit(walked.topic, walked.count);
+    const topic = readyTopic(this.#context.view, walked.topic);
     const partition = requirePartition(topic, walked.partition);
     this.#count(walked.count, bytes.length);
     const stamp = { producerId: 0, producerEpoch: 0 };
     const [planned] = planBatches(walked, oneRun(walked), [0], topic.partitions, stamp);
     if (planned === undefined) throw new RefusalError('INTERNAL', 'a request without a batch');
-    const { answer, leader } = await appendToLeader(this.#ports, planned.batch, deadline);
+    const { answer, leader } = await appendToLeader(this.#context, planned.batch, deadline);
     if (answer.type === 'refusal') {
       throw new RefusalError(answer.code, answer.message, {
         outcome: answer.notApplied ? 'not-applied' : 'unknown',
-        leaderAddress: leaderAddress(this.#ports.view, leader) || undefined,
+        leaderAddress: leaderAddress(this.#context.view, leader) || undefined,
       });
     }
     requireStored(answer);
@@ -111,17 +111,17 @@ export class ProduceHandler {
     });
     let failure: unknown = null;
     try {
-      await this.#ports.assigner.assign(topic.id, names, deadline);
+      await this.#context.assigner.assign(topic.id, names, deadline);
     } catch (error) {
       failure = unassigned(error);
     }
     // Look even after a failure. Some groups may have a route by now, from this or another request.
-    const routed = routeAgain(this.#ports.view, walked, topic, runs, unrouted);
+    const routed = routeAgain(this.#context.view, walked, topic, runs, unrouted);
     // A new route may lead to a partition that the topic has got meanwhile.
-    const grown = this.#ports.view.topicById(topic.id) ?? topic;
+    const grown = this.#context.view.topicById(topic.id) ?? topic;
     if (routed.length < unrouted.length) {
       const left = unrouted.filter((run) => runs.partition[run] === UNROUTED);
-      const refusal = failure ?? withoutRoute(this.#ports.view, topic);
+      const refusal = failure ?? withoutRoute(this.#context.view, topic);
       this.#countUnrouted(left.length, refusal);
       answer.unrouted(left, refusal);
     }
@@ -136,7 +136,7 @@ export class ProduceHandler {
     answer: ProduceAnswer,
     deadline: number,
   ): Promise<void> {
-    const slices = timeSlices(this.#ports.clock, 'records');
+    const slices = timeSlices(this.#context.clock, 'records');
     const appends: Promise<void>[] = [];
     for (let from = 0; from < routed.length; from += RUNS_AT_ONCE) {
       if (from > 0 && slices.over) await slices.next();
@@ -148,7 +148,7 @@ export class ProduceHandler {
   }
 
   async #append(planned: PlannedBatch, answer: ProduceAnswer, deadline: number): Promise<void> {
-    answer.add(planned, await appendToLeader(this.#ports, planned.batch, deadline));
+    answer.add(planned, await appendToLeader(this.#context, planned.batch, deadline));
   }
 
   /**

@@ -5,7 +5,7 @@
  */
 import { RefusalError, type WalkedOrderedProduce } from '@seriatim/protocol';
 import type { MetaView, TopicView } from '../../contracts/cluster.ts';
-import type { RouteLookup } from '../ports.ts';
+import type { ApiContext } from '../context.ts';
 
 /** No route is known. */
 export const UNROUTED = -1;
@@ -34,13 +34,13 @@ export interface RequestRuns {
  */
 export class RunBuilder {
   readonly #view: MetaView;
-  readonly #router: RouteLookup;
+  readonly #router: ApiContext['router'];
   /** Per row of the route table: in which request it was seen last, and as which run. */
   #seenIn = new Uint32Array(1024);
   #runOfRow = new Uint32Array(1024);
   #request = 0;
 
-  constructor(view: MetaView, router: RouteLookup) {
+  constructor(view: MetaView, router: ApiContext['router']) {
     this.#view = view;
     this.#router = router;
   }

@@ -1,4 +1,3 @@
-import type { Clock } from '@seriatim/multiraft';
 import {
   type AuditEvent,
   type CreateIdentityRequest,
@@ -10,34 +9,24 @@ import { GRANT, RIGHTS } from '@seriatim/protocol/grants';
 import { type AccessAdmin, BOOTSTRAP_NAME, type Identity } from '../../access/identity.ts';
 import type { MetaCommand } from '../../meta/execute.ts';
 import { ACCESS_LEVEL } from '../../meta/model.ts';
-import type { MetaState } from '../../meta/state.ts';
 import { Waiters } from '../../runtime/deadline.ts';
-import type { SubmitChecked } from '../client.ts';
+import type { ControlContext } from '../context.ts';
 import { untilEveryNodeKnows } from '../feature-level.ts';
 
 const GRANTS_MAX = 64;
 /** What storing a batch of audit events may take. */
 const RECORD_MILLISECONDS = 5_000;
 
-/** What {@link MetaAccessAdmin} needs. */
-export interface AccessAdminOptions {
-  readonly node: number;
-  readonly bootNumber: number;
-  readonly clock: Clock;
-  readonly state: MetaState;
-  readonly submit: SubmitChecked;
-  /** Draws a random word that no other request has. */
-  readonly token: () => string;
-}
+type Context = Pick<ControlContext, 'node' | 'bootNumber' | 'clock' | 'state' | 'submitChecked' | 'token'>;
 
 /** The {@link AccessAdmin} of a node. */
 export class MetaAccessAdmin implements AccessAdmin {
-  readonly #options: AccessAdminOptions;
+  readonly #context: Context;
   readonly #changes = new Waiters();
 
-  constructor(options: AccessAdminOptions) {
-    this.#options = options;
-    options.state.onChange(() => this.#changes.wake());
+  constructor(context: Context) {
+    this.#context = context;
+    context.state.onChange(() => this.#changes.wake());
   }
 
   async create({ name, grants, limits, tokenHash }: CreateIdentityRequest, deadline: number): Promise<void> {
@@ -51,27 +40,27 @@ export class MetaAccessAdmin implements AccessAdmin {
     if (!/^(?:[0-9a-f]{64})?$/.test(tokenHash)) throw invalid('token_hash must be 64 of [0-9a-f], or empty');
     const identity = { name, grants, tokenHash, limits: limits ?? NO_LIMITS };
     await this.#submit(
-      { type: 'createIdentity', ...identity, createdMs: this.#options.clock.wallTime() },
+      { type: 'createIdentity', ...identity, createdMs: this.#context.clock.wallTime() },
       deadline,
     );
   }
 
   async revoke(name: string, deadline: number): Promise<void> {
     checkName(name);
-    await this.#submit({ type: 'revokeIdentity', name, request: this.#options.token() }, deadline);
+    await this.#submit({ type: 'revokeIdentity', name, request: this.#context.token() }, deadline);
   }
 
   identities(): readonly Identity[] {
-    return [...this.#options.state.access.identities.values()];
+    return [...this.#context.state.access.identities.values()];
   }
 
   auditEvents(): readonly AuditEvent[] {
-    return this.#options.state.access.events;
+    return this.#context.state.access.events;
   }
 
   /** Stores a batch of this node's audit events. */
   record(batch: number, events: readonly AuditEvent[]): Promise<void> {
-    const { node, bootNumber, clock } = this.#options;
+    const { node, bootNumber, clock } = this.#context;
     return this.#submit(
       { type: 'recordAudit', node, bootNumber, batch, events },
       clock.now() + RECORD_MILLISECONDS,
@@ -79,14 +68,14 @@ export class MetaAccessAdmin implements AccessAdmin {
   }
 
   async #submit(command: MetaCommand, deadline: number): Promise<void> {
-    const { clock, state, submit } = this.#options;
+    const { clock, state, submitChecked } = this.#context;
     await untilEveryNodeKnows(
       { clock, view: state, changes: this.#changes },
       'identities',
       ACCESS_LEVEL,
       deadline,
     );
-    await submit(command, deadline);
+    await submitChecked(command, deadline);
   }
 }
 

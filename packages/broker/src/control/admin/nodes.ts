@@ -6,35 +6,31 @@ import {
   type RecoverClusterResponse,
   RefusalError,
 } from '@seriatim/protocol';
-import type { LeaderDirectory } from '../../contracts/cluster.ts';
 import { type Member, memberOf, wantedMembers } from '../../meta/membership.ts';
 import { FEATURE_LEVEL, heldReplicas, NODE_ID_MAX, NODES_LEVEL, placedPartitions } from '../../meta/model.ts';
 import { addressSchema } from '../../net/address.ts';
+import type { ControlContext } from '../context.ts';
 import { fillingNodes, majorityCheck } from '../leader/filling.ts';
 import { countReplicas } from '../leader/plan.ts';
 import { type MoveProgress, progressOfNodes } from './move-progress.ts';
-import { type RecoveryOptions, recoverCluster } from './recovery.ts';
+import { recoverCluster } from './recovery.ts';
 
 /** A listing waits this long for other nodes. Then it shows what this node knows. */
 const LIST_MILLISECONDS = 1_000;
 
-/** What {@link MetaNodeAdmin} needs of its node. */
-export interface NodeAdminOptions extends RecoveryOptions {
-  readonly leaders: LeaderDirectory;
-  readonly catchUp: (deadline: number) => Promise<void>;
-  readonly isSettled: () => boolean;
-}
-
 /** The service Nodes. Deadlines are monotonic milliseconds. */
 export class MetaNodeAdmin {
-  readonly #options: NodeAdminOptions;
+  readonly #context: ControlContext;
+  readonly #isSettled: () => boolean;
 
-  constructor(options: NodeAdminOptions) {
-    this.#options = options;
+  /** `isSettled`: no replica is left to relocate. */
+  constructor(context: ControlContext, isSettled: () => boolean) {
+    this.#isSettled = isSettled;
+    this.#context = context;
   }
 
   async list(): Promise<ListNodesResponse> {
-    const { alive, catchUp, clock, isSettled, leaders, state } = this.#options;
+    const { alive, catchUp, clock, leaders, state } = this.#context;
     const isCurrent = await catchUp(clock.now() + LIST_MILLISECONDS).then(
       () => true,
       () => false,
@@ -66,7 +62,7 @@ export class MetaNodeAdmin {
       };
     });
     nodes.sort((a, b) => a.id - b.id);
-    return { nodes, featureLevel: state.featureLevel, settled: isCurrent && isSettled() };
+    return { nodes, featureLevel: state.featureLevel, settled: isCurrent && this.#isSettled() };
   }
 
   async add({ id, peerAddress: address }: AddNodeRequest, deadline: number): Promise<void> {
@@ -76,24 +72,24 @@ export class MetaNodeAdmin {
     if (!addressSchema.safeParse(address).success) {
       throw new RefusalError('INVALID_REQUEST', 'the peer address must be host:port');
     }
-    await this.#options.catchUp(deadline);
+    await this.#context.catchUp(deadline);
     this.#requireLevel();
-    await this.#options.submit({ type: 'addNode', node: id as NodeId, address }, deadline);
+    await this.#context.submitChecked({ type: 'addNode', node: id as NodeId, address }, deadline);
   }
 
   async setState(id: number, state: Member['state'], deadline: number): Promise<void> {
-    await this.#options.catchUp(deadline);
+    await this.#context.catchUp(deadline);
     this.#requireLevel();
     if (state !== 'active') {
       this.#requireMajorities(id);
       this.#requireOthersFilled(id);
     }
-    await this.#options.submit({ type: 'setNodeState', node: id as NodeId, state }, deadline);
+    await this.#context.submitChecked({ type: 'setNodeState', node: id as NodeId, state }, deadline);
   }
 
   /** Raises the cluster's feature level to that of this program, and returns it. */
   async finishUpgrade(deadline: number): Promise<number> {
-    const { alive, catchUp, state, submit } = this.#options;
+    const { alive, catchUp, state, submitChecked } = this.#context;
     await catchUp(deadline);
     if (state.featureLevel === FEATURE_LEVEL) return FEATURE_LEVEL;
     for (const { node } of state.metaReplicas) {
@@ -102,17 +98,17 @@ export class MetaNodeAdmin {
       if ((state.node(node)?.featureLevel ?? 0) >= FEATURE_LEVEL) continue;
       throw new RefusalError('NODE_CONFLICT', `node ${node} runs an earlier version; upgrade it first`);
     }
-    await submit({ type: 'raiseFeatureLevel', level: FEATURE_LEVEL }, deadline);
+    await submitChecked({ type: 'raiseFeatureLevel', level: FEATURE_LEVEL }, deadline);
     return FEATURE_LEVEL;
   }
 
   async recover(request: RecoverClusterRequest, deadline: number): Promise<RecoverClusterResponse> {
     this.#requireLevel();
-    return { shards: await recoverCluster(this.#options, request, deadline) };
+    return { shards: await recoverCluster(this.#context, request, deadline) };
   }
 
   #requireLevel(): void {
-    const { featureLevel } = this.#options.state;
+    const { featureLevel } = this.#context.state;
     if (featureLevel === 0) throw new RefusalError('NOT_READY', 'the cluster is starting; try again');
     if (featureLevel >= NODES_LEVEL) return;
     throw new RefusalError(
@@ -123,8 +119,8 @@ export class MetaNodeAdmin {
 
   /** A replica can't be copied without a majority, and it may hold the last copy of messages. */
   #requireMajorities(id: number): void {
-    const hasMajority = majorityCheck(this.#options);
-    for (const topic of this.#options.state.topics()) {
+    const hasMajority = majorityCheck(this.#context);
+    for (const topic of this.#context.state.topics()) {
       for (const { partition, shard, replicas } of placedPartitions(topic)) {
         if (replicas.every(({ node }) => node !== id) || hasMajority(shard)) continue;
         throw new RefusalError(
@@ -140,8 +136,8 @@ export class MetaNodeAdmin {
    * A node that is down may leave, because its replicas help nobody.
    */
   #requireOthersFilled(id: number): void {
-    const filling = fillingNodes(this.#options).find((node) => node !== id);
-    if (filling === undefined || !this.#options.alive(id as NodeId)) return;
+    const filling = fillingNodes(this.#context).find((node) => node !== id);
+    if (filling === undefined || !this.#context.alive(id as NodeId)) return;
     throw new RefusalError(
       'NODE_CONFLICT',
       `node ${filling} lost its data and is still being filled, so node ${id} is needed; wait with: seriatim node list --wait`,
@@ -150,7 +146,7 @@ export class MetaNodeAdmin {
 
   /** Asks the leaders how far the running moves are. */
   #runningMoves(): Promise<MoveProgress[]> {
-    const { ask, clock, leaders, state } = this.#options;
+    const { ask, clock, leaders, state } = this.#context;
     return Promise.all(
       state.replicaMoves().map(async (move) => {
         const leader = leaders.leader(move.shard)?.node;

@@ -1,36 +1,29 @@
-import type { Clock } from '@seriatim/multiraft';
 import { type OperationInfo, RefusalError } from '@seriatim/protocol';
 import { type Operations, pinOf, routeOf, type TopicId } from '../../contracts/cluster.ts';
 import { tooManyMoves } from '../../meta/commands/moves.ts';
 import { MOVES_LEVEL, type Operation } from '../../meta/model.ts';
 import type { MetaState } from '../../meta/state.ts';
 import { Waiters } from '../../runtime/deadline.ts';
-import type { SubmitChecked } from '../client.ts';
+import type { ControlContext } from '../context.ts';
 import { untilEveryNodeKnows } from '../feature-level.ts';
 import type { OperationSteps } from '../leader/operation-steps.ts';
 
-/** What {@link OperationAdmin} needs. */
-export interface OperationAdminOptions {
-  readonly clock: Clock;
-  readonly state: MetaState;
+type Context = Pick<ControlContext, 'clock' | 'state' | 'submitChecked' | 'token'> & {
   readonly steps: OperationSteps;
-  readonly submit: SubmitChecked;
-  /** Draws a random word that no other request has. */
-  readonly token: () => string;
-}
+};
 
 /** The {@link Operations} of a node. */
 export class OperationAdmin implements Operations {
-  readonly #options: OperationAdminOptions;
+  readonly #context: Context;
   readonly #changes = new Waiters();
 
-  constructor(options: OperationAdminOptions) {
-    this.#options = options;
-    options.state.onChange(() => this.#changes.wake());
+  constructor(context: Context) {
+    this.#context = context;
+    context.state.onChange(() => this.#changes.wake());
   }
 
   list(): readonly OperationInfo[] {
-    const { state, steps } = this.#options;
+    const { state, steps } = this.#context;
     return state
       .operations()
       .map((operation) => ({
@@ -46,14 +39,14 @@ export class OperationAdmin implements Operations {
   }
 
   async moveGroups(topic: TopicId, groups: readonly string[], to: number, deadline: number): Promise<number> {
-    const { clock, state, submit, token } = this.#options;
+    const { clock, state, submitChecked, token } = this.#context;
     const waiting = { clock, view: state, changes: this.#changes };
     await untilEveryNodeKnows(waiting, 'groups that move', MOVES_LEVEL, deadline);
     // Callers try again, and each command with its names would stay in the log.
     const refusal = tooManyMoves(state.moves(topic));
     if (refusal !== null) throw new RefusalError(refusal.code, refusal.message);
     const stamp = { token: token(), time: clock.wallTime() };
-    await submit({ type: 'moveGroups', topic, groups, to, ...stamp }, deadline);
+    await submitChecked({ type: 'moveGroups', topic, groups, to, ...stamp }, deadline);
     const asked = new Set(groups);
     const isMoving = (id: number): boolean => {
       const move = state.operation(id);
@@ -74,10 +67,10 @@ export class OperationAdmin implements Operations {
   }
 
   async pinGroup(topic: TopicId, group: string, partition: number | null, deadline: number): Promise<void> {
-    const { clock, state, submit } = this.#options;
+    const { clock, state, submitChecked } = this.#context;
     const waiting = { clock, view: state, changes: this.#changes };
     await untilEveryNodeKnows(waiting, 'groups that are pinned', MOVES_LEVEL, deadline);
-    await submit({ type: 'pinGroup', topic, group, partition }, deadline);
+    await submitChecked({ type: 'pinGroup', topic, group, partition }, deadline);
     if (partition === null) return;
     const isWanted = (): boolean => {
       const record = state.topicById(topic);

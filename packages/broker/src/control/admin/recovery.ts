@@ -1,27 +1,21 @@
 /** Brings back shards that have lost the majority of their replicas. This can lose messages. */
-import { type Clock, META_SHARD, type NodeId, type ShardId } from '@seriatim/multiraft';
+
+import { META_SHARD, type NodeId, type ShardId } from '@seriatim/multiraft';
 import { type RecoverClusterRequest, type RecoveredShardInfo, RefusalError } from '@seriatim/protocol';
 import { quorumValue, type ReplicaId } from '@seriatim/raft';
 import { heldReplicas, placedPartitions, SAFEGUARDS_LEVEL } from '../../meta/model.ts';
 import { least } from '../../meta/placement.ts';
 import type { MetaState } from '../../meta/state.ts';
-import type { SubmitChecked } from '../client.ts';
-import type { AskAgent, ReplicaReport } from '../member/node-agent.ts';
+import type { ControlContext } from '../context.ts';
+import type { ReplicaReport } from '../member/node-agent.ts';
 
 /** Time for a node's answer. */
 const ANSWER_MILLISECONDS = 2_000;
 
-/** What a recovery needs of its node. */
-export interface RecoveryOptions {
-  readonly clock: Clock;
-  readonly state: MetaState;
-  readonly ask: AskAgent;
-  readonly submit: SubmitChecked;
-  /** All nodes that this one has heard of. Its meta state may be too old to know some. */
-  readonly knownNodes: () => readonly NodeId[];
-  readonly alive: (node: NodeId) => boolean;
-  readonly token: () => string;
-}
+type Context = Pick<
+  ControlContext,
+  'clock' | 'state' | 'ask' | 'submitChecked' | 'knownNodes' | 'alive' | 'token'
+>;
 
 interface Survivor extends ReplicaReport {
   readonly node: NodeId;
@@ -40,22 +34,22 @@ interface Rescue {
  * their surviving replicas the only voters, and removes the lost nodes. It may be repeated.
  */
 export async function recoverCluster(
-  options: RecoveryOptions,
+  context: Context,
   request: RecoverClusterRequest,
   deadline: number,
 ): Promise<readonly RecoveredShardInfo[]> {
-  const { ask, clock, state, submit, token } = options;
+  const { ask, clock, state, submitChecked, token } = context;
   const lost = request.lostNodes as readonly NodeId[];
   const ofPartitions = () =>
     findRescues(
-      options,
+      context,
       lost,
       state
         .topics()
         .flatMap(placedPartitions)
         .map(({ shard }) => shard),
     );
-  const meta = await findRescues(options, lost, [META_SHARD]);
+  const meta = await findRescues(context, lost, [META_SHARD]);
   if (!request.acceptDataLoss) return [...meta, ...(await ofPartitions())].map((one) => infoOf(state, one));
   const force = async ({ shard, best, voters }: Rescue): Promise<void> => {
     if (best === undefined) return;
@@ -67,10 +61,13 @@ export async function recoverCluster(
     if (!done) throw new RefusalError('NOT_READY', `${reason}; try again`, { outcome: 'unknown' });
   };
   await Promise.all(meta.map(force));
-  await submit({ type: 'dropLostNodes', nodes: lost, token: token(), time: clock.wallTime() }, deadline);
+  await submitChecked(
+    { type: 'dropLostNodes', nodes: lost, token: token(), time: clock.wallTime() },
+    deadline,
+  );
   // This node's meta state is now current, so it knows the feature level and every partition.
   if (state.featureLevel >= SAFEGUARDS_LEVEL) {
-    await submit({ type: 'raiseTokens', time: clock.wallTime() }, deadline);
+    await submitChecked({ type: 'raiseTokens', time: clock.wallTime() }, deadline);
     // Each node must have the new tokens before a partition delivers again from an older state.
     await Promise.all(state.nodes().map(({ id }) => ask(id, { type: 'catchUp' }, deadline)));
   }
@@ -80,19 +77,19 @@ export async function recoverCluster(
 }
 
 async function findRescues(
-  options: RecoveryOptions,
+  context: Context,
   lost: readonly NodeId[],
   shards: readonly ShardId[],
 ): Promise<readonly Rescue[]> {
   const survivors = new Map<ShardId, Survivor[]>(shards.map((shard) => [shard, []]));
-  const answers = options.knownNodes().map((node) => survey(options, node, shards, lost.includes(node)));
+  const answers = context.knownNodes().map((node) => survey(context, node, shards, lost.includes(node)));
   for (const one of (await Promise.all(answers)).flat()) survivors.get(one.shard)?.push(one);
   return [...survivors].flatMap(([shard, left]) => rescueOf(shard, left) ?? []);
 }
 
 /** The replicas on a node. Refuses if the node is not in the state that the operator has named. */
 async function survey(
-  { alive, ask, clock, state }: RecoveryOptions,
+  { alive, ask, clock, state }: Context,
   node: NodeId,
   shards: readonly ShardId[],
   isLost: boolean,

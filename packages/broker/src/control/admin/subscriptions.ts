@@ -2,7 +2,7 @@
  * Changes the definitions of subscriptions for clients. Each change goes to the meta leader; the
  * client waits until every partition has it.
  */
-import type { Clock } from '@seriatim/multiraft';
+
 import { RefusalError } from '@seriatim/protocol';
 import type { TopicId } from '../../contracts/cluster.ts';
 import type {
@@ -23,22 +23,14 @@ import {
   SUBSCRIPTIONS_LEVEL,
   type SubscriptionOperation,
 } from '../../meta/model.ts';
-import type { MetaState } from '../../meta/state.ts';
 import { Waiters } from '../../runtime/deadline.ts';
-import type { SubmitChecked } from '../client.ts';
+import type { ControlContext } from '../context.ts';
 import { untilEveryNodeKnows } from '../feature-level.ts';
 
 /** A command that begins an operation on a subscription. */
 type Beginning = MetaCommand & { readonly type: SubscriptionOperation['kind'] };
 
-/** What {@link MetaSubscriptionAdmin} needs. */
-export interface SubscriptionAdminOptions {
-  readonly clock: Clock;
-  readonly state: MetaState;
-  readonly submit: SubmitChecked;
-  /** Draws a random word that no other request has. */
-  readonly token: () => string;
-}
+type Context = Pick<ControlContext, 'clock' | 'state' | 'submitChecked' | 'token'>;
 
 /**
  * The {@link SubscriptionAdmin} of a node. Every change may reject with the codes of
@@ -46,12 +38,12 @@ export interface SubscriptionAdminOptions {
  * if the operation still runs at the deadline. Deadlines are monotonic milliseconds.
  */
 export class MetaSubscriptionAdmin implements SubscriptionAdmin {
-  readonly #options: SubscriptionAdminOptions;
+  readonly #context: Context;
   readonly #changes = new Waiters();
 
-  constructor(options: SubscriptionAdminOptions) {
-    this.#options = options;
-    options.state.onChange(() => this.#changes.wake());
+  constructor(context: Context) {
+    this.#context = context;
+    context.state.onChange(() => this.#changes.wake());
   }
 
   /**
@@ -85,8 +77,8 @@ export class MetaSubscriptionAdmin implements SubscriptionAdmin {
     refuseActor(actor);
     await this.#untilKnown('subscriptions whose settings change', ALTERATIONS_LEVEL, deadline);
     const { who, why } = actor;
-    const time = this.#options.clock.wallTime();
-    await this.#options.submit(
+    const time = this.#context.clock.wallTime();
+    await this.#context.submitChecked(
       { type: 'alterSubscription', subscription, settings, who, why, time },
       deadline,
     );
@@ -126,34 +118,37 @@ export class MetaSubscriptionAdmin implements SubscriptionAdmin {
   async pause(subscription: SubscriptionId, paused: boolean, actor: Actor, deadline: number): Promise<void> {
     refuseActor(actor);
     const { who, why } = actor;
-    const time = this.#options.clock.wallTime();
-    await this.#options.submit({ type: 'pauseSubscription', subscription, paused, who, why, time }, deadline);
+    const time = this.#context.clock.wallTime();
+    await this.#context.submitChecked(
+      { type: 'pauseSubscription', subscription, paused, who, why, time },
+      deadline,
+    );
   }
 
   /** The actions that this node knows of; none if the subscription does not exist. */
   actions(subscription: SubscriptionId, limit: number): readonly ActionRecord[] {
-    const kept = this.#options.state.subscriptionActions(subscription);
+    const kept = this.#context.state.subscriptionActions(subscription);
     return kept.slice(Math.max(0, kept.length - limit)).reverse();
   }
 
   #untilKnown(what: string, level: number, deadline: number): Promise<void> {
-    const { clock, state: view } = this.#options;
+    const { clock, state: view } = this.#context;
     return untilEveryNodeKnows({ clock, view, changes: this.#changes }, what, level, deadline);
   }
 
   #stamp(): Stamp {
-    return { token: this.#options.token(), time: this.#options.clock.wallTime() };
+    return { token: this.#context.token(), time: this.#context.clock.wallTime() };
   }
 
   #known(subscription: SubscriptionId): SubscriptionView {
-    const view = this.#options.state.subscriptionById(subscription);
+    const view = this.#context.state.subscriptionById(subscription);
     if (view !== undefined) return view;
     throw new RefusalError('UNKNOWN_SUBSCRIPTION', `subscription ${subscription} does not exist`);
   }
 
   async #untilThere(command: Beginning, name: string, deadline: number): Promise<SubscriptionView> {
     const id = await this.#untilEnded(command, name, deadline);
-    const view = this.#options.state.subscriptionById(id);
+    const view = this.#context.state.subscriptionById(id);
     if (view !== undefined) return view;
     throw new RefusalError('UNKNOWN_SUBSCRIPTION', `subscription "${name}" was deleted meanwhile`);
   }
@@ -163,8 +158,8 @@ export class MetaSubscriptionAdmin implements SubscriptionAdmin {
    * operation has ended, or no longer knows it.
    */
   async #untilEnded(command: Beginning, name: string, deadline: number): Promise<SubscriptionId> {
-    const { clock, state, submit } = this.#options;
-    const { operation, subscription } = await submit(command, deadline);
+    const { clock, state, submitChecked } = this.#context;
+    const { operation, subscription } = await submitChecked(command, deadline);
     const hasEnded = (): true | undefined => state.operation(operation)?.state !== 'running' || undefined;
     await this.#changes.until(clock, deadline, hasEnded, () => {
       const message = `${command.type} of "${name}" goes on: not every partition has answered yet; look again`;

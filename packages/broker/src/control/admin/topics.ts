@@ -1,6 +1,6 @@
 /** What clients may ask of the cluster: topics and producer ids. */
 
-import type { Clock, NodeId } from '@seriatim/multiraft';
+import type { NodeId } from '@seriatim/multiraft';
 import {
   RefusalError,
   TOPIC_NAME,
@@ -9,15 +9,7 @@ import {
   type TopicSettings,
   topicSettings,
 } from '@seriatim/protocol';
-import type {
-  Admin,
-  LeaderDirectory,
-  MetaView,
-  OpenedWriter,
-  TopicChanges,
-  TopicId,
-  TopicView,
-} from '../../contracts/cluster.ts';
+import type { Admin, OpenedWriter, TopicChanges, TopicId, TopicView } from '../../contracts/cluster.ts';
 import {
   MOVES_LEVEL,
   PARTITIONS_DEFAULT,
@@ -26,32 +18,23 @@ import {
   type Stamp,
 } from '../../meta/model.ts';
 import { Waiters } from '../../runtime/deadline.ts';
-import type { SubmitChecked } from '../client.ts';
+import type { ControlContext } from '../context.ts';
 import { untilEveryNodeKnows } from '../feature-level.ts';
 
-/** What {@link MetaAdmin} needs. */
-export interface AdminOptions {
-  readonly clock: Clock;
-  readonly view: MetaView;
-  readonly leaders: LeaderDirectory;
-  readonly submit: SubmitChecked;
-  /** Draws a random word that no other request has. */
-  readonly token: () => string;
-  /** Counts the cluster's active nodes; some may not have registered yet. */
-  readonly nodesConfigured: () => number;
-  /** Whether another node can be reached from here. */
-  readonly peerUp: (node: NodeId) => boolean;
-}
+type Context = Pick<
+  ControlContext,
+  'clock' | 'state' | 'leaders' | 'submitChecked' | 'token' | 'cluster' | 'alive'
+>;
 
 /** The {@link Admin} of a node: asks the meta leader, whichever node that is. */
 export class MetaAdmin implements Admin {
-  readonly #options: AdminOptions;
+  readonly #context: Context;
   readonly #changes = new Waiters();
 
-  constructor(options: AdminOptions) {
-    this.#options = options;
-    options.view.onChange(() => this.#changes.wake());
-    options.leaders.onChange(() => this.#changes.wake());
+  constructor(context: Context) {
+    this.#context = context;
+    context.state.onChange(() => this.#changes.wake());
+    context.leaders.onChange(() => this.#changes.wake());
   }
 
   /**
@@ -66,13 +49,13 @@ export class MetaAdmin implements Admin {
    * - those of {@link MetaClient.submit}.
    */
   async createTopic(request: Parameters<Admin['createTopic']>[0], deadline: number): Promise<TopicView> {
-    const { nodesConfigured, view } = this.#options;
+    const { state } = this.#context;
     const { name } = request;
     checkTopicName(name);
     const partitions = request.partitions || PARTITIONS_DEFAULT;
     checkPartitions(name, partitions);
     const replicas =
-      request.replicas || (view.topic(name)?.replicas ?? Math.min(REPLICAS_DEFAULT, nodesConfigured()));
+      request.replicas || (state.topic(name)?.replicas ?? Math.min(REPLICAS_DEFAULT, this.#nodesConfigured));
     checkWhole('INVALID_REPLICA_COUNT', 'replicas', replicas, 1);
     // Fill in defaults here, not in the state machine. Replicas of different builds could have
     // different ones.
@@ -87,9 +70,9 @@ export class MetaAdmin implements Admin {
       ...settings,
       ...this.#placing(),
     } as const;
-    const { topic } = await this.#options.submit(command, deadline).catch((error: unknown) => {
+    const { topic } = await this.#context.submitChecked(command, deadline).catch((error: unknown) => {
       // The request takes any number of replicas, and this node has heard of the topic only now.
-      const known = request.replicas === 0 ? view.topic(name) : undefined;
+      const known = request.replicas === 0 ? state.topic(name) : undefined;
       if (known === undefined) throw error;
       return { topic: known.id };
     });
@@ -115,16 +98,16 @@ export class MetaAdmin implements Admin {
         return [key, value || TOPIC_SETTINGS[key as keyof TopicSettings].default];
       }),
     );
-    const { clock, submit, view } = this.#options;
+    const { clock, submitChecked, state } = this.#context;
     if (partitions !== 0) {
       checkPartitions(name, partitions);
-      const waiting = { clock, view, changes: this.#changes };
+      const waiting = { clock, view: state, changes: this.#changes };
       await untilEveryNodeKnows(waiting, 'topics that get more partitions', MOVES_LEVEL, deadline);
-      await submit({ type: 'growTopic', name, partitions, ...this.#placing() }, deadline);
+      await submitChecked({ type: 'growTopic', name, partitions, ...this.#placing() }, deadline);
     }
-    await submit({ type: 'alterTopic', name, settings }, deadline);
+    await submitChecked({ type: 'alterTopic', name, settings }, deadline);
     const look = (): TopicView | undefined => {
-      const topic = view.topic(name);
+      const topic = state.topic(name);
       if (topic === undefined) throw new RefusalError('UNKNOWN_TOPIC', `topic "${name}" was deleted`);
       return topic.partitions.length >= partitions ? topic : undefined;
     };
@@ -140,8 +123,8 @@ export class MetaAdmin implements Admin {
    */
   async deleteTopic(name: string, deadline: number): Promise<void> {
     checkTopicName(name);
-    const { clock, submit, token } = this.#options;
-    await submit({ type: 'deleteTopic', name, token: token(), time: clock.wallTime() }, deadline);
+    const { clock, submitChecked, token } = this.#context;
+    await submitChecked({ type: 'deleteTopic', name, token: token(), time: clock.wallTime() }, deadline);
   }
 
   /**
@@ -150,19 +133,19 @@ export class MetaAdmin implements Admin {
    * than theirs.
    */
   async producerId(deadline: number): Promise<number> {
-    const { first } = await this.#options.submit({ type: 'reserveProducerIds', count: 1 }, deadline);
+    const { first } = await this.#context.submitChecked({ type: 'reserveProducerIds', count: 1 }, deadline);
     return first;
   }
 
   /** The next epoch of a named producer, if `previousEpoch` is the newest. */
   async openWriter(request: Parameters<Admin['openWriter']>[0], deadline: number): Promise<OpenedWriter> {
-    return this.#options.submit({ type: 'openWriter', ...request }, deadline);
+    return this.#context.submitChecked({ type: 'openWriter', ...request }, deadline);
   }
 
   /** What a command that places replicas has besides them. */
   #placing(): Stamp & { readonly avoid: readonly NodeId[] } {
-    const { clock, peerUp, token, view } = this.#options;
-    const avoid = view.nodes().flatMap(({ id }) => (peerUp(id) ? [] : [id]));
+    const { clock, alive, token, state } = this.#context;
+    const avoid = state.nodes().flatMap(({ id }) => (alive(id) ? [] : [id]));
     return { avoid, token: token(), time: clock.wallTime() };
   }
 
@@ -171,8 +154,8 @@ export class MetaAdmin implements Admin {
    * cluster the nodes register one after the other.
    */
   #checkRegistered(replicas: number): void {
-    const nodesConfigured = this.#options.nodesConfigured();
-    const registered = this.#options.view.nodes().length;
+    const nodesConfigured = this.#nodesConfigured;
+    const registered = this.#context.state.nodes().length;
     if (replicas <= registered || replicas > nodesConfigured) return;
     throw new RefusalError(
       'NOT_READY',
@@ -182,19 +165,25 @@ export class MetaAdmin implements Admin {
   }
 
   #untilReady(id: TopicId, name: string, deadline: number): Promise<TopicView> {
-    const { clock, leaders, view } = this.#options;
+    const { clock, leaders, state } = this.#context;
     let waiting = 0;
     const look = (): TopicView | undefined => {
-      const topic = view.topicById(id);
+      const topic = state.topicById(id);
       if (topic === undefined)
         throw new RefusalError('UNKNOWN_TOPIC', `topic "${name}" was deleted meanwhile`);
       waiting = topic.partitions.filter(({ shard }) => leaders.leader(shard) === undefined).length;
       return topic.ready && waiting === 0 ? topic : undefined;
     };
     return this.#changes.until(clock, deadline, look, () => {
-      const message = `topic "${name}" was created, but ${waiting} of its ${view.topicById(id)?.partitions.length} partitions have no leader yet`;
+      const message = `topic "${name}" was created, but ${waiting} of its ${state.topicById(id)?.partitions.length} partitions have no leader yet`;
       return new RefusalError('DEADLINE', message, { outcome: 'unknown' });
     });
+  }
+
+  /** The active members, or the founders while meta has no membership. */
+  get #nodesConfigured(): number {
+    const { cluster, state } = this.#context;
+    return state.membership?.members.filter((one) => one.state === 'active').length || cluster.nodes.length;
   }
 }
 

@@ -1,32 +1,19 @@
-import type { Clock, NodeId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
-import type { LeaderDirectory } from '../../contracts/cluster.ts';
 import type { MetaCommand } from '../../meta/execute.ts';
 import { FEATURE_LEVEL, placedPartitions } from '../../meta/model.ts';
-import type { MetaState } from '../../meta/state.ts';
 import { pauseUnless, Waiters } from '../../runtime/deadline.ts';
-import type { Submit } from '../client.ts';
-import type { AskAgent } from '../member/node-agent.ts';
+import type { ControlContext } from '../context.ts';
 import { LeaderBalancer } from './leader-balancer.ts';
 import type { NodeBalancer } from './node-balancer.ts';
 import type { TrafficBalancer } from './traffic-balancer.ts';
 
-/** What the controller needs of its node. */
-export interface ControllerOptions {
-  readonly clock: Clock;
-  readonly state: MetaState;
-  readonly leaders: LeaderDirectory;
-  readonly submit: Submit;
-  readonly ask: AskAgent;
-  /** True while the node's process answers; always true for this node. */
-  readonly alive: (node: NodeId) => boolean;
-  /** The cluster as it was formed: for the first leader's `form` command. */
-  readonly cluster: { readonly id: string; readonly nodes: readonly NodeId[] };
+type Context = Pick<
+  ControlContext,
+  'clock' | 'state' | 'leaders' | 'submit' | 'ask' | 'alive' | 'cluster' | 'onEvent'
+> & {
   readonly traffic: TrafficBalancer;
   readonly nodes: NodeBalancer;
-  /** Called with one line for operators, which says what went wrong or was done. */
-  readonly onEvent: (event: string) => void;
-}
+};
 
 /**
  * Longest pauses between rounds: while some leader is not on its preferred node, and while all are.
@@ -47,25 +34,25 @@ const STEP_MILLISECONDS = 5_000;
  * looks at the replicated state, so a new leader needs nothing from the old one.
  */
 export class Controller {
-  readonly #options: ControllerOptions;
+  readonly #context: Context;
   readonly #balancer = new LeaderBalancer();
   readonly #changes = new Waiters();
   #hasChanged = false;
 
-  constructor(options: ControllerOptions) {
-    this.#options = options;
+  constructor(context: Context) {
+    this.#context = context;
     const changed = (): void => {
       this.#hasChanged = true;
       this.#changes.wake();
     };
-    options.state.onLeadershipChange(changed);
-    options.state.onChange(changed);
-    options.leaders.onChange(changed);
+    context.state.onLeadershipChange(changed);
+    context.state.onChange(changed);
+    context.leaders.onChange(changed);
   }
 
   /** Runs until `signal` aborts. */
   async run(signal: AbortSignal): Promise<void> {
-    const { clock, onEvent, state } = this.#options;
+    const { clock, onEvent, state } = this.#context;
     signal.addEventListener('abort', () => this.#changes.wake());
     while (!signal.aborted) {
       this.#hasChanged = false;
@@ -83,7 +70,7 @@ export class Controller {
   }
 
   async #round(): Promise<void> {
-    const { alive, ask, clock, cluster, leaders, onEvent, state, traffic } = this.#options;
+    const { alive, ask, clock, cluster, leaders, onEvent, state, traffic } = this.#context;
     if (state.clusterId === '') {
       const nodes = [...cluster.nodes].sort((left, right) => left - right);
       await this.#submit({ type: 'form', clusterId: cluster.id, nodes });
@@ -93,7 +80,7 @@ export class Controller {
     if (levels.length > 0 && levels.length >= state.metaReplicas.length && state.featureLevel === 0) {
       await this.#submit({ type: 'raiseFeatureLevel', level });
     }
-    await this.#options.nodes.round();
+    await this.#context.nodes.round();
     const partitions = state
       .topics()
       .flatMap(placedPartitions)
@@ -110,7 +97,7 @@ export class Controller {
   }
 
   async #submit(command: MetaCommand): Promise<void> {
-    const { clock, onEvent, submit } = this.#options;
+    const { clock, onEvent, submit } = this.#context;
     const answer = await submit(command, clock.now() + STEP_MILLISECONDS);
     if (answer.type === 'refused') onEvent(`meta controller: ${command.type} was refused: ${answer.message}`);
   }

@@ -1,10 +1,7 @@
-import { type Clock, META_SHARD, type NodeId, type Shard } from '@seriatim/multiraft';
-import type { LeaderDirectory } from '../../contracts/cluster.ts';
+import { META_SHARD, type NodeId } from '@seriatim/multiraft';
 import type { MetaCommand } from '../../meta/execute.ts';
 import { hasMembers, isSameSet, type Membership, wantedMembers } from '../../meta/membership.ts';
-import type { MetaState } from '../../meta/state.ts';
-import type { Submit } from '../client.ts';
-import type { AskAgent } from '../member/node-agent.ts';
+import type { ControlContext } from '../context.ts';
 import { fillingNodes } from './filling.ts';
 import { chooseVoters, nextStep, type PlannedNode, type PlanStep } from './plan.ts';
 
@@ -14,41 +11,27 @@ const UP_MILLISECONDS = 2_000;
 const DOWN_MILLISECONDS = 60_000;
 const STEP_MILLISECONDS = 5_000;
 
-/** What the balancer needs of its node. */
-export interface NodeBalancerOptions {
-  readonly node: NodeId;
-  readonly clock: Clock;
-  readonly state: MetaState;
-  readonly leaders: LeaderDirectory;
-  readonly metaShard: () => Shard | undefined;
-  readonly submit: Submit;
-  readonly ask: AskAgent;
-  readonly alive: (node: NodeId) => boolean;
-  readonly token: () => string;
-  readonly onEvent: (event: string) => void;
-}
-
 /** Spreads replicas and meta voters over the active nodes, and removes the nodes that leave. */
 export class NodeBalancer {
-  readonly #options: NodeBalancerOptions;
+  readonly #context: ControlContext;
   readonly #seen = new Map<NodeId, { readonly isUp: boolean; readonly since: number }>();
   readonly #full = new Set<NodeId>();
   /** The states of the nodes when planning last found nothing to do. */
   #idleWith = '';
 
-  constructor(options: NodeBalancerOptions) {
-    this.#options = options;
+  constructor(context: ControlContext) {
+    this.#context = context;
     const changed = (): void => {
       this.#idleWith = '';
     };
-    options.state.onChange(changed);
-    options.leaders.onChange(changed);
-    options.state.onLeadershipChange(() => this.#seen.clear());
+    context.state.onChange(changed);
+    context.leaders.onChange(changed);
+    context.state.onLeadershipChange(() => this.#seen.clear());
   }
 
   /** Takes the next steps. Only the meta leader calls this. */
   async round(): Promise<void> {
-    const { clock, state, token } = this.#options;
+    const { clock, state, token } = this.#context;
     const { membership } = state;
     if (membership === null) return;
     const nodes = this.#nodes((id) => this.#health(id));
@@ -61,8 +44,8 @@ export class NodeBalancer {
 
   /** True when nothing moves or is filled, and nothing will move while the same nodes are up. */
   isSettled(): boolean {
-    const { state } = this.#options;
-    if (fillingNodes(this.#options).length > 0) return false;
+    const { state } = this.#context;
+    if (fillingNodes(this.#context).length > 0) return false;
     if (state.membership === null) return true;
     const nodes = this.#nodes((id) => (this.#isUp(id) ? 'up' : 'down'));
     const voters = this.#voters();
@@ -76,7 +59,7 @@ export class NodeBalancer {
 
   /** Asks the targets of moves, and the nodes that were full, whether they have room. */
   #watchDisks(): void {
-    const { ask, clock, state } = this.#options;
+    const { ask, clock, state } = this.#context;
     for (const node of new Set([...this.#full, ...state.replicaMoves().map(({ to }) => to)])) {
       ask(node, { type: 'room' }, clock.now() + STEP_MILLISECONDS).then(
         ({ done }) => (done ? this.#full.delete(node) : this.#full.add(node)),
@@ -86,7 +69,7 @@ export class NodeBalancer {
   }
 
   async #arrangeMeta({ version, members }: Membership, nodes: readonly PlannedNode[]): Promise<void> {
-    const { ask, clock, node, state } = this.#options;
+    const { ask, clock, node, state } = this.#context;
     const voters = chooseVoters(nodes, this.#voters(), state.topics());
     if (members.some(({ id, votes }) => votes !== voters.includes(id))) {
       return this.#submit({ type: 'setMetaVoters', version, voters });
@@ -100,7 +83,7 @@ export class NodeBalancer {
   }
 
   #nextStep(nodes: readonly PlannedNode[]): PlanStep | undefined {
-    const { leaders, state } = this.#options;
+    const { leaders, state } = this.#context;
     const key = JSON.stringify(nodes);
     if (key === this.#idleWith) return undefined;
     const step = nextStep({
@@ -114,21 +97,21 @@ export class NodeBalancer {
   }
 
   #hasWantedMembers(): boolean {
-    const { metaShard, state } = this.#options;
+    const { shard: metaShard, state } = this.#context;
     const found = metaShard()?.status().configuration;
     return found !== undefined && hasMembers(found, wantedMembers(state, META_SHARD));
   }
 
   /** The nodes that vote in the meta shard now. */
   #voters(): readonly NodeId[] {
-    const { metaShard, state } = this.#options;
+    const { shard: metaShard, state } = this.#context;
     return (metaShard()?.status().configuration.voters ?? []).flatMap(
       (replica) => state.metaNode(replica) ?? [],
     );
   }
 
   #nodes(healthOf: (node: NodeId) => PlannedNode['health']): readonly PlannedNode[] {
-    const { state } = this.#options;
+    const { state } = this.#context;
     return (state.membership?.members ?? []).map((member) => {
       const { machine, zone } = state.node(member.id) ?? {};
       return {
@@ -143,11 +126,11 @@ export class NodeBalancer {
   }
 
   #isUp(node: NodeId): boolean {
-    return this.#options.alive(node) && this.#options.state.node(node) !== undefined;
+    return this.#context.alive(node) && this.#context.state.node(node) !== undefined;
   }
 
   #health(node: NodeId): PlannedNode['health'] {
-    const now = this.#options.clock.now();
+    const now = this.#context.clock.now();
     const isUp = this.#isUp(node);
     const known = this.#seen.get(node);
     const since = known?.isUp === isUp ? known.since : now;
@@ -157,7 +140,7 @@ export class NodeBalancer {
   }
 
   async #submit(command: MetaCommand): Promise<void> {
-    const { clock, onEvent, submit } = this.#options;
+    const { clock, onEvent, submit } = this.#context;
     await submit(command, clock.now() + STEP_MILLISECONDS);
     onEvent(`placement changes: ${JSON.stringify({ ...command, token: undefined, time: undefined })}`);
   }

@@ -1,10 +1,8 @@
-import type { Clock, NodeId } from '@seriatim/multiraft';
+import type { NodeId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
-import type { LeaderDirectory } from '../../contracts/cluster.ts';
 import type { Operation } from '../../meta/model.ts';
-import type { MetaState } from '../../meta/state.ts';
 import { Waiters } from '../../runtime/deadline.ts';
-import type { Submit } from '../client.ts';
+import type { ControlContext } from '../context.ts';
 
 /** Most steps of all operations that are under way. More wait until one is answered. */
 const STEPS_MAX = 64;
@@ -32,17 +30,9 @@ export interface OperationStep {
   readonly run: (deadline: number) => Promise<boolean>;
 }
 
-/** What the driver needs of its node. */
-export interface OperationDriverOptions {
-  readonly clock: Clock;
-  readonly state: MetaState;
-  readonly leaders: LeaderDirectory;
-  readonly submit: Submit;
-  /** All steps of a running operation, in any order. */
+type Context = Pick<ControlContext, 'clock' | 'state' | 'leaders' | 'submit' | 'onEvent'> & {
   readonly stepsOf: (operation: Operation) => readonly OperationStep[];
-  /** One line for operators. */
-  readonly onEvent: (event: string) => void;
-}
+};
 
 /** The state of a step. */
 interface Attempts {
@@ -59,23 +49,23 @@ interface Attempts {
  * steps, since each may be repeated.
  */
 export class OperationDriver {
-  readonly #options: OperationDriverOptions;
+  readonly #context: Context;
   readonly #changes = new Waiters();
   /** By the id of a running operation, then by the id of its step. */
   readonly #attempts = new Map<number, Map<number, Attempts>>();
   #underWay = 0;
 
-  constructor(options: OperationDriverOptions) {
-    this.#options = options;
+  constructor(context: Context) {
+    this.#context = context;
     const wake = (): void => this.#changes.wake();
-    options.state.onLeadershipChange(wake);
-    options.state.onChange(wake);
-    options.leaders.onChange(wake);
+    context.state.onLeadershipChange(wake);
+    context.state.onChange(wake);
+    context.leaders.onChange(wake);
   }
 
   /** Runs until `signal` aborts; answers that come later change nothing. */
   async run(signal: AbortSignal): Promise<void> {
-    const { clock, state } = this.#options;
+    const { clock, state } = this.#context;
     signal.addEventListener('abort', () => this.#changes.wake());
     while (!signal.aborted) {
       const next = state.leadership.confirmed ? this.#look() : Number.POSITIVE_INFINITY;
@@ -85,7 +75,7 @@ export class OperationDriver {
 
   /** Begins all steps that are due. Returns when the next one will be. */
   #look(): number {
-    const running = this.#options.state.operations().filter(({ state }) => state === 'running');
+    const running = this.#context.state.operations().filter(({ state }) => state === 'running');
     const ids = new Set(running.map(({ id }) => id));
     for (const id of this.#attempts.keys()) if (!ids.has(id)) this.#attempts.delete(id);
     return Math.min(...running.map((operation) => this.#drive(operation)));
@@ -94,7 +84,7 @@ export class OperationDriver {
   #drive(operation: Operation): number {
     const attempts = this.#attempts.get(operation.id) ?? new Map<number, Attempts>();
     this.#attempts.set(operation.id, attempts);
-    const steps = this.#options.stepsOf(operation);
+    const steps = this.#context.stepsOf(operation);
     const isOver = steps.every(({ id }) => attempts.get(id)?.state === 'done');
     let next = Number.POSITIVE_INFINITY;
     for (const step of isOver ? [this.#endOf(operation)] : steps) {
@@ -107,14 +97,14 @@ export class OperationDriver {
       attempts.set(step.id, attempt);
       if (attempt.state !== 'waiting') continue;
       const isOther = step.asks !== undefined && step.asks !== attempt.asked;
-      if (!isOther && attempt.notBefore > this.#options.clock.now()) next = Math.min(next, attempt.notBefore);
+      if (!isOther && attempt.notBefore > this.#context.clock.now()) next = Math.min(next, attempt.notBefore);
       else if (this.#underWay < STEPS_MAX) void this.#attempt(operation, step, attempt);
     }
     return next;
   }
 
   #endOf({ id: operation }: Operation): OperationStep {
-    const { clock, submit } = this.#options;
+    const { clock, submit } = this.#context;
     const run = async (deadline: number): Promise<true> => {
       await submit({ type: 'endOperation', operation, time: clock.wallTime() }, deadline);
       return true;
@@ -127,7 +117,7 @@ export class OperationDriver {
    * again after a pause.
    */
   async #attempt({ kind }: Operation, step: OperationStep, attempt: Attempts): Promise<void> {
-    const { clock, onEvent } = this.#options;
+    const { clock, onEvent } = this.#context;
     attempt.state = 'underWay';
     attempt.asked = step.asks;
     this.#underWay += 1;

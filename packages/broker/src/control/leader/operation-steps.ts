@@ -2,11 +2,12 @@
  * What each kind of operation waits for. To add a kind, write its record in model.ts, a command
  * that begins it, its steps here, and in `endOperation` what changes at its end.
  */
-import { type Clock, META_SHARD, type NodeId, type ShardId } from '@seriatim/multiraft';
+
+import { META_SHARD, type NodeId, type ShardId } from '@seriatim/multiraft';
 import { RefusalError, SUBSCRIPTION_START_EARLIEST } from '@seriatim/protocol';
-import { type LeaderDirectory, routeOf, type TopicId } from '../../contracts/cluster.ts';
+import { routeOf, type TopicId } from '../../contracts/cluster.ts';
 import type { GroupRoute } from '../../contracts/move.ts';
-import type { AdministrationCaller, StartPosition } from '../../contracts/subscription.ts';
+import type { StartPosition } from '../../contracts/subscription.ts';
 import { wantedMembers } from '../../meta/membership.ts';
 import {
   type MoveGroupsOperation,
@@ -15,22 +16,14 @@ import {
   type ReplaceReplicasOperation,
   type SubscriptionOperation,
 } from '../../meta/model.ts';
-import type { MetaState } from '../../meta/state.ts';
-import type { Submit } from '../client.ts';
-import type { AgentQuestion, AskAgent } from '../member/node-agent.ts';
+import type { ControlContext } from '../context.ts';
+import type { AgentQuestion } from '../member/node-agent.ts';
 import type { OperationStep } from './operation-driver.ts';
 
-/** What the steps need of their node. */
-export interface OperationStepsOptions {
-  readonly clock: Clock;
-  readonly state: MetaState;
-  readonly leaders: LeaderDirectory;
-  readonly administration: AdministrationCaller;
-  readonly submit: Submit;
-  readonly ask: AskAgent;
-  /** True while the node's process answers; always true for this node. */
-  readonly alive: (node: NodeId) => boolean;
-}
+type Context = Pick<
+  ControlContext,
+  'clock' | 'state' | 'leaders' | 'administration' | 'submit' | 'ask' | 'alive'
+>;
 
 /**
  * Groups that move together. More would be faster, but nobody can send to any of them before the
@@ -43,28 +36,28 @@ const BEGINNING: StartPosition = { kind: SUBSCRIPTION_START_EARLIEST, offset: 0,
 
 /** Steps of operations; an operation ends when all of its steps are done. */
 export class OperationSteps {
-  readonly #options: OperationStepsOptions;
+  readonly #context: Context;
 
-  constructor(options: OperationStepsOptions) {
-    this.#options = options;
+  constructor(context: Context) {
+    this.#context = context;
   }
 
   /** All steps of a running operation. */
   of(operation: Operation): readonly OperationStep[] {
-    const { leaders } = this.#options;
+    const { leaders } = this.#context;
     switch (operation.kind) {
       case 'createTopic':
         return this.#ofPartitions(operation.topic, async (shard) => leaders.leader(shard) !== undefined);
       case 'growTopic': {
         const { topic, partitions } = operation;
-        const adding = this.#options.state.topicById(topic)?.adding ?? [];
+        const adding = this.#context.state.topicById(topic)?.adding ?? [];
         return adding
           .filter(({ partition }) => partition < partitions)
           .map(({ shard }) => this.#ofShard(shard, (deadline) => this.#prepare(topic, shard, deadline)));
       }
       case 'deleteTopic': {
         const question = { type: 'holds', shards: operation.shards } as const;
-        const members = operation.nodes.filter((node) => this.#options.state.node(node) !== undefined);
+        const members = operation.nodes.filter((node) => this.#context.state.node(node) !== undefined);
         return members.map((node) => ({
           id: node,
           asks: node,
@@ -98,34 +91,34 @@ export class OperationSteps {
     if (operation.kind === 'moveGroups') {
       // The step of a move also asks the partitions that the groups leave.
       for (const shard of this.#routesOf(operation.topic, operation.groups).keys())
-        if (shard !== undefined) asked.push({ id: shard, asks: this.#options.leaders.leader(shard)?.node });
+        if (shard !== undefined) asked.push({ id: shard, asks: this.#context.leaders.leader(shard)?.node });
     }
     if (operation.kind === 'moveReplica') {
-      const replicas = this.#options.state.shardOwner(operation.shard)?.partition.replicas ?? [];
+      const replicas = this.#context.state.shardOwner(operation.shard)?.partition.replicas ?? [];
       asked.push(...replicas.map(({ node }) => ({ id: operation.shard, asks: node })));
     }
     const hindrances = asked.flatMap(({ id, asks }) => {
       if (asks === undefined) return [`${this.#nameOf(id as ShardId)} has no leader`];
-      return this.#options.alive(asks) ? [] : [`node ${asks} does not answer`];
+      return this.#context.alive(asks) ? [] : [`node ${asks} does not answer`];
     });
     return [...new Set(hindrances)];
   }
 
   #nameOf(shard: ShardId): string {
-    const owner = this.#options.state.shardOwner(shard);
+    const owner = this.#context.state.shardOwner(shard);
     if (owner === undefined) return shard === META_SHARD ? 'the meta shard' : `shard ${shard}`;
     return `partition ${owner.partition.partition} of topic "${owner.topic.name}"`;
   }
 
   #ofShard(shard: ShardId, run: OperationStep['run']): OperationStep {
-    return { id: shard, asks: this.#options.leaders.leader(shard)?.node, run };
+    return { id: shard, asks: this.#context.leaders.leader(shard)?.node, run };
   }
 
   #ofPartitions(
     topic: TopicId,
     run: (shard: ShardId, deadline: number) => Promise<boolean>,
   ): readonly OperationStep[] {
-    const known = this.#options.state.topicById(topic);
+    const known = this.#context.state.topicById(topic);
     const partitions = known === undefined ? [] : placedPartitions(known);
     return partitions.map(({ shard }) => this.#ofShard(shard, (deadline) => run(shard, deadline)));
   }
@@ -136,7 +129,7 @@ export class OperationSteps {
    * created or reset from now on pins itself there too. The first pin of a generation holds.
    */
   async #prepare(topic: TopicId, shard: ShardId, deadline: number): Promise<boolean> {
-    const { administration, leaders, state } = this.#options;
+    const { administration, leaders, state } = this.#context;
     if (leaders.leader(shard) === undefined) return false;
     for (const { id: subscription, generation } of state.subscriptions(topic)) {
       const pin = { type: 'pin', operation: 0, subscription, generation, start: BEGINNING } as const;
@@ -150,7 +143,7 @@ export class OperationSteps {
     shard: ShardId,
     deadline: number,
   ): Promise<true> {
-    const { administration, state } = this.#options;
+    const { administration, state } = this.#context;
     const start = state.subscriptionById(subscription)?.start ?? BEGINNING;
     const step =
       kind === 'deleteSubscription'
@@ -161,7 +154,7 @@ export class OperationSteps {
   }
 
   #shardOf(topic: TopicId, partition: number): ShardId | undefined {
-    return this.#options.state.topicById(topic)?.partitions[partition]?.shard;
+    return this.#context.state.topicById(topic)?.partitions[partition]?.shard;
   }
 
   /**
@@ -169,7 +162,7 @@ export class OperationSteps {
    * keeps only its own groups waiting.
    */
   async #move(id: number, deadline: number): Promise<boolean> {
-    const { clock, state, submit } = this.#options;
+    const { clock, state, submit } = this.#context;
     for (;;) {
       const operation = state.operation(id);
       // The operation ends by itself when its topic is deleted.
@@ -203,7 +196,7 @@ export class OperationSteps {
     routes: readonly GroupRoute[],
     deadline: number,
   ): Promise<void> {
-    const { administration, submit } = this.#options;
+    const { administration, submit } = this.#context;
     const target = this.#shardOf(topic, to);
     if (shard !== undefined && target !== undefined) {
       const newer = routes.find((route) => route.routeEpoch > routeEpoch);
@@ -221,7 +214,7 @@ export class OperationSteps {
     topic: TopicId,
     groups: readonly string[],
   ): ReadonlyMap<ShardId | undefined, readonly GroupRoute[]> {
-    const { state } = this.#options;
+    const { state } = this.#context;
     const found = new Map<ShardId | undefined, GroupRoute[]>();
     for (const group of groups) {
       const route = routeOf(state, topic, group);
@@ -239,7 +232,7 @@ export class OperationSteps {
     shard: ShardId,
     deadline: number,
   ): Promise<boolean> {
-    const { clock, submit } = this.#options;
+    const { clock, submit } = this.#context;
     if (!(await this.#converge(shard, deadline))) return false;
     await submit({ type: 'replicaReplaced', operation, shard, time: clock.wallTime() }, deadline);
     return true;
@@ -247,7 +240,7 @@ export class OperationSteps {
 
   /** Brings the shard's members one step closer to the placement; true when they are as placed. */
   async #converge(shard: ShardId, deadline: number): Promise<boolean> {
-    const { leaders, state } = this.#options;
+    const { leaders, state } = this.#context;
     const members = wantedMembers(state, shard);
     // A partition that is deleted or lost has no members: nothing is left to do.
     if (members === null || members.voters.length === 0) return true;
@@ -256,7 +249,7 @@ export class OperationSteps {
 
   /** Whether the node says that nothing is left to do; false also while it can't be asked. */
   async #ask(node: NodeId | undefined, question: AgentQuestion, deadline: number): Promise<boolean> {
-    if (node === undefined || !this.#options.alive(node)) return false;
-    return (await this.#options.ask(node, question, deadline)).done;
+    if (node === undefined || !this.#context.alive(node)) return false;
+    return (await this.#context.ask(node, question, deadline)).done;
   }
 }

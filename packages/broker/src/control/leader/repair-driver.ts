@@ -1,5 +1,4 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { Clock } from '@seriatim/multiraft';
 import {
   GROUP_RESOLUTION_DISCARD,
   GROUP_RESOLUTION_REPLACE,
@@ -8,11 +7,10 @@ import {
 } from '@seriatim/protocol';
 import type { PartitionView } from '../../contracts/cluster.ts';
 import type { GroupResult, PlannedGroup } from '../../contracts/repair.ts';
-import type { AdministrationCaller, Resolution } from '../../contracts/subscription.ts';
+import type { Resolution } from '../../contracts/subscription.ts';
 import { advance, isOpen, type Repair, type RepairProgress, whyOf } from '../../meta/repair.ts';
-import type { MetaState } from '../../meta/state.ts';
 import { pauseUnless } from '../../runtime/deadline.ts';
-import type { Submit } from '../client.ts';
+import type { ControlContext } from '../context.ts';
 
 /** Pause after a round that changed something, and after one that did not. */
 const ROUND_MILLISECONDS = 100;
@@ -21,28 +19,22 @@ const STEP_MILLISECONDS = 2_000;
 /** After a delay, a repair makes up for at most this much time. */
 const BURST_SECONDS = 0.5;
 
-/** What the driver needs of its node. */
-export interface RepairDriverOptions {
-  readonly clock: Clock;
-  readonly state: MetaState;
-  readonly administration: AdministrationCaller;
-  readonly submit: Submit;
-}
+type Context = Pick<ControlContext, 'clock' | 'state' | 'administration' | 'submit'>;
 
 /**
  * Drives the open repairs while this node leads meta, until `signal` aborts. A group's turn is
  * committed before its partition hears of it, and the partition may hear of it any number of times.
  * So a new leader needs nothing from the old one.
  */
-export function driveRepairs(options: RepairDriverOptions, signal: AbortSignal): void {
-  const { state } = options;
+export function driveRepairs(context: Context, signal: AbortSignal): void {
+  const { state } = context;
   const driven = new Set<number>();
   const look = (): void => {
     if (signal.aborted || !state.leadership.confirmed) return;
     for (const { id, progress } of state.repairs.values()) {
       if (!isOpen(progress) || driven.has(id)) continue;
       driven.add(id);
-      void drive(options, id, signal).then(() => {
+      void drive(context, id, signal).then(() => {
         driven.delete(id);
         look();
       });
@@ -53,8 +45,8 @@ export function driveRepairs(options: RepairDriverOptions, signal: AbortSignal):
   look();
 }
 
-async function drive(options: RepairDriverOptions, id: number, signal: AbortSignal): Promise<void> {
-  const { clock, state, submit } = options;
+async function drive(context: Context, id: number, signal: AbortSignal): Promise<void> {
+  const { clock, state, submit } = context;
   let [allowance, lastRound] = [1, clock.now()];
   for (;;) {
     const repair = state.repairs.get(id);
@@ -64,7 +56,7 @@ async function drive(options: RepairDriverOptions, id: number, signal: AbortSign
     const earned = (groupsPerSecond * (clock.now() - lastRound)) / 1_000;
     allowance = Math.min(allowance + earned, 1 + groupsPerSecond * BURST_SECONDS);
     lastRound = clock.now();
-    const progress = await round(options, repair, Math.floor(allowance));
+    const progress = await round(context, repair, Math.floor(allowance));
     allowance -= turnsOf(progress) - turnsOf(repair.progress);
     const hasChanged = !isDeepStrictEqual(progress, repair.progress);
     try {
@@ -82,7 +74,7 @@ const turnsOf = ({ succeeded, failed, pending }: RepairProgress): number =>
 
 /** Asks all partitions about their pending groups. */
 async function round(
-  { administration, clock, state }: RepairDriverOptions,
+  { administration, clock, state }: Context,
   repair: Repair,
   allowance: number,
 ): Promise<RepairProgress> {

@@ -1,12 +1,9 @@
-import type { Clock } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import { pinOf } from '../../contracts/cluster.ts';
 import { isFuture } from '../../contracts/node-time.ts';
-import type { AdministrationCaller } from '../../contracts/subscription.ts';
 import { compareLoads, groupsToAsk, planMoves, SETTLED_MILLISECONDS } from '../../contracts/traffic.ts';
 import { MOVES_LEVEL, type TopicRecord } from '../../meta/model.ts';
-import type { MetaState } from '../../meta/state.ts';
-import type { Submit } from '../client.ts';
+import type { ControlContext } from '../context.ts';
 
 /** Pause between two looks at the traffic. */
 const PAUSE_MILLISECONDS = 10_000;
@@ -21,17 +18,7 @@ const GROUPS_AHEAD_MAX = 100;
 /** The loads for the choice of new groups' places are corrected when they are off by this much. */
 const CORRECTION_MIN = 10;
 
-/** What the balancer needs of its node. */
-export interface TrafficBalancerOptions {
-  readonly clock: Clock;
-  readonly state: MetaState;
-  readonly administration: AdministrationCaller;
-  readonly submit: Submit;
-  /** Draws a random word that no other request has. */
-  readonly token: () => string;
-  /** Called with one line for operators. */
-  readonly onEvent: (event: string) => void;
-}
+type Context = Pick<ControlContext, 'clock' | 'state' | 'administration' | 'submit' | 'token' | 'onEvent'>;
 
 /**
  * Balances the traffic of topics with the setting `autoBalance`: moves hot groups, and says where
@@ -39,16 +26,16 @@ export interface TrafficBalancerOptions {
  * that groups don't go back and forth. A new leader needs nothing from the old one.
  */
 export class TrafficBalancer {
-  readonly #options: TrafficBalancerOptions;
+  readonly #context: Context;
   #nextLook = 0;
 
-  constructor(options: TrafficBalancerOptions) {
-    this.#options = options;
+  constructor(context: Context) {
+    this.#context = context;
   }
 
   /** Looks at the traffic, unless it did so lately. Call it while this node leads meta. */
   async round(): Promise<void> {
-    const { clock, onEvent, state } = this.#options;
+    const { clock, onEvent, state } = this.#context;
     if (clock.now() < this.#nextLook || state.featureLevel < MOVES_LEVEL) return;
     this.#nextLook = clock.now() + PAUSE_MILLISECONDS;
     for (const topic of state.topics()) {
@@ -62,7 +49,7 @@ export class TrafficBalancer {
   }
 
   async #balance(topic: TopicRecord): Promise<void> {
-    const { administration, clock, onEvent, state, submit, token } = this.#options;
+    const { administration, clock, onEvent, state, submit, token } = this.#context;
     const settledSince = clock.wallTime() - SETTLED_MILLISECONDS;
     const isMoving = state.operations().some((one) => {
       if (one.kind !== 'moveGroups' || one.topic !== topic.id) return false;

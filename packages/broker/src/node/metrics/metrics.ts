@@ -2,42 +2,20 @@
  * What Prometheus reads. Most values are read only when Prometheus asks for them, so they cost
  * nothing between two scrapes. A test keeps the documentation equal to the names here.
  */
-import {
-  type Clock,
-  META_SHARD,
-  type NodeId,
-  type PeerState,
-  type Shard,
-  type ShardHost,
-  type ShardId,
-} from '@seriatim/multiraft';
+import { type Clock, META_SHARD, type Shard, type ShardId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
-import type { StorageStatistics } from '@seriatim/storage';
 import { Counter, collectDefaultMetrics, Histogram, Registry } from 'prom-client';
-import type { ProduceCounters } from '../../api/produce/produce.ts';
-import type { LeaderDirectory } from '../../contracts/cluster.ts';
-import type { ClockHealth } from '../../contracts/node-time.ts';
-import type { LocalPartitions } from '../../contracts/partition.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
+import type { GrpcServer } from '../../server/grpc-server.ts';
 import type { Security } from '../security.ts';
+import type { OpenNode } from '../wiring.ts';
 import { type Labels, PulledMetrics, type Sample } from './pulled-metrics.ts';
-import { addSubscriptionMetrics, type SubscriptionSources } from './subscription-metrics.ts';
+import { addSubscriptionMetrics } from './subscription-metrics.ts';
 
 /** Where the values come from. */
-export interface MetricSources extends SubscriptionSources {
+interface MetricSources extends OpenNode {
   readonly security: Security;
-  readonly clock: Clock;
-  readonly clockHealth: () => ClockHealth;
-  readonly leaders: Pick<LeaderDirectory, 'leader'>;
-  readonly host: ShardHost;
-  readonly partitions: LocalPartitions & { readonly cleanupMilliseconds: number };
-  readonly routingHitRate: () => number;
-  readonly produced: () => Readonly<ProduceCounters>;
-  readonly peers: () => Iterable<{ readonly id: NodeId; readonly state: PeerState }>;
-  readonly callsInFlight: () => number;
-  readonly requestBytesInFlight: () => number;
-  readonly unsentBytes: () => number;
-  readonly storage: () => StorageStatistics;
+  readonly grpc: GrpcServer;
 }
 
 /** Milliseconds between two looks at the event loop's delay. */
@@ -52,8 +30,8 @@ export class NodeMetrics {
   readonly #fsync: Histogram;
   readonly #produce: Histogram;
 
-  constructor(sources: MetricSources) {
-    this.#clock = sources.clock;
+  constructor(sources: MetricSources, clock: Clock) {
+    this.#clock = clock;
     collectDefaultMetrics({ register: this.#registry, eventLoopMonitoringPrecision: LOOP_MILLISECONDS });
     this.#refused = new Counter({
       name: 'seriatim_refused_requests_total',
@@ -78,7 +56,7 @@ export class NodeMetrics {
     this.#traffic(sources);
     this.#access(sources);
     this.#time(sources);
-    addSubscriptionMetrics(this.#pulled, sources);
+    addSubscriptionMetrics(this.#pulled, sources.context, sources.api.consumed);
   }
 
   /** A call was refused. */
@@ -107,7 +85,7 @@ export class NodeMetrics {
     return { contentType: this.#registry.contentType, body };
   }
 
-  #routing({ view, leaders, routingHitRate, partitions, produced }: MetricSources): void {
+  #routing({ api: { produced }, leaders, meta, partitions, state: view }: MetricSources): void {
     this.#pulled.gauge(
       'seriatim_total_mapped_groups',
       'Message groups that have a route, all topics.',
@@ -148,13 +126,13 @@ export class NodeMetrics {
       'seriatim_unrouted_groups_total',
       'Message groups that got no route, by the reason: their messages were refused.',
       ['code'],
-      () => [...produced().unrouted].map(([code, groups]) => [{ code }, groups]),
+      () => [...produced.unrouted].map(([code, groups]) => [{ code }, groups]),
     );
     this.#pulled.gauge(
       'seriatim_routing_cache_hit_rate',
       'Part of the group look-ups that the local route table answered, 0 to 1, since the start.',
       [],
-      () => [[{}, routingHitRate()]],
+      () => [[{}, meta.router.hitRate()]],
     );
     this.#pulled.gauge(
       'seriatim_cleanup_execution_time',
@@ -235,24 +213,24 @@ export class NodeMetrics {
     );
   }
 
-  #time({ clockHealth }: MetricSources): void {
+  #time({ clock }: MetricSources): void {
     this.#pulled.gauge(
       'seriatim_clock_offset_seconds',
       "How far the machine's clock is ahead of the time that the node uses.",
       [],
-      () => [[{}, clockHealth().offset / 1_000]],
+      () => [[{}, clock.health().offset / 1_000]],
     );
     this.#pulled.gauge(
       'seriatim_clock_disputed',
       'Whether the clocks of the nodes differ, and no majority of them agrees.',
       [],
-      () => [[{}, Number(clockHealth().isDisputed)]],
+      () => [[{}, Number(clock.health().isDisputed)]],
     );
     this.#pulled.gauge(
       'seriatim_clock_jump_seconds',
       'How far the time of the node jumped ahead in the last hour; 0: it did not.',
       [],
-      () => [[{}, clockHealth().jump / 1_000]],
+      () => [[{}, clock.health().jump / 1_000]],
     );
   }
 
@@ -273,76 +251,76 @@ export class NodeMetrics {
   }
 
   #traffic(sources: MetricSources): void {
-    const { produced } = sources;
+    const { produced } = sources.api;
     this.#pulled.counter(
       'seriatim_appended_messages_total',
       'Messages in produce requests since the start.',
-      () => produced().messages,
+      () => produced.messages,
     );
     this.#pulled.counter(
       'seriatim_appended_bytes_total',
       'Bytes of produce requests since the start.',
-      () => produced().bytes,
+      () => produced.bytes,
     );
     this.#pulled.counter(
       'seriatim_produce_requests_total',
       'Produce requests since the start.',
-      () => produced().requests,
+      () => produced.requests,
     );
     this.#pulled.counter(
       'seriatim_journal_flushes_total',
       'Flushes of the journal.',
-      () => sources.storage().journal.flushes,
+      () => sources.storage.store.statistics().journal.flushes,
     );
     this.#pulled.counter(
       'seriatim_journal_bytes_total',
       'Bytes written to the journal.',
-      () => sources.storage().journal.bytes,
+      () => sources.storage.store.statistics().journal.bytes,
     );
     this.#pulled.counter(
       'seriatim_damaged_segments_total',
       'Segments found damaged or missing on disk.',
-      () => sources.storage().repairs.found,
+      () => sources.storage.store.statistics().repairs.found,
     );
     this.#pulled.counter(
       'seriatim_repaired_segments_total',
       'Segments repaired with the records of other replicas.',
-      () => sources.storage().repairs.repaired,
+      () => sources.storage.store.statistics().repairs.repaired,
     );
     this.#pulled.gauge(
       'seriatim_segments_to_repair',
       'Damaged segments that wait for their repair.',
       [],
-      () => [[{}, sources.storage().repairs.waiting]],
+      () => [[{}, sources.storage.store.statistics().repairs.waiting]],
     );
     this.#pulled.gauge('seriatim_journal_file_bytes', 'Bytes of journal files on disk.', [], () => [
-      [{}, sources.storage().journalFileBytes],
+      [{}, sources.storage.store.statistics().journalFileBytes],
     ]);
     this.#pulled.gauge('seriatim_free_bytes', 'Free bytes on the disk of the data directory.', [], () => [
-      [{}, sources.storage().freeBytes],
+      [{}, sources.storage.store.statistics().freeBytes],
     ]);
     this.#pulled.gauge('seriatim_calls_in_flight', 'Calls being handled, streams included.', [], () => [
-      [{}, sources.callsInFlight()],
+      [{}, sources.grpc.callsInFlight],
     ]);
     this.#pulled.gauge(
       'seriatim_request_bytes_in_flight',
       'Bytes of produce requests being handled.',
       [],
-      () => [[{}, sources.requestBytesInFlight()]],
+      () => [[{}, sources.grpc.requestBytesInFlight]],
     );
     this.#pulled.gauge(
       'seriatim_unsent_bytes',
       'Bytes sent to clients that have not taken them yet.',
       [],
-      () => [[{}, sources.unsentBytes()]],
+      () => [[{}, sources.grpc.unsentBytes]],
     );
     this.#pulled.gauge('seriatim_peer_up', 'Whether the links to another node are up.', ['node'], () =>
-      [...sources.peers()].map(({ id, state }) => [{ node: id }, state === 'up' ? 1 : 0]),
+      sources.members.peers().map((id) => [{ node: id }, sources.links.peerState(id) === 'up' ? 1 : 0]),
     );
   }
 }
 
-function shardLabels({ view }: MetricSources, shard: Shard): Labels {
+function shardLabels({ state: view }: MetricSources, shard: Shard): Labels {
   if (shard.id === META_SHARD) return { shard: shard.id, topic: '', partition: 'meta' };
   const owner = view.shardOwner(shard.id);
   return { shard: shard.id, topic: owner?.topic.name ?? '', partition: owner?.partition.partition ?? '' };

@@ -1,21 +1,16 @@
 import type { ConsumeCounters } from '../../api/consume/consume-session.ts';
-import type { MetaView } from '../../contracts/cluster.ts';
+import type { ApiContext } from '../../api/context.ts';
 import type { SubscriptionStanding } from '../../contracts/consume.ts';
-import type { LocalPartitions } from '../../contracts/partition.ts';
-import type { SubscriptionDefinitions, SubscriptionId } from '../../contracts/subscription.ts';
+import type { SubscriptionId } from '../../contracts/subscription.ts';
 import type { PulledMetrics, Sample } from './pulled-metrics.ts';
 
-/** Where the values come from. */
-export interface SubscriptionSources {
-  readonly view: MetaView;
-  readonly partitions: LocalPartitions;
-  readonly definitions: SubscriptionDefinitions;
-  readonly consumed: () => Readonly<ConsumeCounters>;
-}
-
 /** Registers the metrics of subscriptions and their consumers. */
-export function addSubscriptionMetrics(pulled: PulledMetrics, sources: SubscriptionSources): void {
-  const { consumed, partitions } = sources;
+export function addSubscriptionMetrics(
+  pulled: PulledMetrics,
+  sources: ApiContext,
+  consumed: Readonly<ConsumeCounters>,
+): void {
+  const { partitions } = sources;
   pulled.gauge(
     'seriatim_consume_records_read',
     'Records looked at to find what to deliver, by replicas that are open now.',
@@ -63,22 +58,22 @@ export function addSubscriptionMetrics(pulled: PulledMetrics, sources: Subscript
     Math.max,
   );
   pulled.gauge('seriatim_consume_streams', "Consumers' streams that are open.", [], () => [
-    [{}, consumed().streams],
+    [{}, consumed.streams],
   ]);
   pulled.counter(
     'seriatim_delivered_messages_total',
     'Messages delivered to consumers since the start, repetitions included.',
-    () => consumed().delivered,
+    () => consumed.delivered,
   );
   pulled.counter(
     'seriatim_settlements_total',
     'Settlements that consumers sent since the start.',
-    () => consumed().settlements,
+    () => consumed.settlements,
   );
   pulled.counter(
     'seriatim_refused_settlements_total',
     'Settlements that were refused since the start.',
-    () => consumed().refusedSettlements,
+    () => consumed.refusedSettlements,
   );
 }
 
@@ -87,7 +82,7 @@ function addStanding(
   pulled: PulledMetrics,
   name: string,
   help: string,
-  { view, partitions, definitions }: SubscriptionSources,
+  { view, partitions, definitions }: ApiContext,
   figure: (standing: SubscriptionStanding) => number,
   combine = (a: number, b: number): number => a + b,
 ): void {

@@ -15,7 +15,7 @@ describe('the traffic of a topic', () => {
     };
     second.received = { ...rates(500), groups: [{ group: 'other', ...rates(500) }] };
     const describeTraffic = (topGroups: number) =>
-      cluster.door.describeTraffic({ topic: 'orders', topGroups }, cluster.deadline());
+      cluster.client.call('DescribeTraffic', { topic: 'orders', topGroups }, cluster.deadline());
     return { second, describeTraffic };
   }
 

@@ -1,5 +1,7 @@
 import { decodeMessage, type ListParkedGroupsResponse, RefusalError } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
+import { GroupCalls } from '../../../src/api/admin/groups.ts';
+import { SubscriptionCalls } from '../../../src/api/admin/subscriptions.ts';
 import type { TopicId } from '../../../src/contracts/cluster.ts';
 import type { GroupExplanation } from '../../../src/contracts/subscription.ts';
 import { definition } from '../../partition/fake-definitions.ts';
@@ -12,7 +14,8 @@ function setUp() {
   const cluster = new FakeCluster(2, 1);
   cluster.definitions.set(definition(1));
   cluster.addRoute('a', 1);
-  const { subscriptions, groups } = cluster.door;
+  const subscriptions = new SubscriptionCalls(cluster.client.context);
+  const groups = new GroupCalls(cluster.client.context);
   const partition = (number: number): FakeAdministration => {
     const shard = cluster.topic.partitions[number]?.shard;
     if (shard === undefined) throw new Error(`no partition ${number}`);

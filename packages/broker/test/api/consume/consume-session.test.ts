@@ -330,14 +330,14 @@ describe("a consumer's stream", () => {
       ]),
     );
     await turn();
-    expect(cluster.door.consumed).toEqual({
+    expect(cluster.client.api.consumed).toEqual({
       streams: 1,
       delivered: 3,
       settlements: 2,
       refusedSettlements: 1,
     });
     session.gone();
-    expect(cluster.door.consumed.streams).toBe(0);
+    expect(cluster.client.api.consumed.streams).toBe(0);
   });
 
   it('ends when a partition has as many consumers as it takes', async () => {

@@ -54,7 +54,7 @@ export function consumeStream() {
   cluster.definitions.set(definition(1));
   const responses: DecodedConsumeResponse[] = [];
   const wire = { full: false, ended: [] as unknown[] };
-  const session = cluster.door.consume({
+  const session = cluster.client.consume({
     write: (bytes) => {
       responses.push(decodeConsumeResponse(bytes));
       return !wire.full;

@@ -32,7 +32,7 @@ async function store(
     runLengths: [],
     runSequences: [],
   });
-  await cluster.door.orderedProduce(Buffer.from(writer.take()), cluster.deadline());
+  await cluster.client.orderedProduce(Buffer.from(writer.take()), cluster.deadline());
 }
 
 const whole: FetchRequest = {
@@ -50,10 +50,10 @@ const whole: FetchRequest = {
 async function read(
   cluster: FakeCluster,
   request: Partial<FetchRequest>,
-  door = cluster.door,
+  client = cluster.client,
 ): Promise<DecodedFetchResponse[]> {
   const responses: DecodedFetchResponse[] = [];
-  for await (const bytes of door.fetch({ ...whole, ...request }, new AbortController().signal)) {
+  for await (const bytes of client.fetch({ ...whole, ...request }, new AbortController().signal)) {
     responses.push(decodeFetchResponse(bytes));
   }
   return responses;
@@ -110,14 +110,14 @@ describe('Fetch', () => {
   test('reads over one hop where another node leads', async () => {
     const cluster = await filled(2);
     expect(cluster.leaders).toEqual([1]);
-    expect(values(await read(cluster, { responseBytes: 40 }, cluster.doors[1]))).toHaveLength(10);
-    expect(values(await read(cluster, { group: 'even' }, cluster.doors[1]))).toHaveLength(5);
+    expect(values(await read(cluster, { responseBytes: 40 }, cluster.clients[1]))).toHaveLength(10);
+    expect(values(await read(cluster, { group: 'even' }, cluster.clients[1]))).toHaveLength(5);
   });
 
   test('does not go past the end that was confirmed when it began', async () => {
     const cluster = await filled(1);
     const [partition] = cluster.partitions;
-    const reading = cluster.door.fetch({ ...whole, responseBytes: 1 }, new AbortController().signal);
+    const reading = cluster.client.fetch({ ...whole, responseBytes: 1 }, new AbortController().signal);
     const first = await reading.next();
     expect(first.done).toBe(false);
     await store(cluster, [['even', 'later']]);
@@ -131,7 +131,7 @@ describe('Fetch', () => {
     const cluster = await filled(1);
     const leaving = new AbortController();
     const request = { ...whole, untilEnd: false, from: FETCH_FROM_LATEST };
-    const reading = cluster.door.fetch(request, leaving.signal);
+    const reading = cluster.client.fetch(request, leaving.signal);
     const start = await reading.next();
     expect(decodeFetchResponse(start.value ?? Buffer.alloc(0))).toMatchObject({
       baseOffset: 10,
@@ -149,9 +149,9 @@ describe('Fetch', () => {
 
   test('says at once where "latest" is, also over one hop, so that a broken stream skips nothing', async () => {
     const cluster = await filled(2);
-    for (const door of cluster.doors) {
+    for (const client of cluster.clients) {
       const request = { ...whole, untilEnd: false, from: FETCH_FROM_LATEST };
-      const reading = door.fetch(request, new AbortController().signal);
+      const reading = client.fetch(request, new AbortController().signal);
       const { value } = await reading.next();
       expect(values(value === undefined ? [] : [decodeFetchResponse(value)])).toEqual([]);
       expect(decodeFetchResponse(value ?? Buffer.alloc(0)).baseOffset).toBe(10);
@@ -161,7 +161,7 @@ describe('Fetch', () => {
 
   test('answers at once, also when nothing is stored yet, so that its reader knows of it', async () => {
     const cluster = await filled(1);
-    const reading = cluster.door.fetch(
+    const reading = cluster.client.fetch(
       { ...whole, untilEnd: false, offset: 10 },
       new AbortController().signal,
     );
@@ -198,8 +198,8 @@ describe('Fetch', () => {
 describe('descriptions', () => {
   test('show routes with the last append, from whichever node leads', async () => {
     const cluster = await filled(2);
-    for (const door of cluster.doors) {
-      const { route } = await door.getRoute({ topic: 'orders', group: 'odd' });
+    for (const client of cluster.clients) {
+      const { route } = await client.call('GetRoute', { topic: 'orders', group: 'odd' });
       expect(route).toEqual({
         topic: 'orders',
         group: 'odd',
@@ -213,14 +213,14 @@ describe('descriptions', () => {
     }
     const listed: string[] = [];
     const request = { topic: 'orders', partition: 0, anyPartition: true, prefix: 'e' };
-    for await (const page of cluster.door.listRoutes(request, new AbortController().signal)) {
+    for await (const page of cluster.client.listRoutes(request, new AbortController().signal)) {
       listed.push(...page.routes.map((route) => `${route.group} ${route.lastSequence}`));
     }
     expect(listed).toEqual(['even 5']);
-    await expect(cluster.door.getRoute({ topic: 'orders', group: 'none' })).rejects.toMatchObject({
+    await expect(cluster.client.call('GetRoute', { topic: 'orders', group: 'none' })).rejects.toMatchObject({
       code: 'UNKNOWN_GROUP',
     });
-    await expect(cluster.door.getRoute({ topic: 'orders', group: '' })).rejects.toMatchObject({
+    await expect(cluster.client.call('GetRoute', { topic: 'orders', group: '' })).rejects.toMatchObject({
       code: 'INVALID_GROUP',
     });
   });
@@ -239,18 +239,18 @@ describe('descriptions', () => {
     };
     setImmediate(count);
     const request = { topic: 'orders', partition: 0, anyPartition: true, prefix: 'none' };
-    for await (const _ of cluster.door.listRoutes(request, new AbortController().signal));
+    for await (const _ of cluster.client.listRoutes(request, new AbortController().signal));
     expect(turns).toBe(10);
   });
 
   test('show the cluster and the state of each replica', async () => {
     const cluster = await filled(2);
-    const shown = await cluster.doors[1]?.describeCluster();
+    const shown = await cluster.clients[1]?.call('DescribeCluster', { nodesOnly: false });
     expect(shown?.meta).toEqual({ leader: 1, term: 3 });
     expect(shown?.partitions).toMatchObject([{ topic: 'orders', leader: 1, highWatermark: 10, groups: 2 }]);
-    const topic = await cluster.door.describeTopic({ name: 'orders' });
+    const topic = await cluster.client.call('DescribeTopic', { name: 'orders' });
     expect(topic.partitions[0]?.replicaStates).toEqual([{ node: 1, behind: 0, reason: '' }]);
-    const capabilities = await cluster.door.capabilities();
+    const capabilities = await cluster.client.call('GetCapabilities', {});
     expect(capabilities.requestTypes).toContain(22);
     // What the whole cluster understands, as the meta state says.
     expect(capabilities.featureLevel).toBe(2);

@@ -10,8 +10,8 @@ import {
 } from '@seriatim/protocol';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import type { ApiContext } from '../../../src/api/context.ts';
 import { serveFetch } from '../../../src/api/fetch/group-fetch.ts';
-import type { FrontPorts } from '../../../src/api/ports.ts';
 import { encodeRemoveBefore } from '../../../src/partition/state/command.ts';
 import { serveLeader } from '../../../src/partition-calls/leader-call.ts';
 import { readRange } from '../../../src/partition-calls/read-range.ts';
@@ -39,7 +39,7 @@ const FIRST: FetchRequest = {
  */
 class Node {
   readonly topic: MovingTopic;
-  readonly ports: FrontPorts;
+  readonly ports: ApiContext;
   #routes: MovingTopic['routes'] = new Map();
 
   constructor(topic: MovingTopic) {
@@ -50,7 +50,7 @@ class Node {
       replicas: [],
     }));
     const route = () => this.#routes.get('a') ?? { partition: 0, epoch: 0 };
-    let answer: Parameters<FrontPorts['calls']['handle']>[1] = async () => [];
+    let answer: Parameters<ApiContext['calls']['handle']>[1] = async () => [];
     this.ports = {
       node: 1 as NodeId,
       clock: topic.at(0).clock,
@@ -75,7 +75,7 @@ class Node {
         call: async (_to: NodeId, _kind: number, parts: readonly Uint8Array[], deadline: number) =>
           Buffer.concat(await answer(1 as NodeId, Buffer.concat(parts), deadline)),
       },
-    } as unknown as FrontPorts;
+    } as unknown as ApiContext;
     const other = { ...this.ports, node: 2 as NodeId };
     serveLeader(other, readRange());
   }

@@ -1,6 +1,6 @@
 import { decodeMessage, RefusalError } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
-import { FrontDeadLetters } from '../../../src/api/produce/dead-letters.ts';
+import { DeadLetterProducer } from '../../../src/api/produce/dead-letters.ts';
 import type { TopicId } from '../../../src/contracts/cluster.ts';
 import type { DeadLetter } from '../../../src/contracts/consume.ts';
 import type { SubscriptionId } from '../../../src/contracts/subscription.ts';
@@ -30,9 +30,9 @@ function setUp() {
   const cluster = new FakeCluster(1, 1);
   cluster.definitions.set(definition(1));
   cluster.addRoute('a', 0);
-  const view = cluster.door;
+  const view = cluster.client;
   const answers: { refuse: unknown } = { refuse: null };
-  const letters = new FrontDeadLetters({
+  const letters = new DeadLetterProducer({
     produce: (request, deadline) => {
       if (answers.refuse !== null) return Promise.reject(answers.refuse);
       return view.orderedProduce(request, deadline);

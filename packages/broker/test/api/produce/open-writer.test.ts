@@ -5,14 +5,18 @@ import { FakeCluster } from '../fakes.ts';
 const opening = { topic: 'orders', producerName: 'billing', epoch: 0, producerId: 0 };
 const asking = { ...opening, groups: [] as string[], instance: 'one', previousEpoch: 0 };
 
-describe('FrontDoor.openWriter', () => {
+describe('OpenWriter', () => {
   it('takes the next epoch of the name and fences every partition, also those that other nodes lead', async () => {
     const cluster = new FakeCluster(4, 2);
-    const first = await cluster.door.openWriter(asking, cluster.deadline());
+    const first = await cluster.client.call('OpenWriter', asking, cluster.deadline());
     expect(first).toMatchObject({ producerId: 500, epoch: 1, partitionErrors: [] });
-    const late = await cluster.door.openWriter(asking, cluster.deadline());
+    const late = await cluster.client.call('OpenWriter', asking, cluster.deadline());
     expect(late).toMatchObject({ epoch: 1, opened: false });
-    const second = await cluster.door.openWriter({ ...asking, previousEpoch: 1 }, cluster.deadline());
+    const second = await cluster.client.call(
+      'OpenWriter',
+      { ...asking, previousEpoch: 1 },
+      cluster.deadline(),
+    );
     expect(second).toMatchObject({ producerId: 500, epoch: 2 });
     for (const partition of cluster.partitions) {
       expect(partition.openings.map(({ epoch }) => epoch)).toEqual([1, 2]);
@@ -23,10 +27,10 @@ describe('FrontDoor.openWriter', () => {
     const cluster = new FakeCluster(3, 2);
     cluster.addRoute('a', 2);
     cluster.addRoute('b', 0);
-    const { producerId, epoch } = await cluster.door.openWriter(asking, cluster.deadline());
+    const { producerId, epoch } = await cluster.client.call('OpenWriter', asking, cluster.deadline());
     for (const partition of cluster.partitions) partition.openings.length = 0;
     const request = { ...asking, producerId, epoch, groups: ['b', 'a'] };
-    const answer = await cluster.door.openWriter(request, cluster.deadline());
+    const answer = await cluster.client.call('OpenWriter', request, cluster.deadline());
     expect(answer).toMatchObject({
       partitions: [0, 2],
       lastProducerSequences: [3, 3],
@@ -38,7 +42,11 @@ describe('FrontDoor.openWriter', () => {
 
   it('gives a group without a route one first: only then nothing of it can be stored elsewhere', async () => {
     const cluster = new FakeCluster(3, 1);
-    const answer = await cluster.door.openWriter({ ...asking, groups: ['new'] }, cluster.deadline());
+    const answer = await cluster.client.call(
+      'OpenWriter',
+      { ...asking, groups: ['new'] },
+      cluster.deadline(),
+    );
     expect(cluster.routes.map(({ group }) => group)).toEqual(['new']);
     expect(answer.partitionErrors).toEqual([]);
   });
@@ -46,7 +54,7 @@ describe('FrontDoor.openWriter', () => {
   it('asks a partition that the topic got while a group waited for its route', async () => {
     const cluster = new FakeCluster(1, 1);
     cluster.addRoute('a', 0);
-    const opened = cluster.door.openWriter({ ...asking, groups: ['b'] }, cluster.deadline());
+    const opened = cluster.client.call('OpenWriter', { ...asking, groups: ['b'] }, cluster.deadline());
     cluster.grow(1);
     // Meta answers the opening first, and then gives the route.
     expect(await opened).toMatchObject({ partitions: [1], partitionErrors: [] });
@@ -58,7 +66,11 @@ describe('FrontDoor.openWriter', () => {
     cluster.addRoute('a', 0);
     cluster.addRoute('b', 1);
     cluster.leaders[1] = 0;
-    const answer = await cluster.door.openWriter({ ...asking, groups: ['a', 'b'] }, cluster.deadline());
+    const answer = await cluster.client.call(
+      'OpenWriter',
+      { ...asking, groups: ['a', 'b'] },
+      cluster.deadline(),
+    );
     expect(answer.partitionErrors).toMatchObject([{ partition: 1, code: 'NO_LEADER', messageIndexes: [1] }]);
     expect(answer.lastProducerSequences[0]).toBe(3);
   });
@@ -69,16 +81,16 @@ describe('FrontDoor.openWriter', () => {
     const [partition] = cluster.partitions;
     if (partition === undefined) throw new Error('no partition');
     partition.positions = () => [{ known: false, lastProducerSequence: 0, lastGroupSequence: 9 }];
-    const answer = await cluster.door.openWriter({ ...asking, groups: ['a'] }, cluster.deadline());
+    const answer = await cluster.client.call('OpenWriter', { ...asking, groups: ['a'] }, cluster.deadline());
     expect(answer.partitionErrors).toMatchObject([{ code: 'WRITER_UNKNOWN', messageIndexes: [0] }]);
   });
 
   it('refuses an older instance, whether meta or a partition knows of the newer one', async () => {
     const cluster = new FakeCluster(2, 1);
-    const { producerId, epoch } = await cluster.door.openWriter(asking, cluster.deadline());
-    await cluster.door.openWriter({ ...asking, previousEpoch: 1 }, cluster.deadline());
+    const { producerId, epoch } = await cluster.client.call('OpenWriter', asking, cluster.deadline());
+    await cluster.client.call('OpenWriter', { ...asking, previousEpoch: 1 }, cluster.deadline());
     const older = { ...asking, producerId, epoch };
-    await expect(cluster.door.openWriter(older, cluster.deadline())).rejects.toMatchObject({
+    await expect(cluster.client.call('OpenWriter', older, cluster.deadline())).rejects.toMatchObject({
       code: 'PRODUCER_FENCED',
     });
     cluster.writers.clear();
@@ -87,7 +99,7 @@ describe('FrontDoor.openWriter', () => {
         throw new RefusalError('PRODUCER_FENCED', 'epoch 2 here');
       };
     }
-    await expect(cluster.door.openWriter(older, cluster.deadline())).rejects.toMatchObject({
+    await expect(cluster.client.call('OpenWriter', older, cluster.deadline())).rejects.toMatchObject({
       code: 'PRODUCER_FENCED',
     });
   });
@@ -101,7 +113,11 @@ describe('FrontDoor.openWriter', () => {
       partition.positions = () => {
         throw new RefusalError('DEADLINE', 'no answer', { outcome });
       };
-      const answer = await cluster.door.openWriter({ ...asking, previousEpoch }, cluster.deadline());
+      const answer = await cluster.client.call(
+        'OpenWriter',
+        { ...asking, previousEpoch },
+        cluster.deadline(),
+      );
       expect(answer.partitionErrors).toMatchObject([{ notApplied: outcome === 'not-applied' }]);
     }
   });
@@ -109,7 +125,7 @@ describe('FrontDoor.openWriter', () => {
   it('refuses a producer id that nobody was given', async () => {
     const cluster = new FakeCluster(1, 1);
     const request = { ...asking, epoch: 1, producerId: 1_000 };
-    await expect(cluster.door.openWriter(request, cluster.deadline())).rejects.toMatchObject({
+    await expect(cluster.client.call('OpenWriter', request, cluster.deadline())).rejects.toMatchObject({
       code: 'INVALID_REQUEST',
       message: expect.stringContaining('1000 was never given out'),
     });
@@ -118,8 +134,8 @@ describe('FrontDoor.openWriter', () => {
   it('refuses names, groups and epochs that are none', async () => {
     const cluster = new FakeCluster(1, 1);
     const refused = (change: object) =>
-      cluster.door
-        .openWriter({ ...asking, ...change }, cluster.deadline())
+      cluster.client
+        .call('OpenWriter', { ...asking, ...change }, cluster.deadline())
         .catch((error: RefusalError) => error.code);
     expect(await refused({ producerName: '' })).toBe('INVALID_PRODUCER_NAME');
     expect(await refused({ producerName: 'x'.repeat(257) })).toBe('INVALID_PRODUCER_NAME');

@@ -48,7 +48,7 @@ async function send(
   milliseconds = 2_000,
 ): Promise<OrderedProduceResponse> {
   return decodeOrderedProduceResponse(
-    await cluster.door.orderedProduce(bytes, cluster.deadline(milliseconds)),
+    await cluster.client.orderedProduce(bytes, cluster.deadline(milliseconds)),
   );
 }
 async function refused(promise: Promise<unknown>): Promise<RefusalError> {
@@ -149,7 +149,7 @@ describe('OrderedProduce', () => {
     expect(answer.partitionErrors).toMatchObject([
       { code: 'TOO_MANY_GROUPS', notApplied: true, messageIndexes: [1] },
     ]);
-    expect([...cluster.door.counters.unrouted]).toEqual([['TOO_MANY_GROUPS', 1]]);
+    expect([...cluster.client.api.produced.unrouted]).toEqual([['TOO_MANY_GROUPS', 1]]);
   });
 
   test('lists errors with different codes, since a client may retry only some of them', async () => {
@@ -184,9 +184,9 @@ describe('OrderedProduce', () => {
     expect(answer.partitionErrors).toMatchObject([
       { partition: NO_PARTITION, code: 'NO_META_LEADER', notApplied: true, messageIndexes: [1] },
     ]);
-    const error = await refused(cluster.door.orderedProduce(request([['new', '1']]), cluster.deadline(50)));
+    const error = await refused(cluster.client.orderedProduce(request([['new', '1']]), cluster.deadline(50)));
     expect(error).toMatchObject({ code: 'NO_META_LEADER', outcome: 'not-applied' });
-    expect([...cluster.door.counters.unrouted]).toEqual([['NO_META_LEADER', 2]]);
+    expect([...cluster.client.api.produced.unrouted]).toEqual([['NO_META_LEADER', 2]]);
   });
 
   test('reports a partition without leader at once, the others are stored', async () => {
@@ -205,7 +205,7 @@ describe('OrderedProduce', () => {
     expect(answer.partitionErrors).toMatchObject([
       { partition: 1, code: 'NO_LEADER', notApplied: true, messageIndexes: [0] },
     ]);
-    const error = await refused(cluster.door.orderedProduce(request([['b', '1']]), cluster.deadline()));
+    const error = await refused(cluster.client.orderedProduce(request([['b', '1']]), cluster.deadline()));
     expect(error.code).toBe('NO_LEADER');
   });
 
@@ -232,7 +232,7 @@ describe('OrderedProduce', () => {
       { partition: 1, code: 'NOT_COMMITTED', notApplied: false, leaderAddress: 'host2:7101' },
     ]);
     expect(
-      await refused(cluster.door.orderedProduce(request([['b', '1']]), cluster.deadline())),
+      await refused(cluster.client.orderedProduce(request([['b', '1']]), cluster.deadline())),
     ).toMatchObject({
       code: 'NOT_COMMITTED',
       outcome: 'unknown',
@@ -330,7 +330,7 @@ describe('OrderedProduce', () => {
     expect((await refused(send(cluster, request(lines, { topic: 'other' })))).code).toBe('UNKNOWN_TOPIC');
     cluster.topicReady = false;
     expect((await refused(send(cluster, request(lines)))).code).toBe('TOPIC_NOT_READY');
-    cluster.door.close();
+    cluster.client.api.close();
     expect((await refused(send(cluster, request(lines)))).code).toBe('SHUTTING_DOWN');
   });
 });
@@ -344,7 +344,7 @@ describe('Produce', () => {
         ['', 'y'],
       ];
       const answer = decodeProduceResponse(
-        await cluster.door.produce(plain(partition, lines), cluster.deadline()),
+        await cluster.client.produce(plain(partition, lines), cluster.deadline()),
       );
       expect(answer).toEqual({ partition, baseOffset: 0, messages: 2, timestampMs: 1_000 });
       expect(cluster.partitions[partition]?.records.map((record) => record.group)).toEqual(['', '']);
@@ -353,7 +353,7 @@ describe('Produce', () => {
 
   test('refuses a group, an unknown partition and a partition without leader', async () => {
     const cluster = new FakeCluster(1, 1);
-    const to = (bytes: Buffer) => refused(cluster.door.produce(bytes, cluster.deadline()));
+    const to = (bytes: Buffer) => refused(cluster.client.produce(bytes, cluster.deadline()));
     expect((await to(plain(0, [['g', 'x']]))).code).toBe('GROUP_NOT_ALLOWED');
     expect(await to(plain(7, [['', 'x']]))).toMatchObject({
       code: 'UNKNOWN_PARTITION',
@@ -372,8 +372,8 @@ test('a request is counted once, also if the node first has to learn of its topi
   };
   cluster.topicKnown = false;
   await send(cluster, request([['a', 'x']]));
-  expect(cluster.door.counters).toMatchObject({ requests: 1, messages: 1 });
+  expect(cluster.client.api.produced).toMatchObject({ requests: 1, messages: 1 });
   cluster.topicKnown = false;
-  await cluster.door.produce(plain(0, [['', 'x']]), cluster.deadline());
-  expect(cluster.door.counters).toMatchObject({ requests: 2, messages: 2 });
+  await cluster.client.produce(plain(0, [['', 'x']]), cluster.deadline());
+  expect(cluster.client.api.produced).toMatchObject({ requests: 2, messages: 2 });
 });

@@ -158,7 +158,7 @@ describe('controller', () => {
     cluster.network.cut.add(3);
     await cluster
       .service(1)
-      .client.submit(
+      .context.submit(
         { type: 'replaceReplicas', node: 3 as NodeId, token: 'lost', time: 1 },
         cluster.clock.now() + 1_000,
       );

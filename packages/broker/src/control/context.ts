@@ -1,0 +1,21 @@
+import type { NodeId } from '@seriatim/multiraft';
+import type { NodeContext } from '../contracts/context.ts';
+import type { MetaAccess, Submit, SubmitChecked } from './client.ts';
+import type { AskAgent } from './member/node-agent.ts';
+
+/** What the parts of `control` share. `MetaService` creates it. */
+export interface ControlContext extends Omit<NodeContext, 'partitions'>, MetaAccess {
+  /** The cluster as it was formed. */
+  readonly cluster: { readonly id: string; readonly nodes: readonly NodeId[] };
+  /** Counts the starts of this node. */
+  readonly bootNumber: number;
+  /** The members of the newest membership that this node has heard of. */
+  readonly knownNodes: () => readonly NodeId[];
+  readonly submit: Submit;
+  readonly submitChecked: SubmitChecked;
+  readonly ask: AskAgent;
+  /** Brings `state` up to date with the cluster. Rejects with NOT_READY by `deadline`. */
+  readonly catchUp: (deadline: number) => Promise<void>;
+  /** Logs one line for operators, which says what went wrong or was done. */
+  readonly onEvent: (event: string) => void;
+}

@@ -1,0 +1,94 @@
+import type { NodeId, ShardHost } from '@seriatim/multiraft';
+import { DEFAULT_LIMITS } from '@seriatim/protocol';
+import { AuditLog } from '../access/audit-log.ts';
+import { Caller } from '../access/caller.ts';
+import { ANYBODY } from '../access/guard.ts';
+import { Quota } from '../access/quota.ts';
+import { Api } from '../api/api.ts';
+import type { ApiContext } from '../api/context.ts';
+import { DeadLetterProducer } from '../api/produce/dead-letters.ts';
+import { type BackupPorts, serveBackups } from '../backup/service.ts';
+import { MetaService, type MetaServiceOptions } from '../control/service.ts';
+import { LeaderAdministration, serveAdministration } from '../partition-calls/administration.ts';
+import type { Logger } from '../runtime/log.ts';
+import { VERSION } from '../runtime/version.ts';
+import type { NodeConfig } from './config/config.ts';
+import { tellLostState } from './disk/lost-state.ts';
+import { NodePartitions, type PartitionStorage } from './node-partitions.ts';
+
+/** What the services get from consensus and storage, or from a model of them. */
+export interface Foundation
+  extends Pick<MetaServiceOptions, 'node' | 'clock' | 'calls' | 'leaders' | 'alive' | 'token' | 'state'>,
+    Pick<MetaServiceOptions, 'knownNodes' | 'bootNumber' | 'metaReplica' | 'diskHasRoom' | 'onReplaced'>,
+    Pick<ApiContext, 'health' | 'onProduced'> {
+  readonly config: NodeConfig;
+  readonly log: Logger;
+  readonly clusterId: string;
+  /** The meta shard is open in it already, with `state`. */
+  readonly host: ShardHost;
+  readonly disk: PartitionStorage;
+  /** What backups read. */
+  readonly storage: BackupPorts['storage'];
+  /** True while most nodes agree on the time. */
+  readonly clockTrusted: () => boolean;
+}
+
+/** What a node offers above consensus and storage. */
+export interface Services {
+  readonly meta: MetaService;
+  readonly partitions: NodePartitions;
+  readonly api: Api;
+  readonly context: ApiContext;
+  /** A caller with all rights, for a program that runs the node without a server. */
+  readonly caller: Caller;
+}
+
+/** Connects control, partitions and the API. Nothing runs until `meta` is started. */
+export function openServices(foundation: Foundation): Services {
+  const { clock, config, host, log, node, state } = foundation;
+  const deadLetters = new DeadLetterProducer({
+    view: state,
+    definitions: state,
+    produce: (request, deadline) => api.produce('OrderedProduce', null, request, deadline),
+  });
+  const partitions: NodePartitions = new NodePartitions({
+    ...foundation,
+    deadLetters,
+    retentionMs: config.retentionCheckMilliseconds,
+    removeRoutes: (topic, routes) => meta.removeRoutes(topic, routes),
+    movesAt: (shard) => administration.at(shard),
+    catchUp: (deadline) => meta.context.catchUp(deadline),
+  });
+  const administration: LeaderAdministration = new LeaderAdministration({ ...foundation, partitions });
+  serveAdministration({ ...foundation, partitions });
+  const meta: MetaService = new MetaService({
+    ...foundation,
+    administration,
+    found: new Map(foundation.disk.recovered.map(({ shard, replica }) => [shard, replica])),
+    shard: (id) => host.get(id),
+    highWatermark: (id) => partitions.get(id)?.highWatermark ?? 0,
+    cluster: { id: foundation.clusterId, nodes: config.peers.map(({ id }) => id as NodeId) },
+    registration: {
+      clientAddress: config.advertise.client,
+      peerAddress: config.advertise.peer,
+      version: VERSION,
+      machine: config.machine,
+      zone: config.zone,
+      pid: process.pid,
+    },
+    open: async (replica) => {
+      await partitions.open(replica);
+      if (host.get(replica.partition.shard)?.status().awaitsImage === true) tellLostState(log, replica);
+    },
+    close: (shard) => partitions.close(shard),
+    remove: (shard) => partitions.remove(shard),
+    onEvent: (event) => log.info({ room: 'meta' }, event),
+  });
+  const limits = { ...DEFAULT_LIMITS, ...config.limits };
+  const shared = { ...foundation, ...meta.context, partitions, view: state, definitions: state, limits };
+  const { access, admin, assigner, nodes, operations, router, subscriptions } = meta;
+  const context = { ...shared, access, admin, assigner, nodes, operations, router, subscriptions };
+  const api: Api = new Api(context, serveBackups(context));
+  const caller = new Caller(ANYBODY, '', new Quota(clock, ANYBODY), new AuditLog(node, clock, () => {}));
+  return { meta, partitions, api, context, caller };
+}

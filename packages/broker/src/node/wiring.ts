@@ -1,0 +1,207 @@
+/**
+ * Wires a node above its machine: clock, peers, consensus and services. A process, the simulations
+ * and the test broker all start a node here. Each step says how to stop it; a stop goes backwards.
+ */
+import {
+  type Clock,
+  defaultHostConfig,
+  META_SHARD,
+  MultiRaft,
+  type NodeId,
+  type ShardHost,
+  type ShardId,
+} from '@seriatim/multiraft';
+import { isRemovedAtLeader } from '../backup/service.ts';
+import { MetaState } from '../meta/state.ts';
+import { SharedLeaderDirectory } from '../peer/leader-directory.ts';
+import { observedHost } from '../peer/observed-host.ts';
+import { defaultPeerCallLimits, FramedPeerCalls } from '../peer/peer-calls.ts';
+import type { Logger } from '../runtime/log.ts';
+import type { StopList } from '../runtime/stop-list.ts';
+import { NodeClock } from './clock/node-clock.ts';
+import { timeStore } from './clock/time-store.ts';
+import { type NodeConfig, splitAddress } from './config/config.ts';
+import { FullDiskWatch } from './disk/full-disk.ts';
+import { tellLostMetaState } from './disk/lost-state.ts';
+import type { NodeStorage } from './disk/open-storage.ts';
+import { RecordGate } from './disk/record-gate.ts';
+import { segmentSource } from './disk/segment-source.ts';
+import { watchSetAside } from './disk/set-aside-watch.ts';
+import { type ClusterPart, takePart } from './joining.ts';
+import { KnownMembers } from './known-members.ts';
+import { trimMetaLog } from './meta-retention.ts';
+import { nodeHealth } from './metrics/node-health.ts';
+import type { Links } from './peers.ts';
+import { replicaLinks, serveRecords } from './replica-links.ts';
+import type { Security } from './security.ts';
+import { openServices, type Services } from './services.ts';
+
+/** What a start is given. */
+export interface NodeOptions {
+  readonly config: NodeConfig;
+  /** The machine's clock. What stamps, removes or expires uses the {@link NodeClock}. */
+  readonly clock: Clock;
+  readonly log: Logger;
+  /** A fault after which the node must not go on: the process ends. */
+  readonly onFault: (error: Error) => void;
+  /** Aborts a start that waits for its peers. */
+  readonly signal: AbortSignal;
+}
+
+/** What a node gets from its machine, or from a simulation. */
+export interface Machine {
+  readonly storage: NodeStorage;
+  readonly links: Links;
+  /** Uniform in [0, 1). */
+  readonly random: () => number;
+  /** Draws a random word. */
+  readonly token: () => string;
+  readonly tls?: Security['tls'];
+  /** Told what a start waits for. */
+  readonly tell?: (state: string) => void;
+  /** Told how long each produce request took that was not refused. */
+  readonly onProduced?: (milliseconds: number) => void;
+}
+
+/** What the node has before it takes part in a cluster. */
+interface Base extends Omit<NodeOptions, 'clock'>, Machine {
+  readonly node: NodeId;
+  readonly clock: NodeClock;
+  readonly members: KnownMembers;
+  readonly calls: FramedPeerCalls;
+  readonly leaders: SharedLeaderDirectory;
+  readonly knownNodes: () => readonly NodeId[];
+}
+
+/** A node that takes part in its cluster. It serves once `meta` is ready. */
+export interface OpenNode extends Base, ClusterPart, Services {
+  readonly host: ShardHost;
+  readonly state: MetaState;
+  /** Why shards were closed. */
+  readonly faults: ReadonlyMap<ShardId, Error>;
+}
+
+/** Resolves when the node has formed or joined its cluster, and its meta replica is open. */
+export async function openNode(options: NodeOptions, stops: StopList, machine: Machine): Promise<OpenNode> {
+  const base = openBase(options, stops, machine);
+  const { clock, config, links, node, onFault, storage, tell = () => {}, tls = null } = base;
+  const { store } = storage;
+  tell('the node waits for the other nodes; its log says which ones it has not reached, and why');
+  const part = await takePart({ ...base, tell }, options.signal);
+  tell('the node is being registered and opens its replicas');
+  const { host, faults } = await openConsensus(base, stops);
+  const state = await openMeta(base, host, part);
+  stops.add('meta retention', trimMetaLog(config, clock, store.segments));
+  const services = openServices({
+    ...base,
+    ...part,
+    host,
+    state,
+    bootNumber: storage.bootNumber,
+    alive: (peer) => peer === node || links.peerState(peer) === 'up',
+    clockTrusted: () => clock.isAgreed,
+    health: () => ({ ...nodeHealth(config, storage, { tls }), clock: clock.health() }),
+    diskHasRoom: () => store.status() === 'ok',
+    onReplaced: () => void storage.endReplaced().then(onFault, onFault),
+    disk: {
+      recovered: storage.recovered,
+      sourceOf: (shard) => segmentSource(store.segments, shard),
+      remove: (shard) => store.remove(shard),
+      hasRoom: (shard) => disks.hasRoom(shard),
+      majorityHasRoom: (shard) => disks.majorityHasRoom(shard),
+    },
+  });
+  const { meta, partitions } = services;
+  stops.add('partitions', () => partitions.closeAll());
+  const disks: FullDiskWatch = new FullDiskWatch({
+    ...base,
+    host,
+    store,
+    locate: (shard, replica) => state.partitionNode(shard, replica),
+    hasRoom: async (peer, deadline) => (await meta.context.ask(peer, { type: 'room' }, deadline)).done,
+    isRemoved: (shard, index, deadline) => isRemovedAtLeader(base, shard, index, deadline),
+  });
+  disks.start();
+  stops.add('full disk', () => disks.stop());
+  meta.start();
+  stops.add('meta', () => meta.stop());
+  stops.add('set aside', await watchSetAside({ ...base, ...part, isWhole: () => meta.needsNoOldData }));
+  return { ...base, ...part, ...services, host, state, faults };
+}
+
+function openBase(options: NodeOptions, stops: StopList, machine: Machine): Base {
+  const { config, log } = options;
+  const { links } = machine;
+  const node = config.nodeId as NodeId;
+  const members = new KnownMembers({ ...options, ...machine });
+  const isTrusted = config.trustClock === true;
+  const clock = new NodeClock({ node, links, clock: options.clock, log, members, isTrusted });
+  const calls = new FramedPeerCalls(links, clock, defaultPeerCallLimits);
+  stops.add('peer calls', () => calls.close());
+  const leaders = new SharedLeaderDirectory(node, links, clock, () => members.peers());
+  leaders.start();
+  stops.add('leader directory', () => leaders.stop());
+  const watching = new AbortController();
+  void members.watch(() => leaders.isConnected(META_SHARD), watching.signal);
+  stops.add('members', () => watching.abort());
+  const knownNodes = (): readonly NodeId[] => [node, ...members.peers()];
+  return { ...options, ...machine, node, members, calls, leaders, clock, knownNodes };
+}
+
+async function openConsensus(
+  { clock, config, leaders, links, log, node, random, storage }: Base,
+  stops: StopList,
+): Promise<Pick<OpenNode, 'host' | 'faults'>> {
+  stops.add('clock', () => clock.stop());
+  await clock.start(timeStore(storage));
+  const faults = new Map<ShardId, Error>();
+  const raft = new MultiRaft({
+    node,
+    clock,
+    transport: links,
+    store: storage.store,
+    intake: new RecordGate(clock, () => storage.store.status() === 'stop'),
+    random,
+    config: {
+      ...defaultHostConfig,
+      ...config.raft,
+      cacheBytesMax: config.entryCacheBytesMax,
+      catchUpBytesPerSecondMax: config.catchUpBytesPerSecondMax,
+    },
+    onShardFault: (shard, error) => {
+      faults.set(shard, error);
+      log.error({ shard, err: error }, 'a shard was closed, the others go on');
+    },
+  });
+  stops.add('consensus', () => raft.stop());
+  return { host: observedHost(raft, leaders), faults };
+}
+
+async function openMeta(base: Base, host: ShardHost, part: ClusterPart): Promise<MetaState> {
+  const { calls, links, log, members, storage } = base;
+  const state = new MetaState();
+  state.tellMembers(part.metaMembers);
+  members.metaReplica = part.metaReplica;
+  state.onChange(() => {
+    members.learn(state.membership);
+    members.learnLevel(state.featureLevel);
+    if (members.current !== null) return;
+    // A node may have registered with another address than `peers` has.
+    for (const { id, peerAddress } of state.nodes()) links.addPeer(id, splitAddress(peerAddress));
+  });
+  serveRecords(calls, storage.store);
+  storage.store.connectReplicas(replicaLinks({ ...base, state }), (event) =>
+    log.warn({ room: 'storage' }, event),
+  );
+  await host.open({
+    shard: META_SHARD,
+    replica: part.metaReplica,
+    stateMachine: state,
+    initial: part.metaConfiguration,
+    followersRead: true,
+    locate: (replica) => state.metaNode(replica),
+    recovered: storage.recovered.find(({ shard }) => shard === META_SHARD) ?? null,
+  });
+  if (host.get(META_SHARD)?.status().awaitsImage === true) tellLostMetaState(log);
+  return state;
+}
