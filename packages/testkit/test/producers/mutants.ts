@@ -131,7 +131,7 @@ export const producerMutants: readonly Mutant[] = [
     name: 'the client takes a new identity after an attempt with unknown outcome',
     edits: [
       {
-        file: 'client/src/producer/run-verdict.ts',
+        file: 'client/src/producer/lane-failure.ts',
         find: "return run.unknown || run.lane.renewed ? 'fail' : 'renew';",
         replace: "return 'renew';",
       },
