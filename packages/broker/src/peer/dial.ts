@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { connect, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { NodeId } from '@seriatim/multiraft';
+import type { HostPort } from '../net/address.ts';
 import { type Certificates, namesNode } from '../net/certificates.ts';
 import { runningTimeout } from '../runtime/running-timeout.ts';
 import type { ClusterSecret } from './cluster-secret.ts';
@@ -19,12 +20,6 @@ import {
   verify,
 } from './handshake.ts';
 import { proveBeforeTls } from './tls-prelude.ts';
-
-/** An address to listen at or to dial. */
-export interface HostPort {
-  readonly host: string;
-  readonly port: number;
-}
 
 /** Who dials, and the secret that proves it to the other side. */
 export interface LinkIdentity extends Omit<LinkRequest, 'body'> {

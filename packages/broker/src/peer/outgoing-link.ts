@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net';
 import type { Channel, NodeId, PeerState } from '@seriatim/multiraft';
-import { dial, type HostPort, type LinkIdentity } from './dial.ts';
+import type { HostPort } from '../net/address.ts';
+import { dial, type LinkIdentity } from './dial.ts';
 import { FRAME_HEADER_BYTES, frameHeader } from './frame-reader.ts';
 import type { PeerLimits } from './peer-limits.ts';
 

@@ -2,12 +2,13 @@ import { X509Certificate } from 'node:crypto';
 import { createServer, type Server, type Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import type { Channel, NodeId, PeerState, PeerTransport } from '@seriatim/multiraft';
+import { type HostPort, listenAt } from '../net/address.ts';
 import { namesNode } from '../net/certificates.ts';
 import { ConnectionTable } from '../net/connection-table.ts';
 import { TlsGate, type TlsOptions } from '../net/tls-gate.ts';
 import { RepeatLog } from '../runtime/repeat-log.ts';
 import type { ClusterSecret } from './cluster-secret.ts';
-import { dial, type HostPort, type LinkIdentity } from './dial.ts';
+import { dial, type LinkIdentity } from './dial.ts';
 import { drawProcess, type LinkAnswer } from './handshake.ts';
 import { type Caller, IncomingLink } from './incoming-link.ts';
 import { OutgoingLink } from './outgoing-link.ts';
@@ -94,19 +95,10 @@ export class PeerLinks implements PeerTransport {
   }
 
   /** Rejects when the address is taken. Resolves with the port (of use when 0 was asked for). */
-  listen(): Promise<number> {
-    const { host, port } = this.#options.listen;
-    return new Promise((resolve, reject) => {
-      this.#server.once('error', reject);
-      this.#server.listen(port, host, () => {
-        this.#server.off('error', reject);
-        this.#server.on('error', (error) =>
-          this.#options.log('peer listener failed', { reason: error.message }),
-        );
-        const bound = this.#server.address();
-        resolve(typeof bound === 'object' && bound !== null ? bound.port : port);
-      });
-    });
+  async listen(): Promise<number> {
+    const port = await listenAt(this.#server, this.#options.listen);
+    this.#server.on('error', (error) => this.#options.log('peer listener failed', { reason: error.message }));
+    return port;
   }
 
   /** From now on links are opened and accepted with this cluster id, which both sides must name. */

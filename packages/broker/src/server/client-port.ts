@@ -24,6 +24,7 @@ import {
 } from '@seriatim/protocol';
 import type { Caller } from '../access/caller.ts';
 import type { Guard } from '../access/guard.ts';
+import { type HostPort, listenAt } from '../net/address.ts';
 import { type ConnectionLimits, ConnectionTable } from '../net/connection-table.ts';
 import { connectionKey, TlsGate, type TlsOptions } from '../net/tls-gate.ts';
 import { ArrivingRequests, type Inflow } from './arriving-requests.ts';
@@ -174,17 +175,11 @@ export class ClientPort {
   }
 
   /** Rejects when the address is taken. Resolves with the port. */
-  listen({ host, port }: { readonly host: string; readonly port: number }): Promise<number> {
-    return new Promise((resolve, reject) => {
-      this.#listener.once('error', reject);
-      this.#listener.listen(port, host, () => {
-        this.#listener.off('error', reject);
-        const bound = this.#listener.address();
-        this.#arriving.start();
-        this.#signs.start();
-        resolve(typeof bound === 'object' && bound !== null ? bound.port : port);
-      });
-    });
+  async listen(address: HostPort): Promise<number> {
+    const port = await listenAt(this.#listener, address);
+    this.#arriving.start();
+    this.#signs.start();
+    return port;
   }
 
   /** Takes no more connections; those that are there stay. */

@@ -3,36 +3,25 @@ import type { ServerDuplexStream } from '@grpc/grpc-js';
 import type { RefusalError } from '@seriatim/protocol';
 import type { ConsumeWire } from '../api/consume/consume-responses.ts';
 import type { ConsumeSession } from '../api/consume/consume-session.ts';
-import type { Outlet, UnsentBytes } from './unsent-bytes.ts';
-
-/** What a stream needs. */
-export interface ConsumeStreamOptions {
-  readonly stream: ServerDuplexStream<Buffer, Buffer>;
-  readonly open: (wire: ConsumeWire) => ConsumeSession;
-  /** Aborted with the refusal that ends the stream when the node shuts down. */
-  readonly signal: AbortSignal;
-  readonly unsent: Pick<UnsentBytes, 'open'>;
-  /**
-   * Called when the client does not read. Its stream must be reset if it does not take the refusal
-   * soon.
-   */
-  readonly onStalled: () => void;
-}
+import type { Outlet, StreamControl } from './unsent-bytes.ts';
 
 /**
  * Resolves when the stream ends normally or the client is gone. Rejects with the reason if it ends
  * early.
  */
-export async function serveConsumeStream(options: ConsumeStreamOptions): Promise<void> {
+export async function serveConsumeStream(
+  stream: ServerDuplexStream<Buffer, Buffer>,
+  { controller, openOutlet }: StreamControl,
+  open: (wire: ConsumeWire) => ConsumeSession,
+): Promise<void> {
   let stalled: (refusal: RefusalError) => void = () => {};
-  const outlet = options.unsent.open((refusal) => {
-    options.onStalled();
-    stalled(refusal);
-  });
+  const outlet = openOutlet((refusal) => stalled(refusal));
   try {
     await new Promise<void>((resolve, reject) => {
       stalled = reject;
-      serve(options, outlet, resolve, reject);
+      serve(stream, controller.signal, open, outlet, (refusal) =>
+        refusal === null ? resolve() : reject(refusal),
+      );
     });
     await outlet.empty();
   } finally {
@@ -41,10 +30,11 @@ export async function serveConsumeStream(options: ConsumeStreamOptions): Promise
 }
 
 function serve(
-  { stream, open, signal }: ConsumeStreamOptions,
+  stream: ServerDuplexStream<Buffer, Buffer>,
+  signal: AbortSignal,
+  open: (wire: ConsumeWire) => ConsumeSession,
   outlet: Outlet,
-  resolve: () => void,
-  reject: (reason: unknown) => void,
+  onEnd: ConsumeWire['end'],
 ): void {
   const session = open({
     // Take no requests from a client that does not read, because the answers would pile up.
@@ -60,8 +50,7 @@ function serve(
     },
     end: (refusal) => {
       signal.removeEventListener('abort', stop);
-      if (refusal === null) resolve();
-      else reject(refusal);
+      onEnd(refusal);
     },
   });
   const stop = (): void => session.shutDown(signal.reason);

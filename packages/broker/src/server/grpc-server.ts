@@ -26,16 +26,18 @@ import type { Caller } from '../access/caller.ts';
 import type { Guard } from '../access/guard.ts';
 import type { Api, ProduceName } from '../api/api.ts';
 import type { StreamName } from '../api/calls.ts';
+import type { ConsumeWire } from '../api/consume/consume-responses.ts';
+import type { HostPort } from '../net/address.ts';
 import type { ConnectionLimits } from '../net/connection-table.ts';
 import type { TlsOptions } from '../net/tls-gate.ts';
 import { methodAt } from './call-headers.ts';
 import { ClientPort, SILENT_CONSUMER_MILLISECONDS } from './client-port.ts';
 import { serveConsumeStream } from './consume-stream.ts';
 import type { Keepalive } from './pings.ts';
-import { serveProduceStream } from './produce-stream.ts';
+import { type AnswerRequest, serveProduceStream } from './produce-stream.ts';
 import { serveResponseStream } from './response-stream.ts';
 import { typedStatusInterceptor } from './typed-status.ts';
-import { UnsentBytes } from './unsent-bytes.ts';
+import { type StreamControl, UnsentBytes } from './unsent-bytes.ts';
 
 /** Limits and times of the gRPC server. */
 export interface GrpcLimits {
@@ -78,7 +80,7 @@ export interface GrpcServerOptions {
   /** Null: plain text. */
   readonly tls: TlsOptions | null;
   readonly clock: Clock;
-  readonly listen: { readonly host: string; readonly port: number };
+  readonly listen: HostPort;
   readonly limits: GrpcLimits;
   /** Told of every refused call. */
   readonly onFailure: FailureListener;
@@ -201,7 +203,7 @@ export class GrpcServer {
     const { api, onFailure } = this.#options;
     if (api.streams(name)) {
       return streamHandler<unknown, unknown>(
-        (_request, call) => this.#counted(this.#pour(name, call)),
+        (_request, call) => this.#counted(this.#responseStream(name, call)),
         onFailure,
       );
     }
@@ -228,49 +230,37 @@ export class GrpcServer {
     }
   }
 
+  async #responseStream(name: StreamName, call: ServerWritableStream<unknown, unknown>): Promise<void> {
+    const open = (signal: AbortSignal, responseBytesMax: () => number) =>
+      this.#options.api.stream(name, this.#port.callerOf(call), call.request, signal, responseBytesMax);
+    return this.#stream(call, (control) => serveResponseStream(call, control, open));
+  }
+
   async #consumeStream(stream: ServerDuplexStream<Buffer, Buffer>): Promise<void> {
     const caller = this.#port.callerOf(stream);
     const pings = this.#port.pingsOf(stream);
-    const controller = new AbortController();
-    this.#streams.add(controller);
-    try {
-      await serveConsumeStream({
-        stream,
-        signal: controller.signal,
-        unsent: { open: (onStalled) => this.#unsent.open(onStalled, SILENT_CONSUMER_MILLISECONDS) },
-        onStalled: () => this.#resetSoon(stream),
-        open: (wire) => pings.open(wire, (guarded) => this.#options.api.consume(caller, guarded)),
-      });
-    } finally {
-      this.#streams.delete(controller);
-    }
+    const open = (wire: ConsumeWire) =>
+      pings.open(wire, (guarded) => this.#options.api.consume(caller, guarded));
+    return this.#stream(
+      stream,
+      (control) => serveConsumeStream(stream, control, open),
+      SILENT_CONSUMER_MILLISECONDS,
+    );
   }
 
   async #produceStream(stream: ServerDuplexStream<Buffer, Buffer>): Promise<void> {
-    const { onFailure } = this.#options;
     const caller = this.#port.callerOf(stream);
-    const controller = new AbortController();
     const path = stream.getPath();
-    this.#streams.add(controller);
-    try {
-      await serveProduceStream({
-        stream,
-        signal: controller.signal,
-        unsent: this.#unsent,
-        onStalled: () => this.#resetSoon(stream),
-        answer: async (request, timeout) => {
-          const release = caller.hold('OrderedProduce', 'requestsInFlight');
-          try {
-            return await this.#produce('OrderedProduceStream', caller, request, this.#deadlineIn(timeout));
-          } finally {
-            release();
-          }
-        },
-        onFailure: (error) => onFailure(path, error),
-      });
-    } finally {
-      this.#streams.delete(controller);
-    }
+    const answer: AnswerRequest = async (request, timeout) => {
+      const release = caller.hold('OrderedProduce', 'requestsInFlight');
+      try {
+        return await this.#produce('OrderedProduceStream', caller, request, this.#deadlineIn(timeout));
+      } finally {
+        release();
+      }
+    };
+    const onFailure = (error: unknown): void => this.#options.onFailure(path, error);
+    return this.#stream(stream, (control) => serveProduceStream({ ...control, stream, answer, onFailure }));
   }
 
   async #counted<Result>(work: Promise<Result>): Promise<Result> {
@@ -318,28 +308,25 @@ export class GrpcServer {
     return clock.now() + milliseconds - Math.min(150, Math.max(0, milliseconds) * 0.1);
   }
 
-  async #pour(name: StreamName, call: ServerWritableStream<unknown, unknown>): Promise<void> {
+  /** Serves a stream that the server can end. See {@link UnsentBytes.open} for `patience`. */
+  async #stream(
+    call: { readonly metadata: Metadata },
+    serve: (control: StreamControl) => Promise<void>,
+    patience?: number,
+  ): Promise<void> {
     const controller = new AbortController();
+    const openOutlet: StreamControl['openOutlet'] = (onStalled) =>
+      this.#unsent.open((refusal) => {
+        // The client gets the status only after it has read all earlier responses. If it does not
+        // read, reset the stream.
+        this.#options.clock.after(STREAM_END_MILLISECONDS, () => this.#port.reset(call));
+        onStalled(refusal);
+      }, patience);
     this.#streams.add(controller);
     try {
-      await serveResponseStream({
-        call,
-        controller,
-        unsent: this.#unsent,
-        onStalled: () => this.#resetSoon(call),
-        open: (signal, responseBytesMax) =>
-          this.#options.api.stream(name, this.#port.callerOf(call), call.request, signal, responseBytesMax),
-      });
+      await serve({ controller, openOutlet });
     } finally {
       this.#streams.delete(controller);
     }
-  }
-
-  /**
-   * The client gets the status only after it has read all earlier responses. If it does not read,
-   * reset the stream.
-   */
-  #resetSoon(call: { readonly metadata: Metadata }): void {
-    this.#options.clock.after(STREAM_END_MILLISECONDS, () => this.#port.reset(call));
   }
 }

@@ -4,6 +4,7 @@ import { isIP, type Socket } from 'node:net';
 import { CLUSTER_HEADER, type FailureListener, METHODS, RefusalError, toRefusal } from '@seriatim/protocol';
 import type { Caller } from '../access/caller.ts';
 import type { Guard } from '../access/guard.ts';
+import { type HostPort, listenAt } from '../net/address.ts';
 import { type ConnectionLimits, ConnectionTable } from '../net/connection-table.ts';
 import { TlsGate, type TlsOptions } from '../net/tls-gate.ts';
 import { sendPage } from './console-pages.ts';
@@ -66,15 +67,8 @@ export class HttpServer {
   }
 
   /** Rejects when the address is taken. Resolves with the port. */
-  listen(address: { readonly host: string; readonly port: number }): Promise<number> {
-    return new Promise((resolve, reject) => {
-      this.#server.once('error', reject);
-      this.#server.listen(address.port, address.host, () => {
-        this.#server.off('error', reject);
-        const bound = this.#server.address();
-        resolve(typeof bound === 'object' && bound !== null ? bound.port : address.port);
-      });
-    });
+  listen(address: HostPort): Promise<number> {
+    return listenAt(this.#server, address);
   }
 
   async close(): Promise<void> {

@@ -4,7 +4,7 @@
  */
 import type { ServerDuplexStream } from '@grpc/grpc-js';
 import { decodeProduceCall, encodeProduceReply, type RefusalError, toRefusal } from '@seriatim/protocol';
-import type { Outlet, UnsentBytes } from './unsent-bytes.ts';
+import type { Outlet, StreamControl } from './unsent-bytes.ts';
 
 /** Most requests of one stream that are handled at a time. More wait at the client. */
 const CALLS_MAX = 1_024;
@@ -12,21 +12,10 @@ const CALLS_MAX = 1_024;
 /** Answers one request. Rejects with a RefusalError; any other error is a bug. */
 export type AnswerRequest = (request: Buffer, timeoutMilliseconds: number) => Promise<Buffer>;
 
-/** What a stream needs. */
-export interface ProduceStreamOptions {
+/** What a stream needs. When it is aborted, it first answers the requests that it has taken. */
+export interface ProduceStreamOptions extends StreamControl {
   readonly stream: ServerDuplexStream<Buffer, Buffer>;
   readonly answer: AnswerRequest;
-  /**
-   * Aborted with the refusal that ends the stream. The stream first answers the requests that it
-   * has taken.
-   */
-  readonly signal: AbortSignal;
-  readonly unsent: UnsentBytes;
-  /**
-   * Called when the client does not read. Its stream must be reset if it does not take the refusal
-   * soon.
-   */
-  readonly onStalled: () => void;
   /** Told of each request that was refused. */
   readonly onFailure: (error: unknown) => void;
 }
@@ -55,14 +44,12 @@ class ProduceStream {
     this.#options = options;
     this.#resolve = resolve;
     this.#reject = reject;
-    this.#outlet = options.unsent.open((refusal) => {
-      options.onStalled();
-      this.#over(() => reject(refusal));
-    });
+    this.#outlet = options.openOutlet((refusal) => this.#over(() => reject(refusal)));
   }
 
   open(): void {
-    const { stream, signal } = this.#options;
+    const { stream, controller } = this.#options;
+    const { signal } = controller;
     const lost = (): void => {
       this.#gone = true;
       this.#end(null);

@@ -1,41 +1,22 @@
 /** Writes the responses of a server stream, no faster than the client takes them. */
 import type { ServerWritableStream } from '@grpc/grpc-js';
 import { RefusalError } from '@seriatim/protocol';
-import type { Outlet, UnsentBytes } from './unsent-bytes.ts';
+import type { StreamControl } from './unsent-bytes.ts';
 
 /** Assumed bytes of one page of a listing. Only gRPC knows its encoded size. */
 const PAGE_BYTES: number = 128 * 1024;
-
-/** What a stream needs. */
-export interface ResponseStreamOptions<Request, Response> {
-  readonly call: ServerWritableStream<Request, Response>;
-  readonly unsent: UnsentBytes;
-  /** Aborted with the refusal that ends the stream. */
-  readonly controller: AbortController;
-  /**
-   * Called when the client does not read. Its stream must be reset if it does not take the refusal
-   * soon.
-   */
-  readonly onStalled: () => void;
-  readonly open: (signal: AbortSignal, responseBytesMax: () => number) => AsyncGenerator<Response>;
-}
 
 /**
  * Resolves when the client has taken everything, or is gone. Rejects with the refusal that ended
  * the stream.
  */
-export async function serveResponseStream<Request, Response>({
-  call,
-  unsent,
-  controller,
-  onStalled,
-  open,
-}: ResponseStreamOptions<Request, Response>): Promise<void> {
+export async function serveResponseStream<Request, Response>(
+  call: ServerWritableStream<Request, Response>,
+  { controller, openOutlet }: StreamControl,
+  open: (signal: AbortSignal, responseBytesMax: () => number) => AsyncGenerator<Response>,
+): Promise<void> {
   const { signal } = controller;
-  const outlet: Outlet = unsent.open((refusal) => {
-    onStalled();
-    controller.abort(refusal);
-  });
+  const outlet = openOutlet((refusal) => controller.abort(refusal));
   const cancel = (): void => controller.abort();
   call.on('cancelled', cancel);
   call.on('error', cancel);

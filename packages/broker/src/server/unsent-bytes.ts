@@ -21,6 +21,14 @@ const LOOK_MILLISECONDS = 1_000;
 /** Time that `bytes` need on the slowest link that a node serves: 256 kbit/s, less overhead. */
 export const slowLinkMilliseconds = (bytes: number): number => bytes / 25;
 
+/** What every stream gets from its server. */
+export interface StreamControl {
+  /** Aborted with the refusal that ends the stream, such as when the node shuts down. */
+  readonly controller: AbortController;
+  /** See {@link UnsentBytes.open}. The server resets a stalled stream that does not end soon. */
+  readonly openOutlet: (onStalled: (refusal: RefusalError) => void) => Outlet;
+}
+
 /** The unsent bytes of all streams of a node, and their limit. */
 export class UnsentBytes {
   readonly #clock: Clock;

@@ -65,13 +65,11 @@ async function served() {
   cluster.definitions.set(definition(1));
   const duplex = new FakeDuplex();
   const controller = new AbortController();
-  const ended = serveConsumeStream({
-    stream: duplex as unknown as ServerDuplexStream<Buffer, Buffer>,
-    signal: controller.signal,
-    unsent: new UnsentBytes(cluster.clock, 1),
-    onStalled: () => undefined,
-    open: (wire) => cluster.client.consume(wire),
-  }).then(
+  const ended = serveConsumeStream(
+    duplex as unknown as ServerDuplexStream<Buffer, Buffer>,
+    { controller, openOutlet: (onStalled) => new UnsentBytes(cluster.clock, 1).open(onStalled) },
+    (wire) => cluster.client.consume(wire),
+  ).then(
     () => 'in order',
     (error: unknown) => (error instanceof RefusalError ? error.code : error),
   );

@@ -20,9 +20,8 @@ function served() {
   const failures: unknown[] = [];
   const done = serveProduceStream({
     stream: duplex as unknown as ServerDuplexStream<Buffer, Buffer>,
-    signal: controller.signal,
-    unsent: new UnsentBytes(new RealClock(), 1),
-    onStalled: () => undefined,
+    controller,
+    openOutlet: (onStalled) => new UnsentBytes(new RealClock(), 1).open(onStalled),
     answer: (request, timeout) =>
       new Promise((resolve, reject) =>
         waiting.push({ request: request.toString(), timeout, resolve, reject }),
