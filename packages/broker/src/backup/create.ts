@@ -11,8 +11,8 @@ import {
   otherHistory,
   type PartitionCopy,
 } from './backup-directory.ts';
+import { shardNames } from './cut.ts';
 import { type BackupSource, ShardCopier } from './shard-copier.ts';
-import { shardNames } from './shard-names.ts';
 
 /** Cuts that one run may take. It needs another if retention or a deletion overtakes it. */
 const CUTS_MAX = 10;

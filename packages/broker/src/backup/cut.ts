@@ -1,7 +1,15 @@
 /** Finds a cut: the commit indexes that all shards had at one moment. See decision 027. */
 import { isDeepStrictEqual } from 'node:util';
-import type { Clock, NodeId, Shard, ShardHost, ShardId } from '@seriatim/multiraft';
+import {
+  type Clock,
+  META_SHARD,
+  type NodeId,
+  type Shard,
+  type ShardHost,
+  type ShardId,
+} from '@seriatim/multiraft';
 import { RefusalError, type ShardPosition } from '@seriatim/protocol';
+import { placedPartitions, type TopicRecord } from '../meta/model.ts';
 import { before } from '../runtime/deadline.ts';
 import { PAUSE_MILLISECONDS_MAX, type WritePause } from './write-pause.ts';
 
@@ -87,4 +95,15 @@ export async function answerCut(
 function positionOf(shard: Shard): ShardPosition {
   const { commit, term } = shard.status();
   return { shard: shard.id, index: commit, term };
+}
+
+/** All shards of a cluster with these topics, and what messages call them. */
+export function shardNames(topics: Iterable<TopicRecord>): ReadonlyMap<ShardId, string> {
+  const names = new Map([[META_SHARD, 'the meta shard']]);
+  for (const topic of topics) {
+    for (const { shard, partition } of placedPartitions(topic)) {
+      names.set(shard, `partition ${partition} of topic "${topic.name}"`);
+    }
+  }
+  return names;
 }

@@ -22,9 +22,8 @@ import {
 } from '../partition-calls/leader-call.ts';
 import { CALL_KINDS, callPeer, type PeerCall, servePeer } from '../peer/call.ts';
 import { json, jsonAnswer, opaque } from '../peer/codec.ts';
-import { answerCut, type CutOptions, type CutStep, takeCut } from './cut.ts';
+import { answerCut, type CutOptions, type CutStep, shardNames, takeCut } from './cut.ts';
 import { ImagePages } from './image-pages.ts';
-import { shardNames } from './shard-names.ts';
 import type { WritePause } from './write-pause.ts';
 
 /** About this many bytes of entries are in an answer, but at least one entry. */

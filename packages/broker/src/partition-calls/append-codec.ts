@@ -1,5 +1,5 @@
 /**
- * Encodes appends between nodes. Every run of a forwarded batch passes through here, so these are
+ * Encodes appends between nodes. Every run of a forwarded batch passes through here, so runs are
  * plain loops over columns, not lists of fields. `v` is a varint, `text` is a length v and UTF-8.
  *
  * Request: u8 version, v shard, v producer id, v producer epoch, v runs, then each run, then the
@@ -21,8 +21,15 @@
 import { ByteReader, ByteWriter, DecodeError } from '@seriatim/bytes';
 import type { ShardId } from '@seriatim/multiraft';
 import { ERRORS, type ErrorCode } from '@seriatim/protocol';
-import { type AppendAnswer, type AppendBatch, RUN_UNKNOWN, type RunError } from '../contracts/cluster.ts';
-import { readVersion } from '../peer/codec.ts';
+import {
+  type AppendAnswer,
+  type AppendBatch,
+  type AppendRefusal,
+  RUN_UNKNOWN,
+  type RunError,
+  type StoredElsewhere,
+} from '../contracts/cluster.ts';
+import { type Field, flag, list, readVersion, record, text, varint } from '../peer/codec.ts';
 
 const VERSION = 1;
 const VERSION_WITH_EXPECTATIONS = 2;
@@ -101,22 +108,32 @@ export function decodeAppendBatch(bytes: Uint8Array): AppendBatch {
   return expecting ? { ...batch, expectedSequence } : batch;
 }
 
+/** An error code. A newer node may send one that this node does not know: it becomes INTERNAL. */
+const errorCode: Field<ErrorCode> = {
+  write: text.write,
+  read(reader) {
+    const code = reader.string();
+    return Object.hasOwn(ERRORS, code) ? (code as ErrorCode) : 'INTERNAL';
+  },
+};
+const refusalFields = record<Omit<AppendRefusal, 'type'>>({
+  notApplied: flag,
+  code: errorCode,
+  message: text,
+});
+const storedElsewhere = list(record<StoredElsewhere>({ run: varint, partition: varint }));
+
 /** Encodes the answer to an append. */
 export function encodeAppendAnswer(answer: AppendAnswer): Uint8Array {
-  const writer = new ByteWriter(answer.type === 'receipt' ? 32 + answer.status.length * 12 : 256);
-  const elsewhere = (answer.type === 'receipt' ? answer.elsewhere : undefined) ?? [];
-  const isLong =
-    answer.type === 'receipt' &&
-    (elsewhere.length > 0 || answer.errors.some((error) => error.currentSequence !== undefined));
-  writer.u8(isLong ? VERSION_WITH_EXPECTATIONS : VERSION);
   if (answer.type === 'refusal') {
-    writer.u8(REFUSAL);
-    writer.u8(answer.notApplied ? 1 : 0);
-    writer.string(answer.code);
-    writer.string(answer.message);
+    const writer = new ByteWriter(256).u8(VERSION).u8(REFUSAL);
+    refusalFields.write(writer, answer);
     return writer.view();
   }
-  writer.u8(RECEIPT);
+  const { elsewhere = [] } = answer;
+  const isLong = elsewhere.length > 0 || answer.errors.some((error) => error.currentSequence !== undefined);
+  const writer = new ByteWriter(32 + answer.status.length * 12);
+  writer.u8(isLong ? VERSION_WITH_EXPECTATIONS : VERSION).u8(RECEIPT);
   writer.varint(answer.timestamp);
   writer.varint(answer.status.length);
   for (let run = 0; run < answer.status.length; run++) {
@@ -131,9 +148,7 @@ export function encodeAppendAnswer(answer: AppendAnswer): Uint8Array {
     writer.string(error.message);
     if (isLong) writer.varint((error.currentSequence ?? -1) + 1);
   }
-  if (!isLong) return writer.view();
-  writer.varint(elsewhere.length);
-  for (const { run, partition } of elsewhere) writer.varint(run).varint(partition);
+  if (isLong) storedElsewhere.write(writer, elsewhere);
   return writer.view();
 }
 
@@ -142,10 +157,7 @@ export function decodeAppendAnswer(bytes: Uint8Array): AppendAnswer {
   const reader = new ByteReader(bytes);
   const isLong = readVersion(reader, VERSION_WITH_EXPECTATIONS) === VERSION_WITH_EXPECTATIONS;
   const type = reader.u8();
-  if (type === REFUSAL) {
-    const notApplied = reader.u8() === 1;
-    return { type: 'refusal', notApplied, code: readCode(reader), message: reader.string() };
-  }
+  if (type === REFUSAL) return { type: 'refusal', ...refusalFields.read(reader) };
   if (type !== RECEIPT) throw new DecodeError(`answer type ${type} is not known here`);
   const timestamp = reader.varint();
   const runs = reader.count();
@@ -162,23 +174,11 @@ export function decodeAppendAnswer(bytes: Uint8Array): AppendAnswer {
   const errors: RunError[] = [];
   const count = reader.count();
   for (let at = 0; at < count; at++) {
-    const error = { run: reader.varint(), code: readCode(reader), message: reader.string() };
+    const error = { run: reader.varint(), code: errorCode.read(reader), message: reader.string() };
     const current = isLong ? reader.varint() : 0;
     errors.push(current === 0 ? error : { ...error, currentSequence: current - 1 });
   }
   const receipt = { type: 'receipt', timestamp, status, firstOffset, firstSequence, errors } as const;
-  const elsewhere = Array.from({ length: isLong ? reader.count() : 0 }, () => ({
-    run: reader.varint(),
-    partition: reader.varint(),
-  }));
+  const elsewhere = isLong ? storedElsewhere.read(reader) : [];
   return elsewhere.length === 0 ? receipt : { ...receipt, elsewhere };
-}
-
-/**
- * Reads an error code. A newer node may send a code that this node does not know: it becomes
- * INTERNAL.
- */
-function readCode(reader: ByteReader): ErrorCode {
-  const code = reader.string();
-  return Object.hasOwn(ERRORS, code) ? (code as ErrorCode) : 'INTERNAL';
 }

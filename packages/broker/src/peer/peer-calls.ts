@@ -28,7 +28,7 @@ export const defaultPeerCallLimits: PeerCallLimits = {
   sweepMilliseconds: 20,
 };
 
-type Handler = (from: NodeId, body: Uint8Array, deadline: number) => Promise<readonly Uint8Array[]>;
+type Handler = Parameters<PeerCalls['handle']>[1];
 
 interface Outstanding {
   readonly to: NodeId;
@@ -88,12 +88,8 @@ export class FramedPeerCalls implements PeerCalls {
       const before = this.#outstandingBytes.get(to) ?? 0;
       if (before > 0 && before + bytes > this.#limits.outstandingBytesMax) {
         const limit = this.#limits.outstandingBytesMax;
-        reject(
-          new RefusalError(
-            'OVERLOADED',
-            `${before} bytes of requests to node ${to} are unanswered, the limit is ${limit}: try again later`,
-          ),
-        );
+        const message = `${before} bytes of requests to node ${to} are unanswered, the limit is ${limit}: try again later`;
+        reject(new RefusalError('OVERLOADED', message));
         return;
       }
       const id = this.#takeId();
@@ -166,29 +162,15 @@ export class FramedPeerCalls implements PeerCalls {
     const handler = this.#handlers.get(kind);
     const handled = this.#handled.get(from) ?? 0;
     if (handler === undefined) {
-      this.#refuse(
-        from,
-        id,
-        new RefusalError(
-          'NOT_READY',
-          `this node is starting, or does not know peer requests of kind ${kind}`,
-        ),
-      );
-      return;
+      const message = `this node is starting, or does not know peer requests of kind ${kind}`;
+      this.#refuse(from, id, new RefusalError('NOT_READY', message));
+    } else if (handled >= this.#limits.handledMax) {
+      const message = `${handled} requests of node ${from} are being handled, that is the limit`;
+      this.#refuse(from, id, new RefusalError('OVERLOADED', message));
+    } else {
+      this.#handled.set(from, handled + 1);
+      void this.#answer(handler, from, id, frame.subarray(CALL_HEAD_BYTES), deadline);
     }
-    if (handled >= this.#limits.handledMax) {
-      this.#refuse(
-        from,
-        id,
-        new RefusalError(
-          'OVERLOADED',
-          `${handled} requests of node ${from} are being handled, that is the limit`,
-        ),
-      );
-      return;
-    }
-    this.#handled.set(from, handled + 1);
-    void this.#answer(handler, from, id, frame.subarray(CALL_HEAD_BYTES), deadline);
   }
 
   async #answer(

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { lagReason } from '../../../src/api/admin/describe.ts';
-import type { MemberStatus } from '../../../src/partition-calls/status-codec.ts';
+import type { MemberStatus } from '../../../src/partition-calls/status.ts';
 
 it.each([
   ['replicate', true, 64, ''],
