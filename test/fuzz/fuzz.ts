@@ -4,7 +4,7 @@ import { REFUSED, type Target } from './target.ts';
 
 /** A run proves little unless the target accepts this share of inputs, and refuses as many. */
 const SHARE_MIN = 0.02;
-/** A suspect is a finding only if it is over a limit this many times in a row. */
+/** An input is a finding only if it is over a limit this many times in a row. */
 const MEASUREMENTS = 5;
 /** Reading the memory in use is slow, so one reading covers this many inputs. */
 const BATCH_INPUTS = 64;
@@ -46,7 +46,7 @@ async function countAccepted(target: Target, batch: readonly Buffer[]): Promise<
   const before = bufferBytes();
   let accepted = 0;
   for (const [index, bytes] of batch.entries()) {
-    if (index % 2 === 0) target.repair?.(bytes);
+    if (index % 2 === 0) target.fixChecksum?.(bytes);
     if (await accepts(target, bytes)) accepted++;
   }
   if (bufferBytes() - before > bufferBytesMax(0)) for (const bytes of batch) await measure(target, bytes);
@@ -76,7 +76,7 @@ async function decode(target: Target, bytes: Buffer): Promise<unknown> {
   }
 }
 
-/** Measures a suspect alone. It counts CPU time, so waiting for a busy machine costs nothing. */
+/** Measures one input alone. It counts CPU time, so waiting for a busy machine costs nothing. */
 async function measure(target: Target, bytes: Buffer): Promise<void> {
   let excess = '';
   for (let round = 0; round < MEASUREMENTS; round++) {

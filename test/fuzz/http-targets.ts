@@ -7,7 +7,7 @@ import { REFUSED, type Target, target } from './target.ts';
 
 const REQUESTS: readonly (readonly [MethodName, object])[] = [
   ['MoveGroups', { topic: 'orders of the year', toPartition: 4_294_967_295, groups: ['first group', 'ü'] }],
-  ['ResolveGroup', { why: 'the cause is mended', resolution: 3, replacement: { value: 'aGVsbG8=' } }],
+  ['ResolveGroup', { why: 'the cause is fixed', resolution: 3, replacement: { value: 'aGVsbG8=' } }],
   ['CreateIdentity', { name: 'billing application', limits: { streams: 9_007_199_254_740_991 } }],
   ['Fetch', { group: 'a long name, so that many changes hit it', untilEnd: true }],
 ];

@@ -63,7 +63,7 @@ export const LINK_TARGETS: readonly Target[] = [
   {
     name: 'signature',
     samples: [signed],
-    repair(bytes) {
+    fixChecksum(bytes) {
       if (bytes.length < SIGNATURE_BYTES) return;
       bytes.set(handshake.sign(secret, 'dialling', hellos, bytes.subarray(SIGNATURE_BYTES)));
       signedAgain.add(bytes);

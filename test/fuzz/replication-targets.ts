@@ -127,7 +127,7 @@ export const REPLICATION_TARGETS: readonly Target[] = [
         { shard, question: { type: 'time', timestamp: 1.7e12 } },
       ],
     ),
-    repair(bytes) {
+    fixChecksum(bytes) {
       if (bytes.length > 4) bytes.writeUInt32LE(crc32(bytes.subarray(4)));
     },
   },
@@ -139,7 +139,7 @@ export const REPLICATION_TARGETS: readonly Target[] = [
       (answer) => encodeAnswer(shard, answer),
       [{ type: 'below' }, { type: 'records', records: [record], previousTerm: 3, nextOffset: 6 }],
     ),
-    repair(bytes) {
+    fixChecksum(bytes) {
       if (bytes.length > 4) bytes.writeUInt32LE(crc32(bytes.subarray(4, 21), shard));
     },
   },

@@ -17,7 +17,7 @@ export interface Target<Value = unknown> {
   /** Throws if it was wrong to accept `bytes` as `value`. */
   check?(value: Value, bytes: Buffer): void;
   /** Corrects a checksum in every second input, so that mutations reach the code behind it. */
-  repair?(bytes: Buffer): void;
+  fixChecksum?(bytes: Buffer): void;
 }
 
 /** Infers the type that `decode` and `check` share. */

@@ -63,8 +63,8 @@ export class AuditLog {
     const counted = this.counts.get(`${action} ${code}`) ?? { action, code, count: 0 };
     this.counts.set(`${action} ${code}`, counted);
     counted.count++;
-    const hasRoom = this.#repeats.size < REFUSALS_MAX || this.#repeats.has(keyOf(given));
-    const occurrence = hasRoom
+    const hasSpace = this.#repeats.size < REFUSALS_MAX || this.#repeats.has(keyOf(given));
+    const occurrence = hasSpace
       ? given
       : { who: '', address: '', action: '', code, detail: 'too many to list' };
     const known = this.#repeats.get(keyOf(occurrence));

@@ -67,7 +67,7 @@ export async function createBackup(
       `the cluster changed too fast in ${CUTS_MAX} attempts, last in ${missed[0]}; raise the retention, stop deleting topics, or use a faster link or disk`,
     );
   } catch (error) {
-    // On a full disk, the files of this run would leave no room for the next one.
+    // On a full disk, the files of this run would leave no space for the next one.
     await directory.discard();
     throw error;
   } finally {

@@ -16,7 +16,7 @@ import { PAUSE_MILLISECONDS_MAX, type WritePause } from './write-pause.ts';
 /** Time for a node to answer while writes flow. */
 const ANSWER_MILLISECONDS = 2_000;
 
-/** `pause` also pauses the node's writes. `confirm` resumes them, and asks each shard's quorum. */
+/** `pause` also pauses the node's writes. `confirm` unpauses them, and asks each shard's quorum. */
 export type CutStep = 'look' | 'pause' | 'confirm';
 
 /** What a cut needs. */

@@ -10,7 +10,7 @@ export class WritePause {
   /** Resolves when the pause ends; null: there is none. */
   current: Promise<void> | null = null;
   readonly #clock: Clock;
-  #resume: () => void = () => {};
+  #unpause: () => void = () => {};
   #restsUntil = 0;
 
   constructor(clock: Clock) {
@@ -24,7 +24,7 @@ export class WritePause {
     if (this.current !== null || began < this.#restsUntil) return;
     const cancel = clock.after(PAUSE_MILLISECONDS_MAX, () => this.end());
     this.current = new Promise((resolve) => {
-      this.#resume = () => {
+      this.#unpause = () => {
         cancel();
         this.#restsUntil = clock.now() + REST_FACTOR * Math.min(clock.now() - began, PAUSE_MILLISECONDS_MAX);
         resolve();
@@ -33,7 +33,7 @@ export class WritePause {
   }
 
   end(): void {
-    if (this.current !== null) this.#resume();
+    if (this.current !== null) this.#unpause();
     this.current = null;
   }
 }

@@ -17,7 +17,7 @@ export interface ConnectionLimits {
 }
 
 /**
- * The connections of one port. A new connection is accepted as long as there is room, or an idle
+ * The connections of one port. A new connection is accepted as long as there is space, or an idle
  * connection to close.
  *
  * The owner calls {@link began} and {@link ended} around each call on a connection.
@@ -36,11 +36,11 @@ export class ConnectionTable {
   /**
    * Most connections that the port accepts now: fewer than its limit while descriptors are short.
    */
-  #room: number;
+  #capacity: number;
 
   constructor(limits: ConnectionLimits) {
     this.#limits = limits;
-    this.#room = limits.connectionsMax;
+    this.#capacity = limits.connectionsMax;
   }
 
   /**
@@ -53,9 +53,9 @@ export class ConnectionTable {
     // The system assigns the lowest free descriptor. So a high one means that all lower ones are in
     // use.
     const high = descriptorOf(tcpSocketOf(socket)) > this.#limits.descriptorMax;
-    if (high) this.#room = Math.min(this.#room, Math.max(size, CONNECTIONS_MIN));
-    else if (this.#high.size === 0) this.#room = this.#limits.connectionsMax;
-    if (size >= this.#room) {
+    if (high) this.#capacity = Math.min(this.#capacity, Math.max(size, CONNECTIONS_MIN));
+    else if (this.#high.size === 0) this.#capacity = this.#limits.connectionsMax;
+    if (size >= this.#capacity) {
       const [longest] = this.#idle;
       if (longest === undefined) {
         socket.destroy();
@@ -89,7 +89,7 @@ export class ConnectionTable {
     this.#calls.delete(socket);
     this.#idle.delete(socket);
     this.#high.delete(socket);
-    if (this.#calls.size < this.#room / 2) this.#room = this.#limits.connectionsMax;
+    if (this.#calls.size < this.#capacity / 2) this.#capacity = this.#limits.connectionsMax;
   }
 }
 

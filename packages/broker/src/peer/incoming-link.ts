@@ -27,7 +27,7 @@ export type Caller = Hello & LinkRequest;
 /** What the owner of an incoming link is asked and told. */
 export interface IncomingLinkEvents {
   /** What to answer to a caller. */
-  readonly judge: (caller: Caller) => Promise<LinkAnswer>;
+  readonly decide: (caller: Caller) => Promise<LinkAnswer>;
   /** The caller was accepted for frames. */
   readonly opened: (caller: Caller) => void;
   readonly frame: (from: Caller & { readonly purpose: Channel }, frame: Uint8Array) => void;
@@ -41,7 +41,7 @@ export interface IncomingLinkEvents {
 
 /** How far a connection has come. */
 type Phase =
-  | { readonly type: 'hello' | 'judging' | 'closing' }
+  | { readonly type: 'hello' | 'deciding' | 'closing' }
   | { readonly type: 'request'; readonly hello: Hello; readonly hellos: Hellos }
   | { readonly type: 'open'; readonly caller: Caller & { readonly purpose: Channel } };
 
@@ -119,7 +119,7 @@ export class IncomingLink {
       case 'request':
         this.#check(frame, phase.hello, phase.hellos);
         return;
-      case 'judging':
+      case 'deciding':
         this.close('a frame before the request was answered');
         return;
       case 'open':
@@ -150,13 +150,13 @@ export class IncomingLink {
       this.#end(NOT_PROVED, reason);
       return;
     }
-    this.#phase = { type: 'judging' };
+    this.#phase = { type: 'deciding' };
     void this.#answer({ ...hello, ...request }, hellos);
   }
 
   async #answer(caller: Caller, hellos: Hellos): Promise<void> {
-    const answer = await this.#events.judge(caller);
-    if (this.#phase.type !== 'judging' || this.#socket.destroyed) return;
+    const answer = await this.#events.decide(caller);
+    if (this.#phase.type !== 'deciding' || this.#socket.destroyed) return;
     const signed = sign(this.#identity.secret.key, 'accepting', hellos, encodeLinkAnswer(answer));
     if (answer.type === 'refused' || !isChannel(caller)) {
       this.#end(signed, null);

@@ -274,7 +274,7 @@ export class PeerLinks implements PeerTransport {
     if (!this.#table.take(socket)) return;
     const { limits } = this.#options;
     const link: IncomingLink = new IncomingLink(socket, limits, this.#options, {
-      judge: async (caller) => {
+      decide: async (caller) => {
         if (certificate !== null && !namesNode(certificate, caller.node)) {
           const reason = `the certificate is not that of node ${caller.node}`;
           this.#audit(remoteAddress, reason);
@@ -283,7 +283,7 @@ export class PeerLinks implements PeerTransport {
         this.#gate?.authenticated(socket);
         // From now on this connection is not closed for a new one.
         this.#table.began(socket);
-        return this.#judge(caller);
+        return this.#answerTo(caller);
       },
       opened: (caller) => this.#opened(link, caller),
       frame: (caller, frame) => {
@@ -298,7 +298,7 @@ export class PeerLinks implements PeerTransport {
     this.#unopened.add(link);
   }
 
-  async #judge(caller: Caller): Promise<LinkAnswer> {
+  async #answerTo(caller: Caller): Promise<LinkAnswer> {
     const reason = await this.#reasonToRefuse(caller);
     if (reason !== null) {
       const { node } = caller;

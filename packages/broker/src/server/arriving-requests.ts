@@ -122,11 +122,11 @@ export class ArrivingRequests {
     this.#arriving.add(request);
     this.#bytes += bytes - request.bytes;
     request.bytes = bytes;
-    if (this.#bytes > this.#bytesMax) this.#makeRoom();
+    if (this.#bytes > this.#bytesMax) this.#makeSpace();
   }
 
   /** Resets the oldest requests that hold memory. */
-  #makeRoom(): void {
+  #makeSpace(): void {
     for (const request of this.#arriving) {
       const { stream, bytes } = request;
       if (bytes === 0) continue;

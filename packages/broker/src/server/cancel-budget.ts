@@ -8,7 +8,7 @@ import type { Clock } from '@seriatim/multiraft';
  */
 export const RESET_OPTIONS = { streamResetBurst: 10_000, streamResetRate: 1_000 } as const;
 const [MAJOR = 0, MINOR = 0] = process.versions.node.split('.').map(Number);
-/** Our limit comes first. It leaves room for resets of finished calls, which we don't see. */
+/** Our limit comes first. It leaves a margin for resets of finished calls, which we don't see. */
 export const CANCELS_MAX = 900;
 export const CANCELS_PER_SECOND: number = MAJOR > 22 || (MAJOR === 22 && MINOR >= 10) ? 100 : 33;
 /** A retired connection is closed when it has no calls, but not before this time, milliseconds. */

@@ -42,7 +42,7 @@ function serve(
       stream.write(bytes, outlet.add(bytes.length));
       if (!outlet.full) return true;
       stream.pause();
-      void outlet.room().then(() => {
+      void outlet.writable().then(() => {
         stream.resume();
         session.drained();
       });

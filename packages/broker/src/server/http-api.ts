@@ -12,7 +12,7 @@ import { slowLinkMilliseconds } from './unsent-bytes.ts';
 const BODY_BYTES_MAX: number = 2 * 1024 * 1024;
 /** Most bytes of all requests being read or handled. Above it, callers get OVERLOADED. */
 const BYTES_IN_FLIGHT_MAX: number = 32 * 1024 * 1024;
-/** Such a request always has room. So nobody can keep operators out with large ones. */
+/** Such a request always has space. So nobody can keep operators out with large ones. */
 const SMALL_BYTES_MAX: number = 8 * 1024;
 const RESPONSE_BYTES_MAX: number = 64 * 1024;
 /** What a call may take, and how long a stream waits for its reader beyond a slow link's time. */

@@ -52,15 +52,15 @@ export class Pings {
     wire: ConsumeWire,
     open: (wire: ConsumeWire) => Consumer,
   ): Consumer {
-    let hasRoom = true;
-    // A wire that is full by itself calls `drained` when it has room.
+    let hasSpace = true;
+    // A wire that is full by itself calls `drained` when it has space.
     const heard = (): void => {
-      if (hasRoom) consumer.drained();
+      if (hasSpace) consumer.drained();
     };
     const consumer = open({
       write: (bytes) => {
-        hasRoom = wire.write(bytes);
-        if (this.#clock.now() - this.#planPing() < SILENT_MILLISECONDS) return hasRoom;
+        hasSpace = wire.write(bytes);
+        if (this.#clock.now() - this.#planPing() < SILENT_MILLISECONDS) return hasSpace;
         this.#waiting.add(heard);
         return false;
       },

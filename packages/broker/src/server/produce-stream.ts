@@ -98,7 +98,7 @@ class ProduceStream {
     this.#options.stream.write(reply, this.#outlet.add(reply.length));
     if (!this.#outlet.full) return;
     this.#full = true;
-    void this.#outlet.room().then(() => {
+    void this.#outlet.writable().then(() => {
       this.#full = false;
       this.#flow();
     });

@@ -22,11 +22,11 @@ export async function serveResponseStream<Request, Response>(
   call.on('error', cancel);
   signal.addEventListener('abort', () => outlet.close());
   try {
-    await outlet.room();
+    await outlet.writable();
     for await (const response of open(signal, () => outlet.responseBytesMax)) {
       if (signal.aborted) break;
       call.write(response, outlet.add(Buffer.isBuffer(response) ? response.length : PAGE_BYTES));
-      await outlet.room();
+      await outlet.writable();
     }
     await outlet.empty();
   } finally {

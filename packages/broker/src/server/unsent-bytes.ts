@@ -166,7 +166,7 @@ export class Outlet {
   }
 
   /** Resolves when the stream is not {@link full}, or closed. */
-  room(): Promise<void> {
+  writable(): Promise<void> {
     return this.#until(() => !this.full);
   }
 
@@ -185,7 +185,7 @@ export class Outlet {
     this.look();
   }
 
-  /** Ends the wait of {@link room} or {@link empty} if there is no more reason for it. */
+  /** Ends the wait of {@link writable} or {@link empty} if there is no more reason for it. */
   look(): void {
     const waiting = this.#waiting;
     if (waiting === null || !(this.#closed || waiting.below())) return;

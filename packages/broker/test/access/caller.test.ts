@@ -24,7 +24,7 @@ test.each([
   ['connections', 'connections'],
   ['streams', 'streams'],
   ['requestsInFlight', 'requests_in_flight'],
-] as const)('the limit of %s has room again after a release', (what, name) => {
+] as const)('the limit of %s has space again after a release', (what, name) => {
   const caller = callerWith({ [what]: 1 });
   const release = caller.hold('Fetch', what);
   expect(() => caller.hold('Fetch', what)).toThrow(reached(name, 100));

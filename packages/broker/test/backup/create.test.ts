@@ -32,7 +32,7 @@ async function backupAt50(featureLevel: 7 | 8) {
   return { path, metaFile: join(path, 'shards', manifest.meta.name) };
 }
 
-it('knows another history although the meta image is damaged, and repairs the same one', async () => {
+it('knows another history although the meta image is damaged, and copies the same one again', async () => {
   const { path, metaFile } = await backupAt50(8);
   truncateSync(metaFile, 20);
   await expect(createBackup(clusterAt(60, 5_000), path)).rejects.toThrow('was recovered or restored');

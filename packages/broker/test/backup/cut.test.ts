@@ -28,7 +28,7 @@ it('asks until two rounds agree', async () => {
   expect(await cut).toEqual([{ shard: 1, index: 5, term: 1 }]);
 });
 
-it('gives up and resumes the writes if a shard never stands still', async () => {
+it('gives up and unpauses the writes if a shard never stands still', async () => {
   const { cut, steps } = cutOf((_step, index) => ({ index, term: 1 }));
   await expect(cut).rejects.toThrow('did not stand still');
   expect(steps.at(-1)).toBe('confirm');

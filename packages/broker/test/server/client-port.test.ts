@@ -204,7 +204,7 @@ test('survives a client that cancels calls while it leaves responses unread', as
   cluster.partitions[0]?.records.splice(0);
 });
 
-test('a silent connection stays while the port has room', async () => {
+test('a silent connection stays while the port has space', async () => {
   const silent = connectTcp({ host: '127.0.0.1', port });
   await new Promise((resolve) => silent.once('connect', resolve));
   const client = await session();

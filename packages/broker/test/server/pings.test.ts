@@ -16,8 +16,8 @@ function connection() {
   };
   const pings = new Pings(session, clock);
   pings.keepAlive(defaultGrpcLimits.keepaliveMilliseconds);
-  const seen = { hasRoom: true, drained: 0 };
-  const { write } = pings.open({ write: () => seen.hasRoom, end: () => {} }, (wire) => ({
+  const seen = { hasSpace: true, drained: 0 };
+  const { write } = pings.open({ write: () => seen.hasSpace, end: () => {} }, (wire) => ({
     write: () => wire.write(Buffer.alloc(0)),
     drained: () => void seen.drained++,
   }));
@@ -37,7 +37,7 @@ test('a consumer gets no more while its connection is silent, and goes on when i
 
 test('an answer does not open a wire that is full', () => {
   const { clock, seen, write, answer } = connection();
-  seen.hasRoom = false;
+  seen.hasSpace = false;
   expect(write()).toBe(false);
   clock.advance(5_000);
   write();

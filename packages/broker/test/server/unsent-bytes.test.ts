@@ -44,10 +44,10 @@ test('a stream whose client does not read is given no more, by bytes and not by 
   for (let small = 0; small < 100; small++) outlet.add(10);
   expect(outlet.full).toBe(false);
   const sent = outlet.add(600 * KIBIBYTE);
-  const room = outlet.room();
-  expect(await isDone(room)).toBe(false);
+  const writable = outlet.writable();
+  expect(await isDone(writable)).toBe(false);
   sent();
-  expect(await isDone(room)).toBe(true);
+  expect(await isDone(writable)).toBe(true);
   expect(unsent.bytes).toBe(1_000);
 });
 
@@ -76,11 +76,11 @@ test('streams that take nothing are ended when others need the memory, and only 
   first();
   slow.add(100 * KIBIBYTE);
   good.add(20 * KIBIBYTE);
-  const room = good.room();
-  expect(await isDone(room)).toBe(false);
+  const writable = good.writable();
+  expect(await isDone(writable)).toBe(false);
   clock.advance(2_000);
   expect(ended).toEqual(['idle OVERLOADED']);
-  expect(await isDone(room)).toBe(true);
+  expect(await isDone(writable)).toBe(true);
 });
 
 test('a stream that takes nothing stays when the memory was needed for a moment only', async () => {
@@ -91,9 +91,9 @@ test('a stream that takes nothing stays when the memory was needed for a moment 
   idle.add(500 * KIBIBYTE);
   clock.advance(60_000);
   const sent = open(unsent, ended, 'good').add(600 * KIBIBYTE);
-  const room = open(unsent, ended, 'late').room();
+  const writable = open(unsent, ended, 'late').writable();
   sent();
-  expect(await isDone(room)).toBe(true);
+  expect(await isDone(writable)).toBe(true);
   clock.advance(2_000);
   expect(ended).toEqual([]);
 });
@@ -105,7 +105,7 @@ test('a stream that has little unsent goes on while others hold all the memory',
   const good = open(unsent);
   good.add(1_000);
   expect([good, ...unread].map(({ full }) => full)).toEqual([false, true, true, true, true]);
-  expect(await isDone(good.room())).toBe(true);
+  expect(await isDone(good.writable())).toBe(true);
 });
 
 test('twice the memory stops all streams, and then a second is enough to end those that stand still', async () => {
@@ -113,11 +113,11 @@ test('twice the memory stops all streams, and then a second is enough to end tho
   const unsent = new UnsentBytes(clock, 1024 * KIBIBYTE);
   const ended: string[] = [];
   for (const name of ['a', 'b']) open(unsent, ended, name).add(1024 * KIBIBYTE);
-  const room = open(unsent, ended, 'good').room();
-  expect(await isDone(room)).toBe(false);
+  const writable = open(unsent, ended, 'good').writable();
+  expect(await isDone(writable)).toBe(false);
   clock.advance(1_000);
   expect(ended).toContain('a OVERLOADED');
-  expect(await isDone(room)).toBe(true);
+  expect(await isDone(writable)).toBe(true);
 });
 
 test('a client that takes a tiny response now and then does not keep the memory', () => {
