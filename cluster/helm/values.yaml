@@ -1,4 +1,4 @@
-# docs/kubernetes.md explains how to install, scale and upgrade.
+# docs/operating/kubernetes.md explains how to install, scale and upgrade.
 
 # Build it with `npm run image`, and push it to your registry.
 image: seriatim:dev

@@ -1,7 +1,7 @@
-# Alert rules for Prometheus. docs/operations.md, "Monitoring", says how to use them.
+# Alert rules for Prometheus. docs/operating/monitoring.md says how to use them.
 #
 # Each job whose name begins with "seriatim" is one cluster. `runbook_url` is a path in this
-# repository. `npm test` runs firing.test.yml and healthy.test.yml.
+# repository. firing.test.yml and healthy.test.yml test the rules.
 
 groups:
   - name: seriatim-sums
@@ -23,14 +23,14 @@ groups:
   - name: seriatim-alerts
     rules:
       # A node that can't be asked, or runs without taking part, has no `seriatim_free_bytes`.
-      # A restart takes seconds, so 3 minutes leave room for an upgrade.
+      # A restart takes seconds, so 3 minutes leave time for an upgrade.
       - alert: SeriatimNodeDown
         expr: up{job=~"seriatim.*"} unless on (job, instance) seriatim_free_bytes
         for: 3m
         labels: { severity: warning }
         annotations:
           summary: Node {{ $labels.instance }} does not serve.
-          runbook_url: docs/operations.md#1-a-node-is-dead
+          runbook_url: docs/operating/runbooks/nodes.md#1-a-node-is-dead
 
       # When all nodes are dead, none is left to say that a partition has no leader.
       - alert: SeriatimNoQuorum
@@ -39,7 +39,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: Cluster {{ $labels.job }} has no quorum. No message is stored.
-          runbook_url: docs/operations.md#5-no-quorum
+          runbook_url: docs/operating/runbooks/nodes.md#5-no-quorum
 
       # An election takes a second, and up to 15 seconds on very slow disks.
       - alert: SeriatimPartitionWithoutLeader
@@ -48,10 +48,10 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Partitions of {{ or $labels.topic `meta` }} without a leader: {{ $value }}."
-          runbook_url: docs/operations.md#5-no-quorum
+          runbook_url: docs/operating/runbooks/nodes.md#5-no-quorum
 
       # A healthy follower lacks only what was written just now, however much that is. So this
-      # compares with the log of 5 minutes ago. 10 more minutes leave room for an upgrade.
+      # compares with the log of 5 minutes ago. 10 more minutes leave time for an upgrade.
       - alert: SeriatimReplicaBehind
         expr: |
           count by (job, topic) (
@@ -65,7 +65,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Replicas of {{ or $labels.topic `meta` }} that are behind: {{ $value }}."
-          runbook_url: docs/operations.md#10-a-replica-is-behind
+          runbook_url: docs/operating/runbooks/nodes.md#10-a-replica-is-behind
 
       # Producers retry while a leader changes. Only failures that go on for 5 minutes count.
       - alert: SeriatimRoutingFailures
@@ -74,7 +74,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: Messages to new groups are refused with {{ $labels.code }}.
-          runbook_url: docs/operations.md#11-messages-get-no-route
+          runbook_url: docs/operating/runbooks/topics.md#11-messages-get-no-route
 
       # At 100% messages to new groups are refused. 80% leaves time to raise the limit.
       - alert: SeriatimGroupsNearLimit
@@ -87,7 +87,7 @@ groups:
           summary: >-
             Topic {{ $labels.topic }} has {{ $value | humanizePercentage }} of the groups that it may
             have.
-          runbook_url: docs/operations.md#8-a-topic-has-too-many-groups
+          runbook_url: docs/operating/runbooks/topics.md#8-a-topic-has-too-many-groups
 
       # A partition takes 1 MiB/s with ease, so below that an uneven load does no harm. 30 minutes
       # leave out bursts of single groups.
@@ -102,7 +102,7 @@ groups:
           summary: >-
             One partition of topic {{ $labels.topic }} takes {{ $value | humanize }}B/s, over 1.5 times
             the average.
-          runbook_url: docs/operations.md#12-a-partition-has-too-much-load
+          runbook_url: docs/operating/runbooks/topics.md#12-a-partition-has-too-much-load
 
       # More messages wait than came in 10 minutes, so the oldest waits longer than that.
       - alert: SeriatimSubscriptionBehind
@@ -124,7 +124,7 @@ groups:
           summary: >-
             Subscription {{ $labels.subscription }} of topic {{ $labels.topic }} is behind. Messages that
             wait: {{ $value | humanize }}.
-          runbook_url: docs/operations.md#6-a-consumer-is-stuck
+          runbook_url: docs/operating/runbooks/topics.md#6-a-consumer-is-stuck
 
       # A parked group waits until somebody decides, so there is no reason to wait.
       - alert: SeriatimGroupsParked
@@ -135,7 +135,7 @@ groups:
           summary: >-
             Parked groups in subscription {{ $labels.subscription }} of topic {{ $labels.topic }}:
             {{ $value }}.
-          runbook_url: docs/operations.md#7-a-group-is-parked
+          runbook_url: docs/operating/runbooks/topics.md#7-a-group-is-parked
 
       # Retention by age waits for parked and paused groups, so the topic grows. A full disk ends that.
       - alert: SeriatimRetentionWaits
@@ -146,7 +146,7 @@ groups:
           summary: >-
             Subscription {{ $labels.subscription }} keeps messages of topic {{ $labels.topic }} beyond the
             retention: {{ $value | humanize }}.
-          runbook_url: docs/operations.md#7-a-group-is-parked
+          runbook_url: docs/operating/runbooks/topics.md#7-a-group-is-parked
 
       # The size limit waits for nobody. At 1 it removes the messages of parked and paused groups.
       - alert: SeriatimWaitingNearSizeLimit
@@ -157,7 +157,7 @@ groups:
           summary: >-
             Waiting messages of subscription {{ $labels.subscription }} are at
             {{ $value | humanizePercentage }} of the size limit of topic {{ $labels.topic }}.
-          runbook_url: docs/operations.md#7-a-group-is-parked
+          runbook_url: docs/operating/runbooks/topics.md#7-a-group-is-parked
 
       # Good disks need 1 to 20 ms. The average ignores single slow syncs.
       - alert: SeriatimSlowSync
@@ -168,7 +168,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The disk of node {{ $labels.instance }} needs {{ $value | humanizeDuration }} for a sync.
-          runbook_url: docs/operations.md#13-a-disk-is-slow
+          runbook_url: docs/operating/runbooks/disks.md#13-a-disk-is-slow
 
       # An hour leaves out bursts, and files that retention removes soon.
       - alert: SeriatimDiskFilling
@@ -177,7 +177,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The disk of node {{ $labels.instance }} will be full in less than 6 hours.
-          runbook_url: docs/operations.md#2-a-disk-is-full
+          runbook_url: docs/operating/runbooks/disks.md#2-a-disk-is-full
 
       # 512 MiB is the default of `freeSpace.produceBytesMin`. Change both together.
       - alert: SeriatimDiskFull
@@ -186,7 +186,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: The disk of node {{ $labels.instance }} is full. The node takes no more messages.
-          runbook_url: docs/operations.md#2-a-disk-is-full
+          runbook_url: docs/operating/runbooks/disks.md#2-a-disk-is-full
 
       # An upgrade starts each node once, and a second try is no loop yet.
       - alert: SeriatimRestartLoop
@@ -194,7 +194,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: Node {{ $labels.instance }} restarted {{ $value }} times in 15 minutes.
-          runbook_url: docs/operations.md#14-a-node-restarts-again-and-again
+          runbook_url: docs/operating/runbooks/nodes.md#14-a-node-restarts-again-and-again
 
       # Only nodes with TLS have this metric.
       - alert: SeriatimCertificateExpiring
@@ -202,7 +202,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The certificate of node {{ $labels.instance }} has less than 14 days left.
-          runbook_url: docs/operations.md#15-a-certificate-expires-soon
+          runbook_url: docs/operating/runbooks/nodes.md#15-a-certificate-expires-soon
 
       - alert: SeriatimClockWrong
         expr: >-
@@ -213,4 +213,4 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Node {{ $labels.instance }} sees a wrong clock. Messages may stay longer than their retention.
-          runbook_url: docs/operations.md#18-a-clock-is-wrong
+          runbook_url: docs/operating/runbooks/nodes.md#18-a-clock-is-wrong

@@ -28,11 +28,11 @@ tests:
           - exp_labels: { severity: warning, job: seriatim, instance: "2" }
             exp_annotations:
               summary: Node 2 does not serve.
-              runbook_url: docs/operations.md#1-a-node-is-dead
+              runbook_url: docs/operating/runbooks/nodes.md#1-a-node-is-dead
           - exp_labels: { severity: warning, job: seriatim, instance: "3" }
             exp_annotations:
               summary: Node 3 does not serve.
-              runbook_url: docs/operations.md#1-a-node-is-dead
+              runbook_url: docs/operating/runbooks/nodes.md#1-a-node-is-dead
 
   - name: a cluster that loses all of its nodes
     interval: 1m
@@ -51,7 +51,7 @@ tests:
           - exp_labels: { severity: critical, job: seriatim }
             exp_annotations:
               summary: Cluster seriatim has no quorum. No message is stored.
-              runbook_url: docs/operations.md#5-no-quorum
+              runbook_url: docs/operating/runbooks/nodes.md#5-no-quorum
 
   - name: partitions without a leader, one of which a node believes to be led for a while
     interval: 1m
@@ -72,11 +72,11 @@ tests:
           - exp_labels: { severity: critical, job: seriatim, topic: orders }
             exp_annotations:
               summary: "Partitions of orders without a leader: 1."
-              runbook_url: docs/operations.md#5-no-quorum
+              runbook_url: docs/operating/runbooks/nodes.md#5-no-quorum
           - exp_labels: { severity: critical, job: seriatim }
             exp_annotations:
               summary: "Partitions of meta without a leader: 1."
-              runbook_url: docs/operations.md#5-no-quorum
+              runbook_url: docs/operating/runbooks/nodes.md#5-no-quorum
 
   - name: a replica that lacks the one entry that was written half an hour ago
     interval: 1m
@@ -95,7 +95,7 @@ tests:
           - exp_labels: { severity: warning, job: seriatim, topic: orders }
             exp_annotations:
               summary: "Replicas of orders that are behind: 1."
-              runbook_url: docs/operations.md#10-a-replica-is-behind
+              runbook_url: docs/operating/runbooks/nodes.md#10-a-replica-is-behind
 
   - name: new groups that get no route
     interval: 1m
@@ -109,7 +109,7 @@ tests:
           - exp_labels: { severity: critical, job: seriatim, code: TOO_MANY_GROUPS }
             exp_annotations:
               summary: Messages to new groups are refused with TOO_MANY_GROUPS.
-              runbook_url: docs/operations.md#11-messages-get-no-route
+              runbook_url: docs/operating/runbooks/topics.md#11-messages-get-no-route
 
   - name: a topic with 85 of 100 message groups, as two nodes know
     interval: 1m
@@ -131,7 +131,7 @@ tests:
           - exp_labels: { severity: warning, job: seriatim, topic: orders }
             exp_annotations:
               summary: Topic orders has 85% of the groups that it may have.
-              runbook_url: docs/operations.md#8-a-topic-has-too-many-groups
+              runbook_url: docs/operating/runbooks/topics.md#8-a-topic-has-too-many-groups
 
   - name: a partition that takes most of the load, also when its leader changes
     interval: 1m
@@ -149,7 +149,7 @@ tests:
           - exp_labels: { severity: warning, job: seriatim, topic: orders }
             exp_annotations:
               summary: One partition of topic orders takes 10MB/s, over 1.5 times the average.
-              runbook_url: docs/operations.md#12-a-partition-has-too-much-load
+              runbook_url: docs/operating/runbooks/topics.md#12-a-partition-has-too-much-load
 
   - name: subscriptions that fall behind, and one that only has a parked group
     interval: 1m
@@ -180,11 +180,11 @@ tests:
           - exp_labels: { severity: warning, job: seriatim, topic: orders, subscription: billing }
             exp_annotations:
               summary: "Subscription billing of topic orders is behind. Messages that wait: 6k."
-              runbook_url: docs/operations.md#6-a-consumer-is-stuck
+              runbook_url: docs/operating/runbooks/topics.md#6-a-consumer-is-stuck
           - exp_labels: { severity: warning, job: seriatim, topic: quiet, subscription: billing }
             exp_annotations:
               summary: "Subscription billing of topic quiet is behind. Messages that wait: 1."
-              runbook_url: docs/operations.md#6-a-consumer-is-stuck
+              runbook_url: docs/operating/runbooks/topics.md#6-a-consumer-is-stuck
 
   - name: groups that are parked in partitions of two nodes
     interval: 1m
@@ -200,7 +200,7 @@ tests:
           - exp_labels: { severity: warning, job: seriatim, topic: orders, subscription: billing }
             exp_annotations:
               summary: "Parked groups in subscription billing of topic orders: 3."
-              runbook_url: docs/operations.md#7-a-group-is-parked
+              runbook_url: docs/operating/runbooks/topics.md#7-a-group-is-parked
 
   - name: a parked group that outlasts the retention, and comes near the size limit
     interval: 1m
@@ -216,7 +216,7 @@ tests:
           - exp_labels: { severity: warning, job: seriatim, topic: orders, subscription: billing }
             exp_annotations:
               summary: "Subscription billing keeps messages of topic orders beyond the retention: 40."
-              runbook_url: docs/operations.md#7-a-group-is-parked
+              runbook_url: docs/operating/runbooks/topics.md#7-a-group-is-parked
       - alertname: SeriatimWaitingNearSizeLimit
         eval_time: 8m
       - alertname: SeriatimWaitingNearSizeLimit
@@ -225,7 +225,7 @@ tests:
           - exp_labels: { severity: critical, job: seriatim, topic: orders, subscription: billing }
             exp_annotations:
               summary: Waiting messages of subscription billing are at 75% of the size limit of topic orders.
-              runbook_url: docs/operations.md#7-a-group-is-parked
+              runbook_url: docs/operating/runbooks/topics.md#7-a-group-is-parked
 
   - name: a disk that needs 250 ms for a sync
     interval: 1m
@@ -241,7 +241,7 @@ tests:
           - exp_labels: { severity: warning, job: seriatim, instance: "1" }
             exp_annotations:
               summary: The disk of node 1 needs 250ms for a sync.
-              runbook_url: docs/operations.md#13-a-disk-is-slow
+              runbook_url: docs/operating/runbooks/disks.md#13-a-disk-is-slow
 
   - name: a disk that fills, and is full in the end
     interval: 1m
@@ -256,14 +256,14 @@ tests:
           - exp_labels: { severity: warning, job: seriatim, instance: "1" }
             exp_annotations:
               summary: The disk of node 1 will be full in less than 6 hours.
-              runbook_url: docs/operations.md#2-a-disk-is-full
+              runbook_url: docs/operating/runbooks/disks.md#2-a-disk-is-full
       - alertname: SeriatimDiskFull
         eval_time: 303m
         exp_alerts:
           - exp_labels: { severity: critical, job: seriatim, instance: "1" }
             exp_annotations:
               summary: The disk of node 1 is full. The node takes no more messages.
-              runbook_url: docs/operations.md#2-a-disk-is-full
+              runbook_url: docs/operating/runbooks/disks.md#2-a-disk-is-full
 
   - name: a node that restarts every 3 minutes
     interval: 1m
@@ -278,7 +278,7 @@ tests:
           - exp_labels: { severity: critical, job: seriatim, instance: "1" }
             exp_annotations:
               summary: Node 1 restarted 3 times in 15 minutes.
-              runbook_url: docs/operations.md#14-a-node-restarts-again-and-again
+              runbook_url: docs/operating/runbooks/nodes.md#14-a-node-restarts-again-and-again
 
   - name: a certificate that has 14 days left after 10 minutes, and is renewed after 20
     interval: 1m
@@ -293,7 +293,7 @@ tests:
           - exp_labels: { severity: warning, job: seriatim, instance: "1" }
             exp_annotations:
               summary: The certificate of node 1 has less than 14 days left.
-              runbook_url: docs/operations.md#15-a-certificate-expires-soon
+              runbook_url: docs/operating/runbooks/nodes.md#15-a-certificate-expires-soon
       - { alertname: SeriatimCertificateExpiring, eval_time: 21m, exp_alerts: [] }
 
   - name: a clock that is behind, one without a majority, and one that jumped
@@ -313,12 +313,12 @@ tests:
           - exp_labels: { severity: warning, job: seriatim, instance: "1" }
             exp_annotations:
               summary: Node 1 sees a wrong clock. Messages may stay longer than their retention.
-              runbook_url: docs/operations.md#18-a-clock-is-wrong
+              runbook_url: docs/operating/runbooks/nodes.md#18-a-clock-is-wrong
           - exp_labels: { severity: warning, job: seriatim, instance: "2" }
             exp_annotations:
               summary: Node 2 sees a wrong clock. Messages may stay longer than their retention.
-              runbook_url: docs/operations.md#18-a-clock-is-wrong
+              runbook_url: docs/operating/runbooks/nodes.md#18-a-clock-is-wrong
           - exp_labels: { severity: warning, job: seriatim, instance: "3" }
             exp_annotations:
               summary: Node 3 sees a wrong clock. Messages may stay longer than their retention.
-              runbook_url: docs/operations.md#18-a-clock-is-wrong
+              runbook_url: docs/operating/runbooks/nodes.md#18-a-clock-is-wrong

@@ -11,7 +11,7 @@ export const BROKER_SERVICE_NAME = 'seriatim.v1.Broker';
  * The broker's public API. Any node answers any call. If another node leads the partition, the
  * request is forwarded once.
  *
- * Errors. The table in docs/protocol.md gives the gRPC status of each code. A refused call also has
+ * Errors. docs/reference/errors.md gives the gRPC status of each code. A refused call also has
  * these trailers:
  * - `seriatim-code`: the stable name of the error, which clients switch on;
  * - `seriatim-outcome`: `not-applied` (certainly nothing changed) or `unknown` (something may have
@@ -426,11 +426,11 @@ export const NODES_SERVICE_NAME = 'seriatim.v1.Nodes';
  * safe now; the message says why. UNAVAILABLE: NO_META_LEADER, NOT_COMMITTED, NOT_READY.
  */
 export interface NodesService extends ServiceDefinition {
-  /** The nodes, and the progress of their moves. It also works without a quorum. */
+  /** The nodes, and the progress of their relocations. It also works without a quorum. */
   readonly ListNodes: MethodDefinition<ListNodesRequest, ListNodesResponse>;
-  /** Lets a node join. Replicas move to it once it runs. INVALID_ARGUMENT: INVALID_REQUEST. */
+  /** Lets a node join. It gets replicas once it runs. INVALID_ARGUMENT: INVALID_REQUEST. */
   readonly AddNode: MethodDefinition<AddNodeRequest, AddNodeResponse>;
-  /** Begins to move all replicas off a node. NOT_FOUND: UNKNOWN_NODE. */
+  /** Begins to relocate all replicas of a node. NOT_FOUND: UNKNOWN_NODE. */
   readonly DrainNode: MethodDefinition<DrainNodeRequest, DrainNodeResponse>;
   /**
    * Begins to drain a node. The cluster removes it when it is empty. The node may be down.
@@ -696,7 +696,7 @@ export const SUBSCRIPTION_START_TIME = 3;
 export const POISON_POLICY_PARK = 0;
 /**
  * The message goes to the dead-letter topic, and the group continues after it. If that topic
- * refuses the message for good, the group is parked.
+ * refuses the message for ever, the group is parked.
  */
 export const POISON_POLICY_SKIP = 1;
 
@@ -1004,7 +1004,7 @@ export interface OpenWriterResponse {
    * What partitions refused. `message_indexes` are indexes of groups; they are empty if only the
    * fence failed there. Nothing is known of these groups, so ask for them again. WRITER_UNKNOWN:
    * the group no longer remembers this producer, and can't say what it stored: use a new name for
-   * this group. TOO_MANY_GROUPS: the group is new, and the topic has no room for another group.
+   * this group. TOO_MANY_GROUPS: the group is new, and the topic has reached its limit of groups.
    */
   readonly partitionErrors: readonly PartitionError[];
   readonly partitions: readonly number[];
@@ -1605,7 +1605,7 @@ export interface ConsumeResponse {
   readonly generation: number;
   /**
    * The first so many runs are of quiet groups: they have at most 4 unsettled messages, and have
-   * had no lease since they were drained.
+   * had no lease since they were last empty.
    */
   readonly quietRuns: number;
 }
@@ -1682,7 +1682,7 @@ export interface CreateSubscriptionResponse {
 }
 
 export interface AlterSubscriptionRequest {
-  /** Topic and name of the subscription, and the new values. 0 stands for the default. */
+  /** Topic and name of the subscription, and the new values. 0 means the default. */
   readonly subscription: CreateSubscriptionRequest | null;
   /**
    * The settings to change, by the names of their fields, such as `lease_ms`. All but the start can
@@ -2110,7 +2110,7 @@ export interface Finding {
   /** What is wrong and what to do, for people. */
   readonly problem: string;
   readonly advice: string;
-  /** Number of the runbook in docs/operations.md. */
+  /** Number of the runbook in docs/operating/runbooks.md. */
   readonly runbook: number;
   /** Empty: it concerns the whole cluster. */
   readonly topic: string;
@@ -2286,9 +2286,7 @@ export interface ListNodesResponse {
   readonly nodes: readonly NodeDetails[];
   /** The formats and commands that the cluster uses. */
   readonly featureLevel: number;
-  /**
-   * True when no replica moves or is being filled, and none will move while the same nodes are up.
-   */
+  /** True when no replica is relocated or filled, and none will be while the same nodes are up. */
   readonly settled: boolean;
 }
 
@@ -2320,9 +2318,9 @@ export interface NodeDetails {
   readonly ledPartitions: number;
   /** An estimate of the replicas that it will still get or give away. */
   readonly movesLeft: number;
-  /** How far its running moves are. */
+  /** How far its running relocations are. */
   readonly copiedPercent: number;
-  /** An estimate from the last moves; 0: unknown. */
+  /** An estimate from the last relocations; 0: unknown. */
   readonly timeLeftMs: number;
 }
 
