@@ -1,9 +1,9 @@
 /**
- * The pages say what the code does: error table, calls, settings' and metrics' names, commands,
- * links.
+ * The pages say what the code does: error codes, calls, settings, metrics and commands. Their links
+ * lead somewhere, and so do the links that earlier releases gave out.
  */
-import { existsSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { join, posix } from 'node:path';
 import { status } from '@grpc/grpc-js';
 import { settingNames } from '@seriatim/broker';
 import { ERRORS } from '@seriatim/protocol';
@@ -11,11 +11,19 @@ import { describe, expect, it } from 'vitest';
 import { repository, sourceFiles } from './support/source-files.ts';
 
 const page = (path: string): string => readFileSync(join(repository, path), 'utf8');
+const pagesIn = (folder: string): string[] => sourceFiles(folder, ['.md']).map((file) => file.path);
+const all = (text: string, pattern: RegExp): string[] =>
+  [...text.matchAll(pattern)].flatMap((match) => match[1] ?? []);
+const names = (cell: string): string[] => all(cell, /`([^`]+)`/g);
+const withoutCodeBlocks = (text: string): string => text.replace(/^ *```[\s\S]*?^ *```/gm, '');
+
 const pages = [
   'README.md',
   'SECURITY.md',
   'CHANGELOG.md',
-  ...sourceFiles('docs', ['.md']).map((file) => file.path),
+  'CONTRIBUTING.md',
+  'test/releases/README.md',
+  ...pagesIn('docs'),
 ];
 
 /** Cells of each row of a page's tables, without the bars. */
@@ -31,11 +39,31 @@ function tableRows(text: string): string[][] {
     );
 }
 
-const names = (cell: string): string[] => [...cell.matchAll(/`([^`]+)`/g)].flatMap((match) => match[1] ?? []);
+/** The anchors that GitHub gives a page: one for each heading, and the explicit ones. */
+function anchors(path: string): string[] {
+  const text = withoutCodeBlocks(page(path));
+  const words = all(text, /^#+ (.+)$/gm).map((heading) => heading.toLowerCase().replace(/[^\w\- ]/g, ''));
+  return [...words.map((heading) => heading.replaceAll(' ', '-')), ...all(text, /<a id="([^"]+)">/g)];
+}
 
-describe('docs/protocol.md', () => {
+/** Targets of a page's links within the repository, as paths from its top. */
+function links(path: string): string[] {
+  return all(withoutCodeBlocks(page(path)), /\]\(([^)]+)\)/g)
+    .filter((target) => !/^[a-z]+:/.test(target))
+    .map((target) => (target.startsWith('#') ? path + target : posix.join(posix.dirname(path), target)));
+}
+
+function leadsNowhere(target: string): boolean {
+  const [path = '', anchor] = target.split('#');
+  return !existsSync(join(repository, path)) || (anchor !== undefined && !anchors(path).includes(anchor));
+}
+
+/** The pages at the top of `docs/` only forward the links of earlier releases, except these two. */
+const isForwarding = (target: string): boolean => /^docs\/(?!README|glossary)[^/]+\.md/.test(target);
+
+describe('the reference', () => {
   it('has exactly the error codes of the code, with their status and whether to retry', () => {
-    const documented = tableRows(page('docs/protocol.md'))
+    const documented = tableRows(page('docs/reference/errors.md'))
       .filter((cells) => /^`[A-Z_]+`$/.test(cells[0] ?? ''))
       .map(([code = '', grpc = '', retry = '']) => [names(code)[0], names(grpc)[0], retry] as const);
     const actual = Object.entries(ERRORS).map(
@@ -44,81 +72,133 @@ describe('docs/protocol.md', () => {
     expect(documented).toEqual(actual);
   });
 
-  it('has exactly the calls of the services', () => {
-    const proto = sourceFiles('proto', ['.proto'])
-      .map(({ text }) => text)
-      .join('');
-    const service = [...proto.matchAll(/^ {2}rpc (\w+)\(/gm)].map((match) => match[1]);
-    const documented = tableRows(page('docs/protocol.md'))
-      .filter((cells) => /^[\d, ]+$/.test(cells[1] ?? ''))
-      .flatMap(([calls = '']) => names(calls));
-    expect([...documented].sort()).toEqual([...service].sort());
-  });
-});
-
-describe('docs/architecture.md', () => {
-  it('names every room', () => {
-    const text = page('docs/architecture.md');
-    // A bin/package.json only says how its programs are loaded.
-    const rooms = [
-      ...new Set(sourceFiles('packages', ['package.json']).map((file) => dirname(file.path))),
-    ].filter((room) => !room.endsWith('/bin'));
-    expect(rooms.filter((room) => !text.includes(`\`${room}\``))).toEqual([]);
-  });
-});
-
-describe('docs/operations.md', () => {
-  const text = page('docs/operations.md');
-
-  it('lists exactly the metrics that a node gives out', () => {
-    const documented = text.match(/\bseriatim_[a-z_]+\b/g) ?? [];
-    const code = sourceFiles('packages/broker/src/node', ['metrics.ts']).flatMap(
-      (file) => file.text.match(/(?<=')seriatim_[a-z_]+(?=')/g) ?? [],
+  it('has exactly the calls of the services, each under its own service', () => {
+    const actual = sourceFiles('proto', ['.proto']).flatMap(({ text }) =>
+      all(text, /^ {2}rpc (\w+)\(/gm).map((call) => `${all(text, /^service (\w+)/gm)}.${call}`),
     );
-    expect(code.length).toBeGreaterThan(10);
-    expect([...new Set(documented)].sort()).toEqual([...new Set(code)].sort());
+    const services = page('docs/reference/protocol.md').split('### Service ').slice(1);
+    const documented = services.flatMap((text) =>
+      tableRows(text)
+        .filter((cells) => /^\d+(?:, \d+)*$/.test(cells[1] ?? '') && /^`[A-Z]/.test(cells[0] ?? ''))
+        .flatMap(([calls = '']) => names(calls).map((call) => `${names(text)[0]}.${call}`)),
+    );
+    expect(documented.sort()).toEqual(actual.sort());
   });
 
   it('lists exactly the settings that a node reads', () => {
-    const documented = tableRows(text)
+    const documented = tableRows(page('docs/reference/settings.md'))
       .filter((cells) => cells.length === 3)
       .flatMap((cells) => names(cells[0] ?? ''));
     expect(documented.sort()).toEqual(settingNames.map(({ setting }) => setting).sort());
   });
+});
 
-  it('names only options that the programs have', () => {
-    const sources = [...sourceFiles('packages/cli/src', ['.ts']).map((file) => file.path)];
-    const settings = ['topic', 'subscription'].map((of) => `packages/protocol/src/${of}-settings.ts`);
-    const code = [...sources, ...settings].map(page).join('\n');
-    const options = [...code.matchAll(/'(--[a-z-]+)/g)].flatMap((match) => match[1] ?? []);
-    const known = new Set(['--config', '--version', ...settingNames.map(({ flag }) => flag), ...options]);
-    const named = text.match(/(?<=[\s`])--[a-z][a-z-]*/g) ?? [];
+describe('the pages for operators', () => {
+  const references = ['cli', 'limits', 'metrics', 'settings'].map((name) => `docs/reference/${name}.md`);
+  // The commands of kubectl, helm and curl have options of their own.
+  const text = [...pagesIn('docs/operating'), ...references]
+    .filter((path) => !path.endsWith('kubernetes.md'))
+    .map(page)
+    .join('\n')
+    .replace(/^curl .*$/gm, '');
+
+  it('list exactly the metrics that a node gives out', () => {
+    const code = sourceFiles('packages/broker/src/node', ['metrics.ts']).flatMap((file) =>
+      all(file.text, /'(seriatim_[a-z_]+)'/g),
+    );
+    expect(code.length).toBeGreaterThan(10);
+    for (const documented of [page('docs/reference/metrics.md'), text])
+      expect(new Set(all(documented, /\b(seriatim_[a-z_]+)\b/g))).toEqual(new Set(code));
+  });
+
+  it('name only options that the programs have', () => {
+    const sources = [
+      ...sourceFiles('packages/cli/src', ['.ts']),
+      ...sourceFiles('packages/broker/src/node/program', ['.ts']),
+      ...sourceFiles('packages/protocol/src', ['-settings.ts']),
+    ];
+    const options = sources.flatMap((file) => all(file.text, /'(--[a-z-]+)/g));
+    const known = new Set(['--config', ...settingNames.map(({ flag }) => flag), ...options]);
+    const named = all(text, /[\s`](--[a-z][a-z-]*)/g);
     expect(named.length).toBeGreaterThan(10);
     expect(named.filter((option) => !known.has(option))).toEqual([]);
   });
+
+  it('list each runbook under its number', () => {
+    const runbooks = pagesIn('docs/operating/runbooks').flatMap((path) =>
+      anchors(path).flatMap((anchor) => (/^\d/.test(anchor) ? `${path}#${anchor}` : [])),
+    );
+    const listed = links('docs/operating/runbooks.md').filter((target) => /#\d/.test(target));
+    expect(new Set(listed)).toEqual(new Set(runbooks));
+    expect(listed.map((target) => Number(all(target, /#(\d+)/g)))).toEqual(listed.map((_, at) => at + 1));
+  });
 });
 
-describe('every page', () => {
-  it.each(pages)('%s keeps its text within 100 columns, tables and commands apart', (path) => {
-    let command = false;
-    const long = page(path)
-      .split('\n')
-      .filter((line) => {
-        if (line.startsWith('```')) command = !command;
-        return line.length > 100 && !command && !/^(?:\|| {4})/.test(line);
-      });
-    expect(long).toEqual([]);
+describe('the architecture page', () => {
+  const named = names(withoutCodeBlocks(page('docs/internals/architecture.md')));
+  const folders = (path: string): string[] =>
+    readdirSync(join(repository, path), { withFileTypes: true }).flatMap((item) =>
+      item.isDirectory() ? item.name : [],
+    );
+
+  it('names every package', () => {
+    expect(folders('packages').filter((name) => !named.includes(`packages/${name}`))).toEqual([]);
   });
 
-  it.each(pages)('%s links to files that exist', (path) => {
-    const targets = [...page(path).matchAll(/\]\(([^)#]+)(?:#[^)]*)?\)/g)].flatMap((match) => match[1] ?? []);
-    const local = targets.filter((target) => !/^[a-z]+:/.test(target));
-    expect(local.filter((target) => !existsSync(join(repository, dirname(path), target)))).toEqual([]);
+  it.each(['broker', 'client', 'storage', 'cli'])('names every folder of %s', (name) => {
+    expect(folders(`packages/${name}/src`).filter((folder) => !named.includes(`${folder}/`))).toEqual([]);
+  });
+});
+
+describe('links', () => {
+  it('of the index reach every page', () => {
+    const listed = new Set([...links('docs/README.md'), ...links('docs/decisions/README.md')]);
+    const current = pagesIn('docs').filter((path) => path !== 'docs/README.md' && !isForwarding(path));
+    expect(current.filter((path) => !listed.has(path))).toEqual([]);
   });
 
-  it.each(pages)('%s names only npm scripts that exist', (path) => {
+  it('of earlier releases lead somewhere', () => {
+    const released = page('test/compatibility/released-anchors.txt').trim().split('\n');
+    expect(released.filter(leadsNowhere)).toEqual([]);
+  });
+
+  it('in alerts, source and scripts lead to a current page', () => {
+    const endings = ['.ts', '.tsx', '.js', '.mjs', '.py', '.go', '.proto', '.yml', '.yaml', '.json', '.md'];
+    const files = [
+      ...['cluster', 'examples', 'packages', 'proto', 'scripts'].flatMap((folder) =>
+        sourceFiles(folder, endings),
+      ),
+      { path: 'docker-compose.yml', text: page('docker-compose.yml') },
+    ];
+    const found = files.flatMap(({ path, text }) =>
+      all(text, /(?<![\w/])(docs\/[\w/-]+(?:\.[a-z]+)?(?:#[\w-]+)?)/g).map((target) => ({ path, target })),
+    );
+    expect(found.length).toBeGreaterThan(30);
+    expect(found.filter(({ target }) => leadsNowhere(target) || isForwarding(target))).toEqual([]);
+  });
+});
+
+describe.each(pages)('%s', (path) => {
+  const text = page(path);
+
+  it('keeps its text within 100 columns, tables and commands apart', () => {
+    const lines = withoutCodeBlocks(text).split('\n');
+    expect(lines.filter((line) => line.length > 100 && !/^(?:\|| {4})/.test(line))).toEqual([]);
+  });
+
+  it('links to current pages, files and anchors that exist', () => {
+    expect(links(path).filter((target) => leadsNowhere(target) || isForwarding(target))).toEqual([]);
+  });
+
+  it('names only npm scripts that exist', () => {
     const scripts = JSON.parse(page('package.json')).scripts as Record<string, string>;
-    const used = [...page(path).matchAll(/npm (?:run )?(start|test|[a-z]+(?:[:-][a-z-]+)+|chaos|image)\b/g)];
-    expect(used.flatMap((match) => match[1] ?? []).filter((name) => !(name in scripts))).toEqual([]);
+    const used = all(text, /npm (?:run (?:-s )?|(?=start|test))([a-z]+(?:[:-][a-z]+)*)/g);
+    expect(used.filter((name) => !(name in scripts))).toEqual([]);
+  });
+
+  it('uses no private metaphors', () => {
+    const prose = withoutCodeBlocks(text).replace(/`[^`]*`|\]\([^)]*\)|<a id="[^"]*">/g, '');
+    const words = /\b((?:house|room|door|judge|ground|stretch|mend)(?:e?[sd]|ing)?|stands? in)\b/gi;
+    expect(all(prose, words)).toEqual([]);
   });
 });
