@@ -3,10 +3,11 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 type Settings = NonNullable<TestProjectInlineConfiguration['test']>;
 
-/** Unit tests that take over 10 s, for many seeds or real timeouts. `npm run prove` runs them. */
+/** Unit tests that run many seeds, or wait for real timeouts. `npm run prove` runs them. */
 const LONG_UNIT = [
   'packages/broker/test/**/{client-port,retention-model,traffic-balancer}.test.ts',
   'packages/broker/test/partition/model/model.test.ts',
+  'packages/cli/test/**/{bench-consume,consume-command}.test.ts',
   'packages/client/test/**/node-channel.test.ts',
   'packages/storage/test/**/{damage,node-store-crash,shard-segments}.test.ts',
   'packages/testkit/test/**/{deploy,fairness}-simulation.test.ts',
@@ -27,11 +28,15 @@ const NEED_TOOLS = [
   'test/sqs/boto3.test.ts',
 ];
 
-/** Tests that assert a real time, so that nothing else may use the processors. */
-const TIMED = ['test/**/rolling-deploy.test.ts'];
+/** Proofs with real nodes run alone. These need not: they have little load and no stopwatch. */
+const LIGHT_PROOFS = ['test/*/{hung-bulk,real-input,set-aside,slow-client}.proof.ts'];
+
+/** Tests that have a stopwatch, and so run with the proofs. */
+const TIMED = ['test/*/rolling-deploy.test.ts'];
 
 /** The longest files start first, so that no worker is left alone with one at the end. */
-const LONGEST = /\/(packaging|console|strangers|nodes|backup|backup-under-load|repair|kubernetes)\.\w+\.ts$/;
+const LONGEST =
+  /\/(backup.*|console|kubernetes|nodes|packaging|python-example|repair|slow-client|strangers)\./;
 
 /** Code in the test's own process, mostly in virtual time. The limits only detect a hang. */
 const inProcess: Settings = { maxWorkers: 2, testTimeout: 60_000, expect: { poll: { timeout: 10_000 } } };
@@ -97,10 +102,10 @@ export default defineConfig({
         [...WITHOUT_NODES, ...SMOKE, ...NEED_TOOLS, ...TIMED],
       ),
       project('tools', 2, sideBySide, NEED_TOOLS),
-      project('timed', 3, alone, TIMED),
-      project('long-unit', 4, inProcess, LONG_UNIT),
-      project('proofs', 4, inProcess, ['packages/*/test/**/*.proof.ts']),
-      project('cluster-proofs', 5, alone, ['test/**/*.proof.ts'], NEED_TOOLS),
+      project('light-proofs', 2, sideBySide, LIGHT_PROOFS),
+      project('long-unit', 3, inProcess, LONG_UNIT),
+      project('proofs', 3, inProcess, ['packages/*/test/**/*.proof.ts']),
+      project('cluster-proofs', 4, alone, ['test/**/*.proof.ts', ...TIMED], [...NEED_TOOLS, ...LIGHT_PROOFS]),
     ],
   },
 });

@@ -9,9 +9,8 @@ import { build, checkNodeVersion, install, root } from './lib/prepare.mjs';
 import { conclude, runTests } from './lib/run-tests.mjs';
 
 const QUICK = ['unit', 'smoke'];
-const CLUSTER = ['cluster', 'timed'];
-const PROOFS = ['long-unit', 'proofs', 'cluster-proofs'];
-const ALL = [...QUICK, ...CLUSTER, 'tools', ...PROOFS];
+const PROOFS = ['long-unit', 'proofs', 'light-proofs', 'cluster-proofs'];
+const ALL = [...QUICK, 'cluster', 'tools', ...PROOFS];
 
 /**
  * The projects are those of vitest.config.ts.
@@ -19,7 +18,7 @@ const ALL = [...QUICK, ...CLUSTER, 'tools', ...PROOFS];
  */
 const SUITES = {
   quick: { projects: QUICK, checks: true },
-  cluster: { projects: CLUSTER },
+  cluster: { projects: ['cluster'] },
   tools: { projects: ['tools'] },
   proofs: { projects: PROOFS },
   'all-seeds': { projects: PROOFS, env: { ALL_SEEDS: '1' } },

@@ -29,12 +29,12 @@ export class Incident {
   /** The events that the consumer has handled, by group. */
   readonly handled = new Map<string, string[]>();
   isFixed: (order: number) => boolean = () => false;
-  readonly #desk: RepairDesk;
+  readonly #repairs: RepairDesk;
   readonly #consumer: Consumer;
 
   private constructor(nodes: ProcessCluster, topic: string) {
     this.topic = topic;
-    this.#desk = new RepairDesk({ cluster: nodes.cluster });
+    this.#repairs = new RepairDesk({ cluster: nodes.cluster });
     this.#consumer = nodes.cluster.consumer({ topic, subscription: this.subscription, name: 'billing-1' });
     this.#consumer.events.on('parked', () => {});
     void this.#consumer.run((message) => this.#bill(message));
@@ -66,7 +66,8 @@ export class Incident {
   }
 
   async causes(): Promise<readonly Cause[]> {
-    return (await this.#desk.overview(this)).causes;
+    const { topic, subscription } = this;
+    return (await this.#repairs.overview({ topic, subscription })).causes;
   }
 
   close(): Promise<void> {

@@ -6,12 +6,13 @@ import { faultOf, Incident } from './incident.ts';
 
 const SOON = { timeout: 30_000 };
 let nodes: ProcessCluster;
-let desk: RepairDesk;
+let repairs: RepairDesk;
 let subscriptions: SubscriptionAdmin;
 
 beforeAll(async () => {
   nodes = await ProcessCluster.start();
-  [desk, subscriptions] = [new RepairDesk({ cluster: nodes.cluster }), new SubscriptionAdmin(nodes)];
+  repairs = new RepairDesk({ cluster: nodes.cluster });
+  subscriptions = new SubscriptionAdmin({ cluster: nodes.cluster });
 });
 afterAll(() => nodes.destroy());
 
@@ -21,7 +22,7 @@ async function incidentOn(topic: string, orders: number): Promise<Incident> {
   return incident;
 }
 const run = (line: string) => seriatim(nodes.endpoints, ...line.split(' '));
-const newest = async () => (await desk.repairs())[0];
+const newest = async () => (await repairs.repairs())[0];
 const retryAll = (topic: string): NewRepair => ({
   topic,
   subscription: 'billing',
@@ -47,12 +48,12 @@ test('a repair stops when many groups are parked again, and resolves none of the
 
 test('a repair waits for a consumer, excludes a second one, and ends with a reset', async () => {
   await (await incidentOn('idle', 20)).close();
-  const { id } = await desk.start(retryAll('idle'));
+  const { id } = await repairs.start(retryAll('idle'));
   await expect
     .poll(newest, SOON)
     .toMatchObject({ id, pending: 1, note: expect.stringContaining('no consumer') });
-  await expect(desk.start(retryAll('idle'))).rejects.toMatchObject({ code: 'REPAIR_CONFLICT' });
-  await expect(desk.control({ topic: 'relapse', id }, 'cancelled')).rejects.toMatchObject({
+  await expect(repairs.start(retryAll('idle'))).rejects.toMatchObject({ code: 'REPAIR_CONFLICT' });
+  await expect(repairs.control({ topic: 'relapse', id }, 'cancelled')).rejects.toMatchObject({
     code: 'UNKNOWN_REPAIR',
   });
   expect((await run(`repair pause ${id}`)).code).toBe(0);
@@ -63,7 +64,7 @@ test('a repair waits for a consumer, excludes a second one, and ends with a rese
     .toContain(`${id}\tidle billing\tall\tpaused\t20`);
   await subscriptions.reset('idle', 'billing', 'latest');
   await expect.poll(newest, SOON).toMatchObject({ id, state: 'cancelled' });
-  await expect(desk.start(retryAll('idle'))).rejects.toMatchObject({ code: 'GROUP_NOT_PARKED' });
+  await expect(repairs.start(retryAll('idle'))).rejects.toMatchObject({ code: 'GROUP_NOT_PARKED' });
 });
 
 test('one of three causes is repaired at 200 groups a second while the leader is killed', async () => {
@@ -87,9 +88,10 @@ test('one of three causes is repaired at 200 groups a second while the leader is
   const { id, ...repair } = JSON.parse((await repairing).stdout);
   const seconds = (performance.now() - start) / 1_000;
   expect(repair).toMatchObject({ state: 'done', succeeded: 1_200, failed: 0 });
+  // The rate is a limit, and a slow machine only takes longer.
   expect(seconds).toBeGreaterThan(6);
   let repeated = 0;
-  for (let order = 0; order < 2_000; order++) {
+  const checkOrder = async (order: number): Promise<void> => {
     const group = `order-${order}`;
     const actions = (await subscriptions.actions('orders', 'billing', { group })).filter(
       ({ action }) => action !== 'park',
@@ -104,6 +106,9 @@ test('one of three causes is repaired at 200 groups a second while the leader is
       isFixed ? ['created', 'paid', 'packed', 'shipped'] : ['created'],
     );
     repeated += handled.length - new Set(handled).size;
+  };
+  for (let first = 0; first < 2_000; first += 20) {
+    await Promise.all(Array.from({ length: 20 }, (_, at) => checkOrder(first + at)));
   }
   console.log(`1,200 groups repaired in ${seconds.toFixed(1)} s; ${repeated} messages were handled twice`);
   await expect

@@ -28,9 +28,7 @@ describe('the HTTP port', () => {
     for (const node of cluster.nodes) {
       expect((await cluster.http(node, '/livez')).status).toBe(200);
       // A node serves first. It is ready a moment later, when it has checked its replicas.
-      await expect
-        .poll(() => cluster.http(node, '/readyz'), { timeout: 10_000 })
-        .toHaveProperty('status', 200);
+      await expect.poll(() => cluster.http(node, '/readyz')).toHaveProperty('status', 200);
       const metrics = await (await cluster.http(node, '/metrics')).text();
       for (const name of [
         'seriatim_total_mapped_groups',

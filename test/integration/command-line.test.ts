@@ -8,6 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { until } from '../../scripts/lib/node-process.mjs';
 import { syntheticChanges } from '../support/change-history.ts';
 import { type CommandResult, seriatim } from '../support/command.ts';
+import { freePortRange } from '../support/free-ports.ts';
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { repository } from '../support/source-files.ts';
 
@@ -98,10 +99,10 @@ describe('seriatim', () => {
       lastAccess: expect.anything(),
       pinned: false,
     });
-    const listed = await run('route', 'list', 'changes', '--prefix', 'packages/room-3/', '--json');
+    const listed = await run('route', 'list', 'changes', '--prefix', 'packages/part-3/', '--json');
     expect(listed.code).toBe(0);
-    expect(listed.stdout).toContain('packages/room-3/');
-    expect(listed.stdout).not.toContain('packages/room-4/');
+    expect(listed.stdout).toContain('packages/part-3/');
+    expect(listed.stdout).not.toContain('packages/part-4/');
   });
 
   it('shows the cluster with the fields that are promised', async () => {
@@ -155,8 +156,8 @@ describe('seriatim', () => {
 describe('seriatim dev', () => {
   it('runs a node until it is stopped, and leaves nothing', async () => {
     const program = join(repository, 'packages', 'cli', 'bin', 'seriatim.js');
-    // Below the ports that the system gives to other tests.
-    const port = 20_000 + (process.pid % 10_000);
+    // The ports for nodes and for HTTP are 100 and 200 higher.
+    const port = await freePortRange(201);
     const directory = join(cluster.directory, 'dev');
     mkdirSync(directory);
     const env = { ...process.env, TMPDIR: directory };

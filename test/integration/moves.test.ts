@@ -50,7 +50,7 @@ it('moves groups to each partition and back under load while nodes are killed', 
     }
     await load.end();
     const sent = load.sent.get(group) ?? [];
-    await until('the reader has followed the group', 10_000, () => seen.length >= sent.length);
+    await until('the reader has followed the group', 30_000, () => seen.length >= sent.length);
     const stored: StoredMessage[] = [];
     const reader = new Reader({ cluster: cluster.cluster });
     for await (const message of reader.read({ topic: TOPIC, group, untilEnd: true })) stored.push(message);

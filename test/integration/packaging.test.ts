@@ -57,7 +57,15 @@ async function compileAndRun(project: string, source: string): Promise<string> {
   ];
   await Promise.all(
     resolutions.map(async (resolution) => {
-      const options = ['--strict', '--target', 'es2022', ...resolution, ...types, 'use.ts'];
+      const options = [
+        '--strict',
+        '--skipDefaultLibCheck',
+        '--target',
+        'es2022',
+        ...resolution,
+        ...types,
+        'use.ts',
+      ];
       await run(tool('tsc'), options, project);
       await run(process.execPath, [oldest, '--noEmit', ...options], project);
     }),

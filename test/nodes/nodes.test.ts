@@ -43,7 +43,7 @@ test('a dead node is replaced, and it stays outside when it returns', async () =
   expect(nodes).toMatchObject([1, 2, 4].map((id) => ({ id, state: 'active', replicas: 8 })));
   await cluster.kill(cluster.node(1));
   expect(await check(cluster, 'orders', [load])).toEqual([]);
-}, 120_000);
+});
 
 test('one survivor recovers the cluster, also after its own restart', async () => {
   const cluster = await start({ settings: { withoutMajority: true } });
@@ -69,31 +69,27 @@ test('one survivor recovers the cluster, also after its own restart', async () =
   await cluster.admin.describeCluster();
   await cluster.kill(cluster.node(1));
   expect(await check(cluster, 'orders', [before, after])).toEqual([]);
-}, 120_000);
+});
 
 test.each([
   { machines: 'aabb', surviving: 4 },
   { machines: 'aabc', surviving: 8 },
-])(
-  'on machines $machines, $surviving of 8 partitions survive machine a',
-  async ({ machines, surviving }) => {
-    const cluster = await start({ nodes: 4, settingsOf: (id) => ({ machine: machines[id - 1] }) });
-    await command(cluster, 'node list --wait');
-    const { partitions } = await cluster.admin.describeTopic('orders');
-    for (const { replicas } of partitions)
-      expect(new Set(replicas.map((id) => machines[id - 1]))).toEqual(new Set(machines));
-    const safe = partitions.filter(({ replicas }) => replicas.includes(3) && replicas.includes(4));
-    expect(safe).toHaveLength(surviving);
-    for (const id of [1, 2]) await cluster.kill(cluster.node(id));
-    const producer = new PartitionProducer({ cluster: cluster.cluster });
-    await until('the survivors lead', 30_000, async () => {
-      const now = (await cluster.admin.describeTopic('orders')).partitions;
-      return safe.every(({ partition }) => (now[partition]?.leader ?? 0) > 2);
-    });
-    for (const { partition } of safe) await producer.send('orders', partition, [{ value: 'x' }]);
-    // New groups need the meta shard.
-    if (surviving === 8)
-      await new OrderedProducer({ cluster: cluster.cluster }).send('orders', [{ group: 'new', value: 'x' }]);
-  },
-  120_000,
-);
+])('on machines $machines, $surviving of 8 partitions survive machine a', async ({ machines, surviving }) => {
+  const cluster = await start({ nodes: 4, settingsOf: (id) => ({ machine: machines[id - 1] }) });
+  await command(cluster, 'node list --wait');
+  const { partitions } = await cluster.admin.describeTopic('orders');
+  for (const { replicas } of partitions)
+    expect(new Set(replicas.map((id) => machines[id - 1]))).toEqual(new Set(machines));
+  const safe = partitions.filter(({ replicas }) => replicas.includes(3) && replicas.includes(4));
+  expect(safe).toHaveLength(surviving);
+  for (const id of [1, 2]) await cluster.kill(cluster.node(id));
+  const producer = new PartitionProducer({ cluster: cluster.cluster });
+  await until('the survivors lead', 30_000, async () => {
+    const now = (await cluster.admin.describeTopic('orders')).partitions;
+    return safe.every(({ partition }) => (now[partition]?.leader ?? 0) > 2);
+  });
+  for (const { partition } of safe) await producer.send('orders', partition, [{ value: 'x' }]);
+  // New groups need the meta shard.
+  if (surviving === 8)
+    await new OrderedProducer({ cluster: cluster.cluster }).send('orders', [{ group: 'new', value: 'x' }]);
+});

@@ -43,7 +43,7 @@ function startWorkers(work: (signal: AbortSignal) => Promise<void>): () => Promi
 }
 
 it('keeps the order of each group under load, from the old queue to the native client', async () => {
-  // A cluster of its own stands in for AWS.
+  // A cluster of its own plays the part of AWS.
   const [old, next] = await Promise.all([startSide(1), startSide(3)]);
   const { cluster } = next.nodes;
   const producer = new OrderedProducer({ cluster });

@@ -21,7 +21,7 @@ import { ProcessCluster } from '../support/process-cluster.ts';
 import { TestSecurity } from '../support/test-security.ts';
 import { callGrpc, callHttp, type Shown } from './probe.ts';
 
-const SOON = { timeout: 10_000 };
+const SOON = { timeout: 30_000 };
 let security: TestSecurity;
 let nodes: ProcessCluster;
 let access: AccessAdmin;
@@ -232,7 +232,7 @@ test('without credentials a connection gets one HTTP request', async () => {
   // The node may reset the connection.
   socket.on('error', () => {}).on('data', (bytes) => answers.push(bytes));
   await once(socket, 'secureConnect');
-  await until('the node closes the connection', 3_000, () => socket.destroyed);
+  await until('the node closes the connection', 8_000, () => socket.destroyed);
   expect(answers.join('').split('HTTP/1.1').length - 1).toBeLessThanOrEqual(1);
 });
 

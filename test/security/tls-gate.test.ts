@@ -54,7 +54,7 @@ test('all connections without credentials together are read at 256 KiB a second'
       .write(Buffer.alloc(25 * 1024));
   }
   await expect.poll(() => received, { timeout: 30_000 }).toBe(1_000 * 1024);
-  // The first 256 KiB are a burst.
+  // The first 256 KiB are a burst. A slow machine only takes longer.
   expect(performance.now() - start).toBeGreaterThan(2_800);
 });
 

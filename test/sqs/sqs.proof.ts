@@ -5,8 +5,8 @@ import { expect, it, onTestFinished } from 'vitest';
 import { freePorts } from '../support/free-ports.ts';
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { EndpointProcess } from './endpoint-process.ts';
+import { FifoChecker } from './fifo-checker.ts';
 import { sqsClient, TestQueue } from './sqs-client.ts';
-import { SqsJudge } from './sqs-judge.ts';
 
 const GROUPS = 500;
 const MESSAGES = 20_000;
@@ -19,7 +19,7 @@ const PATIENCE = { timeout: 240_000, interval: 20 };
 
 /** The senders and workers of one application. */
 class Application {
-  readonly judge = new SqsJudge();
+  readonly checker = new FifoChecker();
   readonly figures = { sent: 0, repeatedSends: 0, failures: 0, timeouts: 0, failedRequests: 0 };
   readonly stop = new AbortController();
   /** Rises before the endpoint is killed, and again when it is dead. */
@@ -39,7 +39,7 @@ class Application {
       }
     }
     for (const [at, batch] of batches.entries()) {
-      while (this.figures.sent - this.judge.handled > BACKLOG_MAX && !this.stop.signal.aborted)
+      while (this.figures.sent - this.checker.handled > BACKLOG_MAX && !this.stop.signal.aborted)
         await sleep(20);
       await this.#store(...batch);
       this.figures.sent += 5;
@@ -55,7 +55,7 @@ class Application {
       try {
         const [until, life] = [performance.now() + VISIBILITY_SECONDS * 1000, this.life];
         const messages = await this.#queue.receive({ WaitTimeSeconds: 1 });
-        this.judge.receive(messages, life === this.life ? until : 0, life);
+        this.checker.receive(messages, life === this.life ? until : 0, life);
         await sleep(Math.random() * 5);
         await this.#handle(messages);
       } catch {
@@ -72,22 +72,22 @@ class Application {
     for (const message of messages) {
       const group = message.Attributes?.MessageGroupId;
       if (!failedGroups.has(group) && Math.random() < 0.03) failedGroups.add(group);
-      if (!failedGroups.has(group)) this.judge.handle(message);
+      if (!failedGroups.has(group)) this.checker.handle(message);
       (failedGroups.has(group) ? failed : done).push(message);
     }
     this.figures.failures += failedGroups.size;
     for (const message of done)
-      if (!failedGroups.has(message.Attributes?.MessageGroupId)) this.judge.release(message);
+      if (!failedGroups.has(message.Attributes?.MessageGroupId)) this.checker.release(message);
     if (done.length > 0) {
       const { Successful = [] } = await sqs.deleteMessageBatch({ QueueUrl, Entries: entriesOf(done) });
-      for (const { Id } of Successful) this.judge.delete(done[Number(Id)] as Message);
+      for (const { Id } of Successful) this.checker.delete(done[Number(Id)] as Message);
     }
     if (failed.length === 0) return;
     if (Math.random() < 0.1) {
       this.figures.timeouts += failedGroups.size;
       return;
     }
-    for (const message of failed) this.judge.release(message);
+    for (const message of failed) this.checker.release(message);
     const Entries = entriesOf(failed).map((entry) => ({ ...entry, VisibilityTimeout: 0 }));
     await sqs.changeMessageVisibilityBatch({ QueueUrl, Entries });
   }
@@ -96,7 +96,7 @@ class Application {
     while (!this.stop.signal.aborted) {
       const ids = await this.#queue.send(group, ...bodies).catch(() => this.#pause());
       if (ids === undefined) continue;
-      for (const [at, body] of bodies.entries()) this.judge.identify(body, ids[at]);
+      for (const [at, body] of bodies.entries()) this.checker.identify(body, ids[at]);
       return;
     }
   }
@@ -120,10 +120,10 @@ it('delivers 20,000 messages of 500 groups by the rules of SQS', { timeout: 600_
   const sqs = sqsClient(endpoint.url, { maxAttempts: 1 });
   const queue = await TestQueue.create(sqs, { VisibilityTimeout: String(VISIBILITY_SECONDS) });
   const application = new Application(queue);
-  const { judge } = application;
+  const { checker } = application;
   onTestFinished(() => application.stop.abort());
   const handled = (count: number): Promise<void> =>
-    expect.poll(() => judge.handled, PATIENCE).toBeGreaterThanOrEqual(count);
+    expect.poll(() => checker.handled, PATIENCE).toBeGreaterThanOrEqual(count);
 
   const started = performance.now();
   const senders = Array.from({ length: SENDERS }, (_, sender) => application.send(sender));
@@ -143,9 +143,9 @@ it('delivers 20,000 messages of 500 groups by the rules of SQS', { timeout: 600_
   application.stop.abort();
   await Promise.all(workers);
 
-  const { received, handledAgain, violations } = judge;
+  const { received, handledAgain, violations } = checker;
   console.log(
-    JSON.stringify({ seconds, ...application.figures, received, handled: judge.handled, handledAgain }),
+    JSON.stringify({ seconds, ...application.figures, received, handled: checker.handled, handledAgain }),
   );
   const { partitions } = await nodes.admin.describeTopic(queue.name);
   expect(violations.slice(0, 20)).toEqual([]);

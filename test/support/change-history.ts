@@ -30,7 +30,7 @@ export function syntheticChanges(lines: number, groups: number, seed = 1): Chang
   return Array.from({ length: lines }, (_, number) => {
     // Cubing favours low numbers: the first tenth of the files gets almost half of the changes.
     const file = Math.floor(groups * random() ** 3);
-    const group = `packages/room-${file % 17}/src/päge-${file}.ts`;
+    const group = `packages/part-${file % 17}/src/päge-${file}.ts`;
     const seq = (last.get(group) ?? 0) + 1;
     last.set(group, seq);
     const subject = `change ${number} ${'of a file '.repeat(1 + Math.floor(random() * 8))}`.slice(0, 100);

@@ -15,7 +15,7 @@ function parse({ Body = '' }: Message): { body: string; group: string; number: n
  * 4. Nothing of a group comes while one of its messages is in flight. A crash of the endpoint ends
  *    all flights.
  */
-export class SqsJudge {
+export class FifoChecker {
   readonly violations: string[] = [];
   received = 0;
   /** Messages that were handled, and how often a handled one was handled again. */
