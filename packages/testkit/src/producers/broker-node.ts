@@ -90,7 +90,8 @@ export async function startBrokerNode(options: BrokerNodeOptions): Promise<Broke
     calls: new broker.FramedPeerCalls(transport, clock, broker.defaultPeerCallLimits),
     log: { info: () => {} } as unknown as broker.NodeOptions['log'],
     clusterId: state.clusterId,
-    bootNumber: 1,
+    // No registration has this number, so the placement watcher opens nothing.
+    bootNumber: 0,
     knownNodes: () => config.peers.map(({ id }) => id as NodeId),
     alive: () => true,
     clockTrusted: () => true,
