@@ -21,10 +21,10 @@ export { restoreBackup } from './node/restore-backup.ts';
 export { openServices, type Services } from './node/services.ts';
 export { type NodeOptions, type OpenNode, openNode } from './node/wiring.ts';
 export { explain as explainGroup } from './partition/admin/group-explanation.ts';
+export { subscriptionLag } from './partition/admin/subscription-lag.ts';
 export { defaultSubscriptionLimits } from './partition/dispatch/limits.ts';
 export { PartitionSubscriptions } from './partition/dispatch/partition-subscriptions.ts';
 export type { SubscriptionDispatcher } from './partition/dispatch/subscription-dispatcher.ts';
-export { subscriptionLag } from './partition/dispatch/subscription-lag.ts';
 export {
   defaultPartitionConfig,
   encodePosition,

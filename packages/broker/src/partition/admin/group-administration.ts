@@ -36,7 +36,6 @@ import { proposed } from '../append/proposed.ts';
 import type { SubscriptionsContext } from '../dispatch/dispatch-context.ts';
 import { type PartitionSubscriptions, unknown } from '../dispatch/partition-subscriptions.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
-import { subscriptionLag } from '../dispatch/subscription-lag.ts';
 import type { LogReader } from '../read/log-reader.ts';
 import { groupAt, groupNumbers, nameKey } from '../state/former-groups.ts';
 import {
@@ -56,6 +55,7 @@ import { isHeadGone, keyOf } from './group-standing.ts';
 import { LaterStays, type LaterStaysOptions, staysOf } from './later-stays.ts';
 import { positionPreview } from './position-preview.ts';
 import { remainderOf } from './remainders.ts';
+import { subscriptionLag } from './subscription-lag.ts';
 
 /** Parked groups in one answer. */
 const PARKED_MAX = 1_000;

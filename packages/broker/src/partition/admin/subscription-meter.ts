@@ -2,8 +2,8 @@ import { addCause, largestCauses } from '../../contracts/causes.ts';
 import type { CauseFigures, StuckGroups, SubscriptionFigures } from '../../contracts/repair.ts';
 import type { Lease } from '../dispatch/lease.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
-import { subscriptionLag } from '../dispatch/subscription-lag.ts';
 import { eachParked } from './parked-groups.ts';
+import { subscriptionLag } from './subscription-lag.ts';
 
 const CAUSES_MAX = 50;
 /** Finding the oldest message may read the disk, so it is done only this often. */

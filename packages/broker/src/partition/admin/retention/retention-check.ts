@@ -4,13 +4,6 @@ import { timeAgo } from '../../../contracts/node-time.ts';
 import type { RetentionChange, RetentionPreview } from '../../../contracts/partition.ts';
 import type { SubscriptionDefinitions } from '../../../contracts/subscription.ts';
 import { FutureStamps } from '../../append/future-stamps.ts';
-import {
-  decideRetention,
-  keptMessages,
-  type RetentionCut,
-  type RetentionLimits,
-  yieldToDisk,
-} from '../../append/retention.ts';
 import type { PartitionSubscriptions } from '../../dispatch/partition-subscriptions.ts';
 import type { SubscriptionDispatcher } from '../../dispatch/subscription-dispatcher.ts';
 import type { RecordSource } from '../../read/record-source.ts';
@@ -20,6 +13,13 @@ import type { SubscriptionProgress } from '../../state/subscription-progress.ts'
 import { FLAG_BEHIND } from '../../state/subscription-rows.ts';
 import type { SubscriptionsState } from '../../state/subscription-state.ts';
 import { positionPreview } from '../position-preview.ts';
+import {
+  decideRetention,
+  keptMessages,
+  type RetentionCut,
+  type RetentionLimits,
+  yieldToDisk,
+} from './retention.ts';
 import { WaitingGroups, type WaitingGroupsOptions } from './waiting-groups.ts';
 
 /** After an operator's action, consumers have one retention period, and at least this long. */

@@ -4,8 +4,8 @@
  * be trusted.
  */
 import type { TopicSettings } from '@seriatim/protocol';
-import type { KeptMessages } from '../../contracts/consume.ts';
-import type { SegmentView } from '../read/record-source.ts';
+import type { KeptMessages } from '../../../contracts/consume.ts';
+import type { SegmentView } from '../../read/record-source.ts';
 
 /** For a full disk, one check gives up about this many bytes that wait for an operator. */
 const YIELD_BYTES_MAX = 64 * 1024 * 1024;

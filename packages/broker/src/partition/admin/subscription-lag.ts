@@ -2,11 +2,11 @@
 
 import type { PartitionLagStatus } from '../../contracts/subscription.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
-import { FirstItems } from '../admin/first-items.ts';
-import { knownRow, stateOf } from '../admin/group-standing.ts';
+import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import { EVERY_GROUP } from '../read/log-reader.ts';
 import { FLAG_BEHIND, FLAG_PARKED, NO_ROW } from '../state/subscription-rows.ts';
-import type { SubscriptionDispatcher } from './subscription-dispatcher.ts';
+import { FirstItems } from './first-items.ts';
+import { knownRow, stateOf } from './group-standing.ts';
 
 /** Records after the scan position that are read to find the groups with the largest lag. */
 const LOOK_RECORDS_MAX = 262_144;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { decideRetention } from '../../../src/partition/append/retention.ts';
+import { decideRetention } from '../../../../src/partition/admin/retention/retention.ts';
 
 /** Each has 100 records, one every 10 ms. */
 const segments = [1, 2, 3, 4].map((n) => ({
