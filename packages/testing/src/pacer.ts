@@ -71,8 +71,10 @@ export class Pacer {
     const now = () => ({ virtual: clock.now(), real: performance.now() });
     for (let moved = now(); ; ) {
       await this.#awaitHandlers();
-      const [late] = this.#leases();
-      if (late !== undefined) throw this.#tooSlow(late);
+      for (const dispatcher of this.#dispatchers()) {
+        const [late] = this.#leases([dispatcher]);
+        if (late !== undefined) throw this.#tooSlow(dispatcher, late);
+      }
       const delivered = this.#node()?.delivered();
       const waiting = await waitingGroup(this.#served());
       if (waiting === undefined) return;
@@ -108,22 +110,20 @@ export class Pacer {
   }
 
   /** The leases of connected consumers. */
-  #leases(): Lease[] {
-    return this.#dispatchers().flatMap(({ groups }) =>
-      [...groups.leases.values()].filter((one) => !one.waiting),
-    );
+  #leases(dispatchers = this.#dispatchers()): Lease[] {
+    return dispatchers.flatMap(({ groups }) => [...groups.leases.values()].filter((one) => !one.waiting));
   }
 
   /** The lease time of subscriptions with a lease. Infinity: there is none. */
   #shortestLease(): number {
     const leasing = this.#dispatchers().filter(({ groups }) => groups.leases.size > 0);
-    return Math.min(...leasing.map(({ options }) => options.settings().leaseMilliseconds));
+    return Math.min(...leasing.map(({ settings }) => settings().leaseMilliseconds));
   }
 
   /** The dispatchers of subscriptions with a consumer. It may not know all partitions yet. */
   #served(): SubscriptionDispatcher[] {
     const all = this.#dispatchers();
-    const idOf = ({ options }: SubscriptionDispatcher): number => options.settings().id;
+    const idOf = ({ settings }: SubscriptionDispatcher): number => settings().id;
     const served = new Set(all.filter(({ consumers }) => consumers.length > 0).map(idOf));
     return all.filter((dispatcher) => served.has(idOf(dispatcher)));
   }
@@ -133,8 +133,8 @@ export class Pacer {
     return Math.min(...this.#served().map(({ groups }) => groups.delays.nextTime));
   }
 
-  #tooSlow({ holder: { dispatcher }, group }: Lease): SeriatimError {
-    const name = groupName(dispatcher, dispatcher.groups.name(group.key));
+  #tooSlow(dispatcher: SubscriptionDispatcher, { group }: Lease): SeriatimError {
+    const name = groupName(dispatcher, dispatcher.state.nameOf(group.key));
     const limit = `${this.#handlerMillisecondsMax} ms of real time`;
     return new SeriatimError(
       'DEADLINE',

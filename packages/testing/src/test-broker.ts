@@ -157,9 +157,9 @@ export class TestBroker {
     const { id } = (await this.#own.admin.subscriptions.get(topic, subscription)).subscription;
     await this.#clock.still();
     for (const dispatcher of this.#running().dispatchers()) {
-      const { groups, options } = dispatcher;
-      const lease = [...groups.leases.values()].find((one) => groups.name(one.group.key) === group);
-      if (options.settings().id !== id || lease === undefined) continue;
+      const { groups, settings, state } = dispatcher;
+      const lease = [...groups.leases.values()].find((one) => state.nameOf(one.group.key) === group);
+      if (settings().id !== id || lease === undefined) continue;
       groups.deadlines.renew(lease, this.#clock.now(), false);
       dispatcher.wake();
       return this.#clock.still();

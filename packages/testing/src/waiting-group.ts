@@ -32,6 +32,6 @@ export async function waitingGroup(
 }
 
 /** Names a group for people. */
-export function groupName({ options }: SubscriptionDispatcher, group: string): string {
-  return `group "${group}" of subscription ${options.settings().name}`;
+export function groupName({ settings }: SubscriptionDispatcher, group: string): string {
+  return `group "${group}" of subscription ${settings().name}`;
 }

@@ -6,7 +6,7 @@
 
 import type { ErrorCode, RefusalError } from '@seriatim/protocol';
 import type { TopicId } from './cluster.ts';
-import type { SubscriptionFigures } from './repair.ts';
+import type { KeptMessages, SubscriptionFigures } from './repair.ts';
 import type { SubscriptionId } from './subscription.ts';
 
 /**
@@ -207,14 +207,6 @@ export interface SubscriptionStanding {
   readonly parked: number;
   /** Absent if retention keeps nothing for an operator. */
   readonly kept?: KeptMessages | undefined;
-}
-
-/** How near a partition's limits are to the oldest message that waits for an operator. */
-export interface KeptMessages {
-  /** Messages from that one on that are older than the topic's retention. */
-  readonly overdue: number;
-  /** The bytes from that message on, as a part of the size limit. From 1 on it may be removed. */
-  readonly sizeRatio: number;
 }
 
 /**

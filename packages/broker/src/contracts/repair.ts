@@ -1,6 +1,5 @@
 /** What a repair needs of partitions. */
 import type { Cause, SubscriptionSummary } from '@seriatim/protocol';
-import type { KeptMessages } from './consume.ts';
 
 /** Stands for every cause. */
 export const ALL_CAUSES = 'all';
@@ -16,6 +15,14 @@ export interface SubscriptionFigures extends Omit<SubscriptionSummary, 'topic' |
   readonly stuck?: StuckGroups | undefined;
   /** Absent if retention keeps nothing for an operator, and in the reports of older nodes. */
   readonly kept?: KeptMessages | undefined;
+}
+
+/** How near a partition's limits are to the oldest message that waits for an operator. */
+export interface KeptMessages {
+  /** Messages from that one on that are older than the topic's retention. */
+  readonly overdue: number;
+  /** The bytes from that message on, as a part of the size limit. From 1 on it may be removed. */
+  readonly sizeRatio: number;
 }
 
 /** Groups whose consumers keep extending their leases, and settle nothing. */

@@ -3,9 +3,8 @@
 import type { Finding, NodeSummary, SubscriptionSummary, TopicSummary } from '@seriatim/protocol';
 import { about, count, size } from '@seriatim/protocol/words';
 import type { TopicView } from '../../contracts/cluster.ts';
-import type { KeptMessages } from '../../contracts/consume.ts';
 import { aheadOrBehind, type ClockHealth, SKEW_MILLISECONDS_MAX } from '../../contracts/node-time.ts';
-import type { StuckGroups } from '../../contracts/repair.ts';
+import type { KeptMessages, StuckGroups } from '../../contracts/repair.ts';
 import type { MetaState } from '../../meta/state.ts';
 import type { NodeHealth } from './node-report.ts';
 

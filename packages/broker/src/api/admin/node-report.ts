@@ -1,8 +1,7 @@
 import type { NodeId } from '@seriatim/multiraft';
 import { addCause, largestCauses } from '../../contracts/causes.ts';
-import type { KeptMessages } from '../../contracts/consume.ts';
 import type { ClockHealth } from '../../contracts/node-time.ts';
-import type { StuckGroups, SubscriptionFigures } from '../../contracts/repair.ts';
+import type { KeptMessages, StuckGroups, SubscriptionFigures } from '../../contracts/repair.ts';
 import { partitionStatus } from '../../partition-calls/status.ts';
 import { CALL_KINDS, type PeerCall } from '../../peer/call.ts';
 import { empty, jsonAnswer } from '../../peer/codec.ts';

@@ -16,6 +16,9 @@ import { type HolderOptions, LeaseHolder } from './lease-holder.ts';
 import type { SettlementResult, SettlementRow } from './settlements.ts';
 import type { SubscriptionDispatcher } from './subscription-dispatcher.ts';
 
+/** What a consumer's calls reach of its dispatcher. */
+type Dispatcher = Pick<SubscriptionDispatcher, 'detach' | 'handled' | 'recovery' | 'settlements' | 'wake'>;
+
 /**
  * Takes the calls of one consumer that is attached to this leader. It handles the settlement rows
  * in order, and answers them. The dispatcher applies the rows to groups.
@@ -23,7 +26,7 @@ import type { SubscriptionDispatcher } from './subscription-dispatcher.ts';
 export class ConsumerAttachment extends LeaseHolder implements Attachment {
   readonly replaced: (reason: RefusalError) => void;
   /** Replaced when a new generation of the subscription begins. */
-  dispatcher: SubscriptionDispatcher;
+  dispatcher: Dispatcher;
   /** Number of the last handled row. `rowsTaken` counts the handled rows. */
   lastNumber = 0;
   rowsTaken = 0;
@@ -55,7 +58,7 @@ export class ConsumerAttachment extends LeaseHolder implements Attachment {
 
   constructor(
     options: HolderOptions,
-    dispatcher: SubscriptionDispatcher,
+    dispatcher: Dispatcher,
     identity: ConsumerIdentity,
     sink: ConsumerSink,
     replaced: (reason: RefusalError) => void,

@@ -89,11 +89,6 @@ export class GroupQueues {
     return Math.min(wanted, turn, groupInFlightMax) - inFlightMessages;
   }
 
-  /** The group's name; empty for messages without a group. */
-  name(key: number): string {
-    return this.#options.state.nameOf(key);
-  }
-
   /**
    * Puts a group with messages into its holder's queue, or into the queue of ready groups. A group
    * without messages reads on.

@@ -2,7 +2,6 @@ import type { ConsumerEvent, ConsumerIdentity, ConsumerSink } from '../../contra
 import { NumberQueue } from './collections/queues.ts';
 import type { DispatchContext } from './dispatch-context.ts';
 import type { Lease } from './lease.ts';
-import type { SubscriptionDispatcher } from './subscription-dispatcher.ts';
 
 /** `run` asks for turns of this length until its first handler has ended. */
 const FIRST_TURN_MESSAGES = 1;
@@ -26,7 +25,6 @@ export type HolderOptions = Pick<DispatchContext, 'clock' | 'limits' | 'state'>;
 
 /** A consumer as the receiver of groups: what it may be given, and how events reach it. */
 export abstract class LeaseHolder {
-  abstract readonly dispatcher: SubscriptionDispatcher;
   readonly identity: ConsumerIdentity;
   readonly sink: ConsumerSink;
   /**

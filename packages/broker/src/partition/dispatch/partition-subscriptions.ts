@@ -4,12 +4,11 @@ import type {
   Attachment,
   ConsumerIdentity,
   ConsumerSink,
-  KeptMessages,
   PartitionDispatch,
   ResumedLease,
   SubscriptionStanding,
 } from '../../contracts/consume.ts';
-import type { SubscriptionFigures } from '../../contracts/repair.ts';
+import type { KeptMessages, SubscriptionFigures } from '../../contracts/repair.ts';
 import type { SubscriptionId, SubscriptionView } from '../../contracts/subscription.ts';
 import { notLeading } from '../append/proposed.ts';
 import type { PartitionContext } from '../state/partition-context.ts';

@@ -71,7 +71,6 @@ export class SubscriptionDispatcher {
   readonly earlier: EarlierPartitions;
   readonly settlements: Settlements;
   readonly letters: DeadLetterSender;
-  readonly options: Pick<DispatchContext, 'settings'>;
   readonly #context: DispatchContext;
   readonly #positions: GroupPositions;
   readonly #scan: RecordScan;
@@ -87,7 +86,6 @@ export class SubscriptionDispatcher {
   #ended = false;
 
   constructor(options: Omit<DispatchContext, 'pool' | 'window'>) {
-    this.options = options;
     this.clock = options.clock;
     this.state = options.state;
     this.log = options.log;

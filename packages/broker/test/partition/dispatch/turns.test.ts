@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { ConsumerAttachment } from '../../../src/partition/dispatch/consumer-attachment.ts';
+import type { SubscriptionId } from '../../../src/contracts/subscription.ts';
+import type { PartitionSubscriptions } from '../../../src/partition/dispatch/partition-subscriptions.ts';
 import type { Setup } from '../setup.ts';
 import type { Delivered, FakeConsumer } from './fake-consumer.ts';
 import { consumer, produce, subscribed, turn } from './subscribed.ts';
@@ -15,6 +16,10 @@ async function takeSingly(setup: Setup, one: FakeConsumer, times: number): Promi
 
 const many = (group: string, count: number): string =>
   Array.from({ length: count }, (_, at) => `${group}${at + 1}`).join(' ');
+
+function queuesOf({ partition }: Setup) {
+  return (partition.dispatch as PartitionSubscriptions).dispatcher(1 as SubscriptionId)?.groups;
+}
 
 describe('turns', () => {
   it('go to quiet groups first, and to a busy one after eight of them', async () => {
@@ -89,15 +94,15 @@ describe('reserved credit', () => {
     for (let entry = 0; entry < 20; entry++) await produce(setup, `${many('a', 5)} ${many('b', 5)}`);
     await produce(setup, 'c1');
     expect(one.contents()).toEqual(['c:1']);
-    expect((one.attachment as ConsumerAttachment).dispatcher.groups.readAheadBytes).toBeLessThan(300);
+    expect(queuesOf(setup)?.readAheadBytes).toBeLessThan(300);
     await takeSingly(setup, one, 201);
     expect(new Set(one.all.map(({ offset }) => offset)).size).toBe(201);
   });
 
   it('searches no further when too many groups wait to be read', async () => {
     const setup = await subscribed({}, { readAheadBytesMax: 10, searchGroupsMax: 3 });
-    const one = Object.assign(await consumer(setup, 'one', 0), reserving);
+    Object.assign(await consumer(setup, 'one', 0), reserving);
     for (const group of 'abcdefgh') await produce(setup, many(group, 5));
-    expect((one.attachment as ConsumerAttachment).dispatcher.groups.toRead.length).toBe(3);
+    expect(queuesOf(setup)?.toRead.length).toBe(3);
   });
 });

@@ -1,7 +1,7 @@
 import { RefusalError } from '@seriatim/protocol';
-import type { KeptMessages } from '../../../contracts/consume.ts';
 import { timeAgo } from '../../../contracts/node-time.ts';
 import type { RetentionChange, RetentionPreview } from '../../../contracts/partition.ts';
+import type { KeptMessages } from '../../../contracts/repair.ts';
 import type { SubscriptionDefinitions } from '../../../contracts/subscription.ts';
 import { FutureStamps } from '../../append/future-stamps.ts';
 import type { PartitionSubscriptions } from '../../dispatch/partition-subscriptions.ts';

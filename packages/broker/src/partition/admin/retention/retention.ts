@@ -4,7 +4,7 @@
  * be trusted.
  */
 import type { TopicSettings } from '@seriatim/protocol';
-import type { KeptMessages } from '../../../contracts/consume.ts';
+import type { KeptMessages } from '../../../contracts/repair.ts';
 import type { SegmentView } from '../../read/record-source.ts';
 
 /** For a full disk, one check gives up about this many bytes that wait for an operator. */
