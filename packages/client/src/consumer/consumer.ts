@@ -16,6 +16,7 @@ import {
   type RunOptions,
 } from './consumer-config.ts';
 import { type ConsumerEvents, lostChannel, refusedChannel, streamErrorChannel } from './consumer-events.ts';
+import type { ConsumerStreamsListener } from './consumer-streams.ts';
 import { ConsumerStreams } from './consumer-streams.ts';
 import type { Delivery } from './delivery.ts';
 import { Demand } from './demand.ts';
@@ -29,7 +30,6 @@ import { LeaseRegistry } from './lease-registry.ts';
 import { BatchIterator, type ConsumedBatch, MessageIterator } from './message-iterator.ts';
 import { Pulse } from './pulse.ts';
 import { endsLease, kindName, type SentRow, settles } from './settlement-ledger.ts';
-import type { ConsumerStreamsListener } from './stream-contracts.ts';
 import { SuspectGate } from './suspect-gate.ts';
 
 const DEFAULT_CONCURRENCY = 16;

@@ -12,8 +12,7 @@ import type { OrderedMessage } from '../contracts/message.ts';
 import { type MessageInput, readMessages } from '../contracts/message-input.ts';
 import type { ConsumedMessage } from './consumed-message.ts';
 import { CreditAccount } from './credit.ts';
-import { DeliveredMessage } from './delivered-message.ts';
-import { DeliveredRun } from './delivery.ts';
+import { DeliveredMessage, DeliveredRun } from './delivery.ts';
 import { Lease } from './lease.ts';
 
 /** The content of a fake message, and what a broker would add. */

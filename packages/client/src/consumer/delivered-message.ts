@@ -1,1 +1,0 @@
-export { DeliveredMessage } from './delivery.ts';

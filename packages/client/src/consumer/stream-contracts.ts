@@ -1,1 +1,0 @@
-export type { ConsumerStreamsListener } from './consumer-streams.ts';
