@@ -58,7 +58,7 @@ export interface StorageStatistics {
   readonly journalFileBytes: number;
   readonly freeBytes: number;
   readonly status: FreeSpaceStatus;
-  readonly repairs: DamageStatistics;
+  readonly damage: DamageStatistics;
 }
 
 /**
@@ -125,7 +125,7 @@ export class NodeStore implements LogStore {
       journalFileBytes: this.#journal.fileBytes,
       freeBytes: this.#space.freeBytes,
       status: this.#space.status,
-      repairs: this.#damaged.statistics(),
+      damage: this.#damaged.statistics(),
     };
   }
 

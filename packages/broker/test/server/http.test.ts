@@ -65,7 +65,7 @@ function metrics(): NodeMetrics {
     journalFileBytes: 8,
     freeBytes: 9,
     status: 'ok',
-    repairs: { found: 3, repaired: 2, waiting: 1 },
+    damage: { found: 3, restored: 2, waiting: 1 },
   };
   const partitions = { cleanupMilliseconds: 0, get: () => undefined, all: () => [partition] };
   const node = {

@@ -32,7 +32,7 @@ export interface Unreadable {
 export interface DamageStatistics {
   /** Segments found damaged or missing since the start. */
   readonly found: number;
-  readonly repaired: number;
+  readonly restored: number;
   /** Segments that wait to be restored. */
   readonly waiting: number;
 }
@@ -91,7 +91,7 @@ export class DamagedSegments {
     const waiting = [...this.#damages.values()].filter(({ shard, segment }) =>
       this.#options.find(shard)?.segments.includes(segment),
     );
-    return { found: this.#found, repaired: this.#restored, waiting: waiting.length };
+    return { found: this.#found, restored: this.#restored, waiting: waiting.length };
   }
 
   /**

@@ -57,7 +57,7 @@ async function damageAndRestore(
   store.connectReplicas({ ask }, () => undefined);
   await machine.wait(readAll(store, 1));
   await machine.run(100);
-  expect(store.statistics().repairs.found).toBe(1);
+  expect(store.statistics().damage.found).toBe(1);
   return { path, damaged };
 }
 
@@ -110,7 +110,7 @@ export const segmentMistakes: readonly Mistake[] = [
       const answers = await answersOf(library, 20);
       const filling = await filled(library);
       await damageAndRestore(library, filling, answers);
-      expect(filling.store.statistics().repairs.repaired).toBe(1);
+      expect(filling.store.statistics().damage.restored).toBe(1);
       const { store, warnings } = await filling.machine.reopen();
       expect(warnings).toEqual([]);
       expect(await filling.machine.wait(readAll(store, 1))).toEqual(EVERYTHING);

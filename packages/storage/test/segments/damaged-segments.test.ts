@@ -88,13 +88,13 @@ describe('damage to a closed segment', () => {
         );
         expect(await everything(store)).toEqual(replicas().genuine);
         // What no reader can notice is found by the scrub.
-        const repairs = () => {
+        const counts = () => {
           if (events.length === 0) clock.advance(defaultStorageConfig.scrubIntervalMilliseconds);
-          return store.statistics().repairs;
+          return store.statistics().damage;
         };
-        await expect.poll(() => repairs().waiting === 0 && events.length > 0).toBe(true);
+        await expect.poll(() => counts().waiting === 0 && events.length > 0).toBe(true);
         expect(events.join()).toMatch(/repaired|built again/);
-        expect(repairs().repaired).toBe(repairs().found);
+        expect(counts().restored).toBe(counts().found);
         // Restored for good: also without the other replica.
         store.connectReplicas(links(), () => {});
         expect(await everything(store)).toEqual(replicas().genuine);

@@ -156,12 +156,12 @@ describe('records that come with an image', () => {
       const { store } = await openWhole(temporaryDirectory());
       await receive(store, 91, await pieces(leader, 91));
       await reset(store, 91);
-      expect(store.statistics().repairs.waiting).toBe(1);
+      expect(store.statistics().damage.waiting).toBe(1);
       const behind = extents[damaged + 1]?.firstIndex ?? 0;
       expect(await indexesFrom(store, behind)).toEqual(range(behind, 91));
       const sound = await leaderStore(temporaryDirectory());
       store.connectReplicas(links(sound), () => {});
-      await expect.poll(() => store.statistics().repairs.waiting).toBe(0);
+      await expect.poll(() => store.statistics().damage.waiting).toBe(0);
       store.connectReplicas(links(), () => {});
       expect(await indexesFrom(store, first)).toEqual(range(first, 91));
       for (const opened of [leader, sound, store]) await opened.close();
@@ -188,7 +188,7 @@ describe('records that come with an image', () => {
       const from = isDamaged ? (own?.lastIndex ?? 0) + 1 : first;
       expect(from).toBeLessThan(sent);
       expect(await indexesFrom(store, from)).toEqual(range(from, 91));
-      expect(store.statistics().repairs.waiting).toBe(isDamaged ? 1 : 0);
+      expect(store.statistics().damage.waiting).toBe(isDamaged ? 1 : 0);
       await store.close();
     }
     await leader.close();

@@ -80,7 +80,7 @@ describe('restoring a segment', () => {
       const opening = openWhole(directory, { files: crashingFiles(nodeFileSystem(), point) });
       const restoring = opening.then(async ({ store }) => {
         store.connectReplicas(links(replicas().sound), () => {});
-        await expect.poll(() => store.statistics().repairs.waiting, { interval: 1 }).toBe(0);
+        await expect.poll(() => store.statistics().damage.waiting, { interval: 1 }).toBe(0);
         return store;
       });
       const survivor = await Promise.race([restoring, point.died.then(() => null)]);
@@ -92,7 +92,7 @@ describe('restoring a segment', () => {
       store.segments.expect(SHARD, 1 as Index, END_OFFSET);
       store.connectReplicas(links(replicas().sound), () => {});
       expect(await everything(store), `stopped at change ${limit}`).toEqual(replicas().genuine);
-      await expect.poll(() => store.statistics().repairs.waiting).toBe(0);
+      await expect.poll(() => store.statistics().damage.waiting).toBe(0);
       expect(contents(copy), `stopped at change ${limit}`).toEqual(contents(replicas().template));
       await store.close();
       if (survivor === null) continue;
@@ -131,7 +131,7 @@ describe('restoring a segment', () => {
     };
     const { store } = await openWhole(directory, { files });
     store.connectReplicas(links(replicas().sound), () => {});
-    await expect.poll(() => store.statistics().repairs).toEqual({ found: 1, repaired: 1, waiting: 0 });
+    await expect.poll(() => store.statistics().damage).toEqual({ found: 1, restored: 1, waiting: 0 });
     expect(renamed).toHaveLength(2);
     expect(renamed.join()).not.toMatch(/too early/);
     await store.close();
@@ -175,9 +175,9 @@ describe('restoring a segment', () => {
       isFull = false;
       const later = () => {
         clock.advance(100);
-        return store.statistics().repairs;
+        return store.statistics().damage;
       };
-      await expect.poll(later, { interval: 1 }).toEqual({ found: 1, repaired: 1, waiting: 0 });
+      await expect.poll(later, { interval: 1 }).toEqual({ found: 1, restored: 1, waiting: 0 });
       expect(faults).toEqual([]);
       expect(await everything(store)).toEqual(replicas().genuine);
       await store.close();
@@ -199,9 +199,9 @@ describe('restoring a segment', () => {
     store.connectReplicas(unsure, () => {});
     const later = () => {
       clock.advance(100);
-      return store.statistics().repairs;
+      return store.statistics().damage;
     };
-    await expect.poll(later, { interval: 1 }).toEqual({ found: 1, repaired: 1, waiting: 0 });
+    await expect.poll(later, { interval: 1 }).toEqual({ found: 1, restored: 1, waiting: 0 });
     const pauses = asked.slice(1, 5).map((time, i) => time - (asked[i] ?? 0));
     for (const [i, pause] of [500, 1_000, 2_000, 4_000].entries()) {
       expect(pauses[i]).toBeGreaterThanOrEqual(pause);

@@ -268,7 +268,7 @@ class Simulation {
       if (littered !== undefined) return `shard ${shard}: node ${littered.id} keeps an interrupted transfer`;
       const { keptFrom } = this.#observer(shard);
       for (const { node } of replicas) {
-        const waiting = node.nodeStore?.statistics().repairs.waiting ?? 0;
+        const waiting = node.nodeStore?.statistics().damage.waiting ?? 0;
         if (waiting > 0) return `node ${node.id}: ${waiting} damaged segments are not repaired`;
         const first = node.firstReadable(shard) ?? 0;
         if (first > keptFrom)

@@ -280,18 +280,18 @@ export class NodeMetrics {
     this.#pulled.counter(
       'seriatim_damaged_segments_total',
       'Segments found damaged or missing on disk.',
-      () => sources.storage.store.statistics().repairs.found,
+      () => sources.storage.store.statistics().damage.found,
     );
     this.#pulled.counter(
       'seriatim_repaired_segments_total',
       'Segments repaired with the records of other replicas.',
-      () => sources.storage.store.statistics().repairs.repaired,
+      () => sources.storage.store.statistics().damage.restored,
     );
     this.#pulled.gauge(
       'seriatim_segments_to_repair',
       'Damaged segments that wait for their repair.',
       [],
-      () => [[{}, sources.storage.store.statistics().repairs.waiting]],
+      () => [[{}, sources.storage.store.statistics().damage.waiting]],
     );
     this.#pulled.gauge('seriatim_journal_file_bytes', 'Bytes of journal files on disk.', [], () => [
       [{}, sources.storage.store.statistics().journalFileBytes],

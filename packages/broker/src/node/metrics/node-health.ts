@@ -10,7 +10,7 @@ export function nodeHealth(
   { store, membership }: NodeStorage,
   { tls }: Pick<Security, 'tls'>,
 ): NodeHealth {
-  const { freeBytes, journal, repairs } = store.statistics();
+  const { freeBytes, journal, damage } = store.statistics();
   const others = (membership?.members ?? []).filter(({ id }) => id !== config.nodeId);
   return {
     hasStalePeers: others.length > 0 && !others.some(({ id }) => config.peers.some((peer) => peer.id === id)),
@@ -19,7 +19,7 @@ export function nodeHealth(
     freeBytes,
     freeBytesMin: config.freeSpace.produceBytesMin,
     lastSyncMilliseconds: journal.lastFlushMilliseconds,
-    segmentsToRepair: repairs.waiting,
+    segmentsToRepair: damage.waiting,
     certificateExpiresAt: tls?.certificates().expiresAt ?? null,
   };
 }
