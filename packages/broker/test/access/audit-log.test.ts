@@ -1,10 +1,10 @@
 import { setImmediate } from 'node:timers/promises';
 import { type AuditEvent, RefusalError } from '@seriatim/protocol';
 import { expect, test } from 'vitest';
+import { ManualClock } from '../../../testkit/test/support/manual-clock.ts';
 import { AuditLog } from '../../src/access/audit-log.ts';
 import { recordAudit } from '../../src/meta/commands/access.ts';
 import { MetaTables } from '../../src/meta/meta-tables.ts';
-import { ManualClock } from '../node/manual-clock.ts';
 
 const event = { who: '', address: '10.0.0.1', action: 'Fetch', detail: '', code: 'UNAUTHENTICATED' };
 

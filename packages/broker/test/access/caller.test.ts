@@ -1,9 +1,9 @@
 import { type IdentityLimits, NO_LIMITS } from '@seriatim/protocol';
 import { expect, test } from 'vitest';
+import { ManualClock } from '../../../testkit/test/support/manual-clock.ts';
 import { AuditLog } from '../../src/access/audit-log.ts';
 import { Caller } from '../../src/access/caller.ts';
 import { Quota } from '../../src/access/quota.ts';
-import { ManualClock } from '../node/manual-clock.ts';
 
 const clock = new ManualClock();
 const reached = (name: string, retryAfterMs: number) =>

@@ -8,20 +8,14 @@ import {
   writeOrderedProduceRequest,
 } from '@seriatim/protocol';
 import { beforeEach, describe, expect, it } from 'vitest';
+import { ManualClock, REAL_TURNS } from '../../../testkit/test/support/manual-clock.ts';
 import type { ApiContext } from '../../src/api/context.ts';
 import type { TopicView } from '../../src/contracts/cluster.ts';
 import { MetaClient } from '../../src/control/client.ts';
 import { MetaLeader } from '../../src/control/meta-leader.ts';
 import { GatheringRouteAssigner } from '../../src/control/route-assigner.ts';
 import { Router } from '../../src/control/router.ts';
-import {
-  FakeLeaders,
-  FakeMetaShard,
-  FakeNetwork,
-  ManualClock,
-  registerNodes,
-  topicCommand,
-} from '../meta/fakes.ts';
+import { FakeLeaders, FakeMetaShard, FakeNetwork, registerNodes, topicCommand } from '../meta/fakes.ts';
 import { type ApiClient, apiClient } from './api-client.ts';
 import { FakeCluster, FakePartition, node } from './fakes.ts';
 
@@ -29,7 +23,7 @@ const GROUPS_MAX = 3;
 
 /** The API of a node with the real meta state and the real assigner of routes. */
 function newClient(): { readonly client: ApiClient; readonly deadline: () => number } {
-  const clock = new ManualClock();
+  const clock = new ManualClock(REAL_TURNS);
   const meta = new FakeMetaShard(1);
   registerNodes(meta, 1);
   meta.apply(topicCommand('orders', 1, 1, GROUPS_MAX));

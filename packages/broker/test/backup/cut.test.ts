@@ -1,7 +1,7 @@
 import type { NodeId, ShardId } from '@seriatim/multiraft';
 import { expect, it } from 'vitest';
+import { ManualClock } from '../../../testkit/test/support/manual-clock.ts';
 import { type CutStep, takeCut } from '../../src/backup/cut.ts';
-import { ManualClock } from '../node/manual-clock.ts';
 
 type Answer = { readonly index: number; readonly term: number } | null;
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
+import { ManualClock } from '../../../testkit/test/support/manual-clock.ts';
 import { collectPages, ImagePages } from '../../src/backup/image-pages.ts';
-import { ManualClock } from '../node/manual-clock.ts';
 
 function open(length: number) {
   const clock = new ManualClock();

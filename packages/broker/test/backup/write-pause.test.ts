@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
+import { ManualClock } from '../../../testkit/test/support/manual-clock.ts';
 import { WritePause } from '../../src/backup/write-pause.ts';
-import { ManualClock } from '../node/manual-clock.ts';
 
 it('takes 250 ms at most, and a fifth of the time, however often it is asked for', async () => {
   const clock = new ManualClock();

@@ -1,17 +1,9 @@
 import { META_SHARD } from '@seriatim/multiraft';
 import { beforeEach, describe, expect, test } from 'vitest';
+import { ManualClock, REAL_TURNS, settle } from '../../../testkit/test/support/manual-clock.ts';
 import { MetaCatchUp } from '../../src/control/catch-up.ts';
 import { MetaLeader } from '../../src/control/meta-leader.ts';
-import {
-  FakeLeaders,
-  FakeMetaShard,
-  FakeNetwork,
-  ids,
-  ManualClock,
-  registerNodes,
-  settle,
-  topicCommand,
-} from '../meta/fakes.ts';
+import { FakeLeaders, FakeMetaShard, FakeNetwork, ids, registerNodes, topicCommand } from '../meta/fakes.ts';
 
 let clock: ManualClock;
 let meta: FakeMetaShard;
@@ -22,7 +14,7 @@ let nodes: MetaCatchUp[];
 let isBroken: boolean;
 
 beforeEach(() => {
-  clock = new ManualClock();
+  clock = new ManualClock(REAL_TURNS);
   meta = new FakeMetaShard(3);
   network = new FakeNetwork();
   leaders = new FakeLeaders();
@@ -93,7 +85,7 @@ describe('catching up with the meta shard', () => {
 
   test('says NOT_READY by the deadline when there is no leader', async () => {
     const outcome = catchUp(2, 500);
-    await clock.advance(500);
+    await clock.pass(500);
     expect(await outcome).toBe('NOT_READY');
     expect(clock.timers).toBe(0);
   });
@@ -102,7 +94,7 @@ describe('catching up with the meta shard', () => {
     meta.lead(1);
     meta.held = true;
     const outcomes = Promise.all([catchUp(1, 500), catchUp(2, 500)]);
-    await clock.advance(500);
+    await clock.pass(500);
     expect(await outcomes).toEqual(['NOT_READY', 'NOT_READY']);
   });
 
@@ -111,10 +103,10 @@ describe('catching up with the meta shard', () => {
     network.frozen.add(1);
     network.clock = clock;
     const outcome = catchUp(2, 5_000);
-    await clock.advance(500);
+    await clock.pass(500);
     meta.lead(3);
     leaders.set(META_SHARD, 3);
-    await clock.advance(1_000);
+    await clock.pass(1_000);
     expect(await outcome).toBe('current');
   });
 });

@@ -1,20 +1,12 @@
 import { META_SHARD } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import { beforeEach, describe, expect, test } from 'vitest';
+import { ManualClock, REAL_TURNS, settle } from '../../../testkit/test/support/manual-clock.ts';
 import { MetaClient } from '../../src/control/client.ts';
 import { MetaLeader } from '../../src/control/meta-leader.ts';
 import type { MetaCommand } from '../../src/meta/execute.ts';
 import { CALL_KINDS } from '../../src/peer/call.ts';
-import {
-  FakeLeaders,
-  FakeMetaShard,
-  FakeNetwork,
-  ids,
-  ManualClock,
-  registerNodes,
-  settle,
-  topicCommand,
-} from '../meta/fakes.ts';
+import { FakeLeaders, FakeMetaShard, FakeNetwork, ids, registerNodes, topicCommand } from '../meta/fakes.ts';
 
 let clock: ManualClock;
 let meta: FakeMetaShard;
@@ -23,7 +15,7 @@ let leaders: FakeLeaders;
 let clients: MetaClient[];
 
 beforeEach(() => {
-  clock = new ManualClock();
+  clock = new ManualClock(REAL_TURNS);
   meta = new FakeMetaShard(3);
   network = new FakeNetwork();
   leaders = new FakeLeaders();
@@ -93,21 +85,21 @@ describe('meta client', () => {
     meta.lead(1);
     meta.slow.add(2);
     const submitted = submit(2, anId, 300);
-    await clock.advance(300);
+    await clock.pass(300);
     expect(await submitted).toMatchObject({ code: 'DEADLINE', outcome: 'unknown' });
   });
 
   test('without a leader it waits, and goes on when there is one', async () => {
     const submitted = submit(2, anId);
-    await clock.advance(400);
+    await clock.pass(400);
     meta.lead(3);
-    await clock.advance(60);
+    await clock.pass(60);
     expect(await submitted).toMatchObject({ type: 'producerIds' });
   });
 
   test('without a leader until the deadline it says NO_META_LEADER, not applied', async () => {
     const submitted = submit(2, anId, 500);
-    await clock.advance(500);
+    await clock.pass(500);
     expect(await submitted).toMatchObject({ code: 'NO_META_LEADER', outcome: 'not-applied' });
     expect(clock.timers).toBe(0);
   });
@@ -117,7 +109,7 @@ describe('meta client', () => {
     meta.held = true;
     const here = submit(1, anId, 500);
     const there = submit(2, anId, 500);
-    await clock.advance(500);
+    await clock.pass(500);
     expect(await here).toMatchObject({ code: 'NOT_COMMITTED', outcome: 'unknown' });
     expect(await there).toMatchObject({ code: 'NOT_COMMITTED', outcome: 'unknown' });
   });
@@ -130,7 +122,7 @@ describe('meta client', () => {
     meta.abandon();
     meta.held = false;
     meta.lead(0);
-    await clock.advance(500);
+    await clock.pass(500);
     expect(await submitted).toMatchObject({ code: 'NOT_COMMITTED', outcome: 'unknown' });
   });
 
@@ -140,7 +132,7 @@ describe('meta client', () => {
     const submitted = submit(1, topicCommand('orders', 1, 3));
     await settle();
     meta.lead(2);
-    await clock.advance(60);
+    await clock.pass(60);
     expect(await submitted).toMatchObject({ type: 'topic' });
     expect(meta.state(1).topics()).toHaveLength(1);
   });
@@ -149,9 +141,9 @@ describe('meta client', () => {
     meta.lead(1);
     network.deaf.add(1);
     const submitted = submit(2, topicCommand('orders', 1, 3));
-    await clock.advance(100);
+    await clock.pass(100);
     network.deaf.clear();
-    await clock.advance(100);
+    await clock.pass(100);
     expect(await submitted).toEqual({ type: 'topic', topic: meta.state(2).topic('orders')?.id });
     expect(meta.propositions).toBeGreaterThan(1);
     expect(meta.state(2).topics()).toHaveLength(1);
@@ -161,9 +153,9 @@ describe('meta client', () => {
     meta.lead(1);
     network.frozen.add(1);
     const submitted = submit(2, topicCommand('orders', 1, 3), 10_000);
-    await clock.advance(500);
+    await clock.pass(500);
     meta.lead(3);
-    await clock.advance(60);
+    await clock.pass(60);
     expect(await submitted).toMatchObject({ type: 'topic' });
   });
 
@@ -172,7 +164,7 @@ describe('meta client', () => {
     for (const text of ['{', 'null', '{"version":2}', '{"version":1,"index":1}']) {
       network.garbage = Buffer.from(text);
       const submitted = submit(2, anId, 100);
-      await clock.advance(100);
+      await clock.pass(100);
       expect(await submitted).toMatchObject({ code: 'NOT_COMMITTED', outcome: 'unknown' });
     }
   });
@@ -184,7 +176,7 @@ describe('meta client', () => {
     const submitted = submit(2, anId, 100);
     await settle();
     expect(network.calls).toBe(1);
-    await clock.advance(100);
+    await clock.pass(100);
     expect(await submitted).toMatchObject({ code: 'NO_META_LEADER' });
     expect(meta.propositions).toBe(0);
   });

@@ -4,14 +4,15 @@
  */
 import { META_SHARD, type NodeId, type Shard, type ShardId } from '@seriatim/multiraft';
 import type { RaftStatus, ReplicaId } from '@seriatim/raft';
+import { ManualClock, REAL_TURNS } from '../../../testkit/test/support/manual-clock.ts';
 import type { LocalReplica } from '../../src/control/member/placement-watcher.ts';
 import { MetaService } from '../../src/control/service.ts';
-import { FakeLeaders, FakeMetaShard, FakeNetwork, ids, ManualClock } from '../meta/fakes.ts';
+import { FakeLeaders, FakeMetaShard, FakeNetwork, ids } from '../meta/fakes.ts';
 import { FakeAdministration } from './fake-administration.ts';
 
 /** Partition replicas of all nodes and who leads them. */
 export class FakeCluster {
-  readonly clock: ManualClock = new ManualClock();
+  readonly clock: ManualClock = new ManualClock(REAL_TURNS);
   readonly network: FakeNetwork = new FakeNetwork();
   readonly leaders: FakeLeaders = new FakeLeaders();
   readonly administration: FakeAdministration = new FakeAdministration(this.leaders);
@@ -39,7 +40,7 @@ export class FakeCluster {
   async start(): Promise<void> {
     for (const service of this.services) service.start();
     this.meta.lead(1);
-    await this.clock.advance(300);
+    await this.clock.pass(300);
   }
 
   /**

@@ -15,7 +15,7 @@ beforeEach(async () => {
   cluster = new FakeCluster(3);
   await cluster.start();
   cluster.meta.apply(topicCommand('orders', 3, 3));
-  await cluster.clock.advance(500);
+  await cluster.clock.pass(500);
   topic = cluster.meta.state(1).topic('orders')?.id as TopicId;
   cluster.meta.apply({ type: 'assignRoutes', topics: [groupColumns(topic, GROUPS.map(utf8))] });
 });
@@ -32,7 +32,7 @@ function move(groups: readonly string[], to: number, milliseconds = 20_000): Pro
 
 async function passing<T>(promise: Promise<T>, milliseconds = 3_000): Promise<T> {
   promise.catch(() => {});
-  await cluster.clock.advance(milliseconds);
+  await cluster.clock.pass(milliseconds);
   return promise;
 }
 
@@ -75,13 +75,13 @@ describe('groups that move', () => {
     cluster.leaders.set(shardOf(2), null);
     const late = move(GROUPS, 2, 1_000);
     const refusal = expect(late).rejects.toMatchObject({ code: 'DEADLINE', outcome: 'unknown' });
-    await cluster.clock.advance(1_100);
+    await cluster.clock.pass(1_100);
     await refusal;
     const [operation] = cluster.service(1).operations.list();
     expect(operation?.waitsFor).toEqual(['partition 2 of topic "orders" has no leader']);
     cluster.electionsHeld = false;
     cluster.elect();
-    await cluster.clock.advance(3_000);
+    await cluster.clock.pass(3_000);
     expect(loads()).toEqual([0, 0, 120]);
   });
 
@@ -89,7 +89,7 @@ describe('groups that move', () => {
     cluster.electionsHeld = true;
     cluster.leaders.set(shardOf(0), null);
     const moved = move(GROUPS, 2);
-    await cluster.clock.advance(1_000);
+    await cluster.clock.pass(1_000);
     const [operation] = cluster.service(1).operations.list();
     expect(operation?.waitsFor).toEqual(['partition 0 of topic "orders" has no leader']);
     cluster.electionsHeld = false;
@@ -146,7 +146,7 @@ describe('groups that move', () => {
     cluster.electionsHeld = true;
     cluster.leaders.set(shardOf(2), null);
     const moved = move(GROUPS, 2);
-    await cluster.clock.advance(100);
+    await cluster.clock.pass(100);
     const deletion = cluster.service(1).admin.deleteTopic('orders', cluster.clock.now() + 3_000);
     await passing(deletion);
     expect(await moved).toBe(0);
@@ -157,9 +157,9 @@ describe('groups that move', () => {
     'arrive although the leader of meta changes %d ms after the beginning',
     async (moment) => {
       const moved = move(GROUPS, 1);
-      await cluster.clock.advance(moment);
+      await cluster.clock.pass(moment);
       cluster.meta.lead(0);
-      await cluster.clock.advance(100);
+      await cluster.clock.pass(100);
       cluster.meta.state(3).restore([...cluster.meta.state(1).image()]);
       cluster.meta.lead(3);
       expect(await passing(moved)).toBe(GROUPS.length);

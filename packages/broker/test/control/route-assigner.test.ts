@@ -1,20 +1,12 @@
 import { RefusalError } from '@seriatim/protocol';
 import { beforeEach, describe, expect, test } from 'vitest';
+import { ManualClock, REAL_TURNS, settle } from '../../../testkit/test/support/manual-clock.ts';
 import type { TopicId } from '../../src/contracts/cluster.ts';
 import { MetaClient } from '../../src/control/client.ts';
 import { MetaLeader } from '../../src/control/meta-leader.ts';
 import { GatheringRouteAssigner, type RouteAssignerOptions } from '../../src/control/route-assigner.ts';
 import { decodeCommand } from '../../src/meta/command-codec.ts';
-import {
-  FakeLeaders,
-  FakeMetaShard,
-  FakeNetwork,
-  ManualClock,
-  registerNodes,
-  settle,
-  topicCommand,
-  utf8,
-} from '../meta/fakes.ts';
+import { FakeLeaders, FakeMetaShard, FakeNetwork, registerNodes, topicCommand, utf8 } from '../meta/fakes.ts';
 
 let clock: ManualClock;
 let meta: FakeMetaShard;
@@ -45,7 +37,7 @@ function newAssigner(limits: Partial<RouteAssignerOptions> = {}): GatheringRoute
 }
 
 beforeEach(() => {
-  clock = new ManualClock();
+  clock = new ManualClock(REAL_TURNS);
   meta = new FakeMetaShard(1);
   registerNodes(meta, 3);
   meta.apply(topicCommand('orders', 4, 3, 100));
@@ -128,11 +120,11 @@ describe('route assigner', () => {
     meta.lead(0);
     const short = assign(names(0, 1), 100);
     const long = assign(names(1, 2), 400);
-    await clock.advance(100);
+    await clock.pass(100);
     expect(await short).toBeInstanceOf(RefusalError);
     expect(await short).toMatchObject({ outcome: 'not-applied' });
     meta.lead(1);
-    await clock.advance(100);
+    await clock.pass(100);
     expect(await long).toBeUndefined();
     expect(meta.state(1).routeCount(topic)).toBe(2);
   });
@@ -140,12 +132,12 @@ describe('route assigner', () => {
   test('a request that joins a command under way has its own time', async () => {
     meta.lead(0);
     const first = assign(names(0, 1), 100);
-    await clock.advance(50);
+    await clock.pass(50);
     const joined = assign(names(0, 1), 400);
-    await clock.advance(100);
+    await clock.pass(100);
     expect(await first).toMatchObject({ outcome: 'not-applied' });
     meta.lead(1);
-    await clock.advance(100);
+    await clock.pass(100);
     expect(await joined).toBeUndefined();
     expect(meta.state(1).routeCount(topic)).toBe(1);
   });
@@ -153,7 +145,7 @@ describe('route assigner', () => {
   test('after a failed command the same groups can be assigned', async () => {
     meta.lead(0);
     const failed = assign(names(0, 2), 100);
-    await clock.advance(120);
+    await clock.pass(120);
     expect(await failed).toMatchObject({ outcome: 'not-applied' });
     meta.lead(1);
     expect(await assign(names(0, 2))).toBeUndefined();

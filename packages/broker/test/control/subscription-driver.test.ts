@@ -18,7 +18,7 @@ async function newTopic(partitions: number): Promise<void> {
       { name: 'orders', partitions, replicas: 3, retentionMs: 0, retentionBytes: 0 },
       cluster.clock.now() + 10_000,
     );
-  await cluster.clock.advance(300);
+  await cluster.clock.pass(300);
   const created = await creation;
   topic = created.id;
   shards = created.partitions.map(({ shard }) => shard);
@@ -54,7 +54,7 @@ async function after<T>(milliseconds: number, promise: Promise<T>): Promise<T | 
       outcome = error;
     },
   );
-  await cluster.clock.advance(milliseconds);
+  await cluster.clock.pass(milliseconds);
   return outcome;
 }
 
@@ -86,11 +86,11 @@ describe('creation', () => {
     cluster.administration.lostAnswers.set(lost, 2);
     cluster.administration.failing.set(refusing, 'OVERLOADED');
     const creation = create(1);
-    await cluster.clock.advance(5_000);
+    await cluster.clock.pass(5_000);
     expect(stepsAt(lost)).toBe(3);
     // At 0, 50, 150, 350, 750, 1,550, 3,150 ms, then every 2 s.
     expect(stepsAt(refusing)).toBe(7);
-    await cluster.clock.advance(10_000);
+    await cluster.clock.pass(10_000);
     expect(stepsAt(refusing)).toBe(12);
     cluster.administration.failing.clear();
     expect(await after(2_050, creation)).toMatchObject({ ready: true });
@@ -110,16 +110,16 @@ describe('creation', () => {
   test('goes on under the next leader of meta, which asks again what it does not know', async () => {
     cluster.administration.held.add(shards[0] as ShardId);
     const creation = create(2);
-    await cluster.clock.advance(100);
+    await cluster.clock.pass(100);
     cluster.meta.lead(0);
-    await cluster.clock.advance(1_000);
+    await cluster.clock.pass(1_000);
     expect(stepsAt(shards[1])).toBe(1);
     cluster.administration.held.clear();
     cluster.meta.lead(3);
     expect(await after(100, creation)).toMatchObject({ ready: true });
     expect(shards.map(stepsAt)).toEqual([2, 2, 2, 2]);
     cluster.administration.release();
-    await cluster.clock.advance(1_000);
+    await cluster.clock.pass(1_000);
     expect(states()).toEqual(['createSubscription done']);
   });
 
@@ -137,12 +137,12 @@ describe('creation', () => {
   test('of many partitions keeps a limit of steps under way', async () => {
     const [first] = shards as [ShardId];
     cluster.service(1).admin.deleteTopic('orders', cluster.clock.now() + 1_000);
-    await cluster.clock.advance(500);
+    await cluster.clock.pass(500);
     await newTopic(100);
     expect(shards[0]).not.toBe(first);
     for (const shard of shards) cluster.administration.held.add(shard);
     const creation = create(1);
-    await cluster.clock.advance(500);
+    await cluster.clock.pass(500);
     expect(cluster.administration.mostUnderWay).toBe(64);
     cluster.administration.release();
     expect(await after(100, creation)).toMatchObject({ ready: true });
@@ -153,7 +153,7 @@ describe('creation', () => {
   test('does not wait for another operation that can not go on', async () => {
     cluster.administration.held.add(shards[0] as ShardId);
     const stuck = create(1, 'stuck');
-    await cluster.clock.advance(300);
+    await cluster.clock.pass(300);
     cluster.administration.held.clear();
     expect(await after(50, create(1, 'other'))).toMatchObject({ name: 'other', ready: true });
     expect(await after(50, stuck)).toBeNull();
@@ -164,21 +164,21 @@ describe('creation', () => {
   test('ends with UNKNOWN_SUBSCRIPTION when the topic is deleted meanwhile, and nobody is asked any more', async () => {
     cluster.administration.failing.set(shards[0] as ShardId, 'OVERLOADED');
     const creation = create(2);
-    await cluster.clock.advance(300);
+    await cluster.clock.pass(300);
     await cluster.service(1).admin.deleteTopic('orders', cluster.clock.now() + 1_000);
     expect(await after(100, creation)).toMatchObject({ code: 'UNKNOWN_SUBSCRIPTION' });
     const asked = cluster.administration.steps.length;
-    await cluster.clock.advance(5_000);
+    await cluster.clock.pass(5_000);
     expect(cluster.administration.steps).toHaveLength(asked);
   });
 
   test('is ended when meta has a quorum again, however often that takes', async () => {
     cluster.administration.held.add(shards[0] as ShardId);
     const creation = create(1);
-    await cluster.clock.advance(100);
+    await cluster.clock.pass(100);
     cluster.meta.held = true;
     cluster.administration.release();
-    await cluster.clock.advance(6_000);
+    await cluster.clock.pass(6_000);
     expect(states()).toEqual(['createSubscription running']);
     cluster.meta.held = false;
     expect(await after(5_000, creation)).toMatchObject({ ready: true });
@@ -187,10 +187,10 @@ describe('creation', () => {
   test('is driven by nobody where nothing was started or all was stopped, and leaves no timer', async () => {
     cluster.administration.failing.set(shards[0] as ShardId, 'OVERLOADED');
     const creation = create(2).catch((error: unknown) => error);
-    await cluster.clock.advance(300);
+    await cluster.clock.pass(300);
     await Promise.all(cluster.services.map((service) => service.stop()));
     const asked = cluster.administration.steps.length;
-    await cluster.clock.advance(25_000);
+    await cluster.clock.pass(25_000);
     expect(cluster.administration.steps).toHaveLength(asked);
     expect(await creation).toMatchObject({ code: 'DEADLINE' });
     expect(cluster.clock.timers).toBe(0);
@@ -205,7 +205,7 @@ describe('while a node does not know subscriptions', () => {
     mixed.meta.lead(1);
     for (const service of mixed.services.slice(0, 2)) service.start();
     mixed.meta.apply({ type: 'registerNode', ...old, featureLevel: 1 });
-    await mixed.clock.advance(500);
+    await mixed.clock.pass(500);
     expect(mixed.meta.state(2).featureLevel).toBe(1);
     mixed.meta.apply(topicCommand('orders', 1, 1));
     const begin = (milliseconds: number): Promise<unknown> =>
@@ -214,14 +214,14 @@ describe('while a node does not know subscriptions', () => {
         .subscriptions.create(1 as TopicId, 's', settings(), mixed.clock.now() + milliseconds)
         .catch((error: unknown) => error);
     const [refused, waiting] = [begin(500), begin(5_000)];
-    await mixed.clock.advance(600);
+    await mixed.clock.pass(600);
     expect(await refused).toMatchObject({ code: 'NOT_READY', outcome: 'not-applied' });
     expect(mixed.meta.state(2).subscriptions(1 as TopicId)).toEqual([]);
     mixed.meta.apply({ type: 'registerNode', ...old, bootNumber: 2, featureLevel: 2 });
-    await mixed.clock.advance(500);
+    await mixed.clock.pass(500);
     expect(mixed.meta.state(2).featureLevel).toBe(1);
     mixed.meta.apply({ type: 'raiseFeatureLevel', level: 2 });
-    await mixed.clock.advance(500);
+    await mixed.clock.pass(500);
     expect(await waiting).toMatchObject({ name: 's', ready: true });
   });
 });
@@ -229,7 +229,7 @@ describe('while a node does not know subscriptions', () => {
 describe('reset, deletion and pause', () => {
   beforeEach(async () => {
     const creation = create(1);
-    await cluster.clock.advance(100);
+    await cluster.clock.pass(100);
     await creation;
     cluster.administration.steps.length = 0;
   });
@@ -252,7 +252,7 @@ describe('reset, deletion and pause', () => {
     const outcomes = Promise.allSettled(
       [2, 3].map((node) => cluster.service(node).subscriptions.reset(id, latest, ADA, deadline())),
     );
-    await cluster.clock.advance(200);
+    await cluster.clock.pass(200);
     const found = (await outcomes).map((one) =>
       one.status === 'fulfilled' ? one.value.generation : one.reason.code,
     );
@@ -265,7 +265,7 @@ describe('reset, deletion and pause', () => {
     expect(await after(500, deletion)).toBeNull();
     expect(view()).toMatchObject({ ready: false });
     cluster.administration.release();
-    await cluster.clock.advance(50);
+    await cluster.clock.pass(50);
     await deletion;
     expect(view()).toBeUndefined();
     const state = cluster.meta.state(1);
@@ -279,7 +279,7 @@ describe('reset, deletion and pause', () => {
   test('a pause is known to the node that asked, and its actions are told newest first', async () => {
     const { subscriptions } = cluster.service(3);
     const pause = subscriptions.pause(id, true, ADA, deadline());
-    await cluster.clock.advance(50);
+    await cluster.clock.pass(50);
     await pause;
     expect(view(3)).toMatchObject({ paused: true, ready: true });
     expect(subscriptions.actions(id, 10).map(({ action, who }) => `${action} ${who}`)).toEqual([
@@ -340,7 +340,7 @@ describe('definitions on a node', () => {
   test('that an image has no longer are told as changed, as those that it brings', async () => {
     const empty = [...cluster.meta.state(1).image()];
     const creation = create(1);
-    await cluster.clock.advance(100);
+    await cluster.clock.pass(100);
     await creation;
     const state = cluster.meta.state(3);
     const full = [...state.image()];

@@ -22,13 +22,13 @@ async function setUp(): Promise<void> {
   const creation = cluster
     .service(1)
     .admin.createTopic({ name: 'orders', partitions: 3, replicas: 3 }, until);
-  await cluster.clock.advance(300);
+  await cluster.clock.pass(300);
   topic = (await creation).id;
   assign('old', 6);
   const subscription = cluster
     .service(1)
     .subscriptions.create(topic, 'billing', settings({ start: LATEST }), until);
-  await cluster.clock.advance(100);
+  await cluster.clock.pass(100);
   await subscription;
 }
 
@@ -66,7 +66,7 @@ async function after<T>(milliseconds: number, promise: Promise<T>): Promise<T | 
       outcome = error;
     },
   );
-  await cluster.clock.advance(milliseconds);
+  await cluster.clock.pass(milliseconds);
   return outcome;
 }
 
@@ -114,7 +114,7 @@ describe('a topic that gets more partitions', () => {
     expect(await after(50, alter({ partitions: 3 }))).toMatchObject({ ready: true });
     cluster.electionsHeld = true;
     const growths = [alter({ partitions: 5 }), alter({ partitions: 5 }, 1), alter({ partitions: 7 }, 3)];
-    await cluster.clock.advance(100);
+    await cluster.clock.pass(100);
     expect([seen(), placed().length]).toEqual([3, 7]);
     const message = expect.stringContaining('which has 7; allowed are 7 to 1024');
     for (const partitions of [1, 6]) {
@@ -137,14 +137,14 @@ describe('a topic that gets more partitions', () => {
     expect(await after(1_100, alter({ partitions: 4 }, 2, 1_000))).toMatchObject(late);
     cluster.electionsHeld = false;
     cluster.elect();
-    await cluster.clock.advance(300);
+    await cluster.clock.pass(300);
     expect(seen()).toBe(4);
   });
 
   test('may be deleted meanwhile: nothing is left of it', async () => {
     cluster.electionsHeld = true;
     const growth = alter({ partitions: 9 });
-    await cluster.clock.advance(100);
+    await cluster.clock.pass(100);
     const shards = placed();
     const deletion = cluster.service(1).admin.deleteTopic('orders', cluster.clock.now() + 1_000);
     expect(await after(1_000, growth)).toMatchObject({ code: 'UNKNOWN_TOPIC' });
@@ -157,7 +157,7 @@ describe('a topic that gets more partitions', () => {
   test('gives a node that lost its disk new replicas in them too', async () => {
     cluster.electionsHeld = true;
     void alter({ partitions: 4 });
-    await cluster.clock.advance(100);
+    await cluster.clock.pass(100);
     const replicas = (): { readonly node: NodeId; readonly replica: number }[] =>
       placedPartitions(state().topicById(topic) as TopicRecord).flatMap((partition) => partition.replicas);
     const highest = Math.max(...replicas().map(({ replica }) => replica));
@@ -169,7 +169,7 @@ describe('a topic that gets more partitions', () => {
   test('is the same on a node that got an image in the middle of it', async () => {
     cluster.electionsHeld = true;
     const growth = alter({ partitions: 5 });
-    await cluster.clock.advance(100);
+    await cluster.clock.pass(100);
     state(3).restore([...state(1).image()]);
     cluster.electionsHeld = false;
     cluster.elect();
@@ -185,11 +185,11 @@ describe('a topic that gets more partitions', () => {
     mixed.meta.lead(1);
     for (const service of mixed.services.slice(0, 2)) service.start();
     mixed.meta.apply({ type: 'registerNode', ...old, featureLevel: 2 });
-    await mixed.clock.advance(500);
+    await mixed.clock.pass(500);
     mixed.meta.apply(topicCommand('orders', 1, 1));
     const growth = mixed.service(2).admin.alterTopic('orders', { partitions: 2 }, mixed.clock.now() + 500);
     const refused = expect(growth).rejects.toMatchObject({ code: 'NOT_READY', outcome: 'not-applied' });
-    await mixed.clock.advance(600);
+    await mixed.clock.pass(600);
     await refused;
     expect(mixed.meta.state(2).nextShard).toBe(3);
   });
@@ -211,9 +211,9 @@ describe('subscriptions of a topic that grows', () => {
     const [first] = placed() as [ShardId];
     cluster.administration.held.add(first);
     const changed = change();
-    await cluster.clock.advance(50);
+    await cluster.clock.pass(50);
     const growth = alter({ partitions: 5 });
-    await cluster.clock.advance(10);
+    await cluster.clock.pass(10);
     cluster.administration.release();
     expect(await after(3_000, Promise.all([growth, changed]))).toHaveLength(2);
     expect(all(1)).toEqual([2, 2, 2, 2, 2]);
@@ -223,21 +223,21 @@ describe('subscriptions of a topic that grows', () => {
   test('that are created, reset and deleted while one new partition waits are so in the others too', async () => {
     cluster.electionsHeld = true;
     const growth = alter({ partitions: 5 });
-    await cluster.clock.advance(100);
+    await cluster.clock.pass(100);
     const [, , , , last] = placed() as ShardId[];
     cluster.administration.held.add(last as ShardId);
     cluster.electionsHeld = false;
     cluster.elect();
-    await cluster.clock.advance(100);
+    await cluster.clock.pass(100);
     expect(all(1)).toEqual([1, 1, 1, 1, 1]);
     const changed = change();
-    await cluster.clock.advance(100);
+    await cluster.clock.pass(100);
     cluster.administration.release();
     expect(await after(3_000, Promise.all([growth, changed]))).toHaveLength(2);
     expect(all(1)).toEqual([2, 2, 2, 2, 2]);
     expect(all(2)).toEqual([1, 1, 1, 1, 1]);
     const deletion = cluster.service(3).subscriptions.delete(1 as SubscriptionId, ADA, deadline());
-    await cluster.clock.advance(100);
+    await cluster.clock.pass(100);
     await deletion;
     expect(all(1)).toEqual([0, 0, 0, 0, 0]);
   });
@@ -247,11 +247,11 @@ describe('subscriptions of a topic that grows', () => {
     cluster.administration.held.add(first);
     const { subscriptions } = cluster.service(3);
     const deletion = subscriptions.delete(1 as SubscriptionId, ADA, deadline());
-    await cluster.clock.advance(50);
+    await cluster.clock.pass(50);
     expect(await after(500, alter({ partitions: 5 }))).toMatchObject({ ready: true });
     expect(running()).toEqual(['deleteSubscription']);
     cluster.administration.release();
-    await cluster.clock.advance(50);
+    await cluster.clock.pass(50);
     await deletion;
     expect([seen(), running()]).toEqual([5, []]);
   });
@@ -263,9 +263,9 @@ describe('the leader of meta changes', () => {
     '%d ms after a topic began to grow: the next one goes on',
     async (moment) => {
       const growth = alter({ partitions: 6 }, 3);
-      await cluster.clock.advance(moment);
+      await cluster.clock.pass(moment);
       cluster.meta.lead(0);
-      await cluster.clock.advance(100);
+      await cluster.clock.pass(100);
       cluster.meta.lead(2);
       expect(await after(3_000, growth)).toMatchObject({ ready: true });
       assign('new', 6);

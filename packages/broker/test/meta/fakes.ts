@@ -1,5 +1,5 @@
 /**
- * A meta cluster in one process: one log in memory, a hand-moved clock, calls between nodes that
+ * A meta cluster in one process: one log in memory, calls between nodes that
  * can be cut.
  */
 
@@ -12,50 +12,6 @@ import { encodeCommand } from '../../src/meta/command-codec.ts';
 import type { MetaCommand, MetaResult } from '../../src/meta/execute.ts';
 import { wantedMembers } from '../../src/meta/membership.ts';
 import { MetaState } from '../../src/meta/state.ts';
-
-/** Time moves only by {@link advance}. */
-export class ManualClock implements Clock {
-  #now = 1_000;
-  #timers: { at: number; run: () => void }[] = [];
-
-  now(): number {
-    return this.#now;
-  }
-  wallTime(): number {
-    return 1_700_000_000_000 + this.#now;
-  }
-  after(milliseconds: number, run: () => void): () => void {
-    const timer = { at: this.#now + milliseconds, run };
-    this.#timers.push(timer);
-    return () => {
-      this.#timers = this.#timers.filter((candidate) => candidate !== timer);
-    };
-  }
-  soon(run: () => void): void {
-    setImmediate(run);
-  }
-  get timers(): number {
-    return this.#timers.length;
-  }
-
-  /** Moves time on in steps of 10 ms, with everything settled in between. */
-  async advance(milliseconds: number): Promise<void> {
-    const end = this.#now + milliseconds;
-    await settle();
-    while (this.#now < end) {
-      this.#now = Math.min(end, this.#now + 10);
-      const due = this.#timers.filter(({ at }) => at <= this.#now).sort((left, right) => left.at - right.at);
-      this.#timers = this.#timers.filter(({ at }) => at > this.#now);
-      for (const { run } of due) run();
-      await settle();
-    }
-  }
-}
-
-/** Lets promises and `soon` callbacks run until they are done, as far as a few turns go. */
-export async function settle(): Promise<void> {
-  for (let turn = 0; turn < 8; turn++) await new Promise((resolve) => setImmediate(resolve));
-}
 
 /** Leaders as the test says. */
 export class FakeLeaders implements LeaderDirectory {

@@ -1,8 +1,8 @@
 import type { Shard, ShardHost } from '@seriatim/multiraft';
 import { describe, expect, test } from 'vitest';
+import { ManualClock } from '../../../testkit/test/support/manual-clock.ts';
 import { handOverLeaderships } from '../../src/node/hand-over.ts';
 import { StopList } from '../../src/runtime/stop-list.ts';
-import { ManualClock } from './manual-clock.ts';
 
 type Progress = { replica: number; match: number; active: boolean };
 interface FakeShard {

@@ -1,6 +1,7 @@
 import type { NodeId, ShardId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import { beforeEach, describe, expect, test } from 'vitest';
+import { ManualClock, REAL_TURNS } from '../../../testkit/test/support/manual-clock.ts';
 import type { Offset } from '../../src/contracts/cluster.ts';
 import type { Partition } from '../../src/contracts/partition.ts';
 import type {
@@ -11,7 +12,7 @@ import type {
 } from '../../src/contracts/subscription.ts';
 import { LeaderAdministration, serveAdministration } from '../../src/partition-calls/administration.ts';
 import { CALL_KINDS } from '../../src/peer/call.ts';
-import { FakeLeaders, FakeNetwork, ids, ManualClock } from '../meta/fakes.ts';
+import { FakeLeaders, FakeNetwork, ids } from '../meta/fakes.ts';
 
 const SHARD = 7 as ShardId;
 const SUBSCRIPTION = 3 as SubscriptionId;
@@ -63,7 +64,7 @@ let partitions: Map<NodeId, NotingAdministration>;
 let callers: LeaderAdministration[];
 
 beforeEach(() => {
-  clock = new ManualClock();
+  clock = new ManualClock(REAL_TURNS);
   network = new FakeNetwork();
   leaders = new FakeLeaders();
   partitions = new Map(ids(3).map((node) => [node, new NotingAdministration()]));
@@ -144,10 +145,10 @@ describe('calls of a partition’s administration', () => {
     call.catch((error: unknown) => {
       outcome = error;
     });
-    await clock.advance(3_000);
+    await clock.pass(3_000);
     expect(outcome).toBeNull();
     leaders.set(SHARD, 3);
-    await clock.advance(200);
+    await clock.pass(200);
     expect(outcome).toMatchObject({ code: 'NOT_LEADER', outcome: 'unknown' });
     expect(asked(3)).toEqual([]);
   });

@@ -1,9 +1,10 @@
 import type { ShardId } from '@seriatim/multiraft';
 import { beforeEach, describe, expect, it } from 'vitest';
+import { ManualClock, REAL_TURNS } from '../../../testkit/test/support/manual-clock.ts';
 import { SHARD_LOG } from '../../src/backup/service.ts';
 import { askRemoteLeader, type CallPorts } from '../../src/partition-calls/leader-call.ts';
 import { node } from '../api/fakes.ts';
-import { FakeLeaders, ManualClock } from '../meta/fakes.ts';
+import { FakeLeaders } from '../meta/fakes.ts';
 
 const SHARD = 10 as ShardId;
 
@@ -14,7 +15,7 @@ describe('a call to a leader that is silent', () => {
   let outcome: Promise<unknown>;
 
   beforeEach(() => {
-    clock = new ManualClock();
+    clock = new ManualClock(REAL_TURNS);
     leaders = new FakeLeaders();
     leaders.set(SHARD, 2);
     const answered = new Promise<Uint8Array>((resolve) => {
@@ -36,20 +37,20 @@ describe('a call to a leader that is silent', () => {
 
   it('goes on when the same node leads again within the time to hand over', async () => {
     leaders.set(SHARD, null);
-    await clock.advance(50);
+    await clock.pass(50);
     leaders.set(SHARD, 2);
-    await clock.advance(500);
+    await clock.pass(500);
     answer(Buffer.from('stored'));
     expect(await outcome).toEqual(Buffer.from('stored'));
   });
 
   it('is given up when that node ceases to lead once more, and stays so', async () => {
     leaders.set(SHARD, null);
-    await clock.advance(50);
+    await clock.pass(50);
     leaders.set(SHARD, 2);
-    await clock.advance(500);
+    await clock.pass(500);
     leaders.set(SHARD, 3);
-    await clock.advance(110);
+    await clock.pass(110);
     expect(await outcome).toMatchObject({ code: 'NOT_LEADER', outcome: 'unknown' });
     expect(clock.timers).toBe(0);
   });

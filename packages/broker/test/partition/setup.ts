@@ -1,17 +1,17 @@
 import { DEFAULT_TOPIC_SETTINGS, RefusalError, type TopicSettings } from '@seriatim/protocol';
+import { MANUAL_TURNS, ManualClock } from '../../../testkit/test/support/manual-clock.ts';
 import type { AppendAnswer, AppendReceipt, OldRoute, TopicId } from '../../src/contracts/cluster.ts';
 import type { DeadLetter, DeadLetterResult } from '../../src/contracts/consume.ts';
 import { defaultSubscriptionLimits, type SubscriptionLimits } from '../../src/partition/dispatch/limits.ts';
 import { type OpenPartition, openPartition } from '../../src/partition/open-partition.ts';
 import { defaultPartitionConfig, type PartitionConfig } from '../../src/partition/state/config.ts';
 import { PartitionState } from '../../src/partition/state/partition-state.ts';
-import { FakeClock } from './fake-clock.ts';
 import { FakeDefinitions } from './fake-definitions.ts';
 import { FakeShard } from './fake-shard.ts';
 import { FakeSource } from './fake-source.ts';
 
 export interface Setup {
-  readonly clock: FakeClock;
+  readonly clock: ManualClock;
   readonly shard: FakeShard;
   readonly source: FakeSource;
   readonly partition: OpenPartition;
@@ -45,7 +45,7 @@ export async function setUp(
     partition: 0,
   },
 ): Promise<Setup> {
-  const clock = new FakeClock();
+  const clock = new ManualClock(MANUAL_TURNS);
   const source = new FakeSource();
   const found: { shard?: FakeShard } = {};
   const definitions = new FakeDefinitions();

@@ -1,8 +1,8 @@
 import type { Leadership, NodeId, PeerState, PeerTransport, ShardId } from '@seriatim/multiraft';
 import type { ReplicaId, Term } from '@seriatim/raft';
 import { describe, expect, it } from 'vitest';
+import { ManualClock } from '../../../testkit/test/support/manual-clock.ts';
 import { SharedLeaderDirectory } from '../../src/peer/leader-directory.ts';
-import { ManualClock } from '../node/manual-clock.ts';
 
 /** Two nodes that hear each other; node 2 has no replicas. */
 function pair() {

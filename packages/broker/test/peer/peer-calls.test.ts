@@ -2,6 +2,7 @@ import type { NodeId, PeerState, PeerTransport } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import type { ReplicaId, Term } from '@seriatim/raft';
 import { describe, expect, test } from 'vitest';
+import { ManualClock } from '../../../testkit/test/support/manual-clock.ts';
 import { SharedLeaderDirectory } from '../../src/peer/leader-directory.ts';
 import {
   defaultPeerCallLimits,
@@ -9,7 +10,6 @@ import {
   FramedPeerCalls,
   type PeerCallLimits,
 } from '../../src/peer/peer-calls.ts';
-import { ManualClock } from '../node/manual-clock.ts';
 
 const one = 1 as NodeId;
 const two = 2 as NodeId;

@@ -1,12 +1,11 @@
 import { EventEmitter } from 'node:events';
 import { type ClientHttp2Stream, connect, constants, type ServerHttp2Stream } from 'node:http2';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { ManualClock, REAL_TURNS, settle } from '../../../testkit/test/support/manual-clock.ts';
 import { ArrivingRequests, MessageBytes } from '../../src/server/arriving-requests.ts';
 import { defaultGrpcLimits, GrpcServer } from '../../src/server/grpc-server.ts';
 import { FakeCluster } from '../api/fakes.ts';
 import { openAccess } from '../api/open-access.ts';
-import { ManualClock, settle } from '../meta/fakes.ts';
-import { ManualClock as JumpingClock } from '../node/manual-clock.ts';
 
 const KIBIBYTE = 1024;
 const cluster = new FakeCluster(1, 1);
@@ -74,7 +73,7 @@ describe('the limit of bytes that arrive', () => {
     });
 
   test('holds beside older calls that sent nothing, which go on', async () => {
-    const requests = new ArrivingRequests(new ManualClock(), 1_000);
+    const requests = new ArrivingRequests(new ManualClock(REAL_TURNS), 1_000);
     const empty = watched(requests, 20);
     const sending = watched(requests, 15);
     for (const stream of sending) stream.send(100);
@@ -85,7 +84,7 @@ describe('the limit of bytes that arrive', () => {
   });
 
   test('resets as many calls as one large chunk needs', async () => {
-    const requests = new ArrivingRequests(new ManualClock(), 1_000);
+    const requests = new ArrivingRequests(new ManualClock(REAL_TURNS), 1_000);
     const small = watched(requests, 9);
     for (const stream of small) stream.send(100);
     const [large] = watched(requests, 1);
@@ -98,7 +97,7 @@ describe('the limit of bytes that arrive', () => {
 
 describe.each(['watch', 'watchEach'] as const)('the time of a request under %s', (watch) => {
   function begin() {
-    const clock = new JumpingClock();
+    const clock = new ManualClock();
     const requests = new ArrivingRequests(clock, Number.POSITIVE_INFINITY);
     requests.start();
     const connection = { heardAt: Number.NEGATIVE_INFINITY };
@@ -135,7 +134,7 @@ describe.each(['watch', 'watchEach'] as const)('the time of a request under %s',
 });
 
 test('a stream is given its own patience only after a complete request', () => {
-  const clock = new JumpingClock();
+  const clock = new ManualClock();
   const requests = new ArrivingRequests(clock, 1_000);
   requests.start();
   const streams = [1, 6].map((bytes) => {

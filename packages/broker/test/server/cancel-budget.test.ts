@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { ManualClock } from '../../../testkit/test/support/manual-clock.ts';
 import { FloodingAddresses } from '../../src/server/cancel-budget.ts';
-import { ManualClock } from '../node/manual-clock.ts';
 
 test('an address waits only after two of its connections were retired within a second', () => {
   const clock = new ManualClock();

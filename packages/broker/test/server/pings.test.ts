@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { ManualClock } from '../../../testkit/test/support/manual-clock.ts';
 import { defaultGrpcLimits } from '../../src/server/grpc-server.ts';
 import { Pings } from '../../src/server/pings.ts';
-import { ManualClock } from '../node/manual-clock.ts';
 
 /** A connection with one consumer. It answers pings only when the test says so. */
 function connection() {

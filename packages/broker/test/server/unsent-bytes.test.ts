@@ -1,7 +1,7 @@
 import type { RefusalError } from '@seriatim/protocol';
 import { expect, test } from 'vitest';
+import { ManualClock } from '../../../testkit/test/support/manual-clock.ts';
 import { type Outlet, UnsentBytes } from '../../src/server/unsent-bytes.ts';
-import { ManualClock } from '../node/manual-clock.ts';
 
 const KIBIBYTE = 1024;
 

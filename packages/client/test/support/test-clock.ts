@@ -1,18 +1,13 @@
+import { ManualClock } from '../../../testkit/test/support/manual-clock.ts';
 import type { ClientClock } from '../../src/contracts/ports.ts';
 
 /** Virtual time with seeded chance: hours pass in milliseconds, the same way each time. */
-export class TestClock implements ClientClock {
-  #now = 0;
-  #number = 0;
+export class TestClock extends ManualClock implements ClientClock {
   #state: number;
-  readonly #tasks = new Map<number, { readonly at: number; readonly task: () => void }>();
 
   constructor(seed = 1) {
+    super();
     this.#state = seed >>> 0;
-  }
-
-  now(): number {
-    return this.#now;
   }
 
   random(): number {
@@ -25,13 +20,7 @@ export class TestClock implements ClientClock {
   }
 
   schedule(milliseconds: number, task: () => void): () => void {
-    const number = this.#number++;
-    this.#tasks.set(number, { at: this.#now + Math.max(0, milliseconds), task });
-    return () => this.#tasks.delete(number);
-  }
-
-  soon(task: () => void): void {
-    this.schedule(0, task);
+    return this.after(milliseconds, task);
   }
 
   sleep(milliseconds: number): Promise<void> {
@@ -40,7 +29,7 @@ export class TestClock implements ClientClock {
 
   /** Time passes without anything being done in it, as in a process that is stopped. */
   standStill(milliseconds: number): void {
-    this.#now += milliseconds;
+    this.time += milliseconds;
   }
 
   /** Lets time pass until `promise` settles; fails after `limit` virtual milliseconds. */
@@ -50,34 +39,18 @@ export class TestClock implements ClientClock {
       settled = true;
     });
     watched.catch(() => {});
-    const end = this.#now + limit;
+    const end = this.time + limit;
     for (;;) {
       await this.#settleMicrotasks();
       if (settled) return watched;
-      if (this.#now > end) throw new Error(`not settled within ${limit} virtual ms`);
-      this.#step();
+      if (this.time > end) throw new Error(`not settled within ${limit} virtual ms`);
+      if (!this.step()) throw new Error('nothing is scheduled and the promise is not settled');
     }
   }
 
   /** Lets that much time pass. */
-  async pass(milliseconds: number): Promise<void> {
+  override async pass(milliseconds: number): Promise<void> {
     await this.until(this.sleep(milliseconds));
-  }
-
-  #step(): void {
-    let next: number | undefined;
-    let at = Number.POSITIVE_INFINITY;
-    for (const [number, task] of this.#tasks) {
-      if (task.at < at) {
-        at = task.at;
-        next = number;
-      }
-    }
-    if (next === undefined) throw new Error('nothing is scheduled and the promise is not settled');
-    const due = this.#tasks.get(next);
-    this.#tasks.delete(next);
-    this.#now = Math.max(this.#now, at);
-    due?.task();
   }
 
   async #settleMicrotasks(): Promise<void> {

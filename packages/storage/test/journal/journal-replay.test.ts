@@ -3,13 +3,13 @@ import { join } from 'node:path';
 import type { ShardId } from '@seriatim/multiraft';
 import type { Entry, Index, Term } from '@seriatim/raft';
 import { describe, expect, test } from 'vitest';
+import { ManualClock, REAL_TURNS } from '../../../testkit/test/support/manual-clock.ts';
 import { nodeFileSystem } from '../../src/files/node-file-system.ts';
 import { Journal } from '../../src/journal/journal.ts';
 import { replayJournal } from '../../src/journal/journal-replay.ts';
 import { journalFileName } from '../../src/journal/journal-scan.ts';
 import { defaultStorageConfig } from '../../src/runtime/config.ts';
 import { entries, REPLICA, SHARD, temporaryDirectory } from '../support/fixture.ts';
-import { ManualClock } from '../support/manual-clock.ts';
 
 const JOURNAL = 4711;
 const OTHER = 9 as ShardId;
@@ -48,7 +48,7 @@ function put(journal: Journal, shard: ShardId, written: readonly Entry[]): Promi
 describe('replayJournal', () => {
   test('takes the end of a log from the oldest file left, also when a commit index stands before it', async () => {
     const directory = temporaryDirectory();
-    const journal = await begin(directory, new ManualClock());
+    const journal = await begin(directory, new ManualClock(REAL_TURNS));
     await put(journal, SHARD, entries(1, 3));
     journal.noteCommit(SHARD, 3 as Index);
     await put(journal, OTHER, entries(1, 2, 5_000));
@@ -61,14 +61,14 @@ describe('replayJournal', () => {
 
   test('goes on behind the proof of a quiet moment when the next frame came in a new file and the old was not cut', async () => {
     const directory = temporaryDirectory();
-    const clock = new ManualClock();
+    const clock = new ManualClock(REAL_TURNS);
     const journal = await begin(directory, clock);
     await put(journal, SHARD, entries(1, 3));
     await new Promise((resolve) => setImmediate(resolve));
     const first = join(directory, journalFileName(1));
     const before = readFileSync(first);
     let uncut = before;
-    clock.advance(1_000);
+    clock.jump(1_000);
     while (uncut.equals(before)) {
       await new Promise((resolve) => setImmediate(resolve));
       uncut = readFileSync(first);

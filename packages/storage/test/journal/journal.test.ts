@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { ShardId } from '@seriatim/multiraft';
 import type { Entry, Index, Term } from '@seriatim/raft';
 import { describe, expect, test } from 'vitest';
+import { ManualClock, REAL_TURNS } from '../../../testkit/test/support/manual-clock.ts';
 import { nodeFileSystem } from '../../src/files/node-file-system.ts';
 import { Journal, type JournalOptions } from '../../src/journal/journal.ts';
 import { FRAME_ALIGNMENT } from '../../src/journal/journal-format.ts';
@@ -10,7 +11,6 @@ import { type LostJournal, type ReplayedJournal, replayJournal } from '../../src
 import { journalFileName, listJournalFiles } from '../../src/journal/journal-scan.ts';
 import { defaultStorageConfig } from '../../src/runtime/config.ts';
 import { entries, REPLICA, SHARD, temporaryDirectory } from '../support/fixture.ts';
-import { ManualClock } from '../support/manual-clock.ts';
 
 const JOURNAL = 4711;
 const files = nodeFileSystem();
@@ -21,7 +21,7 @@ function optionsFor(directory: string, change: Partial<JournalOptions> = {}): Jo
   return {
     files,
     directory,
-    clock: new ManualClock(),
+    clock: new ManualClock(REAL_TURNS),
     config: { ...defaultStorageConfig, journalFileBytes: 8_192 },
     journal: JOURNAL,
     salt: () => 99,

@@ -1,6 +1,7 @@
 /** A start with a journal that is too large for the free space. */
 import type { ShardId } from '@seriatim/multiraft';
 import { expect, test, vi } from 'vitest';
+import { ManualClock, REAL_TURNS } from '../../../testkit/test/support/manual-clock.ts';
 import { nodeFileSystem } from '../../src/files/node-file-system.ts';
 import {
   describeEntry,
@@ -10,7 +11,6 @@ import {
   temporaryDirectory,
   write,
 } from '../support/fixture.ts';
-import { ManualClock } from '../support/manual-clock.ts';
 
 const SHARDS = Array.from({ length: 12 }, (_, at) => (at + 1) as ShardId);
 const LOG = entries(1, 2, 700);
@@ -28,13 +28,13 @@ async function journalWrites(freeBytes: number, isCommitted: boolean): Promise<r
   }
   await before.close();
 
-  const clock = new ManualClock();
+  const clock = new ManualClock(REAL_TURNS);
   const files = { ...nodeFileSystem(), freeBytes: async () => freeBytes };
   const config = { ...smallConfig, freeBytesRefuse: 9 * STOP_BYTES, freeBytesStop: STOP_BYTES };
   const { store } = await openWhole(directory, { clock, config, files });
   const atStart = store.statistics().journal.bytes;
   const synced = vi.spyOn(files, 'syncDirectory');
-  clock.advance(2_000);
+  clock.jump(2_000);
   // The check first removes the oldest file, which has no entries.
   await expect.poll(() => synced.mock.settledResults[0]?.type).toBe('fulfilled');
   await new Promise(setImmediate);

@@ -1,11 +1,11 @@
 import { copyFileSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import type { Index } from '@seriatim/raft';
 import { describe, expect, test } from 'vitest';
+import { ManualClock, REAL_TURNS } from '../../../testkit/test/support/manual-clock.ts';
 import { defaultStorageConfig } from '../../src/runtime/config.ts';
 import { decodePiece } from '../../src/segments/segment-copy.ts';
 import type { SegmentReader } from '../../src/segments/segment-reader.ts';
 import { describeEntry, entries, openWhole, SHARD, write } from '../support/fixture.ts';
-import { ManualClock } from '../support/manual-clock.ts';
 import {
   contents,
   copyOf,
@@ -77,7 +77,7 @@ describe('damage to a closed segment', () => {
         const [, damage] = row;
         const directory = copyOf(replicas());
         if (when === 'while the node is stopped') inflict(directory, damage);
-        const clock = new ManualClock();
+        const clock = new ManualClock(REAL_TURNS);
         const { store } = await openWhole(directory, { clock });
         // As the state machine does when it was restored from the image.
         store.segments.expect(SHARD, 1 as Index, END_OFFSET);
@@ -89,7 +89,7 @@ describe('damage to a closed segment', () => {
         expect(await everything(store)).toEqual(replicas().genuine);
         // What no reader can notice is found by the scrub.
         const counts = () => {
-          if (events.length === 0) clock.advance(defaultStorageConfig.scrubIntervalMilliseconds);
+          if (events.length === 0) clock.jump(defaultStorageConfig.scrubIntervalMilliseconds);
           return store.statistics().damage;
         };
         await expect.poll(() => counts().waiting === 0 && events.length > 0).toBe(true);

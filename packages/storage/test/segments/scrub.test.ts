@@ -1,6 +1,7 @@
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { ManualClock, REAL_TURNS } from '../../../testkit/test/support/manual-clock.ts';
 import { defaultStorageConfig } from '../../src/runtime/config.ts';
 import { Scrub } from '../../src/segments/scrub.ts';
 import {
@@ -12,7 +13,6 @@ import {
   temporaryDirectory,
   write,
 } from '../support/fixture.ts';
-import { ManualClock } from '../support/manual-clock.ts';
 import { meta } from '../support/reading.ts';
 import { flip } from '../support/replicas.ts';
 
@@ -21,7 +21,7 @@ const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve)
 
 describe('the scrub', () => {
   test('comes to everything once an interval, reads no faster than it may, and waits in between', async () => {
-    const clock = new ManualClock();
+    const clock = new ManualClock(REAL_TURNS);
     const read: string[] = [];
     const step = (name: string) => ({
       run: async (pace: (bytes: number) => Promise<void>) => {
@@ -40,18 +40,18 @@ describe('the scrub', () => {
       },
     });
     scrub.start();
-    clock.advance(scrubIntervalMilliseconds / 2 - 1);
+    clock.jump(scrubIntervalMilliseconds / 2 - 1);
     await turn();
     expect(read).toEqual([]);
-    clock.advance(1);
+    clock.jump(1);
     await turn();
-    clock.advance(999);
+    clock.jump(999);
     await turn();
     expect(read).toEqual(['a begins']);
-    clock.advance(1);
+    clock.jump(1);
     await turn();
     expect(read).toEqual(['a begins', 'a ends']);
-    clock.advance(scrubIntervalMilliseconds / 2);
+    clock.jump(scrubIntervalMilliseconds / 2);
     await turn();
     expect(read).toEqual(['a begins', 'a ends', 'b begins']);
     await scrub.close();
@@ -62,7 +62,7 @@ describe('the scrub', () => {
     ['a deleted file', (path: string) => rmSync(path)],
   ])('has a state image written anew that is damaged at rest: %s', async (_, damage) => {
     const directory = temporaryDirectory();
-    const clock = new ManualClock();
+    const clock = new ManualClock(REAL_TURNS);
     const { store } = await openWhole(directory, { clock });
     await write(store, entries(1, 3), { term: 1 });
     store.committed(SHARD, entries(1, 3), describeEntry);
@@ -71,7 +71,7 @@ describe('the scrub', () => {
     const [name = ''] = readdirSync(join(directory, 'images'));
     damage(join(directory, 'images', name));
     const later = () => {
-      clock.advance(scrubIntervalMilliseconds);
+      clock.jump(scrubIntervalMilliseconds);
       return store.checkpointDue(SHARD);
     };
     await expect.poll(later).toBe(true);

@@ -2,13 +2,13 @@ import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Entry, Index, Term } from '@seriatim/raft';
 import { describe, expect, test } from 'vitest';
+import { ManualClock, REAL_TURNS } from '../../../testkit/test/support/manual-clock.ts';
 import { nodeFileSystem } from '../../src/files/node-file-system.ts';
 import { defaultStorageConfig } from '../../src/runtime/config.ts';
 import { readRecords } from '../../src/segments/record-lookup.ts';
 import type { Segment } from '../../src/segments/segment.ts';
 import { ShardSegments, type ShardSegmentsOptions } from '../../src/segments/shard-segments.ts';
 import { describeEntry, entries, SHARD, smallConfig, temporaryDirectory } from '../support/fixture.ts';
-import { ManualClock } from '../support/manual-clock.ts';
 
 const LAST = 60;
 /** Offset behind the records of the entries up to `index`. */
@@ -18,7 +18,7 @@ const position = { index: LAST as Index, term: 1 as Term };
 function optionsFor(directory: string): ShardSegmentsOptions {
   return {
     files: nodeFileSystem(),
-    clock: new ManualClock(),
+    clock: new ManualClock(REAL_TURNS),
     config: { ...defaultStorageConfig, ...smallConfig },
     directory: join(directory, '7'),
     shard: SHARD,

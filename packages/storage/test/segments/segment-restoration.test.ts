@@ -1,13 +1,13 @@
 import { cpSync, rmSync } from 'node:fs';
 import type { Index } from '@seriatim/raft';
 import { describe, expect, test } from 'vitest';
+import { ManualClock, REAL_TURNS } from '../../../testkit/test/support/manual-clock.ts';
 import { nodeFileSystem } from '../../src/files/node-file-system.ts';
 import { type FileSystem, StorageError } from '../../src/files/ports.ts';
 import type { ReplicaLinks } from '../../src/segments/other-replicas.ts';
 import { decodeQuestion, encodeQuestion } from '../../src/segments/record-exchange.ts';
 import { CrashPoint, crashingFiles } from '../support/crash.ts';
 import { describeEntry, entries, openWhole, SHARD, temporaryDirectory, write } from '../support/fixture.ts';
-import { ManualClock } from '../support/manual-clock.ts';
 import {
   contents,
   copyOf,
@@ -29,7 +29,7 @@ describe('restoring a segment', () => {
     const stranger = (await openWhole(temporaryDirectory())).store;
     await write(stranger, entries(1, LAST, 60, 2), { term: 2 });
     stranger.committed(SHARD, entries(1, LAST, 60, 2), describeEntry);
-    const { store } = await openWhole(directory, { clock: new ManualClock() });
+    const { store } = await openWhole(directory, { clock: new ManualClock(REAL_TURNS) });
     const events: string[] = [];
     // One record at a time: what comes behind it is from here again.
     const oneByOne: ReplicaLinks = {
@@ -52,7 +52,7 @@ describe('restoring a segment', () => {
     const directory = copyOf(replicas());
     inflict(directory, (_segments, [first = '']) => rmSync(first));
     const files = nodeFileSystem();
-    const { store } = await openWhole(directory, { files, clock: new ManualClock() });
+    const { store } = await openWhole(directory, { files, clock: new ManualClock(REAL_TURNS) });
     const firsts = () => store.segments.segments(SHARD).map(({ firstIndex }) => firstIndex);
     const [, ...kept] = firsts();
     const { rename } = files;
@@ -165,7 +165,7 @@ describe('restoring a segment', () => {
           });
         },
       };
-      const clock = new ManualClock();
+      const clock = new ManualClock(REAL_TURNS);
       const faults: Error[] = [];
       const events: string[] = [];
       const { store } = await openWhole(directory, { files, clock, onFault: (error) => faults.push(error) });
@@ -174,7 +174,7 @@ describe('restoring a segment', () => {
       expect([...contents(directory).keys()].filter((name) => name.endsWith('.new'))).toEqual([]);
       isFull = false;
       const later = () => {
-        clock.advance(100);
+        clock.jump(100);
         return store.statistics().damage;
       };
       await expect.poll(later, { interval: 1 }).toEqual({ found: 1, restored: 1, waiting: 0 });
@@ -187,7 +187,7 @@ describe('restoring a segment', () => {
   test('comes later when no replica answers now, after pauses that grow', async () => {
     const directory = copyOf(replicas());
     inflict(directory, ([, second = '']) => rmSync(second));
-    const clock = new ManualClock();
+    const clock = new ManualClock(REAL_TURNS);
     const { store } = await openWhole(directory, { clock });
     const asked: number[] = [];
     const unsure: ReplicaLinks = {
@@ -198,7 +198,7 @@ describe('restoring a segment', () => {
     };
     store.connectReplicas(unsure, () => {});
     const later = () => {
-      clock.advance(100);
+      clock.jump(100);
       return store.statistics().damage;
     };
     await expect.poll(later, { interval: 1 }).toEqual({ found: 1, restored: 1, waiting: 0 });

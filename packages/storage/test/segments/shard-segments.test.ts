@@ -2,14 +2,14 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { join } from 'node:path';
 import type { Entry, Index, Term } from '@seriatim/raft';
 import { describe, expect, test } from 'vitest';
+import { ManualClock, REAL_TURNS } from '../../../testkit/test/support/manual-clock.ts';
 import { nodeFileSystem } from '../../src/files/node-file-system.ts';
 import { defaultStorageConfig } from '../../src/runtime/config.ts';
 import { endOffset, firstOffset, type RecordAnswer, readRecords } from '../../src/segments/record-lookup.ts';
 import { ShardSegments, type ShardSegmentsOptions } from '../../src/segments/shard-segments.ts';
 import { describeEntry, entries, SHARD, smallConfig, temporaryDirectory } from '../support/fixture.ts';
-import { ManualClock } from '../support/manual-clock.ts';
 
-const clock = new ManualClock();
+const clock = new ManualClock(REAL_TURNS);
 
 function optionsFor(directory: string): ShardSegmentsOptions {
   return {
@@ -194,7 +194,7 @@ describe('ShardSegments', () => {
     segments.append(entries(1, 1, 20), describeEntry);
     await new Promise((resolve) => setImmediate(resolve));
     expect(segments.segments[0]?.written).toBe(0);
-    clock.advance(1_000);
+    clock.jump(1_000);
     await expect.poll(() => segments.segments[0]?.written).toBeGreaterThan(64);
     const before = segments.segments[0]?.written ?? 0;
     segments.append(entries(2, 8, 100), describeEntry);

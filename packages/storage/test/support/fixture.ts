@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import type { NodeId, ShardId } from '@seriatim/multiraft';
 import type { Entry, Index, ReplicaId, Term } from '@seriatim/raft';
 import { onTestFinished } from 'vitest';
+import { ManualClock, REAL_TURNS } from '../../../testkit/test/support/manual-clock.ts';
 import { lockDirectory } from '../../src/files/directory-lock.ts';
 import { nodeFileSystem } from '../../src/files/node-file-system.ts';
 import type { NodeStore } from '../../src/node-store.ts';
 import { type NodeStoreOptions, type OpenedNodeStore, openNodeStore } from '../../src/open-node-store.ts';
 import type { StorageConfig } from '../../src/runtime/config.ts';
-import { ManualClock } from './manual-clock.ts';
 
 /** A directory that goes with the test. */
 export function temporaryDirectory(): string {
@@ -50,7 +50,7 @@ export function storeOptions(directory: string, change: Partial<NodeStoreOptions
     node: 1 as NodeId,
     files: nodeFileSystem(),
     lock: lockDirectory,
-    clock: new ManualClock(),
+    clock: new ManualClock(REAL_TURNS),
     random: () => {
       seed = (seed * 16_807) % 2_147_483_647;
       return seed / 2_147_483_647;

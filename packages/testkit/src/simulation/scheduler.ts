@@ -125,6 +125,7 @@ export class Scheduler {
     return new Promise((resolve, reject) => {
       let over = false;
       let planned = 0;
+      let trip = 4;
       const step = (): void => {
         planned -= 1;
         if (over) return;
@@ -146,8 +147,9 @@ export class Scheduler {
         if (planned === 0) plan();
       };
       const plan = (): void => {
-        planned = EVENTS_PER_TRIP;
-        for (let n = 0; n < EVENTS_PER_TRIP; n += 1) setImmediate(step);
+        // Many runs have only a few events.
+        trip = Math.min(2 * trip, EVENTS_PER_TRIP);
+        for (planned = 0; planned < trip; planned += 1) setImmediate(step);
       };
       plan();
     });

@@ -50,7 +50,7 @@ describe('controller', () => {
     }
     upgraded.meta.apply({ type: 'raiseFeatureLevel', level: 7 });
     for (const service of upgraded.services) service.start();
-    await upgraded.clock.advance(5_000);
+    await upgraded.clock.pass(5_000);
     const state = upgraded.meta.state(2);
     expect(state.nodes().map(({ featureLevel }) => featureLevel)).toEqual([8, 8, 8]);
     expect(state.featureLevel).toBe(7);
@@ -62,13 +62,13 @@ describe('controller', () => {
     const creation = createTopic(3, 'orders').then((topic) => {
       created = topic;
     });
-    await cluster.clock.advance(1_000);
+    await cluster.clock.pass(1_000);
     expect(created).toBeNull();
     expect(cluster.meta.state(3).topic('orders')?.ready).toBe(false);
     expect(operations()).toEqual(['createTopic running']);
     cluster.electionsHeld = false;
     cluster.elect();
-    await cluster.clock.advance(100);
+    await cluster.clock.pass(100);
     await creation;
     expect(created).toMatchObject({ name: 'orders', ready: true });
     expect(operations()).toEqual(['createTopic done']);
@@ -78,18 +78,18 @@ describe('controller', () => {
   test('a topic is placed on nodes that can be reached, as long as there are enough', async () => {
     cluster.network.cut.add(2 as NodeId);
     const creation = createTopic(1, 'orders', 4, 1);
-    await cluster.clock.advance(100);
+    await cluster.clock.pass(100);
     const nodes = (await creation).partitions.flatMap(({ replicas }) => replicas.map(({ node }) => node));
     expect(nodes).toEqual([1, 3, 1, 3]);
     const needed = createTopic(1, 'payments', 1, 3);
-    await cluster.clock.advance(100);
+    await cluster.clock.pass(100);
     expect((await needed).partitions[0]?.replicas).toHaveLength(3);
   });
 
   test('a topic has a name of at most 128 characters', async () => {
     await expect(createTopic(1, 'x'.repeat(129))).rejects.toMatchObject({ code: 'INVALID_TOPIC_NAME' });
     const creation = createTopic(1, 'x'.repeat(128), 1, 1);
-    await cluster.clock.advance(100);
+    await cluster.clock.pass(100);
     expect((await creation).name).toHaveLength(128);
   });
 
@@ -98,7 +98,7 @@ describe('controller', () => {
     young.service(1).start();
     young.service(2).start();
     young.meta.lead(1);
-    await young.clock.advance(300);
+    await young.clock.pass(300);
     const topic = { name: 'orders', partitions: 1, retentionMs: 0, retentionBytes: 0 };
     const create = (replicas: number): Promise<unknown> =>
       young.service(1).admin.createTopic({ ...topic, replicas }, young.clock.now() + 1_000);
@@ -108,37 +108,37 @@ describe('controller', () => {
 
   test('a topic has 8 partitions, and 3 replicas if there are as many nodes', async () => {
     const creation = createTopic(1, 'orders', 0, 0);
-    await cluster.clock.advance(100);
+    await cluster.clock.pass(100);
     const { partitions, replicas } = await creation;
     expect([partitions.length, replicas]).toEqual([8, 3]);
     const again = createTopic(1, 'orders', 0, 0);
-    await cluster.clock.advance(100);
+    await cluster.clock.pass(100);
     expect(await again).toMatchObject({ replicas: 3 });
   });
 
   test('an operation goes on under the next leader of meta', async () => {
     cluster.electionsHeld = true;
     const creation = createTopic(3, 'orders');
-    await cluster.clock.advance(500);
+    await cluster.clock.pass(500);
     cluster.meta.lead(0);
     cluster.electionsHeld = false;
     cluster.elect();
-    await cluster.clock.advance(1_000);
+    await cluster.clock.pass(1_000);
     expect(operations()).toEqual(['createTopic running']);
     cluster.meta.lead(2);
-    await cluster.clock.advance(300);
+    await cluster.clock.pass(300);
     expect((await creation).ready).toBe(true);
     expect(operations()).toEqual(['createTopic done']);
   });
 
   test('a deletion ends when the last node has removed the files, also one that was away', async () => {
     const creation = createTopic(1, 'orders');
-    await cluster.clock.advance(300);
+    await cluster.clock.pass(300);
     await creation;
     cluster.network.cut.add(3);
     cluster.meta.slow.add(3);
     await cluster.service(2).admin.deleteTopic('orders', cluster.clock.now() + 1_000);
-    await cluster.clock.advance(1_000);
+    await cluster.clock.pass(1_000);
     expect(cluster.open.get(1)?.size).toBe(0);
     expect(cluster.open.get(3)?.size).toBe(6);
     expect(operations()).toEqual(['createTopic done', 'deleteTopic running']);
@@ -146,7 +146,7 @@ describe('controller', () => {
     cluster.network.cut.clear();
     cluster.meta.slow.clear();
     cluster.meta.catchUp(3);
-    await cluster.clock.advance(1_000);
+    await cluster.clock.pass(1_000);
     expect(cluster.open.get(3)?.size).toBe(0);
     expect(operations()).toEqual(['createTopic done', 'deleteTopic done']);
   });
@@ -154,7 +154,7 @@ describe('controller', () => {
   test('a replacement whose topic is deleted meanwhile ends', async () => {
     cluster.electionsHeld = true;
     const creation = createTopic(1, 'orders', 2).catch((error: unknown) => error);
-    await cluster.clock.advance(300);
+    await cluster.clock.pass(300);
     cluster.network.cut.add(3);
     await cluster
       .service(1)
@@ -162,11 +162,11 @@ describe('controller', () => {
         { type: 'replaceReplicas', node: 3 as NodeId, token: 'lost', time: 1 },
         cluster.clock.now() + 1_000,
       );
-    await cluster.clock.advance(500);
+    await cluster.clock.pass(500);
     expect(operations()).toContain('replaceReplicas running');
     cluster.network.cut.clear();
     await cluster.service(1).admin.deleteTopic('orders', cluster.clock.now() + 1_000);
-    await cluster.clock.advance(1_000);
+    await cluster.clock.pass(1_000);
     expect(await creation).toMatchObject({ code: 'UNKNOWN_TOPIC' });
     const [operation] = cluster.meta
       .state(1)
@@ -182,29 +182,29 @@ describe('controller', () => {
 
   test('leaders go back to a node that was away, and then stay', async () => {
     const creation = createTopic(1, 'orders', 9);
-    await cluster.clock.advance(300);
+    await cluster.clock.pass(300);
     await creation;
     cluster.network.cut.add(3);
     for (const { shard } of cluster.meta.state(1).topic('orders')?.partitions ?? []) {
       if (cluster.leaders.leader(shard)?.node === 3) cluster.leaders.set(shard, 2);
     }
-    await cluster.clock.advance(5_000);
+    await cluster.clock.pass(5_000);
     expect(cluster.led(3)).toEqual([3, 6, 0]);
     cluster.network.cut.clear();
-    await cluster.clock.advance(8_000);
+    await cluster.clock.pass(8_000);
     expect(cluster.led(3)).toEqual([3, 3, 3]);
     expect(cluster.transfers).toBe(3);
-    await cluster.clock.advance(20_000);
+    await cluster.clock.pass(20_000);
     expect(cluster.transfers).toBe(3);
   });
 
   test('does nothing where meta is not led, and leaves no timer behind when stopped', async () => {
     cluster.meta.lead(0);
     const before = cluster.meta.propositions;
-    await cluster.clock.advance(2_000);
+    await cluster.clock.pass(2_000);
     expect(cluster.meta.propositions).toBe(before);
     await Promise.all(cluster.services.map((service) => service.stop()));
-    await cluster.clock.advance(600);
+    await cluster.clock.pass(600);
     expect(cluster.clock.timers).toBe(0);
   });
 });
@@ -224,7 +224,7 @@ describe('admin', () => {
     'topic %j with %d partitions and %d replicas is refused: %s',
     async (name, partitions, replicas, code) => {
       const creation = createTopic(2, name, partitions, replicas).catch((error: unknown) => error);
-      await cluster.clock.advance(100);
+      await cluster.clock.pass(100);
       expect(await creation).toMatchObject({ code, outcome: 'not-applied' });
       expect(cluster.meta.state(1).topics()).toHaveLength(0);
     },
@@ -232,7 +232,7 @@ describe('admin', () => {
 
   test('a topic with other replicas is refused, an unknown one can not be deleted', async () => {
     const creation = createTopic(1, 'orders');
-    await cluster.clock.advance(300);
+    await cluster.clock.pass(300);
     await creation;
     await expect(createTopic(2, 'orders', 1, 1)).rejects.toMatchObject({ code: 'TOPIC_EXISTS' });
     const deletion = cluster.service(2).admin.deleteTopic('nothing', cluster.clock.now() + 100);
@@ -241,14 +241,14 @@ describe('admin', () => {
 
   test('a request without a number of replicas finds a topic that this node had not heard of', async () => {
     const creations = [createTopic(1, 'orders', 6, 1), createTopic(2, 'orders', 0, 0)];
-    await cluster.clock.advance(300);
+    await cluster.clock.pass(300);
     expect(await Promise.all(creations)).toMatchObject([{ replicas: 1 }, { replicas: 1 }]);
   });
 
   test('at the deadline it says that the topic exists without leaders', async () => {
     cluster.electionsHeld = true;
     const creation = createTopic(1, 'orders').catch((error: unknown) => error);
-    await cluster.clock.advance(10_100);
+    await cluster.clock.pass(10_100);
     expect(await creation).toMatchObject({
       code: 'DEADLINE',
       outcome: 'unknown',
@@ -274,7 +274,7 @@ describe('admin', () => {
         .admin.producerId(cluster.clock.now() + milliseconds)
         .catch((error: unknown) => error),
     );
-    await cluster.clock.advance(700);
+    await cluster.clock.pass(700);
     for (const outcome of await Promise.all(asked)) expect(outcome).toMatchObject({ code: 'NO_META_LEADER' });
   });
 });

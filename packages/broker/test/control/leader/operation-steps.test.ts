@@ -1,19 +1,13 @@
 import type { Clock, ShardId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import { beforeEach, expect, test } from 'vitest';
+import { ManualClock, REAL_TURNS } from '../../../../testkit/test/support/manual-clock.ts';
 import type { TopicId } from '../../../src/contracts/cluster.ts';
 import type { PartitionAdministration } from '../../../src/contracts/subscription.ts';
 import { OperationSteps } from '../../../src/control/leader/operation-steps.ts';
 import { groupColumns } from '../../../src/meta/command-codec.ts';
 import type { MetaState } from '../../../src/meta/state.ts';
-import {
-  FakeLeaders,
-  FakeMetaShard,
-  ManualClock,
-  registerNodes,
-  topicCommand,
-  utf8,
-} from '../../meta/fakes.ts';
+import { FakeLeaders, FakeMetaShard, registerNodes, topicCommand, utf8 } from '../../meta/fakes.ts';
 
 const TOPIC = 1 as TopicId;
 const GROUPS = Array.from({ length: 20 }, (_, at) => `g${at}`);
@@ -57,7 +51,7 @@ function administrationOf(shard: ShardId): PartitionAdministration {
 /** Runs the step of an operation that moves all groups to a partition. */
 async function move(to: number, before = (): void => {}): Promise<boolean> {
   meta.run({ type: 'moveGroups', topic: TOPIC, groups: GROUPS, to, token: 'one', time: 1 });
-  const clock: Clock = new ManualClock();
+  const clock: Clock = new ManualClock(REAL_TURNS);
   const steps = new OperationSteps({
     clock,
     state,

@@ -33,7 +33,7 @@ class BusyTopic {
     await cluster.start();
     cluster.meta.apply(topicCommand('orders', PARTITIONS, 1));
     cluster.meta.apply({ type: 'alterTopic', name: 'orders', settings: { autoBalance } });
-    await cluster.clock.advance(500);
+    await cluster.clock.pass(500);
     const { id, partitions } = this.topic;
     cluster.meta.apply({ type: 'assignRoutes', topics: [groupColumns(id, names.map(utf8))] });
     this.#rows = names.map((name) => cluster.meta.state(1).findRoute(id, utf8(name), 0, name.length));
@@ -68,7 +68,7 @@ class BusyTopic {
         sent[group] = (sent[group] as number) + 1;
       }
       entries.forEach((entry, partition) => void this.#meters[partition]?.note(entry));
-      await clock.advance(1_000 / ENTRIES_PER_SECOND);
+      await clock.pass(1_000 / ENTRIES_PER_SECOND);
     }
     return sent;
   }

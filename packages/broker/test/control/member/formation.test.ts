@@ -1,6 +1,7 @@
 import type { NodeId } from '@seriatim/multiraft';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { ManualClock, REAL_TURNS, settle } from '../../../../testkit/test/support/manual-clock.ts';
 import {
   decideFormation,
   type FormationAnswer,
@@ -16,7 +17,7 @@ import {
   formCluster,
 } from '../../../src/control/member/forming.ts';
 import { MetaFormatError } from '../../../src/runtime/json.ts';
-import { ids, ManualClock, settle } from '../../meta/fakes.ts';
+import { ids } from '../../meta/fakes.ts';
 
 const EMPTY: OwnIdentity = { type: 'empty', bootNumber: 1 };
 const FORMED: OwnIdentity = { type: 'formed', clusterId: 'c', bootNumber: 5, joinedBoot: 4 };
@@ -248,7 +249,7 @@ function formingNodes(clock: ManualClock, up: Set<number>) {
 
 describe('forming', () => {
   test('three empty nodes come to one cluster once all are up, and a wiped one is found out', async () => {
-    const clock = new ManualClock();
+    const clock = new ManualClock(REAL_TURNS);
     const up = new Set([1, 2]);
     const cluster = formingNodes(clock, up);
     const signal = new AbortController().signal;
@@ -259,11 +260,11 @@ describe('forming', () => {
         return outcome;
       }),
     );
-    await clock.advance(2_000);
+    await clock.pass(2_000);
     expect(ended).toBe(0);
     up.add(3);
     const third = cluster.run(3 as NodeId, signal);
-    await clock.advance(1_000);
+    await clock.pass(1_000);
     expect(await Promise.all([...outcomes, third])).toEqual(new Array(3).fill('started drawn by 1'));
     cluster.own.set(2, EMPTY);
     expect(await cluster.run(2 as NodeId, signal)).toBe('lostIdentity drawn by 1');
@@ -274,7 +275,7 @@ describe('forming', () => {
    * from some time on, or never.
    */
   async function restored(peers: Record<number, { saw: number; from: number | null }>): Promise<string> {
-    const clock = new ManualClock();
+    const clock = new ManualClock(REAL_TURNS);
     const begun = clock.now();
     const stop = new AbortController();
     const outcome = formCluster(
@@ -295,9 +296,9 @@ describe('forming', () => {
       ({ type }) => type,
       () => 'waits',
     );
-    await clock.advance(20_000);
+    await clock.pass(20_000);
     stop.abort();
-    await clock.advance(1_000);
+    await clock.pass(1_000);
     return outcome;
   }
 
@@ -317,12 +318,12 @@ describe('forming', () => {
   });
 
   test('ends with SHUTTING_DOWN when it is stopped', async () => {
-    const clock = new ManualClock();
+    const clock = new ManualClock(REAL_TURNS);
     const stop = new AbortController();
     const outcome = formingNodes(clock, new Set([1]))
       .run(1 as NodeId, stop.signal)
       .catch((error: unknown) => error);
-    await clock.advance(1_000);
+    await clock.pass(1_000);
     stop.abort();
     await settle();
     expect(await outcome).toMatchObject({ code: 'SHUTTING_DOWN' });

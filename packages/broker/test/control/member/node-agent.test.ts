@@ -1,9 +1,10 @@
 import type { NodeId, Shard, ShardId } from '@seriatim/multiraft';
 import type { ConfigurationChange, ProgressStatus, ReplicaId, Role } from '@seriatim/raft';
 import { beforeEach, describe, expect, test } from 'vitest';
+import { ManualClock, REAL_TURNS } from '../../../../testkit/test/support/manual-clock.ts';
 import { NodeAgent } from '../../../src/control/member/node-agent.ts';
 import { CALL_KINDS } from '../../../src/peer/call.ts';
-import { FakeNetwork, ManualClock } from '../../meta/fakes.ts';
+import { FakeNetwork } from '../../meta/fakes.ts';
 
 const SHARD = 7 as ShardId;
 const replicas = (...numbers: number[]): ReplicaId[] => numbers as ReplicaId[];
@@ -69,7 +70,7 @@ let asker: NodeAgent;
 beforeEach(() => {
   shard = new LedShard();
   network = new FakeNetwork();
-  const clock = new ManualClock();
+  const clock = new ManualClock(REAL_TURNS);
   const common = {
     clock,
     highWatermark: () => 0,

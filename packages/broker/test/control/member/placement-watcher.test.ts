@@ -1,9 +1,10 @@
 import type { NodeId, ShardId } from '@seriatim/multiraft';
 import type { ReplicaId } from '@seriatim/raft';
 import { beforeEach, describe, expect, test } from 'vitest';
+import { ManualClock, REAL_TURNS, settle } from '../../../../testkit/test/support/manual-clock.ts';
 import { type LocalReplica, PlacementWatcher } from '../../../src/control/member/placement-watcher.ts';
 import type { PartitionRecord, TopicRecord } from '../../../src/meta/model.ts';
-import { FakeMetaShard, ManualClock, registerNodes, settle, topicCommand } from '../../meta/fakes.ts';
+import { FakeMetaShard, registerNodes, topicCommand } from '../../meta/fakes.ts';
 
 let clock: ManualClock;
 let meta: FakeMetaShard;
@@ -15,7 +16,7 @@ let replaced: number;
 let log: string[];
 
 beforeEach(() => {
-  clock = new ManualClock();
+  clock = new ManualClock(REAL_TURNS);
   meta = new FakeMetaShard(1);
   registerNodes(meta, 3);
   opened = new Map();
@@ -83,7 +84,7 @@ describe('placement watcher', () => {
     const watcher = watch(2);
     meta.apply(topicCommand('orders', 12, 2));
     await settle();
-    await clock.advance(50);
+    await clock.pass(50);
     const expected = shards('orders', 2);
     expect(expected.length).toBe(8);
     expect([...opened.keys()].sort()).toEqual([...expected].sort());
@@ -104,7 +105,7 @@ describe('placement watcher', () => {
     await new Promise((resolve) => setImmediate(resolve));
     delete_('a');
     expect(gone.some((shard) => watcher.holds(shard))).toBe(true);
-    await clock.advance(100);
+    await clock.pass(100);
     expect([...opened.keys()].sort()).toEqual(shards('b', 1).sort());
     expect([...files.keys()].sort()).toEqual(shards('b', 1).sort());
     expect(gone.some((shard) => watcher.holds(shard))).toBe(false);
@@ -120,7 +121,7 @@ describe('placement watcher', () => {
     const kept = shards('b', 1);
     delete_('a');
     watch(1);
-    await clock.advance(100);
+    await clock.pass(100);
     expect([...files.keys()].sort()).toEqual([...kept].sort());
     expect([...opened.keys()].sort()).toEqual([...kept].sort());
   });
@@ -129,7 +130,7 @@ describe('placement watcher', () => {
     files.set(77 as ShardId, 1_500 as ReplicaId);
     const watcher = watch(1);
     meta.apply(topicCommand('a', 1, 3));
-    await clock.advance(100);
+    await clock.pass(100);
     expect(files.has(77 as ShardId)).toBe(true);
     expect(log).not.toContain('remove 77');
     expect(watcher.holds(77 as ShardId)).toBe(true);
@@ -140,7 +141,7 @@ describe('placement watcher', () => {
     const { shard, replicas } = topic('a').partitions[0] as PartitionRecord;
     files.set(shard, replicas.find(({ node }) => node === 1)?.replica as ReplicaId);
     watch(1, 1, false);
-    await clock.advance(100);
+    await clock.pass(100);
     expect([...opened.keys()]).toEqual([shard]);
   });
 
@@ -149,26 +150,26 @@ describe('placement watcher', () => {
     const [bad, ...good] = shards('a', 1);
     failing.add(bad as ShardId);
     const watcher = watch(1);
-    await clock.advance(100);
+    await clock.pass(100);
     expect([...opened.keys()].sort()).toEqual(good.sort());
     expect(watcher.missing()).toBe(1);
     expect(failures).toBe(1);
     failing.clear();
-    await clock.advance(1_100);
+    await clock.pass(1_100);
     expect(watcher.missing()).toBe(0);
   });
 
   test('a node that lost its disk opens only replicas that were given after its new meta replica', async () => {
     meta.apply(topicCommand('a', 2, 3));
     const watcher = watch(2, 1_900);
-    await clock.advance(100);
+    await clock.pass(100);
     expect(opened.size).toBe(0);
     await watcher.stop();
 
     meta.apply({ type: 'replaceReplicas', node: 2 as NodeId, token: 'r', time: 1 });
     const metaReplica = meta.state(1).metaReplicas.find(({ node }) => node === 2)?.replica;
     watch(2, metaReplica);
-    await clock.advance(100);
+    await clock.pass(100);
     expect(opened.size).toBe(2);
     for (const { initial, replica } of opened.values()) {
       expect(initial.voters).toEqual([]);
@@ -180,20 +181,20 @@ describe('placement watcher', () => {
     meta.apply(topicCommand('a', 2, 3));
     meta.apply(topicCommand('b', 1, 3));
     const first = watch(2);
-    await clock.advance(100);
+    await clock.pass(100);
     const kept = new Map(files);
     expect(kept.size).toBe(3);
     log = [];
     meta.apply({ type: 'replaceReplicas', node: 2 as NodeId, token: 'r', time: 1 });
     delete_('b');
-    await clock.advance(100);
+    await clock.pass(100);
     await first.stop();
     expect({ log, files, replaced }).toEqual({ log: [], files: kept, replaced: 1 });
 
     // The node ended before it had noted that.
     opened.clear();
     watch(2);
-    await clock.advance(100);
+    await clock.pass(100);
     expect({ log, files, replaced }).toEqual({ log: [], files: kept, replaced: 2 });
   });
 });

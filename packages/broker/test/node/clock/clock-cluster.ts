@@ -1,6 +1,6 @@
 import type { Clock, NodeId, PeerTransport } from '@seriatim/multiraft';
+import { ManualClock } from '../../../../testkit/test/support/manual-clock.ts';
 import { NodeClock, type SavedTime } from '../../../src/node/clock/node-clock.ts';
-import { ManualClock } from '../manual-clock.ts';
 
 const START = 1_800_000_000_000;
 

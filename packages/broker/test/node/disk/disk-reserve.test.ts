@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { nodeFileSystem } from '@seriatim/storage';
 import { expect, onTestFinished, test } from 'vitest';
+import { ManualClock } from '../../../../testkit/test/support/manual-clock.ts';
 import { keepReserve, keepReserveWhenRoom, releaseReserve } from '../../../src/node/disk/disk-reserve.ts';
-import { ManualClock } from '../manual-clock.ts';
 
 test('the reserve stays until the disk has no room for a start', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'seriatim-reserve-'));

@@ -1,7 +1,7 @@
 import type { Shard, ShardHost, ShardId } from '@seriatim/multiraft';
 import { expect, test } from 'vitest';
+import { ManualClock } from '../../../../testkit/test/support/manual-clock.ts';
 import { type FullDiskOptions, FullDiskWatch } from '../../../src/node/disk/full-disk.ts';
-import { ManualClock } from '../manual-clock.ts';
 
 test('a node without room for messages hands its shards over and takes none, until there is room', () => {
   const clock = new ManualClock();

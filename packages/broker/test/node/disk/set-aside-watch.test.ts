@@ -1,8 +1,8 @@
 import type { ReplicaId } from '@seriatim/raft';
 import type { Identity, SetAside } from '@seriatim/storage';
 import { describe, expect, test } from 'vitest';
+import { ManualClock } from '../../../../testkit/test/support/manual-clock.ts';
 import { type SetAsideWatchOptions, watchSetAside } from '../../../src/node/disk/set-aside-watch.ts';
-import { ManualClock } from '../manual-clock.ts';
 
 const of = (clusterId: string): SetAside => ({
   number: 1,
