@@ -65,7 +65,7 @@ export {
   DEFAULT_TIMEOUT_MILLISECONDS,
 } from './connection/cluster-connection.ts';
 export type { SecurityOptions, TlsFiles } from './connection/credentials.ts';
-export type { ConsumedMessage, LeaseToken, NackOptions } from './consumer/consumed-message.ts';
+export type { ConsumedMessage, LeaseToken, NackOptions } from './contracts/consumed-message.ts';
 export { Consumer } from './consumer/consumer.ts';
 export {
   type ConsumerConfig,

@@ -5,7 +5,7 @@ import { callback, TIMER_MILLISECONDS_MAX } from '../contracts/arguments.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import { codeFor, holdLostOf, withLife } from '../contracts/legacy.ts';
 import { randomWord } from '../runtime/random-word.ts';
-import type { ConsumedMessage } from './consumed-message.ts';
+import type { ConsumedMessage } from '../contracts/consumed-message.ts';
 import {
   CLOSE_OPTIONS,
   type CloseOptions,

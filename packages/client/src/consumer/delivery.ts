@@ -16,7 +16,7 @@ import {
   WireReader,
 } from '@seriatim/protocol';
 import { type SettleStart, type TypedChannel, tracingChannel } from '../contracts/tracing.ts';
-import type { ConsumedMessage, LeaseToken, NackOptions } from './consumed-message.ts';
+import type { ConsumedMessage, LeaseToken, NackOptions } from '../contracts/consumed-message.ts';
 import type { CreditAccount } from './credit.ts';
 import type { Failure, Lease } from './lease.ts';
 import { detailedReasonOf, extension, NACK_OPTIONS } from './settlement-input.ts';

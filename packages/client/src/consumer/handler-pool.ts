@@ -1,7 +1,7 @@
 import { AsyncResource } from 'node:async_hooks';
 import type { ClientClock } from '../contracts/ports.ts';
 import { type ProcessStart, tracingChannel } from '../contracts/tracing.ts';
-import type { ConsumedMessage } from './consumed-message.ts';
+import type { ConsumedMessage } from '../contracts/consumed-message.ts';
 import type { FailedEvent } from './consumer-events.ts';
 import type { DeliveredMessage, DeliveredRun, Delivery } from './delivery.ts';
 import { type HandlerPace, smoothed, WAITING_MILLISECONDS_MAX } from './demand.ts';

@@ -4,7 +4,7 @@
  */
 import { LEASE_MILLISECONDS_MAX, NACK_DELAY_MILLISECONDS_MAX } from '@seriatim/protocol';
 import { type Check, fromDuration, options, wholeNumber } from '../contracts/arguments.ts';
-import type { NackOptions } from './consumed-message.ts';
+import type { NackOptions } from '../contracts/consumed-message.ts';
 
 export { detailedReasonOf, reasonOf } from '../contracts/reason.ts';
 

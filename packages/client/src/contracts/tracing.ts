@@ -1,6 +1,6 @@
 import { type Channel, channel } from 'node:diagnostics_channel';
 import type { MessageContent } from '@seriatim/protocol';
-import type { ConsumedMessage } from '../consumer/consumed-message.ts';
+import type { ConsumedMessage } from './consumed-message.ts';
 
 /**
  * The diagnostics channels for tracing tools, by name, with what each one publishes. An `end` event

@@ -1,5 +1,5 @@
 import type { EventEmitter } from 'node:events';
-import type { ConsumedMessage } from '../consumer/consumed-message.ts';
+import type { ConsumedMessage } from '../contracts/consumed-message.ts';
 import type { Consumer } from '../consumer/consumer.ts';
 import type { RunOptions } from '../consumer/consumer-config.ts';
 import type { ConsumerEvents } from '../consumer/consumer-events.ts';

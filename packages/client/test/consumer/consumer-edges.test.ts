@@ -1,6 +1,6 @@
 import { SETTLEMENT_KIND_ACK, SETTLEMENT_KIND_EXTEND } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
-import type { ConsumedMessage } from '../../src/consumer/consumed-message.ts';
+import type { ConsumedMessage } from '../../src/contracts/consumed-message.ts';
 import { RejectMessage } from '../../src/consumer/handler-pool.ts';
 import { losses, setUp, take } from './consumer-setup.ts';
 

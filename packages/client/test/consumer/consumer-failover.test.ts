@@ -6,7 +6,7 @@ import {
   SETTLEMENT_KIND_NACK,
 } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
-import type { ConsumedMessage } from '../../src/consumer/consumed-message.ts';
+import type { ConsumedMessage } from '../../src/contracts/consumed-message.ts';
 import { failure } from '../producer/producer-setup.ts';
 import { ADDRESSES, losses, setUp, take } from './consumer-setup.ts';
 import { EVENT } from './fake-consume-stream.ts';

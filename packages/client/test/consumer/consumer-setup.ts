@@ -1,5 +1,5 @@
 import { Cluster } from '../../src/cluster.ts';
-import type { ConsumedMessage } from '../../src/consumer/consumed-message.ts';
+import type { ConsumedMessage } from '../../src/contracts/consumed-message.ts';
 import type { Consumer } from '../../src/consumer/consumer.ts';
 import type { ConsumerOptions } from '../../src/consumer/consumer-options.ts';
 import { FakeBroker } from '../support/fake-broker.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { ConsumedMessage } from '../../src/consumer/consumed-message.ts';
+import type { ConsumedMessage } from '../../src/contracts/consumed-message.ts';
 import { fakeMessage } from '../../src/consumer/fake-message.ts';
 import { setUp, take } from './consumer-setup.ts';
 

@@ -1,5 +1,5 @@
 import { afterEach, expect, it, vi } from 'vitest';
-import type { ConsumedMessage } from '../../src/consumer/consumed-message.ts';
+import type { ConsumedMessage } from '../../src/contracts/consumed-message.ts';
 import { setUp } from './consumer-setup.ts';
 
 afterEach(() => void vi.restoreAllMocks());

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { ConsumedMessage } from '../../src/consumer/consumed-message.ts';
+import type { ConsumedMessage } from '../../src/contracts/consumed-message.ts';
 import type { Consumer } from '../../src/consumer/consumer.ts';
 import { losses, setUp } from './consumer-setup.ts';
 

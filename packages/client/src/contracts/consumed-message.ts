@@ -1,5 +1,5 @@
-import type { Duration } from '../contracts/arguments.ts';
-import type { StoredMessage } from '../contracts/record.ts';
+import type { Duration } from './arguments.ts';
+import type { StoredMessage } from './record.ts';
 
 /**
  * The fencing token of a lease. To compare two tokens of a group, compare the generations first,
