@@ -44,7 +44,7 @@ const deadline = globalThis.setTimeout(() => {
 await Promise.all([working, once(server.close(), 'close')]);
 clearTimeout(deadline);
 // 2. Nobody sends any more. Messages that nobody awaited get a last chance.
-await producer.close({ timeoutMilliseconds: 5_000 });
+await producer.close({ timeout: '5s' });
 // 3. Close the connections last. Then nothing keeps the process alive.
 cluster.close();
 

@@ -162,7 +162,7 @@ describe('all packages in one project', () => {
     const { devDependencies } = JSON.parse(readFileSync(join(repository, 'package.json'), 'utf8'));
     const tools = ['zod', 'vitest'].map((name) => `${name}@${devDependencies[name]}`);
     await run('npm', ['install', ...tools, '--no-audit', '--no-fund', '--prefer-offline'], project);
-    const pages = ['README.md', 'docs/test-broker.md'].map((page) =>
+    const pages = ['README.md', 'docs/guides/testing.md'].map((page) =>
       readFileSync(join(repository, page), 'utf8'),
     );
     const tests = pages.join('').matchAll(/^```ts\n(import \{ TestBroker \}.*?)^```$/gms);

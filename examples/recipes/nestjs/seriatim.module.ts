@@ -34,7 +34,7 @@ export class SeriatimModule implements OnApplicationShutdown {
 
   /** Nest calls this hook last, when the workers and the HTTP server have stopped. */
   async onApplicationShutdown(): Promise<void> {
-    await this.producer.close({ timeoutMilliseconds: CLOSE_MILLISECONDS });
+    await this.producer.close({ timeout: CLOSE_MILLISECONDS });
     this.cluster.close();
   }
 }

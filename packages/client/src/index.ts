@@ -65,7 +65,6 @@ export {
   DEFAULT_TIMEOUT_MILLISECONDS,
 } from './connection/cluster-connection.ts';
 export type { SecurityOptions, TlsFiles } from './connection/credentials.ts';
-export type { ConsumedMessage, LeaseToken, NackOptions } from './contracts/consumed-message.ts';
 export { Consumer } from './consumer/consumer.ts';
 export {
   type ConsumerConfig,
@@ -86,6 +85,7 @@ export { type FakeMessage, fakeMessage } from './consumer/fake-message.ts';
 export { type MessageHandler, RejectMessage } from './consumer/handler-pool.ts';
 export type { ConsumedBatch } from './consumer/message-iterator.ts';
 export type { Duration } from './contracts/arguments.ts';
+export type { ConsumedMessage, LeaseToken, NackOptions } from './contracts/consumed-message.ts';
 export {
   type ErrorDetails,
   GroupHaltedError,

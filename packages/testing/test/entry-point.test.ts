@@ -133,6 +133,7 @@ describe('a duration as a text', () => {
     const calls = [
       () => cluster.admin.topics.list({ timeout: '3s' }),
       () => cluster.producer({ timeout: '3s' }).send('orders', { group: 'g', value: 'v' }),
+      () => cluster.producer().send('orders', { group: 'g', value: 'v' }, { timeout: '3s' }),
     ];
     for (const call of calls) {
       const began = broker.now;
@@ -175,6 +176,11 @@ describe('a wrong duration from plain JavaScript', () => {
     ['lease', ({ admin }, lease) => admin.subscriptions.alter('orders', 'billing', { lease })],
     ['timeout', ({ admin }, timeout) => admin.nodes.list({ timeout })],
     ['linger', (cluster, linger) => cluster.producer({ linger })],
+    [
+      'timeout',
+      (cluster, timeout) => cluster.producer().send('orders', { group: 'g', value: 'v' }, { timeout }),
+    ],
+    ['timeout', (cluster, timeout) => cluster.producer().close({ timeout })],
     ['poll', (cluster, poll) => cluster.consumer({ ...billing, poll })],
     ['close', (cluster, close) => cluster.consumer(billing).run(() => {}, { close })],
     ['timeout', (cluster, timeout) => cluster.reader().read({ topic: 'orders', timeout }).next()],

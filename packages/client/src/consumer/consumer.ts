@@ -2,10 +2,10 @@ import { EventEmitter } from 'node:events';
 import { type ConsumeEvent, SETTLEMENT_KIND_ACK } from '@seriatim/protocol';
 import { type ClusterConnection, sharedCluster } from '../connection/cluster-connection.ts';
 import { callback, TIMER_MILLISECONDS_MAX } from '../contracts/arguments.ts';
+import type { ConsumedMessage } from '../contracts/consumed-message.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import { codeFor, holdLostOf, withLife } from '../contracts/legacy.ts';
 import { randomWord } from '../runtime/random-word.ts';
-import type { ConsumedMessage } from '../contracts/consumed-message.ts';
 import {
   CLOSE_OPTIONS,
   type CloseOptions,

@@ -15,11 +15,12 @@ import {
   varintSize,
   WireReader,
 } from '@seriatim/protocol';
-import { type SettleStart, type TypedChannel, tracingChannel } from '../contracts/tracing.ts';
 import type { ConsumedMessage, LeaseToken, NackOptions } from '../contracts/consumed-message.ts';
+import { detailedReasonOf } from '../contracts/reason.ts';
+import { type SettleStart, type TypedChannel, tracingChannel } from '../contracts/tracing.ts';
 import type { CreditAccount } from './credit.ts';
 import type { Failure, Lease } from './lease.ts';
-import { detailedReasonOf, extension, NACK_OPTIONS } from './settlement-input.ts';
+import { extension, NACK_OPTIONS } from './settlement-input.ts';
 
 /** A quiet group waits this long for a handler. Then other consumers get a chance to take it. */
 const QUIET_KEPT_MILLISECONDS = 300;

@@ -1,8 +1,8 @@
 import type { EventEmitter } from 'node:events';
 import type { ClientClock } from '../contracts/ports.ts';
+import { reasonOf } from '../contracts/reason.ts';
 import { emitSafely } from '../runtime/emit-safely.ts';
 import type { ConsumerEvents, ParkedEvent } from './consumer-events.ts';
-import { reasonOf } from './settlement-input.ts';
 
 /** Lines that one consumer writes in {@link PERIOD_MILLISECONDS}. */
 const LINES_MAX = 10;

@@ -8,9 +8,9 @@ import {
   WireWriter,
 } from '@seriatim/protocol';
 import { fields, optional, text, wholeNumber } from '../contracts/arguments.ts';
+import type { ConsumedMessage } from '../contracts/consumed-message.ts';
 import type { OrderedMessage } from '../contracts/message.ts';
 import { type MessageInput, readMessages } from '../contracts/message-input.ts';
-import type { ConsumedMessage } from '../contracts/consumed-message.ts';
 import { CreditAccount } from './credit.ts';
 import { DeliveredMessage, DeliveredRun } from './delivery.ts';
 import { Lease } from './lease.ts';

@@ -1,13 +1,13 @@
 import { AsyncResource } from 'node:async_hooks';
-import type { ClientClock } from '../contracts/ports.ts';
-import { type ProcessStart, tracingChannel } from '../contracts/tracing.ts';
 import type { ConsumedMessage } from '../contracts/consumed-message.ts';
+import type { ClientClock } from '../contracts/ports.ts';
+import { reasonOf } from '../contracts/reason.ts';
+import { type ProcessStart, tracingChannel } from '../contracts/tracing.ts';
 import type { FailedEvent } from './consumer-events.ts';
 import type { DeliveredMessage, DeliveredRun, Delivery } from './delivery.ts';
 import { type HandlerPace, smoothed, WAITING_MILLISECONDS_MAX } from './demand.ts';
 import type { HandlerWatch } from './handler-watch.ts';
 import type { Intake } from './intake.ts';
-import { reasonOf } from './settlement-input.ts';
 
 /** A handler throws this if a message can never be handled, however often it is tried. */
 export class RejectMessage extends Error {

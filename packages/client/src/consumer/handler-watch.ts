@@ -1,6 +1,6 @@
 import { SeriatimError } from '../contracts/error.ts';
+import type { RunOptions } from './consumer-config.ts';
 import type { SlowEvent } from './consumer-events.ts';
-import type { RunOptions } from './consumer-options.ts';
 import type { DeliveredMessage } from './delivery.ts';
 
 const DEFAULT_WARNING_MILLISECONDS = 60_000;

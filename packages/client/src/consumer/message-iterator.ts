@@ -1,6 +1,6 @@
+import type { ConsumedMessage } from '../contracts/consumed-message.ts';
 import type { SeriatimError } from '../contracts/error.ts';
 import { tracingChannel } from '../contracts/tracing.ts';
-import type { ConsumedMessage } from '../contracts/consumed-message.ts';
 import { type DeliveredMessage, type DeliveredRun, type Delivery, settleChannel } from './delivery.ts';
 import { WAITING_MILLISECONDS_MAX } from './demand.ts';
 import type { Intake } from './intake.ts';

@@ -6,8 +6,6 @@ import { LEASE_MILLISECONDS_MAX, NACK_DELAY_MILLISECONDS_MAX } from '@seriatim/p
 import { type Check, fromDuration, options, wholeNumber } from '../contracts/arguments.ts';
 import type { NackOptions } from '../contracts/consumed-message.ts';
 
-export { detailedReasonOf, reasonOf } from '../contracts/reason.ts';
-
 function durationUpTo(most: number): Check<number> {
   const check = wholeNumber(0, most);
   return (value, field) => check(fromDuration(value, field), field);

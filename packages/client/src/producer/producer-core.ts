@@ -17,7 +17,7 @@ import {
 import { SendLoop } from './send-loop.ts';
 
 /** Options of a call that only takes a timeout. */
-export type TimeLimit = Pick<SendOptions, 'timeoutMilliseconds'>;
+export type TimeLimit = Omit<SendOptions, 'signal'>;
 
 /** Checks the topic of a call. */
 export const topicName: (value: unknown, field: string) => string = accepting(

@@ -8,6 +8,8 @@ import {
 } from '@seriatim/protocol';
 import {
   abortSignal,
+  type Duration,
+  fromDuration,
   invalidArgument,
   milliseconds,
   object,
@@ -35,6 +37,8 @@ import { type SendTrace, sendChannel, traceSend } from './traced-send.ts';
 /** Limits of one send. */
 export interface SendOptions {
   /** Default: the producer's. */
+  readonly timeout?: Duration | undefined;
+  /** {@link timeout} as a number. */
   readonly timeoutMilliseconds?: number | undefined;
   /**
    * Gives the call up. Messages that were already sent may be stored; the error's outcome is then
@@ -77,7 +81,7 @@ const GROUP_FRAMING_BYTES = 8;
 /** More than the bytes of a request with one run, without its messages and its topic's name. */
 const ENVELOPE_BYTES = 48;
 const NO_OPTIONS: GroupSendOptions = {};
-const OPTION_NAMES: readonly string[] = ['timeoutMilliseconds', 'signal', 'expectedSequence'];
+const OPTION_NAMES: readonly string[] = ['timeout', 'timeoutMilliseconds', 'signal', 'expectedSequence'];
 const optionalSignal = optional(abortSignal);
 const sequence = wholeNumber();
 
@@ -234,9 +238,11 @@ function readOptions(given: unknown): GroupSendOptions {
         `no such option; there are ${OPTION_NAMES.join(', ')}; nothing was sent`,
       );
     }
-    const { timeoutMilliseconds, signal, expectedSequence: expected } = options;
+    const { timeout, timeoutMilliseconds, signal, expectedSequence: expected } = options;
     return {
-      timeoutMilliseconds: optionalTimeout(timeoutMilliseconds, 'timeoutMilliseconds'),
+      timeoutMilliseconds:
+        optionalTimeout(fromDuration(timeout, 'timeout'), 'timeout') ??
+        optionalTimeout(timeoutMilliseconds, 'timeoutMilliseconds'),
       signal: optionalSignal(signal, 'signal'),
       // Null is refused: a caller who lost the number must not write without the condition.
       expectedSequence: expected === undefined ? expected : sequence(expected, 'expectedSequence'),

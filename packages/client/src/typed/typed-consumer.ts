@@ -1,10 +1,10 @@
 import type { EventEmitter } from 'node:events';
-import type { ConsumedMessage } from '../contracts/consumed-message.ts';
 import type { Consumer } from '../consumer/consumer.ts';
 import type { RunOptions } from '../consumer/consumer-config.ts';
 import type { ConsumerEvents } from '../consumer/consumer-events.ts';
 import { RejectMessage } from '../consumer/handler-pool.ts';
 import { callback } from '../contracts/arguments.ts';
+import type { ConsumedMessage } from '../contracts/consumed-message.ts';
 import { describeIssues, readValue } from './json-value.ts';
 import type { StandardSchema } from './standard-schema.ts';
 

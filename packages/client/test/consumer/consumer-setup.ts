@@ -1,7 +1,7 @@
 import { Cluster } from '../../src/cluster.ts';
-import type { ConsumedMessage } from '../../src/contracts/consumed-message.ts';
 import type { Consumer } from '../../src/consumer/consumer.ts';
-import type { ConsumerOptions } from '../../src/consumer/consumer-options.ts';
+import type { ConsumerOptions } from '../../src/consumer/consumer-config.ts';
+import type { ConsumedMessage } from '../../src/contracts/consumed-message.ts';
 import { FakeBroker } from '../support/fake-broker.ts';
 import { FakeTransport } from '../support/fake-transport.ts';
 import { TestClock } from '../support/test-clock.ts';

@@ -7,8 +7,8 @@ import {
   SETTLEMENT_KIND_REJECT,
 } from '@seriatim/protocol';
 import { describe, expect, it, vi } from 'vitest';
-import type { ConsumedMessage } from '../../src/contracts/consumed-message.ts';
 import type { LeaseLostEvent, RefusedEvent } from '../../src/consumer/consumer-events.ts';
+import type { ConsumedMessage } from '../../src/contracts/consumed-message.ts';
 import { failure } from '../producer/producer-setup.ts';
 import { setUp, take } from './consumer-setup.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { ConsumedMessage } from '../../src/contracts/consumed-message.ts';
 import { fakeMessage } from '../../src/consumer/fake-message.ts';
+import type { ConsumedMessage } from '../../src/contracts/consumed-message.ts';
 import { setUp, take } from './consumer-setup.ts';
 
 describe('ackAndWait', () => {

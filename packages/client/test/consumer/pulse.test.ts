@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { ConsumedMessage } from '../../src/contracts/consumed-message.ts';
 import type { Consumer } from '../../src/consumer/consumer.ts';
+import type { ConsumedMessage } from '../../src/contracts/consumed-message.ts';
 import { losses, setUp } from './consumer-setup.ts';
 
 type Work = (message: ConsumedMessage) => void;

@@ -1,6 +1,6 @@
 import { runInNewContext } from 'node:vm';
 import { expect, it } from 'vitest';
-import { reasonOf } from '../../src/consumer/settlement-input.ts';
+import { reasonOf } from '../../src/contracts/reason.ts';
 
 it('names the causes of an error once', () => {
   const cause = new AggregateError([new Error('connect ECONNREFUSED')]);

@@ -1,1 +1,0 @@
-export type { ConsumerOptions, RunOptions } from './consumer-config.ts';
