@@ -76,7 +76,7 @@ services:
       - secret:/var/lib/seriatim-secret
 
   # `COMPOSE_PROFILES=monitoring docker-compose up -d` starts these two as well: Prometheus with the
-  # alerts, and Grafana with a dashboard. docs/operations.md, "Monitoring", says more.
+  # alerts, and Grafana with a dashboard. docs/operating/monitoring.md says more.
   prometheus:
     image: prom/prometheus:v3.5.0
     profiles: [monitoring]

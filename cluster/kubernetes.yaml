@@ -1,4 +1,4 @@
-# Rendered from cluster/helm by `npx vitest run kubernetes --update`. See docs/kubernetes.md.
+# Rendered from cluster/helm by `npx vitest run kubernetes --update`. See docs/operating/kubernetes.md.
 ---
 # Source: seriatim/templates/network-policy.yaml
 apiVersion: networking.k8s.io/v1

@@ -1,4 +1,6 @@
-/** `npm run costs`: what each kind of work costs on this machine; see docs/performance.md. */
+/**
+ * `npm run costs`: what each kind of work costs on this machine; see docs/reference/performance.md.
+ */
 import { prepare, runSource } from './lib/prepare.mjs';
 
 prepare();

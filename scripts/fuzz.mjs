@@ -1,4 +1,7 @@
-/** `npm run fuzz`: feeds mutated bytes to the decoders of network bytes; see docs/testing.md. */
+/**
+ * `npm run fuzz`: feeds mutated bytes to the decoders of network bytes; see
+ * docs/internals/testing.md.
+ */
 import { prepare, runSource } from './lib/prepare.mjs';
 
 prepare();

@@ -1,6 +1,6 @@
 /**
  * The house keeps its shape: arrows between packages, sizes, and what no source file may hold
- * (docs/architecture.md).
+ * (docs/internals/architecture.md).
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { builtinModules } from 'node:module';

@@ -4,7 +4,7 @@ import { exportedTypes } from './exported-types.ts';
 import { brokenLines, offerOf, recordedLines } from './public-api.ts';
 
 const ADVICE = `These lines of test/compatibility/public-api.txt are not true any more, so programs may break.
-Keep the old name or type beside the new one, and mark it as deprecated: see docs/versions.md.`;
+Keep the old name or type beside the new one, and mark it as deprecated: see docs/reference/versions.md.`;
 
 it('offers all that the record of the public API lists', async () => {
   const recorded = recordedLines();

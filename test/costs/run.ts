@@ -1,4 +1,4 @@
-/** `npm run costs`: prints the table of docs/performance.md. */
+/** `npm run costs`: prints the table of docs/reference/performance.md. */
 import { availableParallelism, cpus } from 'node:os';
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { measureCosts } from './model.ts';

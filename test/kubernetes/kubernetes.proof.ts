@@ -73,7 +73,7 @@ describe('the Helm chart', () => {
   it('renders cluster/kubernetes.yaml, which is valid', async () => {
     await plane.run('helm lint --strict cluster/helm');
     const head =
-      '# Rendered from cluster/helm by `npx vitest run kubernetes --update`. See docs/kubernetes.md.\n';
+      '# Rendered from cluster/helm by `npx vitest run kubernetes --update`. See docs/operating/kubernetes.md.\n';
     const text = (await plane.run(RENDER)).replace(/\n+/g, '\n');
     await expect(head + text).toMatchFileSnapshot('../../cluster/kubernetes.yaml');
     await plane.run(
@@ -116,7 +116,7 @@ describe('the Helm chart', () => {
     await producer.close();
   });
 
-  it('scales that cluster up and down as docs/kubernetes.md says, and restarts no other pod', async () => {
+  it('scales that cluster up and down as docs/operating/kubernetes.md says, and restarts no other pod', async () => {
     const scale = 'helm upgrade seriatim cluster/helm --reset-then-reuse-values --set';
     await plane.run(scale, 'nodes=4');
     const [pod] = await startPods('seriatim-4');

@@ -1,6 +1,6 @@
 /**
- * Clients in other languages, made from the .proto files alone: what docs/protocol.md promises
- * them.
+ * Clients in other languages, made from the .proto files alone: what docs/reference/protocol.md
+ * promises them.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** The producer and the worker of docs/python.md. */
+/** The producer and the worker of docs/guides/python.md. */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { dirname, join } from 'node:path';

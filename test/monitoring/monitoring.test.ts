@@ -22,9 +22,9 @@ const alerts = rules
   .map((text) => ({
     name: all(text, /^(\w+)/g)[0],
     severity: all(text, /severity: (\w+)/g)[0],
-    runbook: all(text, /runbook_url: docs\/operations\.md(#\S+)/g)[0],
+    runbook: all(text, /runbook_url: docs\/operating\/(\S+)/g)[0],
   }));
-const operations = read('docs/operations.md');
+const monitoring = read('docs/operating/monitoring.md');
 
 interface Dashboard {
   readonly panels: readonly { readonly targets: readonly { readonly expr: string }[] }[];
@@ -67,11 +67,15 @@ describe('each alert', () => {
     expect([...new Set(fired)]).toEqual(alerts.map(({ name }) => name));
   });
 
-  it('is listed in docs/operations.md, and links to a runbook that is there', () => {
-    const rows = operations.matchAll(/^\| `(Seriatim\w+)` \| (\w+) \| .+ \| \[\d+\]\((#.+)\) \|$/gm);
+  it('is listed in docs/operating/monitoring.md, and links to a runbook that is there', () => {
+    const rows = monitoring.matchAll(/^\| `(Seriatim\w+)` \| (\w+) \| .+ \| \[\d+\]\((.+)\) \|$/gm);
     const listed = [...rows].map(([, name, severity, runbook]) => ({ name, severity, runbook }));
     expect(listed).toEqual(alerts);
-    const runbooks = all(operations, /^### (\d+\. .+)$/gm).map(anchor);
+    const runbooks = ['nodes', 'disks', 'topics']
+      .map((name) => `runbooks/${name}.md`)
+      .flatMap((page) =>
+        all(read(`docs/operating/${page}`), /^## (\d+\. .+)$/gm).map((title) => page + anchor(title)),
+      );
     expect(alerts.filter(({ runbook = '' }) => !runbooks.includes(runbook))).toEqual([]);
   });
 });

@@ -1,4 +1,7 @@
-/** Goes through the generated method table. A call that docs/security.md does not list fails. */
+/**
+ * Goes through the generated method table. A call that docs/operating/rights.md does not list
+ * fails.
+ */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { AccessAdmin } from '@seriatim/client';
@@ -10,7 +13,7 @@ import { TestSecurity } from '../support/test-security.ts';
 import { callGrpc, callHttp, METHOD_NAMES, requestAbout, type Shown } from './probe.ts';
 
 const ONLY_GRPC: readonly MethodName[] = ['OrderedProduceStream', 'Produce', 'Consume'];
-const RULES = readFileSync(join(repository, 'docs/security.md'), 'utf8')
+const RULES = readFileSync(join(repository, 'docs/operating/rights.md'), 'utf8')
   .split('\n')
   .filter((line) => line.startsWith('|'));
 
@@ -112,7 +115,7 @@ function isAllowed(name: MethodName, grant: string): boolean {
   const rule = RULES.find((line) => line.includes(`\`${name}\``))
     ?.split('|')[1]
     ?.trim();
-  if (rule === undefined) throw new Error(`docs/security.md has no rule for ${name}`);
+  if (rule === undefined) throw new Error(`docs/operating/rights.md has no rule for ${name}`);
   const [right = '', topic] = grant.split(':');
   if (rule === 'valid credentials' || grant === 'admin:*') return true;
   if (rule === '`admin:*`' || (topic === 'order' && !rule.includes('on any topic'))) return false;

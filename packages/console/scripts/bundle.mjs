@@ -1,6 +1,6 @@
 /** Builds the console and the runbooks as one HTML file each, where the broker serves them from. */
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, posix } from 'node:path';
 import { buildSync } from 'esbuild';
 import { marked } from 'marked';
 
@@ -28,15 +28,39 @@ function writePage(name, body) {
   renameSync(draft, join(target, `${name}.html`));
 }
 
-/** Runbook 7 gets the address `#7`. Links to other files become their names. */
-function runbooks() {
-  const text = readFileSync(join(home, '..', '..', 'docs', 'operations.md'), 'utf8')
-    .replace(/\[([^\]]+)\]\(([^#)][^)]*)\)/g, '$1 (`docs/$2`)')
-    .replace(/\]\(#(\d+)-[^)]*\)/g, '](#$1)');
-  return marked.parse(text, { async: false }).replace(/<(h\d)>([^<]*)/g, (_all, tag, title) => {
-    const id = /^\d+/.exec(title)?.[0] ?? title.toLowerCase().replaceAll(' ', '-');
-    return `<${tag} id="${id}">${title}`;
+/** The pages that an operator needs during an incident. Each node serves them as one. */
+const MANUAL = [
+  ...['runbooks', 'runbooks/nodes', 'runbooks/disks', 'runbooks/topics'].map((name) => `operating/${name}`),
+  ...['failures', 'subscriptions', 'nodes', 'upgrade', 'backup', 'install'].map(
+    (name) => `operating/${name}`,
+  ),
+  ...['operating/monitoring', 'reference/settings', 'reference/limits', 'reference/metrics'],
+].map((name) => `docs/${name}.md`);
+
+/** @param {string} path */
+const readPage = (path) => readFileSync(join(home, '..', '..', path), 'utf8');
+
+/** Runbook 7 gets the address `#7`. @param {string} title */
+const anchor = (title) =>
+  /^\d+/.exec(title)?.[0] ??
+  title
+    .toLowerCase()
+    .replace(/[^\w -]/g, '')
+    .replaceAll(' ', '-');
+
+/** Links within the manual stay links. Links to other files become their names. @param {string} path */
+function relink(path) {
+  return readPage(path).replace(/\[([^\]]+)\]\(([^)#]*)#?([^)]*)\)/g, (_all, words, file, section) => {
+    const target = file === '' ? path : posix.join(posix.dirname(path), file);
+    if (!MANUAL.includes(target)) return `${words} (\`${target}\`)`;
+    return `[${words}](#${anchor(section || (/^# (.+)/.exec(readPage(target))?.[1] ?? ''))})`;
   });
+}
+
+function runbooks() {
+  return marked
+    .parse(MANUAL.map(relink).join('\n'), { async: false })
+    .replace(/<(h\d)>([^<]*)/g, (_all, tag, title) => `<${tag} id="${anchor(title)}">${title}`);
 }
 
 const licences = ['preact', '@preact/signals', 'uplot'].map(

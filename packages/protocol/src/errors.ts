@@ -1,6 +1,6 @@
 /**
  * The table of all error codes, with their gRPC status and whether a client may retry.
- * docs/protocol.md shows the same table; a test compares the two.
+ * docs/reference/errors.md shows the same table; a test compares the two.
  */
 import { status } from '@grpc/grpc-js';
 

@@ -1,7 +1,7 @@
 /**
  * How partitions and the API work together to consume. Deliveries and settlements are columns,
  * without an object per message. See subscription.ts for definitions and administration, and
- * docs/subscriptions.md for how it works.
+ * docs/internals/dispatcher.md for how it works.
  */
 
 import type { ErrorCode, RefusalError } from '@seriatim/protocol';

@@ -1,6 +1,6 @@
 /**
  * What the partitions of a topic are asked when groups move from one to another. See
- * docs/decisions/020-moves.md for the whole way.
+ * docs/decisions/messages/020-moves.md for the whole way.
  */
 import type { Actor, SubscriptionId } from './subscription.ts';
 

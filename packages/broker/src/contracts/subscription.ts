@@ -1,6 +1,6 @@
 /**
  * What the broker's parts need of each other to define and administer subscriptions. See consume.ts
- * for deliveries and settlements, and docs/subscriptions.md for how it works.
+ * for deliveries and settlements, and docs/internals/dispatcher.md for how it works.
  */
 import type { ShardId } from '@seriatim/multiraft';
 import type {

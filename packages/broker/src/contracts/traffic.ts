@@ -1,6 +1,6 @@
 /**
  * What the partitions of a topic receive, and which groups have to move so that each receives the
- * same. See docs/decisions/021-balance.md.
+ * same. See docs/decisions/messages/021-balance.md.
  */
 
 /** A message costs as much work as this many further bytes. */

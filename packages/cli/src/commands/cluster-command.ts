@@ -58,7 +58,7 @@ export function clusterStatus(terminal: Terminal, options: StatusOptions): Promi
     if (!status.isHealthy)
       note(
         terminal,
-        'Only partitions with a leader work. Start nodes that are down again.\nFor other causes, run `npx seriatim doctor`, or see "Runbooks" in docs/operations.md of Seriatim.',
+        'Only partitions with a leader work. Start nodes that are down again.\nFor other causes, run `npx seriatim doctor`, or see docs/operating/runbooks.md of Seriatim.',
       );
     await noteParked(terminal, options).catch((error: Error) =>
       note(terminal, `Parked groups could not be counted: ${error.message}`),

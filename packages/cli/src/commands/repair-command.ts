@@ -52,7 +52,7 @@ export async function doctor(terminal: Terminal, options: CommonOptions): Promis
       const lines = [
         `${critical ? 'CRITICAL' : 'Warning'}: ${problem}`,
         advice,
-        `Runbook ${runbook} in docs/operations.md`,
+        `Runbook ${runbook} in docs/operating/runbooks.md`,
       ];
       await write(terminal.stdout, `${lines.join('\n  ')}\n\n`);
     }

@@ -75,6 +75,6 @@ function addNodeCommands({ root, leaf, run }: CommandLine, cluster: Command): vo
       text.split(',').map((id) => nodeId(id)),
     )
     .option('--accept-data-loss', 'recover; without this, only show what would happen')
-    .addHelpText('after', '\nRead runbook 16 in docs/operations.md of Seriatim first.')
+    .addHelpText('after', '\nRead runbook 16 in docs/operating/runbooks.md of Seriatim first.')
     .action(run(commands, 'recoverCluster'));
 }

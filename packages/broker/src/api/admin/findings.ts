@@ -1,4 +1,6 @@
-/** Says in words what is wrong. The numbers are those of the runbooks in docs/operations.md. */
+/**
+ * Says in words what is wrong. The numbers are those of the runbooks in docs/operating/runbooks.md.
+ */
 
 import type { Finding, NodeSummary, SubscriptionSummary, TopicSummary } from '@seriatim/protocol';
 import { about, count, size } from '@seriatim/protocol/words';

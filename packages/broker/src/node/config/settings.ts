@@ -1,6 +1,6 @@
 /**
- * The settings of a node: names, meaning, defaults. docs/operations.md lists them; a test keeps
- * both equal.
+ * The settings of a node: names, meaning, defaults. docs/reference/settings.md lists them; a test
+ * keeps both equal.
  */
 
 import { z } from 'zod';
