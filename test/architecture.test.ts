@@ -1,6 +1,5 @@
 /**
- * The house keeps its shape: arrows between packages, sizes, and what no source file may hold
- * (docs/internals/architecture.md).
+ * The arrows between packages, and what no source file may hold (docs/internals/architecture.md).
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { builtinModules } from 'node:module';
@@ -70,7 +69,7 @@ function wrongImports(name: string, file: SourceFile, dependencies: ReadonlySet<
 }
 
 describe('packages', () => {
-  it('are the rooms of the architecture, no more and no fewer', () => {
+  it('are those of the architecture, no more and no fewer', () => {
     expect(readdirSync(join(repository, 'packages')).sort()).toEqual([...packageNames].sort());
   });
 
@@ -157,7 +156,7 @@ describe('source files', () => {
   });
 
   it('tests are never skipped or run alone', () => {
-    const pattern = /\b(?:it|test|describe)\.(?:skip|only|todo)\b/;
+    const pattern = /\b(?:it|test|describe)\.(?:skip|skipIf|runIf|only|todo)\b|\b(?:context|ctx)\.skip\(/;
     const found = everything.filter(
       (file) => /\.(?:test|proof)\.ts$/.test(file.path) && pattern.test(file.text),
     );
