@@ -109,8 +109,6 @@ export interface RecordRange {
   readonly body: readonly Uint8Array[];
 }
 
-export type RecordStretch = RecordRange;
-
 /** The partitions that have a replica on this node. */
 export interface LocalPartitions {
   get(shard: ShardId): Partition | undefined;

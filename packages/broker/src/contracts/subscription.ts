@@ -229,16 +229,8 @@ export interface PartitionAdministration extends PartitionMoves {
 }
 
 /**
- * Peer request kind: one call of {@link PartitionAdministration} for the partition's leader. Body:
- * version 1 as a byte, then as varints the shard and the method (see administration-codec.ts). The
- * arguments follow as JSON, with bytes in base64. Streams are never forwarded: a consumer opens one
- * to each leading node.
- */
-export const REQUEST_SUBSCRIPTION = 7;
-
-/**
- * Calls the administration of a partition's leader: directly on this node, or with one
- * {@link REQUEST_SUBSCRIPTION} to another. Refuses with NO_LEADER at once.
+ * Calls the administration of a partition's leader: directly on this node, or with one call to
+ * another. Refuses with NO_LEADER at once.
  */
 export interface AdministrationCaller {
   at(shard: ShardId): PartitionAdministration;

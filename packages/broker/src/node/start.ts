@@ -120,7 +120,7 @@ async function serve(
     const left = await handOverLeaderships(host, clock, config.shutdownMilliseconds * HAND_OVER_PART);
     if (left > 0) log.warn({ shards: left }, 'no other node took over these leaderships');
     api.close();
-    await grpc.drain(config.shutdownMilliseconds * FINISH_PART);
+    await grpc.finishCalls(config.shutdownMilliseconds * FINISH_PART);
   });
 
   await untilReady(options, node);

@@ -15,7 +15,7 @@ import type { PartitionDispatch } from '../contracts/consume.ts';
 import type {
   GroupStatus,
   Partition,
-  RecordStretch,
+  RecordRange,
   RetentionChange,
   RetentionPreview,
   StayStatus,
@@ -209,7 +209,7 @@ class LocalPartition implements OpenPartition {
     });
   }
 
-  read(offset: Offset, bytesMax: number, group: string | null, routeEpoch?: number): Promise<RecordStretch> {
+  read(offset: Offset, bytesMax: number, group: string | null, routeEpoch?: number): Promise<RecordRange> {
     return readRange(this.#log, offset, bytesMax, group, this.#config.scanBytesMax, routeEpoch);
   }
 

@@ -93,7 +93,7 @@ const STREAM_END_MILLISECONDS = 250;
  * Serves the API over gRPC, with health checks and reflection. Produce requests, consumer
  * requests and their answers pass through as bytes.
  *
- * Call `listen`, then `serve(true)`; at the end `drain`, then `close`.
+ * Call `listen`, then `serve(true)`; at the end `finishCalls`, then `close`.
  */
 export class GrpcServer {
   readonly #options: GrpcServerOptions;
@@ -174,7 +174,7 @@ export class GrpcServer {
    * Ends open streams with SHUTTING_DOWN and waits until the calls under way are answered, at most
    * `milliseconds`.
    */
-  async drain(milliseconds: number): Promise<void> {
+  async finishCalls(milliseconds: number): Promise<void> {
     for (const stream of this.#streams)
       stream.abort(new RefusalError('SHUTTING_DOWN', 'this node is shutting down'));
     const { clock } = this.#options;

@@ -39,7 +39,7 @@ beforeEach(() => {
 });
 afterAll(async () => {
   client.close();
-  await server.drain(1_000);
+  await server.finishCalls(1_000);
   await server.close();
 });
 

@@ -1,5 +1,4 @@
 import { DecodeError } from '@seriatim/bytes';
-import type { ShardId } from '@seriatim/multiraft';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { AppendAnswer } from '../../src/contracts/cluster.ts';
@@ -12,17 +11,6 @@ import {
   encodeAppendAnswer,
   encodeAppendBatch,
 } from '../../src/partition-calls/append-codec.ts';
-import {
-  decodeGroupStatuses,
-  decodeGroupStatusRequest,
-  decodePartitionStatus,
-  decodePartitionStatusRequest,
-  encodeGroupStatuses,
-  encodeGroupStatusRequest,
-  encodePartitionStatus,
-  encodePartitionStatusRequest,
-  type PartitionStatus,
-} from '../../src/partition-calls/status-codec.ts';
 import { batch } from './batches.ts';
 
 const isFault = (error: unknown): boolean => error instanceof ShardFault || error instanceof DecodeError;
@@ -112,29 +100,5 @@ describe('appends between nodes', () => {
     for (const answer of answers) expect(decodeAppendAnswer(encodeAppendAnswer(answer))).toEqual(answer);
     expect(() => decodeAppendAnswer(Uint8Array.of(1, 7))).toThrow(/type 7/);
     expect(() => decodeAppendAnswer(Uint8Array.of(3))).toThrow(/version 3/);
-  });
-});
-
-describe('status between nodes', () => {
-  it('arrives as it was sent', () => {
-    const status: PartitionStatus = {
-      leads: true,
-      term: 4,
-      highWatermark: 100,
-      lowWatermark: 3,
-      lastIndex: 12,
-      groups: 2,
-      members: [
-        { replica: 5, state: 'snapshot', match: 2, active: false, learner: true },
-        { replica: 6, state: 'replicate', match: 12, active: true, learner: false },
-      ] as unknown as PartitionStatus['members'],
-    };
-    expect(decodePartitionStatus(encodePartitionStatus(status))).toEqual(status);
-    expect(decodePartitionStatusRequest(encodePartitionStatusRequest(9 as ShardId))).toBe(9);
-    const asked = { shard: 9 as ShardId, groups: ['a', 'ö'] };
-    expect(decodeGroupStatusRequest(encodeGroupStatusRequest(asked.shard, asked.groups))).toEqual(asked);
-    const groups = [null, { routeEpoch: 1, lastSequence: 0, lastOffset: -1, lastTimestamp: 0 }];
-    expect(decodeGroupStatuses(encodeGroupStatuses(groups))).toEqual(groups);
-    expect(() => decodePartitionStatus(Uint8Array.of(5))).toThrow(/version 5/);
   });
 });

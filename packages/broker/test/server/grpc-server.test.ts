@@ -34,7 +34,7 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   client.close();
-  await server.drain(1_000);
+  await server.finishCalls(1_000);
   await server.close();
 });
 
@@ -207,7 +207,7 @@ describe('the gRPC server', () => {
     expect(listed).toContain('seriatim.v1.Broker');
   });
 
-  test('ends a reading stream with SHUTTING_DOWN when it drains', async () => {
+  test('ends a reading stream with SHUTTING_DOWN when it shuts down', async () => {
     const stream = client.makeServerStreamRequest(
       '/seriatim.v1.Broker/Fetch',
       brokerService.Fetch.requestSerialize,
@@ -228,7 +228,7 @@ describe('the gRPC server', () => {
       stream.on('error', (error) => resolve(error as ServiceError)),
     );
     await new Promise((resolve) => stream.once('data', resolve));
-    await server.drain(1_000);
+    await server.finishCalls(1_000);
     expect(fromServiceError(await ended).code).toBe('SHUTTING_DOWN');
     expect(server.callsInFlight).toBe(0);
   });

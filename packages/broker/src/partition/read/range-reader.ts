@@ -1,7 +1,7 @@
 import { RefusalError } from '@seriatim/protocol';
 import type { Entry } from '@seriatim/raft';
 import type { Offset } from '../../contracts/cluster.ts';
-import type { RecordStretch } from '../../contracts/partition.ts';
+import type { RecordRange } from '../../contracts/partition.ts';
 import { messageEnd } from '../state/field-walk.ts';
 import { groupNumbers } from '../state/former-groups.ts';
 import type { PartitionState } from '../state/partition-state.ts';
@@ -19,7 +19,7 @@ export async function readRange(
   group: string | null,
   lookBytesMax: number,
   routeEpoch = 0,
-): Promise<RecordStretch> {
+): Promise<RecordRange> {
   const { nextOffset: end } = log.state;
   mustBeStored(offset, log);
   const range = new GrowingRange(offset, bytesMax);
@@ -72,7 +72,7 @@ function staysOf(state: PartitionState, group: string, routeEpoch: number): read
  * Collects runs without copying their messages. The first and the last run may be cut between two
  * messages.
  */
-class GrowingRange implements RecordStretch {
+class GrowingRange implements RecordRange {
   baseOffset: Offset;
   nextOffset: Offset;
   readonly runLengths: number[] = [];

@@ -2,12 +2,6 @@ import { describe, expect, it } from 'vitest';
 import type { WriterOpening } from '../../../src/contracts/cluster.ts';
 import { PartitionState } from '../../../src/partition/state/partition-state.ts';
 import { GROUP_WRITERS_MAX } from '../../../src/partition/state/writer-rows.ts';
-import {
-  decodeWriterOpening,
-  decodeWriterPositions,
-  encodeWriterOpening,
-  encodeWriterPositions,
-} from '../../../src/partition-calls/writer-codec.ts';
 import { batch } from '../batches.ts';
 import { peek, replay, type Setup, settle } from '../setup.ts';
 import { DEADLINE, leading, send, store } from './appending.ts';
@@ -153,13 +147,6 @@ describe('a named producer in a partition', () => {
     expect(await second).toMatchObject({ code: 'OVERLOADED' });
     setup.shard.commit();
     expect(await first).toEqual([]);
-  });
-
-  it('writes between nodes what it reads', () => {
-    const asked = opening(7, ['a', 'ü'], 9);
-    expect(decodeWriterOpening(encodeWriterOpening(asked))).toEqual(asked);
-    const positions = [{ known: false, lastProducerSequence: 0, lastGroupSequence: 2 ** 40 }];
-    expect(decodeWriterPositions(encodeWriterPositions(positions))).toEqual(positions);
   });
 });
 
