@@ -1,6 +1,6 @@
 import { Writable } from 'node:stream';
 import { about, count, fromNow, size, span } from '@seriatim/protocol/words';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type Columns, writeFields, writeSummary, writeTable } from '../../src/output/table.ts';
 
 interface Row {
@@ -96,6 +96,8 @@ it('writes times, sizes and numbers as people read them', () => {
     ...['0 ms', '250 ms', '30 s', '90 s', '1 minute', '7 days'],
   ]);
   expect([9_432, 200_000, 3 * 3_600_000 + 5].map(about)).toEqual(['9 s', '3 minutes', '3 hours']);
+  vi.useFakeTimers({ toFake: ['Date'] });
+  onTestFinished(() => void vi.useRealTimers());
   expect(fromNow(Date.now() - 180_500)).toBe('3 minutes ago');
   expect(fromNow(Date.now() + 9_400)).toBe('in 9 s');
   expect([1, 640, 1_500_000].map(size)).toEqual(['1 byte', '640 bytes', '1.5 MB']);

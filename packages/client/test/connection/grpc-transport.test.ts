@@ -108,10 +108,9 @@ describe('the client over gRPC', () => {
     const address = server.address();
     const port = typeof address === 'object' && address !== null ? address.port : 0;
     const connection = grpcTransport({}).connect(`127.0.0.1:${port}`);
-    const started = performance.now();
-    const error = await connection.call('ListTopics', {}, 30_000).catch((thrown: unknown) => thrown);
+    // The deadline is beyond the limit of the test, so a call that waits for it fails the test.
+    const error = await connection.call('ListTopics', {}, 3_600_000).catch((thrown: unknown) => thrown);
     expect(error).toMatchObject({ code: 'PEER_UNREACHABLE', outcome: 'not-applied' });
-    expect(performance.now() - started).toBeLessThan(5000);
     connection.close();
   });
 

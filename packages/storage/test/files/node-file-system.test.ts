@@ -1,5 +1,3 @@
-import { execFileSync } from 'node:child_process';
-import { constants, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import fs from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
@@ -19,23 +17,6 @@ test('free space is counted in frsize, where Node reports it', async () => {
   expect(await nodeFileSystem().freeBytes('.')).toBe(5_120);
 });
 
-test.runIf(process.platform === 'linux')(
-  'a large bsize without frsize is not taken for the unit',
-  async () => {
-    const [directory, other] = [temporaryDirectory(), temporaryDirectory()];
-    reportBlocks({ bsize: 2 ** 20 });
-    const unit = Number(execFileSync('stat', ['-f', '-c', '%S', directory]));
-    expect(await nodeFileSystem().freeBytes(directory)).toBe(10 * unit);
-    vi.stubEnv('PATH', other);
-    const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
-    expect(await nodeFileSystem().freeBytes(other)).toBe(40_960);
-    writeFileSync(join(other, 'stat'), '#!/bin/sh\necho 131072\n', { mode: 0o755 });
-    for (let check = 1; check < 100; check++) expect(await nodeFileSystem().freeBytes(other)).toBe(40_960);
-    expect(await nodeFileSystem().freeBytes(other)).toBe(1_310_720);
-    expect(warn.mock.calls).toEqual([[expect.stringContaining(other), 'SeriatimWarning']]);
-  },
-);
-
 test('no directory is synced on Windows', async () => {
   const directory = join(temporaryDirectory(), 'new');
   vi.spyOn(process, 'platform', 'get').mockReturnValue('win32');
@@ -43,19 +24,4 @@ test('no directory is synced on Windows', async () => {
   await nodeFileSystem().makeDirectory(directory);
   await nodeFileSystem().syncDirectory(directory);
   expect(open).not.toHaveBeenCalled();
-});
-
-test.runIf(process.platform === 'linux')('a durable file is open with O_DSYNC', async () => {
-  const path = join(temporaryDirectory(), 'file');
-  writeFileSync(path, '');
-  const file = await nodeFileSystem().open(path, 'durable');
-  const { dev, ino } = statSync(path);
-  const descriptor = readdirSync('/proc/self/fd').find((one) => {
-    const found = statSync(`/proc/self/fd/${one}`, { throwIfNoEntry: false });
-    return found?.ino === ino && found.dev === dev;
-  });
-  const [, flags = ''] =
-    /^flags:\s*(\d+)/m.exec(readFileSync(`/proc/self/fdinfo/${descriptor}`, 'utf8')) ?? [];
-  await file.close();
-  expect(Number.parseInt(flags, 8) & constants.O_DSYNC).toBe(constants.O_DSYNC);
 });

@@ -12,7 +12,7 @@ import {
   writeOrderedProduceRequest,
   writeProduceRequest,
 } from '@seriatim/protocol';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { FakeCluster } from '../fakes.ts';
 
 type Line = readonly [group: string, value: string];
@@ -194,13 +194,15 @@ describe('OrderedProduce', () => {
     cluster.addRoute('a', 0);
     cluster.addRoute('b', 1);
     cluster.leaders[1] = 0;
-    const started = performance.now();
+    // No timer fires, so an answer that waited for one would never come.
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    onTestFinished(() => void vi.useRealTimers());
     const lines: Line[] = [
       ['b', '1'],
       ['a', '1'],
     ];
     const answer = await send(cluster, request(lines));
-    expect(performance.now() - started).toBeLessThan(100);
+    vi.useRealTimers();
     expect(answer.statuses).toEqual([2, 0]);
     expect(answer.partitionErrors).toMatchObject([
       { partition: 1, code: 'NO_LEADER', notApplied: true, messageIndexes: [0] },
