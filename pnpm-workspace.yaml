@@ -6,3 +6,9 @@ ignoredBuiltDependencies:
   - esbuild
   - msgpackr-extract
   - protobufjs
+# An install writes nothing outside the clone.
+storeDir: .npm-cache/pnpm/store
+cacheDir: .npm-cache/pnpm/cache
+stateDir: .npm-cache/pnpm/state
+# pnpm rebuilds a node_modules that came from another store, and must not wait for an answer.
+confirmModulesPurge: false

@@ -90,7 +90,7 @@ export function checkNodeVersion() {
 export function pnpmCommand(args) {
   // The hash behind the version is for corepack; npm checks its own.
   const version = manifest().packageManager.split('+')[0] ?? 'pnpm';
-  return ['npx', ['--yes', version, ...args]];
+  return ['npx', ['--yes', `--cache=${join(root, '.npm-cache')}`, version, ...args]];
 }
 
 /**
@@ -101,7 +101,7 @@ export function install() {
   const fingerprint = installFingerprint();
   if (existsSync(stampFile) && readFileSync(stampFile, 'utf8') === fingerprint) return 0;
   const [npx, args] = pnpmCommand(['install', '--frozen-lockfile', '--prefer-offline']);
-  console.log(`Installing the locked dependencies with ${args[1]} ...`);
+  console.log('Installing the locked dependencies with pnpm ...');
   const code = run(npx, args);
   if (code === 0) writeFileSync(stampFile, fingerprint);
   return code;
