@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
 import { OrderedProducer, SubscriptionAdmin } from '@seriatim/client';
-import { type DeployReport, type HandledMessage, judgeDeploy, type StoredAt } from '@seriatim/testkit';
+import { checkDeploy, type DeployReport, type HandledMessage, type StoredAt } from '@seriatim/testkit';
 import { until } from '../../scripts/lib/node-process.mjs';
 import type { ProcessCluster } from './process-cluster.ts';
 import { repository } from './source-files.ts';
@@ -59,7 +59,7 @@ export class RollingDeploy {
   async run(): Promise<DeployReport & { readonly uncleanEnds: readonly string[] }> {
     try {
       await this.#deploy();
-      return { ...judgeDeploy(this.#stored, this.#handled()), uncleanEnds: this.#uncleanEnds };
+      return { ...checkDeploy(this.#stored, this.#handled()), uncleanEnds: this.#uncleanEnds };
     } finally {
       this.#producing = false;
       for (const worker of this.#running) worker.kill('SIGKILL');

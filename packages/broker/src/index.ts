@@ -18,7 +18,7 @@ export type { BackupSource } from './backup/shard-copier.ts';
 export { verifyBackup } from './backup/verify.ts';
 export { restoreBackup } from './node/restore-backup.ts';
 
-// What the rooms need of each other for subscriptions.
+// The contracts of subscriptions.
 
 export type * from './contracts/consume.ts';
 export type * from './contracts/subscription.ts';

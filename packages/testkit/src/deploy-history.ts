@@ -26,7 +26,7 @@ export interface DeployReport {
 }
 
 /** Compares what was handled with what was stored. `stored` is indexed by the message's id. */
-export function judgeDeploy(stored: readonly StoredAt[], handled: readonly HandledMessage[]): DeployReport {
+export function checkDeploy(stored: readonly StoredAt[], handled: readonly HandledMessage[]): DeployReport {
   const ids = new Set<number>();
   const groups = new Map<string, HandledMessage>();
   let [outOfOrder, failuresCounted, longestWait] = [0, 0, 0];

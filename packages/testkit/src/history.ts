@@ -1,7 +1,7 @@
 /**
- * What producers sent, what they were told, and what readers found: kept while a test runs, judged
+ * What producers sent, what they were told, and what readers found: kept while a test runs, checked
  * at its end. Pure: no clock and no I/O, so that the simulator and tests with real processes share
- * one judge.
+ * one checker.
  */
 
 /** Where an acknowledged message was said to be. */
@@ -79,7 +79,7 @@ interface Findings {
 }
 
 /**
- * Collects a run and judges it. A message that was sent and neither acknowledged nor failed has an
+ * Collects a run and checks it. A message that was sent and neither acknowledged nor failed has an
  * unknown outcome: it may be read or not. Reading the same offset again (another reader, a restart)
  * is fine as long as it holds the same message.
  */
@@ -157,15 +157,15 @@ export class History {
     return stored;
   }
 
-  /** Judges what was collected so far. May be called again after more was read. */
+  /** Checks what was collected so far. May be called again after more was read. */
   verdict(): Verdict {
     const found = emptyFindings();
     found.changed.push(...this.#early.changed);
     found.outOfOrder.push(...this.#early.outOfOrder);
     const counts = { sent: 0, acknowledged: 0, failed: 0, unknown: 0 };
     for (const [name, group] of this.#groups) {
-      judgeSent(name, group, found, counts);
-      judgeRecords(name, group, found);
+      checkSent(name, group, found, counts);
+      checkRecords(name, group, found);
     }
     const clean = Object.values(found).every((list: readonly Finding[]) => list.length === 0);
     return { ...found, ...counts, read: this.#places.size, clean };
@@ -187,7 +187,7 @@ export class History {
   }
 }
 
-function judgeSent(
+function checkSent(
   name: string,
   group: GroupHistory,
   found: Findings,
@@ -200,7 +200,7 @@ function judgeSent(
     const record = places.get(message.id);
     if (message.receipt !== null) {
       counts.acknowledged += 1;
-      judgeReceipt(name, message.id, message.receipt, record, found);
+      checkReceipt(name, message.id, message.receipt, record, found);
     } else if (message.failed) {
       counts.failed += 1;
       if (record !== undefined) found.phantom.push(finding(record, 'refused for certain, yet stored'));
@@ -208,7 +208,7 @@ function judgeSent(
   }
 }
 
-function judgeReceipt(
+function checkReceipt(
   group: string,
   id: string,
   receipt: Receipt,
@@ -225,7 +225,7 @@ function judgeReceipt(
 }
 
 /** Order and density of one group, over its records by rising sequence. */
-function judgeRecords(name: string, group: GroupHistory, found: Findings): void {
+function checkRecords(name: string, group: GroupHistory, found: Findings): void {
   const records = [...group.records].sort((a, b) => a.sequence - b.sequence || a.offset - b.offset);
   const seen = new Set<string>();
   const lastOfProducer = new Map<string, number>();

@@ -1,5 +1,5 @@
 export { backlog, FairnessLoad, type Mix, placesLate, quietP99 } from './consumers/fairness-load.ts';
-export { type DeployReport, type HandledMessage, judgeDeploy, type StoredAt } from './deploy-history.ts';
+export { checkDeploy, type DeployReport, type HandledMessage, type StoredAt } from './deploy-history.ts';
 export {
   checkHandled,
   type HandledEntry,

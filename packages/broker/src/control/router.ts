@@ -1,7 +1,7 @@
 /** Looks up routes in the local replica of the table, and counts how often it finds one. */
 import type { MetaView, TopicId } from '../contracts/cluster.ts';
 
-/** Finds the routes of groups for the front door. A look-up does not allocate. */
+/** Finds the routes of groups for produce requests. A look-up does not allocate. */
 export class Router {
   readonly #view: MetaView;
   /** Groups found in the local table. */

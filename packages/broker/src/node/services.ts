@@ -82,7 +82,7 @@ export function openServices(foundation: Foundation): Services {
     },
     close: (shard) => partitions.close(shard),
     remove: (shard) => partitions.remove(shard),
-    onEvent: (event) => log.info({ room: 'meta' }, event),
+    onEvent: (event) => log.info({ part: 'meta' }, event),
   });
   const limits = { ...DEFAULT_LIMITS, ...config.limits };
   const shared = { ...foundation, ...meta.context, partitions, view: state, definitions: state, limits };

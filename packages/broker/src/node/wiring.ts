@@ -191,7 +191,7 @@ async function openMeta(base: Base, host: ShardHost, part: ClusterPart): Promise
   });
   serveRecords(calls, storage.store);
   storage.store.connectReplicas(replicaLinks({ ...base, state }), (event) =>
-    log.warn({ room: 'storage' }, event),
+    log.warn({ part: 'storage' }, event),
   );
   await host.open({
     shard: META_SHARD,

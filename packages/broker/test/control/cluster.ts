@@ -1,5 +1,5 @@
 /**
- * A whole meta room per node, over the fakes: shards get a leader soon after a majority of their
+ * A whole MetaService per node, over the fakes: shards get a leader soon after a majority of their
  * replicas is open.
  */
 import { META_SHARD, type NodeId, type Shard, type ShardId } from '@seriatim/multiraft';

@@ -1,5 +1,5 @@
 /**
- * Meta rooms over real Raft: hosts, links and clocks of the simulation; partitions hold nothing, or
+ * MetaServices over real Raft: hosts, links and clocks of the simulation; partitions hold nothing, or
  * are real ones without disk.
  */
 import {

@@ -320,7 +320,7 @@ describe('reset, deletion and pause', () => {
 });
 
 describe('definitions on a node', () => {
-  test('are told with their topic once per stretch that changed them, and not otherwise', async () => {
+  test('are told with their topic once per batch that changed them, and not otherwise', async () => {
     const told: TopicId[] = [];
     const state = cluster.meta.state(3);
     state.onSubscriptionChange((changed) => told.push(changed));

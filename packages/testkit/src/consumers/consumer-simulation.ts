@@ -97,7 +97,7 @@ class ConsumerSimulation {
       await this.#until(this.#allSettled());
       await this.#until(Promise.all(this.#consumers.map((consumer) => consumer.close())));
       await this.#scheduler.run(this.#scheduler.now + 5_000);
-      handled = await this.#judge();
+      handled = await this.#check();
     } catch (error) {
       this.#violations.push(error instanceof Error ? (error.stack ?? error.message) : String(error));
     }
@@ -254,7 +254,7 @@ class ConsumerSimulation {
       .join(', ');
   }
 
-  async #judge(): Promise<ReturnType<typeof checkHandled>> {
+  async #check(): Promise<ReturnType<typeof checkHandled>> {
     const stored = new Map<string, string[]>();
     for (const { shard, partition } of this.#brokers.topic.partitions) {
       const log = this.#brokers.logs.get(shard);

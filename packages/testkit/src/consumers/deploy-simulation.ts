@@ -1,5 +1,5 @@
 import { Cluster, type ConsumedMessage, OrderedProducer } from '@seriatim/client';
-import { type DeployReport, type HandledMessage, judgeDeploy, type StoredAt } from '../deploy-history.ts';
+import { checkDeploy, type DeployReport, type HandledMessage, type StoredAt } from '../deploy-history.ts';
 import { addressOf } from '../producers/broker-node.ts';
 import { CutTransport, clientClock, NO_CUTS } from '../producers/cut-transport.ts';
 import { SimulatedBrokers, SUBSCRIPTION, TOPIC } from '../producers/simulated-brokers.ts';
@@ -56,7 +56,7 @@ class DeploySimulation {
   async run(): Promise<DeployReport> {
     await this.#brokers.start();
     await this.#scheduler.finish(this.#deploy(), DEPLOY_MILLISECONDS_MAX);
-    return judgeDeploy(this.#stored, this.#handled);
+    return checkDeploy(this.#stored, this.#handled);
   }
 
   async #deploy(): Promise<void> {

@@ -53,7 +53,7 @@ export async function simulateProducers(
     for (let round = 0; round < options.rounds; round += 1) await settle(scheduler, rounds.round());
     await settle(scheduler, rounds.end());
     await scheduler.run(scheduler.now + STEP_MILLISECONDS);
-    violations.push(...(await judge(brokers, rounds)));
+    violations.push(...(await check(brokers, rounds)));
   } catch (error) {
     violations.push(error instanceof Error ? (error.stack ?? error.message) : String(error));
   }
@@ -96,7 +96,7 @@ async function settle(scheduler: Scheduler, work: Promise<void>): Promise<void> 
   if (failure !== null) throw failure;
 }
 
-async function judge(brokers: SimulatedBrokers, rounds: Rounds): Promise<string[]> {
+async function check(brokers: SimulatedBrokers, rounds: Rounds): Promise<string[]> {
   const found: string[] = [];
   const stored: StoredMessage[] = [];
   for (const { shard, partition } of brokers.topic.partitions) {
@@ -115,14 +115,14 @@ async function judge(brokers: SimulatedBrokers, rounds: Rounds): Promise<string[
   for (const kind of ['lost', 'duplicated', 'outOfOrder', 'gaps', 'phantom', 'changed'] as const) {
     for (const { group, id, detail } of verdict[kind]) found.push(`${kind}: ${group}/${id}: ${detail}`);
   }
-  return [...found, ...judgeTakeovers(stored, rounds)];
+  return [...found, ...checkTakeovers(stored, rounds)];
 }
 
 /**
  * What a newer instance was told stays true: in the end as many messages of older instances are
  * there, and none behind.
  */
-function judgeTakeovers(stored: readonly StoredMessage[], rounds: Rounds): string[] {
+function checkTakeovers(stored: readonly StoredMessage[], rounds: Rounds): string[] {
   const found: string[] = [];
   for (const { instance, group, told } of rounds.takeovers) {
     const instances = stored

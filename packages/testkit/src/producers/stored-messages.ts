@@ -56,9 +56,9 @@ export async function readLog(
   const messages: StoredMessage[] = [];
   const end = reader.highWatermark;
   for (let offset = 0 as Offset; offset < end; ) {
-    const stretch = await reader.read(offset, EVERYTHING, null);
-    const body = new ByteReader(Buffer.concat(stretch.body));
-    stretch.runLengths.forEach((count, run) => {
+    const range = await reader.read(offset, EVERYTHING, null);
+    const body = new ByteReader(Buffer.concat(range.body));
+    range.runLengths.forEach((count, run) => {
       for (let step = 0; step < count; step += 1) {
         if (body.u8() !== MESSAGE_TAG) throw new Error(`no message before byte ${body.position}`);
         const bytes = body.delimited();
@@ -66,13 +66,13 @@ export async function readLog(
         messages.push({
           partition,
           group,
-          offset: (stretch.runOffsets[run] ?? 0) + step,
-          sequence: (stretch.runSequences[run] ?? 0) + step,
+          offset: (range.runOffsets[run] ?? 0) + step,
+          sequence: (range.runSequences[run] ?? 0) + step,
           value: value.toString(),
         });
       }
     });
-    offset = stretch.nextOffset;
+    offset = range.nextOffset;
   }
   return { messages, hash: reader.state.hash() };
 }

@@ -102,7 +102,7 @@ export function heal({ network, nodes }: FaultTargets): void {
   network.weather = FAIR_WEATHER;
   network.heal();
   for (const node of nodes) {
-    node.disk.mend();
+    node.disk.heal();
     node.start();
   }
 }
@@ -247,7 +247,7 @@ function failingDisk(targets: FaultTargets): void {
   const node = random.pick(targets.nodes);
   node.disk.failNext(random.pick(['write', 'sync', 'sync', 'read', 'name']), 1 + random.below(5));
   later(targets, random.between(500, 4_000), () => {
-    node.disk.mend();
+    node.disk.heal();
     if (random.chance(0.5)) node.crash('none');
     node.start();
   });

@@ -1,6 +1,6 @@
 /**
  * The simplest log store that keeps the port's promises, in memory: the twin of storage's
- * `NodeStore`, for tests of the rooms above it. What a flush carried survives a crash when the
+ * `NodeStore`, for tests of the packages above it. What a flush carried survives a crash when the
  * flush was over, else not.
  */
 import type {

@@ -84,7 +84,7 @@ export class SimulatedDisk {
   }
 
   /** The disk is replaced or repaired as far as errors go; contents stay. */
-  mend(): void {
+  heal(): void {
     this.#failing = null;
     this.#stalledUntil = 0;
     this.speed = FAST_DISK;

@@ -1,5 +1,5 @@
 /**
- * Converts requests about subscriptions to the types of the other rooms, and definitions to those
+ * Converts requests about subscriptions to the types of the other folders, and definitions to those
  * of the API.
  */
 import {

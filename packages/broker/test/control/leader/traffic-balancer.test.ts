@@ -17,10 +17,10 @@ import { FakeCluster } from '../cluster.ts';
 const PARTITIONS = 8;
 const GROUPS = 100_000;
 const MESSAGE_BYTES = 200;
-/** The meta room has a step of time for each entry. */
+/** The meta shard has a step of time for each entry. */
 const ENTRIES_PER_SECOND = 10;
 
-/** A topic that receives messages in virtual time, with the real meters, planner and meta room. */
+/** A topic that receives messages in virtual time, with the real meters, planner and MetaService. */
 class BusyTopic {
   readonly cluster = new FakeCluster(1);
   readonly names: readonly string[] = Array.from({ length: GROUPS }, (_, group) => `customer-${group}`);

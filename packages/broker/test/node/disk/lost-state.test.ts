@@ -20,7 +20,7 @@ describe('the log of a node', () => {
     expect(told(3)).toEqual([expect.stringMatching(/^warn: .* another replica sends it/)]);
   });
 
-  test('names what is lost with the state of an only replica, and the command that mends it', () => {
+  test('names what is lost with the state of an only replica, and the command that fixes it', () => {
     const [line = '', ...more] = told(1);
     expect(more).toEqual([]);
     expect(line).toMatch(/^error: the only replica of this partition has lost its state/);
