@@ -82,10 +82,20 @@ export function openServices(foundation: Foundation): Services {
     },
     close: (shard) => partitions.close(shard),
     remove: (shard) => partitions.remove(shard),
-    onEvent: (event) => log.info({ part: 'meta' }, event),
+    onEvent: (event) => log.info({ room: 'meta' }, event),
   });
   const limits = { ...DEFAULT_LIMITS, ...config.limits };
-  const shared = { ...foundation, ...meta.context, partitions, view: state, definitions: state, limits };
+  const { catchUp, submitChecked } = meta.context;
+  const shared = {
+    ...foundation,
+    administration,
+    catchUp,
+    submitChecked,
+    partitions,
+    view: state,
+    definitions: state,
+    limits,
+  };
   const { access, admin, assigner, nodes, operations, router, subscriptions } = meta;
   const context = { ...shared, access, admin, assigner, nodes, operations, router, subscriptions };
   const api: Api = new Api(context, serveBackups(context));

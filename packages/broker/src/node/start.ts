@@ -44,7 +44,6 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
     const security = await openSecurity(options, stops);
     const page = await openPage(options, stops, security);
     const node = await openNode(options, stops, await openMachine(options, stops, page, security));
-    security.audit.stampWith(node.clock);
     await serve(options, stops, page, security, node);
     return { stop: () => stops.stop() };
   } catch (error) {
@@ -86,6 +85,7 @@ async function openMachine(
     random: Math.random,
     token: randomUUID,
     tls: security.tls,
+    onClock: (time) => security.audit.stampWith(time),
     tell: (state) => {
       page.notReady = state;
     },

@@ -57,6 +57,8 @@ export interface Machine {
   /** Draws a random word. */
   readonly token: () => string;
   readonly tls?: Security['tls'];
+  /** Gets the node's clock, before the node waits for its peers. */
+  readonly onClock?: (clock: Clock) => void;
   /** Told what a start waits for. */
   readonly tell?: (state: string) => void;
   /** Told how long each produce request took that was not refused. */
@@ -85,9 +87,11 @@ export interface OpenNode extends Base, ClusterPart, Services {
 export async function openNode(options: NodeOptions, stops: StopList, machine: Machine): Promise<OpenNode> {
   const base = openBase(options, stops, machine);
   const { clock, config, links, node, onFault, storage, tell = () => {}, tls = null } = base;
-  const { store } = storage;
+  machine.onClock?.(clock);
   tell('the node waits for the other nodes; its log says which ones it has not reached, and why');
   const part = await takePart({ ...base, tell }, options.signal);
+  // Only now: a node that must start over has got a new store.
+  const { store } = storage;
   tell('the node is being registered and opens its replicas');
   const { host, faults } = await openConsensus(base, stops);
   const state = await openMeta(base, host, part);
@@ -191,7 +195,7 @@ async function openMeta(base: Base, host: ShardHost, part: ClusterPart): Promise
   });
   serveRecords(calls, storage.store);
   storage.store.connectReplicas(replicaLinks({ ...base, state }), (event) =>
-    log.warn({ part: 'storage' }, event),
+    log.warn({ room: 'storage' }, event),
   );
   await host.open({
     shard: META_SHARD,

@@ -84,7 +84,13 @@ export async function startBrokerNode(options: BrokerNodeOptions): Promise<Broke
   const meta = { shard: META_SHARD, replica: metaReplica, stateMachine: state as StateMachine };
   await host.open(meta as ShardSpec);
   const services: broker.Services = broker.openServices({
-    ...{ node, clock, state, leaders, host, token, metaReplica },
+    node,
+    clock,
+    state,
+    leaders,
+    host,
+    token,
+    metaReplica,
     // Hours pass in a simulation. Retention has nothing to do, and must not fill them with events.
     config: { ...config, retentionCheckMilliseconds: 24 * 60 * 60 * 1000 },
     calls: new broker.FramedPeerCalls(transport, clock, broker.defaultPeerCallLimits),

@@ -98,3 +98,35 @@ test('a partition that was lost with a disk keeps no other node from leaving', (
     await meta.nodes.setState(other, 'draining', process.clock.now() + 5_000);
     await world.call(({ meta }, end) => meta.admin.deleteTopic('lone', end));
   }));
+
+test('a node that starts from an old copy works with its new store, without another restart', () =>
+  onThreeNodes(async (simulation, connect) => {
+    const { world } = simulation;
+    const restart = async (between: () => void): Promise<void> => {
+      world.kill(two);
+      between();
+      await world.scheduler.sleep(3_000);
+      simulation.start(two);
+      await simulation.settle();
+    };
+    await simulation.settle();
+    const copy = world.disk(two).copy();
+    await restart(() => {});
+    await restart(() => {});
+    await restart(() => world.disk(two).restore(copy));
+    await world.call(({ meta }, end) =>
+      meta.admin.createTopic({ name: 'later', partitions: 1, replicas: 3 }, end),
+    );
+    await connect().producer().send('later', { group: 'g', value: 'x' });
+    await world.scheduler.sleep(5_000);
+    const shard = await world.call(async ({ state }) => state.topic('later')?.partitions[0]?.shard);
+    const files = () =>
+      world
+        .disk(two)
+        .paths('')
+        .filter((path) => path.includes(`/segments/${shard}/`));
+    expect(files()).not.toEqual([]);
+    await world.call(({ meta }, end) => meta.admin.deleteTopic('later', end));
+    await world.scheduler.sleep(10_000);
+    expect(files()).toEqual([]);
+  }));
