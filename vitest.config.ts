@@ -31,8 +31,8 @@ const NEED_TOOLS = [
 /** Proofs with real nodes run alone. These need not: they have little load and no stopwatch. */
 const LIGHT_PROOFS = ['test/*/{hung-bulk,real-input,set-aside,slow-client}.proof.ts'];
 
-/** Tests that have a stopwatch, and so run with the proofs. */
-const TIMED = ['test/*/rolling-deploy.test.ts'];
+/** These load both cores with many processes, and so run alone, with the proofs. */
+const HEAVY = ['test/*/rolling-deploy.test.ts'];
 
 /** The longest files start first, so that no worker is left alone with one at the end. */
 const LONGEST =
@@ -99,13 +99,13 @@ export default defineConfig({
         2,
         sideBySide,
         ['test/**/*.test.ts'],
-        [...WITHOUT_NODES, ...SMOKE, ...NEED_TOOLS, ...TIMED],
+        [...WITHOUT_NODES, ...SMOKE, ...NEED_TOOLS, ...HEAVY],
       ),
       project('tools', 2, sideBySide, NEED_TOOLS),
       project('light-proofs', 2, sideBySide, LIGHT_PROOFS),
       project('long-unit', 3, inProcess, LONG_UNIT),
       project('proofs', 3, inProcess, ['packages/*/test/**/*.proof.ts']),
-      project('cluster-proofs', 4, alone, ['test/**/*.proof.ts', ...TIMED], [...NEED_TOOLS, ...LIGHT_PROOFS]),
+      project('cluster-proofs', 4, alone, ['test/**/*.proof.ts', ...HEAVY], [...NEED_TOOLS, ...LIGHT_PROOFS]),
     ],
   },
 });

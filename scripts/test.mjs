@@ -8,20 +8,28 @@ import { join } from 'node:path';
 import { build, checkNodeVersion, install, root } from './lib/prepare.mjs';
 import { conclude, runTests } from './lib/run-tests.mjs';
 
+/**
+ * @typedef {object} Suite
+ * @property {string[]} projects
+ * @property {boolean} [checks] also checks format, lint, types and unused code
+ * @property {Record<string, string>} [env]
+ * @property {'test' | 'proof'} [skips] the kind of file that a filter does not find
+ */
+
 const QUICK = ['unit', 'smoke'];
 const PROOFS = ['long-unit', 'proofs', 'light-proofs', 'cluster-proofs'];
 const ALL = [...QUICK, 'cluster', 'tools', ...PROOFS];
 
 /**
  * The projects are those of vitest.config.ts.
- * @type {Record<string, { projects: string[], checks?: boolean, env?: Record<string, string> }>}
+ * @type {Record<string, Suite>}
  */
 const SUITES = {
-  quick: { projects: QUICK, checks: true },
-  cluster: { projects: ['cluster'] },
+  quick: { projects: QUICK, checks: true, skips: 'proof' },
+  cluster: { projects: ['cluster'], skips: 'proof' },
   tools: { projects: ['tools'] },
-  proofs: { projects: PROOFS },
-  'all-seeds': { projects: PROOFS, env: { ALL_SEEDS: '1' } },
+  proofs: { projects: PROOFS, skips: 'test' },
+  'all-seeds': { projects: PROOFS, env: { ALL_SEEDS: '1' }, skips: 'test' },
   all: { projects: ALL, checks: true },
 };
 
@@ -68,11 +76,11 @@ function check([tool, ...args]) {
 }
 
 /**
- * @param {(typeof SUITES)[string]} suite
+ * @param {Suite} suite
  * @param {readonly string[]} args for vitest
  * @returns {Promise<import('./lib/run-tests.mjs').Counts>}
  */
-async function runSuite({ projects, checks, env }, args) {
+async function runSuite({ projects, checks, env, skips }, args) {
   // Without dependencies and compiled packages nothing below means anything.
   const prepared = (await passes('install', install)) && (await passes('build', build));
   if (!prepared) return { passed: 0, failed: 1, skipped: 0 };
@@ -80,9 +88,10 @@ async function runSuite({ projects, checks, env }, args) {
     Object.entries(checks ? CHECKS : {}).map(([name, command]) => passes(name, () => check(command))),
   );
   Object.assign(process.env, env);
-  // A file that the user names runs, whichever suite it belongs to. So does a folder of test/.
-  const namesFiles = args.some((arg) => /^(\.\/)?test\/|\.ts$/.test(arg));
-  const counts = runTests(namesFiles ? ALL : projects, args);
+  // A filter finds its files in all projects.
+  const [filter = '-'] = args;
+  const otherKind = skips === undefined || filter.endsWith('.ts') ? [] : [`--exclude=**/*.${skips}.ts`];
+  const counts = filter.startsWith('-') ? runTests(projects, args) : runTests(ALL, [...args, ...otherKind]);
   for (const ok of results) counts[ok ? 'passed' : 'failed']++;
   return counts;
 }

@@ -15,9 +15,9 @@ it('replaces 50 workers, ten of them slow, without handling a message twice', as
   const load = { messagesPerSecond: 40, messagesMin: 2_000, groups: 1_000 };
   const deploy = new RollingDeploy(cluster, { workers: 50, steps: 10, slowWorkers: 10, ...load });
   const report = await deploy.run();
+  // deploy-simulation.test.ts holds the limit of the longest wait, in virtual time.
   console.log(JSON.stringify({ ...report, disturbances: deploy.disturbances }));
   expect(report.stored).toBeGreaterThan(2_000);
   expect(report.handled).toBe(report.stored);
   expect(report).toMatchObject({ handledTwice: 0, outOfOrder: 0, failuresCounted: 0, uncleanEnds: [] });
-  expect(report.longestWait).toBeLessThan(1_000);
 }, 600_000);

@@ -22,5 +22,6 @@ it('replaces workers, some of them slow, without handling a message twice', asyn
   expect(report.stored).toBeGreaterThan(200);
   expect(report.handled).toBe(report.stored);
   expect(report).toMatchObject({ handledTwice: 0, outOfOrder: 0, failuresCounted: 0, uncleanEnds: [] });
-  expect(report.longestWait).toBeLessThan(1_000);
+  // deploy-simulation.test.ts holds the limit of the longest wait, in virtual time.
+  console.log(`The longest wait was ${report.longestWait} ms.`);
 });

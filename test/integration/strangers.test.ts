@@ -90,6 +90,7 @@ describe('the peer ports', () => {
       await producer.sendSingleOrderedMessage('orders', 'crowded', undefined, String(count));
     }
     // Each has a minute to prove who it is.
+    expect(defaultPeerLimits.proofMilliseconds).toBe(60_000);
     await until('the end of all strangers', 150_000, () => sockets.every((socket) => socket.closed));
     expect(cluster.unexpectedEnds).toEqual([]);
     expect(await sequences('crowded')).toEqual(Array.from({ length: 20 }, (_, index) => index + 1));

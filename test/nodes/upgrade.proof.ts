@@ -17,7 +17,10 @@ function buildPrevious(): string {
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   const input = execFileSync('git', ['archive', PREVIOUS], { cwd: repository, maxBuffer: 2 ** 28 });
   execFileSync('tar', ['-x'], { cwd: directory, input });
-  execFileSync(process.execPath, ['scripts/setup.mjs'], { cwd: directory });
+  // The earlier commit shares the downloads of this clone.
+  const cache = join(repository, '.npm-cache');
+  const env = { ...process.env, npm_config_cache: cache, npm_config_store_dir: join(cache, 'pnpm/store') };
+  execFileSync(process.execPath, ['scripts/setup.mjs'], { cwd: directory, env });
   return join(directory, PROGRAM);
 }
 

@@ -232,7 +232,8 @@ test('without credentials a connection gets one HTTP request', async () => {
   // The node may reset the connection.
   socket.on('error', () => {}).on('data', (bytes) => answers.push(bytes));
   await once(socket, 'secureConnect');
-  await until('the node closes the connection', 8_000, () => socket.destroyed);
+  // Less than the 5 s after which Node itself closes an idle connection.
+  await until('the node closes the connection', 4_500, () => socket.destroyed);
   expect(answers.join('').split('HTTP/1.1').length - 1).toBeLessThanOrEqual(1);
 });
 

@@ -18,7 +18,8 @@ const style = bundle('style.css');
 
 /** @param {string} name @param {string} body */
 function writePage(name, body) {
-  const draft = join(target, `${name}.${process.pid}`);
+  // Not beside the page: a pack that runs at the same time copies that folder.
+  const draft = join(home, 'node_modules', `.${name}.${process.pid}`);
   const head = '<meta charset="utf-8"><meta name="viewport" content="width=device-width,initial-scale=1">';
   const title = '<title>Seriatim</title><link rel="icon" href="data:,">';
   writeFileSync(

@@ -1,15 +1,13 @@
 import type { Socket } from 'node:net';
 import { type BrokerConnection, type BrokerTransport, UnreachableError } from '@seriatim/client';
+import { CONNECT_MILLISECONDS } from '../../../client/src/connection/grpc-transport.ts';
+import { LOOK_MILLISECONDS } from '../../../client/src/connection/node-channel.ts';
 import { SocketWatch } from '../../../client/src/connection/socket-watch.ts';
 import type { SimulatedCluster } from '../../src/nodes/simulated-cluster.ts';
 import { addressOf } from '../../src/producers/broker-node.ts';
 import { CutTransport, NO_CUTS } from '../../src/producers/cut-transport.ts';
 import type { Random } from '../../src/simulation/random.ts';
 import type { SimulatedProcess } from '../../src/simulation/simulated-process.ts';
-
-/** As in the SDK's gRPC transport: the time between two looks, and the wait for a connection. */
-const LOOK_MILLISECONDS = 100;
-const CONNECT_MILLISECONDS = 1_000;
 
 /** Connections that give a silent node up when the SDK's own {@link SocketWatch} does. */
 export class WatchedTransport implements BrokerTransport {
