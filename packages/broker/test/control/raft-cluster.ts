@@ -1,6 +1,6 @@
 /**
- * MetaServices over real Raft: hosts, links and clocks of the simulation; partitions hold nothing, or
- * are real ones without disk.
+ * MetaServices over real Raft, with the hosts, links and clocks of the simulation. Partitions hold
+ * nothing, unless a test asks for real ones.
  */
 import {
   defaultHostConfig,

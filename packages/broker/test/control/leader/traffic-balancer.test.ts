@@ -20,7 +20,7 @@ const MESSAGE_BYTES = 200;
 /** The meta shard has a step of time for each entry. */
 const ENTRIES_PER_SECOND = 10;
 
-/** A topic that receives messages in virtual time, with the real meters, planner and MetaService. */
+/** A topic that receives messages in virtual time, with the real meters and control. */
 class BusyTopic {
   readonly cluster = new FakeCluster(1);
   readonly names: readonly string[] = Array.from({ length: GROUPS }, (_, group) => `customer-${group}`);
