@@ -32,7 +32,8 @@ export type FirstPhase = 'ordinary' | 'catchUp';
  * Between two events, for a group whose position is known:
  * - Its settled messages come first, then those in flight, then those read ahead, then `readFrom`.
  * - Its messages in memory are open in the offset window only in phase `ordinary`. In all other
- *   phases its row has FLAG_BEHIND. GroupPositions changes phase, window and row together.
+ *   phases its row has FLAG_BEHIND. Only GroupPositions takes a group into or out of
+ *   `ordinary`, and it changes the window and the row in the same step.
  * - In phase `reading`, its key is in the queue of groups to read, or one read is in progress.
  */
 export class ActiveGroup {

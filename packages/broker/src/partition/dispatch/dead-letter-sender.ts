@@ -29,10 +29,12 @@ interface Written {
 }
 const NOT_WRITTEN: Written = { result: { type: 'retry' }, sequence: 0 };
 
-type Shared = 'applied' | 'clock' | 'deadLetters' | 'log' | 'settings' | 'shard' | 'state';
-
 /** What writing needs. */
-export interface DeadLetterSenderOptions extends Pick<DispatchContext, Shared | 'partition' | 'topic'> {
+export interface DeadLetterSenderOptions
+  extends Pick<
+    DispatchContext,
+    'applied' | 'clock' | 'deadLetters' | 'log' | 'partition' | 'settings' | 'shard' | 'state' | 'topic'
+  > {
   readonly progress: UncommittedProgress;
   /** The group's head is settled or gone, so the group may continue. */
   readonly onContinued: (key: number) => void;

@@ -6,10 +6,12 @@ import type { OffsetWindow } from './collections/offset-window.ts';
 import type { RunPool } from './collections/run-pool.ts';
 import type { SubscriptionLimits } from './limits.ts';
 
-type Shared = 'clock' | 'deadLetters' | 'movesOf' | 'partition' | 'shard' | 'state' | 'topic';
-
 /** What the dispatchers of a partition share. */
-export interface SubscriptionsContext extends Pick<PartitionContext, Shared> {
+export interface SubscriptionsContext
+  extends Pick<
+    PartitionContext,
+    'clock' | 'deadLetters' | 'movesOf' | 'partition' | 'shard' | 'state' | 'topic'
+  > {
   readonly log: LogReader;
   readonly limits: SubscriptionLimits;
 }

@@ -17,10 +17,12 @@ import { Lease, LeaseDeadlines } from './lease.ts';
 import type { LeaseHolder } from './lease-holder.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
 
-type Shared = 'clock' | 'limits' | 'nextCounter' | 'pool' | 'settings' | 'state' | 'tokenEpoch';
-
 /** What the queues work with. */
-export interface GroupQueuesOptions extends Pick<DispatchContext, Shared> {
+export interface GroupQueuesOptions
+  extends Pick<
+    DispatchContext,
+    'clock' | 'limits' | 'nextCounter' | 'pool' | 'settings' | 'state' | 'tokenEpoch'
+  > {
   readonly progress: UncommittedProgress;
   readonly positions: GroupPositions;
   /**
@@ -305,7 +307,10 @@ export class GroupQueues {
     return !group.hadTurn && this.hasFewMessages(group);
   }
 
-  /** True if the group has no more unsettled messages than a quiet one may have. */
+  /**
+   * True if the group has at most `quietMessagesMax` unsettled messages. For key 0 (messages
+   * without a group) the count can be too high, because it includes the records of all groups.
+   */
   hasFewMessages({ key, settled }: ActiveGroup): boolean {
     const { state, limits } = this.#options;
     return state.lastSequenceOf(key) - settled <= limits.quietMessagesMax;

@@ -50,9 +50,10 @@ export abstract class LeaseHolder {
   /** Events from before it was active. */
   readonly #early: ConsumerEvent[] = [];
 
-  constructor(options: HolderOptions, identity: ConsumerIdentity, sink: ConsumerSink) {
-    this.#options = options;
-    this.#cameAt = options.state.nextOffset;
+  constructor({ clock, limits, state }: HolderOptions, identity: ConsumerIdentity, sink: ConsumerSink) {
+    // Keep only these fields: the rest of a context must be freed when its generation ends.
+    this.#options = { clock, limits, state };
+    this.#cameAt = state.nextOffset;
     this.identity = identity;
     this.sink = sink;
   }

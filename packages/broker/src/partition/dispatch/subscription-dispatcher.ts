@@ -59,7 +59,6 @@ export class SubscriptionDispatcher {
   readonly clock: Clock;
   readonly state: PartitionState;
   readonly log: LogReader;
-  /** See {@link DispatchContext} for these. */
   readonly applied: SubscriptionProgress;
   readonly tokenEpoch: number;
   readonly settings: () => SubscriptionView;

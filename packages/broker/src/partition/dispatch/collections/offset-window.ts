@@ -42,7 +42,10 @@ export class OffsetWindow {
   /** Marks records as not settled. If they end after the scan position, it moves to their end. */
   open(offset: number, count: number, key: number): void {
     const end = offset + count;
-    if (offset > this.#end) throw new Error(`offset ${offset} opened after the scan position ${this.#end}`);
+    if (offset > this.#end)
+      throw new Error(
+        `dispatch invariant violated: offset ${offset} opened after the scan position ${this.#end}`,
+      );
     this.#reserve(Math.max(end, this.#end));
     const mask = this.#ring.length - 1;
     for (let at = offset; at < end; at++) this.#ring[at & mask] = key + 1;
