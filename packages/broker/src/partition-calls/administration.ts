@@ -45,7 +45,7 @@ interface MethodCall extends ShardRequest {
   readonly values: readonly unknown[];
 }
 
-/** A partition that does not lead refuses the call itself. */
+/** The handler does not check leadership, because the partition refuses if it does not lead. */
 export const ADMINISTRATION: LeaderCall<MethodCall, unknown> = {
   kind: CALL_KINDS.administration,
   request: { encode: encodeCall, decode: decodeCall },
@@ -60,13 +60,12 @@ export const ADMINISTRATION: LeaderCall<MethodCall, unknown> = {
   },
 };
 
-/** Answers the calls of other nodes. */
 export const serveAdministration = (ports: CallPorts): void => serveLeader(ports, ADMINISTRATION);
 
 /**
- * Calls the partition on this node if this node leads it; otherwise asks the leader once. Rejects
- * with NOT_LEADER if the leader changes before it answers. Never retries: a step may be repeated,
- * but an operator's action may not.
+ * Calls the local partition if this node leads it. Otherwise asks the leader once, and rejects with
+ * NOT_LEADER if the leader changes before it answers. It never retries: the step of an operation is
+ * safe to repeat, but an operator's action is not.
  */
 export class LeaderAdministration implements AdministrationCaller {
   readonly #ports: CallPorts;
@@ -79,7 +78,7 @@ export class LeaderAdministration implements AdministrationCaller {
     return this.#ports.leaders.leader(shard)?.node;
   }
 
-  /** Looks up who leads now, so use the result at once and for one call only. */
+  /** The result depends on which node leads now, so use it at once and for one call only. */
   at(shard: ShardId): PartitionAdministration {
     const { node, partitions } = this.#ports;
     const own = this.leader(shard) === node ? partitions.get(shard)?.administration : undefined;

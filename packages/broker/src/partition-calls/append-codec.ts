@@ -1,22 +1,22 @@
 /**
- * Encodes appends between nodes. Every run of a forwarded batch passes through here, so runs are
- * plain loops over columns, not lists of fields. `v` is a varint, `text` is a length v and UTF-8.
+ * Encodes appends between nodes. Every run of a forwarded batch passes through here, so plain loops
+ * encode the runs for speed. Below, `v` is a varint, and `text` is a varint length and UTF-8 bytes.
  *
- * Request: u8 version, v shard, v producer id, v producer epoch, v runs, then each run, then the
- * body. A run is:
+ * A request has: u8 version, v shard, v producer id, v producer epoch, v number of runs, the fields
+ * of each run, and then the body. The fields of a run are:
  * - v start of the group's name within the run, v length of the name
- * - v route epoch, v count, v producer's sequence
- * - v expected sequence, only in version 2
- * - u32 CRC-32, v body bytes
+ * - v route epoch, v number of messages, v producer sequence
+ * - v expected sequence (only in version 2)
+ * - u32 CRC-32, v length of the run in the body
  *
- * Answer: u8 version, u8 type, and then
- * - for a receipt (type 0): v time stamp; v runs, each (u8 status, v first offset, v first
- *   sequence); v errors, each (v run, text code, text message). In version 2 an error ends with the
- *   v current sequence + 1, or 0. After them come v runs stored elsewhere, each (v run, v partition).
- * - for a refusal (type 1): u8 not applied, text code, text message
+ * An answer has u8 version and u8 type. A refusal (type 1) continues with u8 "not applied", text
+ * code and text description. A receipt (type 0) continues with v time stamp and these lists, each
+ * of which starts with its length as a varint:
+ * - runs: u8 status, v first offset, v first sequence
+ * - errors: v run, text code, text description; in version 2 also v current sequence + 1 (0: none)
+ * - runs that another partition stores (only in version 2): v run, v partition
  *
- * A node uses version 2 only for a message that needs it. Nodes that know only version 1 understand
- * all other messages.
+ * A node uses version 2 only when it needs those fields, so older nodes understand everything else.
  */
 import { ByteReader, ByteWriter, DecodeError } from '@seriatim/bytes';
 import type { ShardId } from '@seriatim/multiraft';
@@ -35,10 +35,7 @@ const VERSION = 1;
 const VERSION_WITH_EXPECTATIONS = 2;
 const RECEIPT = 0;
 const REFUSAL = 1;
-/**
- * No batch within the request limit has more runs. The limit keeps a corrupt count from filling
- * huge arrays.
- */
+/** More runs cannot fit into a request. The limit stops a corrupt count from filling memory. */
 const RUNS_MAX = 1_000_000;
 
 /** Encodes a request in parts. The last part is the batch's own body, not a copy. */
@@ -108,7 +105,7 @@ export function decodeAppendBatch(bytes: Uint8Array): AppendBatch {
   return expecting ? { ...batch, expectedSequence } : batch;
 }
 
-/** An error code. A newer node may send one that this node does not know: it becomes INTERNAL. */
+/** An error code. An unknown code, which a newer node might send, is read as INTERNAL. */
 const errorCode: Field<ErrorCode> = {
   write: text.write,
   read(reader) {
@@ -123,7 +120,6 @@ const refusalFields = record<Omit<AppendRefusal, 'type'>>({
 });
 const storedElsewhere = list(record<StoredElsewhere>({ run: varint, partition: varint }));
 
-/** Encodes the answer to an append. */
 export function encodeAppendAnswer(answer: AppendAnswer): Uint8Array {
   if (answer.type === 'refusal') {
     const writer = new ByteWriter(256).u8(VERSION).u8(REFUSAL);
@@ -152,7 +148,7 @@ export function encodeAppendAnswer(answer: AppendAnswer): Uint8Array {
   return writer.view();
 }
 
-/** Decodes the answer to an append. Throws a DecodeError for malformed bytes. */
+/** Throws a DecodeError for malformed bytes. */
 export function decodeAppendAnswer(bytes: Uint8Array): AppendAnswer {
   const reader = new ByteReader(bytes);
   const isLong = readVersion(reader, VERSION_WITH_EXPECTATIONS) === VERSION_WITH_EXPECTATIONS;

@@ -5,28 +5,23 @@ import type { NodeContext } from '../contracts/context.ts';
 import type { Partition } from '../contracts/partition.ts';
 import { callPeer, type PeerCall, servePeer } from '../peer/call.ts';
 
-/**
- * After a hand-over, the old leader has this long to answer the requests that it had accepted,
- * milliseconds.
- */
+/** How long a former leader still has to answer the requests that it had accepted. */
 const HANDOVER_MILLISECONDS = 100;
 
-/** What calls need of their node. */
 export type CallPorts = Pick<NodeContext, 'node' | 'clock' | 'leaders' | 'partitions' | 'calls'>;
 
-/** A request for the leader of a shard. */
 export interface ShardRequest {
   readonly shard: ShardId;
 }
 
-/** A call that the leader of a shard answers, with the same handler for its own node and others. */
+/** A call that a shard's leader answers. One handler serves both local and remote callers. */
 export interface LeaderCall<Request, Answer, Ports = CallPorts> extends PeerCall<Request, Answer> {
   readonly handle: (ports: Ports, request: Request, deadline: number) => Promise<Answer>;
 }
 
 /**
- * Asks the leader once; `deadline` is in monotonic milliseconds. Rejects as the handler does, and
- * as {@link askRemoteLeader} does.
+ * Asks the leader once. `deadline` is in monotonic milliseconds. Rejects with the errors of the
+ * call's handler and of {@link askRemoteLeader}.
  */
 export async function askLeader<Request extends ShardRequest, Answer, Ports extends CallPorts>(
   ports: NoInfer<Ports>,
@@ -39,7 +34,7 @@ export async function askLeader<Request extends ShardRequest, Answer, Ports exte
     : askRemoteLeader(ports, call, request, deadline);
 }
 
-/** Answers a call of other nodes. Never forwards it again. */
+/** Answers this call for other nodes. The request is never forwarded to a third node. */
 export function serveLeader<Request, Answer, Ports extends CallPorts>(
   ports: NoInfer<Ports>,
   call: LeaderCall<Request, Answer, Ports>,
@@ -55,8 +50,8 @@ export function replicaOf({ node, partitions }: CallPorts, shard: ShardId): Part
 }
 
 /**
- * Asks a leader that is another node. Rejects with NO_LEADER at once, and as {@link callPeer} and
- * {@link untilReplaced} do.
+ * Asks a leader on another node. Rejects with NO_LEADER at once if no leader is known. Also rejects
+ * with the errors of {@link callPeer} and {@link untilReplaced}.
  */
 export function askRemoteLeader<Request extends ShardRequest, Answer>(
   ports: Omit<CallPorts, 'partitions'>,
@@ -71,9 +66,9 @@ export function askRemoteLeader<Request extends ShardRequest, Answer>(
 }
 
 /**
- * Waits for the answer of `leader`, but not for ever if that node is frozen. Rejects with
- * NOT_LEADER, outcome unknown, if `leader` has ceased to lead and has not answered
- * {@link HANDOVER_MILLISECONDS} later. The caller may then ask the new leader.
+ * Waits for the answer of `leader`, which might be frozen. If that node stops leading, it has
+ * {@link HANDOVER_MILLISECONDS} more to answer. After that, the promise rejects with NOT_LEADER and
+ * an unknown outcome, and the caller can ask the new leader.
  */
 function untilReplaced<Answer>(
   { leaders, clock }: Pick<CallPorts, 'leaders' | 'clock'>,

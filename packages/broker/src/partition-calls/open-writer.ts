@@ -17,10 +17,10 @@ const openingCodec = binary<WriterOpening>(
   }),
 );
 
-/** {@link Partition.openWriter}. */
+/** Calls {@link Partition.openWriter} at the partition's leader. */
 export const OPEN_WRITER: LeaderCall<WriterOpening, readonly WriterPosition[]> = {
   kind: CALL_KINDS.openWriter,
-  // The names are views, which must not keep the whole frame alive.
+  // Decode from a copy: the names are views, and must not keep the whole receive buffer alive.
   request: { ...openingCodec, decode: (bytes, from) => openingCodec.decode(ownBytes(bytes), from) },
   answer: binary(list(record({ known: flag, lastProducerSequence: varint, lastGroupSequence: varint }))),
   handle: (ports, opening, deadline) => replicaOf(ports, opening.shard).openWriter(opening, deadline),

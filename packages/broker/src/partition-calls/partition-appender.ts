@@ -10,13 +10,13 @@ import {
 } from './append-codec.ts';
 import { askLeader, type CallPorts, type LeaderCall, replicaOf } from './leader-call.ts';
 
-/** An answer, and who gave it (0: this node knew no leader to ask). */
+/** An answer, and the node that was asked. `leader` is 0 if this node knew no leader. */
 export interface Appended {
   readonly answer: AppendAnswer;
   readonly leader: number;
 }
 
-/** {@link Partition.append}. */
+/** Calls {@link Partition.append} at the partition's leader. */
 export const APPEND: LeaderCall<AppendBatch, AppendAnswer> = {
   kind: CALL_KINDS.append,
   request: { encode: encodeAppendBatch, decode: decodeAppendBatch },
@@ -32,8 +32,8 @@ const refusal = (code: ErrorCode, message: string, notApplied: boolean): AppendR
 });
 
 /**
- * Appends `batch` where its shard is led; never rejects, answers by `deadline` (monotonic
- * milliseconds).
+ * Appends `batch` at the leader of its shard, and resolves by `deadline` (monotonic milliseconds).
+ * It never rejects: every error becomes a refusal.
  */
 export async function appendToLeader(
   ports: CallPorts,

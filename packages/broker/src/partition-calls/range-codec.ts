@@ -5,36 +5,33 @@ import type { RecordRange, StayStatus } from '../contracts/partition.ts';
 import { type Codec, type Field, flag, list, oneOf, record, text, varint } from '../peer/codec.ts';
 
 const VERSION = 1;
-/** Only for a group's stay. Nodes that know only version 1 understand the rest. */
+/** Used only to read one stay of a group, so that older nodes understand all other reads. */
 const VERSION_WITH_STAY = 2;
 
-/** Where a reader wants to start, or to go on. */
+/** Where a read starts: at a given offset, at the low watermark, or at the high watermark. */
 export type ReadFrom = 'offset' | 'earliest' | 'latest';
 
-/** One request to the leader of a partition. */
 export interface ReadRequest {
   readonly shard: ShardId;
   readonly from: ReadFrom;
   /** Used only if `from` is `offset`. */
   readonly offset: number;
   readonly bytesMax: number;
-  /** Empty: every group. */
+  /** The group to read. An empty string reads all groups. */
   readonly group: string;
-  /** Not 0: only records of the group in this epoch of its route. */
+  /** Reads only the group's records with this route epoch. 0 reads all epochs. */
   readonly routeEpoch: number;
-  /**
-   * How long to wait for records at the end of the partition before an empty answer, milliseconds.
-   */
+  /** How long the leader waits for new records before it sends an empty answer. */
   readonly waitMilliseconds: number;
-  /** True: a quorum must confirm the answer's high watermark after the request. */
+  /** If true, a quorum must confirm the high watermark after the request has arrived. */
   readonly confirm: boolean;
 }
 
-/** Records from the requested start on; empty if there are none yet. */
+/** The records from the requested start. The range is empty if there are none yet. */
 export interface ReadAnswer {
   readonly highWatermark: number;
   readonly range: RecordRange;
-  /** Only if a route epoch was asked for. It was true before the range was read. */
+  /** The status of the stay just before the read. Null if the request had no route epoch. */
   readonly stay: StayStatus | null;
 }
 
@@ -48,7 +45,7 @@ const requestFields = record<Omit<ReadRequest, 'routeEpoch'>>({
   group: text,
 });
 
-/** The version, the fields, and in version 2 the route epoch. */
+/** A request has the version, then `requestFields`, and in version 2 the route epoch. */
 export const readRequestCodec: Codec<ReadRequest> = {
   encode(request) {
     const { routeEpoch } = request;
@@ -64,7 +61,7 @@ export const readRequestCodec: Codec<ReadRequest> = {
   },
 };
 
-/** Has the bytes of `list(varint)`. A run may be one message, so this avoids a call per item. */
+/** Encodes like `list(varint)`, but without a codec call per item: there can be one per message. */
 const column: Field<number[]> = {
   write(writer, values) {
     writer.varint(values.length);
@@ -91,8 +88,8 @@ const stayFields = record<StayStatus>({
 });
 
 /**
- * The length of the head as u32, the head, then the records, which are not copied. The head has the
- * version, the high watermark, the range's fields, and in version 2 the stay.
+ * An answer has the length of its header as u32, the header, and the records, which are not copied.
+ * The header has the version, the high watermark, `rangeFields`, and in version 2 `stayFields`.
  */
 export const readAnswerCodec: Codec<ReadAnswer> = {
   encode({ highWatermark, range, stay }) {

@@ -11,9 +11,9 @@ import { type ReadAnswer, type ReadRequest, readAnswerCodec, readRequestCodec } 
 
 /** Milliseconds that a call to another node may take in addition to its wait. */
 const CALL_MILLISECONDS = 2_000;
-/** A confirmation of the high watermark takes at most this long. */
+/** The time limit for a quorum to confirm the high watermark. */
 const CONFIRM_MILLISECONDS = 1_000;
-/** Most milliseconds that a peer's request may wait at the end of a partition. */
+/** The longest time that a request waits for new records at the end of a partition. */
 const WAIT_MILLISECONDS_MAX = 10_000;
 
 /**
@@ -30,7 +30,7 @@ export function readFromLeader(
   return askLeader(ports, readRange(signal), { ...request, shard }, deadline);
 }
 
-/** {@link Partition.read}. `signal` ends a wait on this node. */
+/** Calls {@link Partition.read} at the leader. `signal` ends the wait only at a local leader. */
 export const readRange = (
   signal: AbortSignal = new AbortController().signal,
 ): LeaderCall<ReadRequest, ReadAnswer> => ({
@@ -51,8 +51,8 @@ async function readHere(
   request: ReadRequest,
   signal: AbortSignal,
 ): Promise<ReadAnswer> {
-  // A new leader may not have applied yet what readers got from the old one. So only a confirmed
-  // high watermark may refuse an offset.
+  // A new leader might not have applied all records that readers got from the old leader. So
+  // confirm the high watermark before refusing an offset as too high.
   const ahead = request.from === 'offset' && request.offset > partition.highWatermark;
   const confirmed =
     request.confirm || ahead
@@ -72,7 +72,8 @@ async function readHere(
   try {
     return answer(await read(offset));
   } catch (error) {
-    // If retention removed the records meanwhile, the read may begin at the next stored one.
+    // If retention has removed the records meanwhile, try again from the new start, if there is
+    // one.
     const later = startOf(partition, request, confirmed);
     if (later === offset) throw error;
     return answer(await read(later));
@@ -82,7 +83,8 @@ async function readHere(
 function startOf(partition: Partition, request: ReadRequest, confirmed: Offset): Offset {
   switch (request.from) {
     case 'offset': {
-      // Retention may pass a reader whose group has no new messages. That is no loss.
+      // Retention can overtake the reader of a group that has no new messages. Nothing is lost
+      // then.
       const isBehind = request.routeEpoch > 0 && request.offset < partition.lowWatermark;
       return isBehind ? partition.lowWatermark : (request.offset as Offset);
     }
@@ -132,7 +134,7 @@ export function cutRange(range: RecordRange, end: number): RecordRange {
   };
 }
 
-/** The parts that hold the first `count` messages. No message crosses the border of a part. */
+/** Returns the parts with the first `count` messages. A message never spans two parts. */
 function firstMessages(body: readonly Uint8Array[], count: number): Uint8Array[] {
   const kept: Uint8Array[] = [];
   let left = count;

@@ -8,10 +8,7 @@ import { binary, type Field, flag, list, nullable, oneOf, record, text, varint }
 import { timeSlices } from '../runtime/time-slices.ts';
 import { askLeader, type CallPorts, type LeaderCall, replicaOf, type ShardRequest } from './leader-call.ts';
 
-/**
- * How long a call for a status may take, milliseconds. Without an answer, the status is shown as
- * unknown.
- */
+/** If a leader takes longer than this to report a status, the caller continues without it. */
 const STATUS_MILLISECONDS = 750;
 
 /** How a leader sees one other member of its partition. */
@@ -54,7 +51,7 @@ const member: Field<MemberStatus> = {
   },
 };
 
-/** {@link partitionStatus}. */
+/** Calls {@link partitionStatus} at the partition's leader. */
 export const PARTITION_STATUS: LeaderCall<ShardRequest, PartitionStatus> = {
   kind: CALL_KINDS.partitionStatus,
   request: binary(record({ shard: varint })),
@@ -72,7 +69,7 @@ export const PARTITION_STATUS: LeaderCall<ShardRequest, PartitionStatus> = {
   handle: async (ports, { shard }) => partitionStatus(replicaOf(ports, shard)),
 };
 
-/** An offset, or -1 for none. */
+/** An offset, or -1 for none. It is encoded plus 1, because a varint cannot be negative. */
 const lastOffset: Field<number> = {
   write: (writer, offset) => writer.varint(offset + 1),
   read: (reader) => reader.varint() - 1,
@@ -84,7 +81,7 @@ const groupStatus = record<GroupStatus>({
   lastTimestamp: varint,
 });
 
-/** The last appends to groups, in the order asked; null: the partition does not know the group. */
+/** Asks for the last append to each group. The answer has null for an unknown group. */
 export const GROUP_STATUS: LeaderCall<
   ShardRequest & { readonly groups: readonly string[] },
   readonly (GroupStatus | null)[]
@@ -121,10 +118,7 @@ export function partitionStatus(partition: Partition): PartitionStatus {
   };
 }
 
-/**
- * Status of these shards as their leaders know it, or this node's replicas if a leader does not
- * answer.
- */
+/** Asks each shard's leader for its status. Without an answer, uses the local replica if any. */
 export async function partitionStatuses(
   ports: CallPorts,
   shards: readonly ShardId[],
@@ -144,7 +138,7 @@ export async function partitionStatuses(
   return found;
 }
 
-/** The last appends to groups of one shard, in the order asked; null: nobody could say. */
+/** Makes the call {@link GROUP_STATUS}. Resolves with null if the leader refuses or is silent. */
 export const groupStatuses = (
   ports: CallPorts,
   shard: ShardId,

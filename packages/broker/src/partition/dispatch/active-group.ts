@@ -2,14 +2,12 @@ import { NO_RUN, type RunList } from './collections/run-pool.ts';
 import type { Lease } from './lease.ts';
 
 /**
- * How the messages of a group come in. The scan reads the log once for all groups. The floor is the
- * offset below which everything is settled, except in groups that are behind.
+ * How the dispatcher reads a group's messages. SubscriptionDispatcher explains the terms.
  *
- * - `ordinary`: The scan brings the messages. The floor waits until they are settled.
- * - `behind`: The scan brings the messages, but the floor does not wait. The group's row has its
- *   position.
- * - `catchUp`: The group reads through its index, and the scan skips it.
- * - `reading`: Such a read is queued or in progress.
+ * - `ordinary`: The scan reads the messages. The floor waits until they are settled.
+ * - `behind`: The scan reads the messages, but the floor does not wait for them.
+ * - `catchUp`: The scan skips the group. Its messages are read through the group's index.
+ * - `reading`: Like `catchUp`, and a read through the index is queued or in progress.
  *
  * A slow group goes down this list, and up again when it has caught up:
  *
@@ -26,47 +24,44 @@ export type GroupPhase = 'ordinary' | 'behind' | 'catchUp' | 'reading';
 export type FirstPhase = 'ordinary' | 'catchUp';
 
 /**
- * A group that a consumer holds, or that has messages read ahead. Only active groups have such an
- * object. Other groups have a row, or nothing.
+ * A group that a consumer holds, or whose messages are being read or have been read ahead. All
+ * other groups have at most a row.
  *
- * Between two events, for a group whose position is known:
- * - Its settled messages come first, then those in flight, then those read ahead, then `readFrom`.
- * - Its messages in memory are open in the offset window only in phase `ordinary`. In all other
- *   phases its row has FLAG_BEHIND. Only GroupPositions takes a group into or out of
- *   `ordinary`, and it changes the window and the row in the same step.
- * - In phase `reading`, its key is in the queue of groups to read, or one read is in progress.
+ * These rules hold between events, once the group's position is known:
+ * - The order by offset is: settled messages, messages in flight, messages read ahead, `readFrom`.
+ * - In phase `ordinary`, the group's messages in memory are open in the offset window. In all other
+ *   phases they are not open, and the group's row has FLAG_BEHIND. Only GroupPositions takes a
+ *   group into or out of `ordinary`, and it changes the window and the row in the same step.
+ * - In phase `reading`, the group is in the queue `toRead`, or one read of it is in progress.
  */
 export class ActiveGroup {
   readonly key: number;
   routeEpoch: number;
-  /** Last settled sequence; -1: not known until the scan meets the group. */
+  /** The last settled sequence. It is -1 (unknown) until the scan finds the group. */
   settled: number;
   /** Offset after the last settled message. */
   next: number;
-  /**
-   * The group reads on from this offset. Everything below it is settled, in flight or read ahead.
-   */
+  /** The next offset to read. The group's earlier messages are settled or in memory. */
   readFrom: number;
-  /** Counts how often reading went back. The result of a read that began before is ignored. */
+  /** Rises when reading restarts, so that the result of an older read can be ignored. */
   readTurn = 0;
-  /** Read and not delivered. */
+  /** Messages that have been read but not delivered. */
   readonly readAhead: RunList = { first: NO_RUN, last: NO_RUN };
   readAheadMessages = 0;
-  /** Delivered and not settled. These runs keep no bytes. */
+  /** Messages that have been delivered but not settled. These runs keep no bytes. */
   readonly inFlight: RunList = { first: NO_RUN, last: NO_RUN };
   inFlightMessages = 0;
   lastInFlight = 0;
-  /** Null: the group is free. */
   lease: Lease | null = null;
-  /** It is in the queue of ready groups, or in its holder's. */
+  /** True if the group is in the queue of ready groups, or in its holder's queue `more`. */
   queued = false;
-  /** A lease has ended while more messages waited. */
+  /** True if a holder has settled a whole turn since the group became active. */
   hadTurn = false;
-  /** Its last holder gave it back, so it keeps its place ahead of the groups that came later. */
+  /** True if the last holder gave the group back. It then goes ahead of other waiting groups. */
   returned = false;
-  /** Unsettled messages that a consumer that takes turns gets of it; 0: as of a new group. */
+  /** The length of a turn that a consumer has set for this group. 0: the consumer's default. */
   turnMessages = 0;
-  /** Messages that retention removed and that no holder was told about yet. */
+  /** The sequences that retention has removed, until a consumer is told about them. */
   gap: { readonly first: number; readonly last: number } | null = null;
   #phase: GroupPhase;
 
@@ -83,7 +78,7 @@ export class ActiveGroup {
     return this.#phase;
   }
 
-  /** True if the scan skips the group, because it reads through its index. */
+  /** True if the scan skips the group, because the group is read through its index. */
   get catchUp(): boolean {
     return this.#phase === 'catchUp' || this.#phase === 'reading';
   }
@@ -93,10 +88,7 @@ export class ActiveGroup {
     return this.inFlightMessages === 0 && this.readAheadMessages === 0;
   }
 
-  /**
-   * True if the group's position is known, and all messages that its holder resumed with were
-   * found.
-   */
+  /** True if the position is known, and all messages of a resumed lease have been found. */
   get located(): boolean {
     return this.settled >= 0 && this.lastFound >= (this.lease?.resumedTo ?? 0);
   }
@@ -106,39 +98,36 @@ export class ActiveGroup {
     return this.inFlightMessages === 0 ? this.settled : this.lastInFlight;
   }
 
-  /** From `ordinary`: the floor stops waiting for the group. */
   fallBehind(): void {
     this.#phase = 'behind';
   }
 
-  /** From `behind`: the floor waits for the group again. */
   becomeOrdinary(): void {
     this.#phase = 'ordinary';
   }
 
-  /** From any phase but `ordinary`: the scan skips the group. A read that has begun continues. */
+  /** Makes the scan skip the group, which must not be `ordinary`. A started read continues. */
   leaveScan(): void {
     if (this.#phase !== 'reading') this.#phase = 'catchUp';
   }
 
-  /** Like {@link leaveScan}, but reads from `offset` on. A read in progress is ignored. */
+  /** Like {@link leaveScan}, but reading restarts at `offset`. A read in progress is ignored. */
   readAgainFrom(offset: number): void {
     this.leaveScan();
     this.readFrom = offset;
     this.readTurn++;
   }
 
-  /** From `catchUp` or `reading`: a read is queued, or starts. */
+  /** Call it when a read through the index is queued, and when the read starts. */
   beginRead(): void {
     this.#phase = 'reading';
   }
 
-  /** Gives up the group's read, if it has one. */
   cancelRead(): void {
     if (this.#phase === 'reading') this.#phase = 'catchUp';
   }
 
-  /** From `reading`: the read came to `reached`. At the scan position, the scan takes over. */
+  /** Ends a read at the offset `reached`. If that is the scan position, the scan takes over. */
   endRead(reached: number, scanPosition: number): void {
     this.readFrom = Math.max(this.readFrom, Math.min(reached, scanPosition));
     this.#phase = this.readFrom >= scanPosition ? 'behind' : 'catchUp';

@@ -16,25 +16,24 @@ import { type HolderOptions, LeaseHolder } from './lease-holder.ts';
 import type { SettlementResult, SettlementRow } from './settlements.ts';
 import type { SubscriptionDispatcher } from './subscription-dispatcher.ts';
 
-/** What a consumer's calls reach of its dispatcher. */
 type Dispatcher = Pick<SubscriptionDispatcher, 'detach' | 'handled' | 'recovery' | 'settlements' | 'wake'>;
 
 /**
- * Takes the calls of one consumer that is attached to this leader. It handles the settlement rows
- * in order, and answers them. The dispatcher applies the rows to groups.
+ * Takes the calls of one consumer that is attached to this leader. It passes the consumer's
+ * settlements to the dispatcher in order, and sends the answers.
  */
 export class ConsumerAttachment extends LeaseHolder implements Attachment {
   readonly replaced: (reason: RefusalError) => void;
   /** Replaced when a new generation of the subscription begins. */
   dispatcher: Dispatcher;
-  /** Number of the last handled row. `rowsTaken` counts the handled rows. */
+  /** The number that the consumer gave to the last handled settlement. */
   lastNumber = 0;
   rowsTaken = 0;
   readonly #clock: Clock;
   readonly #unansweredMax: number;
   #answeredNumber = 0;
   #rowsAnswered = 0;
-  // One row object, overwritten by each row, because rows come for each message.
+  // One object is reused for all settlements, to avoid an allocation per message.
   readonly #row: SettlementRow = {
     number: 0,
     kind: 0,
@@ -47,8 +46,8 @@ export class ConsumerAttachment extends LeaseHolder implements Attachment {
   };
   #deferred: SettlementRow[] = [];
   /**
-   * The last row that was refused because too many rows wait. It counts as handled when the rows
-   * before it are handled.
+   * The number of the last settlement that `#defer` refused with OVERLOADED. That settlement counts
+   * as handled when all deferred settlements have been handled.
    */
   #refusedNumber = 0;
   #refused: number[] = [];
@@ -106,7 +105,7 @@ export class ConsumerAttachment extends LeaseHolder implements Attachment {
     this.dispatcher.handled(this);
   }
 
-  /** Handles rows that waited until a group was found. */
+  /** Retries the settlements that wait until the position of their group is found. */
   retryDeferred(): void {
     const waiting = this.#deferred;
     const before = this.rowsTaken;
@@ -116,7 +115,7 @@ export class ConsumerAttachment extends LeaseHolder implements Attachment {
     if (this.rowsTaken > before) this.dispatcher.handled(this);
   }
 
-  /** Notes that all rows up to `number` are durable or refused. */
+  /** Notes that the first `count` settlements, up to `number`, are durable or refused. */
   answered(number: number, rows: number): void {
     if (number <= this.#answeredNumber) return;
     this.#answeredNumber = number;
@@ -126,7 +125,7 @@ export class ConsumerAttachment extends LeaseHolder implements Attachment {
   }
 
   async detach(how: 'clean' | 'broken'): Promise<LastAnswers> {
-    // Rows that still wait for their group settle nothing. Their messages are delivered again.
+    // Deferred settlements are refused, so their messages are delivered again.
     for (const row of this.#deferred) this.#note(row.number, 'LEASE_LOST');
     const answers = { refused: this.#refused, codes: this.#codes };
     if (this.left) return { durable: false, ...answers };
@@ -135,8 +134,8 @@ export class ConsumerAttachment extends LeaseHolder implements Attachment {
   }
 
   /**
-   * Resolves with true when all handled rows are durable or refused. Resolves with false if this
-   * leader can't know that any more.
+   * Resolves with true when all handled settlements are durable or refused. Resolves with false if
+   * the dispatcher ends first, because their outcome is then unknown.
    */
   whenAnswered(): Promise<boolean> {
     if (this.#answeredNumber >= this.lastNumber) return Promise.resolve(true);
@@ -145,7 +144,7 @@ export class ConsumerAttachment extends LeaseHolder implements Attachment {
     });
   }
 
-  /** Gives up on the rows that are not answered yet. */
+  /** Makes a pending {@link whenAnswered} resolve with false. */
   forsake(): void {
     this.#waiting?.(false);
   }
@@ -171,7 +170,7 @@ export class ConsumerAttachment extends LeaseHolder implements Attachment {
     return this.dispatcher.settlements.settle(this, row);
   }
 
-  /** Rows are handled in order, so all rows after a waiting row wait too. */
+  /** Keeps a settlement for later. All later settlements wait too, so that the order holds. */
   #defer(row: SettlementRow): void {
     if (this.#deferred.length + this.rowsTaken - this.#rowsAnswered >= this.#unansweredMax) {
       this.#refusedNumber = row.number;

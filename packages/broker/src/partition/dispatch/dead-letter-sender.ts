@@ -10,10 +10,9 @@ import type { UncommittedProgress } from './uncommitted-progress.ts';
 const LETTERS_MAX = 8;
 /** Milliseconds before a letter with an unknown outcome is written again. */
 const RETRY_MILLISECONDS = 200;
-/** Time for one attempt, milliseconds. */
 const ATTEMPT_MILLISECONDS = 5_000;
 
-/** A topic that refuses all sequences up to this one has displaced the producer. */
+/** The search ends here. A topic that refuses every sequence no longer accepts the producer. */
 const SEQUENCE_MAX = 2 ** 40;
 /** The dead-letter topic refuses a letter with these codes if it expects another sequence. */
 const UNEXPECTED: readonly ErrorCode[] = ['WRITER_UNKNOWN', 'SEQUENCE_GAP'];
@@ -21,39 +20,36 @@ const UNEXPECTED: readonly ErrorCode[] = ['WRITER_UNKNOWN', 'SEQUENCE_GAP'];
 const HEAD_GONE = Symbol('retention removed the head');
 const POLICY_GONE = Symbol('the subscription parks now');
 
-/** The result of writing a letter, and the producer's sequence that it had. */
+/** The result of writing a letter, and the producer sequence that the result refers to. */
 interface Written {
-  /** `recount`: nothing was stored, and `sequence` is that of the topic's last letter. */
+  /** With `recount`, nothing was stored, and `sequence` is the last one that the topic has. */
   readonly result: DeadLetterResult | { readonly type: 'recount' };
   readonly sequence: number;
 }
 const NOT_WRITTEN: Written = { result: { type: 'retry' }, sequence: 0 };
 
-/** What writing needs. */
 export interface DeadLetterSenderOptions
   extends Pick<
     DispatchContext,
     'applied' | 'clock' | 'deadLetters' | 'log' | 'partition' | 'settings' | 'shard' | 'state' | 'topic'
   > {
   readonly progress: UncommittedProgress;
-  /** The group's head is settled or gone, so the group may continue. */
+  /** Called when the group's head is settled or removed, so that the group can continue. */
   readonly onContinued: (key: number) => void;
 }
 
 /**
  * Sends messages that failed too often to the dead-letter topic, if the subscription's policy is
- * SKIP. Such a message is always the head of its group: the first one that is not settled. A new
- * leader can repeat each of these steps:
- * 1. A row is applied that marks the head.
+ * SKIP. Such a message is always the head of its group, so a group has at most one letter in
+ * progress. A new leader can repeat each of these steps:
+ * 1. The group's row gets FLAG_DEAD_LETTERING, and that row is applied.
  * 2. The subscription's own producer writes the letter.
- * 3. A row settles the head.
+ * 3. The head is settled, and the flag is cleared.
  *
- * A letter is only ever stored with the sequence after the count in the applied row. So every
- * leader repeats the same letter. If the topic expects another sequence, a row corrects the count
- * first. That happens when the topic has forgotten the group, or has letters of it from another
- * partition or an earlier epoch.
- *
- * Each group has at most one letter in progress.
+ * The row counts the group's letters. A letter's producer sequence is always the applied count plus
+ * 1, so every leader writes the same letter, and the topic stores it once. If the topic expects
+ * another sequence, the sender first corrects the count in the row. That happens when the topic has
+ * forgotten the group, or has letters of the group from another partition or an earlier epoch.
  */
 export class DeadLetterSender {
   readonly #options: DeadLetterSenderOptions;
@@ -64,19 +60,19 @@ export class DeadLetterSender {
 
   constructor(options: DeadLetterSenderOptions) {
     this.#options = options;
-    // Continue the letters that were in progress when the last term ended.
+    // Continue the letters that the previous leader did not finish.
     const { rows } = options.progress;
     for (let row = 0; row < rows.count; row++) {
       if ((rows.flags(row) & FLAG_DEAD_LETTERING) !== 0) this.add(rows.key(row));
     }
   }
 
-  /** Why the last attempt has to be repeated. Null: it does not, or the reason is not known. */
+  /** Why the last attempt must be repeated. Null if it need not be, or if the reason is unknown. */
   get hindrance(): ErrorCode | null {
     return this.#hindrance;
   }
 
-  /** Queues the letter for a group's head. The row that marks the head may not be applied yet. */
+  /** Queues the letter for a group's head. It waits there until the flagged row is applied. */
   add(key: number): void {
     this.#queue.push(key);
     this.#options.clock.soon(() => this.writeNext());
@@ -86,13 +82,12 @@ export class DeadLetterSender {
     this.#ended = true;
   }
 
-  /** Starts the letters that may be written. Call it after each applied progress command. */
+  /** Starts the letters whose rows are applied. Call it after each applied progress command. */
   writeNext(): void {
     for (let left = this.#queue.length; left > 0 && this.#writing < LETTERS_MAX; left--) {
       if (this.#ended) return;
       const key = this.#queue.shift();
-      // Write the letter only after the row that marks the head is applied. A new leader finds this
-      // row and repeats the same letter.
+      // Wait until the flagged row is applied, so that a new leader would repeat the same letter.
       if (this.#isApplied(key)) void this.#write(key);
       else if (this.#isWanted(key)) this.#queue.push(key);
     }
@@ -106,7 +101,7 @@ export class DeadLetterSender {
     const { rows } = this.#options.applied;
     const row = rows.find(key);
     if (row < 0 || (rows.flags(row) & FLAG_DEAD_LETTERING) === 0 || !this.#isWanted(key)) return false;
-    // The applied row may still belong to the previous letter, or to a head that is gone.
+    // The applied row might still describe the previous letter, or a head that was removed.
     const working = this.#options.progress.rows;
     const at = working.find(key);
     return working.next(at) === rows.next(row) && working.deadLetters(at) === rows.deadLetters(row);
@@ -131,11 +126,12 @@ export class DeadLetterSender {
     this.writeNext();
   }
 
-  /** Writes the letter, or finds the sequence that the topic expects in place of its own. */
+  /** Writes the letter. If the topic expects another sequence, searches for that sequence. */
   async #attempt(letter: DeadLetter): Promise<Written> {
     const sequence = letter.producerSequence;
-    // After a recount, the topic may come to expect this sequence again. A late write with it would
-    // then be a second letter. So only a leader that is confirmed after a probe sends it.
+    // After a recount, the topic can expect this sequence a second time. A late write by a former
+    // leader would then store the letter twice. So a letter after the group's first is probed, and
+    // is written only when a quorum has then confirmed that this replica still leads.
     let result = await this.#send({ ...letter, probe: sequence > 1 });
     if (wouldStore(result)) {
       if (!(await this.#leads())) return NOT_WRITTEN;
@@ -144,7 +140,7 @@ export class DeadLetterSender {
     return isUnexpected(result) ? this.#search(letter) : { result, sequence };
   }
 
-  /** Finds the sequence that the topic expects with probes: it doubles, then it bisects. */
+  /** Probes for the sequence that the topic expects: first by doubling, then by bisection. */
   async #search(letter: DeadLetter): Promise<Written> {
     const probe = (producerSequence: number) => this.#send({ ...letter, producerSequence, probe: true });
     let low = 0;
@@ -153,7 +149,8 @@ export class DeadLetterSender {
       const sequence = Math.min(Math.max(1, low * 2), Math.floor((low + high) / 2));
       const result = await probe(sequence);
       if (wouldStore(result) && sequence - 1 > low) {
-        // The last letter may be this one: a leader of feature level 7 stores without a recount.
+        // This letter might be stored already: at feature level 7, a leader writes without a
+        // recount.
         const last = await probe(sequence - 1);
         if (wouldStore(last)) break;
         if (!isUnexpected(last)) return { result: last, sequence: sequence - 1 };
@@ -178,7 +175,7 @@ export class DeadLetterSender {
     return new Promise((resolve) => (this.#ended ? resolve(false) : shard.read(resolve)));
   }
 
-  /** Corrects the group's count of letters. The letter is written when that row is applied. */
+  /** Corrects the count of letters in the row, and queues the letter again. */
   #recount(key: number, begun: Row, letters: number): void {
     if (!this.#isAt(key, begun)) return;
     const { progress } = this.#options;
@@ -187,7 +184,7 @@ export class DeadLetterSender {
     this.add(key);
   }
 
-  /** Builds the letter for a group's head. Returns null if that is not possible now. */
+  /** Builds the letter for a group's head. Returns null if the log cannot be read now. */
   async #letter(key: number, row: Row): Promise<DeadLetter | typeof HEAD_GONE | typeof POLICY_GONE | null> {
     const { applied, log, settings, state, topic, partition } = this.#options;
     const { rows } = applied;
@@ -222,7 +219,7 @@ export class DeadLetterSender {
     };
   }
 
-  /** True if the group has not moved since its letter was begun. */
+  /** True if the group still waits for the letter that was started from the row `begun`. */
   #isAt(key: number, begun: Row): boolean {
     const { rows } = this.#options.progress;
     const row = rows.find(key);
@@ -230,20 +227,14 @@ export class DeadLetterSender {
     return rows.next(row) === begun.next && rows.deadLetters(row) === begun.deadLetters;
   }
 
-  /**
-   * Continues a group after retention removed its head. The next message has not failed, so it is
-   * delivered.
-   */
+  /** Unblocks a group whose head was removed. Its next message is delivered, not dead-lettered. */
   #dropHead(key: number, begun: Row): void {
     if (!this.#isAt(key, begun)) return;
     this.#options.progress.dropHead(key);
     this.#options.onContinued(key);
   }
 
-  /**
-   * Settles the head if the letter was stored. If the letter was refused for good, parks the group
-   * for an operator.
-   */
+  /** Settles the head if the letter was stored. Parks the group if the letter was refused. */
   #finish(key: number, begun: Row, letter: DeadLetter, { result, sequence }: Written): void {
     const { progress, onContinued } = this.#options;
     const { rows } = progress;
@@ -256,13 +247,12 @@ export class DeadLetterSender {
     rows.setFlags(row, rows.flags(row) & ~FLAG_DEAD_LETTERING);
     rows.setDeadLetters(row, sequence);
     progress.skipHead(key, letter.origin);
-    // Replicas list an action when they see the flag rise. So they must see it fall before the next
-    // head fails.
+    // Replicas record an action when the flag changes from clear to set. So propose the cleared
+    // flag now, before the next head can fail and set the flag again.
     progress.flushAll();
     onContinued(key);
   }
 
-  /** Gives the group to an operator. */
   #park(key: number, begun: Row, reason: string): void {
     const { clock, progress } = this.#options;
     const { rows } = progress;

@@ -5,19 +5,17 @@ import type { Lease } from './lease.ts';
 
 const NO_BYTES = new Uint8Array(0);
 
-/** A delivery that is being built. */
 type Draft = { -readonly [Field in keyof Delivery]: Delivery[Field] } & { readonly body: Uint8Array[] };
 
 /**
- * Gathers runs of several groups into one delivery, within a consumer's credit.
- *
- * One at a time: {@link DeliveryBuilder.begin}, add…, {@link DeliveryBuilder.finish}.
+ * Gathers runs of several groups into one delivery, within a consumer's credit. For each delivery,
+ * call {@link begin}, then {@link add} for each run, and then {@link finish}.
  */
 export class DeliveryBuilder {
   messagesLeft = 0;
   bytesLeft = 0;
   #draft: Draft = emptyDelivery();
-  /** Bytes that are not in the body yet. Runs that are next to each other become one part. */
+  /** Bytes that are not in the body yet. Adjacent runs are joined into one part of the body. */
   #data: Uint8Array = NO_BYTES;
   #from = 0;
   #to = 0;
@@ -80,7 +78,7 @@ export class DeliveryBuilder {
     this.bytesLeft -= end - start;
   }
 
-  /** Says that all runs so far are of quiet groups. */
+  /** Marks all runs that were added so far as runs of quiet groups. */
   markQuiet(): void {
     this.#draft.quietRuns = this.#draft.runLengths.length;
   }

@@ -21,13 +21,13 @@ export interface DispatchContext extends SubscriptionsContext {
   /** The subscription's replicated progress in this generation. Applied commands change it. */
   readonly applied: SubscriptionProgress;
   readonly tokenEpoch: number;
-  /** Gives the counter of a new token. */
+  /** Returns the counter for a new lease token. */
   readonly nextCounter: () => number;
-  /** The subscription's definition, or the last known one after it was deleted. */
+  /** The subscription's definition. After a deletion it returns the last known definition. */
   readonly settings: () => SubscriptionView;
-  /** False while the definition is being changed or paused: nothing is delivered. */
+  /** False while the subscription is paused or is being changed. Nothing is delivered then. */
   readonly delivers: () => boolean;
-  /** Told how many records were looked at to find what to deliver. */
+  /** Adds to the count of records that were examined in the search for messages to deliver. */
   readonly countRead: (records: number) => void;
   readonly window: OffsetWindow;
   readonly pool: RunPool;

@@ -3,21 +3,20 @@ import type { Stay } from '../state/group-records.ts';
 import type { DispatchContext } from './dispatch-context.ts';
 import type { GroupQueues } from './group-queues.ts';
 
-/** Pause before partitions are asked again; doubles while no answer lets a group pass. */
+/** The pause between questions to a partition. It doubles while no stay is reported as settled. */
 const ASK_MILLISECONDS_MIN = 5;
 const ASK_MILLISECONDS_MAX = 500;
-/** About as many stays are in one question. */
+/** One question asks about roughly this many stays. */
 const STAYS_AT_ONCE = 1_000;
 
-/** What the questions need. */
 export interface EarlierPartitionsOptions
   extends Pick<DispatchContext, 'applied' | 'clock' | 'movesOf' | 'state'> {
   readonly groups: Pick<GroupQueues, 'offerAgain'>;
-  /** Groups may be given to consumers now. */
+  /** Called after stays were reported as settled, so that the dispatcher looks for work. */
   readonly onPassed: () => void;
 }
 
-/** Groups that wait for one earlier partition, the one that was asked longest ago first. */
+/** The groups that wait for one earlier partition, in the order in which they are asked about. */
 class Queue {
   readonly keys: Set<number> = new Set();
   pause: number = ASK_MILLISECONDS_MIN;
@@ -26,17 +25,17 @@ class Queue {
 }
 
 /**
- * Holds back groups that moved here, until the subscription has settled what earlier partitions
- * store of them. Nothing of this is stored: each new leader and each new generation asks again. So
- * the order also holds after a reset.
+ * Holds back a group that has moved here, until the subscription has settled the group's messages
+ * in its earlier partitions. The answers of those partitions are not stored: each new leader and
+ * each new generation asks again. So the group stays in order after a reset too.
  */
 export class EarlierPartitions {
   readonly #options: EarlierPartitionsOptions;
-  /** Keys of groups that may be delivered here. */
+  /** Keys of the groups whose earlier stays are all settled. */
   readonly #passed = new Set<number>();
   /** Stays of each waiting group that are not known to be settled. */
   readonly #waiting = new Map<number, readonly Stay[]>();
-  /** By partition, so that none waits for the answer of another one. */
+  /** One queue per partition, so that a slow partition does not delay questions to the others. */
   readonly #queues = new Map<number, Queue>();
   #ended = false;
 
@@ -44,7 +43,7 @@ export class EarlierPartitions {
     this.#options = options;
   }
 
-  /** True while nobody may get the group here. */
+  /** True if the group must wait for an earlier partition. Starts asking that partition. */
   holdsBack(key: number): boolean {
     if (key === 0 || this.#passed.has(key)) return false;
     if (this.#waiting.has(key)) return true;
@@ -53,12 +52,12 @@ export class EarlierPartitions {
     return stays.length > 0;
   }
 
-  /** True if the group waits for another partition. */
+  /** Like {@link holdsBack}, but only looks at groups that already wait, and asks nothing. */
   waits(key: number): boolean {
     return this.#waiting.has(key);
   }
 
-  /** The group ended: another one may get its number. */
+  /** Call it when a group has ended, because a new group can get the same key. */
   forget(key: number): void {
     this.#passed.delete(key);
     this.#waiting.delete(key);
@@ -69,7 +68,7 @@ export class EarlierPartitions {
     for (const queue of this.#queues.values()) queue.cancel();
   }
 
-  /** The group waits for the partition of the first of these stays. */
+  /** Queues the group for a question to the partition of the first stay in `left`. */
   #wait(key: number, left: readonly Stay[]): void {
     this.#waiting.set(key, left);
     const partition = left[0]?.partition ?? -1;

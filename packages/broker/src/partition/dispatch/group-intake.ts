@@ -9,17 +9,13 @@ import type { GroupPositions } from './group-positions.ts';
 import type { GroupQueues } from './group-queues.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
 
-/** What the intake works with. */
 export interface GroupIntakeOptions extends Pick<DispatchContext, 'limits' | 'pool' | 'state' | 'window'> {
   readonly groups: GroupQueues;
   readonly positions: GroupPositions;
   readonly progress: UncommittedProgress;
 }
 
-/**
- * Adds runs of records to the groups that they belong to. The scan or a group's own read has found
- * them.
- */
+/** Adds runs to their groups. The runs come from the scan, or from a read through an index. */
 export class GroupIntake {
   readonly #options: GroupIntakeOptions;
   readonly #groups: GroupQueues;
@@ -30,8 +26,8 @@ export class GroupIntake {
   }
 
   /**
-   * Takes a run at the scan position, and moves the position after it. With `onlyQuiet`, a group
-   * with many messages reads the run later through its index.
+   * Takes the run at the scan position, and advances the scan past the run. With `onlyQuiet`, the
+   * run is skipped if its group has many messages. That group is read through its index later.
    */
   scanned(run: RecordRun, onlyQuiet: boolean): void {
     const { window, limits, positions } = this.#options;
@@ -45,8 +41,8 @@ export class GroupIntake {
     const isPassed = onlyQuiet && !this.#groups.hasFewMessages(group);
     const isFull = isPassed || group.readAheadMessages >= limits.groupReadAheadMax;
     if (isFull || group.lease?.paused === true || this.#leavesGap(group, run)) {
-      // The group reads on through its index later: when its holder has taken or settled these
-      // messages, or when the group is unpaused.
+      // The scan skips the group from now on. The group is read through its index when its holder
+      // has taken or settled the earlier messages, or when the group is unpaused.
       positions.markBehind(group);
       group.leaveScan();
       this.#pass(end);
@@ -63,12 +59,11 @@ export class GroupIntake {
   }
 
   /**
-   * Takes a run that a group has read through its index, up to the scan position. The scan brings
-   * the rest.
-   *
-   * Returns false, and takes nothing, if retention removed messages before the run. The group
-   * reports them when it has settled what it has. Also returns false if it takes only a part of the
-   * run, because the group would have more than `messagesMax` read ahead.
+   * Takes a run that was read through the group's index, but only the part below the scan position.
+   * Returns false if the read must stop, which has two causes:
+   * - Retention has removed messages before the run. Nothing is taken, and the gap is reported
+   *   after the group's earlier messages are settled.
+   * - The group would have more than `messagesMax` read ahead. Only the part that fits is taken.
    */
   readByIndex(group: ActiveGroup, run: RecordRun, messagesMax: number): boolean {
     const { state, window } = this.#options;
@@ -87,14 +82,14 @@ export class GroupIntake {
     return fits;
   }
 
-  /** True when the run holds the message that the group needs next: its sequences are dense. */
+  /** True if the run contains the sequence that the group needs next. */
   continues(group: ActiveGroup, run: RecordRun): boolean {
     if (run.key === 0 || group.settled < 0 || group.routeEpoch !== run.routeEpoch) return false;
     const next = this.#lastRead(group) + 1;
     return run.sequence <= next && next < run.sequence + run.count;
   }
 
-  /** True when retention removed messages between what is read of the group and this run. */
+  /** True if retention has removed messages between the group's last read message and this run. */
   #leavesGap(group: ActiveGroup, run: RecordRun): boolean {
     if (!this.#options.state.isDense(run.key) || group.empty || run.offset < group.readFrom) return false;
     return run.sequence > this.#lastRead(group) + 1;
@@ -108,18 +103,15 @@ export class GroupIntake {
     return (pool.sequence[last] as number) + (pool.count[last] as number) - 1;
   }
 
-  /**
-   * Creates the group of a run that the scan has found. Returns null if the group's row says that
-   * the scan has to skip the run.
-   */
+  /** Activates the group of a scanned run. Returns null if the row says to skip the run. */
   #meet(run: RecordRun): ActiveGroup | null {
     const { progress } = this.#options;
     const { rows } = progress;
     const row = rows.find(run.key);
     if (row < 0) return this.#groups.create(run.key, run.routeEpoch, run.sequence - 1, run.offset);
     if (rows.routeEpoch(row) !== run.routeEpoch) {
-      // A reset has cleared the row, except for its count of dead letters. An operator's pause is
-      // not lost here: while a group is paused it does not end, and so it gets no new epoch.
+      // The row is from another epoch: a reset has cleared all but its count of dead letters.
+      // Clearing the flags cannot undo a pause, because a paused group never gets a new epoch.
       rows.setPosition(row, run.routeEpoch, run.sequence - 1, run.offset);
       rows.setFlags(row, 0);
       rows.setFailures(row, 0, 0);
@@ -143,8 +135,8 @@ export class GroupIntake {
   }
 
   /**
-   * Sets the position of a group without messages from the run. If there is a gap before the run,
-   * retention removed those messages.
+   * Sets the position of an empty group to the start of the run, if the position is unknown or
+   * there is a gap before the run. A gap normally means that retention has removed messages.
    */
   #position(group: ActiveGroup, run: RecordRun): void {
     if (!group.empty) return;
@@ -161,7 +153,7 @@ export class GroupIntake {
       positions.passRemoved(group, run.sequence, run.offset);
       return;
     }
-    // The sequences of messages without a group have gaps, so nothing is lost.
+    // Gaps are normal in the sequences of messages without a group, so count no loss here.
     group.settled = run.sequence - 1;
     group.next = run.offset;
     positions.writeRow(group, true);
@@ -171,7 +163,7 @@ export class GroupIntake {
     const { pool } = this.#options;
     const held = Math.min(run.count, (group.lease?.resumedTo ?? 0) - run.sequence + 1);
     if (held > 0) {
-      // Its holder has these already.
+      // The holder has resumed its lease with these messages, so they are not delivered again.
       pool.push(group.inFlight, run.offset, run.sequence, held, run.timestamp, run.data, 0, 0);
       pool.forgetBytes(group.inFlight.last);
       group.inFlightMessages += held;
@@ -186,7 +178,7 @@ export class GroupIntake {
     this.#groups.readAheadBytes += end - start;
   }
 
-  /** Delivers the operator's replacement in place of the group's head. */
+  /** If an operator has replaced the head, reads the replacement ahead in place of the head. */
   #replaceHead(group: ActiveGroup, run: RecordRun): void {
     const { rows } = this.#options.progress;
     if (rows.replacements.size === 0) return;
@@ -199,10 +191,7 @@ export class GroupIntake {
     cutBefore(run, run.offset + 1);
   }
 
-  /**
-   * Moves the scan position. If the floor is too far below it, marks the groups that block the
-   * floor as behind. This limits what the next leader has to scan again.
-   */
+  /** Advances the scan. Groups that keep the floor too far back are marked as behind. */
   #pass(end: number): void {
     const { window, limits, positions } = this.#options;
     window.pass(end);
@@ -214,7 +203,7 @@ export class GroupIntake {
   }
 }
 
-/** Adds the tag and the length of field 15 to a message. */
+/** Encodes a message as protobuf field 15, which is how the log stores messages. */
 function framed(message: Uint8Array): Uint8Array {
   return new ByteWriter(message.length + 16).u8(MESSAGE_TAG).delimited(message).view();
 }

@@ -6,17 +6,16 @@ import type { LeaseHolder } from './lease-holder.ts';
 import { clearSuspicion } from './suspects.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
 
-/** What the positions are kept in. */
 export interface GroupPositionsOptions extends Pick<DispatchContext, 'pool' | 'state' | 'window'> {
   readonly progress: UncommittedProgress;
 }
 
 /**
- * Changes how far active groups are settled, and whether the floor waits for them. Each method
- * leaves the group, its row, the offset window and the totals consistent.
+ * Records how far each active group is settled, and whether the floor waits for the group. Each
+ * method leaves the group, its row, the offset window and the totals consistent.
  */
 export class GroupPositions {
-  /** The consumer that is told of removed messages of a group without a holder. */
+  /** The consumer that is told about removed messages if their group has no holder. */
   witness: LeaseHolder | null = null;
   readonly #options: GroupPositionsOptions;
 
@@ -51,7 +50,7 @@ export class GroupPositions {
     this.writeRow(group, settled > 0);
   }
 
-  /** Writes the group's position into its row. If the head has moved, clears its failures. */
+  /** Writes the group's position into its row. A new head starts without failures. */
   writeRow(group: ActiveGroup, headMoved: boolean): void {
     const { progress } = this.#options;
     const { rows } = progress;
@@ -64,7 +63,7 @@ export class GroupPositions {
     progress.touch(group.key);
   }
 
-  /** Marks an ordinary group as behind: the floor does not wait for it any more. */
+  /** Marks a group in phase `ordinary` as behind, so that the floor stops waiting for it. */
   markBehind(group: ActiveGroup): void {
     if (group.phase !== 'ordinary') return;
     const { progress, window } = this.#options;
@@ -76,10 +75,7 @@ export class GroupPositions {
     progress.touch(group.key);
   }
 
-  /**
-   * Makes a group ordinary again if it has reached the scan, and has no open messages below the
-   * floor.
-   */
+  /** Returns a group from `behind` to `ordinary`, if the floor can wait for its messages again. */
   clearBehind(group: ActiveGroup): void {
     const { progress, window } = this.#options;
     if (group.phase !== 'behind') return;
@@ -94,8 +90,8 @@ export class GroupPositions {
   }
 
   /**
-   * Moves an empty group over messages that retention removed, to `sequence` at `offset`. A group
-   * that is behind counts them here. For other groups the scan has counted them.
+   * Advances an empty group over removed messages, to `sequence` at `offset`. If the group is
+   * behind, the messages are counted as lost here. Otherwise the scan has already counted them.
    */
   passRemoved(group: ActiveGroup, sequence: number, offset: number): void {
     group.gap = { first: group.gap?.first ?? group.settled + 1, last: sequence - 1 };
@@ -106,7 +102,7 @@ export class GroupPositions {
     this.writeRow(group, true);
   }
 
-  /** Tells the holder, or else `other`, which messages of the group retention removed. */
+  /** Reports the group's removed messages to its holder, or to `other` if it has no holder. */
   tellGap(group: ActiveGroup, other: LeaseHolder | null = null): void {
     const { gap, lease, key, routeEpoch } = group;
     const consumer = lease?.holder ?? other;
@@ -118,9 +114,9 @@ export class GroupPositions {
   }
 
   /**
-   * True if retention may have removed messages of a group that is behind, and the group has not
-   * counted them. It counts them here if it has no later messages. Otherwise its next message shows
-   * how many they are.
+   * True if a group that is behind might have lost messages that are not counted yet. The next
+   * message of the group will show how many are lost. If the group is empty and has no next
+   * message, this method counts the loss itself and returns false.
    */
   #missesRemoved(group: ActiveGroup): boolean {
     const { state, window } = this.#options;
@@ -132,7 +128,7 @@ export class GroupPositions {
     if (last >= Math.max(window.end, state.lowWatermark)) return true;
     const lastSequence = state.lastSequenceOf(key);
     if (lastSequence > settled) this.passRemoved(group, lastSequence + 1, last + 1);
-    // The group has nothing to deliver, so it may get no holder to tell.
+    // The group has nothing to deliver, so it might never get a holder. Tell another consumer.
     this.tellGap(group, this.witness);
     return false;
   }

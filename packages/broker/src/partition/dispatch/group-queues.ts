@@ -17,7 +17,6 @@ import { Lease, LeaseDeadlines } from './lease.ts';
 import type { LeaseHolder } from './lease-holder.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
 
-/** What the queues work with. */
 export interface GroupQueuesOptions
   extends Pick<
     DispatchContext,
@@ -26,25 +25,25 @@ export interface GroupQueuesOptions
   readonly progress: UncommittedProgress;
   readonly positions: GroupPositions;
   /**
-   * True while nobody may get this group: its holder from an earlier term may resume its lease, or
-   * an earlier partition still has messages of it. The group is offered again later.
+   * True while no consumer can get the group: a holder from an earlier term might resume its lease,
+   * or an earlier partition has unsettled messages of the group. When the wait is over,
+   * `offerAgain` is called for the group.
    */
   readonly heldBack: (group: ActiveGroup) => boolean;
 }
 
 /**
- * The groups of one subscription in the leader's memory: those that are held, ready, behind or
- * delayed. The methods take a group from state to state. Each method is synchronous, and leaves
- * rows, window and queues consistent.
+ * Keeps the active groups of one subscription, their leases, and the queues in which groups wait.
+ * Each method is synchronous, and leaves the rows, the offset window and the queues consistent.
  */
 export class GroupQueues {
   readonly active: Map<number, ActiveGroup> = new Map();
   readonly ready: ReadyGroups = new ReadyGroups();
-  /** Groups to be read by their index, by arrival; those that were given back first. */
+  /** Groups that wait for a read through their index. Groups that were given back come first. */
   readonly toRead: KeyQueue = new KeyQueue();
-  /** Suspects that no consumer holds, by arrival. */
+  /** Groups whose head is a suspect and that have no holder, in the order of their arrival. */
   readonly suspects: KeyQueue = new KeyQueue();
-  /** Consumers that hold groups with more messages for them. */
+  /** Consumers that hold a group with more messages to deliver. */
   readonly wanting: Set<LeaseHolder> = new Set();
   readonly delays: DelayHeap = new DelayHeap();
   /** Leases by the counter of their token. */
@@ -70,7 +69,7 @@ export class GroupQueues {
   }
 
   /**
-   * Creates the object of a group that is behind and has only a row. It reads through its index.
+   * Activates a group that is behind and has only a row. The group is read through its index.
    * Returns null if the group is already active, is delayed or blocked, or is not behind.
    */
   createFromRow(key: number): ActiveGroup | null {
@@ -81,7 +80,7 @@ export class GroupQueues {
     return this.create(key, rows.routeEpoch(row), rows.settled(row), rows.next(row), 'catchUp');
   }
 
-  /** Messages that the group's holder may be given beyond what it has. */
+  /** How many more messages of the group its holder can get now. */
   allowanceOf({ lease, inFlightMessages, turnMessages }: ActiveGroup): number {
     const alone = lease !== null && lease.suspect !== 'no';
     const { groupInFlightMax } = this.#options.limits;
@@ -92,8 +91,8 @@ export class GroupQueues {
   }
 
   /**
-   * Puts a group with messages into its holder's queue, or into the queue of ready groups. A group
-   * without messages reads on.
+   * Queues a group for delivery: with its holder if it has one, otherwise among the ready groups.
+   * If no message is read ahead, calls {@link readOn} instead.
    */
   offer(group: ActiveGroup): void {
     const { lease } = group;
@@ -103,8 +102,8 @@ export class GroupQueues {
   }
 
   /**
-   * Lets the group read on through its index. If the group is held, it reads only what its holder
-   * can take, or what its holder resumed with.
+   * Queues a read through the group's index, if the group needs one. A group with a holder is read
+   * only if the holder can take more, or if the messages of a resumed lease are still missing.
    */
   readOn(group: ActiveGroup): void {
     if (group.phase !== 'catchUp' || group.readAheadMessages > 0 || this.isBlocked(group.key)) return;
@@ -112,7 +111,7 @@ export class GroupQueues {
       const { holder } = group.lease;
       if (group.lease.waiting || this.allowanceOf(group) <= 0) return;
       if (!holder.hasCredit) {
-        // It asks again when its turn comes.
+        // The read is queued later, when the holder has credit and its queue reaches this lease.
         this.#queueFor(group.lease);
         return;
       }
@@ -127,7 +126,7 @@ export class GroupQueues {
     const lease = new Lease(group, holder, nextCounter(), clock);
     group.lease = lease;
     group.returned = false;
-    // The group may still be in the queue of ready groups. Its place there is ignored now.
+    // If the group is still in the queue of ready groups, this makes Turns skip it there.
     group.queued = false;
     holder.pace.took(clock.now());
     this.leases.set(lease.counter, lease);
@@ -138,8 +137,8 @@ export class GroupQueues {
   }
 
   /**
-   * Gives a consumer leases of up to `share` suspects, within its credit and its limit. Then their
-   * heads are read.
+   * Leases up to `share` groups from `suspects` to the consumer, within the consumer's credit and
+   * its limit of suspects. Then queues the reads of their heads.
    */
   grantSuspects(consumer: LeaseHolder, share: number): void {
     const { clock, heldBack } = this.#options;
@@ -151,7 +150,7 @@ export class GroupQueues {
       const group = this.createFromRow(key);
       if (group === null) continue;
       if (heldBack(group)) {
-        // The group is offered again when nobody waits for its earlier holder any more.
+        // LeaseRecovery or EarlierPartitions offers the group again when its wait is over.
         this.active.delete(key);
         continue;
       }
@@ -162,8 +161,8 @@ export class GroupQueues {
   }
 
   /**
-   * Extends a lease to at least `milliseconds` from now; 0: the subscription's usual length. It
-   * never shortens a lease.
+   * Extends a lease to `milliseconds` from now, but never shortens it. 0 means the subscription's
+   * usual lease length.
    */
   renew(lease: Lease, milliseconds = 0): void {
     const length = milliseconds === 0 ? this.#options.settings().leaseMilliseconds : milliseconds;
@@ -183,7 +182,6 @@ export class GroupQueues {
     group.queued = false;
   }
 
-  /** Tells the holder that its lease is over. */
   tellLost({ group, holder, counter: tokenCounter }: Lease, reason: LeaseLossReason): void {
     const { state, tokenEpoch } = this.#options;
     const { key, routeEpoch } = group;
@@ -197,10 +195,7 @@ export class GroupQueues {
     });
   }
 
-  /**
-   * Moves messages from the first run that was read ahead to those in flight. `messages` is at most
-   * the length of this run.
-   */
+  /** Marks the first `messages` that are read ahead as in flight. They must be in one run. */
   putInFlight(group: ActiveGroup, messages: number): void {
     const { pool } = this.#options;
     if (messages < (pool.count[group.readAhead.first] as number)) pool.split(group.readAhead, messages);
@@ -212,14 +207,14 @@ export class GroupQueues {
     group.lastInFlight = (pool.sequence[run] as number) + messages - 1;
   }
 
-  /** Removes a group that has no holder and no messages. */
+  /** Deactivates the group if it has no holder, has no messages in memory, and has caught up. */
   retire(group: ActiveGroup): void {
     if (!group.empty || group.lease !== null || group.catchUp) return;
     this.#options.positions.clearBehind(group);
     if (group.phase === 'ordinary') this.active.delete(group.key);
   }
 
-  /** Drops what was read ahead. The group reads it again through its index. */
+  /** Drops the group's read-ahead. These messages are read again through the group's index. */
   dropReadAhead(group: ActiveGroup): void {
     if (group.readAheadMessages === 0) return;
     const { pool, positions } = this.#options;
@@ -229,7 +224,7 @@ export class GroupQueues {
     group.queued = false;
   }
 
-  /** Drops what was read ahead of groups whose next message retention has removed. */
+  /** Drops the read-ahead of each group whose first undelivered message is no longer stored. */
   dropRemoved(): void {
     const { pool, state } = this.#options;
     for (const group of this.active.values()) {
@@ -241,8 +236,8 @@ export class GroupQueues {
   }
 
   /**
-   * Ends the group's lease and drops its messages. If some are unsettled, the group reads again
-   * from its head through its index, after {@link wake}.
+   * Ends the group's lease, drops its messages and deactivates it. If messages are unsettled, a
+   * later {@link wake} reads them again through the group's index, starting at the head.
    */
   leaveToIndex(group: ActiveGroup): void {
     const { pool, positions, progress } = this.#options;
@@ -260,10 +255,7 @@ export class GroupQueues {
     progress.touch(group.key);
   }
 
-  /**
-   * Queues a group that is behind, so that it is read. Does nothing while the group is blocked or
-   * delayed.
-   */
+  /** Queues a group that is behind for a read, or as a suspect, unless it is blocked or delayed. */
   wake(key: number): void {
     const flags = this.#options.progress.rows.flagsOf(key);
     if ((flags & (FLAG_BEHIND | FLAGS_BLOCKING)) !== FLAG_BEHIND) return;
@@ -281,10 +273,7 @@ export class GroupQueues {
     else this.offer(group);
   }
 
-  /**
-   * Ends a lease after the holder has settled everything. Queues the group again if it has more
-   * messages.
-   */
+  /** Ends a fully settled lease, and queues the group again if it has more messages. */
   free(group: ActiveGroup): void {
     this.#options.positions.clearBehind(group);
     this.releaseLease(group);

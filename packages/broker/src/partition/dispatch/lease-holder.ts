@@ -3,51 +3,46 @@ import { NumberQueue } from './collections/queues.ts';
 import type { DispatchContext } from './dispatch-context.ts';
 import type { Lease } from './lease.ts';
 
-/** `run` asks for turns of this length until its first handler has ended. */
+/** The client's `run()` asks for turns of this length until its first handler has ended. */
 const FIRST_TURN_MESSAGES = 1;
 /** A consumer is quick if it settles its groups within this many milliseconds. */
 const QUICK_MILLISECONDS = 50;
-/** Groups that a quick consumer is given at a time, at most. */
+/** The highest value of {@link Pace.groups}. */
 const GROUPS_MAX = 128;
 
 /**
- * A consumer goes down this list, and may leave at any time.
- *
- * - `attaching`: The call to attach is not answered yet.
- * - `attached`: The call is answered, but the leases that the consumer named are not.
- * - `active`: The leases are answered too. Events and deliveries may be sent.
- * - `left`: Nothing is sent any more.
+ * A consumer goes through these phases in order, but can skip to `left` at any time.
+ * - `attaching`: The call to attach has not been answered yet.
+ * - `attached`: The call is answered. The consumer does not know yet which leases it has resumed.
+ * - `active`: The consumer has been told about its leases, and gets events and deliveries.
+ * - `left`: The consumer gets nothing any more.
  */
 export type HolderPhase = 'attaching' | 'attached' | 'active' | 'left';
 
-/** What a holder needs. It is the same in all generations of a subscription. */
+/** These fields are the same in all generations, so a holder can keep them across a reset. */
 export type HolderOptions = Pick<DispatchContext, 'clock' | 'limits' | 'state'>;
 
-/** A consumer as the receiver of groups: what it may be given, and how events reach it. */
+/** A consumer as the dispatcher sees it: what the consumer can take now, and how it gets events. */
 export abstract class LeaseHolder {
   readonly identity: ConsumerIdentity;
   readonly sink: ConsumerSink;
-  /**
-   * Counters of the leases whose groups have more messages for this consumer. Leases that are over
-   * are skipped.
-   */
+  /** Token counters of the leases that have more to deliver. It can include ended leases. */
   readonly more: NumberQueue = new NumberQueue();
   readonly pace: Pace = new Pace();
-  /** Leases of suspects that it holds. */
+  /** The consumer's leases of groups whose head is a suspect. */
   readonly suspects: Set<Lease> = new Set();
-  /** How many suspects it may hold. */
   suspectsMax = 1;
-  /** Monotonic milliseconds from which on it may hold suspects. */
+  /** The consumer gets no suspects before this time, in monotonic milliseconds. */
   suspectsFrom = 0;
   /** True if a lease of this consumer expired and the consumer has sent nothing since. */
   stalled = false;
   readonly #options: HolderOptions;
   #phase: HolderPhase = 'attaching';
-  /** The high watermark when it was attached. */
+  /** The high watermark at the time when the consumer attached. */
   readonly #cameAt: number;
-  /** Monotonic milliseconds since which its write buffer was found full; null: it was not. */
+  /** When the write buffer was first seen full, in monotonic milliseconds. Null: it has space. */
   #unwritableSince: number | null = null;
-  /** Events from before it was active. */
+  /** Events that wait until the consumer is active. */
   readonly #early: ConsumerEvent[] = [];
 
   constructor({ clock, limits, state }: HolderOptions, identity: ConsumerIdentity, sink: ConsumerSink) {
@@ -66,20 +61,21 @@ export abstract class LeaseHolder {
     return this.#phase === 'left';
   }
 
-  /** Something may be delivered to it now. */
+  /** True if the consumer can take a delivery now. */
   get hasCredit(): boolean {
     const { sink } = this;
     return this.#phase === 'active' && sink.writable && sink.creditMessages > 0 && sink.creditBytes > 0;
   }
 
-  /** A quiet group may be delivered to it now, even without other credit. */
+  /** True if the consumer can take a message of a quiet group now, even without other credit. */
   get hasReserve(): boolean {
     return this.#phase === 'active' && this.sink.writable && this.sink.hasReserve === true;
   }
 
   /**
-   * True if the scan is to search for quiet groups. A consumer asks only after a slow handler has
-   * ended. Messages that come during its first handlers must not wait for that.
+   * True if the scan should search for quiet groups. A consumer asks for the search only after a
+   * slow handler has ended. So the scan also searches if new messages arrive while the consumer
+   * might still be in its first handlers. Otherwise these messages would wait for a slow handler.
    */
   get seeksQuiet(): boolean {
     const { seeksQuiet, hasReserve, groupMessages } = this.sink;
@@ -88,13 +84,13 @@ export abstract class LeaseHolder {
     return mayBeInFirstHandlers && this.#options.state.nextOffset > this.#cameAt;
   }
 
-  /** True if its handlers are slow enough for groups to take turns. */
+  /** True if the consumer's handlers are so slow that its groups must take turns. */
   get takesTurns(): boolean {
     const { groupMessages = 0, seeksQuiet = false } = this.sink;
     return seeksQuiet || (groupMessages > 0 && groupMessages < this.#options.limits.groupInFlightMax);
   }
 
-  /** How long it is likely to go without credit. A full write buffer counts as no credit. */
+  /** Estimates how long the consumer will have no credit, or a full write buffer. */
   get busyMilliseconds(): number {
     const { writable, busyMilliseconds = 0 } = this.sink;
     const now = this.#options.clock.now();
@@ -102,13 +98,13 @@ export abstract class LeaseHolder {
     return Math.max(busyMilliseconds, now - (this.#unwritableSince ?? now));
   }
 
-  /** The consumer has granted credit, or its write buffer has emptied. */
+  /** Call it when the consumer has granted credit, or its write buffer has emptied. */
   protected noteCredit(): void {
     this.stalled = false;
     if (this.sink.writable) this.#unwritableSince = null;
   }
 
-  /** Sends an event after the current code. Until the consumer is active, events wait. */
+  /** Sends an event after the current synchronous code, but not before the consumer is active. */
   event(event: ConsumerEvent): void {
     this.#options.clock.soon(() => {
       if (this.left) return;
@@ -117,12 +113,12 @@ export abstract class LeaseHolder {
     });
   }
 
-  /** The call to attach is answered. A newer attachment of the session may have closed this one. */
+  /** Sets the phase `attached`, unless a newer attachment of the session has closed this one. */
   becomeAttached(): void {
     if (this.#phase === 'attaching') this.#phase = 'attached';
   }
 
-  /** Starts events and deliveries. Call it when the leases that the consumer named are answered. */
+  /** Starts events and deliveries. First tell the consumer which leases it has resumed. */
   activate(): void {
     this.#phase = 'active';
     for (const event of this.#early.splice(0)) this.sink.event(event);
@@ -135,11 +131,10 @@ export abstract class LeaseHolder {
 }
 
 /**
- * How many groups a consumer is given at a time, although others could take some of them. Each
- * response costs the broker and the client more than a small message does, so hundreds of quick
- * consumers get many groups in turn instead of one group each. The number doubles as long as a
- * consumer settles all of them at once. A slow consumer gets one, and the others go to those that
- * are free.
+ * Decides how many groups a consumer can get in one delivery, even if that is more than its even
+ * share. A response costs more than a small message, so it is cheaper to give many groups to one
+ * quick consumer than one group to each of many. The number doubles each time that the consumer
+ * quickly settles that many groups. For a slow consumer it is 1, so that idle consumers get work.
  */
 class Pace {
   #groups = 1;
@@ -147,12 +142,11 @@ class Pace {
   #given = 0;
   #since = 0;
 
-  /** Groups that it may have now. */
+  /** How many groups the consumer can get now. It is 1 while the consumer holds any group. */
   get groups(): number {
     return this.#held === 0 ? this.#groups : 1;
   }
 
-  /** It holds one group more. */
   took(now: number): void {
     if (this.#held === 0) this.#given = 0;
     this.#held++;
@@ -160,7 +154,6 @@ class Pace {
     this.#since = now;
   }
 
-  /** It holds one group less. */
   freed(now: number): void {
     this.#held--;
     if (this.#held > 0) return;

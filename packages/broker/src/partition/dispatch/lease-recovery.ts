@@ -11,39 +11,38 @@ import type { LeaseHolder } from './lease-holder.ts';
 import { noteInHand } from './suspects.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
 
-/** What the recovery works with. */
 export interface LeaseRecoveryOptions
   extends Pick<DispatchContext, 'applied' | 'clock' | 'limits' | 'pool' | 'state' | 'tokenEpoch' | 'window'> {
   readonly groups: GroupQueues;
   readonly positions: GroupPositions;
   readonly progress: UncommittedProgress;
-  /** The group's holder did not resume its lease, and had not settled its head. */
+  /** Called for a lease with messages in flight whose holder did not resume it in time. */
   readonly abandon: (lease: Lease) => void;
-  /** A session did not resume in time. */
+  /** Called for a session that did not resume in time. */
   readonly onGone: (session: string) => void;
-  /** Groups may be given to consumers again. */
+  /** Called when groups have become free, so that the dispatcher looks for work. */
   readonly onFreed: () => void;
 }
 
 /**
- * Lets consumers resume their leases after their stream broke or the leader changed. Nobody else
- * gets their groups before the consumer has named its leases, or its time is over.
+ * Lets consumers resume their leases after their stream broke or the leader changed. No other
+ * consumer gets those groups until the holder has listed its leases, or `resumeMilliseconds` pass.
  */
 export class LeaseRecovery {
   readonly #options: LeaseRecoveryOptions;
-  /** High watermark when this term began. Nobody can hold messages after it. */
+  /** The high watermark when this dispatcher began. No earlier lease covers a later message. */
   readonly #startWatermark: number;
   /**
-   * Sessions that were attached before this term or generation. `#missing` has those that have not
-   * come back yet.
+   * The sessions that were attached before this term or generation. `#missing` holds the part of
+   * these sessions that has not come back yet.
    */
   readonly #known: ReadonlySet<string>;
   readonly #missing: Set<string>;
-  /** Keys of groups that nobody gets until all sessions have resumed, or their time is over. */
+  /** Keys of groups that wait until all known sessions have resumed, or the time for that ends. */
   readonly #heldBack = new Set<number>();
   readonly #timers = new Map<string, () => void>();
   #cancelWindow: () => void = () => {};
-  /** Monotonic milliseconds at which the window after a change of leader ends. */
+  /** When the time to resume after a change of leader ends, in monotonic milliseconds. */
   readonly #until: number;
   #open: boolean;
 
@@ -67,27 +66,27 @@ export class LeaseRecovery {
     });
   }
 
-  /** True while consumers may resume leases of an earlier term, whatever groups they are of. */
+  /** True while consumers can resume leases of an earlier term. Any group might have one. */
   get open(): boolean {
     return this.#open;
   }
 
-  /** Sessions that may resume. */
+  /** The number of sessions that can still resume. */
   get awaited(): number {
     return this.#missing.size + this.#timers.size;
   }
 
-  /** True if the session may have leases of an earlier term, and has not named them yet. */
+  /** True if the session might have leases of an earlier term, and has not listed them yet. */
   awaits(session: string): boolean {
     return this.#open && this.#missing.has(session);
   }
 
-  /** Until when a group waits for its holder; 0: it does not. Monotonic milliseconds. */
+  /** Until when the group waits for its holder, in monotonic milliseconds. 0: it does not wait. */
   waitsUntil(key: number): number {
     return this.#heldBack.has(key) ? this.#until : 0;
   }
 
-  /** True while nobody may be given the group. */
+  /** True if a holder from an earlier term might resume the group. It is offered again later. */
   holdsBack(group: ActiveGroup): boolean {
     if (!this.#open) return false;
     const { pool } = this.#options;
@@ -98,7 +97,7 @@ export class LeaseRecovery {
     return true;
   }
 
-  /** Call it when a session has named its leases, or has left. Its other groups become free. */
+  /** Call it when a session has listed its leases, or has left. Frees the unlisted groups. */
   settled(session: string): void {
     this.#release(session, false);
     this.#timers.get(session)?.();
@@ -108,7 +107,7 @@ export class LeaseRecovery {
     this.#finish();
   }
 
-  /** Keeps the groups of a consumer whose stream broke, until it resumes or its time is over. */
+  /** Keeps the leases of a consumer whose stream broke, for up to `resumeMilliseconds`. */
   await(consumer: LeaseHolder): void {
     const { groups, onGone, clock, limits } = this.#options;
     const { session } = consumer.identity;
@@ -128,8 +127,8 @@ export class LeaseRecovery {
   }
 
   /**
-   * Frees the groups that still wait for a session. `died`: the consumer did not come back, and a
-   * message may be the cause.
+   * Frees the groups that still wait for a session. `died` means that the consumer did not come
+   * back, so one of its messages might have killed it.
    */
   #release(session: string, died: boolean): void {
     const { groups, abandon, onFreed } = this.#options;
@@ -146,7 +145,7 @@ export class LeaseRecovery {
     onFreed();
   }
 
-  /** Answers one lease that a consumer names: it continues, or is lost. */
+  /** Decides whether the consumer can resume a lease. Returns the event `held` or `lease-lost`. */
   resume(consumer: LeaseHolder, named: ResumedLease): ConsumerEvent {
     const { groups, tokenEpoch, applied } = this.#options;
     const { session } = consumer.identity;
@@ -157,7 +156,8 @@ export class LeaseRecovery {
     if (named.tokenEpoch < applied.tokenEpochMin) return lost('GENERATION_CHANGED');
     if (key < 0) return lost('LEASE_EXPIRED');
     if (lease !== null && waitsFor(lease, session) && isNamed(lease, tokenEpoch, named)) {
-      // The group would have to read messages again, but a paused group does not read.
+      // The consumer lacks messages that would have to be read again, but a paused group is not
+      // read.
       if (lease.paused && named.lastSequence < lease.group.lastFound) {
         groups.leaveToIndex(lease.group);
         return lost('LEASE_EXPIRED');
@@ -166,7 +166,7 @@ export class LeaseRecovery {
     }
     if (named.tokenEpoch === tokenEpoch) return lost(lease === null ? 'LEASE_EXPIRED' : 'LEASE_TAKEN');
     if (!this.#open || named.tokenEpoch > tokenEpoch) return lost('LEASE_EXPIRED');
-    // The session's time was over before this term, so its groups were free.
+    // The session was removed before this term, so its groups had already been freed.
     if (!this.#known.has(session)) return lost('LEASE_EXPIRED');
     const over = this.#blockedBy(key, named) ?? this.#overFor(key, named);
     if (over !== null) return lost(over);
@@ -177,7 +177,7 @@ export class LeaseRecovery {
     return this.#grant(group ?? this.#find(key, named), consumer, named);
   }
 
-  /** Leadership is over. */
+  /** Call it when the term or the generation ends. No lease can be resumed here afterwards. */
   end(): void {
     this.#open = false;
     this.#cancelWindow();
@@ -193,7 +193,7 @@ export class LeaseRecovery {
     onFreed();
   }
 
-  /** Holds back a group that is behind. If the group is delayed, its delay continues. */
+  /** Holds back a group that is behind at the start, and continues its delay if it has one. */
   #meetRow(key: number, row: number): void {
     const { groups, clock, progress } = this.#options;
     const { rows } = progress;
@@ -213,8 +213,8 @@ export class LeaseRecovery {
   }
 
   /**
-   * Returns why the lease ended before this term, or null if nothing shows that. The consumer may
-   * not know it yet.
+   * Returns why the lease ended before this term, which the consumer might not know yet. Returns
+   * null if nothing shows that the lease has ended.
    */
   #overFor(key: number, named: ResumedLease): LeaseLossReason | null {
     const { rows } = this.#options.progress;
@@ -230,8 +230,8 @@ export class LeaseRecovery {
   }
 
   /**
-   * Last settled sequence, -1 where it is not known, and an offset below which everything of the
-   * group is settled.
+   * Returns the group's last settled sequence (-1 if it is unknown), and an offset below which all
+   * messages of the group are settled.
    */
   #standing(key: number, routeEpoch: number): { readonly settled: number; readonly next: number } {
     const { groups, progress, window } = this.#options;
@@ -276,7 +276,7 @@ export class LeaseRecovery {
     return { type: 'held', group: name, routeEpoch, tokenEpoch, tokenCounter: lease.counter };
   }
 
-  /** The consumer has no messages after `lastSequence`, so the group reads them again. */
+  /** If messages after `lastSequence` were sent but did not arrive, reads the group again. */
   #deliverAgain(group: ActiveGroup, lastSequence: number): void {
     if (group.inFlightMessages === 0 || lastSequence >= group.lastInFlight) return;
     const { groups, pool, positions } = this.#options;
@@ -287,7 +287,7 @@ export class LeaseRecovery {
     group.readAgainFrom(group.next);
   }
 
-  /** Creates the object of a group that is not active in this term. */
+  /** Activates a group for a resumed lease, at the best position that is known. */
   #find(key: number, named: ResumedLease): ActiveGroup {
     const { groups, progress, state, window } = this.#options;
     const { rows } = progress;
@@ -303,7 +303,7 @@ export class LeaseRecovery {
     return groups.create(key, named.routeEpoch, -1, 0);
   }
 
-  /** Moves messages that the holder already has from those read ahead to those in flight. */
+  /** Marks the messages up to `resumedTo` as in flight, because the holder already has them. */
   #putInFlight(group: ActiveGroup, resumedTo: number): void {
     const { groups, pool } = this.#options;
     while (group.readAheadMessages > 0) {
@@ -316,7 +316,7 @@ export class LeaseRecovery {
   }
 }
 
-/** Tells a consumer that a lease it has named is lost. */
+/** Builds the event that tells a consumer that it cannot resume this lease. */
 export function lostLease(named: ResumedLease, reason: LeaseLossReason): ConsumerEvent {
   const { group, routeEpoch, tokenEpoch, tokenCounter } = named;
   return { type: 'lease-lost', group, routeEpoch, tokenEpoch, tokenCounter, reason };
@@ -327,8 +327,8 @@ function waitsFor({ waiting, holder }: Lease, session: string): boolean {
 }
 
 /**
- * True if `named` has the token of this lease, or the one that it was resumed with. A consumer
- * names the old token again if its stream ended before the answer came.
+ * True if `named` has the lease's token, or the older token that the lease was resumed with. A
+ * consumer sends the older token again if its stream ended before the new token arrived.
  */
 function isNamed({ counter, resumed }: Lease, tokenEpoch: number, named: ResumedLease): boolean {
   if (named.tokenEpoch === tokenEpoch && named.tokenCounter === counter) return true;

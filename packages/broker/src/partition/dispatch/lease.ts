@@ -3,35 +3,31 @@ import type { ResumedLease } from '../../contracts/consume.ts';
 import type { ActiveGroup } from './active-group.ts';
 import type { LeaseHolder } from './lease-holder.ts';
 
-/** A consumer's temporary exclusive right to a group. It holds all state that ends with it. */
+/** A consumer's temporary exclusive right to a group, with all state that ends with the lease. */
 export class Lease {
   readonly group: ActiveGroup;
-  /** Who may settle. */
   readonly holder: LeaseHolder;
-  /** Counter of its token. */
+  /** The second part of the lease's token. The first part is the dispatcher's token epoch. */
   readonly counter: number;
-  /** Milliseconds since 1970 at which it began. */
+  /** When the lease began, in milliseconds since 1970. */
   readonly since: number;
-  /** Monotonic milliseconds at which it ends by itself. */
+  /** When the lease expires, in monotonic milliseconds. */
   deadline = 0;
-  /** Monotonic milliseconds at which it began, or its holder last acknowledged a message. */
+  /** When the lease began or last got an acknowledgement, in monotonic milliseconds. */
   progressAt: number;
-  /** Neighbours among the leases of the usual length; null at the ends. */
+  /** The previous lease in the list of LeaseDeadlines. `after` is the next lease. */
   before: Lease | null = null;
   after: Lease | null = null;
-  /**
-   * `given`: the group is a suspect, and the holder has only its head. `begun`: the holder is also
-   * known to handle it.
-   */
+  /** `given`: the head is a suspect, and is delivered alone. `begun`: its handler has started. */
   suspect: 'no' | 'given' | 'begun' = 'no';
-  /** An operator paused the group: the holder settles what it has and is given no more. */
+  /** True if the group is paused. The holder can settle its messages, but gets no more. */
   paused = false;
   /**
-   * Last sequence that the consumer had when it resumed. Messages up to it are in flight as soon as
-   * they are found.
+   * The last sequence that the consumer had when it resumed. Messages up to this sequence are not
+   * delivered again: they count as in flight as soon as they are read.
    */
   resumedTo = 0;
-  /** What the holder named when it resumed; null: it did not. */
+  /** What the holder sent to resume the lease. Null if the lease was not resumed. */
   resumed: ResumedLease | null = null;
 
   constructor(group: ActiveGroup, holder: LeaseHolder, counter: number, clock: Clock) {
@@ -42,16 +38,16 @@ export class Lease {
     this.progressAt = clock.now();
   }
 
-  /** The holder's stream broke: its session may resume the lease. */
+  /** True if the holder has left, for example with a broken stream, and might resume the lease. */
   get waiting(): boolean {
     return this.holder.left;
   }
 }
 
 /**
- * Leases by the time when they end. Leases of the usual length are in a list in order of their
- * ends, because renewing one moves it to the back. Leases with another length are in a set, and
- * each look-up walks it.
+ * Orders leases by their deadline. Leases of the usual length are in a linked list, which stays
+ * sorted because a renewed lease goes to the end. The other leases are in an unsorted set, and each
+ * look-up examines the whole set.
  */
 export class LeaseDeadlines {
   #first: Lease | null = null;
@@ -84,7 +80,7 @@ export class LeaseDeadlines {
     lease.after = null;
   }
 
-  /** When the next one ends; Infinity: there is none. */
+  /** The earliest deadline, or Infinity if there is no lease. */
   get nextDeadline(): number {
     let next = this.#first?.deadline ?? Number.POSITIVE_INFINITY;
     for (const lease of this.#extended) next = Math.min(next, lease.deadline);

@@ -1,66 +1,59 @@
 /** Limits of subscriptions in one partition. They suit tens of partitions on 2 GiB of memory. */
 export const defaultSubscriptionLimits = {
-  /**
-   * Sessions of a subscription that are attached or may still resume. More are refused with
-   * TOO_MANY_CONSUMERS.
-   */
+  /** Sessions that are attached or can still resume. More are refused with TOO_MANY_CONSUMERS. */
   consumersMax: 1_000,
-  /**
-   * Bytes that a subscription has read but not delivered. At this limit the scan waits for credit.
-   */
+  /** Bytes that are read ahead (read but not delivered). At this limit the scan waits. */
   readAheadBytesMax: 2_097_152,
   /**
-   * The same bytes while the scan passes busy groups to find a quiet one, or a group that was given
-   * back is read again. At this limit both wait.
+   * A higher limit for the bytes that are read ahead. It applies while the scan searches for quiet
+   * groups, and to the reads of groups that a consumer gave back. At this limit both wait.
    */
   searchBytesMax: 16_777_216,
-  /** Groups that wait to be read through their index. At this limit the search waits too. */
+  /** The search for quiet groups also waits when this many groups are queued for a read. */
   searchGroupsMax: 16_384,
-  /** A group with more unsettled messages is busy. */
+  /** A group that has more than this many unsettled messages is busy. */
   quietMessagesMax: 4,
   /**
-   * Messages that are read ahead for one group. At this limit the group is behind, and reads the
-   * others later through its index.
+   * Messages that the scan reads ahead for one group. At this limit the group falls behind, and its
+   * later messages are read through its index.
    */
   groupReadAheadMax: 1_024,
   /**
-   * Records between the floor and the scan position. If a group's head is further back, its row
-   * marks it as behind, and the floor passes it. This limits what a new leader has to scan again.
+   * Records between the floor and the scan position. At this limit, the group that the floor waits
+   * for is marked as behind. This limits how much a new leader has to scan again.
    */
   floorDistanceMax: 262_144,
-  /**
-   * Messages of one group that its holder has not settled. At this limit the holder gets no more of
-   * the group.
-   */
+  /** Unsettled messages that a holder can have of one group. At this limit it gets no more. */
   groupInFlightMax: 1_024,
   /** Bytes of one delivery, and of one read of a group that is behind. */
   deliveryBytesMax: 262_144,
-  /** Groups that read through their index at the same time. Others wait in a queue. */
+  /** Reads from disk through group indexes at the same time. Other groups wait in a queue. */
   catchUpReadsMax: 4,
   /**
-   * A progress command is proposed as soon as this many rows have changed. No command has more
-   * rows. With reasons of `reasonBytesMax` it has 4.5 MiB, well below the limit of a frame between
-   * nodes.
+   * Rows in one progress command. A command is proposed as soon as this many rows have changed. If
+   * every row has a reason of `reasonBytesMax`, the command has 4.5 MiB, which is well below what
+   * nodes can send to each other in one piece.
    */
   progressRowsMax: 4_096,
   /**
-   * A progress command is proposed at the latest this many milliseconds after the first row has
-   * changed. All partitions of a node use the same moments, so that their commands share a flush.
+   * The longest time from the change of a row to its progress command. All partitions of a node
+   * propose at the same moments, so that one flush of the journal stores all their commands.
    */
   progressMilliseconds: 10,
-  /** Progress commands in flight. At this limit rows are collected, at most one per group. */
-  progressInFlightMax: 4,
-  /** Settlement rows of one consumer that wait for an answer. More are refused with OVERLOADED. */
-  unansweredRowsMax: 65_536,
   /**
-   * Milliseconds in which holders may resume their leases after a leader change or a broken stream.
+   * Progress commands that are proposed but not applied. At this limit the changed rows are
+   * collected, at most one per group, until a command has been applied.
    */
+  progressInFlightMax: 4,
+  /** Settlements of one consumer that wait for an answer. More are refused with OVERLOADED. */
+  unansweredRowsMax: 65_536,
+  /** How long holders can resume their leases after a leader change or a broken stream. */
   resumeMilliseconds: 2_000,
   /** Bytes of the replacements that a subscription keeps. More are refused with OVERLOADED. */
   replacementBytesMax: 16_777_216,
-  /** Bytes of a failure's reason; longer ones are cut. Kept only for groups with failures. */
+  /** Bytes that are stored of the reason for a failure. A longer reason is truncated. */
   reasonBytesMax: 1_024,
 } as const;
 
-/** See {@link defaultSubscriptionLimits}; whole numbers. */
+/** The limits of {@link defaultSubscriptionLimits}. All values are whole numbers. */
 export type SubscriptionLimits = { readonly [limit in keyof typeof defaultSubscriptionLimits]: number };

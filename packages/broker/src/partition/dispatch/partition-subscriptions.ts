@@ -18,19 +18,18 @@ import type { ConsumerAttachment } from './consumer-attachment.ts';
 import type { SubscriptionsContext } from './dispatch-context.ts';
 import { SubscriptionDispatcher } from './subscription-dispatcher.ts';
 
-/** What a partition's subscriptions need. */
 export interface PartitionSubscriptionsOptions
   extends SubscriptionsContext,
     Pick<PartitionContext, 'definitions'> {
   readonly figuresOf: (dispatcher: SubscriptionDispatcher) => Promise<SubscriptionFigures>;
-  /** What retention keeps because a subscription waits for an operator. */
+  /** The messages that retention keeps because the subscription waits for an operator. */
   readonly keptFor: (subscription: number) => KeptMessages | undefined;
 }
 
 /**
  * Serves the subscriptions of a partition while this replica leads. Each subscription has one
- * dispatcher, which exists while the leader knows both its replicated progress and its definition.
- * Consumers can attach when both have the same generation.
+ * dispatcher, which needs the subscription's replicated progress and its definition. Consumers can
+ * attach when the progress and the definition have the same generation.
  */
 export class PartitionSubscriptions implements PartitionDispatch {
   readonly #options: PartitionSubscriptionsOptions;
@@ -50,7 +49,7 @@ export class PartitionSubscriptions implements PartitionDispatch {
     return this.#leads;
   }
 
-  /** How far each subscription is, where this replica leads. */
+  /** The progress of each subscription. Yields nothing unless this replica leads. */
   *standings(): IterableIterator<SubscriptionStanding> {
     if (!this.#leads) return;
     for (const [id, dispatcher] of this.#dispatchers) {
@@ -66,7 +65,6 @@ export class PartitionSubscriptions implements PartitionDispatch {
     return figures;
   }
 
-  /** Records looked at to find what to deliver, since the replica was opened. */
   get recordsRead(): number {
     return this.#recordsRead;
   }
@@ -111,14 +109,14 @@ export class PartitionSubscriptions implements PartitionDispatch {
   }
 
   /**
-   * Returns the dispatcher of a subscription, and opens it if necessary. Undefined: this replica
-   * does not lead, or does not know the subscription's progress or definition.
+   * Returns the dispatcher of a subscription, and creates it if necessary. Returns undefined if
+   * this replica does not lead, or does not know the subscription's progress or definition.
    */
   dispatcher(id: SubscriptionId): SubscriptionDispatcher | undefined {
     return this.#dispatchers.get(id) ?? this.#open(id);
   }
 
-  /** To be called with each change of leadership, after the state applied what came before it. */
+  /** Call it for each change of leadership, after all earlier entries have been applied. */
   onLeadership(leadership: Leadership): void {
     const leads = leadership.leads && leadership.confirmed;
     const before = this.#leads;
@@ -134,8 +132,8 @@ export class PartitionSubscriptions implements PartitionDispatch {
   }
 
   /**
-   * True while a subscription uses the message group with this number. A new leader does not know
-   * this until consumers have resumed their leases, and answers true until then.
+   * True while a subscription uses the message group with this number. A new leader returns true
+   * for every group until the consumers have resumed their leases, because it cannot know yet.
    */
   uses(group: number): boolean {
     const key = group + 1;
@@ -150,7 +148,7 @@ export class PartitionSubscriptions implements PartitionDispatch {
     return false;
   }
 
-  /** These groups ended: another one may get their numbers. */
+  /** Call it when groups have ended, because new groups can get the same numbers. */
   forgotten(numbers: readonly number[]): void {
     for (const { progress, earlier } of this.#dispatchers.values()) {
       for (const group of numbers) {
@@ -160,15 +158,12 @@ export class PartitionSubscriptions implements PartitionDispatch {
     }
   }
 
-  /** New records can be read. */
+  /** Call it when new records can be read. */
   advanced(): void {
     for (const dispatcher of this.#dispatchers.values()) dispatcher.wake();
   }
 
-  /**
-   * Call it after a command has created, reset or deleted a subscription here. Its dispatcher is
-   * replaced or closed.
-   */
+  /** Replaces or ends the dispatcher after a command created, reset or deleted a subscription. */
   repositioned(id: SubscriptionId): void {
     const dispatcher = this.#dispatchers.get(id);
     if (dispatcher === undefined) {
@@ -191,16 +186,13 @@ export class PartitionSubscriptions implements PartitionDispatch {
     else next.adopt(active);
   }
 
-  /** A definition of this topic changed. */
+  /** Call it when the definition of one of this topic's subscriptions has changed. */
   definitionsChanged(): void {
     if (!this.#leads) return;
     for (const { id } of this.#options.state.subscriptions.all()) this.dispatcher(id)?.wake();
   }
 
-  /**
-   * Removes what is left of deleted subscriptions. Something is left if a step of their creation
-   * came late.
-   */
+  /** Drops the progress of deleted subscriptions, which a late creation step can leave here. */
   dropDeleted(): void {
     const { state, definitions, shard, clock } = this.#options;
     const none = { operation: 0, floor: 0, done: 0 };

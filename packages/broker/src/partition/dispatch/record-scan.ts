@@ -12,46 +12,42 @@ import type { LeaseHolder } from './lease-holder.ts';
 import { countRemoved } from './removed-records.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
 
-/**
- * Milliseconds before a failed read is repeated. This replica may lack a segment that it is
- * fetching.
- */
+/** Pause before a failed read is repeated. The replica might still be fetching the segment. */
 const RETRY_MILLISECONDS = 100;
-/** Bytes of the memory tail that one step looks at. */
+/** Bytes that one step of the scan reads from the entries in memory. */
 const STEP_BYTES = 256 * 1024;
 /** Each read from disk opens and closes a file, so the scan reads for several deliveries. */
 const DELIVERIES_PER_SCAN_READ = 4;
-/** Reads for turns stop at 1/TURNS_PART of `searchBytesMax`. The rest is for quiet groups. */
+/** Reads for turns stop at `searchBytesMax / TURNS_PART`. The rest is kept for quiet groups. */
 const TURNS_PART = 2;
 
-/** What reading needs. */
 export interface RecordScanOptions
   extends Pick<DispatchContext, 'clock' | 'countRead' | 'limits' | 'log' | 'pool' | 'state' | 'window'> {
   readonly groups: GroupQueues;
   readonly positions: GroupPositions;
   readonly progress: UncommittedProgress;
   readonly intake: GroupIntake;
-  /** Something was read that may be delivered. */
+  /** Called when an asynchronous read has ended, so that the dispatcher looks for work. */
   readonly onRead: () => void;
-  /** Retention removed the records in `[from, to)` before they were looked at. */
+  /** Called if messages were lost because retention removed `[from, to)` ahead of the scan. */
   readonly onLost: (from: number, to: number) => void;
 }
 
 /**
- * Reads records for one subscription. The scan reads all groups, from the floor to the high
- * watermark. Groups that are behind read through their index. What a read has found is taken in one
- * synchronous step.
+ * Reads records for one subscription. The scan reads for all groups, from the floor to the high
+ * watermark. A group that the scan has skipped is read separately, through the group's index. The
+ * result of each read is processed in one synchronous step.
  */
 export class RecordScan {
   readonly #options: RecordScanOptions;
   readonly #runs = new RunCursor();
   #seeksQuiet = false;
   #takesTurns = false;
-  /** So many of the groups that wait to be read belong to the current round of turns. */
+  /** How many groups in `toRead` still get a read in the current round. See `#beginRound`. */
   #roundGroups = 0;
-  /** The round ends when the ready groups have had this many turns. */
+  /** The next round can begin when `ready.turns` has reached this value. */
   #roundEnd = 0;
-  /** No message below this offset is read ahead. */
+  /** The low watermark at the last `serve`. All messages read ahead below it were dropped. */
   #droppedTo = 0;
   #scanReading = false;
   #groupsReading = 0;
@@ -61,14 +57,13 @@ export class RecordScan {
     this.#options = options;
   }
 
-  /** Ignores the results of all reads from now on. */
   end(): void {
     this.#ended = true;
   }
 
   /**
-   * Notes what the consumers need, and drops what retention removed since it was read. Call it
-   * before the steps and any delivery.
+   * Notes what the consumers ask for, and drops messages from the read-ahead if retention has
+   * removed them. Call it before {@link step} and before any delivery.
    */
   serve(consumers: readonly LeaseHolder[]): void {
     const { groups, positions, state } = this.#options;
@@ -80,7 +75,7 @@ export class RecordScan {
     this.#takesTurns = consumers.some((consumer) => consumer.takesTurns);
   }
 
-  /** Makes one step of the scan. Returns true if it moved and may move again at once. */
+  /** Makes one step of the scan. Returns true if the scan advanced and can continue at once. */
   step(): boolean {
     const { log, state, window } = this.#options;
     if (this.#scanReading || (this.#isFull && !this.#searches)) return false;
@@ -108,7 +103,7 @@ export class RecordScan {
     return groups.readAheadBytes >= limits.readAheadBytesMax;
   }
 
-  /** True while reading goes on with a full read-ahead, because no quiet group is ready. */
+  /** True if the scan searches for a quiet group, and so continues despite a full read-ahead. */
   get #searches(): boolean {
     if (!this.#seeksQuiet) return false;
     const { ready, toRead, readAheadBytes } = this.#options.groups;
@@ -116,26 +111,27 @@ export class RecordScan {
     return ready.quietLength === 0 && readAheadBytes < searchBytesMax && toRead.length < searchGroupsMax;
   }
 
-  /** True if a group waits to be read, and the limits allow it. */
+  /** True if a group is queued for a read, and the limits allow that read now. */
   get canReadGroups(): boolean {
     const { toRead, ready, readAheadBytes } = this.#options.groups;
     const { catchUpReadsMax, searchBytesMax } = this.#options.limits;
     if (toRead.length === 0 || this.#groupsReading >= catchUpReadsMax) return false;
-    // A group that was given back must not wait for the younger messages that fill the read-ahead.
+    // A group that was given back is read even if newer messages have filled the read-ahead.
     const isDue =
       toRead.hasUrgent && ready.returnedLength < catchUpReadsMax && readAheadBytes < searchBytesMax;
     return isDue || !this.#isFull || (this.#roundGroups > 0 && this.#readsTurns);
   }
 
-  /** True if a full read-ahead may grow by one turn of a group. */
+  /** True if a group can be read for one turn although the read-ahead is full. */
   get #readsTurns(): boolean {
     const { groups, limits } = this.#options;
     return this.#takesTurns && groups.readAheadBytes * TURNS_PART < limits.searchBytesMax;
   }
 
   /**
-   * Slow handlers may keep the read-ahead full for hours. So each time that the busy groups in it
-   * have had a turn, those that wait to be read get one too. They come together, to share reads.
+   * Begins a round, in which every group in `toRead` is read for one turn. Without rounds, these
+   * groups could wait for hours while slow handlers keep the read-ahead full. A round begins when
+   * each ready busy group has had a turn. The groups are read together, so they can share reads.
    */
   #beginRound(): void {
     const { ready, toRead } = this.#options.groups;
@@ -144,16 +140,13 @@ export class RecordScan {
     this.#roundEnd = ready.turns + Math.max(1, ready.busyLength);
   }
 
-  /** How many messages a group may read ahead through its index now. */
+  /** The most messages that the group can have read ahead after a read through its index. */
   #messagesMax({ located, turnMessages }: ActiveGroup): number {
     if (!this.#takesTurns || !this.#isFull || !located) return Number.POSITIVE_INFINITY;
     return Math.max(turnMessages, this.#options.limits.quietMessagesMax);
   }
 
-  /**
-   * Starts to read groups that are behind, as many as the limits allow. Returns true if one of them
-   * was read from memory.
-   */
+  /** Starts the queued reads that the limits allow. Returns true if any was served from memory. */
   readGroups(): boolean {
     const { groups, limits, log } = this.#options;
     let gave = false;
@@ -171,8 +164,8 @@ export class RecordScan {
   }
 
   /**
-   * Moves the scan position over records that retention removed. Groups with messages in memory
-   * continue as groups that are behind.
+   * Advances the scan position over records that retention has removed, and counts the lost
+   * messages. Groups that have messages in memory are first marked as behind.
    */
   async #passRemoved(): Promise<void> {
     const { groups, positions, onLost, onRead, state, window, progress } = this.#options;
@@ -197,8 +190,9 @@ export class RecordScan {
     if (found === null) await this.#pause();
     this.#scanReading = false;
     if (this.#ended) return;
-    // Retention may have removed these records meanwhile. Then their groups may have ended, and
-    // other groups may have their numbers. The next step counts the records as lost.
+    // If retention has removed these records during the read, their groups might have ended, and
+    // new groups might have the same keys. So ignore the records: the next step counts them as
+    // lost.
     const isStored = offset >= this.#options.state.lowWatermark;
     if (isStored) for (const entry of found?.entries ?? []) this.#scanEntry(entry);
     this.#options.onRead();
@@ -227,7 +221,7 @@ export class RecordScan {
     return new Promise((resolve) => this.#options.clock.after(RETRY_MILLISECONDS, resolve));
   }
 
-  /** Takes a group from the queue to read it. Returns null if there is nothing to read any more. */
+  /** Starts the read of a group from `toRead`. Returns null if the group no longer needs it. */
   #begin(key: number): ActiveGroup | null {
     const group = this.#waiting(key);
     if (group === null || group.readAheadMessages > 0) {
@@ -243,7 +237,7 @@ export class RecordScan {
     const { groups, progress } = this.#options;
     const known = groups.active.get(key);
     if (known !== undefined) return known.catchUp && !groups.isBlocked(key) ? known : null;
-    // The group became a suspect while it waited. Now a consumer has to take it before it is read.
+    // The head became a suspect while the group was queued. A suspect is read only once leased.
     if ((progress.rows.flagsOf(key) & FLAG_SUSPECT) !== 0) return null;
     return groups.createFromRow(key);
   }
@@ -267,7 +261,7 @@ export class RecordScan {
     onRead();
   }
 
-  /** Takes what was found of a group, up to one delivery. */
+  /** Adds the result of a read to the group's read-ahead, up to about the size of one delivery. */
   #take(group: ActiveGroup, { entries, nextOffset }: EntriesFound): void {
     const { groups, window, limits } = this.#options;
     const bytesMax = groups.readAheadBytes + limits.deliveryBytesMax;
@@ -287,9 +281,9 @@ export class RecordScan {
   }
 
   /**
-   * Takes the group's runs from an entry, and the runs of other groups that wait to be read. An
-   * entry has messages of hundreds of groups: reading it once for each of them would take minutes.
-   * Returns false like GroupIntake.readByIndex.
+   * Takes the group's runs from an entry, and also the runs of other groups in `toRead`. An entry
+   * can hold hundreds of groups, and a separate read for each group would take minutes. Returns
+   * false if GroupIntake.readByIndex has returned false for `group`.
    */
   #takeOf(group: ActiveGroup, entry: Entry): boolean {
     const { groups, intake, countRead, window, pool } = this.#options;
@@ -309,8 +303,8 @@ export class RecordScan {
   }
 
   /**
-   * Gives a run to a group that waits to be read, if the group can use it now. `sharing` has the
-   * groups that took everything that the entry holds for them.
+   * Gives a run to its group in `toRead`, if the group can use the run now. `sharing` collects the
+   * groups that have taken all their runs of this entry, and so do not need to read it again.
    */
   #share(run: RecordRun, sharing: Set<ActiveGroup>): void {
     const { groups, intake } = this.#options;
@@ -330,8 +324,8 @@ export class RecordScan {
   }
 
   /**
-   * Ends a read of a group. If the group has reached the scan position, the scan brings its next
-   * messages. `whole` is false if the read stopped at a gap, or after a turn.
+   * Ends a group's read. If the read has reached the scan position, the scan reads the group's
+   * later messages. `whole` is false if the read stopped at a gap, or at the length of a turn.
    */
   #readDone(group: ActiveGroup, reached: number, whole: boolean): void {
     const { groups, window } = this.#options;

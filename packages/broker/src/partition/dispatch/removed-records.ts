@@ -5,24 +5,21 @@ import type { DispatchContext } from './dispatch-context.ts';
 import type { GroupQueues } from './group-queues.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
 
-/** What the count reads. */
 export interface RemovedOptions extends Pick<DispatchContext, 'log' | 'state'> {
   readonly progress: UncommittedProgress;
   readonly groups: Pick<GroupQueues, 'active'>;
 }
 
 /**
- * Counts the messages that a subscription loses because retention removed everything up to a point
- * after the scan position. Groups that are behind are left out: each counts its own messages when
- * it reads on.
+ * Counts the messages that a subscription loses when retention removes records that the scan has
+ * not reached. It leaves out groups that are behind: they count their losses when they are read.
  *
- * The count begins with the low watermark minus the total of done messages. Two corrections follow:
- * - Add settled messages that are still stored, because the total includes them.
- * - Subtract removed messages of groups that are behind, because the total lacks them.
+ * The count begins with the low watermark minus `progress.done`. Two corrections follow:
+ * - Add settled messages that are still stored, because `done` includes them.
+ * - Subtract removed messages of groups that are behind, because `done` does not include them.
  *
- * For a group, both follow from its last settled sequence and its last removed sequence.
- *
- * Rejects like LogReader.read.
+ * For each group, the correction is its last settled sequence minus its last removed sequence.
+ * Rejects if the log cannot be read.
  */
 export async function countRemoved({ groups, log, progress, state }: RemovedOptions): Promise<number> {
   const { lowWatermark, records } = state;

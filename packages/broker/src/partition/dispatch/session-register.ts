@@ -6,7 +6,6 @@ const RETRY_MILLISECONDS = 1;
 
 const NOT_LEADER = { type: 'refused', reason: 'notLeader' } as const;
 
-/** What the register works with. */
 export type SessionRegisterOptions = Pick<
   DispatchContext,
   'applied' | 'clock' | 'shard' | 'state' | 'tokenEpoch'
@@ -18,9 +17,9 @@ interface Telling {
 }
 
 /**
- * The replicated list of attached sessions. After a leader change these sessions may resume their
- * leases. A session is added before it gets messages. It is removed when its settlements are
- * durable, or its time to resume is over.
+ * Maintains the replicated list of attached sessions, which can resume their leases after a leader
+ * change. A session is added before it gets messages. It is removed when it has left and its
+ * settlements are durable, or when its time to resume is over.
  */
 export class SessionRegister {
   readonly #options: SessionRegisterOptions;
@@ -28,9 +27,9 @@ export class SessionRegister {
   readonly #going: string[] = [];
   readonly #queue: Telling[] = [];
   /**
-   * The token epoch that must be in the log before a consumer sees it, or 0. Replicas may differ in
-   * their count of resets, because images of the release with feature level 2 lack it. The log then
-   * lifts all to this epoch, so that the next leader's is higher.
+   * The token epoch that must be in the log before a consumer sees it, or 0 if there is none.
+   * Replicas can disagree on the number of resets, because images from feature level 2 lack it. The
+   * log entry raises every replica to this epoch, so the next leader's epoch is higher.
    */
   #untoldEpoch: number;
   #pausing = false;
@@ -41,24 +40,18 @@ export class SessionRegister {
     this.#untoldEpoch = options.state.subscriptions.hasCountedResets ? options.tokenEpoch : 0;
   }
 
-  /** True if the replicated state has the session and the token epoch, and no removal runs. */
+  /** True if the session and the token epoch are replicated, and no removal is pending. */
   isKnown(session: string): boolean {
     if (this.#untoldEpoch > 0) return false;
     return this.#options.applied.sessions.has(session) && !this.#going.includes(session);
   }
 
-  /**
-   * Adds a session. Resolves with true when this is applied, or with false if leadership is lost
-   * before.
-   */
+  /** Adds a session. Resolves with true when that is applied, or false if leadership ends first. */
   came(session: string): Promise<boolean> {
     return this.#tell([session], []);
   }
 
-  /**
-   * Removes a session. Resolves with true when this is applied, or with false if leadership is lost
-   * before.
-   */
+  /** Removes a session. Resolves like {@link came}. */
   async gone(session: string): Promise<boolean> {
     this.#going.push(session);
     const applied = await this.#tell([], [session]);
@@ -66,7 +59,6 @@ export class SessionRegister {
     return applied;
   }
 
-  /** Nothing is proposed any more. */
   end(): void {
     this.#ended = true;
   }
@@ -90,9 +82,7 @@ export class SessionRegister {
     });
   }
 
-  /**
-   * Proposes the commands in order, so that a session that comes again is added after its removal.
-   */
+  /** Proposes the commands in order, so that a returning session is added after its removal. */
   #propose(): void {
     const { shard, clock } = this.#options;
     while (this.#queue.length > 0 && !this.#pausing) {

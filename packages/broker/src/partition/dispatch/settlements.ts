@@ -19,10 +19,10 @@ import type { UncommittedProgress } from './uncommitted-progress.ts';
 
 /** SKIP in the API's PoisonPolicy. */
 const POLICY_SKIP = 1;
-/** A busy group that is given back loses its place if so many groups wait to be read. */
+/** A busy group that is given back gets no priority if this many groups are queued for a read. */
 const RETURNED_BUSY_MAX = 128;
 
-/** One settlement row; overwritten by the next one. */
+/** One settlement of a consumer. The caller reuses the object, so copy it to keep it. */
 export interface SettlementRow {
   number: number;
   kind: number;
@@ -35,25 +35,21 @@ export interface SettlementRow {
 }
 
 /**
- * Result of a settlement row. An error code refuses the row and `null` accepts it. `later` keeps it
- * until the position of its group is found.
+ * An error code refuses the settlement, and `null` accepts it. `later` means that the caller must
+ * try again when the position of the group has been found.
  */
 export type SettlementResult = ErrorCode | null | 'later';
 
-/** What settling works with. */
 export interface SettlementsOptions
   extends Pick<DispatchContext, 'clock' | 'limits' | 'pool' | 'settings' | 'state' | 'tokenEpoch'> {
   readonly groups: GroupQueues;
   readonly positions: GroupPositions;
   readonly progress: UncommittedProgress;
-  /** A head is on its way to the dead-letter topic. */
+  /** Called when the group's head must be sent to the dead-letter topic. */
   readonly onDeadLetter: (key: number) => void;
 }
 
-/**
- * Applies the settlement rows of consumers: checks who may settle, settles messages, and handles
- * failures.
- */
+/** Applies the settlements of consumers: checks the lease, settles messages, counts failures. */
 export class Settlements {
   readonly #options: SettlementsOptions;
 
@@ -61,7 +57,6 @@ export class Settlements {
     this.#options = options;
   }
 
-  /** Handles one row of a consumer. */
   settle(consumer: LeaseHolder, row: SettlementRow): SettlementResult {
     const { groups, tokenEpoch } = this.#options;
     const lease = groups.leases.get(row.tokenCounter);
@@ -87,9 +82,9 @@ export class Settlements {
   }
 
   /**
-   * Counts a failure of the group's head and ends the group's lease. The group then waits for
-   * `delay` milliseconds. After too many failures, or with `atOnce`, the group is parked or its
-   * head goes to the dead-letter topic. This takes at least `failuresMin` failures.
+   * Counts a failure of the group's head and ends the lease. Normally the group then waits for
+   * `delay` milliseconds. With `atOnce`, or when the failures reach both `maxDeliveries` and
+   * `failuresMin`, the group is parked instead, or its head goes to the dead-letter topic.
    */
   #fail(group: ActiveGroup, reason: string, delay: number, atOnce: boolean, failuresMin = 1): void {
     const { groups, progress, clock, limits, settings, onDeadLetter } = this.#options;
@@ -115,9 +110,10 @@ export class Settlements {
   }
 
   /**
-   * Handles a lease whose holder died or hung before it settled the head. This is a failure of the
-   * head only if the holder was handling it. Otherwise the group becomes a suspect. Another suspect
-   * may have caused the first such failure, so it parks no group.
+   * Ends a lease whose holder died or hung before it settled the head. Normally the head becomes a
+   * suspect. If the holder was already handling the head as a suspect, the head counts a failure
+   * instead. If that is the head's first failure, the group is neither parked nor dead-lettered,
+   * because another suspect might have been the cause.
    */
   abandon({ group, suspect }: Lease, reason: string): void {
     const { groups, progress } = this.#options;
@@ -133,14 +129,18 @@ export class Settlements {
     groups.wake(key);
   }
 
-  /** Frees a group that was given back. It keeps its place, and what is known of its pace. */
+  /**
+   * Frees a group that its holder gave back. Normally the group goes ahead of other waiting groups,
+   * and keeps the length of its turn. It loses both if its head is a suspect, or if the group is
+   * busy and at least {@link RETURNED_BUSY_MAX} groups are queued for a read.
+   */
   #release(group: ActiveGroup): null {
     const { groups, progress } = this.#options;
     const { key } = group;
     groups.leaveToIndex(group);
     // A suspect is read only when a consumer takes it.
     const isSuspect = (progress.rows.flagsOf(key) & FLAG_SUSPECT) !== 0;
-    // Many busy groups read faster if they wait for each other, and share their reads.
+    // When many busy groups wait, they are read faster in the normal queue, where they share reads.
     const waits = groups.toRead.length >= RETURNED_BUSY_MAX && !groups.isQuiet(group);
     const again = isSuspect || waits ? null : groups.createFromRow(key);
     if (again !== null) {
@@ -164,8 +164,7 @@ export class Settlements {
   #ack(lease: Lease, sequence: number): SettlementResult {
     const { clock, groups, positions } = this.#options;
     const { group } = lease;
-    // The message is already settled: the ACK was repeated after a resume, or a later ACK came
-    // first.
+    // Already settled: the ACK was repeated after a resume, or a later ACK arrived first.
     if (group.settled >= 0 && sequence <= group.settled) return null;
     if (!group.located) return 'later';
     if (sequence > group.lastFound) return 'SETTLEMENT_OUT_OF_ORDER';
@@ -190,7 +189,7 @@ export class Settlements {
     return null;
   }
 
-  /** Milliseconds before the next delivery. They double with each earlier failure. */
+  /** The delay before the next delivery, in milliseconds. It doubles with each failure. */
   #backoff(key: number): number {
     const { progress, settings } = this.#options;
     const { backoffMilliseconds, backoffMaxMilliseconds } = settings();
@@ -200,7 +199,7 @@ export class Settlements {
   }
 }
 
-/** At most `bytesMax` bytes of UTF-8, cut between characters. */
+/** Truncates the text to at most `bytesMax` bytes of UTF-8, without splitting a character. */
 function cutText(text: string, bytesMax: number): string {
   const bytes = Buffer.from(text, 'utf8');
   if (bytes.length <= bytesMax) return text;

@@ -26,16 +26,16 @@ import { admitLater, noteInHand } from './suspects.ts';
 import { Turns } from './turns.ts';
 import { UncommittedProgress } from './uncommitted-progress.ts';
 
-/** Rounds of reading and delivering in one pump; then other events have their turn. */
+/** After this many rounds of reading and delivering, a pump lets other events be handled. */
 const ROUNDS_MAX = 8;
-/** A timer may fire early by less than this, milliseconds. */
+/** Timers can fire early, by less than this many milliseconds. */
 const TIMER_SLACK = 1;
 
 /** What an operator's command changes besides the group's row. */
 export interface OperatorCommand {
-  /** The group's lease is void. */
+  /** True if the command rewound the group, which ends the group's lease. */
   readonly rewound: boolean;
-  /** Empty: none. */
+  /** The message to deliver in place of the head. Empty if there is no replacement. */
   readonly replacement: Uint8Array;
   readonly totals: Totals;
 }
@@ -43,7 +43,7 @@ export interface OperatorCommand {
 /**
  * Serves one subscription at its partition's leader, during one term and one generation. It
  * attaches consumers, delivers messages and takes settlements. {@link wake} schedules the work, and
- * one synchronous pump does it when the event loop is free.
+ * one synchronous pump does the work when the event loop is free.
  *
  * ```
  * log ─▶ RecordScan ─▶ GroupIntake ─▶ GroupQueues ─▶ Turns ───▶ consumer
@@ -52,13 +52,30 @@ export interface OperatorCommand {
  * ```
  *
  * LeaseRecovery and EarlierPartitions hold groups back. DeadLetterSender settles heads that failed
- * too often, and SessionRegister replicates who is attached. The constructor connects these parts.
- * Only a ConsumerAttachment knows the dispatcher.
+ * too often, and SessionRegister replicates which consumers are attached. The constructor connects
+ * these parts. Of the parts, only ConsumerAttachment knows the dispatcher.
+ *
+ * A group is identified by its key: its number + 1, or 0 for all messages without a group.
+ * Other terms in this folder:
+ * - row: The stored state of one group in the subscription: its position, flags and failures.
+ * - floor: The offset below which all messages are settled, except in groups that are behind.
+ * - scan: The single pass over the log that reads for all groups. It starts at the floor.
+ * - behind: The floor does not wait for such a group. The group's row has its position.
+ * - open: A record that the floor waits for: scanned, unsettled, and its group is not behind.
+ * - turn: The messages that a group delivers under one lease, before it queues again.
+ * - quiet: A group with few unsettled messages that has had no turn since it was last empty.
+ * - busy: A group that is not quiet. Quiet groups are delivered before busy groups.
+ * - reserve: Credit that a consumer keeps for quiet groups, and that busy groups cannot use.
+ * - generation: A subscription's life from one reset to the next. A reset ends all leases.
+ * - session: The id of a consumer process. It stays the same when the consumer reconnects.
+ * - token epoch: The first part of a lease's token. It rises with each term and each reset.
+ * - probe: A write of a dead letter that stores nothing, and only tests the letter's sequence.
  */
 export class SubscriptionDispatcher {
   readonly clock: Clock;
   readonly state: PartitionState;
   readonly log: LogReader;
+  // DispatchContext describes the next three fields.
   readonly applied: SubscriptionProgress;
   readonly tokenEpoch: number;
   readonly settings: () => SubscriptionView;
@@ -91,7 +108,7 @@ export class SubscriptionDispatcher {
     this.applied = options.applied;
     this.tokenEpoch = options.tokenEpoch;
     this.settings = options.settings;
-    // The floor may lie below the low watermark. Then the scan counts what retention removed.
+    // If the floor is below the low watermark, the scan first counts the removed records.
     this.window = new OffsetWindow(options.applied.floor);
     const context = { ...options, pool: this.pool, window: this.window };
     const progress = new UncommittedProgress({ ...context, onApplied: () => this.letters.writeNext() });
@@ -107,8 +124,7 @@ export class SubscriptionDispatcher {
     const shared = { ...context, progress, positions, groups };
     const wake = (): void => this.wake();
     const onLost = (from: number, to: number): void => {
-      // Retention removed the records, so their groups are unknown. Report offsets in place of
-      // sequences.
+      // The groups of removed records are unknown, so the event has offsets + 1 as its sequences.
       const gap = { group: '', routeEpoch: 0, firstSequence: from + 1, lastSequence: to };
       for (const consumer of this.#consumers) consumer.event({ type: 'fell-behind', ...gap });
     };
@@ -132,14 +148,14 @@ export class SubscriptionDispatcher {
     this.letters = new DeadLetterSender({ ...context, progress, onContinued });
   }
 
-  /** It serves nobody any more: leadership is over, or a new generation has begun. */
+  /** True after leadership has ended, or a new generation has begun. */
   get ended(): boolean {
     return this.#ended;
   }
 
   /**
-   * Messages that are stored and not settled, and messages that are lost. This includes messages
-   * that retention removed and that are not counted yet, because no consumer is attached.
+   * Counts the unsettled and the lost messages. `lost` includes removed messages that the scan has
+   * not counted yet: the scan does not advance while no consumer is attached.
    */
   get totals(): { readonly unsettled: number; readonly lost: number } {
     const { lowWatermark, nextOffset } = this.state;
@@ -173,20 +189,20 @@ export class SubscriptionDispatcher {
     const events = named.map((lease) => this.recovery.resume(consumer, lease));
     if (resumed !== null) this.recovery.settled(session);
     await this.#register(consumer);
-    // The entry may have been applied in the same turn in which leadership ended.
+    // Leadership might have ended right after the session's entry was applied.
     if (this.#ended) throw attachingLost();
     consumer.becomeAttached();
     clock.soon(() => this.#begin(consumer, named, events));
     return consumer;
   }
 
-  /** Rows of a consumer were handled: they are answered with the next progress. */
+  /** Call it after handling settlements. The consumer is answered when they are durable. */
   handled(consumer: ConsumerAttachment): void {
     this.progress.answerLater(consumer);
     this.wake();
   }
 
-  /** A consumer leaves. Resolves with true when everything it settled is durable. */
+  /** Removes a consumer. Resolves with true when all its settlements are durable. */
   async detach(consumer: ConsumerAttachment, how: 'clean' | 'broken'): Promise<boolean> {
     const { session } = consumer.identity;
     this.#consumers = this.#consumers.filter((other) => other !== consumer);
@@ -204,7 +220,7 @@ export class SubscriptionDispatcher {
     return !durable || this.#isAttached(session) ? durable : this.#sessions.gone(session);
   }
 
-  /** Looks for work when the events that are ready now are handled. */
+  /** Schedules a pump, which starts after the pending events have been handled. */
   wake(): void {
     if (this.#pumpScheduled || this.#ended) return;
     this.#pumpScheduled = true;
@@ -214,10 +230,7 @@ export class SubscriptionDispatcher {
     });
   }
 
-  /**
-   * Ends the dispatcher, because its term or generation is over. Returns its consumers: the caller
-   * has to tell them.
-   */
+  /** Call it when the term or generation ends. The caller must inform the returned consumers. */
   end(): readonly ConsumerAttachment[] {
     this.#ended = true;
     this.#cancelTimer();
@@ -246,16 +259,16 @@ export class SubscriptionDispatcher {
     const lease = group?.lease ?? null;
     const isPaused = (row.flags & FLAG_PAUSED) !== 0;
     if (rewound) groups.delays.cancel(key);
-    // A paused group does not read. So the messages that its holder resumed with can't be found.
+    // A paused group is not read, so it cannot find the messages of a resumed lease.
     const isOver = rewound || (isPaused && group?.located === false);
     if (lease !== null && isOver) groups.tellLost(lease, rewound ? 'GROUP_REWOUND' : 'LEASE_EXPIRED');
     if (group !== undefined && (lease === null || isOver)) {
       groups.leaveToIndex(group);
     } else if (group !== undefined && (row.flags & FLAG_BEHIND) !== 0) {
-      // Its holder may settle what it has; the rest is read when nothing blocks the group any more.
+      // The holder can still settle its messages. The rest is read when the group is unblocked.
       this.#positions.markBehind(group);
       groups.dropReadAhead(group);
-      // The result of a read in progress is ignored.
+      // This makes the scan ignore the result of a read that is in progress.
       group.readAgainFrom(group.readFrom);
     }
     if (lease !== null) lease.paused = isPaused;
@@ -273,16 +286,13 @@ export class SubscriptionDispatcher {
       if (!shard.leadsForSure()) this.#confirm();
       else this.#work();
     } else {
-      // Nothing is read now. But a settlement that waits for its group can be decided if the lease
-      // has ended.
+      // Nothing is read now, but a deferred settlement can be refused if its lease has ended.
       this.#retryDeferred();
     }
     this.#arm();
   }
 
-  /**
-   * Asks a quorum whether this replica still leads. Nothing is delivered before it has answered.
-   */
+  /** Asks a quorum whether this replica still leads, and delivers only after the answer. */
   #confirm(): void {
     if (this.#confirming) return;
     this.#confirming = true;
@@ -301,7 +311,7 @@ export class SubscriptionDispatcher {
       const moved = this.#scan.step();
       const read = this.#scan.readGroups();
       const delivered = this.#turns.round(this.#consumers);
-      // A consumer's turn may have found that it wants more of a group that is behind.
+      // A delivery can queue another read of a group that is behind, so check the queue again.
       if (!moved && !read && !delivered && !this.#scan.canReadGroups && !this.#shrinkReadAhead()) break;
     }
     if (rounds === ROUNDS_MAX) this.wake();
@@ -312,7 +322,7 @@ export class SubscriptionDispatcher {
     for (const consumer of this.#consumers) if (consumer.hasDeferred) consumer.retryDeferred();
   }
 
-  /** When memory is short, drops messages that nobody can take now; they are read again later. */
+  /** Frees a full read-ahead of messages that nobody can take now. They are read again later. */
   #shrinkReadAhead(): boolean {
     const { groups } = this;
     if (groups.readAheadBytes < this.#context.limits.readAheadBytesMax) return false;
@@ -328,8 +338,8 @@ export class SubscriptionDispatcher {
   }
 
   /**
-   * Answers the leases that the consumer has named, and then starts deliveries. Another consumer
-   * may have taken a lease in the meantime.
+   * Tells the consumer which of its leases it has resumed, and then starts deliveries. A lease that
+   * another consumer has taken since the call to attach is reported as lost.
    */
   #begin(
     consumer: ConsumerAttachment,
@@ -344,12 +354,12 @@ export class SubscriptionDispatcher {
     });
     consumer.activate();
     const wait = admitLater(consumer, this.#context.partition, this.clock.now());
-    // The consumer may have the dispatcher of a later generation by then.
+    // When the timer fires, the consumer might belong to the dispatcher of a later generation.
     if (wait > 0) this.clock.after(wait, () => consumer.dispatcher.wake());
     this.wake();
   }
 
-  /** A newer attachment of a session takes the place of the one before. */
+  /** Closes the session's earlier attachment, if there is one. Its leases can be resumed. */
   #replace(session: string): void {
     const before = this.#consumers.find(({ identity }) => identity.session === session);
     if (before === undefined) return;
@@ -363,7 +373,7 @@ export class SubscriptionDispatcher {
     this.clock.soon(() => before.replaced(reason));
   }
 
-  /** Adds the consumer's session to the replicated list. Rejects if leadership is lost before. */
+  /** Adds the consumer's session to the replicated list. Rejects if leadership ends first. */
   async #register(consumer: ConsumerAttachment): Promise<void> {
     const { session } = consumer.identity;
     if (this.#sessions.isKnown(session) || (await this.#sessions.came(session))) return;
@@ -371,7 +381,7 @@ export class SubscriptionDispatcher {
     throw attachingLost();
   }
 
-  /** Sets the one timer for leases that end and delays that are over. */
+  /** Sets the dispatcher's only timer to the next end of a lease or of a delay. */
   #arm(): void {
     if (this.#ended) return;
     const next = Math.min(this.groups.deadlines.nextDeadline, this.groups.delays.nextTime);

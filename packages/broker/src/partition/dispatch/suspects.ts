@@ -1,8 +1,8 @@
 /**
- * Suspects: groups whose head was not settled when their holder died or hung. One of these messages
- * may be the cause, but nobody knows which. So none of them counts a failure. Each suspect is
- * delivered again with its head only, until the head is settled. If a consumer dies again, only the
- * suspects that it was handling count a failure.
+ * A suspect is a head that was unsettled when its holder died or hung. Any of these heads might be
+ * the cause, so none of them counts a failure yet. The group then delivers only its head, until the
+ * head is settled. If a consumer dies again, only the suspects that it was handling count a
+ * failure.
  */
 
 import { crc32 } from '@seriatim/bytes';
@@ -10,18 +10,18 @@ import type { Lease } from './lease.ts';
 import type { LeaseHolder } from './lease-holder.ts';
 
 /**
- * Suspects that one consumer holds at the same time. A consumer that does not announce what it
- * handles begins with one. It may hold one more for each suspect that it settles.
+ * The most suspects that one consumer holds at a time. A consumer that does not announce which
+ * suspect it handles starts with a limit of 1, which rises by 1 for each suspect that it settles.
  */
 const SUSPECTS_MAX = 64;
 /**
- * A consumer that does not announce what it handles gets its first suspect within this time,
- * milliseconds, in each partition at another moment. So it seldom has suspects of two partitions
- * when one of them kills it.
+ * A consumer that does not announce which suspect it handles waits up to this long for its first
+ * suspect. The wait differs between partitions. So the consumer seldom holds suspects of two
+ * partitions when one suspect kills it.
  */
 export const SPREAD_MILLISECONDS = 5_000;
 
-/** Notes when a new consumer may have its first suspect. Returns the milliseconds until then. */
+/** Sets when a new consumer can get its first suspect. Returns the milliseconds until then. */
 export function admitLater(consumer: LeaseHolder, partition: number, now: number): number {
   const { identity } = consumer;
   const wait = identity.announces ? 0 : crc32(`${partition}/${identity.session}`) % SPREAD_MILLISECONDS;
@@ -30,7 +30,7 @@ export function admitLater(consumer: LeaseHolder, partition: number, now: number
   return wait;
 }
 
-/** The head was settled, or is gone: its group is an ordinary one. */
+/** Call it when the suspect was settled or removed. The group is delivered normally again. */
 export function clearSuspicion(lease: Lease): void {
   const { holder } = lease;
   lease.suspect = 'no';
@@ -39,9 +39,9 @@ export function clearSuspicion(lease: Lease): void {
 }
 
 /**
- * Notes which suspect a consumer was handling when it died or hung. A consumer that announces this
- * needs no note. If it has several suspects, nobody can tell which one it was. If it hung before it
- * got its suspect, it was not handling that one.
+ * Infers which suspect a consumer was handling when it died or hung, unless the consumer announces
+ * that itself. A suspect counts as begun only if it was the consumer's only delivered suspect, and
+ * the consumer had not already hung before.
  */
 export function noteInHand({ identity, suspects, stalled }: LeaseHolder): void {
   if (identity.announces) return;

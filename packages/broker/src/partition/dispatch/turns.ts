@@ -6,28 +6,27 @@ import type { Lease } from './lease.ts';
 import type { LeaseHolder } from './lease-holder.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
 
-/** A new group gets at most 1/16 of a consumer's credit, but at least one message. */
+/** A newly leased group gets at most 1/16 of a consumer's credit, but at least one message. */
 const GROUPS_TOGETHER = 16;
-/** No reserve is used of a consumer that is busy so many times as long as another, plus this. */
+/**
+ * A consumer's reserve is not used if another consumer is likely to be free much sooner. The
+ * longest accepted wait is BUSIER_TIMES times the shortest wait, plus BUSIER_MILLISECONDS.
+ */
 const BUSIER_TIMES = 2;
 const BUSIER_MILLISECONDS = 50;
 
-/** What deliveries are made from. */
 export interface TurnsOptions
   extends Pick<DispatchContext, 'applied' | 'limits' | 'pool' | 'settings' | 'tokenEpoch'> {
   readonly groups: GroupQueues;
   readonly progress: UncommittedProgress;
 }
 
-/**
- * Delivers messages to consumers with credit, in turns: more of the groups that they hold, and
- * ready groups.
- */
+/** Delivers to each consumer with credit: ready groups, and more of the groups that it holds. */
 export class Turns {
   readonly #options: TurnsOptions;
   readonly #groups: GroupQueues;
   readonly #builder = new DeliveryBuilder();
-  /** Whose turn it is. */
+  /** Selects the consumer that is served next, round-robin. */
   #next = 0;
 
   constructor(options: TurnsOptions) {
@@ -36,8 +35,8 @@ export class Turns {
   }
 
   /**
-   * Makes one round. Consumers share the ready groups evenly, but quick consumers may get more.
-   * Returns false if nothing was delivered.
+   * Serves the consumers once. They share the ready groups evenly, but a quick consumer can get
+   * more (see Pace). Returns false if nothing was delivered.
    */
   round(consumers: readonly LeaseHolder[]): boolean {
     const { ready, suspects, wanting } = this.#groups;
@@ -62,8 +61,8 @@ export class Turns {
   }
 
   /**
-   * Gives quiet groups to consumers that have only reserved credit, the least busy one first. A
-   * group stays here if another consumer is likely to have a free handler much sooner.
+   * Delivers quiet groups on the consumers' reserves, if no consumer has other credit. The consumer
+   * with the shortest expected wait comes first. Consumers with a much longer wait get nothing.
    */
   #useReserves(consumers: readonly LeaseHolder[]): boolean {
     const { ready } = this.#groups;
@@ -88,7 +87,7 @@ export class Turns {
     const { leases, ready } = this.#groups;
     const builder = this.#builder;
     builder.begin(sink.creditMessages, Math.min(sink.creditBytes, this.#options.limits.deliveryBytesMax));
-    // Nobody else gets a suspect that this consumer holds, so it must not wait behind other groups.
+    // Suspects come first: no other consumer can get them, so they must not wait for other groups.
     for (const lease of consumer.suspects) if (!builder.full) this.#takeMore(lease);
     // New groups come next and share the credit, because the consumer handles groups in parallel.
     const most = Math.ceil(sink.creditMessages / GROUPS_TOGETHER);
@@ -99,8 +98,8 @@ export class Turns {
       if (quiet) builder.markQuiet();
       given++;
     }
-    // Each new group may have joined this queue. So look at more leases than that, even without
-    // credit: those that are over leave the queue.
+    // Each new group might have added a lease to `more`. So examine more leases than were added,
+    // even without credit. This removes ended leases, and keeps the queue from growing.
     for (let left = more.length; left > 0 && (!builder.full || given >= 0); left--, given--) {
       const lease = leases.get(more.shift());
       if (lease?.group.queued !== true) continue;
@@ -110,7 +109,7 @@ export class Turns {
     return this.#send(consumer);
   }
 
-  /** Leases a ready group, and adds up to `most` of its messages. False: it is no longer ready. */
+  /** Leases a group and adds up to `most` messages. Returns false if it is no longer ready. */
   #lease(key: number, consumer: LeaseHolder, most: number): boolean {
     const group = this.#groups.active.get(key);
     if (group === undefined || group.lease !== null || !group.queued) return false;

@@ -6,21 +6,20 @@ import type { DispatchContext } from './dispatch-context.ts';
 /** Milliseconds before a command that Raft refused is proposed again. */
 const RETRY_MILLISECONDS = 5;
 
-/** What proposing needs. */
 export interface UncommittedProgressOptions
   extends Pick<DispatchContext, 'applied' | 'clock' | 'limits' | 'shard' | 'state' | 'window'> {
   /** Called after each command that was applied. */
   readonly onApplied: () => void;
 }
 
-/** A consumer whose settlement rows wait for a command. See ConsumerAttachment. */
+/** A consumer whose settlements wait for a progress command. See ConsumerAttachment. */
 export interface Settler {
   readonly lastNumber: number;
   readonly rowsTaken: number;
   answered(number: number, rows: number): void;
 }
 
-/** Settlement rows of one consumer that a command answers. */
+/** The answer that a consumer gets when a command is applied. */
 interface Answer {
   readonly consumer: Settler;
   readonly number: number;
@@ -28,10 +27,10 @@ interface Answer {
 }
 
 /**
- * A subscription's progress as its leader knows it: the applied progress, and everything accepted
- * since. Changed rows are collected, one per group, and proposed in progress commands with absolute
- * values. Up to `progressInFlightMax` commands are in flight. A consumer gets its answer when the
- * command with its settlements is applied.
+ * A subscription's progress as its leader knows it: the applied progress plus all later changes.
+ * The class collects the changed rows and proposes them in progress commands, which hold absolute
+ * values and not differences. A consumer gets its answer when the command with its settlements has
+ * been applied.
  */
 export class UncommittedProgress {
   readonly rows: SubscriptionRows;
@@ -40,25 +39,21 @@ export class UncommittedProgress {
   readonly #options: UncommittedProgressOptions;
   readonly #dirty = new Set<number>();
   /**
-   * Groups whose last proposed row had flags, failures or dead letters. When the row has none any
-   * more, this must be proposed too.
+   * Groups whose last proposed row had flags, failures or dead letters. Such a row must also be
+   * proposed when it becomes empty, so that the replicas clear these values.
    */
   readonly #told: Set<number> = new Set();
-  /** Consumers with rows that are not part of a command yet. */
+  /** Consumers whose latest settlements are not part of a command yet. */
   #unanswered = new Set<Settler>();
   readonly #flights: Answer[][] = [];
   #changed = false;
   /**
-   * Highest `next` of the rows with which the term began, or that an operator's command has set.
-   * The scan has to reach it before the totals can be corrected.
+   * The highest `next` in the rows that this dispatcher started with, or that an operator has set.
+   * `#correct` changes the totals only after the scan has reached this offset.
    */
   #settledTo = 0;
-  /** Totals of the last accepted command that covers all changes. */
   #totalsTold: Totals;
-  /**
-   * What the timer waits for. `rows`: more rows to collect. `retry`: to repeat a command that
-   * Raft refused. Null: there is no timer.
-   */
+  /** The timer either collects more `rows`, or waits to `retry` a command that Raft refused. */
   #wait: 'rows' | 'retry' | null = null;
   #soon = false;
   #cancelTimer: () => void = () => {};
@@ -79,20 +74,18 @@ export class UncommittedProgress {
     }
   }
 
-  /**
-   * Totals of the commands accepted so far. All rows that these totals depend on were proposed too.
-   */
+  /** The totals in the last proposed command. All rows that they count have been proposed too. */
   get totalsTold(): Totals {
     return this.#totalsTold;
   }
 
-  /** The row of a key, added with zeros when there is none. */
+  /** Returns the number of a group's row. Adds a row of zeros if the group has none. */
   rowOf(key: number): number {
     const row = this.rows.find(key);
     return row < 0 ? this.rows.add(key) : row;
   }
 
-  /** Marks the row of a key as changed. The next command has it. */
+  /** Marks a group's row as changed, so that the next command includes the row. */
   touch(key: number): void {
     this.#dirty.add(key);
     this.change();
@@ -105,18 +98,21 @@ export class UncommittedProgress {
     else this.#schedule();
   }
 
-  /** Notes a floor that has moved without any other change, for example over discarded records. */
+  /** Schedules a command if the floor has advanced, for example over discarded records. */
   reviewFloor(): void {
     if (this.#options.window.floor > this.#totalsTold.floor) this.change();
   }
 
-  /** This consumer's rows are answered with the next command, or at once when none is needed. */
+  /**
+   * Answers the consumer when the next command is applied. If the next flush finds no change, the
+   * answer waits only for the commands that are already in flight.
+   */
   answerLater(consumer: Settler): void {
     this.#unanswered.add(consumer);
     this.#schedule();
   }
 
-  /** Takes over a row and the totals that a command of another kind has proposed. */
+  /** Adopts a row and the totals from a proposed command that is not a progress command. */
   told(key: number, row: Row, totals: Totals): void {
     this.done += totals.done - this.#totalsTold.done;
     this.lost += totals.lost - this.#totalsTold.lost;
@@ -135,10 +131,7 @@ export class UncommittedProgress {
     this.change();
   }
 
-  /**
-   * Settles the head of a group that nobody works on, without delivery; `head` is where it was
-   * found.
-   */
+  /** Settles the head of a group that has no holder, without delivering the head. */
   skipHead(key: number, head: { readonly offset: number; readonly sequence: number }): void {
     const { rows } = this;
     const row = rows.find(key);
@@ -150,10 +143,7 @@ export class UncommittedProgress {
     this.touch(key);
   }
 
-  /**
-   * Clears what was noted about a head that retention removed, so that the group can continue.
-   * Nobody holds the group.
-   */
+  /** Unblocks a group without a holder after retention has removed the group's head. */
   dropHead(key: number): void {
     const { rows } = this;
     const row = rows.find(key);
@@ -168,15 +158,15 @@ export class UncommittedProgress {
   }
 
   /**
-   * Proposes all collected changes, unless Raft refuses them now. Call it before a command of
-   * another kind. Its totals must not count rows that were not proposed.
+   * Proposes all collected changes, unless Raft refuses them now. Call it before proposing another
+   * kind of command, because the totals in that command must count only proposed rows.
    */
   flushAll(): void {
     if (!this.#ended) this.#flush(Number.POSITIVE_INFINITY);
   }
 
   #flush(inFlightMax: number): void {
-    // This may also cancel the retry after a refusal.
+    // This also cancels the timer for a retry: this flush is the retry.
     this.#cancelTimer();
     this.#wait = null;
     const { limits, window } = this.#options;
@@ -191,8 +181,7 @@ export class UncommittedProgress {
     while (this.#flights.length < inFlightMax) {
       const some = keys.slice(told, told + progressRowsMax);
       told += some.length;
-      // Only the last command has the new floor and totals. They are valid when the rows of all
-      // commands are applied.
+      // Only the last command has the new floor and totals, because they count all changed rows.
       const isLast = told === keys.length;
       const totals = isLast ? { floor: window.floor, done: this.done, lost: this.lost } : this.#totalsTold;
       if (!this.#propose(some, totals, isLast)) return;
@@ -201,9 +190,9 @@ export class UncommittedProgress {
   }
 
   /**
-   * Everything up to the scan position `end` is done, because nothing is open and no group is
-   * behind. So messages that are missing from the count are lost. They have no group: gaps in their
-   * sequences do not show a loss.
+   * Corrects the totals when no record is open and no group is behind. All messages below the scan
+   * position `end` are then done, so any that `done` does not count were lost. These are messages
+   * without a group, whose loss cannot be seen from a gap in their sequences.
    */
   #correct(end: number): void {
     if (end < this.#settledTo) return;
@@ -236,7 +225,7 @@ export class UncommittedProgress {
     return true;
   }
 
-  /** Leadership is over: nothing is proposed or answered any more. */
+  /** Call it when the term or the generation ends. Nothing is proposed or answered afterwards. */
   end(): void {
     this.#ended = true;
     this.#cancelTimer();
@@ -244,8 +233,8 @@ export class UncommittedProgress {
   }
 
   /**
-   * Selects the changed rows to propose. A row that says nothing is proposed only if an earlier one
-   * said something.
+   * Selects the changed rows to propose. It leaves out a row that adds nothing to the floor, unless
+   * the replicas have an earlier version of the row that must be cleared.
    */
   #keysToTell(floor: number): number[] {
     const keys: number[] = [];
@@ -280,7 +269,7 @@ export class UncommittedProgress {
     });
   }
 
-  /** Flushes after the current code, which may still change the same rows. */
+  /** Flushes after the current synchronous code, which might change the same rows again. */
   #flushSoon(): void {
     if (this.#soon || this.#ended) return;
     this.#soon = true;
@@ -308,12 +297,12 @@ export class UncommittedProgress {
   #settled(flight: Answer[], fate: Fate): void {
     if (this.#ended) return;
     this.#flights.splice(this.#flights.indexOf(flight), 1);
-    // Otherwise leadership is lost, even if this replica was not told yet. The outcome is not known
-    // here.
+    // Any other fate means that leadership is lost, even if this replica has not been told yet. The
+    // outcome of the command is then unknown, so no consumer is answered.
     if (fate.type !== 'applied') return;
     for (const { consumer, number, rows } of flight) consumer.answered(number, rows);
     this.#options.onApplied();
-    // If no timer is set, the limit of commands in flight has held these changes back.
+    // Changes without a timer have waited because too many commands were in flight.
     if (this.#wait === null && (this.#changed || this.#unanswered.size > 0)) this.flush();
   }
 }

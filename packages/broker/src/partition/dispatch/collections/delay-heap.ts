@@ -1,19 +1,18 @@
 /**
- * Groups that wait, in a binary heap by the end of their wait. A cancelled wait stays in the heap
- * until its time, and is then ignored.
+ * Keeps delayed groups in a binary heap, ordered by the end of their delay. A cancelled delay stays
+ * in the heap until its end, and is then ignored.
  */
 export class DelayHeap {
   readonly #times: number[] = [];
   readonly #keys: number[] = [];
-  /** When each group's wait ends. */
   readonly #waits = new Map<number, number>();
 
-  /** When the first wait ends; Infinity: there is none. */
+  /** The earliest end in the heap, or Infinity if the heap is empty. */
   get nextTime(): number {
     return this.#times[0] ?? Number.POSITIVE_INFINITY;
   }
 
-  /** When the group's wait ends; undefined: it does not wait. */
+  /** When the group's delay ends, or undefined if the group is not delayed. */
   get(key: number): number | undefined {
     return this.#waits.get(key);
   }
@@ -35,7 +34,7 @@ export class DelayHeap {
     this.#waits.delete(key);
   }
 
-  /** Removes and returns a group whose wait has ended; -1: there is none. */
+  /** Removes a group whose delay has ended and returns its key. Returns -1 if there is none. */
   takeDue(now: number): number {
     while ((this.#times[0] ?? Number.POSITIVE_INFINITY) <= now) {
       const time = this.#times[0] as number;

@@ -1,11 +1,11 @@
 const CAPACITY_AT_FIRST = 1024;
 
 /**
- * The unsettled records between the floor and the scan position, with their groups, in a ring
- * buffer by offset. It leaves out groups that are behind. So the floor is the first open record.
+ * Tracks which records between the floor and the scan position are open, in a ring buffer by
+ * offset. The floor is the offset of the first open record, or the scan position if none is open.
  */
 export class OffsetWindow {
-  /** Key + 1 of an open record; 0: settled, or its group is behind. */
+  /** For an open record, the key of its group + 1. For any other record, 0. */
   #ring: Int32Array = new Int32Array(CAPACITY_AT_FIRST);
   #floor: number;
   #end: number;
@@ -15,31 +15,31 @@ export class OffsetWindow {
     this.#end = floor;
   }
 
-  /** Everything below is settled, or belongs to groups that are behind. */
+  /** Every record below this offset is settled, or belongs to a group that is behind. */
   get floor(): number {
     return this.#floor;
   }
-  /** The scan position: records below were looked at. */
+  /** The scan position: the scan has examined all records below this offset. */
   get end(): number {
     return this.#end;
   }
 
-  /** Key of the group that the floor waits for; -1: there is none. */
+  /** The key of the group that the floor waits for, or -1 if no record is open. */
   get blockingKey(): number {
     if (this.#floor >= this.#end) return -1;
     return (this.#ring[this.#floor & (this.#ring.length - 1)] as number) - 1;
   }
 
-  /** Moves the scan position over records that are settled, or that their group reads later. */
+  /** Advances the scan position without opening the records that it passes. */
   pass(end: number): void {
     if (end <= this.#end) return;
-    // If nothing is open, the floor moves too, and the ring need not grow.
+    // If no record is open, the floor advances too, and the ring does not need to grow.
     if (this.#floor < this.#end) this.#reserve(end);
     else this.#floor = end;
     this.#end = end;
   }
 
-  /** Marks records as not settled. If they end after the scan position, it moves to their end. */
+  /** Opens records. If they end after the scan position, the position advances to their end. */
   open(offset: number, count: number, key: number): void {
     const end = offset + count;
     if (offset > this.#end)
@@ -52,7 +52,7 @@ export class OffsetWindow {
     if (end > this.#end) this.#end = end;
   }
 
-  /** Marks records as settled, or left to the group's own reading, and moves the floor. */
+  /** Closes records that are settled or whose group fell behind, and advances the floor. */
   close(offset: number, count: number): void {
     const mask = this.#ring.length - 1;
     const end = Math.min(offset + count, this.#end);
@@ -63,7 +63,7 @@ export class OffsetWindow {
     this.#floor = floor;
   }
 
-  /** Grows the ring until it reaches `end`. It holds zeros outside floor and end. */
+  /** Grows the ring to cover the offsets from the floor to `end`. Unused slots hold 0. */
   #reserve(end: number): void {
     const needed = end - this.#floor;
     const old = this.#ring;

@@ -1,4 +1,4 @@
-/** First in, first out, numbers only, in a ring that grows. */
+/** A first-in, first-out queue of numbers, in a ring buffer that grows. */
 export class NumberQueue {
   #ring: Float64Array = new Float64Array(64);
   #first = 0;
@@ -18,7 +18,7 @@ export class NumberQueue {
     this.#ring[(this.#first + this.#length++) & (this.#ring.length - 1)] = value;
   }
 
-  /** -1: empty. */
+  /** Returns -1 if the queue is empty. */
   shift(): number {
     if (this.#length === 0) return -1;
     const value = this.#at(0);
@@ -32,10 +32,7 @@ export class NumberQueue {
   }
 }
 
-/**
- * Keys of groups, first in, first out, but urgent ones before the others. One that waits already is
- * not added again.
- */
+/** A first-in, first-out queue of group keys, without duplicates. Urgent keys come first. */
 export class KeyQueue {
   readonly #queue = new NumberQueue();
   readonly #urgent = new NumberQueue();
@@ -59,7 +56,7 @@ export class KeyQueue {
     (urgent ? this.#urgent : this.#queue).push(key);
   }
 
-  /** -1: empty. */
+  /** Returns -1 if the queue is empty. */
   shift(): number {
     const key = (this.hasUrgent ? this.#urgent : this.#queue).shift();
     if (key >= 0) this.#keys.delete(key);

@@ -1,11 +1,11 @@
 import { NumberQueue } from './queues.ts';
 
-/** After this many quiet groups in a row, a busy group has its turn. */
+/** After this many consecutive quiet groups, a busy group has its turn. */
 const QUIET_IN_A_ROW_MAX = 8;
 
 /**
- * Keys of the free groups that have messages read ahead. Quiet groups come before busy ones. Within
- * each kind, groups that were given back come first, then the others by arrival.
+ * Queues the keys of ready groups: groups that have no holder and have messages read ahead. Quiet
+ * groups come before busy groups. In each kind, groups that a holder gave back come first.
  */
 export class ReadyGroups {
   readonly #quiet = { returned: new NumberQueue(), others: new NumberQueue() };
@@ -40,7 +40,7 @@ export class ReadyGroups {
     (returned ? kind.returned : kind.others).push(key);
   }
 
-  /** Takes the next quiet or busy group; -1: there is none. */
+  /** Takes the key of the next quiet or busy group. Returns -1 if there is none. */
   shift(quiet: boolean = this.nextIsQuiet): number {
     const { returned, others } = quiet ? this.#quiet : this.#busy;
     this.#quietInARow = quiet && this.busyLength > 0 ? this.#quietInARow + 1 : 0;

@@ -1,7 +1,7 @@
 import { ownBytes } from '@seriatim/multiraft';
 import { skipMessages } from '../../state/field-walk.ts';
 
-/** End of a list. */
+/** Marks the end of a list of runs. */
 export const NO_RUN = -1;
 
 /** Runs of one group in the order of their offsets. */
@@ -11,22 +11,17 @@ export interface RunList {
 }
 
 const ROWS_AT_FIRST = 256;
-/**
- * After this many bytes of newer entries, the bytes of a waiting run are copied. Then its entry can
- * be freed.
- */
+/** A waiting run's bytes are copied after at least this many bytes of newer entries were read. */
 const ENTRY_BYTES_MAX = 4 * 1024 * 1024;
 const NO_BYTES = new Uint8Array(0);
 
 /**
- * Runs that are read ahead or in flight. A run is a row in typed arrays, so that no run and no
- * message needs an object. Rows are linked to lists, and the owner of a list keeps its
- * {@link RunList}.
- *
- * Released rows are used again, so they must not be read.
+ * Stores the runs that are read ahead or in flight. A run is a slot in typed arrays, so neither
+ * runs nor messages need objects. Slots are linked into lists, and the owner of a list keeps its
+ * {@link RunList}. Do not read a released slot, because the pool uses it again.
  */
 export class RunPool {
-  /** Entry that the run's bytes lie in; empty once it was delivered. */
+  /** The buffer that holds the run's bytes. It is empty once the run has been delivered. */
   readonly data: Uint8Array[] = [];
   start: Int32Array = new Int32Array(ROWS_AT_FIRST);
   end: Int32Array = new Int32Array(ROWS_AT_FIRST);
@@ -35,10 +30,7 @@ export class RunPool {
   offset: Float64Array = new Float64Array(ROWS_AT_FIRST);
   sequence: Float64Array = new Float64Array(ROWS_AT_FIRST);
   timestamp: Float64Array = new Float64Array(ROWS_AT_FIRST);
-  /**
-   * The value of `#ages` when the run was added. `#ages` counts how often {@link ENTRY_BYTES_MAX}
-   * was reached.
-   */
+  /** The value of `#ages` when the run was added. `#ages` rises once per ENTRY_BYTES_MAX read. */
   #age: Int32Array = new Int32Array(ROWS_AT_FIRST);
   #ages = 0;
   #entryBytes = 0;
@@ -68,7 +60,7 @@ export class RunPool {
     this.append(list, run);
   }
 
-  /** Adds a row to the end of a list. It must not be in another list. */
+  /** Adds an existing run to the end of a list. The run must not be in another list. */
   append(list: RunList, run: number): void {
     this.next[run] = NO_RUN;
     if (list.last === NO_RUN) list.first = run;
@@ -84,9 +76,7 @@ export class RunPool {
     return run;
   }
 
-  /**
-   * Splits the first run of a list. It keeps `count` messages, and the others become the next run.
-   */
+  /** Splits the first run of a list in two, after `count` messages. */
   split(list: RunList, count: number): void {
     const run = list.first;
     const data = this.data[run] as Uint8Array;
@@ -108,7 +98,7 @@ export class RunPool {
     if (list.last === run) list.last = rest;
   }
 
-  /** Keeps position and length, drops the bytes. */
+  /** Drops the run's bytes, but keeps its offset, sequence and count. */
   forgetBytes(run: number): void {
     this.data[run] = NO_BYTES;
   }
@@ -124,8 +114,8 @@ export class RunPool {
   }
 
   /**
-   * Call it for each entry whose runs are pushed. Runs of blocked groups wait for long, and a few
-   * bytes must not keep a whole entry in memory.
+   * Call it for each entry that is read. It copies the bytes of old runs out of their entries. A
+   * run can wait for a long time, and its few bytes must not keep a whole entry in memory.
    */
   passed(entry: Uint8Array): void {
     this.#entryBytes += entry.length;
