@@ -102,12 +102,12 @@ export const readAnswerCodec: Codec<ReadAnswer> = {
   },
   decode(bytes) {
     const outer = new ByteReader(bytes);
-    const head = new ByteReader(outer.view(outer.u32()));
-    const version = readVersion(head);
+    const header = new ByteReader(outer.view(outer.u32()));
+    const version = readVersion(header);
     return {
-      highWatermark: head.varint(),
-      range: { ...rangeFields.read(head), body: [outer.view(outer.remaining)] },
-      stay: version === VERSION ? null : stayFields.read(head),
+      highWatermark: header.varint(),
+      range: { ...rangeFields.read(header), body: [outer.view(outer.remaining)] },
+      stay: version === VERSION ? null : stayFields.read(header),
     };
   },
 };

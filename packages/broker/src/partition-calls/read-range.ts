@@ -9,7 +9,7 @@ import { CALL_KINDS } from '../peer/call.ts';
 import { askLeader, type CallPorts, type LeaderCall, replicaOf } from './leader-call.ts';
 import { type ReadAnswer, type ReadRequest, readAnswerCodec, readRequestCodec } from './range-codec.ts';
 
-/** Milliseconds that a call to another node may take in addition to its wait. */
+/** Milliseconds that a call to another node can take in addition to its wait. */
 const CALL_MILLISECONDS = 2_000;
 /** The time limit for a quorum to confirm the high watermark. */
 const CONFIRM_MILLISECONDS = 1_000;

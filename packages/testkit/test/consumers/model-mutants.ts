@@ -80,8 +80,8 @@ export const modelMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'broker/src/partition/dispatch/record-scan.ts',
-        find: 'group.readTurn === readTurn',
-        replace: 'group.readTurn >= 0 * readTurn',
+        find: 'group.readRestarts === readRestarts',
+        replace: 'group.readRestarts >= 0 * readRestarts',
       },
     ],
   },

@@ -50,9 +50,9 @@ export const consumerMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'broker/src/partition/dispatch/settlements.ts',
-        find: 'this.#fail(group, row.reason, delay, row.kind === SETTLEMENT_KIND_REJECT);',
+        find: 'this.#fail(group, settlement.reason, delay, settlement.kind === SETTLEMENT_KIND_REJECT);',
         replace:
-          'this.#options.positions.settleTo(group, row.sequence); this.#fail(group, row.reason, delay, row.kind === SETTLEMENT_KIND_REJECT);',
+          'this.#options.positions.settleTo(group, settlement.sequence); this.#fail(group, settlement.reason, delay, settlement.kind === SETTLEMENT_KIND_REJECT);',
       },
     ],
   },
@@ -63,7 +63,7 @@ export const consumerMutants: readonly Mutant[] = [
         file: 'broker/src/partition/dispatch/uncommitted-progress.ts',
         find: 'this.#takeAnswers(flight);\n',
         replace:
-          'this.#takeAnswers(flight);\n    for (const { consumer, number, rows } of flight) consumer.answered(number, rows);\n',
+          'this.#takeAnswers(flight);\n    for (const { consumer, number, count } of flight) consumer.answered(number, count);\n',
       },
     ],
   },

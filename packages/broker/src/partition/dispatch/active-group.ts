@@ -44,7 +44,7 @@ export class ActiveGroup {
   /** The next offset to read. The group's earlier messages are settled or in memory. */
   readFrom: number;
   /** Rises when reading restarts, so that the result of an older read can be ignored. */
-  readTurn = 0;
+  readRestarts = 0;
   /** Messages that have been read but not delivered. */
   readonly readAhead: RunList = { first: NO_RUN, last: NO_RUN };
   readAheadMessages = 0;
@@ -115,7 +115,7 @@ export class ActiveGroup {
   readAgainFrom(offset: number): void {
     this.leaveScan();
     this.readFrom = offset;
-    this.readTurn++;
+    this.readRestarts++;
   }
 
   /** Call it when a read through the index is queued, and when the read starts. */

@@ -13,7 +13,7 @@ import type {
   SettlementColumns,
 } from '../../contracts/consume.ts';
 import { type HolderOptions, LeaseHolder } from './lease-holder.ts';
-import type { SettlementResult, SettlementRow } from './settlements.ts';
+import type { Settlement, SettlementResult } from './settlements.ts';
 import type { SubscriptionDispatcher } from './subscription-dispatcher.ts';
 
 type Dispatcher = Pick<SubscriptionDispatcher, 'detach' | 'handled' | 'recovery' | 'settlements' | 'wake'>;
@@ -28,13 +28,13 @@ export class ConsumerAttachment extends LeaseHolder implements Attachment {
   dispatcher: Dispatcher;
   /** The number that the consumer gave to the last handled settlement. */
   lastNumber = 0;
-  rowsTaken = 0;
+  handledCount = 0;
   readonly #clock: Clock;
   readonly #unansweredMax: number;
   #answeredNumber = 0;
-  #rowsAnswered = 0;
+  #answeredCount = 0;
   // One object is reused for all settlements, to avoid an allocation per message.
-  readonly #row: SettlementRow = {
+  readonly #settlement: Settlement = {
     number: 0,
     kind: 0,
     tokenEpoch: 0,
@@ -44,7 +44,7 @@ export class ConsumerAttachment extends LeaseHolder implements Attachment {
     groupMessages: 0,
     reason: '',
   };
-  #deferred: SettlementRow[] = [];
+  #deferred: Settlement[] = [];
   /**
    * The number of the last settlement that `#defer` refused with OVERLOADED. That settlement counts
    * as handled when all deferred settlements have been handled.
@@ -85,22 +85,22 @@ export class ConsumerAttachment extends LeaseHolder implements Attachment {
   settle(columns: SettlementColumns): void {
     if (this.left) return;
     this.stalled = false;
-    const row = this.#row;
+    const settlement = this.#settlement;
     let reasonAt = 0;
     for (let at = 0; at < columns.rows; at++) {
       const kind = columns.kinds[at] as number;
-      row.number = columns.numbers[at] as number;
-      row.kind = kind;
-      row.tokenEpoch = columns.tokenEpochs[at] as number;
-      row.tokenCounter = columns.tokenCounters[at] as number;
-      row.sequence = columns.sequences[at] as number;
-      row.milliseconds = columns.milliseconds[at] as number;
-      row.groupMessages = columns.groupMessages?.[at] ?? 0;
-      row.reason =
+      settlement.number = columns.numbers[at] as number;
+      settlement.kind = kind;
+      settlement.tokenEpoch = columns.tokenEpochs[at] as number;
+      settlement.tokenCounter = columns.tokenCounters[at] as number;
+      settlement.sequence = columns.sequences[at] as number;
+      settlement.milliseconds = columns.milliseconds[at] as number;
+      settlement.groupMessages = columns.groupMessages?.[at] ?? 0;
+      settlement.reason =
         kind === SETTLEMENT_KIND_NACK || kind === SETTLEMENT_KIND_REJECT
           ? (columns.reasons[reasonAt++] ?? '')
           : '';
-      this.#take(row);
+      this.#take(settlement);
     }
     this.dispatcher.handled(this);
   }
@@ -108,25 +108,25 @@ export class ConsumerAttachment extends LeaseHolder implements Attachment {
   /** Retries the settlements that wait until the position of their group is found. */
   retryDeferred(): void {
     const waiting = this.#deferred;
-    const before = this.rowsTaken;
+    const before = this.handledCount;
     this.#deferred = [];
-    for (const row of waiting) this.#take(row);
+    for (const settlement of waiting) this.#take(settlement);
     if (this.#deferred.length === 0) this.lastNumber = Math.max(this.lastNumber, this.#refusedNumber);
-    if (this.rowsTaken > before) this.dispatcher.handled(this);
+    if (this.handledCount > before) this.dispatcher.handled(this);
   }
 
   /** Notes that the first `count` settlements, up to `number`, are durable or refused. */
-  answered(number: number, rows: number): void {
+  answered(number: number, count: number): void {
     if (number <= this.#answeredNumber) return;
     this.#answeredNumber = number;
-    this.#rowsAnswered = rows;
+    this.#answeredCount = count;
     if (number >= this.lastNumber) this.#waiting?.(true);
     this.#tellSoon();
   }
 
   async detach(how: 'clean' | 'broken'): Promise<LastAnswers> {
     // Deferred settlements are refused, so their messages are delivered again.
-    for (const row of this.#deferred) this.#note(row.number, 'LEASE_LOST');
+    for (const settlement of this.#deferred) this.#note(settlement.number, 'LEASE_LOST');
     const answers = { refused: this.#refused, codes: this.#codes };
     if (this.left) return { durable: false, ...answers };
     this.close();
@@ -154,29 +154,29 @@ export class ConsumerAttachment extends LeaseHolder implements Attachment {
     this.#deferred = [];
   }
 
-  #take(row: SettlementRow): void {
-    const result = this.#deferred.length > 0 ? 'later' : this.#decide(row);
+  #take(settlement: Settlement): void {
+    const result = this.#deferred.length > 0 ? 'later' : this.#decide(settlement);
     if (result === 'later') {
-      this.#defer(row);
+      this.#defer(settlement);
       return;
     }
-    this.lastNumber = row.number;
-    this.rowsTaken++;
-    if (result !== null) this.#refuse(row.number, result);
+    this.lastNumber = settlement.number;
+    this.handledCount++;
+    if (result !== null) this.#refuse(settlement.number, result);
   }
 
-  #decide(row: SettlementRow): SettlementResult {
-    if (this.rowsTaken - this.#rowsAnswered >= this.#unansweredMax) return 'OVERLOADED';
-    return this.dispatcher.settlements.settle(this, row);
+  #decide(settlement: Settlement): SettlementResult {
+    if (this.handledCount - this.#answeredCount >= this.#unansweredMax) return 'OVERLOADED';
+    return this.dispatcher.settlements.settle(this, settlement);
   }
 
   /** Keeps a settlement for later. All later settlements wait too, so that the order holds. */
-  #defer(row: SettlementRow): void {
-    if (this.#deferred.length + this.rowsTaken - this.#rowsAnswered >= this.#unansweredMax) {
-      this.#refusedNumber = row.number;
-      this.#refuse(row.number, 'OVERLOADED');
+  #defer(settlement: Settlement): void {
+    if (this.#deferred.length + this.handledCount - this.#answeredCount >= this.#unansweredMax) {
+      this.#refusedNumber = settlement.number;
+      this.#refuse(settlement.number, 'OVERLOADED');
     } else {
-      this.#deferred.push({ ...row });
+      this.#deferred.push({ ...settlement });
     }
   }
 

@@ -68,7 +68,7 @@ export class GroupIntake {
   readByIndex(group: ActiveGroup, run: RecordRun, messagesMax: number): boolean {
     const { state, window } = this.#options;
     cutFrom(run, window.end);
-    // Memory and segments may still have records below the low watermark.
+    // Memory and segments can still have records below the low watermark.
     cutBefore(run, state.lowWatermark);
     if (run.count === 0 || run.offset + run.count <= group.readFrom) return true;
     this.#position(group, run);
@@ -186,7 +186,7 @@ export class GroupIntake {
     const replacement = rows.replacements.get(group.key);
     if (replacement === undefined || (rows.flags(row) & FLAG_REPLACED) === 0) return;
     if (run.sequence !== group.settled + 1) return;
-    const data = framed(replacement);
+    const data = withTagAndLength(replacement);
     this.#push(group, { ...run, count: 1, data, start: 0, end: data.length });
     cutBefore(run, run.offset + 1);
   }
@@ -204,6 +204,6 @@ export class GroupIntake {
 }
 
 /** Encodes a message as protobuf field 15, which is how the log stores messages. */
-function framed(message: Uint8Array): Uint8Array {
+function withTagAndLength(message: Uint8Array): Uint8Array {
   return new ByteWriter(message.length + 16).u8(MESSAGE_TAG).delimited(message).view();
 }

@@ -51,12 +51,12 @@ export class GroupPositions {
   }
 
   /** Writes the group's position into its row. A new head starts without failures. */
-  writeRow(group: ActiveGroup, headMoved: boolean): void {
+  writeRow(group: ActiveGroup, hasNewHead: boolean): void {
     const { progress } = this.#options;
     const { rows } = progress;
     const row = progress.rowOf(group.key);
     rows.setPosition(row, group.routeEpoch, group.settled, group.next);
-    if (headMoved) {
+    if (hasNewHead) {
       rows.forgetHead(row);
       if (group.lease !== null && group.lease.suspect !== 'no') clearSuspicion(group.lease);
     }

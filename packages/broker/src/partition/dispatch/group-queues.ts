@@ -329,7 +329,7 @@ export class GroupQueues {
       lease.holder.suspects.add(lease);
     }
     if ((flags & FLAG_REWOUND) === 0) return;
-    // The group has a holder again, which may resume its lease from now on. Until this change is
+    // The group has a holder again, which can resume its lease from now on. Until this change is
     // replicated, a new leader refuses to resume it, and delivers the group again.
     progress.rows.setFlags(progress.rowOf(key), flags & ~FLAG_REWOUND);
     progress.touch(key);

@@ -239,7 +239,7 @@ export class LeaseRecovery {
     const group = groups.active.get(key);
     if (group !== undefined && group.settled >= 0) return group;
     const row = rows.find(key);
-    // Use the row only if the group is behind, or ahead of the scan. Other rows may be out of date.
+    // Use the row only if the group is behind, or ahead of the scan. Other rows can be out of date.
     const says = row >= 0 && ((rows.flags(row) & FLAG_BEHIND) !== 0 || rows.next(row) > window.end);
     if (says && rows.routeEpoch(row) === routeEpoch)
       return { settled: rows.settled(row), next: rows.next(row) };

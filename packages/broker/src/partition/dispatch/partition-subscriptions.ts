@@ -178,7 +178,7 @@ export class PartitionSubscriptions implements PartitionDispatch {
     const consumers = dispatcher.end();
     // Consumers that are not active yet are told to attach again.
     const active = consumers.filter(({ phase }) => phase === 'active');
-    for (const consumer of active) consumer.answered(consumer.lastNumber, consumer.rowsTaken);
+    for (const consumer of active) consumer.answered(consumer.lastNumber, consumer.handledCount);
     this.#dismiss(consumers.filter(({ phase }) => phase !== 'active'));
     this.#dispatchers.delete(id);
     const next = this.#open(id);

@@ -244,14 +244,14 @@ export class RecordScan {
 
   async #readSegments(group: ActiveGroup): Promise<void> {
     const { groups, onRead } = this.#options;
-    const { readTurn } = group;
+    const { readRestarts } = group;
     this.#groupsReading++;
     const found = await this.#read(Math.max(group.readFrom, this.#options.state.lowWatermark), group.key);
     this.#groupsReading--;
     if (found === null) await this.#pause();
     if (this.#ended) return;
     if (groups.active.get(group.key) === group) {
-      if (found !== null && group.readTurn === readTurn) {
+      if (found !== null && group.readRestarts === readRestarts) {
         this.#take(group, found);
       } else {
         group.cancelRead();

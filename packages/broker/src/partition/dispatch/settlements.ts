@@ -23,7 +23,7 @@ const POLICY_SKIP = 1;
 const RETURNED_BUSY_MAX = 128;
 
 /** One settlement of a consumer. The caller reuses the object, so copy it to keep it. */
-export interface SettlementRow {
+export interface Settlement {
   number: number;
   kind: number;
   tokenEpoch: number;
@@ -57,20 +57,20 @@ export class Settlements {
     this.#options = options;
   }
 
-  settle(consumer: LeaseHolder, row: SettlementRow): SettlementResult {
+  settle(consumer: LeaseHolder, settlement: Settlement): SettlementResult {
     const { groups, tokenEpoch } = this.#options;
-    const lease = groups.leases.get(row.tokenCounter);
-    const valid = row.tokenEpoch === tokenEpoch && lease?.holder === consumer;
+    const lease = groups.leases.get(settlement.tokenCounter);
+    const valid = settlement.tokenEpoch === tokenEpoch && lease?.holder === consumer;
     if (lease === undefined || !valid) return 'LEASE_LOST';
-    if (row.groupMessages > 0) lease.group.turnMessages = row.groupMessages;
-    switch (row.kind) {
+    if (settlement.groupMessages > 0) lease.group.turnMessages = settlement.groupMessages;
+    switch (settlement.kind) {
       case SETTLEMENT_KIND_ACK:
-        return this.#ack(lease, row.sequence);
+        return this.#ack(lease, settlement.sequence);
       case SETTLEMENT_KIND_NACK:
       case SETTLEMENT_KIND_REJECT:
-        return this.#failHead(lease.group, row);
+        return this.#failHead(lease.group, settlement);
       case SETTLEMENT_KIND_EXTEND:
-        groups.renew(lease, row.milliseconds);
+        groups.renew(lease, settlement.milliseconds);
         return null;
       case SETTLEMENT_KIND_BEGIN:
         return this.#begin(lease);
@@ -180,12 +180,13 @@ export class Settlements {
     return null;
   }
 
-  #failHead(group: ActiveGroup, row: SettlementRow): SettlementResult {
+  #failHead(group: ActiveGroup, settlement: Settlement): SettlementResult {
     if (!group.located) return 'later';
     const head = group.inFlightMessages === 0 ? -1 : this.#options.pool.sequence[group.inFlight.first];
-    if (row.sequence !== head) return 'SETTLEMENT_OUT_OF_ORDER';
-    const delay = row.milliseconds === NACK_BACKOFF ? this.#backoff(group.key) : row.milliseconds;
-    this.#fail(group, row.reason, delay, row.kind === SETTLEMENT_KIND_REJECT);
+    if (settlement.sequence !== head) return 'SETTLEMENT_OUT_OF_ORDER';
+    const delay =
+      settlement.milliseconds === NACK_BACKOFF ? this.#backoff(group.key) : settlement.milliseconds;
+    this.#fail(group, settlement.reason, delay, settlement.kind === SETTLEMENT_KIND_REJECT);
     return null;
   }
 

@@ -308,11 +308,11 @@ export class SubscriptionDispatcher {
     let rounds = 0;
     this.#scan.serve(this.#consumers);
     for (; rounds < ROUNDS_MAX; rounds++) {
-      const moved = this.#scan.step();
+      const scanned = this.#scan.step();
       const read = this.#scan.readGroups();
       const delivered = this.#turns.round(this.#consumers);
       // A delivery can queue another read of a group that is behind, so check the queue again.
-      if (!moved && !read && !delivered && !this.#scan.canReadGroups && !this.#shrinkReadAhead()) break;
+      if (!scanned && !read && !delivered && !this.#scan.canReadGroups && !this.#shrinkReadAhead()) break;
     }
     if (rounds === ROUNDS_MAX) this.wake();
     this.#retryDeferred();

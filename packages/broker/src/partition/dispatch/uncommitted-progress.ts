@@ -15,15 +15,15 @@ export interface UncommittedProgressOptions
 /** A consumer whose settlements wait for a progress command. See ConsumerAttachment. */
 export interface Settler {
   readonly lastNumber: number;
-  readonly rowsTaken: number;
-  answered(number: number, rows: number): void;
+  readonly handledCount: number;
+  answered(number: number, count: number): void;
 }
 
 /** The answer that a consumer gets when a command is applied. */
 interface Answer {
   readonly consumer: Settler;
   readonly number: number;
-  readonly rows: number;
+  readonly count: number;
 }
 
 /**
@@ -203,9 +203,9 @@ export class UncommittedProgress {
   /** Returns false if Raft refused the command. */
   #propose(keys: readonly number[], totals: Totals, isLast: boolean): boolean {
     const { clock, shard, applied } = this.#options;
-    const head = { time: clock.wallTime(), subscription: applied.id, generation: applied.generation };
+    const header = { time: clock.wallTime(), subscription: applied.id, generation: applied.generation };
     const flight: Answer[] = [];
-    const data = encodeProgress(head, totals, this.rows, keys);
+    const data = encodeProgress(header, totals, this.rows, keys);
     const result = shard.propose(data, (fate) => this.#settled(flight, fate));
     if (result.type === 'refused') {
       if (result.reason !== 'notLeader') this.#flushAfter(RETRY_MILLISECONDS, 'retry');
@@ -284,12 +284,12 @@ export class UncommittedProgress {
     const answers: Answer[] = last ?? [];
     this.#takeAnswers(answers);
     if (last === undefined)
-      for (const answer of answers) answer.consumer.answered(answer.number, answer.rows);
+      for (const answer of answers) answer.consumer.answered(answer.number, answer.count);
   }
 
   #takeAnswers(answers: Answer[]): void {
     for (const consumer of this.#unanswered) {
-      answers.push({ consumer, number: consumer.lastNumber, rows: consumer.rowsTaken });
+      answers.push({ consumer, number: consumer.lastNumber, count: consumer.handledCount });
     }
     this.#unanswered.clear();
   }
@@ -300,7 +300,7 @@ export class UncommittedProgress {
     // Any other fate means that leadership is lost, even if this replica has not been told yet. The
     // outcome of the command is then unknown, so no consumer is answered.
     if (fate.type !== 'applied') return;
-    for (const { consumer, number, rows } of flight) consumer.answered(number, rows);
+    for (const { consumer, number, count } of flight) consumer.answered(number, count);
     this.#options.onApplied();
     // Changes without a timer have waited because too many commands were in flight.
     if (this.#wait === null && (this.#changed || this.#unanswered.size > 0)) this.flush();

@@ -34,7 +34,7 @@ export class OffsetWindow {
   pass(end: number): void {
     if (end <= this.#end) return;
     // If no record is open, the floor advances too, and the ring does not need to grow.
-    if (this.#floor < this.#end) this.#reserve(end);
+    if (this.#floor < this.#end) this.#growTo(end);
     else this.#floor = end;
     this.#end = end;
   }
@@ -46,7 +46,7 @@ export class OffsetWindow {
       throw new Error(
         `dispatch invariant violated: offset ${offset} opened after the scan position ${this.#end}`,
       );
-    this.#reserve(Math.max(end, this.#end));
+    this.#growTo(Math.max(end, this.#end));
     const mask = this.#ring.length - 1;
     for (let at = offset; at < end; at++) this.#ring[at & mask] = key + 1;
     if (end > this.#end) this.#end = end;
@@ -64,7 +64,7 @@ export class OffsetWindow {
   }
 
   /** Grows the ring to cover the offsets from the floor to `end`. Unused slots hold 0. */
-  #reserve(end: number): void {
+  #growTo(end: number): void {
     const needed = end - this.#floor;
     const old = this.#ring;
     if (needed <= old.length) return;

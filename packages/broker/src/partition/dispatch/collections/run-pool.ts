@@ -10,7 +10,7 @@ export interface RunList {
   last: number;
 }
 
-const ROWS_AT_FIRST = 256;
+const SLOTS_AT_FIRST = 256;
 /** A waiting run's bytes are copied after at least this many bytes of newer entries were read. */
 const ENTRY_BYTES_MAX = 4 * 1024 * 1024;
 const NO_BYTES = new Uint8Array(0);
@@ -23,18 +23,18 @@ const NO_BYTES = new Uint8Array(0);
 export class RunPool {
   /** The buffer that holds the run's bytes. It is empty once the run has been delivered. */
   readonly data: Uint8Array[] = [];
-  start: Int32Array = new Int32Array(ROWS_AT_FIRST);
-  end: Int32Array = new Int32Array(ROWS_AT_FIRST);
-  count: Int32Array = new Int32Array(ROWS_AT_FIRST);
-  next: Int32Array = new Int32Array(ROWS_AT_FIRST);
-  offset: Float64Array = new Float64Array(ROWS_AT_FIRST);
-  sequence: Float64Array = new Float64Array(ROWS_AT_FIRST);
-  timestamp: Float64Array = new Float64Array(ROWS_AT_FIRST);
+  start: Int32Array = new Int32Array(SLOTS_AT_FIRST);
+  end: Int32Array = new Int32Array(SLOTS_AT_FIRST);
+  count: Int32Array = new Int32Array(SLOTS_AT_FIRST);
+  next: Int32Array = new Int32Array(SLOTS_AT_FIRST);
+  offset: Float64Array = new Float64Array(SLOTS_AT_FIRST);
+  sequence: Float64Array = new Float64Array(SLOTS_AT_FIRST);
+  timestamp: Float64Array = new Float64Array(SLOTS_AT_FIRST);
   /** The value of `#ages` when the run was added. `#ages` rises once per ENTRY_BYTES_MAX read. */
-  #age: Int32Array = new Int32Array(ROWS_AT_FIRST);
+  #age: Int32Array = new Int32Array(SLOTS_AT_FIRST);
   #ages = 0;
   #entryBytes = 0;
-  #rows = 0;
+  #slots = 0;
   #free = NO_RUN;
 
   /** Adds a run to the end of a list; its bytes lie in `data[start, end)`. */
@@ -121,7 +121,7 @@ export class RunPool {
     this.#entryBytes += entry.length;
     if (this.#entryBytes < ENTRY_BYTES_MAX) return;
     this.#entryBytes = 0;
-    for (let run = 0; run < this.#rows; run++)
+    for (let run = 0; run < this.#slots; run++)
       if ((this.#age[run] as number) < this.#ages) this.#leaveEntry(run);
     this.#ages++;
   }
@@ -141,23 +141,23 @@ export class RunPool {
       this.#free = this.next[run] as number;
       return run;
     }
-    if (this.#rows === this.next.length) this.#grow();
-    return this.#rows++;
+    if (this.#slots === this.next.length) this.#grow();
+    return this.#slots++;
   }
 
   #grow(): void {
-    const rows = this.#rows * 2;
+    const slots = this.#slots * 2;
     const larger = <T extends Int32Array | Float64Array>(target: T, source: T): T => {
       target.set(source);
       return target;
     };
-    this.#age = larger(new Int32Array(rows), this.#age);
-    this.start = larger(new Int32Array(rows), this.start);
-    this.end = larger(new Int32Array(rows), this.end);
-    this.count = larger(new Int32Array(rows), this.count);
-    this.next = larger(new Int32Array(rows), this.next);
-    this.offset = larger(new Float64Array(rows), this.offset);
-    this.sequence = larger(new Float64Array(rows), this.sequence);
-    this.timestamp = larger(new Float64Array(rows), this.timestamp);
+    this.#age = larger(new Int32Array(slots), this.#age);
+    this.start = larger(new Int32Array(slots), this.start);
+    this.end = larger(new Int32Array(slots), this.end);
+    this.count = larger(new Int32Array(slots), this.count);
+    this.next = larger(new Int32Array(slots), this.next);
+    this.offset = larger(new Float64Array(slots), this.offset);
+    this.sequence = larger(new Float64Array(slots), this.sequence);
+    this.timestamp = larger(new Float64Array(slots), this.timestamp);
   }
 }
