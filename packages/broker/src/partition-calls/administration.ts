@@ -64,8 +64,8 @@ export const serveAdministration = (ports: CallPorts): void => serveLeader(ports
 
 /**
  * Calls the local partition if this node leads it. Otherwise asks the leader once, and rejects with
- * NOT_LEADER if the leader changes before it answers. It never retries: the step of an operation is
- * safe to repeat, but an operator's action is not.
+ * NOT_LEADER if the leader changes before it answers. It never retries, because an operator's
+ * action is not safe to repeat.
  */
 export class LeaderAdministration implements AdministrationCaller {
   readonly #ports: CallPorts;

@@ -5,7 +5,7 @@ import type { NodeContext } from '../contracts/context.ts';
 import type { Partition } from '../contracts/partition.ts';
 import { callPeer, type PeerCall, servePeer } from '../peer/call.ts';
 
-/** How long a former leader still has to answer the requests that it had accepted. */
+/** How long a caller still waits for an answer after the asked node has stopped leading. */
 const HANDOVER_MILLISECONDS = 100;
 
 export type CallPorts = Pick<NodeContext, 'node' | 'clock' | 'leaders' | 'partitions' | 'calls'>;

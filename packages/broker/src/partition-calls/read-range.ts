@@ -83,8 +83,8 @@ async function readHere(
 function startOf(partition: Partition, request: ReadRequest, confirmed: Offset): Offset {
   switch (request.from) {
     case 'offset': {
-      // Retention can overtake the reader of a group that has no new messages. Nothing is lost
-      // then.
+      // While a group has no new messages, retention can remove the offset at which its reader
+      // waits. Nothing is lost then.
       const isBehind = request.routeEpoch > 0 && request.offset < partition.lowWatermark;
       return isBehind ? partition.lowWatermark : (request.offset as Offset);
     }

@@ -13,7 +13,7 @@ export interface JournalFileExtent {
   readonly file: number;
   /** Bytes used. */
   bytes: number;
-  /** For each shard, the highest index whose newest version is in this file. */
+  /** For each shard, the highest index for which this file is still needed. */
   readonly highest: Map<ShardId, Index>;
 }
 

@@ -1,14 +1,14 @@
 import { JOURNAL_FILE_BYTES_MIN, type StorageConfig } from '../runtime/config.ts';
 
-/** The smallest file is this part of the configured size. */
+/** A file is never smaller than the configured size divided by this number. */
 const SMALLEST_FILE_PART = 32;
 /** Two files are allocated at a time, and together they take at most a quarter of the space. */
 const FILES_IN_SPACE = 8;
 
 /**
- * The size of a journal file, and of all files together. Both shrink with the free space above
- * `freeBytesRefuse`. Otherwise the journal alone could keep a small disk full, whatever retention
- * removes.
+ * The size of a journal file, and of all files together. Both get smaller as the free space falls
+ * towards `freeBytesRefuse`. Otherwise the journal alone could keep a small disk full, whatever
+ * retention removes.
  */
 export function journalLimits(
   { freeBytesRefuse, journalBytesMax, journalFileBytes }: StorageConfig,

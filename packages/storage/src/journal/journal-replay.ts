@@ -120,8 +120,8 @@ class Replay {
         const contradiction = this.#apply(record);
         if (contradiction !== null) return `frame ${frame.number}: shard ${record.shard}: ${contradiction}`;
       }
-      // An empty frame may only prove the frame before it. Then the next frame overwrites it, or
-      // begins a new file, and has the same number.
+      // An empty frame might only show that the frame before it is complete. Then the next frame
+      // overwrites it, or begins a new file, and has the same number.
       this.lastFrame = frame.number;
       const next = frame.number + 1;
       this.mayFollow = frame.body.length === 0 ? [frame.number, next] : [next];
@@ -176,8 +176,8 @@ class Replay {
       shards: this.#shards,
       files: this.#files,
       lastFrame: this.lastFrame,
-      // The last frame may be empty and only prove the frame before it. It was not synced and may
-      // still vanish, so its number is used again.
+      // The last frame might be empty, and only show that the frame before it is complete. It was
+      // not synced and may still vanish, so its number is used again.
       nextFrame: this.mayFollow[0] ?? 1,
       nextFile: this.#lastFile + 1,
       leftover: this.leftover,

@@ -135,7 +135,7 @@ export class Journal {
     this.#ledger.encodeCommit(this.#filling, shard, index);
   }
 
-  /** Writes that a shard is no longer on this node. */
+  /** Records that a shard is no longer on this node. */
   removeShard(shard: ShardId): Promise<void> {
     if (!this.#ledger.has(shard)) return Promise.resolve();
     this.#ledger.encodeRemoved(this.#filling, shard);
@@ -143,8 +143,8 @@ export class Journal {
   }
 
   /**
-   * Writes entries again that are only in old files, so that these files can be removed. `entries`
-   * must reach to the end of the log.
+   * Copies entries from old files into the next frame, so that the old files can be removed.
+   * `entries` must reach to the end of the log.
    */
   copyForward(shard: ShardId, entries: readonly Entry[], durable: () => void): void {
     if (entries.length === 0 || !this.#ledger.has(shard)) return;
@@ -206,7 +206,7 @@ export class Journal {
     // Before the start there is no file. The first flush then takes the write.
     if (this.#state !== 'idle' || this.#current === null) return;
     this.#state = 'scheduled';
-    // The host hands over the writes of all shards in one step, so there is nothing to wait for.
+    // The caller adds the writes of all shards in one step, so the flush needs no timer.
     void Promise.resolve().then(() => this.#flush(false));
   }
 
@@ -275,9 +275,9 @@ export class Journal {
   }
 
   /**
-   * Whether a frame does not fit into a file. The last sector stays free. So a file that is
-   * truncated to its used length is shorter than at its creation, unless a single frame was larger
-   * than the file.
+   * Whether a frame does not fit into a file. The last sector stays free. So truncation makes a
+   * file shorter, which tells the replay that a later file exists. The exception is a file that a
+   * single large frame has filled.
    */
   #isFull(file: WritableJournalFile, bodyBytes: number): boolean {
     const end = file.extent.bytes + frameBytes(bodyBytes);

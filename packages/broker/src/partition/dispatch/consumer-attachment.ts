@@ -115,7 +115,9 @@ export class ConsumerAttachment extends LeaseHolder implements Attachment {
     if (this.handledCount > before) this.dispatcher.handled(this);
   }
 
-  /** Notes that the first `count` settlements, up to `number`, are durable or refused. */
+  /**
+   * Notes that all settlements up to `number` are durable or refused. There are `count` of them.
+   */
   answered(number: number, count: number): void {
     if (number <= this.#answeredNumber) return;
     this.#answeredNumber = number;

@@ -12,7 +12,10 @@ const LETTERS_MAX = 8;
 const RETRY_MILLISECONDS = 200;
 const ATTEMPT_MILLISECONDS = 5_000;
 
-/** The search ends here. A topic that refuses every sequence no longer accepts the producer. */
+/**
+ * The search ends here. If the topic refuses all sequences up to this one, it does not accept the
+ * producer any more.
+ */
 const SEQUENCE_MAX = 2 ** 40;
 /** The dead-letter topic refuses a letter with these codes if it expects another sequence. */
 const UNEXPECTED: readonly ErrorCode[] = ['WRITER_UNKNOWN', 'SEQUENCE_GAP'];
@@ -130,8 +133,8 @@ export class DeadLetterSender {
   async #attempt(letter: DeadLetter): Promise<Written> {
     const sequence = letter.producerSequence;
     // After a recount, the topic can expect this sequence a second time. A late write by a former
-    // leader would then store the letter twice. So a letter after the group's first is probed, and
-    // is written only when a quorum has then confirmed that this replica still leads.
+    // leader would then store the letter twice. So if the sequence is above 1, send a probe first.
+    // Write the letter only after a quorum has then confirmed that this replica still leads.
     let result = await this.#send({ ...letter, probe: sequence > 1 });
     if (wouldStore(result)) {
       if (!(await this.#leads())) return NOT_WRITTEN;
@@ -149,8 +152,8 @@ export class DeadLetterSender {
       const sequence = Math.min(Math.max(1, low * 2), Math.floor((low + high) / 2));
       const result = await probe(sequence);
       if (wouldStore(result) && sequence - 1 > low) {
-        // This letter might be stored already: at feature level 7, a leader writes without a
-        // recount.
+        // A leader of feature level 7 writes without first correcting the count in the row. So this
+        // letter might already be stored at `sequence - 1`.
         const last = await probe(sequence - 1);
         if (wouldStore(last)) break;
         if (!isUnexpected(last)) return { result: last, sequence: sequence - 1 };
@@ -247,8 +250,8 @@ export class DeadLetterSender {
     rows.setFlags(row, rows.flags(row) & ~FLAG_DEAD_LETTERING);
     rows.setDeadLetters(row, sequence);
     progress.skipHead(key, letter.origin);
-    // Replicas record an action when the flag changes from clear to set. So propose the cleared
-    // flag now, before the next head can fail and set the flag again.
+    // Replicas list a dead letter as an action when the flag changes from clear to set. So propose
+    // the cleared flag now, before the next head can fail and set the flag again.
     progress.flushAll();
     onContinued(key);
   }

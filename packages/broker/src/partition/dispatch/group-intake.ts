@@ -110,7 +110,7 @@ export class GroupIntake {
     const row = rows.find(run.key);
     if (row < 0) return this.#groups.create(run.key, run.routeEpoch, run.sequence - 1, run.offset);
     if (rows.routeEpoch(row) !== run.routeEpoch) {
-      // The row is from another epoch: a reset has cleared all but its count of dead letters.
+      // The row has another route epoch, as after a reset. Keep only its count of dead letters.
       // Clearing the flags cannot undo a pause, because a paused group never gets a new epoch.
       rows.setPosition(row, run.routeEpoch, run.sequence - 1, run.offset);
       rows.setFlags(row, 0);
@@ -178,7 +178,7 @@ export class GroupIntake {
     this.#groups.readAheadBytes += end - start;
   }
 
-  /** If an operator has replaced the head, reads the replacement ahead in place of the head. */
+  /** If an operator has replaced the head, puts the replacement into the read-ahead. */
   #replaceHead(group: ActiveGroup, run: RecordRun): void {
     const { rows } = this.#options.progress;
     if (rows.replacements.size === 0) return;

@@ -329,8 +329,8 @@ export class GroupQueues {
       lease.holder.suspects.add(lease);
     }
     if ((flags & FLAG_REWOUND) === 0) return;
-    // The group has a holder again, which can resume its lease from now on. Until this change is
-    // replicated, a new leader refuses to resume it, and delivers the group again.
+    // FLAG_REWOUND stops leases from being resumed. The new holder must be able to resume. Until
+    // this change is replicated, a new leader refuses to resume it, and delivers the group again.
     progress.rows.setFlags(progress.rowOf(key), flags & ~FLAG_REWOUND);
     progress.touch(key);
   }

@@ -156,8 +156,8 @@ export class LeaseRecovery {
     if (named.tokenEpoch < applied.tokenEpochMin) return lost('GENERATION_CHANGED');
     if (key < 0) return lost('LEASE_EXPIRED');
     if (lease !== null && waitsFor(lease, session) && isNamed(lease, tokenEpoch, named)) {
-      // The consumer lacks messages that would have to be read again, but a paused group is not
-      // read.
+      // Some messages did not reach the consumer. A paused group is not read again, so the lease
+      // ends.
       if (lease.paused && named.lastSequence < lease.group.lastFound) {
         groups.leaveToIndex(lease.group);
         return lost('LEASE_EXPIRED');

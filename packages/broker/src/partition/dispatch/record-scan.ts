@@ -18,7 +18,10 @@ const RETRY_MILLISECONDS = 100;
 const STEP_BYTES = 256 * 1024;
 /** Each read from disk opens and closes a file, so the scan reads for several deliveries. */
 const DELIVERIES_PER_SCAN_READ = 4;
-/** Reads for turns stop at `searchBytesMax / TURNS_PART`. The rest is kept for quiet groups. */
+/**
+ * No group is read for a turn once the read-ahead has `searchBytesMax / TURNS_PART` bytes. The rest
+ * is kept for quiet groups.
+ */
 const TURNS_PART = 2;
 
 export interface RecordScanOptions
@@ -47,7 +50,7 @@ export class RecordScan {
   #roundGroups = 0;
   /** The next round can begin when `ready.turns` has reached this value. */
   #roundEnd = 0;
-  /** The low watermark at the last `serve`. All messages read ahead below it were dropped. */
+  /** The low watermark at the last `serve`. The read-ahead has no messages below it. */
   #droppedTo = 0;
   #scanReading = false;
   #groupsReading = 0;

@@ -18,8 +18,8 @@ export interface RemovedOptions extends Pick<DispatchContext, 'log' | 'state'> {
  * - Add settled messages that are still stored, because `done` includes them.
  * - Subtract removed messages of groups that are behind, because `done` does not include them.
  *
- * For each group, the correction is its last settled sequence minus its last removed sequence.
- * Rejects if the log cannot be read.
+ * One formula gives both corrections: the group's last settled sequence minus its last removed
+ * sequence. Rejects if the log cannot be read.
  */
 export async function countRemoved({ groups, log, progress, state }: RemovedOptions): Promise<number> {
   const { lowWatermark, records } = state;

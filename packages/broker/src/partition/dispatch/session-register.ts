@@ -28,8 +28,9 @@ export class SessionRegister {
   readonly #queue: Telling[] = [];
   /**
    * The token epoch that must be in the log before a consumer sees it, or 0 if there is none.
-   * Replicas can disagree on the number of resets, because images from feature level 2 lack it. The
-   * log entry raises every replica to this epoch, so the next leader's epoch is higher.
+   * Each reset raises the token epoch. Images from feature level 2 do not store the number of
+   * resets, so replicas can compute different epochs. The log entry raises every replica to this
+   * epoch, so the next leader's epoch is higher.
    */
   #untoldEpoch: number;
   #pausing = false;

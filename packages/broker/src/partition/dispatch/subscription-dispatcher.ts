@@ -124,7 +124,8 @@ export class SubscriptionDispatcher {
     const shared = { ...context, progress, positions, groups };
     const wake = (): void => this.wake();
     const onLost = (from: number, to: number): void => {
-      // The groups of removed records are unknown, so the event has offsets + 1 as its sequences.
+      // The groups of removed records are unknown. So each sequence in the event is an offset plus
+      // 1.
       const gap = { group: '', routeEpoch: 0, firstSequence: from + 1, lastSequence: to };
       for (const consumer of this.#consumers) consumer.event({ type: 'fell-behind', ...gap });
     };
@@ -322,7 +323,10 @@ export class SubscriptionDispatcher {
     for (const consumer of this.#consumers) if (consumer.hasDeferred) consumer.retryDeferred();
   }
 
-  /** Frees a full read-ahead of messages that nobody can take now. They are read again later. */
+  /**
+   * If the read-ahead is full, drops the messages in it that nobody can take now. They are read
+   * again later.
+   */
   #shrinkReadAhead(): boolean {
     const { groups } = this;
     if (groups.readAheadBytes < this.#context.limits.readAheadBytesMax) return false;

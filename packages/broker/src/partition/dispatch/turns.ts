@@ -98,7 +98,7 @@ export class Turns {
       if (quiet) builder.markQuiet();
       given++;
     }
-    // Each new group might have added a lease to `more`. So examine more leases than were added,
+    // Each new group might have added a lease to `more`. So examine at least `given + 1` leases,
     // even without credit. This removes ended leases, and keeps the queue from growing.
     for (let left = more.length; left > 0 && (!builder.full || given >= 0); left--, given--) {
       const lease = leases.get(more.shift());

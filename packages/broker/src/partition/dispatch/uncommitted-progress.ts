@@ -233,8 +233,8 @@ export class UncommittedProgress {
   }
 
   /**
-   * Selects the changed rows to propose. It leaves out a row that adds nothing to the floor, unless
-   * the replicas have an earlier version of the row that must be cleared.
+   * Selects the changed rows to propose. It leaves out a row whose state follows from the floor
+   * alone. Such a row is still proposed if the replicas must clear an earlier version of it.
    */
   #keysToTell(floor: number): number[] {
     const keys: number[] = [];
