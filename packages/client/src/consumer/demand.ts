@@ -139,6 +139,8 @@ export class HandlerPace {
   groupMessages = 0;
   /** True if the last look has found the handlers overdue. No group keeps its place then. */
   overdue = false;
+  /** True from the first look that finds the handlers overdue, until a handler begins. */
+  hangs = false;
   /** When a look last found that fast handlers had all stopped; monotonic milliseconds. */
   pausedAt: number = Number.NEGATIVE_INFINITY;
   /** Called with each {@link look}. */
@@ -233,9 +235,11 @@ export class HandlerPace {
   #checkOverdue(now: number): void {
     if (this.#stillSince === null) {
       this.#stillSince = now;
+      this.hangs = false;
       this.#overdueAt = now + Math.max(OVERDUE_MILLISECONDS, this.#mean * OVERDUE_HANDLER_TIMES);
     }
     this.overdue = now >= this.#overdueAt;
+    this.hangs ||= this.overdue;
     if (this.overdue) this.#overdueAt = now + Math.min(now - this.#stillSince, OVERDUE_AGAIN_MILLISECONDS);
   }
 }

@@ -67,11 +67,11 @@ export class LeaseKeeper {
     demand.onChange();
     const surplus = this.#surplus(demand.waitingMax, now);
     for (const lease of this.#wasSlow || demand.pace.overdue ? surplus : []) {
-      if (this.#givenBack.size >= GIVEN_BACK_MAX) this.#givenBack.clear();
-      this.#givenBack.add(headOf(lease));
+      const [oldest] = this.#givenBack.add(headOf(lease));
+      if (this.#givenBack.size > GIVEN_BACK_MAX) this.#givenBack.delete(oldest as string);
       lease.release();
       // A quiet group needs the reserved credit to come back if no other consumer takes it.
-      if (Number.isFinite(lease.keptUntil) && !demand.pace.overdue) lease.freeCredit();
+      if (Number.isFinite(lease.keptUntil) && !demand.pace.hangs) lease.freeMessageCredit();
     }
     this.#wasSlow = surplus.length > 0;
   }

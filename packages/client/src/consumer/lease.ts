@@ -245,8 +245,8 @@ export class Lease {
     this.#endWith({ kind: SETTLEMENT_KIND_RELEASE, sequence: 0, milliseconds: 0, reason: '' });
   }
 
-  /** Its messages no longer count as waiting for a handler, so their credit is granted again. */
-  freeCredit(): void {
+  /** Its messages no longer count as waiting for a handler. Their bytes still use credit. */
+  freeMessageCredit(): void {
     for (let run = this.#headRun(); run !== null; run = run.next) run.begin();
   }
 
