@@ -126,7 +126,7 @@ export type { TypedConsumer, TypedMessage } from './typed/typed-consumer.ts';
 export type { TypedOrderedMessage, TypedProducer } from './typed/typed-producer.ts';
 export type { TypedStoredMessage, TypedTopic } from './typed/typed-topic.ts';
 
-// For the other packages of this repository, which import `@seriatim/client/internal` instead.
+// For the other packages of this repository. `./internal` has these names too, except `NodeAdmin`.
 
 export {
   /** @deprecated Use `cluster.admin.nodes`. */

@@ -36,7 +36,6 @@ interface Group {
   readonly expired: Set<string>;
 }
 
-/** What {@link HeldGroups} needs. */
 export interface HeldGroupsPorts {
   readonly clock: Pick<ClientClock, 'now' | 'schedule'>;
   readonly deletes: Deletes;

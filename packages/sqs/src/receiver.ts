@@ -28,7 +28,6 @@ interface WaitingPoll extends Poll {
   readonly answer: (result: InFlight[] | Error) => void;
 }
 
-/** What a {@link Receiver} needs. */
 export interface ReceiverOptions extends Pick<HeldGroupsPorts, 'deletes' | 'mayFail'> {
   readonly consumer: Consumer;
   readonly clock: ClientClock;

@@ -24,7 +24,6 @@ const ACTIONS: ReadonlyMap<string, Action> = new Map(
   ]),
 );
 
-/** What a {@link RequestHandler} needs. */
 export interface RequestHandlerOptions extends Pick<ActionContext, 'catalog' | 'queues'> {
   readonly clock: ClientClock;
   readonly limits: SqsLimits;

@@ -22,8 +22,8 @@ import {
 /** Options of a call that creates something. */
 export interface CreateOptions extends CallOptions {
   /**
-   * Called if the thing exists with other settings than asked for; it stays as it is. `hint` says
-   * how to change it. Default: a warning of the process, as `process.emitWarning` gives it.
+   * Called if the topic or subscription already exists with other settings, which stay unchanged.
+   * `hint` says how to change the settings. Default: the hint goes to `process.emitWarning`.
    */
   readonly onHint?: ((hint: string) => void) | undefined;
 }
@@ -53,8 +53,8 @@ const SHARED = fields<{ readonly cluster: ClusterConnection }>(
 );
 
 /**
- * Runs `begin` now, although the body of a generator runs only at its first step. If `begin`
- * throws, that step rejects.
+ * Runs `begin` immediately, whereas the body of a generator would run only at the first `next`. If
+ * `begin` throws, the first `next` rejects with that error.
  */
 export function beginNow<T>(begin: () => AsyncGenerator<T, void, void>): AsyncGenerator<T, void, void> {
   try {
@@ -74,8 +74,7 @@ export function tellHint(hint: string, { onHint }: CreateOptions): void {
 }
 
 /**
- * The base of clients that open a cluster connection or share an existing one. Their calls retry
- * until the deadline.
+ * The base of clients that open or share a cluster connection. Calls retry until their deadline.
  */
 export abstract class ClusterClient {
   protected readonly cluster: ClusterConnection;
@@ -103,7 +102,7 @@ export abstract class ClusterClient {
     );
   }
 
-  /** Retries only as long as no attempt can have taken effect. */
+  /** Like {@link call}, but it does not retry after an attempt whose outcome is unknown. */
   protected once<Name extends keyof SmallCalls>(
     name: Name,
     request: SmallCalls[Name][0],
@@ -126,8 +125,8 @@ export abstract class ClusterClient {
   }
 
   /**
-   * Deletes something. `missing` is the code for "does not exist". It is not an error if an earlier
-   * attempt may have deleted the thing.
+   * Deletes something. `missing` is the error code for "does not exist". That error counts as
+   * success after an attempt with an unknown outcome, because that attempt might have succeeded.
    */
   protected async remove<Name extends keyof SmallCalls>(
     name: Name,
@@ -147,8 +146,8 @@ export abstract class ClusterClient {
   }
 
   /**
-   * Gives the items of a list that comes in pages. `options` apply only until the first page. If
-   * the stream breaks later, it throws.
+   * Gives the items of a list that arrives in pages. `options` and retries apply only until the
+   * first page arrives. If the stream breaks later, the generator throws.
    */
   protected async *items<Page, Item>(
     name: string,

@@ -6,12 +6,11 @@ import { describeNodes } from './node-discovery.ts';
 import type { NodeLink } from './node-link.ts';
 
 /**
- * How long the client waits for silent endpoints while another endpoint leads to a
- * new cluster. Its own nodes may only be restarting.
+ * If one endpoint leads to a new cluster and other endpoints do not answer, the client waits this
+ * long before it switches. The nodes of its own cluster might only be restarting.
  */
 const PATIENCE_MILLISECONDS = 10_000;
 
-/** What the identity needs from a cluster connection. */
 interface IdentifiedCluster {
   readonly clock: ClientClock;
   readonly view: ClusterView;
@@ -20,21 +19,21 @@ interface IdentifiedCluster {
 }
 
 /**
- * Which cluster the client belongs to: the first one that answered at an endpoint. It changes only
- * when the endpoints lead to a new cluster, and no node of the client's own cluster answers. A node
- * that has restarted is not new: it may be somebody else's, and have taken over the address.
+ * Remembers the client's own cluster, which is the first cluster that answered at an endpoint. The
+ * client switches only if its own cluster does not answer, and the endpoints lead to a new cluster.
+ * A cluster is not new if its node has restarted: it might be somebody else's cluster.
  */
 export class ClusterIdentity implements ExpectedCluster {
   id = '';
-  /** Counts the changes of the cluster. What the client learned before a change means nothing. */
+  /** How often the client has switched clusters. A switch makes all earlier answers invalid. */
   generation = 0;
   readonly #cluster: IdentifiedCluster;
   readonly #startAfresh: () => void;
-  /** The endpoints that lead to another cluster, and whether that is new. */
+  /** The endpoints that lead to another cluster. The value is true if that cluster is new. */
   readonly #others = new Map<string, boolean>();
   #asking = false;
   #hasWarned = false;
-  /** When the client first found only another cluster; monotonic milliseconds. */
+  /** Since when only a new cluster has answered, in monotonic milliseconds. */
   #aloneSince: number | null = null;
 
   /** `startAfresh` must close all connections, and forget all nodes. */
@@ -68,7 +67,7 @@ export class ClusterIdentity implements ExpectedCluster {
     const others = endpointsWith('other');
     const [other] = others;
     if (other === undefined || answers.includes('own') || this.#cluster.closed) return;
-    // After a fresh start any endpoint may answer first, so all must lead to a new cluster.
+    // After a switch, the client joins whichever cluster answers first. So each must be new.
     const stranger = others.find((address) => this.#others.get(address) !== true);
     if (stranger !== undefined) return this.#warnOfStranger(stranger);
     this.#aloneSince ??= clock.now();

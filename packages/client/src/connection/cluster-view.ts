@@ -6,8 +6,8 @@ interface KnownLeader {
 }
 
 /**
- * What this client knows about the cluster: its nodes, and the leader of each partition. If this is
- * out of date, a request takes one more hop, but stays correct.
+ * What this client knows about the cluster: its nodes, and the leader of each partition. If the
+ * view is outdated, a request first goes to the wrong node. Its result is still correct.
  */
 export class ClusterView {
   /** The bootstrap addresses, which the application gave. */
@@ -26,7 +26,7 @@ export class ClusterView {
     this.#candidates = this.endpoints;
   }
 
-  /** Every address worth trying: those that the nodes advertise first, then the bootstrap ones. */
+  /** All addresses to try: first the advertised addresses, then the bootstrap addresses. */
   get candidates(): readonly string[] {
     return this.#candidates;
   }
@@ -48,8 +48,8 @@ export class ClusterView {
   }
 
   /**
-   * Makes the bootstrap addresses of removed nodes candidates again, as a last resort: new nodes
-   * may have them now. False if there are none.
+   * A last resort: makes the bootstrap addresses of removed nodes candidates again, because new
+   * nodes might use these addresses. Returns false if there is no such address.
    */
   restoreBootstrap(): boolean {
     const removed = this.endpoints.filter((address) => !this.#candidates.includes(address));
@@ -58,10 +58,7 @@ export class ClusterView {
     return removed.length > 0;
   }
 
-  /**
-   * Applies a node's description of the cluster. A partition's leader is replaced only by one of
-   * the same or a later term.
-   */
+  /** Applies a node's description of the cluster. It ignores leaders of outdated terms. */
   learn(description: DescribeClusterResponse): void {
     this.#learnNodes(description);
     for (const { topic, partition, leader, term } of description.partitions) {
@@ -74,7 +71,7 @@ export class ClusterView {
     }
   }
 
-  /** Number of partitions that are known of the topic. It never falls. */
+  /** The number of known partitions of the topic. Only {@link clear} lowers it. */
   partitions(topic: string): number {
     return this.#partitions.get(topic) ?? 0;
   }
@@ -104,8 +101,8 @@ export class ClusterView {
   }
 
   /**
-   * Every description adds nodes, but only the newest removes any. So a stale one can't take the
-   * current nodes away, and the client follows a recovered cluster whose index has gone back.
+   * Every description can add nodes, but only the newest can remove nodes. So a stale description
+   * removes no current node. And a recovered cluster, whose index is lower, can still add nodes.
    */
   #learnNodes({ metaIndex, nodes }: DescribeClusterResponse): void {
     const listed = new Set<string>();

@@ -4,7 +4,6 @@ import type { RefusalError } from '@seriatim/protocol';
 import type { ConsumeCall, ConsumeListener } from '../contracts/ports.ts';
 import type { StreamOpenings } from './stream-openings.ts';
 
-/** What a call needs from its connection. */
 export interface GrpcConsumeCallOptions {
   readonly listener: ConsumeListener;
   /** Resolves when the connection is ready; rejects with a RefusalError if it fails. */
@@ -16,18 +15,14 @@ export interface GrpcConsumeCallOptions {
   readonly translate: (error: unknown) => RefusalError;
 }
 
-/**
- * A consumer's stream over gRPC.
- *
- * The consumer's credit limits the incoming data, so the stream is never paused.
- */
+/** A consumer's gRPC stream. It is never paused, because credit limits the incoming data. */
 export class GrpcConsumeCall implements ConsumeCall {
   readonly #listener: ConsumeListener;
   /** Requests that wait for the connection. */
   #waiting: Buffer[] = [];
   #stream: ClientDuplexStream<Buffer, Buffer> | null = null;
   #over = false;
-  /** Tells {@link StreamOpenings} that the next stream may be opened. */
+  /** Tells {@link StreamOpenings} that it can open the next stream. */
   #opened: () => void = () => {};
 
   constructor(options: GrpcConsumeCallOptions) {
@@ -36,7 +31,7 @@ export class GrpcConsumeCall implements ConsumeCall {
     const begin = (opened: () => void): void => {
       this.#opened = opened;
       if (this.#over) opened();
-      // The connection may have ended while this call waited for its turn.
+      // The connection might have ended while this call waited in `openings`.
       else
         options
           .connected()
@@ -68,7 +63,7 @@ export class GrpcConsumeCall implements ConsumeCall {
       if (!this.#over) this.#listener.response(bytes);
     });
     stream.on('error', (error) => this.#end(options.translate(error)));
-    // The data may end before an error is reported, so only the status tells whether all is well.
+    // The event `end` can come before an error. So only the status shows that the call succeeded.
     stream.on('status', (status) => {
       if (status.code === 0) this.#end(null);
     });

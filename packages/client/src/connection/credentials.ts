@@ -23,7 +23,7 @@ export interface SecurityOptions {
 
 /** {@link SecurityOptions} in the form that gRPC needs. */
 export interface Credentials {
-  /** For every call. */
+  /** The headers of every call. */
   readonly metadata: Metadata;
   readonly channel: (address: string) => readonly [ChannelCredentials, ChannelOptions];
 }
@@ -31,7 +31,7 @@ export interface Credentials {
 /** Throws INVALID_ARGUMENT if the token or a file can't be used. */
 export function credentialsOf({ token = '', tls = false }: SecurityOptions): Credentials {
   const metadata = new Metadata();
-  // gRPC would put a wrong token into its error message.
+  // Check the token here, because gRPC would show an invalid token in its error message.
   if (!/^[!-~]*$/.test(token.trim())) {
     throw new SeriatimError('INVALID_ARGUMENT', 'token: it has spaces or characters outside ASCII');
   }
@@ -59,7 +59,7 @@ function freshContext(files: TlsFiles): { readonly context: unknown } {
       try {
         newest = readContext(files);
       } catch {
-        // The files are being replaced. The last ones that fit together stay in use.
+        // The files are being replaced. Keep the last context that could be read.
       }
       return newest;
     },

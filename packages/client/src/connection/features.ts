@@ -2,7 +2,7 @@ import { REQUEST_TYPES } from '@seriatim/protocol';
 import { SeriatimError, toSeriatimError } from '../contracts/error.ts';
 import type { ClusterConnection } from './cluster-connection.ts';
 
-/** How long GetCapabilities is retried, and the timeout of each attempt. */
+/** The total time for GetCapabilities with its retries, and the timeout of each attempt. */
 const ROUND_MILLISECONDS = 5000;
 const ATTEMPT_MILLISECONDS = 1000;
 

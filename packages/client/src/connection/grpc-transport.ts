@@ -1,5 +1,3 @@
-/** Implements {@link BrokerTransport} with gRPC. */
-
 import type { Buffer } from 'node:buffer';
 import {
   type ClientDuplexStream,
@@ -47,15 +45,15 @@ const SMALL: {
   readonly [Name in keyof SmallCalls]: MethodDefinition<SmallCalls[Name][0], SmallCalls[Name][1]>;
 } = METHODS;
 
-/** A call fails if there is no connection after this time. Then certainly nothing was sent. */
-const CONNECT_MILLISECONDS = 1000;
+/** A call fails if it has no connection after this time. Its request was then not sent. */
+export const CONNECT_MILLISECONDS = 1000;
 const CONNECT_STEP_MILLISECONDS = 250;
-/** How long a stream waits for a node to name its cluster. */
+/** How long a new stream waits for the node to say which cluster it belongs to. */
 const PREPARE_MILLISECONDS = 10_000;
 
 /**
- * Requests up to this size share a stream. A larger request has a call of its own: its many
- * messages share the cost, and small requests do not wait behind it.
+ * Produce requests up to this size share one stream. A larger request gets its own gRPC call, so
+ * that small requests do not wait behind it. The cost of that call is small per message.
  */
 const STREAMED_BYTES_MAX = 16 * 1024;
 
@@ -74,7 +72,7 @@ class GrpcConnection implements BrokerConnection {
   readonly #produceStream: ProduceStream;
   /** False after a node has refused OrderedProduceStream as unsupported. */
   #streams = true;
-  /** The channel's count of sockets when a node of the expected cluster last answered. */
+  /** The channel's `socketCount` when the node last proved to be in the expected cluster. */
   #confirmed: number | null = null;
 
   constructor(address: string, credentials: Credentials, cluster: ExpectedCluster | undefined) {
@@ -104,7 +102,7 @@ class GrpcConnection implements BrokerConnection {
     }
     return this.#produceStream.call(request, timeoutMilliseconds).catch((error: unknown) => {
       if (!(error instanceof RefusalError) || error.code !== 'UNSUPPORTED') throw error;
-      // An older node does not know the stream, so it has not seen the request.
+      // An older node does not support the stream. It has not seen the request, so a retry is safe.
       this.#streams = false;
       return this.orderedProduce(request, timeoutMilliseconds);
     });
@@ -145,12 +143,12 @@ class GrpcConnection implements BrokerConnection {
     return this.#channel.state() === connectivityState.READY;
   }
 
-  /** True if a call needs no {@link prepare}. */
+  /** True if the channel is connected, and the cluster of its current socket needs no check. */
   get #usable(): boolean {
     return this.ready() && (this.#cluster === undefined || this.#confirmed === this.#channel.socketCount);
   }
 
-  /** The headers of a call. They name the cluster as soon as it is known. */
+  /** The headers of a call. They include the id of the cluster as soon as the client knows it. */
   get #headers(): Metadata {
     const id = this.#cluster?.id ?? '';
     if (id !== '') this.#metadata.set(CLUSTER_HEADER, id);
@@ -158,9 +156,9 @@ class GrpcConnection implements BrokerConnection {
   }
 
   /**
-   * Connects, and asks a new socket which cluster it leads to. So another cluster never sees a
-   * message, even if its nodes are too old to check the header. No error here has an unknown
-   * outcome, because the caller's request is not sent yet.
+   * Connects, and asks the node behind a new socket for its cluster. So the client sends no message
+   * to another cluster, even if that cluster's nodes are too old to check the header. Every error
+   * has the outcome `not-applied`, because the caller's request is not sent yet.
    */
   async #prepare(timeoutMilliseconds: number, signal?: AbortSignal): Promise<void> {
     if (this.#usable) return;
@@ -187,7 +185,7 @@ class GrpcConnection implements BrokerConnection {
     // A node that has just started may not know its cluster yet.
     if (this.#cluster === undefined || clusterId === '') return description;
     if (this.#channel.closed) throw new UnreachableError('SHUTTING_DOWN', 'the connection was closed');
-    // A node of an earlier release ignores the header, and can't say whether its cluster is new.
+    // An older node ignores the header. It can't say whether its cluster is new, so assume it is.
     if (this.#cluster.id !== '' && this.#cluster.id !== clusterId) throw this.#wrongCluster(true);
     this.#cluster.confirmed(clusterId);
     this.#confirmed = socketCount;
@@ -264,9 +262,9 @@ class GrpcConnection implements BrokerConnection {
   }
 
   /**
-   * Waits for the connection, for at most a second. So the caller soon knows that a node is
-   * unreachable, and that nothing was sent. gRPC alone would queue the call for up to 20 s, and
-   * could not say whether it was sent.
+   * Waits at most one second for the connection. So the caller soon learns that the node is
+   * unreachable, and that nothing was sent. Without this step, gRPC would queue the call for up to
+   * 20 s, and could not say whether the request was sent.
    */
   async #connected(timeoutMilliseconds: number): Promise<void> {
     for (let left = Math.min(timeoutMilliseconds, CONNECT_MILLISECONDS); ; ) {
@@ -279,12 +277,14 @@ class GrpcConnection implements BrokerConnection {
       }
       const since = performance.now();
       await this.#channel.changed(state, Math.min(left, CONNECT_STEP_MILLISECONDS));
-      // Time in which this process stood still does not count against the node.
+      // Count at most one step, so that the time in which this process was blocked is left out.
       left -= Math.min(performance.now() - since, CONNECT_STEP_MILLISECONDS);
     }
   }
 
-  /** Says why a name or a handshake failed, if one did. gRPC tells that only in a call's error. */
+  /**
+   * Describes a DNS or TLS failure. It makes a call, because only a call's error has the reason.
+   */
   async #failure(deadline: number): Promise<string> {
     const text = await this.#send(METHODS.GetCapabilities, {}, deadline, undefined).then(() => '', String);
     if (text.includes('Name resolution failed')) return ': the name is not known';
@@ -308,7 +308,7 @@ class GrpcConnection implements BrokerConnection {
     return new UnreachableError(code, `${this.#address}: ${message}`, { outcome, cause });
   }
 
-  /** For the client, another cluster's node is as good as none. */
+  /** Treats a node of another cluster as unreachable, so that the caller tries the next node. */
   #wrongCluster(isNew: boolean): UnreachableError {
     this.#confirmed = null;
     if (!this.#channel.closed) {
@@ -320,7 +320,7 @@ class GrpcConnection implements BrokerConnection {
   }
 }
 
-/** gRPC's own refusal of a large request looks like a cut connection, whose outcome is unknown. */
+/** Checks the size here. If gRPC refused the request, the error would have an unknown outcome. */
 function serialize<Request, Response>(method: MethodDefinition<Request, Response>, request: Request): Buffer {
   const bytes = method.requestSerialize(request);
   if (bytes.length <= GRPC_MESSAGE_BYTES_MAX) return bytes;
@@ -360,8 +360,7 @@ class GrpcStream<T> implements IncomingStream<T> {
   async #start(): Promise<AsyncIterator<T>> {
     const call = await this.#open();
     this.#call = call;
-    // Prevents an uncaught error between two `next` calls. The stream keeps the error for the next
-    // call.
+    // Without a listener, an error would be uncaught. The following `next` call still throws it.
     call.on('error', () => {});
     if (this.#cancelled) call.cancel();
     return call[Symbol.asyncIterator]();

@@ -9,29 +9,29 @@ import type { Credentials } from './credentials.ts';
 import { SocketWatch } from './socket-watch.ts';
 
 /**
- * Times are counted in looks, not on a clock. A process that stood still therefore reads what
- * arrived meanwhile before it blames the node.
+ * A channel checks its connection at this interval, and one check is called a look. The limits for
+ * connecting and for silence count looks. So a blocked process does not blame a node for the delay.
  */
-const LOOK_MILLISECONDS = 100;
+export const LOOK_MILLISECONDS = 100;
 /**
- * After this many looks without a connection, the channel dials afresh. The system would wait for
- * minutes for an address that a restarted node has left. The number doubles, for slow networks.
+ * After this many looks without a connection, the channel starts a new attempt, and doubles the
+ * number. Otherwise the operating system would try an outdated address of a node for minutes.
  */
 const DIAL_LOOKS = { first: 20, max: 80 };
-/** A wrong node is left at most this often. */
+/** The minimum time between two reconnections that a node of another cluster causes. */
 const LEAVE_MILLISECONDS = 1_000;
 
 /**
- * If the node answers this soon after a socket was given up, the link only had a long pause. The
- * channel then waits twice as long, for some time.
+ * If the channel closes a silent socket and connects again within this time, the node was alive.
+ * The channel then doubles its patience: the factor by which it multiplies the limit for silence.
  */
 const FALSE_ALARM_MILLISECONDS = 2_000;
 const PATIENCE_MAX = 8;
+/** The patience returns to 1 when no socket was silent for this long. */
 const PATIENT_MILLISECONDS = 120_000;
 
 const CHANNEL_OPTIONS: ChannelOptions = {
-  // Pings make a healthy node send bytes. Their answers may wait behind data, so they have no
-  // time limit.
+  // Pings make a healthy node send bytes. An answer can wait behind data, so it has no time limit.
   'grpc.keepalive_time_ms': 400,
   'grpc.keepalive_timeout_ms': TIMER_MILLISECONDS_MAX,
   // The client itself retries, because gRPC does not know the sequences of the messages.
@@ -41,29 +41,29 @@ const CHANNEL_OPTIONS: ChannelOptions = {
   'grpc.dns_min_time_between_resolutions_ms': 500,
   'grpc.service_config_disable_resolution': 1,
   'grpc.max_receive_message_length': GRPC_MESSAGE_BYTES_MAX,
-  // With the default of 64 KiB, a Fetch response would stop in the middle.
+  // With the default window of 64 KiB, a node would have to pause within each Fetch response.
   'grpc-node.flow_control_window': 1024 * 1024,
   // Channelz keeps counters that nobody reads.
   'grpc.enable_channelz': 0,
   'grpc.use_local_subchannel_pool': 1,
 };
 
-/** Loopback addresses. No proxy could reach them. */
+/** Loopback addresses. The channel uses no proxy for them, because a proxy can't reach them. */
 const LOCAL = /^(?:dns:\/*)?(?:(?:.+\.)?localhost\.?|127(?:\.\d+){3}|0\.0\.0\.0|\[::1?\]):\d+$/i;
 
 /**
- * The gRPC channel to one address. It gives up a socket on which nothing moves, as with a
- * frozen node. Any byte counts as life, so a slow link may take its time.
+ * The gRPC channel to one address. It closes a socket that transfers no bytes, for example because
+ * the node is frozen. A slow connection stays open as long as some bytes are transferred.
  */
 export class NodeChannel {
-  /** Counts the sockets so far. A new one may lead to another node. */
+  /** How many sockets the channel has opened. Each new socket might lead to a different node. */
   socketCount = 0;
   readonly #address: string;
   readonly #credentials: Credentials;
-  /** gRPC may dial several addresses of a name, and does not say which socket it uses. */
+  /** All open sockets. A host name can have several, and gRPC does not say which one it uses. */
   #sockets: SocketWatch[] = [];
   #calls = 0;
-  /** The count of sockets when one was given up; null once the channel is connected again. */
+  /** {@link socketCount} when a silent socket was closed; null after the next connection. */
   #givenUp: number | null = null;
   #gaveUpAt = Number.NEGATIVE_INFINITY;
   #patience = 1;
@@ -83,7 +83,7 @@ export class NodeChannel {
     return this.#closed;
   }
 
-  /** Starts to connect, unless the channel is connected or closed. */
+  /** Returns the state. It also starts to connect, unless the channel is connected or closed. */
   state(): connectivityState {
     const state = this.#client.getChannel().getConnectivityState(!this.#closed);
     if (state !== connectivityState.READY) this.#watch();
@@ -107,7 +107,7 @@ export class NodeChannel {
     return call;
   }
 
-  /** Leaves a node that is the wrong one. The next call looks the name up and connects again. */
+  /** Disconnects from a node of another cluster. The next call resolves the host name again. */
   leave(): void {
     const isDue = performance.now() - this.#dialledAt >= LEAVE_MILLISECONDS;
     if (isDue && this.state() === connectivityState.READY) this.#redial();
@@ -145,7 +145,9 @@ export class NodeChannel {
     });
   }
 
-  /** The calls of a ready channel go on. gRPC would keep a socket whose handshake never ends. */
+  /**
+   * Running calls continue. Sockets that still connect are destroyed: gRPC might keep them open.
+   */
   #hangUp(): void {
     const connecting = this.#client.getChannel().getConnectivityState(false) !== connectivityState.READY;
     this.#client.close();
@@ -195,7 +197,7 @@ export class NodeChannel {
   }
 }
 
-/** All channels share one timer, because waking the process costs more than the looks. */
+/** All channels share one timer, because waking the process costs more than a look does. */
 const dueLooks = new Set<() => void>();
 
 function lookSoon(look: () => void): void {
@@ -209,7 +211,9 @@ function lookNow(): void {
   for (const look of looks) look();
 }
 
-/** grpc-js shows its TCP sockets only to the connector of a channel's credentials. */
+/**
+ * Reports each new TCP socket. grpc-js exposes sockets only to the connector of the credentials.
+ */
 function observeSockets(
   credentials: ChannelCredentials,
   onSocket: (socket: Socket) => void,

@@ -5,11 +5,10 @@ import type { NodeLink } from './node-link.ts';
 
 /** Mean time between two rounds. Each pause is random, so that clients do not ask together. */
 const ROUND_MILLISECONDS = 10_000;
-/** Most nodes that one round asks. The next round goes on with the others. */
+/** The maximum number of nodes that one round asks. The next round asks the remaining nodes. */
 const ATTEMPTS_MAX = 5;
 const ANSWER_MILLISECONDS = 1_000;
 
-/** What discovery needs from a cluster connection. */
 interface DiscoveredCluster {
   readonly clock: ClientClock;
   readonly closed: boolean;
@@ -18,8 +17,8 @@ interface DiscoveredCluster {
 }
 
 /**
- * Asks for the cluster's nodes at once and then every 5 to 15 s. It asks the nodes in turn, because
- * any one may be cut off from the others. Returns a function that cancels the next round.
+ * Asks for the list of nodes immediately, and then every 5 to 15 s. It asks a different node each
+ * time, because one node might be isolated. Returns a function that cancels the next round.
  */
 export function discoverNodes(cluster: DiscoveredCluster): () => void {
   const { clock } = cluster;
@@ -60,7 +59,7 @@ export async function describeNodes(
     return await connection.call('DescribeCluster', { nodesOnly: true }, timeoutMilliseconds, signal);
   } catch (error) {
     if (!(error instanceof RefusalError) || error.code !== 'INVALID_REQUEST') throw error;
-    // An older node refuses the field.
+    // An older node refuses the field `nodesOnly`.
     return connection.call('DescribeCluster', { nodesOnly: false }, timeoutMilliseconds, signal);
   }
 }

@@ -25,8 +25,8 @@ export class NodeLink {
   }
 
   /**
-   * True if requests may be sent to the node. After a failure it must be connected first, because
-   * requests to a frozen node would only time out.
+   * True if the client can send requests to the node. After a failure, the connection must be ready
+   * first, because requests to a frozen node would only time out.
    */
   get usable(): boolean {
     if (this.#pausedUntil > this.#clock.now()) return false;

@@ -1,6 +1,6 @@
 /**
- * Small OrderedProduce requests to one node share a stream. A call for each would cost client and
- * node several times more than the request itself, also in garbage collection.
+ * Small OrderedProduce requests to one node share a stream. A separate gRPC call would cost the
+ * client and the node several times more than such a request itself.
  */
 import type { Buffer } from 'node:buffer';
 import type { ClientDuplexStream } from '@grpc/grpc-js';
@@ -8,10 +8,7 @@ import { decodeProduceReply, encodeProduceCall, RefusalError } from '@seriatim/p
 
 /** How often to look for calls that got no answer in time, milliseconds. */
 const SWEEP_MILLISECONDS = 100;
-/**
- * Milliseconds added to the timeout of a call, so that the node's own timeout error, which says
- * more, arrives first.
- */
+/** Added to a call's timeout, so that the node's more detailed timeout error arrives first. */
 const GRACE_MILLISECONDS = 50;
 
 const NEVER_OPENED: ReadonlySet<string> = new Set([
@@ -27,17 +24,13 @@ interface OpenCall {
   readonly expiresAt: number;
 }
 
-/** What a stream needs of its connection. */
 export interface ProduceStreamOptions {
   readonly open: () => ClientDuplexStream<Buffer, Buffer>;
   /** Turns an error of grpc-js into a RefusalError. */
   readonly translate: (error: unknown) => RefusalError;
 }
 
-/**
- * The shared stream. The first call opens it, and the next call after a break opens it again. The
- * producer limits the requests in flight.
- */
+/** A call opens the stream if it is not open. The producer limits the requests in flight. */
 export class ProduceStream {
   readonly #options: ProduceStreamOptions;
   #stream: ClientDuplexStream<Buffer, Buffer> | null = null;
@@ -120,8 +113,8 @@ export class ProduceStream {
 }
 
 /**
- * Gives the error for a call whose stream has ended. Its outcome is unknown, because an answer may
- * have been lost. That is not so if the node refused to open the stream.
+ * Gives the error for a call whose stream has ended. The outcome is unknown, because an answer
+ * might have been lost. The exception is a stream that the node refused to open.
  */
 function forCall(error: RefusalError): RefusalError {
   if (error.outcome === 'unknown' || NEVER_OPENED.has(error.code)) return error;

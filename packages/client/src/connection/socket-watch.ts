@@ -1,23 +1,23 @@
 import type { Socket } from 'node:net';
 
 /**
- * A socket is dead after this many looks without a moving byte. A shorter time would break
- * connections to nodes that are only busy, and with them all their streams.
+ * A socket counts as dead after this many calls of `look` in which no byte was transferred. A lower
+ * limit would close the connections to nodes that are only busy, and so end all their streams.
  */
 const SILENT_LOOKS_MAX = 12;
-/** While a write waits, the limit is at least this many times its last pause. */
+/** During a write, the limit is at least this factor times the last pause of that write. */
 const PAUSES_MAX = 4;
 
-/** The native part of a socket. Node's own socket timeout reads it in the same way. */
+/** The native handle of a socket. The socket timeout of Node.js reads the same fields. */
 interface Handle {
   readonly bytesWritten: number;
   readonly writeQueueSize: number;
 }
 
 /**
- * Tells whether bytes still move on a socket. Node's HTTP/2 reads nothing while a write waits for
- * space in the system's buffer. So the progress of that write counts too. The system takes it in
- * parts, whose pauses grow on a slow link.
+ * Tells whether a socket still transfers bytes. Written bytes count too, because HTTP/2 in Node.js
+ * reads nothing while a write waits for buffer space. The operating system accepts a large write in
+ * parts. On a slow connection, the pauses between these parts are long.
  */
 export class SocketWatch {
   readonly socket: Socket;
@@ -25,7 +25,7 @@ export class SocketWatch {
   #written = 0;
   #queued = 0;
   #silentLooks = 0;
-  /** Looks between the last two parts of one write. */
+  /** The last pause between two parts of one write, counted in calls of {@link look}. */
   #pauseLooks = 0;
 
   constructor(socket: Socket) {
@@ -33,8 +33,8 @@ export class SocketWatch {
   }
 
   /**
-   * Call this at fixed intervals while an answer is expected. False if the socket is dead.
-   * `patience` multiplies the usual limit.
+   * Call this at fixed intervals while an answer is expected. Returns false if the socket is dead.
+   * `patience` is a factor for {@link SILENT_LOOKS_MAX}.
    */
   look(patience = 1): boolean {
     const handle: Handle | null = Reflect.get(this.socket, '_handle');

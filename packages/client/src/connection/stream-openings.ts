@@ -1,20 +1,20 @@
 /** Maximum number of streams that one connection opens at the same time. */
 export const OPENINGS_MAX = 64;
-/** A stream without an answer keeps the others waiting for this long, milliseconds. */
+/** A stream that gets no answer counts as opened after this time, so that the next can begin. */
 const ANSWER_MILLISECONDS = 1_000;
 
 /**
- * Lets streams be opened a few at a time. When a connection breaks, all its streams are opened
- * again. Hundreds at once would keep broker and client busy for so long that the next connection
- * misses its keepalive, and breaks too.
+ * Limits how many streams are opened at the same time. After a connection breaks, the client opens
+ * all its streams again. Hundreds of openings at once would keep the broker and the client so busy
+ * that the new connection would seem dead, and would be closed too.
  */
 export class StreamOpenings {
   #opening = 0;
   readonly #waiting: (() => void)[] = [];
 
   /**
-   * Calls `open` when it is its turn. The caller calls `opened` when the stream was answered or is
-   * over; further calls do nothing.
+   * Calls `open` as soon as the limit allows it. The caller must call `opened` when the stream gets
+   * its first answer or ends. Further calls of `opened` do nothing.
    */
   enter(open: (opened: () => void) => void): void {
     const begin = (): void => {

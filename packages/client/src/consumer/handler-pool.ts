@@ -55,7 +55,6 @@ interface Lane {
   busy: boolean;
 }
 
-/** What a pool needs. */
 export interface HandlerPoolOptions {
   readonly intake: Intake;
   readonly clock: ClientClock;

@@ -41,7 +41,6 @@ export interface StreamOwner {
   ended(stream: NodeStream, error: RefusalError | null): void;
 }
 
-/** What a stream needs. */
 export interface NodeStreamOptions {
   readonly address: string;
   readonly topic: string;

@@ -81,7 +81,6 @@ export interface Waiter<Result> {
   readonly reject: (error: unknown) => void;
 }
 
-/** What a call needs of its queue. */
 export interface CallOwner {
   /** Gives each call a higher number than the calls before it. */
   nextNumber(): number;
