@@ -138,7 +138,7 @@ export class Pacer {
     const limit = `${this.#handlerMillisecondsMax} ms of real time`;
     return new SeriatimError(
       'DEADLINE',
-      `drain: ${name} is not settled after ${limit}; if its handler is only slow, raise handlerMillisecondsMax`,
+      `drain: ${name} is not settled after ${limit}; if its handler is only slow, raise handlerWait`,
     );
   }
 }

@@ -1,6 +1,6 @@
 /** `Cluster` as the one entry point, and durations as texts, against the test broker. */
 import * as client from '@seriatim/client';
-import { afterEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, describe, expect, expectTypeOf, it, vi } from 'vitest';
 import { TestBroker } from '../src/index.ts';
 
 const ADMIN_CLASSES = [
@@ -125,6 +125,19 @@ describe('a duration as a text', () => {
     expect(altered.leaseMilliseconds).toBe(120_000);
   });
 
+  it('wins against a deprecated name', async () => {
+    await using broker = await start();
+    const { topics, subscriptions } = broker.cluster.admin;
+    const topic = await topics.create({ name: 't', retention: '7d', retentionMilliseconds: 5_000 });
+    const created = await subscriptions.create({
+      topic: 't',
+      name: 's',
+      lease: '1m',
+      holdMilliseconds: 5_000,
+    });
+    expect([topic.retentionMs, created.leaseMilliseconds]).toEqual([7 * DAY, 60_000]);
+  });
+
   it('limits a call and a producer', async () => {
     await using broker = await start();
     const { cluster } = broker;
@@ -132,6 +145,10 @@ describe('a duration as a text', () => {
     broker.failNext('OVERLOADED', { times: Number.POSITIVE_INFINITY, call: 'ListTopics' });
     const calls = [
       () => cluster.admin.topics.list({ timeout: '3s' }),
+      () =>
+        cluster.retrying('ListTopics', { timeout: '3s' }, ({ connection }) =>
+          connection.call('ListTopics', {}, 100),
+        ),
       () => cluster.producer({ timeout: '3s' }).send('orders', { group: 'g', value: 'v' }),
       () => cluster.producer().send('orders', { group: 'g', value: 'v' }, { timeout: '3s' }),
     ];
@@ -168,6 +185,89 @@ describe('a duration as a text', () => {
   });
 });
 
+describe('a short name without a unit', () => {
+  it.for(['retention', 'groupTtl', 'cleanupInterval'])('is refused as the %s of a topic', async (field) => {
+    await using broker = await start();
+    const { topics } = broker.cluster.admin;
+    const before = await topics.list();
+    for (const value of [7, 0.5, 7n]) {
+      const refusal = {
+        code: 'INVALID_ARGUMENT',
+        message: expect.stringContaining(`has no unit; give a text such as "7d", or use ${field}Ms`),
+        details: { field },
+      };
+      await expect(topics.alter('orders', { [field]: value })).rejects.toMatchObject(refusal);
+      await expect(topics.create({ name: 't', [field]: value })).rejects.toMatchObject(refusal);
+    }
+    expect(await topics.list()).toEqual(before);
+    for (const value of [0, null]) {
+      expect(await topics.alter('orders', { [`${field}Ms`]: DAY / 2 })).toHaveProperty(`${field}Ms`, DAY / 2);
+      expect(await topics.alter('orders', { [field]: value })).toEqual(before[0]);
+    }
+  });
+
+  it('does not compile as the retention of a topic', async () => {
+    await using broker = await start();
+    const { topics } = broker.cluster.admin;
+    // @ts-expect-error: it has no unit
+    await expect(topics.create({ name: 't', retention: 7 })).rejects.toThrow('has no unit');
+    // @ts-expect-error: it has no unit
+    await expect(topics.alter('orders', { retention: 7 })).rejects.toThrow('has no unit');
+    const limits = { topic: 'orders', retentionBytes: 0 };
+    // @ts-expect-error: it has no unit
+    await expect(topics.previewRetention({ ...limits, retention: 7 })).rejects.toThrow('has no unit');
+  });
+
+  it('is ignored if the program has computed the long name from it', async () => {
+    await using broker = await start();
+    const { cluster } = broker;
+    const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+    const admin = new client.Admin({ cluster });
+    const config = { name: 'a', retention: 7 };
+    const wanted: client.NewTopic = { ...config, retentionMs: config.retention * DAY };
+    const topics = [
+      await admin.createTopic({ ...config, retentionMs: config.retention * DAY }),
+      await admin.createTopic({ ...config, name: 'b', retentionMilliseconds: config.retention * DAY }),
+      await admin.createTopic({ ...wanted, name: 'c', retention: '7 days' }),
+      await admin.alterTopic('orders', { retention: '7', retentionMs: 7 * DAY }),
+    ];
+    expect(topics.map(({ retentionMs }) => retentionMs)).toEqual(new Array(4).fill(7 * DAY));
+    expect(warn.mock.calls).toEqual([
+      [
+        'the option "retention" is ignored, because it has no unit and "retentionMs" is given',
+        'SeriatimWarning',
+      ],
+    ]);
+
+    const consumer = cluster.consumer(billing);
+    const running = consumer.run(() => {}, { close: true, closeMilliseconds: 1_000 } as object);
+    await Promise.all([running, consumer.close()]);
+
+    broker.failNext('OVERLOADED', { times: Number.POSITIVE_INFINITY });
+    const began = broker.now;
+    const limits = { timeout: 3, timeoutMilliseconds: 3_000 };
+    await expect(cluster.producer().send('orders', { group: 'g', value: 'v' }, limits)).rejects.toThrow();
+    expect(Math.round((broker.now - began) / 1_000)).toBe(3);
+  });
+});
+
+describe('a program of an earlier release', () => {
+  it('reads numbers from the exported types of options', () => {
+    expectTypeOf<client.ClusterOptions['backoff']>().toEqualTypeOf<client.BackoffConfig | undefined>();
+    expectTypeOf<client.NackOptions['delay']>().toEqualTypeOf<number | undefined>();
+  });
+
+  it('adds partitions with a getter of a class', async () => {
+    await using broker = await start();
+    class Growth {
+      get partitions(): number {
+        return 3;
+      }
+    }
+    expect((await broker.cluster.admin.topics.alter('orders', new Growth())).partitions).toBe(3);
+  });
+});
+
 describe('a wrong duration from plain JavaScript', () => {
   const message = client.fakeMessage({ group: 'g', value: 'v' });
   const calls: readonly (readonly [string, (cluster: client.Cluster, value: string) => unknown])[] = [
@@ -193,7 +293,7 @@ describe('a wrong duration from plain JavaScript', () => {
     for (const value of ['30', '', '1.5s', '5 s', '-1s', '5S', '2w', `${2 ** 53}d`, true, {}, Number.NaN]) {
       await expect((async () => call(broker.cluster, value as string))(), `${value}`).rejects.toMatchObject({
         code: 'INVALID_ARGUMENT',
-        details: { field: expect.stringContaining(field) },
+        details: { field },
       });
     }
   });
@@ -206,6 +306,13 @@ describe('a wrong duration from plain JavaScript', () => {
     );
     await expect(list({ timeoutMilliseconds: '5s' } as object)).rejects.toThrow(
       'the option "timeout" takes a text with a unit',
+    );
+    const { create, alter } = broker.cluster.admin.subscriptions;
+    await expect(create({ topic: 'orders', name: 's', holdMilliseconds: '30s' as never })).rejects.toThrow(
+      'holdMilliseconds: "30s" is not a number; the option "lease" takes a text with a unit',
+    );
+    await expect(alter('orders', 'billing', { leas: '5s' } as object)).rejects.toThrow(
+      'lease, retainUnread, backoff, backoffMax',
     );
   });
 });

@@ -15,9 +15,10 @@ import { note, type Terminal, write, writeJson } from '../output/terminal.ts';
 const withAccess = withClient(AccessAdmin);
 const NOT_SECURED = 'This node is not secured: it asks for no credentials, and everybody may do everything.';
 
+type NameOptions = CommonOptions & { readonly name: string };
+
 /** Options of the commands that give rights. */
-export interface RightsOptions extends CommonOptions, Partial<IdentityLimits> {
-  readonly name: string;
+export interface RightsOptions extends NameOptions, Partial<IdentityLimits> {
   readonly allow?: readonly string[];
 }
 
@@ -77,7 +78,7 @@ export async function listIdentities(terminal: Terminal, options: CommonOptions)
 }
 
 /** `token revoke` */
-export async function revokeIdentity(terminal: Terminal, options: RightsOptions): Promise<void> {
+export async function revokeIdentity(terminal: Terminal, options: NameOptions): Promise<void> {
   const { name } = options;
   await withAccess(options, (admin, call) => admin.revoke(name, call));
   await say(terminal, options, { name }, `Revoked "${name}".`);

@@ -24,30 +24,23 @@ import {
   tellHint,
 } from '../connection/cluster-client.ts';
 import type { CallOptions } from '../connection/cluster-connection.ts';
-import {
-  type Checks,
-  type Durations,
-  fields,
-  list,
-  optional,
-  text,
-  withLongNames,
-} from '../contracts/arguments.ts';
+import { type Checks, fields, list, object, optional, text, withLongNames } from '../contracts/arguments.ts';
 import { SeriatimError, toSeriatimError } from '../contracts/error.ts';
-import { type LegacyRetentionOption, withOldOption } from '../contracts/legacy.ts';
+import type { LegacyRetentionOption } from '../contracts/legacy.ts';
 import { nameText, partitionNumber, rounded, uint32, uint64 } from '../contracts/request-checks.ts';
 
 /**
  * A topic to create. The broker uses its default for what is left out or 0: 8 partitions, and 3
  * replicas, or fewer if the cluster has fewer nodes.
  */
-export type NewTopic = Partial<CreateTopicRequest> &
-  Pick<CreateTopicRequest, 'name'> &
-  Durations<keyof TopicSettings> &
-  LegacyRetentionOption;
+export type NewTopic = Partial<CreateTopicRequest> & Pick<CreateTopicRequest, 'name'> & LegacyRetentionOption;
 
 /** What to change of a topic; 0 stands for the default of a setting. */
-export interface TopicChanges extends Partial<TopicSettings>, Durations<keyof TopicSettings> {
+export interface TopicChanges extends Partial<TopicSettings> {
+  /** A text with a unit, such as `'7d'`. 0 or -1: no limit. Milliseconds go in `retentionMs`. */
+  readonly retention?: string | 0 | -1 | undefined;
+  readonly groupTtl?: string | 0 | undefined;
+  readonly cleanupInterval?: string | 0 | undefined;
   /** How many partitions it shall have: not fewer than now. Groups stay in their partition. */
   readonly partitions?: number | undefined;
 }
@@ -73,16 +66,16 @@ const SETTINGS: Checks<Partial<TopicSettings>> = {
   autoBalance: optional(uint64()),
 };
 /** A described topic has an `id`, and may be passed back. */
-const TOPIC_FIELDS = fields<Omit<NewTopic, keyof LegacyRetentionOption>>(
+const NEW_TOPIC = fields<Omit<NewTopic, keyof LegacyRetentionOption>>(
   {
     name: nameText,
     partitions: partitionCount,
     replicas: optional(uint32('INVALID_REPLICA_COUNT')),
     ...SETTINGS,
   },
-  ['id', 'retentionMilliseconds'],
+  ['id'],
+  { retentionMs: 'retentionMilliseconds' },
 );
-const NEW_TOPIC = withOldOption(TOPIC_FIELDS, 'retentionMilliseconds', 'retentionMs', retention);
 const ROUTE_FILTER = fields<RouteFilter>({
   topic: nameText,
   partition: optional(partitionNumber),
@@ -100,7 +93,10 @@ export class Admin extends ClusterClient {
    * has another number of replicas; INVALID_TOPIC_NAME, INVALID_PARTITION_COUNT,
    * INVALID_REPLICA_COUNT.
    */
-  async createTopic(topic: NewTopic, options: CreateOptions = {}): Promise<TopicInfo> {
+  async createTopic(
+    topic: NewTopic | (NewTopic & TopicChanges),
+    options: CreateOptions = {},
+  ): Promise<TopicInfo> {
     const given = NEW_TOPIC(topic, 'topic');
     const call = createOptions(options);
     const { name, partitions = 0, replicas = 0 } = given;
@@ -125,11 +121,11 @@ export class Admin extends ClusterClient {
    * INVALID_REQUEST for an unknown setting.
    */
   async alterTopic(name: string, changes: TopicChanges, options: CallOptions = {}): Promise<TopicInfo> {
-    const { partitions, ...settings } = withLongNames(changes, SETTINGS);
+    const { partitions, ...settings } = object(changes, 'changes');
     const request = {
       name: nameText(name, 'name'),
       partitions: partitionCount(partitions, 'partitions') ?? 0,
-      settings: Object.entries(settings)
+      settings: Object.entries(withLongNames(settings, SETTINGS))
         .filter(([, value]) => value !== undefined)
         .map(([key, value]) => ({
           name: protoName(key),

@@ -1,15 +1,7 @@
 import type { Overview, PreviewRetentionResponse, RepairInfo } from '@seriatim/protocol';
 import { ClusterClient, callOptions, present } from '../connection/cluster-client.ts';
 import type { CallOptions } from '../connection/cluster-connection.ts';
-import {
-  choice,
-  type Duration,
-  fields,
-  flag,
-  object,
-  optional,
-  options as optionsOf,
-} from '../contracts/arguments.ts';
+import { choice, fields, flag, object, optional, options as optionsOf } from '../contracts/arguments.ts';
 import { nameText, rounded, uint32, uint64, word } from '../contracts/request-checks.ts';
 import { type GroupResolution, RESOLUTION, resolutionFields } from './group-resolution.ts';
 import { type ActorOptions, actorOptions } from './subscription-admin.ts';
@@ -117,7 +109,7 @@ export class RepairDesk extends ClusterClient {
    * Throws UNSUPPORTED below feature level 8.
    */
   async previewRetention(
-    change: RetentionChange | (Omit<RetentionChange, 'retentionMs'> & { readonly retention: Duration }),
+    change: RetentionChange | (Omit<RetentionChange, 'retentionMs'> & { readonly retention: string | 0 }),
     options: CallOptions = {},
   ): Promise<PreviewRetentionResponse> {
     const { subscription = '', deleted = false, ...limits } = RETENTION_CHANGE(change, 'change');

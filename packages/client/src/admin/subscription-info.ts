@@ -21,6 +21,7 @@ import {
   fields,
   flag,
   optional,
+  shortName,
   withLongNames,
 } from '../contracts/arguments.ts';
 import { SeriatimError } from '../contracts/error.ts';
@@ -29,7 +30,6 @@ import {
   type LegacyLeaseOption,
   type LegacyRouteEpoch,
   withHold,
-  withOldOption,
 } from '../contracts/legacy.ts';
 import { nameText, rounded, uint32, uint64, word } from '../contracts/request-checks.ts';
 
@@ -159,14 +159,12 @@ const SETTINGS: Checks<SubscriptionChanges> = {
 const CHANGES = fields<SubscriptionChanges>(SETTINGS);
 
 /** Checks and copies a subscription to create. A described one may be passed back. */
-export const NEW_SUBSCRIPTION: Check<NewSubscription> = withOldOption(
-  fields<Omit<NewSubscription, keyof LegacyLeaseOption>>(
-    { topic: nameText, name: nameText, start: optional(START), ...SETTINGS },
-    ['id', 'generation', 'paused', 'ready', 'holdMilliseconds'],
-  ),
-  'holdMilliseconds',
-  'leaseMilliseconds',
-  duration,
+export const NEW_SUBSCRIPTION: Check<NewSubscription> = fields<
+  Omit<NewSubscription, keyof LegacyLeaseOption>
+>(
+  { topic: nameText, name: nameText, start: optional(START), ...SETTINGS },
+  ['id', 'generation', 'paused', 'ready'],
+  { leaseMilliseconds: 'holdMilliseconds' },
 );
 
 /** The fields of a request that say where a subscription begins. */
@@ -205,7 +203,7 @@ export function alterRequest(
   const given = Object.entries(settings).filter(([, value]) => value !== undefined);
   const changed = given.map(([field]) => {
     if (Object.hasOwn(SETTINGS, field)) return protoName(field.replace('Milliseconds', 'Ms'));
-    const message = `a subscription has no setting "${field}" to change; it has ${Object.keys(SETTINGS).join(', ')}`;
+    const message = `a subscription has no setting "${field}" to change; it has ${Object.keys(SETTINGS).map(shortName).join(', ')}`;
     throw new SeriatimError('INVALID_REQUEST', message, { details: { field } });
   });
   return { subscription: createRequest({ ...CHANGES(settings, 'changes'), ...place }), changed };

@@ -5,6 +5,7 @@ import {
   type Checks,
   type Duration,
   type Durations,
+  durationIn,
   fields,
   flag,
   hasMethods,
@@ -43,7 +44,7 @@ export interface ClusterOptions extends SecurityOptions {
    */
   readonly endpoints: readonly string[];
   /** Pauses before a call is tried again. Default: 20 ms, doubling up to 200 ms. */
-  readonly backoff?: BackoffConfig | (Partial<BackoffConfig> & Durations<keyof BackoffConfig>) | undefined;
+  readonly backoff?: BackoffConfig | undefined;
   /**
    * If the first call reaches no node for 3 s, the client writes one line to stderr. True turns
    * this line off. Default: false.
@@ -55,7 +56,8 @@ export interface ClusterOptions extends SecurityOptions {
   readonly clock?: ClientClock | undefined;
 }
 
-type CheckedOptions = ClusterOptions & { readonly backoff?: BackoffConfig | undefined };
+/** The constructor also takes a part of a back-off, and durations with a unit. */
+type Pauses = { readonly backoff?: (Partial<BackoffConfig> & Durations<keyof BackoffConfig>) | undefined };
 
 const addresses = list(
   accepting<string>('host:port', (value) => typeof value === 'string' && /^.+:\d{1,5}$/.test(value)),
@@ -71,7 +73,7 @@ const tlsFiles = nested<TlsFiles>({
 });
 
 /** For clients whose options include those of a cluster. */
-export const CLUSTER_CHECKS: Checks<CheckedOptions> = {
+export const CLUSTER_CHECKS: Checks<ClusterOptions> = {
   endpoints: (value, field) => {
     const endpoints = addresses(value, field);
     if (endpoints.length > 0) return endpoints;
@@ -90,7 +92,10 @@ export const sharedCluster: Check<ClusterConnection> = accepting('a Cluster', (v
   hasMethods(value, 'retrying'),
 );
 
-const CLUSTER_OPTIONS: Check<CheckedOptions> = fields<CheckedOptions>(CLUSTER_CHECKS);
+const CLUSTER_OPTIONS = fields<ClusterOptions>(CLUSTER_CHECKS);
+const timeLimit = optional(
+  accepting<number>('a number of milliseconds', (value) => typeof value === 'number'),
+);
 
 /** Limits of one call. */
 export interface CallOptions {
@@ -98,7 +103,7 @@ export interface CallOptions {
   readonly timeout?: Duration | undefined;
   /** {@link timeout} as a number. */
   readonly timeoutMilliseconds?: number | undefined;
-  /** Gives the call up. Default: none. */
+  /** Cancels the call. Default: none. */
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -107,8 +112,8 @@ export const DEFAULT_TIMEOUT_MILLISECONDS = 30_000;
 /** Timeout of one attempt. After it the client asks another node. */
 const ATTEMPT_TIMEOUT_MILLISECONDS = 10_000;
 /**
- * How many leader hints in a row are followed without a pause. After that many, the nodes do not
- * agree on the leader, and the client waits first.
+ * A refusal can name the leader. The client follows this many such hints in a row without a pause.
+ * More hints mean that the nodes disagree about the leader, so the client then waits.
  */
 const HINTS_IN_A_ROW_MAX = 2;
 /** See {@link ClusterOptions.quiet}. */
@@ -116,16 +121,14 @@ const NOTICE_MILLISECONDS = 3_000;
 /** Minimum time between two DescribeCluster calls. */
 const REFRESH_PAUSE_MILLISECONDS = 100;
 
-/**
- * What an attempt gets: a node, its timeout, and whether an earlier attempt may have taken effect.
- */
+/** One attempt of a call. `earlierUnknown` is true if an earlier one might have taken effect. */
 export interface Attempt {
   readonly connection: BrokerConnection;
   readonly timeoutMilliseconds: number;
   readonly earlierUnknown: boolean;
 }
 
-/** The part of a `Cluster` that all clients use: links to nodes, their view, and the retry loop. */
+/** The part of a `Cluster` that all clients use: links to nodes, known leaders, and retries. */
 export class ClusterConnection {
   readonly clock: ClientClock;
   readonly view: ClusterView;
@@ -139,10 +142,10 @@ export class ClusterConnection {
   #refreshing: Promise<void> | null = null;
   #refreshedAt = Number.NEGATIVE_INFINITY;
   #closed = false;
-  /** True while the client may still warn that no node answers. */
+  /** True until a node answers, or the client has written that no node answers. */
   #owesNotice: boolean;
 
-  constructor(given: ClusterOptions) {
+  constructor(given: ClusterOptions | (Omit<ClusterOptions, 'backoff'> & Pauses)) {
     const options = CLUSTER_OPTIONS(given, 'options');
     this.clock = options.clock ?? systemClock;
     this.backoff = options.backoff ?? DEFAULT_BACKOFF;
@@ -172,8 +175,8 @@ export class ClusterConnection {
   }
 
   /**
-   * Chooses the node to ask: `preferred` if it is usable, otherwise the next usable node in turn.
-   * If no node is usable, it is the one whose pause ends first.
+   * Chooses the node to ask: `preferred` if it is usable, otherwise the next usable node. If no
+   * node is usable, it chooses the node whose pause after a failure ends first.
    */
   pick(preferred?: string): NodeLink {
     if (preferred !== undefined) {
@@ -201,8 +204,7 @@ export class ClusterConnection {
   }
 
   /**
-   * Asks a node to describe the cluster, at most once in 100 ms and never twice at the same time.
-   * Never rejects.
+   * Updates the view, at most once per 100 ms. Overlapping calls share a request. Never rejects.
    */
   refresh(): Promise<void> {
     if (this.#closed) return Promise.resolve();
@@ -226,10 +228,10 @@ export class ClusterConnection {
   }
 
   /**
-   * Retries a call, with growing pauses, until an answer, a refusal that is not retryable, or the
-   * deadline. If a refusal names the leader, the next attempt goes there at once. `preferred` is
-   * the address of the first node to ask. The messages of an ordered producer, reads and the
-   * streams of consumers have their own retry loops.
+   * Retries a call with growing pauses. It stops at an answer, at a refusal that is not retryable,
+   * or at the deadline. If a refusal names the leader, the next attempt goes there at once.
+   * `preferred` is the address to ask first. Ordered sends, reads and consumers have their own
+   * loops.
    */
   async retrying<T>(
     what: string,
@@ -237,7 +239,9 @@ export class ClusterConnection {
     attempt: (attempt: Attempt) => Promise<T>,
     preferred?: string,
   ): Promise<T> {
-    const { signal, timeoutMilliseconds = DEFAULT_TIMEOUT_MILLISECONDS } = options;
+    const { signal } = options;
+    const timeoutMilliseconds =
+      durationIn(options, 'timeout', 'timeoutMilliseconds', timeLimit) ?? DEFAULT_TIMEOUT_MILLISECONDS;
     const started = this.clock.now();
     const deadline = started + timeoutMilliseconds;
     const backoff = new Backoff(this.backoff, this.clock);

@@ -19,7 +19,7 @@ const LINES: {
   parked: (event) =>
     `${messageOf(event)} is parked, and its group waits for an operator: ${event.reason.split('\n')[0]}`,
   slow: (event) =>
-    `the handler of ${messageOf(event)} has run for ${event.milliseconds} ms, and its group waits; handlerTimeoutMilliseconds sets a limit`,
+    `the handler of ${messageOf(event)} has run for ${event.milliseconds} ms, and its group waits; handlerTimeout sets a limit`,
   fellBehind: ({ topic, group, firstSequence, lastSequence }) =>
     `retention removed messages ${firstSequence} to ${lastSequence} of group "${group}" in topic ${topic} before they were handled`,
 };

@@ -13,7 +13,7 @@ function durationUpTo(most: number): Check<number> {
 
 const delay = durationUpTo(NACK_DELAY_MILLISECONDS_MAX);
 
-export const NACK_OPTIONS: Check<NackOptions & { readonly delay?: number | undefined }> = options({
+export const NACK_OPTIONS: Check<NackOptions> = options({
   delay: (value, field) => (value === undefined ? value : delay(value, field)),
   reason: (value) => value,
 });

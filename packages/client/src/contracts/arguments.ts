@@ -19,11 +19,12 @@ export type Duration = number | string;
 
 /**
  * Each option in milliseconds also has a short name without the unit, which takes a
- * {@link Duration}: `timeout: '5s'` means `timeoutMilliseconds: 5_000`. The short name wins if both
- * are given, so it can follow a copy of the defaults or of a result.
+ * {@link Duration}: `timeout: '5s'` means `timeoutMilliseconds: 5_000`. If both names are given,
+ * the short name wins only if its value is a text with a unit.
  */
 export type Durations<Names> = { readonly [Name in ShortName<Names>]?: Duration | undefined };
 
+type OldNames = Readonly<Record<string, string>>;
 type ShortName<Name> = Name extends `${infer Short}${'Milliseconds' | 'Ms'}` ? Short : never;
 
 /** The longest time that a timer can wait: almost 25 days. */
@@ -41,9 +42,7 @@ export const invalidArgument = (field: string, problem: string): SeriatimError =
 export function accepting<T>(expected: string, test: (value: unknown) => boolean): Check<T> {
   return (value, field) => {
     if (test(value)) return value as T;
-    const hasUnit = shortName(field) !== field && typeof value === 'string' && /^\d+[a-z]+$/.test(value);
-    const advice = hasUnit ? `; the option "${shortName(field)}" takes a text with a unit` : '';
-    throw invalidArgument(field, `${shown(value)} is not ${expected}${advice}`);
+    throw invalidArgument(field, `${shown(value)} is not ${expected}`);
   };
 }
 
@@ -66,24 +65,55 @@ export function orDigits(check: Check<number>): Check<number> {
   return (value, field) => check(fromDigits(value), field);
 }
 
+/** The milliseconds of a text with a unit. Digits alone could mean seconds as well. */
+const withUnit = (value: unknown): number | undefined =>
+  typeof value === 'string' && !/\d$/.test(value) ? readTimeOption(value) : undefined;
+
 /** Turns the text of a {@link Duration} into milliseconds. Other values stay. */
 export function fromDuration(value: unknown, field: string): unknown {
-  if (typeof value !== 'string') return value;
-  // Digits alone could mean seconds as well as milliseconds.
-  const milliseconds = /\d$/.test(value) ? undefined : readTimeOption(value);
-  if (milliseconds !== undefined) return milliseconds;
+  const milliseconds = withUnit(value) ?? value;
+  if (typeof milliseconds !== 'string') return milliseconds;
   throw invalidArgument(field, `${shown(value)} is not a whole number with a unit: ms, s, m, h or d`);
 }
 
-const shortName = (name: string): string => name.replace(/(Milliseconds|Ms)$/, '');
+export const shortName = (name: string): string => name.replace(/(Milliseconds|Ms)$/, '');
 
-/** Copies changes, and gives each duration under its name in `checks`, in milliseconds. */
-export function withLongNames(changes: unknown, checks: object): Record<string, unknown> {
+const ignoredShortNames = new Set<string>();
+
+/**
+ * Reads a duration that has two names. If the long name is given, the short name counts only with a
+ * unit. Any other value might be the program's own field, from which it computed the milliseconds.
+ */
+export function durationIn<T>(given: object, short: string, long: string, check: Check<T>, prefix = ''): T {
+  const value: unknown = Reflect.get(given, short);
+  const longValue: unknown = Reflect.get(given, long);
+  const field = prefix + short;
+  if (withUnit(value) !== undefined || (longValue === undefined && value !== undefined)) {
+    // Only the settings of a topic end in Ms. There, a forgotten unit would remove messages.
+    if (long.endsWith('Ms') && ['number', 'bigint'].includes(typeof value) && Number(value) > 0)
+      throw invalidArgument(field, `${shown(value)} has no unit; give a text such as "7d", or use ${long}`);
+    return check(fromDuration(value, field), field);
+  }
+  if (value !== undefined && value !== null && !ignoredShortNames.has(field)) {
+    ignoredShortNames.add(field);
+    const warning = `the option "${field}" is ignored, because it has no unit and "${long}" is given`;
+    process.emitWarning(warning, 'SeriatimWarning');
+  }
+  if (withUnit(longValue) === undefined) return check(longValue, prefix + long);
+  const advice = `the option "${field}" takes a text with a unit`;
+  throw invalidArgument(prefix + long, `${shown(longValue)} is not a number; ${advice}`);
+}
+
+/** Copies changes. It checks each duration, and gives it in milliseconds under its long name. */
+export function withLongNames(
+  changes: unknown,
+  checks: Readonly<Record<string, Check<unknown>>>,
+): Record<string, unknown> {
   const copy = { ...object(changes, 'changes') };
-  for (const name of Object.keys(checks)) {
+  for (const [name, check] of Object.entries(checks)) {
     const short = shortName(name);
-    if (short === name || copy[short] === undefined) continue;
-    copy[name] = fromDuration(copy[short], short);
+    if (short === name || (copy[short] === undefined && copy[name] === undefined)) continue;
+    copy[name] = durationIn(copy, short, name, check) ?? null;
     delete copy[short];
   }
   return copy;
@@ -148,9 +178,16 @@ export function nested<T>(checks: Checks<T>, ignored: readonly string[] = []): C
   return (value, field) => copy(object(value, field), `${field}.`);
 }
 
-/** Like {@link nested}, for an object that is an argument itself: errors name its fields alone. */
-export function fields<T>(checks: Checks<T>, ignored: readonly string[] = []): Check<T> {
-  const copy = copier(checks, ignored);
+/**
+ * Like {@link nested}, for an object that is an argument itself: errors name its fields alone.
+ * `oldNames` gives the deprecated name of a duration, which wins against the long name.
+ */
+export function fields<T>(
+  checks: Checks<T>,
+  ignored: readonly string[] = [],
+  oldNames: OldNames = {},
+): Check<T> {
+  const copy = copier(checks, ignored, oldNames);
   return (value, field) => copy(object(value, field), '');
 }
 
@@ -173,12 +210,13 @@ export function hasMethods(value: unknown, ...names: readonly string[]): value i
 function copier<T>(
   checks: Checks<T>,
   ignored: readonly string[],
+  oldNames: OldNames = {},
 ): (given: Readonly<Record<string, unknown>>, prefix: string) => T {
   const entries = Object.entries(checks).map(
-    ([name, check]) => [name, shortName(name), check as Check<unknown>] as const,
+    ([name, check]) => [name, shortName(name), oldNames[name] ?? name, check as Check<unknown>] as const,
   );
   const known = entries.map(([, short]) => short);
-  const quiet = new Set([...Object.keys(checks), ...known, ...ignored]);
+  const quiet = new Set([...Object.keys(checks), ...known, ...ignored, ...Object.values(oldNames)]);
   const quietMax = quiet.size + WARNINGS_MAX;
   return (given, prefix) => {
     for (const name of Object.keys(given)) {
@@ -190,12 +228,10 @@ function copier<T>(
       );
     }
     const copy: Record<string, unknown> = {};
-    for (const [name, short, check] of entries) {
-      const duration = short === name ? null : (given[short] ?? null);
+    for (const [name, short, old, check] of entries) {
+      const long = old === name || (given[old] ?? null) === null ? name : old;
       const value =
-        duration === null
-          ? check(given[name], prefix + name)
-          : check(fromDuration(duration, prefix + short), prefix + short);
+        short === name ? check(given[name], prefix + name) : durationIn(given, short, long, check, prefix);
       if (value !== undefined) copy[name] = value;
     }
     return copy as T;

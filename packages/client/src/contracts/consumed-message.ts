@@ -16,8 +16,8 @@ export interface LeaseToken {
 
 /** How a message failed. */
 export interface NackOptions {
-  /** Time until the next delivery, from 0 to 24 hours. Default: the subscription's back-off. */
-  readonly delay?: Duration | undefined;
+  /** Milliseconds until the next delivery, up to 24 hours. Default: the subscription's back-off. */
+  readonly delay?: number | undefined;
   /** For people; cut to 1,024 bytes of UTF-8. Default: empty. */
   readonly reason?: unknown;
 }
@@ -58,9 +58,9 @@ export interface ConsumedMessage extends StoredMessage {
   /**
    * Says that the message failed. After the delay, any consumer may get it again, with the messages
    * after it. Returns false if the lease is lost. Throws SETTLEMENT_OUT_OF_ORDER if an earlier
-   * message of the group is not settled, and INVALID_ARGUMENT.
+   * message of the group is not settled, and INVALID_ARGUMENT. `delay` can be a text like `'5m'`.
    */
-  nack(options?: NackOptions): boolean;
+  nack(options?: NackOptions | { readonly delay?: Duration | undefined; readonly reason?: unknown }): boolean;
   /**
    * As {@link nack}, but without another attempt: the subscription's poison policy applies at once.
    * `reason` is a text or an error; it is empty by default. Of an error, the broker keeps the name,

@@ -1,10 +1,9 @@
 /**
- * Names of an earlier release, which keep working. Where a caller gives both names of an option,
- * the old one wins: it may have been added to a copy of a result, which has the new one.
+ * Names of an earlier release, which keep working. An option's old name wins against its long name,
+ * which might come from a copy of a result. A short name with a unit wins against both.
  */
 import type { EventEmitter } from 'node:events';
 import type { MessageContent } from '@seriatim/protocol';
-import type { Check } from './arguments.ts';
 
 /** @deprecated Use `LeaseToken`. */
 export type HoldToken = Readonly<Record<'epoch' | 'counter', number>>;
@@ -33,12 +32,12 @@ export interface LegacyLease {
 }
 
 export interface LegacyLeaseOption {
-  /** @deprecated Use `leaseMilliseconds`. */
+  /** @deprecated Use `lease`. */
   readonly holdMilliseconds?: number | undefined;
 }
 
 export interface LegacyRetentionOption {
-  /** @deprecated Use `retentionMs`. */
+  /** @deprecated Use `retention`. */
   readonly retentionMilliseconds?: number | undefined;
 }
 
@@ -74,20 +73,6 @@ export function oldTimestampOf(message: Given): number | undefined {
   if (timestamp === undefined || !Number.isSafeInteger(timestamp)) return undefined;
   const group = groupOf(message);
   return group === undefined || group === message.messageGroup ? (timestamp as number) : undefined;
-}
-
-/** Lets `check` take the option `name` under its `old` name too. `check` must ignore that one. */
-export function withOldOption<T, Name extends keyof T>(
-  check: Check<T>,
-  old: string,
-  name: Name,
-  checkValue: Check<T[Name]>,
-): Check<T> {
-  return (given, field) => {
-    const copy = check(given, field);
-    const value = checkValue(Reflect.get(given as object, old), old);
-    return value === undefined ? copy : { ...copy, [name]: value };
-  };
 }
 
 /** Adds a field that copies and logs of the result leave out. */

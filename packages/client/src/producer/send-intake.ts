@@ -9,7 +9,7 @@ import {
 import {
   abortSignal,
   type Duration,
-  fromDuration,
+  durationIn,
   invalidArgument,
   milliseconds,
   object,
@@ -238,11 +238,9 @@ function readOptions(given: unknown): GroupSendOptions {
         `no such option; there are ${OPTION_NAMES.join(', ')}; nothing was sent`,
       );
     }
-    const { timeout, timeoutMilliseconds, signal, expectedSequence: expected } = options;
+    const { signal, expectedSequence: expected } = options;
     return {
-      timeoutMilliseconds:
-        optionalTimeout(fromDuration(timeout, 'timeout'), 'timeout') ??
-        optionalTimeout(timeoutMilliseconds, 'timeoutMilliseconds'),
+      timeoutMilliseconds: durationIn(options, 'timeout', 'timeoutMilliseconds', optionalTimeout),
       signal: optionalSignal(signal, 'signal'),
       // Null is refused: a caller who lost the number must not write without the condition.
       expectedSequence: expected === undefined ? expected : sequence(expected, 'expectedSequence'),

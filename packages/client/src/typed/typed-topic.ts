@@ -1,5 +1,5 @@
 import { TOPIC_NAME, type TopicInfo } from '@seriatim/protocol';
-import { Admin, type NewTopic } from '../admin/admin.ts';
+import { Admin, type NewTopic, type TopicChanges } from '../admin/admin.ts';
 import { SubscriptionAdmin } from '../admin/subscription-admin.ts';
 import type { NewSubscription, Subscription } from '../admin/subscription-info.ts';
 import { beginNow } from '../connection/cluster-client.ts';
@@ -51,7 +51,9 @@ export class TypedTopic<Input, Output = Input> {
   }
 
   /** Creates the topic unless it exists. See {@link Admin.createTopic}. */
-  async create(settings: Omit<NewTopic, 'name'> = {}): Promise<TopicInfo> {
+  async create(
+    settings: Omit<NewTopic, 'name'> | Omit<NewTopic & TopicChanges, 'name'> = {},
+  ): Promise<TopicInfo> {
     object(settings ?? {}, 'settings');
     return new Admin({ cluster: this.#cluster }).createTopic({ ...settings, name: this.name });
   }
