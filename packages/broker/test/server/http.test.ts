@@ -71,11 +71,10 @@ function metrics(): NodeMetrics {
   const node = {
     clock: { health: () => ({ offset: -1_500, isDisputed: true, spread: 60_000, jump: 60_000 }) },
     security: noSecurity(new RealClock()),
-    state: view,
+    state: { ...view, subscriptionById: definitions.subscriptionById.bind(definitions) },
     leaders: { leader: (shard: number) => (shard === 5 ? { node: 2 as NodeId, term: 4 } : undefined) },
     host,
     partitions,
-    context: { view, definitions, partitions },
     meta: { router: { hitRate: () => 0.75 } },
     api: {
       consumed: { streams: 2, delivered: 30, settlements: 20, refusedSettlements: 1 },

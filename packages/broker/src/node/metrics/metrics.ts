@@ -5,12 +5,21 @@
 import { type Clock, META_SHARD, type Shard, type ShardId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import { Counter, collectDefaultMetrics, Histogram, Registry } from 'prom-client';
+import type { TopicView } from '../../contracts/cluster.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
 import type { GrpcServer } from '../../server/grpc-server.ts';
 import type { Security } from '../security.ts';
 import type { OpenNode } from '../wiring.ts';
-import { type Labels, PulledMetrics, type Sample } from './pulled-metrics.ts';
-import { addSubscriptionMetrics } from './subscription-metrics.ts';
+import {
+  by,
+  counter,
+  gauge,
+  type Labels,
+  type PulledMetric,
+  type Sample,
+  type Series,
+} from './pulled-metrics.ts';
+import { subscriptionMetrics } from './subscription-metrics.ts';
 
 /** Where the values come from. */
 interface MetricSources extends OpenNode {
@@ -24,7 +33,6 @@ const LOOP_MILLISECONDS = 50;
 /** Registers all metrics of a node; `scrape` gives them as text. */
 export class NodeMetrics {
   readonly #registry = new Registry();
-  readonly #pulled = new PulledMetrics(this.#registry);
   readonly #clock: Clock;
   readonly #refused: Counter<'method' | 'code'>;
   readonly #fsync: Histogram;
@@ -51,12 +59,15 @@ export class NodeMetrics {
       buckets: [0.001, 0.002, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10],
       registers: [this.#registry],
     });
-    this.#routing(sources);
-    this.#shards(sources);
-    this.#traffic(sources);
-    this.#access(sources);
-    this.#time(sources);
-    addSubscriptionMetrics(this.#pulled, sources.context, sources.api.consumed);
+    const pulled = [
+      ...routingMetrics(sources),
+      ...shardMetrics(sources),
+      ...trafficMetrics(sources),
+      ...accessMetrics(sources.security, clock),
+      ...timeMetrics(sources),
+      ...subscriptionMetrics(sources),
+    ];
+    for (const metric of pulled) this.#registry.registerMetric(metric);
   }
 
   /** A call was refused. */
@@ -84,245 +95,183 @@ export class NodeMetrics {
     }
     return { contentType: this.#registry.contentType, body };
   }
+}
 
-  #routing({ api: { produced }, leaders, meta, partitions, state: view }: MetricSources): void {
-    this.#pulled.gauge(
-      'seriatim_total_mapped_groups',
-      'Message groups that have a route, all topics.',
-      [],
-      () => [[{}, view.topics().reduce((sum, topic) => sum + view.routeCount(topic.id), 0)]],
-    );
-    this.#pulled.gauge(
+function routingMetrics({ api, leaders, meta, partitions, state }: MetricSources): PulledMetric[] {
+  const leader = (shard: ShardId): number => leaders.leader(shard)?.node ?? 0;
+  const loadsOf = ({ id, name: topic }: TopicView): Sample[] =>
+    state.loads(id).map((load, partition) => [{ topic, partition }, load]);
+  const leadersOf = ({ name: topic, partitions }: TopicView): Sample[] =>
+    partitions.map(({ partition, shard }) => [{ topic, partition }, leader(shard)]);
+  return [
+    gauge('seriatim_total_mapped_groups', 'Message groups that have a route, all topics.', () =>
+      state.topics().reduce((sum, topic) => sum + state.routeCount(topic.id), 0),
+    ),
+    gauge(
       'seriatim_partition_loads',
       'Message groups routed to a partition.',
-      ['topic', 'partition'],
-      () =>
-        view
-          .topics()
-          .flatMap((topic) =>
-            view.loads(topic.id).map((load, partition): Sample => [{ topic: topic.name, partition }, load]),
-          ),
-    );
-    this.#pulled.gauge('seriatim_groups_max', 'Most message groups that a topic may have.', ['topic'], () =>
-      view.topics().map((topic) => [{ topic: topic.name }, topic.groupsMax]),
-    );
-    this.#pulled.gauge(
+      by(['topic', 'partition'], () => state.topics().flatMap(loadsOf)),
+    ),
+    gauge(
+      'seriatim_groups_max',
+      'Most message groups that a topic may have.',
+      by(['topic'], () => state.topics().map((topic) => [{ topic: topic.name }, topic.groupsMax])),
+    ),
+    gauge(
       'seriatim_partition_leader',
       'Node that leads a partition, as this node knows; 0: none.',
-      ['topic', 'partition'],
-      () => {
-        const leader = (shard: ShardId): number => leaders.leader(shard)?.node ?? 0;
-        const all = view
-          .topics()
-          .flatMap((topic) =>
-            topic.partitions.map(
-              ({ partition, shard }): Sample => [{ topic: topic.name, partition }, leader(shard)],
-            ),
-          );
-        return [[{ topic: '', partition: 'meta' }, leader(META_SHARD)], ...all];
-      },
-    );
-    this.#pulled.counters(
+      by(['topic', 'partition'], () => [
+        [{ topic: '', partition: 'meta' }, leader(META_SHARD)],
+        ...state.topics().flatMap(leadersOf),
+      ]),
+    ),
+    counter(
       'seriatim_unrouted_groups_total',
       'Message groups that got no route, by the reason: their messages were refused.',
-      ['code'],
-      () => [...produced.unrouted].map(([code, groups]) => [{ code }, groups]),
-    );
-    this.#pulled.gauge(
+      by(['code'], () => [...api.produced.unrouted].map(([code, groups]) => [{ code }, groups])),
+    ),
+    gauge(
       'seriatim_routing_cache_hit_rate',
       'Part of the group look-ups that the local route table answered, 0 to 1, since the start.',
-      [],
-      () => [[{}, meta.router.hitRate()]],
-    );
-    this.#pulled.gauge(
+      () => meta.router.hitRate(),
+    ),
+    gauge(
       'seriatim_cleanup_execution_time',
       'Seconds that the last search for unused message groups took; 0: there was none.',
-      [],
-      () => [[{}, partitions.cleanupMilliseconds / 1_000]],
-    );
-  }
+      () => partitions.cleanupMilliseconds / 1_000,
+    ),
+  ];
+}
 
-  #shards(sources: MetricSources): void {
-    const { host } = sources;
-    const each = (value: (shard: Shard) => number) => (): Sample[] =>
-      [...host.shards()].map((shard) => [shardLabels(sources, shard), value(shard)]);
-    const labels = ['shard', 'topic', 'partition'];
-    const status = (shard: Shard): ReturnType<Shard['status']> => shard.status();
-    this.#pulled.gauge(
-      'seriatim_is_leader',
-      'Whether this node leads the shard.',
-      labels,
-      each((shard) => (status(shard).role === 'leader' ? 1 : 0)),
-    );
-    this.#pulled.gauge(
-      'seriatim_term',
-      'Raft term.',
-      labels,
-      each((shard) => status(shard).term),
-    );
-    this.#pulled.gauge(
-      'seriatim_commit_index',
-      'Highest index known committed here.',
-      labels,
-      each((shard) => status(shard).commit),
-    );
-    this.#pulled.gauge(
-      'seriatim_applied_index',
-      'Highest index applied here.',
-      labels,
-      each((shard) => status(shard).applied),
-    );
-    this.#pulled.gauge(
+function shardMetrics(sources: MetricSources): PulledMetric[] {
+  const { host, partitions } = sources;
+  const labels = ['shard', 'topic', 'partition'];
+  const byShard = (value: (status: ReturnType<Shard['status']>) => number): Series =>
+    by(labels, () => [...host.shards()].map((shard) => [shardLabels(sources, shard), value(shard.status())]));
+  const byPartition = (figure: 'highWatermark' | 'lowWatermark' | 'appendedBytes'): Series =>
+    by(labels, () => [...partitions.all()].map((one) => [shardLabels(sources, one.shard), one[figure]]));
+  const leads = byShard(({ role }) => Number(role === 'leader'));
+  const term = byShard((status) => status.term);
+  const commit = byShard((status) => status.commit);
+  const applied = byShard((status) => status.applied);
+  return [
+    gauge('seriatim_is_leader', 'Whether this node leads the shard.', leads),
+    gauge('seriatim_term', 'Raft term.', term),
+    gauge('seriatim_commit_index', 'Highest index known committed here.', commit),
+    gauge('seriatim_applied_index', 'Highest index applied here.', applied),
+    gauge(
       'seriatim_follower_lag',
       'Log entries a follower lacks, as its leader sees it.',
-      [...labels, 'replica'],
-      () => [...host.shards()].flatMap((shard) => followerLag(sources, shard)),
-    );
-    this.#pulled.gauge('seriatim_high_watermark', 'First offset not yet readable here.', labels, () =>
-      [...sources.partitions.all()].map((partition) => [
-        shardLabels(sources, partition.shard),
-        partition.highWatermark,
-      ]),
-    );
-    this.#pulled.gauge('seriatim_low_watermark', 'First offset still stored here.', labels, () =>
-      [...sources.partitions.all()].map((partition) => [
-        shardLabels(sources, partition.shard),
-        partition.lowWatermark,
-      ]),
-    );
-    this.#pulled.counters(
+      by([...labels, 'replica'], () => [...host.shards()].flatMap((shard) => followerLag(sources, shard))),
+    ),
+    gauge('seriatim_high_watermark', 'First offset not yet readable here.', byPartition('highWatermark')),
+    gauge('seriatim_low_watermark', 'First offset still stored here.', byPartition('lowWatermark')),
+    counter(
       'seriatim_partition_appended_bytes_total',
       'Bytes appended to a partition while this node led it.',
-      labels,
-      () =>
-        [...sources.partitions.all()].map((partition) => [
-          shardLabels(sources, partition.shard),
-          partition.appendedBytes,
-        ]),
-    );
-    this.#pulled.gauge(
+      byPartition('appendedBytes'),
+    ),
+    gauge(
       'seriatim_entry_cache_bytes',
       'Applied log entries in memory, all shards; at most `entryCacheBytesMax`.',
-      [],
-      () => [[{}, host.cachedBytes()]],
-    );
-    this.#pulled.counter(
+      () => host.cachedBytes(),
+    ),
+    counter(
       'seriatim_pauses_total',
       'Times this process was paused since its start.',
       () => host.pauses().count,
-    );
-  }
+    ),
+  ];
+}
 
-  #time({ clock }: MetricSources): void {
-    this.#pulled.gauge(
-      'seriatim_clock_offset_seconds',
-      "How far the machine's clock is ahead of the time that the node uses.",
-      [],
-      () => [[{}, clock.health().offset / 1_000]],
-    );
-    this.#pulled.gauge(
-      'seriatim_clock_disputed',
-      'Whether the clocks of the nodes differ, and no majority of them agrees.',
-      [],
-      () => [[{}, Number(clock.health().isDisputed)]],
-    );
-    this.#pulled.gauge(
-      'seriatim_clock_jump_seconds',
-      'How far the time of the node jumped ahead in the last hour; 0: it did not.',
-      [],
-      () => [[{}, clock.health().jump / 1_000]],
-    );
-  }
-
-  #access({ security: { audit, tls } }: MetricSources): void {
-    this.#pulled.counters(
-      'seriatim_refused_access_total',
-      'Calls and connections that were refused for their credentials, rights or limits.',
-      ['action', 'code'],
-      () => [...audit.counts.values()].map(({ count, ...labels }) => [labels, count]),
-    );
-    if (tls === null) return;
-    this.#pulled.gauge(
-      'seriatim_certificate_remaining_seconds',
-      'Time until the certificate of this node expires.',
-      [],
-      () => [[{}, Math.floor((tls.certificates().expiresAt - this.#clock.wallTime()) / 1_000)]],
-    );
-  }
-
-  #traffic(sources: MetricSources): void {
-    const { produced } = sources.api;
-    this.#pulled.counter(
+function trafficMetrics({ api: { produced }, grpc, links, members, storage }: MetricSources): PulledMetric[] {
+  const disk = () => storage.store.statistics();
+  return [
+    counter(
       'seriatim_appended_messages_total',
       'Messages in produce requests since the start.',
       () => produced.messages,
-    );
-    this.#pulled.counter(
+    ),
+    counter(
       'seriatim_appended_bytes_total',
       'Bytes of produce requests since the start.',
       () => produced.bytes,
-    );
-    this.#pulled.counter(
-      'seriatim_produce_requests_total',
-      'Produce requests since the start.',
-      () => produced.requests,
-    );
-    this.#pulled.counter(
-      'seriatim_journal_flushes_total',
-      'Flushes of the journal.',
-      () => sources.storage.store.statistics().journal.flushes,
-    );
-    this.#pulled.counter(
-      'seriatim_journal_bytes_total',
-      'Bytes written to the journal.',
-      () => sources.storage.store.statistics().journal.bytes,
-    );
-    this.#pulled.counter(
+    ),
+    counter('seriatim_produce_requests_total', 'Produce requests since the start.', () => produced.requests),
+    counter('seriatim_journal_flushes_total', 'Flushes of the journal.', () => disk().journal.flushes),
+    counter('seriatim_journal_bytes_total', 'Bytes written to the journal.', () => disk().journal.bytes),
+    counter(
       'seriatim_damaged_segments_total',
       'Segments found damaged or missing on disk.',
-      () => sources.storage.store.statistics().damage.found,
-    );
-    this.#pulled.counter(
+      () => disk().damage.found,
+    ),
+    counter(
       'seriatim_repaired_segments_total',
       'Segments repaired with the records of other replicas.',
-      () => sources.storage.store.statistics().damage.restored,
-    );
-    this.#pulled.gauge(
+      () => disk().damage.restored,
+    ),
+    gauge(
       'seriatim_segments_to_repair',
       'Damaged segments that wait for their repair.',
-      [],
-      () => [[{}, sources.storage.store.statistics().damage.waiting]],
-    );
-    this.#pulled.gauge('seriatim_journal_file_bytes', 'Bytes of journal files on disk.', [], () => [
-      [{}, sources.storage.store.statistics().journalFileBytes],
-    ]);
-    this.#pulled.gauge('seriatim_free_bytes', 'Free bytes on the disk of the data directory.', [], () => [
-      [{}, sources.storage.store.statistics().freeBytes],
-    ]);
-    this.#pulled.gauge('seriatim_calls_in_flight', 'Calls being handled, streams included.', [], () => [
-      [{}, sources.grpc.callsInFlight],
-    ]);
-    this.#pulled.gauge(
+      () => disk().damage.waiting,
+    ),
+    gauge('seriatim_journal_file_bytes', 'Bytes of journal files on disk.', () => disk().journalFileBytes),
+    gauge('seriatim_free_bytes', 'Free bytes on the disk of the data directory.', () => disk().freeBytes),
+    gauge('seriatim_calls_in_flight', 'Calls being handled, streams included.', () => grpc.callsInFlight),
+    gauge(
       'seriatim_request_bytes_in_flight',
       'Bytes of produce requests being handled.',
-      [],
-      () => [[{}, sources.grpc.requestBytesInFlight]],
-    );
-    this.#pulled.gauge(
+      () => grpc.requestBytesInFlight,
+    ),
+    gauge(
       'seriatim_unsent_bytes',
       'Bytes sent to clients that have not taken them yet.',
-      [],
-      () => [[{}, sources.grpc.unsentBytes]],
-    );
-    this.#pulled.gauge('seriatim_peer_up', 'Whether the links to another node are up.', ['node'], () =>
-      sources.members.peers().map((id) => [{ node: id }, sources.links.peerState(id) === 'up' ? 1 : 0]),
-    );
-  }
+      () => grpc.unsentBytes,
+    ),
+    gauge(
+      'seriatim_peer_up',
+      'Whether the links to another node are up.',
+      by(['node'], () => members.peers().map((node) => [{ node }, Number(links.peerState(node) === 'up')])),
+    ),
+  ];
 }
 
-function shardLabels({ state: view }: MetricSources, shard: Shard): Labels {
+function accessMetrics({ audit, tls }: Security, clock: Clock): PulledMetric[] {
+  const refused = counter(
+    'seriatim_refused_access_total',
+    'Calls and connections that were refused for their credentials, rights or limits.',
+    by(['action', 'code'], () => [...audit.counts.values()].map(({ count, ...labels }) => [labels, count])),
+  );
+  if (tls === null) return [refused];
+  const remaining = gauge(
+    'seriatim_certificate_remaining_seconds',
+    'Time until the certificate of this node expires.',
+    () => Math.floor((tls.certificates().expiresAt - clock.wallTime()) / 1_000),
+  );
+  return [refused, remaining];
+}
+
+const timeMetrics = ({ clock }: MetricSources): PulledMetric[] => [
+  gauge(
+    'seriatim_clock_offset_seconds',
+    "How far the machine's clock is ahead of the time that the node uses.",
+    () => clock.health().offset / 1_000,
+  ),
+  gauge(
+    'seriatim_clock_disputed',
+    'Whether the clocks of the nodes differ, and no majority of them agrees.',
+    () => Number(clock.health().isDisputed),
+  ),
+  gauge(
+    'seriatim_clock_jump_seconds',
+    'How far the time of the node jumped ahead in the last hour; 0: it did not.',
+    () => clock.health().jump / 1_000,
+  ),
+];
+
+function shardLabels({ state }: MetricSources, shard: Shard): Labels {
   if (shard.id === META_SHARD) return { shard: shard.id, topic: '', partition: 'meta' };
-  const owner = view.shardOwner(shard.id);
+  const owner = state.shardOwner(shard.id);
   return { shard: shard.id, topic: owner?.topic.name ?? '', partition: owner?.partition.partition ?? '' };
 }
 

@@ -1,45 +1,45 @@
-import { Counter, Gauge, type Registry } from 'prom-client';
+/** Declares metrics whose values are read only when Prometheus asks for them. */
+import { Counter, Gauge } from 'prom-client';
 
 export type Labels = Readonly<Record<string, string | number>>;
 export type Sample = readonly [labels: Labels, value: number];
+export type PulledMetric = Counter | Gauge;
 
-/** Registers metrics whose values are read only when Prometheus asks for them. */
-export class PulledMetrics {
-  readonly #registry: Registry;
-
-  constructor(registry: Registry) {
-    this.#registry = registry;
-  }
-
-  /** A value that only rises, kept by its source. */
-  counter(name: string, help: string, value: () => number): void {
-    this.counters(name, help, [], () => [[{}, value()]]);
-  }
-
-  /** Values that only rise, kept by their source, one for each combination of labels. */
-  counters(name: string, help: string, labelNames: string[], samples: () => readonly Sample[]): void {
-    new Counter({
-      name,
-      help,
-      labelNames,
-      registers: [this.#registry],
-      collect() {
-        this.reset();
-        for (const [labels, value] of samples()) this.inc(labels, value);
-      },
-    });
-  }
-
-  gauge(name: string, help: string, labelNames: string[], samples: () => readonly Sample[]): void {
-    new Gauge({
-      name,
-      help,
-      labelNames,
-      registers: [this.#registry],
-      collect() {
-        this.reset();
-        for (const [labels, value] of samples()) this.set(labels, value);
-      },
-    });
-  }
+/** The values of a metric with labels, one for each combination. */
+export interface Series {
+  readonly labelNames: readonly string[];
+  readonly samples: () => readonly Sample[];
 }
+
+/** Reads one value without labels, or several with labels. */
+type Source = (() => number) | Series;
+
+export const by = (labelNames: readonly string[], samples: Series['samples']): Series => ({
+  labelNames,
+  samples,
+});
+
+/** Values that only rise, kept by their source. */
+export function counter(name: string, help: string, source: Source): PulledMetric {
+  const { labelNames, samples } = seriesOf(source);
+  const collect = (): void => {
+    metric.reset();
+    for (const [labels, value] of samples()) metric.inc(labels, value);
+  };
+  const metric = new Counter({ name, help, labelNames, registers: [], collect });
+  return metric;
+}
+
+/** Values that rise and fall. */
+export function gauge(name: string, help: string, source: Source): PulledMetric {
+  const { labelNames, samples } = seriesOf(source);
+  const collect = (): void => {
+    metric.reset();
+    for (const [labels, value] of samples()) metric.set(labels, value);
+  };
+  const metric = new Gauge({ name, help, labelNames, registers: [], collect });
+  return metric;
+}
+
+const seriesOf = (source: Source): Series =>
+  typeof source === 'function' ? by([], () => [[{}, source()]]) : source;
