@@ -1,5 +1,5 @@
 /** What the access checks need of the meta shard. */
-import type { AuditEvent, CreateIdentityRequest, IdentityLimits } from '@seriatim/protocol';
+import type { IdentityLimits } from '@seriatim/protocol';
 
 /** An application or a person, with its rights. It never changes. */
 export interface Identity {
@@ -20,12 +20,4 @@ export interface Identities {
   withToken(tokenHash: string): Identity | undefined;
   /** The former owner of a token that was revoked lately. */
   revokedName(tokenHash: string): string | undefined;
-}
-
-/** Changes and lists identities. Deadlines are monotonic milliseconds. */
-export interface AccessAdmin {
-  create(request: CreateIdentityRequest, deadline: number): Promise<void>;
-  revoke(name: string, deadline: number): Promise<void>;
-  identities(): readonly Identity[];
-  auditEvents(): readonly AuditEvent[];
 }

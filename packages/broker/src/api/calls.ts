@@ -1,29 +1,20 @@
 /** Which function answers which RPC, except the RPCs whose messages stay bytes. */
 
 import type { MethodDefinition } from '@grpc/grpc-js';
-import {
-  type AccessMethod,
-  type BrokerMethod,
-  type DeskMethod,
-  type Methods,
-  type NodesMethod,
-  REQUEST_TYPES,
-  type SmallCalls,
-  type SubscriptionsMethod,
-} from '@seriatim/protocol';
+import { type Methods, REQUEST_TYPES, type SmallCalls } from '@seriatim/protocol';
 import type { Caller } from '../access/caller.ts';
 import type { BackupAnswers } from '../backup/service.ts';
 import { serveLeader } from '../partition-calls/leader-call.ts';
 import { VERSION } from '../runtime/version.ts';
-import { describeCluster, describeTopic, getRoute, listRoutes, topicInfo } from './admin/describe.ts';
-import { GroupCalls } from './admin/groups.ts';
-import { describeTraffic, moveGroups, pinGroup } from './admin/operations.ts';
+import { DESCRIBE_HANDLERS, listRoutes } from './admin/describe.ts';
+import { GROUP_HANDLERS, parkedGroups } from './admin/groups.ts';
+import { MOVE_HANDLERS } from './admin/operations.ts';
 import { maySee, OverviewService } from './admin/overview-service.ts';
-import { controlRepair, listRepairs, startRepair } from './admin/repairs.ts';
+import { listRepairs, REPAIR_HANDLERS } from './admin/repairs.ts';
 import { previewRetention, RETENTION_PREVIEW } from './admin/retention-preview.ts';
-import { SubscriptionCalls } from './admin/subscriptions.ts';
-import { alterTopic, createTopic } from './admin/topics.ts';
-import type { ApiContext } from './context.ts';
+import { SUBSCRIPTION_HANDLERS } from './admin/subscriptions.ts';
+import { TOPIC_HANDLERS } from './admin/topics.ts';
+import type { ApiContext, Handlers } from './context.ts';
 import { serveFetch } from './fetch/group-fetch.ts';
 import { requirePartition, requireTopic } from './look-up.ts';
 import { openWriter } from './produce/open-writer.ts';
@@ -62,129 +53,88 @@ export type Streams = { readonly [Name in StreamName]: Stream<Methods[Name]> };
 export function callsOf(context: ApiContext, backup: BackupAnswers): { answers: Answers; streams: Streams } {
   const overviews = new OverviewService(context);
   serveLeader(context, RETENTION_PREVIEW);
-  const groups = new GroupCalls(context);
   const stepDeadline = (): number => context.clock.now() + STEP_MILLISECONDS;
   return {
     answers: {
       ...backup,
-      ...brokerAnswers(context),
-      ...subscriptionAnswers(new SubscriptionCalls(context), groups),
-      ...accessAnswers(context),
-      ...deskAnswers(context, overviews),
-      ...nodeAnswers(context),
+      ...bind(context, HANDLERS),
+      GetOverview: async (request, _deadline, { identity }) => ({
+        overview: await overviews.overview(request, identity),
+      }),
     },
     streams: {
       Fetch: (request, signal, responseBytesMax) => serveFetch(context, request, signal, responseBytesMax),
       ListRoutes: (request, signal) => listRoutes(context, request, signal),
-      ListParkedGroups: (request, signal) => groups.parked(request, signal, stepDeadline),
+      ListParkedGroups: (request, signal) => parkedGroups(context, request, signal, stepDeadline),
       WatchOverview: (_request, signal, _bytes, { identity }) => overviews.watch(identity, signal),
     },
   };
 }
 
-/** Unary calls of the service Broker. */
-const brokerAnswers = (context: ApiContext): Answers<BrokerMethod & keyof SmallCalls> => ({
-  GetCapabilities: async () => {
-    const { messageBytesMax, requestBytesMax, requestMessagesMax, groupBytesMax } = context.limits;
+function bind<Name extends keyof SmallCalls>(context: ApiContext, handlers: Handlers<Name>): Answers<Name> {
+  const answers = {} as { -readonly [Call in Name]: Answers<Name>[Call] };
+  for (const name of Object.keys(handlers) as Name[]) {
+    answers[name] = (request, deadline, caller) => handlers[name](context, request, deadline, caller);
+  }
+  return answers;
+}
+
+/** The unary calls that keep no state of their own. */
+const HANDLERS: Handlers<Exclude<keyof SmallCalls, keyof BackupAnswers | 'GetOverview'>> = {
+  // The service Broker.
+  ...TOPIC_HANDLERS,
+  ...DESCRIBE_HANDLERS,
+  ...MOVE_HANDLERS,
+  GetCapabilities: async ({ limits: all, state: { featureLevel } }) => {
+    const { messageBytesMax, requestBytesMax, requestMessagesMax, groupBytesMax } = all;
     const limits = { messageBytesMax, requestBytesMax, requestMessagesMax, groupBytesMax };
-    const { featureLevel } = context.view;
     return { requestTypes: Object.values(REQUEST_TYPES), version: VERSION, featureLevel, ...limits };
   },
-  DescribeCluster: async (request, _deadline, caller) => {
-    const cluster = await describeCluster(context, request.nodesOnly);
-    return { ...cluster, partitions: cluster.partitions.filter(({ topic }) => caller.sees(topic)) };
-  },
-  CreateTopic: (request, deadline) => createTopic(context, request, deadline),
-  ListTopics: async (_request, _deadline, caller) => ({
-    topics: context.view
-      .topics()
-      .filter(({ name }) => caller.sees(name))
-      .map(topicInfo),
-  }),
-  DescribeTopic: ({ name }) => describeTopic(context, name),
-  AlterTopic: (request, deadline) => alterTopic(context, request, deadline),
-  DeleteTopic: ({ name }, deadline) => context.admin.deleteTopic(name, deadline).then(() => ({})),
-  InitProducer: async (_request, deadline) => ({
-    producerId: await context.admin.producerId(deadline),
+  InitProducer: async ({ admin }, _request, deadline) => ({
+    producerId: await admin.producerId(deadline),
     epoch: FIRST_EPOCH,
   }),
-  OpenWriter: (request, deadline) => openWriter(context, request, deadline),
-  GetRoute: (request) => getRoute(context, request),
-  MoveGroups: (request, deadline) => moveGroups(context, request, deadline),
-  PinGroup: (request, deadline) => pinGroup(context, request, deadline),
-  DescribeTraffic: (request, deadline) => describeTraffic(context, request, deadline),
+  OpenWriter: openWriter,
   // This node may be a moment behind the meta leader.
-  ListOperations: async () => ({ operations: context.operations.list() }),
-});
+  ListOperations: async ({ operations }) => ({ operations: operations.list() }),
 
-/** Unary calls of the service Subscriptions. */
-const subscriptionAnswers = (
-  subscriptions: SubscriptionCalls,
-  groups: GroupCalls,
-): Answers<SubscriptionsMethod & keyof SmallCalls> => ({
-  CreateSubscription: (request, deadline) => subscriptions.create(request, deadline),
-  AlterSubscription: (request, deadline) => subscriptions.alter(request, deadline),
-  ListSubscriptions: async (request, _deadline, caller) => ({
-    subscriptions: (await subscriptions.list(request)).subscriptions.filter(({ topic }) =>
-      caller.sees(topic),
-    ),
-  }),
-  DescribeSubscription: (request, deadline) => subscriptions.describe(request, deadline),
-  DeleteSubscription: (request, deadline) => subscriptions.delete(request, deadline),
-  ResetSubscription: (request, deadline) => subscriptions.reset(request, deadline),
-  PauseSubscription: (request, deadline) =>
-    (request.group === '' ? subscriptions : groups).pause(request, true, deadline),
-  ResumeSubscription: (request, deadline) =>
-    (request.group === '' ? subscriptions : groups).pause(request, false, deadline),
-  RewindGroup: (request, deadline) => groups.rewind(request, deadline),
-  ExplainGroup: (request, deadline) => groups.explain(request, deadline),
-  ResolveGroup: (request, deadline) => groups.resolve(request, deadline),
-  ListSubscriptionActions: (request, deadline) => subscriptions.actions(request, deadline),
-});
+  // The service Subscriptions.
+  ...SUBSCRIPTION_HANDLERS,
+  ...GROUP_HANDLERS,
 
-/** Unary calls of the service Desk. */
-const deskAnswers = (
-  context: ApiContext,
-  overviews: OverviewService,
-): Answers<DeskMethod & keyof SmallCalls> => ({
-  GetOverview: async (request, _deadline, { identity }) => ({
-    overview: await overviews.overview(request, identity),
+  // The service Desk.
+  ...REPAIR_HANDLERS,
+  ListRepairs: async ({ state }, _request, _deadline, { identity }) => ({
+    repairs: listRepairs(state).filter(({ topic }) => maySee(identity, topic)),
   }),
-  StartRepair: async (request, deadline) => ({ repair: await startRepair(context, request, deadline) }),
-  ControlRepair: (request, deadline) => controlRepair(context, request, deadline).then(() => ({})),
-  ListRepairs: async (_request, _deadline, { identity }) => ({
-    repairs: listRepairs(context.state).filter(({ topic }) => maySee(identity, topic)),
-  }),
-  FindOffset: async ({ topic, partition, timeMs }, deadline) => {
-    const { shard } = requirePartition(requireTopic(context.view, topic), partition);
-    return { offset: await context.administration.at(shard).offsetAt(timeMs, deadline) };
+  FindOffset: async ({ administration, state }, { topic, partition, timeMs }, deadline) => {
+    const { shard } = requirePartition(requireTopic(state, topic), partition);
+    return { offset: await administration.at(shard).offsetAt(timeMs, deadline) };
   },
-  PreviewRetention: (request, deadline) => previewRetention(context, request, deadline),
-});
+  PreviewRetention: previewRetention,
 
-/** Calls of the service Nodes. */
-const nodeAnswers = ({ nodes }: ApiContext): Answers<NodesMethod> => ({
-  ListNodes: () => nodes.list(),
-  AddNode: (request, deadline) => nodes.add(request, deadline).then(() => ({})),
-  DrainNode: ({ id, cancel }, deadline) =>
+  // The service Nodes.
+  ListNodes: ({ nodes }) => nodes.list(),
+  AddNode: ({ nodes }, request, deadline) => nodes.add(request, deadline).then(() => ({})),
+  DrainNode: ({ nodes }, { id, cancel }, deadline) =>
     nodes.setState(id, cancel ? 'active' : 'draining', deadline).then(() => ({})),
-  RemoveNode: ({ id }, deadline) => nodes.setState(id, 'leaving', deadline).then(() => ({})),
-  FinishUpgrade: async (_request, deadline) => ({ featureLevel: await nodes.finishUpgrade(deadline) }),
-  RecoverCluster: (request, deadline) => nodes.recover(request, deadline),
-});
+  RemoveNode: ({ nodes }, { id }, deadline) => nodes.setState(id, 'leaving', deadline).then(() => ({})),
+  FinishUpgrade: async ({ nodes }, _request, deadline) => ({
+    featureLevel: await nodes.finishUpgrade(deadline),
+  }),
+  RecoverCluster: ({ nodes }, request, deadline) => nodes.recover(request, deadline),
 
-/** Calls of the service Access. */
-const accessAnswers = ({ access }: ApiContext): Answers<AccessMethod> => ({
-  CreateIdentity: (request, deadline) => access.create(request, deadline).then(() => ({})),
-  RevokeIdentity: ({ name }, deadline) => access.revoke(name, deadline).then(() => ({})),
-  ListIdentities: async () => ({
+  // The service Access.
+  CreateIdentity: ({ access }, request, deadline) => access.create(request, deadline).then(() => ({})),
+  RevokeIdentity: ({ access }, { name }, deadline) => access.revoke(name, deadline).then(() => ({})),
+  ListIdentities: async ({ access }) => ({
     identities: access
       .identities()
       .map(({ tokenHash, ...identity }) => ({ ...identity, certificate: tokenHash === '' }))
       .sort((a, b) => (a.name < b.name ? -1 : 1)),
   }),
-  DescribeCaller: async (_request, _deadline, { identity: { name, grants } }) => ({ name, grants }),
-  ListAuditEvents: async ({ limit, who, withoutActions, withoutRefusals }) => ({
+  DescribeCaller: async (_context, _request, _deadline, { identity: { name, grants } }) => ({ name, grants }),
+  ListAuditEvents: async ({ access }, { limit, who, withoutActions, withoutRefusals }) => ({
     events: access
       .auditEvents()
       .filter(
@@ -194,4 +144,4 @@ const accessAnswers = ({ access }: ApiContext): Answers<AccessMethod> => ({
       .sort((a, b) => b.timeMs - a.timeMs)
       .slice(0, limit || EVENTS_DEFAULT),
   }),
-});
+};

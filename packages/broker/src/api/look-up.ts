@@ -52,8 +52,8 @@ export async function* confirmAbsenceInStream<Response>(
 }
 
 /** Finds a topic by its name. Throws UNKNOWN_TOPIC if there is none. */
-export function requireTopic(view: MetaView, name: string): TopicView {
-  const topic = view.topic(name);
+export function requireTopic(state: MetaView, name: string): TopicView {
+  const topic = state.topic(name);
   if (topic !== undefined) return topic;
   throw new AbsentError('UNKNOWN_TOPIC', `topic ${JSON.stringify(name.slice(0, 300))} does not exist`);
 }
@@ -62,8 +62,8 @@ export function requireTopic(view: MetaView, name: string): TopicView {
  * Like {@link requireTopic}, but throws TOPIC_NOT_READY while the topic is being created or
  * deleted.
  */
-export function readyTopic(view: MetaView, name: string): TopicView {
-  const topic = requireTopic(view, name);
+export function readyTopic(state: MetaView, name: string): TopicView {
+  const topic = requireTopic(state, name);
   if (topic.ready) return topic;
   throw new RefusalError('TOPIC_NOT_READY', `topic "${name}" is being created or deleted; try again`);
 }
@@ -86,8 +86,8 @@ export function requireGroupName({ groupBytesMax }: ProduceLimits, group: string
 }
 
 /** Why a group still has no route after one was requested. */
-export function withoutRoute(view: MetaView, { id, name, groupsMax }: TopicView): RefusalError {
-  if (view.routeCount(id) < groupsMax)
+export function withoutRoute(state: MetaView, { id, name, groupsMax }: TopicView): RefusalError {
+  if (state.routeCount(id) < groupsMax)
     return new RefusalError('STALE_ROUTE', 'the new route was removed again; try again');
   return new RefusalError(
     'TOO_MANY_GROUPS',
@@ -96,8 +96,8 @@ export function withoutRoute(view: MetaView, { id, name, groupsMax }: TopicView)
 }
 
 /** Throws INVALID_REQUEST for a producer id that was never given out. 0 means no producer. */
-export function requireProducer(view: MetaView, producerId: number): void {
-  if (producerId < view.producersEnd) return;
+export function requireProducer(state: MetaView, producerId: number): void {
+  if (producerId < state.producersEnd) return;
   throw new AbsentError(
     'INVALID_REQUEST',
     `producer_id ${producerId} was never given out; InitProducer and OpenWriter give one; nothing was applied`,
@@ -105,6 +105,6 @@ export function requireProducer(view: MetaView, producerId: number): void {
 }
 
 /** Where clients reach a node, or the empty string. */
-export function leaderAddress(view: MetaView, node: number): string {
-  return node === 0 ? '' : (view.node(node as NodeId)?.clientAddress ?? '');
+export function leaderAddress(state: MetaView, node: number): string {
+  return node === 0 ? '' : (state.node(node as NodeId)?.clientAddress ?? '');
 }

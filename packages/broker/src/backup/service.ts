@@ -34,7 +34,7 @@ const READER_LENGTH_MAX = 64;
 
 /** What the service needs of its node. */
 export type BackupPorts = {
-  readonly view: MetaState;
+  readonly state: MetaState;
   readonly host: ShardHost;
   readonly partitions: { get(shard: ShardId): OpenPartition | undefined };
   readonly storage: { readonly store: LogStore; readonly pause: WritePause };
@@ -73,15 +73,15 @@ export const shardImage = (
   answer: opaque,
   async handle(ports, request) {
     const { shard } = request;
-    const state = shard === META_SHARD ? ports.view : ports.partitions.get(shard)?.state;
-    if (state === undefined || !leads(ports, shard)) throw notLeader(ports, shard);
-    return images.read(state, request);
+    const machine = shard === META_SHARD ? ports.state : ports.partitions.get(shard)?.state;
+    if (machine === undefined || !leads(ports, shard)) throw notLeader(ports, shard);
+    return images.read(machine, request);
   },
 });
 
 /** Answers other nodes from now on, and returns the answers for clients. */
 export function serveBackups(ports: BackupPorts): BackupAnswers {
-  const { clock, view } = ports;
+  const { clock, state } = ports;
   const ask = serveCuts(ports);
   const image = shardImage(new ImagePages(clock));
   serveLeader(ports, SHARD_LOG);
@@ -89,11 +89,11 @@ export function serveBackups(ports: BackupPorts): BackupAnswers {
   return {
     TakeCut: async (_request, deadline) => {
       await ports.catchUp(deadline);
-      const nodes = view.nodes().map(({ id }) => id);
+      const nodes = state.nodes().map(({ id }) => id);
       // Writes that are acknowledged while the cut is taken may be missing from it.
       const timeMs = clock.wallTime();
-      const positions = await takeCut({ clock, nodes, shards: shardNames(view.topics()), ask });
-      return { clusterId: view.clusterId, timeMs, positions };
+      const positions = await takeCut({ clock, nodes, shards: shardNames(state.topics()), ask });
+      return { clusterId: state.clusterId, timeMs, positions };
     },
     ReadShardLog: async (request, deadline) => {
       const { firstIndex, lastIndex } = request;
@@ -137,14 +137,14 @@ async function readShard<Request extends { readonly shard: number }>(
   deadline: number,
 ): Promise<Uint8Array> {
   const shard = request.shard as ShardId;
-  const exists = (): boolean => shard === META_SHARD || ports.view.shardOwner(shard) !== undefined;
+  const exists = (): boolean => shard === META_SHARD || ports.state.shardOwner(shard) !== undefined;
   if (!exists()) await ports.catchUp(deadline);
   if (!exists()) throw new RefusalError('UNKNOWN_PARTITION', `shard ${shard} does not exist`);
   return askLeader(ports, call, { ...request, shard }, deadline);
 }
 
 async function readLog(ports: BackupPorts, request: ReadShardLogRequest): Promise<Uint8Array> {
-  const { host, partitions, storage, view } = ports;
+  const { host, partitions, storage, state } = ports;
   const [shard, first] = [request.shard as ShardId, request.firstIndex as Index];
   if (!leads(ports, shard)) throw notLeader(ports, shard);
   // The store also has entries that are not committed.
@@ -156,7 +156,7 @@ async function readLog(ports: BackupPorts, request: ReadShardLogRequest): Promis
     const kept = partitions.get(shard)?.state.firstIndex;
     if (kept === undefined && shard !== META_SHARD) throw notLeader(ports, shard);
     if (kept === undefined || first < kept) return new Uint8Array(0);
-    const name = shardNames(view.topics()).get(shard);
+    const name = shardNames(state.topics()).get(shard);
     throw new RefusalError('RECORDS_DAMAGED', `no replica that answers can read entry ${first} of ${name}`);
   }
   const entries = read.entries.slice(0, Math.min(last - first + 1, PIECE_ENTRIES_MAX));

@@ -3,7 +3,7 @@
  * the same way in a process and in a simulation.
  */
 import type { NodeId, ShardId } from '@seriatim/multiraft';
-import type { ErrorCode, OperationInfo, Route, TopicSettings } from '@seriatim/protocol';
+import type { ErrorCode, Route, TopicSettings } from '@seriatim/protocol';
 import type { ReplicaId } from '@seriatim/raft';
 
 /** Assigned by the meta shard and never reused. */
@@ -220,19 +220,6 @@ export function routeOf(
 }
 
 /**
- * Assigns routes to groups that have none. Combines the groups of many requests into one command to
- * the meta leader.
- */
-export interface RouteAssigner {
-  /**
-   * Resolves when the local meta state has the routes. A new group of a full topic gets none, so
-   * look up each group afterwards. Rejects with a {@link RefusalError} (nothing applied) by
-   * `deadline`.
-   */
-  assign(topic: TopicId, groups: readonly Uint8Array[], deadline: number): Promise<void>;
-}
-
-/**
  * Says which node leads a shard, as far as this node knows. It looks at this node's own replica
  * first, then at what the other nodes have announced.
  */
@@ -261,50 +248,4 @@ export interface PeerCalls {
     kind: number,
     handler: (from: NodeId, body: Uint8Array, deadline: number) => Promise<readonly Uint8Array[]>,
   ): void;
-}
-
-/** What to change of a topic. Without `partitions`, or with 0, their number stays. */
-export interface TopicChanges extends Partial<TopicSettings> {
-  readonly partitions?: number;
-}
-
-/**
- * Changes to the cluster that a client may request. A node that does not lead meta forwards each
- * one to the leader.
- */
-export interface Admin {
-  createTopic(
-    request: {
-      readonly name: string;
-      readonly partitions: number;
-      readonly replicas: number;
-    } & Partial<TopicSettings>,
-    deadline: number,
-  ): Promise<TopicView>;
-  alterTopic(name: string, changes: TopicChanges, deadline: number): Promise<TopicView>;
-  deleteTopic(name: string, deadline: number): Promise<void>;
-  /** Returns a producer id that is higher than all that were given out before the call. */
-  producerId(deadline: number): Promise<number>;
-  /**
-   * Opens an instance of a named producer if `previousEpoch` is the newest epoch. If the same
-   * instance asks again, it gets the same epoch.
-   */
-  openWriter(request: WriterRequest, deadline: number): Promise<OpenedWriter>;
-}
-
-/** Work on several partitions or nodes, which the meta leader drives until it is done. */
-export interface Operations {
-  /** The newest first. */
-  list(): readonly OperationInfo[];
-  /**
-   * Moves groups to another partition of their topic. Resolves when no operation moves them any
-   * more, with the number of those that are there. Rejects with NOT_READY if a node does not know
-   * moves, and with DEADLINE if it still moves them.
-   */
-  moveGroups(topic: TopicId, groups: readonly string[], to: number, deadline: number): Promise<number>;
-  /**
-   * Keeps a group in a partition, and resolves when it is there, or when a later call has changed
-   * its pin. Null: it may move again. Rejects like {@link moveGroups}.
-   */
-  pinGroup(topic: TopicId, group: string, partition: number | null, deadline: number): Promise<void>;
 }

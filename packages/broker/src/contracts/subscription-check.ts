@@ -5,6 +5,7 @@
 import {
   POISON_POLICY_PARK,
   POISON_POLICY_SKIP,
+  RefusalError,
   SUBSCRIPTION_SETTINGS,
   SUBSCRIPTION_START_OFFSET,
   SUBSCRIPTION_START_TIME,
@@ -45,10 +46,11 @@ export function startFault({ kind, offset, time }: StartPosition): string | null
   );
 }
 
-/** Says what is wrong with an actor; null if nothing is. */
-export function actorFault({ who, why }: Actor): string | null {
+/** Reads who asks for an action and why. Throws INVALID_REQUEST if one of them is too long. */
+export function actorOf({ who, why }: Actor): Actor {
   const bytes = Math.max(Buffer.byteLength(who), Buffer.byteLength(why));
-  return bytes <= ACTOR_BYTES_MAX ? null : `who or why has ${bytes} bytes; allowed are ${ACTOR_BYTES_MAX}`;
+  if (bytes <= ACTOR_BYTES_MAX) return { who, why };
+  throw new RefusalError('INVALID_REQUEST', `who or why has ${bytes} bytes; allowed are ${ACTOR_BYTES_MAX}`);
 }
 
 function policyFault({ poisonPolicy, deadLetterTopic }: SubscriptionSettings): string | null {

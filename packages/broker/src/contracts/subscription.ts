@@ -235,35 +235,3 @@ export interface PartitionAdministration extends PartitionMoves {
 export interface AdministrationCaller {
   at(shard: ShardId): PartitionAdministration;
 }
-
-/** Changes to definitions. A node that does not lead meta forwards each one to the leader. */
-export interface SubscriptionAdmin {
-  /**
-   * Resolves when the start is pinned in every partition. Rejects with INVALID_SUBSCRIPTION,
-   * SUBSCRIPTION_EXISTS, …
-   */
-  create(
-    topic: TopicId,
-    name: string,
-    settings: SubscriptionSettings,
-    deadline: number,
-  ): Promise<SubscriptionView>;
-  /** Resolves when this node has the new settings. */
-  alter(
-    subscription: SubscriptionId,
-    settings: SubscriptionChanges,
-    actor: Actor,
-    deadline: number,
-  ): Promise<void>;
-  /** Resolves when every partition has the new generation. */
-  reset(
-    subscription: SubscriptionId,
-    start: StartPosition,
-    actor: Actor,
-    deadline: number,
-  ): Promise<SubscriptionView>;
-  delete(subscription: SubscriptionId, actor: Actor, deadline: number): Promise<void>;
-  pause(subscription: SubscriptionId, paused: boolean, actor: Actor, deadline: number): Promise<void>;
-  /** Actions on the whole subscription, newest first. */
-  actions(subscription: SubscriptionId, limit: number): readonly ActionRecord[];
-}

@@ -45,11 +45,6 @@ export interface MetaClientOptions extends MetaAccess {
   readonly commandsMax?: number;
 }
 
-/** {@link MetaClient.submit}. */
-export type Submit = MetaClient['submit'];
-/** {@link MetaClient.submitChecked}. */
-export type SubmitChecked = MetaClient['submitChecked'];
-
 /** Pause before the leader is asked again when nothing changed meanwhile. */
 export const RETRY_MILLISECONDS = 50;
 

@@ -1,7 +1,8 @@
 import type { NodeId } from '@seriatim/multiraft';
 import type { NodeContext } from '../contracts/context.ts';
-import type { MetaAccess, Submit, SubmitChecked } from './client.ts';
-import type { AskAgent } from './member/node-agent.ts';
+import type { MetaAccess, MetaClient } from './client.ts';
+import type { NodeAgent } from './member/node-agent.ts';
+import type { MetaWaits } from './meta-waits.ts';
 
 /** What the parts of `control` share. `MetaService` creates it. */
 export interface ControlContext extends Omit<NodeContext, 'partitions'>, MetaAccess {
@@ -11,9 +12,10 @@ export interface ControlContext extends Omit<NodeContext, 'partitions'>, MetaAcc
   readonly bootNumber: number;
   /** The members of the newest membership that this node has heard of. */
   readonly knownNodes: () => readonly NodeId[];
-  readonly submit: Submit;
-  readonly submitChecked: SubmitChecked;
-  readonly ask: AskAgent;
+  readonly submit: MetaClient['submit'];
+  readonly submitChecked: MetaClient['submitChecked'];
+  readonly ask: NodeAgent['ask'];
+  readonly waits: MetaWaits;
   /** Brings `state` up to date with the cluster. Rejects with NOT_READY by `deadline`. */
   readonly catchUp: (deadline: number) => Promise<void>;
   /** Logs one line for operators, which says what went wrong or was done. */

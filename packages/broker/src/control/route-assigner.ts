@@ -1,19 +1,11 @@
-/**
- * Assigns routes to new groups. One command to the meta leader carries the groups of many requests
- * and topics.
- */
-import type { Clock } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
-import type { MetaView, RouteAssigner, TopicId } from '../contracts/cluster.ts';
+import type { TopicId } from '../contracts/cluster.ts';
 import { groupColumns } from '../meta/command-codec.ts';
 import { before } from '../runtime/deadline.ts';
-import type { Submit } from './client.ts';
+import type { ControlContext } from './context.ts';
 
 /** What the assigner needs. */
-export interface RouteAssignerOptions {
-  readonly clock: Clock;
-  readonly view: MetaView;
-  readonly submit: Submit;
+export interface RouteAssignerOptions extends Pick<ControlContext, 'clock' | 'state' | 'submit'> {
   /** Groups in one command (5,000: about 6 ms to apply). */
   readonly commandGroupsMax?: number;
   /** Bytes of names in one command (512 KiB). */
@@ -43,10 +35,10 @@ class Gathering {
 }
 
 /**
- * The {@link RouteAssigner}: at most one command is in flight; what comes meanwhile is gathered for
- * the next.
+ * Assigns routes to groups that have none. One command to the meta leader carries the groups of
+ * many requests and topics. At most one is in flight; the next gathers what comes meanwhile.
  */
-export class GatheringRouteAssigner implements RouteAssigner {
+export class RouteAssigner {
   readonly #options: RouteAssignerOptions;
   readonly #groupsMax: number;
   readonly #bytesMax: number;
@@ -64,16 +56,21 @@ export class GatheringRouteAssigner implements RouteAssigner {
     this.#waitingMax = options.waitingGroupsMax ?? 200_000;
   }
 
-  /** {@inheritDoc RouteAssigner.assign} */
+  /**
+   * Resolves when the local meta state has the routes. A new group of a full topic gets none, so
+   * look up each group afterwards. Rejects with a {@link RefusalError} (nothing applied) by
+   * `deadline`.
+   */
   async assign(topic: TopicId, groups: readonly Uint8Array[], deadline: number): Promise<void> {
-    const { clock, view } = this.#options;
+    const { clock, state } = this.#options;
     const gatherings = this.#gather(topic, groups, deadline);
     for (const gathering of gatherings) {
       await before(clock, deadline, gathering.settled, () => {
         return new RefusalError('DEADLINE', 'new message groups got no route in time; nothing was stored');
       });
     }
-    if (view.topicById(topic) === undefined) throw new RefusalError('UNKNOWN_TOPIC', 'the topic was deleted');
+    if (state.topicById(topic) === undefined)
+      throw new RefusalError('UNKNOWN_TOPIC', 'the topic was deleted');
   }
 
   /** Adds the groups that have no route to gatherings, and returns these gatherings. */
@@ -81,7 +78,7 @@ export class GatheringRouteAssigner implements RouteAssigner {
     const gatherings = new Set<Gathering>();
     try {
       for (const name of groups) {
-        if (this.#options.view.findRoute(topic, name, 0, name.length) >= 0) continue;
+        if (this.#options.state.findRoute(topic, name, 0, name.length) >= 0) continue;
         const gathering = this.#join(topic, name);
         gathering.deadline = Math.max(gathering.deadline, deadline);
         gatherings.add(gathering);

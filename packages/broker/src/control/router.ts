@@ -3,14 +3,14 @@ import type { MetaView, TopicId } from '../contracts/cluster.ts';
 
 /** Finds the routes of groups for produce requests. A look-up does not allocate. */
 export class Router {
-  readonly #view: MetaView;
+  readonly #state: MetaView;
   /** Groups found in the local table. */
   #hits = 0;
   /** Groups that had to be assigned. */
   #misses = 0;
 
-  constructor(view: MetaView) {
-    this.#view = view;
+  constructor(state: MetaView) {
+    this.#state = state;
   }
 
   /**
@@ -19,7 +19,7 @@ export class Router {
    * {@link MetaView.routeEpoch}. It is not valid after an `await`.
    */
   routeOf(topic: TopicId, bytes: Uint8Array, start: number, end: number): number {
-    const row = this.#view.findRoute(topic, bytes, start, end);
+    const row = this.#state.findRoute(topic, bytes, start, end);
     if (row >= 0) this.#hits += 1;
     else this.#misses += 1;
     return row;

@@ -30,11 +30,12 @@ import { OperationSteps } from './leader/operation-steps.ts';
 import { driveRepairs } from './leader/repair-driver.ts';
 import { TrafficBalancer } from './leader/traffic-balancer.ts';
 import { campaignFirst } from './member/first-campaign.ts';
-import { NodeAgent } from './member/node-agent.ts';
-import { type LocalReplica, PlacementWatcher } from './member/placement-watcher.ts';
+import { NodeAgent, type NodeAgentOptions } from './member/node-agent.ts';
+import { PlacementWatcher, type PlacementWatcherOptions } from './member/placement-watcher.ts';
 import { registerNode } from './member/registration.ts';
 import { MetaLeader } from './meta-leader.ts';
-import { GatheringRouteAssigner } from './route-assigner.ts';
+import { MetaWaits } from './meta-waits.ts';
+import { RouteAssigner } from './route-assigner.ts';
 import { Router } from './router.ts';
 
 /** What removing routes may take. */
@@ -42,23 +43,11 @@ const REMOVE_MILLISECONDS = 5_000;
 
 /** What `control` needs of its node. `state` is the machine of the local meta replica. */
 export interface MetaServiceOptions
-  extends Omit<ControlContext, 'leader' | 'shard' | 'submit' | 'submitChecked' | 'ask' | 'catchUp'> {
-  /** The local replica of a shard, the meta shard's included. */
-  readonly shard: (id: ShardId) => Shard | undefined;
-  /** The first offset that the local replica of a partition has not applied. */
-  readonly highWatermark: (id: ShardId) => number;
-  readonly diskHasRoom: () => boolean;
-  /** Replica id of this node in the meta shard. */
-  readonly metaReplica: ReplicaId;
+  extends Omit<ControlContext, 'leader' | 'shard' | 'submit' | 'submitChecked' | 'ask' | 'waits' | 'catchUp'>,
+    Pick<NodeAgentOptions, 'shard' | 'highWatermark' | 'diskHasRoom'>,
+    Omit<PlacementWatcherOptions, 'isCurrent' | 'onFailure'> {
   /** How this node is to be registered. */
   readonly registration: Omit<NodeRecord, 'id' | 'featureLevel' | 'bootNumber'>;
-  /** Shards found on disk, with the replica that wrote them. */
-  readonly found: ReadonlyMap<ShardId, ReplicaId>;
-  readonly open: (replica: LocalReplica) => Promise<void>;
-  readonly close: (shard: ShardId) => Promise<void>;
-  readonly remove: (shard: ShardId) => Promise<void>;
-  /** See {@link PlacementWatcher}: the node must start over. */
-  readonly onReplaced: () => void;
 }
 
 function isMember(shard: Shard | undefined, replica: ReplicaId, state: MetaState): boolean {
@@ -74,7 +63,7 @@ function isMember(shard: Shard | undefined, replica: ReplicaId, state: MetaState
 export class MetaService {
   readonly context: ControlContext;
   readonly router: Router;
-  readonly assigner: GatheringRouteAssigner;
+  readonly assigner: RouteAssigner;
   readonly admin: MetaAdmin;
   readonly subscriptions: MetaSubscriptionAdmin;
   readonly operations: OperationAdmin;
@@ -109,11 +98,12 @@ export class MetaService {
       submit: client.submit.bind(client),
       submitChecked: client.submitChecked.bind(client),
       ask: agent.ask.bind(agent),
+      waits: new MetaWaits(options),
     };
     this.context = context;
     const steps = new OperationSteps(context);
     this.router = new Router(state);
-    this.assigner = new GatheringRouteAssigner({ ...context, view: state });
+    this.assigner = new RouteAssigner(context);
     this.admin = new MetaAdmin(context);
     this.subscriptions = new MetaSubscriptionAdmin(context);
     this.operations = new OperationAdmin({ ...context, steps });
@@ -126,10 +116,9 @@ export class MetaService {
   }
 
   #newWatcher(): PlacementWatcher {
-    const { clock, found, leaders, onEvent, open, shard, state } = this.#options;
+    const { clock, found, leaders, onEvent, open, shard } = this.#options;
     return new PlacementWatcher({
       ...this.#options,
-      source: state,
       isCurrent: () => this.#isRegistered,
       open: async (replica) => {
         await open(replica);

@@ -1,11 +1,11 @@
 import type { RecoveredShard, ShardHost, ShardId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
-import type { ReplicaId } from '@seriatim/raft';
-import type { OldRoute, TopicId, TopicView } from '../contracts/cluster.ts';
+import type { OldRoute, TopicId } from '../contracts/cluster.ts';
 import type { DeadLetterWriter } from '../contracts/consume.ts';
 import type { PartitionMoves } from '../contracts/move.ts';
 import type { LocalPartitions, Partition } from '../contracts/partition.ts';
 import type { ControlContext } from '../control/context.ts';
+import type { LocalReplica } from '../control/member/placement-watcher.ts';
 import { SAFEGUARDS_LEVEL } from '../meta/model.ts';
 import {
   defaultPartitionConfig,
@@ -14,14 +14,6 @@ import {
   type PartitionConfig,
   type RecordSource,
 } from '../partition/index.ts';
-
-/** A replica that is to be opened. */
-export interface WantedReplica {
-  readonly topic: TopicView;
-  readonly partition: { readonly partition: number; readonly shard: ShardId };
-  readonly replica: ReplicaId;
-  readonly initial: Parameters<ShardHost['open']>[0]['initial'];
-}
 
 /** What partitions need of the node's disk. */
 export interface PartitionStorage {
@@ -84,17 +76,8 @@ export class NodePartitions implements LocalPartitions {
   }
 
   /** Opens a replica, with the data on disk if this replica wrote it. */
-  async open(wanted: WantedReplica): Promise<void> {
-    const {
-      catchUp,
-      clock,
-      clockTrusted,
-      deadLetters,
-      disk,
-      host,
-      removeRoutes,
-      state: view,
-    } = this.#context;
+  async open(wanted: LocalReplica): Promise<void> {
+    const { catchUp, clock, clockTrusted, deadLetters, disk, host, removeRoutes, state } = this.#context;
     const { shard, partition } = wanted.partition;
     const found = this.#recovered.get(shard) ?? null;
     const opened = await openPartition({
@@ -105,32 +88,32 @@ export class NodePartitions implements LocalPartitions {
       diskHasRoom: () => disk.hasRoom(shard),
       majorityHasRoom: () => disk.majorityHasRoom(shard),
       topic: wanted.topic.id,
-      definitions: view,
+      definitions: state,
       deadLetters,
       catchUp,
       source: disk.sourceOf(shard),
       config: this.#config,
       removeRoutes: (routes) => removeRoutes(wanted.topic.id, routes),
       routeEpochOf: (name) => {
-        const row = view.findRoute(wanted.topic.id, name, 0, name.length);
-        return row < 0 ? 0 : view.routeEpoch(wanted.topic.id, row);
+        const row = state.findRoute(wanted.topic.id, name, 0, name.length);
+        return row < 0 ? 0 : state.routeEpoch(wanted.topic.id, row);
       },
       routePartitionOf: (name) => {
-        const row = view.findRoute(wanted.topic.id, name, 0, name.length);
-        return row < 0 ? -1 : view.routePartition(wanted.topic.id, row);
+        const row = state.findRoute(wanted.topic.id, name, 0, name.length);
+        return row < 0 ? -1 : state.routePartition(wanted.topic.id, row);
       },
       routes: {
         partition,
-        count: () => view.loads(wanted.topic.id)[partition] ?? 0,
-        list: () => view.routes(wanted.topic.id),
+        count: () => state.loads(wanted.topic.id)[partition] ?? 0,
+        list: () => state.routes(wanted.topic.id),
       },
-      hasSafeguards: () => view.featureLevel >= SAFEGUARDS_LEVEL,
-      routeCount: () => view.routeCount(wanted.topic.id),
+      hasSafeguards: () => state.featureLevel >= SAFEGUARDS_LEVEL,
+      routeCount: () => state.routeCount(wanted.topic.id),
       movesOf: (partition) => this.#movesOf(wanted.topic.id, partition),
       onCleanup: (milliseconds) => {
         this.cleanupMilliseconds = milliseconds;
       },
-      settings: () => view.topicById(wanted.topic.id) ?? wanted.topic,
+      settings: () => state.topicById(wanted.topic.id) ?? wanted.topic,
       openShard: (stateMachine) =>
         host.open({
           shard,
@@ -138,7 +121,7 @@ export class NodePartitions implements LocalPartitions {
           replica: wanted.replica,
           initial: wanted.initial,
           followersRead: false,
-          locate: (replica) => view.partitionNode(shard, replica),
+          locate: (replica) => state.partitionNode(shard, replica),
           recovered: found?.replica === wanted.replica ? found : null,
         }),
     });
@@ -147,8 +130,8 @@ export class NodePartitions implements LocalPartitions {
   }
 
   #movesOf(topic: TopicId, partition: number): PartitionMoves {
-    const { movesAt, state: view } = this.#context;
-    const shard = view.topicById(topic)?.partitions[partition]?.shard;
+    const { movesAt, state } = this.#context;
+    const shard = state.topicById(topic)?.partitions[partition]?.shard;
     if (shard !== undefined) return movesAt(shard);
     throw new RefusalError('UNKNOWN_PARTITION', `partition ${partition} of topic ${topic} is not known here`);
   }

@@ -54,7 +54,7 @@ export function watchReadiness(
 /** Asks the leaders about this node's replicas, and updates `goals`. */
 async function whyBehind(ports: ApiContext, goals: Goals): Promise<string | null> {
   const isOwn = ({ node }: { readonly node: number }): boolean => node === ports.node;
-  const pending = ports.view
+  const pending = ports.state
     .topics()
     .flatMap(({ name, partitions }) => partitions.map((partition) => ({ ...partition, name })))
     .filter(({ shard, replicas }) => goals.get(shard) !== 'reached' && replicas.some(isOwn));

@@ -15,7 +15,6 @@ import type {
   PartitionAdministration,
   PartitionLagStatus,
   StartPosition,
-  SubscriptionAdmin,
   SubscriptionChanges,
   SubscriptionId,
   SubscriptionSettings,
@@ -25,7 +24,7 @@ import type { PartitionTraffic } from '../../src/contracts/traffic.ts';
 import { definition, type FakeDefinitions } from '../partition/fake-definitions.ts';
 
 /** Defines at once what it is asked for. */
-export class FakeSubscriptionAdmin implements SubscriptionAdmin {
+export class FakeSubscriptionAdmin {
   readonly calls: unknown[] = [];
   readonly #definitions: FakeDefinitions;
   #next = 1;

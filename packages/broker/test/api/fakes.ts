@@ -9,7 +9,6 @@ import { DEFAULT_LIMITS, DEFAULT_TOPIC_SETTINGS, type ProduceLimits, RefusalErro
 import type { ReplicaId } from '@seriatim/raft';
 import type { ApiContext } from '../../src/api/context.ts';
 import type {
-  Admin,
   AppendAnswer,
   AppendBatch,
   MetaView,
@@ -20,9 +19,12 @@ import type {
   TopicView,
   WriterOpening,
   WriterPosition,
+  WriterRequest,
 } from '../../src/contracts/cluster.ts';
 import { RUN_STORED } from '../../src/contracts/cluster.ts';
 import type { Partition, RecordRange } from '../../src/contracts/partition.ts';
+import type { SubscriptionDefinitions } from '../../src/contracts/subscription.ts';
+import type { MetaState } from '../../src/meta/state.ts';
 import { RealClock } from '../../src/runtime/real-clock.ts';
 import { FakeDefinitions } from '../partition/fake-definitions.ts';
 import { type ApiClient, apiClient } from './api-client.ts';
@@ -271,23 +273,23 @@ export class FakeCluster {
   }
 
   context(id: NodeId, limits: ProduceLimits = DEFAULT_LIMITS): ApiContext {
-    const view = this.#view();
+    const state = this.#state() as MetaState;
     return {
       node: id,
       clock: this.clock,
-      view,
+      view: state,
+      state,
       catchUp: () => this.catchUp(),
       limits,
       token: () => 'token',
       // Only overviews, repairs, identities and nodes need these.
-      ...({} as Pick<ApiContext, 'state' | 'submitChecked' | 'access' | 'nodes' | 'health'>),
-      definitions: this.definitions,
+      ...({} as Pick<ApiContext, 'submitChecked' | 'access' | 'nodes' | 'health'>),
       subscriptions: this.subscriptions,
       administration: this.administration,
       router: {
         routeOf: (topic, bytes, start, end) => {
           this.lookUps++;
-          return view.findRoute(topic, bytes, start, end);
+          return state.findRoute(topic, bytes, start, end);
         },
       },
       assigner: { assign: (_topic, groups, deadline) => this.#assign(groups, deadline) },
@@ -327,7 +329,7 @@ export class FakeCluster {
     };
   }
 
-  #open({ name, previousEpoch }: Parameters<Admin['openWriter']>[0]): OpenedWriter {
+  #open({ name, previousEpoch }: WriterRequest): OpenedWriter {
     const known = this.writers.get(name) ?? { producerId: 500 + this.writers.size, epoch: 0 };
     if (known.epoch !== previousEpoch) return { ...known, opened: false };
     const next = { producerId: known.producerId, epoch: known.epoch + 1 };
@@ -360,8 +362,12 @@ export class FakeCluster {
     };
   }
 
-  #view(): MetaView {
+  /** The part of the meta state that describes nodes, topics, routes and subscriptions. */
+  #state(): MetaView & Pick<SubscriptionDefinitions, 'subscriptions' | 'subscription' | 'subscriptionById'> {
     return {
+      subscriptions: () => this.definitions.subscriptions(),
+      subscription: (topic, name) => this.definitions.subscription(topic, name),
+      subscriptionById: (id) => this.definitions.subscriptionById(id),
       clusterId: 'test',
       appliedIndex: 1,
       featureLevel: 2,

@@ -13,7 +13,7 @@ import type { ApiContext } from '../../src/api/context.ts';
 import type { TopicView } from '../../src/contracts/cluster.ts';
 import { MetaClient } from '../../src/control/client.ts';
 import { MetaLeader } from '../../src/control/meta-leader.ts';
-import { GatheringRouteAssigner } from '../../src/control/route-assigner.ts';
+import { RouteAssigner } from '../../src/control/route-assigner.ts';
 import { Router } from '../../src/control/router.ts';
 import { FakeLeaders, FakeMetaShard, FakeNetwork, registerNodes, topicCommand } from '../meta/fakes.ts';
 import { type ApiClient, apiClient } from './api-client.ts';
@@ -27,27 +27,28 @@ function newClient(): { readonly client: ApiClient; readonly deadline: () => num
   const meta = new FakeMetaShard(1);
   registerNodes(meta, 1);
   meta.apply(topicCommand('orders', 1, 1, GROUPS_MAX));
-  const view = meta.state(1);
-  for (const { id } of view.operations()) meta.apply({ type: 'endOperation', operation: id, time: 1 });
+  const state = meta.state(1);
+  for (const { id } of state.operations()) meta.apply({ type: 'endOperation', operation: id, time: 1 });
   meta.lead(1);
   const metaClient = new MetaClient({
     node: node(1),
     clock,
-    leader: new MetaLeader(view, new FakeLeaders()),
-    state: view,
+    leader: new MetaLeader(state, new FakeLeaders()),
+    state,
     shard: () => meta.shard(1),
     calls: new FakeNetwork().callsOf(1),
   });
-  const topic = view.topic('orders') as TopicView;
+  const topic = state.topic('orders') as TopicView;
   const partition = new FakePartition(0).asPartition(topic.id, 0);
   const context: ApiContext = {
     ...new FakeCluster(1, 1).context(node(1)),
     clock,
-    view,
-    router: new Router(view),
-    assigner: new GatheringRouteAssigner({
+    view: state,
+    state,
+    router: new Router(state),
+    assigner: new RouteAssigner({
       clock,
-      view,
+      state,
       submit: (command, deadline) => metaClient.submit(command, deadline),
     }),
     leaders: { leader: () => ({ node: node(1), term: 1 }), onChange: () => () => {} },

@@ -4,17 +4,17 @@ import { ManualClock, REAL_TURNS, settle } from '../../../testkit/test/support/m
 import type { TopicId } from '../../src/contracts/cluster.ts';
 import { MetaClient } from '../../src/control/client.ts';
 import { MetaLeader } from '../../src/control/meta-leader.ts';
-import { GatheringRouteAssigner, type RouteAssignerOptions } from '../../src/control/route-assigner.ts';
+import { RouteAssigner, type RouteAssignerOptions } from '../../src/control/route-assigner.ts';
 import { decodeCommand } from '../../src/meta/command-codec.ts';
 import { FakeLeaders, FakeMetaShard, FakeNetwork, registerNodes, topicCommand, utf8 } from '../meta/fakes.ts';
 
 let clock: ManualClock;
 let meta: FakeMetaShard;
 let topic: TopicId;
-let assigner: GatheringRouteAssigner;
+let assigner: RouteAssigner;
 let sent: number[];
 
-function newAssigner(limits: Partial<RouteAssignerOptions> = {}): GatheringRouteAssigner {
+function newAssigner(limits: Partial<RouteAssignerOptions> = {}): RouteAssigner {
   const client = new MetaClient({
     node: 1 as never,
     clock,
@@ -23,9 +23,9 @@ function newAssigner(limits: Partial<RouteAssignerOptions> = {}): GatheringRoute
     shard: () => meta.shard(1),
     calls: new FakeNetwork().callsOf(1),
   });
-  return new GatheringRouteAssigner({
+  return new RouteAssigner({
     clock,
-    view: meta.state(1),
+    state: meta.state(1),
     submit: (command, deadline) => {
       if (command.type === 'assignRoutes') {
         sent.push(command.topics.reduce((sum, { ends }) => sum + ends.length, 0));

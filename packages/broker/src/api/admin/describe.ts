@@ -1,14 +1,5 @@
-/**
- * The RPCs that describe the cluster, topics and routes. They answer from what this node knows and
- * ask the leaders for the rest.
- */
-
 import { META_SHARD } from '@seriatim/multiraft';
 import {
-  type DescribeClusterResponse,
-  type DescribeTopicResponse,
-  type GetRouteRequest,
-  type GetRouteResponse,
   type ListRoutesRequest,
   type ListRoutesResponse,
   type PartitionInfo,
@@ -26,56 +17,74 @@ import {
   partitionStatuses,
 } from '../../partition-calls/status.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
-import type { ApiContext } from '../context.ts';
+import type { ApiContext, Handlers } from '../context.ts';
 import { AbsentError, requireGroupName, requirePartition, requireTopic } from '../look-up.ts';
 
 /** A replica is in sync if it lacks at most this many entries: they may be on their way. */
 const IN_FLIGHT_ENTRIES_MAX = 64;
 
-/** DescribeCluster. */
-export async function describeCluster(
-  context: ApiContext,
-  nodesOnly: boolean,
-): Promise<DescribeClusterResponse> {
-  const { view, leaders } = context;
-  const topics = nodesOnly ? [] : view.topics();
-  const shards = topics.flatMap((topic) => topic.partitions.map((partition) => partition.shard));
-  const statuses = await partitionStatuses(context, shards);
-  const meta = leaders.leader(META_SHARD);
-  return {
-    clusterId: view.clusterId,
-    metaIndex: view.appliedIndex,
-    nodes: view.nodes().map((node) => ({
-      id: node.id,
-      address: node.clientAddress,
-      alive: context.alive(node.id),
-      pid: node.pid,
-    })),
-    meta: { leader: meta?.node ?? 0, term: meta?.term ?? 0 },
-    partitions: topics.flatMap((topic) => {
-      const loads = view.loads(topic.id);
+/**
+ * The RPCs that describe the cluster, topics and routes. They answer from what this node knows and
+ * ask the leaders for the rest.
+ */
+export const DESCRIBE_HANDLERS: Handlers<'DescribeCluster' | 'DescribeTopic' | 'GetRoute'> = {
+  async DescribeCluster(context, { nodesOnly }, _deadline, caller) {
+    const { state, leaders } = context;
+    const topics = nodesOnly ? [] : state.topics();
+    const shards = topics.flatMap((topic) => topic.partitions.map((partition) => partition.shard));
+    const statuses = await partitionStatuses(context, shards);
+    const meta = leaders.leader(META_SHARD);
+    const partitions = topics.flatMap((topic) => {
+      const loads = state.loads(topic.id);
       return topic.partitions.map((partition) =>
         partitionInfo(context, topic, partition, statuses.get(partition.shard), loads, false),
       );
-    }),
-  };
-}
+    });
+    return {
+      clusterId: state.clusterId,
+      metaIndex: state.appliedIndex,
+      nodes: state.nodes().map((node) => ({
+        id: node.id,
+        address: node.clientAddress,
+        alive: context.alive(node.id),
+        pid: node.pid,
+      })),
+      meta: { leader: meta?.node ?? 0, term: meta?.term ?? 0 },
+      partitions: partitions.filter(({ topic }) => caller.sees(topic)),
+    };
+  },
 
-/** DescribeTopic: the same facts as DescribeCluster, and how far each replica is behind. */
-export async function describeTopic(context: ApiContext, name: string): Promise<DescribeTopicResponse> {
-  const topic = requireTopic(context.view, name);
-  const loads = context.view.loads(topic.id);
-  const statuses = await partitionStatuses(
-    context,
-    topic.partitions.map((partition) => partition.shard),
-  );
-  return {
-    topic: topicInfo(topic),
-    partitions: topic.partitions.map((partition) =>
-      partitionInfo(context, topic, partition, statuses.get(partition.shard), loads, true),
-    ),
-  };
-}
+  /** The same facts as DescribeCluster, and how far each replica is behind. */
+  async DescribeTopic(context, { name }) {
+    const topic = requireTopic(context.state, name);
+    const loads = context.state.loads(topic.id);
+    const statuses = await partitionStatuses(
+      context,
+      topic.partitions.map((partition) => partition.shard),
+    );
+    return {
+      topic: topicInfo(topic),
+      partitions: topic.partitions.map((partition) =>
+        partitionInfo(context, topic, partition, statuses.get(partition.shard), loads, true),
+      ),
+    };
+  },
+
+  /** Refuses with UNKNOWN_GROUP when the group has no route. */
+  async GetRoute(context, request) {
+    const topic = requireTopic(context.state, request.topic);
+    requireGroupName(context.limits, request.group);
+    const found = routeOf(context.state, topic.id, request.group);
+    if (found === undefined) {
+      throw new AbsentError(
+        'UNKNOWN_GROUP',
+        `group ${JSON.stringify(request.group)} of topic "${topic.name}" has no route`,
+      );
+    }
+    const [route] = await withLastAppends(context, topic, [{ group: request.group, ...found }]);
+    return { route: route ?? null };
+  },
+};
 
 /** A topic as the API shows it. */
 export function topicInfo(topic: TopicView): TopicInfo {
@@ -88,32 +97,17 @@ export function topicInfo(topic: TopicView): TopicInfo {
   };
 }
 
-/** GetRoute. UNKNOWN_GROUP when the group has none. */
-export async function getRoute(context: ApiContext, request: GetRouteRequest): Promise<GetRouteResponse> {
-  const topic = requireTopic(context.view, request.topic);
-  requireGroupName(context.limits, request.group);
-  const found = routeOf(context.view, topic.id, request.group);
-  if (found === undefined) {
-    throw new AbsentError(
-      'UNKNOWN_GROUP',
-      `group ${JSON.stringify(request.group)} of topic "${topic.name}" has no route`,
-    );
-  }
-  const [route] = await withLastAppends(context, topic, [{ group: request.group, ...found }]);
-  return { route: route ?? null };
-}
-
 /** ListRoutes in pages of at most {@link ROUTES_PAGE_MAX}. */
 export async function* listRoutes(
   context: ApiContext,
   request: ListRoutesRequest,
   signal: AbortSignal,
 ): AsyncGenerator<ListRoutesResponse, void, undefined> {
-  const topic = requireTopic(context.view, request.topic);
+  const topic = requireTopic(context.state, request.topic);
   if (!request.anyPartition) requirePartition(topic, request.partition);
   const slices = timeSlices(context.clock);
   let page: KnownRoute[] = [];
-  for (const route of context.view.routes(topic.id)) {
+  for (const route of context.state.routes(topic.id)) {
     if (slices.over) await slices.next();
     if (signal.aborted) return;
     if (!request.anyPartition && route.partition !== request.partition) continue;
@@ -126,11 +120,7 @@ export async function* listRoutes(
   if (page.length > 0) yield { routes: await withLastAppends(context, topic, page) };
 }
 
-interface KnownRoute {
-  readonly group: string;
-  readonly partition: number;
-  readonly epoch: number;
-}
+type KnownRoute = Pick<Route, 'group' | 'partition' | 'epoch'>;
 
 async function withLastAppends(
   context: ApiContext,

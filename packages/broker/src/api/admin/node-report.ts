@@ -50,7 +50,7 @@ export const REPORT: PeerCall<null, NodeReport> = {
 
 /** Asks no quorum, so it does not wake idle partitions. */
 export async function reportOf(
-  { clock, node, partitions, view }: ApiContext,
+  { clock, node, partitions, state }: ApiContext,
   health: NodeHealth,
 ): Promise<NodeReport> {
   const slices = timeSlices(clock);
@@ -59,7 +59,7 @@ export async function reportOf(
   for (const partition of partitions.all()) {
     if (slices.over) await slices.next();
     const shard = partition.shard.id;
-    const owner = view.shardOwner(shard);
+    const owner = state.shardOwner(shard);
     if (!partition.dispatch.leads || owner === undefined) continue;
     const replicas = replicaInfos(owner.partition, partitionStatus(partition), node);
     const behind = replicas.flatMap((replica) => (replica.reason === '' ? [] : replica.node));

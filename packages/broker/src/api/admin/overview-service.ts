@@ -34,7 +34,7 @@ export class OverviewService {
   readonly #watched = new WeakMap<Identity, () => Promise<{ readonly overview: Overview }>>();
 
   constructor(context: ApiContext) {
-    const { calls, clock, health, leaders, node, state: view } = context;
+    const { calls, clock, health, leaders, node, state } = context;
     this.#context = context;
     const ownReport = shared(clock, () => reportOf(context, health()));
     servePeer(calls, REPORT, ownReport);
@@ -48,14 +48,14 @@ export class OverviewService {
       }
     };
     this.#overview = shared(clock, async () => {
-      const reports = (await Promise.all(view.nodes().map(ask))).flat();
-      return overviewOf(view, reports, leaders.leader(META_SHARD)?.node, clock.wallTime());
+      const reports = (await Promise.all(state.nodes().map(ask))).flat();
+      return overviewOf(state, reports, leaders.leader(META_SHARD)?.node, clock.wallTime());
     });
   }
 
   async overview(request: GetOverviewRequest, identity: Identity): Promise<Overview> {
-    const { node, state: view } = this.#context;
-    if (request.topic !== '') requireSubscription(view, view, request.topic, request.name);
+    const { node, state } = this.#context;
+    if (request.topic !== '') requireSubscription(state, request.topic, request.name);
     const all = await this.#overview();
     const topics = all.topics.filter(
       ({ name }) => maySee(identity, name) && name === (request.topic || name),
@@ -73,7 +73,7 @@ export class OverviewService {
         all.causes.filter(({ topic, subscription }) => isShown(topic, subscription)),
         ITEMS_MAX,
       ),
-      repairs: listRepairs(view).filter(({ topic, subscription }) => isShown(topic, subscription)),
+      repairs: listRepairs(state).filter(({ topic, subscription }) => isShown(topic, subscription)),
     };
   }
 

@@ -32,7 +32,7 @@ const NO_FIGURES: SubscriptionFigures = {
 
 /** Puts the reports of the nodes together. */
 export function overviewOf(
-  view: MetaState,
+  state: MetaState,
   reports: readonly NodeReport[],
   metaLeader: number | undefined,
   timeMs: number,
@@ -42,7 +42,7 @@ export function overviewOf(
   );
   const figures = sumFigures(reports.flatMap((report) => report.subscriptions));
   const findings: Finding[] = [];
-  const nodes = view.nodes().map(({ id, clientAddress }): NodeSummary => {
+  const nodes = state.nodes().map(({ id, clientAddress }): NodeSummary => {
     const report = reports.find(({ node }) => node === id);
     const { version = '', httpAddress = '', freeBytes = 0, partitions = [] } = report ?? {};
     const answers = report !== undefined;
@@ -56,20 +56,20 @@ export function overviewOf(
     findings.push(...nodeFindings(summary, report, timeMs));
     return summary;
   });
-  findings.push(...clusterFindings(nodes, view));
+  findings.push(...clusterFindings(nodes, state));
   const subscriptions: SubscriptionSummary[] = [];
   const causes: Cause[] = [];
-  const topics = view.topics().map((record): TopicSummary => {
+  const topics = state.topics().map((record): TopicSummary => {
     const { id, name: topic, partitions } = record;
     const summary = {
       name: topic,
       partitions: partitions.length,
       silentPartitions: partitions.filter(({ shard }) => !led.has(shard)).length,
       messages: partitions.reduce((sum, { shard }) => sum + (led.get(shard)?.messages ?? 0), 0),
-      groups: view.routeCount(id),
+      groups: state.routeCount(id),
     };
     const found = [...topicFindings(summary, record)];
-    for (const { id: subscription, name, paused } of view.subscriptions(id)) {
+    for (const { id: subscription, name, paused } of state.subscriptions(id)) {
       const { stuck, kept, ...sum } = figures.get(subscription) ?? NO_FIGURES;
       const rates = {
         storedPerSecond: Math.round(sum.storedPerSecond),

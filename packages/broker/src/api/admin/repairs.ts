@@ -1,16 +1,12 @@
 import { randomUUID } from 'node:crypto';
-import {
-  type ControlRepairRequest,
-  RefusalError,
-  type RepairInfo,
-  type StartRepairRequest,
-} from '@seriatim/protocol';
+import { RefusalError, type RepairInfo } from '@seriatim/protocol';
 import type { PlannedGroup } from '../../contracts/repair.ts';
+import { actorOf } from '../../contracts/subscription-check.ts';
 import { REPAIRS_LEVEL } from '../../meta/model.ts';
 import type { MetaState } from '../../meta/state.ts';
-import type { ApiContext } from '../context.ts';
+import type { Handlers } from '../context.ts';
 import { requireTopic } from '../look-up.ts';
-import { actorOf, requireSubscription, resolutionOf } from './subscription-requests.ts';
+import { requireSubscription, resolutionOf } from './subscription-requests.ts';
 
 /** The meta state holds the names of a repair's groups. */
 const GROUPS_MAX = 10_000;
@@ -20,63 +16,74 @@ const GROUPS_PER_SECOND_DEFAULT = 50;
 const GROUPS_PER_SECOND_MAX = 1_000;
 const REPLACEMENT_BYTES_MAX: number = 64 * 1024;
 
-/** StartRepair. */
-export async function startRepair(
-  context: ApiContext,
-  request: StartRepairRequest,
-  deadline: number,
-): Promise<RepairInfo | null> {
-  const { administration, clock, limits, state: view, submitChecked } = context;
-  const { cause, resolution, trial } = request;
-  const { topic, subscription } = requireSubscription(view, view, request.topic, request.name);
-  requireLevel(view);
-  const groupsPerSecond = request.groupsPerSecond || GROUPS_PER_SECOND_DEFAULT;
-  if (trial > TRIAL_MAX || groupsPerSecond > GROUPS_PER_SECOND_MAX) {
-    const message = `a trial has at most ${TRIAL_MAX} groups, and the rate is at most ${GROUPS_PER_SECOND_MAX} a second`;
-    throw new RefusalError('INVALID_REQUEST', message);
-  }
-  if (!/^\w{1,16}$/.test(cause))
-    throw new RefusalError('INVALID_REQUEST', 'cause must be the id of a cause, or "all"');
-  const messageBytesMax = Math.min(limits.messageBytesMax, REPLACEMENT_BYTES_MAX);
-  const action = resolutionOf({ ...limits, messageBytesMax }, { ...request, group: '' });
-  const groupsMax = Math.min(request.groupsMax || GROUPS_MAX, GROUPS_MAX);
-  const parts = await Promise.all(
-    topic.partitions.map(({ shard }) =>
-      administration.at(shard).plan(subscription.id, cause, groupsMax, deadline),
-    ),
-  ).catch((error: unknown) => {
-    // Planning only reads, so the caller may try again.
-    throw error instanceof RefusalError ? new RefusalError(error.code, error.message) : error;
-  });
-  // Nobody has counted the messages without a group, so only ResolveGroup discards them.
-  const found = parts
-    .flatMap(({ groups }) => groups)
-    .filter(({ group }) => group !== '' || action.type !== 'discard');
-  const plan = planOf(found, groupsMax, trial);
-  if (plan.length === 0) {
-    const message = `no parked group has the cause ${cause}. A repair leaves out paused groups, and discards no messages without a group`;
-    throw new RefusalError('GROUP_NOT_PARKED', message);
-  }
-  const order = {
-    ...actorOf(request),
-    token: randomUUID(),
-    startedMs: clock.wallTime(),
-    topic: topic.name,
-    subscription: subscription.name,
-    subscriptionId: subscription.id,
-    generation: subscription.generation,
-    cause,
-    text: parts.find(({ text }) => text !== '')?.text ?? '',
-    resolution,
-    replacement: action.type === 'replace' ? Buffer.from(action.replacement).toString('base64') : '',
-    trial: Math.min(trial, plan.length),
-    groupsPerSecond,
-    groups: plan.length,
-    plan,
-  };
-  const { id } = await submitChecked({ type: 'startRepair', ...order }, deadline);
-  return listRepairs(view).find((repair) => repair.id === id) ?? null;
-}
+/** The RPCs that start and control repairs. */
+export const REPAIR_HANDLERS: Handlers<'StartRepair' | 'ControlRepair'> = {
+  async StartRepair({ administration, clock, limits, state, submitChecked }, request, deadline) {
+    const { cause, resolution, trial } = request;
+    const { topic, subscription } = requireSubscription(state, request.topic, request.name);
+    requireLevel(state);
+    const groupsPerSecond = request.groupsPerSecond || GROUPS_PER_SECOND_DEFAULT;
+    if (trial > TRIAL_MAX || groupsPerSecond > GROUPS_PER_SECOND_MAX) {
+      const message = `a trial has at most ${TRIAL_MAX} groups, and the rate is at most ${GROUPS_PER_SECOND_MAX} a second`;
+      throw new RefusalError('INVALID_REQUEST', message);
+    }
+    if (!/^\w{1,16}$/.test(cause))
+      throw new RefusalError('INVALID_REQUEST', 'cause must be the id of a cause, or "all"');
+    const messageBytesMax = Math.min(limits.messageBytesMax, REPLACEMENT_BYTES_MAX);
+    const action = resolutionOf({ ...limits, messageBytesMax }, { ...request, group: '' });
+    const groupsMax = Math.min(request.groupsMax || GROUPS_MAX, GROUPS_MAX);
+    const parts = await Promise.all(
+      topic.partitions.map(({ shard }) =>
+        administration.at(shard).plan(subscription.id, cause, groupsMax, deadline),
+      ),
+    ).catch((error: unknown) => {
+      // Planning only reads, so the caller may try again.
+      throw error instanceof RefusalError ? new RefusalError(error.code, error.message) : error;
+    });
+    // Nobody has counted the messages without a group, so only ResolveGroup discards them.
+    const found = parts
+      .flatMap(({ groups }) => groups)
+      .filter(({ group }) => group !== '' || action.type !== 'discard');
+    const plan = planOf(found, groupsMax, trial);
+    if (plan.length === 0) {
+      const message = `no parked group has the cause ${cause}. A repair leaves out paused groups, and discards no messages without a group`;
+      throw new RefusalError('GROUP_NOT_PARKED', message);
+    }
+    const order = {
+      ...actorOf(request),
+      token: randomUUID(),
+      startedMs: clock.wallTime(),
+      topic: topic.name,
+      subscription: subscription.name,
+      subscriptionId: subscription.id,
+      generation: subscription.generation,
+      cause,
+      text: parts.find(({ text }) => text !== '')?.text ?? '',
+      resolution,
+      replacement: action.type === 'replace' ? Buffer.from(action.replacement).toString('base64') : '',
+      trial: Math.min(trial, plan.length),
+      groupsPerSecond,
+      groups: plan.length,
+      plan,
+    };
+    const { id } = await submitChecked({ type: 'startRepair', ...order }, deadline);
+    return { repair: listRepairs(state).find((repair) => repair.id === id) ?? null };
+  },
+
+  async ControlRepair({ clock, state, submitChecked }, request, deadline) {
+    const { id, state: wanted } = request;
+    const { name: topic } = requireTopic(state, request.topic);
+    if (wanted !== 'running' && wanted !== 'paused' && wanted !== 'cancelled') {
+      throw new RefusalError('INVALID_REQUEST', 'state must be running, paused or cancelled');
+    }
+    requireLevel(state);
+    await submitChecked(
+      { type: 'controlRepair', id, topic, state: wanted, ...actorOf(request), time: clock.wallTime() },
+      deadline,
+    );
+    return {};
+  },
+};
 
 /** The oldest groups. The trial prefers those with later messages, so that it tests a skip. */
 function planOf(found: PlannedGroup[], groupsMax: number, trial: number): PlannedGroup[] {
@@ -89,24 +96,6 @@ function planOf(found: PlannedGroup[], groupsMax: number, trial: number): Planne
   const hasMore = ({ goalSequence, headSequence }: PlannedGroup): number =>
     Number(goalSequence > headSequence);
   return [...new Set([...oldest.toSorted((a, b) => hasMore(b) - hasMore(a)).slice(0, trial), ...oldest])];
-}
-
-/** ControlRepair. */
-export async function controlRepair(
-  { clock, state: view, submitChecked }: ApiContext,
-  request: ControlRepairRequest,
-  deadline: number,
-): Promise<void> {
-  const { id, state } = request;
-  const { name: topic } = requireTopic(view, request.topic);
-  if (state !== 'running' && state !== 'paused' && state !== 'cancelled') {
-    throw new RefusalError('INVALID_REQUEST', 'state must be running, paused or cancelled');
-  }
-  requireLevel(view);
-  await submitChecked(
-    { type: 'controlRepair', id, topic, state, ...actorOf(request), time: clock.wallTime() },
-    deadline,
-  );
 }
 
 /** The repairs of all topics, newest first. Encoding drops the internal fields. */

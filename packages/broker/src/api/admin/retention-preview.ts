@@ -33,10 +33,10 @@ export async function previewRetention(
   { topic: name, subscription: released, ...change }: PreviewRetentionRequest,
   deadline: number,
 ): Promise<PreviewRetentionResponse> {
-  const { state: view } = context;
-  const topic = requireTopic(view, name);
-  const subscription = released === '' ? 0 : requireSubscription(view, view, name, released).subscription.id;
-  if (view.featureLevel < SAFEGUARDS_LEVEL) {
+  const { state } = context;
+  const topic = requireTopic(state, name);
+  const subscription = released === '' ? 0 : requireSubscription(state, name, released).subscription.id;
+  if (state.featureLevel < SAFEGUARDS_LEVEL) {
     const message = `a preview of retention needs feature level ${SAFEGUARDS_LEVEL}; finish the upgrade`;
     throw new RefusalError('UNSUPPORTED', message);
   }
@@ -45,7 +45,7 @@ export async function previewRetention(
   );
   const previews = await before(context.clock, deadline, Promise.all(asked), tooSlow);
   const parts = previews.flatMap(({ unsettled }) => unsettled);
-  const unsettled = view.subscriptions(topic.id).map(({ id, name: subscription }) => ({
+  const unsettled = state.subscriptions(topic.id).map(({ id, name: subscription }) => ({
     subscription,
     messages: sum(parts.filter((part) => part.subscription === id)),
   }));

@@ -30,39 +30,27 @@ import {
 } from '@seriatim/protocol';
 import type { MetaView, TopicId, TopicView } from '../../contracts/cluster.ts';
 import type {
-  Actor,
   Resolution,
   StartPosition,
   SubscriptionChanges,
-  SubscriptionDefinitions,
   SubscriptionSettings,
   SubscriptionView,
 } from '../../contracts/subscription.ts';
-import { actorFault, startFault } from '../../contracts/subscription-check.ts';
+import { actorOf, startFault } from '../../contracts/subscription-check.ts';
+import type { MetaState } from '../../meta/state.ts';
 import { AbsentError, requireTopic } from '../look-up.ts';
 
 /** Finds a subscription, or refuses it with UNKNOWN_TOPIC or UNKNOWN_SUBSCRIPTION. */
 export function requireSubscription(
-  view: MetaView,
-  definitions: SubscriptionDefinitions,
+  state: MetaState,
   topicName: string,
   name: string,
 ): { readonly topic: TopicView; readonly subscription: SubscriptionView } {
-  const topic = requireTopic(view, topicName);
-  const subscription = definitions.subscription(topic.id, name);
+  const topic = requireTopic(state, topicName);
+  const subscription = state.subscription(topic.id, name);
   if (subscription !== undefined) return { topic, subscription };
   const shown = JSON.stringify(name.slice(0, 300));
   throw new AbsentError('UNKNOWN_SUBSCRIPTION', `topic "${topic.name}" has no subscription ${shown}`);
-}
-
-/**
- * Checks who asks for an action and why. Throws INVALID_REQUEST if one of them is longer than 256
- * bytes.
- */
-export function actorOf({ who, why }: Actor): Actor {
-  const fault = actorFault({ who, why });
-  if (fault !== null) throw new RefusalError('INVALID_REQUEST', fault);
-  return { who, why };
 }
 
 /**
@@ -89,7 +77,7 @@ export function startOf(request: {
 
 /** Settings with defaults filled in. Their ranges are checked when the subscription is created. */
 export function settingsOf(
-  view: MetaView,
+  state: MetaView,
   topic: TopicView,
   request: CreateSubscriptionRequest,
 ): SubscriptionSettings {
@@ -99,7 +87,7 @@ export function settingsOf(
     start: startOf(request),
     maxDeliveries: request.maxDeliveries || maxDeliveries.default,
     poisonPolicy: request.poisonPolicy,
-    deadLetterTopic: deadLetterTopic(view, topic, request),
+    deadLetterTopic: deadLetterTopic(state, topic, request),
     leaseMilliseconds: request.leaseMs || leaseMs.default,
     retainUnread: request.retainUnread,
     backoffMilliseconds: backoff,
@@ -110,26 +98,26 @@ export function settingsOf(
 
 /** The settings that a request changes, with their new values. */
 export function changesOf(
-  view: MetaView,
+  state: MetaView,
   topic: TopicView,
   subscription: SubscriptionView,
   { subscription: wanted, changed }: AlterSubscriptionRequest,
 ): SubscriptionChanges {
   const names = changed.map(subscriptionSettingNamed);
   const values = Object.fromEntries(names.map((name) => [name, wanted?.[name]]));
-  const request = { ...subscriptionInfo(view, subscription), ...values };
+  const request = { ...subscriptionInfo(state, subscription), ...values };
   // Nothing goes to a dead-letter topic when groups are parked.
   if (request.poisonPolicy === POISON_POLICY_PARK && !names.includes('deadLetterTopic')) {
     request.deadLetterTopic = '';
   }
-  const { start: _, ...settings } = settingsOf(view, topic, request);
+  const { start: _, ...settings } = settingsOf(state, topic, request);
   const isChanged = ([name, value]: [string, unknown]): boolean =>
     subscription[name as keyof SubscriptionChanges] !== value;
   return Object.fromEntries(Object.entries(settings).filter(isChanged));
 }
 
 function deadLetterTopic(
-  view: MetaView,
+  state: MetaView,
   topic: TopicView,
   { poisonPolicy, deadLetterTopic: name }: CreateSubscriptionRequest,
 ): TopicId | null {
@@ -137,7 +125,7 @@ function deadLetterTopic(
     throw invalid('the policy SKIP needs a dead_letter_topic');
   }
   if (name === '') return null;
-  const found = view.topic(name);
+  const found = state.topic(name);
   if (found === undefined) {
     const shown = JSON.stringify(name.slice(0, 300));
     throw new AbsentError('INVALID_SUBSCRIPTION', `dead_letter_topic ${shown} does not exist`);
@@ -148,10 +136,10 @@ function deadLetterTopic(
 }
 
 /** A subscription as clients see it. */
-export function subscriptionInfo(view: MetaView, subscription: SubscriptionView): SubscriptionInfo {
+export function subscriptionInfo(state: MetaView, subscription: SubscriptionView): SubscriptionInfo {
   const { start, deadLetterTopic: deadLetters } = subscription;
   return {
-    topic: view.topicById(subscription.topic)?.name ?? '',
+    topic: state.topicById(subscription.topic)?.name ?? '',
     name: subscription.name,
     id: subscription.id,
     generation: subscription.generation,
@@ -160,7 +148,7 @@ export function subscriptionInfo(view: MetaView, subscription: SubscriptionView)
     startTimeMs: start.time,
     maxDeliveries: subscription.maxDeliveries,
     poisonPolicy: subscription.poisonPolicy,
-    deadLetterTopic: deadLetters === null ? '' : (view.topicById(deadLetters)?.name ?? ''),
+    deadLetterTopic: deadLetters === null ? '' : (state.topicById(deadLetters)?.name ?? ''),
     leaseMs: subscription.leaseMilliseconds,
     retainUnread: subscription.retainUnread,
     backoffMs: subscription.backoffMilliseconds,

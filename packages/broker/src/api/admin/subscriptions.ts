@@ -1,34 +1,24 @@
+import type { ShardId } from '@seriatim/multiraft';
 import {
-  type AlterSubscriptionRequest,
-  type AlterSubscriptionResponse,
   alterHint,
-  type CreateSubscriptionRequest,
-  type CreateSubscriptionResponse,
-  type DeleteSubscriptionRequest,
-  type DescribeSubscriptionRequest,
-  type DescribeSubscriptionResponse,
   ERRORS,
   type GroupLag,
-  type ListSubscriptionActionsRequest,
-  type ListSubscriptionActionsResponse,
-  type ListSubscriptionsRequest,
-  type ListSubscriptionsResponse,
   type PartitionLag,
   type PartitionReset,
   type PauseSubscriptionRequest,
   RefusalError,
-  type ResetSubscriptionRequest,
-  type ResetSubscriptionResponse,
+  type SmallCalls,
   SUBSCRIPTION_SETTINGS,
+  type SubscriptionsMethod,
   toRefusal,
 } from '@seriatim/protocol';
-import type { PartitionView } from '../../contracts/cluster.ts';
-import type { PartitionAdministration, PositionStep } from '../../contracts/subscription.ts';
+import type { PositionStep } from '../../contracts/subscription.ts';
+import { actorOf } from '../../contracts/subscription-check.ts';
 import { REPAIRS_LEVEL } from '../../meta/model.ts';
-import type { ApiContext } from '../context.ts';
+import type { ApiContext, Handlers } from '../context.ts';
 import { readyTopic, requireTopic } from '../look-up.ts';
+import { actOnGroup, type GroupCall } from './groups.ts';
 import {
-  actorOf,
   changesOf,
   requireSubscription,
   settingsOf,
@@ -47,60 +37,47 @@ const RETRY_MILLISECONDS = 25;
  * The RPCs on whole subscriptions. The meta leader changes their definitions. Each partition's
  * leader knows their progress there.
  */
-export class SubscriptionCalls {
-  readonly #context: ApiContext;
-
-  constructor(context: ApiContext) {
-    this.#context = context;
-  }
-
-  async create(request: CreateSubscriptionRequest, deadline: number): Promise<CreateSubscriptionResponse> {
-    const { view, subscriptions } = this.#context;
-    const topic = readyTopic(view, request.topic);
-    const settings = settingsOf(view, topic, request);
+export const SUBSCRIPTION_HANDLERS: Handlers<Exclude<SubscriptionsMethod & keyof SmallCalls, GroupCall>> = {
+  async CreateSubscription({ state, subscriptions }, request, deadline) {
+    const topic = readyTopic(state, request.topic);
+    const settings = settingsOf(state, topic, request);
     const created = await subscriptions.create(topic.id, request.name, settings, deadline);
-    const subscription = subscriptionInfo(view, created);
+    const subscription = subscriptionInfo(state, created);
     const what = `subscription ${topic.name} ${request.name}`;
     return { subscription, hint: alterHint(what, SUBSCRIPTION_SETTINGS, request, subscription) };
-  }
+  },
 
-  async alter(request: AlterSubscriptionRequest, deadline: number): Promise<AlterSubscriptionResponse> {
-    const { view, catchUp, definitions, subscriptions } = this.#context;
+  async AlterSubscription({ catchUp, state, subscriptions }, request, deadline) {
     const { topic: topicName = '', name = '' } = request.subscription ?? {};
     // Only values that differ are sent, so this node has to know the present ones.
     await catchUp(deadline);
-    const { topic, subscription } = requireSubscription(view, definitions, topicName, name);
-    const changes = changesOf(view, topic, subscription, request);
+    const { topic, subscription } = requireSubscription(state, topicName, name);
+    const changes = changesOf(state, topic, subscription, request);
     await subscriptions.alter(subscription.id, changes, actorOf(request), deadline);
-    const altered = requireSubscription(view, definitions, topicName, name);
-    return { subscription: subscriptionInfo(view, altered.subscription) };
-  }
+    const altered = requireSubscription(state, topicName, name);
+    return { subscription: subscriptionInfo(state, altered.subscription) };
+  },
 
-  async list({ topic: name }: ListSubscriptionsRequest): Promise<ListSubscriptionsResponse> {
-    const { view, definitions } = this.#context;
-    const topics = name === '' ? view.topics() : [requireTopic(view, name)];
-    const found = topics.flatMap((topic) => [...definitions.subscriptions(topic.id)]);
-    const infos = found.map((subscription) => subscriptionInfo(view, subscription));
+  async ListSubscriptions({ state }, { topic: name }, _deadline, caller) {
+    const topics = name === '' ? state.topics() : [requireTopic(state, name)];
+    const found = topics.flatMap((topic) => [...state.subscriptions(topic.id)]);
+    const infos = found.map((subscription) => subscriptionInfo(state, subscription));
     infos.sort((a, b) => compare(a.topic, b.topic) || compare(a.name, b.name));
-    return { subscriptions: infos };
-  }
+    return { subscriptions: infos.filter(({ topic }) => caller.sees(topic)) };
+  },
 
-  async describe(
-    request: DescribeSubscriptionRequest,
-    deadline: number,
-  ): Promise<DescribeSubscriptionResponse> {
-    const { view, definitions } = this.#context;
+  async DescribeSubscription({ administration, state }, request, deadline) {
     const { topGroups } = request;
     if (topGroups > TOP_GROUPS_MAX) {
       throw new RefusalError('INVALID_REQUEST', `top_groups is ${topGroups}, the limit is ${TOP_GROUPS_MAX}`);
     }
-    const { topic, subscription } = requireSubscription(view, definitions, request.topic, request.name);
-    const method = request.quick && view.featureLevel >= REPAIRS_LEVEL ? 'quickLag' : 'lag';
+    const { topic, subscription } = requireSubscription(state, request.topic, request.name);
+    const method = request.quick && state.featureLevel >= REPAIRS_LEVEL ? 'quickLag' : 'lag';
     const groups: GroupLag[] = [];
     const partitions = await Promise.all(
       topic.partitions.map(async ({ partition, shard }): Promise<PartitionLag> => {
         try {
-          const lag = await this.#at(shard)[method](subscription.id, topGroups, deadline);
+          const lag = await administration.at(shard)[method](subscription.id, topGroups, deadline);
           for (const top of lag.top) groups.push({ ...top, partition });
           const { top: _, ...numbers } = lag;
           return { ...numbers, partition, code: '' };
@@ -111,28 +88,27 @@ export class SubscriptionCalls {
     );
     groups.sort((a, b) => b.unsettled - a.unsettled || compare(a.group, b.group));
     return {
-      subscription: subscriptionInfo(view, subscription),
+      subscription: subscriptionInfo(state, subscription),
       partitions,
       groups: groups.slice(0, topGroups),
     };
-  }
+  },
 
-  async delete(request: DeleteSubscriptionRequest, deadline: number): Promise<Record<never, never>> {
-    const { view, definitions, subscriptions } = this.#context;
-    const { subscription } = requireSubscription(view, definitions, request.topic, request.name);
+  async DeleteSubscription({ state, subscriptions }, request, deadline) {
+    const { subscription } = requireSubscription(state, request.topic, request.name);
     await subscriptions.delete(subscription.id, { who: '', why: '' }, deadline);
     return {};
-  }
+  },
 
-  async reset(request: ResetSubscriptionRequest, deadline: number): Promise<ResetSubscriptionResponse> {
-    const { view, definitions, subscriptions } = this.#context;
-    const { topic, subscription } = requireSubscription(view, definitions, request.topic, request.name);
+  async ResetSubscription(context, request, deadline) {
+    const { administration, state, subscriptions } = context;
+    const { topic, subscription } = requireSubscription(state, request.topic, request.name);
     const start = startOf(request);
     // Check this first, so that a dry run refuses what the reset would refuse.
     const actor = actorOf(request);
     const partitions = await Promise.all(
       topic.partitions.map(async ({ partition, shard }): Promise<PartitionReset> => {
-        const preview = await this.#at(shard).preview(subscription.id, start, deadline);
+        const preview = await administration.at(shard).preview(subscription.id, start, deadline);
         return { partition, ...preview };
       }),
     );
@@ -141,67 +117,70 @@ export class SubscriptionCalls {
     // Messages came after the preview, so a partition may have begun at a higher offset.
     const step = { type: 'pin', operation: 0, subscription: subscription.id, generation, start } as const;
     const begun = topic.partitions.map(async ({ shard }, at) =>
-      movedTo(partitions[at] as PartitionReset, await this.#startAt(shard, step, deadline)),
+      movedTo(partitions[at] as PartitionReset, await startAt(context, shard, step, deadline)),
     );
     return { generation, partitions: await Promise.all(begun) };
-  }
+  },
 
-  /** Pauses or resumes the whole subscription. {@link GroupCalls.pause} does it for one group. */
-  async pause(
-    request: PauseSubscriptionRequest,
-    paused: boolean,
-    deadline: number,
-  ): Promise<Record<never, never>> {
-    const { view, definitions, subscriptions } = this.#context;
-    const { subscription } = requireSubscription(view, definitions, request.topic, request.name);
-    const { who, why } = request;
-    await subscriptions.pause(subscription.id, paused, { who, why }, deadline);
-    return {};
-  }
+  PauseSubscription: (context, request, deadline) => setPaused(context, request, true, deadline),
+  ResumeSubscription: (context, request, deadline) => setPaused(context, request, false, deadline),
 
-  async actions(
-    request: ListSubscriptionActionsRequest,
-    deadline: number,
-  ): Promise<ListSubscriptionActionsResponse> {
-    const { view, definitions, subscriptions } = this.#context;
-    const { topic, subscription } = requireSubscription(view, definitions, request.topic, request.name);
+  async ListSubscriptionActions({ administration, state, subscriptions }, request, deadline) {
+    const { topic, subscription } = requireSubscription(state, request.topic, request.name);
     if (request.limit > ACTIONS_MAX) {
       throw new RefusalError('INVALID_REQUEST', `limit is ${request.limit}, the most is ${ACTIONS_MAX}`);
     }
     const limit = request.limit || ACTIONS_DEFAULT;
     const group = request.group === '' ? null : request.group;
     const lists = await Promise.all(
-      topic.partitions.map(({ shard }: PartitionView) =>
-        this.#at(shard).actions(subscription.id, group, limit, deadline),
+      topic.partitions.map(({ shard }) =>
+        administration.at(shard).actions(subscription.id, group, limit, deadline),
       ),
     );
     const whole = group === null ? subscriptions.actions(subscription.id, limit) : [];
     const actions = [...whole, ...lists.flat()].sort((a, b) => b.time - a.time).slice(0, limit);
     return { actions: actions.map(({ time, ...action }) => ({ ...action, timeMs: time })) };
-  }
+  },
+};
 
-  /**
-   * Returns where a partition began a generation that it already has: it answers a repeated step
-   * and changes nothing. Asks again while the partition has no leader, because the reset is done.
-   */
-  async #startAt(shard: PartitionView['shard'], step: PositionStep, deadline: number): Promise<number> {
-    const { clock } = this.#context;
-    for (;;) {
-      try {
-        return (await this.#at(shard).positionStep(step, deadline)).floor;
-      } catch (error) {
-        if (!ERRORS[toRefusal(error).code].retryable) throw error;
-      }
-      if (clock.now() + RETRY_MILLISECONDS >= deadline) {
-        const message = 'the subscription was reset, but not every partition has said where it begins';
-        throw new RefusalError('DEADLINE', message, { outcome: 'unknown' });
-      }
-      await new Promise<void>((resolve) => clock.after(RETRY_MILLISECONDS, resolve));
+/** Pauses or unpauses the group that the request names, or else the whole subscription. */
+async function setPaused(
+  context: ApiContext,
+  request: PauseSubscriptionRequest,
+  paused: boolean,
+  deadline: number,
+): Promise<Record<never, never>> {
+  if (request.group === '') {
+    const { subscription } = requireSubscription(context.state, request.topic, request.name);
+    const { who, why } = request;
+    await context.subscriptions.pause(subscription.id, paused, { who, why }, deadline);
+  } else {
+    await actOnGroup(context, request, { type: paused ? 'pause' : 'resume', ...actorOf(request) }, deadline);
+  }
+  return {};
+}
+
+/**
+ * Returns where a partition began a generation that it already has: it answers a repeated step
+ * and changes nothing. Asks again while the partition has no leader, because the reset is done.
+ */
+async function startAt(
+  { administration, clock }: ApiContext,
+  shard: ShardId,
+  step: PositionStep,
+  deadline: number,
+): Promise<number> {
+  for (;;) {
+    try {
+      return (await administration.at(shard).positionStep(step, deadline)).floor;
+    } catch (error) {
+      if (!ERRORS[toRefusal(error).code].retryable) throw error;
     }
-  }
-
-  #at(shard: PartitionView['shard']): PartitionAdministration {
-    return this.#context.administration.at(shard);
+    if (clock.now() + RETRY_MILLISECONDS >= deadline) {
+      const message = 'the subscription was reset, but not every partition has said where it begins';
+      throw new RefusalError('DEADLINE', message, { outcome: 'unknown' });
+    }
+    await new Promise<void>((resolve) => clock.after(RETRY_MILLISECONDS, resolve));
   }
 }
 

@@ -124,7 +124,7 @@ export class ConsumeSession implements ConsumerStream {
 
   deliver(partition: number, delivery: Delivery): void {
     this.#counters.delivered += delivery.messages;
-    this.#responses.deliver(partition, delivery, this.#context.view.generationOffset ?? 0);
+    this.#responses.deliver(partition, delivery, this.#context.state.generationOffset ?? 0);
   }
 
   settled(partition: number, row: number, refused: readonly number[], codes: readonly ErrorCode[]): void {
@@ -181,8 +181,8 @@ export class ConsumeSession implements ConsumerStream {
 
   #open(open: ConsumeOpen): void {
     this.#admit(open.topic);
-    const { view, definitions } = this.#context;
-    const { topic, subscription } = requireSubscription(view, definitions, open.topic, open.subscription);
+    const { state } = this.#context;
+    const { topic, subscription } = requireSubscription(state, open.topic, open.subscription);
     if (!subscription.ready) {
       const message = `subscription "${subscription.name}" is being changed; try again`;
       throw new RefusalError('SUBSCRIPTION_NOT_READY', message);
@@ -208,10 +208,10 @@ export class ConsumeSession implements ConsumerStream {
    */
   async #confirmAbsence(open: ConsumeOpen): Promise<void> {
     this.#leaving = true;
-    const { clock, catchUp, view, definitions } = this.#context;
+    const { clock, catchUp, state } = this.#context;
     try {
       await catchUp(clock.now() + CATCH_UP_MILLISECONDS);
-      leasesToResume(requireSubscription(view, definitions, open.topic, open.subscription).topic, open);
+      leasesToResume(requireSubscription(state, open.topic, open.subscription).topic, open);
       this.#end(new RefusalError('NOT_READY', 'this node has just heard of the subscription; try again'));
     } catch (refusal) {
       this.#end(refusal);
@@ -222,8 +222,8 @@ export class ConsumeSession implements ConsumerStream {
   #look(opening = false): void {
     if (this.#opened === null || this.#over || this.#leaving) return;
     const { identity } = this.#opened;
-    const view = this.#context.definitions.subscriptionById(identity.subscription);
-    const topic = view === undefined ? undefined : this.#context.view.topicById(view.topic);
+    const subscription = this.#context.state.subscriptionById(identity.subscription);
+    const topic = subscription === undefined ? undefined : this.#context.state.topicById(subscription.topic);
     if (topic === undefined) {
       this.#end(new RefusalError('UNKNOWN_SUBSCRIPTION', 'the subscription was deleted'));
       return;
@@ -328,11 +328,11 @@ export class ConsumeSession implements ConsumerStream {
 
   /** Address of a partition's leader; empty if it is unknown or this node. */
   #leaderOf(partition: number): string {
-    const { view } = this.#context;
-    const topic = this.#opened === null ? undefined : view.topicById(this.#opened.topic);
+    const { state } = this.#context;
+    const topic = this.#opened === null ? undefined : state.topicById(this.#opened.topic);
     const shard = topic?.partitions[partition]?.shard;
     const leader = shard === undefined ? undefined : this.#context.leaders.leader(shard)?.node;
-    return leader === undefined || leader === this.#context.node ? '' : leaderAddress(view, leader);
+    return leader === undefined || leader === this.#context.node ? '' : leaderAddress(state, leader);
   }
 
   #end(refusal: unknown): void {

@@ -61,7 +61,7 @@ export async function* fetchRecords(
   signal: AbortSignal,
   responseBytesMax: () => number,
 ): AsyncGenerator<Buffer, boolean, undefined> {
-  const topic = requireTopic(context.view, request.topic);
+  const topic = requireTopic(context.state, request.topic);
   const partition = requirePartition(topic, place.partition);
   const bytesMax = responseBytes(request);
   let { from, offset } = place;
@@ -110,7 +110,7 @@ export async function untilLed(
   question: Parameters<typeof readFromLeader>[2],
   signal: AbortSignal,
 ): Promise<ReadAnswer | null> {
-  const { clock, view } = context;
+  const { clock, state } = context;
   const giveUp = clock.now() + LEADERLESS_MILLISECONDS;
   while (!signal.aborted) {
     try {
@@ -119,7 +119,7 @@ export async function untilLed(
       if (!(error instanceof RefusalError) || !ERRORS[error.code].retryable || clock.now() >= giveUp)
         throw error;
     }
-    if (view.shardOwner(partition.shard) === undefined) {
+    if (state.shardOwner(partition.shard) === undefined) {
       throw new RefusalError('UNKNOWN_TOPIC', 'the topic was deleted');
     }
     await new Promise<void>((resolve) => clock.after(RETRY_MILLISECONDS, resolve));

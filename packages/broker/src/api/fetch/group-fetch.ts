@@ -76,7 +76,7 @@ async function nextPlace(
     // A new leader may not know yet that the group has arrived.
     confirm: true,
   } as const;
-  const partition = requirePartition(requireTopic(context.view, request.topic), present.partition);
+  const partition = requirePartition(requireTopic(context.state, request.topic), present.partition);
   const answer = await untilLed(context, partition, question, signal);
   if (answer === null) return null;
   const earlier = answer.stay?.earlier.find(({ routeEpoch }) => routeEpoch > after);
@@ -111,8 +111,8 @@ async function newerRoute(
 }
 
 /** Where the group's route leads, as this node knows it. Throws UNKNOWN_TOPIC. */
-function presentStay({ view }: ApiContext, request: FetchRequest): GroupStay | null {
-  const route = routeOf(view, requireTopic(view, request.topic).id, request.group);
+function presentStay({ state }: ApiContext, request: FetchRequest): GroupStay | null {
+  const route = routeOf(state, requireTopic(state, request.topic).id, request.group);
   return route === undefined ? null : { partition: route.partition, routeEpoch: route.epoch };
 }
 

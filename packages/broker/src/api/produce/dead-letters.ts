@@ -23,7 +23,8 @@ const EPOCH = 1;
 /** A probe expects this group sequence, which no group has. */
 const PROBE_SEQUENCE = Number.MAX_SAFE_INTEGER;
 
-type Context = Pick<ApiContext, 'view' | 'definitions'> & {
+type Context = Pick<ApiContext, 'view'> & {
+  readonly definitions: ApiContext['state'];
   /** Handles an OrderedProduceRequest. */
   readonly produce: (request: Buffer, deadline: number) => Promise<Buffer>;
 };

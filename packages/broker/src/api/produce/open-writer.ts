@@ -38,7 +38,7 @@ export async function openWriter(
   request: OpenWriterRequest,
   deadline: number,
 ): Promise<OpenWriterResponse> {
-  const topic = readyTopic(context.view, request.topic);
+  const topic = readyTopic(context.state, request.topic);
   const names = checked(context, request);
   const { opened, ...writer } = await instance(context, request, deadline);
   if (!opened) return { ...NOTHING, ...writer, opened };
@@ -52,7 +52,7 @@ export async function openWriter(
     ...writer,
     opened,
     partitionErrors:
-      unrouted.length === 0 ? [] : [errorOf(NO_PARTITION, withoutRoute(context.view, topic), unrouted, '')],
+      unrouted.length === 0 ? [] : [errorOf(NO_PARTITION, withoutRoute(context.state, topic), unrouted, '')],
     partitions: zeros(),
     lastProducerSequences: zeros(),
     lastGroupSequences: zeros(),
@@ -116,12 +116,12 @@ async function instance(
   deadline: number,
 ): Promise<OpenedWriter> {
   const { producerName: name, epoch, producerId, previousEpoch } = request;
-  requireProducer(context.view, producerId);
-  const newest = context.view.writer(name);
+  requireProducer(context.state, producerId);
+  const newest = context.state.writer(name);
   if (epoch === 0) {
     // This node can't check who owns a name that it does not know yet, so it fences nobody.
     const previous = newest === undefined && previousEpoch > 0 ? NO_EPOCH : previousEpoch;
-    const owner = context.view.featureLevel >= ACCESS_LEVEL ? { topic: request.topic } : {};
+    const owner = context.state.featureLevel >= ACCESS_LEVEL ? { topic: request.topic } : {};
     return context.admin.openWriter(
       { name, previousEpoch: previous, instance: request.instance, ...owner },
       deadline,
@@ -151,13 +151,13 @@ async function askedOf(
   names: readonly Buffer[],
   deadline: number,
 ): Promise<{ readonly asked: readonly Asked[]; readonly unrouted: readonly number[] }> {
-  const { view, assigner } = context;
-  const find = (name: Buffer): number => view.findRoute(topic.id, name, 0, name.length);
+  const { state, assigner } = context;
+  const find = (name: Buffer): number => state.findRoute(topic.id, name, 0, name.length);
   const unknown = names.filter((name) => find(name) < 0);
   if (unknown.length > 0) await assigner.assign(topic.id, unknown, deadline);
   const unrouted: number[] = [];
   // A new route may lead to a partition that the topic has got meanwhile.
-  const { partitions } = view.topicById(topic.id) ?? topic;
+  const { partitions } = state.topicById(topic.id) ?? topic;
   const asked = partitions.map((partition): Asked => ({ partition, groups: [] }));
   names.forEach((name, index) => {
     const row = find(name);
@@ -165,8 +165,8 @@ async function askedOf(
       unrouted.push(index);
       return;
     }
-    const routeEpoch = view.routeEpoch(topic.id, row);
-    asked[view.routePartition(topic.id, row)]?.groups.push({ index, name, routeEpoch });
+    const routeEpoch = state.routeEpoch(topic.id, row);
+    asked[state.routePartition(topic.id, row)]?.groups.push({ index, name, routeEpoch });
   });
   return { asked, unrouted };
 }
@@ -202,7 +202,7 @@ function fill(
 function failureOf(context: ApiContext, { partition, groups }: Asked, error: unknown): PartitionError {
   const refusal = toRefusal(error);
   const indexes = groups.map(({ index }) => index);
-  const address = leaderAddress(context.view, context.leaders.leader(partition.shard)?.node ?? 0);
+  const address = leaderAddress(context.state, context.leaders.leader(partition.shard)?.node ?? 0);
   return errorOf(partition.partition, refusal, indexes, address);
 }
 

@@ -41,7 +41,7 @@ export class ProduceHandler {
   constructor(context: ApiContext) {
     this.#context = context;
     this.#walker = new MessageWalker(context.limits);
-    this.#runs = new RunBuilder(context.view, context.router);
+    this.#runs = new RunBuilder(context.state, context.router);
   }
 
   /**
@@ -52,11 +52,11 @@ export class ProduceHandler {
   async orderedProduce(bytes: Buffer, deadline: number, admit: AdmitProduce): Promise<Buffer> {
     const walked = this.#walker.orderedProduce(bytes);
     admit(walked.topic, walked.count);
-    requireProducer(this.#context.view, walked.producerId);
-    const topic = readyTopic(this.#context.view, walked.topic);
+    requireProducer(this.#context.state, walked.producerId);
+    const topic = readyTopic(this.#context.state, walked.topic);
     this.#count(walked.count, bytes.length);
     const runs = this.#runs.build(walked, topic);
-    const answer = new ProduceAnswer(walked.count, runs, (node) => leaderAddress(this.#context.view, node));
+    const answer = new ProduceAnswer(walked.count, runs, (node) => leaderAddress(this.#context.state, node));
     const routed: number[] = [];
     const unrouted: number[] = [];
     for (let run = 0; run < runs.count; run++) {
@@ -75,7 +75,7 @@ export class ProduceHandler {
   async produce(bytes: Buffer, deadline: number, admit: AdmitProduce): Promise<Buffer> {
     const walked = this.#walker.produce(bytes);
     admit(walked.topic, walked.count);
-    const topic = readyTopic(this.#context.view, walked.topic);
+    const topic = readyTopic(this.#context.state, walked.topic);
     const partition = requirePartition(topic, walked.partition);
     this.#count(walked.count, bytes.length);
     const stamp = { producerId: 0, producerEpoch: 0 };
@@ -85,7 +85,7 @@ export class ProduceHandler {
     if (answer.type === 'refusal') {
       throw new RefusalError(answer.code, answer.message, {
         outcome: answer.notApplied ? 'not-applied' : 'unknown',
-        leaderAddress: leaderAddress(this.#context.view, leader) || undefined,
+        leaderAddress: leaderAddress(this.#context.state, leader) || undefined,
       });
     }
     requireStored(answer);
@@ -116,12 +116,12 @@ export class ProduceHandler {
       failure = unassigned(error);
     }
     // Look even after a failure. Some groups may have a route by now, from this or another request.
-    const routed = routeAgain(this.#context.view, walked, topic, runs, unrouted);
+    const routed = routeAgain(this.#context.state, walked, topic, runs, unrouted);
     // A new route may lead to a partition that the topic has got meanwhile.
-    const grown = this.#context.view.topicById(topic.id) ?? topic;
+    const grown = this.#context.state.topicById(topic.id) ?? topic;
     if (routed.length < unrouted.length) {
       const left = unrouted.filter((run) => runs.partition[run] === UNROUTED);
-      const refusal = failure ?? withoutRoute(this.#context.view, topic);
+      const refusal = failure ?? withoutRoute(this.#context.state, topic);
       this.#countUnrouted(left.length, refusal);
       answer.unrouted(left, refusal);
     }

@@ -33,15 +33,15 @@ export interface RequestRuns {
  * it never awaits.
  */
 export class RunBuilder {
-  readonly #view: MetaView;
+  readonly #state: MetaView;
   readonly #router: ApiContext['router'];
   /** Per row of the route table: in which request it was seen last, and as which run. */
   #seenIn = new Uint32Array(1024);
   #runOfRow = new Uint32Array(1024);
   #request = 0;
 
-  constructor(view: MetaView, router: ApiContext['router']) {
-    this.#view = view;
+  constructor(state: MetaView, router: ApiContext['router']) {
+    this.#state = state;
     this.#router = router;
   }
 
@@ -134,8 +134,8 @@ export class RunBuilder {
     if (this.#seenIn[row] === this.#request) return this.#runOfRow[row] ?? 0;
     this.#seenIn[row] = this.#request;
     this.#runOfRow[row] = run;
-    runs.partition.push(this.#view.routePartition(topic.id, row));
-    runs.routeEpoch.push(this.#view.routeEpoch(topic.id, row));
+    runs.partition.push(this.#state.routePartition(topic.id, row));
+    runs.routeEpoch.push(this.#state.routeEpoch(topic.id, row));
     return run;
   }
 
@@ -152,7 +152,7 @@ export class RunBuilder {
 
 /** Looks up routes again for runs that had none. Returns the runs that have one now. */
 export function routeAgain(
-  view: MetaView,
+  state: MetaView,
   walked: WalkedOrderedProduce,
   topic: TopicView,
   runs: RequestRuns,
@@ -161,15 +161,15 @@ export function routeAgain(
   const routed: number[] = [];
   for (const run of unrouted) {
     const message = runs.order[runs.start[run] ?? 0] ?? 0;
-    const row = view.findRoute(
+    const row = state.findRoute(
       topic.id,
       walked.buffer,
       walked.groupStarts[message] ?? 0,
       walked.groupEnds[message] ?? 0,
     );
     if (row < 0) continue;
-    runs.partition[run] = view.routePartition(topic.id, row);
-    runs.routeEpoch[run] = view.routeEpoch(topic.id, row);
+    runs.partition[run] = state.routePartition(topic.id, row);
+    runs.routeEpoch[run] = state.routeEpoch(topic.id, row);
     routed.push(run);
   }
   return routed;

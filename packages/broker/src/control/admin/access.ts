@@ -6,27 +6,26 @@ import {
   RefusalError,
 } from '@seriatim/protocol';
 import { GRANT, RIGHTS } from '@seriatim/protocol/grants';
-import { type AccessAdmin, BOOTSTRAP_NAME, type Identity } from '../../access/identity.ts';
+import { BOOTSTRAP_NAME, type Identity } from '../../access/identity.ts';
 import type { MetaCommand } from '../../meta/execute.ts';
 import { ACCESS_LEVEL } from '../../meta/model.ts';
-import { Waiters } from '../../runtime/deadline.ts';
 import type { ControlContext } from '../context.ts';
-import { untilEveryNodeKnows } from '../feature-level.ts';
 
 const GRANTS_MAX = 64;
 /** What storing a batch of audit events may take. */
 const RECORD_MILLISECONDS = 5_000;
 
-type Context = Pick<ControlContext, 'node' | 'bootNumber' | 'clock' | 'state' | 'submitChecked' | 'token'>;
+type Context = Pick<
+  ControlContext,
+  'node' | 'bootNumber' | 'clock' | 'state' | 'submitChecked' | 'waits' | 'token'
+>;
 
-/** The {@link AccessAdmin} of a node. */
-export class MetaAccessAdmin implements AccessAdmin {
+/** Changes and lists identities. Deadlines are monotonic milliseconds. */
+export class MetaAccessAdmin {
   readonly #context: Context;
-  readonly #changes = new Waiters();
 
   constructor(context: Context) {
     this.#context = context;
-    context.state.onChange(() => this.#changes.wake());
   }
 
   async create({ name, grants, limits, tokenHash }: CreateIdentityRequest, deadline: number): Promise<void> {
@@ -68,13 +67,8 @@ export class MetaAccessAdmin implements AccessAdmin {
   }
 
   async #submit(command: MetaCommand, deadline: number): Promise<void> {
-    const { clock, state, submitChecked } = this.#context;
-    await untilEveryNodeKnows(
-      { clock, view: state, changes: this.#changes },
-      'identities',
-      ACCESS_LEVEL,
-      deadline,
-    );
+    const { submitChecked, waits } = this.#context;
+    await waits.untilEveryNodeKnows('identities', ACCESS_LEVEL, deadline);
     await submitChecked(command, deadline);
   }
 }

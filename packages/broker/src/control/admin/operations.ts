@@ -1,27 +1,24 @@
 import { type OperationInfo, RefusalError } from '@seriatim/protocol';
-import { type Operations, pinOf, routeOf, type TopicId } from '../../contracts/cluster.ts';
+import { pinOf, routeOf, type TopicId } from '../../contracts/cluster.ts';
 import { tooManyMoves } from '../../meta/commands/moves.ts';
 import { MOVES_LEVEL, type Operation } from '../../meta/model.ts';
 import type { MetaState } from '../../meta/state.ts';
-import { Waiters } from '../../runtime/deadline.ts';
 import type { ControlContext } from '../context.ts';
-import { untilEveryNodeKnows } from '../feature-level.ts';
 import type { OperationSteps } from '../leader/operation-steps.ts';
 
-type Context = Pick<ControlContext, 'clock' | 'state' | 'submitChecked' | 'token'> & {
+type Context = Pick<ControlContext, 'clock' | 'state' | 'submitChecked' | 'waits' | 'token'> & {
   readonly steps: OperationSteps;
 };
 
-/** The {@link Operations} of a node. */
-export class OperationAdmin implements Operations {
+/** Work on several partitions or nodes, which the meta leader drives until it is done. */
+export class OperationAdmin {
   readonly #context: Context;
-  readonly #changes = new Waiters();
 
   constructor(context: Context) {
     this.#context = context;
-    context.state.onChange(() => this.#changes.wake());
   }
 
+  /** The newest first. */
   list(): readonly OperationInfo[] {
     const { state, steps } = this.#context;
     return state
@@ -38,10 +35,14 @@ export class OperationAdmin implements Operations {
       .reverse();
   }
 
+  /**
+   * Moves groups to another partition of their topic. Resolves when no operation moves them any
+   * more, with the number of those that are there. Rejects with NOT_READY if a node does not know
+   * moves, and with DEADLINE if it still moves them.
+   */
   async moveGroups(topic: TopicId, groups: readonly string[], to: number, deadline: number): Promise<number> {
-    const { clock, state, submitChecked, token } = this.#context;
-    const waiting = { clock, view: state, changes: this.#changes };
-    await untilEveryNodeKnows(waiting, 'groups that move', MOVES_LEVEL, deadline);
+    const { clock, state, submitChecked, token, waits } = this.#context;
+    await waits.untilEveryNodeKnows('groups that move', MOVES_LEVEL, deadline);
     // Callers try again, and each command with its names would stay in the log.
     const refusal = tooManyMoves(state.moves(topic));
     if (refusal !== null) throw new RefusalError(refusal.code, refusal.message);
@@ -59,17 +60,18 @@ export class OperationAdmin implements Operations {
       moves = moves.filter(isMoving);
       return moves.length === 0 || undefined;
     };
-    await this.#changes.until(clock, deadline, haveMoved, () => {
-      const message = 'the groups still move; list the operations to see what they wait for';
-      return new RefusalError('DEADLINE', message, { outcome: 'unknown' });
-    });
+    const late = () => 'the groups still move; list the operations to see what they wait for';
+    await waits.until(deadline, haveMoved, late);
     return groups.filter((group) => routeOf(state, topic, group)?.partition === to).length;
   }
 
+  /**
+   * Keeps a group in a partition, and resolves when it is there, or when a later call has changed
+   * its pin. Null: it may move again. Rejects like {@link moveGroups}.
+   */
   async pinGroup(topic: TopicId, group: string, partition: number | null, deadline: number): Promise<void> {
-    const { clock, state, submitChecked } = this.#context;
-    const waiting = { clock, view: state, changes: this.#changes };
-    await untilEveryNodeKnows(waiting, 'groups that are pinned', MOVES_LEVEL, deadline);
+    const { state, submitChecked, waits } = this.#context;
+    await waits.untilEveryNodeKnows('groups that are pinned', MOVES_LEVEL, deadline);
     await submitChecked({ type: 'pinGroup', topic, group, partition }, deadline);
     if (partition === null) return;
     const isWanted = (): boolean => {

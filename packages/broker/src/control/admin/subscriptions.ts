@@ -1,21 +1,15 @@
-/**
- * Changes the definitions of subscriptions for clients. Each change goes to the meta leader; the
- * client waits until every partition has it.
- */
-
 import { RefusalError } from '@seriatim/protocol';
 import type { TopicId } from '../../contracts/cluster.ts';
 import type {
   ActionRecord,
   Actor,
   StartPosition,
-  SubscriptionAdmin,
   SubscriptionChanges,
   SubscriptionId,
   SubscriptionSettings,
   SubscriptionView,
 } from '../../contracts/subscription.ts';
-import { actorFault, startFault, subscriptionFault } from '../../contracts/subscription-check.ts';
+import { actorOf, startFault, subscriptionFault } from '../../contracts/subscription-check.ts';
 import type { MetaCommand } from '../../meta/execute.ts';
 import {
   ALTERATIONS_LEVEL,
@@ -23,27 +17,23 @@ import {
   SUBSCRIPTIONS_LEVEL,
   type SubscriptionOperation,
 } from '../../meta/model.ts';
-import { Waiters } from '../../runtime/deadline.ts';
 import type { ControlContext } from '../context.ts';
-import { untilEveryNodeKnows } from '../feature-level.ts';
 
 /** A command that begins an operation on a subscription. */
 type Beginning = MetaCommand & { readonly type: SubscriptionOperation['kind'] };
 
-type Context = Pick<ControlContext, 'clock' | 'state' | 'submitChecked' | 'token'>;
+type Context = Pick<ControlContext, 'clock' | 'state' | 'submitChecked' | 'waits' | 'token'>;
 
 /**
- * The {@link SubscriptionAdmin} of a node. Every change may reject with the codes of
- * {@link MetaClient.submit}. Create, reset and delete also reject with DEADLINE, outcome unknown,
- * if the operation still runs at the deadline. Deadlines are monotonic milliseconds.
+ * Changes the definitions of subscriptions, at the meta leader. Every change may reject with the
+ * codes of {@link MetaClient.submit}. Create, reset and delete resolve when every partition has the
+ * change. They reject with DEADLINE, outcome unknown, if the operation still runs at the deadline.
  */
-export class MetaSubscriptionAdmin implements SubscriptionAdmin {
+export class MetaSubscriptionAdmin {
   readonly #context: Context;
-  readonly #changes = new Waiters();
 
   constructor(context: Context) {
     this.#context = context;
-    context.state.onChange(() => this.#changes.wake());
   }
 
   /**
@@ -59,29 +49,26 @@ export class MetaSubscriptionAdmin implements SubscriptionAdmin {
     deadline: number,
   ): Promise<SubscriptionView> {
     refuseFault(subscriptionFault(name, settings));
-    await this.#untilKnown('subscriptions', SUBSCRIPTIONS_LEVEL, deadline);
-    return this.#untilThere(
-      { type: 'createSubscription', topic, name, settings, ...this.#stamp() },
-      name,
-      deadline,
-    );
+    await this.#context.waits.untilEveryNodeKnows('subscriptions', SUBSCRIPTIONS_LEVEL, deadline);
+    const command: Beginning = { type: 'createSubscription', topic, name, settings, ...this.#stamp() };
+    return this.#untilThere(command, name, deadline);
   }
 
-  /** Rejects with INVALID_SUBSCRIPTION, UNKNOWN_SUBSCRIPTION, NOT_READY (a node is too old). */
+  /**
+   * Resolves when this node has the new settings. Rejects with INVALID_SUBSCRIPTION,
+   * UNKNOWN_SUBSCRIPTION, NOT_READY (a node is too old).
+   */
   async alter(
     subscription: SubscriptionId,
     settings: SubscriptionChanges,
     actor: Actor,
     deadline: number,
   ): Promise<void> {
-    refuseActor(actor);
-    await this.#untilKnown('subscriptions whose settings change', ALTERATIONS_LEVEL, deadline);
-    const { who, why } = actor;
-    const time = this.#context.clock.wallTime();
-    await this.#context.submitChecked(
-      { type: 'alterSubscription', subscription, settings, who, why, time },
-      deadline,
-    );
+    const { clock, submitChecked, waits } = this.#context;
+    const { who, why } = actorOf(actor);
+    await waits.untilEveryNodeKnows('subscriptions whose settings change', ALTERATIONS_LEVEL, deadline);
+    const time = clock.wallTime();
+    await submitChecked({ type: 'alterSubscription', subscription, settings, who, why, time }, deadline);
   }
 
   /** Rejects with INVALID_SUBSCRIPTION, UNKNOWN_SUBSCRIPTION, SUBSCRIPTION_NOT_READY. */
@@ -92,9 +79,8 @@ export class MetaSubscriptionAdmin implements SubscriptionAdmin {
     deadline: number,
   ): Promise<SubscriptionView> {
     refuseFault(startFault(start));
-    refuseActor(actor);
+    const { who, why } = actorOf(actor);
     const { name, generation } = this.#known(subscription);
-    const { who, why } = actor;
     return this.#untilThere(
       { type: 'resetSubscription', subscription, generation, start, who, why, ...this.#stamp() },
       name,
@@ -104,36 +90,24 @@ export class MetaSubscriptionAdmin implements SubscriptionAdmin {
 
   /** Rejects with UNKNOWN_SUBSCRIPTION, SUBSCRIPTION_NOT_READY. */
   async delete(subscription: SubscriptionId, actor: Actor, deadline: number): Promise<void> {
-    refuseActor(actor);
+    const { who, why } = actorOf(actor);
     const { name } = this.#known(subscription);
-    const { who, why } = actor;
-    await this.#untilEnded(
-      { type: 'deleteSubscription', subscription, who, why, ...this.#stamp() },
-      name,
-      deadline,
-    );
+    const command: Beginning = { type: 'deleteSubscription', subscription, who, why, ...this.#stamp() };
+    await this.#untilEnded(command, name, deadline);
   }
 
   /** Resolves when this node has applied the change. Rejects with UNKNOWN_SUBSCRIPTION. */
   async pause(subscription: SubscriptionId, paused: boolean, actor: Actor, deadline: number): Promise<void> {
-    refuseActor(actor);
-    const { who, why } = actor;
-    const time = this.#context.clock.wallTime();
-    await this.#context.submitChecked(
-      { type: 'pauseSubscription', subscription, paused, who, why, time },
-      deadline,
-    );
+    const { clock, submitChecked } = this.#context;
+    const { who, why } = actorOf(actor);
+    const time = clock.wallTime();
+    await submitChecked({ type: 'pauseSubscription', subscription, paused, who, why, time }, deadline);
   }
 
-  /** The actions that this node knows of; none if the subscription does not exist. */
+  /** Actions on the whole subscription, newest first; none if this node does not know it. */
   actions(subscription: SubscriptionId, limit: number): readonly ActionRecord[] {
     const kept = this.#context.state.subscriptionActions(subscription);
     return kept.slice(Math.max(0, kept.length - limit)).reverse();
-  }
-
-  #untilKnown(what: string, level: number, deadline: number): Promise<void> {
-    const { clock, state: view } = this.#context;
-    return untilEveryNodeKnows({ clock, view, changes: this.#changes }, what, level, deadline);
   }
 
   #stamp(): Stamp {
@@ -158,22 +132,16 @@ export class MetaSubscriptionAdmin implements SubscriptionAdmin {
    * operation has ended, or no longer knows it.
    */
   async #untilEnded(command: Beginning, name: string, deadline: number): Promise<SubscriptionId> {
-    const { clock, state, submitChecked } = this.#context;
+    const { state, submitChecked, waits } = this.#context;
     const { operation, subscription } = await submitChecked(command, deadline);
     const hasEnded = (): true | undefined => state.operation(operation)?.state !== 'running' || undefined;
-    await this.#changes.until(clock, deadline, hasEnded, () => {
-      const message = `${command.type} of "${name}" goes on: not every partition has answered yet; look again`;
-      return new RefusalError('DEADLINE', message, { outcome: 'unknown' });
-    });
+    const late = () =>
+      `${command.type} of "${name}" goes on: not every partition has answered yet; look again`;
+    await waits.until(deadline, hasEnded, late);
     return subscription;
   }
 }
 
 function refuseFault(fault: string | null): void {
   if (fault !== null) throw new RefusalError('INVALID_SUBSCRIPTION', fault);
-}
-
-function refuseActor(actor: Actor): void {
-  const fault = actorFault(actor);
-  if (fault !== null) throw new RefusalError('INVALID_REQUEST', fault);
 }

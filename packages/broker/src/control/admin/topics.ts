@@ -1,7 +1,6 @@
-/** What clients may ask of the cluster: topics and producer ids. */
-
 import type { NodeId } from '@seriatim/multiraft';
 import {
+  type CreateTopicRequest,
   RefusalError,
   TOPIC_NAME,
   TOPIC_NAME_LENGTH_MAX,
@@ -9,7 +8,7 @@ import {
   type TopicSettings,
   topicSettings,
 } from '@seriatim/protocol';
-import type { Admin, OpenedWriter, TopicChanges, TopicId, TopicView } from '../../contracts/cluster.ts';
+import type { OpenedWriter, TopicId, TopicView, WriterRequest } from '../../contracts/cluster.ts';
 import {
   MOVES_LEVEL,
   PARTITIONS_DEFAULT,
@@ -17,24 +16,22 @@ import {
   REPLICAS_DEFAULT,
   type Stamp,
 } from '../../meta/model.ts';
-import { Waiters } from '../../runtime/deadline.ts';
 import type { ControlContext } from '../context.ts';
-import { untilEveryNodeKnows } from '../feature-level.ts';
 
 type Context = Pick<
   ControlContext,
-  'clock' | 'state' | 'leaders' | 'submitChecked' | 'token' | 'cluster' | 'alive'
+  'clock' | 'state' | 'leaders' | 'submitChecked' | 'waits' | 'token' | 'cluster' | 'alive'
 >;
 
-/** The {@link Admin} of a node: asks the meta leader, whichever node that is. */
-export class MetaAdmin implements Admin {
+/** A topic that is to be created. 0 stands for the default. */
+type NewTopic = Pick<CreateTopicRequest, 'name' | 'partitions' | 'replicas'> & Partial<TopicSettings>;
+
+/** Changes topics and gives out producer ids. It asks the meta leader, whichever node that is. */
+export class MetaAdmin {
   readonly #context: Context;
-  readonly #changes = new Waiters();
 
   constructor(context: Context) {
     this.#context = context;
-    context.state.onChange(() => this.#changes.wake());
-    context.leaders.onChange(() => this.#changes.wake());
   }
 
   /**
@@ -48,7 +45,7 @@ export class MetaAdmin implements Admin {
    * - DEADLINE, outcome unknown: the topic exists but has partitions without a leader;
    * - those of {@link MetaClient.submit}.
    */
-  async createTopic(request: Parameters<Admin['createTopic']>[0], deadline: number): Promise<TopicView> {
+  async createTopic(request: NewTopic, deadline: number): Promise<TopicView> {
     const { state } = this.#context;
     const { name } = request;
     checkTopicName(name);
@@ -81,7 +78,7 @@ export class MetaAdmin implements Admin {
 
   /**
    * Changes settings of a topic; 0 stands for the default. Resolves when it has the partitions that
-   * `changes` asks for. Rejects with:
+   * `changes` asks for. Without `partitions`, or with 0, their number stays. Rejects with:
    * - UNKNOWN_TOPIC;
    * - INVALID_PARTITION_COUNT: the topic has more partitions; then no setting is changed either;
    * - NOT_READY: a node of the cluster does not know topics that grow;
@@ -89,7 +86,7 @@ export class MetaAdmin implements Admin {
    */
   async alterTopic(
     name: string,
-    { partitions = 0, ...changes }: TopicChanges,
+    { partitions = 0, ...changes }: Partial<TopicSettings & { readonly partitions: number }>,
     deadline: number,
   ): Promise<TopicView> {
     const settings = Object.fromEntries(
@@ -98,11 +95,10 @@ export class MetaAdmin implements Admin {
         return [key, value || TOPIC_SETTINGS[key as keyof TopicSettings].default];
       }),
     );
-    const { clock, submitChecked, state } = this.#context;
+    const { state, submitChecked, waits } = this.#context;
     if (partitions !== 0) {
       checkPartitions(name, partitions);
-      const waiting = { clock, view: state, changes: this.#changes };
-      await untilEveryNodeKnows(waiting, 'topics that get more partitions', MOVES_LEVEL, deadline);
+      await waits.untilEveryNodeKnows('topics that get more partitions', MOVES_LEVEL, deadline);
       await submitChecked({ type: 'growTopic', name, partitions, ...this.#placing() }, deadline);
     }
     await submitChecked({ type: 'alterTopic', name, settings }, deadline);
@@ -111,10 +107,9 @@ export class MetaAdmin implements Admin {
       if (topic === undefined) throw new RefusalError('UNKNOWN_TOPIC', `topic "${name}" was deleted`);
       return topic.partitions.length >= partitions ? topic : undefined;
     };
-    return this.#changes.until(clock, deadline, look, () => {
-      const message = `topic "${name}" gets ${partitions} partitions, but the new ones are not ready yet; this goes on`;
-      return new RefusalError('DEADLINE', message, { outcome: 'unknown' });
-    });
+    const late = () =>
+      `topic "${name}" gets ${partitions} partitions, but the new ones are not ready yet; this goes on`;
+    return waits.until(deadline, look, late);
   }
 
   /**
@@ -137,8 +132,11 @@ export class MetaAdmin implements Admin {
     return first;
   }
 
-  /** The next epoch of a named producer, if `previousEpoch` is the newest. */
-  async openWriter(request: Parameters<Admin['openWriter']>[0], deadline: number): Promise<OpenedWriter> {
+  /**
+   * Opens an instance of a named producer if `previousEpoch` is the newest epoch. If the same
+   * instance asks again, it gets the same epoch.
+   */
+  async openWriter(request: WriterRequest, deadline: number): Promise<OpenedWriter> {
     return this.#context.submitChecked({ type: 'openWriter', ...request }, deadline);
   }
 
@@ -165,7 +163,7 @@ export class MetaAdmin implements Admin {
   }
 
   #untilReady(id: TopicId, name: string, deadline: number): Promise<TopicView> {
-    const { clock, leaders, state } = this.#context;
+    const { leaders, state, waits } = this.#context;
     let waiting = 0;
     const look = (): TopicView | undefined => {
       const topic = state.topicById(id);
@@ -174,10 +172,9 @@ export class MetaAdmin implements Admin {
       waiting = topic.partitions.filter(({ shard }) => leaders.leader(shard) === undefined).length;
       return topic.ready && waiting === 0 ? topic : undefined;
     };
-    return this.#changes.until(clock, deadline, look, () => {
-      const message = `topic "${name}" was created, but ${waiting} of its ${state.topicById(id)?.partitions.length} partitions have no leader yet`;
-      return new RefusalError('DEADLINE', message, { outcome: 'unknown' });
-    });
+    const late = () =>
+      `topic "${name}" was created, but ${waiting} of its ${state.topicById(id)?.partitions.length} partitions have no leader yet`;
+    return waits.until(deadline, look, late);
   }
 
   /** The active members, or the founders while meta has no membership. */

@@ -1,17 +1,11 @@
 /** Which shards can go on while nodes that lost their disks are filled again. */
 import type { NodeId, ShardId } from '@seriatim/multiraft';
-import type { LeaderDirectory } from '../../contracts/cluster.ts';
-import type { MetaState } from '../../meta/state.ts';
+import type { ControlContext } from '../context.ts';
 
-/** What a node knows of its cluster. */
-interface ClusterKnowledge {
-  readonly state: MetaState;
-  readonly leaders: LeaderDirectory;
-  readonly alive: (node: NodeId) => boolean;
-}
+type Context = Pick<ControlContext, 'state' | 'leaders' | 'alive'>;
 
 /** Running nodes that are being filled. A replica whose partition has no majority can't be. */
-export function fillingNodes(cluster: ClusterKnowledge): readonly NodeId[] {
+export function fillingNodes(cluster: Context): readonly NodeId[] {
   const hasMajority = majorityCheck(cluster);
   const unfilled = cluster.state.unfilledReplicas();
   return unfilled.flatMap(({ node, shard }) => (cluster.alive(node) && hasMajority(shard) ? node : []));
@@ -21,7 +15,7 @@ export function fillingNodes(cluster: ClusterKnowledge): readonly NodeId[] {
  * Returns a function that is false for a partition that has no leader and can't elect one. It is
  * true for the meta shard, and for a partition that was deleted.
  */
-export function majorityCheck({ alive, leaders, state }: ClusterKnowledge): (shard: ShardId) => boolean {
+export function majorityCheck({ alive, leaders, state }: Context): (shard: ShardId) => boolean {
   const unfilled = new Set(state.unfilledReplicas().map(({ node, shard }) => `${node} ${shard}`));
   return (shard) => {
     const isWhole = (node: NodeId): boolean => alive(node) && !unfilled.has(`${node} ${shard}`);

@@ -3,10 +3,10 @@
  * change a shard's members.
  */
 
-import type { Clock, NodeId, Shard, ShardId } from '@seriatim/multiraft';
+import type { NodeId, Shard, ShardId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import type { Configuration, ConfigurationChange, RaftStatus, ReplicaId, Term } from '@seriatim/raft';
-import type { PeerCalls } from '../../contracts/cluster.ts';
+import type { NodeContext } from '../../contracts/context.ts';
 import { hasMembers } from '../../meta/membership.ts';
 import { CALL_KINDS, callPeer, type PeerCall, servePeer } from '../../peer/call.ts';
 import { json, jsonAnswer } from '../../peer/codec.ts';
@@ -70,13 +70,12 @@ export const AGENT: PeerCall<AgentQuestion, AgentAnswer> = {
 };
 
 /** What the agent needs of its node. */
-export interface NodeAgentOptions {
-  readonly node: NodeId;
-  readonly clock: Clock;
-  readonly calls: PeerCalls;
+export interface NodeAgentOptions extends Pick<NodeContext, 'node' | 'clock' | 'calls'> {
+  /** The local replica of a shard, the meta shard's included. */
   readonly shard: (id: ShardId) => Shard | undefined;
   /** True while the shard has a replica or files on this node. */
   readonly holds: (id: ShardId) => boolean;
+  /** The first offset that the local replica of a partition has not applied. */
   readonly highWatermark: (id: ShardId) => number;
   readonly diskHasRoom: () => boolean;
   /** The members that a shard shall have, as this node's meta state says. */
@@ -93,9 +92,6 @@ const BEHIND_ENTRIES_MAX = 64;
 
 const done = (reason: string): AgentAnswer => ({ done: true, reason, shards: [] });
 const pending = (reason: string): AgentAnswer => ({ done: false, reason, shards: [] });
-
-/** {@link NodeAgent.ask}. */
-export type AskAgent = NodeAgent['ask'];
 
 /** Answers questions about this node, and asks other nodes. */
 export class NodeAgent {

@@ -1,10 +1,10 @@
 /** Opens and removes the replicas on this node, as the placement says. */
-import { type Clock, META_SHARD, type NodeId, type ShardId } from '@seriatim/multiraft';
+import { META_SHARD, type ShardId } from '@seriatim/multiraft';
 import type { Configuration, ReplicaId } from '@seriatim/raft';
 import type { ShardOwner } from '../../meta/meta-tables.ts';
 import { FIRST_REPLICA, heldReplicas, placedPartitions } from '../../meta/model.ts';
-import type { MetaState } from '../../meta/state.ts';
 import { pause, Waiters } from '../../runtime/deadline.ts';
+import type { ControlContext } from '../context.ts';
 
 /** A replica that this node should have. */
 export interface LocalReplica extends ShardOwner {
@@ -16,10 +16,7 @@ export interface LocalReplica extends ShardOwner {
 }
 
 /** What the watcher needs of its node. */
-export interface PlacementWatcherOptions {
-  readonly node: NodeId;
-  readonly clock: Clock;
-  readonly source: MetaState;
+export interface PlacementWatcherOptions extends Pick<ControlContext, 'node' | 'clock' | 'state'> {
   /** True once the meta state has caught up after this start. */
   readonly isCurrent: () => boolean;
   /** Replica id of this node in the meta shard. */
@@ -70,7 +67,7 @@ export class PlacementWatcher {
     this.#options = options;
     this.#files = new Map(options.found);
     this.#files.delete(META_SHARD);
-    options.source.onChange(() => {
+    options.state.onChange(() => {
       this.#placed = null;
       this.#schedule();
     });
@@ -115,8 +112,8 @@ export class PlacementWatcher {
     if (this.#stopped) return;
     const wanted = this.#wanted();
     const here = new Map([...this.#files, ...this.#open]);
-    const { isCurrent, metaReplica, node, source } = this.#options;
-    const own = source.metaReplicas.find((placed) => placed.node === node)?.replica ?? 0;
+    const { isCurrent, metaReplica, node, state } = this.#options;
+    const own = state.metaReplicas.find((placed) => placed.node === node)?.replica ?? 0;
     if (own > metaReplica) {
       this.#stopped = true;
       this.#options.onReplaced();
@@ -125,7 +122,7 @@ export class PlacementWatcher {
     for (const [shard, replica] of here) {
       // A node that was removed keeps its files: after a recovery they may be the only copy.
       const hasMoved =
-        own === metaReplica && replica < source.nextReplica && wanted.get(shard)?.replica !== replica;
+        own === metaReplica && replica < state.nextReplica && wanted.get(shard)?.replica !== replica;
       if (this.#isFree(shard) && (hasMoved || this.#isDeleted(shard)))
         this.#begin(shard, () => this.#drop(shard));
     }
@@ -150,10 +147,10 @@ export class PlacementWatcher {
 
   /** True when the shard's topic was deleted. */
   #isDeleted(shard: ShardId): boolean {
-    const { source } = this.#options;
+    const { state } = this.#options;
     // A shard without an owner is deleted only if this node's meta state already knows the shard.
     // Otherwise it may be new.
-    return shard < source.nextShard && source.shardOwner(shard) === undefined;
+    return shard < state.nextShard && state.shardOwner(shard) === undefined;
   }
 
   /**
@@ -166,10 +163,10 @@ export class PlacementWatcher {
   }
 
   #place(): ReadonlyMap<ShardId, LocalReplica> {
-    const { metaReplica, node, source } = this.#options;
+    const { metaReplica, node, state } = this.#options;
     const floor = metaReplica >= FIRST_REPLICA ? metaReplica : 0;
     const wanted = new Map<ShardId, LocalReplica>();
-    for (const topic of source.topics()) {
+    for (const topic of state.topics()) {
       for (const partition of placedPartitions(topic)) {
         const placed = heldReplicas(partition).find((candidate) => candidate.node === node);
         if (placed === undefined || placed.replica < floor) continue;

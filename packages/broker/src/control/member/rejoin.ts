@@ -1,19 +1,17 @@
 /** A node that is new or has lost its disk asks the meta leader for new replica ids. */
-import type { Clock, NodeId } from '@seriatim/multiraft';
+import type { NodeId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import type { ReplicaId } from '@seriatim/raft';
-import type { PeerCalls, ReplicaPlacement } from '../../contracts/cluster.ts';
+import type { ReplicaPlacement } from '../../contracts/cluster.ts';
+import type { NodeContext } from '../../contracts/context.ts';
 import { encodeCommand } from '../../meta/command-codec.ts';
 import { callPeer } from '../../peer/call.ts';
 import { pauseUnless } from '../../runtime/deadline.ts';
 import { META_COMMAND } from '../client.ts';
 
 /** What {@link askReplacement} needs of its node. */
-export interface RejoinOptions {
-  readonly clock: Clock;
-  readonly node: NodeId;
+export interface RejoinOptions extends Pick<NodeContext, 'node' | 'clock' | 'calls'> {
   readonly peers: () => readonly NodeId[];
-  readonly calls: PeerCalls;
   /** A random word that no other request has. */
   readonly token: string;
   /** Told why it is not done yet. */

@@ -7,6 +7,7 @@ import type { ReplicaId } from '@seriatim/raft';
 import { hasNeverJoined, type SetAside } from '@seriatim/storage';
 import { FIRST_REPLICA } from '../../meta/model.ts';
 import type { Logger } from '../../runtime/log.ts';
+import type { NodeStorage } from './open-storage.ts';
 
 const LOOK_MILLISECONDS = 2_000;
 
@@ -14,11 +15,7 @@ const LOOK_MILLISECONDS = 2_000;
 export interface SetAsideWatchOptions {
   readonly clock: Clock;
   readonly log: Pick<Logger, 'info' | 'warn'>;
-  readonly storage: {
-    readonly directory: string;
-    setAside(): Promise<readonly SetAside[]>;
-    removeSetAside(): Promise<void>;
-  };
+  readonly storage: Pick<NodeStorage, 'directory' | 'setAside' | 'removeSetAside'>;
   readonly clusterId: string;
   readonly metaReplica: ReplicaId;
   /** Whether every replica placed on this node has caught up. */

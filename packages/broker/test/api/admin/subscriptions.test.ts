@@ -1,7 +1,6 @@
 import { decodeMessage, type ListParkedGroupsResponse, RefusalError } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
-import { GroupCalls } from '../../../src/api/admin/groups.ts';
-import { SubscriptionCalls } from '../../../src/api/admin/subscriptions.ts';
+import { parkedGroups } from '../../../src/api/admin/groups.ts';
 import type { TopicId } from '../../../src/contracts/cluster.ts';
 import type { GroupExplanation } from '../../../src/contracts/subscription.ts';
 import { definition } from '../../partition/fake-definitions.ts';
@@ -14,14 +13,12 @@ function setUp() {
   const cluster = new FakeCluster(2, 1);
   cluster.definitions.set(definition(1));
   cluster.addRoute('a', 1);
-  const subscriptions = new SubscriptionCalls(cluster.client.context);
-  const groups = new GroupCalls(cluster.client.context);
   const partition = (number: number): FakeAdministration => {
     const shard = cluster.topic.partitions[number]?.shard;
     if (shard === undefined) throw new Error(`no partition ${number}`);
     return cluster.administration.at(shard);
   };
-  return { cluster, subscriptions, groups, partition, deadline: cluster.deadline() };
+  return { cluster, call: cluster.client.call, partition };
 }
 
 const refusal = (work: Promise<unknown>): Promise<unknown> =>
@@ -32,8 +29,8 @@ const refusal = (work: Promise<unknown>): Promise<unknown> =>
 
 describe('administration of subscriptions', () => {
   it('creates one with the defaults that are said', async () => {
-    const { subscriptions, deadline } = setUp();
-    const { subscription } = await subscriptions.create({ ...NEW, name: 'fresh' }, deadline);
+    const { call } = setUp();
+    const { subscription } = await call('CreateSubscription', { ...NEW, name: 'fresh' });
     expect(subscription).toMatchObject({
       topic: 'orders',
       name: 'fresh',
@@ -43,7 +40,7 @@ describe('administration of subscriptions', () => {
       backoffMaxMs: 30_000,
       poisonPolicy: 0,
     });
-    const slow = await subscriptions.create({ ...NEW, name: 'slow', backoffMs: 60_000 }, deadline);
+    const slow = await call('CreateSubscription', { ...NEW, name: 'slow', backoffMs: 60_000 });
     expect(slow.subscription).toMatchObject({ backoffMs: 60_000, backoffMaxMs: 60_000 });
   });
 
@@ -56,14 +53,14 @@ describe('administration of subscriptions', () => {
     [{ poisonPolicy: 1, deadLetterTopic: 'orders' }, 'INVALID_SUBSCRIPTION'],
     [{ topic: 'nope' }, 'UNKNOWN_TOPIC'],
   ])('refuses %j as %s', async (wrong, code) => {
-    const { subscriptions, deadline } = setUp();
-    expect(await refusal(subscriptions.create({ ...NEW, ...wrong }, deadline))).toBe(code);
+    const { call } = setUp();
+    expect(await refusal(call('CreateSubscription', { ...NEW, ...wrong }))).toBe(code);
   });
 
   it('says how to change one that exists with other settings than are named', async () => {
-    const { cluster, subscriptions, deadline } = setUp();
+    const { cluster, call } = setUp();
     const create = async (named: Partial<typeof NEW>) =>
-      (await subscriptions.create({ ...NEW, ...named }, deadline)).hint;
+      (await call('CreateSubscription', { ...NEW, ...named })).hint;
     expect(await create({ leaseMs: 60_000 })).toBe('');
     cluster.subscriptions.create = async () => definition(1, { leaseMilliseconds: 90_000 });
     expect(await create({})).toBe('');
@@ -73,10 +70,10 @@ describe('administration of subscriptions', () => {
   });
 
   it('changes the settings that are named, and no others', async () => {
-    const { cluster, subscriptions, deadline } = setUp();
+    const { cluster, call } = setUp();
     cluster.definitions.change(1, { poisonPolicy: 1, deadLetterTopic: 9 as TopicId, maxDeliveries: 8 });
     const alter = (changed: readonly string[], values: Partial<typeof NEW>) =>
-      subscriptions.alter({ subscription: { ...NEW, ...values }, changed, ...ACTOR }, deadline);
+      call('AlterSubscription', { subscription: { ...NEW, ...values }, changed, ...ACTOR });
     const altered = await alter(['lease_ms', 'poison_policy'], { leaseMs: 5_000, backoffMs: 7 });
     expect(altered.subscription).toMatchObject({
       leaseMs: 5_000,
@@ -92,7 +89,7 @@ describe('administration of subscriptions', () => {
   });
 
   it('sets a value that this node still had, although another node has changed it since', async () => {
-    const { cluster, subscriptions, deadline } = setUp();
+    const { cluster, call } = setUp();
     const hear = () => cluster.definitions.change(1, { leaseMilliseconds: 90_000 });
     const alter = cluster.subscriptions.alter.bind(cluster.subscriptions);
     cluster.catchUp = async () => hear();
@@ -101,19 +98,19 @@ describe('administration of subscriptions', () => {
       await alter(...change);
     };
     const request = { subscription: { ...NEW, leaseMs: 30_000 }, changed: ['lease_ms'], ...ACTOR };
-    expect((await subscriptions.alter(request, deadline)).subscription).toMatchObject({ leaseMs: 30_000 });
+    expect((await call('AlterSubscription', request)).subscription).toMatchObject({ leaseMs: 30_000 });
   });
 
   it('lists those of a topic or of all, by name', async () => {
-    const { cluster, subscriptions } = setUp();
+    const { cluster, call } = setUp();
     cluster.definitions.set({ ...definition(2), name: 'a-first' });
-    const { subscriptions: all } = await subscriptions.list({ topic: '' });
+    const { subscriptions: all } = await call('ListSubscriptions', { topic: '' });
     expect(all.map(({ name }) => name)).toEqual(['a-first', 's1']);
-    expect(await refusal(subscriptions.list({ topic: 'nope' }))).toBe('UNKNOWN_TOPIC');
+    expect(await refusal(call('ListSubscriptions', { topic: 'nope' }))).toBe('UNKNOWN_TOPIC');
   });
 
   it('describes it partition by partition, with what could not be asked, and the groups that lag most', async () => {
-    const { subscriptions, partition, deadline } = setUp();
+    const { call, partition } = setUp();
     partition(0).lagStatus = {
       ...partition(0).lagStatus,
       top: [
@@ -122,24 +119,24 @@ describe('administration of subscriptions', () => {
       ],
     };
     partition(1).refusal = NO_LEADER;
-    const described = await subscriptions.describe({ ...PLACE, quick: false, topGroups: 1 }, deadline);
+    const described = await call('DescribeSubscription', { ...PLACE, quick: false, topGroups: 1 });
     expect(described.partitions).toMatchObject([
       { partition: 0, unsettled: 7, oldestUnsettledMs: 900, code: '' },
       { partition: 1, unsettled: 0, code: 'NO_LEADER' },
     ]);
     expect(described.groups).toEqual([{ group: 'y', partition: 0, unsettled: 9, state: 2 }]);
-    expect(
-      await refusal(subscriptions.describe({ ...PLACE, quick: false, topGroups: 1_001 }, deadline)),
-    ).toBe('INVALID_REQUEST');
+    expect(await refusal(call('DescribeSubscription', { ...PLACE, quick: false, topGroups: 1_001 }))).toBe(
+      'INVALID_REQUEST',
+    );
   });
 
   it('resets after it has said what that means, and changes nothing in a dry run', async () => {
-    const { cluster, subscriptions, deadline } = setUp();
+    const { cluster, call } = setUp();
     const request = { ...PLACE, start: 2, startOffset: 2, startTimeMs: 0, ...ACTOR };
-    const dry = await subscriptions.reset({ ...request, dryRun: true }, deadline);
+    const dry = await call('ResetSubscription', { ...request, dryRun: true });
     expect(dry).toMatchObject({ generation: 1 });
     expect(cluster.subscriptions.calls).toEqual([]);
-    const reset = await subscriptions.reset({ ...request, dryRun: false }, deadline);
+    const reset = await call('ResetSubscription', { ...request, dryRun: false });
     expect(reset).toEqual({ ...dry, generation: 2 });
     expect(reset.partitions[1]).toEqual({
       partition: 1,
@@ -152,7 +149,7 @@ describe('administration of subscriptions', () => {
   });
 
   it('answers where the subscription begins, although messages came after they were counted', async () => {
-    const { cluster, subscriptions, partition, deadline } = setUp();
+    const { cluster, call, partition } = setUp();
     const led = partition(0);
     led.start = 9;
     // The leader changes as soon as the subscription is reset.
@@ -162,7 +159,7 @@ describe('administration of subscriptions', () => {
       throw NO_LEADER;
     };
     const request = { ...PLACE, start: 1, startOffset: 0, startTimeMs: 0, ...ACTOR, dryRun: false };
-    const { partitions } = await subscriptions.reset(request, deadline);
+    const { partitions } = await call('ResetSubscription', request);
     expect(partitions).toEqual([
       { partition: 0, fromOffset: 5, toOffset: 9, repeatedMessages: 0, skippedMessages: 5 },
       { partition: 1, fromOffset: 5, toOffset: 2, repeatedMessages: 3, skippedMessages: 1 },
@@ -175,37 +172,37 @@ describe('administration of subscriptions', () => {
     [{ start: 1, startOffset: 2 }, 'INVALID_SUBSCRIPTION'],
     [{ why: 'w'.repeat(257) }, 'INVALID_REQUEST'],
   ])('refuses reset %# as %s, in a dry run as well, and asks no partition', async (wrong, code) => {
-    const { cluster, subscriptions, partition, deadline } = setUp();
+    const { cluster, call, partition } = setUp();
     partition(0).refusal = NO_LEADER;
     const request = { ...PLACE, start: 0, startOffset: 0, startTimeMs: 0, ...ACTOR, ...wrong };
     for (const dryRun of [true, false]) {
-      expect(await refusal(subscriptions.reset({ ...request, dryRun }, deadline))).toBe(code);
+      expect(await refusal(call('ResetSubscription', { ...request, dryRun }))).toBe(code);
     }
     expect(cluster.subscriptions.calls).toEqual([]);
   });
 
   it('pauses and deletes the whole, and lists who did what, newest first', async () => {
-    const { cluster, subscriptions, deadline } = setUp();
-    await subscriptions.pause({ ...PLACE, group: '', ...ACTOR }, true, deadline);
+    const { cluster, call } = setUp();
+    await call('PauseSubscription', { ...PLACE, group: '', ...ACTOR });
     expect(cluster.definitions.subscription(cluster.topic.id, 's1')?.paused).toBe(true);
-    const { actions } = await subscriptions.actions({ ...PLACE, group: '', limit: 0 }, deadline);
+    const { actions } = await call('ListSubscriptionActions', { ...PLACE, group: '', limit: 0 });
     expect(actions.map(({ timeMs, action }) => [timeMs, action])).toEqual([
       [60, 'pause'],
       [60, 'pause'],
       [50, 'create'],
     ]);
-    await subscriptions.delete(PLACE, deadline);
-    expect(await refusal(subscriptions.delete(PLACE, deadline))).toBe('UNKNOWN_SUBSCRIPTION');
+    await call('DeleteSubscription', PLACE);
+    expect(await refusal(call('DeleteSubscription', PLACE))).toBe('UNKNOWN_SUBSCRIPTION');
   });
 });
 
 describe('administration of groups', () => {
   it('asks the partition of the route', async () => {
-    const { groups, partition, deadline } = setUp();
-    const explained = await groups.explain({ ...PLACE, group: 'a' }, deadline);
+    const { call, partition } = setUp();
+    const explained = await call('ExplainGroup', { ...PLACE, group: 'a' });
     expect(explained).toMatchObject({ group: 'a', partition: 1, state: 2, sinceMs: 5, untilMs: 99 });
-    await groups.pause({ ...PLACE, group: 'a', ...ACTOR }, true, deadline);
-    expect(await groups.rewind({ ...PLACE, group: 'a', sequence: 3, ...ACTOR }, deadline)).toEqual({
+    await call('PauseSubscription', { ...PLACE, group: 'a', ...ACTOR });
+    expect(await call('RewindGroup', { ...PLACE, group: 'a', sequence: 3, ...ACTOR })).toEqual({
       repeatedMessages: 4,
     });
     expect(partition(0).acts).toEqual([]);
@@ -213,17 +210,17 @@ describe('administration of groups', () => {
   });
 
   it('explains a group of a node that does not know how to tell its head', async () => {
-    const { groups, partition, deadline } = setUp();
+    const { call, partition } = setUp();
     const { headMessage: _, ...known } = partition(1).explanation;
     partition(1).explanation = known as GroupExplanation;
-    expect(await groups.explain({ ...PLACE, group: 'a' }, deadline)).toMatchObject({ state: 2 });
+    expect(await call('ExplainGroup', { ...PLACE, group: 'a' })).toMatchObject({ state: 2 });
   });
 
   it('asks the earlier partition of a moved group while the subscription still works there', async () => {
-    const { groups, partition, deadline } = setUp();
+    const { call, partition } = setUp();
     partition(1).earlier = 0;
-    expect(await groups.explain({ ...PLACE, group: 'a' }, deadline)).toMatchObject({ partition: 0 });
-    await groups.pause({ ...PLACE, group: 'a', ...ACTOR }, true, deadline);
+    expect(await call('ExplainGroup', { ...PLACE, group: 'a' })).toMatchObject({ partition: 0 });
+    await call('PauseSubscription', { ...PLACE, group: 'a', ...ACTOR });
     expect([partition(0).acts.length, partition(1).acts.length]).toEqual([1, 0]);
   });
 
@@ -232,20 +229,20 @@ describe('administration of groups', () => {
     ['explain', '', 'INVALID_GROUP'],
     ['explain', 'g'.repeat(257), 'INVALID_GROUP'],
   ])('%s of group %j is refused as %s', async (_call, group, code) => {
-    const { groups, deadline } = setUp();
-    expect(await refusal(groups.explain({ ...PLACE, group }, deadline))).toBe(code);
+    const { call } = setUp();
+    expect(await refusal(call('ExplainGroup', { ...PLACE, group }))).toBe(code);
   });
 
   it('keeps nothing with an action that is longer than said', async () => {
-    const { groups, partition, deadline } = setUp();
+    const { call, partition } = setUp();
     const long = { ...PLACE, group: 'a', ...ACTOR, who: 'ü'.repeat(129) };
-    expect(await refusal(groups.pause(long, true, deadline))).toBe('INVALID_REQUEST');
-    expect(await refusal(groups.rewind({ ...long, sequence: 3 }, deadline))).toBe('INVALID_REQUEST');
-    expect(await refusal(groups.resolve({ ...RESOLVE, resolution: 1, why: 'w'.repeat(257) }, deadline))).toBe(
+    expect(await refusal(call('PauseSubscription', long))).toBe('INVALID_REQUEST');
+    expect(await refusal(call('RewindGroup', { ...long, sequence: 3 }))).toBe('INVALID_REQUEST');
+    expect(await refusal(call('ResolveGroup', { ...RESOLVE, resolution: 1, why: 'w'.repeat(257) }))).toBe(
       'INVALID_REQUEST',
     );
     expect(partition(1).acts).toEqual([]);
-    await groups.pause({ ...long, who: 'ü'.repeat(128) }, true, deadline);
+    await call('PauseSubscription', { ...long, who: 'ü'.repeat(128) });
     expect(partition(1).acts).toHaveLength(1);
   });
 
@@ -261,12 +258,12 @@ describe('administration of groups', () => {
   });
 
   it('goes on behind a page that is short because a group was resolved meanwhile', async () => {
-    const { groups, partition, cluster } = setUp();
+    const { partition, cluster } = setUp();
     partition(0).parkedGroups = Array.from({ length: 1_500 }, (_, number) => parked(`g${number}`));
     partition(0).resolvedMeanwhile.add('g3');
     const names: string[] = [];
     const { signal } = new AbortController();
-    for await (const page of groups.parked(PLACE, signal, () => cluster.deadline())) {
+    for await (const page of parkedGroups(cluster.client.context, PLACE, signal, () => cluster.deadline())) {
       names.push(...page.groups.map(({ group }) => group));
     }
     expect(names).toHaveLength(1_499);
@@ -274,12 +271,13 @@ describe('administration of groups', () => {
   });
 
   it('pages parked groups through all partitions', async () => {
-    const { groups, partition, cluster } = setUp();
+    const { partition, cluster } = setUp();
     partition(0).parkedGroups = Array.from({ length: 1_500 }, (_, number) => parked(`g${number}`));
     partition(1).parkedGroups = [parked('last')];
     const pages: ListParkedGroupsResponse[] = [];
     const signal = new AbortController().signal;
-    for await (const page of groups.parked(PLACE, signal, () => cluster.deadline())) pages.push(page);
+    for await (const page of parkedGroups(cluster.client.context, PLACE, signal, () => cluster.deadline()))
+      pages.push(page);
     expect(pages.map((page) => page.groups.length)).toEqual([1_000, 500, 1]);
     expect(pages[2]?.groups[0]).toMatchObject({ group: 'last', partition: 1, sinceMs: 9, waiting: 3 });
   });
@@ -294,9 +292,9 @@ describe('administration of groups', () => {
   };
 
   it('takes a parked group up in each way', async () => {
-    const { groups, partition, deadline } = setUp();
-    for (const resolution of [1, 2, 4]) await groups.resolve({ ...RESOLVE, resolution }, deadline);
-    const replaced = await groups.resolve({ ...RESOLVE, resolution: 3, replacement: MESSAGE }, deadline);
+    const { call, partition } = setUp();
+    for (const resolution of [1, 2, 4]) await call('ResolveGroup', { ...RESOLVE, resolution });
+    const replaced = await call('ResolveGroup', { ...RESOLVE, resolution: 3, replacement: MESSAGE });
     expect(replaced).toEqual({ settledMessages: 1, waitingMessages: 4 });
     const actions = partition(1).acts.map(({ action }) => action);
     expect(actions.map(({ type }) => type)).toEqual(['retry', 'skip', 'discard', 'replace']);
@@ -312,52 +310,52 @@ describe('administration of groups', () => {
     [{ resolution: 3, replacement: { ...MESSAGE, messageGroup: 'b' } }, 'INVALID_GROUP'],
     [{ resolution: 3, replacement: { ...MESSAGE, value: Buffer.alloc(2_000_000) } }, 'MESSAGE_TOO_LARGE'],
   ])('refuses resolution %# as %s', async (wrong, code) => {
-    const { groups, deadline } = setUp();
-    expect(await refusal(groups.resolve({ ...RESOLVE, ...wrong }, deadline))).toBe(code);
+    const { call } = setUp();
+    expect(await refusal(call('ResolveGroup', { ...RESOLVE, ...wrong }))).toBe(code);
   });
 
   it('refuses to discard or replace messages without group unless their head is said', async () => {
-    const { groups, partition, deadline } = setUp();
+    const { call, partition } = setUp();
     const request = { ...RESOLVE, group: '' };
-    expect(await refusal(groups.resolve({ ...request, resolution: 4 }, deadline))).toBe('INVALID_REQUEST');
+    expect(await refusal(call('ResolveGroup', { ...request, resolution: 4 }))).toBe('INVALID_REQUEST');
     const replace = { ...request, resolution: 3, replacement: MESSAGE };
-    expect(await refusal(groups.resolve(replace, deadline))).toBe('INVALID_REQUEST');
+    expect(await refusal(call('ResolveGroup', replace))).toBe('INVALID_REQUEST');
     expect(partition(0).acts).toEqual([]);
-    await groups.resolve({ ...request, resolution: 4, headSequence: 5 }, deadline);
+    await call('ResolveGroup', { ...request, resolution: 4, headSequence: 5 });
     expect(partition(0).acts).toHaveLength(1);
   });
 
   it('resolves messages without group in each partition where they are parked', async () => {
-    const { groups, partition, deadline } = setUp();
+    const { call, partition } = setUp();
     partition(0).refusal = new RefusalError('GROUP_NOT_PARKED', 'not parked');
     const request = { ...RESOLVE, group: '', resolution: 1 };
-    expect(await groups.resolve(request, deadline)).toEqual({ settledMessages: 1, waitingMessages: 4 });
+    expect(await call('ResolveGroup', request)).toEqual({ settledMessages: 1, waitingMessages: 4 });
     partition(1).refusal = new RefusalError('GROUP_NOT_PARKED', 'not parked');
-    expect(await refusal(groups.resolve(request, deadline))).toBe('GROUP_NOT_PARKED');
+    expect(await refusal(call('ResolveGroup', request))).toBe('GROUP_NOT_PARKED');
     partition(1).refusal = NO_LEADER;
-    expect(await refusal(groups.resolve(request, deadline))).toBe('NO_LEADER');
+    expect(await refusal(call('ResolveGroup', request))).toBe('NO_LEADER');
   });
 
   it('says that the outcome is unknown if only some partitions resolved their messages', async () => {
-    const { groups, partition, deadline } = setUp();
+    const { call, partition } = setUp();
     const request = { ...RESOLVE, group: '', resolution: 1 };
     partition(1).refusal = NO_LEADER;
-    await expect(groups.resolve(request, deadline)).rejects.toMatchObject({
+    await expect(call('ResolveGroup', request)).rejects.toMatchObject({
       code: 'NO_LEADER',
       outcome: 'unknown',
     });
     partition(0).refusal = NO_LEADER;
-    await expect(groups.resolve(request, deadline)).rejects.toMatchObject({ outcome: 'not-applied' });
+    await expect(call('ResolveGroup', request)).rejects.toMatchObject({ outcome: 'not-applied' });
     partition(1).refusal = new RefusalError('NOT_LEADER', 'no answer', { outcome: 'unknown' });
-    await expect(groups.resolve(request, deadline)).rejects.toMatchObject({ outcome: 'unknown' });
+    await expect(call('ResolveGroup', request)).rejects.toMatchObject({ outcome: 'unknown' });
   });
 
   it('resolves messages without group only where their head is the one that is named', async () => {
-    const { groups, partition, deadline } = setUp();
+    const { call, partition } = setUp();
     const request = { ...RESOLVE, group: '', resolution: 2, headSequence: 8 };
     partition(0).refusal = new RefusalError('HEAD_CHANGED', 'the head is 5 now');
-    expect(await groups.resolve(request, deadline)).toEqual({ settledMessages: 1, waitingMessages: 4 });
+    expect(await call('ResolveGroup', request)).toEqual({ settledMessages: 1, waitingMessages: 4 });
     partition(1).refusal = new RefusalError('GROUP_NOT_PARKED', 'not parked');
-    expect(await refusal(groups.resolve(request, deadline))).toBe('HEAD_CHANGED');
+    expect(await refusal(call('ResolveGroup', request))).toBe('HEAD_CHANGED');
   });
 });

@@ -55,7 +55,7 @@ class Node {
       node: 1 as NodeId,
       clock: topic.at(0).clock,
       limits: DEFAULT_LIMITS,
-      view: {
+      state: {
         topic: () => ({ id: 1, name: 'orders', partitions }),
         findRoute: () => (this.#routes.has('a') ? 0 : -1),
         routePartition: () => route().partition,

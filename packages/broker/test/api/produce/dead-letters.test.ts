@@ -38,7 +38,7 @@ function setUp() {
       return view.orderedProduce(request, deadline);
     },
     view: { topicById: (id: number) => (id === 1 ? cluster.topic : undefined) } as never,
-    definitions: cluster.definitions,
+    definitions: cluster.client.context.state,
   });
   return { cluster, letters, answers, deadline: cluster.deadline() };
 }

@@ -31,7 +31,7 @@ function watch(node: number, metaReplica = node, isCurrent = true): PlacementWat
   const watcher = new PlacementWatcher({
     node: node as NodeId,
     clock,
-    source: meta.state(1),
+    state: meta.state(1),
     isCurrent: () => isCurrent,
     metaReplica: metaReplica as ReplicaId,
     found: new Map(files),

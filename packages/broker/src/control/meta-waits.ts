@@ -1,0 +1,41 @@
+import { RefusalError } from '@seriatim/protocol';
+import type { NodeContext } from '../contracts/context.ts';
+import type { MetaState } from '../meta/state.ts';
+import { Waiters } from '../runtime/deadline.ts';
+
+type Context = Pick<NodeContext, 'clock' | 'leaders'> & { readonly state: MetaState };
+
+/** Waits until this node's meta state, or what it knows of the leaders, shows something. */
+export class MetaWaits {
+  readonly #context: Context;
+  readonly #changes = new Waiters();
+
+  constructor(context: Context) {
+    this.#context = context;
+    context.state.onChange(() => this.#changes.wake());
+    context.leaders.onChange(() => this.#changes.wake());
+  }
+
+  /**
+   * Waits for the effect of a command: returns what `look` finds, now or after a change. At
+   * `deadline` it rejects with DEADLINE, outcome unknown, and the message `late()`.
+   */
+  until<T>(deadline: number, look: () => T | undefined, late: () => string): Promise<T> {
+    const refusal = (): RefusalError => new RefusalError('DEADLINE', late(), { outcome: 'unknown' });
+    return this.#changes.until(this.#context.clock, deadline, look, refusal);
+  }
+
+  /**
+   * Waits until every node of the cluster knows `what`, which came with `level`. A node of an
+   * earlier version would stop at the first command that it does not know. Rejects with NOT_READY
+   * at `deadline`.
+   */
+  async untilEveryNodeKnows(what: string, level: number, deadline: number): Promise<void> {
+    const { clock, state } = this.#context;
+    const isKnown = (): true | undefined => state.featureLevel >= level || undefined;
+    await this.#changes.until(clock, deadline, isKnown, () => {
+      const message = `the cluster is at feature level ${state.featureLevel}, ${what} need ${level}: start and upgrade every node, then finish the upgrade`;
+      return new RefusalError('NOT_READY', message);
+    });
+  }
+}
