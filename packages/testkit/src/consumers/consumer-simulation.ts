@@ -4,11 +4,16 @@
  * led, died, stood still or came anew.
  */
 import { OrderedProducer } from '@seriatim/client';
-import { checkHandled, type HandledEntry } from '../handled-history.ts';
-import { addressOf } from '../producers/broker-node.ts';
-import { CutTransport, clientClock, NO_CUTS } from '../producers/cut-transport.ts';
-import { SimulatedBrokers, SUBSCRIPTION_ID, TOPIC } from '../producers/simulated-brokers.ts';
-import { readLog } from '../producers/stored-messages.ts';
+import { checkHandled, type HandledEntry, type HandledReport } from '../handled-history.ts';
+import { clientPorts } from '../producers/cut-transport.ts';
+import {
+  type BrokersResult,
+  NODES,
+  SimulatedBrokers,
+  SUBSCRIPTION_ID,
+  TOPIC,
+} from '../producers/simulated-brokers.ts';
+import { readCommitted } from '../producers/stored-messages.ts';
 import { Random } from '../simulation/random.ts';
 import { Scheduler } from '../simulation/scheduler.ts';
 import { SimulatedProcess } from '../simulation/simulated-process.ts';
@@ -34,25 +39,12 @@ export interface ConsumerSimulationOptions {
 }
 
 /** What happened. */
-export interface ConsumerSimulationResult {
-  readonly acked: number;
-  readonly nacked: number;
-  readonly repeated: number;
-  readonly refused: number;
-  readonly leases: number;
+export interface ConsumerSimulationResult extends BrokersResult, HandledReport {
   readonly streamsBroken: number;
   readonly consumersKilled: number;
   readonly consumersPaused: number;
   /** Consumers that died of a message. */
   readonly deaths: number;
-  readonly leaderChanges: number;
-  readonly restarts: number;
-  readonly movedGroups: number;
-  readonly simulatedMilliseconds: number;
-  /** The same for the same seed. */
-  readonly trace: string;
-  /** Everything that is wrong; empty: nothing. */
-  readonly violations: readonly string[];
 }
 
 /** Runs one seed. */
@@ -101,22 +93,7 @@ class ConsumerSimulation {
     } catch (error) {
       this.#violations.push(error instanceof Error ? (error.stack ?? error.message) : String(error));
     }
-    const { leaderChanges, movedGroups, restarts } = this.#brokers;
-    const { acked, nacked, repeated, refused, leases } = handled;
-    return {
-      acked,
-      nacked,
-      repeated,
-      refused,
-      leases,
-      ...this.#counts,
-      leaderChanges,
-      movedGroups,
-      restarts,
-      simulatedMilliseconds: this.#scheduler.now,
-      trace: this.#scheduler.trace,
-      violations: this.#violations,
-    };
+    return { ...handled, ...this.#counts, ...this.#brokers.result(this.#violations) };
   }
 
   /** Messages to random groups, in bursts, while the world is disturbed. */
@@ -124,9 +101,7 @@ class ConsumerSimulation {
     const random = this.#random;
     const process = new SimulatedProcess(this.#scheduler, 900, 1);
     const producer = new OrderedProducer({
-      endpoints: [1, 2, 3].map((node) => addressOf(node as Parameters<typeof addressOf>[0])),
-      clock: clientClock(process, random),
-      transport: new CutTransport(this.#scheduler, random, this.#brokers, process, () => NO_CUTS),
+      ...clientPorts(this.#brokers, NODES, random, process),
       timeoutMilliseconds: END_MILLISECONDS_MAX,
     });
     const sent: Promise<unknown>[] = [];
@@ -181,21 +156,18 @@ class ConsumerSimulation {
   }
 
   #startConsumer(): void {
-    const { nackPart } = this;
     const world = {
       scheduler: this.#scheduler,
       random: this.#random,
       brokers: this.#brokers,
       entries: this.#entries,
-      nackPart,
+      nackPart: () => (this.#calm ? 0 : 0.1),
       onDeadly: this.#onDeadly,
     };
     const consumer = new SimulatedConsumer(world, ++this.#started);
     this.#consumers.push(consumer);
     consumer.start();
   }
-
-  readonly nackPart = (): number => (this.#calm ? 0 : 0.1);
 
   readonly #onDeadly = async (consumer: SimulatedConsumer, partition: number): Promise<void> => {
     if (this.#deadlyMoves) {
@@ -254,22 +226,12 @@ class ConsumerSimulation {
       .join(', ');
   }
 
-  async #check(): Promise<ReturnType<typeof checkHandled>> {
+  async #check(): Promise<HandledReport> {
     const stored = new Map<string, string[]>();
-    for (const { shard, partition } of this.#brokers.topic.partitions) {
-      const log = this.#brokers.logs.get(shard);
-      if (log === undefined) continue;
-      const { messages, hash } = await readLog(log, this.#brokers.topic, partition);
-      for (const { group, sequence, value } of messages) {
-        const own = stored.get(group) ?? [];
-        own[sequence - 1] = value;
-        stored.set(group, own);
-      }
-      for (const node of this.#brokers.nodes.values()) {
-        const { state } = node.partitions.get(shard) ?? {};
-        if (state === undefined || state.appliedIndex !== log.committed || state.hash() === hash) continue;
-        this.#violations.push(`node ${node.node} has another state of partition ${partition}`);
-      }
+    for (const { group, sequence, value } of await readCommitted(this.#brokers, this.#violations)) {
+      const own = stored.get(group) ?? [];
+      own[sequence - 1] = value;
+      stored.set(group, own);
     }
     // Nobody lived to settle it.
     stored.delete(DEADLY_GROUP);

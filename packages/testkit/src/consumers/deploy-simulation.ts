@@ -1,8 +1,7 @@
 import { Cluster, type ConsumedMessage, OrderedProducer } from '@seriatim/client';
 import { checkDeploy, type DeployReport, type HandledMessage, type StoredAt } from '../deploy-history.ts';
-import { addressOf } from '../producers/broker-node.ts';
-import { CutTransport, clientClock, NO_CUTS } from '../producers/cut-transport.ts';
-import { SimulatedBrokers, SUBSCRIPTION, TOPIC } from '../producers/simulated-brokers.ts';
+import { clientPorts } from '../producers/cut-transport.ts';
+import { NODES, SimulatedBrokers, SUBSCRIPTION, TOPIC } from '../producers/simulated-brokers.ts';
 import { Random } from '../simulation/random.ts';
 import { Scheduler } from '../simulation/scheduler.ts';
 import { SimulatedProcess } from '../simulation/simulated-process.ts';
@@ -119,10 +118,6 @@ class DeploySimulation {
 
   #connect(): Cluster {
     const process = new SimulatedProcess(this.#scheduler, this.#nextProcess++, 1);
-    return new Cluster({
-      endpoints: [...this.#brokers.nodes.keys()].map(addressOf),
-      clock: clientClock(process, this.#random),
-      transport: new CutTransport(this.#scheduler, this.#random, this.#brokers, process, () => NO_CUTS),
-    });
+    return new Cluster(clientPorts(this.#brokers, NODES, this.#random, process));
   }
 }

@@ -1,7 +1,6 @@
 import { Cluster } from '@seriatim/client';
-import { addressOf } from '../producers/broker-node.ts';
-import { CutTransport, clientClock, NO_CUTS } from '../producers/cut-transport.ts';
-import { SimulatedBrokers, SUBSCRIPTION, TOPIC } from '../producers/simulated-brokers.ts';
+import { clientPorts } from '../producers/cut-transport.ts';
+import { NODES, SimulatedBrokers, SUBSCRIPTION, TOPIC } from '../producers/simulated-brokers.ts';
 import { Random } from '../simulation/random.ts';
 import { Scheduler } from '../simulation/scheduler.ts';
 import { SimulatedProcess } from '../simulation/simulated-process.ts';
@@ -27,14 +26,8 @@ export async function inVirtualTime<T>(
   const logs = brokers.topic.partitions.map(({ shard }) => brokers.logs.get(shard));
   while (new Set(logs.map((log) => log?.leader?.owner)).size !== nodes) random.pick(logs)?.elect();
   let processes = 1_000;
-  const connect = (): Cluster => {
-    const process = new SimulatedProcess(scheduler, processes++, 1);
-    return new Cluster({
-      endpoints: [...brokers.nodes.keys()].map(addressOf),
-      clock: clientClock(process, random),
-      transport: new CutTransport(scheduler, random, brokers, process, () => NO_CUTS),
-    });
-  };
+  const connect = (): Cluster =>
+    new Cluster(clientPorts(brokers, NODES, random, new SimulatedProcess(scheduler, processes++, 1)));
   const world = {
     topic: TOPIC,
     subscription: SUBSCRIPTION,

@@ -1,8 +1,7 @@
 import { Cluster, type ConsumedMessage, type Consumer } from '@seriatim/client';
 import type { HandledEntry } from '../handled-history.ts';
-import { addressOf } from '../producers/broker-node.ts';
-import { type Cuts, CutTransport, clientClock, NO_CUTS } from '../producers/cut-transport.ts';
-import { type SimulatedBrokers, SUBSCRIPTION, TOPIC } from '../producers/simulated-brokers.ts';
+import { type Cuts, type CutTransport, clientPorts, NO_CUTS } from '../producers/cut-transport.ts';
+import { NODES, type SimulatedBrokers, SUBSCRIPTION, TOPIC } from '../producers/simulated-brokers.ts';
 import type { Random } from '../simulation/random.ts';
 import type { Scheduler } from '../simulation/scheduler.ts';
 import { SimulatedProcess } from '../simulation/simulated-process.ts';
@@ -49,13 +48,9 @@ export class SimulatedConsumer {
     this.#world = world;
     this.name = `consumer-${number}`;
     this.process = new SimulatedProcess(scheduler, 1_000 + number, 1);
-    this.transport = new CutTransport(scheduler, random, brokers, this.process, () => STALLS);
-    const cluster = new Cluster({
-      endpoints: [1, 2, 3].map((node) => addressOf(node as Parameters<typeof addressOf>[0])),
-      clock: clientClock(this.process, random),
-      transport: this.transport,
-    });
-    this.#consumer = cluster.consumer({
+    const ports = clientPorts(brokers, NODES, random, this.process, () => STALLS);
+    this.transport = ports.transport;
+    this.#consumer = new Cluster(ports).consumer({
       topic: TOPIC,
       subscription: SUBSCRIPTION,
       name: this.name,
@@ -102,7 +97,7 @@ export class SimulatedConsumer {
       // It was closed instead of killed. Nobody lives to settle this message.
       await new Promise(() => {});
     }
-    if (random.chance(0.3)) await this.#sleep(random.exponential(random.chance(0.1) ? 400 : 5));
+    if (random.chance(0.3)) await this.process.sleep(random.exponential(random.chance(0.1) ? 400 : 5));
     if (message.signal.aborted) return;
     const { group, sequence, attempt, token } = message;
     const fails = attempt <= NACKS_MAX && random.chance(this.#world.nackPart());
@@ -135,9 +130,5 @@ export class SimulatedConsumer {
     const { scheduler, entries } = this.#world;
     if (what === 'lost' || what === 'refused' || what === 'gone') this.#heard++;
     entries.push({ at: scheduler.now, what, consumer: this.name, group, sequence, ...token, value });
-  }
-
-  #sleep(milliseconds: number): Promise<void> {
-    return new Promise((resolve) => void this.process.clock.after(milliseconds, resolve));
   }
 }

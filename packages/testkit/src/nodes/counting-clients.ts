@@ -1,10 +1,8 @@
 import { Cluster, OrderedProducer } from '@seriatim/client';
 import { requestFromJson, SUBSCRIPTION_START_EARLIEST } from '@seriatim/protocol';
-import { addressOf } from '../producers/broker-node.ts';
-import { CutTransport, clientClock, NO_CUTS } from '../producers/cut-transport.ts';
+import { clientPorts } from '../producers/cut-transport.ts';
 import { TOPIC } from '../producers/simulated-brokers.ts';
 import type { Random } from '../simulation/random.ts';
-import { SimulatedProcess } from '../simulation/simulated-process.ts';
 import type { SimulatedCluster } from './simulated-cluster.ts';
 
 /** SDK clients. They send 1, 2, 3, … to each group, so each value must equal its sequence. */
@@ -19,15 +17,9 @@ export class CountingClients {
   #stopped = false;
 
   constructor(world: SimulatedCluster, random: Random) {
-    const process = new SimulatedProcess(world.scheduler, 0, 1);
     this.#world = world;
     this.#random = random;
-    this.#cluster = new Cluster({
-      endpoints: [...world.processes.keys()].map(addressOf),
-      clock: clientClock(process, random),
-      transport: new CutTransport(world.scheduler, random, world, process, () => NO_CUTS),
-      quiet: true,
-    });
+    this.#cluster = new Cluster({ ...clientPorts(world, world.processes.keys(), random), quiet: true });
     this.#producer = new OrderedProducer({ cluster: this.#cluster });
   }
 

@@ -155,7 +155,7 @@ export class SimulatedCluster {
       },
       peerState: (peer) => states.get(peer) ?? 'down',
       status: async (peer) => {
-        await new Promise<void>((resolve) => process.clock.after(2, resolve));
+        await process.sleep(2);
         const other = this.#storages.get(peer);
         if (other === undefined || !network.isOpen(node, peer)) return { type: 'none', reason: 'silent' };
         return { type: 'answer', body: broker.statusFor(other, node) };

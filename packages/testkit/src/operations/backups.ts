@@ -12,8 +12,9 @@ import {
 } from '@seriatim/broker/internal';
 import type { NodeId } from '@seriatim/multiraft';
 import { peerAddressOf } from '../producers/broker-node.ts';
+import { readMessages } from '../producers/stored-messages.ts';
 import type { SimulatedDisk } from '../simulation/simulated-disk.ts';
-import { DEAD_LETTERS, isRemoved, nameOf, ORDERS, readMessages, type Stored } from './ledger.ts';
+import { DEAD_LETTERS, isRemoved, nameOf, ORDERS, type Stored } from './ledger.ts';
 import type { Scene } from './scene.ts';
 
 const NODE = 1 as NodeId;

@@ -8,10 +8,8 @@ import {
   SeriatimError,
   SubscriptionAdmin,
 } from '@seriatim/client';
-import type { NodeId } from '@seriatim/multiraft';
 import type { SimulatedCluster } from '../nodes/simulated-cluster.ts';
-import { addressOf } from '../producers/broker-node.ts';
-import { CutTransport, clientClock, NO_CUTS } from '../producers/cut-transport.ts';
+import { clientPorts } from '../producers/cut-transport.ts';
 import type { Random } from '../simulation/random.ts';
 import { SimulatedProcess } from '../simulation/simulated-process.ts';
 import { ORDERS } from './ledger.ts';
@@ -34,12 +32,7 @@ export class Clients {
   constructor(world: SimulatedCluster, random: Random) {
     this.#world = world;
     this.process = new SimulatedProcess(world.scheduler, 0, 1);
-    const cluster = new Cluster({
-      endpoints: ([1, 2, 3, 4] as NodeId[]).map(addressOf),
-      clock: clientClock(this.process, random),
-      transport: new CutTransport(world.scheduler, random, world, this.process, () => NO_CUTS),
-      quiet: true,
-    });
+    const cluster = new Cluster({ ...clientPorts(world, [1, 2, 3, 4], random, this.process), quiet: true });
     this.cluster = cluster;
     this.producer = new OrderedProducer({ cluster });
     this.admin = new Admin({ cluster });

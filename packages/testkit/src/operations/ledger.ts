@@ -1,20 +1,16 @@
 import type { OpenPartition } from '@seriatim/broker/internal';
-import { ByteReader } from '@seriatim/bytes';
 import type { NodeId } from '@seriatim/multiraft';
-import { decodeMessage, type TopicSettings } from '@seriatim/protocol';
+import type { TopicSettings } from '@seriatim/protocol';
 import type { ServingNode, SimulatedCluster } from '../nodes/simulated-cluster.ts';
+import { readMessages, type StoredMessage } from '../producers/stored-messages.ts';
 import type { Knowledge, Period } from './knowledge.ts';
 
 export const ORDERS = 'orders';
 export const DEAD_LETTERS = 'dead';
 
 /** A message that a partition has committed. */
-export interface Stored {
+export interface Stored extends Omit<StoredMessage, 'headers'> {
   readonly topic: string;
-  readonly partition: number;
-  readonly offset: number;
-  readonly group: string;
-  readonly sequence: number;
   /** It begins with a number that rises with each message sent. */
   readonly value: string;
   /** For a dead letter: the message that failed. */
@@ -155,26 +151,6 @@ export class Ledger {
   #fail(violation: string): void {
     this.#world.faults.push(violation);
   }
-}
-
-type ReadMessage = Pick<Stored, 'partition' | 'offset' | 'group' | 'sequence' | 'value'> &
-  Pick<ReturnType<typeof decodeMessage>, 'headers'>;
-
-/** Reads at least one message of a replica, from this offset on. */
-export async function readMessages(replica: OpenPartition, from: number): Promise<ReadMessage[]> {
-  const { body, runLengths, runSequences } = await replica.read(from as never, 1024 * 1024, null);
-  const bytes = Buffer.concat(body);
-  const reader = new ByteReader(bytes);
-  const sequences = runLengths.flatMap((length, run) =>
-    Array.from({ length }, (_, at) => (runSequences[run] ?? 0) + at),
-  );
-  if (sequences.length === 0) throw new Error(`offset ${from} can't be read`);
-  return sequences.map((sequence, at) => {
-    reader.u8();
-    const message = Buffer.from(reader.delimited());
-    const { group, value, headers } = decodeMessage(message, 0, message.length);
-    return { partition: replica.partition, offset: from + at, group, sequence, value: `${value}`, headers };
-  });
 }
 
 export const isRemoved = ({ removedAt }: Stored): boolean => Number.isFinite(removedAt);

@@ -14,13 +14,13 @@ import type { SimulatedProcess } from '../simulation/simulated-process.ts';
 import type { LogReplica, ReplicatedLog } from './replicated-log.ts';
 
 /** Where clients reach a node. */
-export const addressOf = (node: NodeId): string => `broker${node}:7101`;
+export const addressOf = (node: number): string => `broker${node}:7101`;
 /** Where other nodes reach a node. */
 export const peerAddressOf = (node: number): string => `broker${node}:7201`;
 
 /** The settings of a simulated node. */
 export function configOf(
-  node: NodeId,
+  node: number,
   peers: readonly number[],
   flags: readonly string[] = [],
 ): broker.NodeOptions['config'] {

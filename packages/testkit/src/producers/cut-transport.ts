@@ -11,7 +11,7 @@ import { RefusalError } from '@seriatim/protocol';
 import { ConsumeChannel } from '../consumers/consume-channel.ts';
 import type { Random } from '../simulation/random.ts';
 import type { Scheduler } from '../simulation/scheduler.ts';
-import type { SimulatedProcess } from '../simulation/simulated-process.ts';
+import { SimulatedProcess } from '../simulation/simulated-process.ts';
 import { addressOf, type ReachedNode } from './broker-node.ts';
 
 const WAY = [0.2, 3] as const;
@@ -46,6 +46,27 @@ export function clientClock(process: SimulatedProcess, random: Random): ClientCl
   };
 }
 
+/** The nodes that a client can reach, and the time that they live in. */
+interface Reachable {
+  readonly scheduler: Scheduler;
+  readonly nodes: ReadonlyMap<NodeId, ReachedNode>;
+}
+
+/** The options that connect a client of the SDK to simulated nodes. It knows those of `ids`. */
+export function clientPorts(
+  world: Reachable,
+  ids: Iterable<number>,
+  random: Random,
+  process: SimulatedProcess = new SimulatedProcess(world.scheduler, 0, 1),
+  cuts?: () => Cuts,
+): { readonly endpoints: string[]; readonly clock: ClientClock; readonly transport: CutTransport } {
+  return {
+    endpoints: [...ids].map(addressOf),
+    clock: clientClock(process, random),
+    transport: new CutTransport(world, random, process, cuts),
+  };
+}
+
 /**
  * The client's way to the brokers: each call may lose its request, its answer, or arrive long after
  * its caller gave up.
@@ -53,7 +74,7 @@ export function clientClock(process: SimulatedProcess, random: Random): ClientCl
 export class CutTransport implements BrokerTransport {
   readonly #scheduler: Scheduler;
   readonly #random: Random;
-  readonly #brokers: { readonly nodes: ReadonlyMap<NodeId, ReachedNode> };
+  readonly #nodes: Reachable['nodes'];
   readonly #process: SimulatedProcess;
   readonly #cuts: () => Cuts;
   readonly #streams = new Set<ConsumeChannel>();
@@ -62,23 +83,17 @@ export class CutTransport implements BrokerTransport {
   /** Requests that arrived after their caller had given them up. */
   late = 0;
 
-  constructor(
-    scheduler: Scheduler,
-    random: Random,
-    brokers: { readonly nodes: ReadonlyMap<NodeId, ReachedNode> },
-    process: SimulatedProcess,
-    cuts: () => Cuts,
-  ) {
-    this.#scheduler = scheduler;
+  constructor(world: Reachable, random: Random, process: SimulatedProcess, cuts: () => Cuts = () => NO_CUTS) {
+    this.#scheduler = world.scheduler;
     this.#random = random;
-    this.#brokers = brokers;
+    this.#nodes = world.nodes;
     this.#process = process;
     this.#cuts = cuts;
   }
 
   connect(address: string): BrokerConnection {
     const broker = (): ReachedNode | undefined =>
-      [...this.#brokers.nodes].find(([id]) => addressOf(id) === address)?.[1];
+      [...this.#nodes].find(([id]) => addressOf(id) === address)?.[1];
     const produce = (bytes: Buffer, timeout: number): Promise<Buffer> => {
       // The producer uses its memory again once it is answered.
       const request = Buffer.from(bytes);
@@ -92,15 +107,9 @@ export class CutTransport implements BrokerTransport {
         this.#call(broker, timeout, (to, deadline) => to.answer(name, request, deadline)),
       orderedProduce: produce,
       produce,
-      fetch: () => {
-        throw new RefusalError('UNSUPPORTED', 'fetch');
-      },
-      listRoutes: () => {
-        throw new RefusalError('UNSUPPORTED', 'listRoutes');
-      },
-      listParkedGroups: () => {
-        throw new RefusalError('UNSUPPORTED', 'listParkedGroups');
-      },
+      fetch: unsupported('fetch'),
+      listRoutes: unsupported('listRoutes'),
+      listParkedGroups: unsupported('listParkedGroups'),
       consume: (listener) => this.#consume(broker(), listener),
       close: () => {},
     };
@@ -206,3 +215,7 @@ export class CutTransport implements BrokerTransport {
     this.#scheduler.after(this.#random.between(...WAY), 'frame', this.#process, act);
   }
 }
+
+const unsupported = (call: string) => (): never => {
+  throw new RefusalError('UNSUPPORTED', call);
+};

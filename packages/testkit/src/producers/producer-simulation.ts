@@ -6,11 +6,11 @@
 import { Random } from '../simulation/random.ts';
 import { Scheduler } from '../simulation/scheduler.ts';
 import { Rounds } from './rounds.ts';
-import { SimulatedBrokers } from './simulated-brokers.ts';
-import { readLog, type StoredMessage } from './stored-messages.ts';
+import { type BrokersResult, SimulatedBrokers } from './simulated-brokers.ts';
+import { readCommitted, type StoredMessage } from './stored-messages.ts';
 
-/** Virtual time between two looks at whether it is over. */
-const STEP_MILLISECONDS = 60_000;
+/** Virtual time that passes between the last round and the check. */
+const AFTERWARDS_MILLISECONDS = 60_000;
 /** Virtual time that one round may take: longer means that something is stuck. */
 const ROUND_MILLISECONDS_MAX: number = 24 * 60 * 60 * 1000;
 
@@ -21,22 +21,14 @@ export interface ProducerSimulationOptions {
 }
 
 /** What happened. */
-export interface ProducerSimulationResult {
+export interface ProducerSimulationResult extends BrokersResult {
   readonly acknowledged: number;
   /** Receipts of messages that an earlier attempt had stored. */
   readonly duplicates: number;
   readonly answersCut: number;
   readonly lateRequests: number;
-  readonly leaderChanges: number;
-  readonly restarts: number;
-  readonly movedGroups: number;
   readonly takeovers: number;
   readonly conflicts: number;
-  readonly simulatedMilliseconds: number;
-  /** The same for the same seed. */
-  readonly trace: string;
-  /** Everything that is wrong; empty: nothing. */
-  readonly violations: readonly string[];
 }
 
 /** Runs one seed. */
@@ -50,9 +42,10 @@ export async function simulateProducers(
   const rounds = new Rounds(scheduler, random, brokers);
   const violations: string[] = [];
   try {
-    for (let round = 0; round < options.rounds; round += 1) await settle(scheduler, rounds.round());
-    await settle(scheduler, rounds.end());
-    await scheduler.run(scheduler.now + STEP_MILLISECONDS);
+    for (let round = 0; round < options.rounds; round += 1)
+      await scheduler.finish(rounds.round(), ROUND_MILLISECONDS_MAX);
+    await scheduler.finish(rounds.end(), ROUND_MILLISECONDS_MAX);
+    await scheduler.run(scheduler.now + AFTERWARDS_MILLISECONDS);
     violations.push(...(await check(brokers, rounds)));
   } catch (error) {
     violations.push(error instanceof Error ? (error.stack ?? error.message) : String(error));
@@ -63,54 +56,16 @@ export async function simulateProducers(
     duplicates: rounds.duplicates,
     answersCut: rounds.cutOff.answers,
     lateRequests: rounds.cutOff.late,
-    leaderChanges: brokers.leaderChanges,
-    restarts: brokers.restarts,
-    movedGroups: brokers.movedGroups,
     takeovers: rounds.takeovers.length,
     conflicts: rounds.conflicts,
-    simulatedMilliseconds: scheduler.now,
-    trace: scheduler.trace,
-    violations: [...violations, ...rounds.faults],
+    ...brokers.result([...violations, ...rounds.faults]),
   };
-}
-
-async function settle(scheduler: Scheduler, work: Promise<void>): Promise<void> {
-  let over = false;
-  let failure: unknown = null;
-  work.then(
-    () => {
-      over = true;
-      scheduler.stop();
-    },
-    (error: unknown) => {
-      over = true;
-      failure = error;
-      scheduler.stop();
-    },
-  );
-  const end = scheduler.now + ROUND_MILLISECONDS_MAX;
-  while (!over) {
-    if (scheduler.now > end) throw new Error(`a round is not over after ${ROUND_MILLISECONDS_MAX} ms`);
-    await scheduler.run(scheduler.now + STEP_MILLISECONDS);
-  }
-  if (failure !== null) throw failure;
 }
 
 async function check(brokers: SimulatedBrokers, rounds: Rounds): Promise<string[]> {
   const found: string[] = [];
-  const stored: StoredMessage[] = [];
-  for (const { shard, partition } of brokers.topic.partitions) {
-    const log = brokers.logs.get(shard);
-    if (log === undefined) continue;
-    const { messages, hash } = await readLog(log, brokers.topic, partition);
-    stored.push(...messages);
-    for (const { group, value: id, ...place } of messages) rounds.history.read({ group, id, ...place });
-    for (const node of brokers.nodes.values()) {
-      const { state } = node.partitions.get(shard) ?? {};
-      if (state === undefined || state.appliedIndex !== log.committed) continue;
-      if (state.hash() !== hash) found.push(`node ${node.node} has another state of partition ${partition}`);
-    }
-  }
+  const stored = await readCommitted(brokers, found);
+  for (const message of stored) rounds.history.read({ ...message, id: message.value });
   const verdict = rounds.history.verdict();
   for (const kind of ['lost', 'duplicated', 'outOfOrder', 'gaps', 'phantom', 'changed'] as const) {
     for (const { group, id, detail } of verdict[kind]) found.push(`${kind}: ${group}/${id}: ${detail}`);

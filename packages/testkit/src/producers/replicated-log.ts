@@ -75,6 +75,14 @@ export class ReplicatedLog {
     if (dropped !== undefined && this.leader === dropped) this.leader = null;
   }
 
+  /** A log of the committed entries, without an image, replicas or a leader. */
+  committedCopy(scheduler: Scheduler): ReplicatedLog {
+    const copy = new ReplicatedLog(this.shard, this.#members, scheduler, this.random.fork('copy'), () => {});
+    for (const entry of this.entries.slice(0, this.committed)) copy.entries.push(entry);
+    copy.committed = this.committed;
+    return copy;
+  }
+
   /** Writes an entry that is there from the beginning. */
   seed(data: Uint8Array): void {
     this.push('command', data);

@@ -3,9 +3,8 @@ import { History } from '../history.ts';
 import type { Random } from '../simulation/random.ts';
 import type { Scheduler } from '../simulation/scheduler.ts';
 import { SimulatedProcess } from '../simulation/simulated-process.ts';
-import { addressOf } from './broker-node.ts';
-import { type Cuts, CutTransport, clientClock, NO_CUTS } from './cut-transport.ts';
-import { type SimulatedBrokers, TOPIC } from './simulated-brokers.ts';
+import { type Cuts, type CutTransport, clientPorts, NO_CUTS } from './cut-transport.ts';
+import { NODES, type SimulatedBrokers, TOPIC } from './simulated-brokers.ts';
 
 /** How long brokers remember a group here; a retry may come up to half of it late. */
 export const GROUP_TTL_MILLISECONDS: number = 24 * 60 * 60 * 1000;
@@ -98,7 +97,7 @@ export class Rounds {
   async #disturb(): Promise<void> {
     const random = this.#random;
     for (let left = random.below(4); left > 0; left -= 1) {
-      await this.#sleep(random.exponential(random.chance(0.5) ? 6 : 40));
+      await this.#scheduler.sleep(random.exponential(random.chance(0.5) ? 6 : 40));
       if (random.chance(0.5)) this.#brokers.moveGroups([`g${random.below(GROUPS)}`, 'cas']);
       const dice = random.next();
       if (dice < 0.5) this.#brokers.changeLeader();
@@ -116,7 +115,7 @@ export class Rounds {
       const group = `g${this.#random.below(GROUPS)}`;
       for (let left = this.#random.below(4); left >= 0; left -= 1)
         calls.push(this.#sendOne(client, group, false));
-      if (this.#random.chance(0.5)) await this.#sleep(this.#random.below(5));
+      if (this.#random.chance(0.5)) await this.#scheduler.sleep(this.#random.below(5));
     }
     await Promise.all(calls);
   }
@@ -172,7 +171,7 @@ export class Rounds {
     );
     if (random.chance(0.5)) groups.push(`new${this.#instance}`);
     for (const group of groups) this.#overtaken.push(this.#sendOne(old, group, true));
-    await this.#sleep(random.exponential(4));
+    await this.#scheduler.sleep(random.exponential(4));
     // It stands still, or it knows nothing and goes on while the other one takes its place.
     if (random.chance(0.5)) old.process.pause(random.exponential(random.chance(0.5) ? 20 : 5000));
     else void this.#goOn(old, groups);
@@ -198,7 +197,7 @@ export class Rounds {
   async #goOn(client: Client, groups: readonly string[]): Promise<void> {
     for (let left = 12; left > 0; left -= 1) {
       this.#overtaken.push(this.#sendOne(client, this.#random.pick(groups), true));
-      await this.#sleep(this.#random.exponential(3));
+      await this.#scheduler.sleep(this.#random.exponential(3));
     }
   }
 
@@ -238,28 +237,16 @@ export class Rounds {
 
   #newClient(name: string, producerName: string | null): Client {
     const process = new SimulatedProcess(this.#scheduler, 1000 + this.#clients.length, 1);
-    const transport = new CutTransport(
-      this.#scheduler,
-      this.#random,
-      this.#brokers,
-      process,
-      () => this.cuts,
-    );
+    const ports = clientPorts(this.#brokers, NODES, this.#random, process, () => this.cuts);
     const producer = new OrderedProducer({
-      endpoints: [1, 2, 3].map((node) => addressOf(node as Parameters<typeof addressOf>[0])),
-      clock: clientClock(process, this.#random),
-      transport,
+      ...ports,
       producerName,
       timeoutMilliseconds: PATIENCE_MILLISECONDS,
       attemptTimeoutMilliseconds: 2000,
       groupTtlMilliseconds: GROUP_TTL_MILLISECONDS * 4,
     });
-    const client = { name, process, transport, producer };
+    const client = { name, process, transport: ports.transport, producer };
     this.#clients.push(client);
     return client;
-  }
-
-  #sleep(milliseconds: number): Promise<void> {
-    return new Promise((resolve) => void this.#scheduler.after(milliseconds, 'world', null, resolve));
   }
 }

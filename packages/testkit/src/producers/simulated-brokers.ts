@@ -11,13 +11,13 @@ import { META_SHARD, type NodeId, type ShardId } from '@seriatim/multiraft';
 import { DEFAULT_TOPIC_SETTINGS, RefusalError } from '@seriatim/protocol';
 import type { ReplicaId } from '@seriatim/raft';
 import type { Random } from '../simulation/random.ts';
-import type { Scheduler } from '../simulation/scheduler.ts';
+import { Scheduler } from '../simulation/scheduler.ts';
 import { SimulatedProcess } from '../simulation/simulated-process.ts';
 import { addressOf, type BrokerNode, configOf, peerAddressOf, startBrokerNode } from './broker-node.ts';
 import { PeerWires } from './peer-wires.ts';
 import { ReplicatedLog } from './replicated-log.ts';
 
-const NODES: readonly NodeId[] = [1, 2, 3] as NodeId[];
+export const NODES: readonly NodeId[] = [1, 2, 3] as NodeId[];
 const PARTITIONS = 3;
 /** The topic that is written to. */
 export const TOPIC = 'rounds';
@@ -37,15 +37,27 @@ const MOVE_MILLISECONDS = 20_000;
 /** Milliseconds that a process is gone. */
 const DOWN = [100, 1500] as const;
 
+/** What each simulation on {@link SimulatedBrokers} reports. */
+export interface BrokersResult {
+  readonly leaderChanges: number;
+  readonly restarts: number;
+  readonly movedGroups: number;
+  readonly simulatedMilliseconds: number;
+  /** The same for the same seed. */
+  readonly trace: string;
+  /** Everything that is wrong; empty: nothing. */
+  readonly violations: readonly string[];
+}
+
 /** Three brokers with one topic, in virtual time: their logs, elections, crashes and restarts. */
 export class SimulatedBrokers {
+  readonly scheduler: Scheduler;
   readonly logs: Map<ShardId, ReplicatedLog> = new Map();
   readonly nodes: Map<NodeId, BrokerNode> = new Map();
   readonly topic: TopicView;
   leaderChanges = 0;
   restarts = 0;
   movedGroups = 0;
-  readonly #scheduler: Scheduler;
   readonly #random: Random;
   readonly #wires: PeerWires;
   readonly #clockError: () => number;
@@ -58,7 +70,7 @@ export class SimulatedBrokers {
    */
   constructor(scheduler: Scheduler, random: Random, clockError: () => number = () => 0) {
     this.#clockError = clockError;
-    this.#scheduler = scheduler;
+    this.scheduler = scheduler;
     this.#random = random;
     this.#wires = new PeerWires(scheduler, random);
     const meta = this.#newLog(META_SHARD);
@@ -86,6 +98,25 @@ export class SimulatedBrokers {
   async start(): Promise<void> {
     for (const node of NODES) await this.#startNode(node);
     for (const log of this.logs.values()) log.elect();
+  }
+
+  /** A node that only applies copies of the committed logs: it has no peers, and no time passes. */
+  witness(): Promise<BrokerNode> {
+    const still = new Scheduler();
+    const process = new SimulatedProcess(still, 0, 1);
+    return startBrokerNode({
+      config: configOf(1, NODES),
+      process,
+      transport: new PeerWires(still, this.#random.fork('witness')).open(1 as NodeId, process),
+      logs: new Map([...this.logs].map(([shard, log]) => [shard, log.committedCopy(still)])),
+      token: () => 'witness',
+    });
+  }
+
+  result(violations: readonly string[]): BrokersResult {
+    const { leaderChanges, restarts, movedGroups } = this;
+    const { now: simulatedMilliseconds, trace } = this.scheduler;
+    return { leaderChanges, restarts, movedGroups, simulatedMilliseconds, trace, violations };
   }
 
   /** The leader of some shard changes, without anybody dying. */
@@ -130,7 +161,7 @@ export class SimulatedBrokers {
       log.drop(replica);
       if (led) this.#electLater(log);
     }
-    this.#scheduler.after(this.#random.between(...DOWN), 'world', null, () => void this.#startNode(node));
+    this.scheduler.after(this.#random.between(...DOWN), 'world', null, () => void this.#startNode(node));
   }
 
   /** Power loss: all of them at once. */
@@ -147,14 +178,14 @@ export class SimulatedBrokers {
     if (node === undefined) return;
     node.process.pause(this.#random.between(100, 4000));
     for (const log of this.logs.values()) {
-      this.#scheduler.after(this.#random.between(1000, 2000), 'world', null, () => {
+      this.scheduler.after(this.#random.between(1000, 2000), 'world', null, () => {
         if (log.leader?.owner === node.process && node.process.paused) log.elect();
       });
     }
   }
 
   async #startNode(node: NodeId): Promise<void> {
-    const process = new SimulatedProcess(this.#scheduler, this.#processes++, 1);
+    const process = new SimulatedProcess(this.scheduler, this.#processes++, 1);
     process.jump(this.#clockError());
     const started = await startBrokerNode({
       config: configOf(node, NODES),
@@ -171,7 +202,7 @@ export class SimulatedBrokers {
   }
 
   #electLater(log: ReplicatedLog): void {
-    this.#scheduler.after(this.#random.between(...ELECTION), 'world', null, () => {
+    this.scheduler.after(this.#random.between(...ELECTION), 'world', null, () => {
       if (log.leader !== null) return;
       log.elect();
       // Whoever could have led stands still.
@@ -180,7 +211,7 @@ export class SimulatedBrokers {
   }
 
   #newLog(shard: ShardId): ReplicatedLog {
-    const log = new ReplicatedLog(shard, NODES.length, this.#scheduler, this.#random, (of, replica, term) => {
+    const log = new ReplicatedLog(shard, NODES.length, this.scheduler, this.#random, (of, replica, term) => {
       for (const node of this.nodes.values()) this.#tell(node, of, replica, term);
     });
     this.logs.set(shard, log);
@@ -190,7 +221,7 @@ export class SimulatedBrokers {
   #tell(node: BrokerNode, shard: ShardId, replica: ReplicaId, term: number): void {
     const leader = NODES.find((one) => this.#replicaOn(shard, one) === replica);
     if (leader === undefined) return;
-    this.#scheduler.after(this.#random.between(...NEWS), 'frame', node.process, () =>
+    this.scheduler.after(this.#random.between(...NEWS), 'frame', node.process, () =>
       node.learnLeader(shard, leader, term),
     );
   }

@@ -1,78 +1,58 @@
-/** What a partition's log holds in the end, read by a replica that did nothing but apply it. */
+/** Reads what partitions hold. */
 
-import {
-  defaultPartitionConfig,
-  type Offset,
-  openPartition,
-  type TopicView,
-} from '@seriatim/broker/internal';
+import type { OpenPartition } from '@seriatim/broker/internal';
 import { ByteReader } from '@seriatim/bytes';
-import type { Clock, Shard } from '@seriatim/multiraft';
 import { decodeMessage } from '@seriatim/protocol';
-import type { ReplicatedLog } from './replicated-log.ts';
+import type { SimulatedBrokers } from './simulated-brokers.ts';
 
 /** Tag of field 15 with wire type 2. */
 const MESSAGE_TAG = 0x7a;
 
 /** A message as stored. */
-export interface StoredMessage {
+export interface StoredMessage extends Pick<ReturnType<typeof decodeMessage>, 'group' | 'headers'> {
   readonly partition: number;
   readonly offset: number;
-  readonly group: string;
   readonly sequence: number;
   readonly value: string;
 }
 
-const STILL: Clock = { now: () => 0, wallTime: () => 0, after: () => () => {}, soon: () => {} };
-const EVERYTHING = 1024 * 1024 * 1024;
+/** Reads at least one message of a replica, from this offset on. */
+export async function readMessages(replica: OpenPartition, from: number): Promise<StoredMessage[]> {
+  const range = await replica.read(from as never, 1024 * 1024, null);
+  if (range.runLengths.length === 0) throw new Error(`offset ${from} can't be read`);
+  const body = new ByteReader(Buffer.concat(range.body));
+  return range.runLengths.flatMap((length, run) =>
+    Array.from({ length }, (_, step) => {
+      if (body.u8() !== MESSAGE_TAG) throw new Error(`no message before byte ${body.position}`);
+      const bytes = Buffer.from(body.delimited());
+      const { group, value, headers } = decodeMessage(bytes, 0, bytes.length);
+      const offset = (range.runOffsets[run] ?? 0) + step;
+      const sequence = (range.runSequences[run] ?? 0) + step;
+      return { partition: replica.partition, offset, group, sequence, value: `${value}`, headers };
+    }),
+  );
+}
 
-/** The messages by offset, and the CRC-32 of the state that the log makes. */
-export async function readLog(
-  log: ReplicatedLog,
-  topic: TopicView,
-  partition: number,
-): Promise<{ readonly messages: readonly StoredMessage[]; readonly hash: number }> {
-  const reader = await openPartition({
-    partition,
-    shard: log.shard,
-    topic: topic.id,
-    clock: STILL,
-    source: {
-      read: async (offset) => ({ entries: [], nextOffset: offset }),
-      offsetAtTime: async () => -1,
-      segments: () => [],
-      removeBefore: () => {},
-      expect: () => {},
-    },
-    settings: () => topic,
-    clockTrusted: () => true,
-    diskHasRoom: () => true,
-    openShard: async (machine) => {
-      machine.apply(log.entries.slice(0, log.committed));
-      return {} as Shard;
-    },
-    config: { ...defaultPartitionConfig, tailBytesMax: EVERYTHING },
-  });
-  const messages: StoredMessage[] = [];
-  const end = reader.highWatermark;
-  for (let offset = 0 as Offset; offset < end; ) {
-    const range = await reader.read(offset, EVERYTHING, null);
-    const body = new ByteReader(Buffer.concat(range.body));
-    range.runLengths.forEach((count, run) => {
-      for (let step = 0; step < count; step += 1) {
-        if (body.u8() !== MESSAGE_TAG) throw new Error(`no message before byte ${body.position}`);
-        const bytes = body.delimited();
-        const { group, value } = decodeMessage(bytes, 0, bytes.length);
-        messages.push({
-          partition,
-          group,
-          offset: (range.runOffsets[run] ?? 0) + step,
-          sequence: (range.runSequences[run] ?? 0) + step,
-          value: value.toString(),
-        });
-      }
-    });
-    offset = range.nextOffset;
+/**
+ * Reads all committed messages, by partition and offset, from replicas that did nothing but apply
+ * the logs. Each node that has applied as much must have their state, or `violations` gets a line.
+ */
+export async function readCommitted(
+  brokers: SimulatedBrokers,
+  violations: string[],
+): Promise<StoredMessage[]> {
+  const witness = await brokers.witness();
+  const stored: StoredMessage[] = [];
+  for (const { shard, partition } of brokers.topic.partitions) {
+    const replica = witness.partitions.get(shard) as OpenPartition;
+    const first = stored.length;
+    while (stored.length - first < replica.highWatermark)
+      stored.push(...(await readMessages(replica, stored.length - first)));
+    for (const { node, partitions } of brokers.nodes.values()) {
+      const state = partitions.get(shard)?.state;
+      if (state?.appliedIndex === replica.state.appliedIndex && state.hash() !== replica.state.hash())
+        violations.push(`node ${node} has another state of partition ${partition}`);
+    }
   }
-  return { messages, hash: reader.state.hash() };
+  return stored;
 }

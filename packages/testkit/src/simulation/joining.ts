@@ -91,8 +91,6 @@ async function ask(options: JoiningOptions, peer: NodeId): Promise<FormationAnsw
     });
     const answer = network.isOpen(node, peer) ? answerOf(peer) : null;
     if (answer !== null || !hearsAll) return answer;
-    await new Promise<void>((resolve) => {
-      process.clock.after(ASK_AGAIN_MILLISECONDS, resolve);
-    });
+    await process.sleep(ASK_AGAIN_MILLISECONDS);
   }
 }

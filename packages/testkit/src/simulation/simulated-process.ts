@@ -63,6 +63,11 @@ export class SimulatedProcess implements EventOwner {
     });
   }
 
+  /** Resolves after so many milliseconds of its clock. */
+  sleep(milliseconds: number): Promise<void> {
+    return new Promise((resolve) => void this.clock.after(milliseconds, resolve));
+  }
+
   /** Wall time jumps by so many milliseconds. */
   jump(milliseconds: number): void {
     this.#wallOffset += milliseconds;

@@ -1,8 +1,7 @@
 import { Cluster } from '@seriatim/client';
 import { expect } from 'vitest';
 import { NodeSimulation } from '../../src/nodes/node-simulation.ts';
-import { addressOf } from '../../src/producers/broker-node.ts';
-import { CutTransport, clientClock, NO_CUTS } from '../../src/producers/cut-transport.ts';
+import { clientPorts } from '../../src/producers/cut-transport.ts';
 import { Random } from '../../src/simulation/random.ts';
 import { SimulatedProcess } from '../../src/simulation/simulated-process.ts';
 
@@ -15,11 +14,6 @@ export async function onThreeNodes(
   const random = new Random('client');
   const process = new SimulatedProcess(world.scheduler, 0, 1);
   const connect = () =>
-    new Cluster({
-      endpoints: [...world.processes.keys()].map(addressOf),
-      clock: clientClock(process, random),
-      transport: new CutTransport(world.scheduler, random, world, process, () => NO_CUTS),
-      quiet: true,
-    });
+    new Cluster({ ...clientPorts(world, world.processes.keys(), random, process), quiet: true });
   expect(await simulation.run(() => clients.stop().then(() => scenario(simulation, connect)))).toEqual([]);
 }

@@ -5,7 +5,7 @@ import { LOOK_MILLISECONDS } from '../../../client/src/connection/node-channel.t
 import { SocketWatch } from '../../../client/src/connection/socket-watch.ts';
 import type { SimulatedCluster } from '../../src/nodes/simulated-cluster.ts';
 import { addressOf } from '../../src/producers/broker-node.ts';
-import { CutTransport, NO_CUTS } from '../../src/producers/cut-transport.ts';
+import { CutTransport } from '../../src/producers/cut-transport.ts';
 import type { Random } from '../../src/simulation/random.ts';
 import type { SimulatedProcess } from '../../src/simulation/simulated-process.ts';
 
@@ -18,7 +18,7 @@ export class WatchedTransport implements BrokerTransport {
 
   constructor(world: SimulatedCluster, random: Random, process: SimulatedProcess) {
     this.#world = world;
-    this.#inner = new CutTransport(world.scheduler, random, world, process, () => NO_CUTS);
+    this.#inner = new CutTransport(world, random, process);
   }
 
   connect(address: string): BrokerConnection {
