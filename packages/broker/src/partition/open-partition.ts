@@ -20,7 +20,7 @@ import type {
   RetentionPreview,
   StayStatus,
 } from '../contracts/partition.ts';
-import type { SubscriptionDefinitions, SubscriptionId } from '../contracts/subscription.ts';
+import type { SubscriptionId } from '../contracts/subscription.ts';
 import { GroupAdministration } from './admin/group-administration.ts';
 import { RetentionCheck } from './admin/retention/retention-check.ts';
 import { SubscriptionMeter } from './admin/subscription-meter.ts';
@@ -35,19 +35,13 @@ import { LogReader } from './read/log-reader.ts';
 import { readRange } from './read/range-reader.ts';
 import type { RecordSource } from './read/record-source.ts';
 import { WatermarkWaiters } from './read/watermark-waiters.ts';
-import { defaultPartitionConfig, type PartitionConfig } from './state/config.ts';
+import type { PartitionConfig } from './state/config.ts';
 import { stayOf } from './state/group-move.ts';
 import type { NodeServices, PartitionContext } from './state/partition-context.ts';
 import { PartitionState } from './state/partition-state.ts';
 
-/** The services without a default. {@link withDefaults} has the defaults of the others. */
-type Essential = 'topic' | 'partition' | 'clock' | 'settings' | 'clockTrusted' | 'diskHasRoom';
-type Optional<T> = { readonly [Field in keyof T]?: T[Field] | undefined };
-
 /** What a partition's replica is made of. */
-export interface PartitionOptions
-  extends Pick<NodeServices, Essential>,
-    Optional<Omit<NodeServices, Essential>> {
+export interface PartitionOptions extends NodeServices {
   readonly shard: ShardId;
   readonly source: RecordSource;
   /** Opens the shard around the state machine: `spec => host.open(...)`. */
@@ -92,9 +86,7 @@ class LocalPartition implements OpenPartition {
   #closed = false;
 
   constructor(options: PartitionOptions) {
-    const services = withDefaults(options);
-    const { clock, config } = services;
-    const { source, subscriptionLimits: limits = defaultSubscriptionLimits } = options;
+    const { clock, config, source, subscriptionLimits: limits = defaultSubscriptionLimits } = options;
     const state = new PartitionState({ tailBytesMax: config.tailBytesMax, now: () => clock.now() });
     this.topic = options.topic;
     this.partition = options.partition;
@@ -110,7 +102,7 @@ class LocalPartition implements OpenPartition {
       read: (done) => this.shard.read(done),
       leadsForSure: () => this.shard.leadsForSure(),
     };
-    const context = { ...services, state, shard, limits, log: this.#log };
+    const context = { ...options, state, shard, limits, log: this.#log };
 
     const onOldRoutes = (routes: readonly OldRoute[]): void => this.#expiry.removeRoutes(routes);
     const leader = new PartitionLeader({ ...context, onOldRoutes });
@@ -261,37 +253,4 @@ class LocalPartition implements OpenPartition {
       this.#scheduleRetention();
     });
   }
-}
-
-const NO_SUBSCRIPTIONS: SubscriptionDefinitions = {
-  subscriptions: () => [],
-  subscription: () => undefined,
-  subscriptionById: () => undefined,
-  wasDeleted: () => false,
-  subscriptionActions: () => [],
-  onSubscriptionChange: () => {},
-};
-
-/** The defaults describe a partition alone: it has no routes, subscriptions or other partitions. */
-function withDefaults(options: PartitionOptions): NodeServices {
-  return {
-    ...options,
-    config: options.config ?? defaultPartitionConfig,
-    definitions: options.definitions ?? NO_SUBSCRIPTIONS,
-    deadLetters: options.deadLetters ?? { write: () => Promise.resolve({ type: 'retry' }) },
-    routes: options.routes ?? { partition: 0, count: () => 0, list: () => [] },
-    routeCount: options.routeCount ?? (() => 0),
-    routeEpochOf: options.routeEpochOf ?? (() => 0),
-    routePartitionOf: options.routePartitionOf ?? (() => -1),
-    removeRoutes: options.removeRoutes ?? (async () => {}),
-    movesOf: options.movesOf ?? noMoves,
-    hasSafeguards: options.hasSafeguards ?? (() => false),
-    onCleanup: options.onCleanup ?? (() => {}),
-    majorityHasRoom: options.majorityHasRoom ?? options.diskHasRoom,
-    catchUp: options.catchUp ?? (async () => {}),
-  };
-}
-
-function noMoves(): never {
-  throw new RefusalError('NOT_READY', 'other partitions can not be asked here');
 }

@@ -17,7 +17,7 @@ import { PlainDisk, PlainLogStore } from '../../../testkit/src/simulation/plain-
 import { Random } from '../../../testkit/src/simulation/random.ts';
 import { Scheduler } from '../../../testkit/src/simulation/scheduler.ts';
 import { SimulatedProcess } from '../../../testkit/src/simulation/simulated-process.ts';
-import { type AppendAnswer, RUN_REFUSED, RUN_UNKNOWN, type TopicId } from '../../src/contracts/cluster.ts';
+import { type AppendAnswer, RUN_REFUSED, RUN_UNKNOWN } from '../../src/contracts/cluster.ts';
 import { type OpenPartition, openPartition } from '../../src/partition/open-partition.ts';
 import { AppendHeader } from '../../src/partition/state/append-header.ts';
 import { COMMAND_APPEND, commandKind } from '../../src/partition/state/command.ts';
@@ -25,6 +25,7 @@ import { defaultPartitionConfig } from '../../src/partition/state/config.ts';
 import { batch, contents } from './batches.ts';
 import { FakeDefinitions } from './fake-definitions.ts';
 import { FakeSource } from './fake-source.ts';
+import { ALONE } from './setup.ts';
 
 const SHARD = 10 as ShardId;
 const NODES = [1, 2, 3] as NodeId[];
@@ -97,9 +98,8 @@ export class RaftPartition {
     });
     const recovered = store.recovered().find(({ shard }) => shard === SHARD) ?? null;
     const partition = await openPartition({
+      ...ALONE,
       shard: SHARD,
-      topic: 1 as TopicId,
-      partition: 0,
       clock,
       source: new FakeSource(),
       settings: () => DEFAULT_TOPIC_SETTINGS,
@@ -107,6 +107,9 @@ export class RaftPartition {
       definitions: new FakeDefinitions(),
       deadLetters: { write: () => Promise.resolve({ type: 'retry' }) },
       diskHasRoom: () => true,
+      majorityHasRoom: () => true,
+      hasSafeguards: () => false,
+      catchUp: async () => {},
       config: { ...defaultPartitionConfig, entriesInFlightMax: 4, entryBytesMax: 200 },
       openShard: (machine) =>
         host.open({

@@ -5,6 +5,7 @@ import type { DeadLetter, DeadLetterResult } from '../../src/contracts/consume.t
 import { defaultSubscriptionLimits, type SubscriptionLimits } from '../../src/partition/dispatch/limits.ts';
 import { type OpenPartition, openPartition } from '../../src/partition/open-partition.ts';
 import { defaultPartitionConfig, type PartitionConfig } from '../../src/partition/state/config.ts';
+import type { NodeServices } from '../../src/partition/state/partition-context.ts';
 import { PartitionState } from '../../src/partition/state/partition-state.ts';
 import { FakeDefinitions } from './fake-definitions.ts';
 import { FakeShard } from './fake-shard.ts';
@@ -33,17 +34,27 @@ export interface Setup {
   isCurrent: boolean;
 }
 
+/** The services of a partition that is alone: it has no routes, and knows no other partitions. */
+export const ALONE = {
+  topic: 1 as TopicId,
+  partition: 0,
+  routes: { partition: 0, count: () => 0, list: () => [] },
+  routeCount: () => 0,
+  routeEpochOf: () => 0,
+  routePartitionOf: () => -1,
+  removeRoutes: async () => {},
+  movesOf: () => {
+    throw new RefusalError('NOT_READY', 'other partitions can not be asked here');
+  },
+  onCleanup: () => {},
+} satisfies Partial<NodeServices>;
+
 /** A partition on a shard that a test drives by hand. */
 export async function setUp(
   config: Partial<PartitionConfig> = {},
   limits: Partial<SubscriptionLimits> = {},
   settings: Partial<TopicSettings> = {},
-  others: Pick<
-    Parameters<typeof openPartition>[0],
-    'partition' | 'movesOf' | 'routeEpochOf' | 'routeCount' | 'routePartitionOf' | 'routes'
-  > = {
-    partition: 0,
-  },
+  others: Partial<Pick<NodeServices, keyof typeof ALONE>> = {},
 ): Promise<Setup> {
   const clock = new ManualClock(MANUAL_TURNS);
   const source = new FakeSource();
@@ -63,7 +74,7 @@ export async function setUp(
   };
   const partition = await openPartition({
     shard: 7 as FakeShard['id'],
-    topic: 1 as TopicId,
+    ...ALONE,
     ...others,
     clock,
     source,
@@ -75,6 +86,7 @@ export async function setUp(
     clockTrusted: () => holder.clockTrusted,
     hasSafeguards: () => holder.hasSafeguards,
     diskHasRoom: () => holder.diskHasRoom,
+    majorityHasRoom: () => holder.diskHasRoom,
     catchUp: async () => {
       if (!holder.isCurrent) throw new RefusalError('NOT_READY', 'meta has no leader');
     },
