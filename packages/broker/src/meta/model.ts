@@ -138,27 +138,27 @@ export interface OperationBase {
   /** 0 while it runs. */
   readonly endedAt: number;
 }
-/** Waits until every partition of a new topic has a leader. */
-export interface CreateTopicOperation extends OperationBase {
-  readonly kind: 'createTopic';
+/** An operation on one topic. */
+interface TopicOperation extends OperationBase {
   readonly topic: TopicId;
+  /** The topic's name. */
   readonly name: string;
+}
+/** Waits until every partition of a new topic has a leader. */
+export interface CreateTopicOperation extends TopicOperation {
+  readonly kind: 'createTopic';
 }
 /**
  * Waits until each added partition has a leader and every subscription in its log. Then the topic
  * has `partitions` of them.
  */
-export interface GrowTopicOperation extends OperationBase {
+export interface GrowTopicOperation extends TopicOperation {
   readonly kind: 'growTopic';
-  readonly topic: TopicId;
-  readonly name: string;
   readonly partitions: number;
 }
 /** Waits until every node has closed the replicas of a deleted topic and removed their files. */
-export interface DeleteTopicOperation extends OperationBase {
+export interface DeleteTopicOperation extends TopicOperation {
   readonly kind: 'deleteTopic';
-  readonly topic: TopicId;
-  readonly name: string;
   readonly shards: readonly ShardId[];
   readonly nodes: readonly NodeId[];
 }
@@ -182,11 +182,8 @@ export interface SubscriptionOperation extends OperationBase {
   readonly generation: number;
 }
 /** Moves groups of a topic to another partition, some at a time. */
-export interface MoveGroupsOperation extends OperationBase {
+export interface MoveGroupsOperation extends TopicOperation {
   readonly kind: 'moveGroups';
-  readonly topic: TopicId;
-  /** The topic's name. */
-  readonly name: string;
   readonly to: number;
   /** Groups that have not moved yet. */
   readonly groups: readonly string[];
@@ -195,11 +192,8 @@ export interface MoveGroupsOperation extends OperationBase {
   readonly routeEpoch: number;
 }
 /** Waits until a partition's shard has the members of its placement. */
-export interface MoveReplicaOperation extends OperationBase {
+export interface MoveReplicaOperation extends TopicOperation {
   readonly kind: 'moveReplica';
-  readonly topic: TopicId;
-  /** The topic's name. */
-  readonly name: string;
   readonly shard: ShardId;
   /** Null: the old replica is lost. */
   readonly from: NodeId | null;

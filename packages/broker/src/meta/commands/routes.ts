@@ -79,17 +79,17 @@ export function pinGroup(
 /** Removes routes, each only if it still has its epoch: the group may have a new route by now. */
 export function removeRoutes(
   tables: MetaTables,
-  {
-    topic,
-    groups,
-    epochs,
-  }: { readonly topic: TopicId; readonly groups: readonly string[]; readonly epochs: readonly number[] },
+  command: {
+    readonly topic: TopicId;
+    readonly groups: readonly string[];
+    readonly epochs: readonly number[];
+  },
 ): Done {
+  const { topic, groups, epochs } = command;
   const table = tables.routes.get(topic);
   if (table === undefined) return DONE;
   groups.forEach((group, at) => {
-    const name = Buffer.from(group, 'utf8');
-    const row = table.find(name, 0, name.length);
+    const row = table.named(group);
     if (row >= 0 && table.epoch(row) === epochs[at]) table.remove(row);
   });
   return DONE;

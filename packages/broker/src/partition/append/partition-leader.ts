@@ -89,11 +89,6 @@ export class PartitionLeader {
     return this.#leadership.confirmed;
   }
 
-  /** Bytes of batches that are not answered yet. */
-  get unansweredBytes(): number {
-    return this.#unansweredBytes;
-  }
-
   /** Bytes of records that this replica appended as the leader, since it was opened. */
   get appendedBytes(): number {
     return this.#appendedBytes;

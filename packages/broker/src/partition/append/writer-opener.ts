@@ -5,6 +5,7 @@ import { groupAt } from '../state/former-groups.ts';
 import type { PartitionContext } from '../state/partition-context.ts';
 import { WRITER_COUNT, WRITER_SEQUENCE } from '../state/writer-rows.ts';
 import type { PartitionLeader } from './partition-leader.ts';
+import { notLeading } from './proposed.ts';
 
 /** What opening a producer needs. */
 export interface WriterOpenerOptions extends Pick<PartitionContext, 'clock' | 'state'> {
@@ -54,7 +55,7 @@ export class WriterOpener {
         }),
       );
       if (refusal === null) return;
-      end(() => reject(refusal === 'tooMuchUncommitted' ? overloaded() : notLeader()));
+      end(() => reject(refusal === 'tooMuchUncommitted' ? overloaded() : notLeading()));
     });
   }
 
@@ -65,7 +66,7 @@ export class WriterOpener {
 
   #answer(opening: WriterOpening, fate: Fate): WriterPosition[] {
     if (fate.type === 'unknown') throw uncertain('leadership was lost before the fence was confirmed');
-    if (fate.type === 'overwritten') throw notLeader();
+    if (fate.type === 'overwritten') throw notLeading();
     const { producerId, epoch, groups } = opening;
     const fence = this.#options.state.fences.epoch(producerId);
     if (fence > epoch) {
@@ -122,7 +123,5 @@ export class WriterOpener {
 
 const uncertain = (message: string): RefusalError =>
   new RefusalError('NOT_COMMITTED', `${message}; ask again`, { outcome: 'unknown' });
-const notLeader = (): RefusalError =>
-  new RefusalError('NOT_LEADER', 'this replica does not lead the partition; ask its leader');
 const overloaded = (): RefusalError =>
   new RefusalError('OVERLOADED', 'too many producers are being opened in this partition; try again later');

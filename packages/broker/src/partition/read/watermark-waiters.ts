@@ -17,10 +17,6 @@ export class WatermarkWaiters {
     this.#max = max;
   }
 
-  get count(): number {
-    return this.#waiters.size;
-  }
-
   /**
    * Resolves when woken with a high watermark above `offset`, or when `signal` aborts. Rejects with
    * OVERLOADED at the limit.
