@@ -1,0 +1,52 @@
+/** What the programs in bin/ share: their flags, and the loop over seeds. */
+import type { BrokersResult } from './producers/simulated-brokers.ts';
+
+/** Options for `parseArgs`. `--first` ends the program at the first seed that fails. */
+export const SEED_FLAGS = {
+  seed: { type: 'string', default: '1' },
+  count: { type: 'string', default: '100' },
+  first: { type: 'boolean', default: false },
+  verbose: { type: 'boolean', default: false },
+} as const;
+
+/** What one seed came to. */
+interface SeedOutcome {
+  readonly counts?: Readonly<Record<string, number>>;
+  /** What `--verbose` prints. */
+  readonly details: string;
+  /** The rest of the line that names a failed seed; null: the seed passed. */
+  readonly failure: string | null;
+  /** The command that runs this seed again. */
+  readonly replay: string;
+}
+
+/** Runs the seeds, prints those that fail, and sets the exit code. Returns the sums. */
+export async function runSeeds(
+  flags: { seed: string; count: string; first: boolean; verbose: boolean },
+  run: (seed: number) => Promise<SeedOutcome>,
+): Promise<{ seeds: number; failed: number; counts: Record<string, number>; cpu: string }> {
+  const started = process.cpuUsage();
+  const counts: Record<string, number> = {};
+  let [seeds, failed] = [0, 0];
+  for (; seeds < Number(flags.count) && !(flags.first && failed > 0); seeds++) {
+    const seed = Number(flags.seed) + seeds;
+    const outcome = await run(seed);
+    for (const [name, count] of Object.entries(outcome.counts ?? {}))
+      counts[name] = (counts[name] ?? 0) + count;
+    if (flags.verbose) console.log(outcome.details);
+    if (outcome.failure === null) continue;
+    failed++;
+    console.log(`seed ${seed}${outcome.failure}\nreplay: ${outcome.replay}`);
+  }
+  process.exitCode = failed === 0 ? 0 : 1;
+  const { user, system } = process.cpuUsage(started);
+  return { seeds, failed, counts, cpu: `${((user + system) / 1e6).toFixed(1)} s of CPU` };
+}
+
+/** The outcome of a simulation of producers or consumers. */
+export function outcomeOf(seed: number, result: BrokersResult, replay: string): SeedOutcome {
+  const { violations, trace, ...counts } = result;
+  const failure = ` at ${counts.simulatedMilliseconds} ms: ${violations.slice(0, 8).join('\n  ')}`;
+  const details = JSON.stringify({ seed, trace, ...counts });
+  return { counts, details, failure: violations.length === 0 ? null : failure, replay };
+}
