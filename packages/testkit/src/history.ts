@@ -69,14 +69,7 @@ interface GroupHistory {
   readonly lastRead: Map<number, number>;
 }
 
-interface Findings {
-  readonly lost: Finding[];
-  readonly duplicated: Finding[];
-  readonly outOfOrder: Finding[];
-  readonly gaps: Finding[];
-  readonly phantom: Finding[];
-  readonly changed: Finding[];
-}
+type Findings = Record<'lost' | 'duplicated' | 'outOfOrder' | 'gaps' | 'phantom' | 'changed', Finding[]>;
 
 /**
  * Collects a run and checks it. A message that was sent and neither acknowledged nor failed has an
@@ -165,7 +158,7 @@ export class History {
     const counts = { sent: 0, acknowledged: 0, failed: 0, unknown: 0 };
     for (const [name, group] of this.#groups) {
       checkSent(name, group, found, counts);
-      checkRecords(name, group, found);
+      checkRecords(group, found);
     }
     const clean = Object.values(found).every((list: readonly Finding[]) => list.length === 0);
     return { ...found, ...counts, read: this.#places.size, clean };
@@ -225,20 +218,15 @@ function checkReceipt(
 }
 
 /** Order and density of one group, over its records by rising sequence. */
-function checkRecords(name: string, group: GroupHistory, found: Findings): void {
+function checkRecords(group: GroupHistory, found: Findings): void {
   const records = [...group.records].sort((a, b) => a.sequence - b.sequence || a.offset - b.offset);
   const seen = new Set<string>();
   const lastOfProducer = new Map<string, number>();
   let latestSent = 0;
   let expected = 1;
   for (const record of records) {
-    if (record.sequence !== expected) {
-      found.gaps.push({
-        group: name,
-        id: record.id,
-        detail: `sequence ${record.sequence}, expected ${expected}`,
-      });
-    }
+    if (record.sequence !== expected)
+      found.gaps.push(finding(record, `sequence ${record.sequence}, expected ${expected}`));
     expected = record.sequence + 1;
     const message = group.sent.get(record.id);
     if (message === undefined) {

@@ -64,10 +64,6 @@ export class Directory {
     return this.#nodes.get(replica);
   }
 
-  placement(replica: ReplicaId): Placement | undefined {
-    return this.#placements.get(replica);
-  }
-
   ofNode(node: NodeId): Placement[] {
     return [...this.#placements.values()].filter((placement) => placement.node === node);
   }
@@ -78,7 +74,7 @@ export class Directory {
 
   /** What a new replica of this placement starts with. */
   initial(placement: Placement): Configuration {
-    return placement.initial ? (this.#initial.get(placement.shard) ?? EMPTY) : EMPTY;
+    return placement.initial ? this.firstConfiguration(placement.shard) : EMPTY;
   }
 
   firstConfiguration(shard: ShardId): Configuration {

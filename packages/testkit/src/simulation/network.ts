@@ -107,7 +107,6 @@ export class SimulatedNetwork {
   readonly #connections = new Map<string, Connection>();
   readonly #nodes = new Set<NodeId>();
   #weather: NetworkWeather = FAIR_WEATHER;
-  framesSent = 0;
   /** Connections refused by a process that runs. */
   refusals = 0;
 
@@ -202,7 +201,6 @@ export class SimulatedNetwork {
     const frame = concatenate(parts);
     const connection = this.#connection(end.node, to, channel);
     if (connection.queuedBytes > QUEUE_BYTES_MAX) return false;
-    this.framesSent += 1;
     this.#scheduler.note(frame.length);
     if (this.#isCut(end.node, to)) return true;
     const raft = mayBeLost(frame);
@@ -276,7 +274,8 @@ export class SimulatedNetwork {
   /** Every node learns what became of its connections. */
   #notice(): void {
     for (const end of this.#ends.values()) {
-      for (const other of this.#nodesBesides(end.node)) {
+      for (const other of this.#nodes) {
+        if (other === end.node) continue;
         const state = this.#stateOf(end.node, other);
         if (end.states.get(other) === state) continue;
         end.states.set(other, state);
@@ -308,10 +307,6 @@ export class SimulatedNetwork {
       });
     }
     return end.admittedBy.get(other) === true;
-  }
-
-  #nodesBesides(node: NodeId): NodeId[] {
-    return [...this.#nodes].filter((other) => other !== node);
   }
 
   #stateOf(from: NodeId, to: NodeId): PeerState {

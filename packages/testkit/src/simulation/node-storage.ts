@@ -25,7 +25,7 @@ const CONFIG: Partial<StorageConfig> = {
   scrubIntervalMilliseconds: 20_000,
 };
 
-/** A `NodeStore` on a {@link SimulatedDisk}. */
+/** A `NodeStore` on a {@link SimulatedDisk}, which decides what is left after a crash. */
 export class DiskStorage implements NodeStorage {
   readonly #disk: SimulatedDisk;
   readonly #random: Random;
@@ -59,10 +59,6 @@ export class DiskStorage implements NodeStorage {
     }
     const nodeStore = opened.type === 'lost' ? await opened.startOver() : opened;
     return { store: nodeStore.store, recovered: nodeStore.recovered, nodeStore };
-  }
-
-  crash(): void {
-    // The disk says what is left.
   }
 }
 

@@ -68,7 +68,8 @@ export class ObservedStore implements LogStore {
     chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
   ): Promise<void> {
     await this.#inner.checkpoint(shard, replica, meta, chunks);
-    this.#imageKept(shard, replica, meta);
+    const mirror = this.#observer(shard).mirror(replica);
+    mirror.image = Math.max(mirror.image, meta.index);
   }
   checkpointDue(shard: ShardId): boolean {
     return this.#inner.checkpointDue(shard);
@@ -83,22 +84,10 @@ export class ObservedStore implements LogStore {
     return this.#inner.records(shard, to, after);
   }
   receiveImage(shard: ShardId, replica: ReplicaId, meta: SnapshotMeta): ImageWriter {
-    const writer = this.#inner.receiveImage(shard, replica, meta);
-    return {
-      add: (chunk) => writer.add(chunk),
-      addRecords: (piece) => writer.addRecords(piece),
-      lastRecord: () => writer.lastRecord(),
-      // It counts when the log was reset to it, durably.
-      complete: () => writer.complete(),
-      abort: () => writer.abort(),
-    };
+    // The image counts when the log was reset to it, durably.
+    return this.#inner.receiveImage(shard, replica, meta);
   }
   remove(shard: ShardId): Promise<void> {
     return this.#inner.remove(shard);
-  }
-
-  #imageKept(shard: ShardId, replica: ReplicaId, meta: SnapshotMeta): void {
-    const mirror = this.#observer(shard).mirror(replica);
-    mirror.image = Math.max(mirror.image, meta.index);
   }
 }

@@ -79,26 +79,22 @@ export class ShardObserver {
 
   /** `isSpoiled`: images on that disk may be damaged; segments and journal stand for them. */
   opened(replica: ReplicaId, found: RecoveredShard | null, isSpoiled: boolean): void {
-    this.#watch(() => this.#checkOpened(replica, found, isSpoiled));
-  }
-
-  #checkOpened(replica: ReplicaId, found: RecoveredShard | null, isSpoiled: boolean): void {
-    const mirror = this.mirror(replica);
-    if (isSpoiled) mirror.image = Math.min(mirror.image, found?.image?.index ?? 0);
-    mirror.restarted(found);
-    for (const entry of found?.entries ?? []) this.#know(replica, entry, undefined);
+    this.#watch(() => {
+      const mirror = this.mirror(replica);
+      if (isSpoiled) mirror.image = Math.min(mirror.image, found?.image?.index ?? 0);
+      mirror.restarted(found);
+      for (const entry of found?.entries ?? []) this.#know(replica, entry, undefined);
+    });
   }
 
   wrote(write: ShardWrite): void {
-    this.#watch(() => this.#checkWritten(write));
-  }
-
-  #checkWritten(write: ShardWrite): void {
-    const mirror = this.mirror(write.replica);
-    mirror.wrote(write);
-    for (const entry of write.entries) {
-      this.#know(write.replica, entry, mirror.written.term(entry.index - 1));
-    }
+    this.#watch(() => {
+      const mirror = this.mirror(write.replica);
+      mirror.wrote(write);
+      for (const entry of write.entries) {
+        this.#know(write.replica, entry, mirror.written.term(entry.index - 1));
+      }
+    });
   }
 
   becameDurable(write: ShardWrite): void {
@@ -107,57 +103,44 @@ export class ShardObserver {
 
   /** A replica leads: nobody else in this term, and with every committed entry (paper 5.2, 5.4). */
   leads(replica: ReplicaId, term: Term): void {
-    this.#watch(() => this.#checkLeader(replica, term));
-  }
-
-  #checkLeader(replica: ReplicaId, term: Term): void {
-    const known = this.#leaders.get(term);
-    if (known === replica) return;
-    if (known !== undefined) {
-      throw new Violation(
-        'election safety',
-        `${this.#name} replicas ${known} and ${replica} lead in term ${term}`,
-      );
-    }
-    this.#leaders.set(term, replica);
-    const { written, image } = this.mirror(replica);
-    const last = this.committedLast;
-    if (last > Math.max(image, written.base) && written.term(last) !== this.#terms[last]) {
-      throw new Violation(
-        'leader completeness',
-        `${this.#name} replica ${replica} leads term ${term} without committed entry ${last} of term ${this.#terms[last]}`,
-      );
-    }
+    this.#watch(() => {
+      const known = this.#leaders.get(term);
+      if (known === replica) return;
+      if (known !== undefined) {
+        this.#fail('election safety', `replicas ${known} and ${replica} lead in term ${term}`);
+      }
+      this.#leaders.set(term, replica);
+      const { written, image } = this.mirror(replica);
+      const last = this.committedLast;
+      if (last > Math.max(image, written.base) && written.term(last) !== this.#terms[last]) {
+        this.#fail(
+          'leader completeness',
+          `replica ${replica} leads term ${term} without committed entry ${last} of term ${this.#terms[last]}`,
+        );
+      }
+    });
   }
 
   /** A state machine applied an entry and is in this state now. */
   applied(replica: ReplicaId, entry: Entry, checksum: number, hash: number): void {
-    this.#watch(() => this.#checkApplied(replica, entry, checksum, hash));
-  }
-
-  #checkApplied(replica: ReplicaId, entry: Entry, checksum: number, hash: number): void {
-    const { index, term } = entry;
-    const mirror = this.mirror(replica);
-    if (!mirror.holds(index, term)) {
-      throw new Violation(
-        'applied is durable',
-        `${this.#name} replica ${replica} applied ${index} before it was on its disk`,
-      );
-    }
-    const knownTerm = this.#terms[index];
-    if (knownTerm === undefined) {
-      this.#firstApplied(replica, entry, checksum, hash);
-    } else if (knownTerm !== term || this.#checksums[index] !== checksum) {
-      throw new Violation(
-        'state machine safety',
-        `${this.#name} replica ${replica} applied ${index} of term ${term}, another one of term ${knownTerm}`,
-      );
-    } else if (this.#hashes[index] !== hash) {
-      throw new Violation(
-        'equal states',
-        `${this.#name} replica ${replica} differs at applied index ${index}`,
-      );
-    }
+    this.#watch(() => {
+      const { index, term } = entry;
+      const mirror = this.mirror(replica);
+      if (!mirror.holds(index, term)) {
+        this.#fail('applied is durable', `replica ${replica} applied ${index} before it was on its disk`);
+      }
+      const knownTerm = this.#terms[index];
+      if (knownTerm === undefined) {
+        this.#firstApplied(replica, entry, checksum, hash);
+      } else if (knownTerm !== term || this.#checksums[index] !== checksum) {
+        this.#fail(
+          'state machine safety',
+          `replica ${replica} applied ${index} of term ${term}, another one of term ${knownTerm}`,
+        );
+      } else if (this.#hashes[index] !== hash) {
+        this.#fail('equal states', `replica ${replica} differs at applied index ${index}`);
+      }
+    });
   }
 
   /** A replica was told that nobody needs entries below `first`. */
@@ -171,8 +154,8 @@ export class ShardObserver {
       for (const [i, entry] of entries.entries()) {
         const { index, term } = entry;
         if (index === from + i && (index > this.committedLast || this.#isCommitted(entry))) continue;
-        const told = `${this.#name} node ${node} gave entry ${index} of term ${term} for ${from + i}`;
-        throw new Violation('reads give what was committed', told);
+        const told = `node ${node} gave entry ${index} of term ${term} for ${from + i}`;
+        this.#fail('reads give what was committed', told);
       }
     });
   }
@@ -183,43 +166,36 @@ export class ShardObserver {
 
   /** The writer of `id` was told that it is applied at `index`. */
   acknowledgedWrite(id: number, index: Index): void {
-    this.#watch(() => this.#checkAcknowledged(id, index));
-  }
-
-  #checkAcknowledged(id: number, index: Index): void {
-    if (!this.#appliedWrites.has(id)) {
-      throw new Violation('acknowledged is applied', `${this.#name} write ${id} at ${index}`);
-    }
-    this.acknowledged += 1;
-    this.acknowledgedIndex = Math.max(this.acknowledgedIndex, index);
+    this.#watch(() => {
+      if (!this.#appliedWrites.has(id)) {
+        this.#fail('acknowledged is applied', `write ${id} at ${index}`);
+      }
+      this.acknowledged += 1;
+      this.acknowledgedIndex = Math.max(this.acknowledgedIndex, index);
+    });
   }
 
   /** The writer of `id` was told that it never was and never will be applied. */
   overwrittenWrite(id: number): void {
-    this.#watch(() => this.#checkOverwritten(id));
-  }
-
-  #checkOverwritten(id: number): void {
-    this.#overwritten.add(id);
-    if (this.#appliedWrites.has(id)) this.#refusedYetApplied(id);
+    this.#watch(() => {
+      this.#overwritten.add(id);
+      if (this.#appliedWrites.has(id)) this.#fail('overwritten is never applied', `write ${id}`);
+    });
   }
 
   #firstApplied(replica: ReplicaId, entry: Entry, checksum: number, hash: number): void {
     const { index, term } = entry;
     if (index !== this.#terms.length && index !== 1) {
-      throw new Violation(
-        'commit is dense',
-        `${this.#name} replica ${replica} applied ${index} after ${this.committedLast}`,
-      );
+      this.#fail('commit is dense', `replica ${replica} applied ${index} after ${this.committedLast}`);
     }
     this.#terms[index] = term;
     this.#checksums[index] = checksum;
     this.#hashes[index] = hash;
     if (entry.type === 'command') {
       const id = writeIdOf(entry.data);
-      if (this.#appliedWrites.has(id)) throw new Violation('applied once', `${this.#name} write ${id}`);
+      if (this.#appliedWrites.has(id)) this.#fail('applied once', `write ${id}`);
       this.#appliedWrites.add(id);
-      if (this.#overwritten.has(id)) this.#refusedYetApplied(id);
+      if (this.#overwritten.has(id)) this.#fail('overwritten is never applied', `write ${id}`);
     }
     this.#checkQuorum(index, term);
     if (entry.type === 'configuration') {
@@ -242,9 +218,9 @@ export class ShardObserver {
       .map(({ configuration: { voters, outgoing } }) => `${voters}/${outgoing}`)
       .join(' or ');
     const holders = [...this.mirrors.keys()].filter(holds);
-    throw new Violation(
+    this.#fail(
       'committed is on a durable quorum',
-      `${this.#name} entry ${index} of term ${term} is on the disks of ${holders}, voters are ${voters}`,
+      `entry ${index} of term ${term} is on the disks of ${holders}, voters are ${voters}`,
     );
   }
 
@@ -263,15 +239,11 @@ export class ShardObserver {
     const otherPrevious =
       previousTerm !== undefined && known.previousTerm !== undefined && known.previousTerm !== previousTerm;
     if (known.mark !== mark || otherPrevious) {
-      throw new Violation(
+      this.#fail(
         'log matching',
-        `${this.#name} replica ${replica} has another entry ${entry.index} of term ${entry.term}, or another one before it`,
+        `replica ${replica} has another entry ${entry.index} of term ${entry.term}, or another one before it`,
       );
     }
-  }
-
-  #refusedYetApplied(id: number): never {
-    throw new Violation('overwritten is never applied', `${this.#name} write ${id}`);
   }
 
   #watch(run: () => void): void {
@@ -283,8 +255,8 @@ export class ShardObserver {
     }
   }
 
-  get #name(): string {
-    return `shard ${this.shard}:`;
+  #fail(invariant: string, detail: string): never {
+    throw new Violation(invariant, `shard ${this.shard}: ${detail}`);
   }
 }
 

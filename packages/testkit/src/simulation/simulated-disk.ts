@@ -45,14 +45,10 @@ export class SimulatedDisk {
   #failing: { operation: DiskOperation; after: number } | null = null;
   speed: DiskSpeed = FAST_DISK;
   capacityBytes: number = 1024 ** 3;
-  /** Syncs that completed. */
-  syncs = 0;
   /** Files were damaged, or an old copy was put in their place: what was durable may be gone. */
   isSpoiled = false;
   /** An old copy was put in the place of everything, and no process has taken part with it yet. */
   isOldCopy = false;
-  /** A lying disk: syncs complete and make nothing durable. For tests of the tests. */
-  ignoresSync = false;
 
   constructor(scheduler: Scheduler, random: Random) {
     this.#scheduler = scheduler;
@@ -99,12 +95,6 @@ export class SimulatedDisk {
     }
   }
 
-  /** The disk is lost with all that was on it. */
-  erase(): void {
-    this.#directories.clear();
-    this.#directories.set('', newDirectory());
-  }
-
   /** Paths of all files whose path contains `part`, sorted. */
   paths(part: string): string[] {
     const found: string[] = [];
@@ -147,13 +137,6 @@ export class SimulatedDisk {
     else this.unlink(path);
   }
 
-  /** Flips a bit somewhere in the first `length` bytes of a file. */
-  flipBit(path: string, length: number): void {
-    const file = this.find(path);
-    const end = Math.min(file.size, length);
-    if (end > 0) file.flip(this.#random.below(end), this.#random.below(8));
-  }
-
   get usedBytes(): number {
     let bytes = 0;
     for (const directory of this.#directories.values()) {
@@ -172,7 +155,6 @@ export class SimulatedDisk {
       this.#scheduler.after(wait, 'disk', process, () => {
         try {
           this.#maybeFail(operation);
-          if (operation === 'sync') this.syncs += 1;
           resolve(run());
         } catch (error) {
           reject(error instanceof Error ? error : new Error(String(error)));
@@ -248,8 +230,7 @@ export class SimulatedDisk {
 
   /** @internal */
   syncNames(path: string): void {
-    const directory = this.#directory(normalize(path));
-    if (!this.ignoresSync) markNamesSynced(directory);
+    markNamesSynced(this.#directory(normalize(path)));
   }
 
   #renameDirectory(from: string, to: string): void {

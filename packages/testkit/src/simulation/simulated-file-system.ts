@@ -85,9 +85,7 @@ class SimulatedOpenFile implements OpenFile {
     return this.#disk.perform(this.#process, 'read', () => this.#file.read(position, length));
   }
   sync(): Promise<void> {
-    return this.#change('sync', () => {
-      if (!this.#disk.ignoresSync) this.#file.sync();
-    });
+    return this.#change('sync', () => this.#file.sync());
   }
   async size(): Promise<number> {
     this.#checkOpen();

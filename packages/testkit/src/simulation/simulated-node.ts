@@ -29,7 +29,7 @@ import type { ShardObserver } from './shard-observer.ts';
 import type { DiskCopy, SimulatedDisk } from './simulated-disk.ts';
 import type { Loss } from './simulated-file.ts';
 import { SimulatedProcess } from './simulated-process.ts';
-import type { NodeStorage, OpenedStore } from './storage-kind.ts';
+import type { NodeStorage } from './storage-kind.ts';
 import { ToyStateMachine } from './toy-state-machine.ts';
 import { Violation } from './violation.ts';
 
@@ -77,7 +77,7 @@ interface Running {
   host: MultiRaft | null;
   /** Null until the disk is open. */
   memory: Memory | null;
-  opened: { readonly store: ObservedStore; readonly recovered: OpenedStore['recovered'] } | null;
+  store: ObservedStore | null;
   readonly machines: Map<ShardId, ToyStateMachine>;
   readonly openedAt: Map<ShardId, number>;
   readonly statuses: Map<ShardId, RaftStatus>;
@@ -89,7 +89,6 @@ export class SimulatedNode {
   readonly id: NodeId;
   readonly disk: SimulatedDisk;
   readonly #options: SimulatedNodeOptions;
-  readonly #random: Random;
   #running: Running | null = null;
   /** How wrong its wall time is, milliseconds; outlives its processes. */
   #wallOffset = 0;
@@ -111,20 +110,16 @@ export class SimulatedNode {
     this.id = options.id;
     this.disk = options.disk;
     this.#options = options;
-    this.#random = options.random;
     options.network.introduce(options.id);
   }
 
-  get up(): boolean {
-    return this.#running !== null;
-  }
   /** The host, once the store is open. */
   get host(): MultiRaft | null {
     return this.#running?.host ?? null;
   }
   /** The log store, once the host runs on it. */
   get store(): LogStore | null {
-    return this.host === null ? null : (this.#running?.opened?.store ?? null);
+    return this.host === null ? null : (this.#running?.store ?? null);
   }
   get process(): SimulatedProcess | null {
     return this.#running?.process ?? null;
@@ -136,15 +131,15 @@ export class SimulatedNode {
 
   start(): void {
     if (this.#running !== null) return;
-    const { scheduler, id } = this.#options;
-    const rate = 1 + this.#random.between(-CLOCK_DRIFT, CLOCK_DRIFT);
+    const { scheduler, id, random } = this.#options;
+    const rate = 1 + random.between(-CLOCK_DRIFT, CLOCK_DRIFT);
     const process = new SimulatedProcess(scheduler, id, rate, this.#wallOffset);
     if (Math.abs(this.#wallOffset) > 60_000) this.effects.wrongStarts += 1;
     const running: Running = {
       process,
       host: null,
       memory: null,
-      opened: null,
+      store: null,
       machines: new Map(),
       openedAt: new Map(),
       statuses: new Map(),
@@ -173,10 +168,9 @@ export class SimulatedNode {
     const running = this.#running;
     if (running === null) return;
     this.#running = null;
-    this.effects.slowWrites += running.opened?.store.slowWrites ?? 0;
+    this.effects.slowWrites += running.store?.slowWrites ?? 0;
     running.process.kill();
     this.#options.network.detach(this.id);
-    this.#options.storage.crash(loss);
     this.#options.disk.crash(loss);
   }
 
@@ -203,7 +197,7 @@ export class SimulatedNode {
   /** Since when its replica runs and syncs within a second; null: it does not now. */
   ableSince(shard: ShardId): number | null {
     const openedAt = this.#running?.openedAt.get(shard);
-    const fastSince = this.#running?.opened?.store.fastSince ?? null;
+    const fastSince = this.#running?.store?.fastSince ?? null;
     if (openedAt === undefined || fastSince === null || this.process?.paused !== false) return null;
     return Math.max(openedAt, fastSince, this.process.resumedAt);
   }
@@ -220,12 +214,12 @@ export class SimulatedNode {
 
   async #follow(): Promise<void> {
     const running = this.#running;
-    if (!running?.hasOpened || running.host === null || running.opened === null) return;
+    if (!running?.hasOpened || running.host === null || running.store === null) return;
     const placed = this.#options.directory.ofNode(this.id);
     for (const shard of [...running.host.shards()]) {
       if (placed.some(({ replica }) => replica === shard.replica)) continue;
       await running.host.close(shard.id);
-      await running.opened.store.remove(shard.id);
+      await running.store.remove(shard.id);
     }
     for (const placement of placed) {
       if (running.host.get(placement.shard) === undefined) await this.#openShard(running, placement, null);
@@ -272,14 +266,14 @@ export class SimulatedNode {
     const recovered = memory?.recovered ?? opened.recovered;
     const inner = memory?.opened.store ?? opened.store;
     const store = new ObservedStore(inner, observer, () => this.#options.scheduler.now);
-    running.opened = { store, recovered };
+    running.store = store;
     const transport = this.#attach(running, memory?.opened.store ?? null);
-    const random = this.#random.fork(`host/${this.#options.scheduler.events}`);
+    const random = this.#options.random.fork(`host/${this.#options.scheduler.events}`);
     running.host = new MultiRaft({
       node: this.id,
       clock: process.clock,
       transport,
-      store: running.opened.store,
+      store,
       random: () => random.next(),
       config,
       onShardFault: (shard, error) =>
@@ -287,8 +281,7 @@ export class SimulatedNode {
     });
     const placed = directory.ofNode(this.id);
     for (const found of recovered) {
-      if (!placed.some(({ replica }) => replica === found.replica))
-        await running.opened.store.remove(found.shard);
+      if (!placed.some(({ replica }) => replica === found.replica)) await store.remove(found.shard);
     }
     for (const placement of placed) {
       const found = recovered.find(({ replica }) => replica === placement.replica) ?? null;
@@ -332,7 +325,7 @@ export class SimulatedNode {
 
   /** Opens the network to it, and the other replicas to its disk. */
   #attach(running: Running, store: NodeStore | null): PeerTransport {
-    const { network, directory } = this.#options;
+    const { id, network, directory } = this.#options;
     const { process } = running;
     if (store === null) return network.attach(this.id, process);
     const { identity } = store;
@@ -349,18 +342,14 @@ export class SimulatedNode {
     });
     const calls = new FramedPeerCalls(transport, process.clock, defaultPeerCallLimits);
     serveRecords(calls, store);
-    const ask = async function* (
-      this: SimulatedNode,
-      shard: ShardId,
-      question: Uint8Array,
-    ): AsyncIterable<Uint8Array | null> {
+    async function* ask(shard: ShardId, question: Uint8Array): AsyncIterable<Uint8Array | null> {
       for (const { node } of directory.ofShard(shard)) {
-        if (node === this.id) continue;
+        if (node === id) continue;
         const deadline = process.clock.now() + RECORDS_MILLISECONDS;
         yield await callPeer(calls, node, RECORDS, question, deadline).catch(() => null);
       }
-    };
-    store.connectReplicas({ ask: ask.bind(this) }, (event) => {
+    }
+    store.connectReplicas({ ask }, (event) => {
       if (event.endsWith('repaired')) this.effects.repairedSegments += 1;
     });
     return transport;

@@ -23,10 +23,6 @@ export interface SimulationOptions {
   readonly seconds?: number;
   /** Nodes; drawn from 3 to 5 when not given. */
   readonly nodes?: number;
-  /** Shards (3), each with 3 replicas. */
-  readonly shards?: number;
-  /** Mean time between two faults, milliseconds (1,200). */
-  readonly faultMilliseconds?: number;
   /**
    * `disk`: storage's code on a simulated disk (when not given). `plain`: a simple store in memory.
    */
@@ -65,7 +61,10 @@ export interface SimulationResult {
   readonly faults: Readonly<Record<string, number>>;
 }
 
+const SHARDS = 3;
 const REPLICAS = 3;
+/** Mean time between two faults. */
+const FAULT_MILLISECONDS = 1_200;
 /** Small limits, so that all of them are met. */
 const CONFIG: HostConfig = {
   ...defaultHostConfig,
@@ -120,15 +119,7 @@ class Simulation {
     this.#placeShards(random.fork('placement'));
     const fail = (error: Error): void => this.#fail(error);
     const observer = (shard: ShardId): ShardObserver => this.#observer(shard);
-    const sizes = {
-      writeMilliseconds: 90,
-      readMilliseconds: 200,
-      readBackMilliseconds: 400,
-      writeBytesMax: 400,
-      busyMilliseconds: 3_000,
-      quietMillisecondsMax: 4_000,
-    };
-    this.#workload = new Workload(scheduler, random.fork('clients'), this.#nodes, observer, sizes, fail);
+    this.#workload = new Workload(scheduler, random.fork('clients'), this.#nodes, observer, fail);
     this.#members = new MembershipOperator(scheduler, random.fork('members'), this.#directory, this.#nodes);
     this.#targets = {
       scheduler,
@@ -140,7 +131,7 @@ class Simulation {
       unlucky: random.fork('unlucky').pick(this.#nodes),
     };
     this.#leaders = new LeaderWatch(this.#nodes, network);
-    this.#faults = new FaultInjector(this.#targets, options.faultMilliseconds ?? 1_200, {
+    this.#faults = new FaultInjector(this.#targets, FAULT_MILLISECONDS, {
       ...(options.losesStates === true ? { loseState: 4 } : {}),
       ...(options.slowCatchUp === true ? { changeMembers: 15, retention: 1, longRetention: 15 } : {}),
     });
@@ -314,7 +305,7 @@ class Simulation {
   }
 
   #placeShards(random: Random): void {
-    for (let shard = 1; shard <= (this.#options.shards ?? 3); shard += 1) {
+    for (let shard = 1; shard <= SHARDS; shard += 1) {
       const nodes = random.shuffled(this.#nodes.map(({ id }) => id)).slice(0, REPLICAS);
       this.#directory.create(shard as ShardId, nodes);
       this.#shards.push(shard as ShardId);

@@ -1,10 +1,9 @@
 /** Which log store a simulation runs on. */
-import type { Clock, LogStore, RecoveredShard } from '@seriatim/multiraft';
+import type { LogStore, RecoveredShard } from '@seriatim/multiraft';
 import type { OpenedNodeStore } from '@seriatim/storage';
 import { PlainDisk, PlainLogStore } from './plain-log-store.ts';
 import type { Random } from './random.ts';
 import type { SimulatedDisk } from './simulated-disk.ts';
-import type { Loss } from './simulated-file.ts';
 import type { SimulatedProcess } from './simulated-process.ts';
 
 /** An open store and what it found. */
@@ -19,11 +18,12 @@ export interface OpenedStore {
 export interface NodeStorage {
   /** Opens the store for a new process. `onFault`: the disk failed, the process must end. */
   open(process: SimulatedProcess, onFault: (error: Error) => void): Promise<OpenedStore>;
-  /** The process is gone, or power is lost. */
-  crash(loss: Loss): void;
 }
 
-/** Without files: flushes of {@link PlainLogStore} at the speed of the simulated disk. */
+/**
+ * Without files: flushes of {@link PlainLogStore} at the speed of the simulated disk. What was
+ * flushed is safe, the rest is gone with the process.
+ */
 export class PlainStorage implements NodeStorage {
   readonly #disk = new PlainDisk();
   readonly #speed: SimulatedDisk;
@@ -35,18 +35,13 @@ export class PlainStorage implements NodeStorage {
   }
 
   async open(process: SimulatedProcess): Promise<OpenedStore> {
-    const clock: Clock = process.clock;
     const store = new PlainLogStore({
-      clock,
+      clock: process.clock,
       disk: this.#disk,
       flushMilliseconds: () => this.#speed.syncMilliseconds(this.#random),
       checkpointEntries: 60,
       keptEntries: 20,
     });
     return { store, recovered: store.recovered(), nodeStore: null };
-  }
-
-  crash(): void {
-    // What was flushed is safe, the rest is gone with the process.
   }
 }

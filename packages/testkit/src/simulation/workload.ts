@@ -9,19 +9,16 @@ import { encodeWrite } from './toy-state-machine.ts';
 import { Violation } from './violation.ts';
 
 const READ_BACK_BYTES = 1_000;
-
-/** How busy the clients are. */
-export interface WorkloadOptions {
-  readonly writeMilliseconds: number;
-  readonly readMilliseconds: number;
-  readonly readBackMilliseconds: number;
-  /** Most bytes of an ordinary write; one in fifty is ten times as large. */
-  readonly writeBytesMax: number;
-  /** Mean time from the end of a shard's quiet phase to the next one. */
-  readonly busyMilliseconds: number;
-  /** Longest quiet phase, in which no client comes to a shard. */
-  readonly quietMillisecondsMax: number;
-}
+/** Mean times between two writes, reads and reads of old entries of a shard. */
+const WRITE_MILLISECONDS = 90;
+const READ_MILLISECONDS = 200;
+const READ_BACK_MILLISECONDS = 400;
+/** Most bytes of an ordinary write; one in fifty is ten times as large. */
+const WRITE_BYTES_MAX = 400;
+/** Mean time from the end of a shard's quiet phase to the next one. */
+const BUSY_MILLISECONDS = 3_000;
+/** Longest quiet phase, in which no client comes to a shard. */
+const QUIET_MILLISECONDS_MAX = 4_000;
 
 /** Every shard has one writing and one reading client, which try whatever node they like. */
 export class Workload {
@@ -29,7 +26,6 @@ export class Workload {
   readonly #random: Random;
   readonly #nodes: readonly SimulatedNode[];
   readonly #observer: (shard: ShardId) => ShardObserver;
-  readonly #options: WorkloadOptions;
   readonly #fail: (error: Error) => void;
   readonly #quiet = new Set<ShardId>();
   #nextWrite = 1;
@@ -37,29 +33,26 @@ export class Workload {
   reads = 0;
   /** Old entries that were read back from a store and were right. */
   readBack = 0;
-  writes = 0;
 
   constructor(
     scheduler: Scheduler,
     random: Random,
     nodes: readonly SimulatedNode[],
     observer: (shard: ShardId) => ShardObserver,
-    options: WorkloadOptions,
     fail: (error: Error) => void,
   ) {
     this.#scheduler = scheduler;
     this.#random = random;
     this.#nodes = nodes;
     this.#observer = observer;
-    this.#options = options;
     this.#fail = fail;
   }
 
   start(shards: readonly ShardId[]): void {
     for (const shard of shards) {
-      this.#repeat(this.#options.writeMilliseconds, () => this.#quiet.has(shard) || this.#writeSome(shard));
-      this.#repeat(this.#options.readMilliseconds, () => this.#quiet.has(shard) || this.#read(shard));
-      this.#repeat(this.#options.readBackMilliseconds, () => this.#readBack(shard));
+      this.#repeat(WRITE_MILLISECONDS, () => this.#quiet.has(shard) || this.#writeSome(shard));
+      this.#repeat(READ_MILLISECONDS, () => this.#quiet.has(shard) || this.#read(shard));
+      this.#repeat(READ_BACK_MILLISECONDS, () => this.#readBack(shard));
       this.#alternate(shard);
     }
   }
@@ -68,17 +61,14 @@ export class Workload {
     this.#stopped = true;
   }
 
-  /**
-   * One write to whoever leads; `applied` is called when it was acknowledged. False: nobody took
-   * it.
-   */
-  write(shard: ShardId, applied: () => void = () => undefined): boolean {
+  /** One write to whoever leads; `applied` is called when it was acknowledged. */
+  write(shard: ShardId, applied: () => void = () => undefined): void {
     const id = this.#nextWrite++;
     const node = this.#someNode(shard);
     const target = node?.host?.get(shard);
-    if (target === undefined) return false;
+    if (target === undefined) return;
     const large = this.#random.chance(0.02) ? 10 : 1;
-    const data = encodeWrite(id, this.#random.below(this.#options.writeBytesMax * large));
+    const data = encodeWrite(id, this.#random.below(WRITE_BYTES_MAX * large));
     const observer = this.#observer(shard);
     let settled = false;
     const result = target.propose(data, (fate) => {
@@ -89,12 +79,7 @@ export class Workload {
         applied();
       } else if (fate.type === 'overwritten') observer.overwrittenWrite(id);
     });
-    if (result.type === 'refused') {
-      observer.overwrittenWrite(id);
-      return false;
-    }
-    this.writes += 1;
-    return true;
+    if (result.type === 'refused') observer.overwrittenWrite(id);
   }
 
   #writeSome(shard: ShardId): void {
@@ -119,12 +104,8 @@ export class Workload {
       this.reads += 1;
       const applied = node.machine(shard)?.appliedIndex ?? 0;
       if (node.process === process && applied < atLeast) {
-        this.#fail(
-          new Violation(
-            'reads see acknowledged writes',
-            `shard ${shard}: read at ${applied}, acknowledged ${atLeast}`,
-          ),
-        );
+        const found = `shard ${shard}: read at ${applied}, acknowledged ${atLeast}`;
+        this.#fail(new Violation('reads see acknowledged writes', found));
       }
     });
   }
@@ -159,9 +140,9 @@ export class Workload {
 
   /** Quiet phases between busy ones, so that shards become quiescent and wake again. */
   #alternate(shard: ShardId): void {
-    this.#scheduler.after(this.#random.exponential(this.#options.busyMilliseconds), 'world', null, () => {
+    this.#scheduler.after(this.#random.exponential(BUSY_MILLISECONDS), 'world', null, () => {
       this.#quiet.add(shard);
-      const milliseconds = this.#random.between(0, this.#options.quietMillisecondsMax);
+      const milliseconds = this.#random.between(0, QUIET_MILLISECONDS_MAX);
       this.#scheduler.after(milliseconds, 'world', null, () => {
         this.#quiet.delete(shard);
         this.#alternate(shard);
