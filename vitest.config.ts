@@ -35,8 +35,7 @@ const LIGHT_PROOFS = ['test/*/{hung-bulk,real-input,set-aside,slow-client}.proof
 const HEAVY = ['test/*/{backup-under-load,rolling-deploy}.test.ts'];
 
 /** The longest files start first, so that no worker is left alone with one at the end. */
-const LONGEST =
-  /\/(backup|console|kubernetes|nodes|packaging|python-example|repair|slow-client|strangers)\./;
+const LONGEST = /\/(backup|console|kubernetes|nodes|packaging|python-example|repair|slow-client|strangers)\./;
 
 /** Code in the test's own process, mostly in virtual time. The limits only detect a hang. */
 const inProcess: Settings = { maxWorkers: 2, testTimeout: 60_000, expect: { poll: { timeout: 10_000 } } };

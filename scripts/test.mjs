@@ -13,7 +13,7 @@ import { conclude, runTests } from './lib/run-tests.mjs';
  * @property {string[]} projects
  * @property {boolean} [checks] also checks format, lint, types and unused code
  * @property {Record<string, string>} [env]
- * @property {'test' | 'proof'} [skips] the kind of file that a filter does not find
+ * @property {string[]} [filtered] more projects that a filter searches; a file name searches all
  */
 
 const QUICK = ['unit', 'smoke'];
@@ -25,11 +25,11 @@ const ALL = [...QUICK, 'cluster', 'tools', ...PROOFS];
  * @type {Record<string, Suite>}
  */
 const SUITES = {
-  quick: { projects: QUICK, checks: true, skips: 'proof' },
-  cluster: { projects: ['cluster'], skips: 'proof' },
+  quick: { projects: QUICK, checks: true, filtered: ['long-unit', 'cluster'] },
+  cluster: { projects: ['cluster'] },
   tools: { projects: ['tools'] },
-  proofs: { projects: PROOFS, skips: 'test' },
-  'all-seeds': { projects: PROOFS, env: { ALL_SEEDS: '1' }, skips: 'test' },
+  proofs: { projects: PROOFS, filtered: ['tools'] },
+  'all-seeds': { projects: PROOFS, env: { ALL_SEEDS: '1' }, filtered: ['tools'] },
   all: { projects: ALL, checks: true },
 };
 
@@ -80,7 +80,7 @@ function check([tool, ...args]) {
  * @param {readonly string[]} args for vitest
  * @returns {Promise<import('./lib/run-tests.mjs').Counts>}
  */
-async function runSuite({ projects, checks, env, skips }, args) {
+async function runSuite({ projects, checks, env, filtered = [] }, args) {
   // Without dependencies and compiled packages nothing below means anything.
   const prepared = (await passes('install', install)) && (await passes('build', build));
   if (!prepared) return { passed: 0, failed: 1, skipped: 0 };
@@ -88,10 +88,10 @@ async function runSuite({ projects, checks, env, skips }, args) {
     Object.entries(checks ? CHECKS : {}).map(([name, command]) => passes(name, () => check(command))),
   );
   Object.assign(process.env, env);
-  // A filter finds its files in all projects.
-  const [filter = '-'] = args;
-  const otherKind = skips === undefined || filter.endsWith('.ts') ? [] : [`--exclude=**/*.${skips}.ts`];
-  const counts = filter.startsWith('-') ? runTests(projects, args) : runTests(ALL, [...args, ...otherKind]);
+  // An argument is a filter unless it is a flag, or follows one as its value.
+  const filters = args.filter((arg, at) => !arg.startsWith('-') && !/^-[^=]*$/.test(args[at - 1] ?? ''));
+  const namesFile = args.some((arg, at) => /\.ts(:\d+)?$/.test(arg) && args[at - 1] !== '--exclude');
+  const counts = runTests(namesFile ? ALL : [...projects, ...(filters.length > 0 ? filtered : [])], args);
   for (const ok of results) counts[ok ? 'passed' : 'failed']++;
   return counts;
 }

@@ -5,7 +5,7 @@ import { delimiter, join } from 'node:path';
 /** Where `.ci/install-tools` puts the tools that it does not install as Debian packages. */
 export const TOOLS_DIRECTORY: string = process.env['SERIATIM_TOOLS'] ?? '/opt/seriatim-tools';
 
-/** The pinned programs of `.ci/install-tools`, and then the PATH. */
+/** The programs of `.ci/install-tools`, and then the PATH. */
 export const TOOLS_PATH: string = [join(TOOLS_DIRECTORY, 'bin'), process.env['PATH']].join(delimiter);
 
 /** The error of a test that can't run without `what`. */

@@ -151,7 +151,7 @@ export class Api {
 
   #check(name: MethodName, caller: Caller, request: unknown): void {
     const { needs } = CALL_RULES[name] as CallRule<unknown>;
-    for (const need of needs(request, this.#context.view)) caller.require(name, need);
+    for (const need of needs(request, this.#context.state)) caller.require(name, need);
   }
 }
 

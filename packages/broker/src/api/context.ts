@@ -10,8 +10,6 @@ type Part<Name extends keyof MetaService> = Pick<MetaService[Name], keyof MetaSe
 
 /** What the calls of the API share. It has no sockets and no files, so a simulation can give it. */
 export interface ApiContext extends NodeContext, Pick<ControlContext, 'state' | 'submitChecked' | 'catchUp'> {
-  /** The same object as `state`. */
-  readonly view: ControlContext['state'];
   readonly router: Pick<Part<'router'>, 'routeOf'>;
   readonly assigner: Part<'assigner'>;
   readonly admin: Part<'admin'>;

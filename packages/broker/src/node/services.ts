@@ -47,8 +47,7 @@ export interface Services {
 export function openServices(foundation: Foundation): Services {
   const { clock, config, host, log, node, state } = foundation;
   const deadLetters = new DeadLetterProducer({
-    view: state,
-    definitions: state,
+    state,
     produce: (request, deadline) => api.produce('OrderedProduce', null, request, deadline),
   });
   const partitions: NodePartitions = new NodePartitions({
@@ -86,16 +85,7 @@ export function openServices(foundation: Foundation): Services {
   });
   const limits = { ...DEFAULT_LIMITS, ...config.limits };
   const { catchUp, submitChecked } = meta.context;
-  const shared = {
-    ...foundation,
-    administration,
-    catchUp,
-    submitChecked,
-    partitions,
-    view: state,
-    definitions: state,
-    limits,
-  };
+  const shared = { ...foundation, administration, catchUp, submitChecked, partitions, limits };
   const { access, admin, assigner, nodes, operations, router, subscriptions } = meta;
   const context = { ...shared, access, admin, assigner, nodes, operations, router, subscriptions };
   const api: Api = new Api(context, serveBackups(context));

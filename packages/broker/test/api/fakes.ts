@@ -277,7 +277,6 @@ export class FakeCluster {
     return {
       node: id,
       clock: this.clock,
-      view: state,
       state,
       catchUp: () => this.catchUp(),
       limits,

@@ -43,7 +43,6 @@ function newClient(): { readonly client: ApiClient; readonly deadline: () => num
   const context: ApiContext = {
     ...new FakeCluster(1, 1).context(node(1)),
     clock,
-    view: state,
     state,
     router: new Router(state),
     assigner: new RouteAssigner({

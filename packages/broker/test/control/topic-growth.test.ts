@@ -1,7 +1,8 @@
 import type { NodeId, ShardId } from '@seriatim/multiraft';
 import { beforeEach, describe, expect, test } from 'vitest';
-import type { TopicChanges, TopicId, TopicView } from '../../src/contracts/cluster.ts';
+import type { TopicId, TopicView } from '../../src/contracts/cluster.ts';
 import type { SubscriptionId } from '../../src/contracts/subscription.ts';
+import type { MetaAdmin } from '../../src/control/admin/topics.ts';
 import { groupColumns } from '../../src/meta/command-codec.ts';
 import { PARTITIONS_MAX, placedPartitions, type TopicRecord } from '../../src/meta/model.ts';
 import type { MetaState } from '../../src/meta/state.ts';
@@ -51,7 +52,11 @@ function assign(prefix: string, groups: number): void {
   cluster.meta.apply({ type: 'assignRoutes', topics: [groupColumns(topic, names)] });
 }
 
-function alter(changes: TopicChanges, node = 2, milliseconds = 20_000): Promise<TopicView> {
+function alter(
+  changes: Parameters<MetaAdmin['alterTopic']>[1],
+  node = 2,
+  milliseconds = 20_000,
+): Promise<TopicView> {
   return cluster.service(node).admin.alterTopic('orders', changes, cluster.clock.now() + milliseconds);
 }
 

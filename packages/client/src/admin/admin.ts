@@ -39,7 +39,9 @@ export type NewTopic = Partial<CreateTopicRequest> & Pick<CreateTopicRequest, 'n
 export interface TopicChanges extends Partial<TopicSettings> {
   /** A text with a unit, such as `'7d'`. 0 or -1: no limit. Milliseconds go in `retentionMs`. */
   readonly retention?: string | 0 | -1 | undefined;
+  /** `groupTtlMs` as a text with a unit. */
   readonly groupTtl?: string | 0 | undefined;
+  /** `cleanupIntervalMs` as a text with a unit. */
   readonly cleanupInterval?: string | 0 | undefined;
   /** How many partitions it shall have: not fewer than now. Groups stay in their partition. */
   readonly partitions?: number | undefined;

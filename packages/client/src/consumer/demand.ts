@@ -137,7 +137,7 @@ export class Demand {
 export class HandlerPace {
   /** Messages that a new group gets at a time; 0: the consumer sets no limit. */
   groupMessages = 0;
-  /** True if the last look has found the handlers overdue. No group keeps its place then. */
+  /** True at single looks, ever more rarely, while handlers hang. No group keeps its place then. */
   overdue = false;
   /** True from the first look that finds the handlers overdue, until a handler begins. */
   hangs = false;

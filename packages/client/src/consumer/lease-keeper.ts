@@ -67,8 +67,9 @@ export class LeaseKeeper {
     demand.onChange();
     const surplus = this.#surplus(demand.waitingMax, now);
     for (const lease of this.#wasSlow || demand.pace.overdue ? surplus : []) {
-      const [oldest] = this.#givenBack.add(headOf(lease));
-      if (this.#givenBack.size > GIVEN_BACK_MAX) this.#givenBack.delete(oldest as string);
+      this.#givenBack.add(headOf(lease));
+      const [oldest = ''] = this.#givenBack;
+      if (this.#givenBack.size > GIVEN_BACK_MAX) this.#givenBack.delete(oldest);
       lease.release();
       // A quiet group needs the reserved credit to come back if no other consumer takes it.
       if (Number.isFinite(lease.keptUntil) && !demand.pace.hangs) lease.freeMessageCredit();

@@ -1,4 +1,4 @@
-/** `npm run simulate:nodes -- [--seed N] [--count N] [--verbose]`: nodes join, fail and leave. */
+/** `npm run simulate:nodes -- [--seed N] [--count N] [--first] [--verbose]`: nodes come and go. */
 import { parseArgs } from 'node:util';
 import { NodeSimulation } from '../nodes/node-simulation.ts';
 import { runSeeds, SEED_FLAGS } from '../seed-program.ts';

@@ -118,7 +118,8 @@ export async function startBrokerNode(options: BrokerNodeOptions): Promise<Broke
     for (const partition of topic.partitions) {
       const placed = partition.replicas.find((replica) => replica.node === node);
       const initial = { voters: [], outgoing: [], learners: [], learnersNext: [] };
-      if (placed !== undefined) await services.partitions.open({ topic, partition, ...placed, initial });
+      if (placed !== undefined)
+        await services.partitions.open({ topic, partition, ...placed, initial, preferred: false });
     }
   }
   void services.meta.driver.run(new AbortController().signal);

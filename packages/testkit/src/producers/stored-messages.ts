@@ -45,9 +45,11 @@ export async function readCommitted(
   const stored: StoredMessage[] = [];
   for (const { shard, partition } of brokers.topic.partitions) {
     const replica = witness.partitions.get(shard) as OpenPartition;
-    const first = stored.length;
-    while (stored.length - first < replica.highWatermark)
-      stored.push(...(await readMessages(replica, stored.length - first)));
+    for (let offset = 0; offset < replica.highWatermark; ) {
+      const messages = await readMessages(replica, offset);
+      stored.push(...messages);
+      offset += messages.length;
+    }
     for (const { node, partitions } of brokers.nodes.values()) {
       const state = partitions.get(shard)?.state;
       if (state?.appliedIndex === replica.state.appliedIndex && state.hash() !== replica.state.hash())

@@ -165,7 +165,7 @@ export class Scheduler {
     work.then(onDone, onDone);
     const end = this.now + millisecondsMax;
     while (!done) {
-      if (this.now > end) throw new Error('the simulation does not end');
+      if (this.now > end) throw new Error(`the simulation does not end within ${millisecondsMax} ms`);
       await this.run(this.now + 60_000);
     }
     await work;

@@ -23,8 +23,7 @@ const EPOCH = 1;
 /** A probe expects this group sequence, which no group has. */
 const PROBE_SEQUENCE = Number.MAX_SAFE_INTEGER;
 
-type Context = Pick<ApiContext, 'view'> & {
-  readonly definitions: ApiContext['state'];
+type Context = Pick<ApiContext, 'state'> & {
   /** Handles an OrderedProduceRequest. */
   readonly produce: (request: Buffer, deadline: number) => Promise<Buffer>;
 };
@@ -42,10 +41,10 @@ export class DeadLetterProducer implements DeadLetterWriter {
   }
 
   async write(letter: DeadLetter, deadline: number): Promise<DeadLetterResult> {
-    const { view, definitions, produce } = this.#context;
-    const target = view.topicById(letter.topic);
-    const origin = view.topicById(letter.origin.topic);
-    const subscription = definitions.subscriptionById(letter.origin.subscription);
+    const { produce, state } = this.#context;
+    const target = state.topicById(letter.topic);
+    const origin = state.topicById(letter.origin.topic);
+    const subscription = state.subscriptionById(letter.origin.subscription);
     // The names are part of the letter. Without them, a retry would have other bytes.
     if (origin === undefined || subscription === undefined) return { type: 'retry' };
     if (target === undefined) return { type: 'refused', code: 'UNKNOWN_TOPIC' };

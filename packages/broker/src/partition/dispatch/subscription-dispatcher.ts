@@ -67,7 +67,7 @@ export interface OperatorCommand {
  * - busy: A group that is not quiet. Quiet groups are delivered before busy groups.
  * - reserve: Credit that a consumer keeps for quiet groups, and that busy groups cannot use.
  * - generation: A subscription's life from one reset to the next. A reset ends all leases.
- * - session: The id of a consumer process. It stays the same when the consumer reconnects.
+ * - session: The id of one consumer. It stays the same when the consumer reconnects.
  * - token epoch: The first part of a lease's token. It rises with each term and each reset.
  * - probe: A write of a dead letter that stores nothing, and only tests the letter's sequence.
  */

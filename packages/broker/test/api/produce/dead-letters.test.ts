@@ -37,8 +37,10 @@ function setUp() {
       if (answers.refuse !== null) return Promise.reject(answers.refuse);
       return view.orderedProduce(request, deadline);
     },
-    view: { topicById: (id: number) => (id === 1 ? cluster.topic : undefined) } as never,
-    definitions: cluster.client.context.state,
+    state: {
+      topicById: (id: number) => (id === 1 ? cluster.topic : undefined),
+      subscriptionById: (id: never) => cluster.definitions.subscriptionById(id),
+    } as never,
   });
   return { cluster, letters, answers, deadline: cluster.deadline() };
 }
