@@ -212,7 +212,9 @@ describe('a short name without a unit', () => {
     await expect(topics.create({ name: 't', retention: 7 as never })).rejects.toThrow('has no unit');
     await expect(topics.alter('orders', { retention: 7 as never })).rejects.toThrow('has no unit');
     const limits = { topic: 'orders', retentionBytes: 0 };
-    await expect(topics.previewRetention({ ...limits, retention: 7 as never })).rejects.toThrow('has no unit');
+    await expect(topics.previewRetention({ ...limits, retention: 7 as never })).rejects.toThrow(
+      'has no unit',
+    );
   });
 
   it('is ignored if the program has computed the long name from it', async () => {
