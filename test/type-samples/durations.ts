@@ -3,10 +3,11 @@ import type { Cluster } from '@seriatim/client';
 import { expectTypeOf } from 'vitest';
 
 type Topics = Cluster['admin']['topics'];
+type Retention<Argument> = Argument extends unknown ? Argument[keyof Argument & 'retention'] : never;
 type Retentions =
-  | Parameters<Topics['create']>[0]['retention']
-  | Parameters<Topics['alter']>[1]['retention']
-  | Parameters<Topics['previewRetention']>[0]['retention'];
+  | Retention<Parameters<Topics['create']>[0]>
+  | Retention<Parameters<Topics['alter']>[1]>
+  | Retention<Parameters<Topics['previewRetention']>[0]>;
 
 expectTypeOf<'7d'>().toExtend<Retentions>();
 expectTypeOf<7>().not.toExtend<Retentions>();
