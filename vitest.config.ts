@@ -13,6 +13,16 @@ const LONG_UNIT = [
   'packages/testkit/test/**/{deploy,fairness}-simulation.test.ts',
 ];
 
+/** These fake the global timers. In a shared process, code of an earlier file would use them. */
+const FAKE_TIMERS = [
+  'packages/broker/test/api/produce/produce.test.ts',
+  'packages/cli/test/commands/idle-watch.test.ts',
+  'packages/cli/test/output/table.test.ts',
+  'packages/client/test/connection/consume-call.test.ts',
+  'packages/client/test/connection/produce-stream.test.ts',
+  'packages/testing/test/test-broker.test.ts',
+];
+
 /** Tests outside `packages/` that start no node. */
 const WITHOUT_NODES = ['test/*.test.ts', 'test/fuzz/*.test.ts'];
 
@@ -90,8 +100,9 @@ export default defineConfig({
         // So a test must leave no state behind in a module or a global.
         { ...inProcess, isolate: false, setupFiles: ['test/support/restore-globals.ts'] },
         ['packages/*/test/**/*.test.ts', ...WITHOUT_NODES],
-        LONG_UNIT,
+        [...LONG_UNIT, ...FAKE_TIMERS],
       ),
+      project('fake-timers', 0, inProcess, FAKE_TIMERS),
       project('smoke', 1, alone, SMOKE),
       project(
         'cluster',

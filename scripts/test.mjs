@@ -16,7 +16,7 @@ import { conclude, runTests } from './lib/run-tests.mjs';
  * @property {string[]} [filtered] more projects that a filter searches; a file name searches all
  */
 
-const QUICK = ['unit', 'smoke'];
+const QUICK = ['unit', 'fake-timers', 'smoke'];
 const PROOFS = ['long-unit', 'proofs', 'light-proofs', 'cluster-proofs'];
 const ALL = [...QUICK, 'cluster', 'tools', ...PROOFS];
 
