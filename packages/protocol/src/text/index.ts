@@ -1,0 +1,187 @@
+/** Reads the bytes of a user's file as text. It refuses invalid bytes, and never replaces them. */
+
+import { Buffer, isUtf8 } from 'node:buffer';
+import { readFileSync } from 'node:fs';
+import { TextDecoder } from 'node:util';
+
+/** Bytes that are not text in their encoding. The message begins with `line N`. */
+export class TextError extends Error {
+  override readonly name = 'TextError';
+  /** Counted from 1. */
+  readonly line: number;
+
+  constructor(line: number, message: string) {
+    super(message);
+    this.line = line;
+  }
+}
+
+/**
+ * Gives the text without its byte order mark. {@link Transcoder} says how it chooses the encoding.
+ *
+ * @throws TextError for invalid bytes, and RangeError for an unknown `encoding`.
+ */
+export function decodeText(bytes: Uint8Array, encoding?: string): string {
+  const { utf8, fault } = new Transcoder(encoding).read(bytes, true);
+  const text = utf8.toString();
+  if (fault === null) return text;
+  const line = text.split(/\r\n?|\n/).length;
+  throw new TextError(line, `line ${line} ${fault}`);
+}
+
+/** Reads a file with {@link decodeText}. The message of each error names the file. */
+export function readTextFile(path: string): string {
+  try {
+    return decodeText(readFileSync(path));
+  } catch (error) {
+    if (error instanceof Error && !error.message.includes(`'${path}'`)) {
+      error.message = `${path}: ${error.message}`;
+    }
+    throw error;
+  }
+}
+
+/** The text of a chunk. */
+export interface Transcoded {
+  /** Whole characters in valid UTF-8. With a fault, these are the characters before the fault. */
+  readonly utf8: Buffer;
+  /** Completes a sentence that begins with `line N`, such as `is not UTF-8`. It ends the text. */
+  readonly fault: string | null;
+}
+
+const EMPTY = Buffer.alloc(0);
+/** Bytes at the start that show a byte order mark, UTF-16 or UTF-32. */
+const HEAD_BYTES = 4;
+/** Most bytes of an unfinished line that wait for the check whether the line is UTF-8. */
+const WAITING_BYTES_MAX = 64 * 1024;
+const MULTI_BYTE_ENCODING = /^(?:gb|big5|euc|shift|iso-2022)/;
+/**
+ * Bytes that are common in UTF-8 and rare in one-byte encodings: an accented Latin letter, a
+ * character of three or four bytes, or two characters of two bytes.
+ */
+const TYPICAL_OF_UTF8 = /[\xc2-\xc5][\x80-\xbf]|[\xe0-\xf4][\x80-\xbf]{2}|(?:[\xc6-\xdf][\x80-\xbf]){2}/;
+
+/**
+ * Turns a stream of bytes into UTF-8. A byte order mark decides the encoding, and so do the zero
+ * bytes of UTF-16 in the first two characters. Other bytes have the given encoding, or UTF-8.
+ */
+export class Transcoder {
+  #encoding: string;
+  /** Null until the first bytes are there. Only encodings other than Unicode use it. */
+  #decoder: TextDecoder | null = null;
+  #waiting: Buffer = EMPTY;
+
+  /** @throws RangeError if `encoding` is no name of the WHATWG Encoding Standard. */
+  constructor(encoding = 'utf-8') {
+    try {
+      this.#encoding = new TextDecoder(encoding.replace(/^utf(?=16)/i, 'utf-')).encoding;
+    } catch {
+      throw new RangeError(
+        `the encoding ${JSON.stringify(encoding)} is unknown; known ones include utf-8, utf-16le, ` +
+          'windows-1252, windows-1250, windows-1251, iso-8859-15, macintosh, shift_jis and gbk',
+      );
+    }
+  }
+
+  /** Takes the next chunk. The start of a character that the chunk cuts waits for the next call. */
+  read(chunk: Uint8Array, isLast: boolean): Transcoded {
+    let bytes =
+      this.#waiting.length === 0
+        ? Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length)
+        : Buffer.concat([this.#waiting, chunk]);
+    if (this.#decoder === null) {
+      this.#waiting = bytes;
+      if (bytes.length < HEAD_BYTES && !isLast) return { utf8: EMPTY, fault: null };
+      const [encoding, markBytes] = encodingOf(bytes) ?? [this.#encoding, 0];
+      if (encoding === 'utf-32') return { utf8: EMPTY, fault: 'is UTF-32, which is not supported' };
+      this.#encoding = encoding;
+      this.#decoder = new TextDecoder(encoding);
+      bytes = bytes.subarray(markBytes);
+    }
+    const end = isLast ? bytes.length : completeBytes(bytes, this.#encoding);
+    this.#waiting = bytes.subarray(end);
+    const text = transcode(bytes.subarray(0, end), this.#decoder, isLast);
+    const zero = text.utf8.indexOf(0);
+    return zero < 0 ? text : { utf8: text.utf8.subarray(0, zero), fault: 'is not text: it has a zero byte' };
+  }
+}
+
+/** Gives the encoding that the first bytes show, and the length of its byte order mark. */
+function encodingOf(bytes: Buffer): readonly [string, number] | null {
+  const head = bytes.toString('latin1', 0, HEAD_BYTES);
+  if (head.startsWith('\xef\xbb\xbf')) return ['utf-8', 3];
+  // Each printable character becomes `a`, and each zero byte `0`.
+  const shape = head.replace(/[\t\n\r -~]/g, 'a').replaceAll('\0', '0');
+  if (['\xff\xfe00', '00\xfe\xff', 'a000', '000a'].includes(shape)) return ['utf-32', 0];
+  if (head.startsWith('\xff\xfe')) return ['utf-16le', 2];
+  if (head.startsWith('\xfe\xff')) return ['utf-16be', 2];
+  if (shape === 'a0a0') return ['utf-16le', 0];
+  return shape === '0a0a' ? ['utf-16be', 0] : null;
+}
+
+/** Counts the bytes that can be decoded without the next chunk. */
+function completeBytes(bytes: Buffer, encoding: string): number {
+  const { length } = bytes;
+  if (encoding === 'utf-8') {
+    for (let back = 1; back <= 3; back++) {
+      const byte = bytes[length - back] ?? 0;
+      if (byte < 0x80) break;
+      // The leading ones of a character's first byte count its bytes.
+      if (byte >= 0xc0) return Math.clz32(~byte << 24) > back ? length - back : length;
+    }
+    return length;
+  }
+  if (encoding.startsWith('utf-16')) {
+    const even = length - (length % 2);
+    const high = bytes[even - (encoding === 'utf-16le' ? 1 : 2)] ?? 0;
+    return high >= 0xd8 && high <= 0xdb ? even - 2 : even;
+  }
+  const lines = Math.max(bytes.lastIndexOf('\n'), bytes.lastIndexOf('\r')) + 1;
+  return length - lines > WAITING_BYTES_MAX ? length : lines;
+}
+
+function transcode(bytes: Buffer, decoder: TextDecoder, isLast: boolean): Transcoded {
+  if (decoder.encoding === 'utf-8') return fromUtf8(bytes);
+  if (decoder.encoding.startsWith('utf-16')) return fromUtf16(bytes, decoder.encoding === 'utf-16be');
+  return fromOther(bytes, decoder, isLast);
+}
+
+function fromUtf8(bytes: Buffer): Transcoded {
+  if (isUtf8(bytes)) return { utf8: bytes, fault: null };
+  const replaced = Buffer.from(bytes.toString());
+  let end = 0;
+  while (end < bytes.length && bytes[end] === replaced[end]) end++;
+  return {
+    utf8: bytes.subarray(0, completeBytes(bytes.subarray(0, end), 'utf-8')),
+    fault: 'is not UTF-8',
+  };
+}
+
+function fromUtf16(bytes: Buffer, isBigEndian: boolean): Transcoded {
+  const even = bytes.subarray(0, bytes.length - (bytes.length % 2));
+  const text = (isBigEndian ? Buffer.from(even).swap16() : even).toString('utf16le');
+  const invalid = text.search(/\p{Surrogate}/u);
+  return {
+    utf8: Buffer.from(invalid < 0 ? text : text.slice(0, invalid)),
+    fault: invalid < 0 && even.length === bytes.length ? null : 'is not UTF-16',
+  };
+}
+
+function fromOther(bytes: Buffer, decoder: TextDecoder, isLast: boolean): Transcoded {
+  const { encoding } = decoder;
+  const end = MULTI_BYTE_ENCODING.test(encoding) ? bytes.length : bytesBeforeUtf8Line(bytes);
+  // Without `stream`, some versions of Node decode Windows-1252 as Latin-1, which has no `€`.
+  const text = decoder.decode(bytes.subarray(0, end), { stream: true }) + (isLast ? decoder.decode() : '');
+  // Bytes that an encoding does not define become U+FFFD, or control characters from U+0080.
+  const invalid = text.search(/[\x80-\x9f\ufffd]/);
+  if (invalid >= 0) return { utf8: Buffer.from(text.slice(0, invalid)), fault: `is not ${encoding}` };
+  return { utf8: Buffer.from(text), fault: end < bytes.length ? `is UTF-8, and not ${encoding}` : null };
+}
+
+/** A one-byte encoding accepts almost all bytes, so it would read the UTF-8 of `ü` as `Ã¼`. */
+function bytesBeforeUtf8Line(bytes: Buffer): number {
+  for (const { 0: line, index } of bytes.toString('latin1').matchAll(/[^\r\n]+/g)) {
+    if (TYPICAL_OF_UTF8.test(line) && isUtf8(bytes.subarray(index, index + line.length))) return index;
+  }
+  return bytes.length;
+}
