@@ -8,8 +8,11 @@ export const ALL_CAUSES = 'all';
 export type CauseFigures = Omit<Cause, 'topic' | 'subscription'>;
 
 /** A subscription in one partition, or in several together. */
-export interface SubscriptionFigures extends Omit<SubscriptionSummary, 'topic' | 'name' | 'paused'> {
+export interface SubscriptionFigures
+  extends Omit<SubscriptionSummary, 'topic' | 'name' | 'paused' | 'ratesUnknown'> {
   readonly id: number;
+  /** Absent in the reports of older nodes. */
+  readonly ratesUnknown?: boolean | undefined;
   readonly causes: readonly CauseFigures[];
   /** Absent if no group is stuck, and in the reports of older nodes. */
   readonly stuck?: StuckGroups | undefined;

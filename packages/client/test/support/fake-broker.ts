@@ -235,6 +235,7 @@ export class FakeBroker {
           replicas: this.addresses.map((_, index) => index + 1),
           highWatermark: records.length,
           lowWatermark: 0,
+          silent: false,
           replicaStates: this.addresses.map((_, index) => ({ node: index + 1, behind: 0, reason: '' })),
           groups: [...this.topic(topic).groups.values()].filter((state) => state.partition === partition)
             .length,
@@ -249,7 +250,12 @@ export class FakeBroker {
       throw new RefusalError('UNKNOWN_GROUP', `group ${group} has no route in ${topicName}`);
     const leader = this.partition(topicName, state.partition).leader + 1;
     const { partition, lastSequence } = state;
-    const fixed = { epoch: 1, lastAccessMs: 1_700_000_000_000, pinned: this.pinned.has(group) };
+    const fixed = {
+      epoch: 1,
+      lastAccessMs: 1_700_000_000_000,
+      pinned: this.pinned.has(group),
+      silent: false,
+    };
     return { topic: topicName, group, partition, leader, lastSequence, ...fixed };
   }
 

@@ -818,6 +818,11 @@ export interface PartitionInfo {
   readonly replicaStates: readonly ReplicaInfo[];
   /** Groups whose route points here. */
   readonly groups: number;
+  /**
+   * True: no leader answered. The watermarks are then those of the answering node's replica, which
+   * can be behind. They are 0 if that node has no replica.
+   */
+  readonly silent: boolean;
 }
 
 export interface ReplicaInfo {
@@ -1257,6 +1262,8 @@ export interface Route {
   readonly lastAccessMs: number;
   /** See PinGroup. */
   readonly pinned: boolean;
+  /** True: no leader answered, so `last_sequence` and `last_access_ms` are unknown. */
+  readonly silent: boolean;
 }
 
 export interface ListRoutesRequest {
@@ -2142,6 +2149,10 @@ export interface TopicSummary {
   readonly groups: number;
 }
 
+/**
+ * The figures leave out the `silent_partitions` of the topic. If the topic has such partitions,
+ * each figure is only a lower bound, and 0 means unknown.
+ */
 export interface SubscriptionSummary {
   readonly topic: string;
   readonly name: string;
@@ -2157,9 +2168,14 @@ export interface SubscriptionSummary {
   /** As in PartitionLag. */
   readonly lost: number;
   readonly consumers: number;
-  /** Since the previous overview; 0 if that was more than a minute ago. */
+  /** Since the previous overview. */
   readonly storedPerSecond: number;
   readonly settledPerSecond: number;
+  /**
+   * True: the two rates leave out partitions that have not measured them yet. This happens if the
+   * previous overview was more than a minute ago, and after a change of leaders.
+   */
+  readonly ratesUnknown: boolean;
 }
 
 export interface Cause {

@@ -134,10 +134,12 @@ async function withLastAppends(
     else groups.push(group);
   }
   const states = new Map<string, { readonly lastSequence: number; readonly lastTimestamp: number }>();
+  const silent = new Set<number>();
   await Promise.all(
     [...groupsOf].map(async ([partition, groups]) => {
       const shard = topic.partitions[partition]?.shard;
       const found = shard === undefined ? null : await groupStatuses(context, shard, groups);
+      if (found === null) silent.add(partition);
       found?.forEach((state, index) => {
         if (state !== null) states.set(groups[index] ?? '', state);
       });
@@ -154,6 +156,7 @@ async function withLastAppends(
       lastSequence: states.get(group)?.lastSequence ?? 0,
       lastAccessMs: states.get(group)?.lastTimestamp ?? 0,
       pinned: pinOf(topic, group) !== undefined,
+      silent: silent.has(partition),
     };
   });
 }
@@ -177,6 +180,7 @@ function partitionInfo(
     lowWatermark: status?.lowWatermark ?? 0,
     replicaStates: withReplicas ? replicaInfos(partition, status, leader?.node ?? 0) : [],
     groups: loads[partition.partition] ?? 0,
+    silent: leader === undefined || status?.leads !== true,
   };
 }
 

@@ -46,20 +46,21 @@ export function* clusterFindings(nodes: readonly NodeSummary[], state: MetaState
   yield finding(5, problem, 'Start the nodes that are down, and check the network between the nodes.', true);
 }
 
-/** `health` is undefined if the node did not answer. `now`: milliseconds since 1970. */
+/** It is critical if a shard lacks a leader, because the silent node is the likely cause. */
+export const silentNodeFinding = ({ id, address }: NodeSummary, lacksLeader: boolean): Finding =>
+  finding(
+    1,
+    `Node ${id} (${address}) does not answer.`,
+    'Partitions with a majority of replicas on other nodes go on, and lose nothing. Read the end of its log, and start it again with the same data. If it can never return: npx seriatim node replace',
+    lacksLeader,
+  );
+
+/** `now`: milliseconds since 1970. */
 export function* nodeFindings(
-  { id, address, replicasBehind }: NodeSummary,
-  health: NodeHealth | undefined,
+  { id, replicasBehind }: NodeSummary,
+  health: NodeHealth,
   now: number,
 ): Generator<Finding> {
-  if (health === undefined) {
-    yield finding(
-      1,
-      `Node ${id} (${address}) does not answer.`,
-      'Partitions with a majority of replicas on other nodes go on, and lose nothing. Read the end of its log, and start it again with the same data. If it can never return: npx seriatim node replace',
-    );
-    return;
-  }
   const { freeBytes, freeBytesMin, lastSyncMilliseconds, segmentsToRepair, certificateExpiresAt } = health;
   if (freeBytes < freeBytesMin * DISK_FACTOR) {
     const problem = `Node ${id} has ${size(freeBytes)} of free disk space. Below ${size(freeBytesMin)} it refuses messages.`;
@@ -160,12 +161,19 @@ export function* topicFindings(
   }
 }
 
-export function* subscriptionFindings(summary: SubscriptionSummary, stuck?: StuckGroups): Generator<Finding> {
+/** `isPartial`: the figures leave out silent partitions. */
+export function* subscriptionFindings(
+  summary: SubscriptionSummary,
+  stuck: StuckGroups | undefined,
+  isPartial: boolean,
+): Generator<Finding> {
+  const some = (number: number, noun: string): string =>
+    `${isPartial ? 'at least ' : ''}${count(number, noun)}`;
   const { topic, name, groupsParked, parkedMessages, oldestUnsettledMs, lost } = summary;
   const subject = `Subscription ${name} of ${topic}`;
   const waiting = summary.unsettled - parkedMessages;
   if (groupsParked > 0) {
-    const problem = `${subject} has ${count(groupsParked, 'parked group')} with ${count(parkedMessages, 'message')}.`;
+    const problem = `${subject} has ${some(groupsParked, 'parked group')} with ${count(parkedMessages, 'message')}.`;
     yield finding(
       7,
       problem,
@@ -175,19 +183,19 @@ export function* subscriptionFindings(summary: SubscriptionSummary, stuck?: Stuc
   if (lost > 0) {
     yield finding(
       6,
-      `${subject} has lost ${count(lost, 'message')} to retention.`,
+      `${subject} has lost ${some(lost, 'message')} to retention.`,
       'Add consumers, lengthen the retention, or set --retain-unread. This count stays until a reset.',
     );
   }
   if (stuck !== undefined) {
     yield finding(
       6,
-      `${subject} has ${count(stuck.groups, 'stuck group')}. Consumer ${stuck.consumer} has held ${JSON.stringify(stuck.group)} for ${about(stuck.milliseconds)} without an acknowledgement.`,
+      `${subject} has ${some(stuck.groups, 'stuck group')}. Consumer ${stuck.consumer} has held ${JSON.stringify(stuck.group)} for ${about(stuck.milliseconds)} without an acknowledgement.`,
       'Its handler may hang. Restart that consumer, and set handlerTimeoutMilliseconds. If handlers need that long, raise the lease time of the subscription.',
     );
   }
   if (waiting <= 0) return;
-  const backlog = `${subject} has ${count(waiting, 'waiting message')}`;
+  const backlog = `${subject} has ${some(waiting, 'waiting message')}`;
   if (summary.paused) {
     yield finding(
       6,

@@ -93,6 +93,7 @@ function add(a: SubscriptionFigures, b: SubscriptionFigures): SubscriptionFigure
     consumers: Math.max(a.consumers, b.consumers),
     storedPerSecond: a.storedPerSecond + b.storedPerSecond,
     settledPerSecond: a.settledPerSecond + b.settledPerSecond,
+    ratesUnknown: a.ratesUnknown || b.ratesUnknown,
     causes: largestCauses(causes.values(), CAUSES_MAX),
     stuck: addStuck(a.stuck, b.stuck),
     kept: addKept(a.kept, b.kept),

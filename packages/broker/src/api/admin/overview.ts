@@ -12,6 +12,7 @@ import {
   clusterFindings,
   nodeFindings,
   retentionFindings,
+  silentNodeFinding,
   subscriptionFindings,
   topicFindings,
 } from './findings.ts';
@@ -41,6 +42,9 @@ export function overviewOf(
     reports.flatMap(({ partitions }) => partitions.map((one) => [one.shard, one] as const)),
   );
   const figures = sumFigures(reports.flatMap((report) => report.subscriptions));
+  const lacksLeader =
+    !reports.some(({ node }) => node === metaLeader) ||
+    state.topics().some(({ partitions }) => partitions.some(({ shard }) => !led.has(shard)));
   const findings: Finding[] = [];
   const nodes = state.nodes().map(({ id, clientAddress }): NodeSummary => {
     const report = reports.find(({ node }) => node === id);
@@ -53,9 +57,13 @@ export function overviewOf(
       replicasBehind,
     };
     const summary = { id, address: clientAddress, answers, version, httpAddress, freeBytes, ...roles };
-    findings.push(...nodeFindings(summary, report, timeMs));
+    if (!answers) findings.push(silentNodeFinding(summary, lacksLeader));
     return summary;
   });
+  for (const summary of nodes) {
+    const report = reports.find(({ node }) => node === summary.id);
+    if (report !== undefined) findings.push(...nodeFindings(summary, report, timeMs));
+  }
   findings.push(...clusterFindings(nodes, state));
   const subscriptions: SubscriptionSummary[] = [];
   const causes: Cause[] = [];
@@ -74,11 +82,15 @@ export function overviewOf(
       const rates = {
         storedPerSecond: Math.round(sum.storedPerSecond),
         settledPerSecond: Math.round(sum.settledPerSecond),
+        ratesUnknown: sum.ratesUnknown === true,
       };
       const one = Object.assign({ topic, name, paused }, sum, rates);
       subscriptions.push(one);
       causes.push(...sum.causes.map((cause) => ({ ...cause, topic, subscription: name })));
-      found.push(...subscriptionFindings(one, stuck), ...retentionFindings(one, kept));
+      found.push(
+        ...subscriptionFindings(one, stuck, summary.silentPartitions > 0),
+        ...retentionFindings(one, kept),
+      );
     }
     findings.push(...found.map((one) => ({ ...one, topic })));
     return summary;

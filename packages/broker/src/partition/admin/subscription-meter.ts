@@ -39,8 +39,8 @@ export class SubscriptionMeter {
     const last = this.#last.get(dispatcher) ?? now;
     this.#last.set(dispatcher, now);
     const elapsed = now.at - last.at;
-    const rate = (messages: number): number =>
-      elapsed > 0 && elapsed < RATE_MILLISECONDS_MAX ? Math.max(0, (messages * 1_000) / elapsed) : 0;
+    const ratesUnknown = elapsed <= 0 || elapsed >= RATE_MILLISECONDS_MAX;
+    const rate = (messages: number): number => (ratesUnknown ? 0 : Math.max(0, (messages * 1_000) / elapsed));
     const { unsettled, lost } = dispatcher.totals;
     return {
       id: applied.id,
@@ -52,6 +52,7 @@ export class SubscriptionMeter {
       consumers: dispatcher.consumers.length,
       storedPerSecond: rate(now.stored - last.stored),
       settledPerSecond: rate(now.done - last.done),
+      ratesUnknown,
       causes: largestCauses(causes.values(), CAUSES_MAX),
       stuck: stuckGroups(dispatcher),
     };

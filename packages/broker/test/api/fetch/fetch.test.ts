@@ -209,6 +209,7 @@ describe('descriptions', () => {
         lastSequence: 5,
         lastAccessMs: 5,
         pinned: false,
+        silent: false,
       });
     }
     const listed: string[] = [];
@@ -223,6 +224,17 @@ describe('descriptions', () => {
     await expect(cluster.client.call('GetRoute', { topic: 'orders', group: '' })).rejects.toMatchObject({
       code: 'INVALID_GROUP',
     });
+  });
+
+  test('say when no leader has answered for a partition or a route', async () => {
+    const cluster = await filled(2);
+    const silences = async () => [
+      (await cluster.client.call('DescribeTopic', { name: 'orders' })).partitions[0]?.silent,
+      (await cluster.client.call('GetRoute', { topic: 'orders', group: 'odd' })).route?.silent,
+    ];
+    expect(await silences()).toEqual([false, false]);
+    cluster.leaders[0] = 0;
+    expect(await silences()).toEqual([true, true]);
   });
 
   test('list routes without holding up what else is to be done', async () => {

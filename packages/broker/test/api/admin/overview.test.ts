@@ -1,0 +1,69 @@
+import type { NodeId } from '@seriatim/multiraft';
+import { expect, test } from 'vitest';
+import { type NodeReport, sumFigures } from '../../../src/api/admin/node-report.ts';
+import { overviewOf } from '../../../src/api/admin/overview.ts';
+import type { TopicView } from '../../../src/contracts/cluster.ts';
+import type { SubscriptionFigures } from '../../../src/contracts/repair.ts';
+import { FakeMetaShard, registerNodes, topicCommand } from '../../meta/fakes.ts';
+import { createCommand } from '../../meta/subscription-command.ts';
+
+const PARKED: SubscriptionFigures = {
+  id: 1,
+  unsettled: 53,
+  lost: 0,
+  groupsParked: 53,
+  parkedMessages: 53,
+  oldestUnsettledMs: 0,
+  consumers: 1,
+  storedPerSecond: 0,
+  settledPerSecond: 0,
+  causes: [],
+};
+
+/** The findings when, of three nodes, only node 1 answers. It leads `led` of two partitions. */
+function findingsWith(led: number, metaLeader: number | undefined): string[] {
+  const meta = new FakeMetaShard(3);
+  registerNodes(meta, 3);
+  meta.apply(topicCommand('t', 2, 3));
+  const state = meta.state(1);
+  const topic = state.topics()[0] as TopicView;
+  meta.apply(createCommand(topic.id, 's', 'token'));
+  const report: NodeReport = {
+    node: 1 as NodeId,
+    version: '1',
+    httpAddress: '',
+    freeBytes: 1,
+    freeBytesMin: 0,
+    lastSyncMilliseconds: 0,
+    hasStalePeers: false,
+    segmentsToRepair: 0,
+    certificateExpiresAt: null,
+    partitions: topic.partitions.slice(0, led).map(({ shard }) => ({ shard, messages: 0, behind: [] })),
+    subscriptions: [...state.subscriptions(topic.id)].map(({ id }) => ({ ...PARKED, id })),
+  };
+  const { findings } = overviewOf(state, [report], metaLeader, 0);
+  return findings.map(({ critical, problem }) => `${critical ? 'critical' : 'warning'}: ${problem}`);
+}
+
+test('names the silent nodes before what follows from them, and gives lower bounds', () => {
+  expect(findingsWith(1, undefined)).toEqual([
+    'critical: Node 2 (127.0.0.1:7102) does not answer.',
+    'critical: Node 3 (127.0.0.1:7103) does not answer.',
+    expect.stringContaining('critical: The cluster has no leader.'),
+    'critical: No leader answers for 1 partition of topic t.',
+    'warning: Subscription s of t has at least 53 parked groups with 53 messages.',
+  ]);
+});
+
+test('only warns of silent nodes, and gives exact figures, while every shard has a leader', () => {
+  expect(findingsWith(2, 1)).toEqual([
+    'warning: Node 2 (127.0.0.1:7102) does not answer.',
+    'warning: Node 3 (127.0.0.1:7103) does not answer.',
+    'warning: Subscription s of t has 53 parked groups with 53 messages.',
+  ]);
+});
+
+test('does not know the rates while one partition has not measured them', () => {
+  const sum = (ratesUnknown: boolean) => sumFigures([PARKED, { ...PARKED, ratesUnknown }]).get(1);
+  expect([sum(true)?.ratesUnknown, sum(false)?.ratesUnknown]).toEqual([true, false]);
+});
