@@ -42,6 +42,7 @@ export {
 } from './admin/repair-desk.ts';
 export {
   type ActorOptions,
+  type ParkedGroupsOptions,
   type ResolveOptions,
   /** @deprecated Use `cluster.admin.subscriptions`. */
   SubscriptionAdmin,

@@ -1,6 +1,7 @@
-/** Finds the cause of a failure, and adds up the figures of causes. */
+/** Finds the cause of a failure, selects parked groups, and adds up the figures of causes. */
 import { createHash } from 'node:crypto';
-import type { CauseFigures } from './repair.ts';
+import { ALL_CAUSES, type CauseFigures } from './repair.ts';
+import type { ParkedFilter } from './subscription.ts';
 
 const TEXT_LENGTH_MAX = 300;
 const EXAMPLES_MAX = 3;
@@ -54,6 +55,16 @@ function withoutName(text: string, group: string): string {
     isInWord(at - 1) || isInWord(at + name.length) ? name : '*',
   );
 }
+
+/** True if the filter selects a parked group. `cause` gives the id of the group's cause. */
+export function selects(filter: ParkedFilter, group: string, cause: () => string): boolean {
+  if (!group.startsWith(filter.prefix) || (filter.after !== '' && group <= filter.after)) return false;
+  return filter.cause === '' || filter.cause === ALL_CAUSES || filter.cause === cause();
+}
+
+/** The order of {@link ParkedFilter.after}. */
+export const byGroupName = (a: { readonly group: string }, b: { readonly group: string }): number =>
+  a.group < b.group ? -1 : Number(a.group > b.group);
 
 /** Adds the figures of some groups to those of their cause. */
 export function addCause(causes: Map<string, CauseFigures>, more: CauseFigures): void {

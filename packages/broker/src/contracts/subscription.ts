@@ -6,6 +6,7 @@ import type { ShardId } from '@seriatim/multiraft';
 import type {
   ExplainGroupResponse,
   GroupLag,
+  ListParkedGroupsRequest,
   ParkedGroup,
   PartitionLag,
   PartitionReset,
@@ -19,6 +20,8 @@ import type { PartitionTraffic } from './traffic.ts';
 export type SubscriptionId = number & { readonly brand: 'SubscriptionId' };
 /** Most subscriptions of one topic. One more is refused with OVERLOADED. */
 export const SUBSCRIPTIONS_MAX = 256;
+/** Most parked groups in one answer. */
+export const PARKED_PAGE_MAX = 1_000;
 
 /** Where a subscription begins. Values as in the API: EARLIEST 0, LATEST 1, OFFSET 2, TIME 3. */
 export interface StartPosition {
@@ -128,6 +131,8 @@ export interface GroupExplanation extends Omit<ExplainGroupResponse, 'group' | '
   readonly headMessage: Uint8Array;
 }
 export type ParkedGroupStatus = Omit<ParkedGroup, 'partition'>;
+/** Which parked groups are wanted, as in ListParkedGroupsRequest. */
+export type ParkedFilter = Pick<ListParkedGroupsRequest, 'cause' | 'prefix' | 'after'>;
 export type PositionPreview = Omit<PartitionReset, 'partition'>;
 
 /** How a parked group continues. `replacement` is a checked Message without tag and length. */
@@ -192,6 +197,16 @@ export interface PartitionAdministration extends PartitionMoves {
   parked(
     subscription: SubscriptionId,
     after: string | null,
+    deadline: number,
+  ): Promise<readonly ParkedGroupStatus[]>;
+  /**
+   * The first `limit` parked groups by name that match the filter. It looks at each parked group
+   * once, and at no other group. Needs feature level 8.
+   */
+  parkedByName(
+    subscription: SubscriptionId,
+    filter: ParkedFilter,
+    limit: number,
     deadline: number,
   ): Promise<readonly ParkedGroupStatus[]>;
   act(

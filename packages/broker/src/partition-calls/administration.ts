@@ -34,6 +34,7 @@ const METHOD_NUMBERS: Readonly<Record<Method, number>> = {
   quickLag: 16,
   stays: 17,
   discardStay: 18,
+  parkedByName: 19,
 };
 const METHODS = Object.keys(METHOD_NUMBERS) as Method[];
 /** Names of fields that are bytes. */

@@ -68,7 +68,13 @@ function call(name: SubscriptionsMethod, request: object): Promise<unknown> {
 
 function parkedPages(): Promise<ListParkedGroupsResponse[]> {
   const { path, requestSerialize, responseDeserialize } = subscriptionsService.ListParkedGroups;
-  const stream = client.makeServerStreamRequest(path, requestSerialize, responseDeserialize, PLACE);
+  const stream = client.makeServerStreamRequest(path, requestSerialize, responseDeserialize, {
+    ...PLACE,
+    cause: '',
+    prefix: '',
+    after: '',
+    limit: 0,
+  });
   const pages: ListParkedGroupsResponse[] = [];
   return new Promise((resolve, reject) => {
     stream.on('data', (page: ListParkedGroupsResponse) => pages.push(page));

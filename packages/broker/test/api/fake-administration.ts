@@ -2,8 +2,10 @@
  * Subscriptions behind the API, in memory: definitions that are ready at once, partitions
  * that answer what a test sets.
  */
+
 import type { ShardId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
+import { byGroupName, causeOf, selects } from '../../src/contracts/causes.ts';
 import type { Offset, TopicId } from '../../src/contracts/cluster.ts';
 import type {
   ActionRecord,
@@ -11,6 +13,7 @@ import type {
   AdministrationCaller,
   GroupAction,
   GroupExplanation,
+  ParkedFilter,
   ParkedGroupStatus,
   PartitionAdministration,
   PartitionLagStatus,
@@ -101,6 +104,7 @@ export class FakeAdministration implements PartitionAdministration {
     deliveredSequence: 7,
     untilMs: 99,
     headMessage: new Uint8Array(0),
+    headReplaced: false,
     why: '',
     next: 'Its holder settles what it has.',
   };
@@ -120,6 +124,13 @@ export class FakeAdministration implements PartitionAdministration {
   async parked(_subscription: SubscriptionId, after: string | null) {
     const from = after === null ? 0 : this.parkedGroups.findIndex(({ group }) => group === after) + 1;
     const page = this.parkedGroups.slice(from, from + 1_000);
+    return this.#answer(page.filter(({ group }) => !this.resolvedMeanwhile.has(group)));
+  }
+  async parkedByName(_subscription: SubscriptionId, filter: ParkedFilter, limit: number) {
+    const page = this.parkedGroups
+      .filter(({ group, reason }) => selects(filter, group, () => causeOf(reason, group).id))
+      .sort(byGroupName)
+      .slice(0, limit);
     return this.#answer(page.filter(({ group }) => !this.resolvedMeanwhile.has(group)));
   }
   async act(_subscription: SubscriptionId, group: string, action: GroupAction) {

@@ -59,6 +59,7 @@ export class FakeAdministration implements AdministrationCaller {
       lag: refuse,
       explain: refuse,
       parked: refuse,
+      parkedByName: refuse,
       act: refuse,
       actions: refuse,
       waitsFor: refuse,

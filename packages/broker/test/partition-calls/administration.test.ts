@@ -36,6 +36,7 @@ class NotingAdministration implements PartitionAdministration {
   explain = (...all: unknown[]) => this.#note({ why: 'held' } as never, all);
   lag = (...all: unknown[]) => this.#note({ unsettled: 9 } as never, all);
   parked = (...all: unknown[]) => this.#note([], all);
+  parkedByName = (...all: unknown[]) => this.#note([], all);
   act = (...all: unknown[]) => this.#note({ settled: 1, waiting: 2 }, all);
   actions = (...all: unknown[]) => this.#note([], all);
   waitsFor = (...all: unknown[]) => this.#note(null, all);

@@ -153,8 +153,8 @@ export async function serveSubscriptions(): Promise<SubscriptionServer> {
     ...Object.fromEntries(unary),
     ListParkedGroups: streamHandler(async (request: ListParkedGroupsRequest, stream) => {
       note('ListParkedGroups', request);
-      stream.write({ groups: [PARKED] });
-      stream.write({ groups: [{ ...PARKED, group: 'second' }] });
+      stream.write({ groups: [PARKED], filtered: true });
+      stream.write({ groups: [{ ...PARKED, group: 'second' }], filtered: true });
     }),
   });
   return served;

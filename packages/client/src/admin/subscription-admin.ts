@@ -18,6 +18,7 @@ import {
 } from '../connection/cluster-client.ts';
 import type { CallOptions } from '../connection/cluster-connection.ts';
 import { type Check, type Checks, flag, invalidArgument, optional } from '../contracts/arguments.ts';
+import { SeriatimError } from '../contracts/error.ts';
 import { type LegacyRouteEpoch, withLife } from '../contracts/legacy.ts';
 import { nameText, remark, uint32, uint64 } from '../contracts/request-checks.ts';
 import { type GroupResolution, RESOLUTION, resolutionFields } from './group-resolution.ts';
@@ -70,6 +71,21 @@ export interface ResolveOptions extends ActorOptions {
   readonly headSequence?: number | undefined;
 }
 
+/** Options of {@link SubscriptionAdmin.parkedGroups}. A group must match all that are given. */
+export interface ParkedGroupsOptions extends Omit<CallOptions, 'signal'> {
+  /** Only groups with this cause: the id of a cause, or `all`. */
+  readonly cause?: string | undefined;
+  /** Only groups whose names begin with this text. */
+  readonly prefix?: string | undefined;
+  /**
+   * Only this many groups, the first by name, and sorted; up to 1,000. Default: all groups, in no
+   * particular order. The groups with the empty name come first, and do not count.
+   */
+  readonly limit?: number | undefined;
+  /** Only groups whose names sort after this one: the last name of the previous page. */
+  readonly after?: string | undefined;
+}
+
 /** Default number of groups in a description. */
 const TOP_GROUPS = 10;
 const ACTIONS_DEFAULT = 100;
@@ -93,6 +109,13 @@ const pauseOptions = optionsReader<OptionsOf<'pause' | 'resume', 2>>({ ...ACTOR,
 const resolveOptions = optionsReader<ResolveOptions>({
   ...ACTOR,
   headSequence: optional(uint64('HEAD_CHANGED')),
+});
+const parkedOptions = optionsReader<ParkedGroupsOptions & CallOptions>({
+  ...CALL_OPTIONS,
+  cause: optional(nameText),
+  prefix: optional(nameText),
+  after: optional(nameText),
+  limit: count,
 });
 const actionsOptions = optionsReader<OptionsOf<'actions', 2>>({
   ...CALL_OPTIONS,
@@ -252,22 +275,29 @@ export class SubscriptionAdmin extends ClusterClient {
 
   /**
    * Gives the parked groups one by one. If the stream breaks, it throws and does not resume.
-   * The timeout applies only until the first page.
+   * The timeout applies only until the first page. Throws UNSUPPORTED if the node that answers is
+   * too old for `cause`, `prefix`, `limit` or `after`.
    */
   parkedGroups(
     topic: string,
     name: string,
-    options: Omit<CallOptions, 'signal'> = {},
+    options: ParkedGroupsOptions = {},
   ): AsyncGenerator<ParkedGroup & LegacyRouteEpoch, void, void> {
     return beginNow(() => {
-      const request = placeOf(topic, name);
-      const call = callOptions(options);
+      const { cause = '', prefix = '', after = '', limit = 0, ...call } = parkedOptions(options);
+      const request = { ...placeOf(topic, name), cause, prefix, after, limit };
+      const hasFilter = limit > 0 || cause + prefix + after !== '';
       return this.items(
         'ListParkedGroups',
         topic,
         call,
         (node) => node.listParkedGroups(request),
-        (page) => page.groups.map(withLife),
+        ({ groups, filtered }) => {
+          if (filtered || !hasFilter) return groups.map(withLife);
+          const message =
+            'the node has an earlier release, which cannot filter parked groups; upgrade it, or list all parked groups';
+          throw new SeriatimError('UNSUPPORTED', message);
+        },
       );
     });
   }

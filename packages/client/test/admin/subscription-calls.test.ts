@@ -121,6 +121,7 @@ describe('calls of SubscriptionAdmin', () => {
       untilMs: 99,
       why: '',
       headValue: new Uint8Array(0),
+      headReplaced: false,
       next: 'Its holder settles what it has.',
     };
     const action = { timeMs: 5, action: 'pause', group: 'g', sequence: 4, ...ACTOR };
@@ -276,8 +277,8 @@ describe('parked groups', () => {
     const { clock, admin, world } = setUp();
     world.pages = [
       new UnreachableError('PEER_UNREACHABLE', 'refused'),
-      { groups: [parkedGroup('a'), parkedGroup('b')] },
-      { groups: [parkedGroup('c')] },
+      { filtered: false, groups: [parkedGroup('a'), parkedGroup('b')] },
+      { filtered: false, groups: [parkedGroup('c')] },
     ];
     expect(await clock.until(collect(admin.parkedGroups('t', 's')))).toEqual(['a', 'b', 'c']);
     expect(world).toMatchObject({ streams: 2, cancelled: 1 });
@@ -285,15 +286,30 @@ describe('parked groups', () => {
 
   it('fail where the stream breaks, and are let go where nobody wants more', async () => {
     const { clock, admin, world } = setUp();
-    world.pages = [{ groups: [parkedGroup('a')] }, new RefusalError('NO_LEADER', 'shard 11 has no leader')];
+    world.pages = [
+      { filtered: false, groups: [parkedGroup('a')] },
+      new RefusalError('NO_LEADER', 'shard 11 has no leader'),
+    ];
     expect(await clock.until(failure(collect(admin.parkedGroups('t', 's'))))).toMatchObject({
       name: 'SeriatimError',
       code: 'NO_LEADER',
     });
-    world.pages = [{ groups: [parkedGroup('a'), parkedGroup('b')] }];
+    world.pages = [{ filtered: false, groups: [parkedGroup('a'), parkedGroup('b')] }];
     expect(await clock.until(collect(admin.parkedGroups('t', 's'), 1))).toEqual(['a']);
     expect(world.cancelled).toBe(2);
   });
+
+  it.each([{ cause: '0123456789' }, { prefix: 'a' }, { after: 'A' }, { limit: 1 }])(
+    'are refused if the node has ignored %j',
+    async (filter) => {
+      const { clock, admin, world } = setUp();
+      const list = () => collect(admin.parkedGroups('t', 's', filter));
+      world.pages = [{ filtered: true, groups: [parkedGroup('a')] }];
+      expect(await clock.until(list())).toEqual(['a']);
+      world.pages = [{ filtered: false, groups: [parkedGroup('b')] }];
+      expect(await clock.until(failure(list()))).toMatchObject({ code: 'UNSUPPORTED' });
+    },
+  );
 
   it('are given up when no node begins within the time given', async () => {
     const { clock, admin, world } = setUp();

@@ -265,7 +265,11 @@ export interface SubscriptionsService extends ServiceDefinition {
    * with the empty name; only ListParkedGroups and ResolveGroup work with it.
    */
   readonly ExplainGroup: MethodDefinition<ExplainGroupRequest, ExplainGroupResponse>;
-  /** Lists the parked groups, in no particular order, in pages of up to 1,000. */
+  /**
+   * Lists the parked groups, in no particular order, in pages of up to 1,000. With `limit`, it
+   * gives one page that is sorted by name. It fails if a partition can't be asked.
+   * INVALID_ARGUMENT: INVALID_REQUEST (the limit is too high). UNAVAILABLE: NO_LEADER, NOT_LEADER.
+   */
   readonly ListParkedGroups: MethodDefinition<ListParkedGroupsRequest, ListParkedGroupsResponse>;
   /**
    * Lets a parked group continue. NOT_FOUND: UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED,
@@ -1902,15 +1906,39 @@ export interface ExplainGroupResponse {
   readonly next: string;
   /** If the head has failed: the first 1,024 bytes of its value. */
   readonly headValue: Uint8Array;
+  /**
+   * An operator has replaced the head, so `head_value` is the value of the replacement. Always
+   * false if the answering node or the partition's leader has a release before feature level 8.
+   */
+  readonly headReplaced: boolean;
 }
 
 export interface ListParkedGroupsRequest {
   readonly topic: string;
   readonly name: string;
+  /** Only groups with this cause: the id of a Cause. Empty or `all`: any cause. */
+  readonly cause: string;
+  /** Only groups whose names begin with this text; empty: all. */
+  readonly prefix: string;
+  /**
+   * Only groups whose names sort after this one, by UTF-16 code units; empty: all. To get the next
+   * page, give the last name of the previous page.
+   */
+  readonly after: string;
+  /**
+   * Only this many groups, the first by name; up to 1,000. 0: no limit. The groups with the empty
+   * name come first, and do not count.
+   */
+  readonly limit: number;
 }
 
 export interface ListParkedGroupsResponse {
   readonly groups: readonly ParkedGroup[];
+  /**
+   * The node has applied `cause`, `prefix`, `after` and `limit`. A node of a release before feature
+   * level 8 ignores these fields, and leaves this one false.
+   */
+  readonly filtered: boolean;
 }
 
 export interface ParkedGroup {

@@ -1,13 +1,24 @@
+import type { ShardId } from '@seriatim/multiraft';
 import {
   decodeMessage,
   type ExplainGroupRequest,
   type ListParkedGroupsRequest,
   type ListParkedGroupsResponse,
+  type ParkedGroup,
   RefusalError,
 } from '@seriatim/protocol';
+import { byGroupName, causeOf, selects } from '../../contracts/causes.ts';
 import { type PartitionView, routeOf } from '../../contracts/cluster.ts';
-import type { GroupAction, GroupActionResult, SubscriptionView } from '../../contracts/subscription.ts';
+import {
+  type GroupAction,
+  type GroupActionResult,
+  PARKED_PAGE_MAX,
+  type ParkedGroupStatus,
+  type SubscriptionId,
+  type SubscriptionView,
+} from '../../contracts/subscription.ts';
 import { actorOf } from '../../contracts/subscription-check.ts';
+import { SAFEGUARDS_LEVEL } from '../../meta/model.ts';
 import type { ApiContext, Handlers } from '../context.ts';
 import { AbsentError, requireGroupName } from '../look-up.ts';
 import { requireSubscription, resolutionOf } from './subscription-requests.ts';
@@ -38,12 +49,14 @@ export const GROUP_HANDLERS: Handlers<GroupCall> = {
   async ExplainGroup(context, request, deadline) {
     const { subscription, partition } = await placeOf(context, request, deadline);
     const { shard, partition: number } = partition;
-    // Nodes before feature level 4 don't tell the head.
-    const { headMessage = new Uint8Array(0), ...explanation } = await context.administration
-      .at(shard)
-      .explain(subscription.id, request.group, deadline);
+    // Nodes before feature level 4 don't tell the head, and before level 8 not its replacement.
+    const {
+      headMessage = new Uint8Array(0),
+      headReplaced = false,
+      ...explanation
+    } = await context.administration.at(shard).explain(subscription.id, request.group, deadline);
     const headValue = beginningOf(headMessage);
-    return { ...explanation, headValue, group: request.group, partition: number };
+    return { ...explanation, headValue, headReplaced, group: request.group, partition: number };
   },
 
   async ResolveGroup(context, request, deadline) {
@@ -56,25 +69,64 @@ export const GROUP_HANDLERS: Handlers<GroupCall> = {
   },
 };
 
-/**
- * Pages of parked groups, partition after partition. A short page need not be the last, since
- * groups that are resolved meanwhile are left out. Only an empty page ends a partition.
- */
+/** Pages of parked groups, partition after partition. With a limit, one page sorted by name. */
 export async function* parkedGroups(
-  { administration, state }: ApiContext,
+  context: ApiContext,
   request: ListParkedGroupsRequest,
   signal: AbortSignal,
   deadline: () => number,
 ): AsyncGenerator<ListParkedGroupsResponse> {
-  const { topic, subscription } = requireSubscription(state, request.topic, request.name);
+  const { limit } = request;
+  if (limit > PARKED_PAGE_MAX) {
+    const message = `limit is ${limit}, allowed are 0 to ${PARKED_PAGE_MAX}; use "after" to get more groups`;
+    throw new RefusalError('INVALID_REQUEST', message);
+  }
+  const { topic, subscription } = requireSubscription(context.state, request.topic, request.name);
+  let first: ParkedGroup[] = [];
   for (const { partition, shard } of topic.partitions) {
-    for (let after: string | null = null, more = true; more && !signal.aborted; ) {
-      const page = await administration.at(shard).parked(subscription.id, after, deadline());
+    for await (const page of parkedIn(context, shard, subscription.id, request, deadline)) {
+      if (signal.aborted) return;
       const groups = page.map((group) => ({ ...group, partition }));
-      if (groups.length > 0) yield { groups };
-      more = page.length > 0;
-      after = page.at(-1)?.group ?? null;
+      if (limit > 0) first = firstByName([...first, ...groups], limit);
+      else if (groups.length > 0) yield { groups, filtered: true };
     }
+  }
+  if (first.length > 0) yield { groups: first, filtered: true };
+}
+
+/** The nameless groups do not count, because `after` could not continue among them. */
+function firstByName(groups: ParkedGroup[], limit: number): ParkedGroup[] {
+  return groups.sort(byGroupName).slice(0, limit + groups.filter(({ group }) => group === '').length);
+}
+
+/**
+ * A partition's groups that match the request: all of them, or at least the first `limit` by name.
+ * A short page need not be the last, since groups that are resolved meanwhile are left out.
+ */
+async function* parkedIn(
+  { administration, state }: ApiContext,
+  shard: ShardId,
+  subscription: SubscriptionId,
+  { cause, prefix, after, limit }: ListParkedGroupsRequest,
+  deadline: () => number,
+): AsyncGenerator<readonly ParkedGroupStatus[]> {
+  const filter = { cause, prefix, after };
+  // A leader of an earlier release can't filter. This node then reads all groups, and filters them.
+  const isByName = state.featureLevel >= SAFEGUARDS_LEVEL && (limit > 0 || cause + prefix + after !== '');
+  let missing = isByName && limit > 0 ? limit : Number.POSITIVE_INFINITY;
+  for (let last: string | null = null; missing > 0; ) {
+    const leader = administration.at(shard);
+    // One more than is missing leaves room for the nameless group, which is first.
+    const size = Math.min(missing + 1, PARKED_PAGE_MAX);
+    const page: readonly ParkedGroupStatus[] = await (isByName
+      ? leader.parkedByName(subscription, { ...filter, after: last ?? after }, size, deadline())
+      : leader.parked(subscription, last, deadline()));
+    yield isByName
+      ? page
+      : page.filter(({ group, reason }) => selects(filter, group, () => causeOf(reason, group).id));
+    last = page.at(-1)?.group ?? null;
+    if (last === null || (isByName && last === '')) return;
+    missing -= page.filter(({ group }) => group !== '').length;
   }
 }
 

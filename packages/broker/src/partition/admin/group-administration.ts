@@ -4,6 +4,7 @@ import {
   SUBSCRIPTION_START_LATEST,
   SUBSCRIPTION_START_OFFSET,
 } from '@seriatim/protocol';
+import { byGroupName, selects } from '../../contracts/causes.ts';
 import type { Offset } from '../../contracts/cluster.ts';
 import type {
   GroupRoute,
@@ -19,6 +20,7 @@ import type {
   GroupAction,
   GroupActionResult,
   GroupExplanation,
+  ParkedFilter,
   ParkedGroupStatus,
   PartitionAdministration,
   PartitionLagStatus,
@@ -29,6 +31,7 @@ import type {
   StartPosition,
   SubscriptionId,
 } from '../../contracts/subscription.ts';
+import { PARKED_PAGE_MAX } from '../../contracts/subscription.ts';
 import { byLoad, type PartitionTraffic, SETTLED_MILLISECONDS } from '../../contracts/traffic.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
 import type { PartitionLeader } from '../append/partition-leader.ts';
@@ -53,12 +56,11 @@ import { GroupOperator } from './group-operator.ts';
 import { planRepair, repairGroups } from './group-repair.ts';
 import { isHeadGone, keyOf } from './group-standing.ts';
 import { LaterStays, type LaterStaysOptions, staysOf } from './later-stays.ts';
+import { eachParked, type Parking } from './parked-groups.ts';
 import { positionPreview } from './position-preview.ts';
 import { remainderOf } from './remainders.ts';
 import { subscriptionLag } from './subscription-lag.ts';
 
-/** Parked groups in one answer. */
-const PARKED_MAX = 1_000;
 const QUICK_RECORDS_MAX = 4_096;
 
 /** What administration needs. */
@@ -154,21 +156,31 @@ export class GroupAdministration implements PartitionAdministration {
       const dispatcher = this.#dispatcher(subscription);
       const from = after === null ? -1 : this.#key(dispatcher, after);
       const { rows } = dispatcher.applied;
-      const keys = new FirstItems<number>(PARKED_MAX, (a, b) => a - b);
+      const keys = new FirstItems<number>(PARKED_PAGE_MAX, (a, b) => a - b);
       await timeSlices(this.#options.clock).each(
         () => rows.count,
         (row) => {
           if ((rows.flags(row) & FLAG_PARKED) !== 0 && rows.key(row) > from) keys.add(rows.key(row));
         },
       );
-      const found: ParkedGroupStatus[] = [];
-      const parked = [...new Set(keys.take())];
-      const later = await this.#later.messages(parked);
-      for (const key of parked) {
-        const status = await this.#parkedStatus(dispatcher, key);
-        if (status !== null) found.push({ ...status, waiting: status.waiting + (later.get(key) ?? 0) });
-      }
-      return found;
+      return this.#parkedStatuses(dispatcher, keys.take());
+    });
+  }
+
+  parkedByName(
+    subscription: SubscriptionId,
+    filter: ParkedFilter,
+    limit: number,
+    deadline: number,
+  ): Promise<readonly ParkedGroupStatus[]> {
+    return this.#by(deadline, async () => {
+      const dispatcher = this.#dispatcher(subscription);
+      const first = new FirstItems<Parking>(limit, byGroupName);
+      await eachParked(dispatcher, (one) => {
+        if (selects(filter, one.group, () => one.cause.id)) first.add(one);
+      });
+      const keys = first.take().map(({ key }) => key);
+      return this.#parkedStatuses(dispatcher, keys);
     });
   }
 
@@ -328,6 +340,18 @@ export class GroupAdministration implements PartitionAdministration {
       }
       return found;
     });
+  }
+
+  /** Leaves out the groups that are resolved meanwhile. */
+  async #parkedStatuses(dispatcher: SubscriptionDispatcher, keys: number[]): Promise<ParkedGroupStatus[]> {
+    const found: ParkedGroupStatus[] = [];
+    const parked = [...new Set(keys)];
+    const later = await this.#later.messages(parked);
+    for (const key of parked) {
+      const status = await this.#parkedStatus(dispatcher, key);
+      if (status !== null) found.push({ ...status, waiting: status.waiting + (later.get(key) ?? 0) });
+    }
+    return found;
   }
 
   async #parkedStatus(dispatcher: SubscriptionDispatcher, key: number): Promise<ParkedGroupStatus | null> {

@@ -14,7 +14,7 @@ import {
 import { count } from '@seriatim/protocol/words';
 import type { GroupExplanation } from '../../contracts/subscription.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
-import type { Row } from '../state/subscription-rows.ts';
+import { FLAG_REPLACED, type Row } from '../state/subscription-rows.ts';
 import { isHeadGone, standingOf, stateOf } from './group-standing.ts';
 
 /** A failed head, and which messages retention removed with it; empty: it is stored. */
@@ -53,6 +53,7 @@ export async function explain(dispatcher: SubscriptionDispatcher, key: number): 
     untilMs: untilOf(dispatcher, key, state),
     why: detail?.reason ?? '',
     headMessage: head.message,
+    headReplaced: (row.flags & FLAG_REPLACED) !== 0 && head.removed === '',
     next: head.removed === '' ? nextOf(dispatcher, state) : nextAfterRemoval(dispatcher, state, head.removed),
   };
 }

@@ -7,7 +7,8 @@ import { waiting } from './group-outcome.ts';
 /** Groups between two looks at the clock. */
 const GROUPS_AT_ONCE = 64;
 
-interface Parking {
+export interface Parking {
+  readonly key: number;
   readonly group: string;
   readonly cause: ReturnType<typeof causeOf>;
   readonly time: number;
@@ -33,7 +34,7 @@ export async function eachParked(
     let parking = parkings.get(detail);
     if (parking === undefined) {
       const group = dispatcher.state.nameOf(key);
-      parking = { group, cause: causeOf(detail.reason, group), time: detail.time };
+      parking = { key, group, cause: causeOf(detail.reason, group), time: detail.time };
       parkings.set(detail, parking);
     }
     const row = rows.row(rows.find(key));

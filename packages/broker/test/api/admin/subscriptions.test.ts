@@ -1,12 +1,14 @@
 import { decodeMessage, type ListParkedGroupsResponse, RefusalError } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
 import { parkedGroups } from '../../../src/api/admin/groups.ts';
+import { causeOf } from '../../../src/contracts/causes.ts';
 import type { TopicId } from '../../../src/contracts/cluster.ts';
 import type { GroupExplanation } from '../../../src/contracts/subscription.ts';
 import { definition } from '../../partition/fake-definitions.ts';
 import { ACTOR, type FakeAdministration, NO_LEADER, NO_SETTINGS, PLACE } from '../fake-administration.ts';
 import { FakeCluster } from '../fakes.ts';
 
+const ALL_PARKED = { ...PLACE, cause: '', prefix: '', after: '', limit: 0 };
 const NEW = { ...PLACE, ...NO_SETTINGS };
 
 function setUp() {
@@ -211,9 +213,12 @@ describe('administration of groups', () => {
 
   it('explains a group of a node that does not know how to tell its head', async () => {
     const { call, partition } = setUp();
-    const { headMessage: _, ...known } = partition(1).explanation;
+    const { headMessage: _, headReplaced: __, ...known } = partition(1).explanation;
     partition(1).explanation = known as GroupExplanation;
-    expect(await call('ExplainGroup', { ...PLACE, group: 'a' })).toMatchObject({ state: 2 });
+    expect(await call('ExplainGroup', { ...PLACE, group: 'a' })).toMatchObject({
+      state: 2,
+      headReplaced: false,
+    });
   });
 
   it('asks the earlier partition of a moved group while the subscription still works there', async () => {
@@ -263,7 +268,9 @@ describe('administration of groups', () => {
     partition(0).resolvedMeanwhile.add('g3');
     const names: string[] = [];
     const { signal } = new AbortController();
-    for await (const page of parkedGroups(cluster.client.context, PLACE, signal, () => cluster.deadline())) {
+    for await (const page of parkedGroups(cluster.client.context, ALL_PARKED, signal, () =>
+      cluster.deadline(),
+    )) {
       names.push(...page.groups.map(({ group }) => group));
     }
     expect(names).toHaveLength(1_499);
@@ -276,10 +283,71 @@ describe('administration of groups', () => {
     partition(1).parkedGroups = [parked('last')];
     const pages: ListParkedGroupsResponse[] = [];
     const signal = new AbortController().signal;
-    for await (const page of parkedGroups(cluster.client.context, PLACE, signal, () => cluster.deadline()))
+    for await (const page of parkedGroups(cluster.client.context, ALL_PARKED, signal, () =>
+      cluster.deadline(),
+    ))
       pages.push(page);
     expect(pages.map((page) => page.groups.length)).toEqual([1_000, 500, 1]);
     expect(pages[2]?.groups[0]).toMatchObject({ group: 'last', partition: 1, sinceMs: 9, waiting: 3 });
+  });
+
+  describe.each([7, 8])('filters parked groups at feature level %i', (featureLevel) => {
+    function withGroups() {
+      const { partition, cluster } = setUp();
+      const context = { ...cluster.client.context };
+      context.state = Object.assign(Object.create(context.state), { featureLevel });
+      for (const number of [0, 1]) {
+        const groups = Array.from({ length: 1_200 }, (_, at) => {
+          const id = 2 * (1_199 - at) + number;
+          const reason = id % 3 === 0 ? `order ${id} is late` : 'bad';
+          return { ...parked(`g${String(id).padStart(4, '0')}`), reason };
+        });
+        partition(number).parkedGroups = [parked(''), ...groups];
+        if (featureLevel < 8) partition(number).parkedByName = () => Promise.reject(new Error('unknown'));
+      }
+      const list = async (filter: Partial<typeof ALL_PARKED>): Promise<string[]> => {
+        const { signal } = new AbortController();
+        const pages = parkedGroups(context, { ...ALL_PARKED, ...filter }, signal, () => cluster.deadline());
+        const names: string[] = [];
+        for await (const { groups, filtered } of pages) {
+          expect(filtered).toBe(true);
+          names.push(...groups.map(({ group }) => group));
+        }
+        return names;
+      };
+      return { partition, list };
+    }
+
+    it('by cause and by the start of the name', async () => {
+      const { list } = withGroups();
+      const cause = causeOf('order 1 is late', '').id;
+      expect(await list({ cause })).toHaveLength(800);
+      expect(await list({ cause: 'all' })).toHaveLength(2_402);
+      expect(await list({ prefix: 'g1' })).toHaveLength(1_000);
+      expect((await list({ cause, prefix: 'g001' })).sort()).toEqual(['g0012', 'g0015', 'g0018']);
+      expect(await list({ cause: '0123456789' })).toEqual([]);
+      expect(await list({ prefix: '001' })).toEqual([]);
+    });
+
+    it('into pages by name that miss no group', async () => {
+      const { list, partition } = withGroups();
+      expect(await list({ limit: 1 })).toEqual(['', '', 'g0000']);
+      expect(await list({ limit: 3, after: 'g0000' })).toEqual(['g0001', 'g0002', 'g0003']);
+      expect(await list({ limit: 3, after: 'g2398' })).toEqual(['g2399']);
+      expect((await list({ limit: 1_000 })).at(-1)).toBe('g0999');
+      for (const name of ['g0002', 'g0004', 'g0006']) partition(0).resolvedMeanwhile.add(name);
+      partition(1).parkedGroups = [parked('z')];
+      expect(await list({ limit: 3, after: 'g0000' })).toEqual(['g0008', 'g0010', 'g0012']);
+      partition(0).parkedGroups = partition(1).parkedGroups = [parked('')];
+      expect(await list({ limit: 3 })).toEqual(['', '']);
+    });
+
+    it('and refuses a limit that is too high, or a page that lacks a partition', async () => {
+      const { list, partition } = withGroups();
+      expect(await refusal(list({ limit: 1_001 }))).toBe('INVALID_REQUEST');
+      partition(1).refusal = NO_LEADER;
+      expect(await refusal(list({ limit: 3 }))).toBe('NO_LEADER');
+    });
   });
 
   const RESOLVE = { ...PLACE, group: 'a', headSequence: 0, replacement: null, ...ACTOR };

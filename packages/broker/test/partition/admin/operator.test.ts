@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { GroupAction, SubscriptionId } from '../../../src/contracts/subscription.ts';
+import { causeOf } from '../../../src/contracts/causes.ts';
+import type { GroupAction, ParkedFilter, SubscriptionId } from '../../../src/contracts/subscription.ts';
 import type { GroupAdministration } from '../../../src/partition/admin/group-administration.ts';
 import { PartitionState } from '../../../src/partition/state/partition-state.ts';
 import { store } from '../append/appending.ts';
@@ -59,7 +60,50 @@ async function parked(one: { consumer?: FakeConsumer } = {}): Promise<Setup> {
   return setup;
 }
 
+describe('parked groups by name', () => {
+  it('are the first that have the cause and the prefix, and follow the given name', async () => {
+    const setup = await subscribed({ maxDeliveries: 1 });
+    await produce(setup, 'd1 b1 e1 c1 a1');
+    const one = await consumer(setup, 'one');
+    for (const message of [...one.open]) {
+      if (message.content !== 'e:1') one.nack(message, 0, message.content === 'c:1' ? 'other' : 'poison');
+    }
+    await progress(setup);
+    const find = async (given: Partial<ParkedFilter>, limit = 9) => {
+      const filter = { cause: '', prefix: '', after: '', ...given };
+      const asked = setup.partition.administration.parkedByName(ID, filter, limit, setup.clock.time + 1_000);
+      await turn(setup);
+      return (await asked).map(({ group }) => group).join('');
+    };
+    const cause = causeOf('poison', '').id;
+    expect([await find({}), await find({}, 2), await find({ after: 'b' })]).toEqual(['abcd', 'ab', 'cd']);
+    expect([await find({ cause }), await find({ cause, after: 'b' }, 1)]).toEqual(['abd', 'd']);
+    expect([await find({ prefix: 'c' }), await find({ prefix: 'c', cause })]).toEqual(['c', '']);
+  });
+});
+
 describe("an operator's action", () => {
+  it('that replaces the head is explained until the replacement is settled', async () => {
+    const found: { consumer?: FakeConsumer } = {};
+    const setup = await parked(found);
+    const explain = async () => {
+      await progress(setup);
+      const asked = setup.partition.administration.explain(ID, 'b', setup.clock.time + 1_000);
+      await turn(setup);
+      return asked;
+    };
+    const replacement = Buffer.from('b:new');
+    expect(await explain()).toMatchObject({ failures: 1, headReplaced: false });
+    await act(setup, 'b', { type: 'replace', headSequence: 1, replacement, ...ACTOR });
+    expect(await explain()).toMatchObject({ failures: 0, headReplaced: true });
+    fail(found.consumer as FakeConsumer, 'b:new');
+    expect(await explain()).toMatchObject({ failures: 1, headReplaced: true });
+    await act(setup, 'b', { type: 'retry', headSequence: 1, ...ACTOR });
+    expect(await explain()).toMatchObject({ headReplaced: true });
+    found.consumer?.ackAll();
+    expect(await explain()).toMatchObject({ headReplaced: false });
+  });
+
   it('sees what the one before it did, also when both were let go by one confirmation', async () => {
     const setup = await parked();
     setup.shard.confirmed = false;
