@@ -1,0 +1,121 @@
+import type { Buffer } from 'node:buffer';
+import { type Dialect, type Row, rowsOf } from './csv-rows.ts';
+import { InputError, lineEnds, listed, shown } from './parser.ts';
+
+/** The row that names the columns. */
+export interface Header extends Dialect {
+  readonly row: Row;
+  /** One name for each column. The names differ from each other. */
+  readonly names: readonly string[];
+  readonly groupColumn: number;
+}
+
+/** The header must be within this many lines from the start. */
+const HEADER_LINES_MAX = 100;
+const SEPARATORS = [',', ';', '\t', '|'];
+
+interface Candidate {
+  readonly separator: string;
+  readonly row: Row;
+  /** Cells that are not empty. */
+  readonly width: number;
+}
+
+/**
+ * Finds the first row that has `field` as a cell, with any of the usual separators. `bytes` are the
+ * first whole lines of the input. Gives null if it needs more lines, or if the input is blank.
+ */
+export function findHeader(
+  bytes: Buffer,
+  field: string,
+  given: string | undefined,
+  isLast: boolean,
+): Header | null {
+  const head = firstLines(bytes);
+  const isAll = isLast || head.length < bytes.length;
+  // Excel reads the separator from a first line such as `sep=;`.
+  const declared = given ?? /^"?sep=([^"\r\n])"?\s*$/imu.exec(head.toString('utf8', 0, 16))?.[1];
+  const candidates = (declared === undefined ? SEPARATORS : [declared])
+    .flatMap((separator) =>
+      rowsOf(head, 1, { separator, isPadded: true }).rows.map(
+        (row): Candidate => ({ separator, row, width: row.cells.filter((cell) => cell !== '').length }),
+      ),
+    )
+    .filter(({ width }) => width > 0)
+    .sort((a, b) => a.row.line - b.row.line || b.row.cells.length - a.row.cells.length);
+  const [first, ...later] = candidates.filter(({ row }) => columnsOf(row, field).length > 0);
+  if (first === undefined) {
+    if (!isAll || (isLast && bytes.toString().trim() === '')) return null;
+    throw noHeader(candidates, field);
+  }
+  // A title such as `Account` or `Account;4711` names the field too, but the header is wider.
+  const mayBeTitle = first.width <= 2 && columnsOf(first.row, field)[0] === 0;
+  if (mayBeTitle && !isAll && candidates.every(({ row }) => row.line <= first.row.line)) return null;
+  const wider = mayBeTitle ? later.find(({ width }) => width > first.width) : undefined;
+  return headerOf(head, wider ?? first, field);
+}
+
+function firstLines(bytes: Buffer): Buffer {
+  let end = 0;
+  for (let lines = 0; end < bytes.length && lines < HEADER_LINES_MAX; end++) {
+    lines += lineEnds(bytes, end, end + 1);
+  }
+  return bytes.subarray(0, end);
+}
+
+/** The columns with exactly this name; or else those that differ only in letter case or spaces. */
+function columnsOf({ cells }: Row, field: string): number[] {
+  const matching = (form: (name: string) => string): number[] =>
+    cells.flatMap((cell, column) => (form(cell) === form(field) ? [column] : []));
+  const exact = matching((name) => name.trim());
+  return exact.length > 0
+    ? exact
+    : matching((name) => name.normalize().trim().replace(/\s+/g, ' ').toLowerCase());
+}
+
+function headerOf(bytes: Buffer, { separator, row }: Candidate, field: string): Header {
+  const [groupColumn = 0, other] = columnsOf(row, field);
+  if (other !== undefined) {
+    throw new InputError(
+      row.line,
+      `line ${row.line} has the column ${shown(field)} twice, as columns ${groupColumn + 1} and ${other + 1}. ` +
+        `Rename one of them. The columns are: ${listed(row.cells)}`,
+    );
+  }
+  const written = row.cells.map((cell) => cell.trim());
+  const taken = new Set(written);
+  const seen = new Set(['']);
+  const names = written.map((name, column) => {
+    if (!seen.has(name)) {
+      seen.add(name);
+      return name;
+    }
+    let unique = `${name || 'column'}_${column + 1}`;
+    while (taken.has(unique)) unique += '_';
+    taken.add(unique);
+    return unique;
+  });
+  const [, ...pieces] = bytes.toString('utf8', row.start, row.end).split(separator);
+  const isPadded = pieces.length > 0 && pieces.every((piece) => piece.startsWith(' '));
+  return { separator, isPadded, row, names, groupColumn };
+}
+
+function noHeader(candidates: readonly Candidate[], field: string): InputError {
+  const [first] = candidates;
+  if (first !== undefined && candidates.some(({ row }) => /^\[?\{"/.test(row.cells[0] ?? ''))) {
+    const { line, cells } = first.row;
+    const text = shown(cells.join(first.separator));
+    if (!/^[[{]/.test(cells[0] ?? '')) {
+      return new InputError(line, `line ${line} is not JSON, but later lines are. Remove it: ${text}`);
+    }
+  }
+  const [widest] = [...candidates].sort((a, b) => b.width - a.width);
+  // Decimal commas can make a row of data wider than the header, so the earliest wide row counts.
+  const likely = candidates.find(({ width }) => width > 1 && width * 2 > (widest?.width ?? 0)) ?? first;
+  const { line = 1, cells = [] } = likely?.row ?? {};
+  return new InputError(
+    line,
+    `line ${line} has no column ${shown(field)}; it has: ${listed(cells)}. The input is read as CSV, and ` +
+      `needs a header with that column in its first ${HEADER_LINES_MAX} lines. Check --group-field and --separator.`,
+  );
+}

@@ -1,0 +1,188 @@
+import { Buffer } from 'node:buffer';
+import { fieldOf, groupOf, isContainer, JSON_TEXT } from './json-group.ts';
+import {
+  CARRIAGE_RETURN,
+  InputError,
+  type InputRecord,
+  LINE_FEED,
+  lineEnds,
+  type Parser,
+  RECORD_BYTES_MAX,
+  shown,
+  tooLong,
+} from './parser.ts';
+
+/** Most objects and arrays inside each other in one record. */
+const NESTING_DEPTH_MAX = 1000;
+
+const TAB = 0x09;
+const SPACE = 0x20;
+const QUOTE = 0x22;
+const COMMA = 0x2c;
+const COLON = 0x3a;
+const BACKSLASH = 0x5c;
+const OPEN_ARRAY = 0x5b;
+const CLOSE_ARRAY = 0x5d;
+const OPEN_OBJECT = 0x7b;
+const CLOSE_OBJECT = 0x7d;
+const TEXT_OR_SPACE = new RegExp(String.raw`(${JSON_TEXT})|\s+`, 'g');
+
+/**
+ * Reads a sequence of JSON objects, or of arrays that hold them, with any line breaks. It only
+ * finds where a record ends; `JSON.parse` checks the record.
+ */
+export class JsonParser implements Parser {
+  line = 1;
+  readonly #field: string;
+  /** A field such as `0` can name an element, so an array can be a record itself. */
+  readonly #isIndex: boolean;
+  /** The line where the open array of records begins; 0 outside of such an array. */
+  #listLine = 0;
+  /** No record or bracket came before on this line. */
+  #isLineStart = true;
+
+  constructor(field: string) {
+    this.#field = field;
+    this.#isIndex = /^\d+(?:\.|$)/.test(field);
+  }
+
+  *read(bytes: Buffer, isLast: boolean): Generator<InputRecord, number, void> {
+    let consumed = 0;
+    // The spaces from here to `at` belong to a record that has its line to itself.
+    let padding = 0;
+    for (let at = 0; at < bytes.length; ) {
+      const byte = bytes[at];
+      if (byte === SPACE || byte === TAB) {
+        at++;
+      } else if (byte === LINE_FEED || byte === CARRIAGE_RETURN) {
+        this.line += lineEnds(bytes, at, at + 1);
+        this.#isLineStart = true;
+        consumed = padding = ++at;
+      } else if (this.#isListBracket(bytes, at, isLast)) {
+        this.#listLine = byte === OPEN_ARRAY ? this.line : 0;
+        this.#isLineStart = false;
+        consumed = padding = ++at;
+      } else if (byte === OPEN_OBJECT || byte === OPEN_ARRAY) {
+        const found = this.#record(bytes, padding, at, isLast);
+        if (found === null) return consumed;
+        yield found.record;
+        this.#isLineStart = false;
+        consumed = padding = at = found.end;
+      } else {
+        at += byte === COMMA ? 1 : this.#blankBytes(bytes, at);
+        padding = at;
+      }
+    }
+    if (!isLast || this.#listLine === 0) return consumed;
+    throw new InputError(
+      this.line,
+      `the input ends at line ${this.line}, but the array from line ${this.#listLine} is not closed. Is the file complete?`,
+    );
+  }
+
+  #isListBracket(bytes: Buffer, at: number, isLast: boolean): boolean {
+    if (this.#listLine > 0) return bytes[at] === CLOSE_ARRAY;
+    if (bytes[at] !== OPEN_ARRAY) return false;
+    if (!this.#isIndex) return true;
+    const { end } = extentOf(bytes, at, this.line);
+    if (end < 0) return isLast || bytes.length > RECORD_BYTES_MAX + at;
+    try {
+      const array: unknown[] = JSON.parse(bytes.toString('utf8', at, end));
+      const group = fieldOf(array, this.#field);
+      return array.every(isContainer) && (group === undefined || isContainer(group));
+    } catch {
+      // The error of the record, or of the list's element, names the line.
+      return /^\[\s*[[{]/.test(bytes.toString('utf8', at, end));
+    }
+  }
+
+  /** Reads the record that begins at `start`. Gives null if it needs more bytes. */
+  #record(
+    bytes: Buffer,
+    padding: number,
+    start: number,
+    isLast: boolean,
+  ): { record: InputRecord; end: number } | null {
+    const { line } = this;
+    const extent = extentOf(bytes, start, line);
+    if (extent.end < 0 && !isLast) return null;
+    let end = extent.end < 0 ? bytes.length : extent.end;
+    let isWholeLine = false;
+    if (this.#listLine === 0) {
+      while (bytes[end] === SPACE || bytes[end] === TAB) end++;
+      const next = bytes[end];
+      if (next === undefined && !isLast) return null;
+      const endsLine = next === undefined || next === LINE_FEED || next === CARRIAGE_RETURN;
+      isWholeLine = endsLine && this.#isLineStart && extent.lineEnds === 0;
+      // With the text that follows it, the record fails to parse.
+      if (!endsLine && !/^[\s,[{]/.test(bytes.toString('utf8', end, end + 3))) end++;
+    }
+    if (end - padding > RECORD_BYTES_MAX) throw tooLong(line);
+    const json = bytes.toString('utf8', start, end);
+    const group = groupOf(parsed(json, line, extent.lineEnds > 0), json, this.#field, line);
+    const value = isWholeLine ? bytes.subarray(padding, end) : Buffer.from(json.replace(TEXT_OR_SPACE, '$1'));
+    this.line += extent.lineEnds;
+    return { record: { line, group, value }, end };
+  }
+
+  /** Measures an unusual space, or the byte order mark of a joined file. Refuses other text. */
+  #blankBytes(bytes: Buffer, at: number): number {
+    const [character = ''] = bytes.toString('utf8', at, at + 4);
+    if (character.trim() === '') return Buffer.byteLength(character);
+    const [text = ''] = bytes.toString('utf8', at, at + 256).split(/[\r\n]/);
+    const advice = this.#listLine === this.line ? ' For a table, give --format csv.' : '';
+    throw new InputError(
+      this.line,
+      `line ${this.line} is not JSON with the field ${shown(this.#field)}: it has ${shown(text)} where an object should begin.${advice}`,
+    );
+  }
+}
+
+/**
+ * Finds the end of the object or array at `start`; -1 if the bytes end first. It stops early where
+ * the JSON is certainly invalid, so that a line that was cut off does not swallow the next ones.
+ */
+function extentOf(bytes: Buffer, start: number, line: number): { end: number; lineEnds: number } {
+  const { length } = bytes;
+  let depth = 0;
+  let ends = 0;
+  let previous = COMMA;
+  for (let at = start; at < length; at++) {
+    const byte = bytes[at] as number;
+    if (byte === QUOTE) {
+      for (at++; at < length; at++) {
+        const inner = bytes[at] as number;
+        if (inner === QUOTE) break;
+        if (inner === BACKSLASH) at++;
+        else if (inner < SPACE) return { end: at + 1, lineEnds: ends };
+      }
+    } else if (byte === OPEN_OBJECT || byte === OPEN_ARRAY) {
+      if (previous !== COMMA && previous !== COLON && previous !== OPEN_ARRAY) {
+        return { end: at + 1, lineEnds: ends };
+      }
+      if (++depth > NESTING_DEPTH_MAX) {
+        throw new InputError(
+          line,
+          `line ${line} begins a record that is nested more than ${NESTING_DEPTH_MAX} levels deep, which is the limit`,
+        );
+      }
+    } else if (byte === CLOSE_OBJECT || byte === CLOSE_ARRAY) {
+      if (--depth === 0) return { end: at + 1, lineEnds: ends };
+    } else if (byte <= SPACE) {
+      ends += lineEnds(bytes, at, at + 1);
+      continue;
+    }
+    previous = byte;
+  }
+  return { end: -1, lineEnds: ends };
+}
+
+function parsed(json: string, line: number, hasMoreLines: boolean): unknown {
+  try {
+    return JSON.parse(json);
+  } catch (error) {
+    const where = hasMoreLines ? ', alone or with the lines after it' : '';
+    const reason = (error as Error).message.replace(/[\t\n\r ]+/g, ' ');
+    throw new InputError(line, `line ${line} is not JSON${where}: ${reason}`);
+  }
+}

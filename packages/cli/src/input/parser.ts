@@ -1,0 +1,84 @@
+/** What the parsers of all formats share: records, errors and limits. */
+
+import type { Buffer } from 'node:buffer';
+
+/** One message of a file. */
+export interface InputRecord {
+  /** The record's first line in the file, counted from 1. */
+  readonly line: number;
+  readonly group: string;
+  /** JSON in UTF-8, on one line. */
+  readonly value: Buffer;
+}
+
+/** Finds the records of one format in UTF-8 text. */
+export interface Parser {
+  /** The line of the first byte that is not consumed. */
+  readonly line: number;
+  /**
+   * Yields the complete records, and returns how many bytes it has consumed. The next call gets the
+   * other bytes again, followed by new ones.
+   */
+  read(bytes: Buffer, isLast: boolean): Generator<InputRecord, number, void>;
+}
+
+/** The input can't be read from `line` on. The message is safe to print on a terminal. */
+export class InputError extends Error {
+  override readonly name = 'InputError';
+  readonly line: number;
+
+  constructor(line: number, message: string) {
+    super(message.replace(INVISIBLE, (one) => `\\u{${one.codePointAt(0)?.toString(16)}}`));
+    this.line = line;
+  }
+}
+
+/** Most bytes of a line or a record, as UTF-8. No node can accept a larger message. */
+export const RECORD_BYTES_MAX: number = 4 * 1024 * 1024;
+export const LINE_FEED = 0x0a;
+export const CARRIAGE_RETURN = 0x0d;
+
+const INVISIBLE = /(?! )[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}]/gu;
+const SHOWN_NAMES_MAX = 20;
+const SHOWN_LENGTH_MAX = 60;
+
+/** The error for a record beyond {@link RECORD_BYTES_MAX}. */
+export function tooLong(line: number): InputError {
+  return new InputError(
+    line,
+    `line ${line} begins a record of more than ${RECORD_BYTES_MAX} bytes, which is the limit. ` +
+      'Look for a quote or a bracket that is not closed, or split the record.',
+  );
+}
+
+/** Refuses a number such as `1.23457E+15`: different long numbers are all saved as this one. */
+export function refuseRounded(number: string, line: number): void {
+  if (!/^-?\d(?:[.,]\d+)?e\+\d\d$/i.test(number)) return;
+  throw new InputError(
+    line,
+    `line ${line} has the group ${shown(number)}, which looks like a long number that was rounded. ` +
+      'Different groups could merge. Save the field as text, with all its digits.',
+  );
+}
+
+/** Counts the line ends from `start` to `end`. CR LF is one line end. */
+export function lineEnds(bytes: Buffer, start = 0, end: number = bytes.length): number {
+  let count = 0;
+  for (let at = start; at < end; at++) {
+    const byte = bytes[at];
+    if (byte === CARRIAGE_RETURN || (byte === LINE_FEED && bytes[at - 1] !== CARRIAGE_RETURN)) count++;
+  }
+  return count;
+}
+
+/** Writes a user's text for a message: short, and in quotes unless it is one word. */
+export function shown(text: string): string {
+  if (text.length > SHOWN_LENGTH_MAX) return JSON.stringify(`${text.slice(0, SHOWN_LENGTH_MAX)}…`);
+  return /^[\p{L}\p{N}_.+-]+$/u.test(text) ? text : JSON.stringify(text);
+}
+
+/** Writes the names of fields or columns for a message. */
+export function listed(names: readonly string[]): string {
+  const more = names.length > SHOWN_NAMES_MAX ? ` and ${names.length - SHOWN_NAMES_MAX} more` : '';
+  return names.length === 0 ? 'none' : names.slice(0, SHOWN_NAMES_MAX).map(shown).join(', ') + more;
+}

@@ -1,0 +1,195 @@
+import { Buffer } from 'node:buffer';
+import { createReadStream, statSync } from 'node:fs';
+import type { Readable } from 'node:stream';
+import { Transcoder } from '@seriatim/protocol/text';
+import { UsageError } from '../options/usage.ts';
+import { CsvParser } from './csv-parser.ts';
+import { JsonParser } from './json-parser.ts';
+import {
+  CARRIAGE_RETURN,
+  InputError,
+  type InputRecord,
+  LINE_FEED,
+  lineEnds,
+  type Parser,
+  RECORD_BYTES_MAX,
+  shown,
+  tooLong,
+} from './parser.ts';
+import { CHUNK_BYTES, unpacked } from './unpacked.ts';
+
+export { InputError, type InputRecord };
+
+/** A file, and how to read it. Without the optional fields, the content decides. */
+export interface InputOptions {
+  /** `-` is standard input. */
+  readonly file: string;
+  readonly groupField: string;
+  readonly encoding?: string | undefined;
+  readonly format?: 'json' | 'csv' | undefined;
+  /** One character, or `tab`. It implies CSV. */
+  readonly separator?: string | undefined;
+}
+
+/** A batch ends when its values reach this size. Short rows under a wide header grow a lot. */
+const BATCH_BYTES_MAX = 1024 * 1024;
+
+/** The records of a file: JSON or CSV, in any encoding, and packed with gzip or not. */
+export class Input {
+  /** True for a regular file: each call of {@link batches} reads it from its start. */
+  readonly isRepeatable: boolean;
+  readonly #options: InputOptions;
+  readonly #size: number;
+  #stream: Readable | null = null;
+  #bytesRead = 0;
+
+  /** @throws UsageError for an unknown encoding or an invalid separator. */
+  constructor(options: InputOptions) {
+    const { file, encoding } = options;
+    try {
+      new Transcoder(encoding);
+    } catch (error) {
+      throw new UsageError((error as Error).message);
+    }
+    this.#options = { ...options, separator: separatorOf(options) };
+    // On some systems, all readers of an inherited descriptor share one position.
+    const isInherited = /^(?:-$|\/dev\/stdin$|\/dev\/fd\/)/.test(file);
+    const stats = isInherited ? undefined : statSync(file, { throwIfNoEntry: false });
+    if (stats?.isDirectory()) throw new InputError(1, `${file} is a folder, and not a file`);
+    this.isRepeatable = stats?.isFile() ?? false;
+    this.#size = stats?.size ?? 0;
+  }
+
+  /** See {@link recordsOf}. A file that can't be opened gives the system's error. */
+  async *batches(): AsyncGenerator<readonly InputRecord[], void, void> {
+    const { file } = this.#options;
+    const stream = file === '-' ? process.stdin : createReadStream(file, { highWaterMark: CHUNK_BYTES });
+    this.#stream = stream;
+    this.#bytesRead = 0;
+    try {
+      yield* recordsOf(this.#counted(stream), this.#options);
+    } finally {
+      stream.destroy();
+    }
+  }
+
+  /** The share of the file's bytes that is read, from 0 to 1. Null if the size is unknown. */
+  fraction(): number | null {
+    return this.isRepeatable && this.#size > 0 ? Math.min(1, this.#bytesRead / this.#size) : null;
+  }
+
+  /** Stops reading. If {@link batches} waits for input, it rejects. */
+  close(): void {
+    this.#stream?.destroy();
+  }
+
+  async *#counted(stream: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void, void> {
+    for await (const chunk of stream) {
+      this.#bytesRead += chunk.length;
+      yield chunk;
+    }
+  }
+}
+
+function separatorOf({ separator, format }: InputOptions): string | undefined {
+  if (separator === undefined) return undefined;
+  if (format === 'json') throw new UsageError('--separator is for CSV, and not for --format json');
+  if (/^(?:tab|\\t)$/i.test(separator)) return '\t';
+  if (/^[^"\r\n]$/u.test(separator)) return separator;
+  throw new UsageError(`--separator must be one character or the word tab, and not ${shown(separator)}`);
+}
+
+/**
+ * Yields the records of each chunk as soon as the chunk is there. No batch is empty.
+ *
+ * @throws InputError at the first fault, after it has yielded the records before the fault.
+ */
+export async function* recordsOf(
+  source: AsyncIterable<Buffer>,
+  options: Omit<InputOptions, 'file'>,
+): AsyncGenerator<readonly InputRecord[], void, void> {
+  const reader = new ChunkReader(options);
+  try {
+    for await (const chunk of unpacked(source)) yield* batched(reader.read(chunk, false));
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    if (!code?.startsWith('Z_')) throw error;
+    const line = reader.lastLine();
+    throw new InputError(line, `the gzip data is cut off or damaged at or after line ${line}: ${message}`);
+  }
+  yield* batched(reader.read(Buffer.alloc(0), true));
+}
+
+function* batched(records: Iterable<InputRecord>): Generator<readonly InputRecord[], void, void> {
+  let batch: InputRecord[] = [];
+  let bytes = 0;
+  try {
+    for (const record of records) {
+      batch.push(record);
+      bytes += record.value.length;
+      if (bytes < BATCH_BYTES_MAX) continue;
+      const full = batch;
+      batch = [];
+      bytes = 0;
+      yield full;
+    }
+  } finally {
+    // An error goes on after this batch.
+    if (batch.length > 0) yield batch;
+  }
+}
+
+/** Decodes chunks, chooses the parser, and keeps the bytes that the parser has not consumed. */
+class ChunkReader {
+  readonly #options: Omit<InputOptions, 'file'>;
+  readonly #transcoder: Transcoder;
+  #parser: Parser | null = null;
+  #rest: Buffer = Buffer.alloc(0);
+  /** The last chunk was consumed, and ended with CR. So an LF belongs to the same line end. */
+  #isAfterReturn = false;
+
+  constructor(options: Omit<InputOptions, 'file'>) {
+    this.#options = options;
+    this.#transcoder = new Transcoder(options.encoding);
+  }
+
+  lastLine(): number {
+    return (this.#parser?.line ?? 1) + lineEnds(this.#rest);
+  }
+
+  *read(chunk: Buffer, isLastChunk: boolean): Generator<InputRecord, void, void> {
+    const { utf8, fault } = this.#transcoder.read(chunk, isLastChunk);
+    const isLast = isLastChunk && fault === null;
+    const fresh = this.#isAfterReturn && utf8[0] === LINE_FEED ? utf8.subarray(1) : utf8;
+    const bytes = this.#rest.length === 0 ? fresh : Buffer.concat([this.#rest, fresh]);
+    this.#parser ??= parserFor(bytes, isLast, this.#options);
+    this.#rest = bytes.subarray(this.#parser === null ? 0 : yield* this.#parser.read(bytes, isLast));
+    if (utf8.length > 0) this.#isAfterReturn = this.#rest.length === 0 && utf8.at(-1) === CARRIAGE_RETURN;
+    if (fault !== null) {
+      const line = this.lastLine();
+      throw new InputError(line, `line ${line} ${fault}. ${adviceFor(fault)}`);
+    }
+    if (this.#rest.length > RECORD_BYTES_MAX) throw tooLong(this.#parser?.line ?? 1);
+  }
+}
+
+function adviceFor(fault: string): string {
+  if (fault === 'is not UTF-8') {
+    return "Name the file's encoding with --encoding, such as --encoding windows-1252, or save the file as UTF-8.";
+  }
+  if (fault.startsWith('is UTF-8')) {
+    return 'Leave out --encoding. If the file mixes two encodings, import each part separately.';
+  }
+  return "Save the file as UTF-8 text, or name the file's encoding with --encoding.";
+}
+
+/** Gives null until the text shows its format. A title such as `[Draft]` is no JSON. */
+function parserFor(bytes: Buffer, isLast: boolean, options: Omit<InputOptions, 'file'>): Parser | null {
+  const { groupField, separator, format = separator === undefined ? undefined : 'csv' } = options;
+  if (format === 'json') return new JsonParser(groupField);
+  if (format === 'csv') return new CsvParser(groupField, separator);
+  const text = bytes.toString().trimStart();
+  if (!isLast && /^(?:\[\s*[a-z]{0,4})?$/.test(text)) return null;
+  const isJson = /^(?:\{|\[\s*(?:[[\]{"\d-]|true|false|null|$))/.test(text);
+  return isJson ? new JsonParser(groupField) : new CsvParser(groupField, separator);
+}

@@ -1,0 +1,294 @@
+import { Buffer } from 'node:buffer';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
+import { gzipSync } from 'node:zlib';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { RECORD_BYTES_MAX } from '../../src/input/parser.ts';
+import { Input, InputError, type InputOptions, recordsOf } from '../../src/input/records.ts';
+import { UsageError } from '../../src/options/usage.ts';
+
+type Options = Partial<InputOptions>;
+/** Line, group and value. */
+type Seen = readonly [number, string, string];
+
+const raw = (text: string): Buffer => Buffer.from(text, 'latin1');
+
+async function read(chunks: Iterable<Buffer>, options: Options = {}) {
+  const records: Seen[] = [];
+  async function* source(): AsyncGenerator<Buffer> {
+    yield* chunks;
+  }
+  try {
+    for await (const batch of recordsOf(source(), { groupField: 'id', ...options })) {
+      for (const { line, group, value } of batch) records.push([line, group, value.toString()]);
+    }
+  } catch (error) {
+    if (!(error instanceof InputError)) throw error;
+    return { records, error };
+  }
+  return { records, error: null };
+}
+
+/** The input as one chunk, as two chunks cut at each byte, and as single bytes. */
+function cuts(input: string | Buffer): Buffer[][] {
+  const bytes = Buffer.from(input);
+  const pairs = [...bytes.keys()].map((at) => [bytes.subarray(0, at), bytes.subarray(at)]);
+  return [[bytes], ...pairs, [...bytes].map((byte) => Buffer.of(byte))];
+}
+
+async function expectRecords(input: string | Buffer, records: readonly Seen[], options?: Options) {
+  for (const chunks of cuts(input)) expect(await read(chunks, options)).toEqual({ records, error: null });
+}
+
+async function expectRefusal(input: string | Buffer, good: number, line: number, text: string) {
+  for (const chunks of cuts(input)) {
+    const { records, error } = await read(chunks);
+    expect(error?.message).toContain(text);
+    expect(error?.message).not.toMatch(/[\p{C}\ufffd]/u);
+    expect([records.length, error?.line]).toEqual([good, line]);
+  }
+}
+
+const A = '{"id":"ä","n":1}';
+const B = '{"id":"b","n":2}';
+const TWO = `${A}\n${B}\n`;
+
+describe('JSON', () => {
+  it.each<[string, string | Buffer, number, number, Options?]>([
+    ['lines', TWO, 1, 2],
+    ['lines without a last line end', TWO.trim(), 1, 2],
+    ['CR LF and lines of spaces', `\r\n${A}\r\n \t\r\n\u00a0\r\n${B}\r\n  `, 2, 5],
+    ['CR', `${A}\r\r${B}\r`, 1, 3],
+    ['joined files with byte order marks', `\ufeff${A}\n\ufeff${B}\n`, 1, 2],
+    ['UTF-16', Buffer.from(`\ufeff${TWO}`, 'utf16le'), 1, 2],
+    ['Windows-1252', raw(TWO), 1, 2, { encoding: 'windows-1252' }],
+    ['gzip with two members', Buffer.concat([gzipSync(`${A}\n`), gzipSync(B)]), 1, 2],
+    ['an array on one line', `[${A}, ${B}]`, 1, 1],
+    ['an array on each line', `[${A}]\n[]\n[${B}]\n`, 1, 3],
+    ['a pretty array', JSON.stringify(JSON.parse(`[${A},${B}]`), null, 2).replaceAll('\n', '\r\n'), 2, 6],
+    ['pretty objects', '{\n "id": "ä",\n "n": 1\n}\n{\n "id": "b",\n "n": 2\n}', 1, 5],
+    ['objects without a line end between them', `${A} ${B}`, 1, 1],
+  ])('reads %s', (_, input, first, second, options) =>
+    expectRecords(
+      input,
+      [
+        [first, 'ä', A],
+        [second, 'b', B],
+      ],
+      options,
+    ),
+  );
+
+  it.each(['', ' \n\n', '\ufeff', '[]', '[\n]\n', 'id,n\n'])('finds no record in %j', (input) =>
+    expectRecords(input, []),
+  );
+
+  it('keeps a line byte for byte, and the texts and digits of other records', async () => {
+    const line = ' { "id" : "a", "t": "} \\" \\\\", "x": 1.10 }\t';
+    await expectRecords(`${line}\r\n`, [[1, 'a', line]]);
+    await expectRecords(`[${line}]`, [[1, 'a', '{"id":"a","t":"} \\" \\\\","x":1.10}']]);
+  });
+
+  it.each(['17', '-4', '9007199254740993', '1.0', '1e3', '-0', '1.00000000000000000001', '1e999'])(
+    'takes the number %s as it is written',
+    (number) => {
+      const line = `{"t":"\\"id\\":5","id": ${number}}`;
+      return expectRecords(line, [[1, number, line]]);
+    },
+  );
+
+  it.each([
+    ['c.id', '{"c":{"id":12345678901234567890}}', '12345678901234567890'],
+    ['c.id', '{"c":{"id":"nested"},"c.id":"literal"}', 'literal'],
+    ['a.b.c.0', '{"a.b":{"c":["x"]}}', 'x'],
+    ['0', '["a",1]', 'a'],
+    ['1', '[{"n":1},"a"]', 'a'],
+    ['0.id', '[{"id":"a"}]', 'a'],
+  ])('finds the field %s in %s', (groupField, line, group) =>
+    expectRecords(`${line}\n`, [[1, group, line]], { groupField }),
+  );
+
+  it('reads an array of arrays', () =>
+    expectRecords(
+      '[["a",1],\n["b",2]]',
+      [
+        [1, 'a', '["a",1]'],
+        [2, 'b', '["b",2]'],
+      ],
+      { groupField: '0' },
+    ));
+
+  it.each<[string | Buffer, number, number, string]>([
+    [
+      raw(`${B}\r\n{"id":"M\xfcller"}\n`),
+      1,
+      2,
+      "line 2 is not UTF-8. Name the file's encoding with --encoding",
+    ],
+    [raw(`[${B},\n{\n"id":"\xfc"}]`), 1, 3, 'line 3 is not UTF-8'],
+    [`${A}\n{"id":\n${TWO}`, 1, 2, 'line 2 is not JSON'],
+    [`${A}\n{"id":"a\n${TWO}`, 1, 2, 'line 2 is not JSON'],
+    [`${A}\n{"id":"a"`, 1, 2, 'line 2 is not JSON'],
+    [`${A}\n${B} é\n`, 1, 2, 'line 2 is not JSON'],
+    [`${A}\n{"id":\u001b[2J}\n`, 1, 2, 'line 2 is not JSON'],
+    [`${A}\nnull\n`, 1, 2, 'where an object should begin'],
+    [`# note\n${TWO}`, 0, 1, 'line 1 is not JSON, but later lines are'],
+    [`[${A},\n${B}`, 2, 2, 'the array from line 1 is not closed'],
+    ['{"n":1,"c":{"id":2},"id\u200b":3}', 0, 1, 'has no field id; it has: n, c.id, "id\\u{200b}"'],
+    [`{"data":[${A}]}`, 0, 1, 'If the records are in the list data'],
+    ['{"id":""}', 0, 1, 'field id is empty'],
+    ['{"id":null}', 0, 1, 'field id is null'],
+    ['{"id":{"a":1}}', 0, 1, 'field id holds other fields: id.a'],
+    ['{"id":"\\ud800"}', 0, 1, 'half of a Unicode character'],
+    ['{"id":1.2345678901234568e+18}', 0, 1, 'rounded'],
+    [raw('PK\x03\x04\x14\0'), 0, 1, 'a zip archive, or a workbook'],
+    [raw('\x28\xb5\x2f\xfd\0'), 0, 1, 'zstd'],
+    [raw('\x7fELF\x02\0'), 0, 1, 'is not text'],
+  ])('refuses with the line and the cause (%#)', expectRefusal);
+
+  it('refuses gzip that is cut off, and takes no half line from it', async () => {
+    const packed = gzipSync('id,n\na,1\nb,22222\n', { level: 0 });
+    for (let length = 2; length < packed.length; length++) {
+      const { records, error } = await read([packed.subarray(0, length)]);
+      expect(error?.message).toContain('the gzip data is cut off');
+      expect(records.map(([, , value]) => value).join()).not.toMatch(/"2{0,4}"/);
+    }
+  });
+});
+
+describe('CSV', () => {
+  it.each<[string, string | Buffer, number, number, Options?]>([
+    ['commas', 'id,n\nä,1\nb,2', 2, 3],
+    ['semicolons and CR LF', '\ufeffid;n\r\nä;1\r\nb;2\r\n', 2, 3],
+    ['tabs in UTF-16', Buffer.from('\ufeffid\tn\r\nä\t1\r\nb\t2\r\n', 'utf16le'), 2, 3],
+    ['pipes and CR', 'id|n\rä|1\rb|2\r', 2, 3],
+    ['quotes around all cells', '"id";"n"\n"ä";"1"\n"b";"2"\n', 2, 3],
+    ['a declared separator', 'sep=:\r\nid:n\r\nä:1\r\nb:2\r\n', 3, 4],
+    ['a given separator', 'id~n\nä~1\nb~2\n', 2, 3, { separator: '~' }],
+    ['titles', '[Draft] Orders, 2024;\n"Best" ones\n\nid;n\nä;1\nb;2\n', 5, 6],
+    ['a title that is the name of the column', 'ID,\n\nid,n\nä,1\nb,2\n', 4, 5],
+    ['a title that looks like JSON', '[2024]\nid,n\nä,1\nb,2\n', 3, 4, { format: 'csv' }],
+    ['empty rows', 'id,n\n\nä,1\n,\n  \n,,,\nb,2\n,\n', 3, 7],
+    ['another letter case', ' id ,n\nä,1\nb,2\n', 2, 3, { groupField: 'ID' }],
+    ['spaces after the separators', 'id, n\nä, 1\nb, "2"\n', 2, 3],
+    ['empty columns', ',id,n,\n,ä,1,\n,b,2,,\n', 2, 3],
+    ['joined files', 'id,n\nä,1\n\ufeffid,n\nb,2\n', 2, 4],
+  ])('reads %s', (_, input, first, second, options) =>
+    expectRecords(
+      input,
+      [
+        [first, 'ä', '{"id":"ä","n":"1"}'],
+        [second, 'b', '{"id":"b","n":"2"}'],
+      ],
+      options,
+    ),
+  );
+
+  it('counts the lines inside quotes', () =>
+    expectRecords('id,"x\ny"\r\na,"1\r\n\r\n""2"","\r\nb,"""3"""\r\nc,5" disk\r\n', [
+      [3, 'a', '{"id":"a","x\\ny":"1\\r\\n\\r\\n\\"2\\","}'],
+      [6, 'b', '{"id":"b","x\\ny":"\\"3\\""}'],
+      [7, 'c', '{"id":"c","x\\ny":"5\\" disk"}'],
+    ]));
+
+  it.each([
+    ['id\n007\n', '007', '{"id":"007"}'],
+    ['n;id\n1,5;a,b\n', 'a,b', '{"n":"1,5","id":"a,b"}'],
+    ['ID,id\nx,a\n', 'a', '{"ID":"x","id":"a"}'],
+    ['id,n\na ,1\n', 'a', '{"id":"a ","n":"1"}'],
+    ['id,n,m\na,1\n', 'a', '{"id":"a","n":"1","m":""}'],
+    ['id\tn\na\t"Best" one\n', 'a', '{"id":"a","n":"\\"Best\\" one"}'],
+    [',id,n,n,n_4\n0,a,1,2,3\n', 'a', '{"column_1":"0","id":"a","n":"1","n_4_":"2","n_4":"3"}'],
+    ['id,__proto__,1\na,x,y\n', 'a', '{"id":"a","__proto__":"x","1":"y"}'],
+  ])('keeps every cell of %j', (input, group, value) => expectRecords(input, [[2, group, value]]));
+
+  it.each<[string | Buffer, number, number, string]>([
+    ['Orders\nname;n\na;1,5\n', 0, 2, 'line 2 has no column id; it has: name, n.'],
+    ['Id,n,ID\na,1,b\n', 0, 1, 'has the column id twice, as columns 1 and 3'],
+    ['id,n\na,1\n,2\n', 1, 3, 'its column id is empty'],
+    ['id,n\na,1\nb,2,5\n', 1, 3, 'has 3 cells, but the header in line 1 has 2: id, n'],
+    ['id,n\na,1\nExported today\n', 1, 3, 'only one cell'],
+    ['id,n\na,1\n\nb,"2\nc,3\n', 1, 4, 'a quote that is never closed'],
+    ['id,n\na,"1\nb,"2"\n', 0, 2, 'text after the closing quote'],
+    ['id;n\na;1\n1,23457E+15;2\n', 1, 3, 'rounded'],
+    [raw('id,n\na,1\nM\xfcller,2\n'), 1, 3, 'line 3 is not UTF-8'],
+  ])('refuses with the line and the cause (%#)', expectRefusal);
+});
+
+describe('a stream', () => {
+  it.each([
+    ['a text', '{"id":"', 'x', 'more than 4194304 bytes'],
+    ['spaces', '', ' ', 'more than 4194304 bytes'],
+    ['spaces in an array', `[${A}`, ' ', 'more than 4194304 bytes'],
+    ['a row', 'id,n\na,', 'x', 'more than 4194304 bytes'],
+    ['a quoted cell', 'id,n\na,"', 'b,1\n', 'more than 4194304 bytes'],
+    ['brackets', '', '[', 'more than 1000 levels'],
+    ['rows without a header', '', 'a,1\n', 'first 100 lines'],
+  ])('is refused at its limit if it has no end: %s', async (_, start, filler, text) => {
+    const chunk = Buffer.alloc(256 * 1024, filler);
+    let bytes = 0;
+    function* endless(): Generator<Buffer> {
+      yield Buffer.from(start);
+      for (; ; bytes += chunk.length) yield chunk;
+    }
+    expect((await read(endless())).error?.message).toContain(text);
+    expect(bytes).toBeLessThanOrEqual(RECORD_BYTES_MAX);
+  });
+
+  it('can have a record of exactly the limits', async () => {
+    const long = (bytes: number) => [Buffer.from(`${'{"id":"a","x":"'.padEnd(bytes - 2, 'x')}"}\n`)];
+    expect((await read(long(RECORD_BYTES_MAX))).records).toHaveLength(1);
+    expect((await read(long(RECORD_BYTES_MAX + 1))).error?.message).toContain('the limit');
+    const deep = (depth: number) => [Buffer.from(`{"id":"a","x":${'['.repeat(depth)}${']'.repeat(depth)}}`)];
+    expect((await read(deep(999))).records).toHaveLength(1);
+    expect((await read(deep(1000))).error?.message).toContain('the limit');
+  });
+
+  it.each([
+    ['JSON lines', `${A}\n`, `${B}\n`],
+    ['an array', `[${A}`, `,${B}`],
+    ['CSV', 'id,n\nä,1\n', 'b,"2"\n'],
+  ])('gives each record of %s before more input comes', async (_, first, second) => {
+    const input = new PassThrough();
+    const batches = recordsOf(input, { groupField: 'id' });
+    input.write(first);
+    expect((await batches.next()).value).toMatchObject([{ group: 'ä' }]);
+    input.write(second);
+    expect((await batches.next()).value).toMatchObject([{ group: 'b' }]);
+    await batches.return();
+  });
+});
+
+describe('Input', () => {
+  it('reads a file twice, and says how far it is', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'seriatim-input-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const file = join(folder, 'table.json');
+    writeFileSync(file, gzipSync('id\tn\na\t1\n'));
+    const input = new Input({ file, groupField: 'id', separator: 'tab' });
+    expect([input.isRepeatable, input.fraction()]).toEqual([true, 0]);
+    const groups: string[] = [];
+    for (const batches of [input.batches(), input.batches()]) {
+      for await (const batch of batches) groups.push(...batch.map(({ group }) => group));
+    }
+    expect([groups, input.fraction()]).toEqual([['a', 'a'], 1]);
+    expect(() => new Input({ file: folder, groupField: 'id' })).toThrow('is a folder');
+    await expect(new Input({ file: `${file}x`, groupField: 'id' }).batches().next()).rejects.toThrow(
+      'ENOENT',
+    );
+  });
+
+  it('does not know the size of standard input', () => {
+    const input = new Input({ file: '-', groupField: 'id' });
+    expect([input.isRepeatable, input.fraction()]).toEqual([false, null]);
+  });
+
+  it.each<Options>([{ encoding: 'ansi' }, { separator: ';;' }, { separator: ';', format: 'json' }])(
+    'refuses the options %j',
+    (options) => {
+      expect(() => new Input({ file: '-', groupField: 'id', ...options })).toThrow(UsageError);
+    },
+  );
+});
