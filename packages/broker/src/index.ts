@@ -20,5 +20,5 @@ export { restoreBackup } from './node/restore-backup.ts';
 
 // The contracts of subscriptions.
 
-export type * from './contracts/consume.ts';
-export type * from './contracts/subscription.ts';
+export * from './contracts/consume.ts';
+export * from './contracts/subscription.ts';

@@ -5,7 +5,7 @@
 import { join } from 'node:path/posix';
 import { crc32 } from '@seriatim/bytes';
 import type { ShardId } from '@seriatim/multiraft';
-import { Level } from 'level';
+import type { Level } from 'level';
 import { renameTogether } from './data-directory/atomic-renames.ts';
 import type { IdentityKeeper } from './data-directory/identity.ts';
 import { beginSetAside, IMAGES_DIRECTORY } from './data-directory/set-aside.ts';
@@ -52,7 +52,8 @@ export async function convertLevelImages(
 }
 
 async function copyImages(from: string, files: FileSystem, to: string): Promise<readonly string[]> {
-  const store: Store = new Level<Uint8Array, Uint8Array>(from, encodings);
+  const level = await import('level');
+  const store: Store = new level.Level<Uint8Array, Uint8Array>(from, encodings);
   const damage: string[] = [];
   const copied = new Set<ShardId>();
   try {

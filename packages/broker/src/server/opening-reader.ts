@@ -1,14 +1,7 @@
-import { createRequire } from 'node:module';
-import type { Duplex } from 'node:stream';
+/// <reference path="./hpack.d.ts" />
 import { DecodeError } from '@seriatim/bytes';
+import hpack from 'hpack.js';
 
-type Coder<Kind> = { create(options: { table: { maxSize: number } }): Kind };
-const require = createRequire(import.meta.url);
-/** The library has no types. */
-const hpack: {
-  compressor: Coder<Duplex>;
-  decompressor: Coder<Duplex & { execute(): void }>;
-} = require('hpack.js');
 const TABLE = { table: { maxSize: 4_096 } };
 
 /** Frame types and flags of HTTP/2 (RFC 9113). */

@@ -1,14 +1,14 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { UsageError } from '../options/usage.ts';
 import type { Comparison, Report } from './bench-report.ts';
 import type { BenchOptions } from './bench-run.ts';
 
-const OWN_CLONE = fileURLToPath(new URL('../../../..', import.meta.url));
-const PROGRAM = fileURLToPath(new URL('../../dist/bin/bench-build.js', import.meta.url));
+/** From the top of a clone. */
+const PROGRAM = join('packages', 'cli', 'dist', 'bin', 'bench-build.js');
 
 /**
  * Measures this clone and the one in `directory`. Each gets its own cluster, and a process that
@@ -16,12 +16,12 @@ const PROGRAM = fileURLToPath(new URL('../../dist/bin/bench-build.js', import.me
  * a change in the machine's speed affects both.
  */
 export async function compareBuilds(directory: string, options: BenchOptions): Promise<Comparison> {
-  for (const clone of [directory, OWN_CLONE]) {
-    if (existsSync(join(clone, 'scripts', 'start.mjs'))) continue;
-    throw new UsageError(`--compare needs two clones of Seriatim's repository; ${clone} is not one`);
+  if (!existsSync(join(directory, 'scripts', 'start.mjs'))) {
+    throw new UsageError(`--compare needs two clones of Seriatim's repository; ${directory} is not one`);
   }
-  const other = new Build(resolve(directory), options);
-  const own = new Build(OWN_CLONE, options);
+  const clone = ownClone();
+  const other = new Build(join(clone, PROGRAM), resolve(directory), options);
+  const own = new Build(join(clone, PROGRAM), clone, options);
   try {
     while (other.report === null || own.report === null) {
       await other.step();
@@ -33,6 +33,14 @@ export async function compareBuilds(directory: string, options: BenchOptions): P
   }
 }
 
+/** The clone that holds this code. Its bundle lies at another depth than its compiled file. */
+function ownClone(): string {
+  for (let path = fileURLToPath(import.meta.url); path !== dirname(path); path = dirname(path)) {
+    if (existsSync(join(path, PROGRAM))) return path;
+  }
+  throw new UsageError("--compare needs two clones of Seriatim's repository; run it in one of them");
+}
+
 /** The process that measures one clone; see bin/bench-build.ts. */
 class Build {
   report: Report | null = null;
@@ -40,9 +48,9 @@ class Build {
   readonly #child: ChildProcess;
   readonly #ended: Promise<unknown>;
 
-  constructor(clone: string, options: BenchOptions) {
+  constructor(program: string, clone: string, options: BenchOptions) {
     this.#clone = clone;
-    this.#child = fork(PROGRAM, [clone, JSON.stringify(options)], { stdio: ['ignore', 2, 2, 'ipc'] });
+    this.#child = fork(program, [clone, JSON.stringify(options)], { stdio: ['ignore', 2, 2, 'ipc'] });
     this.#ended = once(this.#child, 'exit');
   }
 

@@ -5,7 +5,7 @@
  */
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { Level } from 'level';
+import type { Level } from 'level';
 import { StorageError } from './ports.ts';
 
 /** Locks a directory for this process. Resolves with a function that unlocks it. */
@@ -16,9 +16,11 @@ export type LockDirectory = (directory: string) => Promise<() => Promise<void>>;
  * locked.
  */
 export const lockDirectory: LockDirectory = async (directory) => {
+  // Loaded late: a test broker has no directory, and must work in a bundle without native code.
+  const { Level } = await import('level');
   const path = join(directory, 'lock');
   try {
-    return await open(path);
+    return await open(new Level(path));
   } catch (error) {
     if (isLocked(error)) {
       throw new StorageError('io', `${directory} is in use by another process: stop that one first`, error);
@@ -26,12 +28,11 @@ export const lockDirectory: LockDirectory = async (directory) => {
     // No other process holds the lock, so the database may be damaged. It holds no data: begin a
     // new one.
     await rm(path, { recursive: true, force: true });
-    return open(path);
+    return open(new Level(path));
   }
 };
 
-async function open(path: string): Promise<() => Promise<void>> {
-  const level = new Level(path);
+async function open(level: Level): Promise<() => Promise<void>> {
   await level.open();
   return () => level.close();
 }

@@ -3,7 +3,7 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { type Logger, openLog } from '../../runtime/log.ts';
 import { type NodeConfig, validate } from '../config/config.ts';
 
-const PROGRAM = new URL('../../../bin/seriatim-node.js', import.meta.url);
+const PROGRAM = '../../../bin/seriatim-node.js';
 /** Gives a child its configuration, as JSON. */
 const CONFIG_VARIABLE = 'SERIATIM_SUPERVISED_NODE';
 /** The pause before a restart doubles, until the node has run for longer than the longest pause. */
@@ -58,7 +58,7 @@ class SupervisedNode {
     clearTimeout(this.#restart);
     const startedAt = performance.now();
     const env = { ...process.env, [CONFIG_VARIABLE]: JSON.stringify(this.#config) };
-    this.#child = fork(PROGRAM, [], { env })
+    this.#child = fork(new URL(PROGRAM, import.meta.url), [], { env })
       .on('error', (error) => this.#log.error({ err: error }, "the node's process can't be controlled"))
       .on('close', (code, signal) => this.#ended(code, signal, performance.now() - startedAt));
   }
