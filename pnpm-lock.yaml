@@ -4,40 +4,24 @@ settings:
   autoInstallPeers: true
   excludeLinksFromLockfile: false
 
+packageExtensionsChecksum: sha256-pMUjlEJHgwWrVHBSwc2mQBrwKmlE4RsvhUXTG+ukw3o=
+
 importers:
 
   .:
-    devDependencies:
-      '@arethetypeswrong/cli':
-        specifier: 0.18.5
-        version: 0.18.5
-      '@aws-sdk/client-sqs':
-        specifier: 3.1193.0
-        version: 3.1193.0
-      '@biomejs/biome':
-        specifier: 2.6.8
-        version: 2.6.8
+    dependencies:
       '@grpc/grpc-js':
         specifier: 1.14.7
         version: 1.14.7
-      '@nestjs/common':
-        specifier: 11.2.14
-        version: 11.2.14(reflect-metadata@0.2.2)(rxjs@7.8.2)
-      '@nestjs/core':
-        specifier: 11.2.14
-        version: 11.2.14(@nestjs/common@11.2.14(reflect-metadata@0.2.2)(rxjs@7.8.2))(reflect-metadata@0.2.2)(rxjs@7.8.2)
-      '@opentelemetry/api':
-        specifier: 1.9.1
-        version: 1.9.1
-      '@opentelemetry/sdk-metrics':
-        specifier: 2.12.2
-        version: 2.12.2(@opentelemetry/api@1.9.1)
-      '@opentelemetry/sdk-trace-node':
-        specifier: 2.12.2
-        version: 2.12.2(@opentelemetry/api@1.9.1)
-      '@opentelemetry/semantic-conventions':
-        specifier: 1.45.0
-        version: 1.45.0
+      '@grpc/proto-loader':
+        specifier: 0.8.1
+        version: 0.8.1
+      '@grpc/reflection':
+        specifier: 1.0.4
+        version: 1.0.4(@grpc/grpc-js@1.14.7)
+      '@peculiar/x509':
+        specifier: 3.1.0
+        version: 3.1.0(@peculiar/asn1-schema@3.1.1(asn1js@4.1.0))(asn1js@4.1.0)
       '@seriatim/broker':
         specifier: workspace:*
         version: link:packages/broker
@@ -74,6 +58,67 @@ importers:
       '@seriatim/testkit':
         specifier: workspace:*
         version: link:packages/testkit
+      commander:
+        specifier: 14.0.3
+        version: 14.0.3
+      csv-parse:
+        specifier: 7.0.3
+        version: 7.0.3
+      get-east-asian-width:
+        specifier: 1.5.0
+        version: 1.5.0
+      grpc-health-check:
+        specifier: 2.1.0
+        version: 2.1.0
+      hpack.js:
+        specifier: 2.1.6
+        version: 2.1.6
+      level:
+        specifier: 10.0.0
+        version: 10.0.0
+      pino:
+        specifier: 10.4.0
+        version: 10.4.0
+      prom-client:
+        specifier: 15.1.3
+        version: 15.1.3
+      protobufjs:
+        specifier: 7.6.6
+        version: 7.6.6
+      reflect-metadata:
+        specifier: 0.2.2
+        version: 0.2.2
+      zod:
+        specifier: 4.6.7
+        version: 4.6.7
+    devDependencies:
+      '@arethetypeswrong/cli':
+        specifier: 0.18.5
+        version: 0.18.5
+      '@aws-sdk/client-sqs':
+        specifier: 3.1193.0
+        version: 3.1193.0
+      '@biomejs/biome':
+        specifier: 2.6.8
+        version: 2.6.8
+      '@nestjs/common':
+        specifier: 11.2.14
+        version: 11.2.14(reflect-metadata@0.2.2)(rxjs@7.8.2)
+      '@nestjs/core':
+        specifier: 11.2.14
+        version: 11.2.14(@nestjs/common@11.2.14(reflect-metadata@0.2.2)(rxjs@7.8.2))(reflect-metadata@0.2.2)(rxjs@7.8.2)
+      '@opentelemetry/api':
+        specifier: 1.9.1
+        version: 1.9.1
+      '@opentelemetry/sdk-metrics':
+        specifier: 2.12.2
+        version: 2.12.2(@opentelemetry/api@1.9.1)
+      '@opentelemetry/sdk-trace-node':
+        specifier: 2.12.2
+        version: 2.12.2(@opentelemetry/api@1.9.1)
+      '@opentelemetry/semantic-conventions':
+        specifier: 1.45.0
+        version: 1.45.0
       '@types/node':
         specifier: 20.19.11
         version: 20.19.11
@@ -104,9 +149,9 @@ importers:
       publint:
         specifier: 0.3.25
         version: 0.3.25
-      reflect-metadata:
-        specifier: 0.2.2
-        version: 0.2.2
+      rolldown:
+        specifier: 1.2.19
+        version: 1.2.19
       rxjs:
         specifier: 7.8.2
         version: 7.8.2
@@ -128,9 +173,6 @@ importers:
       vitest:
         specifier: 4.1.12
         version: 4.1.12(@opentelemetry/api@1.9.1)(@types/node@20.19.11)(vite@8.3.8(@types/node@20.19.11)(esbuild@0.28.2)(jiti@2.7.0)(tsx@4.23.15)(yaml@2.9.1))
-      zod:
-        specifier: 4.6.7
-        version: 4.6.7
 
   packages/broker:
     dependencies:

@@ -1,5 +1,22 @@
 packages:
   - packages/*
+# The tests and scripts import our packages. The top package.json can't name them: npm reads that
+# file when it installs from git, and does not know `workspace:`.
+packageExtensions:
+  seriatim:
+    dependencies:
+      '@seriatim/broker': workspace:*
+      '@seriatim/bytes': workspace:*
+      '@seriatim/cli': workspace:*
+      '@seriatim/client': workspace:*
+      '@seriatim/multiraft': workspace:*
+      '@seriatim/opentelemetry': workspace:*
+      '@seriatim/protocol': workspace:*
+      '@seriatim/raft': workspace:*
+      '@seriatim/sqs': workspace:*
+      '@seriatim/storage': workspace:*
+      '@seriatim/testing': workspace:*
+      '@seriatim/testkit': workspace:*
 # Their binaries are shipped inside the packages: no install script is needed.
 ignoredBuiltDependencies:
   - classic-level

@@ -5,7 +5,7 @@
  *   npm start -- --no-demo     (in another terminal)
  *   node examples/orders.mjs
  */
-import { Cluster } from '@seriatim/client';
+import { Cluster } from 'seriatim';
 
 const endpoints = (process.env['SERIATIM_ENDPOINTS'] ?? '127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103').split(
   ',',

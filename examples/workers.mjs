@@ -6,7 +6,7 @@
  *   npm start -- --no-demo     (in another terminal)
  *   node examples/workers.mjs
  */
-import { Cluster } from '@seriatim/client';
+import { Cluster } from 'seriatim';
 
 const endpoints = (process.env['SERIATIM_ENDPOINTS'] ?? '127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103').split(
   ',',
@@ -35,7 +35,7 @@ await producer.close();
 const books = new Map();
 let booked = 0;
 
-/** @param {import('@seriatim/client').ConsumedMessage} message */
+/** @param {import('seriatim').ConsumedMessage} message */
 async function book(message) {
   const payment = Number(message.value.toString());
   // Thrown: it failed, and comes again; after three times its account is parked.

@@ -1,82 +1,85 @@
 /**
- * `npm run pack [DIRECTORY]`: makes a tarball of each public package, and of each package that they
- * need. Nothing is bundled. So a project has one copy of each class, and `instanceof` works across
- * packages.
+ * `npm run pack [DIRECTORY]`: makes the tarball of `seriatim`, and one for each package in the
+ * scope `@seriatim`. Each tarball installs alone.
  */
 import { execFileSync } from 'node:child_process';
-import {
-  cpSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join, posix, resolve } from 'node:path';
+import { manifestOf, SCOPE, withDependencies } from './lib/bundles.mjs';
+import { BUNDLES, bundled, entryFiles, thirdPartyDependenciesOf, writeFiles } from './lib/packages.mjs';
 import { prepare, root } from './lib/prepare.mjs';
 
-const PUBLIC_PACKAGES = ['client', 'testing', 'opentelemetry', 'broker', 'cli'];
-const SCOPE = '@seriatim/';
-/** What a tarball holds, if the package has it. The source maps in `dist` point to `src`. */
-const CONTENT = ['bin', 'dist', 'src', 'README.md'];
-
-/** @typedef {Record<string, string>} Dependencies */
+/** What only a clone needs of a manifest. */
+const PRIVATE_FIELDS = ['private', 'packageManager', 'scripts', 'devDependencies', 'seriatim-source'];
 
 /**
- * @param {string} name without its scope
- * @returns {{ version: string, dependencies?: Dependencies, peerDependencies?: Dependencies }}
+ * Writes what all packages have.
+ * @param {string} directory
+ * @param {string} source the folder with the package's README
+ * @param {object} manifest
  */
-const manifestOf = (name) => JSON.parse(readFileSync(join(root, 'packages', name, 'package.json'), 'utf8'));
+function stage(directory, source, manifest) {
+  const text = JSON.stringify(
+    manifest,
+    (key, value) => (PRIVATE_FIELDS.includes(key) ? undefined : value),
+    2,
+  );
+  writeFiles(directory, [['package.json', `${text}\n`]]);
+  cpSync(join(root, 'LICENSE'), join(directory, 'LICENSE'));
+  if (existsSync(join(source, 'README.md'))) cpSync(join(source, 'README.md'), join(directory, 'README.md'));
+}
 
-/**
- * The packages, and all workspace packages that they need.
- * @param {readonly string[]} names
- */
-function withDependencies(names) {
-  const all = new Set(names);
-  for (const name of all) {
-    const { dependencies, peerDependencies } = manifestOf(name);
-    for (const needed of Object.keys({ ...dependencies, ...peerDependencies })) {
-      if (needed.startsWith(SCOPE)) all.add(needed.slice(SCOPE.length));
-    }
-  }
-  return [...all];
+/** @param {string} directory */
+function stageWhole(directory) {
+  cpSync(join(root, 'dist'), join(directory, 'dist'), { recursive: true });
+  stage(directory, root, JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')));
 }
 
 /**
- * Copies a package as users get it: with the licence, and with exact versions of our own packages.
- * @param {string} name
  * @param {string} directory
+ * @param {string} name without its scope
  */
-function stage(name, directory) {
-  const source = join(root, 'packages', name);
-  const files = CONTENT.filter((entry) => existsSync(join(source, entry)));
-  for (const entry of files) cpSync(join(source, entry), join(directory, entry), { recursive: true });
-  cpSync(join(root, 'LICENSE'), join(directory, 'LICENSE'));
-  const manifest = { ...manifestOf(name), files, private: undefined, devDependencies: undefined };
-  const text = JSON.stringify(
-    manifest,
-    (key, value) => (value === 'workspace:*' ? manifestOf(key.slice(SCOPE.length)).version : value),
-    2,
-  );
-  writeFileSync(join(directory, 'package.json'), `${text}\n`);
+function stagePart(directory, name) {
+  const needed = withDependencies([name]);
+  for (const path of needed.map((part) => BUNDLES + part))
+    cpSync(join(root, path), join(directory, path), { recursive: true });
+  const { exports, bin, peerDependencies = {}, ...rest } = manifestOf(name);
+  const entryOf = (/** @type {string} */ subpath) => subpath.slice('./'.length) || 'index';
+  const subpaths = Object.keys(exports);
+  for (const subpath of subpaths)
+    writeFiles(directory, entryFiles(entryOf(subpath), posix.join(SCOPE + name, subpath)));
+  stage(directory, join(root, 'packages', name), {
+    ...rest,
+    bin:
+      bin && Object.fromEntries(Object.entries(bin).map(([key, path]) => [key, `${BUNDLES}${name}/${path}`])),
+    exports: Object.fromEntries(subpaths.map((subpath) => [subpath, `./dist/${entryOf(subpath)}.cjs`])),
+    main: 'dist/index.cjs',
+    // For TypeScript's older way to resolve modules, which does not read `exports`.
+    types: 'dist/index.d.cts',
+    typesVersions: { '*': { '*': ['dist/*.d.cts', '*'] } },
+    files: ['dist'],
+    sideEffects: undefined,
+    dependencies: thirdPartyDependenciesOf(needed),
+    peerDependencies: Object.fromEntries(
+      Object.entries(peerDependencies).filter(([peer]) => !peer.startsWith(SCOPE)),
+    ),
+  });
 }
 
 prepare();
 const target = resolve(process.env['INIT_CWD'] ?? '', process.argv[2] ?? join(root, 'packed'));
 mkdirSync(target, { recursive: true });
-const names = withDependencies(PUBLIC_PACKAGES);
-// The pattern in the command below must not match tarballs of an earlier version.
-const ours = new RegExp(`^seriatim-(?:${names.join('|')})-\\d+\\.\\d+\\.\\d+.*\\.tgz$`);
+const names = bundled();
+// A pattern such as `*.tgz` must not match tarballs of an earlier version.
+const ours = new RegExp(`^seriatim-(?:(?:${names.join('|')})-)?\\d+\\.\\d+\\.\\d+.*\\.tgz$`);
 for (const file of readdirSync(target)) if (ours.test(file)) rmSync(join(target, file));
 
 const staging = mkdtempSync(join(tmpdir(), 'seriatim-pack-'));
 try {
-  for (const name of names) stage(name, join(staging, name));
-  const directories = names.map((name) => `./${name}`);
+  stageWhole(join(staging, 'seriatim'));
+  for (const name of names) stagePart(join(staging, name), name);
+  const directories = ['seriatim', ...names].map((name) => `./${name}`);
   execFileSync('npm', ['pack', '--pack-destination', target, ...directories], {
     cwd: staging,
     stdio: 'pipe',
@@ -84,10 +87,11 @@ try {
 } finally {
   rmSync(staging, { recursive: true });
 }
-console.log(`Made ${names.length} packages. To install all of them, run this in your project:
+const { version } = manifestOf('client');
+console.log(`Made ${names.length + 1} packages. To install Seriatim, run this in your project:
 
-  npm install ${join(target, '*.tgz')}
+  npm install ${join(target, `seriatim-${version}.tgz`)}
 
-Or only the client:
+Or only the client, as @seriatim/client:
 
-  npm install ${join(target, `seriatim-{${withDependencies(['client']).join(',')}}-*.tgz`)}`);
+  npm install ${join(target, `seriatim-client-${version}.tgz`)}`);

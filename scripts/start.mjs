@@ -110,9 +110,8 @@ async function startAll(nodes, cluster, stopping) {
     void node.ended.then(() => {
       if (stopping.aborted) return;
       console.log(`Node ${node.id} has ended; its log: ${node.logFile}`);
-      const program = resolve(root, 'packages', 'broker', 'bin', 'seriatim-node.js');
       console.log(
-        `  To start it again (Ctrl-C here will not stop it):\n  ${program} --config ${node.configFile}`,
+        `  To start it again (Ctrl-C here will not stop it):\n  ${node.program} --config ${node.configFile}`,
       );
     });
   }

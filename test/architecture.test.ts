@@ -5,6 +5,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { builtinModules } from 'node:module';
 import { join, posix } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { bundled, thirdPartyDependenciesOf } from '../scripts/lib/packages.mjs';
 import { importsOf, repository, type SourceFile, sourceFiles } from './support/source-files.ts';
 
 /**
@@ -84,6 +85,10 @@ describe('packages', () => {
     const dependencies = new Set(dependenciesOf(name));
     const files = sourceFiles(`packages/${name}/src`, ['.ts', '.tsx']);
     expect(files.flatMap((file) => wrongImports(name, file, dependencies))).toEqual([]);
+  });
+
+  it('have the dependencies of the package seriatim, which bundles them', () => {
+    expect((readJson('package.json') as Manifest).dependencies).toEqual(thirdPartyDependenciesOf(bundled()));
   });
 
   it.each(packageNames.filter((name) => name !== 'testkit'))('%s does not reach the testkit', (name) => {

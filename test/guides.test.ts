@@ -36,13 +36,13 @@ const RELEASED_ANCHORS: Readonly<Record<string, string>> = {
 
 /** What a sample may use without declaring it. */
 const SAMPLE_CONTEXT = `
-  const cluster: import('@seriatim/client').Cluster;
-  const producer: import('@seriatim/client').OrderedProducer;
-  const consumer: import('@seriatim/client').Consumer;
+  const cluster: import('seriatim').Cluster;
+  const producer: import('seriatim').OrderedProducer;
+  const consumer: import('seriatim').Consumer;
   const subscriptions: typeof cluster.admin.subscriptions;
-  const broker: import('@seriatim/testing').TestBroker;
-  const Cluster: typeof import('@seriatim/client').Cluster;
-  const TestBroker: typeof import('@seriatim/testing').TestBroker;
+  const broker: import('seriatim/testing').TestBroker;
+  const Cluster: typeof import('seriatim').Cluster;
+  const TestBroker: typeof import('seriatim/testing').TestBroker;
   const tracer: import('@opentelemetry/api').Tracer;
   const bill: Application, book: Application, startMyService: Application;
   type Application = (...given: unknown[]) => Promise<void>;

@@ -1,9 +1,9 @@
 /** Moves an application from a BullMQ queue to a topic, while it runs. */
 import { randomUUID } from 'node:crypto';
 import { setTimeout } from 'node:timers/promises';
-import type { Cluster, OrderedProducer } from '@seriatim/client';
 import { type JobType, type Queue, Worker } from 'bullmq';
 import type { Redis } from 'ioredis';
+import type { Cluster, OrderedProducer } from 'seriatim';
 
 const POLL_MILLISECONDS = 100;
 /** A failed job counts too: it is older than the new messages of its group. */

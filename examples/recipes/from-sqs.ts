@@ -8,7 +8,7 @@ import {
   SendMessageCommand,
   SQSClient,
 } from '@aws-sdk/client-sqs';
-import type { Cluster, OrderedProducer } from '@seriatim/client';
+import type { Cluster, OrderedProducer } from 'seriatim';
 import { Consumer } from 'sqs-consumer';
 
 /** At the SQS endpoint, a queue is the topic of the same name with the subscription `sqs`. */

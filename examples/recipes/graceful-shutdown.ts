@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { setTimeout } from 'node:timers/promises';
-import { Cluster, type ConsumedMessage, SeriatimError } from '@seriatim/client';
+import { Cluster, type ConsumedMessage, SeriatimError } from 'seriatim';
 
 const { PORT = '8080', SERIATIM_ENDPOINTS = '127.0.0.1:7101' } = process.env;
 /** Time for requests and handlers to finish. After it they are cut off, and the exit code is 1. */

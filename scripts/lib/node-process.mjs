@@ -34,8 +34,8 @@ export class NodeProcess {
   #child;
   /** @type {Promise<void>} resolves when the running child has ended */
   #ended = Promise.resolve();
-  /** The compiled program that the next start runs. */
-  program = join(root, 'packages', 'broker', 'bin', 'seriatim-node.js');
+  /** The program that the next start runs: at first the bundle that users install. */
+  program = join(root, 'dist/node_modules/@seriatim/broker/bin/seriatim-node.js');
 
   /**
    * @param {number} id

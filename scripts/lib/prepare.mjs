@@ -102,13 +102,13 @@ export function install() {
   if (existsSync(stampFile) && readFileSync(stampFile, 'utf8') === fingerprint) return 0;
   const [npx, args] = pnpmCommand(['install', '--frozen-lockfile', '--prefer-offline']);
   console.log('Installing the locked dependencies with pnpm ...');
-  const code = run(npx, args);
+  const code = run(npx, args, { env: { ...process.env, SERIATIM_PREPARING: '1' } });
   if (code === 0) writeFileSync(stampFile, fingerprint);
   return code;
 }
 
 /**
- * Compiles what changed since the last build, and bundles the console.
+ * Compiles what changed since the last build, and bundles the console and the package.
  * @returns {number} exit code
  */
 export function build() {
@@ -116,7 +116,8 @@ export function build() {
   if (first) console.log('Compiling the packages ...');
   return (
     runTool('tsc', ['-b', 'tsconfig.build.json']) ||
-    run(process.execPath, [join('packages', 'console', 'scripts', 'bundle.mjs')])
+    run(process.execPath, [join('packages', 'console', 'scripts', 'bundle.mjs')]) ||
+    run(process.execPath, [join('scripts', 'bundle.mjs')])
   );
 }
 

@@ -2,111 +2,148 @@
  * The packages as users get them: packed, checked by publint and attw, installed into empty
  * projects, type-checked and run.
  */
-import { execFile, execFileSync, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
-import { afterAll, beforeAll, describe, expect, it, onTestFailed, onTestFinished } from 'vitest';
+import { beforeAll, describe, expect, it, onTestFailed, onTestFinished } from 'vitest';
 import { until } from '../../scripts/lib/node-process.mjs';
 import { freePortRange, freePorts } from '../support/free-ports.ts';
 import { repository } from '../support/source-files.ts';
+import { INSTALL_MILLISECONDS_MAX, run, tool, usePackedPackages } from '../support/user-project.ts';
 
 const PUBLIC_PACKAGES = ['client', 'testing', 'opentelemetry', 'broker', 'cli'];
-const MILLISECONDS_MAX = 180_000;
-const directory = mkdtempSync(join(tmpdir(), 'seriatim-packed-'));
-const tool = (name: string, project = repository): string => join(project, 'node_modules', '.bin', name);
-/** The two commands that `npm run pack` prints. */
-let installAll = '';
-let installClient = '';
+const SLOW = { timeout: INSTALL_MILLISECONDS_MAX };
+const { version, dependencies, devDependencies } = JSON.parse(
+  readFileSync(join(repository, 'package.json'), 'utf8'),
+);
+const packed = usePackedPackages();
 
-async function run(program: string, args: readonly string[], cwd: string, variables = {}): Promise<string> {
-  const env = { ...process.env, ...variables };
-  try {
-    return (await promisify(execFile)(program, args, { cwd, env, timeout: MILLISECONDS_MAX })).stdout;
-  } catch (error) {
-    // The checkers say on stdout what is wrong.
-    throw new Error(`${String(error)}\n${(error as { stdout?: string }).stdout}`);
+/** `what` may have the patterns of a shell. */
+async function install(what: string, manifest?: object): Promise<string> {
+  const project = packed.emptyProject(manifest);
+  await run('bash', ['-c', `npm install ${what} --no-audit --no-fund`], project);
+  return project;
+}
+
+/** A program that uses each entry of `seriatim`, and prints `UNKNOWN_TOPIC` and `order-17 1`. */
+const USE_OF_ALL_ENTRIES = `
+  import { SeriatimError } from 'seriatim';
+  import { instrumentSeriatim } from 'seriatim/opentelemetry';
+  import { TestBroker } from 'seriatim/testing';
+  async function main(): Promise<void> {
+    instrumentSeriatim();
+    const broker = await TestBroker.start();
+    const send = () => broker.cluster.producer().send('sales', { group: 'order-17', value: 'paid' });
+    await send().catch((error) => console.log(error instanceof SeriatimError && error.code));
+    await broker.cluster.admin.topics.create({ name: 'sales' });
+    console.log('order-17', (await send()).sequence);
+    await broker.close();
   }
-}
-
-function emptyProject(): string {
-  const project = mkdtempSync(join(directory, 'project-'));
-  writeFileSync(
-    join(project, 'package.json'),
-    JSON.stringify({ name: 'user', type: 'module', private: true }),
-  );
-  return project;
-}
-
-async function install(command: string): Promise<string> {
-  const project = emptyProject();
-  await run('bash', ['-c', `${command} --no-audit --no-fund --prefer-offline`], project);
-  return project;
-}
+  void main();
+`;
 
 /** Compiles with the newest and the oldest supported TypeScript, and gives the program's output. */
 async function compileAndRun(project: string, source: string): Promise<string> {
   writeFileSync(join(project, 'use.ts'), source);
   const types = ['--types', 'node', '--typeRoots', join(repository, 'node_modules', '@types')];
-  const oldest = join(repository, 'node_modules', 'typescript-oldest', 'bin', 'tsc');
-  const resolutions = [
-    ['--module', 'nodenext'],
-    ['--module', 'esnext', '--moduleResolution', 'bundler', '--noEmit'],
-  ];
-  await Promise.all(
-    resolutions.map(async (resolution) => {
-      const options = [
-        '--strict',
-        '--skipDefaultLibCheck',
-        '--target',
-        'es2022',
-        ...resolution,
-        ...types,
-        'use.ts',
-      ];
-      await run(tool('tsc'), options, project);
-      await run(process.execPath, [oldest, '--noEmit', ...options], project);
-    }),
-  );
+  const options = ['--strict', '--skipDefaultLibCheck', '--target', 'es2022', ...types, 'use.ts'];
+  const oldest = [join(repository, 'node_modules', 'typescript-oldest', 'bin', 'tsc'), '--noEmit'];
+  for (const resolution of ['--module nodenext', '--module esnext --moduleResolution bundler --noEmit']) {
+    await run(tool('tsc'), [...options, ...resolution.split(' ')], project);
+    await run(process.execPath, [...oldest, ...options, ...resolution.split(' ')], project);
+  }
+  // The newest TypeScript does not have this way to resolve modules.
+  if (JSON.parse(readFileSync(join(project, 'package.json'), 'utf8')).type === 'commonjs')
+    await run(process.execPath, [...oldest, ...options, '--module', 'commonjs'], project);
   return run(process.execPath, ['use.js'], project);
 }
 
-beforeAll(async () => {
-  const output = await run(
-    process.execPath,
-    [join(repository, 'scripts', 'pack.mjs'), directory],
-    repository,
-  );
-  [installAll = '', installClient = ''] = output.match(/npm install .*/g) ?? [];
-}, MILLISECONDS_MAX);
-afterAll(() => rmSync(directory, { recursive: true, force: true }));
-
-it('gives the command to other directories in the way that the README says', () => {
-  const readme = readFileSync(join(repository, 'README.md'), 'utf8');
-  const install = /^npm (install -g \S+)/m.exec(readme)?.[1]?.split(' ') ?? [];
-  const env = { ...process.env, npm_config_prefix: join(directory, 'global'), npm_config_offline: 'true' };
-  execFileSync('npm', install, { cwd: repository, env });
-  const help = execFileSync('npx', ['seriatim', '--help'], { cwd: emptyProject(), env, encoding: 'utf8' });
+it('links the commands from a clone in the way that the manual says', async () => {
+  const page = readFileSync(join(repository, 'docs/operating/install.md'), 'utf8');
+  const install = /^npm (install -g .*?) +#/m.exec(page)?.[1]?.split(' ') ?? [];
+  const variables = { npm_config_prefix: join(packed.directory, 'global'), npm_config_offline: 'true' };
+  await run('npm', install, repository, variables);
+  const help = await run('npx', ['seriatim', '--help'], packed.emptyProject(), variables);
   expect(help).toContain('Usage: seriatim');
 });
 
-it.each(PUBLIC_PACKAGES)('%s has nothing that publint or attw would change', async (name) => {
-  const tarball = readdirSync(directory).find((file) => file.startsWith(`seriatim-${name}-`)) ?? '';
-  const [published] = await Promise.all([
-    run(tool('publint'), ['--strict', tarball], directory),
-    // Exits with 1, which throws, when types do not resolve.
-    run(tool('attw'), [tarball, '--profile', 'esm-only'], directory),
-  ]);
-  expect(published).toContain('All good!');
+it.each(['seriatim', ...PUBLIC_PACKAGES.map((name) => `seriatim-${name}`)])(
+  '%s has nothing that publint or attw would change',
+  async (name) => {
+    const tarball = `${name}-${version}.tgz`;
+    const [published] = await Promise.all([
+      run(tool('publint'), ['--strict', tarball], packed.directory),
+      // Exits with 1, which throws, when types do not resolve.
+      run(tool('attw'), [tarball], packed.directory),
+    ]);
+    expect(published).toContain('All good!');
+  },
+);
+
+it('names no package of ours as a dependency, so that no registry is asked for one', async () => {
+  const tarballs = readdirSync(packed.directory).filter((name) => name.endsWith('.tgz'));
+  expect(tarballs).toHaveLength(12);
+  for (const tarball of tarballs) {
+    const manifest = JSON.parse(
+      await run('tar', ['-xOf', tarball, 'package/package.json'], packed.directory),
+    );
+    const lists = Object.entries(manifest).filter(([field]) => /dependencies/i.test(field));
+    expect(JSON.stringify(lists), tarball).not.toContain('seriatim');
+  }
 });
 
-it('installs the client without the broker, to be imported and type-checked', {
-  timeout: MILLISECONDS_MAX,
-}, async () => {
-  const project = await install(installClient);
-  expect(readdirSync(join(project, 'node_modules', '@seriatim'))).toEqual(['bytes', 'client', 'protocol']);
+describe('the package seriatim in a CommonJS project', () => {
+  let project: string;
+  beforeAll(async () => {
+    const tools = `jest@30.5.2 esbuild@0.28.2 @opentelemetry/api@${devDependencies['@opentelemetry/api']}`;
+    project = await install(`${packed.whole} ${tools}`, { type: 'commonjs' });
+  }, INSTALL_MILLISECONDS_MAX);
+
+  it('compiles and runs', SLOW, async () => {
+    expect(await compileAndRun(project, USE_OF_ALL_ENTRIES)).toBe('UNKNOWN_TOPIC\norder-17 1\n');
+  });
+
+  it('works in Jest with its default settings', async () => {
+    const test = `
+      const { SeriatimError } = require('seriatim');
+      const { TestBroker } = require('seriatim/testing');
+      test('a message arrives', async () => {
+        require('seriatim/opentelemetry').instrumentSeriatim();
+        const broker = await TestBroker.start();
+        const { cluster } = broker;
+        const send = () => cluster.producer().send('sales', { group: 'a', value: Buffer.from('paid') });
+        await expect(send()).rejects.toBeInstanceOf(SeriatimError);
+        await cluster.admin.topics.create({ name: 'sales' });
+        await cluster.admin.subscriptions.create({ topic: 'sales', name: 'billing' });
+        await send();
+        const seen = [];
+        cluster.consumer({ topic: 'sales', subscription: 'billing' }).run(({ value }) => {
+          seen.push(value.toString());
+        });
+        await broker.drain();
+        expect(seen).toEqual(['paid']);
+        await broker.close();
+      });
+    `;
+    writeFileSync(join(project, 'sales.test.js'), test);
+    const report = await run(tool('jest', project), ['--json'], project);
+    expect(JSON.parse(report)).toMatchObject({ numPassedTests: 1, success: true });
+  });
+
+  it.each(['esm', 'cjs'])('works in a bundle with --format=%s, without node_modules', async (format) => {
+    writeFileSync(join(project, 'main.ts'), USE_OF_ALL_ENTRIES);
+    const file = join(packed.emptyProject(), format === 'esm' ? 'main.mjs' : 'main.cjs');
+    const options = ['--bundle', '--platform=node', `--format=${format}`, `--outfile=${file}`];
+    await run(tool('esbuild', project), ['main.ts', ...options], project);
+    expect(await run(process.execPath, [file], packed.directory)).toBe('UNKNOWN_TOPIC\norder-17 1\n');
+  });
+});
+
+it('installs the client without the broker, to be imported and type-checked', SLOW, async () => {
+  const project = await install(packed.client);
+  const installed = readdirSync(join(project, 'node_modules'), { recursive: true, encoding: 'utf8' });
+  expect(installed.filter((path) => /@seriatim.broker|^level$/.test(path))).toEqual([]);
   const source = `
     import { Admin, Cluster, OrderedProducer, Reader, SeriatimError, type Receipt } from '@seriatim/client';
     const cluster = new Cluster({ endpoints: ['127.0.0.1:1'] });
@@ -127,14 +164,31 @@ it('installs the client without the broker, to be imported and type-checked', {
 describe('all packages in one project', () => {
   let project: string;
   beforeAll(async () => {
-    project = await install(installAll);
-  }, MILLISECONDS_MAX);
+    project = await install(join(packed.directory, '*.tgz'));
+  }, INSTALL_MILLISECONDS_MAX);
 
-  it('exist once each, so that instanceof works across them', () => {
-    const { packages } = JSON.parse(readFileSync(join(project, 'package-lock.json'), 'utf8'));
-    const ours = Object.keys(packages).filter((path) => /@seriatim\/[a-z]+$/.test(path));
-    expect(ours.filter((path) => !/^node_modules\/@seriatim\/[a-z]+$/.test(path))).toEqual([]);
-    expect(ours.filter((path) => !packages[path].resolved.startsWith('file:'))).toEqual([]);
+  it('export what their sources export, and each value exists once', async () => {
+    const names = {
+      seriatim: 'client',
+      'seriatim/testing': 'testing',
+      'seriatim/opentelemetry': 'opentelemetry',
+      ...Object.fromEntries([...PUBLIC_PACKAGES, 'protocol'].map((name) => [`@seriatim/${name}`, name])),
+    };
+    const source = `
+      import { createRequire } from 'node:module';
+      const require = createRequire(import.meta.url);
+      const shared = {};
+      for (const [name, part] of Object.entries(${JSON.stringify(names)})) {
+        const [imported, required] = [await import(name), require('@seriatim/' + part)];
+        shared[name] = Object.keys(required).filter((key) => imported[key] === required[key]).sort();
+      }
+      console.log(JSON.stringify(shared));
+    `;
+    const shared = JSON.parse(await run(process.execPath, ['--input-type=module', '-e', source], project));
+    for (const [name, part] of Object.entries(names))
+      expect(shared[name], name).toEqual(
+        Object.keys(await import(`../../packages/${part}/src/index.ts`)).sort(),
+      );
   });
 
   it.each(PUBLIC_PACKAGES)('%s has a README and the licence', (name) => {
@@ -142,9 +196,10 @@ describe('all packages in one project', () => {
     expect(files).toEqual(expect.arrayContaining(['README.md', 'LICENSE']));
   });
 
-  it("gives the test broker's refusals to the project's own client", async () => {
+  it("gives the test broker's refusals to the project's own client", SLOW, async () => {
     const source = `
-      import { OrderedProducer, SeriatimError } from '@seriatim/client';
+      import { OrderedProducer } from '@seriatim/client';
+      import { SeriatimError } from 'seriatim';
       import { instrumentSeriatim } from '@seriatim/opentelemetry';
       import { TestBroker } from '@seriatim/testing';
       instrumentSeriatim();
@@ -159,8 +214,7 @@ describe('all packages in one project', () => {
   });
 
   it('passes the tests that the README and the guide of the test broker show', async () => {
-    const { devDependencies } = JSON.parse(readFileSync(join(repository, 'package.json'), 'utf8'));
-    const tools = ['zod', 'vitest'].map((name) => `${name}@${devDependencies[name]}`);
+    const tools = [`zod@${dependencies.zod}`, `vitest@${devDependencies.vitest}`];
     await run('npm', ['install', ...tools, '--no-audit', '--no-fund', '--prefer-offline'], project);
     const pages = ['README.md', 'docs/guides/testing.md'].map((page) =>
       readFileSync(join(repository, page), 'utf8'),

@@ -9,9 +9,9 @@ export interface CommandResult {
   readonly stderr: string;
 }
 
-/** Runs the compiled `seriatim` as a user would, against these endpoints. */
+/** Runs the bundled `seriatim` as a user would, against these endpoints. */
 export function seriatim(endpoints: readonly string[], ...args: readonly string[]): Promise<CommandResult> {
-  const program = join(repository, 'packages', 'cli', 'bin', 'seriatim.js');
+  const program = join(repository, 'dist/node_modules/@seriatim/cli/bin/seriatim.js');
   const env = { ...process.env, SERIATIM_ENDPOINTS: endpoints.join(',') };
   const options = { env, maxBuffer: 256 * 1024 * 1024, timeout: 90_000 };
   return new Promise((resolve) => {

@@ -1,6 +1,6 @@
 import { setTimeout } from 'node:timers/promises';
 import { Injectable, type OnApplicationBootstrap, type OnModuleDestroy } from '@nestjs/common';
-import { Cluster, type ConsumedMessage, OrderedProducer } from '@seriatim/client';
+import { Cluster, type ConsumedMessage, OrderedProducer } from 'seriatim';
 
 /** Handles the messages of `orders` while the application runs. */
 @Injectable()

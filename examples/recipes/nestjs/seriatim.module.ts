@@ -1,5 +1,5 @@
 import { type DynamicModule, Module, type OnApplicationShutdown } from '@nestjs/common';
-import { Cluster, type ClusterOptions, OrderedProducer } from '@seriatim/client';
+import { Cluster, type ClusterOptions, OrderedProducer } from 'seriatim';
 
 /** Time for pending messages at shutdown. After it they fail with CLOSED. */
 const CLOSE_MILLISECONDS = 5_000;

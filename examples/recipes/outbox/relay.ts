@@ -3,8 +3,8 @@
  * program at any time. It ends at any error, so let your platform start it again.
  */
 import { setTimeout } from 'node:timers/promises';
-import { Cluster, SeriatimError } from '@seriatim/client';
 import pg from 'pg';
+import { Cluster, SeriatimError } from 'seriatim';
 
 const { DATABASE_URL, SERIATIM_ENDPOINTS = '127.0.0.1:7101', TOPIC = 'orders' } = process.env;
 /** Rows in one round. Further rows wait for the next round. */

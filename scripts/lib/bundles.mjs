@@ -1,0 +1,181 @@
+/**
+ * The compiled packages as CommonJS, which `require`, `import`, Jest and bundlers all load. Each
+ * package that users install carries the bundles that it needs, so it depends on no package of
+ * ours. docs/decisions/clients/033-one-package.md gives the reasons.
+ */
+import { createHash } from 'node:crypto';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { isAbsolute, join, posix, relative, sep } from 'node:path';
+import { root } from './prepare.mjs';
+
+export const SCOPE = '@seriatim/';
+
+/**
+ * @typedef {object} Manifest
+ * @property {string} name
+ * @property {string} version
+ * @property {Record<string, { 'seriatim-source': string, default: string }>} exports
+ * @property {Record<string, string>} [bin]
+ * @property {Record<string, string>} [dependencies]
+ * @property {Record<string, string>} [peerDependencies]
+ */
+
+/** @typedef {Map<string, string>} Files contents by path, with `/` between folders */
+
+/**
+ * @param {string} name of a folder in packages/
+ * @returns {Manifest}
+ */
+export const manifestOf = (name) => JSON.parse(read(name, 'package.json'));
+
+/**
+ * The packages, and all packages of ours that they need.
+ * @param {readonly string[]} names
+ */
+export function withDependencies(names) {
+  const all = new Set(names);
+  for (const name of all) {
+    const { dependencies, peerDependencies } = manifestOf(name);
+    for (const needed of Object.keys({ ...dependencies, ...peerDependencies })) {
+      if (needed.startsWith(SCOPE)) all.add(needed.slice(SCOPE.length));
+    }
+  }
+  return [...all];
+}
+
+/**
+ * A hash of all that the bundles of these packages are made from.
+ * @param {readonly string[]} names
+ */
+export function fingerprintOf(names) {
+  const hash = createHash('sha256');
+  for (const name of names) {
+    const compiled = modulesOf(name).flatMap((path) => [`${path}.js`, `${path}.d.ts`]);
+    for (const path of ['package.json', ...compiled, ...assetsOf(name)]) hash.update(read(name, path));
+  }
+  return hash.digest('hex');
+}
+
+/**
+ * Bundles one package. The paths of the result begin with the package's name.
+ * @param {string} name
+ * @param {string} build bundles with the same text here share their modules in a process
+ * @returns {Promise<Files>}
+ */
+export async function bundle(name, build) {
+  const { version } = manifestOf(name);
+  const manifest = { name: SCOPE + name, version, type: 'commonjs' };
+  /** @type {Files} */
+  const files = new Map([[`${name}/package.json`, `${JSON.stringify(manifest)}\n`]]);
+  for (const path of assetsOf(name)) files.set(`${name}/${path}`, read(name, path));
+  for (const module of modulesOf(name)) {
+    const path = `${name}/${module}.d.ts`;
+    files.set(path, withRelativeImports(path, read(name, `${module}.d.ts`)));
+  }
+  for (const { fileName, code } of await chunksOf(name)) {
+    const path = `${name}/${fileName}`;
+    files.set(path, loadedOnce(path, build, withRelativeImports(path, code)));
+  }
+  return files;
+}
+
+/**
+ * The path of the bundle that a name such as `@seriatim/protocol/words` means.
+ * @param {string} specifier
+ */
+export function bundlePathOf(specifier) {
+  const [name = '', ...subpath] = specifier.slice(SCOPE.length).split('/');
+  const target = manifestOf(name).exports[['.', ...subpath].join('/')];
+  if (target === undefined) throw new Error(`${SCOPE}${name} does not export ${specifier}`);
+  return posix.join(name, target.default);
+}
+
+/** @param {string} name @param {string} path */
+const read = (name, path) => readFileSync(join(root, 'packages', name, path), 'utf8');
+
+/** @param {string} name @param {string} folder */
+function filesIn(name, folder) {
+  const directory = join(root, 'packages', name, folder);
+  if (!existsSync(directory)) return [];
+  const paths = readdirSync(directory, { recursive: true, encoding: 'utf8' });
+  return paths.map((path) => path.replaceAll(sep, '/')).sort();
+}
+
+/**
+ * The compiled modules, without extension. `dist` can also hold modules whose source is gone.
+ * @param {string} name
+ */
+const modulesOf = (name) =>
+  filesIn(name, 'src')
+    .filter((path) => /(?<!\.d)\.ts$/.test(path))
+    .map((path) => `dist/${path.slice(0, -'.ts'.length)}`);
+
+/** The commands and the console's pages. @param {string} name */
+const assetsOf = (name) =>
+  ['bin', 'dist/console'].flatMap((folder) => filesIn(name, folder).map((path) => `${folder}/${path}`));
+
+/**
+ * One chunk for each export and each command, and chunks for what they share.
+ * @param {string} name
+ */
+async function chunksOf(name) {
+  const { rolldown } = await import('rolldown');
+  const home = join(root, 'packages', name);
+  const { exports, bin = {} } = manifestOf(name);
+  const entries = [
+    ...Object.values(exports).map((target) => posix.normalize(target.default)),
+    ...Object.values(bin).flatMap((path) => /dist\/\S+\.js/.exec(read(name, path)) ?? []),
+  ];
+  const bundler = await rolldown({
+    cwd: home,
+    input: Object.fromEntries(entries.map((path) => [path.slice(0, -'.js'.length), join(home, path)])),
+    platform: 'node',
+    external: (id) => !id.startsWith('.') && !isAbsolute(id),
+    plugins: [
+      {
+        // A module finds the files beside it as if it were not bundled.
+        name: 'place of a module',
+        transform(code, id) {
+          const path = JSON.stringify(`/${relative(join(home, 'dist'), id).replaceAll(sep, '/')}`);
+          const url = `require('node:url').pathToFileURL(require.resolve('${SCOPE}${name}') + '/..' + ${path})`;
+          return code.replaceAll('import.meta.url', url);
+        },
+      },
+    ],
+  });
+  const { output } = await bundler.generate({
+    format: 'cjs',
+    strict: false,
+    // Jest runs `import()` only with an experimental flag.
+    dynamicImportInCjs: false,
+    chunkFileNames: 'dist/shared-[name].js',
+  });
+  await bundler.close();
+  return output.filter((chunk) => chunk.type === 'chunk');
+}
+
+/**
+ * Replaces the names of our packages with paths. Yarn resolves a name only if a manifest lists it.
+ * @param {string} path of the file
+ * @param {string} text
+ */
+const withRelativeImports = (path, text) =>
+  text.replace(/(?<=(?:from |import\(|require(?:\.resolve)?\()["'])@seriatim\/[\w/]+/g, (specifier) =>
+    `./${posix.relative(posix.dirname(path), bundlePathOf(specifier))}`.replace(/^\.\/\.\./, '..'),
+  );
+
+/**
+ * A project can install several packages that carry this bundle. The first copy that loads gives
+ * its exports to the others, so that `instanceof` works across the packages.
+ * @param {string} path
+ * @param {string} build
+ * @param {string} code
+ */
+const loadedOnce = (path, build, code) => `'use strict';
+const $loaded = (globalThis[Symbol.for('seriatim ${build}')] ??= {});
+if ($loaded['${path}']) module.exports = $loaded['${path}'];
+else {
+${code}
+$loaded['${path}'] = module.exports;
+}
+`;
