@@ -67,12 +67,12 @@ describe('the console', () => {
   test('stops after a trial that fails, and repairs with two clicks once the cause is fixed', async () => {
     await open();
     await press('Retry 60 groups');
-    await press('Start repair');
+    await press('Retry', dialog());
     await shows('1 failed again, 59 not touched');
     await shows('In the trial, group');
     incident.isFixed = (order) => faultOf(order) === 'customer';
     await press('Retry 60 groups');
-    await press('Start repair');
+    await press('Retry', dialog());
     await shows('60 of 60 groups succeeded');
     await shows('40 parked groups, 2 causes');
     await handled(incident, 0).toBe('created paid packed shipped');
@@ -122,7 +122,7 @@ describe('the console', () => {
     await open();
     await press('Retry 27 groups');
     await page.getByLabel('per second').fill('1');
-    await press('Start repair');
+    await press('Retry', dialog());
     await press('Pause');
     await shows('Continue');
     await pause(3_000);
@@ -144,10 +144,12 @@ describe('the console', () => {
       ['payment', 'Replace', 6],
       ['amount', 'Discard', 2],
     ] as const) {
-      await press(verb, card(cause).filter({ hasText: 'refunds' }));
+      const row = card(cause).filter({ hasText: 'refunds' });
+      await row.locator('summary').click();
+      await press(verb, row);
       if (verb === 'Replace') await page.getByLabel('New value').fill('{"event":"free"}');
       if (verb === 'Discard') await page.getByLabel('leave out 6 messages').check();
-      await press('Start repair');
+      await press(verb, dialog());
       await shows(`${groups} of ${groups} groups succeeded`);
     }
     const events = {
@@ -174,7 +176,7 @@ describe('the console', () => {
       .filter({ hasText: /^\d+ (s|minutes?)$/ })
       .waitFor();
     await press('Retry');
-    await press('Start repair');
+    await press('Retry', dialog());
     await follow('Parked');
     await page.getByRole('heading', { name: '0 parked groups', exact: true }).waitFor();
   });
@@ -231,7 +233,7 @@ describe('the console', () => {
     await open();
     await press('Retry 1 group');
     await page.getByLabel('Why').fill(HOSTILE);
-    await press('Start repair');
+    await press('Retry', dialog());
     for (const [step, text] of [
       [async () => {}, `failed again: ${HOSTILE}`],
       [() => follow(HOSTILE), `${HOSTILE} #1`],
@@ -285,7 +287,7 @@ describe('the console', () => {
       await shows(text);
     }
     await press('Retry 6 groups');
-    await press('Start repair');
+    await press('Retry', dialog());
     await shows('6 of 6 groups succeeded');
     await shows('by ann');
     const { text } = await callHttp(

@@ -84,3 +84,51 @@ export class Incident {
     } else this.handled.set(message.group, [...(this.handled.get(message.group) ?? []), event]);
   }
 }
+
+const STEPS = ['tax', 'address', 'stock', 'currency', 'discount', 'invoice', 'shipping'];
+const PROBLEMS = [
+  'timed out',
+  'was refused',
+  'is missing',
+  'has expired',
+  'is locked',
+  'failed',
+  'is invalid',
+];
+
+/**
+ * Parks groups of two messages in `orders / billing`: order-100 to order-219 with one cause, and two
+ * groups from order-300 on for each of 49 more causes. Values that are not JSON are rejected too.
+ */
+export async function parkWithFiftyCauses(nodes: ProcessCluster): Promise<Consumer> {
+  const place = { topic: 'orders', subscription: 'billing' };
+  await nodes.admin.createTopic({ name: 'orders' });
+  await new SubscriptionAdmin({ cluster: nodes.cluster }).create({ topic: 'orders', name: 'billing' });
+  const consumer = nodes.cluster.consumer(place);
+  consumer.events.on('parked', () => {});
+  void consumer.run((message) => {
+    try {
+      const { error } = JSON.parse(String(message.value));
+      if (error !== undefined) message.reject(error);
+    } catch (error) {
+      message.reject(String(error));
+    }
+  });
+  const rare = STEPS.flatMap((step) => PROBLEMS.map((problem) => `the ${step} check ${problem}`));
+  const orders = [
+    ...Array.from({ length: 120 }, (_, at) => [100 + at, `customer ${7 * at} was not found`]),
+    ...[...rare, ...rare].map((error, at) => [300 + at, error]),
+  ];
+  const producer = new OrderedProducer({ cluster: nodes.cluster });
+  await producer.send(
+    'orders',
+    orders.flatMap(([order, error]) =>
+      [JSON.stringify({ error }), '{}'].map((value) => ({ group: `order-${order}`, value })),
+    ),
+  );
+  await producer.close();
+  const desk = new RepairDesk({ cluster: nodes.cluster });
+  const parked = async () => (await desk.overview(place)).subscriptions[0]?.groupsParked;
+  await until('all orders are parked', 60_000, async () => (await parked()) === orders.length);
+  return consumer;
+}

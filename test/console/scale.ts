@@ -17,13 +17,13 @@ const SCREENS = [
 ];
 /** What to click, and a text that shows the result. */
 const ACTIONS = [
-  ['Retry 3,000', 'Start repair'],
-  ['Start repair', 'Cancel repair'],
+  ['Retry 3,000', 'Groups in the trial'],
+  ['Retry 3,000 groups$', 'Cancel repair'],
   ['Pause', 'Continue'],
   ['Cancel repair', 'not touched'],
   ['order-', 'Consumer that has'],
   ['Skip the', 'Leaves the failed'],
-  ['Skip$', 'The group continues'],
+  ['Skip 1 message', 'The group continues'],
   ['Read its messages', 'shipped'],
   ['Subscriptions', 'orders / other-1'],
   ['orders / billing', 'Consumers: billing'],

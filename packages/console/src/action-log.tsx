@@ -1,4 +1,5 @@
 import { call } from './api.ts';
+import { visible, visibleName } from './bytes.ts';
 import { clockTime, Loaded, Table } from './parts.tsx';
 import { href } from './route.ts';
 import { useAnswer } from './use-answer.ts';
@@ -23,11 +24,11 @@ export function ActionLog({ topic, name, group = '' }: { topic: string; name: st
                   '-'
                 ) : (
                   <a href={href('group', topic, name, one.group)}>
-                    {one.group} #{one.sequence}
+                    {visibleName(one.group)} #{one.sequence}
                   </a>
                 ),
               Who: ({ who }) => who || '-',
-              Why: ({ why }) => <span class="long">{why.split('\n')[0] || '-'}</span>,
+              Why: ({ why }) => <span class="long">{visible(why.split('\n')[0] ?? '') || '-'}</span>,
             }}
           />
         )}

@@ -1,7 +1,25 @@
-/** Shows the bytes of messages to people. The API gives them in Base64. */
+/** Shows the bytes of messages, and users' texts, to people. The API gives bytes in Base64. */
 
 /** Deeper JSON is not indented further. */
 const DEPTH_MAX = 8;
+
+/** Characters that show nothing, or look like a space. Tabs and line ends are not among them. */
+const INVISIBLE = /(?![\t\n\r ])[\p{Cc}\p{Cf}\p{Z}\p{Default_Ignorable_Code_Point}]/u;
+/** An emoji has such characters, but they change how it looks. */
+const EMOJI = /\p{ExtPict}[\ufe0f\p{EMod}]?(?:\u200d\p{ExtPict}[\ufe0f\p{EMod}]?)*/u;
+const EMOJI_OR_INVISIBLE = new RegExp(`(${EMOJI.source})|${INVISIBLE.source}`, 'gu');
+
+function marked(character: string): string {
+  const code = (character.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0');
+  return `⟨${code === 'FEFF' ? 'BOM ' : ''}U+${code}⟩`;
+}
+
+/** Writes each invisible character as its number, such as `⟨U+200B⟩`. */
+export const visible = (text: string): string =>
+  text.replace(EMOJI_OR_INVISIBLE, (found, emoji?: string) => emoji ?? marked(found));
+
+/** Also marks the white space that a browser would leave out, because it tells names apart. */
+export const visibleName = (name: string): string => visible(name).replace(/[\t\n\r]|^ | $|(?<= ) /g, marked);
 
 export const toBase64 = (text: string): string =>
   btoa(Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join(''));
@@ -17,10 +35,11 @@ export function textOf(base64: string, isCut = false): string | null {
   }
 }
 
-/** Text, or hexadecimal digits. */
+/** Text with its invisible characters marked, or hexadecimal digits. */
 export function decoded(base64: string, isCut = false): string {
   const hex = (character: string): string => character.charCodeAt(0).toString(16).padStart(2, '0');
-  return textOf(base64, isCut) ?? `(binary) ${Array.from(atob(base64), hex).join(' ')}`;
+  const text = textOf(base64, isCut);
+  return text === null ? `(binary) ${Array.from(atob(base64), hex).join(' ')}` : visible(text);
 }
 
 /** Indents JSON. It changes only the spaces, because parsing would round large numbers. */

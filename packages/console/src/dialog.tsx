@@ -12,6 +12,7 @@ const TOAST_MILLISECONDS = 6_000;
 interface Question {
   readonly title: string;
   readonly body: ComponentChildren;
+  /** Names the action and what it applies to, such as "Discard 6 messages". */
   readonly button: string;
   readonly isDangerous?: boolean;
   /** Resolves with a sentence that says what was done. */

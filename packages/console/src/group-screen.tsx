@@ -3,17 +3,24 @@ import { count } from '@seriatim/protocol/words';
 import { useState } from 'preact/hooks';
 import { ActionLog } from './action-log.tsx';
 import { call, type Json } from './api.ts';
+import { visible, visibleName } from './bytes.ts';
+import { Head } from './cause-row.tsx';
 import { ActorFields, question, who } from './dialog.tsx';
+import { ParkedGroups, TopicGroups } from './group-lists.tsx';
 import { ago, may } from './live.ts';
-import { Facts, Failure, GROUP_STATES, Loaded, number, onFields } from './parts.tsx';
+import { Facts, GROUP_STATES, number, onFields } from './parts.tsx';
+import { hasLeader } from './repair-card.tsx';
 import { askForGroup, ResolveButtons } from './resolutions.tsx';
-import { href } from './route.ts';
-import { useAnswer } from './use-answer.ts';
+import { href, route } from './route.ts';
+import { type Answer, useAnswer } from './use-answer.ts';
 
 type Explanation = Json<ExplainGroupResponse>;
 type Place = { topic: string; name: string; group: string };
 
-/** Finds one group by its name, and explains it. */
+/**
+ * Explains the group with this name. If there is none, or the address ends with `/list`, it lists
+ * the groups whose names begin with the name.
+ */
 export function GroupScreen({ overview, topic, name, group }: Place & { overview: Overview }) {
   const chosen =
     topic === ''
@@ -24,9 +31,17 @@ export function GroupScreen({ overview, topic, name, group }: Place & { overview
   const find = onFields((field) =>
     location.assign(href('group', ...field('subscription').split(' / '), field('group'))),
   );
+  const place = { topic, name, group };
+  const isSearch = group === '' || route.value[4] === 'list';
+  const answer = useAnswer(
+    async (signal) => (isSearch ? undefined : call('ExplainGroup', place, signal)),
+    [place],
+    isSearch ? 0 : 1_000,
+  );
+  const isList = isSearch || answer.error?.code === 'UNKNOWN_GROUP';
   return (
     <>
-      <h1>{group === '' ? 'Find a group' : `Group ${group}`}</h1>
+      <h1>{isList ? 'Find a group' : `Group ${visibleName(group)}`}</h1>
       <form class="row" onSubmit={find}>
         <label>
           Subscription
@@ -39,66 +54,102 @@ export function GroupScreen({ overview, topic, name, group }: Place & { overview
           </select>
         </label>
         <label class="wide">
-          Exact name of the group
-          <input name="group" required defaultValue={group} />
+          Name of the group, or the start of its name (empty: all parked groups)
+          <input name="group" defaultValue={group} />
         </label>
         <button type="submit">Find</button>
       </form>
-      {group !== '' && <Group topic={topic} name={name} group={group} />}
+      {isList ? topic !== '' && <Matches {...place} /> : <Group place={place} answer={answer} />}
     </>
   );
 }
 
-function Group({ topic, name, group }: Place) {
-  const place = { topic, name, group };
-  const answer = useAnswer((signal) => call('ExplainGroup', place, signal), [place], 1_000);
+function Matches({ topic, name, group: prefix }: Place) {
+  const beginning = prefix && ` that begin with "${visibleName(prefix)}"`;
   return (
-    <Loaded answer={answer}>
-      {(found) => {
-        const state = GROUP_STATES[found.state];
-        const isParked = state === 'parked';
-        const since = found.sinceMs > 0 ? { 'State began': ago(found.sinceMs) } : {};
-        return (
-          <>
-            <section class="card">
-              <p>
-                <span class={`badge ${isParked ? 'bad' : found.state === 0 ? 'good' : ''}`}>{state}</span>{' '}
-                {found.next}
-              </p>
-              <Strip found={found} isParked={isParked} />
-              <p class="muted">
-                Settled means handled by a consumer, unless an action below has left the message out.
-              </p>
-              <Facts
-                facts={{
-                  'Consumer that has it': found.consumer || 'none',
-                  'Failures of its next message': found.failures,
-                  Partition: found.partition,
-                  ...since,
-                }}
-              />
-              {found.failures > 0 ? <Failure of={found} /> : found.why && <pre>{found.why}</pre>}
-              <div class="row middle">
-                {isParked && (
-                  <ResolveButtons
-                    topic={topic}
-                    retry="Retry"
-                    ask={(resolution) => askForGroup(place, found, resolution)}
-                  />
-                )}
-                {!isParked && found.settledSequence > 0 && may('admin', topic) && (
-                  <button type="button" onClick={() => askToRewind(place, found)}>
-                    Rewind: deliver again …
-                  </button>
-                )}
-                {may('consume', topic) && <a href={href('topics', topic, group)}>Read its messages</a>}
-              </div>
-            </section>
-            <ActionLog {...place} />
-          </>
-        );
-      }}
-    </Loaded>
+    <>
+      <h2>Parked groups{beginning}</h2>
+      <ParkedGroups topic={topic} name={name} prefix={prefix} />
+      {prefix !== '' && (
+        <>
+          <h2>Groups in any state{beginning}</h2>
+          <TopicGroups topic={topic} name={name} prefix={prefix} />
+        </>
+      )}
+    </>
+  );
+}
+
+function Group({ place, answer }: { place: Place; answer: Answer<Explanation | undefined> }) {
+  const { topic, name, group } = place;
+  const { value: found, error } = answer;
+  const similar = (
+    <p>
+      <a href={href('group', topic, name, group, 'list')}>
+        List the groups that begin with "{visibleName(group)}"
+      </a>
+    </p>
+  );
+  if (found === undefined) {
+    // Without a leader, the node waits a long time before it says anything about a name that it lacks.
+    const reason = error?.message ?? (hasLeader() ? '' : 'the cluster has no leader');
+    if (reason === '') return <p class="muted">Loading …</p>;
+    return (
+      <>
+        <p class="notice warning">The state of this group is unknown: {reason}.</p>
+        {similar}
+      </>
+    );
+  }
+  const state = GROUP_STATES[found.state];
+  const isParked = state === 'parked';
+  const since = found.sinceMs > 0 ? { 'State began': ago(found.sinceMs) } : {};
+  return (
+    <>
+      <section class="card">
+        <p>
+          <span class={`badge ${isParked ? 'bad' : found.state === 0 ? 'good' : ''}`}>{state}</span>{' '}
+          {found.headReplaced && (
+            <>
+              <span class="badge warning">replaced</span>{' '}
+            </>
+          )}
+          {found.next}
+        </p>
+        <Strip found={found} isParked={isParked} />
+        <p class="muted">
+          Settled means handled by a consumer, unless an action below has left the message out.
+        </p>
+        <Facts
+          facts={{
+            'Consumer that has it': found.consumer || 'none',
+            'Failures of its next message': found.failures,
+            Partition: found.partition,
+            ...since,
+          }}
+        />
+        <Head of={found} />
+        {found.failures === 0 && found.why && <pre>{visible(found.why)}</pre>}
+        <div class="row middle">
+          {isParked && (
+            <ResolveButtons
+              topic={topic}
+              retry="Retry"
+              isOneGroup
+              ask={(resolution) => askForGroup(place, found, resolution)}
+            />
+          )}
+          {!isParked && found.settledSequence > 0 && may('admin', topic) && (
+            <button type="button" onClick={() => askToRewind(place, found)}>
+              Rewind: deliver again …
+            </button>
+          )}
+          {may('consume', topic) && <a href={href('topics', topic, group)}>Read its messages</a>}
+        </div>
+      </section>
+      {similar}
+      <ActionLog {...place} />
+    </>
   );
 }
 
@@ -131,8 +182,8 @@ function Strip({
 
 function askToRewind(place: Place, { settledSequence }: Explanation): void {
   question.value = {
-    title: `Rewind group ${place.group}`,
-    button: 'Rewind',
+    title: `Rewind group ${visibleName(place.group)}`,
+    button: 'Rewind the group',
     isDangerous: true,
     body: (
       <>

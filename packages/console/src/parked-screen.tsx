@@ -1,15 +1,15 @@
 import type { Cause, Overview, RepairInfo } from '@seriatim/protocol';
 import { count } from '@seriatim/protocol/words';
-import { useRef, useState } from 'preact/hooks';
-import { call } from './api.ts';
-import { ago } from './live.ts';
-import { Facts, Failure, FindingNotice, Loaded } from './parts.tsx';
-import { isOpen, RepairCard } from './repair-card.tsx';
-import { askForCause, ResolveButtons } from './resolutions.tsx';
-import { href } from './route.ts';
-import { useAnswer } from './use-answer.ts';
+import { useRef } from 'preact/hooks';
+import { visible } from './bytes.ts';
+import { CauseHeadings, CauseRow, isPartial } from './cause-row.tsx';
+import { ParkedGroups } from './group-lists.tsx';
+import { FindingNotice, onFields } from './parts.tsx';
+import { hasLeader, isOpen, RepairCard } from './repair-card.tsx';
+import { href, route } from './route.ts';
 
-const CAUSES_AT_ONCE = 10;
+/** With more causes than these, the rows begin closed. */
+const OPEN_CAUSES_MAX = 3;
 const REPAIRS_SHOWN = 5;
 /** A repair that has ended stays beside its cause for this long after its start. */
 const RECENT_MILLISECONDS = 60 * 60_000;
@@ -17,32 +17,71 @@ const RECENT_MILLISECONDS = 60 * 60_000;
 const keyOf = ({ topic, subscription }: Cause | RepairInfo, cause: string): string =>
   `${topic}/${subscription}/${cause}`;
 
-/** The first screen: parked groups by cause. */
+/** The first screen: parked groups by cause. `#parked/topic/name/cause/prefix` lists the groups. */
 export function ParkedScreen({ overview }: { overview: Overview }) {
+  const [, topic = '', name = '', id = 'all', prefix = ''] = route.value;
+  if (topic === '') return <Causes overview={overview} />;
+  const cause = overview.causes.find((one) => keyOf(one, one.id) === `${topic}/${name}/${id}`);
+  return (
+    <>
+      <h1>{id === 'all' ? 'All parked groups' : `Groups with the cause: ${visible(cause?.text ?? id)}`}</h1>
+      <p class="lead">
+        {cause && `${isPartial(overview, topic) ? 'At least ' : ''}${count(cause.groups, 'parked group')}. `}
+        Subscription{' '}
+        <a href={href('subscriptions', topic, name)}>
+          {topic} / {name}
+        </a>
+        . <a href={href('parked')}>Back to the causes</a>
+      </p>
+      <form
+        class="row"
+        onSubmit={onFields((field) => location.assign(href('parked', topic, name, id, field('prefix'))))}
+      >
+        <label class="wide">
+          Start of the group's name
+          <input name="prefix" defaultValue={prefix} />
+        </label>
+        <button type="submit">Find</button>
+      </form>
+      <ParkedGroups topic={topic} name={name} cause={id === 'all' ? '' : id} prefix={prefix} />
+    </>
+  );
+}
+
+function Causes({ overview }: { overview: Overview }) {
   const { subscriptions, repairs, findings, timeMs } = overview;
-  const [shown, setShown] = useState(CAUSES_AT_ONCE);
-  // Cards keep their places, even when their cause is gone. So no button moves under the pointer.
-  const cards = useRef(new Map<string, Cause>()).current;
+  const list = useRef<HTMLDivElement>(null);
+  const rows = useRef(new Map<string, Cause>()).current;
   const repairOf = (key: string) =>
     repairs.find(
       (one) => keyOf(one, one.cause) === key && (isOpen(one) || timeMs - one.startedMs < RECENT_MILLISECONDS),
     );
   const present = new Map(overview.causes.map((cause) => [keyOf(cause, cause.id), cause]));
-  for (const key of cards.keys()) if (!present.has(key) && repairOf(key) === undefined) cards.delete(key);
-  for (const [key, cause] of present) cards.set(key, cause);
-  const visible = [...cards].slice(0, shown);
-  const others = repairs.filter((one) => !visible.some(([key]) => repairOf(key) === one));
+  // While the list is in use, rows keep their places. So no button moves under the pointer.
+  const isInUse = list.current?.matches(':hover, :has(details[open], :focus-visible)');
+  const gone = [...rows].filter(([key]) => !present.has(key));
+  if (!isInUse) rows.clear();
+  for (const [key, cause] of [...present, ...gone]) rows.set(key, cause);
+  for (const [key] of gone) if (repairOf(key) === undefined) rows.delete(key);
+  const others = repairs.filter(
+    (one) => repairOf(keyOf(one, one.cause)) !== one || !rows.has(keyOf(one, one.cause)),
+  );
   const isOnTop = (one: RepairInfo): boolean =>
     isOpen(one) || (one === repairs[0] && timeMs - one.startedMs < RECENT_MILLISECONDS);
   const parked = subscriptions.reduce((sum, one) => sum + one.groupsParked, 0);
   const waiting = subscriptions.reduce((sum, one) => sum + one.parkedMessages, 0);
   const unlisted = overview.causes.reduce((left, { groups }) => left - groups, parked);
-  const isPartial = overview.topics.some(({ silentPartitions }) => silentPartitions > 0);
+  const silent = [...new Set(subscriptions.map(({ topic }) => topic))].filter((one) =>
+    isPartial(overview, one),
+  );
+  // Without a leader, this node might not know all subscriptions.
+  const isKnown = silent.length === 0 && hasLeader();
   return (
     <>
       <h1>
-        {isPartial && 'At least '}
-        {count(parked, 'parked group')}
+        {parked === 0 && !isKnown
+          ? 'Parked groups: unknown'
+          : `${isKnown ? '' : 'At least '}${count(parked, 'parked group')}`}
         {parked > 0 && `, ${count(present.size, 'cause')}`}
       </h1>
       <p class="lead">
@@ -51,10 +90,23 @@ export function ParkedScreen({ overview }: { overview: Overview }) {
         {parked > 0 && (
           <>
             {' '}
-            <strong class="whole">Waiting now: {count(waiting, 'message')}.</strong>
+            <strong class="whole">
+              Waiting now: {!isKnown && 'at least '}
+              {count(waiting, 'message')}.
+            </strong>
           </>
         )}
       </p>
+      {silent.length > 0 && (
+        <p class="notice warning">
+          This screen can't show the parked groups of partitions that don't answer. Those groups stay parked.
+          This concerns{' '}
+          {silent.length > 3
+            ? count(silent.length, 'topic')
+            : `the topic${silent.length > 1 ? 's' : ''} ${silent.join(', ')}`}
+          .
+        </p>
+      )}
       {findings
         .filter(({ critical, topic }) => critical || topic === '')
         .slice(0, 3)
@@ -64,23 +116,26 @@ export function ParkedScreen({ overview }: { overview: Overview }) {
       {others.filter(isOnTop).map((one) => (
         <RepairCard key={one.id} repair={one} hasTitle />
       ))}
-      {visible.map(([key, cause]) => {
-        const repair = repairOf(key);
-        const { consumers } =
-          subscriptions.find(({ topic, name }) => topic === cause.topic && name === cause.subscription) ?? {};
-        if (present.has(key))
-          return <CauseCard key={key} cause={cause} repair={repair} hasConsumers={consumers !== 0} />;
-        return repair && <RepairCard key={key} repair={repair} hasTitle />;
-      })}
-      {cards.size > shown && (
-        <button type="button" onClick={() => setShown(shown + CAUSES_AT_ONCE)}>
-          Show more causes
-        </button>
+      {rows.size > 0 && (
+        <div class="causes" ref={list}>
+          <CauseHeadings />
+          {[...rows].map(([key, cause]) => (
+            <CauseRow
+              key={key}
+              overview={overview}
+              cause={cause}
+              isGone={!present.has(key)}
+              repair={repairOf(key)}
+              startsOpen={present.size <= OPEN_CAUSES_MAX}
+            />
+          ))}
+        </div>
       )}
       {unlisted > 0 && (
         <p class="muted">
-          Not listed: {count(unlisted, 'group')} with rare causes. A subscription's page can repair all of its
-          groups.
+          Not listed: {count(unlisted, 'group')} with rare causes. The screen{' '}
+          <a href={href('group')}>Group</a> lists all parked groups of a subscription, and the subscription's
+          page can repair them.
         </p>
       )}
       {!others.every(isOnTop) && <h2>Earlier repairs</h2>}
@@ -90,75 +145,6 @@ export function ParkedScreen({ overview }: { overview: Overview }) {
         .map((one) => (
           <RepairCard key={one.id} repair={one} hasTitle />
         ))}
-    </>
-  );
-}
-
-function CauseCard({
-  cause,
-  repair,
-  hasConsumers,
-}: {
-  cause: Cause;
-  repair: RepairInfo | undefined;
-  hasConsumers: boolean;
-}) {
-  const { topic, subscription, groups, waiting } = cause;
-  const isRepaired = repair !== undefined && isOpen(repair);
-  return (
-    <article class="card" aria-label={cause.text} tabIndex={-1}>
-      <p class="muted">
-        Subscription{' '}
-        <a href={href('subscriptions', topic, subscription)}>
-          {topic} / {subscription}
-        </a>{' '}
-        · cause id {cause.id}
-        {cause.text.includes('*') && ' · * stands for an id or a number'}
-      </p>
-      <h2>{cause.text}</h2>
-      <Facts
-        facts={{
-          Groups: groups,
-          'Messages waiting': waiting,
-          'First parked': ago(cause.firstMs),
-          'Last parked': ago(cause.lastMs),
-        }}
-      />
-      {!isRepaired && <Example cause={cause} />}
-      {!hasConsumers && <p class="notice warning">No consumer is connected. A repair waits until one is.</p>}
-      {repair && <RepairCard repair={repair} />}
-      {!isRepaired && (
-        <ResolveButtons
-          topic={topic}
-          retry={`Retry ${count(groups, 'group')}`}
-          ask={(resolution) => askForCause(cause, resolution)}
-        />
-      )}
-    </article>
-  );
-}
-
-function Example({ cause: { topic, subscription: name, examples } }: { cause: Cause }) {
-  const named = examples.filter(Boolean);
-  const [group] = named;
-  const answer = useAnswer(
-    async (signal) => (group === undefined ? null : call('ExplainGroup', { topic, name, group }, signal)),
-    [group],
-    10_000,
-  );
-  if (group === undefined) return <p class="muted">These messages were sent without a group.</p>;
-  return (
-    <>
-      <Loaded answer={answer}>{(found) => found && found.failures > 0 && <Failure of={found} />}</Loaded>
-      <p class="muted">
-        This example is from group{' '}
-        {named.map((one, at) => (
-          <>
-            {['', '. Others: ', ', '][at]}
-            <a href={href('group', topic, name, one)}>{one}</a>
-          </>
-        ))}
-      </p>
     </>
   );
 }

@@ -1,12 +1,16 @@
 import type { RepairInfo } from '@seriatim/protocol';
 import { count } from '@seriatim/protocol/words';
 import { call } from './api.ts';
+import { visible } from './bytes.ts';
 import { announce, failureText, who } from './dialog.tsx';
-import { ago, may } from './live.ts';
+import { ago, may, overview } from './live.ts';
 import { number } from './parts.tsx';
 import { RESOLUTIONS } from './resolutions.tsx';
 
 export const isOpen = ({ state }: RepairInfo): boolean => state === 'running' || state === 'paused';
+
+/** Without a leader, a node's lists of subscriptions, groups and repairs might be out of date. */
+export const hasLeader = (): boolean => overview.value?.nodes.some(({ leadsMeta }) => leadsMeta) ?? false;
 
 /** A repair's progress, and its buttons. */
 export function RepairCard({ repair, hasTitle = false }: { repair: RepairInfo; hasTitle?: boolean }) {
@@ -15,10 +19,11 @@ export function RepairCard({ repair, hasTitle = false }: { repair: RepairInfo; h
     call('ControlRepair', { topic, id, state: next, who: who() })
       .then(() => `Repair ${id} is ${next}.`, failureText)
       .then(announce);
+  const isStale = isOpen(repair) && !hasLeader();
   const tone =
     state === 'stopped'
       ? 'bad'
-      : failed > 0 || state === 'paused' || state === 'cancelled'
+      : isStale || failed > 0 || state === 'paused' || state === 'cancelled'
         ? 'warning'
         : state === 'done'
           ? 'good'
@@ -34,7 +39,7 @@ export function RepairCard({ repair, hasTitle = false }: { repair: RepairInfo; h
     <section class={`repair ${tone}`} aria-label={`Repair ${id}`}>
       {hasTitle && (
         <h3>
-          {repair.text}{' '}
+          {visible(repair.text)}{' '}
           <span class="muted">
             in {topic} / {repair.subscription}
           </span>
@@ -42,10 +47,10 @@ export function RepairCard({ repair, hasTitle = false }: { repair: RepairInfo; h
       )}
       <div class="row middle">
         <span class={`badge ${tone}`}>
-          {state === 'running' && succeeded < repair.trial ? 'trial' : state}
+          {isStale ? 'unknown' : state === 'running' && succeeded < repair.trial ? 'trial' : state}
         </span>
         <strong class="wide">{figures.filter(Boolean).join(', ')}</strong>
-        {isOpen(repair) && may('resolve', topic) && (
+        {isOpen(repair) && !isStale && may('resolve', topic) && (
           <>
             <button type="button" onClick={control(state === 'paused' ? 'running' : 'paused')}>
               {state === 'paused' ? 'Continue' : 'Pause'}
@@ -57,7 +62,11 @@ export function RepairCard({ repair, hasTitle = false }: { repair: RepairInfo; h
         )}
       </div>
       {isOpen(repair) && <progress max={groups} value={succeeded + failed} aria-label="Progress" />}
-      {note && <p>{note}</p>}
+      {isStale ? (
+        <p>This node has no contact with a leader of the cluster. These are the last known figures.</p>
+      ) : (
+        note && <p>{visible(note)}</p>
+      )}
       {!isOpen(repair) && pending > 0 && (
         <p>
           Groups that were in progress go on like any other. If they fail, they are listed under their cause

@@ -1,8 +1,9 @@
 /** The four ways in which parked groups continue: for one group, and for all of a cause. */
 import type { Cause, ExplainGroupResponse } from '@seriatim/protocol';
 import { count } from '@seriatim/protocol/words';
+import { useState } from 'preact/hooks';
 import { call, type Json } from './api.ts';
-import { textOf, toBase64 } from './bytes.ts';
+import { textOf, toBase64, visible, visibleName } from './bytes.ts';
 import { ActorFields, question, who } from './dialog.tsx';
 import { may } from './live.ts';
 import { isCut } from './parts.tsx';
@@ -21,6 +22,7 @@ export const RESOLUTIONS = [
     number: 2,
     verb: 'Skip',
     label: 'Skip the failed message',
+    labelForMany: 'Skip all failed messages',
     effect:
       'Leaves the failed message out, so this subscription never handles it. The later ones follow in order.',
   },
@@ -28,6 +30,7 @@ export const RESOLUTIONS = [
     number: 3,
     verb: 'Replace',
     label: 'Replace it',
+    labelForMany: 'Replace them',
     effect:
       'Delivers this value, without key and headers, in place of the failed message. Other subscriptions keep the original.',
   },
@@ -35,6 +38,7 @@ export const RESOLUTIONS = [
     number: 4,
     verb: 'Discard',
     label: 'Discard all waiting',
+    labelForMany: 'Discard all waiting',
     effect:
       'Leaves out the failed message and all that wait behind it. This subscription never handles them.',
   },
@@ -46,10 +50,12 @@ export function ResolveButtons({
   retry,
   ask,
   isQuiet,
+  isOneGroup,
 }: {
   topic: string;
   retry: string;
   isQuiet?: boolean;
+  isOneGroup?: boolean;
   ask: (resolution: Resolution) => void;
 }) {
   if (!may('resolve', topic)) return <p class="muted">To repair this, you need the grant resolve:{topic}.</p>;
@@ -58,11 +64,11 @@ export function ResolveButtons({
       {RESOLUTIONS.map((one) => (
         <button
           type="button"
-          class={one.verb === 'Retry' && !isQuiet ? 'primary' : ''}
+          class={one.verb !== 'Retry' ? 'risky' : isQuiet ? '' : 'primary'}
           title={one.effect}
           onClick={() => ask(one)}
         >
-          {one.verb === 'Retry' ? retry : one.label} …
+          {one.verb === 'Retry' ? retry : isOneGroup ? one.label : one.labelForMany} …
         </button>
       ))}
     </div>
@@ -77,16 +83,20 @@ export function askForCause(
   const groupsMax = Math.min(cause.groups, GROUPS_MAX);
   // Discarding can't fail, so a trial would only look safe.
   const hasTrial = groupsMax > 1 && verb !== 'Discard';
+  const title = `${verb} ${verb === 'Retry' ? '' : 'in '}${count(groupsMax, 'group')}`;
+  // It is not known how many messages wait in the groups that fit into one repair.
+  const isBound = verb === 'Discard' && cause.groups > groupsMax;
+  const messages = `${isBound ? 'up to ' : ''}${count(verb === 'Discard' ? cause.waiting : groupsMax, 'message')}`;
   question.value = {
-    title: `${verb} ${verb === 'Retry' ? '' : 'in '}${count(groupsMax, 'group')}`,
-    button: 'Start repair',
+    title,
+    button: verb === 'Retry' ? title : `${verb} ${messages}`,
     isDangerous: verb !== 'Retry',
     body: (
       <>
         <p class="muted">
           Subscription {cause.topic} / {cause.subscription}
         </p>
-        <pre>{cause.text}</pre>
+        <pre>{visible(cause.text)}</pre>
         <p>{effect}</p>
         {cause.groups > groupsMax && (
           <p class="notice warning">
@@ -112,7 +122,7 @@ export function askForCause(
             messages may be delivered twice, as at any other time.
           </p>
         )}
-        {verb === 'Discard' && <Consent messages={cause.waiting} />}
+        {verb === 'Discard' && <Consent messages={messages} />}
       </>
     ),
     act: async (field) => {
@@ -131,9 +141,10 @@ export function askForGroup(
 ): void {
   const { group, headValue, settledSequence, lastSequence } = found;
   const { verb, effect } = resolution;
+  const messages = count(verb === 'Discard' ? lastSequence - settledSequence : 1, 'message');
   question.value = {
-    title: `${verb} in group ${group}`,
-    button: verb,
+    title: `${verb} in group ${visibleName(group)}`,
+    button: verb === 'Retry' ? 'Retry the group' : `${verb} ${messages}`,
     isDangerous: verb !== 'Retry',
     body: (
       <>
@@ -142,7 +153,7 @@ export function askForGroup(
           <ValueField label="New value" text={isCut(headValue) ? '' : (textOf(headValue) ?? '')} />
         )}
         <ActorFields />
-        {verb === 'Discard' && <Consent messages={lastSequence - settledSequence} />}
+        {verb === 'Discard' && <Consent messages={messages} />}
       </>
     ),
     act: async (field) => {
@@ -164,16 +175,37 @@ const requestOf = ({ number, verb }: Resolution, field: (name: string) => string
   why: field('why'),
 });
 
-const ValueField = ({ label, text }: { label: string; text: string }) => (
-  <label>
-    {label}
-    <textarea name="value" required rows={5} spellcheck={false} defaultValue={text} />
-  </label>
-);
+/** A text field hides invisible characters, and they would make the new value fail too. */
+function ValueField({ label, text }: { label: string; text: string }) {
+  const [value, setValue] = useState(text.replace(/^\ufeff/, ''));
+  return (
+    <>
+      <label>
+        {label}
+        <textarea
+          name="value"
+          required
+          rows={5}
+          spellcheck={false}
+          value={value}
+          onInput={({ currentTarget }) => setValue(currentTarget.value)}
+        />
+      </label>
+      {text.startsWith('\ufeff') && (
+        <p class="muted">The failed message begins with a byte order mark (BOM). This field leaves it out.</p>
+      )}
+      {visible(value) !== value && (
+        <div class="notice warning">
+          This value has invisible characters, and consumers will get them:
+          <pre>{visible(value)}</pre>
+        </div>
+      )}
+    </>
+  );
+}
 
-const Consent = ({ messages }: { messages: number }) => (
+const Consent = ({ messages }: { messages: string }) => (
   <label class="check">
-    <input type="checkbox" required /> Yes, leave out {count(messages, 'message')}, and any that arrive before
-    the discard.
+    <input type="checkbox" required /> Yes, leave out {messages}, and any that arrive before the discard.
   </label>
 );

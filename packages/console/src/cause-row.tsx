@@ -1,0 +1,159 @@
+/** One cause: a row of the list that opens to its example and its actions. */
+import type { Cause, ExplainGroupResponse, Overview, RepairInfo } from '@seriatim/protocol';
+import { count } from '@seriatim/protocol/words';
+import { useState } from 'preact/hooks';
+import { call, type Json } from './api.ts';
+import { visible, visibleName } from './bytes.ts';
+import { ago } from './live.ts';
+import { Failure, Loaded, number } from './parts.tsx';
+import { hasLeader, isOpen, RepairCard } from './repair-card.tsx';
+import { askForCause, ResolveButtons } from './resolutions.tsx';
+import { href } from './route.ts';
+import { useAnswer } from './use-answer.ts';
+
+interface CauseProps {
+  readonly overview: Overview;
+  readonly cause: Cause;
+  /** The overview has the cause no longer, so its figures are from an earlier overview. */
+  readonly isGone: boolean;
+  readonly repair: RepairInfo | undefined;
+}
+
+/** True if the figures of a topic leave out a partition. */
+export const isPartial = ({ topics }: Overview, topic: string): boolean =>
+  topics.some(({ name, silentPartitions }) => name === topic && silentPartitions > 0);
+
+export const CauseHeadings = () => (
+  <div class="cause-line muted" aria-hidden="true">
+    <span>Cause (* stands for an id or a number)</span>
+    <span>Subscription</span>
+    <span class="number">Groups</span>
+    <span class="number">Messages</span>
+    <span class="number">Last parked</span>
+  </div>
+);
+
+/** A closed row asks the node for nothing. */
+export function CauseRow({ startsOpen, ...props }: CauseProps & { startsOpen: boolean }) {
+  const { overview, cause, isGone, repair } = props;
+  const [isShown, setShown] = useState(startsOpen);
+  const isIncomplete = isPartial(overview, cause.topic);
+  const figure = (value: number, noun: string) => {
+    const known = isGone ? '0' : number(value);
+    return (
+      <span class="number">
+        {!isIncomplete ? known : isGone ? 'unknown' : `≥ ${known}`}
+        <span class="unseen"> {noun}</span>
+      </span>
+    );
+  };
+  const [text, place] = [visible(cause.text), `${cause.topic} / ${cause.subscription}`];
+  return (
+    <article aria-label={text} tabIndex={-1}>
+      <details open={isShown} onToggle={({ currentTarget }) => setShown(currentTarget.open)}>
+        <summary class="cause-line">
+          <span title={text}>
+            {repair && !isShown && (
+              <span class="badge">repair {isOpen(repair) && !hasLeader() ? 'unknown' : repair.state}</span>
+            )}{' '}
+            {text}
+          </span>
+          <span title={place}>{place}</span>
+          {figure(cause.groups, 'groups')}
+          {figure(cause.waiting, 'messages wait')}
+          <span class="number">{ago(cause.lastMs)}</span>
+        </summary>
+        {isShown && (
+          <div class="cause-details">
+            {isGone ? repair && <RepairCard repair={repair} /> : <Details {...props} />}
+          </div>
+        )}
+      </details>
+    </article>
+  );
+}
+
+function Details({ overview, cause, repair }: CauseProps) {
+  const { topic, subscription, groups } = cause;
+  const isRepaired = repair !== undefined && isOpen(repair);
+  const isIncomplete = isPartial(overview, topic);
+  const summary = overview.subscriptions.find((one) => one.topic === topic && one.name === subscription);
+  return (
+    <>
+      <p class="muted">
+        Subscription{' '}
+        <a href={href('subscriptions', topic, subscription)}>
+          {topic} / {subscription}
+        </a>{' '}
+        · cause id {cause.id} · first parked {ago(cause.firstMs)}
+        {groups > 1 && !isIncomplete && (
+          <>
+            {' · '}
+            <a href={href('parked', topic, subscription, cause.id)}>List all {count(groups, 'group')}</a>
+          </>
+        )}
+      </p>
+      {!isRepaired && <Example cause={cause} />}
+      {isIncomplete ? (
+        <p class="notice warning">
+          More groups might have this cause. To list or repair them, all partitions of the topic must answer.
+        </p>
+      ) : (
+        summary?.consumers === 0 && (
+          <p class="notice warning">No consumer is connected. A repair waits until one is.</p>
+        )
+      )}
+      {repair && <RepairCard repair={repair} />}
+      {!isRepaired && !isIncomplete && (
+        <ResolveButtons
+          topic={topic}
+          retry={`Retry ${count(groups, 'group')}`}
+          isOneGroup={groups === 1}
+          ask={(resolution) => askForCause(cause, resolution)}
+        />
+      )}
+    </>
+  );
+}
+
+function Example({ cause: { topic, subscription: name, examples } }: { cause: Cause }) {
+  const named = examples.filter(Boolean);
+  const [group] = named;
+  const answer = useAnswer(
+    async (signal) => (group === undefined ? null : call('ExplainGroup', { topic, name, group }, signal)),
+    [group],
+    10_000,
+  );
+  if (group === undefined) return <p class="muted">These messages were sent without a group.</p>;
+  return (
+    <>
+      <Loaded answer={answer}>{(found) => found && <Head of={found} />}</Loaded>
+      <p class="muted">
+        This example is from group{' '}
+        {named.map((one, at) => (
+          <>
+            {['', '. Others: ', ', '][at]}
+            <a href={href('group', topic, name, one)}>{visibleName(one)}</a>
+          </>
+        ))}
+      </p>
+    </>
+  );
+}
+
+/** What is known of a group's next message: that it is a replacement, and how it has failed. */
+export const Head = ({ of: found }: { of: Json<ExplainGroupResponse> }) => (
+  <>
+    {found.headReplaced && (
+      <p class="notice warning">
+        <strong>Replaced message.</strong> An operator has replaced message{' '}
+        {number(found.settledSequence + 1)} of this group.{' '}
+        {found.failures > 0
+          ? 'The replacement has failed too. Below is the replacement, not the original.'
+          : 'Consumers get the replacement.'}{' '}
+        The topic keeps the original.
+      </p>
+    )}
+    {found.failures > 0 && <Failure of={{ ...found, why: visible(found.why) }} />}
+  </>
+);

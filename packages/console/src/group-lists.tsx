@@ -1,0 +1,132 @@
+/** Lists of groups: the parked groups of a subscription, and the groups of a topic. */
+import type * as api from '@seriatim/protocol';
+import { useState } from 'preact/hooks';
+import { stream } from './api.ts';
+import { visible, visibleName } from './bytes.ts';
+import { ago } from './live.ts';
+import { Loaded, number, Table } from './parts.tsx';
+import { hasLeader } from './repair-card.tsx';
+import { href } from './route.ts';
+import { useAnswer } from './use-answer.ts';
+
+const PAGE_GROUPS = 50;
+const NAMES_MAX = 100;
+
+interface Lists {
+  readonly ListParkedGroups: [api.ListParkedGroupsRequest, api.ListParkedGroupsResponse];
+  readonly ListRoutes: [api.ListRoutesRequest, api.ListRoutesResponse];
+}
+const list = stream as unknown as <Name extends keyof Lists>(
+  name: Name,
+  request: Partial<Lists[Name][0]>,
+  signal: AbortSignal,
+) => AsyncGenerator<Lists[Name][1]>;
+
+/** The first page of a list, which ends the call. An empty list has no page. */
+async function firstOf<Page>(pages: AsyncGenerator<Page>): Promise<Page | undefined> {
+  for await (const page of pages) return page;
+  return undefined;
+}
+
+type Search = { topic: string; name: string; prefix: string };
+
+const beginning = (prefix: string): string =>
+  prefix === '' ? '' : ` whose name begins with "${visibleName(prefix)}"`;
+
+/** Pages by name. Give it a new `key` for a new search, so that it returns to the first page. */
+export function ParkedGroups({ topic, name, prefix, cause = '' }: Search & { cause?: string }) {
+  /** The last name of each earlier page. */
+  const [ends, setEnds] = useState<readonly string[]>([]);
+  // One group more shows whether there is a next page.
+  const request = { topic, name, cause, prefix, after: ends.at(-1) ?? '', limit: PAGE_GROUPS + 1 };
+  const { value: found, error } = useAnswer(
+    async (signal) => (await firstOf(list('ListParkedGroups', request, signal)))?.groups ?? [],
+    [request],
+    10_000,
+  );
+  const hasNext = (found?.filter(({ group }) => group !== '').length ?? 0) > PAGE_GROUPS;
+  const rows = hasNext ? found?.slice(0, -1) : found;
+  return (
+    <>
+      {(hasNext || ends.length > 0) && (
+        <div class="row middle">
+          <button type="button" disabled={ends.length === 0} onClick={() => setEnds(ends.slice(0, -1))}>
+            Previous page
+          </button>
+          <button
+            type="button"
+            disabled={!hasNext}
+            onClick={() => setEnds([...ends, rows?.at(-1)?.group ?? ''])}
+          >
+            Next page
+          </button>
+          <span class="muted">
+            Page {number(ends.length + 1)}, sorted by name, {PAGE_GROUPS} groups per page
+          </span>
+        </div>
+      )}
+      {error !== undefined && <p class="notice warning">The parked groups are unknown: {error.message}.</p>}
+      {error === undefined && rows === undefined && <p class="muted">Loading …</p>}
+      {rows !== undefined && (
+        <div class="dense">
+          <Table
+            rows={rows}
+            empty={`There is no ${ends.length > 0 ? 'further ' : ''}parked group${cause && ' with this cause'}${beginning(prefix)}.`}
+            columns={{
+              Group: ({ group, partition }) =>
+                group === '' ? (
+                  `(messages without a group, partition ${partition})`
+                ) : (
+                  <a href={href('group', topic, name, group)}>{visibleName(group)}</a>
+                ),
+              'Messages waiting': ({ waiting }) => waiting,
+              Parked: ({ sinceMs }) => <span class="whole">{sinceMs > 0 ? ago(sinceMs) : 'unknown'}</span>,
+              Error: ({ reason }) => <span class="long">{visible(reason.split('\n')[0] ?? '') || '-'}</span>,
+            }}
+          />
+        </div>
+      )}
+    </>
+  );
+}
+
+/** The node looks at all groups of the topic, so this list does not repeat its call. */
+export function TopicGroups({ topic, name, prefix }: Search) {
+  const request = { topic, prefix, anyPartition: true };
+  const answer = useAnswer(
+    async (signal) => (await firstOf(list('ListRoutes', request, signal)))?.routes ?? [],
+    [request],
+  );
+  return (
+    <Loaded answer={answer}>
+      {(routes) => (
+        <div class="card">
+          {routes.length > NAMES_MAX && (
+            <p class="muted">
+              More than {NAMES_MAX} groups match. These are some of them; type more of the name.
+            </p>
+          )}
+          {routes.length > 0 && (
+            <p class="names">
+              {routes
+                .map(({ group }) => group)
+                .sort()
+                .slice(0, NAMES_MAX)
+                .map((group) => (
+                  <a href={href('group', topic, name, group)}>{visibleName(group)}</a>
+                ))}
+            </p>
+          )}
+          {!hasLeader() ? (
+            <p class="notice warning">
+              Whether the topic has {routes.length > 0 ? 'more such groups' : 'such a group'} is unknown. The
+              cluster has no leader, so this node's list might be out of date.
+            </p>
+          ) : (
+            routes.length === 0 && <p class="muted">The topic has no group{beginning(prefix)}.</p>
+          )}
+        </div>
+      )}
+    </Loaded>
+  );
+}

@@ -1,0 +1,157 @@
+import { OrderedProducer, RepairDesk, SubscriptionAdmin } from '@seriatim/client';
+import type { Browser, Locator, Page } from 'playwright-core';
+import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { ProcessCluster } from '../support/process-cluster.ts';
+import { openBrowser } from './browser.ts';
+import { parkWithFiftyCauses } from './incident.ts';
+
+const SOON = { timeout: 30_000 };
+
+describe('the screens of parked groups', () => {
+  let nodes: ProcessCluster;
+  let browser: Browser;
+  let page: Page;
+  let consumer: { close(): Promise<void> };
+  const faults: string[] = [];
+
+  beforeAll(async () => {
+    browser = await openBrowser();
+    nodes = await ProcessCluster.start();
+    consumer = await parkWithFiftyCauses(nodes);
+    page = await browser.newPage({ viewport: { width: 1_140, height: 860 } });
+    page.on('pageerror', (error) => faults.push(String(error)));
+  });
+  afterEach(() => expect(faults.splice(0)).toEqual([]));
+  afterAll(async () => {
+    await browser?.close();
+    await consumer?.close();
+    await nodes?.destroy();
+  });
+
+  const open = (screen: string) => page.goto(`http://127.0.0.1:${nodes.ports[0]?.http}/#${screen}`);
+  const shows = (text: string) => page.getByText(text).first().waitFor();
+  const press = (name: string, within: Page | Locator = page) => within.getByRole('button', { name }).click();
+  const follow = (name: string) => page.getByRole('link', { name }).first().click();
+  const texts = (selector: string) => expect.poll(() => page.locator(selector).allTextContents(), SOON);
+  const dialog = () => page.getByRole('dialog');
+  const find = async (text: string): Promise<void> => {
+    await page.getByRole('textbox').fill(text);
+    await press('Find');
+  };
+  const orders = (from: number, length: number) => Array.from({ length }, (_, at) => `order-${from + at}`);
+
+  test('give each of 50 causes one row, the largest first', async () => {
+    await open('parked');
+    await shows('218 parked groups, 50 causes');
+    // Rows stay open if the page has seen an earlier overview with few causes.
+    await page.reload();
+    await shows('218 parked groups, 50 causes');
+    const sizes = await page.locator('summary > :nth-child(3)').allTextContents();
+    expect(sizes).toEqual(['120 groups', ...Array(49).fill('2 groups')]);
+    expect((await page.locator('.causes').boundingBox())?.height).toBeLessThan(51 * 25);
+    expect(await page.getByRole('button').count()).toBe(0);
+  });
+
+  test('name the action on the button of each dialog, in red if messages are lost', async () => {
+    await page.locator('summary').first().click();
+    for (const [verb, name, look] of [
+      ['Retry', 'Retry 120 groups', 'primary'],
+      ['Skip', 'Skip 120 messages', 'danger'],
+      ['Replace', 'Replace 120 messages', 'danger'],
+      ['Discard', 'Discard 240 messages', 'danger'],
+    ] as const) {
+      await press(verb);
+      await texts(`dialog .${look}`).toEqual([name]);
+      await press('Close');
+    }
+  });
+
+  test('list all groups of a cause in pages, and find them by the start of their name', async () => {
+    await follow('List all 120 groups');
+    await texts('td a').toEqual(orders(100, 50));
+    await press('Next page');
+    await texts('td a').toEqual(orders(150, 50));
+    await press('Next page');
+    await texts('td a').toEqual(orders(200, 20));
+    expect(await page.getByRole('button', { name: 'Next page' }).isDisabled()).toBe(true);
+    await press('Previous page');
+    await texts('td a').toEqual(orders(150, 50));
+    await find('order-21');
+    await texts('td a').toEqual(orders(210, 10));
+    await find('order-3');
+    await shows('no parked group with this cause whose name begins with "order-3"');
+  });
+
+  test('find parked and other groups of a topic, and show what is invisible in their names', async () => {
+    const producer = new OrderedProducer({ cluster: nodes.cluster });
+    const names = ['order-21', 'order-21 ', 'order-21\u200b', 'order-21👩‍🔧'];
+    await producer.send(
+      'orders',
+      names.map((group) => ({ group, value: '{}' })),
+    );
+    await producer.close();
+    await open('group');
+    await find('order-21');
+    await follow('List the groups that begin with');
+    await texts('td a').toEqual(orders(210, 10));
+    await texts('.names a').toEqual([
+      'order-21',
+      'order-21⟨U+0020⟩',
+      ...orders(210, 10),
+      'order-21⟨U+200B⟩',
+      names[3],
+    ]);
+    await find('order-30');
+    await texts('td a').toEqual(orders(300, 10));
+    await find('nobody');
+    await shows('The topic has no group whose name begins with "nobody"');
+  });
+
+  test('mark a replaced message and its BOM, and replace it again without the BOM', async () => {
+    await open('group/orders/billing/order-100');
+    await shows('Failed message');
+    expect(await page.getByText('replaced').count()).toBe(0);
+    const subscriptions = new SubscriptionAdmin({ cluster: nodes.cluster });
+    await subscriptions.resolveGroup('orders', 'billing', 'order-100', {
+      type: 'replace',
+      value: '\ufeff{}',
+    });
+    await shows('The replacement has failed too');
+    await texts('figure:last-child pre').toEqual(['⟨BOM U+FEFF⟩{}']);
+    await press('Replace');
+    const field = page.getByLabel('New value');
+    expect(await field.inputValue()).toBe('{}');
+    await field.fill('{\u00a0}');
+    await texts('dialog pre').toEqual(['{⟨U+00A0⟩}']);
+    await field.fill('{}');
+    await press('Replace 1 message', dialog());
+    await shows('all settled');
+    await texts('.badge.warning').toEqual([]);
+  });
+
+  test('say that parked groups, repairs and groups are unknown without a quorum', async () => {
+    await consumer.close();
+    const repair = {
+      topic: 'orders',
+      subscription: 'billing',
+      cause: 'all',
+      resolution: { type: 'retry' },
+    } as const;
+    await new RepairDesk({ cluster: nodes.cluster }).start(repair);
+    await open('parked');
+    await shows('Cancel repair');
+    await Promise.all([2, 3].map((id) => nodes.kill(nodes.node(id))));
+    await texts('h1').toEqual(['Parked groups: unknown']);
+    await texts('.repair .badge').toEqual(['unknown']);
+    for (const [screen, text] of [
+      ['parked/orders/billing/all', 'The parked groups are unknown'],
+      ['group/orders/billing/order-101', 'The state of this group is unknown'],
+      ['group/orders/billing/nobody', 'The state of this group is unknown'],
+      ['group/orders/billing/nobody/list', 'Whether the topic has such a group is unknown'],
+    ] as const) {
+      await open(screen);
+      await shows(text);
+      expect(await page.locator('main').textContent()).not.toMatch(/no parked|no group|not exist/);
+    }
+  });
+});
