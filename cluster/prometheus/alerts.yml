@@ -1,7 +1,7 @@
 # Alert rules for Prometheus. docs/operating/monitoring.md says how to use them.
 #
 # Each job whose name begins with "seriatim" is one cluster. `runbook_url` is a path in this
-# repository. firing.test.yml and healthy.test.yml test the rules.
+# repository. The files *.test.yml test the rules.
 
 groups:
   - name: seriatim-sums
@@ -14,11 +14,56 @@ groups:
         expr: |
           sum by (job, topic) (max by (job, topic, partition) (seriatim_high_watermark))
           - sum by (job, topic) (max by (job, topic, partition) (seriatim_high_watermark offset 10m))
-      # Messages that wait for a subscription, and its parked groups.
+      # The partitions of each topic. While no node of a cluster serves, the last count stays.
+      - record: seriatim:partitions:count
+        expr: |
+          count by (job, topic) (max by (job, topic, partition) (seriatim_partition_leader))
+          or (seriatim:partitions:count unless on (job) seriatim_partition_leader) and on (job) up
+      # Partitions for which no leader reports. The figures of their subscriptions are unknown.
+      - record: seriatim:silent_partitions:count
+        expr: |
+          seriatim:partitions:count
+          - count by (job, topic) (max by (job, topic, partition) (seriatim_is_leader) == 1)
+          or seriatim:partitions:count
+      # Messages that wait for a subscription, and its parked groups. An incomplete sum is absent.
       - record: seriatim:unsettled:sum
-        expr: sum by (job, topic, subscription) (seriatim_subscription_unsettled)
+        expr: |
+          sum by (job, topic, subscription) (seriatim_subscription_unsettled)
+          unless on (job, topic) seriatim:silent_partitions:count > 0
       - record: seriatim:parked_groups:sum
-        expr: sum by (job, topic, subscription) (seriatim_parked_groups)
+        expr: |
+          sum by (job, topic, subscription) (seriatim_parked_groups)
+          unless on (job, topic) seriatim:silent_partitions:count > 0
+      # The figures for alerts. While a partition is silent, they can rise but not fall. Otherwise
+      # an alert would end just because its figure became unknown.
+      - record: seriatim:unsettled:last_known
+        expr: |
+          max by (job, topic, subscription) (
+            sum by (job, topic, subscription) (seriatim_subscription_unsettled)
+            or label_replace(seriatim:unsettled:last_known, "earlier", "1", "", "")
+            and on (job, topic) seriatim:silent_partitions:count > 0
+          )
+      - record: seriatim:parked_groups:last_known
+        expr: |
+          max by (job, topic, subscription) (
+            sum by (job, topic, subscription) (seriatim_parked_groups)
+            or label_replace(seriatim:parked_groups:last_known, "earlier", "1", "", "")
+            and on (job, topic) seriatim:silent_partitions:count > 0
+          )
+      - record: seriatim:retention_overdue:last_known
+        expr: |
+          max by (job, topic, subscription) (
+            sum by (job, topic, subscription) (seriatim_retention_overdue)
+            or label_replace(seriatim:retention_overdue:last_known, "earlier", "1", "", "")
+            and on (job, topic) seriatim:silent_partitions:count > 0
+          )
+      - record: seriatim:retention_size_ratio:last_known
+        expr: |
+          max by (job, topic, subscription) (
+            max by (job, topic, subscription) (seriatim_retention_size_ratio)
+            or label_replace(seriatim:retention_size_ratio:last_known, "earlier", "1", "", "")
+            and on (job, topic) seriatim:silent_partitions:count > 0
+          )
 
   - name: seriatim-alerts
     rules:
@@ -32,9 +77,12 @@ groups:
           summary: Node {{ $labels.instance }} does not serve.
           runbook_url: docs/operating/runbooks/nodes.md#1-a-node-is-dead
 
-      # When all nodes are dead, none is left to say that a partition has no leader.
+      # When all nodes are dead, none is left to say that a partition has no leader. A node that
+      # waits for its peers after a start answers Prometheus, but it does not serve.
       - alert: SeriatimNoQuorum
-        expr: sum by (job) (up{job=~"seriatim.*"}) <= count by (job) (up{job=~"seriatim.*"}) / 2
+        expr: |
+          count by (job) (up{job=~"seriatim.*"} unless on (job, instance) seriatim_free_bytes)
+          >= count by (job) (up{job=~"seriatim.*"}) / 2
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -107,15 +155,16 @@ groups:
       # More messages wait than came in 10 minutes, so the oldest waits longer than that.
       - alert: SeriatimSubscriptionBehind
         expr: |
-          seriatim:unsettled:sum > on (job, topic) group_left () seriatim:new_messages:increase10m
+          seriatim:unsettled:last_known
+          > on (job, topic) group_left () seriatim:new_messages:increase10m
           and (
             # The backlog would last for more than an hour. Parked groups cause that too, and have
             # an alert of their own.
-            (seriatim:unsettled:sum * 7 / 6 > seriatim:unsettled:sum offset 10m)
-            unless seriatim:parked_groups:sum > 0
+            (seriatim:unsettled:last_known * 7 / 6 > seriatim:unsettled:last_known offset 10m)
+            unless seriatim:parked_groups:last_known > 0
             or
             # Half of the new messages join the backlog: more than parked groups usually get.
-            seriatim:unsettled:sum - seriatim:unsettled:sum offset 10m
+            seriatim:unsettled:last_known - seriatim:unsettled:last_known offset 10m
             > on (job, topic) group_left () seriatim:new_messages:increase10m / 2
           )
         for: 10m
@@ -128,7 +177,7 @@ groups:
 
       # A parked group waits until somebody decides, so there is no reason to wait.
       - alert: SeriatimGroupsParked
-        expr: seriatim:parked_groups:sum > 0
+        expr: seriatim:parked_groups:last_known > 0
         for: 1m
         labels: { severity: warning }
         annotations:
@@ -139,7 +188,7 @@ groups:
 
       # Retention by age waits for parked and paused groups, so the topic grows. A full disk ends that.
       - alert: SeriatimRetentionWaits
-        expr: sum by (job, topic, subscription) (seriatim_retention_overdue) > 0
+        expr: seriatim:retention_overdue:last_known > 0
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -150,7 +199,7 @@ groups:
 
       # The size limit waits for nobody. At 1 it removes the messages of parked and paused groups.
       - alert: SeriatimWaitingNearSizeLimit
-        expr: max by (job, topic, subscription) (seriatim_retention_size_ratio) >= 0.5
+        expr: seriatim:retention_size_ratio:last_known >= 0.5
         for: 1m
         labels: { severity: critical }
         annotations:

@@ -43,6 +43,12 @@ tests:
         values: "1x5 0x15"
       - series: 'up{job="seriatim", instance="3"}'
         values: "1x9 0x11"
+      - series: 'seriatim_free_bytes{job="seriatim", instance="1"}'
+        values: "9e10x9 stale"
+      - series: 'seriatim_free_bytes{job="seriatim", instance="2"}'
+        values: "9e10x5 stale"
+      - series: 'seriatim_free_bytes{job="seriatim", instance="3"}'
+        values: "9e10x9 stale"
     alert_rule_test:
       - { alertname: SeriatimNoQuorum, eval_time: 9m, exp_alerts: [] }
       - alertname: SeriatimNoQuorum

@@ -32,6 +32,10 @@ tests:
         values: "2x69 0 3x231"
       - series: 'seriatim_partition_leader{job="seriatim", instance="3", topic="busy", partition="0"}'
         values: "2x69 0 3x231"
+      - series: 'seriatim_is_leader{job="seriatim", instance="2", shard="2", topic="busy", partition="0"}'
+        values: "1x69 stale"
+      - series: 'seriatim_is_leader{job="seriatim", instance="3", shard="2", topic="busy", partition="0"}'
+        values: "0x70 1x230"
       - series: 'seriatim_commit_index{job="seriatim", instance="3", shard="2", topic="busy", partition="0"}'
         values: "0+600x300"
       - series: 'seriatim_commit_index{job="seriatim", instance="3", shard="3", topic="idle", partition="0"}'

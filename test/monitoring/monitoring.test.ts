@@ -49,6 +49,10 @@ describe('promtool', () => {
     expect(complaints('test', 'rules', 'firing.test.yml', 'healthy.test.yml')).toBe('');
   });
 
+  it('sees no alert end because its figure is unknown', () => {
+    expect(complaints('test', 'rules', 'unknown.test.yml')).toBe('');
+  });
+
   it("finds the dashboard's queries valid", () => {
     const filled = queries.map((query) => query.replaceAll('$__rate_interval', '1m'));
     const asRules = filled.map((expr, at) => ({ record: `query:${at}`, expr }));

@@ -251,7 +251,7 @@ function accessMetrics({ audit, tls }: Security, clock: Clock): PulledMetric[] {
   return [refused, remaining];
 }
 
-const timeMetrics = ({ clock }: MetricSources): PulledMetric[] => [
+const timeMetrics = ({ clock, links, members }: MetricSources): PulledMetric[] => [
   gauge(
     'seriatim_clock_offset_seconds',
     "How far the machine's clock is ahead of the time that the node uses.",
@@ -260,7 +260,13 @@ const timeMetrics = ({ clock }: MetricSources): PulledMetric[] => [
   gauge(
     'seriatim_clock_disputed',
     'Whether the clocks of the nodes differ, and no majority of them agrees.',
-    () => Number(clock.health().isDisputed),
+    () => {
+      if (clock.health().isDisputed) return 1;
+      // A node that reaches no majority can't compare enough clocks.
+      const peers = members.votingPeers();
+      const reached = peers.filter((peer) => links.peerState(peer) === 'up');
+      return 2 * (reached.length + 1) > peers.length + 1 ? 0 : null;
+    },
   ),
   gauge(
     'seriatim_clock_jump_seconds',

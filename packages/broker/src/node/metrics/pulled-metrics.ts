@@ -11,8 +11,8 @@ export interface Series {
   readonly samples: () => readonly Sample[];
 }
 
-/** Reads one value without labels, or several with labels. */
-type Source = (() => number) | Series;
+/** Reads one value without labels, or several with labels. Null: the value is not known. */
+type Source = (() => number | null) | Series;
 
 export const by = (labelNames: readonly string[], samples: Series['samples']): Series => ({
   labelNames,
@@ -35,11 +35,18 @@ export function gauge(name: string, help: string, source: Source): PulledMetric 
   const { labelNames, samples } = seriesOf(source);
   const collect = (): void => {
     metric.reset();
+    // A reset gives a gauge without labels the value 0.
+    metric.remove({});
     for (const [labels, value] of samples()) metric.set(labels, value);
   };
   const metric = new Gauge({ name, help, labelNames, registers: [], collect });
   return metric;
 }
 
-const seriesOf = (source: Source): Series =>
-  typeof source === 'function' ? by([], () => [[{}, source()]]) : source;
+function seriesOf(source: Source): Series {
+  if (typeof source !== 'function') return source;
+  return by([], () => {
+    const value = source();
+    return value === null ? [] : [[{}, value]];
+  });
+}
