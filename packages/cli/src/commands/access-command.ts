@@ -9,8 +9,9 @@ import {
 import { fromNow } from '@seriatim/protocol/words';
 import { say, withClient } from '../options/clients.ts';
 import type { CommonOptions } from '../options/usage.ts';
-import { type Columns, writeFields, writeTable } from '../output/table.ts';
+import { type Columns, prose, writeFields, writeTable } from '../output/table.ts';
 import { note, type Terminal, write, writeJson } from '../output/terminal.ts';
+import { noneText, reading, unknownField } from './outage.ts';
 
 const withAccess = withClient(AccessAdmin);
 const NOT_SECURED = 'This node is not secured: it asks for no credentials, and everybody may do everything.';
@@ -33,11 +34,13 @@ export interface AuditOptions extends CommonOptions {
 const IDENTITIES: Columns<IdentityInfo> = {
   Name: ({ name }) => name,
   Kind: ({ certificate }) => (certificate ? 'certificate' : 'token'),
-  Allowed: ({ grants }) => grants.join(' '),
+  Allowed: ({ grants }) => prose(grants.join(' ')),
   Limits: ({ limits }) =>
-    Object.entries(limits ?? {})
-      .flatMap(([name, value]) => (value === 0 ? [] : `${protoName(name)}=${value}`))
-      .join(' '),
+    prose(
+      Object.entries(limits ?? {})
+        .flatMap(([name, value]) => (value === 0 ? [] : `${protoName(name)}=${value}`))
+        .join(' '),
+    ),
   Created: ({ createdMs }) => fromNow(createdMs),
 };
 
@@ -48,7 +51,7 @@ const EVENTS: Columns<AuditEvent> = {
   From: ({ address }) => address,
   Action: ({ action }) => action,
   Result: ({ code, count }) => (count > 1 ? `${code} (${count} times)` : code),
-  Detail: ({ detail }) => detail,
+  Detail: ({ detail }) => prose(detail),
 };
 
 /** `token create` */
@@ -72,9 +75,12 @@ export async function allowCertificate(terminal: Terminal, options: RightsOption
 
 /** `token list` */
 export async function listIdentities(terminal: Terminal, options: CommonOptions): Promise<void> {
-  const identities = await withAccess(options, (admin, call) => admin.list(call));
-  if (options.json) await writeJson(terminal, { identities });
-  else await writeTable(terminal, identities, IDENTITIES, 'No identities. `seriatim token create` adds one.');
+  await reading(AccessAdmin, terminal, options, async (admin, call, outage) => {
+    const identities = await admin.list(call);
+    if (options.json) return writeJson(terminal, { identities, ...unknownField(outage) });
+    const empty = noneText(outage, 'identities', 'No identities. `seriatim token create` adds one.');
+    await writeTable(terminal, identities, IDENTITIES, empty);
+  });
 }
 
 /** `token revoke` */
@@ -88,16 +94,18 @@ export async function revokeIdentity(terminal: Terminal, options: NameOptions): 
 export async function describeCaller(terminal: Terminal, options: CommonOptions): Promise<void> {
   const caller = await withAccess(options, (admin, call) => admin.caller(call));
   if (options.json || caller.name === '') await say(terminal, options, caller, NOT_SECURED);
-  else await writeFields(terminal, { Name: caller.name, Allowed: caller.grants.join(' ') });
+  else await writeFields(terminal, { Name: caller.name, Allowed: prose(caller.grants.join(' ')) });
 }
 
 /** `audit` */
 export async function listAuditEvents(terminal: Terminal, options: AuditOptions): Promise<void> {
   const { limit, who = '', actions = false, refused = false } = options;
   const filter = { limit, who, withoutActions: refused && !actions, withoutRefusals: actions && !refused };
-  const events = await withAccess(options, (admin, call) => admin.audit(filter, call));
-  if (options.json) await writeJson(terminal, { events });
-  else await writeTable(terminal, events, EVENTS, 'No events.');
+  await reading(AccessAdmin, terminal, options, async (admin, call, outage) => {
+    const events = await admin.audit(filter, call);
+    if (options.json) await writeJson(terminal, { events, ...unknownField(outage) });
+    else await writeTable(terminal, events, EVENTS, noneText(outage, 'such events', 'No events.'));
+  });
 }
 
 function identityOf({ name, allow = [], ...options }: RightsOptions): NewIdentity {

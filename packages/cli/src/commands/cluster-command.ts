@@ -4,9 +4,12 @@ import type { DescribeClusterResponse, NodeInfo, PartitionInfo } from '@seriatim
 import { count } from '@seriatim/protocol/words';
 import { callOf, withAdmin, withSubscriptions } from '../options/clients.ts';
 import type { CommonOptions } from '../options/usage.ts';
-import { type Columns, writeSummary, writeTable } from '../output/table.ts';
+import { sumText, UNKNOWN } from '../output/figures.ts';
+import { type Columns, prose, writeSummary, writeTable } from '../output/table.ts';
 import { note, type Terminal, write, writeJson } from '../output/terminal.ts';
-import { health, lagOf } from './topic-command.ts';
+import { isSilent, noneText, noteOutage, type Outage, unknownField } from './outage.ts';
+import { totalsOf } from './subscription-command.ts';
+import { health, lagOf, messagesCell } from './topic-command.ts';
 
 interface TopicStatus {
   readonly name: string;
@@ -19,10 +22,9 @@ const TOO_FEW = ', too few replicas';
 
 const TOPICS: Columns<TopicStatus> = {
   Topic: ({ name }) => name,
-  Messages: ({ partitions }) =>
-    partitions.reduce((sum, { lowWatermark, highWatermark }) => sum + highWatermark - lowWatermark, 0),
+  Messages: ({ partitions }) => messagesCell(partitions),
   Groups: ({ partitions }) => partitions.reduce((sum, { groups }) => sum + groups, 0),
-  State: ({ partitions, lacksReplicas }) => health(partitions) + (lacksReplicas ? TOO_FEW : ''),
+  State: ({ partitions, lacksReplicas }) => prose(health(partitions) + (lacksReplicas ? TOO_FEW : '')),
 };
 
 /** Pause between two looks of `--wait`. */
@@ -50,11 +52,12 @@ export function clusterStatus(terminal: Terminal, options: StatusOptions): Promi
   return withAdmin(options, async (admin, call) => {
     const awaited = options.wait === true ? await whenHealthy(admin, options) : undefined;
     if (options.json) {
-      await writeJson(terminal, forScripts(awaited ?? (await admin.describeCluster(call))));
+      const cluster = awaited ?? (await admin.describeCluster(call));
+      await writeJson(terminal, forScripts(cluster, noteOutage(terminal, cluster)));
       return awaited?.isHealthy ?? true;
     }
     const status = awaited ?? (await statusOf(admin, options));
-    await writeStatus(terminal, status);
+    await writeStatus(terminal, status, noteOutage(terminal, status));
     if (!status.isHealthy)
       note(
         terminal,
@@ -71,12 +74,15 @@ export function clusterStatus(terminal: Terminal, options: StatusOptions): Promi
 function noteParked(terminal: Terminal, options: CommonOptions): Promise<void> {
   const call = { timeoutMilliseconds: ANSWER_MILLISECONDS };
   return withSubscriptions(options, async (admin) => {
+    let unknown = 0;
     for (const { topic, name } of await admin.list(undefined, call)) {
-      const { partitions } = await admin.describe(topic, name, call);
-      const parked = partitions.reduce((sum, { groupsParked }) => sum + groupsParked, 0);
-      if (parked > 0)
-        note(terminal, `${count(parked, 'group')} parked: npx seriatim group parked ${topic} ${name}`);
+      const { groupsParked, isComplete } = totalsOf((await admin.describe(topic, name, call)).partitions);
+      const parked = sumText(groupsParked, 'group', isComplete);
+      if (groupsParked > 0) note(terminal, `${parked} parked: npx seriatim group parked ${topic} ${name}`);
+      else if (!isComplete) unknown++;
     }
+    if (unknown > 0)
+      note(terminal, `It is unknown whether groups are parked in ${count(unknown, 'subscription')}.`);
   });
 }
 
@@ -109,13 +115,14 @@ async function statusOf(admin: Admin, options: CommonOptions): Promise<Status> {
     !topics.some(({ lacksReplicas }) => lacksReplicas) &&
     // A new cluster has a leader before it lists any node.
     cluster.nodes.some(({ id }) => id === cluster.meta?.leader) &&
-    topics.every(({ partitions }) => partitions.every((one) => one.leader !== 0 && lagOf(one) === ''));
+    topics.every(({ partitions }) => partitions.every((one) => !isSilent(one) && lagOf(one) === ''));
   return { ...cluster, topics, isHealthy };
 }
 
 async function writeStatus(
   terminal: Terminal,
   { nodes, meta, partitions, topics, isHealthy }: Status,
+  outage: Outage,
 ): Promise<void> {
   const metaLeader = meta?.leader ?? 0;
   const leads = (node: number): number => partitions.filter(({ leader }) => leader === node).length;
@@ -124,14 +131,18 @@ async function writeStatus(
     Address: ({ address }) => address,
     State: ({ alive }) => (alive ? 'up' : 'down'),
     Process: ({ pid }) => `${pid}`,
-    Leads: ({ id }) => `${count(leads(id), 'partition')}${id === metaLeader ? ' and the meta shard' : ''}`,
+    // A node that is cut off might still lead partitions that have no other replica.
+    Leads: ({ id, alive }) =>
+      alive
+        ? prose(`${count(leads(id), 'partition')}${id === metaLeader ? ' and the meta shard' : ''}`)
+        : UNKNOWN,
   };
   await writeTable(terminal, nodes, columns);
   await write(terminal.stdout, '\n');
-  await writeTable(terminal, topics, TOPICS, 'There are no topics.');
+  await writeTable(terminal, topics, TOPICS, noneText(outage, 'topics', 'There are no topics.'));
   const up = nodes.filter(({ alive }) => alive).length;
   const state = up === nodes.length ? `${count(up, 'node')} up` : `${up} of ${nodes.length} nodes up`;
-  const lead = metaLeader === 0 ? ', the meta shard has no leader' : '';
+  const lead = outage.noLeader ? ', the meta shard has no leader' : '';
   const partitionsState = health(topics.flatMap((topic) => topic.partitions));
   const lack = topics.some(({ lacksReplicas }) => lacksReplicas) ? TOO_FEW : '';
   await writeSummary(
@@ -140,14 +151,16 @@ async function writeStatus(
   );
 }
 
-function forScripts({ nodes, meta, partitions }: DescribeClusterResponse): object {
+function forScripts({ nodes, meta, partitions }: DescribeClusterResponse, outage: Outage): object {
   return {
     nodes: nodes.map(({ id, address, alive, pid }) => ({ id, address, alive, pid })),
     meta: { leader: meta?.leader ?? 0, term: meta?.term ?? 0 },
     partitions: partitions.map(partitionLine),
+    ...unknownField(outage, partitions.filter(isSilent).length),
   };
 }
 
-function partitionLine({ topic, partition, leader, term, replicas, highWatermark }: PartitionInfo): object {
-  return { topic, partition, leader, term, replicas, highWatermark };
+function partitionLine(info: PartitionInfo): object {
+  const { topic, partition, leader, term, replicas, highWatermark } = info;
+  return { topic, partition, leader, term, replicas, highWatermark, ...(isSilent(info) && { silent: true }) };
 }

@@ -3,6 +3,7 @@ import { withClient } from '../options/clients.ts';
 import type { TopicOptions } from '../options/usage.ts';
 import { lineOf } from '../output/message-line.ts';
 import { note, type Terminal, write } from '../output/terminal.ts';
+import { safe } from '../output/text.ts';
 import { IdleWatch } from './idle-watch.ts';
 
 /** Options of `consume`. */
@@ -41,7 +42,9 @@ function noteTroubles(terminal: Terminal, consumer: Consumer): void {
   const told = new Map<string, string>();
   // Otherwise the consumer reports these too.
   for (const name of ['connected', 'disconnected'] as const) consumer.events.on(name, () => {});
-  consumer.events.on('leaseLost', ({ group, code }) => note(terminal, `lost group "${group}": ${code}`));
+  consumer.events.on('leaseLost', ({ group, code }) =>
+    note(terminal, `lost group "${safe(group)}": ${code}`),
+  );
   consumer.events.on('attached', ({ address }) => told.delete(address));
   consumer.events.on('streamError', ({ address, error }) => {
     if (told.get(address) === error.code) return;

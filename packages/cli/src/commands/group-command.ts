@@ -1,13 +1,20 @@
-import { Buffer, isUtf8 } from 'node:buffer';
-import { readFile } from 'node:fs/promises';
-import { buffer } from 'node:stream/consumers';
-import { type GroupExplanation, type GroupResolution, SeriatimError } from '@seriatim/client';
+import { Buffer } from 'node:buffer';
+import {
+  type GroupExplanation,
+  type GroupResolution,
+  SeriatimError,
+  SubscriptionAdmin,
+} from '@seriatim/client';
 import type { ParkedGroup } from '@seriatim/protocol';
 import { about, count, fromNow } from '@seriatim/protocol/words';
 import { type ActorCommandOptions, actorOf, say, withSubscriptions } from '../options/clients.ts';
 import { type TopicOptions, UsageError } from '../options/usage.ts';
-import { type Columns, writeFields, writeTable } from '../output/table.ts';
+import { sumText, UNKNOWN } from '../output/figures.ts';
+import { type Columns, prose, writeFields, writeTable } from '../output/table.ts';
 import { note, type Terminal, writeJson } from '../output/terminal.ts';
+import { quoted, withoutStack } from '../output/text.ts';
+import { reading } from './outage.ts';
+import { type ReplacementOptions, readReplacement } from './replacement.ts';
 
 /** What a command on the groups of a subscription gets. */
 export interface GroupsOptions extends TopicOptions, ActorCommandOptions {
@@ -20,7 +27,7 @@ interface GroupOptions extends GroupsOptions {
 }
 
 /** Options of `group resolve`: exactly one of the first four. */
-export interface ResolveCommandOptions extends GroupsOptions {
+export interface ResolveCommandOptions extends GroupsOptions, ReplacementOptions {
   readonly retry?: boolean;
   readonly skip?: boolean;
   readonly discard?: boolean;
@@ -40,11 +47,11 @@ const REASONS_SHOWN = 3;
 
 const PARKED: Columns<ParkedGroup> = {
   Group: ({ group }) => group,
-  Parked: ({ sinceMs }) => (sinceMs === 0 ? '' : fromNow(sinceMs)),
+  Parked: ({ sinceMs }) => (sinceMs === 0 ? UNKNOWN : fromNow(sinceMs)),
   Waiting: ({ waiting }) => waiting,
   'At message': ({ headSequence }) => headSequence,
   Failures: ({ failures }) => failures,
-  Reason: ({ reason }) => reason.split('\n')[0] ?? '',
+  Reason: ({ reason }) => prose(withoutStack(reason)),
 };
 
 /** The JSON of a group. The route epoch is named `life`, because existing scripts use that name. */
@@ -54,20 +61,28 @@ function forScripts<T extends { readonly routeEpoch: number }>({ routeEpoch, ...
 
 /** `group explain` */
 export async function explainGroup(terminal: Terminal, options: GroupOptions): Promise<void> {
-  const { headValue, ...found } = await withSubscriptions(options, (admin, call) =>
+  const { headValue, ...found } = await reading(SubscriptionAdmin, terminal, options, (admin, call) =>
     admin.explainGroup(options.topic, options.subscription, options.group, call),
   );
   if (options.json) return writeJson(terminal, forScripts(found));
   const { failures, why, consumer, settledSequence: settled, lastSequence: last } = found;
+  const head = settled + 1;
+  // The broker also gives no value if it can't read the message.
+  const noValue = found.headReplaced ? '(empty)' : "(empty, or it can't be read)";
+  const hasFailed = failures > 0 || headValue.length > 0;
   await writeFields(terminal, {
-    Group: `${found.group}, in partition ${found.partition}`,
+    Group: found.group,
+    Partition: found.partition,
     State: stateText(found),
     Progress: `${settled.toLocaleString('en')} of ${count(last, 'message')} settled`,
-    'Held by': consumer === '' ? '' : `${consumer}, which has it up to message ${found.deliveredSequence}`,
-    'Failed message': headValue.length === 0 ? '' : `${settled + 1}: ${shortened(headValue)}`,
-    Reason: why.replace(/\n\s*/g, ' '),
+    'Held by': prose(
+      consumer === '' ? '' : `${consumer}, which has it up to message ${found.deliveredSequence}`,
+    ),
+    Replaced: prose(found.headReplaced ? `An operator replaced message ${head} for this subscription.` : ''),
+    'Failed message': prose(hasFailed ? `${head}: ${shortened(headValue) || noValue}` : ''),
+    Reason: prose(why),
     Failures: failures === 0 ? '' : failures,
-    Next: found.next,
+    Next: prose(found.next),
   });
   const commands = commandsFor(options, found);
   if (commands !== '') note(terminal, `\n${commands}`);
@@ -83,8 +98,11 @@ function shortened(value: Uint8Array): string {
   const bytes = Buffer.from(value);
   // The broker may have cut the value within a character.
   const text = bytes.toString('utf8').replace(/\ufffd$/, '');
-  if (!isUtf8(Buffer.from(text)) || text.includes('\ufffd')) return `${bytes.toString('base64')} (base64)`;
-  return text.length <= VALUE_SHOWN ? text : `${text.slice(0, VALUE_SHOWN)} …`;
+  const cut = (all: string): string =>
+    all.length <= VALUE_SHOWN ? all : `${all.slice(0, VALUE_SHOWN).toWellFormed()} …`;
+  const isBinary = text.includes('\ufffd') || (text === '' && bytes.length > 0);
+  // A byte order mark is invisible, but it makes parsers fail.
+  return isBinary ? `${cut(bytes.toString('base64'))} (base64)` : cut(text).replaceAll('\ufeff', '\\ufeff');
 }
 
 /** What an operator may do now, as commands to paste. */
@@ -110,44 +128,75 @@ function commandsFor(
   ].join('\n');
 }
 
-/** Quotes a name for the shell if it needs that. */
-const quoted = (name: string): string =>
-  /^[\w.:@/+-]+$/.test(name) ? name : `'${name.replaceAll("'", "'\\''")}'`;
+/** Options of `group parked`. */
+interface ParkedOptions extends GroupsOptions {
+  readonly cause?: string;
+  readonly prefix?: string;
+}
 
 /** `group parked`: the oldest first; with `--json` as they arrive. */
-export async function parkedGroups(terminal: Terminal, options: GroupsOptions): Promise<void> {
-  const { topic, subscription } = options;
-  await withSubscriptions(options, async (admin, call) => {
-    const groups = admin.parkedGroups(topic, subscription, call);
+export async function parkedGroups(terminal: Terminal, options: ParkedOptions): Promise<void> {
+  const { topic, subscription, cause, prefix } = options;
+  await reading(SubscriptionAdmin, terminal, options, async (admin, call) => {
+    const groups = admin.parkedGroups(topic, subscription, { ...call, cause, prefix });
     if (options.json) {
       for await (const one of groups) await writeJson(terminal, forScripts(one));
       return;
     }
     const all: ParkedGroup[] = [];
-    for await (const one of groups) all.push(one);
-    all.sort((a, b) => a.sinceMs - b.sinceMs);
-    await writeTable(terminal, all, PARKED, 'No group waits for an operator.');
-    if (all.length === 0) return;
-    const lines = [
-      `\n${count(all.length, 'group')} parked.`,
-      ...sharedReasons(all),
-      `To see them by cause: npx seriatim group causes ${topic} ${subscription}`,
-      `To look at one: npx seriatim group explain ${topic} ${subscription} GROUP`,
-      `To retry all: npx seriatim group resolve ${topic} ${subscription} --all --retry`,
-    ];
-    note(terminal, lines.join('\n'));
+    try {
+      for await (const one of groups) all.push(one);
+    } catch (error) {
+      if (all.length > 0) await writeParked(terminal, options, all, false);
+      throw error;
+    }
+    await writeParked(terminal, options, all, true);
   });
+}
+
+async function writeParked(
+  terminal: Terminal,
+  { topic, subscription, cause, prefix }: ParkedOptions,
+  groups: ParkedGroup[],
+  isComplete: boolean,
+): Promise<void> {
+  const filter = [
+    cause && `the cause ${quoted(cause)}`,
+    prefix && `a name that begins with ${quoted(prefix)}`,
+  ]
+    .filter(Boolean)
+    .join(' and ');
+  groups.sort((a, b) => a.sinceMs - b.sinceMs);
+  await writeTable(
+    terminal,
+    groups,
+    PARKED,
+    filter ? `No parked group has ${filter}.` : 'No group waits for an operator.',
+  );
+  if (groups.length === 0) return;
+  const place = `${topic} ${subscription}`;
+  const these = cause ? `--cause ${quoted(cause)}` : '--all';
+  const lines = [
+    `\n${sumText(groups.length, 'group', isComplete)} parked${filter && ` with ${filter}`}.`,
+    ...(isComplete ? sharedReasons(groups) : []),
+    `To see them by cause: npx seriatim group causes ${place}`,
+    `To look at one: npx seriatim group explain ${place} GROUP`,
+    // No command retries only the groups with a prefix.
+    ...(prefix ? [] : [`To retry all: npx seriatim group resolve ${place} ${these} --retry`]),
+  ];
+  note(terminal, lines.join('\n'));
 }
 
 /** The most frequent reasons among those that several groups have. */
 function sharedReasons(groups: readonly ParkedGroup[]): string[] {
   const counts = new Map<string, number>();
-  for (const { reason } of groups) counts.set(reason, (counts.get(reason) ?? 0) + 1);
+  for (const reason of groups.map((group) => withoutStack(group.reason)))
+    counts.set(reason, (counts.get(reason) ?? 0) + 1);
   const most = [...counts]
     .filter(([, times]) => times > 1)
     .sort((a, b) => b[1] - a[1])
     .slice(0, REASONS_SHOWN);
-  return most.map(([reason, times]) => `${count(times, 'group')}: ${JSON.stringify(reason)}`);
+  return most.map(([reason, times]) => `${count(times, 'group')}: "${reason}"`);
 }
 
 /** `group rewind` */
@@ -173,7 +222,7 @@ export async function resolveGroup(
   options: GroupOptions & ResolveCommandOptions,
 ): Promise<void> {
   const { topic, subscription, group } = options;
-  const resolution = await resolutionOf(options);
+  const resolution = await resolutionOf(terminal, options);
   const result = await withSubscriptions(options, (admin) =>
     admin.resolveGroup(topic, subscription, group, resolution, {
       ...actorOf(terminal, options),
@@ -196,7 +245,7 @@ export async function resolveGroup(
 /** `group resolve --all --retry`. It retries each group once, even if the group is parked again. */
 export async function retryAllGroups(terminal: Terminal, options: ResolveCommandOptions): Promise<void> {
   const { topic, subscription } = options;
-  const resolution = await resolutionOf(options);
+  const resolution = await resolutionOf(terminal, options);
   if (resolution.type !== 'retry' || options.head !== undefined)
     throw new UsageError('--all works only with --retry, and without --head');
   let retried = 0;
@@ -211,7 +260,10 @@ export async function retryAllGroups(terminal: Terminal, options: ResolveCommand
         if (!(error instanceof SeriatimError)) throw error;
         // Somebody else has resolved it meanwhile.
         if (error.code === 'GROUP_NOT_PARKED') continue;
-        note(terminal, `${retried} of ${groups.size} groups were retried. The next one, ${group}, failed:`);
+        note(
+          terminal,
+          `${retried} of ${groups.size} groups were retried. The next one, ${quoted(group)}, failed:`,
+        );
         throw error;
       }
     }
@@ -220,22 +272,19 @@ export async function retryAllGroups(terminal: Terminal, options: ResolveCommand
   await say(terminal, options, { retried }, `${count(retried, 'group')} retried. ${check}`);
 }
 
-export async function resolutionOf({
-  retry,
-  skip,
-  discard,
-  replaceWith,
-  replace = replaceWith,
-}: ResolveCommandOptions): Promise<GroupResolution> {
+export async function resolutionOf(
+  terminal: Terminal,
+  options: ResolveCommandOptions,
+): Promise<GroupResolution> {
+  const { retry, skip, discard, replaceWith, replace = replaceWith } = options;
   const given = [retry && 'retry', skip && 'skip', discard && 'discard', replace !== undefined && 'replace'];
   const [type, ...more] = given.filter((name) => typeof name === 'string');
   if (type === undefined || more.length > 0) {
     throw new UsageError('give one of --retry, --skip, --replace FILE and --discard');
   }
-  if (type !== 'replace') return { type: type as 'retry' | 'skip' | 'discard' };
-  const reading = replace === '-' ? buffer(process.stdin) : readFile(replace ?? '');
-  const value = await reading.catch((error: Error) => {
-    throw new Error(`--replace takes a file, or - for standard input: ${error.message}`);
-  });
-  return { type: 'replace', value };
+  if (replace !== undefined)
+    return { type: 'replace', value: await readReplacement(terminal, replace, options) };
+  if ((options.raw ?? options.encoding) !== undefined)
+    throw new UsageError('--raw and --encoding need --replace');
+  return { type: type as 'retry' | 'skip' | 'discard' };
 }

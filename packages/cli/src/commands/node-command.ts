@@ -4,8 +4,10 @@ import type { ListNodesResponse, NodeDetails, RecoveredShardInfo } from '@seriat
 import { about, count } from '@seriatim/protocol/words';
 import { callOf, say, withClient } from '../options/clients.ts';
 import { type CommonOptions, UsageError } from '../options/usage.ts';
-import { type Columns, writeSummary, writeTable } from '../output/table.ts';
+import { UNKNOWN } from '../output/figures.ts';
+import { type Columns, prose, writeSummary, writeTable } from '../output/table.ts';
 import { note, Progress, type Terminal, writeJson } from '../output/terminal.ts';
+import { type Outage, reading, unknownField } from './outage.ts';
 
 /** Pause between two looks of `--wait`. */
 const LOOK_MILLISECONDS = 500;
@@ -26,33 +28,38 @@ const NODES: Columns<NodeDetails> = {
   State: ({ state, alive }) => (alive ? state : `${state}, down`),
   Role: ({ role }) => role,
   Version: ({ version, featureLevel }) =>
-    featureLevel === 0 ? '-' : `${version} level ${featureLevel}`.trim(),
+    prose(featureLevel === 0 ? '-' : `${version} level ${featureLevel}`.trim()),
   Place: ({ zone, machine }) => [zone, machine].filter(Boolean).join('/') || '-',
   Replicas: ({ replicas }) => replicas,
-  Leads: ({ ledPartitions }) => ledPartitions,
+  Leads: ({ alive, ledPartitions }) => (alive ? ledPartitions : UNKNOWN),
 };
 
 const SHARDS: Columns<RecoveredShardInfo> = {
   Shard: ({ topic, partition }) => (topic === '' ? 'meta' : `${topic}/${partition}`),
   'Best replica': ({ node }) => (node === 0 ? 'none' : `node ${node}`),
   'May be lost': ({ topic, node, safeOffset }) => {
-    if (topic === '') return 'the last changes to topics, routes and tokens';
-    return node === 0
-      ? 'EVERYTHING; delete the topic'
-      : `any messages from offset ${safeOffset} on, where this copy ends`;
+    if (topic === '') return prose('the last changes to topics, routes and tokens');
+    return prose(
+      node === 0
+        ? 'EVERYTHING; delete the topic'
+        : `any messages from offset ${safeOffset} on, where this copy ends`,
+    );
   },
 };
 
 /** `node list`. */
-export function listNodes(terminal: Terminal, options: NodeOptions): Promise<void> {
-  return withNodes(options, async (admin, call) => {
-    const list = options.wait
-      ? await whenDone(terminal, admin, () => true, options)
-      : await admin.listNodes(call);
-    if (options.json) return writeJson(terminal, list);
+export async function listNodes(terminal: Terminal, options: NodeOptions): Promise<void> {
+  const show = async (list: ListNodesResponse, outage?: Outage): Promise<void> => {
+    if (options.json) return writeJson(terminal, { ...list, ...(outage && unknownField(outage)) });
     await writeTable(terminal, list.nodes, NODES);
     await writeSummary(terminal, [...workOf(list), upgradeOf(list)].join('\n'));
-  });
+  };
+  if (options.wait)
+    await show(await withNodes(options, (admin) => whenDone(terminal, admin, () => true, options)));
+  else
+    await reading(NodeAdmin, terminal, options, async (admin, call, outage) =>
+      show(await admin.listNodes(call), outage),
+    );
 }
 
 /** `node add`, `node drain`, `node remove` and `node replace`. */

@@ -4,7 +4,9 @@ import type { DescribeTopicResponse, PreviewRetentionResponse } from '@seriatim/
 import { count } from '@seriatim/protocol/words';
 import { withAdmin, withClient, withSubscriptions } from '../options/clients.ts';
 import type { CommonOptions } from '../options/usage.ts';
+import { sumText } from '../output/figures.ts';
 import { type ConfirmOptions, confirm, mayAsk, note, type Terminal } from '../output/terminal.ts';
+import { isSilent } from './outage.ts';
 
 /** The count must not hold up a command for long: the change may be what ends a full disk. */
 const COUNT_MILLISECONDS_MAX = 5_000;
@@ -39,7 +41,7 @@ export async function confirmRemoval(
 /** The messages that a topic has. If a partition has no leader, there may be more. */
 export function storedText({ partitions }: DescribeTopicResponse): string {
   const stored = partitions.reduce((sum, one) => sum + one.highWatermark - one.lowWatermark, 0);
-  return `${partitions.some(({ leader }) => leader === 0) ? 'at least ' : ''}${count(stored, 'message')}`;
+  return sumText(stored, 'message', !partitions.some(isSilent));
 }
 
 /** Null: the change removes nothing at once. */
@@ -76,7 +78,7 @@ async function removalOf(change: Change, options: CommonOptions): Promise<Remova
     if (/^(UNKNOWN|INVALID)_/.test(error.code)) return null;
     const deletes = change.deleted === true;
     if (deletes && described === undefined) return null;
-    if (described?.partitions.every((one) => one.leader !== 0 && one.highWatermark === one.lowWatermark))
+    if (described?.partitions.every((one) => !isSilent(one) && one.highWatermark === one.lowWatermark))
       return null;
     const stored = described === undefined ? '' : ` It has ${storedText(described)}.`;
     const reason = error.code === 'UNSUPPORTED' ? 'before its upgrade is finished' : `now (${error.code})`;

@@ -4,12 +4,17 @@ import type { Cause, RepairInfo } from '@seriatim/protocol';
 import { count, fromNow } from '@seriatim/protocol/words';
 import { type ActorCommandOptions, actorOf, say, withClient } from '../options/clients.ts';
 import { type CommonOptions, UsageError } from '../options/usage.ts';
-import { type Columns, writeFields, writeTable } from '../output/table.ts';
-import { note, Progress, type Terminal, write, writeJson } from '../output/terminal.ts';
+import { sumCell } from '../output/figures.ts';
+import { type Columns, prose, writeFields, writeLines, writeTable } from '../output/table.ts';
+import { note, Progress, type Terminal, writeJson } from '../output/terminal.ts';
+import { withoutStack } from '../output/text.ts';
 import { type GroupsOptions, type ResolveCommandOptions, resolutionOf } from './group-command.ts';
+import { noneText, noteSilent, reading, unknownField } from './outage.ts';
 
 const withRepairs = withClient(RepairDesk);
 const LOOK_MILLISECONDS = 250;
+/** Columns that the progress bar and its figures need at most. */
+const BAR_COLUMNS = 49;
 
 /** Options of `group resolve --cause`. */
 interface RepairOptions extends ResolveCommandOptions {
@@ -19,15 +24,15 @@ interface RepairOptions extends ResolveCommandOptions {
   readonly detach?: boolean;
 }
 
-const CAUSES: Columns<Cause> = {
+const causeColumns = (isComplete: boolean): Columns<Cause> => ({
   Id: ({ id }) => id,
-  Groups: ({ groups }) => groups,
-  Waiting: ({ waiting }) => waiting,
+  Groups: ({ groups }) => sumCell(groups, isComplete),
+  Waiting: ({ waiting }) => sumCell(waiting, isComplete),
   First: ({ firstMs }) => fromNow(firstMs),
   Last: ({ lastMs }) => fromNow(lastMs),
   Example: ({ examples }) => examples[0] ?? '',
-  Cause: ({ text }) => text,
-};
+  Cause: ({ text }) => prose(text),
+});
 
 const REPAIRS: Columns<RepairInfo> = {
   Id: ({ id }) => `${id}`,
@@ -38,50 +43,56 @@ const REPAIRS: Columns<RepairInfo> = {
   Succeeded: ({ succeeded }) => succeeded,
   Failed: ({ failed }) => failed,
   Who: ({ who }) => who,
-  Note: (repair) => repair.note,
+  Note: (repair) => prose(withoutStack(repair.note)),
 };
 
 /** `doctor`. Returns true if nothing is wrong. */
-export async function doctor(terminal: Terminal, options: CommonOptions): Promise<boolean> {
-  const { findings, nodes, topics, subscriptions } = await withRepairs(options, (admin, call) =>
-    admin.overview(undefined, call),
-  );
-  if (options.json) await writeJson(terminal, { findings });
-  else {
-    for (const { critical, problem, advice, runbook } of findings) {
-      const lines = [
-        `${critical ? 'CRITICAL' : 'Warning'}: ${problem}`,
-        advice,
-        `Runbook ${runbook} in docs/operating/runbooks.md`,
-      ];
-      await write(terminal.stdout, `${lines.join('\n  ')}\n\n`);
+export function doctor(terminal: Terminal, options: CommonOptions): Promise<boolean> {
+  return reading(RepairDesk, terminal, options, async (admin, call, outage) => {
+    const { findings, nodes, topics, subscriptions } = await admin.overview(undefined, call);
+    const silent = topics.reduce((sum, topic) => sum + topic.silentPartitions, 0);
+    if (options.json) await writeJson(terminal, { findings, ...unknownField(outage, silent) });
+    else {
+      for (const { critical, problem, advice, runbook } of findings) {
+        await writeLines(terminal, [
+          `${critical ? 'CRITICAL' : 'Warning'}: ${problem}`,
+          `  ${advice}`,
+          `  Runbook ${runbook} in docs/operating/runbooks.md`,
+          '',
+        ]);
+      }
+      const checked = `${count(nodes.length, 'node')}, ${count(topics.length, 'topic')} and ${count(subscriptions.length, 'subscription')}`;
+      note(terminal, `Checked ${checked}: ${count(findings.length, 'finding')}.`);
+      if (silent > 0)
+        note(terminal, `The backlogs and parked groups of ${count(silent, 'partition')} are unknown.`);
     }
-    const checked = `${count(nodes.length, 'node')}, ${count(topics.length, 'topic')} and ${count(subscriptions.length, 'subscription')}`;
-    note(terminal, `Checked ${checked}: ${count(findings.length, 'finding')}.`);
-  }
-  return findings.length === 0;
+    return findings.length === 0;
+  });
 }
 
 /** `group causes` */
-export async function listCauses(terminal: Terminal, options: GroupsOptions): Promise<void> {
+export function listCauses(terminal: Terminal, options: GroupsOptions): Promise<void> {
   const { topic, subscription } = options;
-  const { causes, topics } = await withRepairs(options, (admin, call) =>
-    admin.overview({ topic, subscription }, call),
-  );
-  const silent = topics[0]?.silentPartitions ?? 0;
-  if (silent > 0)
-    note(terminal, `The list is not complete: no leader answers for ${count(silent, 'partition')}.`);
-  if (options.json) return writeJson(terminal, { causes });
-  await writeTable(terminal, causes, CAUSES, 'No group waits for an operator.');
-  const command = `npx seriatim group resolve ${topic} ${subscription} --cause ID --retry`;
-  if (causes.length > 0) note(terminal, `\nAfter you have fixed a cause: ${command}`);
+  return reading(RepairDesk, terminal, options, async (admin, call, outage) => {
+    const { causes, topics } = await admin.overview({ topic, subscription }, call);
+    const silent = noteSilent(terminal, topics[0]?.silentPartitions ?? 0, topics[0]?.partitions ?? 0);
+    if (options.json) return writeJson(terminal, { causes, ...unknownField(outage, silent) });
+    const empty = noneText(outage, 'parked groups', 'No group waits for an operator.', silent);
+    await writeTable(terminal, causes, causeColumns(silent === 0), empty);
+    const which = `${topic} ${subscription} --cause ID`;
+    const lines = [
+      `\nTo list the groups of a cause: npx seriatim group parked ${which}`,
+      `After you have fixed a cause: npx seriatim group resolve ${which} --retry`,
+    ];
+    if (causes.length > 0) note(terminal, lines.join('\n'));
+  });
 }
 
 /** `group resolve --cause`. Returns true if all groups have succeeded, or if it does not wait. */
 export async function repairCause(terminal: Terminal, options: RepairOptions): Promise<boolean> {
   if (options.head !== undefined) throw new UsageError('--head works only with one group');
   const { topic, subscription, cause, trial, rate: groupsPerSecond, detach = false } = options;
-  const resolution = await resolutionOf(options);
+  const resolution = await resolutionOf(terminal, options);
   const order = { topic, subscription, cause, trial, groupsPerSecond, resolution };
   return withRepairs(options, async (admin, call) => {
     let repair = await admin.start(order, actorOf(terminal, options));
@@ -94,11 +105,12 @@ export async function repairCause(terminal: Terminal, options: RepairOptions): P
     while (!detach && repair.state === 'running') {
       await pause(LOOK_MILLISECONDS);
       repair = (await admin.repairs(call)).find((one) => one.id === id) ?? repair;
-      // A note may quote a consumer. It must not control the terminal.
+      // A line that is wider than the terminal can't be rewritten.
+      const room = Math.max(0, (terminal.stderr.columns || Number.POSITIVE_INFINITY) - BAR_COLUMNS);
       progress.bar(
         repair.succeeded + repair.failed,
         groups,
-        `groups. ${repair.note.replace(/\p{Cc}/gu, ' ').slice(0, 100)}`,
+        `groups. ${withoutStack(repair.note).slice(0, room)}`,
       );
     }
     progress.end();
@@ -109,17 +121,24 @@ export async function repairCause(terminal: Terminal, options: RepairOptions): P
         State: state,
         Succeeded: succeeded,
         'Failed again': failed,
-        Note: repair.note,
+        Note: prose(repair.note),
       });
     return detach || succeeded === groups;
   });
 }
 
 /** `repair list` */
-export async function listRepairs(terminal: Terminal, options: CommonOptions): Promise<void> {
-  const repairs = await withRepairs(options, (admin, call) => admin.repairs(call));
-  if (options.json) await writeJson(terminal, { repairs });
-  else await writeTable(terminal, repairs, REPAIRS, 'No repair runs, and none has ended lately.');
+export function listRepairs(terminal: Terminal, options: CommonOptions): Promise<void> {
+  return reading(RepairDesk, terminal, options, async (admin, call, outage) => {
+    const repairs = await admin.repairs(call);
+    if (options.json) return writeJson(terminal, { repairs, ...unknownField(outage) });
+    await writeTable(
+      terminal,
+      repairs,
+      REPAIRS,
+      noneText(outage, 'repairs', 'No repair runs, and none has ended lately.'),
+    );
+  });
 }
 
 /** `repair pause`, `repair continue` and `repair cancel` */

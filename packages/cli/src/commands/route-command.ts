@@ -1,4 +1,4 @@
-import type { Admin, RouteFilter } from '@seriatim/client';
+import { Admin, type RouteFilter } from '@seriatim/client';
 import type {
   DescribeTrafficResponse,
   GroupTraffic,
@@ -9,15 +9,21 @@ import type {
 import { count, fromNow, size } from '@seriatim/protocol/words';
 import { say, withAdmin } from '../options/clients.ts';
 import { type TopicOptions, UsageError } from '../options/usage.ts';
+import { UNKNOWN } from '../output/figures.ts';
 import { type Columns, writeTable } from '../output/table.ts';
 import { note, type Terminal, write, writeJson } from '../output/terminal.ts';
+import { isSilent, noneText, noteSilent, type Outage, reading, unknownField } from './outage.ts';
+import { leaderText } from './topic-command.ts';
 
 const ROUTES: Columns<Route> = {
   Group: ({ group }) => group,
   Partition: ({ partition }) => partition,
-  Leader: ({ leader }) => (leader === 0 ? 'none' : `node ${leader}`),
-  Messages: ({ lastSequence }) => lastSequence,
-  'Last message': ({ lastAccessMs }) => (lastAccessMs === 0 ? '' : fromNow(lastAccessMs)),
+  Leader: leaderText,
+  Messages: (route) => (isSilent(route) ? UNKNOWN : route.lastSequence),
+  'Last message': (route) => {
+    if (isSilent(route)) return UNKNOWN;
+    return route.lastAccessMs === 0 ? '' : fromNow(route.lastAccessMs);
+  },
   Pinned: ({ pinned }) => (pinned ? 'yes' : 'no'),
 };
 
@@ -26,12 +32,12 @@ const NOT_MEASURED = 'NOT_READY';
 
 const TRAFFIC: Columns<PartitionTraffic> = {
   Partition: ({ partition }) => partition,
-  // A partition that could not be asked has a code in place of numbers.
   Receives: ({ code, bytesPerSecond }) => {
     if (code === '') return `${size(bytesPerSecond)}/s`;
-    return code === NOT_MEASURED ? 'no figures yet' : code;
+    return code === NOT_MEASURED ? 'no figures yet' : UNKNOWN;
   },
-  'Messages/s': ({ messagesPerSecond }) => messagesPerSecond,
+  'Messages/s': ({ code, messagesPerSecond }) =>
+    code === '' || code === NOT_MEASURED ? messagesPerSecond : UNKNOWN,
   'Load, % of mean': ({ percentOfMean }) => percentOfMean,
 };
 
@@ -53,18 +59,26 @@ export async function getRoute(
   terminal: Terminal,
   options: TopicOptions & { readonly group: string },
 ): Promise<void> {
-  const route = await withAdmin(options, (admin, call) => admin.getRoute(options.topic, options.group, call));
-  if (options.json) await writeJson(terminal, routeLine(route));
-  else await writeTable(terminal, [route], ROUTES);
+  await reading(Admin, terminal, options, async (admin, call, outage) => {
+    const route = await admin.getRoute(options.topic, options.group, call);
+    if (options.json) await writeJson(terminal, routeLine(route, outage));
+    else await writeTable(terminal, [route], ROUTES);
+  });
 }
 
 /** `route list`: routes are shown as they arrive, so that a million of them need little memory. */
 export async function listRoutes(terminal: Terminal, options: TopicOptions & RouteFilter): Promise<void> {
   const { topic, partition, prefix } = options;
-  await withAdmin(options, async (admin) => {
+  await reading(Admin, terminal, options, async (admin, _call, outage) => {
     const routes = admin.listRoutes({ topic, partition, prefix });
-    if (options.json) for await (const route of routes) await writeJson(terminal, routeLine(route));
-    else await writeTable(terminal, routes, ROUTES, 'There are no such groups.');
+    if (options.json) for await (const route of routes) await writeJson(terminal, routeLine(route, outage));
+    else
+      await writeTable(
+        terminal,
+        routes,
+        ROUTES,
+        noneText(outage, 'such groups', 'There are no such groups.'),
+      );
   });
 }
 
@@ -111,10 +125,19 @@ export async function showTraffic(
   options: TopicOptions & { readonly top: number },
 ): Promise<void> {
   const { topic, top } = options;
-  const { partitions, groups } = await withAdmin(options, (admin, call) =>
-    admin.describeTraffic(topic, top, call),
+  const { partitions, groups, outage } = await reading(
+    Admin,
+    terminal,
+    options,
+    async (admin, call, outage) => ({
+      ...(await admin.describeTraffic(topic, top, call)),
+      outage,
+    }),
   );
-  if (options.json) return writeJson(terminal, { topic, partitions, groups });
+  const codes = partitions.flatMap(({ code }) => (code === '' || code === NOT_MEASURED ? [] : code));
+  const silent = noteSilent(terminal, codes.length, partitions.length, codes);
+  if (options.json)
+    return writeJson(terminal, { topic, partitions, groups, ...unknownField(outage, silent) });
   const notYet = 'No figures yet; try again in 30 s.';
   const young = partitions.filter(({ code }) => code === NOT_MEASURED).length;
   if (young === partitions.length) {
@@ -128,7 +151,8 @@ export async function showTraffic(
     note(terminal, 'The load leaves out groups that alone exceed the mean.');
   }
   await write(terminal.stdout, '\n');
-  await writeTable(terminal, groups, GROUPS, young > 0 ? notYet : 'No group has sent anything lately.');
+  const empty = young > 0 ? notYet : 'No group has sent anything lately.';
+  await writeTable(terminal, groups, GROUPS, noneText(outage, 'groups that send', empty, silent));
 }
 
 /** Whether the partition that receives most seems to have less than the mean. */
@@ -186,7 +210,17 @@ async function firstGroups(
   return groups;
 }
 
-function routeLine(route: Route): Record<string, string | number | boolean> {
+function routeLine(route: Route, outage: Outage): object {
   const { topic, group, partition, epoch, leader, lastSequence, lastAccessMs, pinned } = route;
-  return { topic, group, partition, epoch, leader, lastSequence, lastAccess: lastAccessMs, pinned };
+  return {
+    topic,
+    group,
+    partition,
+    epoch,
+    leader,
+    lastSequence,
+    lastAccess: lastAccessMs,
+    pinned,
+    ...unknownField(outage, Number(isSilent(route))),
+  };
 }

@@ -1,16 +1,20 @@
-import type {
-  LaggingGroup,
-  Subscription,
-  SubscriptionChanges,
-  SubscriptionDescription,
-  SubscriptionStart,
+import {
+  type LaggingGroup,
+  type Subscription,
+  SubscriptionAdmin,
+  type SubscriptionChanges,
+  type SubscriptionDescription,
+  type SubscriptionStart,
 } from '@seriatim/client';
 import type { PartitionLag, PartitionReset, SubscriptionAction } from '@seriatim/protocol';
 import { about, count, fromNow, span } from '@seriatim/protocol/words';
 import { type ActorCommandOptions, actorOf, say, withSubscriptions } from '../options/clients.ts';
 import { type CommonOptions, type TopicOptions, UsageError } from '../options/usage.ts';
-import { type Columns, writeFields, writeSummary, writeTable } from '../output/table.ts';
+import { sumCell, sumText, UNKNOWN } from '../output/figures.ts';
+import { type Cell, type Columns, prose, writeFields, writeSummary, writeTable } from '../output/table.ts';
 import { type ConfirmOptions, note, type Terminal, write, writeJson } from '../output/terminal.ts';
+import { withoutStack } from '../output/text.ts';
+import { noneText, noteRefused, type Outage, reading, unknownField } from './outage.ts';
 import { confirmRemoval } from './removal-notice.ts';
 
 /** What a command on one subscription gets. */
@@ -30,28 +34,38 @@ const SUBSCRIPTIONS: Columns<Subscription> = {
   State: stateText,
   'Begins at': ({ start }) => startText(start),
   Lease: ({ leaseMilliseconds }) => span(leaseMilliseconds),
-  'A failing message': poisonText,
+  'A failing message': (subscription) => prose(poisonText(subscription)),
 };
 
-const OVERVIEW: Columns<Subscription & { readonly partitions: readonly PartitionLag[] }> = {
+/** The figures of a subscription in the partitions that have answered. */
+interface Totals extends Pick<PartitionLag, 'unsettled' | 'groupsParked' | 'lost' | 'consumers'> {
+  readonly isComplete: boolean;
+}
+
+const OVERVIEW: Columns<Subscription & Totals> = {
   Topic: ({ topic }) => topic,
   Subscription: ({ name }) => name,
   State: stateText,
-  Waiting: ({ partitions }) => totalOf(partitions, 'unsettled'),
-  Parked: ({ partitions }) => totalOf(partitions, 'groupsParked'),
-  Consumers: ({ partitions }) => Math.max(0, ...partitions.map(({ consumers }) => consumers)),
+  Waiting: ({ unsettled, isComplete }) => sumCell(unsettled, isComplete),
+  Parked: ({ groupsParked, isComplete }) => sumCell(groupsParked, isComplete),
+  Consumers: ({ consumers, isComplete }) => sumCell(consumers, isComplete || consumers > 0),
+  Trouble: (row) => prose(troublesOf(row).join(', ')),
 };
+
+const ifAnswered =
+  (cell: (lag: PartitionLag) => Cell) =>
+  (lag: PartitionLag): Cell =>
+    lag.code === '' ? cell(lag) : UNKNOWN;
 
 const LAG: Columns<PartitionLag> = {
   Partition: ({ partition }) => partition,
-  // A partition that could not be asked has a code in place of numbers.
-  Waiting: ({ code, unsettled }) => (code === '' ? unsettled : code),
-  Oldest: ({ oldestUnsettledMs: oldest }) => (oldest === 0 ? '' : about(oldest)),
-  Consumers: ({ consumers }) => consumers,
-  'Groups held': ({ groupsHeld }) => groupsHeld,
-  Parked: ({ groupsParked }) => groupsParked,
-  'Groups behind': ({ groupsBehind }) => groupsBehind,
-  Lost: ({ lost }) => lost,
+  Waiting: ifAnswered(({ unsettled }) => unsettled),
+  Oldest: ifAnswered(({ oldestUnsettledMs: oldest }) => (oldest === 0 ? '' : about(oldest))),
+  Consumers: ifAnswered(({ consumers }) => consumers),
+  'Groups held': ifAnswered(({ groupsHeld }) => groupsHeld),
+  Parked: ifAnswered(({ groupsParked }) => groupsParked),
+  'Groups behind': ifAnswered(({ groupsBehind }) => groupsBehind),
+  Lost: ifAnswered(({ lost }) => lost),
 };
 
 const GROUPS: Columns<LaggingGroup> = {
@@ -61,18 +75,14 @@ const GROUPS: Columns<LaggingGroup> = {
   State: ({ state }) => state.replaceAll('-', ' '),
 };
 
-const CONSUMERS: Columns<{ readonly name: string; readonly partitions: number }> = {
-  Consumer: ({ name }) => name,
-  Partitions: ({ partitions }) => partitions,
-};
-
 const ACTIONS: Columns<SubscriptionAction> = {
   When: ({ timeMs }) => fromNow(timeMs),
   Action: ({ action }) => action,
   Group: ({ group }) => group,
   Message: ({ sequence }) => (sequence === 0 ? '' : sequence),
   Who: ({ who }) => who,
-  Why: ({ why }) => why,
+  // `group explain` and --json show the stack trace of a failure.
+  Why: ({ action, why }) => prose(action === 'park' || action === 'dead-letter' ? withoutStack(why) : why),
 };
 
 const RESET: Columns<PartitionReset> = {
@@ -112,37 +122,58 @@ export async function alterSubscription(
   else await writeSettings(terminal, altered);
 }
 
-/** `subscription list` */
-export async function listSubscriptions(
+/** `subscription list`: those in trouble first. */
+export function listSubscriptions(
   terminal: Terminal,
   options: CommonOptions & { readonly topic?: string },
 ): Promise<void> {
   const { topic } = options;
-  const subscriptions = await withSubscriptions(options, (admin, call) => admin.list(topic, call));
-  if (options.json) return writeJson(terminal, { subscriptions: subscriptions.map(forScripts) });
-  const create = `npx seriatim subscription create ${topic ?? 'orders'} billing`;
-  const empty = `There are no subscriptions${topic === undefined ? '' : ` of ${topic}`}. To create one: ${create}`;
-  await withSubscriptions(options, async (admin, call) => {
+  return reading(SubscriptionAdmin, terminal, options, async (admin, call, outage) => {
+    const subscriptions = await admin.list(topic, call);
+    if (options.json)
+      return writeJson(terminal, { subscriptions: subscriptions.map(forScripts), ...unknownField(outage) });
+    const create = `npx seriatim subscription create ${topic ?? 'orders'} billing`;
+    const empty = `There are no subscriptions${topic === undefined ? '' : ` of ${topic}`}. To create one: ${create}`;
     const rows = [];
     for (const one of subscriptions) {
       const { partitions } = await admin.describe(one.topic, one.name, call);
-      rows.push({ ...one, partitions });
+      rows.push({ ...one, ...totalsOf(partitions) });
     }
-    await writeTable(terminal, rows, OVERVIEW, empty);
+    const rank = (row: Totals): number => Number(troublesOf(row).length === 0);
+    rows.sort((a, b) => rank(a) - rank(b));
+    await writeTable(terminal, rows, OVERVIEW, noneText(outage, 'subscriptions', empty));
   });
 }
 
-/** Adds up a figure of all partitions, and says so if some could not be asked. */
-function totalOf(partitions: readonly PartitionLag[], figure: 'unsettled' | 'groupsParked'): number | string {
-  const total = partitions.reduce((sum, partition) => sum + partition[figure], 0);
-  return partitions.every(({ code }) => code === '') ? total : `at least ${total}`;
+/** Adds up the figures of the partitions. Each consumer is attached to all of them. */
+export function totalsOf(partitions: readonly PartitionLag[]): Totals {
+  const sum = (figure: 'unsettled' | 'groupsParked' | 'lost'): number =>
+    partitions.reduce((total, partition) => total + partition[figure], 0);
+  return {
+    unsettled: sum('unsettled'),
+    groupsParked: sum('groupsParked'),
+    lost: sum('lost'),
+    consumers: Math.max(0, ...partitions.map(({ consumers }) => consumers)),
+    isComplete: partitions.every(({ code }) => code === ''),
+  };
+}
+
+function troublesOf({ unsettled, groupsParked, lost, consumers, isComplete }: Totals): readonly string[] {
+  return [
+    groupsParked > 0 && 'parked groups',
+    unsettled > 0 && consumers === 0 && 'no consumer',
+    lost > 0 && 'lost messages',
+    !isComplete && 'partitions without a leader',
+  ].filter((trouble) => trouble !== false);
 }
 
 /** `subscription describe`: settings, then lag. */
 export async function describeSubscription(terminal: Terminal, options: TopOptions): Promise<void> {
-  const described = await describe(options);
-  if (options.json)
-    return writeJson(terminal, { ...described, subscription: forScripts(described.subscription) });
+  const { outage, silent, ...described } = await describe(terminal, options);
+  if (options.json) {
+    const subscription = forScripts(described.subscription);
+    return writeJson(terminal, { ...described, subscription, ...unknownField(outage, silent) });
+  }
   await writeSettings(terminal, described.subscription);
   await write(terminal.stdout, '\n');
   await writeLag(terminal, described);
@@ -150,29 +181,41 @@ export async function describeSubscription(terminal: Terminal, options: TopOptio
 
 /** `subscription lag`: the lag of each partition, and the groups that lag most. */
 export async function subscriptionLag(terminal: Terminal, options: TopOptions): Promise<void> {
-  const described = await describe(options);
-  const { partitions, groups } = described;
-  if (options.json) await writeJson(terminal, { unsettled: unsettledOf(partitions), partitions, groups });
-  else await writeLag(terminal, described);
+  const { partitions, groups, outage, silent } = await describe(terminal, options);
+  const { unsettled } = totalsOf(partitions);
+  if (options.json)
+    await writeJson(terminal, { unsettled, partitions, groups, ...unknownField(outage, silent) });
+  else await writeLag(terminal, { partitions, groups });
 }
 
 /** `group list`: the groups that lag most. */
 export async function listGroups(terminal: Terminal, options: TopOptions): Promise<void> {
-  const { groups } = await describe(options);
-  if (options.json) await writeJson(terminal, { groups });
-  else await writeTable(terminal, groups, GROUPS, 'No group has messages that wait.');
+  const { groups, outage, silent } = await describe(terminal, options);
+  if (options.json) return writeJson(terminal, { groups, ...unknownField(outage, silent) });
+  const empty = noneText(
+    outage,
+    'groups with messages that wait',
+    'No group has messages that wait.',
+    silent,
+  );
+  await writeTable(terminal, groups, GROUPS, empty);
 }
 
 /** `subscription consumers` */
 export async function listConsumers(terminal: Terminal, options: SubscriptionOptions): Promise<void> {
-  const { partitions } = await describe({ ...options, top: 0 });
+  const { partitions, outage, silent } = await describe(terminal, { ...options, top: 0 });
   const attached = new Map<string, number>();
   for (const name of partitions.flatMap(({ consumerNames }) => consumerNames)) {
     attached.set(name, (attached.get(name) ?? 0) + 1);
   }
   const consumers = [...attached].map(([name, count]) => ({ name, partitions: count }));
-  if (options.json) await writeJson(terminal, { consumers });
-  else await writeTable(terminal, consumers, CONSUMERS, 'No consumer is attached.');
+  if (options.json) return writeJson(terminal, { consumers, ...unknownField(outage, silent) });
+  await writeTable(
+    terminal,
+    consumers,
+    { Consumer: ({ name }) => name, Partitions: (one) => sumCell(one.partitions, silent === 0) },
+    noneText(outage, 'consumers', 'No consumer is attached.', silent),
+  );
 }
 
 /** `subscription delete` */
@@ -233,17 +276,23 @@ export async function subscriptionActions(
   options: SubscriptionOptions & { readonly group?: string; readonly limit: number },
 ): Promise<void> {
   const { topic, name, group, limit } = options;
-  const actions = await withSubscriptions(options, (admin, call) =>
-    admin.actions(topic, name, { ...call, group, limit }),
-  );
-  if (options.json) await writeJson(terminal, { actions });
-  else await writeTable(terminal, actions, ACTIONS, 'Nobody has done anything to this group.');
+  await reading(SubscriptionAdmin, terminal, options, async (admin, call, outage) => {
+    const actions = await admin.actions(topic, name, { ...call, group, limit });
+    if (options.json) await writeJson(terminal, { actions, ...unknownField(outage) });
+    else await writeTable(terminal, actions, ACTIONS, 'Nobody has done anything to this group.');
+  });
 }
 
-const describe = (options: TopOptions): Promise<SubscriptionDescription> =>
-  withSubscriptions(options, (admin, call) =>
-    admin.describe(options.topic, options.name, { ...call, topGroups: options.top }),
-  );
+/** `silent` counts the partitions that could not be asked. */
+function describe(
+  terminal: Terminal,
+  options: TopOptions,
+): Promise<SubscriptionDescription & { readonly outage: Outage; readonly silent: number }> {
+  return reading(SubscriptionAdmin, terminal, options, async (admin, call, outage) => {
+    const described = await admin.describe(options.topic, options.name, { ...call, topGroups: options.top });
+    return { ...described, outage, silent: noteRefused(terminal, described.partitions) };
+  });
+}
 
 /** The JSON of a subscription. Existing scripts know its lease time as `holdMilliseconds`. */
 function forScripts({ leaseMilliseconds, ...others }: Subscription): object {
@@ -253,16 +302,18 @@ function forScripts({ leaseMilliseconds, ...others }: Subscription): object {
 async function writeSettings(terminal: Terminal, subscription: Subscription): Promise<void> {
   const { generation, backoffMilliseconds, backoffMaxMilliseconds, retainUnread } = subscription;
   await writeFields(terminal, {
-    Subscription: `${subscription.name} of ${subscription.topic}`,
+    Subscription: prose(`${subscription.name} of ${subscription.topic}`),
     State: stateText(subscription),
     'Begins at': startText(subscription.start),
     Resets: generation - 1,
     Lease: span(subscription.leaseMilliseconds),
-    'A failing message': poisonText(subscription),
+    'A failing message': prose(poisonText(subscription)),
     'Pause after a failure': `${span(backoffMilliseconds)}, doubles up to ${span(backoffMaxMilliseconds)}`,
-    Retention: retainUnread
-      ? 'keeps messages until they are settled'
-      : "as the topic's, which is for ever by default. With --retain-unread, waiting messages outlast a shorter one",
+    Retention: prose(
+      retainUnread
+        ? 'keeps messages until they are settled'
+        : "as the topic's, which is for ever by default. With --retain-unread, waiting messages outlast a shorter one",
+    ),
   });
 }
 
@@ -281,9 +332,6 @@ function poisonText({ maxDeliveries, poisonPolicy, deadLetterTopic }: Subscripti
   return `${then} after ${count(maxDeliveries, 'failure')}`;
 }
 
-const unsettledOf = (partitions: readonly PartitionLag[]): number =>
-  partitions.reduce((sum, { unsettled }) => sum + unsettled, 0);
-
 async function writeLag(
   terminal: Terminal,
   { partitions, groups }: Pick<SubscriptionDescription, 'partitions' | 'groups'>,
@@ -293,14 +341,11 @@ async function writeLag(
     await write(terminal.stdout, '\n');
     await writeTable(terminal, groups, GROUPS);
   }
-  const parked = partitions.reduce((sum, { groupsParked }) => sum + groupsParked, 0);
-  const consumers = Math.max(...partitions.map((partition) => partition.consumers));
-  const silent = partitions.filter(({ code }) => code !== '').length;
+  const { unsettled, groupsParked, consumers, isComplete } = totalsOf(partitions);
   const facts = [
-    `${count(unsettledOf(partitions), 'message')} waiting`,
-    `${count(parked, 'group')} parked`,
-    count(consumers, 'consumer'),
-    ...(silent === 0 ? [] : [`${count(silent, 'partition')} could not be asked`]),
+    `${sumText(unsettled, 'message', isComplete)} waiting`,
+    `${sumText(groupsParked, 'group', isComplete)} parked`,
+    sumText(consumers, 'consumer', isComplete || consumers > 0),
   ];
   await writeSummary(terminal, facts.join(', '));
 }

@@ -1,10 +1,12 @@
-import type { NewTopic, TopicChanges } from '@seriatim/client';
+import { Admin, type NewTopic, type TopicChanges } from '@seriatim/client';
 import type { PartitionInfo, TopicInfo } from '@seriatim/protocol';
 import { count, size, span } from '@seriatim/protocol/words';
 import { say, withAdmin } from '../options/clients.ts';
 import { type CommonOptions, type TopicOptions, UsageError } from '../options/usage.ts';
-import { type Columns, writeSummary, writeTable } from '../output/table.ts';
+import { sumCell, UNKNOWN } from '../output/figures.ts';
+import { type Columns, prose, writeLines, writeSummary, writeTable } from '../output/table.ts';
 import { type ConfirmOptions, confirm, note, type Terminal, write, writeJson } from '../output/terminal.ts';
+import { isSilent, noneText, noteSilent, reading, unknownField } from './outage.ts';
 import { confirmRemoval, storedText } from './removal-notice.ts';
 
 const TOPICS: Columns<TopicInfo> = {
@@ -18,10 +20,13 @@ const TOPICS: Columns<TopicInfo> = {
 
 const PARTITIONS: Columns<PartitionInfo> = {
   Partition: ({ partition }) => partition,
-  Leader: ({ leader }) => (leader === 0 ? 'none' : `node ${leader}`),
-  Messages: ({ lowWatermark, highWatermark }) => highWatermark - lowWatermark,
+  Leader: leaderText,
+  Messages: (partition) => messagesCell([partition]),
   Groups: ({ groups }) => groups,
-  Replicas: (partition) => `nodes ${partition.replicas.join(', ')}: ${lagOf(partition) || 'in sync'}`,
+  Replicas: (partition) =>
+    prose(
+      `nodes ${partition.replicas.join(', ')}: ${isSilent(partition) ? UNKNOWN : lagOf(partition) || 'in sync'}`,
+    ),
 };
 
 const TWO_REPLICAS =
@@ -57,26 +62,34 @@ export async function alterTopic(
 }
 
 /** `topic list` */
-export async function listTopics(terminal: Terminal, options: CommonOptions): Promise<void> {
-  const topics = await withAdmin(options, (admin, call) => admin.listTopics(call));
-  const empty = 'There are no topics. To create one: npx seriatim topic create orders';
-  if (options.json) await writeJson(terminal, { topics });
-  else await writeTable(terminal, topics, TOPICS, empty);
+export function listTopics(terminal: Terminal, options: CommonOptions): Promise<void> {
+  return reading(Admin, terminal, options, async (admin, call, outage) => {
+    const topics = await admin.listTopics(call);
+    const empty = 'There are no topics. To create one: npx seriatim topic create orders';
+    if (options.json) await writeJson(terminal, { topics, ...unknownField(outage) });
+    else await writeTable(terminal, topics, TOPICS, noneText(outage, 'topics', empty));
+  });
 }
 
 /** `topic describe`: each partition, and which replica is behind, by how much and why. */
-export async function describeTopic(terminal: Terminal, options: TopicOptions): Promise<void> {
-  const { topic, partitions } = await withAdmin(options, (admin, call) =>
-    admin.describeTopic(options.topic, call),
-  );
-  if (options.json) return writeJson(terminal, { topic, partitions: partitions.map(describedPartition) });
-  if (topic !== null) {
-    await writeTable(terminal, [topic], TOPICS);
-    await write(terminal.stdout, `\n${groupsText(topic, partitions)}\n`);
-  }
-  await write(terminal.stdout, '\n');
-  await writeTable(terminal, partitions, PARTITIONS);
-  await writeSummary(terminal, health(partitions));
+export function describeTopic(terminal: Terminal, options: TopicOptions): Promise<void> {
+  return reading(Admin, terminal, options, async (admin, call, outage) => {
+    const { topic, partitions } = await admin.describeTopic(options.topic, call);
+    const silent = noteSilent(terminal, partitions.filter(isSilent).length, partitions.length);
+    if (options.json)
+      return writeJson(terminal, {
+        topic,
+        partitions: partitions.map(describedPartition),
+        ...unknownField(outage, silent),
+      });
+    if (topic !== null) {
+      await writeTable(terminal, [topic], TOPICS);
+      await writeLines(terminal, ['', groupsText(topic, partitions)]);
+    }
+    await write(terminal.stdout, '\n');
+    await writeTable(terminal, partitions, PARTITIONS);
+    await writeSummary(terminal, health(partitions));
+  });
 }
 
 /** `topic delete` */
@@ -99,13 +112,25 @@ function groupsText(
   const end =
     retentionMs === 0 && retentionBytes === 0
       ? 'They stay for ever, like their messages.'
-      : `A group ends when retention has removed its messages,\nno new one came for ${span(groupTtlMs)} (less near the limit), and no subscription needs it.`;
+      : `A group ends when retention has removed its messages, no new one came for ${span(groupTtlMs)} (less near the limit), and no subscription needs it.`;
   return `${groups.toLocaleString('en')} of ${count(groupsMax, 'group')}. ${end}`;
 }
 
 function describedPartition(partition: PartitionInfo): object {
   const { topic: _, replicaStates, ...rest } = partition;
-  return { ...rest, replicaStates };
+  return { ...rest, silent: isSilent(partition), replicaStates };
+}
+
+/** Names the leader of a partition, or of a route's partition. */
+export function leaderText({ leader, silent }: Pick<PartitionInfo, 'leader' | 'silent'>): string {
+  if (leader === 0) return 'none';
+  return silent ? UNKNOWN : `node ${leader}`;
+}
+
+/** The stored messages. Without a leader, a partition's figures are those of some replica. */
+export function messagesCell(partitions: readonly PartitionInfo[]): number | string {
+  const stored = partitions.reduce((sum, one) => sum + one.highWatermark - one.lowWatermark, 0);
+  return sumCell(stored, !partitions.some(isSilent));
 }
 
 /** Says which replicas of a partition are behind and why. Empty: none is. */
@@ -122,8 +147,8 @@ export function lagOf({ replicaStates }: Pick<PartitionInfo, 'replicaStates'>): 
 
 /** `8 partitions, all in sync`, or what is wrong with some of them. */
 export function health(partitions: readonly PartitionInfo[]): string {
-  const leaderless = partitions.filter(({ leader }) => leader === 0).length;
-  const behind = partitions.filter((partition) => partition.leader !== 0 && lagOf(partition) !== '').length;
+  const leaderless = partitions.filter(isSilent).length;
+  const behind = partitions.filter((partition) => !isSilent(partition) && lagOf(partition) !== '').length;
   const troubles = [
     ...(leaderless === 0 ? [] : [`${leaderless} without a leader`]),
     ...(behind === 0 ? [] : [`${behind} with a replica behind`]),

@@ -10,7 +10,8 @@ type WithClient<Client> = <T>(
   task: (client: Client, call: Call) => Promise<T>,
 ) => Promise<T>;
 
-type Call = { readonly timeoutMilliseconds: number };
+/** Options of a call. */
+export type Call = { readonly timeoutMilliseconds: number };
 
 /** Makes a {@link WithClient} for a class of the SDK. */
 export function withClient<Client extends { close(): void }>(

@@ -1,16 +1,33 @@
 /** The one place that lays out what people read. `--json` has its own form. */
-import { eastAsianWidth } from 'get-east-asian-width';
 import { note, type Terminal, write } from './terminal.ts';
+import { linesOf, oneLine, safe, widthOf, wrapped } from './text.ts';
+
+/** A string is never broken into lines, so that people can copy it. See also {@link prose}. */
+export type Cell = string | number | { readonly prose: string };
 
 /** What each column shows of a row, by the column's heading. */
-export type Columns<Row> = Readonly<Record<string, (row: Row) => string | number>>;
+export type Columns<Row> = Readonly<Record<string, (row: Row) => Cell>>;
+
+/** A cell with sentences. It keeps its line breaks, and can be broken between words. */
+export const prose = (text: string): Cell => ({ prose: text });
 
 /** Rows that are laid out together. A longer table appears piece by piece. */
 const ROWS_TOGETHER = 1_000;
 const GAP = '  ';
-/** Columns are not made narrower than this, even if the terminal is too narrow then. */
-const WIDTH_MIN = 8;
+const INDENT = '    ';
+/** Sentences are hard to read in a narrower column. */
+const PROSE_WIDTH_MIN = 24;
 const TERMINAL_WIDTH = 80;
+
+interface Column {
+  readonly heading: string;
+  readonly cells: readonly Cell[];
+  /** The width at which nothing is broken, and the least width that breaks only between words. */
+  readonly widthMax: number;
+  readonly widthMin: number;
+  readonly isRight: boolean;
+  width: number;
+}
 
 /**
  * Writes a table to stdout. On a terminal it is aligned and fits the width. Otherwise its cells are
@@ -22,93 +39,150 @@ export async function writeTable<Row>(
   columns: Columns<Row>,
   empty = 'nothing to show',
 ): Promise<void> {
+  const headings = Object.keys(columns);
   const cells = Object.values(columns);
-  let together: (readonly (string | number)[])[] = [Object.keys(columns)];
-  let isEmpty = true;
-  for await (const row of rows) {
-    isEmpty = false;
-    together.push(cells.map((cell) => cell(row)));
-    if (together.length < ROWS_TOGETHER) continue;
-    await write(terminal.stdout, laidOut(terminal, together));
+  let together: (readonly Cell[])[] = [];
+  let isFirst = true;
+  const flush = async (): Promise<void> => {
+    // On a terminal each piece has its own widths, so it needs its own headings.
+    const text = terminal.stdout.isTTY
+      ? (isFirst ? '' : '\n') + aligned(headings, together, widthIn(terminal))
+      : tabbed(isFirst ? [headings, ...together] : together);
     together = [];
+    isFirst = false;
+    await write(terminal.stdout, text);
+  };
+  for await (const row of rows) {
+    if (together.push(cells.map((cell) => cell(row))) === ROWS_TOGETHER) await flush();
   }
-  if (isEmpty) note(terminal, empty);
-  else await write(terminal.stdout, laidOut(terminal, together));
+  if (together.length > 0) await flush();
+  else if (isFirst) note(terminal, empty);
 }
 
 /** Writes names and values below each other. Empty values are left out. */
-export async function writeFields(
-  terminal: Terminal,
-  fields: Readonly<Record<string, string | number>>,
-): Promise<void> {
-  const told = Object.entries(fields).filter(([, value]) => value !== '');
-  await write(
-    terminal.stdout,
-    laidOut(
-      terminal,
-      told.map(([name, value]) => [name, typeof value === 'number' ? value.toLocaleString('en') : value]),
-    ),
-  );
+export async function writeFields(terminal: Terminal, fields: Readonly<Record<string, Cell>>): Promise<void> {
+  const told = Object.entries(fields).filter(([, value]) => shown(value).join('') !== '');
+  if (terminal.stdout.isTTY !== true) {
+    const rows = told.map(([name, value]) => [
+      name,
+      typeof value === 'number' ? shown(value).join('') : value,
+    ]);
+    return write(terminal.stdout, tabbed(rows));
+  }
+  const left = Math.max(...told.map(([name]) => name.length)) + GAP.length;
+  const lines = told.flatMap(([name, value]) => labelled(name.padEnd(left), value, widthIn(terminal)));
+  await write(terminal.stdout, ended(lines));
 }
 
 /** Sums up a table. If a program reads the table through a pipe, the summary goes to stderr. */
 export async function writeSummary(terminal: Terminal, text: string): Promise<void> {
-  if (terminal.stdout.isTTY === true) await write(terminal.stdout, `\n${text}\n`);
+  if (terminal.stdout.isTTY === true) await writeLines(terminal, ['', ...text.split('\n')]);
   else note(terminal, text);
 }
 
-function laidOut(terminal: Terminal, rows: readonly (readonly (string | number)[])[]): string {
-  if (terminal.stdout.isTTY !== true) return rows.map((row) => `${row.map(safe).join('\t')}\n`).join('');
-  const texts = rows.map((row) => row.map(readable));
-  const widths = widthsFor(texts, terminal.stdout.columns ?? TERMINAL_WIDTH);
-  const right = widths.map((_, column) => typeof rows.at(-1)?.[column] === 'number');
-  return texts.map((row) => linesOf(row, widths, right)).join('');
+/** Writes to stdout. On a terminal, a command after a colon gets its own line and stays whole. */
+export async function writeLines(terminal: Terminal, lines: readonly string[]): Promise<void> {
+  const width = terminal.stdout.isTTY === true ? widthIn(terminal) : Number.POSITIVE_INFINITY;
+  const fitted = lines.map(safe).flatMap((line) => {
+    if (widthOf(line) <= width) return line;
+    const [words = '', ...commands] = line.split(/(?<=:) (?=npx )/);
+    return [...wrapped(words, width), ...commands.map((command) => INDENT + command)];
+  });
+  await write(terminal.stdout, ended(fitted));
 }
 
-/** The widths of the columns. The widest ones give way until all fit. */
-function widthsFor(rows: readonly (readonly string[])[], terminalWidth: number): readonly number[] {
-  const widths = (rows[0] ?? []).map((_, column) =>
-    rows.reduce((widest, row) => Math.max(widest, widthOf(row[column] ?? '')), 0),
+/** A terminal that does not know its size has 0 columns. */
+const widthIn = ({ stdout }: Terminal): number => stdout.columns || TERMINAL_WIDTH;
+
+const ended = (lines: readonly string[]): string => lines.map((line) => `${line.trimEnd()}\n`).join('');
+
+function tabbed(rows: readonly (readonly Cell[])[]): string {
+  const plain = (cell: Cell): string => (typeof cell === 'object' ? oneLine(cell.prose) : safe(String(cell)));
+  return rows.map((row) => `${row.map(plain).join('\t')}\n`).join('');
+}
+
+/** The lines of a cell on a terminal. */
+function shown(cell: Cell = '', width = Number.POSITIVE_INFINITY): readonly string[] {
+  if (typeof cell === 'object') return linesOf(cell.prose).flatMap((line) => wrapped(line, width));
+  return [typeof cell === 'number' ? cell.toLocaleString('en') : safe(cell)];
+}
+
+function labelled(label: string, cell: Cell | undefined, width: number): readonly string[] {
+  return shown(cell, width - label.length)
+    .filter((line) => line !== '')
+    .map((line, at) => (at === 0 ? label : ' '.repeat(label.length)) + line);
+}
+
+function aligned(headings: readonly string[], rows: readonly (readonly Cell[])[], width: number): string {
+  const all = headings.map((heading, at) =>
+    columnOf(
+      heading,
+      rows.map((row) => row[at] ?? ''),
+    ),
   );
-  let surplus = widths.reduce((sum, width) => sum + width + GAP.length, -GAP.length) - terminalWidth;
-  for (; surplus > 0 && Math.max(...widths) > WIDTH_MIN; surplus--) {
-    widths[widths.indexOf(Math.max(...widths))] = Math.max(...widths) - 1;
-  }
-  return widths;
+  const beside = fitted(all, width);
+  const below = all.filter((column) => !beside.includes(column));
+  const lines = rows.flatMap((_, at) => [
+    ...rowLines(beside, ({ cells }) => cells[at]),
+    ...below.flatMap(({ heading, cells }) => labelled(`${INDENT}${heading}: `, cells[at], width)),
+  ]);
+  return ended([...rowLines(beside, ({ heading }) => prose(heading)), ...lines]);
 }
 
-function linesOf(row: readonly string[], widths: readonly number[], right: readonly boolean[]): string {
-  const cells = row.map((text, column) => wrapped(text, widths[column] ?? WIDTH_MIN));
-  const height = Math.max(...cells.map((lines) => lines.length));
-  let text = '';
-  for (let line = 0; line < height; line++) {
-    const parts = cells.map((lines, column) => {
-      const part = lines[line] ?? '';
-      const space = ' '.repeat(Math.max(0, (widths[column] ?? 0) - widthOf(part)));
-      return right[column] === true ? space + part : part + space;
+function columnOf(heading: string, cells: readonly Cell[]): Column {
+  const widest = (width: number, some: readonly Cell[]): number =>
+    Math.max(0, ...some.flatMap((cell) => shown(cell, width)).map(widthOf));
+  const widthMin = Math.max(widest(0, [prose(heading)]), widest(PROSE_WIDTH_MIN, cells));
+  return {
+    heading,
+    cells,
+    widthMin,
+    widthMax: widest(Number.POSITIVE_INFINITY, [heading, ...cells]),
+    isRight: cells.some((cell) => typeof cell === 'number'),
+    width: widthMin,
+  };
+}
+
+/**
+ * Chooses the columns that stand beside each other, and sets their widths. While they don't fit,
+ * the widest column gives way, and columns of sentences do so first. A column of long names becomes
+ * narrower than its names. Other columns are shown below each row.
+ */
+function fitted(all: readonly Column[], terminalWidth: number): readonly Column[] {
+  const spare = (some: readonly Column[]): number =>
+    some.reduce((rest, { width }) => rest - width - GAP.length, terminalWidth + GAP.length);
+  const isProse = ({ cells }: Column): boolean => cells.some((cell) => typeof cell === 'object');
+  let beside = all;
+  const yielding = all.toSorted((a, b) => Number(isProse(b)) - Number(isProse(a)) || b.width - a.width);
+  for (const column of yielding) {
+    if (spare(beside) >= 0) break;
+    const at = beside.indexOf(column);
+    const staysInLine = !isProse(column) && spare(beside.slice(0, at + 1)) >= 0;
+    if (at === 0 || staysInLine) column.width = Math.max(column.heading.length, column.width + spare(beside));
+    else beside = beside.toSpliced(at, 1);
+  }
+  for (const column of beside.toSorted((a, b) => a.widthMax - a.width - (b.widthMax - b.width))) {
+    if (column.width >= column.widthMin)
+      column.width = Math.min(column.widthMax, column.width + Math.max(0, spare(beside)));
+  }
+  return beside;
+}
+
+/** After a name that is wider than its column, the row continues in the next line. */
+function rowLines(columns: readonly Column[], cellOf: (column: Column) => Cell | undefined): string[] {
+  const lines = [''];
+  let top = 0;
+  let left = 0;
+  for (const column of columns) {
+    const { width, isRight } = column;
+    const parts = shown(cellOf(column), width);
+    parts.forEach((part, at) => {
+      const line = lines[top + at] ?? '';
+      const start = left + (isRight ? Math.max(0, width - widthOf(part)) : 0);
+      lines[top + at] = line + ' '.repeat(Math.max(0, start - widthOf(line))) + part;
     });
-    text += `${parts.join(GAP).trimEnd()}\n`;
+    if (parts.some((part) => widthOf(part) > width)) top = lines.length;
+    left += width + GAP.length;
   }
-  return text;
+  return lines;
 }
-
-/** Breaks a text between words, and a word that is longer than a line where the line ends. */
-function wrapped(text: string, width: number): readonly string[] {
-  if (widthOf(text) <= width) return [text];
-  const lines = text.match(new RegExp(`.{1,${width}}(?=\\s|$)|.{1,${width}}`, 'gu')) ?? [];
-  return lines.map((line) => line.trim()).filter((line) => line !== '');
-}
-
-/** Columns that a text takes: characters of East Asia and emoji take two. */
-const widthOf = (text: string): number =>
-  Array.from(text).reduce((sum, one) => sum + eastAsianWidth(one.codePointAt(0) ?? 0), 0);
-
-const readable = (value: string | number): string =>
-  typeof value === 'number' ? value.toLocaleString('en') : safe(value);
-
-/** Escapes control characters, because names and reasons come from strangers. */
-const safe = (value: string | number): string =>
-  String(value).replace(
-    /[\p{Cc}\p{Bidi_Control}]/gu,
-    (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`,
-  );

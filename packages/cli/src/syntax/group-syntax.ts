@@ -23,9 +23,10 @@ export function addGroupCommands({ root, leaf, run }: CommandLine): void {
   leaf(parent, 'list <topic> <subscription>', 'List the groups with the most messages that wait.')
     .option('--top <n>', 'number of groups to show', wholeNumber(1, 1000), 100)
     .action(run(subscriptions, 'listGroups', ({ subscription }) => ({ name: subscription })));
-  leaf(parent, 'parked <topic> <subscription>', 'List the groups that wait for an operator.').action(
-    run(commands, 'parkedGroups'),
-  );
+  leaf(parent, 'parked <topic> <subscription>', 'List the groups that wait for an operator.')
+    .option('--cause <id>', 'only groups with this cause (see `group causes`)')
+    .option('--prefix <text>', 'only groups that begin with this text')
+    .action(run(commands, 'parkedGroups'));
   leaf(parent, 'causes <topic> <subscription>', 'Show why groups are parked.').action(
     run(repairs, 'listCauses'),
   );
@@ -46,6 +47,12 @@ export function addGroupCommands({ root, leaf, run }: CommandLine): void {
     )
     .option('--discard', 'give up all waiting messages of the group')
     .addOption(new Option('--replace-with <file>', 'the same as --replace').conflicts('replace'))
+    .option('--encoding <name>', 'with --replace: the file is text in this encoding, such as windows-1252')
+    .addOption(
+      new Option('--raw', "with --replace: pass the file's bytes as they are, even none").conflicts(
+        'encoding',
+      ),
+    )
     .option('--cause <id>', 'all parked groups with this cause (see `group causes`), or with any: all')
     .option('--trial <n>', 'with --cause: groups that must succeed first (default: 1)', wholeNumber(0, 100))
     .option('--rate <n/s>', 'with --cause: groups per second (default: 50/s)', rate)

@@ -2,6 +2,7 @@ import { Admin } from '@seriatim/client';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { run } from '../../src/program.ts';
 import { Sink } from '../sink.ts';
+import { serveSubscriptions } from './subscription-server.ts';
 
 it('operation list names what runs, how much of it, and what it is about', async () => {
   const operation = { id: 1, startedMs: Date.now(), endedMs: 0, done: 2, total: 5, waitsFor: [] };
@@ -10,8 +11,12 @@ it('operation list names what runs, how much of it, and what it is about', async
     { ...operation, kind: 'createSubscription', about: 'billing of orders', done: 0, total: 0 },
   ]);
   onTestFinished(() => list.mockRestore());
+  const { server, endpoint } = await serveSubscriptions();
+  onTestFinished(() => server.forceShutdown());
   const stdout = new Sink();
-  expect(await run(['operation', 'list'], { stdout, stderr: new Sink(), env: {} })).toBe(0);
+  expect(
+    await run(['operation', 'list'], { stdout, stderr: new Sink(), env: { SERIATIM_ENDPOINTS: endpoint } }),
+  ).toBe(0);
   expect(stdout.text).toMatch(/^move 5 groups\torders, to partition 3\t.*\t2 of 5\t$/m);
   expect(stdout.text).toMatch(/^create subscription\tbilling of orders\t.*\truns\t$/m);
 });

@@ -2,11 +2,13 @@ import { Buffer } from 'node:buffer';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
+import { SubscriptionAdmin } from '@seriatim/client';
 import { RefusalError } from '@seriatim/protocol';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { run } from '../../src/program.ts';
 import { Sink } from '../sink.ts';
 import {
+  DESCRIBED,
   DONE_BY,
   EXPLAINED,
   LAG,
@@ -144,7 +146,9 @@ describe('seriatim subscription', () => {
 
   it('lists those of a topic or all', async () => {
     const { out } = await seriatim('subscription', 'list');
-    expect(out).toMatch(/^t\ts\tready\tat least 7\tat least 2\t5$/m);
+    expect(out).toMatch(
+      /^t\ts\tready\tat least 7\tat least 2\t5\tparked groups, lost messages, partitions without a leader$/m,
+    );
     expect(out).toMatch(/^t\tsecond\tpaused\t/m);
     const { json } = await seriatim('subscription', 'list', 't', '--json');
     expect(json).toMatchObject([
@@ -154,10 +158,30 @@ describe('seriatim subscription', () => {
     expect(requests()).toEqual([{ topic: '' }, ...described, { topic: 't' }]);
   });
 
+  it('lists those in trouble first', async () => {
+    const well = { ...LAG, groupsParked: 0, lost: 0 };
+    const describe = vi.spyOn(SubscriptionAdmin.prototype, 'describe');
+    onTestFinished(() => describe.mockRestore());
+    for (const lag of [well, { ...well, consumers: 0 }])
+      describe.mockResolvedValueOnce({ partitions: [lag] } as never);
+    const { out } = await seriatim('subscription', 'list');
+    expect(out).toMatch(/\nt\tsecond\tpaused\t7\t0\t0\tno consumer\nt\ts\tready\t7\t0\t5\t\n$/);
+  });
+
+  it('shows the reason of a failure without its stack, and the note of an operator whole', async () => {
+    const why = 'Traceback:\n  File "a.py"\nKeyError: 7';
+    const actions = ['park', 'pause'].map((action) => ({ ...DONE_BY, action, why }));
+    broker.answers.set('ListSubscriptionActions', { actions });
+    const { out } = await seriatim('subscription', 'actions', 't', 's');
+    expect(out).toMatch(/\tTraceback: KeyError: 7\n.*\tTraceback: File "a.py" KeyError: 7\n$/);
+  });
+
   it('shows lag, with the code of a partition that could not be asked', async () => {
-    const { out } = await seriatim('subscription', 'lag', 't', 's', '--top', '3');
+    const { out, err } = await seriatim('subscription', 'lag', 't', 's', '--top', '3');
     expect(out).toMatch(/^0\t7\t900 ms\t5\t4\t2\t1\t6$/m);
-    expect(out).toMatch(/^1\tNO_LEADER\t/m);
+    expect(out).toMatch(/^1(\tunknown){7}$/m);
+    expect(err).toContain('no leader answers for 1 of 2 partitions (NO_LEADER)');
+    expect(err).toContain('at least 7 messages waiting, at least 2 groups parked');
     expect(out).toMatch(/^slow\t0\t6\tparked$/m);
     const { json } = await seriatim('subscription', 'lag', 't', 's', '--json');
     expect(json).toEqual([
@@ -165,6 +189,7 @@ describe('seriatim subscription', () => {
         unsettled: 7,
         partitions: [LAG, UNASKED],
         groups: [{ group: 'slow', partition: 0, unsettled: 6, state: 'parked' }],
+        unknown: { deadNodes: [], noLeader: false, silentPartitions: 1 },
       },
     ]);
     expect(requests()).toMatchObject([{ topGroups: 3 }, { topGroups: 10 }]);
@@ -173,7 +198,7 @@ describe('seriatim subscription', () => {
   it('describes settings and lag', async () => {
     const { out } = await seriatim('subscription', 'describe', 't', 's', '--top', '1');
     expect(out).toContain('goes to dead after 5 failures');
-    expect(out).toContain('NO_LEADER');
+    expect(out).toMatch(/^1\tunknown\t/m);
     const { json } = await seriatim('subscription', 'describe', 't', 's', '--json');
     expect(json).toMatchObject([{ subscription: { deadLetterTopic: 'dead' }, partitions: [LAG, UNASKED] }]);
   });
@@ -244,6 +269,20 @@ describe('seriatim group', () => {
     expect(err).toContain("\n  npx seriatim group resolve t s 'g 1' --retry\n");
   });
 
+  it('shows a failed message that is empty, and that an operator has replaced it', async () => {
+    broker.answers.set('ExplainGroup', { ...EXPLAINED, state: 4, headReplaced: true });
+    const { out, err } = await seriatim('group', 'explain', 't', 's', "a'\u001b");
+    expect(out).toMatch(/^Replaced\tAn operator replaced message 4 .*\nFailed message\t4: \(empty\)$/m);
+    expect(err).toContain("group resolve t s $'a\\'\\u001b' --retry");
+  });
+
+  it('selects parked groups by their cause and by the start of their name', async () => {
+    const { err } = await seriatim('group', 'parked', 't', 's', '--cause', 'c0ffee', '--prefix', 'se');
+    expect(requests()).toMatchObject([{ cause: 'c0ffee', prefix: 'se' }]);
+    expect(err).toContain('parked with the cause c0ffee and a name that begins with se.');
+    expect(err).not.toContain('To retry all');
+  });
+
   it('prints parked groups one a line, also those with a tab in their name', async () => {
     const { out, err } = await seriatim('group', 'parked', 't', 's');
     expect(err).toContain('2 groups: "bad"');
@@ -294,6 +333,49 @@ describe('seriatim group', () => {
   });
 });
 
+describe('without a quorum', () => {
+  const BANNER = /^Nodes 2 and 3 do not answer. The cluster has no leader, so lists can be old.\n/;
+  const OUTAGE = { deadNodes: [2, 3], noLeader: true };
+
+  beforeEach(() => {
+    broker.broker.createTopic('t', 1);
+    const healthy = broker.broker.describe();
+    const nodes = [1, 2, 3].map((id) => ({ id, address: broker.endpoint, alive: id === 1, pid: id }));
+    const partitions = healthy.partitions.map((partition) => ({ ...partition, silent: true }));
+    broker.broker.describe = () => ({ ...healthy, nodes, partitions, meta: { leader: 0, term: 1 } });
+    broker.answers.set('DescribeSubscription', { ...DESCRIBED, partitions: [UNASKED], groups: [] });
+    broker.answers.set('ListSubscriptions', { subscriptions: [] });
+  });
+
+  it.each([
+    ['group list t s', 'It is unknown whether there are groups with messages that wait.', 1],
+    ['subscription consumers t s', 'It is unknown whether there are consumers.', 1],
+    ['subscription lag t s', 'an unknown number of messages waiting, an unknown number of groups', 1],
+    ['subscription describe t s', 'an unknown number of consumers', 1],
+    ['subscription list', 'It is unknown whether there are subscriptions.', 0],
+    ['topic list', 'lists can be old', 0],
+  ])('`%s` names the dead nodes first, and says what is unknown', async (line, text, silentPartitions) => {
+    const { code, err } = await seriatim(...line.split(' '));
+    expect([code, err]).toEqual([0, expect.stringMatching(BANNER)]);
+    expect(err).toContain(text);
+    const { json } = await seriatim(...line.split(' '), '--json');
+    expect(json).toMatchObject([{ unknown: { ...OUTAGE, silentPartitions } }]);
+  });
+
+  it('`status` marks the partitions whose figures are unknown', async () => {
+    expect(await seriatim('status')).toMatchObject({ code: 1, err: expect.stringMatching(BANNER) });
+    expect((await seriatim('status', '--json')).json).toMatchObject([
+      { partitions: [{ silent: true }], unknown: { ...OUTAGE, silentPartitions: 1 } },
+    ]);
+  });
+
+  it('`route list` does not claim that a group does not exist', async () => {
+    expect((await seriatim('route', 'list', 't')).err).toContain(
+      'It is unknown whether there are such groups.',
+    );
+  });
+});
+
 describe('seriatim subscription and group', () => {
   it('fail with the code of a refusal', async () => {
     broker.refusal = new RefusalError('HEAD_CHANGED', 'the head is 9 now, not 7');
@@ -327,6 +409,8 @@ describe('seriatim subscription and group', () => {
     [['group', 'resolve', 't', 's', '--retry'], 'either a group or --all'],
     [['group', 'resolve', 't', 's', 'g', '--all', '--retry'], 'either a group or --all'],
     [['group', 'resolve', 't', 's', '--all', '--discard'], 'only with --retry'],
+    [['group', 'resolve', 't', 's', 'g', '--retry', '--raw'], 'need --replace'],
+    [['group', 'resolve', 't', 's', 'g', '--raw', '--encoding', 'gbk'], 'cannot be used with'],
     [['group', 'resolve', 't', 's', 'g'], 'give one of --retry'],
     [['group', 'resolve', 't', 's', 'g', '--retry', '--skip'], 'give one of --retry'],
     [['group', 'resolve', 't', 's', 'g', '--retry', '--head', '0'], '0 is not a whole number'],

@@ -75,6 +75,7 @@ export const EXPLAINED = {
   deliveredSequence: 7,
   untilMs: 0,
   why: 'it is held',
+  headReplaced: false,
   next: 'Its holder settles what it has.',
 };
 export const PARKED = {
@@ -122,6 +123,8 @@ const ANSWERS: Readonly<Record<string, unknown>> = {
 
 export interface SubscriptionServer {
   readonly server: Server;
+  /** Answers the calls on the cluster, its topics and its routes. */
+  readonly broker: FakeBroker;
   readonly endpoint: string;
   /** In the order of arrival. */
   readonly asked: { readonly name: string; readonly request: unknown }[];
@@ -137,7 +140,14 @@ export async function serveSubscriptions(): Promise<SubscriptionServer> {
   const { server, port } = await serveFake(broker, 0);
   const endpoint = `127.0.0.1:${port}`;
   broker.addresses[0] = endpoint;
-  const served: SubscriptionServer = { server, endpoint, asked: [], answers: new Map(), refusal: null };
+  const served: SubscriptionServer = {
+    server,
+    broker,
+    endpoint,
+    asked: [],
+    answers: new Map(),
+    refusal: null,
+  };
   const note = (name: string, request: unknown): void => {
     served.asked.push({ name, request });
     if (served.refusal !== null) throw served.refusal;

@@ -1,7 +1,14 @@
 import { Writable } from 'node:stream';
 import { about, count, fromNow, size, span } from '@seriatim/protocol/words';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { type Columns, writeFields, writeSummary, writeTable } from '../../src/output/table.ts';
+import {
+  type Columns,
+  prose,
+  writeFields,
+  writeLines,
+  writeSummary,
+  writeTable,
+} from '../../src/output/table.ts';
 
 interface Row {
   readonly group: string;
@@ -11,13 +18,13 @@ interface Row {
 const COLUMNS: Columns<Row> = {
   Group: ({ group }) => group,
   Waiting: ({ waiting }) => waiting,
-  Reason: ({ reason }) => reason,
+  Reason: ({ reason }) => prose(reason),
 };
 
 class Output extends Writable {
   text = '';
   readonly isTTY: boolean;
-  readonly columns = 40;
+  readonly columns = 44;
   constructor(isTTY: boolean) {
     super();
     this.isTTY = isTTY;
@@ -37,7 +44,7 @@ function setUp(isTTY: boolean) {
 describe('a table', () => {
   const rows = [
     { group: 'order-17', waiting: 1_234, reason: 'the customer of this order does not exist any more' },
-    { group: '東京', waiting: 5, reason: `${'x'.repeat(30)}` },
+    { group: '東京', waiting: 5, reason: 'first line\nsecond line' },
   ];
 
   it('is aligned on a terminal, and breaks long texts so that it fits', async () => {
@@ -46,12 +53,50 @@ describe('a table', () => {
     expect(stdout.text.split('\n')).toEqual([
       'Group     Waiting  Reason',
       'order-17    1,234  the customer of this',
-      '                   order does not exist',
-      '                   any more',
-      '東京            5  xxxxxxxxxxxxxxxxxxxxx',
-      '                   xxxxxxxxx',
+      '                   order does not exist any',
+      '                   more',
+      '東京            5  first line',
+      '                   second line',
       '',
     ]);
+  });
+
+  it('splits no name and no id, and shows below a row what does not fit beside it', async () => {
+    const { stdout, terminal } = setUp(true);
+    const long = {
+      group: 'Müller und Söhne GmbH, Filiale Nord 17',
+      waiting: 5,
+      reason: `no order ${'7'.repeat(30)}`,
+    };
+    await writeTable(terminal, [long, { group: 'g', waiting: 12, reason: '' }], COLUMNS);
+    expect(stdout.text.split('\n')).toEqual([
+      `${'Group'.padEnd(37)}Waiting`,
+      long.group,
+      '5'.padStart(44),
+      '    Reason: no order',
+      `            ${'7'.repeat(30)}`,
+      `g${'12'.padStart(43)}`,
+      '',
+    ]);
+  });
+
+  it('shows a long name below the row if it would pass the end of the line', async () => {
+    const { stdout, terminal } = setUp(true);
+    const group = 'g'.repeat(32);
+    await writeTable(terminal, [group], {
+      Action: () => 'resolve-retry',
+      Group: (name) => name,
+      Who: () => 'me',
+    });
+    expect(stdout.text).toBe(`Action         Who\nresolve-retry  me\n    Group: ${group}\n`);
+  });
+
+  it('joins the lines of a text in a pipe, and keeps those of a field on a terminal', async () => {
+    const reason = 'failed\r\n\tat main \u001b[2J';
+    const [people, programs] = [setUp(true), setUp(false)];
+    for (const { terminal } of [people, programs]) await writeFields(terminal, { Reason: prose(reason) });
+    expect(people.stdout.text).toBe('Reason  failed\n          at main \\u001b[2J\n');
+    expect(programs.stdout.text).toBe('Reason\tfailed at main \\u001b[2J\n');
   });
 
   it('has tabs and plain numbers elsewhere, and no control characters of its cells', async () => {
@@ -89,6 +134,13 @@ describe('a table', () => {
     await writeFields(terminal, { State: 'parked', 'Held by': '', Failures: 1_000 });
     expect(stdout.text).toBe('State     parked\nFailures  1,000\n');
   });
+});
+
+it('breaks lines between words, but not within a command', async () => {
+  const { stdout, terminal } = setUp(true);
+  const command = 'npx seriatim group causes customer-orders billing';
+  await writeLines(terminal, [`  The first screen of the console says why, and so does: ${command}`]);
+  expect(stdout.text).toBe(`  The first screen of the console says why,\n  and so does:\n    ${command}\n`);
 });
 
 it('writes times, sizes and numbers as people read them', () => {
