@@ -85,7 +85,8 @@ export async function explainGroup(terminal: Terminal, options: GroupOptions): P
     Next: prose(found.next),
   });
   const commands = commandsFor(options, found);
-  if (commands !== '') note(terminal, `\n${commands}`);
+  // Not with `note`, which would break long commands into lines.
+  if (commands !== '') terminal.stderr.write(`\n${commands}\n`);
 }
 
 function stateText({ state, sinceMs, untilMs }: Shown): string {

@@ -276,6 +276,14 @@ describe('seriatim group', () => {
     expect(err).toContain("group resolve t s $'a\\'\\u001b' --retry");
   });
 
+  it('keeps a long command in one line on a terminal', async () => {
+    broker.answers.set('ExplainGroup', { ...EXPLAINED, state: 4 });
+    const stderr = Object.assign(new Sink(), { isTTY: true, columns: 40 });
+    const env = { SERIATIM_ENDPOINTS: broker.endpoint };
+    await run(['group', 'explain', 't', 's', 'customer-17'], { stdout: new Sink(), stderr, env });
+    expect(stderr.text).toContain('\n  npx seriatim group resolve t s customer-17 --retry\n');
+  });
+
   it('selects parked groups by their cause and by the start of their name', async () => {
     const { err } = await seriatim('group', 'parked', 't', 's', '--cause', 'c0ffee', '--prefix', 'se');
     expect(requests()).toMatchObject([{ cause: 'c0ffee', prefix: 'se' }]);
