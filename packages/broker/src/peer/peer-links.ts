@@ -6,6 +6,7 @@ import { type HostPort, listenAt } from '../net/address.ts';
 import { namesNode } from '../net/certificates.ts';
 import { ConnectionTable } from '../net/connection-table.ts';
 import { TlsGate, type TlsOptions } from '../net/tls-gate.ts';
+import type { LogFields } from '../runtime/log.ts';
 import { RepeatLog } from '../runtime/repeat-log.ts';
 import type { ClusterSecret } from './cluster-secret.ts';
 import { dial, type LinkIdentity } from './dial.ts';
@@ -36,7 +37,7 @@ export interface PeerLinksOptions {
   readonly admit: (node: NodeId, bootNumber: number) => Promise<string | null>;
   /** Answers the question of a status connection; also before the cluster is formed. */
   readonly onStatus: (from: NodeId, question: Uint8Array) => Uint8Array;
-  readonly log: (event: string, fields: Readonly<Record<string, unknown>>) => void;
+  readonly log: (event: string, fields: LogFields) => void;
 }
 
 /** A node's status, or why there is none. */
@@ -350,7 +351,7 @@ export class PeerLinks implements PeerTransport {
       return;
     }
     if (this.#incoming.get(linkKey(caller)) === link) this.#incoming.delete(linkKey(caller));
-    if (reason !== null) this.#options.log('peer connection closed', { reason, node: caller.node });
+    if (reason !== null) this.#options.log('peer connection closed', { peer: caller.node, reason });
     this.#updateState(caller.node);
   }
 

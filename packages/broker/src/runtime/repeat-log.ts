@@ -1,4 +1,6 @@
-type Log = (event: string, fields: Readonly<Record<string, unknown>>) => void;
+import type { LogFields } from './log.ts';
+
+type Log = (event: string, fields: LogFields) => void;
 
 /** Milliseconds between two lines about the same thing. */
 export const REPEAT_MILLISECONDS = 60_000;
@@ -23,7 +25,7 @@ export class RepeatLog {
    * Logs an event, unless one with the same `subject` was logged lately. Each line counts the
    * events that were left out before it.
    */
-  note(subject: string, event: string, fields: Readonly<Record<string, unknown>>): void {
+  note(subject: string, event: string, fields: LogFields): void {
     const now = this.#now();
     const known = this.#subjects.get(subject);
     if (known !== undefined && now < known.quietUntil) {

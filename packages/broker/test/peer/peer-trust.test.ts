@@ -204,7 +204,10 @@ describe('links', () => {
     const silent = new RawDialler(a.port);
     await silent.open(2, 'control');
     await until(() => silent.closed);
-    expect(a.log.map(({ event }) => event)).toContain('peer connection closed');
+    expect(a.log).toContainEqual({
+      event: 'peer connection closed',
+      fields: { peer: 2, reason: expect.any(String) },
+    });
   });
 
   test('stay open, and say that bytes arrive, as long as something comes', async () => {

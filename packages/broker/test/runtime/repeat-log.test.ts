@@ -8,14 +8,14 @@ test('a repeated event is logged at once, then seldom, with how often it happene
     (event, fields) => lines.push([event, fields]),
     () => now,
   );
-  for (let count = 0; count < 1_000; count++) log.note('a', 'away', { node: 2 });
-  log.note('b', 'away', { node: 3 });
+  for (let count = 0; count < 1_000; count++) log.note('a', 'away', { peer: 2 });
+  log.note('b', 'away', { peer: 3 });
   now = REPEAT_MILLISECONDS;
-  log.note('a', 'away', { node: 2 });
+  log.note('a', 'away', { peer: 2 });
   expect(lines).toEqual([
-    ['away', { node: 2 }],
-    ['away', { node: 3 }],
-    ['away', { node: 2, leftOut: 999 }],
+    ['away', { peer: 2 }],
+    ['away', { peer: 3 }],
+    ['away', { peer: 2, leftOut: 999 }],
   ]);
 });
 
