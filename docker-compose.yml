@@ -4,7 +4,9 @@
 
 x-node: &node
   image: seriatim:dev
-  restart: "no"
+  # Also after a reboot, which `on-failure` does not cover. A node that you removed from the cluster
+  # comes back and waits to be added, so stop its container.
+  restart: unless-stopped
   stop_grace_period: 15s
   healthcheck:
     test:
@@ -79,6 +81,7 @@ services:
   # alerts, and Grafana with a dashboard. docs/operating/monitoring.md says more.
   prometheus:
     image: prom/prometheus:v3.5.0
+    restart: unless-stopped
     profiles: [monitoring]
     ports:
       - "127.0.0.1:9090:9090"
@@ -88,6 +91,7 @@ services:
 
   grafana:
     image: grafana/grafana:12.1.0
+    restart: unless-stopped
     profiles: [monitoring]
     environment:
       # Everyone on this machine may look without a password.

@@ -16,7 +16,8 @@
 
 x-node: &node
   image: seriatim:dev
-  restart: "no"
+  # After a reboot, the nodes find their credentials on their volumes without `certificates`.
+  restart: unless-stopped
   stop_grace_period: 15s
   depends_on:
     certificates:

@@ -1,8 +1,8 @@
 /**
  * `npm run test:compose`: builds the image and tries both compose files. For each, it starts three
  * nodes, kills one under load, starts it again, and reads everything back through the published
- * ports. Starts a Docker engine of its own where none runs (root on Debian), and leaves nothing
- * behind.
+ * ports. Then it checks that a node whose process ends comes back by itself. Starts a Docker engine
+ * of its own where none runs (root on Debian), and leaves nothing behind.
  */
 import assert from 'node:assert/strict';
 import { execFile, spawnSync } from 'node:child_process';
@@ -105,6 +105,7 @@ async function killUnderLoad(cluster, compose, env) {
   const underLoad = before;
   const second = await producing;
   console.log(`Produced ${storm.length} messages through it in ${second.seconds.toFixed(1)} s.`);
+  // Docker takes `kill` as a stop by the user, so the restart policy does not apply.
   await compose('start', victim);
   await everyShardLed(cluster, 3);
   const wrong = [
@@ -117,6 +118,25 @@ async function killUnderLoad(cluster, compose, env) {
     return now.every((partition) => partition.replicaStates.every((replica) => replica.behind === 0));
   });
   return wrong;
+}
+
+/**
+ * Ends the process of a node from inside its container, and waits for the restart by Docker.
+ * @param {Compose} compose
+ * @param {NodeJS.ProcessEnv} env
+ */
+async function restartsByItself(compose, env) {
+  const container = await containerOf(compose, 'seriatim-1');
+  const restarts = async () =>
+    Number(
+      (await execute('docker', ['inspect', '--format', '{{.RestartCount}}', container], { env })).stdout,
+    );
+  const before = await restarts();
+  // Process 1 of a container ignores SIGKILL from inside. The shell can end with the container.
+  await execute('docker', ['exec', '--detach', container, 'sh', '-c', 'kill -TERM 1'], { env });
+  await until('the restart of seriatim-1', 30_000, async () => (await restarts()) > before);
+  await allHealthy(compose, env);
+  console.log('A node whose process ended came back by itself.');
 }
 
 /**
@@ -176,6 +196,7 @@ async function testFile(file, env) {
     const cluster = new Cluster({ endpoints: clientEndpoints(documentedPorts(3)), ...credentials });
     const wrong = await killUnderLoad(cluster, compose, env).finally(() => cluster.close());
     await allHealthy(compose, env);
+    await restartsByItself(compose, env);
     for (const problem of wrong) console.error(problem);
     return wrong.length === 0;
   } catch (error) {
