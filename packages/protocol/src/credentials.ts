@@ -1,5 +1,6 @@
 import { createHash, randomBytes } from 'node:crypto';
 import type { IdentityLimits } from './generated/api.ts';
+import { decodeText } from './text/index.ts';
 
 /** The limits of an identity that has none. */
 export const NO_LIMITS: IdentityLimits = {
@@ -22,3 +23,17 @@ export const nodeCertificateName = (node: number): string => `seriatim-node-${no
 
 /** Pattern of the name of an identity. */
 export const IDENTITY_NAME: RegExp = /^[A-Za-z0-9._@-]{1,128}$/;
+
+/**
+ * The text of a PEM file, for OpenSSL. PEM itself is ASCII, and the notes between its blocks can be
+ * in any encoding, so this never throws. Joined files have a byte order mark before each part.
+ */
+export function decodePem(bytes: Uint8Array): string {
+  let text: string;
+  try {
+    text = decodeText(bytes);
+  } catch {
+    text = Buffer.from(bytes).toString();
+  }
+  return text.replaceAll('\ufeff', '');
+}

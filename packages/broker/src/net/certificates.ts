@@ -1,4 +1,4 @@
-import { X509Certificate } from 'node:crypto';
+import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls';
 import { nodeCertificateName } from '@seriatim/protocol';
 
@@ -22,7 +22,7 @@ export function parseCertificates(
   [cert = '', key = '', ca = '']: readonly string[],
   now: number,
 ): Certificates {
-  const chain = certificatesIn(cert);
+  const chain = certificatesIn(cert, 'certificate');
   const [own] = chain;
   if (own === undefined) throw new Error('the certificate file holds no certificate');
   const expiresAt = Date.parse(own.validTo);
@@ -30,10 +30,13 @@ export function parseCertificates(
     throw new Error(`the certificate is valid only from ${own.validFrom} to ${own.validTo}`);
   }
   if (!namesNode(own, node)) throw new Error(`the certificate lacks the name ${nodeCertificateName(node)}`);
-  if (!certificatesIn(ca).some(({ publicKey }) => chain.some((one) => one.verify(publicKey)))) {
+  if (!certificatesIn(ca, 'authority').some(({ publicKey }) => chain.some((one) => one.verify(publicKey)))) {
     throw new Error('no authority in the authority file has signed the certificate');
   }
   if (!key.includes('PRIVATE KEY')) throw new Error('the key file holds no key');
+  if (!own.checkPrivateKey(parsed('key', () => createPrivateKey(key)))) {
+    throw new Error('the key does not belong to the certificate');
+  }
   const options: SecureContextOptions = {
     cert,
     key,
@@ -49,7 +52,16 @@ export function parseCertificates(
 export const namesNode = (certificate: X509Certificate, node: number): boolean =>
   certificate.checkHost(nodeCertificateName(node), { subject: 'always', wildcards: false }) !== undefined;
 
-const certificatesIn = (pem: string): X509Certificate[] =>
-  (pem.match(/-----BEGIN CERTIFICATE-----[^-]*(?:-----END CERTIFICATE-----)?/g) ?? []).map(
-    (one) => new X509Certificate(one),
+const certificatesIn = (pem: string, file: string): X509Certificate[] =>
+  (pem.match(/-----BEGIN CERTIFICATE-----[^-]*(?:-----END CERTIFICATE-----)?/g) ?? []).map((one) =>
+    parsed(file, () => new X509Certificate(one)),
   );
+
+/** OpenSSL's own messages name neither the file nor a likely cause. */
+function parsed<Value>(file: string, parse: () => Value): Value {
+  try {
+    return parse();
+  } catch (cause) {
+    throw new Error(`the ${file} file is damaged, incomplete, or protected by a passphrase`, { cause });
+  }
+}

@@ -8,7 +8,7 @@ export interface WatchOptions<Value> {
   readonly clock: Clock;
   readonly paths: readonly string[];
   /** Gets the content of each file. Throws if they don't fit together. */
-  readonly parse: (texts: readonly string[]) => Value;
+  readonly parse: (contents: readonly Buffer[]) => Value;
   /** Called when the files have changed: with null, or with the reason why the old value stays. */
   readonly onChange: (fault: string | null) => void;
 }
@@ -25,17 +25,17 @@ export interface Watched<Value> {
  */
 export async function watchFiles<Value>(options: WatchOptions<Value>): Promise<Watched<Value>> {
   const { clock, paths, parse, onChange } = options;
-  const read = (): Promise<string[]> => Promise.all(paths.map((path) => readFile(path, 'utf8')));
+  const read = (): Promise<Buffer[]> => Promise.all(paths.map((path) => readFile(path)));
   let accepted = await read();
   let value = parse(accepted);
   let lastFault = '';
   let stopped = false;
   const look = async (): Promise<void> => {
     try {
-      const texts = await read();
-      if (texts.some((text, at) => text !== accepted[at])) {
-        value = parse(texts);
-        accepted = texts;
+      const contents = await read();
+      if (contents.some((bytes, at) => !accepted[at]?.equals(bytes))) {
+        value = parse(contents);
+        accepted = contents;
         onChange(null);
       }
       lastFault = '';

@@ -1,6 +1,7 @@
 import { BlockList, isIPv6 } from 'node:net';
 import type { Clock } from '@seriatim/multiraft';
-import { hashToken } from '@seriatim/protocol';
+import { decodePem, hashToken } from '@seriatim/protocol';
+import { decodeText } from '@seriatim/protocol/text';
 import { AuditLog } from '../access/audit-log.ts';
 import { Guard } from '../access/guard.ts';
 import { parseCertificates } from '../net/certificates.ts';
@@ -25,13 +26,17 @@ export async function openSecurity(
   { config, clock, log }: { readonly config: NodeConfig; readonly clock: Clock; readonly log: Logger },
   stops: StopList,
 ): Promise<Security> {
-  const watch = async <Value>(paths: readonly string[], parse: (texts: readonly string[]) => Value) => {
+  const watch = async <Value>(
+    setting: string,
+    paths: readonly string[],
+    parse: (contents: readonly Buffer[]) => Value,
+  ) => {
     const onChange = (reason: string | null): void => {
       if (reason === null) log.info({ paths }, 'new credentials are in use');
       else log.warn({ paths, reason }, 'the new credentials are not valid; the old ones stay in use');
     };
     const watched = await watchFiles({ clock, paths, parse, onChange }).catch((cause: unknown) => {
-      throw new Error(`can't use ${paths.join(', ')}`, { cause });
+      throw new Error(`${setting}: can't use ${paths.join(', ')}`, { cause });
     });
     stops.add('credentials', watched.stop);
     return watched.current;
@@ -44,10 +49,11 @@ export async function openSecurity(
   stops.add('audit', () => audit.stop());
   const certificates =
     files &&
-    (await watch([files.certificateFile, files.keyFile, files.authorityFile], (texts) =>
-      parseCertificates(nodeId, texts, clock.wallTime()),
+    (await watch('tls', [files.certificateFile, files.keyFile, files.authorityFile], (contents) =>
+      parseCertificates(nodeId, contents.map(decodePem), clock.wallTime()),
     ));
-  const bootstrapHash = adminTokenFile === undefined ? () => null : await watch([adminTokenFile], parseToken);
+  const bootstrapHash =
+    adminTokenFile === undefined ? () => null : await watch('adminTokenFile', [adminTokenFile], parseToken);
   const secured = files !== undefined || adminTokenFile !== undefined;
   const guard = new Guard({ clock, audit, secured, bootstrapHash });
   stops.add('guard', () => guard.stop());
@@ -84,8 +90,8 @@ function isWithin(networks: string | undefined): (address: string) => boolean {
 }
 
 /** An empty file switches the bootstrap token off. */
-function parseToken([text = '']: readonly string[]): string | null {
-  const token = text.trim();
+function parseToken([bytes = Buffer.alloc(0)]: readonly Buffer[]): string | null {
+  const token = decodeText(bytes).trim();
   if (token === '') return null;
   if (token.length >= SECRET_CHARACTERS_MIN && /^[!-~]+$/.test(token)) return hashToken(token);
   throw new Error(`a token needs at least ${SECRET_CHARACTERS_MIN} ASCII characters, without spaces`);

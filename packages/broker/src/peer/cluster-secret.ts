@@ -5,6 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { link, mkdir, open, readFile, unlink } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { decodeText } from '@seriatim/protocol/text';
 
 /** Name of the secret's file in the data directory, when no other file is set. */
 export const SECRET_FILE = 'cluster-secret';
@@ -33,19 +34,31 @@ export async function openClusterSecret(file: string): Promise<ClusterSecret> {
 }
 
 async function readSecret(file: string): Promise<ClusterSecret | null> {
-  let text: string;
+  let bytes: Buffer;
   try {
-    text = (await readFile(file, 'utf8')).trim();
+    bytes = await readFile(file);
   } catch (error) {
     if (codeOf(error) === 'ENOENT') return null;
     throw error;
   }
+  // All releases must derive the same key from the same file, even from random bytes or UTF-16. So
+  // the key does not come from `decodeText`. `trim` also removes the byte order mark of UTF-8.
+  const text = bytes.toString('utf8').trim();
   if (text.length < SECRET_CHARACTERS_MIN) {
     throw new Error(
       `the cluster secret in ${file} has ${text.length} characters, it needs ${SECRET_CHARACTERS_MIN}: copy the file of another node, or remove it to have one made`,
     );
   }
-  return { key: Buffer.from(text, 'utf8'), file };
+  const remark = isUtf16(bytes) ? ', a file in UTF-16, so all nodes need an exact copy of it' : '';
+  return { key: Buffer.from(text, 'utf8'), file: file + remark };
+}
+
+function isUtf16(bytes: Buffer): boolean {
+  try {
+    return decodeText(bytes).trim() !== bytes.toString('utf8').trim();
+  } catch {
+    return false;
+  }
 }
 
 /**

@@ -30,6 +30,19 @@ describe('the cluster secret', () => {
     expect(Buffer.from((await openClusterSecret(file)).key).toString()).toBe('geheim'.repeat(6));
   });
 
+  const text = 's'.repeat(32);
+  test.each([
+    ['a byte order mark', Buffer.from(`\ufeff${text}\r\n`), text, false],
+    ['bytes that are not UTF-8', Buffer.from(`\xfc${text}\0`, 'latin1'), `\ufffd${text}\0`, false],
+    ['UTF-16', Buffer.from(`\ufeff${text}\n`, 'utf16le'), `\ufffd\ufffd${'s\0'.repeat(32)}\n\0`, true],
+  ])('with %s gives the key that the releases derive', async (_name, bytes, key, isRemarked) => {
+    const file = join(directory, 'released');
+    writeFileSync(file, bytes);
+    const secret = await openClusterSecret(file);
+    expect(secret.key).toEqual(Buffer.from(key));
+    expect(secret.file.includes('a file in UTF-16')).toBe(isRemarked);
+  });
+
   test('is refused when it is too short, and left as it is', async () => {
     const file = join(directory, 'short');
     writeFileSync(file, 'secret\n');

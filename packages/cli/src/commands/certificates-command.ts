@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
-import { drawToken, IDENTITY_NAME, nodeCertificateName } from '@seriatim/protocol';
+import { decodePem, drawToken, IDENTITY_NAME, nodeCertificateName } from '@seriatim/protocol';
 import { UsageError } from '../options/usage.ts';
 import { note, type Terminal } from '../output/terminal.ts';
 import { createAuthority, issue, type KeyPair, type Subject } from './authority.ts';
@@ -39,7 +39,7 @@ export async function createCertificates(terminal: Terminal, options: Certificat
     save(`${stem}.pem`, certificate, PUBLIC);
   };
   const has = (name: string): boolean => existsSync(join(out, name));
-  const read = (name: string): string => readFileSync(join(out, name), 'utf8');
+  const read = (name: string): string => decodePem(readFileSync(join(out, name)));
   if (has('authority.pem') !== has('authority.key')) {
     throw new UsageError(`${out} must have both authority.pem and authority.key, or neither`);
   }

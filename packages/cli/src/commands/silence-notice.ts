@@ -32,8 +32,9 @@ export function noticeSilence(terminal: Terminal, options: CommonOptions): () =>
 /** Why a command can't connect to `host:port`. Empty: nothing answers there. Null: it can. */
 async function obstacleAt(endpoint: string, options: CommonOptions): Promise<string | null> {
   const { connect } = await import('node:tls');
+  const { decodePem } = await import('@seriatim/protocol');
   const [, host = '', port] = /^\[?(.+?)\]?:(\d+)$/.exec(endpoint) ?? [];
-  const ca = options.tlsAuthority === undefined ? undefined : readFileSync(options.tlsAuthority);
+  const ca = options.tlsAuthority === undefined ? undefined : decodePem(readFileSync(options.tlsAuthority));
   // The probe sends nothing, so it may talk to any server.
   const socket = connect({
     host,

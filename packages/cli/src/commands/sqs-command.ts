@@ -1,6 +1,8 @@
 /** `seriatim sqs`: the SQS endpoint as its own process. */
 import { readFileSync } from 'node:fs';
 import { Admin, Cluster, SeriatimError } from '@seriatim/client';
+import { decodePem } from '@seriatim/protocol';
+import { readTextFile } from '@seriatim/protocol/text';
 import { type SqsEndpointOptions, type SqsLimits, startSqsEndpoint } from '@seriatim/sqs';
 import { callOf, clusterOf, say } from '../options/clients.ts';
 import { type CommonOptions, UsageError } from '../options/usage.ts';
@@ -43,7 +45,7 @@ export async function runSqsEndpoint(terminal: Terminal, options: SqsOptions): P
 
 function accessKeysOf({ accessKeys: file }: SqsOptions): SqsEndpointOptions['accessKeys'] {
   if (file === undefined) return undefined;
-  const text = readFileSync(file, 'utf8');
+  const text = readTextFile(file);
   try {
     return { ...JSON.parse(text) };
   } catch {
@@ -57,7 +59,13 @@ function tlsOf({ httpsCertificate, httpsKey }: SqsOptions): SqsEndpointOptions['
   if (httpsCertificate === undefined || httpsKey === undefined) {
     throw new UsageError('give both --https-certificate and --https-key');
   }
-  return { certificate: readFileSync(httpsCertificate), key: readFileSync(httpsKey) };
+  return { certificate: readPem(httpsCertificate), key: readPem(httpsKey) };
+}
+
+function readPem(file: string): string {
+  const text = decodePem(readFileSync(file));
+  if (!text.includes('-----END')) throw new Error(`${file} is not in PEM format`);
+  return text;
 }
 
 function asUsageError(error: unknown): never {

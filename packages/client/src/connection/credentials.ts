@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { checkServerIdentity, createSecureContext } from 'node:tls';
 import { type ChannelCredentials, type ChannelOptions, credentials, Metadata } from '@grpc/grpc-js';
+import { decodePem } from '@seriatim/protocol';
 import { SeriatimError } from '../contracts/error.ts';
 
 /** Files in PEM format. Each new connection reads them again, so you can replace them any time. */
@@ -72,7 +73,7 @@ function readContext({ authorityFile, certificateFile, keyFile }: TlsFiles): unk
       throw new Error('give both the certificate and the key, or neither');
     }
     const [ca, cert, key] = [authorityFile, certificateFile, keyFile].map((file) => {
-      const text = file === undefined ? undefined : readFileSync(file, 'utf8');
+      const text = file === undefined ? undefined : decodePem(readFileSync(file));
       if (text?.includes('-----END') === false) throw new Error(`${file} is not in PEM format`);
       return text;
     });
