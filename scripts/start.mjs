@@ -4,7 +4,9 @@
  * Ctrl-C.
  */
 import { once } from 'node:events';
-import { resolve } from 'node:path';
+import { existsSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import {
   clientEndpoints,
@@ -52,11 +54,22 @@ function readOptions() {
     // npm runs scripts in the clone; a relative path means the directory the person is in.
     const from = process.env['INIT_CWD'] ?? process.cwd();
     const data = values.data ?? resolve(root, '.seriatim', port === defaultPort ? '' : `port-${port}`);
-    return { once: values.once, demo: !values['no-demo'], data: resolve(from, data), port };
+    return { once: values.once, demo: !values['no-demo'], data: dataPath(from, data), port };
   } catch (error) {
     console.error(`${error instanceof Error ? error.message : error}\n\n${usage}`);
     process.exit(2);
   }
+}
+
+/**
+ * Expands `~`, which a shell leaves in `--data=~/x`. Earlier releases took it as a name, so data
+ * that exists under that name stays in use.
+ * @param {string} from
+ * @param {string} data
+ */
+function dataPath(from, data) {
+  const literal = resolve(from, data);
+  return /^~($|[/\\])/.test(data) && !existsSync(literal) ? join(homedir(), data.slice(1)) : literal;
 }
 
 /**
@@ -78,7 +91,8 @@ async function stopAll(nodes) {
  * @returns {Promise<boolean>} whether all nodes run or can be started
  */
 async function canStart(nodes, ports) {
-  let free = true;
+  /** @type {number[]} */
+  const busy = [];
   for (const [index, node] of nodes.entries()) {
     const taken = await takenPorts(ports.slice(index, index + 1));
     const [first] = taken;
@@ -88,48 +102,62 @@ async function canStart(nodes, ports) {
       console.log(`Node ${node.id} runs already as process ${node.pid}.`);
       continue;
     }
-    free = false;
+    busy.push(...taken);
     const who = owner === undefined ? 'a process of another user' : `process ${owner.pid}: ${owner.command}`;
     console.error(`Node ${node.id} can't start: port ${taken.join(', ')} of 127.0.0.1 is used by ${who}`);
     if (owner !== undefined) console.error(`  To stop that process: kill ${owner.pid}`);
   }
-  if (!free) console.error('To use other ports: npm start -- --port N');
-  return free;
+  if (busy.length === 0) return true;
+  const which = busy.length === 1 ? `port ${busy[0]} is` : `ports ${busy.join(', ')} are`;
+  console.error(`The cluster can't start: ${which} in use. To use other ports: npm start -- --port N`);
+  return false;
 }
 
 /**
- * Starts the nodes and waits until every shard has a leader; says why when that fails.
+ * Starts the nodes and waits until every shard has a leader. Rejects with the reason if that fails.
  * @param {readonly NodeProcess[]} nodes
  * @param {import('@seriatim/client').Cluster} cluster
  * @param {AbortSignal} stopping
  */
 async function startAll(nodes, cluster, stopping) {
   const { everyShardLed } = await import('./lib/cluster-status.mjs');
-  for (const node of nodes) {
-    if (!node.running) node.start();
-    void node.ended.then(() => {
-      if (stopping.aborted) return;
-      console.log(`Node ${node.id} has ended; its log: ${node.logFile}`);
-      console.log(
-        `  To start it again (Ctrl-C here will not stop it):\n  ${node.program} --config ${node.configFile}`,
-      );
-    });
+  try {
+    for (const node of nodes) if (!node.running) node.start();
+  } catch (error) {
+    const reason = error instanceof Error ? error.message : error;
+    throw new Error(
+      `The cluster can't write its data (${reason}). To use another directory: npm start -- --data DIR`,
+    );
   }
   const giveUp = () => {
-    if (stopping.aborted) return 'stopped before the cluster was ready';
-    return nodes.every((node) => node.running) ? undefined : 'a node ended while it started';
+    if (stopping.aborted) return 'Stopped before the cluster was ready.';
+    const ended = nodes.find((node) => !node.running);
+    return ended && whyEnded(ended);
   };
   try {
     const { nodes: found, meta, partitions } = await everyShardLed(cluster, nodes.length, { giveUp });
     const shards = `meta led by node ${meta?.leader}, ${partitions.length} partitions led`;
     console.log(`Ready: ${found.length} nodes, ${shards}.`);
   } catch (error) {
-    if (!stopping.aborted) {
+    if (!stopping.aborted && !nodes.some((node) => !node.running && node.failure !== undefined)) {
       for (const node of nodes) console.error(`--- ${node.logFile}\n${node.logTail()}`);
     }
     throw error;
   }
+  for (const node of nodes) {
+    void node.ended.then(() => {
+      if (stopping.aborted) return;
+      console.log(whyEnded(node));
+      console.log(
+        `  To start it again (Ctrl-C here will not stop it):\n  ${node.program} --config ${node.configFile}`,
+      );
+    });
+  }
 }
+
+/** @param {NodeProcess} node */
+const whyEnded = ({ id, failure, logFile }) =>
+  `${failure?.replace(/^node/, 'Node') ?? `Node ${id} has ended`}; its log: ${logFile}`;
 
 /**
  * Aborts when a person or the system asks to stop; the stop itself is bounded, a second request
@@ -163,6 +191,8 @@ async function main(options) {
   const stop = stopRequests();
   const stopping = stop.signal;
   let held = true;
+  /** @type {string | undefined} */
+  let failure;
   try {
     console.log(`Starting three nodes, data in ${options.data} ...`);
     await startAll(nodes, cluster, stopping);
@@ -180,14 +210,15 @@ async function main(options) {
       await once(stopping, 'abort');
     }
   } catch (error) {
-    console.error(error instanceof Error ? error.message : error);
+    failure = error instanceof Error ? error.message : String(error);
     held = false;
   } finally {
     stop.abort();
     cluster.close();
     console.log('Stopping the nodes ...');
     const clean = await stopAll(nodes);
-    console.log(clean ? 'Stopped.' : 'A node had to be killed or ended with an error; see its log.');
+    if (failure !== undefined) console.error(failure);
+    else console.log(clean ? 'Stopped.' : 'A node had to be killed or ended with an error; see its log.');
     held &&= clean;
   }
   return held;

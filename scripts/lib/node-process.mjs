@@ -158,6 +158,11 @@ export class NodeProcess {
     }
   }
 
+  /** Why the node has ended, from the last line of its log. Undefined if the node did not say. */
+  get failure() {
+    return /^seriatim-node: (?!warning: )(.+)/.exec(this.logTail(1))?.[1];
+  }
+
   /** Removes the node's data; only for a stopped node. */
   wipe() {
     rmSync(this.directory, { recursive: true, force: true });

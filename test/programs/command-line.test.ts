@@ -1,5 +1,5 @@
 /** The commands' names, JSON fields and exit codes are fixed: scripts rely on them. */
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -171,8 +171,15 @@ describe('seriatim dev', () => {
       await until('the node to serve', 30_000, () => output.includes(`127.0.0.1:${port}`));
       const created = await seriatim([`127.0.0.1:${port}`], 'topic', 'create', 'orders');
       expect(created).toMatchObject({ code: 0, stderr: '' });
+      const second = spawnSync(process.execPath, [program, 'dev', '--port', `${port}`], {
+        env,
+        encoding: 'utf8',
+      });
+      expect(second.stderr).toMatch(/^error: [^\n]* is in use; [^\n]* --port [^\n]*\n$/);
+      expect(second.status).toBe(1);
       child.kill('SIGINT');
       expect(await ended).toEqual([0, null]);
+      expect(output).toMatch(/^Ready: .*\nConsole: .*\n$/);
       expect(readdirSync(directory)).toEqual([]);
     } finally {
       child.kill('SIGKILL');

@@ -75,3 +75,19 @@ it("refuses a single node's data directory, as the tests above have left it", ()
   const result = spawnSync(process.execPath, args, { ...PATIENCE, encoding: 'utf8' });
   expect(result).toMatchObject({ status: 2, stderr: expect.stringContaining('holds a single node') });
 });
+
+it('says in its last line why a node cannot start', async () => {
+  const token = join(directory, 'no-token');
+  const supervisor = spawn(process.execPath, [...command, '--processes=1', `--admin-token-file=${token}`]);
+  let output = '';
+  supervisor.stderr.on('data', (bytes: Buffer) => {
+    output += bytes.toString();
+  });
+  onTestFinished(async () => {
+    supervisor.kill();
+    await once(supervisor, 'close');
+  });
+  await expect
+    .poll(() => output.trimEnd().split('\n').at(-1), PATIENCE)
+    .toMatch(/^seriatim-node: node 1 can't start: adminTokenFile: .*no such file.*next attempt is in \d+ s$/);
+});

@@ -1,6 +1,6 @@
 /** `npm start -- --port N` */
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
@@ -23,6 +23,13 @@ it('starts the nodes at the given port, and later at other ports with the same d
   expect(start(port).stdout).toContain('Ready: 3 nodes');
   expect(readFileSync(join(data, 'node-3', 'node.json'), 'utf8')).toContain(`127.0.0.1:${port + 2}`);
   expect(start(await freeFirstPort()).stdout).toContain('Ready: 3 nodes');
+});
+
+it('says in its last line why a node cannot start', async () => {
+  writeFileSync(join(data, 'cluster-secret'), 'short');
+  const { status, stderr } = start(await freeFirstPort());
+  expect(stderr).toMatch(/^Node \d can't start: the cluster secret in .* has 5 characters.*\n$/);
+  expect(status).toBe(1);
 });
 
 it('refuses a port that leaves no space for the others', () => {

@@ -1,8 +1,11 @@
 // For programs that run a node in their own process: tests and tools.
 
-export { ConfigError, loadConfig, type NodeConfig, settingNames } from './node/config/config.ts';
+export { loadConfig, type NodeConfig } from './node/config/config.ts';
+export { ConfigError } from './node/config/config-error.ts';
 export { machineNodes } from './node/config/machine-nodes.ts';
-export { main as runNode } from './node/program/main.ts';
+export { settingNames } from './node/config/setting-names.ts';
+export { main as runNode, serveNode } from './node/program/main.ts';
+export { plainOutput } from './node/program/output.ts';
 export { type RunningNode, startNode } from './node/start.ts';
 export type { NodeOptions } from './node/wiring.ts';
 export type { ClusterSecret } from './peer/cluster-secret.ts';

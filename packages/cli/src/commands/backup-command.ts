@@ -93,6 +93,7 @@ export async function restore(terminal: Terminal, options: RestoreOptions): Prom
       ...environment,
       SERIATIM_PROCESSES: options.processes ?? environment['SERIATIM_PROCESSES'],
     },
+    onWarning: (warning) => note(terminal, `warning: ${warning}`),
   });
   for (const node of machineNodes(config)) {
     const restored = await restoreBackup(options.directory, node, options.topic ?? []);

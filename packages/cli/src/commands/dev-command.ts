@@ -2,7 +2,8 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { runNode } from '@seriatim/broker';
+import { ConfigError, plainOutput, serveNode } from '@seriatim/broker';
+import { UsageError } from '../options/usage.ts';
 import { note, type Terminal } from '../output/terminal.ts';
 
 /** Alone in its cluster, a node need not wait for others before it leads. */
@@ -25,8 +26,12 @@ export async function runDevelopmentNode(
     'listen-http': http,
     'raft-election-timeout-milliseconds': ELECTION_MILLISECONDS,
     'raft-heartbeat-milliseconds': ELECTION_MILLISECONDS / 4,
-    'log-level': 'warn',
   };
-  await runNode(Object.entries(settings).flatMap(([name, value]) => [`--${name}`, String(value)]));
+  const flags = Object.entries(settings).flatMap(([name, value]) => [`--${name}`, String(value)]);
+  const portFlag = `--port (--port ${port} needs the ports ${port}, ${port + 100} and ${port + 200})`;
+  const output = plainOutput(portFlag, (line) => note(terminal, line));
+  await serveNode(flags, output).catch((error: unknown) => {
+    throw error instanceof ConfigError ? new UsageError(error.message) : error;
+  });
   note(terminal, `Ready: clients connect to ${client}. Ctrl-C ends it.\nConsole: http://${http}/`);
 }

@@ -1,4 +1,4 @@
-import { readTimeOption } from '@seriatim/protocol/settings';
+import { readSizeOption, readTimeOption } from '@seriatim/protocol/settings';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 
 /** Wrong usage that commander does not detect. The exit code is 2. */
@@ -49,9 +49,8 @@ export function wholeNumber(least: number, most: number = Number.MAX_SAFE_INTEGE
 
 /** Parses a size such as `4096`, `500MB` or `2GiB` into bytes, for commander. */
 export function byteCount(text: string): number {
-  const [, digits, prefix = ' ', binary] = /^(\d+) ?(?:([KMGT])(I)?B)?$/.exec(text.toUpperCase()) ?? [];
-  const bytes = Number(digits) * (binary === undefined ? 1000 : 1024) ** ' KMGT'.indexOf(prefix);
-  if (Number.isSafeInteger(bytes)) return bytes;
+  const bytes = readSizeOption(text);
+  if (bytes !== undefined) return bytes;
   throw new InvalidArgumentError(`${text} is not a size such as 4096, 500MB or 2GiB.`);
 }
 

@@ -3,7 +3,7 @@
  * and then uses only their results, so later changes of the caller's objects have no effect.
  */
 import { isSet } from 'node:util/types';
-import { readTimeOption } from '@seriatim/protocol';
+import { nearestName, readTimeOption } from '@seriatim/protocol';
 import { SeriatimError } from './error.ts';
 
 /** Returns the value or a copy of it. Throws INVALID_ARGUMENT, with `field` in its details. */
@@ -223,7 +223,7 @@ function copier<T>(
       if (quiet.has(name) || quiet.size >= quietMax || given[name] === undefined) continue;
       quiet.add(name);
       process.emitWarning(
-        `the unknown option "${prefix}${name}" is ignored; the nearest known one is "${prefix}${nearest(name, known)}"`,
+        `the unknown option "${prefix}${name}" is ignored; the nearest known one is "${prefix}${nearestName(name, known)}"`,
         'SeriatimWarning',
       );
     }
@@ -236,32 +236,6 @@ function copier<T>(
     }
     return copy as T;
   };
-}
-
-/** The known name that is most like `name`. A name that begins like it wins. */
-function nearest(name: string, known: readonly string[]): string | undefined {
-  const given = name.slice(0, SHOWN_CHARACTERS_MAX).toLowerCase();
-  const score = (candidate: string): number => {
-    const lower = candidate.toLowerCase();
-    return distance(given, lower.slice(0, given.length)) + distance(given, lower) / 4;
-  };
-  return known.toSorted((a, b) => score(a) - score(b))[0];
-}
-
-/** How many characters must be inserted, removed or replaced to turn one text into the other. */
-function distance(from: string, to: string): number {
-  let row = Array.from({ length: to.length + 1 }, (_, index) => index);
-  for (let line = 0; line < from.length; line++) {
-    const above = row;
-    let left = line + 1;
-    row = above.map((cost, index) => {
-      if (index === 0) return left;
-      const replaced = (above[index - 1] as number) + (from[line] === to[index - 1] ? 0 : 1);
-      left = Math.min(replaced, cost + 1, left + 1);
-      return left;
-    });
-  }
-  return row[to.length] as number;
 }
 
 /** Describes a value without running any of its code, and without the content of objects. */

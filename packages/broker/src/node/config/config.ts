@@ -2,101 +2,66 @@
  * A node's configuration. A flag takes precedence over the environment, and the environment over
  * the file. The result is validated once, then frozen. A wrong setting is refused with its name.
  */
-import { readFileSync } from 'node:fs';
 import { isIPv4 } from 'node:net';
-import { z } from 'zod';
+import { readSizeOption, readTimeOption } from '@seriatim/protocol';
+import { ConfigError } from './config-error.ts';
+import { isTree, readConfigFile, type Tree } from './config-file.ts';
+import { expandHome } from './home-path.ts';
+import { SETTINGS, type Setting } from './setting-names.ts';
 import { type Settings, settingsSchema } from './settings.ts';
+import { refuseUnknownFlag, refuseUnknownSettings, unknownVariables } from './unknown-names.ts';
 
 /** A validated configuration. Addresses are host:port. */
 export type NodeConfig = Omit<Settings, 'advertise'> & {
   readonly advertise: { readonly client: string; readonly peer: string };
 };
 
-/** A setting that is wrong, with its name; the process ends with exit code 2. */
-export class ConfigError extends Error {
-  readonly setting: string;
-
-  constructor(setting: string, message: string) {
-    super(`${setting}: ${message}`);
-    this.name = 'ConfigError';
-    this.setting = setting;
-  }
-}
-
-/**
- * Where settings come from, apart from the file. Their text is converted to the type of the
- * setting.
- */
+/** Where settings come from, apart from the file. */
 export interface ConfigSources {
   readonly arguments: readonly string[];
   readonly environment: Readonly<Record<string, string | undefined>>;
+  /** Is told what is probably a mistake, but does not prevent the start. */
+  readonly onWarning?: (warning: string) => void;
 }
-
-type Tree = Record<string, unknown>;
-
-interface Setting {
-  readonly path: readonly string[];
-  readonly kind: 'text' | 'number' | 'switch' | 'peers';
-}
-
-/** In flags and variables each setting is one text; `peers` is `1=host:port,2=host:port`. */
-const SETTINGS = settingsOf(settingsSchema, []);
-
-function settingsOf(schema: z.ZodType, path: readonly string[]): readonly Setting[] {
-  if (schema instanceof z.ZodDefault || schema instanceof z.ZodPrefault || schema instanceof z.ZodOptional) {
-    return settingsOf(schema.unwrap() as z.ZodType, path);
-  }
-  if (schema instanceof z.ZodObject) {
-    return Object.entries<z.ZodType>(schema.shape).flatMap(([name, inner]) =>
-      settingsOf(inner, [...path, name]),
-    );
-  }
-  if (schema instanceof z.ZodBoolean) return [{ path, kind: 'switch' }];
-  const kind = schema instanceof z.ZodNumber ? 'number' : schema instanceof z.ZodArray ? 'peers' : 'text';
-  return [{ path, kind }];
-}
-
-/** Names of a setting in the three sources. */
-export interface SettingNames {
-  readonly setting: string;
-  readonly flag: string;
-  readonly variable: string;
-}
-
-/** All settings by name, as the documentation lists them. */
-export const settingNames: readonly SettingNames[] = SETTINGS.map(({ path }) => namesOf(path));
 
 /** Reads, merges and validates. Throws a {@link ConfigError}. */
-export function loadConfig(sources: ConfigSources): NodeConfig {
-  const flags = readFlags(sources.arguments);
-  const file = flags.get('--config') ?? sources.environment['SERIATIM_CONFIG'];
-  const tree: Tree = file === undefined ? {} : readFile(file);
+export function loadConfig({
+  arguments: args,
+  environment,
+  onWarning = () => {},
+}: ConfigSources): NodeConfig {
+  for (const warning of unknownVariables(environment)) onWarning(warning);
+  const flags = readFlags(args);
+  const expand = (name: string, path: string, node?: unknown): string =>
+    expandHome(name, path, { home: environment['HOME'], node, onWarning });
+  const file = flags.get('--config') ?? environment['SERIATIM_CONFIG'];
+  const tree = file === undefined ? {} : readConfigFile(expand('--config', file), onWarning);
+  const origins = new Map<Setting, string>();
   for (const setting of SETTINGS) {
-    const { flag, variable } = namesOf(setting.path);
-    const fromFlag = flags.get(flag);
-    const text = fromFlag ?? sources.environment[variable];
+    const { flag, variable, path } = setting;
+    const text = flags.get(flag) ?? environment[variable];
     if (text === undefined) continue;
-    set(tree, setting.path, parse(setting.kind, text, fromFlag === undefined ? variable : flag));
+    set(tree, path, text);
+    origins.set(setting, flags.has(flag) ? flag : variable);
+  }
+  // A misspelt name is often the reason why another setting is missing.
+  refuseUnknownSettings(tree, file);
+  for (const setting of SETTINGS) {
+    const { kind, path } = setting;
+    const text = get(tree, path);
+    if (typeof text !== 'string') continue;
+    const name = origins.get(setting) ?? setting.setting;
+    set(tree, path, kind === 'path' ? expand(name, text, tree['nodeId']) : parse(kind, text, name));
   }
   return validate(tree);
 }
 
-function namesOf(path: readonly string[]): SettingNames {
-  const words = path.flatMap((part) => part.split(/(?=[A-Z])/)).map((word) => word.toLowerCase());
-  return {
-    setting: path.join('.'),
-    flag: `--${words.join('-')}`,
-    variable: `SERIATIM_${words.join('_').toUpperCase()}`,
-  };
-}
-
 function readFlags(args: readonly string[]): Map<string, string> {
-  const known = new Set(['--config', ...settingNames.map(({ flag }) => flag)]);
   const flags = new Map<string, string>();
   for (let at = 0; at < args.length; at++) {
     const [flag = '', inline] = splitOnce(args[at] ?? '', '=');
-    if (!known.has(flag)) throw new ConfigError(flag, `unknown flag; known are ${[...known].join(' ')}`);
-    const isSwitch = SETTINGS.some(({ path, kind }) => kind === 'switch' && namesOf(path).flag === flag);
+    refuseUnknownFlag(flag);
+    const isSwitch = SETTINGS.some((setting) => setting.kind === 'switch' && setting.flag === flag);
     const value = inline ?? (isSwitch ? 'true' : args[++at]);
     if (value === undefined) throw new ConfigError(flag, 'needs a value');
     flags.set(flag, value);
@@ -104,38 +69,34 @@ function readFlags(args: readonly string[]): Map<string, string> {
   return flags;
 }
 
-function readFile(path: string): Tree {
-  let content: unknown;
-  try {
-    content = JSON.parse(readFileSync(path, 'utf8'));
-  } catch (error) {
-    throw new ConfigError(
-      '--config',
-      `${path} can't be read: ${error instanceof Error ? error.message : error}`,
-    );
+function parse(kind: Exclude<Setting['kind'], 'path'>, text: string, name: string): unknown {
+  const refuse = (wanted: string, given = text): never => {
+    throw new ConfigError(name, `${JSON.stringify(given)} must be ${wanted}`);
+  };
+  switch (kind) {
+    case 'text':
+      return text;
+    case 'switch':
+      return text === 'true' || text === 'false' ? text === 'true' : refuse('true or false');
+    case 'number':
+      return /^\d+$/.test(text) ? Number(text) : refuse('a whole number');
+    case 'bytes':
+      return readSizeOption(text) ?? refuse('a whole number of bytes, or a size such as 500MB or 512MiB');
+    case 'milliseconds':
+      return (
+        readTimeOption(text) ?? refuse('a whole number of milliseconds, or a time such as 30s, 5m, 24h or 7d')
+      );
+    case 'peers':
+      return text.split(',').map((part) => {
+        const [id = '', address] = splitOnce(part.trim(), '=');
+        if (!/^\d+$/.test(id) || address === undefined) refuse('ID=HOST:PORT', part);
+        return { id: Number(id), address };
+      });
   }
-  if (!isTree(content)) throw new ConfigError('--config', `${path} must hold one JSON object`);
-  return content;
 }
 
-function parse(kind: Setting['kind'], text: string, name: string): unknown {
-  if (kind === 'text') return text;
-  if (kind === 'switch') {
-    if (text === 'true' || text === 'false') return text === 'true';
-    throw new ConfigError(name, `${JSON.stringify(text)} must be true or false`);
-  }
-  if (kind === 'number') {
-    if (!/^\d+$/.test(text)) throw new ConfigError(name, `${JSON.stringify(text)} must be a whole number`);
-    return Number(text);
-  }
-  return text.split(',').map((part) => {
-    const [id = '', address] = splitOnce(part.trim(), '=');
-    if (!/^\d+$/.test(id) || address === undefined) {
-      throw new ConfigError(name, `${JSON.stringify(part)} must be ID=HOST:PORT`);
-    }
-    return { id: Number(id), address };
-  });
-}
+const get = (tree: Tree, path: readonly string[]): unknown =>
+  path.reduce<unknown>((at, part) => (isTree(at) ? at[part] : undefined), tree);
 
 function set(tree: Tree, path: readonly string[], value: unknown): void {
   let at = tree;
@@ -152,10 +113,9 @@ function set(tree: Tree, path: readonly string[], value: unknown): void {
 export function validate(tree: Tree): NodeConfig {
   const parsed = settingsSchema.safeParse(tree);
   if (!parsed.success) {
-    const issue = parsed.error.issues[0];
-    const unknown = issue?.code === 'unrecognized_keys' ? issue.keys : [];
-    const setting = [...(issue?.path ?? []), ...unknown.slice(0, 1)].join('.');
-    throw new ConfigError(setting || 'configuration', issue?.message ?? 'is not valid');
+    const [issue] = parsed.error.issues;
+    const name = issue?.path.join('.') || 'configuration';
+    throw new ConfigError(name, explain(tree, name, issue?.message ?? 'is not valid'));
   }
   const { advertise, ...rest } = parsed.data;
   const config: NodeConfig = {
@@ -168,6 +128,18 @@ export function validate(tree: Tree): NodeConfig {
   checkTogether(config);
   if (config.tls === undefined && !config.insecure) requireLoopback(config);
   return deepFreeze(config);
+}
+
+/** Adds to the schema's message how to give a missing setting, or the unit of its bounds. */
+function explain(tree: Tree, name: string, message: string): string {
+  const setting = SETTINGS.find((one) => one.setting === name);
+  if (setting === undefined) return message;
+  const { path, kind, flag, variable } = setting;
+  const value = get(tree, path);
+  if (value === undefined)
+    return `is missing; set it in the file of --config, or give ${flag} or ${variable}`;
+  const hasUnit = kind === 'bytes' || kind === 'milliseconds';
+  return hasUnit && typeof value === 'number' ? `${message} (${kind}), but is ${value}` : message;
 }
 
 /** Rules over several settings. */
@@ -224,9 +196,6 @@ function splitOnce(text: string, separator: string): [string, string | undefined
   const at = text.indexOf(separator);
   return at < 0 ? [text, undefined] : [text.slice(0, at), text.slice(at + 1)];
 }
-
-const isTree = (value: unknown): value is Tree =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 function deepFreeze<T>(value: T): T {
   if (typeof value === 'object' && value !== null) {

@@ -2,7 +2,8 @@ import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { SECRET_FILE } from '../../peer/cluster-secret.ts';
-import { ConfigError, type NodeConfig, splitAddress, validate } from './config.ts';
+import { type NodeConfig, splitAddress, validate } from './config.ts';
+import { ConfigError } from './config-error.ts';
 
 /**
  * The configurations of the `processes` nodes that one file stands for. The file describes the

@@ -90,7 +90,9 @@ const MEBIBYTE: number = 1024 * 1024;
 
 const whole = (min: number, max: number) => {
   const error = `must be a whole number from ${min} to ${max}`;
-  return z.number(error).int(error).min(min, error).max(max, error);
+  const ofType = ({ input }: { input?: unknown }) =>
+    typeof input === 'string' ? `${error}, without quotes` : error;
+  return z.number({ error: ofType }).int(error).min(min, error).max(max, error);
 };
 const file = z.string('must name a file').min(1, 'must name a file');
 const label = z.string().regex(/^[\w.-]{1,253}$/, 'must be 1 to 253 of the characters A-Z a-z 0-9 . _ -');

@@ -4,16 +4,19 @@
  */
 
 import { FEATURE_LEVEL } from '../../meta/model.ts';
-import { type Logger, openLog } from '../../runtime/log.ts';
+import type { Logger } from '../../runtime/log.ts';
 import { RealClock } from '../../runtime/real-clock.ts';
 import { VERSION } from '../../runtime/version.ts';
-import { ConfigError, loadConfig, type NodeConfig } from '../config/config.ts';
+import { loadConfig, type NodeConfig } from '../config/config.ts';
+import { ConfigError } from '../config/config-error.ts';
 import { machineNodes } from '../config/machine-nodes.ts';
 import { NodeRemoved } from '../known-members.ts';
 import { type RunningNode, startNode } from '../start.ts';
 import { dump } from './dump.ts';
+import { failureReason } from './failure-reason.ts';
+import { BUG_EVENT, type NodeOutput, programOutput } from './output.ts';
 import { restore } from './restore.ts';
-import { attachToSupervisor, supervise } from './supervisor.ts';
+import { attachToSupervisor, supervise, supervisedOutput } from './supervisor.ts';
 
 const EXIT_FAILED = 1;
 const EXIT_USAGE = 2;
@@ -25,6 +28,7 @@ const USAGE = `${PROGRAM}
   seriatim-node dump --journal|--segments|--image DIR                  shows the files of a stopped node
   seriatim-node restore-set-aside DIR [NUMBER]                         uses data again that a node set aside
 Every setting has a flag (--listen-client) and a variable (SERIATIM_LISTEN_CLIENT); a flag overrides the variable, and the variable overrides the file.
+Sizes and times take units: 512MiB, 30s.
 `;
 
 /** Runs the program with the arguments behind its name. */
@@ -45,28 +49,42 @@ export async function main(args: readonly string[]): Promise<void> {
     process.exitCode = await restore(args.slice(1));
     return;
   }
-  let config: NodeConfig;
   try {
-    config = attachToSupervisor() ?? loadConfig({ arguments: args, environment: process.env });
-    const nodes = machineNodes(config);
-    if (config.processes !== undefined) return supervise(nodes);
+    const supervised = attachToSupervisor();
+    if (supervised === null) await serveNode(args, programOutput);
+    else await run(supervised, supervisedOutput);
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    process.stderr.write(`seriatim-node: ${error.message}\n`);
+    programOutput.fail(error.message);
     process.exitCode = EXIT_USAGE;
-    return;
   }
-  await run(config);
 }
 
-async function run(config: NodeConfig): Promise<void> {
-  const log = openLog(config.logLevel, config.nodeId);
+/**
+ * Makes this process the node that the flags and the environment describe, and resolves when the
+ * node serves. Rejects with a {@link ConfigError}. Any other failure ends the process.
+ */
+export async function serveNode(flags: readonly string[], output: NodeOutput): Promise<void> {
+  const config = loadConfig({ arguments: flags, environment: process.env, onWarning: output.warn });
+  const nodes = machineNodes(config);
+  if (config.processes === undefined) await run(config, output);
+  else supervise(nodes);
+}
+
+async function run(config: NodeConfig, output: NodeOutput): Promise<void> {
+  const log = output.openLog(config);
   log.info({ config, version: VERSION, pid: process.pid }, 'starting');
-  const fail = failOnce(log);
-  process.on('uncaughtException', (error) => fail(error, 'a bug: the process ends'));
-  process.on('unhandledRejection', (reason) => fail(asError(reason), 'a bug: the process ends'));
-  const starting = new AbortController();
   let running: RunningNode | null = null;
+  const fail = (error: Error, event: string, prefix = ''): never => {
+    log.fatal({ err: error }, event);
+    const outcome = running === null ? "can't start" : 'stopped';
+    output.fail(`node ${config.nodeId} ${outcome}: ${prefix}${failureReason(error, config, output.flagOf)}`);
+    process.exit(EXIT_FAILED);
+  };
+  const failForBug = (thrown: unknown): never => fail(asError(thrown), BUG_EVENT, 'a bug: ');
+  process.on('uncaughtException', failForBug);
+  process.on('unhandledRejection', failForBug);
+  const starting = new AbortController();
   let stopping = false;
   const stop = (reason: string): void => {
     if (stopping) return;
@@ -89,9 +107,7 @@ async function run(config: NodeConfig): Promise<void> {
       log,
       clock: new RealClock(),
       onFault: (error) =>
-        error instanceof NodeRemoved
-          ? stop(error.message)
-          : fail(error, 'a fault: the node stops and takes no part until people have looked'),
+        error instanceof NodeRemoved ? stop(error.message) : fail(error, 'a fault: the node stops'),
       signal: starting.signal,
     });
     if (stopping) await finish(running, log);
@@ -106,16 +122,6 @@ async function finish(running: RunningNode, log: Logger): Promise<void> {
   await running.stop();
   log.info('stopped');
   process.exit(0);
-}
-
-function failOnce(log: Logger): (error: Error, what: string) => void {
-  let failed = false;
-  return (error, what) => {
-    if (failed) return;
-    failed = true;
-    log.fatal({ err: error }, what);
-    process.exit(EXIT_FAILED);
-  };
 }
 
 const asError = (value: unknown): Error => (value instanceof Error ? value : new Error(String(value)));

@@ -1,7 +1,9 @@
 /** Runs the nodes of one machine, each in a child process. */
 import { type ChildProcess, fork } from 'node:child_process';
+import { span } from '@seriatim/protocol/words';
 import { type Logger, openLog } from '../../runtime/log.ts';
 import { type NodeConfig, validate } from '../config/config.ts';
+import { type NodeOutput, programOutput } from './output.ts';
 
 const PROGRAM = '../../../bin/seriatim-node.js';
 /** Gives a child its configuration, as JSON. */
@@ -39,6 +41,12 @@ export function attachToSupervisor(): NodeConfig | null {
   return validate(JSON.parse(text));
 }
 
+/** The output of a child. The supervisor writes the last line, after its own line in the log. */
+export const supervisedOutput: NodeOutput = {
+  ...programOutput,
+  fail: (reason) => (process.connected ? process.send?.(reason) : programOutput.fail(reason)),
+};
+
 /** A node's process. It is started again after a crash, but not after a clean stop. */
 class SupervisedNode {
   readonly #config: NodeConfig;
@@ -47,6 +55,8 @@ class SupervisedNode {
   #restart: NodeJS.Timeout | undefined;
   #pauseMilliseconds = RESTART_MILLISECONDS_MIN;
   #stopping = false;
+  /** Why the newest process ended, if it could say so. */
+  #reason: string | undefined;
 
   constructor(config: NodeConfig) {
     this.#config = config;
@@ -56,10 +66,14 @@ class SupervisedNode {
   start(): void {
     if (this.#child !== null || this.#stopping) return;
     clearTimeout(this.#restart);
+    this.#reason = undefined;
     const startedAt = performance.now();
     const env = { ...process.env, [CONFIG_VARIABLE]: JSON.stringify(this.#config) };
     this.#child = fork(new URL(PROGRAM, import.meta.url), [], { env })
       .on('error', (error) => this.#log.error({ err: error }, "the node's process can't be controlled"))
+      .on('message', (reason) => {
+        this.#reason = String(reason);
+      })
       .on('close', (code, signal) => this.#ended(code, signal, performance.now() - startedAt));
   }
 
@@ -75,14 +89,17 @@ class SupervisedNode {
     this.#child = null;
     // These signals end a node that is still loading its code.
     if (code === 0 || signal === 'SIGTERM' || signal === 'SIGINT') return;
+    const reason = this.#reason ?? `node ${this.#config.nodeId} ended with ${signal ?? `exit code ${code}`}`;
     if (this.#stopping) {
       this.#log.error({ code, signal }, 'the node did not stop cleanly');
+      programOutput.fail(reason);
       process.exitCode = 1;
       return;
     }
     const pauseMilliseconds =
       ranMilliseconds > RESTART_MILLISECONDS_MAX ? RESTART_MILLISECONDS_MIN : this.#pauseMilliseconds;
     this.#log.error({ code, signal, pauseMilliseconds }, 'the node crashed; it starts again after a pause');
+    programOutput.fail(`${reason}. The next attempt is in ${span(pauseMilliseconds)}`);
     this.#restart = setTimeout(() => this.start(), pauseMilliseconds);
     this.#pauseMilliseconds = Math.min(2 * pauseMilliseconds, RESTART_MILLISECONDS_MAX);
   }

@@ -1,0 +1,40 @@
+import { homedir } from 'node:os';
+import { isAbsolute, join, resolve, sep } from 'node:path';
+import { ConfigError } from './config-error.ts';
+import { isUsedLiterally } from './legacy.ts';
+
+/** What {@link expandHome} needs. */
+export interface HomeOptions {
+  /** The variable HOME. Without it, the system names the user's home directory. */
+  readonly home: string | undefined;
+  /** The id of the node, for `{id}` in the path. */
+  readonly node: unknown;
+  readonly onWarning: (warning: string) => void;
+}
+
+/** Turns `~` at the beginning of a path into the home directory. `name` names the setting. */
+export function expandHome(name: string, path: string, { home, node, onWarning }: HomeOptions): string {
+  if (!path.startsWith('~')) return path;
+  if (!['', '/', sep].includes(path.charAt(1))) {
+    onWarning(`${name}: ${path} means ${resolve(path)}, because only "~/" names a home directory`);
+    return path;
+  }
+  if (isUsedLiterally(path.replaceAll('{id}', String(node)))) {
+    onWarning(
+      `${name}: the node uses ${resolve(path)}, in a directory named "~", because that exists. To use the home directory, stop the node and move it there. To keep it, write ./${path}`,
+    );
+    return path;
+  }
+  const directory = home || systemHome();
+  if (isAbsolute(directory)) return join(directory, path.slice(1));
+  throw new ConfigError(name, `this user has no home directory for ${path}; write the whole path`);
+}
+
+function systemHome(): string {
+  try {
+    return homedir();
+  } catch {
+    // The system does not know this user id, as in many containers.
+    return '';
+  }
+}
