@@ -10,6 +10,7 @@ import { openBrowser } from './browser.ts';
 import { faultOf, Incident } from './incident.ts';
 
 const SOON = { timeout: 30_000 };
+const GREEN = 'rgb(18, 104, 63)';
 const HOSTILE = `"'></pre></script><img src=x onerror=alert(1)><script>alert(2)</script>/../%zz#javascript:alert(3)`;
 
 describe('the console', () => {
@@ -40,12 +41,22 @@ describe('the console', () => {
     await nodes?.destroy();
   });
 
-  const open = (screen = '') => page.goto(`http://127.0.0.1:${nodes.ports[0]?.http}/#${screen}`);
+  const open = (screen = '', node = 1) =>
+    page.goto(`http://127.0.0.1:${nodes.ports[node - 1]?.http}/#${screen}`);
   const shows = (text: string, within: Page | Locator = page) => within.getByText(text).first().waitFor();
   const press = (name: string, within: Page | Locator = page) => within.getByRole('button', { name }).click();
   const follow = (name: string) => page.getByRole('link', { name, exact: true }).first().click();
   const card = (name: string) => page.getByRole('article', { name });
   const dialog = () => page.getByRole('dialog');
+  const banner = () => page.getByRole('alert');
+  const badgeColours = () =>
+    page.evaluate('[...document.querySelectorAll(".badge")].map((one) => getComputedStyle(one).color)');
+  const colouredNotices = () =>
+    page.evaluate(`[...document.querySelectorAll('.notice')]
+      .filter((one) => getComputedStyle(one).backgroundColor !== 'rgb(255, 255, 255)')
+      .map((one) => one.textContent)`);
+  const column = async (name: string) =>
+    (await page.locator(`td[data-name="${name}"]`).allTextContents()).map((text) => text.trim());
   const handled = (of: Incident, order: number) =>
     expect.poll(() => of.handled.get(`order-${order}`)?.join(' '), SOON);
 
@@ -251,11 +262,45 @@ describe('the console', () => {
     faults.pop();
   });
 
+  test('shows the newest messages of all partitions, and subscriptions in trouble first', async () => {
+    // With one replica, a dead node takes some partitions of this topic with it.
+    await nodes.admin.createTopic({ name: 'single', partitions: 6, replicas: 1 });
+    const subscriptions = new SubscriptionAdmin({ cluster: nodes.cluster });
+    await subscriptions.create({ topic: 'single', name: 'unread' });
+    const producer = new OrderedProducer({ cluster: nodes.cluster });
+    const values = Array.from({ length: 60 }, (_, at) => `value ${at}`);
+    for (const value of values) {
+      await producer.send('single', { group: value, value });
+      // Each message needs a time stamp of its own.
+      await pause(2);
+    }
+    await producer.close();
+    await open('topics/single');
+    await expect.poll(() => page.locator('summary').allTextContents(), SOON).toEqual(values.slice(-25));
+    await page.getByLabel('Partition').fill('3');
+    await press('Show');
+    await expect.poll(() => page.locator('summary').count(), SOON).toBe(10);
+    await open('subscriptions');
+    await expect
+      .poll(() => column('Subscription'), SOON)
+      .toEqual([
+        'notes / x parked groups',
+        'single / unread backlog without consumers',
+        'orders / billing',
+        'refunds / billing',
+      ]);
+  });
+
   test('leads to another node when its own dies, and shows what the doctor says', async () => {
     await open('cluster');
     await shows('live from node 1');
     await nodes.kill(nodes.node(1));
-    await page.getByRole('alert').getByRole('link').first().click();
+    await shows('Node 1, which serves this page, does not answer.', banner());
+    expect(await column('State')).toEqual(['no answer', 'unknown', 'unknown']);
+    expect(await badgeColours()).not.toContain(GREEN);
+    await follow('Subscriptions');
+    await expect.poll(() => column('Unsettled'), SOON).toEqual(['was 1', 'was 60', 'was 0', 'was 0']);
+    await banner().getByRole('link').first().click();
     const problem = `Node 1 (${nodes.endpoints[0]}) does not answer.`;
     await shows(problem);
     expect(await seriatim(nodes.endpoints, 'doctor')).toMatchObject({
@@ -264,6 +309,51 @@ describe('the console', () => {
     });
     const [runbook] = await Promise.all([page.waitForEvent('popup'), follow('Runbook 1')]);
     expect(await runbook.locator(':target').textContent()).toBe('1. A node is dead');
+  });
+
+  test('gives lower bounds while some partitions do not answer', async () => {
+    await open('subscriptions', 3);
+    await shows('No leader answers for 2 of 23 partitions, in topic single.', banner());
+    expect(await column('Unsettled')).toEqual(['1', 'at least 40', '0', '0']);
+    expect(await column('Parked groups')).toEqual(['1', 'unknown', '0', '0']);
+    await follow('single / unread');
+    await shows('2 of 6 partitions did not answer.');
+    await open('topics/single', 3);
+    await shows('The list has only the newest messages of the other partitions.');
+    expect(await page.locator('summary').count()).toBe(25);
+  });
+
+  test('shows unknown, and one banner, on every screen until the quorum is back', async () => {
+    await nodes.admin.deleteTopic('single');
+    await open('subscriptions', 3);
+    await shows('The other nodes do the work', banner());
+    await nodes.kill(nodes.node(2));
+    await shows('The cluster has lost its quorum.', banner());
+    await shows('No leader answers for 17 of 17 partitions', banner());
+    const figures = await page.locator('td + td').allTextContents();
+    expect(figures).toEqual(Array(3 * 6).fill('unknown'));
+    for (const [screen, text] of [
+      ['parked', 'Parked groups: unknown'],
+      ['group/orders/billing/order-1', 'The state of this group is unknown'],
+      ['cluster', 'It is unknown whether'],
+      ['topics', '8 partitions without a leader'],
+      ['topics/orders', 'The newest messages are unknown.'],
+      ['subscriptions/orders/other', 'its list might be out of date'],
+      ['subscriptions/orders/billing', 'The slowest groups are unknown'],
+    ] as const) {
+      await open(screen, 3);
+      await shows(text);
+      expect(await colouredNotices()).toEqual([
+        expect.stringMatching(/^Node 1 \(.*\) and node 2 \(.*\) do not answer/),
+      ]);
+      expect(await badgeColours()).not.toContain(GREEN);
+      expect(await page.locator('main').textContent()).not.toMatch(/No (messages|group|actions)|Nothing/);
+    }
+    await nodes.startAll();
+    await shows('No group has unsettled messages.');
+    await shows('live from node 3');
+    await expect.poll(badgeColours, SOON).toContain(GREEN);
+    await banner().waitFor({ state: 'detached' });
   });
 
   test('asks for a token on a secured cluster, where the right to resolve is enough', async () => {

@@ -9,8 +9,15 @@ const AXIS = { stroke: '#7d8594', grid: { stroke: '#7d859426', width: 1 }, ticks
 
 const compact = new Intl.NumberFormat('en', { notation: 'compact' });
 
-/** Lines over time. `times` are seconds since 1970. */
-export function Chart({ times, lines }: { times: number[]; lines: Readonly<Record<string, number[]>> }) {
+interface ChartProps {
+  /** Seconds since 1970. */
+  readonly times: number[];
+  /** A line has a gap where its value is null, which means unknown. */
+  readonly lines: Readonly<Record<string, (number | null)[]>>;
+}
+
+/** Lines over time. */
+export function Chart({ times, lines }: ChartProps) {
   const box = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot | null>(null);
   useEffect(() => {

@@ -1,40 +1,65 @@
 import type { NodeSummary, Overview } from '@seriatim/protocol';
 import { size } from '@seriatim/protocol/words';
-import { overview } from './live.ts';
-import { FindingNotice, Table } from './parts.tsx';
+import { coverageOf, silentNodes } from './coverage.ts';
+import { failure, isStale, outage, overview } from './live.ts';
+import { Figure, FindingNotice, noneOf, Table, Unknown, UnknownValue } from './parts.tsx';
 
 /** The nodes, and the findings that `seriatim doctor` shows too. */
-export const ClusterScreen = ({ overview: { nodes, findings } }: { overview: Overview }) => (
-  <>
-    <h1>Cluster</h1>
-    <Table
-      rows={nodes}
-      empty="No node has registered yet."
-      columns={{
-        Node: ({ id, leadsMeta }) => (
-          <>
-            Node {id} {leadsMeta && <span class="badge">leads the cluster</span>}
-          </>
-        ),
-        State: ({ answers }) => (
-          <span class={answers ? 'badge good' : 'badge bad'}>{answers ? 'up' : 'no answer'}</span>
-        ),
-        'For clients': ({ address }) => address,
-        Console: (node) => <ConsoleLink node={node} />,
-        'Free disk': ({ answers, freeBytes }) => (answers ? size(freeBytes) : '-'),
-        Version: ({ version }) => version || '-',
-        'Leads partitions': ({ ledPartitions }) => ledPartitions,
-        'Replicas behind': ({ answers, replicasBehind }) => (answers ? replicasBehind : '-'),
-      }}
-    />
-    <h2>What is wrong</h2>
-    {findings.length === 0 ? (
-      <p class="notice good">Nothing was found.</p>
-    ) : (
-      findings.map((one) => <FindingNotice {...one} />)
-    )}
-  </>
-);
+export function ClusterScreen({ overview: shown }: { overview: Overview }) {
+  const { nodes, findings } = shown;
+  const coverage = coverageOf(shown.topics);
+  const isComplete = !isStale.value && outage.value === '';
+  const isHealthy = isComplete && silentNodes(shown).length === 0;
+  return (
+    <>
+      <h1>Cluster</h1>
+      <Table
+        rows={nodes}
+        empty={noneOf('nodes')}
+        columns={{
+          Node: ({ id, leadsMeta }) => (
+            <>
+              Node {id}{' '}
+              {leadsMeta && <span class="badge">{isStale.value ? 'led' : 'leads'} the cluster</span>}
+            </>
+          ),
+          State: (node) => <NodeState node={node} overview={shown} />,
+          'For clients': ({ address }) => address,
+          Console: (node) => <ConsoleLink node={node} />,
+          'Free disk': ({ answers, freeBytes }) => (
+            <Figure value={answers ? freeBytes : null} format={size} />
+          ),
+          Version: ({ version }) => version || <UnknownValue />,
+          'Leads partitions': ({ answers, ledPartitions }) => (
+            <Figure value={answers ? ledPartitions : null} />
+          ),
+          'Replicas behind': ({ answers, replicasBehind }) => (
+            <Figure value={answers ? replicasBehind : null} of={coverage} />
+          ),
+        }}
+      />
+      <h2>{isHealthy ? 'What is wrong' : 'What else is wrong'}</h2>
+      {findings.map((one) => (
+        <FindingNotice {...one} />
+      ))}
+      {!isComplete && (
+        <Unknown>
+          It is unknown whether the nodes and partitions that do not answer have more problems.
+        </Unknown>
+      )}
+      {isComplete && findings.length === 0 && (
+        <p class={isHealthy ? 'notice good' : 'card muted'}>Nothing {isHealthy || 'else '}was found.</p>
+      )}
+    </>
+  );
+}
+
+function NodeState({ node: { id, answers }, overview: shown }: { node: NodeSummary; overview: Overview }) {
+  if (!answers || (failure.value !== null && id === shown.node))
+    return <span class="badge bad">no answer</span>;
+  if (isStale.value) return <UnknownValue />;
+  return <span class="badge good">up</span>;
+}
 
 /** Where a node listens for HTTP. It is a link only if the browser uses such addresses directly. */
 export function ConsoleLink({ node: { httpAddress } }: { node: NodeSummary }) {
@@ -45,6 +70,6 @@ export function ConsoleLink({ node: { httpAddress } }: { node: NodeSummary }) {
       {httpAddress}
     </a>
   ) : (
-    httpAddress || '-'
+    httpAddress || <UnknownValue />
   );
 }

@@ -1,9 +1,10 @@
 /** The one stream that keeps all screens up to date. */
-import { batch, signal } from '@preact/signals';
+import { batch, computed, signal } from '@preact/signals';
 import type { DescribeCallerResponse, Overview } from '@seriatim/protocol';
 import { allows, type Right } from '@seriatim/protocol/grants';
 import { about } from '@seriatim/protocol/words';
 import { type CallError, call, stream, token } from './api.ts';
+import { coverageOf, hasLeader, isOutage } from './coverage.ts';
 
 const RETRY_MILLISECONDS = 1_000;
 /** A node that sends nothing for this long counts as lost. */
@@ -15,8 +16,17 @@ export const overview = signal<Overview | null>(null);
 export const caller = signal<DescribeCallerResponse>({ name: '', grants: [] });
 /** Why the stream has broken; null while it works. */
 export const failure = signal<CallError | null>(null);
-/** The oldest first. */
-export const history: Pick<Overview, 'timeMs' | 'subscriptions'>[] = [];
+/** True from when the stream breaks or the tab is hidden, until the next overview. */
+export const isStale = signal(false);
+/** Empty while this node and all leaders answer. Otherwise it changes whenever the outage does. */
+export const outage = computed(() => {
+  const shown = overview.value;
+  if (failure.value !== null) return failure.value.code;
+  if (shown === null || !isOutage(shown)) return '';
+  return `${hasLeader(shown)} ${coverageOf(shown.topics).silentPartitions}`;
+});
+/** The oldest first. An entry with empty lists stands for a time without overviews. */
+export const history: Pick<Overview, 'timeMs' | 'topics' | 'subscriptions'>[] = [];
 
 export const may = (right: Right, topic: string): boolean =>
   allows(caller.value.grants, { rights: [right], topic });
@@ -34,7 +44,8 @@ export function refresh(): void {
   watching.abort();
   watching = new AbortController();
   // A browser has only six connections to a node, so hidden tabs give theirs back.
-  if (!document.hidden) void watch(watching);
+  if (document.hidden) isStale.value = true;
+  else void watch(watching);
 }
 
 export function signIn(text: string): void {
@@ -57,7 +68,10 @@ async function watch(own: AbortController): Promise<void> {
       if (next !== null && own === watching) show(next);
     }
   } catch (error) {
-    if (own === watching) failure.value = error as CallError;
+    if (own === watching) {
+      isStale.value = true;
+      failure.value = error as CallError;
+    }
   }
   clearTimeout(timer);
   if (failure.value?.code !== 'UNAUTHENTICATED')
@@ -65,11 +79,17 @@ async function watch(own: AbortController): Promise<void> {
 }
 
 function show(next: Overview): void {
-  const { timeMs, subscriptions } = next;
-  if (timeMs > (history.at(-1)?.timeMs ?? 0) && history.push({ timeMs, subscriptions }) > HISTORY_MAX)
-    history.shift();
+  const { timeMs, topics, subscriptions } = next;
+  const lastMs = history.at(-1)?.timeMs ?? 0;
+  if (timeMs > lastMs) {
+    if (isStale.value && lastMs > 0)
+      history.push({ timeMs: (lastMs + timeMs) / 2, topics: [], subscriptions: [] });
+    history.push({ timeMs, topics, subscriptions });
+    while (history.length > HISTORY_MAX) history.shift();
+  }
   batch(() => {
     overview.value = next;
+    isStale.value = false;
     failure.value = null;
   });
 }

@@ -2,12 +2,13 @@
 import type { Overview } from '@seriatim/protocol';
 import { render } from 'preact';
 import { token } from './api.ts';
-import { ClusterScreen, ConsoleLink } from './cluster-screen.tsx';
+import { Banner, isInBanner, StatusBadge } from './banner.tsx';
+import { ClusterScreen } from './cluster-screen.tsx';
 import { Dialog, question, toast } from './dialog.tsx';
 import { GroupScreen } from './group-screen.tsx';
 import { caller, failure, overview, refresh, signIn } from './live.ts';
 import { ParkedScreen } from './parked-screen.tsx';
-import { clockTime, onFields, sentence } from './parts.tsx';
+import { onFields, sentence } from './parts.tsx';
 import { href, route } from './route.ts';
 import { SubscriptionScreen, SubscriptionsScreen } from './subscription-screens.tsx';
 import { TopicScreen, TopicsScreen } from './topic-screens.tsx';
@@ -29,9 +30,7 @@ function App() {
             </a>
           ))}
         </nav>
-        <span class={broken ? 'badge bad' : 'badge good'}>
-          {broken ? 'not live' : shown ? `live from node ${shown.node}` : 'connecting'}
-        </span>
+        <StatusBadge />
         {token.value && (
           <button type="button" onClick={() => signIn('')}>
             Sign out {caller.value.name}
@@ -39,8 +38,13 @@ function App() {
         )}
       </header>
       <main tabIndex={-1} class={broken ? 'stale' : ''}>
-        {broken && <Broken reason={broken.message} last={shown} />}
-        {shown && <Screen key={route.value.join('/')} overview={shown} />}
+        <Banner />
+        {shown && (
+          <Screen
+            key={route.value.join('/')}
+            overview={{ ...shown, findings: shown.findings.filter((one) => !isInBanner(one)) }}
+          />
+        )}
       </main>
       {question.value && <Dialog {...question.value} />}
       <output>{toast.value || null}</output>
@@ -66,22 +70,6 @@ function Screen(props: { overview: Overview }) {
     default:
       return <ParkedScreen {...props} />;
   }
-}
-
-function Broken({ reason, last }: { reason: string; last: Overview | null }) {
-  const others = last?.nodes.filter(({ id, answers }) => answers && id !== last.node);
-  return (
-    <div class="notice bad" role="alert">
-      <strong>{sentence(reason)}.</strong> This page tries again by itself; don't reload it.
-      {last &&
-        ` What you see is from ${clockTime(last.timeMs)}. Repairs continue while most nodes run. The other nodes have this console too:`}
-      {others?.map((node) => (
-        <p>
-          Node {node.id}: <ConsoleLink node={node} />
-        </p>
-      ))}
-    </div>
-  );
 }
 
 const SignIn = ({ reason }: { reason: string }) => (

@@ -1,8 +1,10 @@
 /** Small parts that several screens share. */
 import type { ExplainGroupResponse, Finding } from '@seriatim/protocol';
-import type { ComponentChildren } from 'preact';
+import { type ComponentChildren, isValidElement } from 'preact';
 import type { Json } from './api.ts';
 import { decoded, indented } from './bytes.ts';
+import { type Coverage, hasLeader, isUnavailable } from './coverage.ts';
+import { failure, isStale, overview } from './live.ts';
 import type { Answer } from './use-answer.ts';
 
 /** By the number of a GroupState. */
@@ -35,6 +37,40 @@ export const onFields =
     take((name) => String(fields.get(name) ?? ''));
   };
 
+export const UnknownValue = () => <span class="unknown">unknown</span>;
+
+/** The place of something that the console can't know now. The banner says why. */
+export const Unknown = ({ children }: { children: ComponentChildren }) => (
+  <p class="card unknown">{children}</p>
+);
+
+/** The text for an empty list of the overview. It claims only what is certain. */
+export const noneOf = (things: string): string =>
+  isStale.value || overview.value === null || !hasLeader(overview.value)
+    ? `This node knows no ${things}, but its list might be out of date.`
+    : `No ${things}.`;
+
+interface FigureProps {
+  /** Null: it is unknown. */
+  readonly value: number | null;
+  /** The partitions that the value is summed over. */
+  readonly of?: Coverage;
+  readonly format?: (value: number) => string;
+}
+
+/** A figure with what is known of it: `80`, `at least 53`, `unknown`, or `was 80` if it is stale. */
+export function Figure({ value, of, format = number }: FigureProps) {
+  const isPartial = of !== undefined && of.silentPartitions > 0;
+  if (value === null || (isPartial && value === 0)) return <UnknownValue />;
+  return (
+    <span class="whole">
+      {isStale.value && 'was '}
+      {isPartial && 'at least '}
+      {format(value)}
+    </span>
+  );
+}
+
 export function Loaded<Value>({
   answer: { value, error },
   children,
@@ -42,8 +78,15 @@ export function Loaded<Value>({
   answer: Answer<Value>;
   children: (value: Value) => ComponentChildren;
 }) {
-  if (error !== undefined) return <p class="notice warning">The console can't load this: {error.message}.</p>;
-  return value === undefined ? <p class="muted">Loading …</p> : children(value);
+  if (error === undefined) return value === undefined ? <p class="muted">Loading …</p> : children(value);
+  if (!isUnavailable(error))
+    return <p class="notice warning">The console can't load this: {error.message}.</p>;
+  return (
+    <Unknown>
+      This is unknown, because {failure.value === null ? 'a leader' : 'the node of this page'} does not
+      answer.
+    </Unknown>
+  );
 }
 
 interface TableProps<Row> {
@@ -56,14 +99,16 @@ interface TableProps<Row> {
 export function Table<Row>({ rows, columns, empty }: TableProps<Row>) {
   const names = Object.keys(columns);
   const cells = rows.map((row) => Object.values(columns).map((cell) => cell(row)));
-  const classOf = (at: number) => (cells.some((row) => typeof row[at] === 'number') ? 'number' : undefined);
+  const isNumber = (cell: ComponentChildren) =>
+    typeof cell === 'number' || (isValidElement(cell) && cell.type === Figure);
+  const classes = names.map((_, at) => (cells.some((row) => isNumber(row[at])) ? 'number' : undefined));
   if (rows.length === 0) return <p class="card muted">{empty}</p>;
   return (
     <table class="card">
       <thead>
         <tr>
           {names.map((name, at) => (
-            <th class={classOf(at)}>{name}</th>
+            <th class={classes[at]}>{name}</th>
           ))}
         </tr>
       </thead>
@@ -71,7 +116,7 @@ export function Table<Row>({ rows, columns, empty }: TableProps<Row>) {
         {cells.map((row) => (
           <tr>
             {row.map((cell, at) => (
-              <td class={classOf(at)} data-name={names[at]}>
+              <td class={classes[at]} data-name={names[at]}>
                 {typeof cell === 'number' ? number(cell) : cell}
               </td>
             ))}
@@ -82,7 +127,7 @@ export function Table<Row>({ rows, columns, empty }: TableProps<Row>) {
   );
 }
 
-export const Facts = ({ facts }: { facts: Readonly<Record<string, string | number>> }) => (
+export const Facts = ({ facts }: { facts: Readonly<Record<string, ComponentChildren>> }) => (
   <dl class="facts">
     {Object.entries(facts).map(([name, value]) => (
       <div>
@@ -117,8 +162,12 @@ export const FindingNotice = ({ critical, problem, advice, runbook }: Finding) =
       {problem}
     </strong>{' '}
     {advice.split(/(npx .*)/).map((part, at) => (at === 1 ? <code>{part}</code> : part))}{' '}
-    <a class="whole" href={`runbooks#${runbook}`} target="_blank" rel="noreferrer">
-      Runbook {runbook}
-    </a>
+    <RunbookLink runbook={runbook} />
   </p>
+);
+
+export const RunbookLink = ({ runbook }: { runbook: number }) => (
+  <a class="whole" href={`runbooks#${runbook}`} target="_blank" rel="noreferrer">
+    Runbook {runbook}
+  </a>
 );

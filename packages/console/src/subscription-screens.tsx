@@ -1,11 +1,13 @@
 import type { Overview, SubscriptionSummary } from '@seriatim/protocol';
 import { about, count } from '@seriatim/protocol/words';
+import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { ActionLog } from './action-log.tsx';
 import { call } from './api.ts';
 import { Chart } from './chart.tsx';
-import { history } from './live.ts';
-import { Facts, GROUP_STATES, Loaded, Table } from './parts.tsx';
+import { type Coverage, hasLeader } from './coverage.ts';
+import { history, isStale } from './live.ts';
+import { Facts, Figure, GROUP_STATES, Loaded, noneOf, number, Table, Unknown } from './parts.tsx';
 import { isOpen, RepairCard } from './repair-card.tsx';
 import { askForCause, ResolveButtons } from './resolutions.tsx';
 import { href } from './route.ts';
@@ -13,29 +15,81 @@ import { useAnswer } from './use-answer.ts';
 
 const ROWS_MAX = 50;
 
-const FIGURES: Readonly<Record<string, (one: SubscriptionSummary) => string | number>> = {
-  Unsettled: ({ unsettled }) => unsettled,
-  Oldest: ({ oldestUnsettledMs }) => (oldestUnsettledMs === 0 ? '-' : about(oldestUnsettledMs)),
-  'Parked groups': ({ groupsParked }) => groupsParked,
-  'New per second': ({ storedPerSecond }) => storedPerSecond,
-  'Settled per second': ({ settledPerSecond }) => settledPerSecond,
-  Consumers: ({ consumers }) => consumers,
+/** A subscription, with the partitions of its topic. */
+type Row = SubscriptionSummary & Coverage;
+
+function rowsOf({ topics, subscriptions }: Pick<Overview, 'topics' | 'subscriptions'>): Row[] {
+  const byName = new Map(topics.map((topic) => [topic.name, topic]));
+  return subscriptions.map((one) => {
+    const { partitions = 0, silentPartitions = 0 } = byName.get(one.topic) ?? {};
+    return { ...one, partitions, silentPartitions };
+  });
+}
+
+/** A leader measures ages and rates only after somebody has asked for them. */
+const measured = (row: Row, value: number | null, format = number) =>
+  value === null && row.silentPartitions === 0 && !isStale.value ? (
+    <span class="unknown">measuring</span>
+  ) : (
+    <Figure value={value} of={row} format={format} />
+  );
+
+const FIGURES: Readonly<Record<string, (row: Row) => ComponentChildren>> = {
+  Unsettled: (row) => <Figure value={row.unsettled} of={row} />,
+  Oldest: (row) =>
+    measured(row, row.unsettled === 0 ? 0 : row.oldestUnsettledMs || null, (age) =>
+      age === 0 ? 'none' : about(age),
+    ),
+  'Parked groups': (row) => <Figure value={row.groupsParked} of={row} />,
+  'New per second': (row) => measured(row, row.ratesUnknown ? null : row.storedPerSecond),
+  'Settled per second': (row) => measured(row, row.ratesUnknown ? null : row.settledPerSecond),
+  // Each consumer is attached to all partitions, so one partition that answers knows them all.
+  Consumers: (row) => <Figure value={row.silentPartitions < row.partitions ? row.consumers : null} />,
 };
 
-/** Sorting by orders of magnitude keeps rows from changing places every second. */
-const urgency = ({ groupsParked, unsettled }: SubscriptionSummary): number =>
-  (groupsParked > 0 ? 100 : 0) + Math.max(3, String(unsettled).length);
+/** What an operator has to act on, in words. */
+const troublesOf = ({ groupsParked, lost, unsettled, parkedMessages, consumers }: Row): string[] => [
+  ...(lost > 0 ? ['lost messages'] : []),
+  ...(groupsParked > 0 ? ['parked groups'] : []),
+  ...(unsettled > parkedMessages && consumers === 0 ? ['backlog without consumers'] : []),
+];
+
+/**
+ * Subscriptions in trouble come first, then those that might be in trouble. Sorting by orders of
+ * magnitude keeps rows from changing places every second.
+ */
+function urgency(row: Row): number {
+  const signs = [row.lost > 0 || row.groupsParked > 0, troublesOf(row).length > 0, row.silentPartitions > 0];
+  const rank = signs.includes(true) ? signs.length - signs.indexOf(true) : 0;
+  return rank * 100 + Math.max(3, String(row.unsettled).length);
+}
+
+const Marks = ({ row }: { row: Row }) => (
+  <span class="marks">
+    {troublesOf(row).map((trouble) => (
+      <span class="badge bad">{trouble}</span>
+    ))}
+    {row.silentPartitions > 0 && (
+      <span class="badge warning">
+        {row.silentPartitions < row.partitions ? 'state partly unknown' : 'state unknown'}
+      </span>
+    )}
+    {row.paused && <span class="badge warning">paused</span>}
+  </span>
+);
 
 export function SubscriptionsScreen({ overview }: { overview: Overview }) {
   const [filter, setFilter] = useState('');
-  const rows = overview.subscriptions
+  const all = rowsOf(overview);
+  const rows = all
     .filter(({ topic, name }) => `${topic} / ${name}`.includes(filter))
     .sort((a, b) => urgency(b) - urgency(a));
   return (
     <>
       <h1>Subscriptions</h1>
       <p class="lead">
-        A message is unsettled until a consumer has handled it, or an operator has left it out.
+        A message is unsettled until a consumer has handled it, or an operator has left it out. Subscriptions
+        in trouble come first.
       </p>
       <label>
         Filter by name
@@ -43,14 +97,14 @@ export function SubscriptionsScreen({ overview }: { overview: Overview }) {
       </label>
       <Table
         rows={rows.slice(0, ROWS_MAX)}
-        empty="No subscriptions."
+        empty={all.length === 0 ? noneOf('subscriptions') : 'No name in the list matches the filter.'}
         columns={{
-          Subscription: ({ topic, name, paused }) => (
+          Subscription: (row) => (
             <>
-              <a href={href('subscriptions', topic, name)}>
-                {topic} / {name}
+              <a href={href('subscriptions', row.topic, row.name)}>
+                {row.topic} / {row.name}
               </a>{' '}
-              {paused && <span class="badge warning">paused</span>}
+              <Marks row={row} />
             </>
           ),
           ...FIGURES,
@@ -74,19 +128,27 @@ export function SubscriptionScreen({
   topic: string;
   name: string;
 }) {
-  const find = ({ subscriptions }: Pick<Overview, 'subscriptions'>) =>
-    subscriptions.find((one) => one.topic === topic && one.name === name);
+  const find = ({ topics, subscriptions }: Pick<Overview, 'topics' | 'subscriptions'>) =>
+    rowsOf({
+      topics: topics.filter((one) => one.name === topic),
+      subscriptions: subscriptions.filter((one) => one.topic === topic && one.name === name),
+    })[0];
   const summary = find(overview);
   if (summary === undefined)
-    return (
+    return hasLeader(overview) && !isStale.value ? (
       <p class="notice warning">
         There is no subscription {topic} / {name} that you may see.
       </p>
+    ) : (
+      <Unknown>
+        This node knows no subscription {topic} / {name}, but its list might be out of date.
+      </Unknown>
     );
   const times = history.map(({ timeMs }) => timeMs / 1_000);
-  const past = history.map(find);
-  const line = (figure: 'unsettled' | 'storedPerSecond' | 'settledPerSecond') =>
-    past.map((one) => one?.[figure] ?? 0);
+  // A sum over only some partitions would look like a backlog that shrinks.
+  const past = history.map(find).map((row) => (row?.silentPartitions === 0 ? row : undefined));
+  const rate = (figure: 'storedPerSecond' | 'settledPerSecond') =>
+    past.map((row) => (row === undefined || row.ratesUnknown ? null : row[figure]));
   const all = {
     id: 'all',
     text: 'All causes',
@@ -99,26 +161,28 @@ export function SubscriptionScreen({
   return (
     <>
       <h1>
-        Subscription {topic} / {name} {summary.paused && <span class="badge warning">paused</span>}
+        Subscription {topic} / {name} <Marks row={summary} />
       </h1>
       <section class="card">
         <Facts
-          facts={Object.fromEntries(
-            Object.entries(FIGURES).map(([label, figure]) => [label, figure(summary)]),
-          )}
+          facts={{
+            ...Object.fromEntries(Object.entries(FIGURES).map(([label, figure]) => [label, figure(summary)])),
+            ...(summary.lost > 0 && { 'Lost to retention': <Figure value={summary.lost} of={summary} /> }),
+          }}
         />
         <div class="pair">
-          <Chart times={times} lines={{ 'Unsettled messages': line('unsettled') }} />
+          <Chart times={times} lines={{ 'Unsettled messages': past.map((row) => row?.unsettled ?? null) }} />
           <Chart
             times={times}
             lines={{
-              'New per second': line('storedPerSecond'),
-              'Settled per second': line('settledPerSecond'),
+              'New per second': rate('storedPerSecond'),
+              'Settled per second': rate('settledPerSecond'),
             }}
           />
         </div>
+        {past.includes(undefined) && <p class="muted">Where a chart has no line, the figure is unknown.</p>}
       </section>
-      {all.groups > 0 && !(repair && isOpen(repair)) && (
+      {all.groups > 0 && summary.silentPartitions === 0 && !(repair && isOpen(repair)) && (
         <section class="card">
           <p>
             <a href={href('parked')}>Repair the parked groups cause by cause</a>, or all at once:
@@ -154,24 +218,33 @@ function SlowestGroups({ topic, name }: { topic: string; name: string }) {
         </button>
       </div>
       <Loaded answer={answer}>
-        {({ groups, partitions }) => (
-          <>
-            <Table
-              rows={groups}
-              empty="No group has unsettled messages."
-              columns={{
-                Group: ({ group }) => <a href={href('group', topic, name, group)}>{group}</a>,
-                State: ({ state }) => GROUP_STATES[state],
-                Unsettled: ({ unsettled }) => unsettled,
-                Partition: ({ partition }) => partition,
-              }}
-            />
-            <p class="muted">
-              Consumers:{' '}
-              {[...new Set(partitions.flatMap(({ consumerNames }) => consumerNames))].join(', ') || 'none'}
-            </p>
-          </>
-        )}
+        {({ groups, partitions }) => {
+          const silent = partitions.filter(({ code }) => code !== '').length;
+          if (silent === partitions.length)
+            return <Unknown>The slowest groups are unknown, because no partition answers.</Unknown>;
+          const consumers = new Set(partitions.flatMap(({ consumerNames }) => consumerNames));
+          return (
+            <>
+              {silent > 0 && (
+                <Unknown>
+                  {silent} of {partitions.length} partitions did not answer. The list has only the groups of
+                  the other partitions.
+                </Unknown>
+              )}
+              <Table
+                rows={groups}
+                empty={`No group ${silent > 0 ? 'in the other partitions ' : ''}has unsettled messages.`}
+                columns={{
+                  Group: ({ group }) => <a href={href('group', topic, name, group)}>{group}</a>,
+                  State: ({ state }) => GROUP_STATES[state],
+                  Unsettled: ({ unsettled }) => unsettled,
+                  Partition: ({ partition }) => partition,
+                }}
+              />
+              <p class="muted">Consumers: {[...consumers].join(', ') || 'none'}</p>
+            </>
+          );
+        }}
       </Loaded>
     </>
   );

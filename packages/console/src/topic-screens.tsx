@@ -1,27 +1,37 @@
 import type { Overview } from '@seriatim/protocol';
+import { count } from '@seriatim/protocol/words';
 import { useState } from 'preact/hooks';
 import { call } from './api.ts';
 import { decoded, indented, toBase64 } from './bytes.ts';
 import { question } from './dialog.tsx';
 import { may } from './live.ts';
 import { PAGE_MESSAGES, readPage, type Start, type StoredMessage } from './messages.ts';
-import { clockTime, Loaded, onFields, Table } from './parts.tsx';
+import { newestMessages } from './newest-messages.ts';
+import { clockTime, Figure, Loaded, noneOf, onFields, Table, Unknown } from './parts.tsx';
 import { href } from './route.ts';
 import { useAnswer } from './use-answer.ts';
 
 /** Characters of Base64 that are shown of a value: in its row, and when the row is opened. */
 const [SHORT, LONG] = [120, 64_000];
+const PARTITIONS_NAMED_MAX = 10;
 
 export const TopicsScreen = ({ overview }: { overview: Overview }) => (
   <>
     <h1>Topics</h1>
     <Table
       rows={overview.topics}
-      empty="No topics."
+      empty={noneOf('topics')}
       columns={{
-        Topic: ({ name }) => <a href={href('topics', name)}>{name}</a>,
-        Messages: ({ messages }) => messages,
-        Groups: ({ groups }) => groups,
+        Topic: ({ name, silentPartitions }) => (
+          <>
+            <a href={href('topics', name)}>{name}</a>{' '}
+            {silentPartitions > 0 && (
+              <span class="badge bad">{count(silentPartitions, 'partition')} without a leader</span>
+            )}
+          </>
+        ),
+        Messages: (topic) => <Figure value={topic.messages} of={topic} />,
+        Groups: ({ groups }) => <Figure value={groups} />,
         Partitions: ({ partitions }) => partitions,
       }}
     />
@@ -55,15 +65,18 @@ export function TopicScreen({ topic, group }: { topic: string; group: string }) 
             empty=""
             columns={{
               Partition: ({ partition }) => `Partition ${partition}`,
-              Leader: ({ leader }) => (leader === 0 ? <span class="badge bad">none</span> : `node ${leader}`),
-              Replicas: ({ replicaStates }) =>
-                replicaStates
-                  .toSorted((a, b) => a.node - b.node)
-                  .map(({ node, reason }) => `node ${node} ${reason || 'in sync'}`)
-                  .join(', '),
+              Leader: ({ leader, silent }) =>
+                silent ? <span class="badge bad">no answer</span> : `node ${leader}`,
+              Replicas: ({ replicas, replicaStates, silent }) =>
+                silent
+                  ? `on node ${replicas.toSorted((a, b) => a - b).join(', node ')}; state unknown`
+                  : replicaStates
+                      .toSorted((a, b) => a.node - b.node)
+                      .map(({ node, reason }) => `node ${node} ${reason || 'in sync'}`)
+                      .join(', '),
               Groups: ({ groups }) => groups,
-              'First offset': ({ lowWatermark }) => lowWatermark,
-              'Next offset': ({ highWatermark }) => highWatermark,
+              'First offset': ({ lowWatermark, silent }) => <Figure value={silent ? null : lowWatermark} />,
+              'Next offset': ({ highWatermark, silent }) => <Figure value={silent ? null : highWatermark} />,
             }}
           />
         )}
@@ -72,13 +85,18 @@ export function TopicScreen({ topic, group }: { topic: string; group: string }) 
   );
 }
 
+/** Without `start`, it reads the newest messages of all partitions. */
+async function read(topic: string, start: Start | null, signal: AbortSignal) {
+  return start === null
+    ? { ...(await newestMessages(topic, signal)), next: null }
+    : { ...(await readPage(topic, start, signal)), silent: [] };
+}
+
 function Messages({ topic, group }: { topic: string; group: string }) {
-  const [start, setStart] = useState<Start>(
-    group === '' ? { type: 'newest', partition: 0 } : { type: 'group', group },
-  );
-  const [type, setType] = useState(start.type);
+  const [start, setStart] = useState<Start | null>(group === '' ? null : { type: 'group', group });
+  const [type, setType] = useState<Start['type']>(start?.type ?? 'newest');
   const [asked, setAsked] = useState(0);
-  const answer = useAnswer((signal) => readPage(topic, start, signal), [start, asked]);
+  const answer = useAnswer((signal) => read(topic, start, signal), [start, asked]);
   const show = onFields((field) => {
     const place = {
       partition: Number(field('partition')),
@@ -86,7 +104,7 @@ function Messages({ topic, group }: { topic: string; group: string }) {
       timeMs: Date.parse(field('time')),
       group: field('group'),
     };
-    setStart({ type, ...place });
+    setStart(type === 'newest' && field('partition') === '' ? null : { type, ...place });
     setAsked(asked + 1);
   });
   return (
@@ -110,7 +128,13 @@ function Messages({ topic, group }: { topic: string; group: string }) {
             <input name="group" required defaultValue={group} />
           </label>
         )}
-        {type !== 'group' && (
+        {type === 'newest' && (
+          <label>
+            Partition
+            <input name="partition" type="number" min={0} placeholder="all" />
+          </label>
+        )}
+        {(type === 'offset' || type === 'time') && (
           <label>
             Partition
             <input name="partition" type="number" required min={0} defaultValue="0" />
@@ -131,25 +155,39 @@ function Messages({ topic, group }: { topic: string; group: string }) {
         <button type="submit">Show</button>
       </form>
       <Loaded answer={answer}>
-        {({ messages, next }) => (
+        {({ messages, next, silent }) => (
           <>
-            <Table
-              rows={messages}
-              empty="No messages here."
-              columns={{
-                Message: ({ messageGroup, sequence }) =>
-                  messageGroup === '' ? (
-                    'no group'
-                  ) : (
-                    <a href={href('topics', topic, messageGroup)}>
-                      {messageGroup} #{sequence}
-                    </a>
-                  ),
-                Offset: ({ offset }) => offset,
-                Stored: ({ timeMs }) => <span class="whole">{clockTime(timeMs)}</span>,
-                Value: (message) => <Value message={message} />,
-              }}
-            />
+            {silent.length > 0 && (
+              <Unknown>
+                {partitionNames(silent)} did not answer.{' '}
+                {messages.length > 0
+                  ? 'The list has only the newest messages of the other partitions.'
+                  : 'The newest messages are unknown.'}
+              </Unknown>
+            )}
+            {start === null && silent.length === 0 && messages.length > 0 && (
+              <p class="muted">The newest messages of all partitions. The last row is the newest.</p>
+            )}
+            {(messages.length > 0 || silent.length === 0) && (
+              <Table
+                rows={messages}
+                empty="No messages here."
+                columns={{
+                  Message: ({ messageGroup, sequence }) =>
+                    messageGroup === '' ? (
+                      'no group'
+                    ) : (
+                      <a href={href('topics', topic, messageGroup)}>
+                        {messageGroup} #{sequence}
+                      </a>
+                    ),
+                  Partition: ({ partition }) => partition,
+                  Offset: ({ offset }) => offset,
+                  Stored: ({ timeMs }) => <span class="whole">{clockTime(timeMs)}</span>,
+                  Value: (message) => <Value message={message} />,
+                }}
+              />
+            )}
             {next && (
               <button type="button" onClick={() => setStart(next)}>
                 Next {PAGE_MESSAGES}
@@ -161,6 +199,11 @@ function Messages({ topic, group }: { topic: string; group: string }) {
     </>
   );
 }
+
+const partitionNames = (partitions: readonly number[]): string =>
+  partitions.length > PARTITIONS_NAMED_MAX
+    ? count(partitions.length, 'partition')
+    : `Partition${partitions.length === 1 ? '' : 's'} ${partitions.join(', ')}`;
 
 function Value({ message: { value, key, headers } }: { message: StoredMessage }) {
   const [isOpen, setOpen] = useState(false);

@@ -1,6 +1,10 @@
 import { signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
 import type { CallError } from './api.ts';
+import { outage } from './live.ts';
+
+/** A value is shown for this long while the call that should renew it has no answer. */
+const RENEWAL_MILLISECONDS = 5_000;
 
 /** Rises with each change that the user makes. All answers are then loaded again. */
 export const changes = signal(0);
@@ -11,7 +15,10 @@ export interface Answer<Value> {
   readonly error?: CallError;
 }
 
-/** Calls `load` when `inputs` change, and every `repeatMilliseconds` while the tab is visible. */
+/**
+ * Calls `load` when `inputs` change, when an outage begins, changes or ends, and every
+ * `repeatMilliseconds` while the tab is visible.
+ */
 export function useAnswer<Value>(
   load: (signal: AbortSignal) => Promise<Value>,
   inputs: readonly unknown[],
@@ -22,16 +29,19 @@ export function useAnswer<Value>(
   useEffect(() => {
     const controller = new AbortController();
     const ask = async (): Promise<void> => {
+      const expire = () => controller.signal.aborted || setAnswer((last) => (last.error ? last : {}));
+      const timer = setTimeout(expire, RENEWAL_MILLISECONDS);
       const next = await load(controller.signal).then(
         (value) => ({ key, value }),
         (error: CallError) => ({ key, error }),
       );
+      clearTimeout(timer);
       if (controller.signal.aborted) return;
       setAnswer(next);
       if (repeatMilliseconds > 0) setTimeout(() => requestAnimationFrame(ask), repeatMilliseconds);
     };
     void ask();
     return () => controller.abort();
-  }, [key, changes.value]);
+  }, [key, changes.value, outage.value]);
   return answer.key === key ? answer : {};
 }
