@@ -30,7 +30,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   ],
   client: ['.', 'typed', 'admin consumer producer reader', 'connection', 'runtime', 'contracts'],
   storage: ['conformance', '.', 'data-directory images segments', 'journal tables', 'files', 'runtime'],
-  cli: ['bin', '.', 'syntax', 'commands', 'bench', 'options', 'output'],
+  cli: ['bin', '.', 'syntax', 'commands', 'bench import', 'input', 'options', 'output'],
 };
 
 const CIRCLE_FILES_MAX = 3;

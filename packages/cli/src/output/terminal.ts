@@ -7,7 +7,7 @@ export interface Terminal {
   readonly env: Readonly<Record<string, string | undefined>>;
   /**
    * Calls `task` when the user interrupts, instead of ending the process; the returned function
-   * cancels that.
+   * cancels that. A second interruption ends the process.
    */
   readonly onInterrupt?: ((task: () => void) => () => void) | undefined;
   /** Asks the user, and resolves with the answer. Absent if nobody can answer, as in a script. */
@@ -88,6 +88,19 @@ function fitted(line: string, width: number): string {
   const [words = '', ...commands] = line.split(/(?<=:) (?=npx )/);
   const lines = words.match(new RegExp(`\\S.{0,${width - 1}}(?= |$)|\\S+`, 'g')) ?? [];
   return [...lines, ...commands.map((command) => `  ${command}`)].join('\n');
+}
+
+/** Escapes control characters, so that text from a file can't control the terminal. */
+export function printable(text: string): string {
+  return text.replace(
+    /[\p{Cc}\p{Bidi_Control}]/gu,
+    (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  );
+}
+
+/** The beginning of a line of progress, such as `42%: `. Empty if the `fraction` is not known. */
+export function percent(fraction: number | null): string {
+  return fraction === null ? '' : `${Math.floor(100 * Math.min(1, fraction))}%: `;
 }
 
 const BAR_WIDTH = 20;

@@ -1,7 +1,11 @@
 /** The commands that send and receive messages, with their arguments and options. */
+import { InvalidArgumentError, Option, type OptionValues } from 'commander';
 import { PLACES, placeOf } from '../options/place.ts';
-import { duration, wholeNumber } from '../options/usage.ts';
+import { duration, UsageError, wholeNumber } from '../options/usage.ts';
 import type { CommandLine } from './command-line.ts';
+
+/** With the longest topic name, the name of the import's producer stays within its 256 bytes. */
+const IMPORT_NAME_BYTES_MAX = 100;
 
 const LINES = `
 Each line has partition, offset, group, sequence, timestamp, key and value, and
@@ -12,13 +16,23 @@ UTF-8, the line has keyBase64 or valueBase64 instead.`;
 /** Adds `produce`, `read`, `consume` and `bench`. */
 export function addMessageCommands(line: CommandLine): void {
   const { root, leaf, run } = line;
-  leaf(root, 'produce <topic>', 'Send a message, or each line of a file as a message.')
+  leaf(root, 'produce <topic>', 'Send a message, or each record of a file as a message.')
     .option('--group <group>', 'message group of the message')
     .option('--value <text>', 'content of the message')
     .option('--key <text>', 'key of the message')
-    .option('--file <file>', 'NDJSON file, may be .gz; - is standard input')
-    .option('--group-field <name>', "with --file: the JSON field that has the line's message group")
-    .option('--failed <file>', 'with --file: write the lines that failed to this file, to send them again')
+    .optionsGroup('For a file:')
+    .option('--file <file>', 'NDJSON, JSON, CSV or TSV, also with gzip; - is standard input')
+    .option('--group-field <name>', 'the field or column that has the message group, such as customer.id')
+    .option('--dry-run', 'check the whole file and say what would be stored; store nothing')
+    .option(
+      '--resume <name>',
+      'name the import; the same command again stores only what is missing',
+      importName,
+    )
+    .option('--failed <file>', 'write the lines that are not stored to this file, to send them later')
+    .option('--encoding <name>', 'such as windows-1252; default: UTF-8, or UTF-16 if the file shows it')
+    .addOption(new Option('--format <format>', 'default: found from the content').choices(['json', 'csv']))
+    .option('--separator <character>', 'between the columns of CSV; default: found from the content')
     .action(run(() => import('../commands/produce-command.ts'), 'produce'));
   leaf(root, 'read <topic>', 'Print stored messages as NDJSON.')
     .addHelpText('after', LINES)
@@ -28,9 +42,14 @@ export function addMessageCommands(line: CommandLine): void {
     .option('--until-end', 'stop at the end instead of waiting for more', false)
     .option('--limit <n>', 'stop after this many messages', wholeNumber(1))
     .action(run(() => import('../commands/read-command.ts'), 'read'));
-  leaf(root, 'consume <topic>', 'Print the messages of a subscription as NDJSON, and acknowledge each one.')
+  leaf(
+    root,
+    'consume <topic> [name]',
+    'Print the messages of a subscription as NDJSON, and acknowledge each one.',
+  )
     .addHelpText('after', LINES)
-    .requiredOption('--subscription <name>', 'an existing subscription; its consumers share the messages')
+    .usage('[options] <topic> <subscription>')
+    .option('--subscription <name>', 'another way to name the subscription')
     .option('--consumer <name>', 'name of this consumer, for people; default: a random name')
     .option(
       '--until-idle <time>',
@@ -38,8 +57,23 @@ export function addMessageCommands(line: CommandLine): void {
       duration,
     )
     .option('--max <n>', 'stop after this many messages', wholeNumber(1))
-    .action(run(() => import('../commands/consume-command.ts'), 'consume'));
+    .action(run(() => import('../commands/consume-command.ts'), 'consume', subscriptionOf));
   addBench(line);
+}
+
+function importName(text: string): string {
+  const bytes = Buffer.byteLength(text);
+  if (bytes > 0 && bytes <= IMPORT_NAME_BYTES_MAX && !text.startsWith('-')) return text;
+  throw new InvalidArgumentError(
+    `A name has 1 to ${IMPORT_NAME_BYTES_MAX} bytes, and does not begin with "-".`,
+  );
+}
+
+/** The subscription of `consume` is its second argument, or the option. */
+function subscriptionOf({ name, subscription = name }: OptionValues): object {
+  if (subscription === undefined) throw new UsageError('name the subscription: consume TOPIC SUBSCRIPTION');
+  if (name === undefined || name === subscription) return { subscription };
+  throw new UsageError('the argument and --subscription name different subscriptions; give only one');
 }
 
 function addBench({ root, leaf, run }: CommandLine): void {

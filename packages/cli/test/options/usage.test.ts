@@ -51,6 +51,9 @@ describe('wrong usage', () => {
     [['produce', 't']],
     [['produce', 't', '--group', 'g']],
     [['produce', 't', '--group', 'g', '--value', 'v', '--file', 'f']],
+    [['produce', 't', '--group', 'g', '--value', 'v', '--dry-run']],
+    [['consume', 't']],
+    [['consume', 't', 's', '--subscription', 'other']],
     [['bench', '--size', '4']],
     [['cluster', 'status', '--endpoints', 'nonsense']],
   ])('%j ends with 2 and an explanation', async (argv) => {

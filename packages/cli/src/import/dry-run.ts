@@ -1,0 +1,52 @@
+import { count, size } from '@seriatim/protocol/words';
+import { Input, type InputRecord } from '../input/records.ts';
+import { note, Progress, percent, printable, type Terminal, write, writeJson } from '../output/terminal.ts';
+import { checkedBatches } from './checked-batches.ts';
+import type { ImportOptions } from './import-result.ts';
+import { longestMark } from './marks.ts';
+
+const CHARACTERS_SHOWN_MAX = 500;
+
+/** `produce --file --dry-run`: checks the whole input and says what it has. It calls no cluster. */
+export async function dryRun(terminal: Terminal, options: ImportOptions): Promise<void> {
+  const input = new Input(options);
+  const progress = new Progress(terminal);
+  const groups = new Set<string>();
+  let first: InputRecord | undefined;
+  let messages = 0;
+  let bytes = 0;
+  try {
+    for await (const records of checkedBatches(
+      input,
+      longestMark(options.resume),
+      new AbortController().signal,
+    )) {
+      first ??= records[0];
+      messages += records.length;
+      for (const { group, value } of records) {
+        groups.add(group);
+        bytes += value.length;
+      }
+      progress.show(() => `${percent(input.fraction())}${count(messages, 'line')} checked`);
+    }
+  } finally {
+    progress.end();
+  }
+  const sample =
+    first === undefined ? null : { line: first.line, group: first.group, value: `${first.value}` };
+  if (options.json)
+    await writeJson(terminal, { dryRun: true, messages, groups: groups.size, bytes, first: sample });
+  else {
+    const lines = [
+      `${count(messages, 'message')} of ${size(bytes)} would be stored in ${count(groups.size, 'group')}.`,
+    ];
+    if (sample !== null) {
+      const { line, group, value } = sample;
+      const shown = value.length > CHARACTERS_SHOWN_MAX ? `${value.slice(0, CHARACTERS_SHOWN_MAX)}…` : value;
+      lines.push(`The first message is from line ${line}, for group ${group}:`, shown);
+    }
+    await write(terminal.stdout, `${lines.map(printable).join('\n')}\n`);
+  }
+  const counted = options.resume === undefined ? '' : ' The counts include the lines of earlier runs.';
+  note(terminal, `Nothing was stored, and the cluster was not asked.${counted}`);
+}

@@ -1,0 +1,169 @@
+import { crc32 } from 'node:zlib';
+import { type Cluster, type OrderedProducer, SeriatimError } from '@seriatim/client';
+import { count } from '@seriatim/protocol/words';
+import type { InputRecord } from '../input/records.ts';
+import type { Line } from './checked-batches.ts';
+import { type Mark, markHeaders, searchMarks } from './marks.ts';
+
+/** Maximum number of groups in one question. Each question has the whole `--timeout`. */
+const QUESTION_GROUPS_MAX = 1_000;
+const NOT_ASKED = -1;
+
+/** Which import is resumed. */
+export interface ResumptionOptions {
+  readonly topic: string;
+  readonly name: string;
+  /** Milliseconds. */
+  readonly timeout: number;
+}
+
+interface GroupState {
+  readonly group: string;
+  /** Number of the group's lines that earlier runs have stored, or {@link NOT_ASKED}. */
+  stored: number;
+  /** The group's lines that this pass has read: their number, and their CRC-32. */
+  lines: number;
+  checksum: number;
+  /** The same two numbers from the newest mark that was found; 0 lines: none. */
+  markLines: number;
+  markChecksum: number;
+}
+
+/** The input does not have the lines that earlier runs have stored under the same name. */
+export class OtherInputError extends Error {}
+
+/**
+ * Finds the lines that earlier runs of an import have not stored. The named producer says how many
+ * lines of each group are stored, and fences the earlier runs. The marks of the stored messages say
+ * whether these lines are the same as in the input.
+ */
+export class Resumption {
+  /** Lines of this pass that are stored already. */
+  skipped = 0;
+  /** Those of them that could not be compared, because no mark was found. */
+  uncompared = 0;
+  /** True if the caller has no right to read the marks. */
+  isDenied = false;
+  readonly #producer: OrderedProducer;
+  readonly #options: ResumptionOptions;
+  readonly #groups = new Map<string, GroupState>();
+  readonly #search: AsyncGenerator<void, void, void>;
+
+  constructor(cluster: Cluster, producer: OrderedProducer, options: ResumptionOptions) {
+    this.#producer = producer;
+    this.#options = options;
+    this.#search = searchMarks(cluster, options, (mark) => this.#keep(mark));
+  }
+
+  /** Notes the groups of `records` for {@link hasBegun}, without a call to the cluster. */
+  expect(records: readonly InputRecord[]): void {
+    for (const { group } of records) this.#stateOf(group);
+  }
+
+  /** True if an earlier run has stored a line of an expected group. */
+  async hasBegun(): Promise<boolean> {
+    const states = [...this.#groups.values()];
+    await this.#ask(states);
+    return states.some(({ stored }) => stored > 0);
+  }
+
+  /** Takes the next records of the input, and gives those that are not stored. */
+  async missing(records: readonly InputRecord[]): Promise<Line[]> {
+    const states = records.map(({ group }) => this.#stateOf(group));
+    await this.#ask([...new Set(states.filter(({ stored }) => stored === NOT_ASKED))]);
+    const missing: Line[] = [];
+    for (const [index, { line, value }] of records.entries()) {
+      const state = states[index] as GroupState;
+      state.lines++;
+      state.checksum = crc32(value, state.checksum);
+      if (state.lines > state.stored) {
+        const headers = markHeaders(this.#options.name, state.lines, state.checksum);
+        missing.push({ line, group: state.group, value, headers });
+        continue;
+      }
+      this.skipped++;
+      if (state.lines < state.stored) continue;
+      if (state.markLines < state.stored) await this.#findMark(state);
+      this.#compare(state, line);
+    }
+    return missing;
+  }
+
+  /** Call it at the end of the input. Throws if skipped lines still wait for their comparison. */
+  finish(): void {
+    for (const { group, lines, stored } of this.#groups.values()) {
+      if (lines >= stored) continue;
+      throw new OtherInputError(
+        `the input has ${count(lines, 'line')} of group ${group}, but "${this.#options.name}" has stored ${count(stored, 'line')} of that group`,
+      );
+    }
+  }
+
+  /** Prepares another pass over the input. */
+  rewind(): void {
+    this.skipped = 0;
+    this.uncompared = 0;
+    for (const state of this.#groups.values()) {
+      state.lines = 0;
+      state.checksum = 0;
+    }
+  }
+
+  #stateOf(group: string): GroupState {
+    let state = this.#groups.get(group);
+    if (state === undefined) {
+      state = { group, stored: NOT_ASKED, lines: 0, checksum: 0, markLines: 0, markChecksum: 0 };
+      this.#groups.set(group, state);
+    }
+    return state;
+  }
+
+  async #ask(states: readonly GroupState[], groupsMax: number = QUESTION_GROUPS_MAX): Promise<void> {
+    for (let start = 0; start < states.length; start += groupsMax) {
+      const asked = states.slice(start, start + groupsMax);
+      const groups = asked.map(({ group }) => group);
+      try {
+        const positions = await this.#producer.positions(this.#options.topic, groups);
+        for (const { group, lastProducerSequence } of positions) {
+          this.#stateOf(group).stored = lastProducerSequence;
+        }
+      } catch (error) {
+        if (!(error instanceof SeriatimError) || error.code !== 'WRITER_UNKNOWN') throw error;
+        if (asked.length === 1) throw new SeriatimError(error.code, `group ${groups[0]}: ${error.message}`);
+        // The error does not name its group, so each half is asked for again.
+        await this.#ask(asked, Math.ceil(asked.length / 2));
+      }
+    }
+  }
+
+  #keep({ group, lines, checksum }: Mark): void {
+    const state = this.#stateOf(group);
+    if (lines <= state.markLines) return;
+    state.markLines = lines;
+    state.markChecksum = checksum;
+  }
+
+  async #findMark(state: GroupState): Promise<void> {
+    try {
+      while (state.markLines < state.stored) if ((await this.#search.next()).done === true) return;
+    } catch (error) {
+      if (!(error instanceof SeriatimError) || error.code !== 'PERMISSION_DENIED') throw error;
+      this.isDenied = true;
+    }
+  }
+
+  /** `line` is the last line of the group that counts as stored. */
+  #compare({ group, stored, checksum, markLines, markChecksum }: GroupState, line: number): void {
+    const { name } = this.#options;
+    if (markLines < stored) this.uncompared += stored;
+    else if (markLines > stored) {
+      throw new Error(
+        `line ${line}: the topic has more lines of group ${group} from "${name}" than the broker has counted. Does another run use the same name?`,
+      );
+    } else if (markChecksum !== checksum) {
+      throw new OtherInputError(
+        `line ${line}: up to this line, the lines of group ${group} differ from the ${count(stored, 'line')} that "${name}" has stored`,
+      );
+    }
+  }
+}
