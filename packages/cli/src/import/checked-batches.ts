@@ -5,7 +5,7 @@ import type { Input, InputRecord } from '../input/records.ts';
 /** A record with the headers of its message. */
 export interface Line extends InputRecord, Pick<MessageContent, 'headers'> {}
 
-/** A message whose value is smaller than this is within the limit, whatever its group and header. */
+/** A message with a smaller value is within the limit, whatever its group and header. */
 const SMALL_VALUE_BYTES = DEFAULT_LIMITS.messageBytesMax / 2;
 
 /**

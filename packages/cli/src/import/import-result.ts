@@ -55,7 +55,7 @@ export interface ImportResult {
   readonly errors: readonly unknown[];
 }
 
-/** Says what is stored and, if lines are missing, why and how to go on. True: nothing is missing. */
+/** Says what is stored and, if lines are missing, why and how to go on. True: all are stored. */
 export async function report(
   terminal: Terminal,
   options: ImportOptions,

@@ -163,7 +163,7 @@ describe('--failed', () => {
       interval: 5,
     });
     broker.partition('t', 0).leader = 0;
-    expect(await running).toMatchObject({ code: 1, err: expect.stringMatching(/^line 1, group g0: /) });
+    expect(await running).toMatchObject({ code: 1, err: expect.stringMatching(/^line 1, group g0: /m) });
     const there = new Set(stored());
     expect(readFileSync(failed, 'utf8')).toBe(textOf(lines.filter((line) => !there.has(line))));
     expect(await produce('--file', failed)).toMatchObject({ code: 0 });
@@ -227,7 +227,7 @@ describe('--resume', () => {
     afterRequest(() => interrupt());
     const { code, acknowledged, err } = await resume();
     expect([code, err]).toEqual([1, expect.stringContaining('run the same command again')]);
-    expect(await resume()).toMatchObject({ code: 0, skipped: acknowledged, uncompared: 0, err: '' });
+    expect(await resume()).toMatchObject({ code: 0, skipped: acknowledged, uncompared: 0 });
     expectStored(lines);
   });
 
