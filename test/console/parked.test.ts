@@ -140,8 +140,10 @@ describe('the screens of parked groups', () => {
     await new RepairDesk({ cluster: nodes.cluster }).start(repair);
     await open('parked');
     await shows('Cancel repair');
+    await shows('50 causes');
     await Promise.all([2, 3].map((id) => nodes.kill(nodes.node(id))));
     await texts('h1').toEqual(['Parked groups: unknown']);
+    await texts('summary > :nth-child(3)').toEqual(Array(50).fill('unknown groups'));
     await texts('.repair .badge').toEqual(['unknown']);
     for (const [screen, text] of [
       ['parked/orders/billing/all', 'The parked groups are unknown'],

@@ -54,17 +54,25 @@ export function CauseRow({ startsOpen, ...props }: CauseProps & { startsOpen: bo
         <summary class="cause-line">
           <span title={text}>
             {repair && !isShown && (
-              <span class="badge">repair {isOpen(repair) && !hasLeader() ? 'unknown' : repair.state}</span>
+              <span class={repair.state === 'stopped' ? 'badge bad' : 'badge'}>
+                repair {isOpen(repair) && !hasLeader() ? 'unknown' : repair.state}
+              </span>
             )}{' '}
             {text}
           </span>
           <span title={place}>{place}</span>
           {figure(cause.groups, 'groups')}
           {figure(cause.waiting, 'messages wait')}
-          <span class="number">{ago(cause.lastMs)}</span>
+          <span class="number">{isGone && isIncomplete ? 'unknown' : ago(cause.lastMs)}</span>
         </summary>
         {isShown && (
           <div class="cause-details">
+            {isGone && isIncomplete && (
+              <p class="muted">
+                This page saw the cause earlier. The partitions that had its groups don't answer, or the
+                groups are resolved.
+              </p>
+            )}
             {isGone ? repair && <RepairCard repair={repair} /> : <Details {...props} />}
           </div>
         )}

@@ -59,6 +59,7 @@ export function GroupScreen({ overview, topic, name, group }: Place & { overview
         </label>
         <button type="submit">Find</button>
       </form>
+      {isList && !isSearch && <p>No group has exactly the name "{visibleName(group)}".</p>}
       {isList ? topic !== '' && <Matches {...place} /> : <Group place={place} answer={answer} />}
     </>
   );

@@ -62,7 +62,9 @@ function Causes({ overview }: { overview: Overview }) {
   const gone = [...rows].filter(([key]) => !present.has(key));
   if (!isInUse) rows.clear();
   for (const [key, cause] of [...present, ...gone]) rows.set(key, cause);
-  for (const [key] of gone) if (repairOf(key) === undefined) rows.delete(key);
+  // A cause that a silent partition might have stays in the list, with unknown figures.
+  for (const [key, { topic }] of gone)
+    if (repairOf(key) === undefined && !isPartial(overview, topic)) rows.delete(key);
   const others = repairs.filter(
     (one) => repairOf(keyOf(one, one.cause)) !== one || !rows.has(keyOf(one, one.cause)),
   );
