@@ -4,9 +4,10 @@ import { count } from '@seriatim/protocol/words';
 import { useState } from 'preact/hooks';
 import { call, type Json } from './api.ts';
 import { visible, visibleName } from './bytes.ts';
+import { hasLeader } from './coverage.ts';
 import { ago } from './live.ts';
 import { Failure, Loaded, number } from './parts.tsx';
-import { hasLeader, isOpen, RepairCard } from './repair-card.tsx';
+import { isOpen, RepairCard } from './repair-card.tsx';
 import { askForCause, ResolveButtons } from './resolutions.tsx';
 import { href } from './route.ts';
 import { useAnswer } from './use-answer.ts';
@@ -55,7 +56,7 @@ export function CauseRow({ startsOpen, ...props }: CauseProps & { startsOpen: bo
           <span title={text}>
             {repair && !isShown && (
               <span class={repair.state === 'stopped' ? 'badge bad' : 'badge'}>
-                repair {isOpen(repair) && !hasLeader() ? 'unknown' : repair.state}
+                repair {isOpen(repair) && !hasLeader(overview) ? 'unknown' : repair.state}
               </span>
             )}{' '}
             {text}

@@ -3,9 +3,9 @@ import type * as api from '@seriatim/protocol';
 import { useState } from 'preact/hooks';
 import { stream } from './api.ts';
 import { visible, visibleName } from './bytes.ts';
+import { hasLeader } from './coverage.ts';
 import { ago } from './live.ts';
 import { Loaded, number, Table } from './parts.tsx';
-import { hasLeader } from './repair-card.tsx';
 import { href } from './route.ts';
 import { useAnswer } from './use-answer.ts';
 
@@ -91,7 +91,7 @@ export function ParkedGroups({ topic, name, prefix, cause = '' }: Search & { cau
 }
 
 /** The node looks at all groups of the topic, so this list does not repeat its call. */
-export function TopicGroups({ topic, name, prefix }: Search) {
+export function TopicGroups({ overview, topic, name, prefix }: Search & { overview: api.Overview }) {
   const request = { topic, prefix, anyPartition: true };
   const answer = useAnswer(
     async (signal) => (await firstOf(list('ListRoutes', request, signal)))?.routes ?? [],
@@ -117,7 +117,7 @@ export function TopicGroups({ topic, name, prefix }: Search) {
                 ))}
             </p>
           )}
-          {!hasLeader() ? (
+          {!hasLeader(overview) ? (
             <p class="notice warning">
               Whether the topic has {routes.length > 0 ? 'more such groups' : 'such a group'} is unknown. The
               cluster has no leader, so this node's list might be out of date.

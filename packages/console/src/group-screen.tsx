@@ -5,11 +5,11 @@ import { ActionLog } from './action-log.tsx';
 import { call, type Json } from './api.ts';
 import { visible, visibleName } from './bytes.ts';
 import { Head } from './cause-row.tsx';
+import { hasLeader } from './coverage.ts';
 import { ActorFields, question, who } from './dialog.tsx';
 import { ParkedGroups, TopicGroups } from './group-lists.tsx';
 import { ago, may } from './live.ts';
 import { Facts, GROUP_STATES, number, onFields } from './parts.tsx';
-import { hasLeader } from './repair-card.tsx';
 import { askForGroup, ResolveButtons } from './resolutions.tsx';
 import { href, route } from './route.ts';
 import { type Answer, useAnswer } from './use-answer.ts';
@@ -60,12 +60,16 @@ export function GroupScreen({ overview, topic, name, group }: Place & { overview
         <button type="submit">Find</button>
       </form>
       {isList && !isSearch && <p>No group has exactly the name "{visibleName(group)}".</p>}
-      {isList ? topic !== '' && <Matches {...place} /> : <Group place={place} answer={answer} />}
+      {isList ? (
+        topic !== '' && <Matches overview={overview} {...place} />
+      ) : (
+        <Group overview={overview} place={place} answer={answer} />
+      )}
     </>
   );
 }
 
-function Matches({ topic, name, group: prefix }: Place) {
+function Matches({ overview, topic, name, group: prefix }: Place & { overview: Overview }) {
   const beginning = prefix && ` that begin with "${visibleName(prefix)}"`;
   return (
     <>
@@ -74,14 +78,22 @@ function Matches({ topic, name, group: prefix }: Place) {
       {prefix !== '' && (
         <>
           <h2>Groups in any state{beginning}</h2>
-          <TopicGroups topic={topic} name={name} prefix={prefix} />
+          <TopicGroups overview={overview} topic={topic} name={name} prefix={prefix} />
         </>
       )}
     </>
   );
 }
 
-function Group({ place, answer }: { place: Place; answer: Answer<Explanation | undefined> }) {
+function Group({
+  overview,
+  place,
+  answer,
+}: {
+  overview: Overview;
+  place: Place;
+  answer: Answer<Explanation | undefined>;
+}) {
   const { topic, name, group } = place;
   const { value: found, error } = answer;
   const similar = (
@@ -93,7 +105,7 @@ function Group({ place, answer }: { place: Place; answer: Answer<Explanation | u
   );
   if (found === undefined) {
     // Without a leader, the node waits a long time before it says anything about a name that it lacks.
-    const reason = error?.message ?? (hasLeader() ? '' : 'the cluster has no leader');
+    const reason = error?.message ?? (hasLeader(overview) ? '' : 'the cluster has no leader');
     if (reason === '') return <p class="muted">Loading …</p>;
     return (
       <>

@@ -3,9 +3,11 @@ import { count } from '@seriatim/protocol/words';
 import { useRef } from 'preact/hooks';
 import { visible } from './bytes.ts';
 import { CauseHeadings, CauseRow, isPartial } from './cause-row.tsx';
+import { hasLeader } from './coverage.ts';
 import { ParkedGroups } from './group-lists.tsx';
+import { isStale } from './live.ts';
 import { FindingNotice, onFields } from './parts.tsx';
-import { hasLeader, isOpen, RepairCard } from './repair-card.tsx';
+import { isOpen, RepairCard } from './repair-card.tsx';
 import { href, route } from './route.ts';
 
 /** With more causes than these, the rows begin closed. */
@@ -73,23 +75,20 @@ function Causes({ overview }: { overview: Overview }) {
   const parked = subscriptions.reduce((sum, one) => sum + one.groupsParked, 0);
   const waiting = subscriptions.reduce((sum, one) => sum + one.parkedMessages, 0);
   const unlisted = overview.causes.reduce((left, { groups }) => left - groups, parked);
-  const silent = [...new Set(subscriptions.map(({ topic }) => topic))].filter((one) =>
-    isPartial(overview, one),
-  );
   // Without a leader, this node might not know all subscriptions.
-  const isKnown = silent.length === 0 && hasLeader();
+  const isKnown = hasLeader(overview) && !subscriptions.some(({ topic }) => isPartial(overview, topic));
   return (
     <>
       <h1>
-        {parked === 0 && !isKnown
+        {isStale.value || (parked === 0 && !isKnown)
           ? 'Parked groups: unknown'
           : `${isKnown ? '' : 'At least '}${count(parked, 'parked group')}`}
-        {parked > 0 && `, ${count(present.size, 'cause')}`}
+        {parked > 0 && !isStale.value && `, ${count(present.size, 'cause')}`}
       </h1>
       <p class="lead">
         A group holds messages that must stay in order, such as those of one customer. When one of them can't
         be handled, its group is parked: the later messages wait, and all other groups go on.
-        {parked > 0 && (
+        {parked > 0 && !isStale.value && (
           <>
             {' '}
             <strong class="whole">
@@ -99,16 +98,6 @@ function Causes({ overview }: { overview: Overview }) {
           </>
         )}
       </p>
-      {silent.length > 0 && (
-        <p class="notice warning">
-          This screen can't show the parked groups of partitions that don't answer. Those groups stay parked.
-          This concerns{' '}
-          {silent.length > 3
-            ? count(silent.length, 'topic')
-            : `the topic${silent.length > 1 ? 's' : ''} ${silent.join(', ')}`}
-          .
-        </p>
-      )}
       {findings
         .filter(({ critical, topic }) => critical || topic === '')
         .slice(0, 3)

@@ -2,15 +2,13 @@ import type { RepairInfo } from '@seriatim/protocol';
 import { count } from '@seriatim/protocol/words';
 import { call } from './api.ts';
 import { visible } from './bytes.ts';
+import { hasLeader } from './coverage.ts';
 import { announce, failureText, who } from './dialog.tsx';
 import { ago, may, overview } from './live.ts';
 import { number } from './parts.tsx';
 import { RESOLUTIONS } from './resolutions.tsx';
 
 export const isOpen = ({ state }: RepairInfo): boolean => state === 'running' || state === 'paused';
-
-/** Without a leader, a node's lists of subscriptions, groups and repairs might be out of date. */
-export const hasLeader = (): boolean => overview.value?.nodes.some(({ leadsMeta }) => leadsMeta) ?? false;
 
 /** A repair's progress, and its buttons. */
 export function RepairCard({ repair, hasTitle = false }: { repair: RepairInfo; hasTitle?: boolean }) {
@@ -19,7 +17,7 @@ export function RepairCard({ repair, hasTitle = false }: { repair: RepairInfo; h
     call('ControlRepair', { topic, id, state: next, who: who() })
       .then(() => `Repair ${id} is ${next}.`, failureText)
       .then(announce);
-  const isStale = isOpen(repair) && !hasLeader();
+  const isStale = isOpen(repair) && overview.value !== null && !hasLeader(overview.value);
   const tone =
     state === 'stopped'
       ? 'bad'
