@@ -365,7 +365,7 @@ describe('the console', () => {
     const own = await Incident.start(secured, 'orders', 10);
     onTestFinished(() => own.close());
     own.isFixed = () => true;
-    const access = new AccessAdmin(secured);
+    const access = new AccessAdmin({ cluster: secured.cluster });
     await page.goto(`https://127.0.0.1:${secured.ports[0]?.http}/`);
     const valid = await access.createToken({ name: 'ann', allow: ['resolve:orders'] });
     for (const [token, text] of [

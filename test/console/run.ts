@@ -41,7 +41,7 @@ try {
   await page.getByLabel('Why').fill('the payment service is back');
   await page.getByLabel('Your name').fill('Ann');
   await page.getByLabel('per second').fill('20');
-  await page.getByRole('button', { name: 'Start repair' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Retry' }).click();
   await pause(10_000);
   await page.evaluate('scrollTo(0, 0)');
   await page.screenshot({ path: 'docs/console.png' });
