@@ -46,13 +46,36 @@ export function findHeader(
   const [first, ...later] = candidates.filter(({ row }) => columnsOf(row, field).length > 0);
   if (first === undefined) {
     if (!isAll || (isLast && bytes.toString().trim() === '')) return null;
-    throw noHeader(candidates, field);
+    throw noHeader(head, candidates, field);
   }
   // A title such as `Account` or `Account;4711` names the field too, but the header is wider.
   const mayBeTitle = first.width <= 2 && columnsOf(first.row, field)[0] === 0;
   if (mayBeTitle && !isAll && candidates.every(({ row }) => row.line <= first.row.line)) return null;
   const wider = mayBeTitle ? later.find(({ width }) => width > first.width) : undefined;
-  return headerOf(head, wider ?? first, field);
+  const header = wider ?? first;
+  const above = candidates.find((one) => isTableRowAbove(head, one, header));
+  if (above === undefined) return headerOf(head, header, field);
+  const { line, cells } = above.row;
+  throw new InputError(
+    line,
+    `line ${line} has no column ${shown(field)}; it has: ${listed(cells)}. Line ${header.row.line} has ` +
+      'that name, but it could be a row of data. If it is the header, put an empty line above it.',
+  );
+}
+
+/** A title has fewer cells than the header, or is a sentence with a space after each comma. */
+function isTableRowAbove(bytes: Buffer, one: Candidate, header: Candidate): boolean {
+  return (
+    one.separator === header.separator &&
+    one.row.end === header.row.start &&
+    one.width >= Math.max(3, header.width) &&
+    !isPadded(bytes, one)
+  );
+}
+
+function isPadded(bytes: Buffer, { separator, row }: Candidate): boolean {
+  const [, ...pieces] = bytes.toString('utf8', row.start, row.end).split(separator);
+  return pieces.length > 0 && pieces.every((piece) => piece.startsWith(' '));
 }
 
 function firstLines(bytes: Buffer): Buffer {
@@ -73,7 +96,8 @@ function columnsOf({ cells }: Row, field: string): number[] {
     : matching((name) => name.normalize().trim().replace(/\s+/g, ' ').toLowerCase());
 }
 
-function headerOf(bytes: Buffer, { separator, row }: Candidate, field: string): Header {
+function headerOf(bytes: Buffer, candidate: Candidate, field: string): Header {
+  const { separator, row } = candidate;
   const [groupColumn = 0, other] = columnsOf(row, field);
   if (other !== undefined) {
     throw new InputError(
@@ -95,19 +119,20 @@ function headerOf(bytes: Buffer, { separator, row }: Candidate, field: string): 
     taken.add(unique);
     return unique;
   });
-  const [, ...pieces] = bytes.toString('utf8', row.start, row.end).split(separator);
-  const isPadded = pieces.length > 0 && pieces.every((piece) => piece.startsWith(' '));
-  return { separator, isPadded, row, names, groupColumn };
+  return { separator, isPadded: isPadded(bytes, candidate), row, names, groupColumn };
 }
 
-function noHeader(candidates: readonly Candidate[], field: string): InputError {
+function noHeader(head: Buffer, candidates: readonly Candidate[], field: string): InputError {
   const [first] = candidates;
-  if (first !== undefined && candidates.some(({ row }) => /^\[?\{"/.test(row.cells[0] ?? ''))) {
+  const text = head.toString();
+  if (first === undefined && text.includes('"')) {
+    const line = 1 + lineEnds(head, 0, head.indexOf('"'));
+    return new InputError(line, `line ${line} has a quote that is never closed`);
+  }
+  if (first !== undefined && /[\r\n][\s[]{0,99}\{\s*"/.test(text)) {
     const { line, cells } = first.row;
-    const text = shown(cells.join(first.separator));
-    if (!/^[[{]/.test(cells[0] ?? '')) {
-      return new InputError(line, `line ${line} is not JSON, but later lines are. Remove it: ${text}`);
-    }
+    const written = shown(cells.join(first.separator));
+    return new InputError(line, `line ${line} is not JSON, but later lines are. Remove it: ${written}`);
   }
   const [widest] = [...candidates].sort((a, b) => b.width - a.width);
   // Decimal commas can make a row of data wider than the header, so the earliest wide row counts.

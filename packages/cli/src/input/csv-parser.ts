@@ -15,6 +15,8 @@ import {
   tooLong,
 } from './parser.ts';
 
+const TOTAL = /^(?:(?:grand )?totals?|totale|totaal|sum|summe|somme|suma|gesamt(?:summe|ergebnis)?):?$/i;
+
 /** Reads a table, and makes each row below the header a JSON object of texts. */
 export class CsvParser implements Parser {
   line = 1;
@@ -25,6 +27,8 @@ export class CsvParser implements Parser {
   #keys: readonly string[] = [];
   /** Bytes of a row that ends inside quotes. Only another quote makes it worth parsing again. */
   #openBytes = 0;
+  /** The sum of each column so far; NaN if the column has other text than numbers. */
+  #sums: number[] = [];
 
   constructor(field: string, separator: string | undefined) {
     this.#field = field;
@@ -39,6 +43,7 @@ export class CsvParser implements Parser {
       this.#header = findHeader(lines, this.#field, this.#separator, isLast);
       if (this.#header === null) return 0;
       this.#keys = this.#header.names.map((name) => `${JSON.stringify(name)}:`);
+      this.#sums = this.#keys.map(() => 0);
       skipped = this.#header.row.end;
       if (bytes[skipped] === LINE_FEED) skipped++;
       this.line += lineEnds(bytes, 0, skipped);
@@ -68,17 +73,40 @@ export class CsvParser implements Parser {
       throw new InputError(line, `line ${line} has no group: its column ${shown(this.#field)} is empty`);
     }
     refuseRounded(group, line);
+    this.#checkTotal(row, header);
     let json = '';
     for (const [column, key] of this.#keys.entries()) {
-      const cell = cells[column] ?? '';
+      const cell = column === header.groupColumn ? group : (cells[column] ?? '');
       if (cell === '' && header.row.cells[column] === '') continue;
       json += `${json === '' ? '{' : ','}${key}${JSON.stringify(cell)}`;
     }
     return { line, group, value: Buffer.from(`${json}}`) };
   }
+
+  /** A group can be named `Total`, so only a matching sum shows that the row is no record. */
+  #checkTotal({ cells, line }: Row, { groupColumn }: Header): void {
+    const label = cells[groupColumn] ?? '';
+    const mayBeTotal = TOTAL.test(label);
+    for (const [column, sum] of this.#sums.entries()) {
+      if (Number.isNaN(sum)) continue;
+      const number = numberOf(cells[column] ?? '');
+      this.#sums[column] = sum + number;
+      if (!mayBeTotal || sum === 0 || !(Math.abs(sum - number) < 0.01)) continue;
+      throw new InputError(
+        line,
+        `line ${line} looks like a row of totals: it has the group ${shown(label)} and the sum of the rows above. ` +
+          'Remove the line. If it is a record, put a space after its group.',
+      );
+    }
+  }
 }
 
 const isBlank = (cell: string): boolean => cell.trim() === '';
+
+/** Reads `1,234.50`, `1.234,50` and `$ 12`. A mark before exactly three digits groups thousands. */
+function numberOf(cell: string): number {
+  return Number(cell.replace(/[\s'\p{Sc}]|[.,](?=\d{3}(?!\d))/gu, '').replace(',', '.'));
+}
 
 function repeats({ cells }: Row, { row: { cells: names } }: Header): boolean {
   return names.length > 1 && names.every((name, column) => cells[column]?.trim() === name.trim());

@@ -50,7 +50,7 @@ export const isContainer = (value: unknown): value is Record<string, unknown> =>
 
 /** The `length` of an array and the `constructor` of an object are no fields. */
 const hasField = (value: object, key: string): boolean =>
-  Object.prototype.propertyIsEnumerable.call(value, key);
+  Object.hasOwn(value, key) && !(key === 'length' && Array.isArray(value));
 
 function missing(record: unknown, field: string): string {
   const text = `has no field ${shown(field)}; it has: ${listed(pathsOf(record, ''))}`;

@@ -27,6 +27,12 @@ const OPEN_OBJECT = 0x7b;
 const CLOSE_OBJECT = 0x7d;
 const TEXT_OR_SPACE = new RegExp(String.raw`(${JSON_TEXT})|\s+`, 'g');
 
+/** A record, and the index of the first byte after it. */
+interface Found {
+  readonly record: InputRecord;
+  readonly end: number;
+}
+
 /**
  * Reads a sequence of JSON objects, or of arrays that hold them, with any line breaks. It only
  * finds where a record ends; `JSON.parse` checks the record.
@@ -63,7 +69,7 @@ export class JsonParser implements Parser {
         this.#isLineStart = false;
         consumed = padding = ++at;
       } else if (byte === OPEN_OBJECT || byte === OPEN_ARRAY) {
-        const found = this.#record(bytes, padding, at, isLast);
+        const found = this.#shortLine(bytes, padding) ?? this.#record(bytes, padding, at, isLast);
         if (found === null) return consumed;
         yield found.record;
         this.#isLineStart = false;
@@ -96,13 +102,28 @@ export class JsonParser implements Parser {
     }
   }
 
+  /** The usual case, without the search for the end: an object that fills a short line. */
+  #shortLine(bytes: Buffer, start: number): Found | null {
+    if (this.#listLine > 0 || !this.#isLineStart) return null;
+    let end = bytes.indexOf(LINE_FEED, start);
+    if (bytes[end - 1] === CARRIAGE_RETURN) end--;
+    // Each level needs two brackets, so a short line can't be nested too deeply.
+    if (bytes[end - 1] !== CLOSE_OBJECT || end - start > 2 * NESTING_DEPTH_MAX) return null;
+    const json = bytes.toString('utf8', start, end);
+    if (json.includes('\r')) return null;
+    let object: unknown;
+    try {
+      object = JSON.parse(json);
+    } catch {
+      return null;
+    }
+    const { line } = this;
+    const group = groupOf(object, json, this.#field, line);
+    return { record: { line, group, value: bytes.subarray(start, end) }, end };
+  }
+
   /** Reads the record that begins at `start`. Gives null if it needs more bytes. */
-  #record(
-    bytes: Buffer,
-    padding: number,
-    start: number,
-    isLast: boolean,
-  ): { record: InputRecord; end: number } | null {
+  #record(bytes: Buffer, padding: number, start: number, isLast: boolean): Found | null {
     const { line } = this;
     const extent = extentOf(bytes, start, line);
     if (extent.end < 0 && !isLast) return null;
