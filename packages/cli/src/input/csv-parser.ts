@@ -114,7 +114,7 @@ function repeats({ cells }: Row, { row: { cells: names } }: Header): boolean {
 
 /**
  * The parser accepts a quote inside a cell, as in `5" disk`. It then also accepts text after a
- * closing quote, which can be a lost quote that swallows the next rows. Such a cell keeps its quote.
+ * closing quote, so a lost quote could swallow the next rows. Such a cell begins with a quote.
  */
 function checkQuotes({ cells, line, start, end }: Row, bytes: Buffer, { separator }: Header): void {
   let text: string | undefined;

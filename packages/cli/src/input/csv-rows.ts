@@ -29,8 +29,14 @@ export function rowsOf(bytes: Buffer, line: number, dialect: Dialect): { rows: R
   let counted = 0;
   let start = 0;
   let rowLine = line;
+  // The parser also skips a line that has only padding.
+  const padding = dialect.isPadded ? ' \t'.replace(dialect.separator, '') : '';
   const skipEmptyLines = (): void => {
-    while (bytes[start] === LINE_FEED || bytes[start] === CARRIAGE_RETURN) start++;
+    for (let at = start; ; at++) {
+      const byte = bytes[at];
+      if (byte === LINE_FEED || byte === CARRIAGE_RETURN) start = at + 1;
+      else if (byte === undefined || !padding.includes(String.fromCharCode(byte))) return;
+    }
   };
   try {
     parse(bytes, {

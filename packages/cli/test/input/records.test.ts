@@ -174,7 +174,7 @@ describe('CSV', () => {
     ['a title with commas', 'Orders, May, 2024\nid,n\nä,1\nb,2\n', 3, 4],
     ['empty rows', 'id,n\n\nä,1\n,\n  \n,,,\nb,2\n,\n', 3, 7],
     ['another letter case', ' id ,n\nä,1\nb,2\n', 2, 3, { groupField: 'ID' }],
-    ['spaces after the separators', 'id, n\nä, 1\nb, "2"\n', 2, 3],
+    ['spaces after the separators', ' \nid, n\nä, 1\n \t\nb, "2"\n', 3, 5],
     ['empty columns', ',id,n,\n,ä,1,\n,b,2,,\n', 2, 3],
     ['joined files', 'id,n\nä,1\n\ufeffid,n\nb,2\n', 2, 4],
   ])('reads %s', (_, input, first, second, options) =>
