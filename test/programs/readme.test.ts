@@ -1,9 +1,10 @@
 /** What the README tells a newcomer to type does what it says, also twice in a row. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { until } from '../../scripts/lib/node-process.mjs';
 import { seriatim } from '../support/command.ts';
 import { ProcessCluster } from '../support/process-cluster.ts';
@@ -19,7 +20,8 @@ const commands = blocks('')
   .map((block) => [...block.matchAll(/^npx seriatim ([^#\n]+)/gm)].map((match) => match[1]?.trim() ?? ''))
   .filter((block) => block.length > 0)
   .map((block) => block.map((text) => text.split(/\s+/)));
-const [resolving, storing, watching] = commands;
+// The first block starts a node. install.proof.ts runs it.
+const [, resolving, storing, watching] = commands;
 const [works = '', fails = ''] = blocks('js');
 
 let cluster: ProcessCluster;
@@ -66,8 +68,13 @@ async function program(code: string, isDone: (output: string) => boolean | Promi
 }
 
 it('stores and reads orders on the command line', async () => {
-  expect(await typed(storing)).toContain('order-17');
-  expect(await typed(storing)).toContain('order-17');
+  const directory = mkdtempSync(join(tmpdir(), 'seriatim-readme-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const file = join(directory, 'orders.csv');
+  writeFileSync(file, blocks('csv').join(''));
+  const here = storing?.map((args) => args.map((word) => (word === 'orders.csv' ? file : word)));
+  expect(await typed(here)).toMatch(/created.*paid/s);
+  expect((await typed(here)).match(/paid/g)).toHaveLength(1);
 });
 
 it('sends and handles messages, each time it is started', async () => {
@@ -93,5 +100,5 @@ it('parks an order that fails, explains it, and goes on in order', async () => {
 it('shows how the cluster is', async () => {
   await typed([['status', '--wait']]);
   expect(await typed(watching)).toContain('sales');
-  expect(commands).toHaveLength(3);
+  expect(commands).toHaveLength(4);
 });
