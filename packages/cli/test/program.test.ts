@@ -170,9 +170,9 @@ describe('seriatim produce and read', () => {
       Buffer.from([0xff, 0xfe]),
       Buffer.from('"}\n'),
     ]);
-    const path = join(directory, 'binary.ndjson');
-    writeFileSync(path, line);
-    expect((await seriatim('produce', 't', '--file', path, '--group-field', 'group')).code).toBe(0);
+    const producer = new OrderedProducer({ endpoints: [endpoint] });
+    await producer.send('t', { group: 'a', value: line.subarray(0, -1) });
+    await producer.close();
     const [back] = (await seriatim('read', 't', '--until-end')).lines();
     expect(back?.['valueBase64']).toBe(line.subarray(0, -1).toString('base64'));
     expect(back).not.toHaveProperty('value');
@@ -188,16 +188,16 @@ describe('seriatim produce and read', () => {
     expect(back).toMatchObject({ headers, value: 'v' });
   });
 
-  it('does not say that nothing was changed if a later part of a file is refused', async () => {
+  it('stores nothing of a file with a message that is too large', async () => {
     broker.createTopic('t', 1);
     const path = fileOf('large.ndjson', [...lines.slice(0, 600), `{"group":"a","x":"${'x'.repeat(2e6)}"}`]);
     const produced = await seriatim('produce', 't', '--file', path, '--group-field', 'group');
     expect(produced).toMatchObject({
       code: 1,
-      out: expect.stringMatching(/^512 messages stored.*89 FAILED/),
+      out: expect.stringMatching(/^0 messages stored/),
     });
-    expect(produced.err).toMatch(/^error: MESSAGE_TOO_LARGE: /m);
-    expect(produced.err).not.toContain('Nothing was changed');
+    expect(produced.err).toMatch(/^error: MESSAGE_TOO_LARGE: line 601: /m);
+    expect(broker.partition('t', 0).records).toEqual([]);
   });
 
   it('stops at a line that it does not understand and says which', async () => {
@@ -206,9 +206,9 @@ describe('seriatim produce and read', () => {
     const produced = await seriatim('produce', 't', '--file', path, '--group-field', 'group', '--json');
     expect(produced.code).toBe(1);
     expect(produced.err).toMatch(/line 601 is not JSON/);
-    expect(produced.lines()[0]).toMatchObject({ sent: 512, acknowledged: 512 });
+    expect(produced.lines()[0]).toMatchObject({ sent: 0, acknowledged: 0 });
     const missing = await seriatim('produce', 't', '--file', path, '--group-field', 'nothing', '--json');
-    expect(missing.err).toMatch(/line 1: field "nothing" is not a text/);
+    expect(missing.err).toMatch(/line 1 has no field nothing; it has: group, seq, note/);
     const nowhere = await seriatim(
       'produce',
       't',
@@ -239,12 +239,12 @@ describe('seriatim produce and read', () => {
     const produced = await seriatim(...from, '--failed', failed, '--timeout', '300ms');
     expect(produced.code).toBe(1);
     expect(produced.out).toMatch(/^1 message stored in 1 group, .* 2 FAILED$/m);
-    expect(produced.err).toMatch(/^line 1, group a: NO_LEADER: .*\nline 4, group a: NO_LEADER: .*\n$/);
+    expect(produced.err).toMatch(/^line 1, group a: NO_LEADER: .*\nline 4, group a: NO_LEADER: .*\nerror: /);
     expect(readFileSync(failed, 'utf8')).toBe('{"g":"a"}\n{"g":"a","n":2}\n');
     expect(await seriatim(...from, '--failed', path)).toMatchObject({ code: 2 });
   });
 
-  it('closes its producer and shows the counts when a whole call is refused', async () => {
+  it('closes its producer and shows the counts when a group is too long', async () => {
     broker.createTopic('t', 1);
     const close = vi.spyOn(OrderedProducer.prototype, 'close');
     onTestFinished(() => close.mockRestore());
@@ -253,7 +253,7 @@ describe('seriatim produce and read', () => {
     expect(close).toHaveBeenCalledOnce();
     expect(produced.code).toBe(1);
     expect(produced.err).toMatch(/^error: INVALID_GROUP/);
-    expect(produced.lines()[0]).toMatchObject({ sent: 1, failed: 1 });
+    expect(produced.lines()[0]).toMatchObject({ sent: 0, failed: 0 });
   });
 });
 
@@ -295,7 +295,7 @@ describe('seriatim route and cluster', () => {
     const young = { ...partition, bytesPerSecond: 0, messagesPerSecond: 0, code: 'NOT_READY' };
     balance.traffic = { ...balance.traffic, partitions: [young, partition] };
     expect((await seriatim('route', 'stats', 't')).out).toMatch(
-      /^1\tno figures yet\t0\t–\n1\t9 kB\/s\t80\t–$/m,
+      /^1\tno figures yet\tunknown\t–\n1\t9 kB\/s\t80\t–$/m,
     );
     balance.traffic = { ...balance.traffic, partitions: [young] };
     expect(await seriatim('route', 'stats', 't')).toMatchObject({

@@ -4,6 +4,7 @@ import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { ActionLog } from './action-log.tsx';
 import { call } from './api.ts';
+import { visibleName } from './bytes.ts';
 import { Chart } from './chart.tsx';
 import { type Coverage, hasLeader } from './coverage.ts';
 import { history, isStale } from './live.ts';
@@ -235,7 +236,7 @@ function SlowestGroups({ topic, name }: { topic: string; name: string }) {
                 rows={groups}
                 empty={`No group ${silent > 0 ? 'in the other partitions ' : ''}has unsettled messages.`}
                 columns={{
-                  Group: ({ group }) => <a href={href('group', topic, name, group)}>{group}</a>,
+                  Group: ({ group }) => <a href={href('group', topic, name, group)}>{visibleName(group)}</a>,
                   State: ({ state }) => GROUP_STATES[state],
                   Unsettled: ({ unsettled }) => unsettled,
                   Partition: ({ partition }) => partition,

@@ -36,8 +36,7 @@ const TRAFFIC: Columns<PartitionTraffic> = {
     if (code === '') return `${size(bytesPerSecond)}/s`;
     return code === NOT_MEASURED ? 'no figures yet' : UNKNOWN;
   },
-  'Messages/s': ({ code, messagesPerSecond }) =>
-    code === '' || code === NOT_MEASURED ? messagesPerSecond : UNKNOWN,
+  'Messages/s': ({ code, messagesPerSecond }) => (code === '' ? messagesPerSecond : UNKNOWN),
   'Load, % of mean': ({ percentOfMean }) => percentOfMean,
 };
 
