@@ -5,18 +5,18 @@ packages:
 packageExtensions:
   seriatim:
     dependencies:
-      '@seriatim/broker': workspace:*
-      '@seriatim/bytes': workspace:*
-      '@seriatim/cli': workspace:*
-      '@seriatim/client': workspace:*
-      '@seriatim/multiraft': workspace:*
-      '@seriatim/opentelemetry': workspace:*
-      '@seriatim/protocol': workspace:*
-      '@seriatim/raft': workspace:*
-      '@seriatim/sqs': workspace:*
-      '@seriatim/storage': workspace:*
-      '@seriatim/testing': workspace:*
-      '@seriatim/testkit': workspace:*
+      "@seriatim/broker": workspace:*
+      "@seriatim/bytes": workspace:*
+      "@seriatim/cli": workspace:*
+      "@seriatim/client": workspace:*
+      "@seriatim/multiraft": workspace:*
+      "@seriatim/opentelemetry": workspace:*
+      "@seriatim/protocol": workspace:*
+      "@seriatim/raft": workspace:*
+      "@seriatim/sqs": workspace:*
+      "@seriatim/storage": workspace:*
+      "@seriatim/testing": workspace:*
+      "@seriatim/testkit": workspace:*
 # Their binaries are shipped inside the packages: no install script is needed.
 ignoredBuiltDependencies:
   - classic-level

@@ -97,8 +97,9 @@ const PROBLEMS = [
 ];
 
 /**
- * Parks groups of two messages in `orders / billing`: order-100 to order-219 with one cause, and two
- * groups from order-300 on for each of 49 more causes. Values that are not JSON are rejected too.
+ * Parks groups of two messages in `orders / billing`: order-100 to order-219 with one cause, and
+ * two groups from order-300 on for each of 49 more causes. Values that are not JSON are rejected
+ * too.
  */
 export async function parkWithFiftyCauses(nodes: ProcessCluster): Promise<Consumer> {
   const place = { topic: 'orders', subscription: 'billing' };

@@ -104,7 +104,8 @@ function Group({
     </p>
   );
   if (found === undefined) {
-    // Without a leader, the node waits a long time before it says anything about a name that it lacks.
+    // Without a leader, the node waits a long time before it says anything about a name that it
+    // lacks.
     const reason = error?.message ?? (hasLeader(overview) ? '' : 'the cluster has no leader');
     if (reason === '') return <p class="muted">Loading …</p>;
     return (

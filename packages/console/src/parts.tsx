@@ -58,7 +58,9 @@ interface FigureProps {
   readonly format?: (value: number) => string;
 }
 
-/** A figure with what is known of it: `80`, `at least 53`, `unknown`, or `was 80` if it is stale. */
+/**
+ * A figure with what is known of it: `80`, `at least 53`, `unknown`, or `was 80` if it is stale.
+ */
 export function Figure({ value, of, format = number }: FigureProps) {
   const isPartial = of !== undefined && of.silentPartitions > 0;
   if (value === null || (isPartial && value === 0)) return <UnknownValue />;

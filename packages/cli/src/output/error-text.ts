@@ -3,7 +3,7 @@ import type { SeriatimError, SeriatimErrorCode } from '@seriatim/client';
 /** What to do next, by the code of the error. */
 const ADVICE: Partial<Record<SeriatimErrorCode, string>> = {
   PEER_UNREACHABLE:
-    'Does the cluster run? `npx seriatim dev` starts a node here; --endpoints names another cluster.\nA node that has just started answers only when a majority of the nodes run.',
+    'Does the cluster run? `npx seriatim dev` starts one; --endpoints names another.\nA node that has just started answers only when a majority of the nodes run.',
   UNAUTHENTICATED: 'Set SERIATIM_TOKEN to a valid token, or give --tls-certificate and --tls-key.',
   PERMISSION_DENIED: '`npx seriatim whoami` shows your rights.',
   UNKNOWN_TOPIC: '`npx seriatim topic list` shows all topics.',
