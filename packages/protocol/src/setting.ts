@@ -1,4 +1,4 @@
-/** What the settings of topics, subscriptions, clients and nodes have in common. */
+/** What the settings of topics and subscriptions have in common. */
 
 /** A setting as the command line offers it. */
 export interface Setting {
@@ -39,13 +39,6 @@ export function readTimeOption(text: string): number | undefined {
   return Number.isSafeInteger(milliseconds) ? milliseconds : undefined;
 }
 
-/** Reads a size such as `500MB` or `2GiB`. A number alone is in bytes. */
-export function readSizeOption(text: string): number | undefined {
-  const [, digits, prefix = ' ', binary] = /^(\d+) ?(?:([KMGT])(I)?B)?$/.exec(text.toUpperCase()) ?? [];
-  const bytes = Number(digits) * (binary === undefined ? 1000 : 1024) ** ' KMGT'.indexOf(prefix);
-  return Number.isSafeInteger(bytes) ? bytes : undefined;
-}
-
 /**
  * Says how to give an existing thing what `wanted` names, with a command to paste. Empty: it has
  * all of that. Values that are 0, false or empty name nothing. `what` is as in `topic orders`.
@@ -75,32 +68,3 @@ function optionWith({ option, words }: Setting, value: unknown): string {
 /** The name of a field in the proto file: `retentionMs` is `retention_ms`. */
 export const protoName = (field: string): string =>
   field.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
-
-/** A longer name is cut before it is compared, because the work grows with its length. */
-const COMPARED_CHARACTERS_MAX = 60;
-
-/** The known name that is most like `name`. A name that begins like it wins. */
-export function nearestName(name: string, known: readonly string[]): string | undefined {
-  const given = name.slice(0, COMPARED_CHARACTERS_MAX).toLowerCase();
-  const score = (candidate: string): number => {
-    const lower = candidate.toLowerCase();
-    return distance(given, lower.slice(0, given.length)) + distance(given, lower) / 4;
-  };
-  return known.toSorted((a, b) => score(a) - score(b))[0];
-}
-
-/** How many characters must be inserted, removed or replaced to turn one text into the other. */
-function distance(from: string, to: string): number {
-  let row = Array.from({ length: to.length + 1 }, (_, index) => index);
-  for (let line = 0; line < from.length; line++) {
-    const above = row;
-    let left = line + 1;
-    row = above.map((cost, index) => {
-      if (index === 0) return left;
-      const replaced = (above[index - 1] as number) + (from[line] === to[index - 1] ? 0 : 1);
-      left = Math.min(replaced, cost + 1, left + 1);
-      return left;
-    });
-  }
-  return row[to.length] as number;
-}

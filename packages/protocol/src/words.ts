@@ -1,4 +1,4 @@
-/** Numbers as people read them. */
+/** Numbers as people read and write them. */
 
 const UNITS = [
   [24 * 60 * 60_000, 'day'],
@@ -37,4 +37,11 @@ export function size(bytes: number): string {
   if (bytes < 1_000) return count(bytes, 'byte');
   const power = Math.min(4, Math.floor(Math.log10(bytes) / 3));
   return `${Number((bytes / 1_000 ** power).toPrecision(3))} ${['', 'kB', 'MB', 'GB', 'TB'][power]}`;
+}
+
+/** Reads a size such as `500MB` or `2GiB`. A number alone is in bytes. */
+export function readSize(text: string): number | undefined {
+  const [, digits, prefix = ' ', binary] = /^(\d+) ?(?:([KMGT])(I)?B)?$/.exec(text.toUpperCase()) ?? [];
+  const bytes = Number(digits) * (binary === undefined ? 1000 : 1024) ** ' KMGT'.indexOf(prefix);
+  return Number.isSafeInteger(bytes) ? bytes : undefined;
 }

@@ -1,4 +1,5 @@
-import { readSizeOption, readTimeOption } from '@seriatim/protocol/settings';
+import { readTimeOption } from '@seriatim/protocol/settings';
+import { readSize } from '@seriatim/protocol/words';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 
 /** Wrong usage that commander does not detect. The exit code is 2. */
@@ -49,7 +50,7 @@ export function wholeNumber(least: number, most: number = Number.MAX_SAFE_INTEGE
 
 /** Parses a size such as `4096`, `500MB` or `2GiB` into bytes, for commander. */
 export function byteCount(text: string): number {
-  const bytes = readSizeOption(text);
+  const bytes = readSize(text);
   if (bytes !== undefined) return bytes;
   throw new InvalidArgumentError(`${text} is not a size such as 4096, 500MB or 2GiB.`);
 }

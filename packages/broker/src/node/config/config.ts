@@ -3,7 +3,8 @@
  * the file. The result is validated once, then frozen. A wrong setting is refused with its name.
  */
 import { isIPv4 } from 'node:net';
-import { readSizeOption, readTimeOption } from '@seriatim/protocol';
+import { readTimeOption } from '@seriatim/protocol';
+import { readSize } from '@seriatim/protocol/words';
 import { ConfigError } from './config-error.ts';
 import { isTree, readConfigFile, type Tree } from './config-file.ts';
 import { expandHome } from './home-path.ts';
@@ -20,7 +21,7 @@ export type NodeConfig = Omit<Settings, 'advertise'> & {
 export interface ConfigSources {
   readonly arguments: readonly string[];
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** Is told what is probably a mistake, but does not prevent the start. */
+  /** Gets a sentence about each probable mistake that does not prevent the start. */
   readonly onWarning?: (warning: string) => void;
 }
 
@@ -81,7 +82,7 @@ function parse(kind: Exclude<Setting['kind'], 'path'>, text: string, name: strin
     case 'number':
       return /^\d+$/.test(text) ? Number(text) : refuse('a whole number');
     case 'bytes':
-      return readSizeOption(text) ?? refuse('a whole number of bytes, or a size such as 500MB or 512MiB');
+      return readSize(text) ?? refuse('a whole number of bytes, or a size such as 500MB or 512MiB');
     case 'milliseconds':
       return (
         readTimeOption(text) ?? refuse('a whole number of milliseconds, or a time such as 30s, 5m, 24h or 7d')
