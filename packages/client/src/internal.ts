@@ -1,5 +1,6 @@
 /** `@seriatim/client/internal`: for the other packages of this repository. It is not public. */
 
+export { describeNodes } from './connection/node-discovery.ts';
 export * as argumentChecks from './contracts/arguments.ts';
 export { UnreachableError } from './contracts/error.ts';
 export type {

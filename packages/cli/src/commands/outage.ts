@@ -1,5 +1,6 @@
 /** Says what a command can't know, because nodes or leaders do not answer. */
 import { Cluster } from '@seriatim/client';
+import { describeNodes } from '@seriatim/client/internal';
 import type { DescribeClusterResponse } from '@seriatim/protocol';
 import { count } from '@seriatim/protocol/words';
 import { type Call, withClient } from '../options/clients.ts';
@@ -13,7 +14,10 @@ export interface Outage {
   readonly noLeader: boolean;
 }
 
-/** Asks one node first in each call. In a split network, each node sees a different outage. */
+/**
+ * Sends each call first to the node that gave the first answer. In a split network the nodes see
+ * different outages, and the outage that a command names must be the one behind its figures.
+ */
 class OneNodeFirst extends Cluster {
   #address: string | undefined;
 
@@ -38,7 +42,7 @@ export function reading<Client, T>(
 ): Promise<T> {
   return withClient(OneNodeFirst)(options, async (cluster, call) => {
     const described = await cluster.retrying('DescribeCluster', call, ({ connection, timeoutMilliseconds }) =>
-      connection.call('DescribeCluster', { nodesOnly: true }, timeoutMilliseconds),
+      describeNodes(connection, timeoutMilliseconds),
     );
     return task(new Kind({ cluster }), call, noteOutage(terminal, described));
   });
@@ -58,7 +62,7 @@ export function noteOutage(terminal: Terminal, { nodes, meta }: DescribeClusterR
   return { deadNodes, noLeader };
 }
 
-/** Says on stderr that figures are missing, and returns for how many partitions. */
+/** Says on stderr that the figures of `silent` partitions are missing. Returns `silent`. */
 export function noteSilent(
   terminal: Terminal,
   silent: number,
@@ -74,7 +78,7 @@ export function noteSilent(
   return silent;
 }
 
-/** The same for partitions that have an error code in place of their figures. */
+/** {@link noteSilent} for partitions that have an error code in place of their figures. */
 export function noteRefused(terminal: Terminal, partitions: readonly { readonly code: string }[]): number {
   const codes = partitions.flatMap(({ code }) => code || []);
   return noteSilent(terminal, codes.length, partitions.length, codes);
@@ -85,7 +89,7 @@ export function unknownField(outage: Outage, silentPartitions = 0): object {
   return outage.noLeader || silentPartitions > 0 ? { unknown: { ...outage, silentPartitions } } : {};
 }
 
-/** What to say about an empty list: `certain` only if the list is complete and current. */
+/** The text for an empty list. It is `certain` only if the list is complete and current. */
 export function noneText(
   { noLeader }: Outage,
   things: string,

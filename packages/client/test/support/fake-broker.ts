@@ -54,6 +54,8 @@ export class FakeBroker {
   readonly openings: OpenWriterRequest[] = [];
   /** Behind gRPC, ListTopics is never answered. */
   stalled = false;
+  /** Behind gRPC, DescribeCluster refuses the field `nodesOnly`, as the first release does. */
+  refusesNodesOnly = false;
   /** Requests per node, for tests of where things are sent. */
   readonly requests: { readonly node: number; readonly walked: WalkedOrderedProduce }[] = [];
 

@@ -3,6 +3,7 @@ import { Server, ServerCredentials } from '@grpc/grpc-js';
 import {
   brokerService,
   type CreateTopicRequest,
+  type DescribeClusterRequest,
   type DescribeTopicRequest,
   type DescribeTrafficResponse,
   type FetchRequest,
@@ -13,6 +14,7 @@ import {
   type MoveGroupsRequest,
   type OpenWriterRequest,
   REQUEST_TYPES,
+  RefusalError,
   streamHandler,
   unaryHandler,
 } from '@seriatim/protocol';
@@ -38,7 +40,10 @@ export async function serveFake(
       requestTypes: Object.values(REQUEST_TYPES),
       version: 'fake',
     })),
-    DescribeCluster: unaryHandler(async () => broker.describe()),
+    DescribeCluster: unaryHandler(async ({ nodesOnly }: DescribeClusterRequest) => {
+      if (nodesOnly && broker.refusesNodesOnly) throw new RefusalError('INVALID_REQUEST', 'unknown field');
+      return broker.describe();
+    }),
     ListTopics: unaryHandler(async () => {
       if (broker.stalled) await new Promise(() => {});
       return { topics: [...broker.topics.values()].map(({ info }) => info) };
