@@ -36,12 +36,14 @@ function readText(path: string, onWarning: (warning: string) => void): string {
   } catch (error) {
     const text = readMisread(bytes);
     if (text === null) throw error;
-    onWarning(`${path} is not UTF-8. The node uses the existing paths with "\ufffd" in place of such bytes`);
+    onWarning(
+      `${path} is not UTF-8, so the node uses existing paths that have "\ufffd" in place of some letters. Before you save the file as UTF-8, stop the node and rename these paths, or it starts without its data`,
+    );
     return text;
   }
 }
 
-/** Common mistakes. Each pattern is for the text up to and with the first wrong character. */
+/** Common mistakes. Each pattern gets the text that ends with the first wrong character. */
 const MISTAKES: readonly (readonly [RegExp, string])[] = [
   [/\\.$/, 'write each backslash twice, or use "/"'],
   [/,\s*[}\]]$/, 'remove the comma before it'],

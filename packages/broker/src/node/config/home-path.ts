@@ -19,7 +19,8 @@ export function expandHome(name: string, path: string, { home, node, onWarning }
     onWarning(`${name}: ${path} means ${resolve(path)}, because only "~/" names a home directory`);
     return path;
   }
-  if (isUsedLiterally(path.replaceAll('{id}', String(node)))) {
+  // Only some settings take `{id}` for the node's id, and only together with `processes`.
+  if ([path, path.replaceAll('{id}', String(node))].some(isUsedLiterally)) {
     onWarning(
       `${name}: the node uses ${resolve(path)}, in a directory named "~", because that exists. To use the home directory, stop the node and move it there. To keep it, write ./${path}`,
     );

@@ -222,7 +222,7 @@ describe('the file', () => {
     expect(wrong(bytes)).toContain('line 3 is not UTF-8');
     mkdirSync(join(directory, 'm\ufffdller'));
     expect(load(bytes).dataDirectory).toBe(join(directory, 'm\ufffdller'));
-    expect(warnings).toEqual([expect.stringContaining('is not UTF-8')]);
+    expect(warnings).toEqual([expect.stringMatching(/is not UTF-8.* rename/)]);
   });
 
   test.each([

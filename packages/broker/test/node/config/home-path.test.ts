@@ -8,8 +8,10 @@ import { expandHome } from '../../../src/node/config/home-path.ts';
 function expand(path: string, home = '/home/user'): { path: string; warnings: string[] } {
   const directory = realpathSync(mkdtempSync(join(tmpdir(), 'seriatim-home-')));
   onTestFinished(() => rmSync(directory, { recursive: true }));
-  for (const name of ['data', 'empty']) mkdirSync(join(directory, '~', name), { recursive: true });
-  for (const name of ['data/identity', 'secret', 'node-2.pem']) writeFileSync(join(directory, '~', name), '');
+  for (const name of ['data', 'data-{id}', 'empty'])
+    mkdirSync(join(directory, '~', name), { recursive: true });
+  for (const name of ['data/identity', 'data-{id}/identity', 'secret', 'node-2.pem'])
+    writeFileSync(join(directory, '~', name), '');
   const warnings: string[] = [];
   const onWarning = (text: string): void => void warnings.push(text.replace(directory, 'HERE'));
   const before = process.cwd();
@@ -21,9 +23,15 @@ function expand(path: string, home = '/home/user'): { path: string; warnings: st
   }
 }
 
-test.each(['~/data', '~/secret', '~/node-{id}.pem'])('%s stays where a release has used it', (path) => {
-  expect(expand(path)).toEqual({ path, warnings: [expect.stringContaining(`the node uses HERE/${path},`)] });
-});
+test.each(['~/data', '~/data-{id}', '~/secret', '~/node-{id}.pem'])(
+  '%s stays where a release has used it',
+  (path) => {
+    expect(expand(path)).toEqual({
+      path,
+      warnings: [expect.stringContaining(`the node uses HERE/${path},`)],
+    });
+  },
+);
 
 test.each(['empty', 'new'])('~/%s is in the home directory, because no data is left behind', (name) => {
   expect(expand(`~/${name}`)).toEqual({ path: `/home/user/${name}`, warnings: [] });
