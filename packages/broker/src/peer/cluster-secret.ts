@@ -16,6 +16,7 @@ export const SECRET_CHARACTERS_MIN = 32;
 /** A secret and where it came from, for messages. */
 export interface ClusterSecret {
   readonly key: Uint8Array;
+  /** Only for messages: the path, and a remark if the file is in UTF-16. */
   readonly file: string;
 }
 

@@ -9,7 +9,7 @@ export function sumCell(sum: number, isComplete: boolean): number | string {
   return sum === 0 ? UNKNOWN : `at least ${sum.toLocaleString('en')}`;
 }
 
-/** The same in a sentence: `3 groups`, `at least 3 groups`, `an unknown number of groups`. */
+/** A sum in a sentence: `3 groups`, `at least 3 groups`, `an unknown number of groups`. */
 export function sumText(sum: number, noun: string, isComplete: boolean): string {
   if (isComplete) return count(sum, noun);
   return sum === 0 ? `an unknown number of ${noun}s` : `at least ${count(sum, noun)}`;

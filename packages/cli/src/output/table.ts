@@ -144,9 +144,9 @@ function columnOf(heading: string, cells: readonly Cell[]): Column {
 }
 
 /**
- * Chooses the columns that stand beside each other, and sets their widths. While they don't fit,
- * the widest column gives way, and columns of sentences do so first. A column of long names becomes
- * narrower than its names. Other columns are shown below each row.
+ * Chooses the columns that stand beside each other, and sets their widths. It makes room until they
+ * fit, first with the columns of sentences, then with the widest of the others. Such a column moves
+ * below each row. A column of names that can stay in its place becomes narrower than its names.
  */
 function fitted(all: readonly Column[], terminalWidth: number): readonly Column[] {
   const spare = (some: readonly Column[]): number =>

@@ -15,8 +15,8 @@ export function isUsedLiterally(path: string): boolean {
 }
 
 /**
- * Reads a file as those releases did, with U+FFFD for each byte that is not UTF-8. Gives null
- * unless each text with such a character is a path that exists.
+ * Reads a configuration as those releases did, with U+FFFD for each byte that is not UTF-8. Every
+ * value with that character must be a path that exists. Otherwise the result is null.
  */
 export function readMisread(bytes: Buffer): string | null {
   const text = bytes.toString('utf8');

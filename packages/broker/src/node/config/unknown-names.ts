@@ -55,11 +55,15 @@ export function unknownVariables(environment: Readonly<Record<string, string | u
     );
 }
 
-/** A name that only lacks letters wins, as in `dataDir`, or `messageBytesMax` without `limits`. */
+/**
+ * Prefers a known name that has all letters of `name` in their order. So `dataDir` finds
+ * `dataDirectory`, and `messageBytesMax` finds `limits.messageBytesMax`.
+ */
 function nearest(name: string, known: readonly string[]): string {
   const letters = (text: string): string[] => [...text.toLowerCase().replace(/^seriatim|[^a-z]/g, '')];
   const given = letters(name);
-  const isLonger = (one: string): boolean =>
+  const hasAllLetters = (one: string): boolean =>
     letters(one).reduce((found, letter) => found + Number(letter === given[found]), 0) === given.length;
-  return known.filter(isLonger).sort((a, b) => a.length - b.length)[0] ?? nearestName(name, known) ?? '';
+  const [shortest] = known.filter(hasAllLetters).sort((a, b) => a.length - b.length);
+  return shortest ?? nearestName(name, known) ?? '';
 }
