@@ -200,8 +200,9 @@ export interface PartitionAdministration extends PartitionMoves {
     deadline: number,
   ): Promise<readonly ParkedGroupStatus[]>;
   /**
-   * The first `limit` parked groups by name that match the filter. It looks at each parked group
-   * once, and at no other group. Needs feature level 8.
+   * The first `limit` parked groups by name that match the filter. Groups that are resolved
+   * meanwhile are left out, so only a page without a named group is the last. Needs feature
+   * level 8.
    */
   parkedByName(
     subscription: SubscriptionId,

@@ -82,7 +82,10 @@ export interface ParkedGroupsOptions extends Omit<CallOptions, 'signal'> {
    * particular order. The groups with the empty name come first, and do not count.
    */
   readonly limit?: number | undefined;
-  /** Only groups whose names sort after this one: the last name of the previous page. */
+  /**
+   * Only groups whose names sort after this one: the last name of the previous page. A page with
+   * fewer than `limit` named groups is the last one.
+   */
   readonly after?: string | undefined;
 }
 

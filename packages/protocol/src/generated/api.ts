@@ -824,7 +824,8 @@ export interface PartitionInfo {
   readonly groups: number;
   /**
    * True: no leader answered. The watermarks are then those of the answering node's replica, which
-   * can be behind. They are 0 if that node has no replica.
+   * can be behind. They are 0 if that node has no replica. Always false if that node has a release
+   * before feature level 8.
    */
   readonly silent: boolean;
 }
@@ -1266,7 +1267,10 @@ export interface Route {
   readonly lastAccessMs: number;
   /** See PinGroup. */
   readonly pinned: boolean;
-  /** True: no leader answered, so `last_sequence` and `last_access_ms` are unknown. */
+  /**
+   * True: no leader answered, so `last_sequence` and `last_access_ms` are unknown. Always false if
+   * the answering node has a release before feature level 8.
+   */
   readonly silent: boolean;
 }
 
@@ -1922,7 +1926,8 @@ export interface ListParkedGroupsRequest {
   readonly prefix: string;
   /**
    * Only groups whose names sort after this one, by UTF-16 code units; empty: all. To get the next
-   * page, give the last name of the previous page.
+   * page, give the last name of the previous page. A page with fewer than `limit` named groups is
+   * the last one.
    */
   readonly after: string;
   /**
@@ -2201,7 +2206,8 @@ export interface SubscriptionSummary {
   readonly settledPerSecond: number;
   /**
    * True: the two rates leave out partitions that have not measured them yet. This happens if the
-   * previous overview was more than a minute ago, and after a change of leaders.
+   * previous overview was more than a minute ago, and after a change of leaders. Nodes of a release
+   * before feature level 8 report such a rate as 0, and do not set this field.
    */
   readonly ratesUnknown: boolean;
 }

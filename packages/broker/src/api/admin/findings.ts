@@ -46,7 +46,7 @@ export function* clusterFindings(nodes: readonly NodeSummary[], state: MetaState
   yield finding(5, problem, 'Start the nodes that are down, and check the network between the nodes.', true);
 }
 
-/** It is critical if a shard lacks a leader, because the silent node is the likely cause. */
+/** The finding is critical if a shard lacks a leader: the silent node is the likely cause. */
 export const silentNodeFinding = ({ id, address }: NodeSummary, lacksLeader: boolean): Finding =>
   finding(
     1,

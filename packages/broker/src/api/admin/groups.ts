@@ -49,7 +49,7 @@ export const GROUP_HANDLERS: Handlers<GroupCall> = {
   async ExplainGroup(context, request, deadline) {
     const { subscription, partition } = await placeOf(context, request, deadline);
     const { shard, partition: number } = partition;
-    // Nodes before feature level 4 don't tell the head, and before level 8 not its replacement.
+    // Nodes before feature level 4 send no `headMessage`, and before level 8 no `headReplaced`.
     const {
       headMessage = new Uint8Array(0),
       headReplaced = false,
@@ -116,7 +116,7 @@ async function* parkedIn(
   let missing = isByName && limit > 0 ? limit : Number.POSITIVE_INFINITY;
   for (let last: string | null = null; missing > 0; ) {
     const leader = administration.at(shard);
-    // One more than is missing leaves room for the nameless group, which is first.
+    // Ask for one more group, because the nameless group comes first and does not count.
     const size = Math.min(missing + 1, PARKED_PAGE_MAX);
     const page: readonly ParkedGroupStatus[] = await (isByName
       ? leader.parkedByName(subscription, { ...filter, after: last ?? after }, size, deadline())
@@ -125,6 +125,7 @@ async function* parkedIn(
       ? page
       : page.filter(({ group, reason }) => selects(filter, group, () => causeOf(reason, group).id));
     last = page.at(-1)?.group ?? null;
+    // An empty `after` would begin the list again.
     if (last === null || (isByName && last === '')) return;
     missing -= page.filter(({ group }) => group !== '').length;
   }

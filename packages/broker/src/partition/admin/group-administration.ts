@@ -14,24 +14,24 @@ import type {
   SubscriptionGeneration,
 } from '../../contracts/move.ts';
 import type { GroupResult, PartitionPlan, PlannedGroup } from '../../contracts/repair.ts';
-import type {
-  ActionRecord,
-  Actor,
-  GroupAction,
-  GroupActionResult,
-  GroupExplanation,
-  ParkedFilter,
-  ParkedGroupStatus,
-  PartitionAdministration,
-  PartitionLagStatus,
-  PinnedStart,
-  PositionPreview,
-  PositionStep,
-  Resolution,
-  StartPosition,
-  SubscriptionId,
+import {
+  type ActionRecord,
+  type Actor,
+  type GroupAction,
+  type GroupActionResult,
+  type GroupExplanation,
+  PARKED_PAGE_MAX,
+  type ParkedFilter,
+  type ParkedGroupStatus,
+  type PartitionAdministration,
+  type PartitionLagStatus,
+  type PinnedStart,
+  type PositionPreview,
+  type PositionStep,
+  type Resolution,
+  type StartPosition,
+  type SubscriptionId,
 } from '../../contracts/subscription.ts';
-import { PARKED_PAGE_MAX } from '../../contracts/subscription.ts';
 import { byLoad, type PartitionTraffic, SETTLED_MILLISECONDS } from '../../contracts/traffic.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
 import type { PartitionLeader } from '../append/partition-leader.ts';
@@ -155,15 +155,17 @@ export class GroupAdministration implements PartitionAdministration {
     return this.#by(deadline, async () => {
       const dispatcher = this.#dispatcher(subscription);
       const from = after === null ? -1 : this.#key(dispatcher, after);
-      const { rows } = dispatcher.applied;
-      const keys = new FirstItems<number>(PARKED_PAGE_MAX, (a, b) => a - b);
-      await timeSlices(this.#options.clock).each(
-        () => rows.count,
-        (row) => {
-          if ((rows.flags(row) & FLAG_PARKED) !== 0 && rows.key(row) > from) keys.add(rows.key(row));
-        },
-      );
-      return this.#parkedStatuses(dispatcher, keys.take());
+      return this.#parkedPage(dispatcher, async () => {
+        const { rows } = dispatcher.applied;
+        const keys = new FirstItems<number>(PARKED_PAGE_MAX, (a, b) => a - b);
+        await timeSlices(this.#options.clock).each(
+          () => rows.count,
+          (row) => {
+            if ((rows.flags(row) & FLAG_PARKED) !== 0 && rows.key(row) > from) keys.add(rows.key(row));
+          },
+        );
+        return keys.take();
+      });
     });
   }
 
@@ -175,12 +177,13 @@ export class GroupAdministration implements PartitionAdministration {
   ): Promise<readonly ParkedGroupStatus[]> {
     return this.#by(deadline, async () => {
       const dispatcher = this.#dispatcher(subscription);
-      const first = new FirstItems<Parking>(limit, byGroupName);
-      await eachParked(dispatcher, (one) => {
-        if (selects(filter, one.group, () => one.cause.id)) first.add(one);
+      return this.#parkedPage(dispatcher, async () => {
+        const first = new FirstItems<Parking>(limit, byGroupName);
+        await eachParked(dispatcher, (one) => {
+          if (selects(filter, one.group, () => one.cause.id)) first.add(one);
+        });
+        return first.take().map(({ key }) => key);
       });
-      const keys = first.take().map(({ key }) => key);
-      return this.#parkedStatuses(dispatcher, keys);
     });
   }
 
@@ -342,16 +345,21 @@ export class GroupAdministration implements PartitionAdministration {
     });
   }
 
-  /** Leaves out the groups that are resolved meanwhile. */
-  async #parkedStatuses(dispatcher: SubscriptionDispatcher, keys: number[]): Promise<ParkedGroupStatus[]> {
+  /** The groups whose keys `find` gives. It leaves out the groups that are resolved meanwhile. */
+  async #parkedPage(
+    dispatcher: SubscriptionDispatcher,
+    find: () => Promise<number[]>,
+  ): Promise<ParkedGroupStatus[]> {
     const found: ParkedGroupStatus[] = [];
-    const parked = [...new Set(keys)];
+    const parked = [...new Set(await find())];
     const later = await this.#later.messages(parked);
     for (const key of parked) {
       const status = await this.#parkedStatus(dispatcher, key);
       if (status !== null) found.push({ ...status, waiting: status.waiting + (later.get(key) ?? 0) });
     }
-    return found;
+    // A page without a name would end the list, although more groups might follow.
+    const isEmptied = found.length < parked.length && found.every(({ group }) => group === '');
+    return isEmptied ? this.#parkedPage(dispatcher, find) : found;
   }
 
   async #parkedStatus(dispatcher: SubscriptionDispatcher, key: number): Promise<ParkedGroupStatus | null> {

@@ -1,7 +1,8 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { causeOf } from '../../../src/contracts/causes.ts';
 import type { GroupAction, ParkedFilter, SubscriptionId } from '../../../src/contracts/subscription.ts';
 import type { GroupAdministration } from '../../../src/partition/admin/group-administration.ts';
+import { LaterStays } from '../../../src/partition/admin/later-stays.ts';
 import { PartitionState } from '../../../src/partition/state/partition-state.ts';
 import { store } from '../append/appending.ts';
 import type { FakeConsumer } from '../dispatch/fake-consumer.ts';
@@ -79,6 +80,25 @@ describe('parked groups by name', () => {
     expect([await find({}), await find({}, 2), await find({ after: 'b' })]).toEqual(['abcd', 'ab', 'cd']);
     expect([await find({ cause }), await find({ cause, after: 'b' }, 1)]).toEqual(['abd', 'd']);
     expect([await find({ prefix: 'c' }), await find({ prefix: 'c', cause })]).toEqual(['c', '']);
+  });
+
+  it('go on with the next groups if all groups of a page are resolved meanwhile', async () => {
+    const setup = await subscribed({ maxDeliveries: 1 });
+    await produce(setup, 'a1 b1');
+    const one = await consumer(setup, 'one');
+    fail(one, 'a:1');
+    fail(one, 'b:1');
+    await progress(setup);
+    // The leader asks other partitions after it has chosen the groups of the page.
+    const asking = vi.spyOn(LaterStays.prototype, 'messages').mockImplementationOnce(async () => {
+      await act(setup, 'a', { type: 'skip', headSequence: 1, ...ACTOR });
+      return new Map();
+    });
+    onTestFinished(() => asking.mockRestore());
+    const all = { cause: '', prefix: '', after: '' };
+    const asked = setup.partition.administration.parkedByName(ID, all, 1, setup.clock.time + 1_000);
+    await turn(setup);
+    expect(await asked).toMatchObject([{ group: 'b' }]);
   });
 });
 
