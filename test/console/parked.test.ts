@@ -1,6 +1,7 @@
 import { OrderedProducer, RepairDesk, SubscriptionAdmin } from '@seriatim/client';
+import type { Overview } from '@seriatim/protocol';
 import type { Browser, Locator, Page } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { openBrowser } from './browser.ts';
 import { parkWithFiftyCauses } from './incident.ts';
@@ -101,6 +102,9 @@ describe('the screens of parked groups', () => {
       'order-21⟨U+200B⟩',
       names[3],
     ]);
+    await open(`topics/orders/${encodeURIComponent('order-21\u200b')}`);
+    await texts('td a').toEqual(['order-21⟨U+200B⟩ #1']);
+    await open('group');
     await find('order-30');
     await texts('td a').toEqual(orders(300, 10));
     await find('nobody');
@@ -129,7 +133,35 @@ describe('the screens of parked groups', () => {
     await texts('.badge.warning').toEqual([]);
   });
 
-  test('say that parked groups, repairs and groups are unknown without a quorum', async () => {
+  /** Opens a screen with the cluster's overview, as changed by `change`, in place of the stream. */
+  async function openWith(screen: string, change = (overview: Overview) => overview): Promise<void> {
+    const desk = new RepairDesk({ cluster: nodes.cluster });
+    // A node shares an overview for a moment, so it might still have the cause of the BOM.
+    await expect.poll(async () => (await desk.overview()).causes.length, SOON).toBe(50);
+    const overview = change(await desk.overview());
+    await page.route('**/api/WatchOverview', (route) => route.fulfill({ json: { overview } }));
+    onTestFinished(async () => {
+      await page.unrouteAll();
+      await page.reload();
+    });
+    await open(screen);
+    await page.reload();
+  }
+
+  test('mark a subscription that has lost messages, and list it first', async () => {
+    await openWith('subscriptions', (overview) => ({
+      ...overview,
+      subscriptions: overview.subscriptions.flatMap((one) => {
+        const settled = { ...one, unsettled: 0, groupsParked: 0, parkedMessages: 0 };
+        return [settled, { ...settled, name: 'slow', lost: 7 }];
+      }),
+    }));
+    await texts('td:first-child').toEqual(['orders / slow lost messages', 'orders / billing ']);
+    await follow('orders / slow');
+    await texts('.facts > :last-child > *').toEqual(['Lost to retention', '7']);
+  });
+
+  test('show the figures of causes and repairs as past when the node stops answering', async () => {
     await consumer.close();
     const repair = {
       topic: 'orders',
@@ -138,6 +170,18 @@ describe('the screens of parked groups', () => {
       resolution: { type: 'retry' },
     } as const;
     await new RepairDesk({ cluster: nodes.cluster }).start(repair);
+    await openWith('parked');
+    await shows('Cancel repair');
+    const sizes = await page.locator('summary > :nth-child(3)').allTextContents();
+    expect(sizes).toHaveLength(50);
+    await page.route('**/api/*', (route) => route.abort());
+    await texts('h1').toEqual(['Parked groups: unknown']);
+    await texts('summary > :nth-child(3)').toEqual(sizes.map((size) => `was ${size}`));
+    await texts('.repair .badge').toEqual(['unknown']);
+    expect(await page.getByRole('button').count()).toBe(0);
+  });
+
+  test('say that parked groups, repairs and groups are unknown without a quorum', async () => {
     await open('parked');
     await shows('Cancel repair');
     await shows('50 causes');

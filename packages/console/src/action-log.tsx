@@ -27,7 +27,7 @@ export function ActionLog({ topic, name, group = '' }: { topic: string; name: st
                     {visibleName(one.group)} #{one.sequence}
                   </a>
                 ),
-              Who: ({ who }) => who || '-',
+              Who: ({ who }) => visible(who) || '-',
               Why: ({ why }) => <span class="long">{visible(why.split('\n')[0] ?? '') || '-'}</span>,
             }}
           />

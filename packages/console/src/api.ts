@@ -14,6 +14,8 @@ type WithMessages<T> = T & { readonly messages: readonly api.Message[] };
 interface Calls extends api.SmallCalls {
   readonly OrderedProduce: [WithMessages<api.OrderedProduceRequest>, api.OrderedProduceResponse];
   readonly Fetch: [api.FetchRequest, WithMessages<api.FetchResponse>];
+  readonly ListParkedGroups: [api.ListParkedGroupsRequest, api.ListParkedGroupsResponse];
+  readonly ListRoutes: [api.ListRoutesRequest, api.ListRoutesResponse];
   readonly WatchOverview: [api.WatchOverviewRequest, api.WatchOverviewResponse];
 }
 type Request<Name extends keyof Calls> = Sparse<Json<Calls[Name][0]>>;

@@ -14,7 +14,7 @@ function marked(character: string): string {
   return `⟨${code === 'FEFF' ? 'BOM ' : ''}U+${code}⟩`;
 }
 
-/** Writes each invisible character as its number, such as `⟨U+200B⟩`. */
+/** Writes each invisible character as its code point, such as `⟨U+200B⟩`. */
 export const visible = (text: string): string =>
   text.replace(EMOJI_OR_INVISIBLE, (found, emoji?: string) => emoji ?? marked(found));
 

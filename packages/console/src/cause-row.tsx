@@ -4,10 +4,10 @@ import { count } from '@seriatim/protocol/words';
 import { useState } from 'preact/hooks';
 import { call, type Json } from './api.ts';
 import { visible, visibleName } from './bytes.ts';
-import { hasLeader } from './coverage.ts';
-import { ago } from './live.ts';
+import { isPartial } from './coverage.ts';
+import { ago, isStale } from './live.ts';
 import { Failure, Loaded, number } from './parts.tsx';
-import { isOpen, RepairCard } from './repair-card.tsx';
+import { isOpen, isUnknown, RepairCard } from './repair-card.tsx';
 import { askForCause, ResolveButtons } from './resolutions.tsx';
 import { href } from './route.ts';
 import { useAnswer } from './use-answer.ts';
@@ -15,14 +15,10 @@ import { useAnswer } from './use-answer.ts';
 interface CauseProps {
   readonly overview: Overview;
   readonly cause: Cause;
-  /** The overview has the cause no longer, so its figures are from an earlier overview. */
+  /** The newest overview lacks the cause, so `cause` is from an earlier overview. */
   readonly isGone: boolean;
   readonly repair: RepairInfo | undefined;
 }
-
-/** True if the figures of a topic leave out a partition. */
-export const isPartial = ({ topics }: Overview, topic: string): boolean =>
-  topics.some(({ name, silentPartitions }) => name === topic && silentPartitions > 0);
 
 export const CauseHeadings = () => (
   <div class="cause-line muted" aria-hidden="true">
@@ -39,15 +35,14 @@ export function CauseRow({ startsOpen, ...props }: CauseProps & { startsOpen: bo
   const { overview, cause, isGone, repair } = props;
   const [isShown, setShown] = useState(startsOpen);
   const isIncomplete = isPartial(overview, cause.topic);
-  const figure = (value: number, noun: string) => {
-    const known = isGone ? '0' : number(value);
-    return (
-      <span class="number">
-        {!isIncomplete ? known : isGone ? 'unknown' : `≥ ${known}`}
-        <span class="unseen"> {noun}</span>
-      </span>
-    );
-  };
+  const isSilent = isGone && isIncomplete;
+  const qualifier = `${isStale.value ? 'was ' : ''}${isIncomplete ? '≥ ' : ''}`;
+  const figure = (value: number, noun: string) => (
+    <span class="number">
+      {isSilent ? 'unknown' : qualifier + number(isGone ? 0 : value)}
+      <span class="unseen"> {noun}</span>
+    </span>
+  );
   const [text, place] = [visible(cause.text), `${cause.topic} / ${cause.subscription}`];
   return (
     <article aria-label={text} tabIndex={-1}>
@@ -56,7 +51,7 @@ export function CauseRow({ startsOpen, ...props }: CauseProps & { startsOpen: bo
           <span title={text}>
             {repair && !isShown && (
               <span class={repair.state === 'stopped' ? 'badge bad' : 'badge'}>
-                repair {isOpen(repair) && !hasLeader(overview) ? 'unknown' : repair.state}
+                repair {isUnknown(repair) ? 'unknown' : repair.state}
               </span>
             )}{' '}
             {text}
@@ -64,14 +59,14 @@ export function CauseRow({ startsOpen, ...props }: CauseProps & { startsOpen: bo
           <span title={place}>{place}</span>
           {figure(cause.groups, 'groups')}
           {figure(cause.waiting, 'messages wait')}
-          <span class="number">{isGone && isIncomplete ? 'unknown' : ago(cause.lastMs)}</span>
+          <span class="number">{isSilent || isStale.value ? 'unknown' : ago(cause.lastMs)}</span>
         </summary>
         {isShown && (
           <div class="cause-details">
-            {isGone && isIncomplete && (
+            {isSilent && (
               <p class="muted">
-                This page saw the cause earlier. The partitions that had its groups don't answer, or the
-                groups are resolved.
+                This page saw the cause earlier. Either its groups are resolved, or their partitions don't
+                answer.
               </p>
             )}
             {isGone ? repair && <RepairCard repair={repair} /> : <Details {...props} />}
@@ -163,6 +158,6 @@ export const Head = ({ of: found }: { of: Json<ExplainGroupResponse> }) => (
         The topic keeps the original.
       </p>
     )}
-    {found.failures > 0 && <Failure of={{ ...found, why: visible(found.why) }} />}
+    {found.failures > 0 && <Failure of={found} />}
   </>
 );

@@ -22,6 +22,10 @@ export const coverageOf = (topics: readonly Coverage[]): Coverage => ({
   silentPartitions: topics.reduce((sum, { silentPartitions }) => sum + silentPartitions, 0),
 });
 
+/** True if the figures of a topic leave out a partition. */
+export const isPartial = ({ topics }: Overview, topic: string): boolean =>
+  topics.some(({ name, silentPartitions }) => name === topic && silentPartitions > 0);
+
 export const silentNodes = ({ nodes }: Overview): NodeSummary[] => nodes.filter(({ answers }) => !answers);
 
 /** Without a leader, the lists of an overview come from a copy that can be behind. */

@@ -1,5 +1,5 @@
 /** Lists of groups: the parked groups of a subscription, and the groups of a topic. */
-import type * as api from '@seriatim/protocol';
+import type { Overview } from '@seriatim/protocol';
 import { useState } from 'preact/hooks';
 import { stream } from './api.ts';
 import { visible, visibleName } from './bytes.ts';
@@ -12,17 +12,7 @@ import { useAnswer } from './use-answer.ts';
 const PAGE_GROUPS = 50;
 const NAMES_MAX = 100;
 
-interface Lists {
-  readonly ListParkedGroups: [api.ListParkedGroupsRequest, api.ListParkedGroupsResponse];
-  readonly ListRoutes: [api.ListRoutesRequest, api.ListRoutesResponse];
-}
-const list = stream as unknown as <Name extends keyof Lists>(
-  name: Name,
-  request: Partial<Lists[Name][0]>,
-  signal: AbortSignal,
-) => AsyncGenerator<Lists[Name][1]>;
-
-/** The first page of a list, which ends the call. An empty list has no page. */
+/** Reads the first page of a list, and then ends the call. An empty list has no page. */
 async function firstOf<Page>(pages: AsyncGenerator<Page>): Promise<Page | undefined> {
   for await (const page of pages) return page;
   return undefined;
@@ -40,7 +30,7 @@ export function ParkedGroups({ topic, name, prefix, cause = '' }: Search & { cau
   // One group more shows whether there is a next page.
   const request = { topic, name, cause, prefix, after: ends.at(-1) ?? '', limit: PAGE_GROUPS + 1 };
   const { value: found, error } = useAnswer(
-    async (signal) => (await firstOf(list('ListParkedGroups', request, signal)))?.groups ?? [],
+    async (signal) => (await firstOf(stream('ListParkedGroups', request, signal)))?.groups ?? [],
     [request],
     10_000,
   );
@@ -91,10 +81,10 @@ export function ParkedGroups({ topic, name, prefix, cause = '' }: Search & { cau
 }
 
 /** The node looks at all groups of the topic, so this list does not repeat its call. */
-export function TopicGroups({ overview, topic, name, prefix }: Search & { overview: api.Overview }) {
+export function TopicGroups({ overview, topic, name, prefix }: Search & { overview: Overview }) {
   const request = { topic, prefix, anyPartition: true };
   const answer = useAnswer(
-    async (signal) => (await firstOf(list('ListRoutes', request, signal)))?.routes ?? [],
+    async (signal) => (await firstOf(stream('ListRoutes', request, signal)))?.routes ?? [],
     [request],
   );
   return (

@@ -104,8 +104,7 @@ function Group({
     </p>
   );
   if (found === undefined) {
-    // Without a leader, the node waits a long time before it says anything about a name that it
-    // lacks.
+    // Without a leader, a node that does not know the group answers only after a long wait.
     const reason = error?.message ?? (hasLeader(overview) ? '' : 'the cluster has no leader');
     if (reason === '') return <p class="muted">Loading …</p>;
     return (
@@ -136,7 +135,7 @@ function Group({
         </p>
         <Facts
           facts={{
-            'Consumer that has it': found.consumer || 'none',
+            'Consumer that has it': visible(found.consumer) || 'none',
             'Failures of its next message': found.failures,
             Partition: found.partition,
             ...since,

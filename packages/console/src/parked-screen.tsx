@@ -2,15 +2,15 @@ import type { Cause, Overview, RepairInfo } from '@seriatim/protocol';
 import { count } from '@seriatim/protocol/words';
 import { useRef } from 'preact/hooks';
 import { visible } from './bytes.ts';
-import { CauseHeadings, CauseRow, isPartial } from './cause-row.tsx';
-import { hasLeader } from './coverage.ts';
+import { CauseHeadings, CauseRow } from './cause-row.tsx';
+import { hasLeader, isPartial } from './coverage.ts';
 import { ParkedGroups } from './group-lists.tsx';
 import { isStale } from './live.ts';
 import { FindingNotice, onFields } from './parts.tsx';
 import { isOpen, RepairCard } from './repair-card.tsx';
 import { href, route } from './route.ts';
 
-/** With more causes than these, the rows begin closed. */
+/** If there are more causes, all rows are closed at first. */
 const OPEN_CAUSES_MAX = 3;
 const REPAIRS_SHOWN = 5;
 /** A repair that has ended stays beside its cause for this long after its start. */
@@ -28,7 +28,9 @@ export function ParkedScreen({ overview }: { overview: Overview }) {
     <>
       <h1>{id === 'all' ? 'All parked groups' : `Groups with the cause: ${visible(cause?.text ?? id)}`}</h1>
       <p class="lead">
-        {cause && `${isPartial(overview, topic) ? 'At least ' : ''}${count(cause.groups, 'parked group')}. `}
+        {cause &&
+          !isStale.value &&
+          `${isPartial(overview, topic) ? 'At least ' : ''}${count(cause.groups, 'parked group')}. `}
         Subscription{' '}
         <a href={href('subscriptions', topic, name)}>
           {topic} / {name}
@@ -122,7 +124,7 @@ function Causes({ overview }: { overview: Overview }) {
           ))}
         </div>
       )}
-      {unlisted > 0 && (
+      {unlisted > 0 && !isStale.value && (
         <p class="muted">
           Not listed: {count(unlisted, 'group')} with rare causes. The screen{' '}
           <a href={href('group')}>Group</a> lists all parked groups of a subscription, and the subscription's

@@ -2,7 +2,7 @@
 import type { ExplainGroupResponse, Finding } from '@seriatim/protocol';
 import { type ComponentChildren, isValidElement } from 'preact';
 import type { Json } from './api.ts';
-import { decoded, indented } from './bytes.ts';
+import { decoded, indented, visible } from './bytes.ts';
 import { type Coverage, hasLeader, isUnavailable } from './coverage.ts';
 import { failure, isStale, overview } from './live.ts';
 import type { Answer } from './use-answer.ts';
@@ -145,7 +145,7 @@ export const Failure = ({ of: { why, headValue, settledSequence } }: { of: Json<
   <div class="pair">
     <figure>
       <figcaption>Error</figcaption>
-      <pre>{why || '(no reason given)'}</pre>
+      <pre>{visible(why) || '(no reason given)'}</pre>
     </figure>
     <figure>
       <figcaption>
@@ -161,7 +161,7 @@ export const FindingNotice = ({ critical, problem, advice, runbook }: Finding) =
   <p class={critical ? 'notice bad' : 'notice warning'}>
     <strong>
       {critical && 'Critical: '}
-      {problem}
+      {visible(problem)}
     </strong>{' '}
     {advice.split(/(npx .*)/).map((part, at) => (at === 1 ? <code>{part}</code> : part))}{' '}
     <RunbookLink runbook={runbook} />

@@ -4,11 +4,15 @@ import { call } from './api.ts';
 import { visible } from './bytes.ts';
 import { hasLeader } from './coverage.ts';
 import { announce, failureText, who } from './dialog.tsx';
-import { ago, may, overview } from './live.ts';
+import { ago, isStale, may, overview } from './live.ts';
 import { number } from './parts.tsx';
 import { RESOLUTIONS } from './resolutions.tsx';
 
 export const isOpen = ({ state }: RepairInfo): boolean => state === 'running' || state === 'paused';
+
+/** True if the repair might have gone on or ended, and this page can't know. */
+export const isUnknown = (repair: RepairInfo): boolean =>
+  isOpen(repair) && (isStale.value || overview.value === null || !hasLeader(overview.value));
 
 /** A repair's progress, and its buttons. */
 export function RepairCard({ repair, hasTitle = false }: { repair: RepairInfo; hasTitle?: boolean }) {
@@ -17,11 +21,10 @@ export function RepairCard({ repair, hasTitle = false }: { repair: RepairInfo; h
     call('ControlRepair', { topic, id, state: next, who: who() })
       .then(() => `Repair ${id} is ${next}.`, failureText)
       .then(announce);
-  const isStale = isOpen(repair) && overview.value !== null && !hasLeader(overview.value);
   const tone =
     state === 'stopped'
       ? 'bad'
-      : isStale || failed > 0 || state === 'paused' || state === 'cancelled'
+      : isUnknown(repair) || failed > 0 || state === 'paused' || state === 'cancelled'
         ? 'warning'
         : state === 'done'
           ? 'good'
@@ -45,10 +48,10 @@ export function RepairCard({ repair, hasTitle = false }: { repair: RepairInfo; h
       )}
       <div class="row middle">
         <span class={`badge ${tone}`}>
-          {isStale ? 'unknown' : state === 'running' && succeeded < repair.trial ? 'trial' : state}
+          {isUnknown(repair) ? 'unknown' : state === 'running' && succeeded < repair.trial ? 'trial' : state}
         </span>
         <strong class="wide">{figures.filter(Boolean).join(', ')}</strong>
-        {isOpen(repair) && !isStale && may('resolve', topic) && (
+        {isOpen(repair) && !isUnknown(repair) && may('resolve', topic) && (
           <>
             <button type="button" onClick={control(state === 'paused' ? 'running' : 'paused')}>
               {state === 'paused' ? 'Continue' : 'Pause'}
@@ -60,8 +63,8 @@ export function RepairCard({ repair, hasTitle = false }: { repair: RepairInfo; h
         )}
       </div>
       {isOpen(repair) && <progress max={groups} value={succeeded + failed} aria-label="Progress" />}
-      {isStale ? (
-        <p>This node has no contact with a leader of the cluster. These are the last known figures.</p>
+      {isUnknown(repair) ? (
+        <p>The present state of this repair is unknown. These are the last known figures.</p>
       ) : (
         note && <p>{visible(note)}</p>
       )}
@@ -74,8 +77,8 @@ export function RepairCard({ repair, hasTitle = false }: { repair: RepairInfo; h
       <p class="muted">
         Repair {id}: {RESOLUTIONS[repair.resolution - 1]?.verb.toLowerCase()} at{' '}
         {number(repair.groupsPerSecond)} per second. Started {ago(repair.startedMs)}
-        {repair.who && ` by ${repair.who}`}
-        {repair.why && `: ${repair.why}`}
+        {repair.who && ` by ${visible(repair.who)}`}
+        {repair.why && `: ${visible(repair.why)}`}
       </p>
     </section>
   );

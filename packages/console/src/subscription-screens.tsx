@@ -60,9 +60,10 @@ const troublesOf = ({ groupsParked, lost, unsettled, parkedMessages, consumers }
  * magnitude keeps rows from changing places every second.
  */
 function urgency(row: Row): number {
-  const signs = [row.lost > 0 || row.groupsParked > 0, troublesOf(row).length > 0, row.silentPartitions > 0];
-  const rank = signs.includes(true) ? signs.length - signs.indexOf(true) : 0;
-  return rank * 100 + Math.max(3, String(row.unsettled).length);
+  const magnitude = Math.max(3, String(row.unsettled).length);
+  if (row.lost > 0 || row.groupsParked > 0) return 300 + magnitude;
+  if (troublesOf(row).length > 0) return 200 + magnitude;
+  return row.silentPartitions > 0 ? 100 + magnitude : magnitude;
 }
 
 const Marks = ({ row }: { row: Row }) => (
@@ -242,7 +243,7 @@ function SlowestGroups({ topic, name }: { topic: string; name: string }) {
                   Partition: ({ partition }) => partition,
                 }}
               />
-              <p class="muted">Consumers: {[...consumers].join(', ') || 'none'}</p>
+              <p class="muted">Consumers: {[...consumers].map(visibleName).join(', ') || 'none'}</p>
             </>
           );
         }}

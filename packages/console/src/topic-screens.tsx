@@ -2,7 +2,7 @@ import type { Overview } from '@seriatim/protocol';
 import { count } from '@seriatim/protocol/words';
 import { useState } from 'preact/hooks';
 import { call } from './api.ts';
-import { decoded, indented, toBase64 } from './bytes.ts';
+import { decoded, indented, toBase64, visibleName } from './bytes.ts';
 import { question } from './dialog.tsx';
 import { may } from './live.ts';
 import { PAGE_MESSAGES, readPage, type Start, type StoredMessage } from './messages.ts';
@@ -178,7 +178,7 @@ function Messages({ topic, group }: { topic: string; group: string }) {
                       'no group'
                     ) : (
                       <a href={href('topics', topic, messageGroup)}>
-                        {messageGroup} #{sequence}
+                        {visibleName(messageGroup)} #{sequence}
                       </a>
                     ),
                   Partition: ({ partition }) => partition,
@@ -218,7 +218,7 @@ function Value({ message: { value, key, headers } }: { message: StoredMessage })
       {isOpen && (
         <pre>
           {[
-            ...fields.map((one) => `${one.name}: ${shown(one.value, LONG)}`),
+            ...fields.map((one) => `${visibleName(one.name)}: ${shown(one.value, LONG)}`),
             indented(shown(value, LONG)),
           ].join('\n')}
         </pre>
