@@ -52,6 +52,14 @@ export function findHeader(
   const mayBeTitle = first.width <= 2 && columnsOf(first.row, field)[0] === 0;
   if (mayBeTitle && !isAll && candidates.every(({ row }) => row.line <= first.row.line)) return null;
   const wider = mayBeTitle ? later.find(({ width }) => width > first.width) : undefined;
+  if (wider !== undefined && candidates.some((one) => joinsTables(one, first, wider))) {
+    const [upper, lower] = [first.row.line, wider.row.line];
+    throw new InputError(
+      upper,
+      `line ${upper} and line ${lower} could both be the header: each has the column ${shown(field)}. ` +
+        `If the lines above line ${lower} are a title, remove them. If they are a table, import it separately.`,
+    );
+  }
   const header = wider ?? first;
   const above = candidates.find((one) => isTableRowAbove(head, one, header));
   if (above === undefined) return headerOf(head, header, field);
@@ -60,6 +68,16 @@ export function findHeader(
     line,
     `line ${line} has no column ${shown(field)}; it has: ${listed(cells)}. Line ${header.row.line} has ` +
       'that name, but it could be a row of data. If it is the header, put an empty line above it.',
+  );
+}
+
+/** True if `one` is directly above `lower`, and could be a row of data of the header `upper`. */
+function joinsTables(one: Candidate, upper: Candidate, lower: Candidate): boolean {
+  return (
+    upper.width > 1 &&
+    one.separator === upper.separator &&
+    one.row.line > upper.row.line &&
+    one.row.end === lower.row.start
   );
 }
 

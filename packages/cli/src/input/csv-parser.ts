@@ -25,7 +25,7 @@ export class CsvParser implements Parser {
   #header: Header | null = null;
   /** Each column's name as JSON, with a colon. */
   #keys: readonly string[] = [];
-  /** Bytes of a row that ends inside quotes. Only another quote makes it worth parsing again. */
+  /** Bytes of a row whose quote is still open. It is parsed again when another quote arrives. */
   #openBytes = 0;
   /** The sum of each column so far; NaN if the column has other text than numbers. */
   #sums: number[] = [];
@@ -66,6 +66,7 @@ export class CsvParser implements Parser {
     const { cells, line } = row;
     if (row.end - row.start > RECORD_BYTES_MAX) throw tooLong(line);
     if (cells.every(isBlank) || repeats(row, header)) return null;
+    checkSecondHeader(row, header);
     checkQuotes(row, bytes, header);
     checkWidth(row, header);
     const group = cells[header.groupColumn]?.trim() ?? '';
@@ -110,6 +111,20 @@ function numberOf(cell: string): number {
 
 function repeats({ cells }: Row, { row: { cells: names } }: Header): boolean {
   return names.length > 1 && names.every((name, column) => cells[column]?.trim() === name.trim());
+}
+
+/** A joined file can have its columns in another order. Its rows would get the wrong groups. */
+function checkSecondHeader({ cells, line }: Row, { names, row }: Header): void {
+  const isCell = (name: string): boolean => {
+    const lower = name.toLowerCase();
+    return cells.some((cell) => cell.trim().toLowerCase() === lower);
+  };
+  if (names.length < 2 || !names.every(isCell)) return;
+  throw new InputError(
+    line,
+    `line ${line} is a second header, and differs from the header in line ${row.line}: ${listed(cells)}. ` +
+      'Import each table separately.',
+  );
 }
 
 /**

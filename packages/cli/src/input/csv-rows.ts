@@ -48,7 +48,6 @@ export function rowsOf(bytes: Buffer, line: number, dialect: Dialect): { rows: R
       skip_empty_lines: true,
       on_record: (cells, { bytes: end }) => {
         skipEmptyLines();
-
         rowLine += lineEnds(bytes, counted, start);
         rows.push({ cells, line: rowLine, start, end });
         counted = start;

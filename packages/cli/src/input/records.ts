@@ -134,7 +134,7 @@ function* batched(records: Iterable<InputRecord>): Generator<readonly InputRecor
       yield full;
     }
   } finally {
-    // An error goes on after this batch.
+    // If `records` throws, the caller gets this batch first, and then the error.
     if (batch.length > 0) yield batch;
   }
 }

@@ -211,6 +211,8 @@ describe('CSV', () => {
     ['Orders\nname;n\na;1,5\n', 0, 2, 'line 2 has no column id; it has: name, n.'],
     ['Id,n,ID\na,1,b\n', 0, 1, 'has the column id twice, as columns 1 and 3'],
     ['name,kind,n\na,id,1\nb,key,2\n', 0, 1, 'it has: name, kind, n. Line 2 has that name'],
+    ['id,n,m\na,1,2\nn,id,m\n3,b,4\n', 1, 3, 'line 3 is a second header'],
+    ['id,n,m\na,1,2\nN,ID,M\n3,b,4\n', 1, 3, 'line 3 is a second header'],
     ['\n"id,n\na,1\n', 0, 2, 'a quote that is never closed'],
     ['id;n;x\na;1.000,50;u\nTotal;2;v\nTotal;1.002,5;\n', 2, 4, 'a row of totals'],
     ['id,n\na,1\n,2\n', 1, 3, 'its column id is empty'],
@@ -221,6 +223,22 @@ describe('CSV', () => {
     ['id;n\na;1\n1,23457E+15;2\n', 1, 3, 'rounded'],
     [raw('id,n\na,1\nM\xfcller,2\n'), 1, 3, 'line 3 is not UTF-8'],
   ])('refuses with the line and the cause (%#)', expectRefusal);
+
+  it.each(['id,n\na,1\nid,n,m\nb,2,3\n', 'id,n\na,1\nb,x;id;y\n'])(
+    'does not skip the rows above a wider row with the name of the column: %j',
+    async (input) => {
+      const { error } = await read([Buffer.from(input)]);
+      expect(error?.message).toContain('line 1 and line 3 could both be the header');
+    },
+  );
+
+  it.each(['id;4711\nid;n;m\na;1;2\n', 'id;4711\nmonth;May\n;;\nid;n;m\na;1;2\n'])(
+    'skips a title that begins with the name of the column: %j',
+    async (input) => {
+      const { records } = await read([Buffer.from(input)]);
+      expect(records.map(([, , value]) => value)).toEqual(['{"id":"a","n":"1","m":"2"}']);
+    },
+  );
 });
 
 describe('a stream', () => {
