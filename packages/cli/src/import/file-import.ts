@@ -48,9 +48,10 @@ export class FileImport {
     this.#progress = new Progress(terminal);
     this.#input = new Input(options);
     this.#cluster = new Cluster(clusterOf(options));
-    // The prefix and the topic keep the import from fencing an application or another import. A
-    // producer without a name keeps its high limit of lanes: at the limit it takes a new id, and
-    // many ids would evict named producers from the groups.
+    // With the prefix and the topic in its name, the import fences no application and no import
+    // into another topic. A producer without a name keeps the high default of `lanesMax`: it takes
+    // a new id whenever it reaches that limit, and many ids would evict named producers from
+    // their groups.
     const named =
       name === undefined ? {} : { producerName: `import/${topic}/${name}`, lanesMax: NAMED_LANES_MAX };
     this.#producer = this.#cluster.producer({ timeoutMilliseconds: timeout, ...named });
@@ -169,11 +170,11 @@ export class FileImport {
   #interrupt(): void {
     this.#progress.end();
     note(this.#terminal, 'Waiting for the messages in flight. Press Ctrl-C again to end at once.');
-    // A pipe might never end.
+    // The rest of a checked file can go to `--failed`. A pipe might never end.
     this.#stop(new Interruption('interrupted'), this.#total !== null);
   }
 
-  /** Sends no more lines. If it `mayRead`, the rest of the input still goes to `--failed`. */
+  /** Sends no more lines. With `mayRead`, the rest of the input is still copied to `--failed`. */
   #stop(error: unknown, mayRead: boolean): void {
     if (!this.#errors.includes(error)) this.#errors.push(error);
     this.#sender.stop();

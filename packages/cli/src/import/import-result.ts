@@ -11,7 +11,7 @@ import { OtherInputError, type Resumption } from './resumption.ts';
 
 const RANGES_SHOWN_MAX = 20;
 
-/** How a resumed import goes on after errors that the same command would only meet again. */
+/** Advice for the errors after which it does not help to run the same command again. */
 const RESUME_ADVICE: Partial<Record<SeriatimErrorCode, string>> = {
   PRODUCER_FENCED: 'A newer run with the same --resume name has taken over, and stores the rest.',
   WRITER_UNKNOWN:
@@ -175,5 +175,5 @@ function uncertainText(lines: readonly number[]): string {
     ranges.length > RANGES_SHOWN_MAX
       ? `some from ${lines[0]} to ${lines.at(-1)}`
       : ranges.map(([from, to]) => (from === to ? from : `${from} to ${to}`)).join(', ');
-  return `${count(lines.length, 'failed line')} might be stored all the same. Line numbers in the input: ${which}.`;
+  return `${count(lines.length, 'failed line')} might be stored all the same. Line numbers in the input: ${which}. Another import can store these lines twice.`;
 }

@@ -5,7 +5,7 @@ import type { InputRecord } from '../input/records.ts';
 import type { Line } from './checked-batches.ts';
 import { type Mark, markHeaders, searchMarks } from './marks.ts';
 
-/** Maximum number of groups in one question. Each question has the whole `--timeout`. */
+/** Maximum number of groups in one call of `positions`. Each call has the whole `--timeout`. */
 const QUESTION_GROUPS_MAX = 1_000;
 const NOT_ASKED = -1;
 
@@ -89,7 +89,7 @@ export class Resumption {
     return missing;
   }
 
-  /** Call it at the end of the input. Throws if skipped lines still wait for their comparison. */
+  /** Call it at the end of the input. Throws if a group has fewer lines than are stored. */
   finish(): void {
     for (const { group, lines, stored } of this.#groups.values()) {
       if (lines >= stored) continue;

@@ -7,6 +7,7 @@ import { RefusalError } from '@seriatim/protocol';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { FakeBroker } from '../../../client/test/support/fake-broker.ts';
 import { serveFake } from '../../../client/test/support/fake-server.ts';
+import { LINES_IN_FLIGHT_MAX } from '../../src/import/line-sender.ts';
 import { run } from '../../src/program.ts';
 import { Sink } from '../sink.ts';
 
@@ -38,6 +39,7 @@ async function produce(...more: string[]) {
     readonly code: number;
     readonly err: string;
     readonly acknowledged: number;
+    readonly uncertainLines?: readonly number[];
   };
 }
 
@@ -68,15 +70,19 @@ function expectStored(lines: readonly string[]): void {
   expect(byGroup(stored())).toEqual(byGroup(lines));
 }
 
+async function serve(): Promise<void> {
+  const fake = await serveFake(broker, 0);
+  server = fake.server;
+  endpoint = `127.0.0.1:${fake.port}`;
+  broker.addresses[0] = endpoint;
+}
+
 beforeEach(async () => {
   directory = mkdtempSync(join(tmpdir(), 'seriatim-import-'));
   file = join(directory, 'input.ndjson');
   failed = join(directory, 'failed.ndjson');
   broker = new FakeBroker(['unbound']);
-  const fake = await serveFake(broker, 0);
-  server = fake.server;
-  endpoint = `127.0.0.1:${fake.port}`;
-  broker.addresses[0] = endpoint;
+  await serve();
   broker.createTopic('t', 2);
 });
 
@@ -153,31 +159,44 @@ describe('an interruption', () => {
 
 describe('--failed', () => {
   it('gets the failed and the unsent lines in order, and no line overtakes a failed one', async () => {
-    const lines = linesOf(30_000);
+    // The lines that wait behind a failed line fail with it. Only still later lines could overtake.
+    const lines = linesOf(4 * LINES_IN_FLIGHT_MAX);
     save(lines);
-    broker.partition('t', 0).leader = -1;
-    const running = produce('--failed', failed, '--timeout', '1s');
-    // The partition is back as soon as the first lines have failed.
-    await vi.waitUntil(() => existsSync(failed) && readFileSync(failed).length > 0, {
-      timeout: 20_000,
-      interval: 5,
-    });
+    // Partition 0 gets the even groups. It has no leader for their first lines, so these lines time
+    // out. It would store a later line that came without them.
+    const accept = broker.orderedProduce.bind(broker);
+    broker.orderedProduce = (node, request) => {
+      broker.partition('t', 0).leader = /"n":[0246]\}/.test(request.toString('latin1')) ? -1 : 0;
+      return accept(node, request);
+    };
+    const { code, err, uncertainLines } = await produce('--failed', failed, '--timeout', '1s');
+    expect([code, err]).toEqual([1, expect.stringMatching(/^line 1, group g0: /m)]);
+    // A request that the command has given up must not arrive later.
+    server.forceShutdown();
+    await serve();
+    expect(broker.partition('t', 0).records).toEqual([]);
+    // A line that was in flight at its timeout is uncertain: the file has it, even if it is stored.
+    const [there, uncertain] = [new Set(stored()), new Set(uncertainLines)];
+    const kept = lines.filter((line, index) => !there.has(line) || uncertain.has(index + 1));
+    expect(readFileSync(failed, 'utf8')).toBe(textOf(kept));
+    broker.orderedProduce = accept;
     broker.partition('t', 0).leader = 0;
-    expect(await running).toMatchObject({ code: 1, err: expect.stringMatching(/^line 1, group g0: /m) });
-    const there = new Set(stored());
-    expect(readFileSync(failed, 'utf8')).toBe(textOf(lines.filter((line) => !there.has(line))));
-    expect(await produce('--file', failed)).toMatchObject({ code: 0 });
+    save(kept.filter((line) => !there.has(line)));
+    expect(await produce()).toMatchObject({ code: 0 });
     expectStored(lines);
   });
 
-  it('names the lines that might be stored', async () => {
+  it('gets the lines that might be stored, and the command names them', async () => {
     save(linesOf(3));
-    broker.orderedProduce = () => {
+    // The broker stores the lines, but can't confirm that. It refuses the retries.
+    afterRequest(() => {
+      broker.topics.delete('t');
       throw new RefusalError('NOT_COMMITTED', 'no majority', { outcome: 'unknown' });
-    };
-    const result = await produce('--failed', failed, '--timeout', '500ms');
+    });
+    const result = await produce('--failed', failed);
     expect(result).toMatchObject({ code: 1, failed: 3, uncertainLines: [1, 2, 3] });
     expect(result.err).toContain('Line numbers in the input: 1 to 3.');
+    expect(readFileSync(failed, 'utf8')).toBe(textOf(linesOf(3)));
   });
 
   it('gets all lines of a refused group, while the other groups go on', async () => {
@@ -286,7 +305,7 @@ describe('--resume', () => {
     const input = pipe();
     input.write(textOf(lines.slice(0, 10)));
     const older = resume('--file', '-');
-    await expect.poll(() => stored().length).toBe(10);
+    while (stored().length < 10) await new Promise<void>(afterRequest);
     save(lines);
     expect(await resume()).toMatchObject({ code: 0, acknowledged: 10 });
     input.write(textOf(lines.slice(10)));
