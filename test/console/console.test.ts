@@ -233,7 +233,7 @@ describe('the console', () => {
       start: 'latest',
     });
     const consumer = nodes.cluster.consumer({ topic: 'notes', subscription: 'x' });
-    void consumer.run((message) => void message.reject(HOSTILE));
+    void consumer.run((message) => void message.reject(`\n${HOSTILE}`));
     onTestFinished(() => consumer.close());
     await new OrderedProducer({ cluster: nodes.cluster }).send('notes', {
       group: HOSTILE,
@@ -316,8 +316,11 @@ describe('the console', () => {
     await shows('No leader answers for 2 of 23 partitions, in topic single.', banner());
     expect(await column('Unsettled')).toEqual(['1', 'at least 40', '0', '0']);
     expect(await column('Parked groups')).toEqual(['1', 'unknown', '0', '0']);
+    expect((await column('Consumers'))[1]).toBe('unknown');
+    expect((await column('Subscription'))[1]).toBe('single / unread state partly unknown');
     await follow('single / unread');
     await shows('2 of 6 partitions did not answer.');
+    await shows('Consumers: unknown');
     await open('topics/single', 3);
     await shows('The list has only the newest messages of the other partitions.');
     expect(await page.locator('summary').count()).toBe(25);

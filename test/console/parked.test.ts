@@ -161,6 +161,44 @@ describe('the screens of parked groups', () => {
     await texts('.facts > :last-child > *').toEqual(['Lost to retention', '7']);
   });
 
+  test('warn that settled messages of a group might be lost, and show nothing of it in green', async () => {
+    await openWith('group/orders/billing/order-100', (overview) => ({
+      ...overview,
+      subscriptions: overview.subscriptions.map((one) => ({ ...one, lost: 7 })),
+    }));
+    await shows('all settled');
+    await shows('Retention removed 7 messages before this subscription settled them');
+    expect(await page.locator('main .good').count()).toBe(0);
+  });
+
+  test('do not wait for a frozen node to say that a group is unknown', async () => {
+    await page.route('**/api/ExplainGroup', () => {});
+    await openWith('group/orders/billing/order-101');
+    await shows('Loading');
+    await page.route('**/api/WatchOverview', (route) => route.abort());
+    await texts('.notice.warning').toEqual(['The state of this group is unknown: the node does not answer.']);
+  });
+
+  test('join the lines of an error, and leave room for it beside a long name', async () => {
+    const group = 'L'.repeat(200);
+    const error = '\nRequest failed:\r\n  card is stolen\n    at charge (/app/billing.js:1:1)';
+    const producer = new OrderedProducer({ cluster: nodes.cluster });
+    await producer.send('orders', { group, value: JSON.stringify({ error }) });
+    await producer.close();
+    for (const [screen, column] of [
+      ['parked/orders/billing/all/L', 'Error'],
+      [`group/orders/billing/${group}`, 'Why'],
+    ] as const) {
+      await open(screen);
+      const cell = `td[data-name="${column}"]`;
+      await texts(cell).toEqual(['Request failed: card is stolen']);
+      expect((await page.locator(cell).boundingBox())?.width).toBeGreaterThan(300);
+    }
+    await new SubscriptionAdmin({ cluster: nodes.cluster }).resolveGroup('orders', 'billing', group, {
+      type: 'skip',
+    });
+  });
+
   test('show the figures of causes and repairs as past when the node stops answering', async () => {
     await consumer.close();
     const repair = {
@@ -199,5 +237,17 @@ describe('the screens of parked groups', () => {
       await shows(text);
       expect(await page.locator('main').textContent()).not.toMatch(/no parked|no group|not exist/);
     }
+  });
+
+  test('say that a node which was started alone runs, and for which nodes it waits', async () => {
+    await open('cluster');
+    await nodes.kill(nodes.node(1));
+    await shows('Node 1, which serves this page, does not answer.');
+    nodes.launch(nodes.node(1));
+    await shows('Node 1, which serves this page, runs, but is not ready.');
+    expect(await page.locator('td[data-name="State"]').first().textContent()).toBe('not ready');
+    await page.reload();
+    await shows('The node that serves this page runs, but is not ready.');
+    await shows('waits for node 2 and node 3');
   });
 });

@@ -1,6 +1,7 @@
 /** Calls the node that has served this page. */
 import { signal } from '@preact/signals';
 import type * as api from '@seriatim/protocol';
+import { visible } from './bytes.ts';
 
 /** A message of the API as JSON: bytes are Base64. */
 export type Json<T> = T extends Uint8Array
@@ -30,7 +31,8 @@ export class CallError extends Error {
   readonly outcome: api.Outcome;
 
   constructor({ code, message, outcome }: Pick<CallError, 'code' | 'message' | 'outcome'>) {
-    super(message);
+    // A refusal can quote the name of a group.
+    super(visible(message));
     this.code = code;
     this.outcome = outcome;
   }

@@ -89,20 +89,27 @@ function Degraded({ overview: shown }: { overview: Overview }) {
 function Disconnected({ error, last }: { error: CallError; last: Overview | null }) {
   const silent = last === null ? [] : silentNodes(last);
   const others = last?.nodes.filter(({ id, answers }) => answers && id !== last.node) ?? [];
+  const own = last === null ? 'The node that serves this page' : `Node ${last.node}, which serves this page,`;
+  if (error.code === 'NOT_READY')
+    return (
+      <div class="banner notice bad" role="alert">
+        <strong>{own} runs, but is not ready.</strong>
+        <p>{sentence(error.message)}.</p>
+        <p>
+          A node is ready only when a majority of the nodes run. Start each stopped node again with the same
+          data. <RunbookLink runbook={NO_QUORUM_RUNBOOK} />
+        </p>
+        <Waiting last={last} />
+      </div>
+    );
   return (
     <div class="banner notice bad" role="alert">
       <strong>
-        {last !== null && isUnavailable(error)
-          ? `Node ${last.node}, which serves this page, does not answer.`
-          : `${sentence(error.message)}.`}
+        {last !== null && isUnavailable(error) ? `${own} does not answer.` : `${sentence(error.message)}.`}
         {silent.length > 0 &&
           ` Before that, ${list.format(silent.map(({ id }) => `node ${id}`))} did not answer.`}
       </strong>
-      <p>
-        The present state of the cluster is unknown.
-        {last && ` What you see below is from ${clockTime(last.timeMs)}.`} This page tries again by itself;
-        don't reload it.
-      </p>
+      <Waiting last={last} />
       {others.length > 0 && (
         <p>Repairs continue while most nodes run. The other nodes have this console too:</p>
       )}
@@ -114,3 +121,11 @@ function Disconnected({ error, last }: { error: CallError; last: Overview | null
     </div>
   );
 }
+
+const Waiting = ({ last }: { last: Overview | null }) => (
+  <p>
+    The present state of the cluster is unknown.
+    {last && ` What you see below is from ${clockTime(last.timeMs)}.`} This page tries again by itself; don't
+    reload it.
+  </p>
+);

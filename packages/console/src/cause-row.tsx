@@ -22,7 +22,7 @@ interface CauseProps {
 
 export const CauseHeadings = () => (
   <div class="cause-line muted" aria-hidden="true">
-    <span>Cause (* stands for an id or a number)</span>
+    <span>Cause (* stands for an id, a number or quoted text)</span>
     <span>Subscription</span>
     <span class="number">Groups</span>
     <span class="number">Messages</span>

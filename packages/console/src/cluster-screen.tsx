@@ -55,6 +55,8 @@ export function ClusterScreen({ overview: shown }: { overview: Overview }) {
 }
 
 function NodeState({ node: { id, answers }, overview: shown }: { node: NodeSummary; overview: Overview }) {
+  if (failure.value?.code === 'NOT_READY' && id === shown.node)
+    return <span class="badge bad">not ready</span>;
   if (!answers || (failure.value !== null && id === shown.node))
     return <span class="badge bad">no answer</span>;
   if (isStale.value) return <UnknownValue />;

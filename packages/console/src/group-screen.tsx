@@ -5,7 +5,7 @@ import { ActionLog } from './action-log.tsx';
 import { call, type Json } from './api.ts';
 import { visible, visibleName } from './bytes.ts';
 import { Head } from './cause-row.tsx';
-import { hasLeader } from './coverage.ts';
+import { hasLeader, isPartial } from './coverage.ts';
 import { ActorFields, question, who } from './dialog.tsx';
 import { ParkedGroups, TopicGroups } from './group-lists.tsx';
 import { ago, may } from './live.ts';
@@ -116,12 +116,16 @@ function Group({
   }
   const state = GROUP_STATES[found.state];
   const isParked = state === 'parked';
+  // A node counts lost messages per subscription. It does not store which groups they were of.
+  const lost = overview.subscriptions.find((one) => one.topic === topic && one.name === name)?.lost ?? 0;
+  const mayHaveLost = lost > 0 && found.settledSequence > 0;
+  const settledTone = mayHaveLost ? '' : 'good';
   const since = found.sinceMs > 0 ? { 'State began': ago(found.sinceMs) } : {};
   return (
     <>
       <section class="card">
         <p>
-          <span class={`badge ${isParked ? 'bad' : found.state === 0 ? 'good' : ''}`}>{state}</span>{' '}
+          <span class={`badge ${isParked ? 'bad' : found.state === 0 ? settledTone : ''}`}>{state}</span>{' '}
           {found.headReplaced && (
             <>
               <span class="badge warning">replaced</span>{' '}
@@ -129,13 +133,21 @@ function Group({
           )}
           {found.next}
         </p>
-        <Strip found={found} isParked={isParked} />
+        <Strip found={found} isParked={isParked} settledTone={settledTone} />
+        {mayHaveLost && (
+          <p class="notice warning">
+            Retention removed {isPartial(overview, topic) && 'at least '}
+            {count(lost, 'message')} before this subscription settled them. Some of them might be of this
+            group: they count as settled too.
+          </p>
+        )}
         <p class="muted">
-          Settled means handled by a consumer, unless an action below has left the message out.
+          A settled message is not delivered again. A consumer has handled it, or it was left out: by an
+          action below, as a dead letter, by retention, or because the subscription starts after it.
         </p>
         <Facts
           facts={{
-            'Consumer that has it': visible(found.consumer) || 'none',
+            'Consumer that has it': visibleName(found.consumer) || 'none',
             'Failures of its next message': found.failures,
             Partition: found.partition,
             ...since,
@@ -170,13 +182,15 @@ function Group({
 function Strip({
   found: { settledSequence: settled, deliveredSequence, lastSequence: last },
   isParked,
+  settledTone,
 }: {
   found: Explanation;
   isParked: boolean;
+  settledTone: string;
 }) {
   const taken = Math.min(last, isParked ? settled + 1 : Math.max(settled, deliveredSequence));
   const ranges = [
-    { name: 'settled', tone: 'good', from: 1, to: settled },
+    { name: 'settled', tone: settledTone, from: 1, to: settled },
     { name: isParked ? 'parked' : 'leased', tone: isParked ? 'bad' : '', from: settled + 1, to: taken },
     { name: 'waiting', tone: 'warning', from: taken + 1, to: last },
   ];

@@ -85,8 +85,8 @@ export function Loaded<Value>({
     return <p class="notice warning">The console can't load this: {error.message}.</p>;
   return (
     <Unknown>
-      This is unknown, because {failure.value === null ? 'a leader' : 'the node of this page'} does not
-      answer.
+      This is unknown, because {failure.value === null ? 'a leader does not answer' : 'this page is not live'}
+      .
     </Unknown>
   );
 }

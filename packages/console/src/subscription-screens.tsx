@@ -35,6 +35,10 @@ const measured = (row: Row, value: number | null, format = number) =>
     <Figure value={value} of={row} format={format} />
   );
 
+/** Null if no consumer is known, but a partition that does not answer might have one. */
+const consumersOf = ({ consumers, silentPartitions }: Row): number | null =>
+  consumers === 0 && silentPartitions > 0 ? null : consumers;
+
 const FIGURES: Readonly<Record<string, (row: Row) => ComponentChildren>> = {
   Unsettled: (row) => <Figure value={row.unsettled} of={row} />,
   Oldest: (row) =>
@@ -44,15 +48,14 @@ const FIGURES: Readonly<Record<string, (row: Row) => ComponentChildren>> = {
   'Parked groups': (row) => <Figure value={row.groupsParked} of={row} />,
   'New per second': (row) => measured(row, row.ratesUnknown ? null : row.storedPerSecond),
   'Settled per second': (row) => measured(row, row.ratesUnknown ? null : row.settledPerSecond),
-  // Each consumer is attached to all partitions, so one partition that answers knows them all.
-  Consumers: (row) => <Figure value={row.silentPartitions < row.partitions ? row.consumers : null} />,
+  Consumers: (row) => <Figure value={consumersOf(row)} />,
 };
 
 /** What an operator has to act on, in words. */
-const troublesOf = ({ groupsParked, lost, unsettled, parkedMessages, consumers }: Row): string[] => [
-  ...(lost > 0 ? ['lost messages'] : []),
-  ...(groupsParked > 0 ? ['parked groups'] : []),
-  ...(unsettled > parkedMessages && consumers === 0 ? ['backlog without consumers'] : []),
+const troublesOf = (row: Row): string[] => [
+  ...(row.lost > 0 ? ['lost messages'] : []),
+  ...(row.groupsParked > 0 ? ['parked groups'] : []),
+  ...(row.unsettled > row.parkedMessages && consumersOf(row) === 0 ? ['backlog without consumers'] : []),
 ];
 
 /**
@@ -90,8 +93,8 @@ export function SubscriptionsScreen({ overview }: { overview: Overview }) {
     <>
       <h1>Subscriptions</h1>
       <p class="lead">
-        A message is unsettled until a consumer has handled it, or an operator has left it out. Subscriptions
-        in trouble come first.
+        A message is unsettled until a consumer has handled it, or it is left out or lost. Subscriptions in
+        trouble come first.
       </p>
       <label>
         Filter by name
@@ -243,7 +246,9 @@ function SlowestGroups({ topic, name }: { topic: string; name: string }) {
                   Partition: ({ partition }) => partition,
                 }}
               />
-              <p class="muted">Consumers: {[...consumers].map(visibleName).join(', ') || 'none'}</p>
+              <p class="muted">
+                Consumers: {[...consumers].map(visibleName).join(', ') || (silent > 0 ? 'unknown' : 'none')}
+              </p>
             </>
           );
         }}

@@ -171,7 +171,7 @@ function Messages({ topic, group }: { topic: string; group: string }) {
             {(messages.length > 0 || silent.length === 0) && (
               <Table
                 rows={messages}
-                empty="No messages here."
+                empty="No messages are stored here."
                 columns={{
                   Message: ({ messageGroup, sequence }) =>
                     messageGroup === '' ? (

@@ -1,7 +1,7 @@
 import { signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
 import type { CallError } from './api.ts';
-import { outage } from './live.ts';
+import { failure, outage } from './live.ts';
 
 /** A value is shown for this long while the call that should renew it has no answer. */
 const RENEWAL_MILLISECONDS = 5_000;
@@ -43,5 +43,7 @@ export function useAnswer<Value>(
     void ask();
     return () => controller.abort();
   }, [key, changes.value, outage.value]);
+  // A call to a frozen node would fail only after a long wait.
+  if (failure.value !== null) return { error: failure.value };
   return answer.key === key ? answer : {};
 }

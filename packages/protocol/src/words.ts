@@ -1,4 +1,4 @@
-/** Numbers as people read and write them. */
+/** Numbers and errors as people read and write them. */
 
 const UNITS = [
   [24 * 60 * 60_000, 'day'],
@@ -45,3 +45,17 @@ export function readSize(text: string): number | undefined {
   const bytes = Number(digits) * (binary === undefined ? 1000 : 1024) ** ' KMGT'.indexOf(prefix);
   return Number.isSafeInteger(bytes) ? bytes : undefined;
 }
+
+/** Stack lines of JavaScript, Java, .NET and Python. */
+const STACK_LINE = /^\s+(?:at |at?$|File "|\.\.\. )/;
+
+/** The lines of an error's text, without its stack lines. */
+export const withoutStack = (reason: string): string[] =>
+  reason.split('\n').filter((line) => !STACK_LINE.test(line));
+
+/** Writes an error's text on one line, without its stack lines. */
+export const oneLine = (reason: string): string =>
+  withoutStack(reason)
+    .map((line) => line.trim())
+    .filter((line) => line !== '')
+    .join(' ');

@@ -1,5 +1,6 @@
 /** Finds the cause of a failure, selects parked groups, and adds up the figures of causes. */
 import { createHash } from 'node:crypto';
+import { withoutStack } from '@seriatim/protocol/words';
 import { ALL_CAUSES, type CauseFigures } from './repair.ts';
 import type { ParkedFilter } from './subscription.ts';
 
@@ -8,8 +9,6 @@ const EXAMPLES_MAX = 3;
 /** A shorter name of a group may be an ordinary word of the reason. */
 const GROUP_LENGTH_MIN = 3;
 
-/** Stack lines of JavaScript, Java, .NET and Python. */
-const STACK_LINE = /^\s+(?:at |at?$|File "|\.\.\. )/;
 /** Parts that say what kind of failure it is, although they have digits or quotes. */
 const KIND = [
   /"?\b(?:HTTP(?:\/[\d.]+)?|status(?:_?code)?|code)"?:? ?[1-5]\d\d\b/,
@@ -30,8 +29,7 @@ const PART = new RegExp(
 
 /** The reason without stack lines, and with `*` for ids, numbers and the name of the group. */
 export function causeOf(reason: string, group: string): Pick<CauseFigures, 'id' | 'text'> {
-  const lines = reason.split('\n').filter((line) => !STACK_LINE.test(line));
-  const whole = withoutIds(withoutName(lines.join(' '), group))
+  const whole = withoutIds(withoutName(withoutStack(reason).join(' '), group))
     .replace(/\s+/g, ' ')
     .replace(/\*(?:,? \*)+/g, '*')
     .trim();

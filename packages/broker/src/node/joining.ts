@@ -63,8 +63,13 @@ export async function takePart(context: Context, signal: AbortSignal): Promise<C
       membership: () => members.current,
       ask: (peer) => members.ask(peer),
       drawClusterId: context.token,
-      onDecision: (decision) =>
-        decision.type === 'notMember' ? tellHowToJoin(context) : log.info({ decision }, 'forming'),
+      onDecision: (decision) => {
+        if (decision.type === 'notMember') return tellHowToJoin(context);
+        log.info({ decision }, 'forming');
+        // The text about lost data matters more, so it stays.
+        if (decision.type === 'wait' && storage.identity().type !== 'lost')
+          context.tell(`the node waits for node ${decision.waitsFor.join(' and node ')}; its log says why`);
+      },
     },
     signal,
   );

@@ -96,7 +96,11 @@ export class HttpServer {
       const caller = await this.#identify(request, response, action);
       if (!this.#options.guard.secured) requireLocalName(request);
       const api = this.#options.api();
-      if (api === null) throw new RefusalError('NOT_READY', 'this node is starting; try again');
+      if (api === null)
+        throw new RefusalError(
+          'NOT_READY',
+          `this node is starting: ${this.#options.notReady() ?? 'try again'}`,
+        );
       await api.serve(name, caller, request, response);
     } catch (error) {
       this.#options.onFailure(action, error);
