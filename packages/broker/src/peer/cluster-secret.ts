@@ -26,12 +26,18 @@ export interface ClusterSecret {
  * the secret is too short.
  */
 export async function openClusterSecret(file: string): Promise<ClusterSecret> {
-  const found = await readSecret(file);
-  if (found !== null) return found;
-  await createSecret(file);
-  const created = await readSecret(file);
-  if (created === null) throw new Error(`${file} was removed while the node started`);
-  return created;
+  try {
+    const found = await readSecret(file);
+    if (found !== null) return found;
+    await createSecret(file);
+    const created = await readSecret(file);
+    if (created === null) throw new Error(`${file} was removed while the node started`);
+    return created;
+  } catch (cause) {
+    if (codeOf(cause) === undefined) throw cause;
+    // An error of the system names no setting, and sometimes no path.
+    throw new Error(`clusterSecretFile: can't use ${file}`, { cause });
+  }
 }
 
 async function readSecret(file: string): Promise<ClusterSecret | null> {

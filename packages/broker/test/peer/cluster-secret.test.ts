@@ -43,6 +43,13 @@ describe('the cluster secret', () => {
     expect(secret.file.includes('a file in UTF-16')).toBe(isRemarked);
   });
 
+  test('names the setting and the path if that is a directory', async () => {
+    await expect(openClusterSecret(directory)).rejects.toMatchObject({
+      message: `clusterSecretFile: can't use ${directory}`,
+      cause: { code: 'EISDIR' },
+    });
+  });
+
   test('is refused when it is too short, and left as it is', async () => {
     const file = join(directory, 'short');
     writeFileSync(file, 'secret\n');

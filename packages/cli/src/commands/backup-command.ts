@@ -13,6 +13,7 @@ import { say, withClient } from '../options/clients.ts';
 import { type CommonOptions, UsageError } from '../options/usage.ts';
 import { writeTable } from '../output/table.ts';
 import { note, type Terminal, writeJson } from '../output/terminal.ts';
+import { commandText } from '../output/text.ts';
 
 /** `verify` and `restore` need no cluster, so they lack the common options. */
 interface BackupOptions {
@@ -49,7 +50,7 @@ export async function create(terminal: Terminal, options: BackupOptions & Common
     terminal,
     options,
     created,
-    `Backed up ${count(topics.length, 'topic')} ${asOf(timeMs)}. ${sizes} To check its files: npx seriatim backup verify ${directory}`,
+    `Backed up ${count(topics.length, 'topic')} ${asOf(timeMs)}. ${sizes} To check its files: ${commandText('backup verify', [directory])}`,
   );
 }
 

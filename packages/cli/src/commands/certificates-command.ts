@@ -53,7 +53,7 @@ export async function createCertificates(terminal: Terminal, options: Certificat
   for (const one of wanted) savePair(one.stem, await issue(authority, { ...one, days }));
   note(
     terminal,
-    'Keep authority.key away from nodes and clients. docs/operating/security.md says where each file goes.',
+    'Keep authority.key away from nodes and clients. In the repository of Seriatim, docs/operating/security.md says where each file goes.',
   );
 }
 

@@ -7,6 +7,7 @@ import type { CommonOptions } from '../options/usage.ts';
 import { sumText, UNKNOWN } from '../output/figures.ts';
 import { type Columns, prose, writeSummary, writeTable } from '../output/table.ts';
 import { note, type Terminal, write, writeJson } from '../output/terminal.ts';
+import { commandText } from '../output/text.ts';
 import { isSilent, noneText, noteOutage, type Outage, unknownField } from './outage.ts';
 import { totalsOf } from './subscription-command.ts';
 import { health, lagOf, messagesCell } from './topic-command.ts';
@@ -61,7 +62,7 @@ export function clusterStatus(terminal: Terminal, options: StatusOptions): Promi
     if (!status.isHealthy)
       note(
         terminal,
-        'Only partitions with a leader work. Start nodes that are down again.\nFor other causes, run `npx seriatim doctor`, or see docs/operating/runbooks.md of Seriatim.',
+        'Only partitions with a leader work. Start nodes that are down again.\nFor other causes, run `npx seriatim doctor`, or open /runbooks on the HTTP port of a node.',
       );
     await noteParked(terminal, options).catch((error: Error) =>
       note(terminal, `Parked groups could not be counted: ${error.message}`),
@@ -78,7 +79,7 @@ function noteParked(terminal: Terminal, options: CommonOptions): Promise<void> {
     for (const { topic, name } of await admin.list(undefined, call)) {
       const { groupsParked, isComplete } = totalsOf((await admin.describe(topic, name, call)).partitions);
       const parked = sumText(groupsParked, 'group', isComplete);
-      if (groupsParked > 0) note(terminal, `${parked} parked: npx seriatim group parked ${topic} ${name}`);
+      if (groupsParked > 0) note(terminal, `${parked} parked: ${commandText('group parked', [topic, name])}`);
       else if (!isComplete) unknown++;
     }
     if (unknown > 0)

@@ -10,9 +10,9 @@ import { about, count, fromNow } from '@seriatim/protocol/words';
 import { type ActorCommandOptions, actorOf, say, withSubscriptions } from '../options/clients.ts';
 import { type TopicOptions, UsageError } from '../options/usage.ts';
 import { sumText, UNKNOWN } from '../output/figures.ts';
-import { type Columns, prose, writeFields, writeTable } from '../output/table.ts';
+import { type Columns, groupCell, prose, writeFields, writeTable } from '../output/table.ts';
 import { note, type Terminal, writeJson } from '../output/terminal.ts';
-import { quoted, withoutStack } from '../output/text.ts';
+import { commandText, quoted, withoutStack } from '../output/text.ts';
 import { reading } from './outage.ts';
 import { type ReplacementOptions, readReplacement } from './replacement.ts';
 
@@ -46,7 +46,7 @@ const VALUE_SHOWN = 200;
 const REASONS_SHOWN = 3;
 
 const PARKED: Columns<ParkedGroup> = {
-  Group: ({ group }) => group,
+  Group: groupCell,
   Parked: ({ sinceMs }) => (sinceMs === 0 ? UNKNOWN : fromNow(sinceMs)),
   Waiting: ({ waiting }) => waiting,
   'At message': ({ headSequence }) => headSequence,
@@ -111,21 +111,23 @@ function commandsFor(
   { topic, subscription, group }: GroupOptions,
   { state, lastSequence, settledSequence }: Shown,
 ): string {
-  const place = `${topic} ${subscription}`;
   if (state === 'paused') {
-    return `To go on:\n  npx seriatim subscription resume ${place} --group ${quoted(group)}\n  npx seriatim subscription resume ${place}`;
+    const resume = (options = {}): string =>
+      commandText('subscription resume', [topic, subscription], options);
+    return `To go on:\n  ${resume({ group })}\n  ${resume()}`;
   }
   if (state !== 'parked') return '';
-  const resolve = `  npx seriatim group resolve ${place} ${quoted(group)}`;
+  const resolve = (options: Readonly<Record<string, string | true>>): string =>
+    `  ${commandText('group resolve', [topic, subscription, group], options)}`;
   return [
     'To deliver the message again:',
-    `${resolve} --retry`,
+    resolve({ retry: true }),
     'To leave it out and continue:',
-    `${resolve} --skip`,
+    resolve({ skip: true }),
     'To deliver the content of a file in its place:',
-    `${resolve} --replace FILE`,
+    resolve({ replace: 'FILE' }),
     `To give up all that waits, ${count(lastSequence - settledSequence, 'message')}:`,
-    `${resolve} --discard`,
+    resolve({ discard: true }),
   ].join('\n');
 }
 
@@ -175,15 +177,17 @@ async function writeParked(
     filter ? `No parked group has ${filter}.` : 'No group waits for an operator.',
   );
   if (groups.length === 0) return;
-  const place = `${topic} ${subscription}`;
-  const these = cause ? `--cause ${quoted(cause)}` : '--all';
+  const place = [topic, subscription];
+  const retry = commandText('group resolve', place, { ...(cause ? { cause } : { all: true }), retry: true });
+  // No shell can pass a name with a NUL.
+  const example = groups.find(({ group }) => group !== '' && !group.includes('\0'))?.group;
   const lines = [
     `\n${sumText(groups.length, 'group', isComplete)} parked${filter && ` with ${filter}`}.`,
     ...(isComplete ? sharedReasons(groups) : []),
-    `To see them by cause: npx seriatim group causes ${place}`,
-    `To look at one: npx seriatim group explain ${place} GROUP`,
+    `To see them by cause: ${commandText('group causes', place)}`,
+    ...(example ? [`To look at one: ${commandText('group explain', [...place, example])}`] : []),
     // No command retries only the groups with a prefix.
-    ...(prefix ? [] : [`To retry all: npx seriatim group resolve ${place} ${these} --retry`]),
+    ...(prefix ? [] : [`To retry all: ${retry}`]),
   ];
   note(terminal, lines.join('\n'));
 }
@@ -237,8 +241,8 @@ export async function resolveGroup(
   ];
   const text = [
     `the group continues: ${facts.join(', ')}`,
-    `It may be parked again. To check: npx seriatim group explain ${topic} ${subscription} ${quoted(group)}`,
-    `To see all repairs: npx seriatim subscription actions ${topic} ${subscription}`,
+    `It may be parked again. To check: ${commandText('group explain', [topic, subscription, group])}`,
+    `To see all repairs: ${commandText('subscription actions', [topic, subscription])}`,
   ].join('\n');
   await say(terminal, options, { group, resolution: resolution.type, ...result }, text);
 }
@@ -269,7 +273,7 @@ export async function retryAllGroups(terminal: Terminal, options: ResolveCommand
       }
     }
   });
-  const check = `Some may be parked again. To check: npx seriatim group parked ${topic} ${subscription}`;
+  const check = `Some may be parked again. To check: ${commandText('group parked', [topic, subscription])}`;
   await say(terminal, options, { retried }, `${count(retried, 'group')} retried. ${check}`);
 }
 

@@ -7,7 +7,7 @@ import { type CommonOptions, UsageError } from '../options/usage.ts';
 import { sumCell } from '../output/figures.ts';
 import { type Columns, prose, writeFields, writeLines, writeTable } from '../output/table.ts';
 import { note, Progress, type Terminal, writeJson } from '../output/terminal.ts';
-import { withoutStack } from '../output/text.ts';
+import { commandText, withoutStack } from '../output/text.ts';
 import { type GroupsOptions, type ResolveCommandOptions, resolutionOf } from './group-command.ts';
 import { noneText, noteSilent, reading, unknownField } from './outage.ts';
 
@@ -57,10 +57,13 @@ export function doctor(terminal: Terminal, options: CommonOptions): Promise<bool
         await writeLines(terminal, [
           `${critical ? 'CRITICAL' : 'Warning'}: ${problem}`,
           `  ${advice}`,
-          `  Runbook ${runbook} in docs/operating/runbooks.md`,
+          `  Runbook ${runbook}: /runbooks#${runbook} on the HTTP port of each node`,
           '',
         ]);
       }
+      const serving = nodes.find(({ httpAddress }) => httpAddress !== '');
+      if (findings.length > 0 && serving !== undefined)
+        note(terminal, `Node ${serving.id} listens for HTTP on ${serving.httpAddress}.`);
       const checked = `${count(nodes.length, 'node')}, ${count(topics.length, 'topic')} and ${count(subscriptions.length, 'subscription')}`;
       note(terminal, `Checked ${checked}: ${count(findings.length, 'finding')}.`);
       if (silent > 0)
@@ -79,10 +82,10 @@ export function listCauses(terminal: Terminal, options: GroupsOptions): Promise<
     if (options.json) return writeJson(terminal, { causes, ...unknownField(outage, silent) });
     const empty = noneText(outage, 'parked groups', 'No group waits for an operator.', silent);
     await writeTable(terminal, causes, causeColumns(silent === 0), empty);
-    const which = `${topic} ${subscription} --cause ID`;
+    const place = [topic, subscription];
     const lines = [
-      `\nTo list the groups of a cause: npx seriatim group parked ${which}`,
-      `After you have fixed a cause: npx seriatim group resolve ${which} --retry`,
+      `\nTo list the groups of a cause: ${commandText('group parked', place, { cause: 'ID' })}`,
+      `After you have fixed a cause: ${commandText('group resolve', place, { cause: 'ID', retry: true })}`,
     ];
     if (causes.length > 0) note(terminal, lines.join('\n'));
   });

@@ -1,5 +1,6 @@
 import {
   type LaggingGroup,
+  RepairDesk,
   type Subscription,
   SubscriptionAdmin,
   type SubscriptionChanges,
@@ -7,13 +8,28 @@ import {
   type SubscriptionStart,
 } from '@seriatim/client';
 import type { PartitionLag, PartitionReset, SubscriptionAction } from '@seriatim/protocol';
-import { about, count, fromNow, span } from '@seriatim/protocol/words';
-import { type ActorCommandOptions, actorOf, say, withSubscriptions } from '../options/clients.ts';
+import { about, count, fromNow, size, span } from '@seriatim/protocol/words';
+import {
+  type ActorCommandOptions,
+  actorOf,
+  say,
+  withAdmin,
+  withClient,
+  withSubscriptions,
+} from '../options/clients.ts';
 import { type CommonOptions, type TopicOptions, UsageError } from '../options/usage.ts';
 import { sumCell, sumText, UNKNOWN } from '../output/figures.ts';
-import { type Cell, type Columns, prose, writeFields, writeSummary, writeTable } from '../output/table.ts';
+import {
+  type Cell,
+  type Columns,
+  groupCell,
+  prose,
+  writeFields,
+  writeSummary,
+  writeTable,
+} from '../output/table.ts';
 import { type ConfirmOptions, note, type Terminal, write, writeJson } from '../output/terminal.ts';
-import { withoutStack } from '../output/text.ts';
+import { commandText, withoutStack } from '../output/text.ts';
 import { noneText, noteRefused, type Outage, reading, unknownField } from './outage.ts';
 import { confirmRemoval } from './removal-notice.ts';
 
@@ -40,15 +56,22 @@ const SUBSCRIPTIONS: Columns<Subscription> = {
 /** The figures of a subscription in the partitions that have answered. */
 interface Totals extends Pick<PartitionLag, 'unsettled' | 'groupsParked' | 'lost' | 'consumers'> {
   readonly isComplete: boolean;
+  /** Each consumer is attached to all partitions, so one partition that answers knows them all. */
+  readonly knowsConsumers: boolean;
 }
 
-const OVERVIEW: Columns<Subscription & Totals> = {
+interface OverviewRow extends Subscription, Totals {
+  /** Messages wait outside parked groups, and no consumer is attached. */
+  readonly lacksConsumer: boolean;
+}
+
+const OVERVIEW: Columns<OverviewRow> = {
   Topic: ({ topic }) => topic,
   Subscription: ({ name }) => name,
   State: stateText,
   Waiting: ({ unsettled, isComplete }) => sumCell(unsettled, isComplete),
   Parked: ({ groupsParked, isComplete }) => sumCell(groupsParked, isComplete),
-  Consumers: ({ consumers, isComplete }) => sumCell(consumers, isComplete || consumers > 0),
+  Consumers: ({ consumers, knowsConsumers }) => sumCell(consumers, knowsConsumers),
   Trouble: (row) => prose(troublesOf(row).join(', ')),
 };
 
@@ -69,7 +92,7 @@ const LAG: Columns<PartitionLag> = {
 };
 
 const GROUPS: Columns<LaggingGroup> = {
-  Group: ({ group }) => group,
+  Group: groupCell,
   Partition: ({ partition }) => partition,
   Waiting: ({ unsettled }) => unsettled,
   State: ({ state }) => state.replaceAll('-', ' '),
@@ -119,7 +142,7 @@ export async function alterSubscription(
     admin.alter(topic, name, changes, actorOf(terminal, options)),
   );
   if (options.json) await writeJson(terminal, forScripts(altered));
-  else await writeSettings(terminal, altered);
+  else await writeSettings(terminal, options, altered);
 }
 
 /** `subscription list`: those in trouble first. */
@@ -132,20 +155,34 @@ export function listSubscriptions(
     const subscriptions = await admin.list(topic, call);
     if (options.json)
       return writeJson(terminal, { subscriptions: subscriptions.map(forScripts), ...unknownField(outage) });
-    const create = `npx seriatim subscription create ${topic ?? 'orders'} billing`;
+    const create = commandText('subscription create', [topic ?? 'orders', 'billing']);
     const empty = `There are no subscriptions${topic === undefined ? '' : ` of ${topic}`}. To create one: ${create}`;
     const rows = [];
     for (const one of subscriptions) {
       const { partitions } = await admin.describe(one.topic, one.name, call);
-      rows.push({ ...one, ...totalsOf(partitions) });
+      const row = { ...one, ...totalsOf(partitions) };
+      rows.push({ ...row, lacksConsumer: await lacksConsumer(options, row) });
     }
-    const rank = (row: Totals): number => Number(troublesOf(row).length === 0);
+    const rank = (row: OverviewRow): number => Number(troublesOf(row).length === 0);
     rows.sort((a, b) => rank(a) - rank(b));
     await writeTable(terminal, rows, OVERVIEW, noneText(outage, 'subscriptions', empty));
   });
 }
 
-/** Adds up the figures of the partitions. Each consumer is attached to all of them. */
+/** Only the overview, which `doctor` and the console show, counts the messages of parked groups. */
+async function lacksConsumer(options: CommonOptions, row: Subscription & Totals): Promise<boolean> {
+  if (row.unsettled === 0 || row.consumers > 0) return false;
+  if (row.groupsParked === 0) return true;
+  const overview = await withClient(RepairDesk)(
+    options,
+    (desk, call) => desk.overview({ topic: row.topic, subscription: row.name }, call),
+    // The list is useful without this detail, and the parked groups mark the row already.
+  ).catch(() => undefined);
+  const summary = overview?.subscriptions.find(({ topic, name }) => topic === row.topic && name === row.name);
+  return summary !== undefined && summary.unsettled > summary.parkedMessages;
+}
+
+/** Adds up the figures of the partitions. */
 export function totalsOf(partitions: readonly PartitionLag[]): Totals {
   const sum = (figure: 'unsettled' | 'groupsParked' | 'lost'): number =>
     partitions.reduce((total, partition) => total + partition[figure], 0);
@@ -155,13 +192,14 @@ export function totalsOf(partitions: readonly PartitionLag[]): Totals {
     lost: sum('lost'),
     consumers: Math.max(0, ...partitions.map(({ consumers }) => consumers)),
     isComplete: partitions.every(({ code }) => code === ''),
+    knowsConsumers: partitions.some(({ code }) => code === ''),
   };
 }
 
-function troublesOf({ unsettled, groupsParked, lost, consumers, isComplete }: Totals): readonly string[] {
+function troublesOf({ groupsParked, lost, lacksConsumer, isComplete }: OverviewRow): readonly string[] {
   return [
     groupsParked > 0 && 'parked groups',
-    unsettled > 0 && consumers === 0 && 'no consumer',
+    lacksConsumer && 'no consumer',
     lost > 0 && 'lost messages',
     !isComplete && 'partitions without a leader',
   ].filter((trouble) => trouble !== false);
@@ -174,7 +212,7 @@ export async function describeSubscription(terminal: Terminal, options: TopOptio
     const subscription = forScripts(described.subscription);
     return writeJson(terminal, { ...described, subscription, ...unknownField(outage, silent) });
   }
-  await writeSettings(terminal, described.subscription);
+  await writeSettings(terminal, options, described.subscription);
   await write(terminal.stdout, '\n');
   await writeLag(terminal, described);
 }
@@ -299,7 +337,11 @@ function forScripts({ leaseMilliseconds, ...others }: Subscription): object {
   return { ...others, holdMilliseconds: leaseMilliseconds };
 }
 
-async function writeSettings(terminal: Terminal, subscription: Subscription): Promise<void> {
+async function writeSettings(
+  terminal: Terminal,
+  options: TopicOptions,
+  subscription: Subscription,
+): Promise<void> {
   const { generation, backoffMilliseconds, backoffMaxMilliseconds, retainUnread } = subscription;
   await writeFields(terminal, {
     Subscription: prose(`${subscription.name} of ${subscription.topic}`),
@@ -309,12 +351,21 @@ async function writeSettings(terminal: Terminal, subscription: Subscription): Pr
     Lease: span(subscription.leaseMilliseconds),
     'A failing message': prose(poisonText(subscription)),
     'Pause after a failure': `${span(backoffMilliseconds)}, doubles up to ${span(backoffMaxMilliseconds)}`,
-    Retention: prose(
-      retainUnread
-        ? 'keeps messages until they are settled'
-        : "as the topic's, which is for ever by default. With --retain-unread, waiting messages outlast a shorter one",
-    ),
+    Retention: prose(retainUnread ? 'keeps messages until they are settled' : await retentionText(options)),
   });
+}
+
+async function retentionText(options: TopicOptions): Promise<string> {
+  // A failure here must not hide the other settings, or make a change look as if it had failed.
+  const topics = await withAdmin(options, (admin, call) => admin.listTopics(call)).catch(() => []);
+  const topic = topics.find(({ name }) => name === options.topic);
+  if (topic === undefined) return `as the topic's: ${UNKNOWN}`;
+  const limits = [
+    topic.retentionMs > 0 && span(topic.retentionMs),
+    topic.retentionBytes > 0 && `${size(topic.retentionBytes)} per partition`,
+  ].filter(Boolean);
+  if (limits.length === 0) return "as the topic's: for ever";
+  return `as the topic's: at most ${limits.join(' and ')}. With --retain-unread, messages stay until they are settled`;
 }
 
 function stateText({ ready, paused }: Subscription): string {
@@ -341,11 +392,12 @@ async function writeLag(
     await write(terminal.stdout, '\n');
     await writeTable(terminal, groups, GROUPS);
   }
-  const { unsettled, groupsParked, consumers, isComplete } = totalsOf(partitions);
+  const { unsettled, groupsParked, lost, consumers, isComplete, knowsConsumers } = totalsOf(partitions);
   const facts = [
     `${sumText(unsettled, 'message', isComplete)} waiting`,
     `${sumText(groupsParked, 'group', isComplete)} parked`,
-    sumText(consumers, 'consumer', isComplete || consumers > 0),
+    sumText(consumers, 'consumer', knowsConsumers),
+    ...(lost > 0 ? [`${sumText(lost, 'message', isComplete)} lost to retention`] : []),
   ];
   await writeSummary(terminal, facts.join(', '));
 }

@@ -2,8 +2,11 @@ import type { SeriatimError, SeriatimErrorCode } from '@seriatim/client';
 
 /** What to do next, by the code of the error. */
 const ADVICE: Partial<Record<SeriatimErrorCode, string>> = {
-  PEER_UNREACHABLE:
-    'Does the cluster run? `npx seriatim dev` starts one; --endpoints names another.\nA node that has just started answers only when a majority of the nodes run.',
+  PEER_UNREACHABLE: [
+    'A node that has just started answers only when a majority of the nodes run.',
+    'Its log, and /readyz on its HTTP port, say what it waits for.',
+    'If you have no cluster, `npx seriatim dev` starts one; --endpoints names another.',
+  ].join('\n'),
   UNAUTHENTICATED: 'Set SERIATIM_TOKEN to a valid token, or give --tls-certificate and --tls-key.',
   PERMISSION_DENIED: '`npx seriatim whoami` shows your rights.',
   UNKNOWN_TOPIC: '`npx seriatim topic list` shows all topics.',

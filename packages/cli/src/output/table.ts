@@ -1,15 +1,21 @@
 /** The one place that lays out what people read. `--json` has its own form. */
 import { note, type Terminal, write } from './terminal.ts';
-import { linesOf, oneLine, safe, widthOf, wrapped } from './text.ts';
+import { linesOf, oneLine, safe, splitAtCommand, visible, visibleName, widthOf, wrapped } from './text.ts';
 
 /** A string is never broken into lines, so that people can copy it. See also {@link prose}. */
 export type Cell = string | number | { readonly prose: string };
 
 /** What each column shows of a row, by the column's heading. */
-export type Columns<Row> = Readonly<Record<string, (row: Row) => Cell>>;
+export type Columns<Row> = Readonly<Record<string, (row: Row, isTerminal: boolean) => Cell>>;
 
 /** A cell with sentences. It keeps its line breaks, and can be broken between words. */
 export const prose = (text: string): Cell => ({ prose: text });
+
+/** The name of a group. On a terminal, the messages without a group get a label. */
+export const groupCell = (
+  { group, partition }: { readonly group: string; readonly partition: number },
+  isTerminal: boolean,
+): Cell => (group === '' && isTerminal ? `(no group, partition ${partition})` : group);
 
 /** Rows that are laid out together. A longer table appears piece by piece. */
 const ROWS_TOGETHER = 1_000;
@@ -17,6 +23,8 @@ const GAP = '  ';
 const INDENT = '    ';
 /** Sentences are hard to read in a narrower column. */
 const PROSE_WIDTH_MIN = 24;
+/** A name up to this width stays in its row, even if longer names make its column narrow. */
+const SHORT_NAME_WIDTH = 16;
 const TERMINAL_WIDTH = 80;
 
 interface Column {
@@ -53,7 +61,8 @@ export async function writeTable<Row>(
     await write(terminal.stdout, text);
   };
   for await (const row of rows) {
-    if (together.push(cells.map((cell) => cell(row))) === ROWS_TOGETHER) await flush();
+    if (together.push(cells.map((cell) => cell(row, terminal.stdout.isTTY === true))) === ROWS_TOGETHER)
+      await flush();
   }
   if (together.length > 0) await flush();
   else if (isFirst) note(terminal, empty);
@@ -82,10 +91,11 @@ export async function writeSummary(terminal: Terminal, text: string): Promise<vo
 
 /** Writes to stdout. On a terminal, a command after a colon gets its own line and stays whole. */
 export async function writeLines(terminal: Terminal, lines: readonly string[]): Promise<void> {
-  const width = terminal.stdout.isTTY === true ? widthIn(terminal) : Number.POSITIVE_INFINITY;
-  const fitted = lines.map(safe).flatMap((line) => {
+  const isTerminal = terminal.stdout.isTTY === true;
+  const width = isTerminal ? widthIn(terminal) : Number.POSITIVE_INFINITY;
+  const fitted = (isTerminal ? lines.map(visible) : lines).map(safe).flatMap((line) => {
     if (widthOf(line) <= width) return line;
-    const [words = '', ...commands] = line.split(/(?<=:) (?=npx )/);
+    const [words = '', ...commands] = splitAtCommand(line);
     return [...wrapped(words, width), ...commands.map((command) => INDENT + command)];
   });
   await write(terminal.stdout, ended(fitted));
@@ -103,8 +113,8 @@ function tabbed(rows: readonly (readonly Cell[])[]): string {
 
 /** The lines of a cell on a terminal. */
 function shown(cell: Cell = '', width = Number.POSITIVE_INFINITY): readonly string[] {
-  if (typeof cell === 'object') return linesOf(cell.prose).flatMap((line) => wrapped(line, width));
-  return [typeof cell === 'number' ? cell.toLocaleString('en') : safe(cell)];
+  if (typeof cell === 'object') return linesOf(visible(cell.prose)).flatMap((line) => wrapped(line, width));
+  return [typeof cell === 'number' ? cell.toLocaleString('en') : visibleName(cell)];
 }
 
 function labelled(label: string, cell: Cell | undefined, width: number): readonly string[] {
@@ -146,7 +156,7 @@ function columnOf(heading: string, cells: readonly Cell[]): Column {
 /**
  * Chooses the columns that stand beside each other, and sets their widths. It makes room until they
  * fit, first with the columns of sentences, then with the widest of the others. Such a column moves
- * below each row. A column of names that can stay in its place becomes narrower than its names.
+ * below each row. A column of names that can stay in its place becomes narrower than its long names.
  */
 function fitted(all: readonly Column[], terminalWidth: number): readonly Column[] {
   const spare = (some: readonly Column[]): number =>
@@ -158,7 +168,7 @@ function fitted(all: readonly Column[], terminalWidth: number): readonly Column[
     if (spare(beside) >= 0) break;
     const at = beside.indexOf(column);
     const staysInLine = !isProse(column) && spare(beside.slice(0, at + 1)) >= 0;
-    if (at === 0 || staysInLine) column.width = Math.max(column.heading.length, column.width + spare(beside));
+    if (at === 0 || staysInLine) column.width = Math.max(narrowest(column), column.width + spare(beside));
     else beside = beside.toSpliced(at, 1);
   }
   for (const column of beside.toSorted((a, b) => a.widthMax - a.width - (b.widthMax - b.width))) {
@@ -166,6 +176,11 @@ function fitted(all: readonly Column[], terminalWidth: number): readonly Column[
       column.width = Math.min(column.widthMax, column.width + Math.max(0, spare(beside)));
   }
   return beside;
+}
+
+function narrowest({ heading, cells }: Column): number {
+  const widths = cells.flatMap((cell) => shown(cell)).map(widthOf);
+  return Math.max(heading.length, ...widths.filter((width) => width <= SHORT_NAME_WIDTH));
 }
 
 /** After a name that is wider than its column, the row continues in the next line. */

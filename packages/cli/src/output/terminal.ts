@@ -1,4 +1,5 @@
 import type { Writable } from 'node:stream';
+import { safe, splitAtCommand, visible } from './text.ts';
 
 /** Where a command's output goes: results to stdout, everything else to stderr. */
 export interface Terminal {
@@ -75,17 +76,20 @@ export function writeJson(terminal: Terminal, value: unknown): Promise<void> | u
   return write(terminal.stdout, `${JSON.stringify(value)}\n`);
 }
 
-/** Writes a line to stderr. On a terminal it breaks long lines between words. */
+/** Writes a line to stderr. On a terminal it shows invisible characters, and breaks long lines. */
 export function note(terminal: Terminal, text: string): void {
-  const { columns = 0 } = terminal.stderr;
-  const lines = text.split('\n').map((line) => (columns > 0 ? fitted(line, columns) : line));
+  const { columns = 0, isTTY } = terminal.stderr;
+  const lines = text
+    .split('\n')
+    .map((line) => (isTTY === true ? safe(visible(line)) : line))
+    .map((line) => (columns > 0 ? fitted(line, columns) : line));
   terminal.stderr.write(`${lines.join('\n')}\n`);
 }
 
 /** A command after a colon gets its own line and stays whole, so that people can paste it. */
 function fitted(line: string, width: number): string {
   if (line.length <= width) return line;
-  const [words = '', ...commands] = line.split(/(?<=:) (?=npx )/);
+  const [words = '', ...commands] = splitAtCommand(line);
   const lines = words.match(new RegExp(`\\S.{0,${width - 1}}(?= |$)|\\S+`, 'g')) ?? [];
   return [...lines, ...commands.map((command) => `  ${command}`)].join('\n');
 }

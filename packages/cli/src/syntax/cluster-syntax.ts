@@ -75,6 +75,9 @@ function addNodeCommands({ root, leaf, run }: CommandLine, cluster: Command): vo
       text.split(',').map((id) => nodeId(id)),
     )
     .option('--accept-data-loss', 'recover; without this, only show what would happen')
-    .addHelpText('after', '\nRead runbook 16 in docs/operating/runbooks.md of Seriatim first.')
+    .addHelpText(
+      'after',
+      '\nRead runbook 16 first: /runbooks#16 on the HTTP port of a node, or\ndocs/operating/runbooks.md in the repository of Seriatim.',
+    )
     .action(run(commands, 'recoverCluster'));
 }

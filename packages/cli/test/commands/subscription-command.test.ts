@@ -2,7 +2,7 @@ import { Buffer } from 'node:buffer';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
-import { SubscriptionAdmin } from '@seriatim/client';
+import { Admin, RepairDesk, SubscriptionAdmin } from '@seriatim/client';
 import { RefusalError } from '@seriatim/protocol';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { run } from '../../src/program.ts';
@@ -168,6 +168,38 @@ describe('seriatim subscription', () => {
     expect(out).toMatch(/\nt\tsecond\tpaused\t7\t0\t0\tno consumer\nt\ts\tready\t7\t0\t5\t\n$/);
   });
 
+  it.each([
+    [7, 'parked groups, partitions'],
+    [6, 'parked groups, no consumer, partitions'],
+  ])(
+    'misses a consumer only for messages outside parked groups: %i of 7 parked',
+    async (parkedMessages, text) => {
+      const partitions = [{ ...LAG, consumers: 0, lost: 0 }, UNASKED];
+      broker.answers.set('DescribeSubscription', { ...DESCRIBED, partitions });
+      const overview = vi.spyOn(RepairDesk.prototype, 'overview');
+      onTestFinished(() => overview.mockRestore());
+      overview.mockResolvedValue({ subscriptions: [{ ...PLACE, unsettled: 7, parkedMessages }] } as never);
+      const { out } = await seriatim('subscription', 'list');
+      expect(out).toContain(`t\ts\tready\tat least 7\tat least 2\t0\t${text}`);
+    },
+  );
+
+  it.each([
+    [0, 0, 'for ever'],
+    [2_000, 0, 'at most 2 s.'],
+    [2_000, 5_000, 'at most 2 s and 5 kB per partition.'],
+  ])(
+    'describes a retention of %i ms and %i bytes, and its losses',
+    async (retentionMs, retentionBytes, text) => {
+      const topics = vi.spyOn(Admin.prototype, 'listTopics');
+      onTestFinished(() => topics.mockRestore());
+      topics.mockResolvedValue([{ name: 't', retentionMs, retentionBytes }] as never);
+      const { out, err } = await seriatim('subscription', 'describe', 't', 's');
+      expect(out).toContain(`Retention\tas the topic's: ${text}`);
+      expect(err).toContain('5 consumers, at least 6 messages lost to retention\n');
+    },
+  );
+
   it('shows the reason of a failure without its stack, and the note of an operator whole', async () => {
     const why = 'Traceback:\n  File "a.py"\nKeyError: 7';
     const actions = ['park', 'pause'].map((action) => ({ ...DONE_BY, action, why }));
@@ -273,8 +305,25 @@ describe('seriatim group', () => {
     broker.answers.set('ExplainGroup', { ...EXPLAINED, state: 4, headReplaced: true });
     const { out, err } = await seriatim('group', 'explain', 't', 's', "a'\u001b");
     expect(out).toMatch(/^Replaced\tAn operator replaced message 4 .*\nFailed message\t4: \(empty\)$/m);
-    expect(err).toContain("group resolve t s $'a\\'\\u001b' --retry");
+    expect(err).toContain("group resolve t s $'a\\'\\x1b' --retry");
   });
+
+  it.each([
+    ['parked', 4, 't', '--all'],
+    ['parked', 4, 't', '--retry'],
+    ['parked', 4, '-v', '--'],
+    ['paused', 5, 't', '-v'],
+    ['paused', 5, '--json', '--help'],
+  ])(
+    'suggests a command that reaches only the %s group (%i) of %s named %s',
+    async (_, state, topic, group) => {
+      broker.answers.set('ExplainGroup', { ...EXPLAINED, state });
+      const { err } = await seriatim('group', 'explain', '--', topic, 's', group);
+      const [, suggested = ''] = /npx seriatim (.*)/.exec(err) ?? [];
+      expect((await seriatim(...suggested.split(' '))).code).toBe(0);
+      expect(requests().slice(1)).toMatchObject([{ topic, name: 's', group }]);
+    },
+  );
 
   it('keeps a long command in one line on a terminal', async () => {
     broker.answers.set('ExplainGroup', { ...EXPLAINED, state: 4 });

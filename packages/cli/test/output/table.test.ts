@@ -3,6 +3,7 @@ import { about, count, fromNow, size, span } from '@seriatim/protocol/words';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import {
   type Columns,
+  groupCell,
   prose,
   writeFields,
   writeLines,
@@ -103,6 +104,42 @@ describe('a table', () => {
     const { stdout, terminal } = setUp(false);
     await writeTable(terminal, [{ group: 'a\tb', waiting: 1_234, reason: '\u001b[2J' }], COLUMNS);
     expect(stdout.text).toBe('Group\tWaiting\tReason\na\\u0009b\t1234\t\\u001b[2J\n');
+  });
+
+  it('keeps short names in their rows if a long name makes the column narrow', async () => {
+    const { stdout, terminal } = setUp(true);
+    const [topic, name] = ['t'.repeat(37), 's'.repeat(30)];
+    await writeTable(
+      terminal,
+      [
+        ['aaa-fine', 'ok'],
+        [topic, name],
+      ] as const,
+      {
+        Topic: (row) => row[0],
+        Name: (row) => row[1],
+        Waiting: () => 1,
+      },
+    );
+    expect(stdout.text).toMatch(/^aaa-fine {2}ok +1$/m);
+    expect(Math.max(...stdout.text.split('\n').map((line) => line.length))).toBe(44);
+  });
+
+  it('tells similar names apart on a terminal, and leaves them as they are in a pipe', async () => {
+    const groups = ['a', 'a\u200b', ' a', 'a ', ''];
+    const [people, programs] = [setUp(true), setUp(false)];
+    for (const { terminal } of [people, programs]) {
+      await writeTable(
+        terminal,
+        groups.map((group) => ({ group, partition: 2 })),
+        { Group: groupCell },
+      );
+      await writeFields(terminal, { Reason: prose('is\u200b bad') });
+    }
+    expect(people.stdout.text).toBe(
+      'Group\na\na\\u200b\n\\u0020a\na\\u0020\n(no group, partition 2)\nReason  is\\u200b bad\n',
+    );
+    expect(programs.stdout.text).toBe(`Group\n${groups.join('\n')}\nReason\tis\u200b bad\n`);
   });
 
   it('says on stderr that there are no rows', async () => {
