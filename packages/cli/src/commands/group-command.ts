@@ -15,6 +15,7 @@ import { note, type Terminal, writeJson } from '../output/terminal.ts';
 import { commandText, quoted, withoutStack } from '../output/text.ts';
 import { reading } from './outage.ts';
 import { type ReplacementOptions, readReplacement } from './replacement.ts';
+import { totalsOf } from './subscription-command.ts';
 
 /** What a command on the groups of a subscription gets. */
 export interface GroupsOptions extends TopicOptions, ActorCommandOptions {
@@ -44,6 +45,8 @@ type Shown = Omit<GroupExplanation, 'headValue'>;
 /** Characters of a failed message that are shown. */
 const VALUE_SHOWN = 200;
 const REASONS_SHOWN = 3;
+/** Time for the question about lost messages, so that an outage does not delay the explanation. */
+const LOSS_MILLISECONDS_MAX = 3_000;
 
 const PARKED: Columns<ParkedGroup> = {
   Group: groupCell,
@@ -75,6 +78,7 @@ export async function explainGroup(terminal: Terminal, options: GroupOptions): P
     Partition: found.partition,
     State: stateText(found),
     Progress: `${settled.toLocaleString('en')} of ${count(last, 'message')} settled`,
+    Lost: prose(settled > 0 ? await lossText(options) : ''),
     'Held by': prose(
       consumer === '' ? '' : `${consumer}, which has it up to message ${found.deliveredSequence}`,
     ),
@@ -87,6 +91,19 @@ export async function explainGroup(terminal: Terminal, options: GroupOptions): P
   const commands = commandsFor(options, found);
   // Not with `note`, which would break long commands into lines.
   if (commands !== '') terminal.stderr.write(`\n${commands}\n`);
+}
+
+/** The broker counts lost messages for each subscription, but not for each group. */
+async function lossText(options: GroupOptions): Promise<string> {
+  const call = { topGroups: 0, timeoutMilliseconds: Math.min(options.timeout, LOSS_MILLISECONDS_MAX) };
+  const { lost, isComplete } = await withSubscriptions(options, (admin) =>
+    admin.describe(options.topic, options.subscription, call),
+  ).then(
+    ({ partitions }) => totalsOf(partitions),
+    () => ({ lost: 0, isComplete: false }),
+  );
+  if (lost === 0) return isComplete ? '' : UNKNOWN;
+  return `Retention removed ${sumText(lost, 'message', isComplete)} before this subscription settled them. Some of them might be of this group: they count as settled too.`;
 }
 
 function stateText({ state, sinceMs, untilMs }: Shown): string {

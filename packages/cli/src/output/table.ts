@@ -156,7 +156,7 @@ function columnOf(heading: string, cells: readonly Cell[]): Column {
 /**
  * Chooses the columns that stand beside each other, and sets their widths. It makes room until they
  * fit, first with the columns of sentences, then with the widest of the others. Such a column moves
- * below each row. A column of names that can stay in its place becomes narrower than its long names.
+ * below each row. A column of names that can stay in its place gets narrower than its long names.
  */
 function fitted(all: readonly Column[], terminalWidth: number): readonly Column[] {
   const spare = (some: readonly Column[]): number =>

@@ -292,6 +292,16 @@ describe('seriatim group', () => {
     ]);
   });
 
+  it.each([
+    [[LAG], 'Retention removed 6 messages before this subscription settled them'],
+    [[{ ...LAG, lost: 0 }, UNASKED], 'unknown'],
+    [[{ ...LAG, lost: 0 }], undefined],
+  ])('says whether settled messages might have been lost (%#)', async (partitions, text) => {
+    broker.answers.set('DescribeSubscription', { ...DESCRIBED, partitions });
+    const { out } = await seriatim('group', 'explain', 't', 's', 'g');
+    expect(/^Lost\t([^.\n]*)/m.exec(out)?.[1]).toBe(text);
+  });
+
   it('shows the message that failed, the reason, and what to do', async () => {
     const headValue = Buffer.from(`{"step":"paid","note":"${'x'.repeat(400)}"}`);
     broker.answers.set('ExplainGroup', { ...EXPLAINED, group: 'g 1', state: 4, consumer: '', headValue });
@@ -320,8 +330,9 @@ describe('seriatim group', () => {
       broker.answers.set('ExplainGroup', { ...EXPLAINED, state });
       const { err } = await seriatim('group', 'explain', '--', topic, 's', group);
       const [, suggested = ''] = /npx seriatim (.*)/.exec(err) ?? [];
+      broker.asked.length = 0;
       expect((await seriatim(...suggested.split(' '))).code).toBe(0);
-      expect(requests().slice(1)).toMatchObject([{ topic, name: 's', group }]);
+      expect(requests()).toMatchObject([{ topic, name: 's', group }]);
     },
   );
 

@@ -20,7 +20,7 @@ export function tellLostState(log: Logger, { topic, partition }: ShardOwner): vo
     'the only replica of this partition has lost its state, and its log no longer begins at the first message: ' +
       'the partition takes and gives no messages, all other partitions work. ' +
       'If the disk could not read the image, fix the disk and start this node again. ' +
-      `Otherwise the partition's messages are lost: "npx seriatim topic delete ${topic.name}", then create the topic anew, with more replicas`,
+      `Otherwise the partition's messages are lost: "npx seriatim topic delete ${topic.name.startsWith('-') ? '-- ' : ''}${topic.name}", then create the topic anew, with more replicas`,
   );
 }
 
