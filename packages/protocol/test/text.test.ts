@@ -32,6 +32,9 @@ describe('text', () => {
     ['UTF-16 BE without a mark', utf16(TEXT).swap16(), undefined, TEXT],
     ['UTF-16 by its name', utf16('客户'), 'utf16le', '客户'],
     ['Windows-1252', raw('M\xfcller \x80\nCAF\xc9\x92S'), 'windows-1252', 'Müller €\nCAFÉ’S'],
+    ['the euro sign of GBK', raw('id \xa2\xe3'), 'gbk', 'id €'],
+    ['GBK that is valid UTF-8 too', raw('id \xc2\xa5'), 'gbk', 'id 楼'],
+    ['Cyrillic that is valid UTF-8 too', raw('\xdf\xb8;1\n\xc2\xb3;2'), 'windows-1251', 'Яё;1\nВі;2'],
     ['Shift JIS', raw('id \x93\xfa\x96\x7b'), 'shift_jis', 'id 日本'],
     ['by the mark, whatever the caller says', Buffer.from(`\ufeff${TEXT}`), 'windows-1252', TEXT],
   ])('reads %s', (_, bytes, encoding, text) => {
@@ -52,6 +55,16 @@ describe('text', () => {
     [raw('abc\nM\x81ller'), 'cp1252', 2, 'is not windows-1252', 'abc\nM'],
     [raw('abc\n\x93'), 'shift_jis', 2, 'is not shift_jis', 'abc\n'],
     [raw('abc\n\x93 x'), 'shift_jis', 2, 'is not shift_jis', 'abc\n'],
+    [Buffer.from('abc\n张三'), 'gbk', 2, 'is UTF-8, and not gb18030', 'abc\n'],
+    [Buffer.from('abc\n東京'), 'shift_jis', 2, 'is UTF-8, and not shift_jis', 'abc\n'],
+    [
+      Buffer.concat([raw('\xdf;1\n'), Buffer.from('Иван')]),
+      'cp1251',
+      2,
+      'is UTF-8, and not windows-1251',
+      'Я;1\n',
+    ],
+    [raw('abc\n\x9d\xef'), 'big5', 2, 'has a character outside of plain big5', 'abc\n'],
     [raw('M\xfcller\nM\xc3\xbcller'), 'latin1', 2, 'is UTF-8, and not windows-1252', 'Müller\n'],
   ])('refuses invalid bytes with their line (%#)', (bytes, encoding, line, fault, text) => {
     expect(() => decodeText(bytes, encoding)).toThrow(

@@ -3,6 +3,7 @@ import { dryRun } from '../import/dry-run.ts';
 import { isInput } from '../import/failed-file.ts';
 import { FileImport } from '../import/file-import.ts';
 import { type ImportOptions, report } from '../import/import-result.ts';
+import { flagOf, TABLE_OPTIONS } from '../input/records.ts';
 import { clusterOf, say } from '../options/clients.ts';
 import { type TopicOptions, UsageError } from '../options/usage.ts';
 import type { Terminal } from '../output/terminal.ts';
@@ -15,7 +16,7 @@ export interface ProduceOptions extends TopicOptions, Partial<Omit<ImportOptions
   readonly key?: string;
 }
 
-const FILE_OPTIONS = ['failed', 'resume', 'dryRun', 'encoding', 'format', 'separator'] as const;
+const FILE_OPTIONS = ['failed', 'resume', 'dryRun', 'encoding', 'format', ...TABLE_OPTIONS] as const;
 
 /** `produce`. Returns true if all messages are stored. */
 export async function produce(terminal: Terminal, options: ProduceOptions): Promise<boolean> {
@@ -27,8 +28,7 @@ export async function produce(terminal: Terminal, options: ProduceOptions): Prom
     throw new UsageError('give either --group and --value for one message, or --file and --group-field');
   }
   const misplaced = FILE_OPTIONS.find((name) => options[name] !== undefined);
-  if (misplaced !== undefined)
-    throw new UsageError(`--${misplaced.replace('dryRun', 'dry-run')} needs --file`);
+  if (misplaced !== undefined) throw new UsageError(`${flagOf(misplaced)} needs --file`);
   await produceOne(terminal, { ...options, group, value });
   return true;
 }

@@ -1,6 +1,7 @@
 import { count, size } from '@seriatim/protocol/words';
 import { Input, type InputRecord } from '../input/records.ts';
-import { note, Progress, percent, printable, type Terminal, write, writeJson } from '../output/terminal.ts';
+import { note, Progress, percent, type Terminal, write, writeJson } from '../output/terminal.ts';
+import { safe } from '../output/text.ts';
 import { checkedBatches } from './checked-batches.ts';
 import type { ImportOptions } from './import-result.ts';
 import { longestMark } from './marks.ts';
@@ -45,7 +46,7 @@ export async function dryRun(terminal: Terminal, options: ImportOptions): Promis
       const shown = value.length > CHARACTERS_SHOWN_MAX ? `${value.slice(0, CHARACTERS_SHOWN_MAX)}…` : value;
       lines.push(`The first message is from line ${line}, for group ${group}:`, shown);
     }
-    await write(terminal.stdout, `${lines.map(printable).join('\n')}\n`);
+    await write(terminal.stdout, `${lines.map(safe).join('\n')}\n`);
   }
   const counted = options.resume === undefined ? '' : ' The counts include the lines of earlier runs.';
   note(terminal, `Nothing was stored, and the cluster was not asked.${counted}`);

@@ -3,7 +3,8 @@ import { Cluster, type OrderedProducer } from '@seriatim/client';
 import { count } from '@seriatim/protocol/words';
 import { Input, type InputRecord } from '../input/records.ts';
 import { clusterOf } from '../options/clients.ts';
-import { note, Progress, percent, printable, type Terminal } from '../output/terminal.ts';
+import { note, Progress, percent, type Terminal } from '../output/terminal.ts';
+import { safe } from '../output/text.ts';
 import { checkedBatches, type Line, unlessAborted } from './checked-batches.ts';
 import { FailedFile } from './failed-file.ts';
 import { type ImportOptions, type ImportResult, Interruption } from './import-result.ts';
@@ -82,7 +83,12 @@ export class FileImport {
     await this.#sender.settled();
     await this.#producer.close();
     this.#cluster.close();
-    this.#failedFile?.close();
+    try {
+      this.#failedFile?.close(this.#failedFileHas === 'all');
+    } catch (error) {
+      this.#failedFileHas = 'nothing';
+      this.#errors.push(error);
+    }
     this.#progress.end();
     callOff?.();
     const { sent, acknowledged, duplicates, groups, lastLine } = this.#sender;
@@ -96,6 +102,7 @@ export class FileImport {
       uncertain: this.#uncertain,
       failedFileHas: this.#failedFileHas,
       firstKept: this.#failedFile?.first,
+      earlierFailedFile: this.#failedFile?.earlier,
       errors: this.#errors,
     };
   }
@@ -139,7 +146,7 @@ export class FileImport {
   async #send(): Promise<void> {
     const { failed } = this.#options;
     if (failed !== undefined) {
-      this.#failedFile = new FailedFile(failed);
+      this.#failedFile = new FailedFile(failed, !this.#input.isRepeatable);
       this.#failedFileHas = 'read';
     }
     for await (const lines of this.#missing()) {
@@ -189,7 +196,7 @@ export class FileImport {
       const stored = isUncertain ? ' (it may be stored all the same)' : '';
       const text = `line ${line.line}, group ${line.group}: ${error.code}: ${error.message}${stored}`;
       this.#progress.end();
-      note(this.#terminal, printable(text));
+      note(this.#terminal, safe(text));
     }
     if (failures.length > 0) this.#keep(failures.map(({ line }) => line));
     this.#showProgress();

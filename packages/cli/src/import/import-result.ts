@@ -3,10 +3,11 @@ import { SeriatimError, type SeriatimErrorCode } from '@seriatim/client';
 import { count } from '@seriatim/protocol/words';
 import { fieldOf } from '../input/json-group.ts';
 import { shown } from '../input/parser.ts';
-import type { InputOptions, InputRecord } from '../input/records.ts';
+import { flagOf, InputError, type InputOptions, type InputRecord, TABLE_OPTIONS } from '../input/records.ts';
 import type { TopicOptions } from '../options/usage.ts';
 import { errorText } from '../output/error-text.ts';
-import { note, printable, type Terminal, write, writeJson } from '../output/terminal.ts';
+import { note, type Terminal, write, writeJson } from '../output/terminal.ts';
+import { safe } from '../output/text.ts';
 import { OtherInputError, type Resumption } from './resumption.ts';
 
 const RANGES_SHOWN_MAX = 20;
@@ -36,7 +37,7 @@ export interface ImportResult {
     Record<'sent' | 'acknowledged' | 'failed' | 'duplicates' | 'groups' | 'seconds', number>
   >;
   /** Null without `--resume`. */
-  readonly resumed: Pick<Resumption, 'skipped' | 'uncompared' | 'isDenied'> | null;
+  readonly resumed: Pick<Resumption, 'skipped' | 'uncompared' | 'isDenied' | 'lostGroup'> | null;
   readonly isRepeatable: boolean;
   /** Number of the input's records; null unless all were checked first. */
   readonly total: number | null;
@@ -51,6 +52,8 @@ export interface ImportResult {
   readonly failedFileHas: 'all' | 'read' | 'copy' | 'nothing';
   /** The first record that `--failed` got. */
   readonly firstKept: InputRecord | undefined;
+  /** Where the earlier content of `--failed` is, if a pipe might have had more of it. */
+  readonly earlierFailedFile: string | undefined;
   /** What stopped the run, and what went wrong after that. */
   readonly errors: readonly unknown[];
 }
@@ -71,11 +74,15 @@ export async function report(
     ...(resumed === null ? {} : { skipped: resumed.skipped, uncompared: resumed.uncompared }),
     ...(isComplete ? {} : { lastLineSent: result.lastLine, uncertainLines: uncertain }),
   };
-  const notes = [uncomparedText(result)];
+  const notes = [uncomparedText(result), lostGroupText(result)];
   if (!isComplete) notes.push(...errors.map(safeErrorText), ...howToGoOn(options, result));
+  if (result.earlierFailedFile !== undefined) {
+    notes.push(safe(`The earlier content of ${options.failed} is in ${result.earlierFailedFile}.`));
+  }
+  const isRefused = tally.sent === 0 && errors[0] instanceof InputError;
   try {
     if (options.json) await writeJson(terminal, json);
-    else await write(terminal.stdout, `${tallyText(result)}\n`);
+    else if (!isRefused) await write(terminal.stdout, `${tallyText(result)}\n`);
   } catch {
     // Ctrl-C also ends the reader of a pipe. The notes and the exit code still matter.
     notes.unshift(tallyText(result));
@@ -98,11 +105,16 @@ function uncomparedText({ resumed }: ImportResult): string {
   return `warning: ${count(resumed.uncompared, 'skipped line')} could not be compared with the stored messages, because ${reason}. If the input has changed in these lines, the changes are not stored.`;
 }
 
+function lostGroupText({ resumed }: ImportResult): string {
+  if (resumed?.lostGroup === undefined) return '';
+  return `warning: an earlier run has stored lines of group ${safe(resumed.lostGroup)}, which this input lacks, and the input has new groups. If --group-field or --encoding has changed, their lines are stored twice.`;
+}
+
 function safeErrorText(error: unknown): string {
   if (error instanceof SeriatimError) {
-    return errorText(new SeriatimError(error.code, printable(error.message)), false);
+    return errorText(new SeriatimError(error.code, safe(error.message)), false);
   }
-  return printable(errorText(error, false));
+  return safe(errorText(error, false));
 }
 
 function howToGoOn(options: ImportOptions, result: ImportResult): string[] {
@@ -130,6 +142,9 @@ function resumeText(error: unknown): string {
   if (error instanceof OtherInputError) {
     return 'To go on, use the input of the earlier runs; you can append lines to it. For another input, give --resume another name.';
   }
+  if (error instanceof InputError) {
+    return 'To go on, correct the input or the options, and keep the name of --resume. The next run stores only the lines that are missing.';
+  }
   const advice = error instanceof SeriatimError ? RESUME_ADVICE[error.code] : undefined;
   const when = error instanceof Interruption ? 'To go on' : 'When the cause is fixed';
   return advice ?? `${when}, run the same command again. It stores only the lines that are missing.`;
@@ -137,7 +152,7 @@ function resumeText(error: unknown): string {
 
 function failedFileText(options: ImportOptions, { failedFileHas, firstKept }: ImportResult): string {
   if (options.failed === undefined) return '';
-  const path = printable(options.failed);
+  const path = safe(options.failed);
   const how = otherOptionsText(options, firstKept);
   switch (failedFileHas) {
     case 'all':
@@ -153,14 +168,16 @@ function failedFileText(options: ImportOptions, { failedFileHas, firstKept }: Im
 
 /** Says which options differ for the file of `--failed`, which has this `record`. */
 function otherOptionsText(options: ImportOptions, record: InputRecord | undefined): string {
-  const flags = (['encoding', 'format', 'separator'] as const).filter((flag) => options[flag] !== undefined);
-  const without = flags.length === 0 ? '' : `, without ${flags.map((flag) => `--${flag}`).join(' and ')}`;
+  const flags = (['encoding', 'format', ...TABLE_OPTIONS] as const).filter(
+    (flag) => options[flag] !== undefined,
+  );
+  const without = flags.length === 0 ? '' : `, without ${flags.map(flagOf).join(' and ')}`;
   const fields: object = JSON.parse(`${record?.value ?? '{}'}`);
   if (fieldOf(fields, options.groupField) !== undefined) return without;
   // The name of a CSV column can differ in case and spaces, but a JSON field must match exactly.
   const plain = (name: string): string => name.normalize().replace(/\s/g, '').toLowerCase();
   const field = Object.keys(fields).find((name) => plain(name) === plain(options.groupField));
-  return field === undefined ? without : ` with --group-field ${printable(shown(field))}${without}`;
+  return field === undefined ? without : ` with --group-field ${safe(shown(field))}${without}`;
 }
 
 function uncertainText(lines: readonly number[]): string {

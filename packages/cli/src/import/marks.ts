@@ -37,13 +37,14 @@ export async function* searchMarks(
   cluster: Cluster,
   { topic, name, timeout }: { readonly topic: string; readonly name: string; readonly timeout: number },
   found: (mark: Mark) => void,
+  firstRangeMessages: number = FIRST_RANGE_MESSAGES,
 ): AsyncGenerator<void, void, void> {
   const call = { timeoutMilliseconds: timeout };
   const reader = cluster.reader();
   const { partitions } = await new Admin({ cluster }).describeTopic(topic, call);
   // The first range has no end, because the description can be a little old.
   let unread = partitions.map((one) => ({ ...one, end: Number.POSITIVE_INFINITY }));
-  for (let length = FIRST_RANGE_MESSAGES; unread.length > 0; length *= RANGE_GROWTH) {
+  for (let length = firstRangeMessages; unread.length > 0; length *= RANGE_GROWTH) {
     for (const range of unread) {
       const { partition, lowWatermark, highWatermark, end } = range;
       const start = Math.min(end, highWatermark) - length;

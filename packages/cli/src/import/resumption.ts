@@ -8,6 +8,8 @@ import { type Mark, markHeaders, searchMarks } from './marks.ts';
 /** Maximum number of groups in one call of `positions`. Each call has the whole `--timeout`. */
 const QUESTION_GROUPS_MAX = 1_000;
 const NOT_ASKED = -1;
+/** The newest messages of each partition that every run reads, to see earlier runs of its name. */
+const SAMPLE_MESSAGES = 64;
 
 /** Which import is resumed. */
 export interface ResumptionOptions {
@@ -44,12 +46,18 @@ export class Resumption {
   uncompared = 0;
   /** True if the caller has no right to read the marks. */
   isDenied = false;
+  /** A stored group that the input lacks, if the input also has a new group. */
+  lostGroup: string | undefined;
+  readonly #cluster: Cluster;
+  /** Groups in which the newest messages show a mark of this import. Null until they are read. */
+  #sample: Set<string> | null = null;
   readonly #producer: OrderedProducer;
   readonly #options: ResumptionOptions;
   readonly #groups = new Map<string, GroupState>();
   readonly #search: AsyncGenerator<void, void, void>;
 
   constructor(cluster: Cluster, producer: OrderedProducer, options: ResumptionOptions) {
+    this.#cluster = cluster;
     this.#producer = producer;
     this.#options = options;
     this.#search = searchMarks(cluster, options, (mark) => this.#keep(mark));
@@ -60,17 +68,25 @@ export class Resumption {
     for (const { group } of records) this.#stateOf(group);
   }
 
-  /** True if an earlier run has stored a line of an expected group. */
+  /** True if an earlier run has stored a line of an expected group. Throws if only of others. */
   async hasBegun(): Promise<boolean> {
     const states = [...this.#groups.values()];
     await this.#ask(states);
-    return states.some(({ stored }) => stored > 0);
+    if (states.some(({ stored }) => stored > 0)) return true;
+    if (states.length === 0) return false;
+    this.#sample ??= await this.#readSample();
+    const other = [...this.#sample].find((group) => !this.#groups.has(group));
+    if (other === undefined) return false;
+    throw new OtherInputError(
+      `"${this.#options.name}" has stored lines of group ${other}, but of no group of this input. Give the same --group-field and --encoding as in the earlier runs.`,
+    );
   }
 
   /** Takes the next records of the input, and gives those that are not stored. */
   async missing(records: readonly InputRecord[]): Promise<Line[]> {
     const states = records.map(({ group }) => this.#stateOf(group));
     await this.#ask([...new Set(states.filter(({ stored }) => stored === NOT_ASKED))]);
+    this.#sample ??= await this.#readSample();
     const missing: Line[] = [];
     for (const [index, { line, value }] of records.entries()) {
       const state = states[index] as GroupState;
@@ -97,6 +113,10 @@ export class Resumption {
         `the input has ${count(lines, 'line')} of group ${group}, but "${this.#options.name}" has stored ${count(stored, 'line')} of that group`,
       );
     }
+    const states = [...this.#groups.values()];
+    if (!states.some(({ stored }) => stored === 0)) return;
+    const marked = [...(this.#sample ?? []), ...this.#groups.keys()];
+    this.lostGroup = marked.find((group) => !this.#groups.get(group)?.lines);
   }
 
   /** Prepares another pass over the input. */
@@ -107,6 +127,22 @@ export class Resumption {
       state.lines = 0;
       state.checksum = 0;
     }
+  }
+
+  async #readSample(): Promise<Set<string>> {
+    const groups = new Set<string>();
+    try {
+      await searchMarks(
+        this.#cluster,
+        this.#options,
+        ({ group }) => groups.add(group),
+        SAMPLE_MESSAGES,
+      ).next();
+    } catch (error) {
+      // The import can do without: a right to produce is enough, and other partitions may be down.
+      if (!(error instanceof SeriatimError)) throw error;
+    }
+    return groups;
   }
 
   #stateOf(group: string): GroupState {

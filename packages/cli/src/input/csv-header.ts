@@ -2,6 +2,16 @@ import type { Buffer } from 'node:buffer';
 import { type Dialect, type Row, rowsOf } from './csv-rows.ts';
 import { InputError, lineEnds, listed, shown } from './parser.ts';
 
+/** What the user says about a table. Without the optional fields, the content decides. */
+export interface TableOptions {
+  readonly groupField: string;
+  /** One character, or `tab`. */
+  readonly separator?: string | undefined;
+  /** Counted from 1. */
+  readonly headerLine?: number | undefined;
+  readonly quoting?: 'double' | 'none' | undefined;
+}
+
 /** The row that names the columns. */
 export interface Header extends Dialect {
   readonly row: Row;
@@ -11,7 +21,7 @@ export interface Header extends Dialect {
 }
 
 /** The header must be within this many lines from the start. */
-const HEADER_LINES_MAX = 100;
+export const HEADER_LINES_MAX = 100;
 const SEPARATORS = [',', ';', '\t', '|'];
 
 interface Candidate {
@@ -22,63 +32,93 @@ interface Candidate {
 }
 
 /**
- * Finds the first row that has `field` as a cell, with any of the usual separators. `bytes` are the
- * first whole lines of the input. Gives null if it needs more lines, or if the input is blank.
+ * Finds the first row that has the group's column, with any of the usual separators. `bytes` are
+ * the first whole lines of the input. Gives null if it needs more lines, or if the input is blank.
  */
-export function findHeader(
-  bytes: Buffer,
-  field: string,
-  given: string | undefined,
-  isLast: boolean,
-): Header | null {
+export function findHeader(bytes: Buffer, options: TableOptions, isLast: boolean): Header | null {
+  const { groupField: field, separator: given, headerLine } = options;
+  const hasQuotes = options.quoting !== 'none';
   const head = firstLines(bytes);
   const isAll = isLast || head.length < bytes.length;
-  // Excel reads the separator from a first line such as `sep=;`.
-  const declared = given ?? /^"?sep=([^"\r\n])"?\s*$/imu.exec(head.toString('utf8', 0, 16))?.[1];
+  const declared = given ?? declaredSeparator(head.toString('utf8', 0, 16));
   const candidates = (declared === undefined ? SEPARATORS : [declared])
     .flatMap((separator) =>
-      rowsOf(head, 1, { separator, isPadded: true }).rows.map(
-        (row): Candidate => ({ separator, row, width: row.cells.filter((cell) => cell !== '').length }),
+      rowsOf(head, 1, { separator, isPadded: true, hasQuotes }).rows.map(
+        (row): Candidate => ({ separator, row, width: widthOf(row.cells) }),
       ),
     )
     .filter(({ width }) => width > 0)
     .sort((a, b) => a.row.line - b.row.line || b.row.cells.length - a.row.cells.length);
-  const [first, ...later] = candidates.filter(({ row }) => columnsOf(row, field).length > 0);
+  const named = candidates.filter(
+    ({ row }) => row.line === (headerLine ?? row.line) && columnsOf(row.cells, field).length > 0,
+  );
+  const [first] = named;
   if (first === undefined) {
     if (!isAll || (isLast && bytes.toString().trim() === '')) return null;
-    throw noHeader(head, candidates, field);
-  }
-  // A title such as `Account` or `Account;4711` names the field too, but the header is wider.
-  const mayBeTitle = first.width <= 2 && columnsOf(first.row, field)[0] === 0;
-  if (mayBeTitle && !isAll && candidates.every(({ row }) => row.line <= first.row.line)) return null;
-  const wider = mayBeTitle ? later.find(({ width }) => width > first.width) : undefined;
-  if (wider !== undefined && candidates.some((one) => joinsTables(one, first, wider))) {
-    const [upper, lower] = [first.row.line, wider.row.line];
+    if (headerLine === undefined) throw noHeader(head, candidates, field);
+    const cells = candidates.find(({ row }) => row.line === headerLine)?.row.cells ?? [];
     throw new InputError(
-      upper,
-      `line ${upper} and line ${lower} could both be the header: each has the column ${shown(field)}. ` +
-        `If the lines above line ${lower} are a title, remove them. If they are a table, import it separately.`,
+      headerLine,
+      `line ${headerLine} has no column ${shown(field)}; it has: ${listed(cells)}. Check --header-line and --group-field.`,
     );
   }
-  const header = wider ?? first;
+  let header = first;
+  for (;;) {
+    const { separator, row } = header;
+    const next = candidates.find((one) => one.separator === separator && one.row.start >= row.end);
+    if (next === undefined && !isAll) return null;
+    const lower = named.find((one) => one.row.line === next?.row.line);
+    if (lower === undefined || !isTitleOf(head, header, lower, field)) break;
+    header = lower;
+  }
   const above = candidates.find((one) => isTableRowAbove(head, one, header));
-  if (above === undefined) return headerOf(head, header, field);
+  if (above === undefined || headerLine !== undefined) return { ...headerOf(head, header, field), hasQuotes };
   const { line, cells } = above.row;
   throw new InputError(
     line,
     `line ${line} has no column ${shown(field)}; it has: ${listed(cells)}. Line ${header.row.line} has ` +
-      'that name, but it could be a row of data. If it is the header, put an empty line above it.',
+      `that name, but it could be a row of data. If it is the header, give --header-line ${header.row.line}.`,
   );
 }
 
-/** True if `one` is directly above `lower`, and could be a row of data of the header `upper`. */
-function joinsTables(one: Candidate, upper: Candidate, lower: Candidate): boolean {
-  return (
-    upper.width > 1 &&
-    one.separator === upper.separator &&
-    one.row.line > upper.row.line &&
-    one.row.end === lower.row.start
+/** Excel reads the separator from a first line such as `sep=;`. */
+export function declaredSeparator(text: string): string | undefined {
+  return /^"?sep=([^"\r\n])"?\s*$/imu.exec(text)?.[1];
+}
+
+/**
+ * Refuses a row that could be the true header, below a title that was taken for the header. Such a
+ * row has the group's column, and is wider or follows an empty row.
+ */
+export function checkRival(row: Row, isAfterGap: boolean, header: Header, field: string): void {
+  const [only = ''] = row.cells;
+  // Only a row that the header's separator does not split can have another separator.
+  const splits =
+    row.cells.length > 1 ? [row.cells] : SEPARATORS.map((one) => only.replaceAll('"', '').split(one));
+  // Many programs give their first column, the row's number, no name.
+  const width = widthOf(header.row.cells) + Number(header.row.cells[0] === '');
+  if (!splits.some((cells) => columnsOf(cells, field).length > 0 && (isAfterGap || widthOf(cells) > width)))
+    return;
+  const [upper, lower] = [header.row.line, row.line];
+  throw new InputError(
+    upper,
+    `line ${upper} and line ${lower} could both be the header: each has the column ${shown(field)}. ` +
+      `Give --header-line ${upper} or --header-line ${lower}. If these are two tables, import each separately.`,
   );
+}
+
+/** Counts the cells that are not blank. */
+export function widthOf(cells: readonly string[]): number {
+  return cells.filter((cell) => cell.trim() !== '').length;
+}
+
+/** A title such as `Account` or `Account;4711` names the column too. `lower` is the next row. */
+function isTitleOf(bytes: Buffer, upper: Candidate, lower: Candidate, field: string): boolean {
+  if (lower.width <= upper.width) return false;
+  if (upper.width === 1) return true;
+  if (lower.separator !== upper.separator) return false;
+  const [above, below] = [upper, lower].map(({ row }) => columnsOf(row.cells, field)[0]);
+  return above === below || lineEnds(bytes, upper.row.end, lower.row.start) > 0;
 }
 
 /** A title has fewer cells than the header, or is a sentence with a space after each comma. */
@@ -105,7 +145,7 @@ function firstLines(bytes: Buffer): Buffer {
 }
 
 /** The columns with exactly this name; or else those that differ only in letter case or spaces. */
-function columnsOf({ cells }: Row, field: string): number[] {
+function columnsOf(cells: readonly string[], field: string): number[] {
   const matching = (form: (name: string) => string): number[] =>
     cells.flatMap((cell, column) => (form(cell) === form(field) ? [column] : []));
   const exact = matching((name) => name.trim());
@@ -114,9 +154,9 @@ function columnsOf({ cells }: Row, field: string): number[] {
     : matching((name) => name.normalize().trim().replace(/\s+/g, ' ').toLowerCase());
 }
 
-function headerOf(bytes: Buffer, candidate: Candidate, field: string): Header {
+function headerOf(bytes: Buffer, candidate: Candidate, field: string): Omit<Header, 'hasQuotes'> {
   const { separator, row } = candidate;
-  const [groupColumn = 0, other] = columnsOf(row, field);
+  const [groupColumn = 0, other] = columnsOf(row.cells, field);
   if (other !== undefined) {
     throw new InputError(
       row.line,

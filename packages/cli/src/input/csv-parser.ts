@@ -1,5 +1,13 @@
 import { Buffer } from 'node:buffer';
-import { findHeader, type Header } from './csv-header.ts';
+import {
+  checkRival,
+  declaredSeparator,
+  findHeader,
+  HEADER_LINES_MAX,
+  type Header,
+  type TableOptions,
+  widthOf,
+} from './csv-header.ts';
 import { type Row, rowsOf } from './csv-rows.ts';
 import {
   CARRIAGE_RETURN,
@@ -15,13 +23,15 @@ import {
   tooLong,
 } from './parser.ts';
 
-const TOTAL = /^(?:(?:grand )?totals?|totale|totaal|sum|summe|somme|suma|gesamt(?:summe|ergebnis)?):?$/i;
+const TOTAL =
+  /^(?:(?:grand )?totals?|totale|totaal|sum|summe|somme|suma|ergebnis|gesamt(?:summe|ergebnis)?):?$/i;
+const BYTE_ORDER_MARK = '\ufeff';
+const UNQUOTED = 'If the file does not quote its cells, give --quoting none.';
 
 /** Reads a table, and makes each row below the header a JSON object of texts. */
 export class CsvParser implements Parser {
   line = 1;
-  readonly #field: string;
-  readonly #separator: string | undefined;
+  readonly #options: TableOptions;
   #header: Header | null = null;
   /** Each column's name as JSON, with a colon. */
   #keys: readonly string[] = [];
@@ -29,49 +39,81 @@ export class CsvParser implements Parser {
   #openBytes = 0;
   /** The sum of each column so far; NaN if the column has other text than numbers. */
   #sums: number[] = [];
+  /** The header's line ends with LF, so a CR alone ends no row. */
+  #hasLineFeeds = false;
+  /** The line after the last row that is not empty. */
+  #nextLine = 0;
 
-  constructor(field: string, separator: string | undefined) {
-    this.#field = field;
-    this.#separator = separator;
+  constructor(options: TableOptions) {
+    this.#options = options;
   }
 
   *read(bytes: Buffer, isLast: boolean): Generator<InputRecord, number, void> {
-    const lastLineEnd = Math.max(bytes.lastIndexOf(LINE_FEED), bytes.lastIndexOf(CARRIAGE_RETURN));
-    let lines = isLast ? bytes : bytes.subarray(0, lastLineEnd + 1);
     let skipped = 0;
     if (this.#header === null) {
-      this.#header = findHeader(lines, this.#field, this.#separator, isLast);
+      this.#header = findHeader(this.#wholeLines(bytes, isLast), this.#options, isLast);
       if (this.#header === null) return 0;
       this.#keys = this.#header.names.map((name) => `${JSON.stringify(name)}:`);
       this.#sums = this.#keys.map(() => 0);
       skipped = this.#header.row.end;
-      if (bytes[skipped] === LINE_FEED) skipped++;
+      if (bytes[skipped - 1] === CARRIAGE_RETURN && bytes[skipped] === LINE_FEED) skipped++;
       this.line += lineEnds(bytes, 0, skipped);
-      lines = lines.subarray(skipped);
+      this.#nextLine = this.line;
+      this.#hasLineFeeds = bytes[skipped - 1] === LINE_FEED;
     }
+    const lines = this.#wholeLines(bytes, isLast).subarray(skipped);
     if (!isLast && this.#openBytes > 0 && !lines.includes('"', this.#openBytes)) return 0;
     const { rows, end } = rowsOf(lines, this.line, this.#header);
-    for (const row of rows) {
-      const record = this.#record(row, lines, this.#header);
-      if (record !== null) yield record;
+    for (const { row, isAfterGap } of this.#dataRows(rows, lines, this.#header)) {
+      yield this.#record(row, isAfterGap, lines, this.#header);
     }
     this.line += lineEnds(lines, 0, end);
     this.#openBytes = lines.length - end;
     if (!isLast || this.#openBytes === 0) return skipped + end;
-    throw new InputError(this.line, `line ${this.line} has a quote that is never closed`);
+    throw neverClosed(this.line);
   }
 
-  /** Gives null for an empty row, and for the header of a second file that was joined on. */
-  #record(row: Row, bytes: Buffer, header: Header): InputRecord | null {
+  #wholeLines(bytes: Buffer, isLast: boolean): Buffer {
+    if (isLast) return bytes;
+    const lastReturn = this.#hasLineFeeds ? -1 : bytes.lastIndexOf(CARRIAGE_RETURN);
+    return bytes.subarray(0, Math.max(bytes.lastIndexOf(LINE_FEED), lastReturn) + 1);
+  }
+
+  /**
+   * Leaves out empty rows, and the first lines of a file that was joined on. If the header is in
+   * doubt, it throws before any of the rows becomes a record.
+   */
+  #dataRows(rows: readonly Row[], bytes: Buffer, header: Header): { row: Row; isAfterGap: boolean }[] {
+    const { groupField, headerLine } = this.#options;
+    const data = [];
+    for (const written of rows) {
+      if (written.cells.every(isBlank)) continue;
+      const isJoined = written.cells[0]?.startsWith(BYTE_ORDER_MARK) === true;
+      const row = isJoined ? withoutMark(written, bytes, header) : written;
+      const isAfterGap = row.line > this.#nextLine;
+      this.#nextLine = row.line + lineEnds(bytes, row.start, row.end);
+      if ((isJoined || header.names.length > 1) && repeats(row, header)) continue;
+      if (declaresSeparator(row, bytes, header)) continue;
+      if (headerLine === undefined && row.line <= HEADER_LINES_MAX)
+        checkRival(row, isAfterGap, header, groupField);
+      data.push({ row, isAfterGap });
+    }
+    return data;
+  }
+
+  #record(row: Row, isAfterGap: boolean, bytes: Buffer, header: Header): InputRecord {
     const { cells, line } = row;
+    const { groupField, quoting } = this.#options;
     if (row.end - row.start > RECORD_BYTES_MAX) throw tooLong(line);
-    if (cells.every(isBlank) || repeats(row, header)) return null;
+    if (this.#hasLineFeeds) checkLineEnd(row, bytes);
     checkSecondHeader(row, header);
-    checkQuotes(row, bytes, header);
+    if (quoting === undefined) checkSwallowedRows(row, header);
+    if (header.hasQuotes) checkQuotes(row, bytes, header);
+    checkDecoration(row, isAfterGap, bytes, header);
     checkWidth(row, header);
     const group = cells[header.groupColumn]?.trim() ?? '';
     if (group === '') {
-      throw new InputError(line, `line ${line} has no group: its column ${shown(this.#field)} is empty`);
+      throw new InputError(line, `line ${line} has no group: its column ${shown(groupField)} is empty`);
     }
     refuseRounded(group, line);
     this.#checkTotal(row, header);
@@ -109,8 +151,75 @@ function numberOf(cell: string): number {
   return Number(cell.replace(/[\s'\p{Sc}]|[.,](?=\d{3}(?!\d))/gu, '').replace(',', '.'));
 }
 
+function neverClosed(line: number): InputError {
+  return new InputError(line, `line ${line} has a quote that is never closed. ${UNQUOTED}`);
+}
+
+/** Splits the first row of a joined file again, because its byte order mark hides a quote. */
+function withoutMark(row: Row, bytes: Buffer, header: Header): Row {
+  const start = row.start + Buffer.byteLength(BYTE_ORDER_MARK);
+  if (bytes.toString('utf8', row.start, start) !== BYTE_ORDER_MARK) return row;
+  const [again] = rowsOf(bytes.subarray(start, row.end), row.line, header).rows;
+  if (again === undefined) throw neverClosed(row.line);
+  return { ...row, start, cells: again.cells };
+}
+
 function repeats({ cells }: Row, { row: { cells: names } }: Header): boolean {
-  return names.length > 1 && names.every((name, column) => cells[column]?.trim() === name.trim());
+  return (
+    names.every((name, column) => cells[column]?.trim() === name.trim()) &&
+    cells.slice(names.length).every(isBlank)
+  );
+}
+
+function declaresSeparator({ cells, start, end }: Row, bytes: Buffer, { separator }: Header): boolean {
+  return (
+    /^sep=.?$/iu.test(cells[0] ?? '') && declaredSeparator(bytes.toString('utf8', start, end)) === separator
+  );
+}
+
+function checkLineEnd({ line, end }: Row, bytes: Buffer): void {
+  let last = end - 1;
+  while (bytes[last] === CARRIAGE_RETURN) last++;
+  if (last === bytes.length || bytes[last] === LINE_FEED || last < end) return;
+  throw new InputError(
+    line,
+    `line ${line} has a carriage return (CR) outside of quotes, but the header ends with LF. ` +
+      'Put quotes around the cell, or give all lines the same line end.',
+  );
+}
+
+/** Many programs write tabs or `|` without any quoting. Two stray quotes would then join rows. */
+function checkSwallowedRows({ cells, line }: Row, { separator, names }: Header): void {
+  if (separator !== '\t' && separator !== '|') return;
+  const cell = cells.find((one) => /[\r\n]/.test(one) && one.split(separator).length >= names.length);
+  if (cell === undefined) return;
+  throw new InputError(
+    line,
+    `line ${line} has a quoted cell whose lines look like rows: ${shown(cell)}. ${UNQUOTED} ` +
+      'If this is one cell, give --quoting double.',
+  );
+}
+
+/** Refuses a rule, and a note that a spreadsheet has padded with separators. */
+function checkDecoration(row: Row, isAfterGap: boolean, bytes: Buffer, header: Header): void {
+  const { cells, line, start, end } = row;
+  const group = cells[header.groupColumn] ?? '';
+  if (
+    /--|==/.test(group) &&
+    /^[-=+:\s]+$/.test(bytes.toString('utf8', start, end).replaceAll(header.separator, ''))
+  ) {
+    throw new InputError(
+      line,
+      `line ${line} looks like a rule of dashes. Remove the line. If it is a record, put quotes around its group.`,
+    );
+  }
+  if (!isAfterGap || widthOf(cells) > 1 || widthOf(header.row.cells) < 2 || !group.trim().includes(' '))
+    return;
+  throw new InputError(
+    line,
+    `line ${line} looks like a note: it follows an empty row, and has only ${shown(group)}. ` +
+      'Remove the line. If it is a record, remove the empty row.',
+  );
 }
 
 /** A joined file can have its columns in another order. Its rows would get the wrong groups. */
@@ -142,7 +251,7 @@ function checkQuotes({ cells, line, start, end }: Row, bytes: Buffer, { separato
     throw new InputError(
       line,
       `line ${line} has text after the closing quote of the cell ${shown(cell)}. ` +
-        'Close each quote at the end of its cell, and double a quote inside a cell.',
+        `Close each quote at the end of its cell, and double a quote inside a cell. ${UNQUOTED}`,
     );
   }
 }

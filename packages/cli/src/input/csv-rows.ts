@@ -7,6 +7,8 @@ export interface Dialect {
   readonly separator: string;
   /** Spaces follow each separator, as in `a, b`. They are no part of the cells. */
   readonly isPadded: boolean;
+  /** False if a quote is a character like any other. */
+  readonly hasQuotes: boolean;
 }
 
 /** A row, and where it is in the bytes. `end` includes its line end. */
@@ -43,6 +45,7 @@ export function rowsOf(bytes: Buffer, line: number, dialect: Dialect): { rows: R
       delimiter: dialect.separator,
       record_delimiter: ['\r\n', '\n', '\r'],
       ltrim: dialect.isPadded,
+      quote: dialect.hasQuotes,
       relax_column_count: true,
       relax_quotes: true,
       skip_empty_lines: true,

@@ -134,7 +134,14 @@ export class JsonParser implements Parser {
       const next = bytes[end];
       if (next === undefined && !isLast) return null;
       const endsLine = next === undefined || next === LINE_FEED || next === CARRIAGE_RETURN;
-      isWholeLine = endsLine && this.#isLineStart && extent.lineEnds === 0;
+      isWholeLine = endsLine && this.#isLineStart;
+      if (isWholeLine && extent.lineEnds > 0) {
+        // In a line that ends with LF, a CR alone is a space of the record.
+        const hasOnlyReturns = !bytes.subarray(start, end).includes(LINE_FEED);
+        const last = next === CARRIAGE_RETURN ? end + 1 : end;
+        if (hasOnlyReturns && last === bytes.length && !isLast) return null;
+        isWholeLine = hasOnlyReturns && (next === undefined || bytes[last] === LINE_FEED);
+      }
       // With the text that follows it, the record fails to parse.
       if (!endsLine && !/^[\s,[{]/.test(bytes.toString('utf8', end, end + 3))) end++;
     }

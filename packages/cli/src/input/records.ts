@@ -1,8 +1,9 @@
 import { Buffer } from 'node:buffer';
 import { createReadStream, statSync } from 'node:fs';
-import type { Readable } from 'node:stream';
+import { Readable } from 'node:stream';
 import { Transcoder } from '@seriatim/protocol/text';
 import { UsageError } from '../options/usage.ts';
+import type { TableOptions } from './csv-header.ts';
 import { CsvParser } from './csv-parser.ts';
 import { JsonParser } from './json-parser.ts';
 import {
@@ -16,19 +17,25 @@ import {
   shown,
   tooLong,
 } from './parser.ts';
+import { RepeatableFile } from './repeatable-file.ts';
 import { CHUNK_BYTES, unpacked } from './unpacked.ts';
 
 export { InputError, type InputRecord };
 
 /** A file, and how to read it. Without the optional fields, the content decides. */
-export interface InputOptions {
+export interface InputOptions extends TableOptions {
   /** `-` is standard input. */
   readonly file: string;
-  readonly groupField: string;
   readonly encoding?: string | undefined;
   readonly format?: 'json' | 'csv' | undefined;
-  /** One character, or `tab`. It implies CSV. */
-  readonly separator?: string | undefined;
+}
+
+/** The options that imply CSV. */
+export const TABLE_OPTIONS = ['separator', 'headerLine', 'quoting'] as const;
+
+/** Writes an option's name as the user types it. */
+export function flagOf(option: string): string {
+  return `--${option.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
 }
 
 /** A batch ends when its values reach this size. Short rows under a wide header grow a lot. */
@@ -36,10 +43,11 @@ const BATCH_BYTES_MAX = 1024 * 1024;
 
 /** The records of a file: JSON or CSV, in any encoding, and packed with gzip or not. */
 export class Input {
-  /** True for a regular file: each call of {@link batches} reads it from its start. */
+  /** True for a regular file: each call of {@link batches} reads the same bytes, or throws. */
   readonly isRepeatable: boolean;
   readonly #options: InputOptions;
   readonly #size: number;
+  readonly #file: RepeatableFile | null;
   #stream: Readable | null = null;
   #bytesRead = 0;
 
@@ -51,19 +59,23 @@ export class Input {
     } catch (error) {
       throw new UsageError((error as Error).message);
     }
+    const misplaced = TABLE_OPTIONS.find((name) => options[name] !== undefined);
+    if (misplaced !== undefined && options.format === 'json') {
+      throw new UsageError(`${flagOf(misplaced)} is for CSV, and not for --format json`);
+    }
     this.#options = { ...options, separator: separatorOf(options) };
     // On some systems, all readers of an inherited descriptor share one position.
     const isInherited = /^(?:-$|\/dev\/stdin$|\/dev\/fd\/)/.test(file);
     const stats = isInherited ? undefined : statSync(file, { throwIfNoEntry: false });
     if (stats?.isDirectory()) throw new InputError(1, `${file} is a folder, and not a file`);
     this.isRepeatable = stats?.isFile() ?? false;
+    this.#file = this.isRepeatable ? new RepeatableFile(file) : null;
     this.#size = stats?.size ?? 0;
   }
 
   /** See {@link recordsOf}. A file that can't be opened gives the system's error. */
   async *batches(): AsyncGenerator<readonly InputRecord[], void, void> {
-    const { file } = this.#options;
-    const stream = file === '-' ? process.stdin : createReadStream(file, { highWaterMark: CHUNK_BYTES });
+    const stream = this.#open();
     this.#stream = stream;
     this.#bytesRead = 0;
     try {
@@ -83,6 +95,12 @@ export class Input {
     this.#stream?.destroy();
   }
 
+  #open(): Readable {
+    if (this.#file !== null) return Readable.from(this.#file.chunks(), { highWaterMark: 0 });
+    const { file } = this.#options;
+    return file === '-' ? process.stdin : createReadStream(file, { highWaterMark: CHUNK_BYTES });
+  }
+
   async *#counted(stream: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void, void> {
     for await (const chunk of stream) {
       this.#bytesRead += chunk.length;
@@ -91,9 +109,8 @@ export class Input {
   }
 }
 
-function separatorOf({ separator, format }: InputOptions): string | undefined {
+function separatorOf({ separator }: InputOptions): string | undefined {
   if (separator === undefined) return undefined;
-  if (format === 'json') throw new UsageError('--separator is for CSV, and not for --format json');
   if (/^(?:tab|\\t)$/i.test(separator)) return '\t';
   if (/^[^"\r\n]$/u.test(separator)) return separator;
   throw new UsageError(`--separator must be one character or the word tab, and not ${shown(separator)}`);
@@ -177,6 +194,8 @@ function adviceFor(fault: string): string {
   if (fault === 'is not UTF-8') {
     return "Name the file's encoding with --encoding, such as --encoding windows-1252, or save the file as UTF-8.";
   }
+  if (fault.endsWith('plain big5'))
+    return 'Convert the file first, such as with iconv -f BIG5-HKSCS -t UTF-8.';
   if (fault.startsWith('is UTF-8')) {
     return 'Leave out --encoding. If the file mixes two encodings, import each part separately.';
   }
@@ -185,11 +204,12 @@ function adviceFor(fault: string): string {
 
 /** Gives null until the text shows its format. A title such as `[Draft]` is no JSON. */
 function parserFor(bytes: Buffer, isLast: boolean, options: Omit<InputOptions, 'file'>): Parser | null {
-  const { groupField, separator, format = separator === undefined ? undefined : 'csv' } = options;
+  const { groupField, format } = options;
   if (format === 'json') return new JsonParser(groupField);
-  if (format === 'csv') return new CsvParser(groupField, separator);
+  if (format === 'csv' || TABLE_OPTIONS.some((name) => options[name] !== undefined))
+    return new CsvParser(options);
   const text = bytes.toString().trimStart();
   if (!isLast && /^(?:\[\s*[a-z]{0,4})?$/.test(text)) return null;
   const isJson = /^(?:\{|\[\s*(?:[[\]{"\d-]|true|false|null|$))/.test(text);
-  return isJson ? new JsonParser(groupField) : new CsvParser(groupField, separator);
+  return isJson ? new JsonParser(groupField) : new CsvParser(options);
 }

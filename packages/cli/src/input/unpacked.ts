@@ -1,6 +1,5 @@
 import { Buffer } from 'node:buffer';
-import { pipeline } from 'node:stream';
-import { createGunzip } from 'node:zlib';
+import { createGunzip, type Gunzip } from 'node:zlib';
 import { InputError } from './parser.ts';
 
 /** Bytes that are read or unpacked at a time. */
@@ -46,12 +45,37 @@ export async function* unpacked(
     yield head;
     yield* { [Symbol.asyncIterator]: () => chunks };
   }
-  if (mayBeGzip && has(GZIP)) {
-    // The pipeline passes each error to its last stream, whose reader throws it.
-    const gunzip = pipeline(all(), createGunzip({ chunkSize: CHUNK_BYTES }), () => undefined);
-    return yield* unpacked(gunzip, false);
-  }
+  if (mayBeGzip && has(GZIP)) return yield* unpacked(gunzipped(all()), false);
   const other = OTHER_FILES.find(([mark, , at]) => has(mark, at));
   if (other !== undefined) throw new InputError(1, `the input is ${other[1]}`);
   yield* all();
+}
+
+async function* gunzipped(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void, void> {
+  const gunzip = createGunzip({ chunkSize: CHUNK_BYTES });
+  const feeding = feed(gunzip, chunks);
+  feeding.catch((error: Error) => gunzip.destroy(error));
+  yield* gunzip;
+  await feeding;
+}
+
+/** zlib ends without an error at a zero byte after a member, so this checks the bytes it left. */
+async function feed(gunzip: Gunzip, chunks: AsyncIterable<Buffer>): Promise<void> {
+  let bytes = 0;
+  for await (const chunk of chunks) {
+    if (bytes === gunzip.bytesWritten) {
+      await new Promise<void>((resolve) => {
+        gunzip.once('close', resolve).write(chunk, () => {
+          gunzip.off('close', resolve);
+          resolve();
+        });
+      });
+    }
+    const left = chunk.subarray(Math.max(0, gunzip.bytesWritten - bytes));
+    bytes += chunk.length;
+    if (left.every((byte) => byte === 0)) continue;
+    const message = 'more data follows the zero bytes at its end. Unpack each part separately.';
+    throw Object.assign(new Error(message), { code: 'Z_DATA_ERROR' });
+  }
+  gunzip.end();
 }

@@ -94,14 +94,6 @@ function fitted(line: string, width: number): string {
   return [...lines, ...commands.map((command) => `  ${command}`)].join('\n');
 }
 
-/** Escapes control characters, so that text from a file can't control the terminal. */
-export function printable(text: string): string {
-  return text.replace(
-    /[\p{Cc}\p{Bidi_Control}]/gu,
-    (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`,
-  );
-}
-
 /** The beginning of a line of progress, such as `42%: `. Empty if the `fraction` is not known. */
 export function percent(fraction: number | null): string {
   return fraction === null ? '' : `${Math.floor(100 * Math.min(1, fraction))}%: `;

@@ -33,6 +33,14 @@ export function addMessageCommands(line: CommandLine): void {
     .option('--encoding <name>', 'such as windows-1252; default: UTF-8, or UTF-16 if the file shows it')
     .addOption(new Option('--format <format>', 'default: found from the content').choices(['json', 'csv']))
     .option('--separator <character>', 'between the columns of CSV; default: found from the content')
+    .option(
+      '--header-line <n>',
+      'the line of CSV that names the columns; default: found from the content',
+      wholeNumber(1, 100),
+    )
+    .addOption(
+      new Option('--quoting <kind>', 'none: a quote in CSV or TSV is plain text').choices(['double', 'none']),
+    )
     .action(run(() => import('../commands/produce-command.ts'), 'produce'));
   leaf(root, 'read <topic>', 'Print stored messages as NDJSON.')
     .addHelpText('after', LINES)

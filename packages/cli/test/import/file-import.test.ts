@@ -1,4 +1,13 @@
-import { existsSync, linkSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  existsSync,
+  linkSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
@@ -129,6 +138,22 @@ it('counts and shows the first message in a dry run, and calls no node', async (
   expect(existsSync(failed)).toBe(false);
 });
 
+describe('a file that changes after its check', () => {
+  const lines = linesOf(60_000);
+
+  it.each([
+    ['shrinks', () => save(lines.slice(0, 50_000))],
+    ['grows', () => appendFileSync(file, '{"g":"unchecked"}\n')],
+    ['gets another line', () => save(lines.with(59_999, '{"g":"g2","n":99999}'))],
+  ])('fails if it %s, and only checked lines are stored', async (_, change) => {
+    save(lines);
+    afterRequest(change);
+    const { code, acknowledged, err } = await produce();
+    expect([code, err]).toEqual([1, expect.stringContaining('has changed since it was checked')]);
+    expectStored(lines.slice(0, acknowledged));
+  });
+});
+
 describe('an interruption', () => {
   it('gives the true count, and --failed completes the job', async () => {
     const lines = linesOf(40_000);
@@ -222,6 +247,28 @@ describe('--failed', () => {
     expect(readFileSync(file, 'utf8')).toBe(textOf(linesOf(3)));
   });
 
+  it('stays as it is while a pipe might still read it', async () => {
+    const text = textOf(linesOf(3));
+    writeFileSync(failed, text);
+    let meanwhile = '';
+    const input = pipe();
+    input.write(text);
+    afterRequest(() => {
+      meanwhile = readFileSync(failed, 'utf8');
+      input.end();
+    });
+    expect(await produce('--file', '-', '--failed', failed)).toMatchObject({ code: 0 });
+    expect([meanwhile, readFileSync(failed, 'utf8')]).toEqual([text, '']);
+  });
+
+  it('keeps its earlier content if a pipe is not read to its end', async () => {
+    const text = textOf(linesOf(3).with(1, '{"g":}'));
+    writeFileSync(failed, text);
+    pipe().end(text);
+    const { err } = await produce('--file', '-', '--failed', failed);
+    expect(readFileSync(/earlier content of .* is in (.*)\.$/m.exec(err)?.[1] ?? '', 'utf8')).toBe(text);
+  });
+
   it('says which options the NDJSON of a CSV file needs', async () => {
     writeFileSync(file, 'G;n\nMüller;1\n', 'latin1');
     broker.topics.delete('t');
@@ -274,6 +321,25 @@ describe('--resume', () => {
     save(lines);
     expect(await resume()).toMatchObject({ code: 1, sent: 0, err: expect.stringMatching(error) });
     expectStored(linesOf(20));
+  });
+
+  it('refuses a file without any stored group, as with another --group-field', async () => {
+    save(linesOf(20));
+    await resume();
+    const err = expect.stringContaining('Give the same --group-field');
+    expect(await resume('--group-field', 'n')).toMatchObject({ code: 1, sent: 0, err });
+  });
+
+  it('warns if one group is gone and another is new, as with another --encoding', async () => {
+    writeFileSync(file, '{"g":"a"}\n{"g":"\xe8"}\n', 'latin1');
+    await resume('--encoding', 'windows-1252');
+    const err = expect.stringMatching(/^warning: .* group è, which this input lacks/);
+    expect(await resume('--encoding', 'windows-1250')).toMatchObject({ code: 0, err });
+  });
+
+  it('does not advise the same command if an option is missing', async () => {
+    writeFileSync(file, '{"g":"\xe8"}\n', 'latin1');
+    expect((await resume()).err).toContain('correct the input or the options');
   });
 
   it('accepts a change in a line that is not stored', async () => {

@@ -65,6 +65,7 @@ describe('JSON', () => {
     ['UTF-16', Buffer.from(`\ufeff${TWO}`, 'utf16le'), 1, 2],
     ['Windows-1252', raw(TWO), 1, 2, { encoding: 'windows-1252' }],
     ['gzip with two members', Buffer.concat([gzipSync(`${A}\n`), gzipSync(B)]), 1, 2],
+    ['gzip with padding', Buffer.concat([gzipSync(TWO), Buffer.alloc(9)]), 1, 2],
     ['an array on one line', `[${A}, ${B}]`, 1, 1],
     ['an array on each line', `[${A}]\n[]\n[${B}]\n`, 1, 3],
     ['a pretty array', JSON.stringify(JSON.parse(`[${A},${B}]`), null, 2).replaceAll('\n', '\r\n'), 2, 6],
@@ -88,6 +89,8 @@ describe('JSON', () => {
   it('keeps a line byte for byte, and the texts and digits of other records', async () => {
     const line = ' { "id" : "a", "t": "} \\" \\\\", "x": 1.10 }\t';
     await expectRecords(`${line}\r\n`, [[1, 'a', line]]);
+    await expectRecords('{"id":\r "a"}\r\n', [[1, 'a', '{"id":\r "a"}']]);
+    await expectRecords('{"id":\r "a"}\r', [[1, 'a', '{"id":"a"}']]);
     await expectRecords(`[${line}]`, [[1, 'a', '{"id":"a","t":"} \\" \\\\","x":1.10}']]);
   });
 
@@ -149,6 +152,12 @@ describe('JSON', () => {
     [raw('\x7fELF\x02\0'), 0, 1, 'is not text'],
   ])('refuses with the line and the cause (%#)', expectRefusal);
 
+  it('refuses gzip that goes on after its padding', async () => {
+    for (const chunks of cuts(Buffer.concat([gzipSync(TWO), Buffer.alloc(2), gzipSync(TWO)]))) {
+      expect((await read(chunks)).error?.message).toContain('more data follows');
+    }
+  });
+
   it('refuses gzip that is cut off, and takes no half line from it', async () => {
     const packed = gzipSync('id,n\na,1\nb,22222\n', { level: 0 });
     for (let length = 2; length < packed.length; length++) {
@@ -176,6 +185,11 @@ describe('CSV', () => {
     ['another letter case', ' id ,n\nä,1\nb,2\n', 2, 3, { groupField: 'ID' }],
     ['spaces after the separators', ' \nid, n\nä, 1\n \t\nb, "2"\n', 3, 5],
     ['empty columns', ',id,n,\n,ä,1,\n,b,2,,\n', 2, 3],
+    ['a padded title', 'Sorted by:,id,\r\n,,\r\nid,n,\r\nä,1,\r\nb,2,\r\n', 4, 5, { headerLine: 3 }],
+    ['a title as wide as the header', 'id;4711\n\nid;n\nä;1\nb;2\n', 4, 5, { headerLine: 3 }],
+    ['joined files with quotes', '\ufeff"id","n"\r\n"ä","1"\r\n\ufeff"id","n"\r\n"b","2"\r\n', 2, 4],
+    ['joined files that declare a separator', 'sep=;\nid;n\nä;1\n\ufeffsep=;\nid;n\nb;2\n', 3, 6],
+    ['CR CR LF', 'id,n\nä,1\r\r\nb,2\r', 2, 4],
     ['joined files', 'id,n\nä,1\n\ufeffid,n\nb,2\n', 2, 4],
   ])('reads %s', (_, input, first, second, options) =>
     expectRecords(
@@ -204,6 +218,12 @@ describe('CSV', () => {
     ['id,n,m\na,1\n', 'a', '{"id":"a","n":"1","m":""}'],
     ['id\tn\na\t"Best" one\n', 'a', '{"id":"a","n":"\\"Best\\" one"}'],
     [',id,n,n,n_4\n0,a,1,2,3\n', 'a', '{"column_1":"0","id":"a","n":"1","n_4_":"2","n_4":"3"}'],
+    ['id,n\na,x|id|y\n', 'a', '{"id":"a","n":"x|id|y"}'],
+    ['id\tn\na\tx,id,y\n', 'a', '{"id":"a","n":"x,id,y"}'],
+    ['id,n\na,"x;id;y"\n', 'a', '{"id":"a","n":"x;id;y"}'],
+    [',id,n\n0,a,id\n', 'a', '{"column_1":"0","id":"a","n":"id"}'],
+    ['id\tn\na\t"x\ny"\n', 'a', '{"id":"a","n":"x\\ny"}'],
+    ['\ufeff"id"\n"a"\n\ufeff"id"\n', 'a', '{"id":"a"}'],
     ['id,__proto__,1\na,x,y\n', 'a', '{"id":"a","__proto__":"x","1":"y"}'],
   ])('keeps every cell of %j', (input, group, value) => expectRecords(input, [[2, group, value]]));
 
@@ -215,6 +235,13 @@ describe('CSV', () => {
     ['id,n,m\na,1,2\nN,ID,M\n3,b,4\n', 1, 3, 'line 3 is a second header'],
     ['\n"id,n\na,1\n', 0, 2, 'a quote that is never closed'],
     ['id;n;x\na;1.000,50;u\nTotal;2;v\nTotal;1.002,5;\n', 2, 4, 'a row of totals'],
+    ['id;n\na;1\nErgebnis;1\n', 1, 3, 'a row of totals'],
+    ['id;4711\n\nid;n\na;12,50\n', 0, 1, 'Give --header-line 1 or --header-line 3'],
+    ['id,n\n1,x,id,y\n', 0, 1, 'could both be the header'],
+    ['id\tn\na\t"Best\nb\tok\nc\t27"\n', 0, 2, '--quoting none'],
+    ['id;n;x\r\na;1;2\r\n;;\r\nExported on 1 May;;\r\n', 1, 4, 'looks like a note'],
+    ['id,n\n--,-\na,1\n', 0, 2, 'a rule of dashes'],
+    ['id,n,x\na,foo\rbar,1\n', 0, 2, 'a carriage return'],
     ['id,n\na,1\n,2\n', 1, 3, 'its column id is empty'],
     ['id,n\na,1\nb,2,5\n', 1, 3, 'has 3 cells, but the header in line 1 has 2: id, n'],
     ['id,n\na,1\nExported today\n', 1, 3, 'only one cell'],
@@ -224,7 +251,7 @@ describe('CSV', () => {
     [raw('id,n\na,1\nM\xfcller,2\n'), 1, 3, 'line 3 is not UTF-8'],
   ])('refuses with the line and the cause (%#)', expectRefusal);
 
-  it.each(['id,n\na,1\nid,n,m\nb,2,3\n', 'id,n\na,1\nb,x;id;y\n'])(
+  it.each(['id,n\na,1\nid,n,m\nb,2,3\n', 'id\na\nx;id;y\n'])(
     'does not skip the rows above a wider row with the name of the column: %j',
     async (input) => {
       const { error } = await read([Buffer.from(input)]);
@@ -232,7 +259,22 @@ describe('CSV', () => {
     },
   );
 
-  it.each(['id;4711\nid;n;m\na;1;2\n', 'id;4711\nmonth;May\n;;\nid;n;m\na;1;2\n'])(
+  it('does not skip a table above an empty row', async () => {
+    const { records, error } = await read([Buffer.from('id;n\na;1\n;;\nid;n;m\nb;1;2\n')]);
+    expect([records, error?.message]).toEqual([[], expect.stringContaining('--header-line 4')]);
+  });
+
+  it('reads quotes as the user says', async () => {
+    const input = 'id\tn\na\t"x\nb\t2"\n';
+    await expectRecords(input, [[2, 'a', '{"id":"a","n":"x\\nb\\t2"}']], { quoting: 'double' });
+    const rows: Seen[] = [
+      [2, 'a', '{"id":"a","n":"\\"x"}'],
+      [3, 'b', '{"id":"b","n":"2\\""}'],
+    ];
+    await expectRecords(input, rows, { quoting: 'none' });
+  });
+
+  it.each(['id;4711\nid;n;m\na;1;2\n', 'Sorted by:,id,\r\n,,\r\nid,n,m\r\na,1,2\r\n'])(
     'skips a title that begins with the name of the column: %j',
     async (input) => {
       const { records } = await read([Buffer.from(input)]);

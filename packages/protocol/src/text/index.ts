@@ -60,6 +60,11 @@ const MULTI_BYTE_ENCODING = /^(?:gb|big5|euc|shift|iso-2022)/;
  * character of three or four bytes, or two characters of two bytes.
  */
 const TYPICAL_OF_UTF8 = /[\xc2-\xc5][\x80-\xbf]|[\xe0-\xf4][\x80-\xbf]{2}|(?:[\xc6-\xdf][\x80-\xbf]){2}/;
+/** The same for encodings of East Asia, where many characters are also two bytes of UTF-8. */
+const TYPICAL_OF_WIDE_UTF8 = /[\xe0-\xf4][\x80-\xbf]{2}|[A-Za-z][\xc2-\xc5][\x80-\xbf][a-z]/;
+/** Cyrillic and East Asian words can be valid UTF-8 by chance, but not four such characters. */
+const CERTAINLY_UTF8 = /(?:[\xd0\xd1][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}){4}/;
+const CYRILLIC_ENCODING = /1251|koi8|866|8859-5|cyrillic/;
 
 /**
  * Turns a stream of bytes into UTF-8. A byte order mark decides the encoding, and so do the zero
@@ -70,11 +75,15 @@ export class Transcoder {
   /** Null until the first bytes are there. Only encodings other than Unicode use it. */
   #decoder: TextDecoder | null = null;
   #waiting: Buffer = EMPTY;
+  /** A line has shown that the text is Cyrillic or East Asian, in the given encoding. */
+  #isConfirmed = false;
 
   /** @throws RangeError if `encoding` is no name of the WHATWG Encoding Standard. */
   constructor(encoding = 'utf-8') {
     try {
       this.#encoding = new TextDecoder(encoding.replace(/^utf(?=16)/i, 'utf-')).encoding;
+      // The standard reads GBK as GB18030. Node's own decoder for GBK lacks characters such as `€`.
+      if (this.#encoding === 'gbk') this.#encoding = 'gb18030';
     } catch {
       throw new RangeError(
         `the encoding ${JSON.stringify(encoding)} is unknown; known ones include utf-8, utf-16le, ` +
@@ -100,9 +109,29 @@ export class Transcoder {
     }
     const end = isLast ? bytes.length : completeBytes(bytes, this.#encoding);
     this.#waiting = bytes.subarray(end);
-    const text = transcode(bytes.subarray(0, end), this.#decoder, isLast);
+    const text = this.#transcode(bytes.subarray(0, end), this.#decoder, isLast);
     const zero = text.utf8.indexOf(0);
     return zero < 0 ? text : { utf8: text.utf8.subarray(0, zero), fault: 'is not text: it has a zero byte' };
+  }
+
+  #transcode(bytes: Buffer, decoder: TextDecoder, isLast: boolean): Transcoded {
+    if (decoder.encoding === 'utf-8') return fromUtf8(bytes);
+    if (decoder.encoding.startsWith('utf-16')) return fromUtf16(bytes, decoder.encoding === 'utf-16be');
+    return fromOther(bytes, this.#bytesBeforeUtf8Line(bytes), decoder, isLast);
+  }
+
+  /** Other encodings accept most bytes, so they would read the UTF-8 of `ü` as `Ã¼`. */
+  #bytesBeforeUtf8Line(bytes: Buffer): number {
+    const isMultiByte = MULTI_BYTE_ENCODING.test(this.#encoding);
+    const isCyrillic = CYRILLIC_ENCODING.test(this.#encoding);
+    const typical = isMultiByte ? TYPICAL_OF_WIDE_UTF8 : TYPICAL_OF_UTF8;
+    for (const { 0: line, index } of bytes.toString('latin1').matchAll(/[^\r\n]+/g)) {
+      if (!(this.#isConfirmed ? CERTAINLY_UTF8 : /[\x80-\xff]/).test(line)) continue;
+      const isValid = isUtf8(bytes.subarray(index, index + line.length));
+      if (isValid && typical.test(line)) return index;
+      this.#isConfirmed ||= isCyrillic || (isMultiByte && !isValid);
+    }
+    return bytes.length;
   }
 }
 
@@ -140,12 +169,6 @@ function completeBytes(bytes: Buffer, encoding: string): number {
   return length - lines > WAITING_BYTES_MAX ? length : lines;
 }
 
-function transcode(bytes: Buffer, decoder: TextDecoder, isLast: boolean): Transcoded {
-  if (decoder.encoding === 'utf-8') return fromUtf8(bytes);
-  if (decoder.encoding.startsWith('utf-16')) return fromUtf16(bytes, decoder.encoding === 'utf-16be');
-  return fromOther(bytes, decoder, isLast);
-}
-
 function fromUtf8(bytes: Buffer): Transcoded {
   if (isUtf8(bytes)) return { utf8: bytes, fault: null };
   const replaced = Buffer.from(bytes.toString());
@@ -167,21 +190,18 @@ function fromUtf16(bytes: Buffer, isBigEndian: boolean): Transcoded {
   };
 }
 
-function fromOther(bytes: Buffer, decoder: TextDecoder, isLast: boolean): Transcoded {
+/** `end` is where a line of UTF-8 begins, or else the number of bytes. */
+function fromOther(bytes: Buffer, end: number, decoder: TextDecoder, isLast: boolean): Transcoded {
   const { encoding } = decoder;
-  const end = MULTI_BYTE_ENCODING.test(encoding) ? bytes.length : bytesBeforeUtf8Line(bytes);
   // Without `stream`, some versions of Node decode Windows-1252 as Latin-1, which has no `€`.
   const text = decoder.decode(bytes.subarray(0, end), { stream: true }) + (isLast ? decoder.decode() : '');
   // Bytes that an encoding does not define become U+FFFD, or control characters from U+0080.
   const invalid = text.search(/[\x80-\x9f\ufffd]/);
+  // Node gives private-use characters for the characters that Hong Kong has added to Big5.
+  const added = encoding === 'big5' ? text.search(/\p{Co}/u) : -1;
+  if (added >= 0 && (invalid < 0 || added < invalid)) {
+    return { utf8: Buffer.from(text.slice(0, added)), fault: 'has a character outside of plain big5' };
+  }
   if (invalid >= 0) return { utf8: Buffer.from(text.slice(0, invalid)), fault: `is not ${encoding}` };
   return { utf8: Buffer.from(text), fault: end < bytes.length ? `is UTF-8, and not ${encoding}` : null };
-}
-
-/** A one-byte encoding accepts almost all bytes, so it would read the UTF-8 of `ü` as `Ã¼`. */
-function bytesBeforeUtf8Line(bytes: Buffer): number {
-  for (const { 0: line, index } of bytes.toString('latin1').matchAll(/[^\r\n]+/g)) {
-    if (TYPICAL_OF_UTF8.test(line) && isUtf8(bytes.subarray(index, index + line.length))) return index;
-  }
-  return bytes.length;
 }
