@@ -2,13 +2,12 @@
  * `npm run pack [DIRECTORY]`: makes the tarball of `seriatim`, and one for each package in the
  * scope `@seriatim`. Each tarball installs alone.
  */
-import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, posix, resolve } from 'node:path';
 import { manifestOf, SCOPE, withDependencies } from './lib/bundles.mjs';
 import { BUNDLES, bundled, entryFiles, thirdPartyDependenciesOf, writeFiles } from './lib/packages.mjs';
-import { prepare, root } from './lib/prepare.mjs';
+import { prepare, root, run } from './lib/prepare.mjs';
 
 /** What only a clone needs of a manifest. */
 const PRIVATE_FIELDS = ['private', 'packageManager', 'scripts', 'devDependencies', 'seriatim-source'];
@@ -47,8 +46,16 @@ function stagePart(directory, name) {
   const { exports, bin, peerDependencies = {}, ...rest } = manifestOf(name);
   const entryOf = (/** @type {string} */ subpath) => subpath.slice('./'.length) || 'index';
   const subpaths = Object.keys(exports);
+  const related = needed.filter((part) => part !== name && ['client', 'protocol'].includes(part));
   for (const subpath of subpaths)
-    writeFiles(directory, entryFiles(entryOf(subpath), posix.join(SCOPE + name, subpath)));
+    writeFiles(
+      directory,
+      entryFiles(
+        entryOf(subpath),
+        posix.join(SCOPE + name, subpath),
+        related.map((part) => SCOPE + part),
+      ),
+    );
   stage(directory, join(root, 'packages', name), {
     ...rest,
     bin:
@@ -59,6 +66,7 @@ function stagePart(directory, name) {
     types: 'dist/index.d.cts',
     typesVersions: { '*': { '*': ['dist/*.d.cts', '*'] } },
     files: ['dist'],
+    // An entry can set the global `require`.
     sideEffects: undefined,
     dependencies: thirdPartyDependenciesOf(needed),
     peerDependencies: Object.fromEntries(
@@ -79,11 +87,9 @@ const staging = mkdtempSync(join(tmpdir(), 'seriatim-pack-'));
 try {
   stageWhole(join(staging, 'seriatim'));
   for (const name of names) stagePart(join(staging, name), name);
-  const directories = ['seriatim', ...names].map((name) => `./${name}`);
-  execFileSync('npm', ['pack', '--pack-destination', target, ...directories], {
-    cwd: staging,
-    stdio: 'pipe',
-  });
+  const directories = ['seriatim', ...names].map((name) => join(staging, name));
+  const args = ['pack', '--loglevel=error', '--pack-destination', target, ...directories];
+  if (run('npm', args, { quiet: true }) !== 0) throw new Error('npm could not pack; see the lines above');
 } finally {
   rmSync(staging, { recursive: true });
 }

@@ -23,7 +23,7 @@ export const SCOPE = '@seriatim/';
 /** @typedef {Map<string, string>} Files contents by path, with `/` between folders */
 
 /**
- * @param {string} name of a folder in packages/
+ * @param {string} the package's folder in packages/
  * @returns {Manifest}
  */
 export const manifestOf = (name) => JSON.parse(read(name, 'package.json'));
@@ -74,7 +74,7 @@ export async function bundle(name, build) {
   }
   for (const { fileName, code } of await chunksOf(name)) {
     const path = `${name}/${fileName}`;
-    files.set(path, loadedOnce(path, build, withRelativeImports(path, code)));
+    files.set(path, loadedOnce(path, build, withRealTimers(withRelativeImports(path, code))));
   }
   return files;
 }
@@ -133,8 +133,9 @@ async function chunksOf(name) {
     external: (id) => !id.startsWith('.') && !isAbsolute(id),
     plugins: [
       {
-        // A module finds the files beside it as if it were not bundled.
-        name: 'place of a module',
+        // Each module keeps the URL of its compiled file. `__dirname` would depend on the folder of
+        // the chunk, so the URL begins at the package's `dist/index.js`.
+        name: 'import.meta.url',
         transform(code, id) {
           const path = JSON.stringify(`/${relative(join(home, 'dist'), id).replaceAll(sep, '/')}`);
           const url = `require('node:url').pathToFileURL(require.resolve('${SCOPE}${name}') + '/..' + ${path})`;
@@ -163,6 +164,13 @@ const withRelativeImports = (path, text) =>
   text.replace(/(?<=(?:from |import\(|require(?:\.resolve)?\()["'])@seriatim\/[\w/]+/g, (specifier) =>
     `./${posix.relative(posix.dirname(path), bundlePathOf(specifier))}`.replace(/^\.\/\.\./, '..'),
   );
+
+/**
+ * An ES module keeps the functions that it has imported, but CommonJS looks them up at each call.
+ * A copy of the module keeps the real timers when a test runner replaces them with fake timers.
+ * @param {string} code
+ */
+const withRealTimers = (code) => code.replace(/require\("node:timers(?:\/promises)?"\)/g, '({ ...$& })');
 
 /**
  * A project can install several packages that carry this bundle. The first copy that loads gives

@@ -22,16 +22,18 @@ export const thirdPartyDependenciesOf = (names) =>
       .filter(([dependency]) => !dependency.startsWith(SCOPE)),
   );
 
-/** What the entries of `seriatim` export. */
-const ENTRIES = { index: 'client', testing: 'testing', opentelemetry: 'opentelemetry' };
+/** The part that each entry of `seriatim` exports. */
+const ENTRIES = { index: 'client', testing: 'testing', opentelemetry: 'opentelemetry', protocol: 'protocol' };
 
 /**
- * An ES module that esbuild has bundled has neither `__filename` nor `require`. Our dependencies
- * need `require` to load Node's own modules, and esbuild looks for it among the globals.
+ * An ES module that esbuild has bundled has no `require`. Our dependencies need it to load Node's
+ * own modules, and esbuild looks for it among the globals.
  */
-const REQUIRE_IN_A_BUNDLE = `if (typeof __filename === 'undefined') {
+const REQUIRE_IN_A_BUNDLE = `try {
+  require('node:module');
+} catch {
   const { createRequire } = process.getBuiltinModule('node:module');
-  globalThis.require ??= createRequire(process.argv[1] ?? process.execPath);
+  globalThis.require = createRequire(process.argv[1] ?? process.execPath);
 }
 `;
 
@@ -39,13 +41,17 @@ const REQUIRE_IN_A_BUNDLE = `if (typeof __filename === 'undefined') {
  * The code and the types of an entry, by their paths in the package.
  * @param {string} entry
  * @param {string} specifier what it exports
+ * @param {readonly string[]} related modules that export the types that this entry uses. When
+ *   TypeScript writes a user's declarations, it can name a type only through a module that it
+ * knows.
  * @returns {[string, string][]}
  */
-export function entryFiles(entry, specifier) {
+export function entryFiles(entry, specifier, related) {
   const target = `./${posix.relative('dist', BUNDLES + bundlePathOf(specifier))}`;
+  const imports = related.map((module) => `// @ts-ignore: optional\nimport '${module}';\n`).join('');
   return [
     [`dist/${entry}.cjs`, `${REQUIRE_IN_A_BUNDLE}module.exports = require('${target}');\n`],
-    [`dist/${entry}.d.cts`, `export * from '${target}';\n`],
+    [`dist/${entry}.d.cts`, `${imports}export * from '${target}';\n`],
   ];
 }
 
@@ -64,18 +70,37 @@ export function writeFiles(directory, files) {
 export async function buildPackage() {
   const names = bundled();
   const hash = createHash('sha256').update(fingerprintOf(names));
-  for (const script of ['bundles.mjs', 'packages.mjs'])
-    hash.update(readFileSync(join(import.meta.dirname, script)));
+  for (const path of ['scripts/lib/bundles.mjs', 'scripts/lib/packages.mjs', 'pnpm-lock.yaml'])
+    hash.update(readFileSync(join(root, path)));
   const build = hash.digest('hex').slice(0, 16);
-  const stamp = join(root, 'dist', 'build');
-  if (existsSync(stamp) && readFileSync(stamp, 'utf8') === build) return;
+  const dist = join(root, 'dist');
+  const isBuilt = () =>
+    existsSync(join(dist, 'build')) && readFileSync(join(dist, 'build'), 'utf8') === build;
+  if (isBuilt()) return;
 
-  // A build that is interrupted must not leave half a package.
+  // Running nodes read from `dist`, and another build can run at the same time. So the new folder
+  // takes the place of the old folder only when it is complete.
   const draft = mkdtempSync(join(root, 'node_modules', '.draft-'));
-  for (const name of names) writeFiles(join(draft, BUNDLES), await bundle(name, build));
-  for (const [entry, name] of Object.entries(ENTRIES)) writeFiles(draft, entryFiles(entry, SCOPE + name));
-  writeFileSync(join(draft, 'dist', 'build'), build);
-  rmSync(join(root, 'dist'), { recursive: true, force: true });
-  renameSync(join(draft, 'dist'), join(root, 'dist'));
-  rmSync(draft, { recursive: true });
+  try {
+    for (const name of names) writeFiles(join(draft, BUNDLES), await bundle(name, build));
+    for (const [entry, name] of Object.entries(ENTRIES)) {
+      const related = ['index', 'protocol'].filter((other) => other !== entry);
+      writeFiles(
+        draft,
+        entryFiles(
+          entry,
+          SCOPE + name,
+          related.map((other) => `./${other}.cjs`),
+        ),
+      );
+    }
+    writeFileSync(join(draft, 'dist', 'build'), build);
+    if (isBuilt()) return;
+    if (existsSync(dist)) renameSync(dist, join(draft, 'old'));
+    renameSync(join(draft, 'dist'), dist);
+  } catch (error) {
+    if (!isBuilt()) throw error;
+  } finally {
+    rmSync(draft, { recursive: true });
+  }
 }

@@ -39,14 +39,16 @@ const installFingerprint = () => {
  * Runs a program in the clone and waits for it.
  * @param {string} program
  * @param {readonly string[]} args
- * @param {{ readonly env?: NodeJS.ProcessEnv }} [options]
+ * @param {{ env?: NodeJS.ProcessEnv, quiet?: boolean }} [options] `quiet` hides standard output
  * @returns {number} its exit code; 1 when it could not be started or died by a signal
  */
 export function run(program, args, options = {}) {
+  // On Windows, npm and its tools are scripts of the shell, and the shell splits words at spaces.
   const shell = process.platform === 'win32';
-  const result = spawnSync(program, args, {
+  const quoted = (/** @type {string} */ word) => (shell && word.includes(' ') ? `"${word}"` : word);
+  const result = spawnSync(quoted(program), args.map(quoted), {
     cwd: root,
-    stdio: 'inherit',
+    stdio: ['inherit', options.quiet ? 'ignore' : 'inherit', 'inherit'],
     shell,
     env: options.env ?? process.env,
   });

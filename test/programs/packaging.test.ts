@@ -4,11 +4,13 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it, onTestFailed, onTestFinished } from 'vitest';
 import { until } from '../../scripts/lib/node-process.mjs';
+import { bundled } from '../../scripts/lib/packages.mjs';
 import { freePortRange, freePorts } from '../support/free-ports.ts';
+import { ProcessCluster } from '../support/process-cluster.ts';
 import { repository } from '../support/source-files.ts';
 import { INSTALL_MILLISECONDS_MAX, run, tool, usePackedPackages } from '../support/user-project.ts';
 
@@ -43,11 +45,28 @@ const USE_OF_ALL_ENTRIES = `
   void main();
 `;
 
+/** A module that exports values of the client and of the protocol, and imports neither. */
+const exportingProgram = (testing: string): string => `
+  import { TestBroker } from '${testing}';
+  export async function setUp() {
+    const { cluster } = await TestBroker.start();
+    return { cluster, partitions: (await cluster.admin.topics.get('sales')).partitions };
+  }
+`;
+
 /** Compiles with the newest and the oldest supported TypeScript, and gives the program's output. */
 async function compileAndRun(project: string, source: string): Promise<string> {
   writeFileSync(join(project, 'use.ts'), source);
   const types = ['--types', 'node', '--typeRoots', join(repository, 'node_modules', '@types')];
-  const options = ['--strict', '--skipDefaultLibCheck', '--target', 'es2022', ...types, 'use.ts'];
+  const options = [
+    '--strict',
+    '--declaration',
+    '--skipDefaultLibCheck',
+    '--target',
+    'es2022',
+    ...types,
+    'use.ts',
+  ];
   const oldest = [join(repository, 'node_modules', 'typescript-oldest', 'bin', 'tsc'), '--noEmit'];
   for (const resolution of ['--module nodenext', '--module esnext --moduleResolution bundler --noEmit']) {
     await run(tool('tsc'), [...options, ...resolution.split(' ')], project);
@@ -61,9 +80,9 @@ async function compileAndRun(project: string, source: string): Promise<string> {
 
 it('links the commands from a clone in the way that the manual says', async () => {
   const page = readFileSync(join(repository, 'docs/operating/install.md'), 'utf8');
-  const install = /^npm (install -g .*?) +#/m.exec(page)?.[1]?.split(' ') ?? [];
+  const args = /^npm (install -g .*?) +#/m.exec(page)?.[1]?.split(' ') ?? [];
   const variables = { npm_config_prefix: join(packed.directory, 'global'), npm_config_offline: 'true' };
-  await run('npm', install, repository, variables);
+  await run('npm', args, repository, variables);
   const help = await run('npx', ['seriatim', '--help'], packed.emptyProject(), variables);
   expect(help).toContain('Usage: seriatim');
 });
@@ -83,7 +102,7 @@ it.each(['seriatim', ...PUBLIC_PACKAGES.map((name) => `seriatim-${name}`)])(
 
 it('names no package of ours as a dependency, so that no registry is asked for one', async () => {
   const tarballs = readdirSync(packed.directory).filter((name) => name.endsWith('.tgz'));
-  expect(tarballs).toHaveLength(12);
+  expect(tarballs).toHaveLength(['seriatim', ...bundled()].length);
   for (const tarball of tarballs) {
     const manifest = JSON.parse(
       await run('tar', ['-xOf', tarball, 'package/package.json'], packed.directory),
@@ -102,6 +121,27 @@ describe('the package seriatim in a CommonJS project', () => {
 
   it('compiles and runs', SLOW, async () => {
     expect(await compileAndRun(project, USE_OF_ALL_ENTRIES)).toBe('UNKNOWN_TOPIC\norder-17 1\n');
+  });
+
+  it('lets TypeScript name the types that a user exports', SLOW, async () => {
+    expect(await compileAndRun(project, exportingProgram('seriatim/testing'))).toBe('');
+  });
+
+  it("works with the fake timers of Node's test runner", async () => {
+    const test = `
+      const { mock, test } = require('node:test');
+      const { TestBroker } = require('seriatim/testing');
+      test('time passes', async () => {
+        mock.timers.enable();
+        const broker = await TestBroker.start();
+        await broker.cluster.admin.topics.create({ name: 'sales' });
+        await broker.advance('1s');
+        await broker.close();
+        mock.timers.reset();
+      });
+    `;
+    writeFileSync(join(project, 'timers.js'), test);
+    expect(await run(process.execPath, ['--test-reporter=tap', 'timers.js'], project)).toContain('# pass 1');
   });
 
   it('works in Jest with its default settings', async () => {
@@ -171,6 +211,7 @@ describe('all packages in one project', () => {
     const names = {
       seriatim: 'client',
       'seriatim/testing': 'testing',
+      'seriatim/protocol': 'protocol',
       'seriatim/opentelemetry': 'opentelemetry',
       ...Object.fromEntries([...PUBLIC_PACKAGES, 'protocol'].map((name) => [`@seriatim/${name}`, name])),
     };
@@ -211,6 +252,20 @@ describe('all packages in one project', () => {
       await broker.close();
     `;
     expect(await compileAndRun(project, source)).toBe('UNKNOWN_TOPIC\n');
+  });
+
+  it('lets TypeScript name the types that a user exports', SLOW, async () => {
+    expect(await compileAndRun(project, exportingProgram('@seriatim/testing'))).toBe('');
+  });
+
+  it('runs the programs that were written for the releases', async () => {
+    const cluster = await ProcessCluster.start({ nodes: 1 });
+    onTestFinished(() => cluster.destroy());
+    for (const release of ['level-2', 'level-7']) {
+      cpSync(join(repository, 'test/compatibility', release), join(project, release), { recursive: true });
+      const variables = { SERIATIM_ENDPOINTS: cluster.endpoints.join(',') };
+      expect(await run(process.execPath, [`${release}/program.mjs`], project, variables)).toBe('done\n');
+    }
   });
 
   it('passes the tests that the README and the guide of the test broker show', async () => {

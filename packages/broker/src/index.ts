@@ -21,7 +21,7 @@ export type { BackupSource } from './backup/shard-copier.ts';
 export { verifyBackup } from './backup/verify.ts';
 export { restoreBackup } from './node/restore-backup.ts';
 
-// The contracts of subscriptions.
+// The contracts of subscriptions. `export type *` would declare their constants without the values.
 
 export * from './contracts/consume.ts';
 export * from './contracts/subscription.ts';

@@ -1,7 +1,7 @@
 import { AsyncResource } from 'node:async_hooks';
 import type { ConsumedMessage } from '../contracts/consumed-message.ts';
 import type { ClientClock } from '../contracts/ports.ts';
-import { reasonOf } from '../contracts/reason.ts';
+import { isError, reasonOf } from '../contracts/reason.ts';
 import { type ProcessStart, tracingChannel } from '../contracts/tracing.ts';
 import type { FailedEvent } from './consumer-events.ts';
 import type { DeliveredMessage, DeliveredRun, Delivery } from './delivery.ts';
@@ -255,7 +255,7 @@ export class HandlerPool {
     if (message.settled) return;
     if (error instanceof RejectMessage) message.reject(reasonOf(error));
     // The text of a plain Error was written for this place. Others, like TypeError, need a stack.
-    else message.nack({ reason: error instanceof Error && error.name !== 'Error' ? error : reasonOf(error) });
+    else message.nack({ reason: isError(error) && error.name !== 'Error' ? error : reasonOf(error) });
   }
 
   /** A handler has ended. Its time decides how many messages the broker gives at a time. */

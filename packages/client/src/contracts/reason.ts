@@ -51,7 +51,8 @@ function textOf(value: unknown, causesLeft = CAUSES_MAX): string {
 }
 
 /** Also true for an error of another realm, such as the sandbox of a test runner. */
-const isError = (value: unknown): value is Error => value instanceof Error || types.isNativeError(value);
+export const isError = (value: unknown): value is Error =>
+  value instanceof Error || types.isNativeError(value);
 
 /** Many libraries throw plain objects. Their `message` says most, if they have one. */
 function textOfOther(value: unknown): string {
