@@ -19,6 +19,9 @@ importers:
       '@grpc/reflection':
         specifier: 1.0.4
         version: 1.0.4(@grpc/grpc-js@1.14.7)
+      '@peculiar/asn1-schema':
+        specifier: 3.1.1
+        version: 3.1.1(asn1js@4.1.0)
       '@peculiar/x509':
         specifier: 3.1.0
         version: 3.1.0(@peculiar/asn1-schema@3.1.1(asn1js@4.1.0))(asn1js@4.1.0)
@@ -58,15 +61,15 @@ importers:
       '@seriatim/testkit':
         specifier: workspace:*
         version: link:packages/testkit
+      asn1js:
+        specifier: 4.1.0
+        version: 4.1.0
       commander:
         specifier: 14.0.3
         version: 14.0.3
       csv-parse:
         specifier: 7.0.3
         version: 7.0.3
-      get-east-asian-width:
-        specifier: 1.5.0
-        version: 1.5.0
       grpc-health-check:
         specifier: 2.1.0
         version: 2.1.0
@@ -217,6 +220,9 @@ importers:
 
   packages/cli:
     dependencies:
+      '@peculiar/asn1-schema':
+        specifier: 3.1.1
+        version: 3.1.1(asn1js@4.1.0)
       '@peculiar/x509':
         specifier: 3.1.0
         version: 3.1.0(@peculiar/asn1-schema@3.1.1(asn1js@4.1.0))(asn1js@4.1.0)
@@ -232,6 +238,9 @@ importers:
       '@seriatim/sqs':
         specifier: workspace:*
         version: link:../sqs
+      asn1js:
+        specifier: 4.1.0
+        version: 4.1.0
       commander:
         specifier: 14.0.3
         version: 14.0.3

@@ -10,6 +10,9 @@ import { root } from './prepare.mjs';
 
 export const SCOPE = '@seriatim/';
 
+/** This dependency is an ES module, and Yarn's Plug'n'Play can't `require` it. So it is bundled. */
+export const INLINED = 'get-east-asian-width';
+
 /**
  * @typedef {object} Manifest
  * @property {string} name
@@ -63,11 +66,13 @@ export function fingerprintOf(names) {
  * @returns {Promise<Files>}
  */
 export async function bundle(name, build) {
-  const { version } = manifestOf(name);
+  const { version, dependencies = {} } = manifestOf(name);
   const manifest = { name: SCOPE + name, version, type: 'commonjs' };
   /** @type {Files} */
   const files = new Map([[`${name}/package.json`, `${JSON.stringify(manifest)}\n`]]);
   for (const path of assetsOf(name)) files.set(`${name}/${path}`, read(name, path));
+  if (INLINED in dependencies)
+    files.set(`${name}/LICENSE-${INLINED}`, read(name, `node_modules/${INLINED}/license`));
   for (const module of modulesOf(name)) {
     const path = `${name}/${module}.d.ts`;
     files.set(path, withRelativeImports(path, read(name, `${module}.d.ts`)));
@@ -130,7 +135,7 @@ async function chunksOf(name) {
     cwd: home,
     input: Object.fromEntries(entries.map((path) => [path.slice(0, -'.js'.length), join(home, path)])),
     platform: 'node',
-    external: (id) => !id.startsWith('.') && !isAbsolute(id),
+    external: (id) => !id.startsWith('.') && !isAbsolute(id) && id !== INLINED,
     plugins: [
       {
         // Each module keeps the URL of its compiled file. `__dirname` would depend on the folder of

@@ -2,7 +2,15 @@
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
-import { bundle, bundlePathOf, fingerprintOf, manifestOf, SCOPE, withDependencies } from './bundles.mjs';
+import {
+  bundle,
+  bundlePathOf,
+  fingerprintOf,
+  INLINED,
+  manifestOf,
+  SCOPE,
+  withDependencies,
+} from './bundles.mjs';
 import { root } from './prepare.mjs';
 
 /** In a `node_modules` folder, TypeScript treats all copies of a package as one. */
@@ -19,7 +27,7 @@ export const thirdPartyDependenciesOf = (names) =>
   Object.fromEntries(
     names
       .flatMap((name) => Object.entries(manifestOf(name).dependencies ?? {}))
-      .filter(([dependency]) => !dependency.startsWith(SCOPE)),
+      .filter(([dependency]) => !dependency.startsWith(SCOPE) && dependency !== INLINED),
   );
 
 /** The part that each entry of `seriatim` exports. */

@@ -3,6 +3,7 @@
  * them.
  */
 import { randomBytes } from 'node:crypto';
+import { fsyncSync } from 'node:fs';
 import { link, mkdir, open, readFile, unlink } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { decodeText } from '@seriatim/protocol/text';
@@ -78,7 +79,8 @@ async function createSecret(file: string): Promise<void> {
   const handle = await open(draft, 'wx', 0o600);
   try {
     await handle.writeFile(`${randomBytes(32).toString('hex')}\n`);
-    await handle.sync();
+    // Under Yarn's Plug'n'Play, the handle can't sync.
+    fsyncSync(handle.fd);
     await link(draft, file);
   } catch (error) {
     if (codeOf(error) !== 'EEXIST') throw error;

@@ -3,9 +3,10 @@
  * `node:fs`.
  */
 import { execFile } from 'node:child_process';
-import { constants, type StatsFs, writev } from 'node:fs';
+import { constants, fdatasync, fsync, type StatsFs, writev } from 'node:fs';
 import fs from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { promisify } from 'node:util';
 import {
   type FileSystem,
   type OpenFile,
@@ -13,6 +14,10 @@ import {
   StorageError,
   type StorageErrorCode,
 } from './ports.ts';
+
+// Yarn's Plug'n'Play replaces the handles of `fs.open` with handles that can't sync.
+const syncData = promisify(fdatasync);
+const syncAll = promisify(fsync);
 
 const ZERO_PIECE_BYTES = 1024 * 1024;
 const zeros = Buffer.alloc(ZERO_PIECE_BYTES);
@@ -93,6 +98,7 @@ class NodeFile implements OpenFile {
   readonly #path: string;
   readonly #handle: fs.FileHandle;
   #lastWrite: Promise<void> = Promise.resolve();
+  #syncsEnded: Promise<void> = Promise.resolve();
 
   constructor(path: string, handle: fs.FileHandle) {
     this.#path = path;
@@ -125,7 +131,14 @@ class NodeFile implements OpenFile {
   }
 
   sync(): Promise<void> {
-    return translated(`sync ${this.#path}`, () => this.#handle.datasync());
+    const synced = translated(`sync ${this.#path}`, async () => {
+      const { fd } = this.#handle;
+      if (fd < 0) throw new StorageError('closed', `sync ${this.#path}: the file is closed`);
+      await syncData(fd);
+    });
+    const ended = synced.catch(() => {});
+    this.#syncsEnded = this.#syncsEnded.then(() => ended);
+    return synced;
   }
 
   size(): Promise<number> {
@@ -146,8 +159,10 @@ class NodeFile implements OpenFile {
   }
 
   async close(): Promise<void> {
-    // The handle does not know of a running write. Its descriptor must not go to another file yet.
+    // The handle does not know of a running write or sync. Its descriptor must not go to another
+    // file yet.
     await this.#lastWrite.catch(() => {});
+    await this.#syncsEnded;
     return translated(`close ${this.#path}`, () => this.#handle.close());
   }
 }
@@ -205,7 +220,7 @@ async function syncDirectory(directory: string): Promise<void> {
   if (process.platform === 'win32') return;
   const handle = await fs.open(directory, 'r');
   try {
-    await handle.sync();
+    await syncAll(handle.fd);
   } finally {
     await handle.close();
   }
