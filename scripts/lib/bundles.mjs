@@ -26,7 +26,7 @@ export const INLINED = 'get-east-asian-width';
 /** @typedef {Map<string, string>} Files contents by path, with `/` between folders */
 
 /**
- * @param {string} the package's folder in packages/
+ * @param {string} name the package's folder in packages/
  * @returns {Manifest}
  */
 export const manifestOf = (name) => JSON.parse(read(name, 'package.json'));
