@@ -1,4 +1,4 @@
-import { oneLine } from '@seriatim/protocol/words';
+import { reasonInOneLine } from '@seriatim/protocol/words';
 import { call } from './api.ts';
 import { visible, visibleName } from './bytes.ts';
 import { clockTime, Loaded, Table } from './parts.tsx';
@@ -29,7 +29,7 @@ export function ActionLog({ topic, name, group = '' }: { topic: string; name: st
                   </a>
                 ),
               Who: ({ who }) => visible(who) || '-',
-              Why: ({ why }) => <span class="long">{visible(oneLine(why)) || '-'}</span>,
+              Why: ({ why }) => <span class="long">{visible(reasonInOneLine(why)) || '-'}</span>,
             }}
           />
         )}

@@ -1,6 +1,6 @@
 /** Lists of groups: the parked groups of a subscription, and the groups of a topic. */
 import type { Overview } from '@seriatim/protocol';
-import { oneLine } from '@seriatim/protocol/words';
+import { reasonInOneLine } from '@seriatim/protocol/words';
 import { useState } from 'preact/hooks';
 import { stream } from './api.ts';
 import { visible, visibleName } from './bytes.ts';
@@ -72,7 +72,7 @@ export function ParkedGroups({ topic, name, prefix, cause = '' }: Search & { cau
                 ),
               'Messages waiting': ({ waiting }) => waiting,
               Parked: ({ sinceMs }) => <span class="whole">{sinceMs > 0 ? ago(sinceMs) : 'unknown'}</span>,
-              Error: ({ reason }) => <span class="long">{visible(oneLine(reason)) || '-'}</span>,
+              Error: ({ reason }) => <span class="long">{visible(reasonInOneLine(reason)) || '-'}</span>,
             }}
           />
         </div>

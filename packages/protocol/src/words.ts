@@ -50,12 +50,12 @@ export function readSize(text: string): number | undefined {
 const STACK_LINE = /^\s+(?:at |at?$|File "|\.\.\. )/;
 
 /** The lines of an error's text, without its stack lines. */
-export const withoutStack = (reason: string): string[] =>
+export const linesOfReason = (reason: string): string[] =>
   reason.split('\n').filter((line) => !STACK_LINE.test(line));
 
 /** Writes an error's text on one line, without its stack lines. */
-export const oneLine = (reason: string): string =>
-  withoutStack(reason)
+export const reasonInOneLine = (reason: string): string =>
+  linesOfReason(reason)
     .map((line) => line.trim())
     .filter((line) => line !== '')
     .join(' ');

@@ -1,6 +1,6 @@
 /** Finds the cause of a failure, selects parked groups, and adds up the figures of causes. */
 import { createHash } from 'node:crypto';
-import { withoutStack } from '@seriatim/protocol/words';
+import { linesOfReason } from '@seriatim/protocol/words';
 import { ALL_CAUSES, type CauseFigures } from './repair.ts';
 import type { ParkedFilter } from './subscription.ts';
 
@@ -29,7 +29,7 @@ const PART = new RegExp(
 
 /** The reason without stack lines, and with `*` for ids, numbers and the name of the group. */
 export function causeOf(reason: string, group: string): Pick<CauseFigures, 'id' | 'text'> {
-  const whole = withoutIds(withoutName(withoutStack(reason).join(' '), group))
+  const whole = withoutIds(withoutName(linesOfReason(reason).join(' '), group))
     .replace(/\s+/g, ' ')
     .replace(/\*(?:,? \*)+/g, '*')
     .trim();

@@ -56,7 +56,7 @@ const SUBSCRIPTIONS: Columns<Subscription> = {
 /** The figures of a subscription in the partitions that have answered. */
 interface Totals extends Pick<PartitionLag, 'unsettled' | 'groupsParked' | 'lost' | 'consumers'> {
   readonly isComplete: boolean;
-  /** Each consumer is attached to all partitions, so one partition that answers knows them all. */
+  /** A consumer attaches to all partitions that it reaches. Only a count of 0 needs all answers. */
   readonly knowsConsumers: boolean;
 }
 
@@ -171,7 +171,7 @@ export function listSubscriptions(
 
 /** Only the overview, which `doctor` and the console show, counts the messages of parked groups. */
 async function lacksConsumer(options: CommonOptions, row: Subscription & Totals): Promise<boolean> {
-  if (row.unsettled === 0 || row.consumers > 0) return false;
+  if (row.unsettled === 0 || row.consumers > 0 || !row.knowsConsumers) return false;
   if (row.groupsParked === 0) return true;
   const overview = await withClient(RepairDesk)(
     options,
@@ -186,13 +186,15 @@ async function lacksConsumer(options: CommonOptions, row: Subscription & Totals)
 export function totalsOf(partitions: readonly PartitionLag[]): Totals {
   const sum = (figure: 'unsettled' | 'groupsParked' | 'lost'): number =>
     partitions.reduce((total, partition) => total + partition[figure], 0);
+  const consumers = Math.max(0, ...partitions.map((partition) => partition.consumers));
+  const isComplete = partitions.every(({ code }) => code === '');
   return {
     unsettled: sum('unsettled'),
     groupsParked: sum('groupsParked'),
     lost: sum('lost'),
-    consumers: Math.max(0, ...partitions.map(({ consumers }) => consumers)),
-    isComplete: partitions.every(({ code }) => code === ''),
-    knowsConsumers: partitions.some(({ code }) => code === ''),
+    consumers,
+    isComplete,
+    knowsConsumers: isComplete || consumers > 0,
   };
 }
 

@@ -168,19 +168,26 @@ describe('seriatim subscription', () => {
     expect(out).toMatch(/\nt\tsecond\tpaused\t7\t0\t0\tno consumer\nt\ts\tready\t7\t0\t5\t\n$/);
   });
 
+  it('does not miss a consumer that a silent partition might have', async () => {
+    const partitions = [{ ...LAG, consumers: 0, lost: 0, groupsParked: 0 }, UNASKED];
+    broker.answers.set('DescribeSubscription', { ...DESCRIBED, partitions });
+    const { out } = await seriatim('subscription', 'list');
+    expect(out).toContain('t\ts\tready\tat least 7\tunknown\tunknown\tpartitions without a leader\n');
+  });
+
   it.each([
-    [7, 'parked groups, partitions'],
-    [6, 'parked groups, no consumer, partitions'],
+    [7, 'parked groups\n'],
+    [6, 'parked groups, no consumer\n'],
   ])(
     'misses a consumer only for messages outside parked groups: %i of 7 parked',
     async (parkedMessages, text) => {
-      const partitions = [{ ...LAG, consumers: 0, lost: 0 }, UNASKED];
+      const partitions = [{ ...LAG, consumers: 0, lost: 0 }];
       broker.answers.set('DescribeSubscription', { ...DESCRIBED, partitions });
       const overview = vi.spyOn(RepairDesk.prototype, 'overview');
       onTestFinished(() => overview.mockRestore());
       overview.mockResolvedValue({ subscriptions: [{ ...PLACE, unsettled: 7, parkedMessages }] } as never);
       const { out } = await seriatim('subscription', 'list');
-      expect(out).toContain(`t\ts\tready\tat least 7\tat least 2\t0\t${text}`);
+      expect(out).toContain(`t\ts\tready\t7\t2\t0\t${text}`);
     },
   );
 

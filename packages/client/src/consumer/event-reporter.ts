@@ -1,4 +1,5 @@
 import type { EventEmitter } from 'node:events';
+import { reasonInOneLine } from '@seriatim/protocol/words';
 import type { ClientClock } from '../contracts/ports.ts';
 import { reasonOf } from '../contracts/reason.ts';
 import { emitSafely } from '../runtime/emit-safely.ts';
@@ -17,7 +18,7 @@ const LINES: {
     `no connection to subscription ${subscription} of topic ${topic}, trying again: ${error.message}`,
   failed: (event) => `${messageOf(event)} failed, attempt ${event.attempt}: ${reasonOf(event.error)}`,
   parked: (event) =>
-    `${messageOf(event)} is parked, and its group waits for an operator: ${event.reason.split('\n')[0]}`,
+    `${messageOf(event)} is parked, and its group waits for an operator: ${reasonInOneLine(event.reason)}`,
   slow: (event) =>
     `the handler of ${messageOf(event)} has run for ${event.milliseconds} ms, and its group waits; handlerTimeout sets a limit`,
   fellBehind: ({ topic, group, firstSequence, lastSequence }) =>

@@ -1,7 +1,7 @@
 /** A partition's part of a repair. */
 
 import { ERRORS, encodeGroupField, GROUP_STATE_PAUSED, RefusalError } from '@seriatim/protocol';
-import { oneLine } from '@seriatim/protocol/words';
+import { reasonInOneLine } from '@seriatim/protocol/words';
 import {
   ALL_CAUSES,
   type GroupResult,
@@ -124,7 +124,7 @@ async function resultOf(
   if (row.deadLetters !== planned.deadLetters)
     return { type: 'failed', reason: 'it went to the dead-letter topic' };
   if (row.settled >= planned.goalSequence) return SUCCEEDED;
-  const reason = oneLine(dispatcher.progress.rows.details.get(key)?.reason ?? '');
+  const reason = reasonInOneLine(dispatcher.progress.rows.details.get(key)?.reason ?? '');
   if ((row.flags & FLAG_PARKED) !== 0) return { type: 'failed', reason };
   if (row.failures > 0) return { type: 'failing', reason };
   if (stateOf(dispatcher, key, row) === GROUP_STATE_PAUSED)
