@@ -20,8 +20,10 @@ export interface ReplacementOptions {
 
 /** Control characters other than white space, and code points without a public meaning. */
 const NOT_TEXT = /[^\P{Cc}\t\n\r]|[\p{Co}\p{Cn}]/u;
-/** Binary data often is valid UTF-16, but then it has hardly any ASCII characters. */
-const ASCII_PART_MIN = 0.25;
+/** Latin, Greek, Cyrillic, Hebrew and Arabic lie below U+0800. */
+const ALPHABETIC = /[^\u0800-\uffff]/g;
+/** Binary data often is valid UTF-16, but then it has hardly any characters of these alphabets. */
+const ALPHABETIC_PART_MIN = 0.25;
 
 /** Gives the new value from a file, or from standard input if `path` is `-`. */
 export async function readReplacement(
@@ -47,21 +49,23 @@ export async function readReplacement(
     note(terminal, `${done}. With --raw, the bytes stay as they are.`);
   } else if (text === null && (!isUtf8(bytes) || bytes.includes(0))) {
     // JSON is certainly text, but nothing shows which encoding it has.
-    if (isJson(bytes.toString('latin1'))) declaredText(name, bytes, 'utf-8');
+    if (isJson(bytes.toString('latin1'))) declaredText(name, bytes);
     const size = count(bytes.length, 'byte');
     note(terminal, `Passing ${size} unchanged: ${name} is not UTF-8 text. If it is text, give --encoding.`);
   }
   return value;
 }
 
-function declaredText(name: string, bytes: Buffer, encoding: string): string {
+function declaredText(name: string, bytes: Buffer, encoding?: string): string {
   try {
-    return decodeText(bytes, encoding);
+    return decodeText(bytes, encoding ?? 'utf-8');
   } catch (error) {
     if (error instanceof RangeError) throw new UsageError(`--encoding: ${error.message}`);
     if (!(error instanceof TextError)) throw error;
+    const advice =
+      encoding === undefined ? 'its encoding, as in --encoding windows-1252' : 'another encoding';
     throw new Error(
-      `${name}: ${error.message}. Name its encoding, as in --encoding windows-1252, or give --raw to pass the bytes as they are.`,
+      `${name}: ${error.message}. Name ${advice}, or give --raw to pass the bytes as they are.`,
     );
   }
 }
@@ -79,8 +83,8 @@ function certainText(bytes: Buffer): string | null {
   if (NOT_TEXT.test(text)) return null;
   if (isUtf8(bytes) && !bytes.includes(0)) return text;
   const hasMark = /^(?:fffe|feff)/.test(bytes.toString('hex', 0, 2));
-  const ascii = text.replace(/\P{ASCII}/gu, '').length;
-  return hasMark && ascii >= text.length * ASCII_PART_MIN ? text : null;
+  const alphabetic = text.match(ALPHABETIC)?.length ?? 0;
+  return hasMark && alphabetic >= text.length * ALPHABETIC_PART_MIN ? text : null;
 }
 
 /** True for a JSON object or array. Other JSON, such as `7`, is too short to prove anything. */

@@ -240,7 +240,12 @@ function checkSecondHeader({ cells, line }: Row, { names, row }: Header): void {
  * The parser accepts a quote inside a cell, as in `5" disk`. It then also accepts text after a
  * closing quote, so a lost quote could swallow the next rows. Such a cell begins with a quote.
  */
-function checkQuotes({ cells, line, start, end }: Row, bytes: Buffer, { separator }: Header): void {
+function checkQuotes({ cells, line, start, end }: Row, bytes: Buffer, header: Header): void {
+  const { separator, groupColumn } = header;
+  // The quotes would stay in the name, and split the group in two.
+  if (/^\s+".*"\s*$/.test(cells[groupColumn] ?? '')) {
+    throw new InputError(line, `line ${line} has a space before the quote of its group. Remove the space.`);
+  }
   let text: string | undefined;
   for (const cell of cells) {
     if (!cell.startsWith('"')) continue;

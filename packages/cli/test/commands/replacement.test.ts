@@ -33,6 +33,7 @@ it.each([
   ['UTF-16', utf16(`\ufeff${TEXT}`), TEXT, /from UTF-16 to UTF-8/],
   ['big-endian UTF-16', utf16(`\ufeff${TEXT}`).swap16(), TEXT, /from UTF-16/],
   ['JSON in UTF-16 without a mark', utf16(TEXT), TEXT, /from UTF-16/],
+  ['Cyrillic text in UTF-16', utf16('\ufeffПривет'), 'Привет', /from UTF-16/],
   ['XML in UTF-16', utf16('\ufeff<a>東京</a>'), '<a>東京</a>', /from UTF-16/],
 ])('gives %s as UTF-8, and with --raw as it is', async (_, bytes, text, said) => {
   expect(await read(bytes)).toEqual({ value: Buffer.from(text), said: expect.stringMatching(said) });
@@ -57,6 +58,7 @@ it('refuses JSON that is not UTF-8, and reads it with --encoding', async () => {
     value: Buffer.from(TEXT),
     said: expect.stringContaining('from windows-1252 to UTF-8'),
   });
+  await expect(read(latin(TEXT), { encoding: 'utf-8' })).rejects.toThrow('Name another encoding');
   await expect(read(latin(TEXT), { encoding: 'klingon' })).rejects.toThrow('"klingon" is unknown');
 });
 

@@ -247,6 +247,7 @@ describe('CSV', () => {
     ['id,n\na,1\nExported today\n', 1, 3, 'only one cell'],
     ['id,n\na,1\n\nb,"2\nc,3\n', 1, 4, 'a quote that is never closed'],
     ['id,n\na,"1\nb,"2"\n', 0, 2, 'text after the closing quote'],
+    ['id,n\na,1\n "a",2\n', 1, 3, 'a space before the quote'],
     ['id;n\na;1\n1,23457E+15;2\n', 1, 3, 'rounded'],
     [raw('id,n\na,1\nM\xfcller,2\n'), 1, 3, 'line 3 is not UTF-8'],
   ])('refuses with the line and the cause (%#)', expectRefusal);
