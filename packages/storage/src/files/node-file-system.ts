@@ -99,6 +99,7 @@ class NodeFile implements OpenFile {
   readonly #handle: fs.FileHandle;
   #lastWrite: Promise<void> = Promise.resolve();
   #syncsEnded: Promise<void> = Promise.resolve();
+  #isClosed = false;
 
   constructor(path: string, handle: fs.FileHandle) {
     this.#path = path;
@@ -108,9 +109,8 @@ class NodeFile implements OpenFile {
   /** The callback form of `writev` costs much less than the handle's method. */
   write(position: number, parts: readonly Uint8Array[]): Promise<void> {
     this.#lastWrite = new Promise((resolve, reject) => {
-      const { fd } = this.#handle;
-      if (fd < 0) throw new StorageError('closed', `write ${this.#path}: the file is closed`);
-      writeAll(fd, position, parts, (error) =>
+      if (this.#isClosed) throw new StorageError('closed', `write ${this.#path}: the file is closed`);
+      writeAll(this.#handle.fd, position, parts, (error) =>
         error === null ? resolve() : reject(storageError(`write ${this.#path}`, error)),
       );
     });
@@ -132,9 +132,8 @@ class NodeFile implements OpenFile {
 
   sync(): Promise<void> {
     const synced = translated(`sync ${this.#path}`, async () => {
-      const { fd } = this.#handle;
-      if (fd < 0) throw new StorageError('closed', `sync ${this.#path}: the file is closed`);
-      await syncData(fd);
+      if (this.#isClosed) throw new StorageError('closed', `sync ${this.#path}: the file is closed`);
+      await syncData(this.#handle.fd);
     });
     const ended = synced.catch(() => {});
     this.#syncsEnded = this.#syncsEnded.then(() => ended);
@@ -159,10 +158,14 @@ class NodeFile implements OpenFile {
   }
 
   async close(): Promise<void> {
-    // The handle does not know of a running write or sync. Its descriptor must not go to another
-    // file yet.
-    await this.#lastWrite.catch(() => {});
-    await this.#syncsEnded;
+    // The handle does not know of a running write or sync, and the end of one can start the next.
+    // Its descriptor must not go to another file yet.
+    let awaited: readonly Promise<void>[];
+    do {
+      awaited = [this.#lastWrite, this.#syncsEnded];
+      await Promise.allSettled(awaited);
+    } while (awaited[0] !== this.#lastWrite || awaited[1] !== this.#syncsEnded);
+    this.#isClosed = true;
     return translated(`close ${this.#path}`, () => this.#handle.close());
   }
 }

@@ -25,3 +25,18 @@ test('no directory is synced on Windows', async () => {
   await nodeFileSystem().syncDirectory(directory);
   expect(open).not.toHaveBeenCalled();
 });
+
+test('a file closes after a running sync, and after the write that follows the sync', async () => {
+  const path = join(temporaryDirectory(), 'file');
+  const file = await nodeFileSystem().create(path);
+  const ended: string[] = [];
+  await Promise.all([
+    file
+      .sync()
+      .then(() => file.write(0, [Buffer.from('late')]))
+      .then(() => ended.push('write')),
+    file.close().then(() => ended.push('close')),
+  ]);
+  expect([ended, await fs.readFile(path, 'utf8')]).toEqual([['write', 'close'], 'late']);
+  await expect(file.sync()).rejects.toMatchObject({ code: 'closed' });
+});
