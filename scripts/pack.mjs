@@ -6,7 +6,14 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, 
 import { tmpdir } from 'node:os';
 import { join, posix, resolve } from 'node:path';
 import { manifestOf, SCOPE, withDependencies } from './lib/bundles.mjs';
-import { BUNDLES, bundled, entryFiles, thirdPartyDependenciesOf, writeFiles } from './lib/packages.mjs';
+import {
+  BUNDLES,
+  bundled,
+  entryFiles,
+  SHARED_TYPES,
+  thirdPartyDependenciesOf,
+  writeFiles,
+} from './lib/packages.mjs';
 import { prepare, root, run } from './lib/prepare.mjs';
 
 /** What only a clone needs of a manifest. */
@@ -44,23 +51,23 @@ function stagePart(directory, name) {
   for (const path of needed.map((part) => BUNDLES + part))
     cpSync(join(root, path), join(directory, path), { recursive: true });
   const { exports, bin, peerDependencies = {}, ...rest } = manifestOf(name);
-  const entryOf = (/** @type {string} */ subpath) => subpath.slice('./'.length) || 'index';
-  const subpaths = Object.keys(exports);
-  const related = needed.filter((part) => part !== name && ['client', 'protocol'].includes(part));
-  for (const subpath of subpaths)
-    writeFiles(
-      directory,
-      entryFiles(
-        entryOf(subpath),
-        posix.join(SCOPE + name, subpath),
-        related.map((part) => SCOPE + part),
-      ),
-    );
+  const entries = Object.fromEntries([
+    ...Object.keys(exports).map((subpath) => [
+      subpath.slice('./'.length) || 'index',
+      posix.join(SCOPE + name, subpath),
+    ]),
+    ...needed
+      .filter((part) => part !== name && SHARED_TYPES.includes(part))
+      .map((part) => [part, SCOPE + part]),
+  ]);
+  writeFiles(directory, entryFiles(entries));
   stage(directory, join(root, 'packages', name), {
     ...rest,
     bin:
       bin && Object.fromEntries(Object.entries(bin).map(([key, path]) => [key, `${BUNDLES}${name}/${path}`])),
-    exports: Object.fromEntries(subpaths.map((subpath) => [subpath, `./dist/${entryOf(subpath)}.cjs`])),
+    exports: Object.fromEntries(
+      Object.keys(entries).map((entry) => [entry === 'index' ? '.' : `./${entry}`, `./dist/${entry}.cjs`]),
+    ),
     main: 'dist/index.cjs',
     // For TypeScript's older way to resolve modules, which does not read `exports`.
     types: 'dist/index.d.cts',

@@ -30,8 +30,13 @@ export const thirdPartyDependenciesOf = (names) =>
       .filter(([dependency]) => !dependency.startsWith(SCOPE) && dependency !== INLINED),
   );
 
-/** The part that each entry of `seriatim` exports. */
-const ENTRIES = { index: 'client', testing: 'testing', opentelemetry: 'opentelemetry', protocol: 'protocol' };
+/** What each entry of `seriatim` exports. */
+const ENTRIES = {
+  index: '@seriatim/client',
+  testing: '@seriatim/testing',
+  opentelemetry: '@seriatim/opentelemetry',
+  protocol: '@seriatim/protocol',
+};
 
 /**
  * An ES module that esbuild has bundled has no `require`. Our dependencies need it to load Node's
@@ -45,22 +50,27 @@ const REQUIRE_IN_A_BUNDLE = `try {
 }
 `;
 
+/** The parts whose types appear in the types of other parts. */
+export const SHARED_TYPES = ['client', 'protocol'];
+
 /**
- * The code and the types of an entry, by their paths in the package.
- * @param {string} entry
- * @param {string} specifier what it exports
- * @param {readonly string[]} related modules that export the types that this entry uses. When
- *   TypeScript writes a user's declarations, it can name a type only through a module that it
- * knows.
+ * The code and the types of a package's entries, by their paths in the package.
+ * @param {Record<string, string>} entries what each entry exports, such as `@seriatim/client`
  * @returns {[string, string][]}
  */
-export function entryFiles(entry, specifier, related) {
-  const target = `./${posix.relative('dist', BUNDLES + bundlePathOf(specifier))}`;
-  const imports = related.map((module) => `// @ts-ignore: optional\nimport '${module}';\n`).join('');
-  return [
-    [`dist/${entry}.cjs`, `${REQUIRE_IN_A_BUNDLE}module.exports = require('${target}');\n`],
-    [`dist/${entry}.d.cts`, `${imports}export * from '${target}';\n`],
-  ];
+export function entryFiles(entries) {
+  const shared = Object.keys(entries).filter((entry) =>
+    SHARED_TYPES.some((name) => entries[entry] === SCOPE + name),
+  );
+  return Object.entries(entries).flatMap(([entry, specifier]) => {
+    const target = `./${posix.relative('dist', BUNDLES + bundlePathOf(specifier))}`;
+    // In a user's declarations, TypeScript names a type only through a module that it has loaded.
+    const imports = shared.filter((other) => other !== entry).map((other) => `import './${other}.cjs';\n`);
+    return [
+      [`dist/${entry}.cjs`, `${REQUIRE_IN_A_BUNDLE}module.exports = require('${target}');\n`],
+      [`dist/${entry}.d.cts`, `${imports.join('')}export * from '${target}';\n`],
+    ];
+  });
 }
 
 /**
@@ -91,20 +101,15 @@ export async function buildPackage() {
   const draft = mkdtempSync(join(root, 'node_modules', '.draft-'));
   try {
     for (const name of names) writeFiles(join(draft, BUNDLES), await bundle(name, build));
-    for (const [entry, name] of Object.entries(ENTRIES)) {
-      const related = ['index', 'protocol'].filter((other) => other !== entry);
-      writeFiles(
-        draft,
-        entryFiles(
-          entry,
-          SCOPE + name,
-          related.map((other) => `./${other}.cjs`),
-        ),
-      );
-    }
+    writeFiles(draft, entryFiles(ENTRIES));
     writeFileSync(join(draft, 'dist', 'build'), build);
     if (isBuilt()) return;
-    if (existsSync(dist)) renameSync(dist, join(draft, 'old'));
+    try {
+      renameSync(dist, join(draft, 'old'));
+    } catch {
+      // The folder is missing, or lies in a lower layer of a container's image.
+      if (!isBuilt()) rmSync(dist, { recursive: true, force: true });
+    }
     renameSync(join(draft, 'dist'), dist);
   } catch (error) {
     if (!isBuilt()) throw error;
