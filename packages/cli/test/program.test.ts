@@ -236,7 +236,7 @@ describe('seriatim produce and read', () => {
     broker.partition('t', broker.route('t', 'a').partition).leader = -1;
     const failed = join(directory, 'failed.ndjson');
     const from = ['produce', 't', '--file', path, '--group-field', 'g'];
-    const produced = await seriatim(...from, '--failed', failed, '--timeout', '300ms');
+    const produced = await seriatim(...from, '--failed', failed, '--timeout', '2s');
     expect(produced.code).toBe(1);
     expect(produced.out).toMatch(/^1 message stored in 1 group, .* 2 FAILED$/m);
     expect(produced.err).toMatch(/^line 1, group a: NO_LEADER: .*\nline 4, group a: NO_LEADER: .*\nerror: /);

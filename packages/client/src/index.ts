@@ -133,4 +133,14 @@ export {
   /** @deprecated Use `cluster.admin.nodes`. */
   NodeAdmin,
 } from './admin/node-admin.ts';
-export * from './internal.ts';
+export {
+  argumentChecks,
+  type BrokerConnection,
+  type BrokerTransport,
+  type ClientClock,
+  type ConsumeCall,
+  type ConsumeListener,
+  type IncomingStream,
+  type TimerKind,
+  UnreachableError,
+} from './internal.ts';

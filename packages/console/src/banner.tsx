@@ -96,8 +96,8 @@ function Disconnected({ error, last }: { error: CallError; last: Overview | null
         <strong>{own} runs, but is not ready.</strong>
         <p>{sentence(error.message)}.</p>
         <p>
-          A node is ready only when a majority of the nodes run. Start each stopped node again with the same
-          data. <RunbookLink runbook={NO_QUORUM_RUNBOOK} />
+          A node also needs a majority of the nodes to become ready. If other nodes are stopped, start them
+          again with the same data. <RunbookLink runbook={NO_QUORUM_RUNBOOK} />
         </p>
         <Waiting last={last} />
       </div>

@@ -46,16 +46,18 @@ export function readSize(text: string): number | undefined {
   return Number.isSafeInteger(bytes) ? bytes : undefined;
 }
 
-/** Stack lines of JavaScript, Java, .NET and Python. */
-const STACK_LINE = /^\s+(?:at |at?$|File "|\.\.\. )/;
+/**
+ * A stack frame of JavaScript, Java, .NET, Python (with its source lines), Go or Ruby. The limit on
+ * a reason's length might have cut the last frame.
+ */
+const FRAME = /\n[ \t]+(?:at .*|at?$|\.\.\. .*|File ".*(?:\r?\n {4}.*)*|(?:from )?\S+\.(?:go|rb):\d.*)/g;
 
-/** The lines of an error's text, without its stack lines. */
-export const linesOfReason = (reason: string): string[] =>
-  reason.split('\n').filter((line) => !STACK_LINE.test(line));
-
-/** Writes an error's text on one line, without its stack lines. */
+/** Writes an error's text on one line, without its stack frames. */
 export const reasonInOneLine = (reason: string): string =>
-  linesOfReason(reason)
+  reason
+    .trim()
+    .replace(FRAME, '')
+    .split('\n')
     .map((line) => line.trim())
     .filter((line) => line !== '')
     .join(' ');

@@ -1,11 +1,12 @@
 /** Finds the cause of a failure, selects parked groups, and adds up the figures of causes. */
 import { createHash } from 'node:crypto';
-import { linesOfReason } from '@seriatim/protocol/words';
 import { ALL_CAUSES, type CauseFigures } from './repair.ts';
 import type { ParkedFilter } from './subscription.ts';
 
 const TEXT_LENGTH_MAX = 300;
 const EXAMPLES_MAX = 3;
+/** Stack lines of JavaScript, Java, .NET and Python. A change here changes the ids of causes. */
+const STACK_LINE = /^\s+(?:at |at?$|File "|\.\.\. )/;
 /** A shorter name of a group may be an ordinary word of the reason. */
 const GROUP_LENGTH_MIN = 3;
 
@@ -29,7 +30,8 @@ const PART = new RegExp(
 
 /** The reason without stack lines, and with `*` for ids, numbers and the name of the group. */
 export function causeOf(reason: string, group: string): Pick<CauseFigures, 'id' | 'text'> {
-  const whole = withoutIds(withoutName(linesOfReason(reason).join(' '), group))
+  const lines = reason.split('\n').filter((line) => !STACK_LINE.test(line));
+  const whole = withoutIds(withoutName(lines.join(' '), group))
     .replace(/\s+/g, ' ')
     .replace(/\*(?:,? \*)+/g, '*')
     .trim();

@@ -7,7 +7,13 @@ import {
 } from '@seriatim/client';
 import type { ParkedGroup } from '@seriatim/protocol';
 import { about, count, fromNow } from '@seriatim/protocol/words';
-import { type ActorCommandOptions, actorOf, say, withSubscriptions } from '../options/clients.ts';
+import {
+  type ActorCommandOptions,
+  actorOf,
+  detailCallOf,
+  say,
+  withSubscriptions,
+} from '../options/clients.ts';
 import { type TopicOptions, UsageError } from '../options/usage.ts';
 import { sumText, UNKNOWN } from '../output/figures.ts';
 import { type Columns, groupCell, prose, writeFields, writeTable } from '../output/table.ts';
@@ -45,8 +51,6 @@ type Shown = Omit<GroupExplanation, 'headValue'>;
 /** Characters of a failed message that are shown. */
 const VALUE_SHOWN = 200;
 const REASONS_SHOWN = 3;
-/** Time for the question about lost messages, so that an outage does not delay the explanation. */
-const LOSS_MILLISECONDS_MAX = 3_000;
 
 const PARKED: Columns<ParkedGroup> = {
   Group: groupCell,
@@ -95,7 +99,7 @@ export async function explainGroup(terminal: Terminal, options: GroupOptions): P
 
 /** The broker counts lost messages for each subscription, but not for each group. */
 async function lossText(options: GroupOptions): Promise<string> {
-  const call = { topGroups: 0, timeoutMilliseconds: Math.min(options.timeout, LOSS_MILLISECONDS_MAX) };
+  const call = { topGroups: 0, ...detailCallOf(options) };
   const { lost, isComplete } = await withSubscriptions(options, (admin) =>
     admin.describe(options.topic, options.subscription, call),
   ).then(

@@ -12,6 +12,7 @@ import { about, count, fromNow, size, span } from '@seriatim/protocol/words';
 import {
   type ActorCommandOptions,
   actorOf,
+  detailCallOf,
   say,
   withAdmin,
   withClient,
@@ -175,7 +176,7 @@ async function lacksConsumer(options: CommonOptions, row: Subscription & Totals)
   if (row.groupsParked === 0) return true;
   const overview = await withClient(RepairDesk)(
     options,
-    (desk, call) => desk.overview({ topic: row.topic, subscription: row.name }, call),
+    (desk) => desk.overview({ topic: row.topic, subscription: row.name }, detailCallOf(options)),
     // The list is useful without this detail, and the parked groups mark the row already.
   ).catch(() => undefined);
   const summary = overview?.subscriptions.find(({ topic, name }) => topic === row.topic && name === row.name);
@@ -359,7 +360,7 @@ async function writeSettings(
 
 async function retentionText(options: TopicOptions): Promise<string> {
   // A failure here must not hide the other settings, or make a change look as if it had failed.
-  const topics = await withAdmin(options, (admin, call) => admin.listTopics(call)).catch(() => []);
+  const topics = await withAdmin(options, (admin) => admin.listTopics(detailCallOf(options))).catch(() => []);
   const topic = topics.find(({ name }) => name === options.topic);
   if (topic === undefined) return `as the topic's: ${UNKNOWN}`;
   const limits = [

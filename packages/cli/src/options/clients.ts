@@ -50,6 +50,14 @@ export function clusterOf(options: CommonOptions): ClusterOptions {
 /** Options of a call. */
 export const callOf = (options: CommonOptions): Call => ({ timeoutMilliseconds: options.timeout });
 
+/** Time for a detail that a command can do without, so that an outage does not delay its answer. */
+const DETAIL_MILLISECONDS_MAX = 3_000;
+
+/** Options of a call for such a detail. */
+export const detailCallOf = (options: CommonOptions): Call => ({
+  timeoutMilliseconds: Math.min(options.timeout, DETAIL_MILLISECONDS_MAX),
+});
+
 /** Options of commands that change something. The broker stores who did it and why. */
 export interface ActorCommandOptions extends CommonOptions {
   readonly why?: string;

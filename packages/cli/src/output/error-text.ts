@@ -4,8 +4,8 @@ import type { SeriatimError, SeriatimErrorCode } from '@seriatim/client';
 const ADVICE: Partial<Record<SeriatimErrorCode, string>> = {
   PEER_UNREACHABLE: [
     'A node that has just started answers only when a majority of the nodes run.',
-    'Its log, and /readyz on its HTTP port, say what it waits for.',
-    'If you have no cluster, `npx seriatim dev` starts one; --endpoints names another.',
+    'Its log says what it waits for.',
+    '`npx seriatim dev` starts a node here; --endpoints names another cluster.',
   ].join('\n'),
   UNAUTHENTICATED: 'Set SERIATIM_TOKEN to a valid token, or give --tls-certificate and --tls-key.',
   PERMISSION_DENIED: '`npx seriatim whoami` shows your rights.',

@@ -1,4 +1,5 @@
 /** Makes texts safe for a terminal, and breaks them into lines. */
+import { reasonInOneLine } from '@seriatim/protocol/words';
 import { eastAsianWidth } from 'get-east-asian-width';
 
 const CONTROL = /[\p{Cc}\p{Bidi_Control}]/gu;
@@ -86,14 +87,8 @@ export const oneLine = (text: string): string =>
     .map((line) => line.trimStart())
     .join(' ');
 
-/**
- * A stack frame of JavaScript, Java, .NET, Python (with its source lines), Go or Ruby. The limit on
- * a reason's length might have cut the last frame.
- */
-const FRAME = /\n[ \t]+(?:at .*|at?$|\.\.\. .*|File ".*(?:\r?\n {4}.*)*|(?:from )?\S+\.(?:go|rb):\d.*)/g;
-
 /** A failure's reason in one line, without its stack frames. */
-export const withoutStack = (reason: string): string => oneLine(reason.trim().replace(FRAME, ''));
+export const withoutStack = (reason: string): string => oneLine(reasonInOneLine(reason));
 
 /**
  * Breaks a line between words, and repeats its indentation. A word that is longer than `width`

@@ -4,5 +4,5 @@ import { errorText } from '../../src/output/error-text.ts';
 
 it('names the majority and where to look before it suggests a new cluster', () => {
   const text = errorText(new SeriatimError('PEER_UNREACHABLE', 'cannot connect'), false);
-  expect(text).toMatch(/majority.*log.*\/readyz.*seriatim dev/s);
+  expect(text).toMatch(/majority.*log.*seriatim dev/s);
 });
