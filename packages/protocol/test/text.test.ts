@@ -34,7 +34,8 @@ describe('text', () => {
     ['Windows-1252', raw('M\xfcller \x80\nCAF\xc9\x92S'), 'windows-1252', 'Müller €\nCAFÉ’S'],
     ['the euro sign of GBK', raw('id \xa2\xe3'), 'gbk', 'id €'],
     ['GBK that is valid UTF-8 too', raw('id \xc2\xa5'), 'gbk', 'id 楼'],
-    ['Cyrillic that is valid UTF-8 too', raw('\xdf\xb8;1\n\xc2\xb3;2'), 'windows-1251', 'Яё;1\nВі;2'],
+    ['Cyrillic that is valid UTF-8 too', raw('\xdf\xed;1\n\xc2\xb3;2'), 'windows-1251', 'Ян;1\nВі;2'],
+    ['GBK that is Cyrillic in UTF-8', raw('\xd5\xc5\n\xd1\xa7\xd0\xa3'), 'gbk', '张\n学校'],
     ['Shift JIS', raw('id \x93\xfa\x96\x7b'), 'shift_jis', 'id 日本'],
     ['by the mark, whatever the caller says', Buffer.from(`\ufeff${TEXT}`), 'windows-1252', TEXT],
   ])('reads %s', (_, bytes, encoding, text) => {
@@ -64,6 +65,10 @@ describe('text', () => {
       'is UTF-8, and not windows-1251',
       'Я;1\n',
     ],
+    [raw('\xde\xeb\xff\n\xd0\xae\xd0\xbb\xd1\x8f'), 'cp1251', 2, 'is UTF-8, and not windows-1251', 'Юля\n'],
+    [raw('\xdf\xb8\nM\xc3\xbcller'), 'cp1251', 2, 'is UTF-8, and not windows-1251', 'Яё\n'],
+    [raw('\xd5\xc5\xc8\xfd\n\xe5\xbc\xa0\xe4\xb8\x89'), 'gbk', 2, 'is UTF-8, and not gb18030', '张三\n'],
+    [raw('a\r\r\nb\r\r\n\xfc'), undefined, 3, 'is not UTF-8', 'a\r\r\nb\r\r\n'],
     [raw('abc\n\x9d\xef'), 'big5', 2, 'has a character outside of plain big5', 'abc\n'],
     [raw('M\xfcller\nM\xc3\xbcller'), 'latin1', 2, 'is UTF-8, and not windows-1252', 'Müller\n'],
   ])('refuses invalid bytes with their line (%#)', (bytes, encoding, line, fault, text) => {

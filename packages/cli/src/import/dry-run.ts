@@ -10,8 +10,11 @@ const CHARACTERS_SHOWN_MAX = 500;
 
 /** `produce --file --dry-run`: checks the whole input and says what it has. It calls no cluster. */
 export async function dryRun(terminal: Terminal, options: ImportOptions): Promise<void> {
-  const input = new Input(options);
   const progress = new Progress(terminal);
+  const input = new Input(options, (text) => {
+    progress.end();
+    note(terminal, safe(text));
+  });
   const groups = new Set<string>();
   let first: InputRecord | undefined;
   let messages = 0;

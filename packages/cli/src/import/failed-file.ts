@@ -14,30 +14,18 @@ import { resolve } from 'node:path';
 import type { InputRecord } from '../input/records.ts';
 
 const NEWLINE = Buffer.from('\n');
+/** Such a path leads to a file that the shell has opened for output. */
+const DESCRIPTOR = /^\/dev\/(?:std|fd\/)/;
 
 /** The file of `--failed`, which gets the lines that are not stored. */
 export class FailedFile {
   /** The first record that was appended. */
   first: InputRecord | undefined;
-  /** Where the file's earlier content is, if {@link close} has kept it. */
-  earlier: string | undefined;
   readonly #descriptor: number;
-  /** The file that {@link close} replaces, and the stem of the names beside it. */
-  readonly #replaced: { readonly path: string; readonly stem: string } | null = null;
 
-  /**
-   * Creates or empties the file. A pipe might be reading that file, as in `cat FILE |`. So with
-   * `isPiped`, a file that has content stays as it is until {@link close}.
-   */
-  constructor(path: string, isPiped = false) {
-    const stats = isPiped ? statSync(path, { throwIfNoEntry: false }) : undefined;
-    if (stats?.isFile() !== true || stats.size === 0) {
-      this.#descriptor = openSync(path, 'w');
-      return;
-    }
-    const real = realpathSync(path);
-    this.#replaced = { path: real, stem: `${real}.${randomBytes(3).toString('hex')}` };
-    this.#descriptor = openSync(`${this.#replaced.stem}.new`, 'wx', stats.mode);
+  /** Creates or empties the file. */
+  constructor(path: string) {
+    this.#descriptor = openSync(path, 'w');
   }
 
   append(records: readonly InputRecord[]): void {
@@ -50,17 +38,24 @@ export class FailedFile {
     for await (const chunk of createReadStream(path)) appendFileSync(this.#descriptor, chunk as Buffer);
   }
 
-  /** `isComplete`: the file has every line that is not stored, so its earlier content can go. */
-  close(isComplete: boolean): void {
+  close(): void {
     closeSync(this.#descriptor);
-    if (this.#replaced === null) return;
-    const { path, stem } = this.#replaced;
-    if (!isComplete) {
-      renameSync(path, `${stem}.old`);
-      this.earlier = `${stem}.old`;
-    }
-    renameSync(`${stem}.new`, path);
   }
+}
+
+/**
+ * Renames a file that has content, puts an empty file in its place, and returns the new name. A
+ * program that has the file open, as in `cat FILE |`, goes on reading the content.
+ */
+export function setAside(path: string): string | undefined {
+  const stats = statSync(path, { throwIfNoEntry: false });
+  if (stats?.isFile() !== true || stats.size === 0 || DESCRIPTOR.test(path)) return undefined;
+  const real = realpathSync(path);
+  // With a fixed name, a second run would replace what the first run has kept.
+  const earlier = `${real}.${randomBytes(4).toString('hex')}.old`;
+  renameSync(real, earlier);
+  closeSync(openSync(real, 'w', stats.mode));
+  return earlier;
 }
 
 /** True if writing to `path` would destroy `input`: also through a link, or a redirection. */

@@ -6,7 +6,7 @@ import { clusterOf } from '../options/clients.ts';
 import { note, Progress, percent, type Terminal } from '../output/terminal.ts';
 import { safe } from '../output/text.ts';
 import { checkedBatches, type Line, unlessAborted } from './checked-batches.ts';
-import { FailedFile } from './failed-file.ts';
+import { FailedFile, setAside } from './failed-file.ts';
 import { type ImportOptions, type ImportResult, Interruption } from './import-result.ts';
 import { type Failure, LINES_IN_FLIGHT_MAX, LineSender } from './line-sender.ts';
 import { longestMark } from './marks.ts';
@@ -47,7 +47,7 @@ export class FileImport {
     this.#terminal = terminal;
     this.#options = options;
     this.#progress = new Progress(terminal);
-    this.#input = new Input(options);
+    this.#input = new Input(options, (text) => this.#note(text));
     this.#cluster = new Cluster(clusterOf(options));
     // With the prefix and the topic in its name, the import fences no application and no import
     // into another topic. A producer without a name keeps the high default of `lanesMax`: it takes
@@ -84,7 +84,7 @@ export class FileImport {
     await this.#producer.close();
     this.#cluster.close();
     try {
-      this.#failedFile?.close(this.#failedFileHas === 'all');
+      this.#failedFile?.close();
     } catch (error) {
       this.#failedFileHas = 'nothing';
       this.#errors.push(error);
@@ -102,7 +102,6 @@ export class FileImport {
       uncertain: this.#uncertain,
       failedFileHas: this.#failedFileHas,
       firstKept: this.#failedFile?.first,
-      earlierFailedFile: this.#failedFile?.earlier,
       errors: this.#errors,
     };
   }
@@ -146,7 +145,10 @@ export class FileImport {
   async #send(): Promise<void> {
     const { failed } = this.#options;
     if (failed !== undefined) {
-      this.#failedFile = new FailedFile(failed, !this.#input.isRepeatable);
+      // A pipe might be reading that file, which can be the only copy of its lines.
+      const earlier = this.#input.isRepeatable ? undefined : setAside(failed);
+      if (earlier !== undefined) this.#note(`The earlier content of ${failed} is in ${earlier}.`);
+      this.#failedFile = new FailedFile(failed);
       this.#failedFileHas = 'read';
     }
     for await (const lines of this.#missing()) {
@@ -175,8 +177,7 @@ export class FileImport {
   }
 
   #interrupt(): void {
-    this.#progress.end();
-    note(this.#terminal, 'Waiting for the messages in flight. Press Ctrl-C again to end at once.');
+    this.#note('Waiting for the messages in flight. Press Ctrl-C again to end at once.');
     // The rest of a checked file can go to `--failed`. A pipe might never end.
     this.#stop(new Interruption('interrupted'), this.#total !== null);
   }
@@ -195,8 +196,7 @@ export class FileImport {
       if (this.#failed++ >= FAILURES_SHOWN_MAX) continue;
       const stored = isUncertain ? ' (it may be stored all the same)' : '';
       const text = `line ${line.line}, group ${line.group}: ${error.code}: ${error.message}${stored}`;
-      this.#progress.end();
-      note(this.#terminal, safe(text));
+      this.#note(text);
     }
     if (failures.length > 0) this.#keep(failures.map(({ line }) => line));
     this.#showProgress();
@@ -209,6 +209,11 @@ export class FileImport {
       this.#failedFileHas = 'nothing';
       this.#stop(error, false);
     }
+  }
+
+  #note(text: string): void {
+    this.#progress.end();
+    note(this.#terminal, safe(text));
   }
 
   #showProgress(): void {

@@ -52,8 +52,6 @@ export interface ImportResult {
   readonly failedFileHas: 'all' | 'read' | 'copy' | 'nothing';
   /** The first record that `--failed` got. */
   readonly firstKept: InputRecord | undefined;
-  /** Where the earlier content of `--failed` is, if a pipe might have had more of it. */
-  readonly earlierFailedFile: string | undefined;
   /** What stopped the run, and what went wrong after that. */
   readonly errors: readonly unknown[];
 }
@@ -76,9 +74,6 @@ export async function report(
   };
   const notes = [uncomparedText(result), lostGroupText(result)];
   if (!isComplete) notes.push(...errors.map(safeErrorText), ...howToGoOn(options, result));
-  if (result.earlierFailedFile !== undefined) {
-    notes.push(safe(`The earlier content of ${options.failed} is in ${result.earlierFailedFile}.`));
-  }
   const isRefused = tally.sent === 0 && errors[0] instanceof InputError;
   try {
     if (options.json) await writeJson(terminal, json);
@@ -118,8 +113,11 @@ function safeErrorText(error: unknown): string {
 }
 
 function howToGoOn(options: ImportOptions, result: ImportResult): string[] {
-  if (options.resume !== undefined) return [resumeText(result.errors[0])];
   const { tally, uncertain, isRepeatable, lastLine, errors, total } = result;
+  const upTo = `The input is ${tally.failed === 0 ? 'stored' : 'sent'} up to line ${lastLine}`;
+  if (options.resume !== undefined) {
+    return [errors.length > 0 && tally.acknowledged > 0 ? `${upTo}.` : '', resumeText(errors[0])];
+  }
   const kept = failedFileText(options, result);
   if (tally.acknowledged === 0 && uncertain.length === 0) {
     return [
@@ -127,11 +125,11 @@ function howToGoOn(options: ImportOptions, result: ImportResult): string[] {
       kept,
     ];
   }
-  const state = `The input is ${tally.failed === 0 ? 'stored' : 'sent'} up to line ${lastLine} (${count(tally.sent, 'record')}).`;
+  const state = `${upTo} (${count(tally.sent, 'record')}).`;
   const rest = total === null ? 'The rest' : `The rest (${count(total - tally.sent, 'record')})`;
-  const hasRest = errors.length > 0 && tally.sent !== total;
+  const unsent = tally.sent === total ? '' : ` ${rest} was not sent.`;
   return [
-    hasRest ? `${state} ${rest} was not sent.` : '',
+    errors.length > 0 ? state + unsent : '',
     uncertainText(uncertain),
     kept ||
       'To go on, import only the lines that are missing: the same command would store the others again. An import with --resume NAME can be repeated.',

@@ -10,6 +10,8 @@ const QUESTION_GROUPS_MAX = 1_000;
 const NOT_ASKED = -1;
 /** The newest messages of each partition that every run reads, to see earlier runs of its name. */
 const SAMPLE_MESSAGES = 64;
+/** The longest wait for a partition of that sample. The import might not need the partition. */
+const SAMPLE_WAIT_MILLISECONDS_MAX = 2_000;
 
 /** Which import is resumed. */
 export interface ResumptionOptions {
@@ -134,7 +136,7 @@ export class Resumption {
     try {
       await searchMarks(
         this.#cluster,
-        this.#options,
+        { ...this.#options, timeout: Math.min(this.#options.timeout, SAMPLE_WAIT_MILLISECONDS_MAX) },
         ({ group }) => groups.add(group),
         SAMPLE_MESSAGES,
       ).next();

@@ -1,6 +1,6 @@
 import type { Buffer } from 'node:buffer';
-import { type Dialect, type Row, rowsOf } from './csv-rows.ts';
-import { InputError, lineEnds, listed, shown } from './parser.ts';
+import { type Dialect, isBlank, type Row, rowsOf } from './csv-rows.ts';
+import { HEADER_LINES_MAX, InputError, lineEnds, listed, shown } from './parser.ts';
 
 /** What the user says about a table. Without the optional fields, the content decides. */
 export interface TableOptions {
@@ -18,10 +18,10 @@ export interface Header extends Dialect {
   /** One name for each column. The names differ from each other. */
   readonly names: readonly string[];
   readonly groupColumn: number;
+  /** The most cells with text in a row above the header; 0: no text is skipped. */
+  readonly titleWidth: number;
 }
 
-/** The header must be within this many lines from the start. */
-export const HEADER_LINES_MAX = 100;
 const SEPARATORS = [',', ';', '\t', '|'];
 
 interface Candidate {
@@ -71,13 +71,23 @@ export function findHeader(bytes: Buffer, options: TableOptions, isLast: boolean
     if (lower === undefined || !isTitleOf(head, header, lower, field)) break;
     header = lower;
   }
-  const above = candidates.find((one) => isTableRowAbove(head, one, header));
-  if (above === undefined || headerLine !== undefined) return { ...headerOf(head, header, field), hasQuotes };
+  const skipped = candidates.filter(
+    ({ separator, row }) =>
+      separator === header.separator &&
+      row.line < header.row.line &&
+      declaredSeparator(head.toString('utf8', row.start, row.end)) === undefined,
+  );
+  const above = skipped.find((one) => !canBeTitle(head, one, header));
+  if (above === undefined || headerLine !== undefined) {
+    const titleWidth = Math.max(0, ...skipped.map(({ width }) => width));
+    return { ...headerOf(head, header, field), hasQuotes, titleWidth };
+  }
   const { line, cells } = above.row;
   throw new InputError(
     line,
     `line ${line} has no column ${shown(field)}; it has: ${listed(cells)}. Line ${header.row.line} has ` +
-      `that name, but it could be a row of data. If it is the header, give --header-line ${header.row.line}.`,
+      `that name, but line ${line} looks like a part of the table. To skip all lines above line ` +
+      `${header.row.line}, give --header-line ${header.row.line}.`,
   );
 }
 
@@ -88,7 +98,7 @@ export function declaredSeparator(text: string): string | undefined {
 
 /**
  * Refuses a row that could be the true header, below a title that was taken for the header. Such a
- * row has the group's column, and is wider or follows an empty row.
+ * row has the name of the group's column: in that column, in a wider row, or after an empty row.
  */
 export function checkRival(row: Row, isAfterGap: boolean, header: Header, field: string): void {
   const [only = ''] = row.cells;
@@ -97,8 +107,13 @@ export function checkRival(row: Row, isAfterGap: boolean, header: Header, field:
     row.cells.length > 1 ? [row.cells] : SEPARATORS.map((one) => only.replaceAll('"', '').split(one));
   // Many programs give their first column, the row's number, no name.
   const width = widthOf(header.row.cells) + Number(header.row.cells[0] === '');
-  if (!splits.some((cells) => columnsOf(cells, field).length > 0 && (isAfterGap || widthOf(cells) > width)))
-    return;
+  const isRival = (cells: readonly string[]): boolean => {
+    const columns = columnsOf(cells, field);
+    return (
+      columns.includes(header.groupColumn) || (columns.length > 0 && (isAfterGap || widthOf(cells) > width))
+    );
+  };
+  if (!splits.some(isRival)) return;
   const [upper, lower] = [header.row.line, row.line];
   throw new InputError(
     upper,
@@ -109,7 +124,7 @@ export function checkRival(row: Row, isAfterGap: boolean, header: Header, field:
 
 /** Counts the cells that are not blank. */
 export function widthOf(cells: readonly string[]): number {
-  return cells.filter((cell) => cell.trim() !== '').length;
+  return cells.filter((cell) => !isBlank(cell)).length;
 }
 
 /** A title such as `Account` or `Account;4711` names the column too. `lower` is the next row. */
@@ -122,13 +137,8 @@ function isTitleOf(bytes: Buffer, upper: Candidate, lower: Candidate, field: str
 }
 
 /** A title has fewer cells than the header, or is a sentence with a space after each comma. */
-function isTableRowAbove(bytes: Buffer, one: Candidate, header: Candidate): boolean {
-  return (
-    one.separator === header.separator &&
-    one.row.end === header.row.start &&
-    one.width >= Math.max(3, header.width) &&
-    !isPadded(bytes, one)
-  );
+function canBeTitle(bytes: Buffer, one: Candidate, header: Candidate): boolean {
+  return one.width < Math.max(2, header.width) || (isPadded(bytes, one) && !isPadded(bytes, header));
 }
 
 function isPadded(bytes: Buffer, { separator, row }: Candidate): boolean {
@@ -154,7 +164,11 @@ function columnsOf(cells: readonly string[], field: string): number[] {
     : matching((name) => name.normalize().trim().replace(/\s+/g, ' ').toLowerCase());
 }
 
-function headerOf(bytes: Buffer, candidate: Candidate, field: string): Omit<Header, 'hasQuotes'> {
+function headerOf(
+  bytes: Buffer,
+  candidate: Candidate,
+  field: string,
+): Omit<Header, 'hasQuotes' | 'titleWidth'> {
   const { separator, row } = candidate;
   const [groupColumn = 0, other] = columnsOf(row.cells, field);
   if (other !== undefined) {

@@ -65,3 +65,8 @@ export function rowsOf(bytes: Buffer, line: number, dialect: Dialect): { rows: R
     return { rows, end: start };
   }
 }
+
+/** True if the cell is empty, or has only spaces. */
+export function isBlank(cell: string): boolean {
+  return cell.trim() === '';
+}

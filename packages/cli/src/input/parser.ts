@@ -22,6 +22,9 @@ export interface Parser {
   read(bytes: Buffer, isLast: boolean): Generator<InputRecord, number, void>;
 }
 
+/** Takes a sentence for the user about a part of the input that is left out. */
+export type Notify = (text: string) => void;
+
 /** The input can't be read from `line` on. The message is safe to print on a terminal. */
 export class InputError extends Error {
   override readonly name = 'InputError';
@@ -35,6 +38,8 @@ export class InputError extends Error {
 
 /** Most bytes of a line or a record, as UTF-8. No node can accept a larger message. */
 export const RECORD_BYTES_MAX: number = 4 * 1024 * 1024;
+/** The header of a table must be within this many lines from the start. */
+export const HEADER_LINES_MAX = 100;
 export const LINE_FEED = 0x0a;
 export const CARRIAGE_RETURN = 0x0d;
 
@@ -61,14 +66,24 @@ export function refuseRounded(number: string, line: number): void {
   );
 }
 
-/** Counts the line ends from `start` to `end`. CR LF is one line end. */
+/**
+ * Counts the line ends that begin from `start` to `end`. CR LF is one line end. So is CR CR LF,
+ * which a program writes on Windows if its text has CR LF already.
+ */
 export function lineEnds(bytes: Buffer, start = 0, end: number = bytes.length): number {
   let count = 0;
   for (let at = start; at < end; at++) {
     const byte = bytes[at];
-    if (byte === CARRIAGE_RETURN || (byte === LINE_FEED && bytes[at - 1] !== CARRIAGE_RETURN)) count++;
+    if (byte !== CARRIAGE_RETURN && byte !== LINE_FEED) continue;
+    if (bytes[at - 1] !== CARRIAGE_RETURN || restOfLineEnd(bytes, at) === 0) count++;
   }
   return count;
+}
+
+/** Counts the bytes from `at` that belong to the same line end as a CR before them. */
+export function restOfLineEnd(bytes: Buffer, at: number): number {
+  if (bytes[at] === LINE_FEED) return 1;
+  return bytes[at] === CARRIAGE_RETURN && bytes[at + 1] === LINE_FEED ? 2 : 0;
 }
 
 /** Writes a user's text for a message: short, and in quotes unless it is one word. */

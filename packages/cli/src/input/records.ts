@@ -10,10 +10,11 @@ import {
   CARRIAGE_RETURN,
   InputError,
   type InputRecord,
-  LINE_FEED,
   lineEnds,
+  type Notify,
   type Parser,
   RECORD_BYTES_MAX,
+  restOfLineEnd,
   shown,
   tooLong,
 } from './parser.ts';
@@ -46,13 +47,23 @@ export class Input {
   /** True for a regular file: each call of {@link batches} reads the same bytes, or throws. */
   readonly isRepeatable: boolean;
   readonly #options: InputOptions;
+  readonly #notify: Notify;
   readonly #size: number;
   readonly #file: RepeatableFile | null;
   #stream: Readable | null = null;
   #bytesRead = 0;
 
-  /** @throws UsageError for an unknown encoding or an invalid separator. */
-  constructor(options: InputOptions) {
+  /**
+   * `notify` gets each sentence once, however often the file is read.
+   *
+   * @throws UsageError for an unknown encoding or an invalid separator.
+   */
+  constructor(options: InputOptions, notify: Notify = () => {}) {
+    const said = new Set<string>();
+    this.#notify = (text) => {
+      if (!said.has(text)) notify(text);
+      said.add(text);
+    };
     const { file, encoding } = options;
     try {
       new Transcoder(encoding);
@@ -69,7 +80,7 @@ export class Input {
     const stats = isInherited ? undefined : statSync(file, { throwIfNoEntry: false });
     if (stats?.isDirectory()) throw new InputError(1, `${file} is a folder, and not a file`);
     this.isRepeatable = stats?.isFile() ?? false;
-    this.#file = this.isRepeatable ? new RepeatableFile(file) : null;
+    this.#file = this.isRepeatable ? new RepeatableFile(file, this.#notify) : null;
     this.#size = stats?.size ?? 0;
   }
 
@@ -79,7 +90,7 @@ export class Input {
     this.#stream = stream;
     this.#bytesRead = 0;
     try {
-      yield* recordsOf(this.#counted(stream), this.#options);
+      yield* recordsOf(this.#counted(stream), this.#options, this.#notify);
     } finally {
       stream.destroy();
     }
@@ -124,8 +135,9 @@ function separatorOf({ separator }: InputOptions): string | undefined {
 export async function* recordsOf(
   source: AsyncIterable<Buffer>,
   options: Omit<InputOptions, 'file'>,
+  notify: Notify = () => {},
 ): AsyncGenerator<readonly InputRecord[], void, void> {
-  const reader = new ChunkReader(options);
+  const reader = new ChunkReader(options, notify);
   try {
     for await (const chunk of unpacked(source)) yield* batched(reader.read(chunk, false));
   } catch (error) {
@@ -159,13 +171,15 @@ function* batched(records: Iterable<InputRecord>): Generator<readonly InputRecor
 /** Decodes chunks, chooses the parser, and keeps the bytes that the parser has not consumed. */
 class ChunkReader {
   readonly #options: Omit<InputOptions, 'file'>;
+  readonly #notify: Notify;
   readonly #transcoder: Transcoder;
   #parser: Parser | null = null;
   #rest: Buffer = Buffer.alloc(0);
-  /** The last chunk was consumed, and ended with CR. So an LF belongs to the same line end. */
+  /** The last consumed byte is a CR, so the next bytes can belong to the same line end. */
   #isAfterReturn = false;
 
-  constructor(options: Omit<InputOptions, 'file'>) {
+  constructor(options: Omit<InputOptions, 'file'>, notify: Notify) {
+    this.#notify = notify;
     this.#options = options;
     this.#transcoder = new Transcoder(options.encoding);
   }
@@ -177,11 +191,16 @@ class ChunkReader {
   *read(chunk: Buffer, isLastChunk: boolean): Generator<InputRecord, void, void> {
     const { utf8, fault } = this.#transcoder.read(chunk, isLastChunk);
     const isLast = isLastChunk && fault === null;
-    const fresh = this.#isAfterReturn && utf8[0] === LINE_FEED ? utf8.subarray(1) : utf8;
-    const bytes = this.#rest.length === 0 ? fresh : Buffer.concat([this.#rest, fresh]);
-    this.#parser ??= parserFor(bytes, isLast, this.#options);
-    this.#rest = bytes.subarray(this.#parser === null ? 0 : yield* this.#parser.read(bytes, isLast));
-    if (utf8.length > 0) this.#isAfterReturn = this.#rest.length === 0 && utf8.at(-1) === CARRIAGE_RETURN;
+    const all = this.#rest.length === 0 ? utf8 : Buffer.concat([this.#rest, utf8]);
+    const start = this.#isAfterReturn ? restOfLineEnd(all, 0) : 0;
+    // The second of two CRs waits: only the next byte shows whether it ends an empty line.
+    const followsReturn = all.length > 1 ? all.at(-2) === CARRIAGE_RETURN : this.#isAfterReturn;
+    const isWaiting = !isLast && followsReturn && all.at(-1) === CARRIAGE_RETURN;
+    const bytes = all.subarray(start, all.length - Number(isWaiting));
+    this.#parser ??= parserFor(bytes, isLast, this.#options, this.#notify);
+    const end = start + (this.#parser === null ? 0 : yield* this.#parser.read(bytes, isLast));
+    this.#rest = all.subarray(end);
+    if (end > 0) this.#isAfterReturn = all[end - 1] === CARRIAGE_RETURN;
     if (fault !== null) {
       const line = this.lastLine();
       throw new InputError(line, `line ${line} ${fault}. ${adviceFor(fault)}`);
@@ -203,13 +222,18 @@ function adviceFor(fault: string): string {
 }
 
 /** Gives null until the text shows its format. A title such as `[Draft]` is no JSON. */
-function parserFor(bytes: Buffer, isLast: boolean, options: Omit<InputOptions, 'file'>): Parser | null {
+function parserFor(
+  bytes: Buffer,
+  isLast: boolean,
+  options: Omit<InputOptions, 'file'>,
+  notify: Notify,
+): Parser | null {
   const { groupField, format } = options;
   if (format === 'json') return new JsonParser(groupField);
   if (format === 'csv' || TABLE_OPTIONS.some((name) => options[name] !== undefined))
-    return new CsvParser(options);
+    return new CsvParser(options, notify);
   const text = bytes.toString().trimStart();
   if (!isLast && /^(?:\[\s*[a-z]{0,4})?$/.test(text)) return null;
   const isJson = /^(?:\{|\[\s*(?:[[\]{"\d-]|true|false|null|$))/.test(text);
-  return isJson ? new JsonParser(groupField) : new CsvParser(options);
+  return isJson ? new JsonParser(groupField) : new CsvParser(options, notify);
 }

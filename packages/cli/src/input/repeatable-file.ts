@@ -1,19 +1,25 @@
 import { Buffer } from 'node:buffer';
 import { type FileHandle, open } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
+import type { Notify } from './parser.ts';
 import { CHUNK_BYTES } from './unpacked.ts';
+
+/** Matches the last bytes as Latin-1. In UTF-16 LE, a zero byte follows the line end. */
+const LINE_END = /[\r\n]\0?$/;
 
 /** A regular file that is read several times. Each pass gives only the bytes of the first pass. */
 export class RepeatableFile {
   readonly #path: string;
+  readonly #notify: Notify;
   /** The chunks of the first complete pass. */
   #known: readonly { readonly length: number; readonly checksum: number }[] | null = null;
 
-  constructor(path: string) {
+  constructor(path: string, notify: Notify) {
     this.#path = path;
+    this.#notify = notify;
   }
 
-  /** Throws in place of the first chunk that differs from the first pass. */
+  /** Throws in place of the first chunk that differs, or if the last line has grown. */
   async *chunks(): AsyncGenerator<Buffer, void, void> {
     const file = await open(this.#path);
     try {
@@ -35,13 +41,18 @@ export class RepeatableFile {
   }
 
   async *#again(file: FileHandle): AsyncGenerator<Buffer, void, void> {
+    let tail = '';
     for (const { length, checksum } of this.#known ?? []) {
       const chunk = await nextBytes(file, length);
       if (chunk.length < length) throw this.#changed('it is shorter');
       if (crc32(chunk) !== checksum) throw this.#changed('it has other content');
+      tail = tail.slice(-1) + chunk.subarray(-2).toString('latin1');
       yield chunk;
     }
-    if ((await nextBytes(file, 1)).length > 0) throw this.#changed('it is longer');
+    if ((await nextBytes(file, 1)).length === 0) return;
+    if (tail !== '' && !LINE_END.test(tail))
+      throw this.#changed('it is longer, and its last line had no line end');
+    this.#notify(`warning: ${this.#path} has grown since it was checked. Its later lines are not imported.`);
   }
 
   #changed(how: string): Error {

@@ -1,5 +1,6 @@
 /** The commands that send and receive messages, with their arguments and options. */
 import { InvalidArgumentError, Option, type OptionValues } from 'commander';
+import { HEADER_LINES_MAX } from '../input/parser.ts';
 import { PLACES, placeOf } from '../options/place.ts';
 import { duration, UsageError, wholeNumber } from '../options/usage.ts';
 import type { CommandLine } from './command-line.ts';
@@ -36,7 +37,7 @@ export function addMessageCommands(line: CommandLine): void {
     .option(
       '--header-line <n>',
       'the line of CSV that names the columns; default: found from the content',
-      wholeNumber(1, 100),
+      wholeNumber(1, HEADER_LINES_MAX),
     )
     .addOption(
       new Option('--quoting <kind>', 'none: a quote in CSV or TSV is plain text').choices(['double', 'none']),

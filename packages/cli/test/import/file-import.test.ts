@@ -1,8 +1,10 @@
 import {
   appendFileSync,
+  closeSync,
   existsSync,
   linkSync,
   mkdtempSync,
+  openSync,
   readFileSync,
   rmSync,
   symlinkSync,
@@ -138,19 +140,48 @@ it('counts and shows the first message in a dry run, and calls no node', async (
   expect(existsSync(failed)).toBe(false);
 });
 
+it('says once which line is the header, if it skips text above it', async () => {
+  writeFileSync(file, 'Orders\n\ng;n\na;1\n');
+  const said = 'Line 3 is the header. The text above it is skipped.\n';
+  expect(await produce()).toMatchObject({ code: 0, err: said });
+  expect((await produce('--dry-run')).err).toContain(said);
+  writeFileSync(file, 'sep=;\n;\ng;n\na;1\n');
+  expect(await produce()).toMatchObject({ code: 0, err: '' });
+});
+
 describe('a file that changes after its check', () => {
   const lines = linesOf(60_000);
 
   it.each([
     ['shrinks', () => save(lines.slice(0, 50_000))],
-    ['grows', () => appendFileSync(file, '{"g":"unchecked"}\n')],
     ['gets another line', () => save(lines.with(59_999, '{"g":"g2","n":99999}'))],
   ])('fails if it %s, and only checked lines are stored', async (_, change) => {
     save(lines);
     afterRequest(change);
     const { code, acknowledged, err } = await produce();
     expect([code, err]).toEqual([1, expect.stringContaining('has changed since it was checked')]);
+    expect(err).toContain(`is stored up to line ${acknowledged} `);
     expectStored(lines.slice(0, acknowledged));
+  });
+
+  it('succeeds with a warning if it only gets more lines', async () => {
+    save(lines);
+    afterRequest(() => appendFileSync(file, '{"g":"unchecked"}\n'));
+    const err = expect.stringMatching(/^warning: .* has grown .* not imported/);
+    expect(await produce()).toMatchObject({ code: 0, err });
+    expectStored(lines);
+  });
+
+  it.each([
+    ['lines', lines.join('\n'), [], 59_999],
+    ['lines and --resume', lines.join('\n'), ['--resume', 'first'], 59_999],
+    ['an array', `[${lines.join(',\n')}]`, [], 60_000],
+  ])('fails if its last line grows, and says what is stored: %s', async (_, text, more, last) => {
+    writeFileSync(file, text);
+    afterRequest(() => appendFileSync(file, ' \n'));
+    const err = expect.stringContaining(`is stored up to line ${last}`);
+    expect(await produce(...more)).toMatchObject({ code: 1, err });
+    expectStored(lines.slice(0, last));
   });
 });
 
@@ -247,24 +278,29 @@ describe('--failed', () => {
     expect(readFileSync(file, 'utf8')).toBe(textOf(linesOf(3)));
   });
 
-  it('stays as it is while a pipe might still read it', async () => {
+  it('is empty from the start, while a pipe goes on reading its earlier content', async () => {
     const text = textOf(linesOf(3));
     writeFileSync(failed, text);
-    let meanwhile = '';
+    const reader = openSync(failed, 'r');
+    onTestFinished(() => closeSync(reader));
+    let meanwhile: string[] = [];
     const input = pipe();
     input.write(text);
     afterRequest(() => {
-      meanwhile = readFileSync(failed, 'utf8');
+      meanwhile = [readFileSync(failed, 'utf8'), readFileSync(reader, 'utf8')];
       input.end();
     });
     expect(await produce('--file', '-', '--failed', failed)).toMatchObject({ code: 0 });
-    expect([meanwhile, readFileSync(failed, 'utf8')]).toEqual([text, '']);
+    expect([meanwhile, readFileSync(failed, 'utf8')]).toEqual([['', text], '']);
   });
 
-  it('keeps its earlier content if a pipe is not read to its end', async () => {
-    const text = textOf(linesOf(3).with(1, '{"g":}'));
+  it.each([
+    ['has a bad line', '{"g":}\n'],
+    ['ends early', textOf(linesOf(1))],
+  ])('keeps its earlier content if a pipe %s', async (_, piped) => {
+    const text = textOf(linesOf(3));
     writeFileSync(failed, text);
-    pipe().end(text);
+    pipe().end(piped);
     const { err } = await produce('--file', '-', '--failed', failed);
     expect(readFileSync(/earlier content of .* is in (.*)\.$/m.exec(err)?.[1] ?? '', 'utf8')).toBe(text);
   });
@@ -364,6 +400,16 @@ describe('--resume', () => {
     };
     const warning = expect.stringMatching(/^warning: 5 skipped lines .* no right to consume/);
     expect(await resume()).toMatchObject({ code: 0, skipped: 5, uncompared: 5, err: warning });
+  });
+
+  it('does not wait for the whole timeout for a partition that it does not need', async () => {
+    save(linesOf(3, 1));
+    const fetch = broker.fetch.bind(broker);
+    broker.fetch = (request, from) => {
+      if (request.partition === 1) throw new RefusalError('NOT_LEADER', 'no leader');
+      return fetch(request, from);
+    };
+    expect(await resume('--timeout', '10m')).toMatchObject({ code: 0, acknowledged: 3 });
   });
 
   it('lets the newer of two runs take over', async () => {

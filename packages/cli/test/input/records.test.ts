@@ -61,6 +61,7 @@ describe('JSON', () => {
     ['lines without a last line end', TWO.trim(), 1, 2],
     ['CR LF and lines of spaces', `\r\n${A}\r\n \t\r\n\u00a0\r\n${B}\r\n  `, 2, 5],
     ['CR', `${A}\r\r${B}\r`, 1, 3],
+    ['CR CR LF', `[${A},\r\r\n\r\r\n${B}]\r\r\n`, 1, 3],
     ['joined files with byte order marks', `\ufeff${A}\n\ufeff${B}\n`, 1, 2],
     ['UTF-16', Buffer.from(`\ufeff${TWO}`, 'utf16le'), 1, 2],
     ['Windows-1252', raw(TWO), 1, 2, { encoding: 'windows-1252' }],
@@ -189,7 +190,10 @@ describe('CSV', () => {
     ['a title as wide as the header', 'id;4711\n\nid;n\nä;1\nb;2\n', 4, 5, { headerLine: 3 }],
     ['joined files with quotes', '\ufeff"id","n"\r\n"ä","1"\r\n\ufeff"id","n"\r\n"b","2"\r\n', 2, 4],
     ['joined files that declare a separator', 'sep=;\nid;n\nä;1\n\ufeffsep=;\nid;n\nb;2\n', 3, 6],
-    ['CR CR LF', 'id,n\nä,1\r\r\nb,2\r', 2, 4],
+    ['mixed line ends', 'id,n\nä,1\r\r\nb,2\r', 2, 3],
+    ['CR CR LF', 'Orders\r\r\nid,n\r\r\nä,1\r\r\n\r\r\nb,2\r\r\n', 3, 5],
+    ['a title above joined tables', 'Orders,\nid,n\nä,1\nid,n\nb,2\n', 3, 5],
+    ['rows above the given header', 'x,1\ny,2\nid,n\nä,1\nb,2\n', 4, 5, { headerLine: 3 }],
     ['joined files', 'id,n\nä,1\n\ufeffid,n\nb,2\n', 2, 4],
   ])('reads %s', (_, input, first, second, options) =>
     expectRecords(
@@ -233,6 +237,13 @@ describe('CSV', () => {
     ['name,kind,n\na,id,1\nb,key,2\n', 0, 1, 'it has: name, kind, n. Line 2 has that name'],
     ['id,n,m\na,1,2\nn,id,m\n3,b,4\n', 1, 3, 'line 3 is a second header'],
     ['id,n,m\na,1,2\nN,ID,M\n3,b,4\n', 1, 3, 'line 3 is a second header'],
+    [',id,n\n0,a,1\n,n,id\n0,7,a\n', 1, 3, 'line 3 is a second header'],
+    ['id,n,m\na,1,2\nn,id\n3,a\n', 1, 3, 'line 3 is a second header'],
+    ['a,1\nb,2\nid,n\nz,3\n', 0, 1, 'give --header-line 3'],
+    ['a, 1\nb, 2\n\nid, n\nz, 3\n', 0, 1, 'give --header-line 4'],
+    ['customer,n,m\na,1,2\nb,3,\nid,n,m\nc,5,6\n', 0, 1, 'give --header-line 4'],
+    ['id;4711\nid;Amount\na;1\n', 0, 1, 'Give --header-line 1 or --header-line 2'],
+    ['id,n\r\r\na,1\r\r\n,2\r\r\n', 1, 3, 'its column id is empty'],
     ['\n"id,n\na,1\n', 0, 2, 'a quote that is never closed'],
     ['id;n;x\na;1.000,50;u\nTotal;2;v\nTotal;1.002,5;\n', 2, 4, 'a row of totals'],
     ['id;n\na;1\nErgebnis;1\n', 1, 3, 'a row of totals'],
@@ -263,6 +274,30 @@ describe('CSV', () => {
   it('does not skip a table above an empty row', async () => {
     const { records, error } = await read([Buffer.from('id;n\na;1\n;;\nid;n;m\nb;1;2\n')]);
     expect([records, error?.message]).toEqual([[], expect.stringContaining('--header-line 4')]);
+  });
+
+  it.each([
+    ['Orders of May;;\nid;n;m\na;1;2\nOrders of June;;\nid;n;m\na;3;4\n', 4],
+    ['Month;May;\nid;n;m\na;1;2\nMonth;June;\n;;\nid;n;m\na;3;4\n', 4],
+    ['id;n;m\na;1;2\nJune;;\nid;n;m\na;3;4\n', 3],
+  ])('refuses the title of a second table: %j', async (input, line) => {
+    expect((await read([Buffer.from(input)])).records).toEqual([]);
+    for (const chunks of cuts(input)) {
+      expect((await read(chunks)).error?.message).toContain(`line ${line} looks like a title`);
+    }
+  });
+
+  it.each([
+    ['id,role\r\r\nann,admin\r\r\nbob,id\r\r\n', ['ann', 'bob']],
+    ['id,note\r\r\nAnn Lee,x\r\r\nBob Ray,\r\r\n', ['Ann Lee', 'Bob Ray']],
+    ['Account;4711\nMonth;May\n\nid;n;m\na;1;2\n', ['a']],
+    ['id,n,m\na,1,\nid,n,m\nb,n,m\n', ['a', 'b']],
+    ['\ufeffid,n\na,\n\ufeffid,n\nb,2\n', ['a', 'b']],
+  ])('has no doubt about %j', async (input, groups) => {
+    for (const chunks of cuts(input)) {
+      const { records, error } = await read(chunks);
+      expect([records.map(([, group]) => group), error]).toEqual([groups, null]);
+    }
   });
 
   it('reads quotes as the user says', async () => {

@@ -25,7 +25,7 @@ export function decodeText(bytes: Uint8Array, encoding?: string): string {
   const { utf8, fault } = new Transcoder(encoding).read(bytes, true);
   const text = utf8.toString();
   if (fault === null) return text;
-  const line = text.split(/\r\n?|\n/).length;
+  const line = text.split(/\r{0,2}\n|\r/).length;
   throw new TextError(line, `line ${line} ${fault}`);
 }
 
@@ -62,8 +62,14 @@ const MULTI_BYTE_ENCODING = /^(?:gb|big5|euc|shift|iso-2022)/;
 const TYPICAL_OF_UTF8 = /[\xc2-\xc5][\x80-\xbf]|[\xe0-\xf4][\x80-\xbf]{2}|(?:[\xc6-\xdf][\x80-\xbf]){2}/;
 /** The same for encodings of East Asia, where many characters are also two bytes of UTF-8. */
 const TYPICAL_OF_WIDE_UTF8 = /[\xe0-\xf4][\x80-\xbf]{2}|[A-Za-z][\xc2-\xc5][\x80-\xbf][a-z]/;
-/** Cyrillic and East Asian words can be valid UTF-8 by chance, but not four such characters. */
-const CERTAINLY_UTF8 = /(?:[\xd0\xd1][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}){4}/;
+/**
+ * Cyrillic words can be valid UTF-8 by chance. But they don't look like two Cyrillic letters of
+ * UTF-8, or like four other characters.
+ */
+const CERTAINLY_UTF8 = /(?:[\xd0\xd1][\x80-\xbf]){2}|(?:[\xd0\xd1][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}){4}/;
+/** The same with two Chinese characters. Two Cyrillic letters of UTF-8 are common words in GBK. */
+const CERTAINLY_WIDE_UTF8 =
+  /(?:[\xe4-\xe9][\x80-\xbf]{2}){2}|(?:[\xd0\xd1][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}){4}/;
 const CYRILLIC_ENCODING = /1251|koi8|866|8859-5|cyrillic/;
 
 /**
@@ -75,7 +81,7 @@ export class Transcoder {
   /** Null until the first bytes are there. Only encodings other than Unicode use it. */
   #decoder: TextDecoder | null = null;
   #waiting: Buffer = EMPTY;
-  /** A line has shown that the text is Cyrillic or East Asian, in the given encoding. */
+  /** The encoding is Cyrillic or East Asian, and a line has shown that the text is not UTF-8. */
   #isConfirmed = false;
 
   /** @throws RangeError if `encoding` is no name of the WHATWG Encoding Standard. */
@@ -125,11 +131,12 @@ export class Transcoder {
     const isMultiByte = MULTI_BYTE_ENCODING.test(this.#encoding);
     const isCyrillic = CYRILLIC_ENCODING.test(this.#encoding);
     const typical = isMultiByte ? TYPICAL_OF_WIDE_UTF8 : TYPICAL_OF_UTF8;
+    const certain = isMultiByte ? CERTAINLY_WIDE_UTF8 : CERTAINLY_UTF8;
     for (const { 0: line, index } of bytes.toString('latin1').matchAll(/[^\r\n]+/g)) {
-      if (!(this.#isConfirmed ? CERTAINLY_UTF8 : /[\x80-\xff]/).test(line)) continue;
+      if (!(this.#isConfirmed ? certain : /[\x80-\xff]/).test(line)) continue;
       const isValid = isUtf8(bytes.subarray(index, index + line.length));
       if (isValid && typical.test(line)) return index;
-      this.#isConfirmed ||= isCyrillic || (isMultiByte && !isValid);
+      this.#isConfirmed ||= (isCyrillic || isMultiByte) && !isValid;
     }
     return bytes.length;
   }

@@ -1,0 +1,123 @@
+/** Checks of the rows below a table's header. Each throws for a row that could be misread. */
+import type { Buffer } from 'node:buffer';
+import { type Header, widthOf } from './csv-header.ts';
+import { isBlank, type Row } from './csv-rows.ts';
+import { CARRIAGE_RETURN, InputError, LINE_FEED, listed, shown } from './parser.ts';
+
+const UNQUOTED = 'If the file does not quote its cells, give --quoting none.';
+
+/** The error for a quote that is still open at the end of the input. */
+export function neverClosed(line: number): InputError {
+  return new InputError(line, `line ${line} has a quote that is never closed. ${UNQUOTED}`);
+}
+
+/** For a table whose lines end with LF. A stray CR in a cell would split its row into two. */
+export function checkLineEnd({ line, end }: Row, bytes: Buffer): void {
+  let last = end - 1;
+  while (bytes[last] === CARRIAGE_RETURN) last++;
+  if (last === bytes.length || bytes[last] === LINE_FEED || last < end) return;
+  throw new InputError(
+    line,
+    `line ${line} has a carriage return (CR) outside of quotes, but the header ends with LF. ` +
+      'Put quotes around the cell, or give all lines the same line end.',
+  );
+}
+
+/** Many programs write tabs or `|` without any quoting. Two stray quotes would then join rows. */
+export function checkSwallowedRows({ cells, line }: Row, { separator, names }: Header): void {
+  if (separator !== '\t' && separator !== '|') return;
+  const cell = cells.find((one) => /[\r\n]/.test(one) && one.split(separator).length >= names.length);
+  if (cell === undefined) return;
+  throw new InputError(
+    line,
+    `line ${line} has a quoted cell whose lines look like rows: ${shown(cell)}. ${UNQUOTED} ` +
+      'If this is one cell, give --quoting double.',
+  );
+}
+
+/** Refuses a rule, and a note that a spreadsheet has padded with separators. */
+export function checkDecoration(row: Row, isAfterGap: boolean, bytes: Buffer, header: Header): void {
+  const { cells, line, start, end } = row;
+  const group = cells[header.groupColumn] ?? '';
+  if (
+    /--|==/.test(group) &&
+    /^[-=+:\s]+$/.test(bytes.toString('utf8', start, end).replaceAll(header.separator, ''))
+  ) {
+    throw new InputError(
+      line,
+      `line ${line} looks like a rule of dashes. Remove the line. If it is a record, put quotes around its group.`,
+    );
+  }
+  if (!isAfterGap || widthOf(cells) > 1 || widthOf(header.row.cells) < 2 || !group.trim().includes(' '))
+    return;
+  throw new InputError(
+    line,
+    `line ${line} looks like a note: it follows an empty row, and has only ${shown(group)}. ` +
+      'Remove the line. If it is a record, remove the empty row.',
+  );
+}
+
+/** A joined file can have its columns in another order. Its rows would get the wrong groups. */
+export function checkSecondHeader({ cells, line }: Row, { row, groupColumn }: Header): void {
+  const plain = (cell = ''): string => cell.trim().toLowerCase();
+  const groupName = plain(row.cells[groupColumn]);
+  const at = cells.findIndex((cell) => plain(cell) === groupName);
+  if (at < 0) return;
+  const others = new Set(row.cells.toSpliced(groupColumn, 1).map(plain));
+  if (!cells.toSpliced(at, 1).some((cell) => !isBlank(cell) && others.has(plain(cell)))) return;
+  throw new InputError(
+    line,
+    `line ${line} is a second header, and differs from the header in line ${row.line}: ${listed(cells)}. ` +
+      "Import each table separately. If the line is a record, give the group's column another name.",
+  );
+}
+
+/** A joined file brings its title along. `row` is the last row above the `repeated` header. */
+export function checkSecondTitle({ cells, line }: Row, repeated: Row, header: Header): void {
+  const width = widthOf(cells);
+  if (width > Math.max(1, header.titleWidth) || width >= widthOf(header.row.cells)) return;
+  throw new InputError(
+    line,
+    `line ${line} looks like a title: it has only ${listed(cells.filter((cell) => !isBlank(cell)))}, and line ` +
+      `${repeated.line} repeats the header. Remove the title. If it is a record, remove line ${repeated.line}.`,
+  );
+}
+
+/**
+ * The parser accepts a quote inside a cell, as in `5" disk`. It then also accepts text after a
+ * closing quote, so a lost quote could swallow the next rows. Such a cell begins with a quote.
+ */
+export function checkQuotes({ cells, line, start, end }: Row, bytes: Buffer, header: Header): void {
+  const { separator, groupColumn } = header;
+  // The quotes would stay in the name, and split the group in two.
+  if (/^\s+".*"\s*$/.test(cells[groupColumn] ?? '')) {
+    throw new InputError(line, `line ${line} has a space before the quote of its group. Remove the space.`);
+  }
+  let text: string | undefined;
+  for (const cell of cells) {
+    if (!cell.startsWith('"')) continue;
+    text ??= bytes.toString('utf8', start, end);
+    if (text.includes(`"${cell.replaceAll('"', '""')}"`)) continue;
+    // Many programs write TSV without any quoting.
+    if (separator === '\t' && !/[\t\r\n]/.test(cell) && text.includes(cell)) continue;
+    throw new InputError(
+      line,
+      `line ${line} has text after the closing quote of the cell ${shown(cell)}. ` +
+        `Close each quote at the end of its cell, and double a quote inside a cell. ${UNQUOTED}`,
+    );
+  }
+}
+
+/** A row can leave out its last cells. But a single cell is more likely a note than a record. */
+export function checkWidth({ cells, line }: Row, { names, row, separator }: Header): void {
+  const isNote = cells.length === 1 && row.cells.slice(1).some((name) => name !== '');
+  if (!isNote && (cells.length <= names.length || cells.slice(names.length).every(isBlank))) return;
+  const advice = isNote
+    ? 'Remove the line if it is a note, or add its separators.'
+    : `Put quotes around each cell that contains ${shown(separator)}.`;
+  throw new InputError(
+    line,
+    `line ${line} has ${isNote ? 'only one cell' : `${cells.length} cells`}, but the header in line ${row.line} ` +
+      `has ${names.length}: ${listed(names)}. ${advice}`,
+  );
+}
