@@ -74,6 +74,8 @@ class GrpcConnection implements BrokerConnection {
   #streams = true;
   /** The channel's `socketCount` when the node last proved to be in the expected cluster. */
   #confirmed: number | null = null;
+  /** Why the last connection failed, if DNS or TLS said so. It also explains a later timeout. */
+  #reason = '';
 
   constructor(address: string, credentials: Credentials, cluster: ExpectedCluster | undefined) {
     this.#address = address;
@@ -269,11 +271,14 @@ class GrpcConnection implements BrokerConnection {
   async #connected(timeoutMilliseconds: number): Promise<void> {
     for (let left = Math.min(timeoutMilliseconds, CONNECT_MILLISECONDS); ; ) {
       const state = this.#channel.state();
-      if (state === connectivityState.READY) return;
+      if (state === connectivityState.READY) {
+        this.#reason = '';
+        return;
+      }
       const failed = state === connectivityState.TRANSIENT_FAILURE;
       if (failed || state === connectivityState.SHUTDOWN || left <= 0) {
-        const reason = failed ? await this.#failure(Date.now() + left) : '';
-        throw new UnreachableError('PEER_UNREACHABLE', `cannot connect to ${this.#address}${reason}`);
+        if (failed) this.#reason = await this.#failure();
+        throw new UnreachableError('PEER_UNREACHABLE', `cannot connect to ${this.#address}${this.#reason}`);
       }
       const since = performance.now();
       await this.#channel.changed(state, Math.min(left, CONNECT_STEP_MILLISECONDS));
@@ -283,9 +288,12 @@ class GrpcConnection implements BrokerConnection {
   }
 
   /**
-   * Describes a DNS or TLS failure. It makes a call, because only a call's error has the reason.
+   * Describes a DNS or TLS failure. It makes a call, because only a call's error has the reason. On
+   * a failed channel the call fails at once. It has its own deadline, because the caller's deadline
+   * might be over, and the error would then only say that.
    */
-  async #failure(deadline: number): Promise<string> {
+  async #failure(): Promise<string> {
+    const deadline = Date.now() + CONNECT_STEP_MILLISECONDS;
     const text = await this.#send(METHODS.GetCapabilities, {}, deadline, undefined).then(() => '', String);
     if (text.includes('Name resolution failed')) return ': the name is not known';
     const [, reason = ''] = /Last error: (?:Error: )?(.*?)(?:\. Resolution note|$)/s.exec(text) ?? [];

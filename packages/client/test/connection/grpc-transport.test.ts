@@ -57,6 +57,15 @@ describe('the client over gRPC', () => {
     cluster.close();
   });
 
+  it('names a failure of TLS even when the call has no time left', async () => {
+    const broker = await start(1);
+    const connection = grpcTransport({ tls: true }).connect(broker.addresses[0] as string);
+    const failure = (milliseconds: number) => connection.call('ListTopics', {}, milliseconds).catch(String);
+    await expect.poll(() => failure(1_000)).toMatch(/SSL|TLS/);
+    expect(await failure(0)).toMatch(/SSL|TLS/);
+    connection.close();
+  });
+
   it('survives the end of the node that it talks to', async () => {
     const broker = await start(2);
     broker.createTopic('t', 2);
