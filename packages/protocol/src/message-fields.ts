@@ -12,9 +12,12 @@ export type Fields<T> = {
         ? Item extends number
           ? ArrayLike<number>
           : readonly Fields<Item>[]
-        : T[Name])
+        : Inner<T[Name]>)
     | undefined;
 };
+
+/** The fields of an inner message may be left out too. So a new field breaks no program. */
+type Inner<Value> = Value extends Uint8Array ? Value : Value extends object ? Fields<Value> : Value;
 
 /**
  * The messages of a response, still encoded. Message `n` lies in `bytes` from `messageStarts[n]` to

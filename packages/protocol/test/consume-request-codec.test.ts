@@ -74,6 +74,7 @@ const anyRequest: fc.Arbitrary<ConsumeRequest> = fc
             session: names[3],
             announces,
             groupMessagesMax: messages,
+            node: messages,
             exactBytes,
             resumeGroups: leases.map(({ group }) => group),
             resumePartitions: leases.map(({ partition }) => partition),
@@ -155,7 +156,7 @@ describe('consume request codec', () => {
     expect(refused({ ...oneRow(1, 0) })).toContain('0 settle_reasons for 1 NACK');
     expect(refused({ ...oneRow(0, 0, ['why']) })).toContain('1 settle_reasons for 0 NACK');
     const names = { topic: 't', subscription: 's', consumer: 'c', session: 'session-1' };
-    const open = { ...names, announces: true, exactBytes: true, groupMessagesMax: 0 };
+    const open = { ...names, announces: true, exactBytes: true, groupMessagesMax: 0, node: 0 };
     const columns = {
       resumeRouteEpochs: [1],
       resumeTokenEpochs: [1],

@@ -39,6 +39,7 @@ const OPEN = request({
     session: 'session-1',
     announces: true,
     groupMessagesMax: 0,
+    node: 0,
     exactBytes: true,
     resumeGroups: [],
     resumePartitions: [],

@@ -405,6 +405,7 @@ function openOf(identity: ConsumerIdentity, named: readonly Lease[]): ConsumeOpe
     ...identity,
     announces: true,
     exactBytes: true,
+    node: 0,
     resumeGroups: named.map(({ group }) => group),
     resumePartitions: named.map(({ partition }) => partition),
     resumeRouteEpochs: named.map(({ routeEpoch }) => routeEpoch),

@@ -165,6 +165,7 @@ export const EVENT = {
   tokenCounter: 0,
   awaitsResume: false,
   takesTurns: false,
+  leaderNode: 0,
   firstSequence: 0,
   lastSequence: 0,
   leaderAddress: '',

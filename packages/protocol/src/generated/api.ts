@@ -592,6 +592,7 @@ export const REQUEST_TYPES = {
   REVOKE_IDENTITY: 35,
   DESCRIBE_CALLER: 36,
   LIST_AUDIT_EVENTS: 37,
+  RELAY: 38,
   ORDERED_PRODUCE_STREAM: 40,
   GET_OVERVIEW: 41,
   WATCH_OVERVIEW: 42,
@@ -1558,6 +1559,13 @@ export interface ConsumeOpen {
    * always applies. 0: only that limit.
    */
   readonly groupMessagesMax: number;
+  /**
+   * Id of the node that must serve this stream; 0: the node that receives it. If the ids differ,
+   * the receiving node relays the stream, so a consumer needs only one address. Set it only if
+   * GetCapabilities lists REQUEST_TYPE_RELAY. The stream ends with UNAVAILABLE: PEER_UNREACHABLE if
+   * the relay can't reach the node, or loses it.
+   */
+  readonly node: number;
 }
 
 /**
@@ -1655,6 +1663,10 @@ export interface ConsumeEvent {
   readonly awaitsResume: boolean;
   /** ATTACHED: the node knows the fields of ConsumeRequest from `group_messages` on. */
   readonly takesTurns: boolean;
+  /**
+   * Id of the node at `leader_address`; 0: not known. Several nodes might advertise one address.
+   */
+  readonly leaderNode: number;
 }
 
 export interface CreateSubscriptionRequest {

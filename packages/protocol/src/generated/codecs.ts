@@ -389,6 +389,7 @@ function writeConsumeOpen(writer: WireWriter, from: Fields<ConsumeOpen>): void {
   writer.varintField(14, from.announces ? 1 : 0);
   writer.varintField(15, from.exactBytes ? 1 : 0);
   writer.varintField(16, from.groupMessagesMax ?? 0);
+  writer.varintField(17, from.node ?? 0);
 }
 
 /** Reads ConsumeOpen. Throws a RangeError where the bytes are none. */
@@ -409,6 +410,7 @@ function readConsumeOpen(reader: WireReader): ConsumeOpen {
   let announces: boolean = false;
   let exactBytes: boolean = false;
   let groupMessagesMax: number = 0;
+  let node: number = 0;
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -428,10 +430,11 @@ function readConsumeOpen(reader: WireReader): ConsumeOpen {
       case 112: announces = reader.varint() !== 0; break;
       case 120: exactBytes = reader.varint() !== 0; break;
       case 128: groupMessagesMax = reader.varint(); break;
+      case 136: node = reader.varint(); break;
       default: reader.skip(tag & 7);
     }
   }
-  return { topic, subscription, consumer, session, resumeGroups, resumePartitions, resumeRouteEpochs, resumeTokenEpochs, resumeTokenCounters, resumeSequences, resumeHeadOffsets, resumeHeadAttempts, resumeSettledSequences, announces, exactBytes, groupMessagesMax };
+  return { topic, subscription, consumer, session, resumeGroups, resumePartitions, resumeRouteEpochs, resumeTokenEpochs, resumeTokenCounters, resumeSequences, resumeHeadOffsets, resumeHeadAttempts, resumeSettledSequences, announces, exactBytes, groupMessagesMax, node };
 }
 
 /** Appends the fields of ConsumeResponse, except its messages. */
@@ -532,6 +535,7 @@ function writeConsumeEvent(writer: WireWriter, from: Fields<ConsumeEvent>): void
   writer.stringField(10, from.code ?? '');
   writer.varintField(11, from.awaitsResume ? 1 : 0);
   writer.varintField(12, from.takesTurns ? 1 : 0);
+  writer.varintField(13, from.leaderNode ?? 0);
 }
 
 /** Reads ConsumeEvent. Throws a RangeError where the bytes are none. */
@@ -548,6 +552,7 @@ function readConsumeEvent(reader: WireReader): ConsumeEvent {
   let code: string = '';
   let awaitsResume: boolean = false;
   let takesTurns: boolean = false;
+  let leaderNode: number = 0;
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -563,8 +568,9 @@ function readConsumeEvent(reader: WireReader): ConsumeEvent {
       case 82: code = reader.string(); break;
       case 88: awaitsResume = reader.varint() !== 0; break;
       case 96: takesTurns = reader.varint() !== 0; break;
+      case 104: leaderNode = reader.varint(); break;
       default: reader.skip(tag & 7);
     }
   }
-  return { kind, partition, group, routeEpoch, tokenEpoch, tokenCounter, firstSequence, lastSequence, leaderAddress, code, awaitsResume, takesTurns };
+  return { kind, partition, group, routeEpoch, tokenEpoch, tokenCounter, firstSequence, lastSequence, leaderAddress, code, awaitsResume, takesTurns, leaderNode };
 }

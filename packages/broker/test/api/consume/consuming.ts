@@ -36,6 +36,7 @@ export const OPEN = {
   session: 'session-1',
   announces: true,
   groupMessagesMax: 0,
+  node: 0,
   exactBytes: false,
   resumeGroups: [] as string[],
   resumePartitions: [] as number[],
