@@ -72,6 +72,7 @@ export {
   type ConsumerOptions,
   DEFAULT_CONSUMER_CONFIG,
   type RunOptions,
+  type TaskOptions,
 } from './consumer/consumer-config.ts';
 export type {
   ConsumerEvents,
@@ -83,7 +84,7 @@ export type {
   SlowEvent,
 } from './consumer/consumer-events.ts';
 export { type FakeMessage, fakeMessage } from './consumer/fake-message.ts';
-export { type MessageHandler, RejectMessage } from './consumer/handler-pool.ts';
+export { type MessageHandler, RejectMessage, type TaskHandler } from './consumer/handler-pool.ts';
 export type { ConsumedBatch } from './consumer/message-iterator.ts';
 export type { Duration } from './contracts/arguments.ts';
 export type { ConsumedMessage, LeaseToken, NackOptions } from './contracts/consumed-message.ts';

@@ -1,5 +1,5 @@
 /** The spans and the metrics of a consumed message. */
-import { type Context, context, SpanKind } from '@opentelemetry/api';
+import { type Context, context, ROOT_CONTEXT, SpanKind } from '@opentelemetry/api';
 import type {
   ConsumedMessage,
   ConsumeStep,
@@ -23,10 +23,12 @@ export function received({ subscription, message }: ConsumeStep): void {
 
 /** Starts the span of a handler, and makes the handler run inside it. */
 export function processStarted(start: ProcessStart): void {
-  const timed = startSpan(start, 'process', SpanKind.CONSUMER);
-  handlerContexts.set(start.message, timed.context);
+  const { messages } = start;
+  const timed = messages.length > 1 ? startTaskSpan(start) : startSpan(start, 'process', SpanKind.CONSUMER);
+  running.set(start, timed);
+  for (const message of messages) handlerContexts.set(message, timed.context);
   context.with(timed.context, () => start.useCurrentContext());
-  instruments().consumed.add(1, timed.attributes);
+  instruments().consumed.add(messages.length, timed.attributes);
 }
 
 /** Ends the span of a handler. */
@@ -36,7 +38,7 @@ export function processEnded({ start, failed, error }: TracingEvents['seriatim:p
 
 /** Starts the span of a settlement. */
 export function settleStarted(start: SettleStart): void {
-  startSpan(start, start.kind, SpanKind.CLIENT);
+  running.set(start, startSpan(start, start.kind, SpanKind.CLIENT));
 }
 
 /** Ends the span of a settlement. */
@@ -51,11 +53,18 @@ export function settleEnded({ start, confirmed }: TracingEvents['seriatim:settle
 function startSpan(step: ConsumeStep, name: Operation['name'], kind: SpanKind): TimedSpan {
   const { subscription, message } = step;
   const creation = contextOf(message);
-  const timed = new TimedSpan(
+  return new TimedSpan(
     { name, topic: message.topic, subscription },
     { kind, attributes: messageAttributes(message), links: linksTo(creation) },
     handlerContexts.get(message) ?? creation,
   );
-  running.set(step, timed);
-  return timed;
+}
+
+/** The messages of a task belong to different traces. So its span has links, and no parent. */
+function startTaskSpan({ subscription, message, messages }: ProcessStart): TimedSpan {
+  const { topic, group, partition } = message;
+  const attributes = messageAttributes({ group, partition, batchSize: messages.length });
+  const links = messages.flatMap((one) => linksTo(contextOf(one)));
+  const options = { kind: SpanKind.CONSUMER, attributes, links };
+  return new TimedSpan({ name: 'process', topic, subscription }, options, ROOT_CONTEXT);
 }

@@ -12,6 +12,7 @@ import {
   TIMER_MILLISECONDS_MAX,
   wholeNumber,
 } from '../contracts/arguments.ts';
+import { TASK_MESSAGES_MAX } from './task-former.ts';
 
 /** Limits of a consumer. All are whole numbers; times are at most 2^31 - 1, the limit of timers. */
 export interface ConsumerConfig {
@@ -114,6 +115,20 @@ export interface RunOptions
   readonly handlerTimeoutMilliseconds?: number | undefined;
 }
 
+/** Options of {@link Consumer.run} for a handler that takes an array of messages. */
+export interface TaskOptions extends RunOptions {
+  /**
+   * Maximum number of messages in one call of the handler, 1 to 1,024. Together they are smaller
+   * than 4 MiB, unless there is only one. The consumer never waits to fill a task.
+   */
+  readonly messagesPerTask: number;
+}
+
+/** Options of {@link Consumer.run} for a handler that takes one message. */
+export type MessageOptions = RunOptions & { readonly messagesPerTask?: undefined };
+
+type EitherOptions = RunOptions & { readonly messagesPerTask?: number | undefined };
+
 /** Options of {@link Consumer.close}. */
 export interface CloseOptions extends Durations<'timeoutMilliseconds'> {
   readonly timeoutMilliseconds?: number | undefined;
@@ -131,7 +146,8 @@ export const CONSUMER_OPTIONS: Check<ConsumerOptions> = fields<ConsumerOptions>(
   name: optional(name),
 });
 
-export const RUN_OPTIONS: Check<RunOptions> = options<RunOptions>({
+export const RUN_OPTIONS: Check<EitherOptions> = options<EitherOptions>({
+  messagesPerTask: count(1, TASK_MESSAGES_MAX),
   concurrency: optional(wholeNumber(1)),
   signal: optional(abortSignal),
   closeMilliseconds: optional(milliseconds()),

@@ -12,8 +12,10 @@ import {
   CONSUMER_OPTIONS,
   type ConsumerOptions,
   DEFAULT_CONSUMER_CONFIG,
+  type MessageOptions,
   RUN_OPTIONS,
   type RunOptions,
+  type TaskOptions,
 } from './consumer-config.ts';
 import { type ConsumerEvents, lostChannel, refusedChannel, streamErrorChannel } from './consumer-events.ts';
 import type { ConsumerStreamsListener } from './consumer-streams.ts';
@@ -21,7 +23,7 @@ import { ConsumerStreams } from './consumer-streams.ts';
 import type { Delivery } from './delivery.ts';
 import { Demand } from './demand.ts';
 import { EventReporter } from './event-reporter.ts';
-import { HandlerPool, type MessageHandler } from './handler-pool.ts';
+import { HandlerPool, type MessageHandler, type TaskHandler } from './handler-pool.ts';
 import { HandlerWatch } from './handler-watch.ts';
 import { Intake } from './intake.ts';
 import type { Lease } from './lease.ts';
@@ -117,6 +119,18 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
   }
 
   /**
+   * Calls `handler` for each *task*: the next messages of one group, 1 to `messagesPerTask`.
+   *
+   * - If the handler returns, all messages are acknowledged.
+   * - `ack()` on a message records that it and the earlier ones are done.
+   * - If the handler throws, the first message that is not acknowledged fails, or is rejected. The
+   *   later messages come again, and count no failure.
+   * - A message whose attempt is above 1 comes alone.
+   *
+   * `concurrency` and the time limits count tasks. All else is as for single messages.
+   */
+  run(handler: TaskHandler, options: TaskOptions): Promise<void>;
+  /**
    * Calls `handler` for each message: groups in parallel, and the messages of a group one after
    * another.
    *
@@ -132,10 +146,12 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
    * and DEADLINE if handlers or answers were missing when the time for closing was over. It waits
    * for running handlers first, but no longer than {@link close} does.
    */
-  async run(handler: MessageHandler, options: RunOptions = {}): Promise<void> {
+  run(handler: MessageHandler, options?: MessageOptions): Promise<void>;
+  async run(handler: MessageHandler | TaskHandler, options: RunOptions = {}): Promise<void> {
     callback()(handler, 'handler');
     const {
       concurrency = DEFAULT_CONCURRENCY,
+      messagesPerTask,
       signal,
       closeMilliseconds = DEFAULT_CLOSE_MILLISECONDS,
       ...times
@@ -151,7 +167,13 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
       intake: this.#intake,
       clock: this.#cluster.clock,
       watch: this.#watch,
-      handler,
+      suspects: this.#suspects,
+      // The handler gets a copy of the task, because it may change its array.
+      handler:
+        messagesPerTask === undefined
+          ? (task) => (handler as MessageHandler)(task[0])
+          : (task) => (handler as TaskHandler)([...task]),
+      messagesPerTask: messagesPerTask ?? 1,
       concurrency,
       onFailed: (event) => this.#reporter.tell('failed', event),
     });

@@ -99,6 +99,11 @@ export class DeliveredRun {
     if (this.#waits) this.#account.released(this.#endWait(), 0);
   }
 
+  /** The next message, which stays in the run; null if there is none. */
+  peek(): DeliveredMessage | null {
+    return this.left > 0 ? new DeliveredMessage(this, this.#next) : null;
+  }
+
   /**
    * Takes the next message; null if all are taken, or dropped because the lease has ended. `now` is
    * in monotonic milliseconds. With it, a process that was frozen notices that its lease is over,
@@ -198,6 +203,11 @@ export class DeliveredMessage implements ConsumedMessage {
   get settled(): boolean {
     const { lease } = this.#run;
     return lease.ended || lease.ackTo >= this.sequence;
+  }
+
+  /** Its encoded size. Not for applications. */
+  get bytes(): number {
+    return bytesOf(this.#run.response, this.#run.row + this.#step, 1);
   }
 
   get key(): Buffer {

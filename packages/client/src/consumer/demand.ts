@@ -1,3 +1,5 @@
+import { TASK_BYTES_MAX } from './task-former.ts';
+
 /** The shortest time over which the speed is measured. */
 const MEASURE_MILLISECONDS = 10;
 /** The consumer keeps as many messages in stock as it handles in this time. */
@@ -103,9 +105,9 @@ export class Demand {
     if (this.messages !== before) this.onChange();
   }
 
-  /** The application has finished a message. */
-  finished(): void {
-    this.#finished++;
+  /** The application has finished so many messages. */
+  finished(messages = 1): void {
+    this.#finished += messages;
   }
 
   /**
@@ -131,12 +133,14 @@ export class Demand {
 }
 
 /**
- * How long the application takes for a message, and what the brokers are told because of it: how
- * many messages a group gets at a time, and whether quiet groups need credit of their own.
+ * How long the application takes for a message or a task, and what the brokers are told because of
+ * it: how many messages a group gets at a time, and whether quiet groups need credit of their own.
  */
 export class HandlerPace {
   /** Messages that a new group gets at a time; 0: the consumer sets no limit. */
   groupMessages = 0;
+  /** Maximum number of messages that a handler gets in one call. */
+  taskMessages = 1;
   /** True at single looks, ever more rarely, while handlers hang. No group keeps its place then. */
   overdue = false;
   /** True from the first look that finds the handlers overdue, until a handler begins. */
@@ -181,9 +185,10 @@ export class HandlerPace {
    * A pool of handlers begins. Only a pool limits groups, because a loop may collect any number of
    * messages before it settles one.
    */
-  usePool(handlers: number): void {
+  usePool(handlers: number, taskMessages = 1): void {
     this.#handlers = handlers;
-    this.groupMessages = 1;
+    this.taskMessages = taskMessages;
+    this.groupMessages = taskMessages;
   }
 
   /** The application begins a message. */
@@ -206,11 +211,20 @@ export class HandlerPace {
     this.groupMessages = this.messagesFor(this.#mean, bytes, groups);
   }
 
-  /** How many messages one of `groups` groups gets at a time, if each has this time and size. */
+  /** How many messages of this size fill a task. */
+  messagesInTask(bytes: number): number {
+    return Math.max(1, Math.min(this.taskMessages, Math.floor(TASK_BYTES_MAX / bytes)));
+  }
+
+  /**
+   * How many messages one of `groups` groups gets at a time, if a task takes `milliseconds` and a
+   * message has `bytes`. They fill whole tasks.
+   */
   messagesFor(milliseconds: number, bytes: number, groups: number): number {
     if (milliseconds < BULK_MILLISECONDS) return UNLIMITED_MESSAGES;
-    const byBytes = Math.floor(this.#creditBytes / (BYTES_PART * groups * bytes));
-    return 1 + Math.min(Math.round(DELIVERED_WORK_MILLISECONDS / milliseconds), byBytes);
+    const messages = this.messagesInTask(bytes);
+    const byBytes = Math.floor(this.#creditBytes / (BYTES_PART * groups * bytes * messages));
+    return messages * (1 + Math.min(Math.round(DELIVERED_WORK_MILLISECONDS / milliseconds), byBytes));
   }
 
   /** Measures the pace since the last look. `now`: monotonic milliseconds. */

@@ -8,6 +8,8 @@ import type { DeliveredMessage, DeliveredRun, Delivery } from './delivery.ts';
 import { type HandlerPace, smoothed, WAITING_MILLISECONDS_MAX } from './demand.ts';
 import type { HandlerWatch } from './handler-watch.ts';
 import type { Intake } from './intake.ts';
+import type { SuspectGate } from './suspect-gate.ts';
+import { type Task, TaskFormer } from './task-former.ts';
 
 /** A handler throws this if a message can never be handled, however often it is tried. */
 export class RejectMessage extends Error {
@@ -23,9 +25,15 @@ export class RejectMessage extends Error {
  */
 export type MessageHandler = (message: ConsumedMessage) => void | Promise<void>;
 
-/** How many messages of one group are handled in a row before another group has its turn. */
-const TURN_MESSAGES = 64;
-/** A turn also ends with the first message that ends after this time. */
+/**
+ * Handles the next messages of one group; there is at least one. If it returns, all are
+ * acknowledged. If it throws, the first one that is not acknowledged failed.
+ */
+export type TaskHandler = (messages: [ConsumedMessage, ...ConsumedMessage[]]) => void | Promise<void>;
+
+/** How many tasks of one group are handled in a row before another group has its turn. */
+const TURN_TASKS = 64;
+/** A turn also ends with the first task that ends after this time. */
 const TURN_MILLISECONDS_MAX = 200;
 /** A handler that still runs counts for the pace of its group from this time on. */
 const LONG_MILLISECONDS = 100;
@@ -59,16 +67,19 @@ export interface HandlerPoolOptions {
   readonly intake: Intake;
   readonly clock: ClientClock;
   readonly watch: HandlerWatch;
-  readonly handler: MessageHandler;
+  readonly suspects: SuspectGate;
+  readonly handler: (task: Task) => void | Promise<void>;
+  readonly messagesPerTask: number;
   readonly concurrency: number;
   /** Told what a handler throws. */
   readonly onFailed: (event: FailedEvent) => void;
 }
 
-/** Runs a handler for messages: in parallel across groups, one after the other inside a group. */
+/** Runs a handler for tasks: in parallel across groups, one after the other inside a group. */
 export class HandlerPool {
   readonly #intake: Intake;
-  readonly #handler: MessageHandler;
+  readonly #handler: HandlerPoolOptions['handler'];
+  readonly #tasks: TaskFormer;
   readonly #watch: HandlerWatch;
   readonly #concurrency: number;
   readonly #onFailed: (event: FailedEvent) => void;
@@ -85,7 +96,9 @@ export class HandlerPool {
   /** Resolves when the intake is over and the last handler has ended, or on {@link abandon}. */
   readonly finished: Promise<void>;
 
-  constructor({ intake, clock, watch, handler, concurrency, onFailed }: HandlerPoolOptions) {
+  constructor(options: HandlerPoolOptions) {
+    const { intake, clock, watch, suspects, handler, messagesPerTask, concurrency, onFailed } = options;
+    this.#tasks = new TaskFormer(messagesPerTask, suspects);
     this.#intake = intake;
     this.#onFailed = onFailed;
     this.#handler = handler;
@@ -93,7 +106,7 @@ export class HandlerPool {
     this.#concurrency = concurrency;
     this.#ramp = new StartRamp(clock, () => this.#pump());
     this.#pace = intake.demand.pace;
-    this.#pace.usePool(concurrency);
+    this.#pace.usePool(concurrency, messagesPerTask);
     this.#pace.onLook = (now) => this.#shed(now);
     this.finished = new Promise((resolve) => {
       this.#resolve = resolve;
@@ -131,6 +144,7 @@ export class HandlerPool {
         run.take(this.#intake.takenAt);
         continue;
       }
+      if (delivery.suspect) this.#tasks.suspect(key);
       const known = this.#lanes.get(key);
       if (known !== undefined) {
         known.runs.push(run);
@@ -159,7 +173,7 @@ export class HandlerPool {
       lane.busy = true;
       for (const run of lane.runs) run.begin();
       lane.turnAt = this.#intake.touch();
-      this.#work(lane, TURN_MESSAGES);
+      this.#work(lane, TURN_TASKS);
     }
     this.#pumping = false;
     if (!this.#mayStart) this.#ramp.rest();
@@ -167,14 +181,15 @@ export class HandlerPool {
     if (this.#intake.over && this.#working === 0) this.#resolve();
   }
 
-  /** Handles messages of one group, up to `turn`. Synchronous handlers cost no promise. */
+  /** Handles tasks of one group, up to `turn`. Synchronous handlers cost no promise. */
   #work(lane: Lane, turn: number): void {
     for (let left = turn; left > 0 && this.#intake.open; left--) {
       const now = this.#intake.takenAt;
       const isOver = this.#first.length > 0 || now - lane.turnAt > TURN_MILLISECONDS_MAX;
-      if ((isOver || lane.run?.lease.shed === true) && left < TURN_MESSAGES) break;
-      const taken = next(lane, now);
-      if (taken === null) break;
+      if ((isOver || lane.run?.lease.shed === true) && left < TURN_TASKS) break;
+      const first = next(lane, now);
+      if (first === null) break;
+      const taken = this.#tasks.form(first, lane.run as DeliveredRun, lane.runs, now);
       lane.begunAt = now;
       this.#pace.began(lane.run?.quiet === true);
       let working: Promise<void> | null;
@@ -195,33 +210,34 @@ export class HandlerPool {
   }
 
   /** Goes on with the `rest` of the turn when the handler has ended, or was given up. */
-  #await(lane: Lane, message: DeliveredMessage, working: Promise<void>, rest: number): void {
+  #await(lane: Lane, task: Task, working: Promise<void>, rest: number): void {
     const fail = (error: unknown): void => {
       if (!this.#watch.end(running)) return;
-      this.#failed(lane, message, error);
+      this.#failed(lane, task, error);
       this.#work(lane, rest);
     };
-    const running = this.#watch.begin(message, lane.begunAt, fail);
+    const running = this.#watch.begin(task, lane.begunAt, fail);
     working.then(() => {
       if (!this.#watch.end(running)) return;
-      this.#handled(lane, message);
+      this.#handled(lane, task);
       this.#work(lane, rest);
     }, fail);
   }
 
   /** Returns null if the handler has already ended. */
-  #call(message: DeliveredMessage): Promise<void> | null {
-    const result = this.#handler(message);
+  #call(task: Task): Promise<void> | null {
+    const result = this.#handler(task);
     return isPromise(result) ? Promise.resolve(result) : null;
   }
 
   /** As `#call`, but it tells tracing tools, and runs in the context that one chose. */
-  #tracedCall(message: DeliveredMessage): Promise<void> | null {
-    const handle = (): Promise<void> | null => this.#call(message);
+  #tracedCall(task: Task): Promise<void> | null {
+    const handle = (): Promise<void> | null => this.#call(task);
     let inContext = handle;
     const start: ProcessStart = {
-      subscription: message.subscription,
-      message,
+      subscription: task[0].subscription,
+      message: task[0],
+      messages: task,
       useCurrentContext() {
         inContext = AsyncResource.bind(handle);
       },
@@ -242,13 +258,15 @@ export class HandlerPool {
     return null;
   }
 
-  #handled(lane: Lane, message: ConsumedMessage): void {
-    this.#measure(lane);
-    message.ack();
+  #handled(lane: Lane, task: Task): void {
+    this.#measure(lane, task);
+    lastOf(task).ack();
   }
 
-  #failed(lane: Lane, message: ConsumedMessage, error: unknown): void {
-    this.#measure(lane);
+  #failed(lane: Lane, task: Task, error: unknown): void {
+    this.#measure(lane, task);
+    const { ackTo } = (lane.run as DeliveredRun).lease;
+    const message = task.find((one) => one.sequence > ackTo) ?? lastOf(task);
     const { topic, partition, group, sequence, attempt } = message;
     this.#onFailed({ topic, partition, group, sequence, attempt, error });
     // The handler has settled the message itself, or the lease is lost.
@@ -259,16 +277,19 @@ export class HandlerPool {
   }
 
   /** A handler has ended. Its time decides how many messages the broker gives at a time. */
-  #measure(lane: Lane): void {
-    this.#intake.demand.finished();
+  #measure(lane: Lane, task: Task): void {
+    this.#intake.demand.finished(task.length);
     const milliseconds = this.#intake.touch() - lane.begunAt;
     const { lease, messageBytes } = lane.run as DeliveredRun;
     this.#pace.ended(milliseconds);
     // A pause of all handlers says nothing about this group.
-    if (lane.begunAt <= this.#pace.pausedAt && !lease.shed) return;
-    lane.milliseconds = smoothed(lane.milliseconds, milliseconds);
-    lease.groupMessages = this.#pace.messagesFor(lane.milliseconds, messageBytes, this.#lanes.size);
-    this.#pace.limitGroups(messageBytes, this.#lanes.size);
+    if (lane.begunAt > this.#pace.pausedAt || lease.shed) {
+      lane.milliseconds = smoothed(lane.milliseconds, milliseconds);
+      lease.groupMessages = this.#pace.messagesFor(lane.milliseconds, messageBytes, this.#lanes.size);
+      this.#pace.limitGroups(messageBytes, this.#lanes.size);
+    }
+    // The broker then has each acknowledgement before the next message can cause a crash.
+    if (this.#tasks.isCareful(lane.key)) lease.groupMessages = 1;
   }
 
   /**
@@ -282,7 +303,8 @@ export class HandlerPool {
       if (!busy || run === null || !run.takesTurns || run.lease.shed) continue;
       const { lease } = run;
       const each = Math.max(milliseconds, now - begunAt < LONG_MILLISECONDS ? 0 : now - begunAt);
-      if ((lease.last - lease.taken) * each <= WAITING_MILLISECONDS_MAX) continue;
+      const tasks = Math.ceil((lease.last - lease.taken) / this.#pace.messagesInTask(run.messageBytes));
+      if (tasks * each <= WAITING_MILLISECONDS_MAX) continue;
       lease.shed = true;
       // The extension tells the broker the new limit, so that it sends no more.
       lease.groupMessages = 1;
@@ -318,6 +340,8 @@ function next(lane: Lane, now: number): DeliveredMessage | null {
     return message;
   }
 }
+
+const lastOf = (task: Task): DeliveredMessage => task[task.length - 1] as DeliveredMessage;
 
 /** Accepts any thenable, such as a promise of a library or of another realm. */
 function isPromise(result: void | Promise<void>): result is Promise<void> {

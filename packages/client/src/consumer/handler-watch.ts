@@ -1,13 +1,13 @@
 import { SeriatimError } from '../contracts/error.ts';
 import type { RunOptions } from './consumer-config.ts';
 import type { SlowEvent } from './consumer-events.ts';
-import type { DeliveredMessage } from './delivery.ts';
+import type { Task } from './task-former.ts';
 
 const DEFAULT_WARNING_MILLISECONDS = 60_000;
 
 /** A handler whose promise is pending. */
 export interface RunningHandler {
-  readonly message: DeliveredMessage;
+  readonly task: Task;
   /** Monotonic milliseconds. */
   readonly since: number;
   /** Ends the wait for the handler. It must call {@link HandlerWatch.end}. */
@@ -31,8 +31,8 @@ export class HandlerWatch {
     this.#onSlow = onSlow;
   }
 
-  begin(message: DeliveredMessage, since: number, fail: RunningHandler['fail']): RunningHandler {
-    const running = { message, since, fail, place: this.#running.length, warned: false };
+  begin(task: Task, since: number, fail: RunningHandler['fail']): RunningHandler {
+    const running = { task, since, fail, place: this.#running.length, warned: false };
     this.#running.push(running);
     return running;
   }
@@ -54,11 +54,11 @@ export class HandlerWatch {
       if (this.#limit > 0 && milliseconds >= this.#limit) {
         const text = `the handler did not end within ${this.#limit} ms`;
         const error = new SeriatimError('DEADLINE', text, { outcome: 'unknown' });
-        running.message.interrupt(error);
+        for (const message of running.task) message.interrupt(error);
         running.fail(error);
       } else if (this.#warning > 0 && milliseconds >= this.#warning && !running.warned) {
         running.warned = true;
-        const { topic, partition, group, sequence, attempt } = running.message;
+        const { topic, partition, group, sequence, attempt } = running.task[0];
         this.#onSlow({ topic, partition, group, sequence, attempt, milliseconds });
       }
     }

@@ -28,6 +28,11 @@ export class SuspectGate {
     this.#intake = intake;
   }
 
+  /** True while it tries a suspect that has failed before. */
+  get triesAlone(): boolean {
+    return this.#alone;
+  }
+
   /** Adds messages that arrived. A suspect is one run with one message. */
   add(delivery: Delivery): void {
     if (!delivery.suspect) {

@@ -49,6 +49,8 @@ export interface ConsumeStep {
 
 /** A call of a handler. */
 export interface ProcessStart extends ConsumeStep {
+  /** All messages of the call; `message` is the first. `messagesPerTask` allows more than one. */
+  readonly messages: readonly ConsumedMessage[];
   /** Makes the handler run in the asynchronous context of this call. */
   useCurrentContext(): void;
 }

@@ -1,6 +1,11 @@
 import type { EventEmitter } from 'node:events';
 import type { Consumer } from '../consumer/consumer.ts';
-import type { RunOptions } from '../consumer/consumer-config.ts';
+import {
+  type MessageOptions,
+  RUN_OPTIONS,
+  type RunOptions,
+  type TaskOptions,
+} from '../consumer/consumer-config.ts';
 import type { ConsumerEvents } from '../consumer/consumer-events.ts';
 import { RejectMessage } from '../consumer/handler-pool.ts';
 import { callback } from '../contracts/arguments.ts';
@@ -12,6 +17,8 @@ import type { StandardSchema } from './standard-schema.ts';
 export interface TypedMessage<Value> extends Omit<ConsumedMessage, 'value'> {
   readonly value: Value;
 }
+
+type TypedTask<Value> = [TypedMessage<Value>, ...TypedMessage<Value>[]];
 
 /** A {@link Consumer} whose handler gets only values that fit a schema. */
 export class TypedConsumer<Value> {
@@ -28,18 +35,22 @@ export class TypedConsumer<Value> {
   }
 
   /**
+   * Calls `handler` for each task, as {@link Consumer.run} does. A task ends before a message that
+   * does not fit the schema. That message is rejected after the handler has returned.
+   */
+  run(handler: (messages: TypedTask<Value>) => unknown, options: TaskOptions): Promise<void>;
+  /**
    * Calls `handler` for each message, as {@link Consumer.run} does. A message that does not fit the
    * schema never reaches the handler. It is rejected, and the schema's issues are the reason. If
    * the schema throws, the message fails and comes again.
    */
-  async run(handler: (message: TypedMessage<Value>) => unknown, options?: RunOptions): Promise<void> {
-    callback()(handler, 'handler');
-    return this.#consumer.run(async (message) => {
-      const result = await readValue(this.#schema, message.value);
-      if (result.issues !== undefined) throw new RejectMessage(describeIssues(result.issues));
-      // The lease may have ended while an asynchronous schema was at work.
-      if (!message.settled) await handler(withValue(message, result.value));
-    }, options);
+  run(handler: (message: TypedMessage<Value>) => unknown, options?: MessageOptions): Promise<void>;
+  async run(handler: (given: never) => unknown, options?: RunOptions): Promise<void> {
+    const call = callback<(given: unknown) => unknown>()(handler, 'handler');
+    const { messagesPerTask, ...others } = RUN_OPTIONS(options, 'options');
+    const handle = messagesPerTask === undefined ? ([first]: TypedMessage<Value>[]) => call(first) : call;
+    const taskOptions = { ...others, messagesPerTask: messagesPerTask ?? 1 };
+    return this.#consumer.run((messages) => this.#handle(messages, handle), taskOptions);
   }
 
   /** See {@link Consumer.close}. */
@@ -55,6 +66,28 @@ export class TypedConsumer<Value> {
   /** `await using`: as {@link close}. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  async #handle(
+    messages: ConsumedMessage[],
+    handler: (task: TypedMessage<Value>[]) => unknown,
+  ): Promise<void> {
+    const task: TypedMessage<Value>[] = [];
+    let failure: { readonly error: unknown } | null = null;
+    try {
+      for (const message of messages) {
+        const result = await readValue(this.#schema, message.value);
+        if (result.issues !== undefined) throw new RejectMessage(describeIssues(result.issues));
+        task.push(withValue(message, result.value));
+      }
+    } catch (error) {
+      failure = { error };
+    }
+    const last = task.at(-1);
+    // The lease may have ended while an asynchronous schema was at work.
+    if (last?.settled === false) await handler(task);
+    // After the acknowledgement, the error hits the message that caused it.
+    if (failure !== null && last?.ack() !== false) throw failure.error;
   }
 }
 
