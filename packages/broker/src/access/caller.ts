@@ -7,6 +7,20 @@ import type { Held, Quota } from './quota.ts';
 /** Calls whose size counts against the rates of messages and bytes. */
 const PRODUCING: ReadonlySet<string> = new Set(['OrderedProduce', 'Produce']);
 
+/** Who opened a stream, as the relaying node tells the node that serves it. */
+export interface Origin extends Pick<Identity, 'name' | 'createdMs'> {
+  readonly address: string;
+}
+
+/**
+ * Finds the caller of a relayed stream, and counts the stream until `release` is called. Calls `end`
+ * if the identity is revoked before that. Throws a {@link RefusalError}.
+ */
+export type AdmitRelayed = (
+  origin: Origin,
+  end: (refusal: RefusalError) => void,
+) => { readonly caller: Caller; readonly release: () => void };
+
 /**
  * An identity on one connection. Its checks throw a {@link RefusalError} and record it. `action` is
  * the name of the call, for the audit log.
@@ -23,6 +37,10 @@ export class Caller {
     this.#address = address;
     this.#quota = quota;
     this.#audit = audit;
+  }
+
+  get origin(): Origin {
+    return { name: this.identity.name, createdMs: this.identity.createdMs, address: this.#address };
   }
 
   /** Runs `end` if the credentials end during a call. Call the returned function after the call. */

@@ -3,7 +3,7 @@ import { TLSSocket } from 'node:tls';
 import type { Clock } from '@seriatim/multiraft';
 import { CLUSTER_HEADER, hashToken, IDENTITY_NAME, NO_LIMITS, RefusalError } from '@seriatim/protocol';
 import type { AuditLog } from './audit-log.ts';
-import { Caller } from './caller.ts';
+import { type AdmitRelayed, Caller, type Origin } from './caller.ts';
 import { BOOTSTRAP_NAME, type Identities, type Identity } from './identity.ts';
 import { Quota } from './quota.ts';
 
@@ -73,6 +73,8 @@ export class Guard {
   /** The callers of each connection, by their header `authorization`. A proxy may have several. */
   readonly #admitted = new Map<Socket, Map<string, Admission>>();
   readonly #quotas = new Map<string, { readonly identity: Identity; readonly quota: Quota }>();
+  /** How to end each relayed stream that this node serves. */
+  readonly #relayed = new Map<Origin, (refusal: RefusalError) => void>();
   #source: IdentitySource | null = null;
   #cancelLook: () => void = () => {};
 
@@ -129,6 +131,27 @@ export class Guard {
     const { who, detail } = this.#explain(credentials);
     audit.refused({ who, address, action, detail, code: 'UNAUTHENTICATED' });
     throw new RefusalError('UNAUTHENTICATED', detail);
+  }
+
+  /** Admits a caller whose credentials another node has checked. */
+  readonly admitRelayed: AdmitRelayed = (origin, end) => {
+    const identity = this.#findRelayed(origin);
+    if (identity === undefined) {
+      const message = `the node that must serve the stream does not know the identity "${origin.name}"; try again`;
+      throw new RefusalError('NOT_READY', message);
+    }
+    const caller = new Caller(identity, origin.address, this.#quotaOf(identity), this.#options.audit);
+    const release = caller.hold('Consume', 'streams');
+    this.#relayed.set(origin, end);
+    return { caller, release: () => this.#relayed.delete(origin) && release() };
+  };
+
+  #findRelayed({ name, createdMs }: Origin): Identity | undefined {
+    if (!this.secured) return ANYBODY;
+    // Each node has its own bootstrap token, so only the relaying node can check it.
+    if (name === BOOTSTRAP_NAME) return { ...ANYBODY, name };
+    const identity = this.#source?.identities().named(name);
+    return identity?.createdMs === createdMs ? identity : undefined;
   }
 
   #requireCluster(named: unknown): void {
@@ -225,6 +248,10 @@ export class Guard {
         if (admissions.size === 0) socket.destroy();
         else caller.revoke();
       }
+    }
+    for (const [origin, end] of this.#relayed) {
+      if (this.#findRelayed(origin) !== undefined) continue;
+      end(new RefusalError('UNAUTHENTICATED', `the identity "${origin.name}" was revoked`));
     }
     for (const [name, { identity }] of this.#quotas) if (!this.#exists(identity)) this.#quotas.delete(name);
     this.#cancelLook = this.#options.clock.after(LOOK_MILLISECONDS, () => this.#look());

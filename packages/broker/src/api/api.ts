@@ -5,6 +5,7 @@ import type { BackupAnswers } from '../backup/service.ts';
 import { servePartitionCalls } from '../partition-calls/service.ts';
 import { pauseUnless } from '../runtime/deadline.ts';
 import { type Answers, callsOf, STEP_MILLISECONDS, type StreamName, type Streams } from './calls.ts';
+import { type ConsumeEnd, ConsumeRelay } from './consume/consume-relay.ts';
 import type { ConsumeWire } from './consume/consume-responses.ts';
 import { type ConsumeCounters, ConsumeSession } from './consume/consume-session.ts';
 import type { ApiContext } from './context.ts';
@@ -36,6 +37,8 @@ export class Api {
   readonly consumed: ConsumeCounters = { streams: 0, delivered: 0, settlements: 0, refusedSettlements: 0 };
   /** Produce requests since the start. */
   readonly produced: Readonly<ProduceCounters>;
+  /** The streams that this node passes to other nodes, or serves for them. */
+  readonly relay: ConsumeRelay;
   readonly #context: ApiContext;
   readonly #produce: ProduceHandler;
   readonly #answers: Answers;
@@ -48,6 +51,13 @@ export class Api {
     this.produced = this.#produce.counters;
     ({ answers: this.#answers, streams: this.#streams } = callsOf(context, backup));
     servePartitionCalls(context);
+    const admit = (caller: Caller, topic: string): void => this.#check('Consume', caller, { topic });
+    this.relay = new ConsumeRelay(context, {
+      admit,
+      open: (caller, wire) =>
+        new ConsumeSession(context, wire, this.consumed, (topic) => admit(caller, topic)),
+      checkOpen: () => this.#checkOpen(),
+    });
   }
 
   /** Refuses new requests as SHUTTING_DOWN from now on; those under way go on. */
@@ -137,11 +147,13 @@ export class Api {
     return answer;
   }
 
-  /** Opens a consumer's stream. Pass its requests to the returned session. */
-  consume(caller: Caller, wire: ConsumeWire): ConsumeSession {
+  /**
+   * Opens a consumer's stream. Pass its requests to the result. If the first one names another node,
+   * this node relays the stream.
+   */
+  consume(caller: Caller, wire: ConsumeWire): ConsumeEnd {
     this.#checkOpen();
-    const admit = (topic: string): void => this.#check('Consume', caller, { topic });
-    return new ConsumeSession(this.#context, wire, this.consumed, admit);
+    return this.relay.open(caller, wire);
   }
 
   #checkOpen(): void {

@@ -4,6 +4,7 @@ import type { MethodDefinition } from '@grpc/grpc-js';
 import { type Methods, REQUEST_TYPES, type SmallCalls } from '@seriatim/protocol';
 import type { Caller } from '../access/caller.ts';
 import type { BackupAnswers } from '../backup/service.ts';
+import { RELAY_LEVEL } from '../meta/model.ts';
 import { serveLeader } from '../partition-calls/leader-call.ts';
 import { VERSION } from '../runtime/version.ts';
 import { DESCRIBE_HANDLERS, listRoutes } from './admin/describe.ts';
@@ -88,7 +89,10 @@ const HANDLERS: Handlers<Exclude<keyof SmallCalls, keyof BackupAnswers | 'GetOve
   GetCapabilities: async ({ limits: all, state: { featureLevel } }) => {
     const { messageBytesMax, requestBytesMax, requestMessagesMax, groupBytesMax } = all;
     const limits = { messageBytesMax, requestBytesMax, requestMessagesMax, groupBytesMax };
-    return { requestTypes: Object.values(REQUEST_TYPES), version: VERSION, featureLevel, ...limits };
+    const requestTypes = Object.values(REQUEST_TYPES).filter(
+      (type) => type !== REQUEST_TYPES.RELAY || featureLevel >= RELAY_LEVEL,
+    );
+    return { requestTypes, version: VERSION, featureLevel, ...limits };
   },
   InitProducer: async ({ admin }, _request, deadline) => ({
     producerId: await admin.producerId(deadline),

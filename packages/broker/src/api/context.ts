@@ -1,5 +1,5 @@
 import type { ProduceLimits, SmallCalls } from '@seriatim/protocol';
-import type { Caller } from '../access/caller.ts';
+import type { AdmitRelayed, Caller } from '../access/caller.ts';
 import type { NodeContext } from '../contracts/context.ts';
 import type { ControlContext } from '../control/context.ts';
 import type { MetaService } from '../control/service.ts';
@@ -18,6 +18,7 @@ export interface ApiContext extends NodeContext, Pick<ControlContext, 'state' | 
   readonly access: Part<'access'>;
   readonly nodes: Part<'nodes'>;
   readonly limits: ProduceLimits;
+  readonly admitRelayed: AdmitRelayed;
   /** What the node reports of itself. */
   readonly health: () => NodeHealth;
   /** Told how long each produce request took that was not refused. */

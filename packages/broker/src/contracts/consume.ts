@@ -172,12 +172,18 @@ export interface Attachment {
   settle(columns: SettlementColumns): void;
   /**
    * `clean`: resolves when all settlements are durable and the consumer's leases are free.
-   * `broken`: resolves at once. The consumer can then attach again with the same session within
+   * Otherwise it resolves at once. The consumer can then attach again with the same session within
    * `resumeMilliseconds` and resume its leases. The partition makes no more calls to the sink
    * afterwards.
    */
-  detach(how: 'clean' | 'broken'): Promise<LastAnswers>;
+  detach(how: Departure): Promise<LastAnswers>;
 }
+
+/**
+ * How a stream ends. If the consumer does not come back after `broken`, its messages are suspects.
+ * `interrupted`: a node that stops has ended the stream, so no message is to blame.
+ */
+export type Departure = 'clean' | 'broken' | 'interrupted';
 
 export interface ConsumerIdentity {
   readonly subscription: SubscriptionId;

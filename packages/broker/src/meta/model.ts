@@ -37,6 +37,8 @@ export const REPAIRS_LEVEL = 6;
 export const NODES_LEVEL = 7;
 /** Every node knows the commands and calls that guard against losses and leftovers. */
 export const SAFEGUARDS_LEVEL = 8;
+/** Every node serves the streams that other nodes relay. */
+export const RELAY_LEVEL = 8;
 /** Most partitions of one topic. */
 export const PARTITIONS_MAX = 1024;
 /** Partitions of a topic for which none are asked. */

@@ -20,7 +20,8 @@ import { NodePartitions, type PartitionStorage } from './node-partitions.ts';
 export interface Foundation
   extends Pick<MetaServiceOptions, 'node' | 'clock' | 'calls' | 'leaders' | 'alive' | 'token' | 'state'>,
     Pick<MetaServiceOptions, 'knownNodes' | 'bootNumber' | 'metaReplica' | 'diskHasRoom' | 'onReplaced'>,
-    Pick<ApiContext, 'health' | 'onProduced'> {
+    Pick<ApiContext, 'health' | 'onProduced'>,
+    Partial<Pick<ApiContext, 'admitRelayed'>> {
   readonly config: NodeConfig;
   readonly log: Logger;
   readonly clusterId: string;
@@ -85,10 +86,11 @@ export function openServices(foundation: Foundation): Services {
   });
   const limits = { ...DEFAULT_LIMITS, ...config.limits };
   const { catchUp, submitChecked } = meta.context;
-  const shared = { ...foundation, administration, catchUp, submitChecked, partitions, limits };
+  const caller = new Caller(ANYBODY, '', new Quota(clock, ANYBODY), new AuditLog(node, clock, () => {}));
+  const { admitRelayed = () => ({ caller, release: () => {} }) } = foundation;
+  const shared = { ...foundation, administration, admitRelayed, catchUp, submitChecked, partitions, limits };
   const { access, admin, assigner, nodes, operations, router, subscriptions } = meta;
   const context = { ...shared, access, admin, assigner, nodes, operations, router, subscriptions };
   const api: Api = new Api(context, serveBackups(context));
-  const caller = new Caller(ANYBODY, '', new Quota(clock, ANYBODY), new AuditLog(node, clock, () => {}));
   return { meta, partitions, api, context, caller };
 }

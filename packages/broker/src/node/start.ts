@@ -85,6 +85,7 @@ async function openMachine(
     random: Math.random,
     token: randomUUID,
     tls: security.tls,
+    admitRelayed: security.guard.admitRelayed,
     onClock: (time) => security.audit.stampWith(time),
     tell: (state) => {
       page.notReady = state;
@@ -120,7 +121,8 @@ async function serve(
     const left = await handOverLeaderships(host, clock, config.shutdownMilliseconds * HAND_OVER_PART);
     if (left > 0) log.warn({ shards: left }, 'no other node took over these leaderships');
     api.close();
-    await grpc.finishCalls(config.shutdownMilliseconds * FINISH_PART);
+    const milliseconds = config.shutdownMilliseconds * FINISH_PART;
+    await Promise.all([grpc.finishCalls(milliseconds), api.relay.finish(milliseconds)]);
   });
 
   await untilReady(options, node);

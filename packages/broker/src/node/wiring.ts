@@ -11,6 +11,7 @@ import {
   type ShardHost,
   type ShardId,
 } from '@seriatim/multiraft';
+import type { AdmitRelayed } from '../access/caller.ts';
 import { isRemovedAtLeader } from '../backup/service.ts';
 import { MetaState } from '../meta/state.ts';
 import { SharedLeaderDirectory } from '../peer/leader-directory.ts';
@@ -57,6 +58,8 @@ export interface Machine {
   /** Draws a random word. */
   readonly token: () => string;
   readonly tls?: Security['tls'];
+  /** Without it, the caller of a relayed stream has all rights. */
+  readonly admitRelayed?: AdmitRelayed;
   /** Gets the node's clock, before the node waits for its peers. */
   readonly onClock?: (clock: Clock) => void;
   /** Told what a start waits for. */

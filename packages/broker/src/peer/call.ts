@@ -25,6 +25,7 @@ export const CALL_KINDS = {
   cut: 60,
   shardLog: 61,
   shardImage: 62,
+  relay: 63,
 } as const;
 
 /** One kind of call, and how its request and its answer travel. */
@@ -62,10 +63,10 @@ export async function callPeer<Request, Answer>(
 export function servePeer<Request, Answer>(
   calls: PeerCalls,
   call: PeerCall<Request, Answer>,
-  handler: (request: Request, deadline: number) => Promise<NoInfer<Answer>>,
+  handler: (request: Request, deadline: number, from: NodeId) => Promise<NoInfer<Answer>>,
 ): void {
   calls.handle(call.kind, async (from, body, deadline) =>
-    call.answer.encode(await handler(readRequest(call.request, body, from), deadline)),
+    call.answer.encode(await handler(readRequest(call.request, body, from), deadline, from)),
   );
 }
 

@@ -76,6 +76,12 @@ export const text: Field<string> = {
   read: (reader) => reader.string(),
 };
 
+/** The length as a varint, then the bytes. They are copied, so they keep no larger body alive. */
+export const bytes: Field<Buffer> = {
+  write: (writer, value) => writer.delimited(value),
+  read: (reader) => Buffer.from(reader.delimited()),
+};
+
 /** One byte: the index in `values`. Any other byte is a DecodeError with `complaint`. */
 export const oneOf = <const Value>(values: readonly Value[], complaint: string): Field<Value> => ({
   write: (writer, value) => writer.u8(values.indexOf(value)),

@@ -191,19 +191,7 @@ export class FramedPeerCalls implements PeerCalls {
   }
 
   #refuse(to: NodeId, id: number, error: unknown): void {
-    const refusal =
-      error instanceof RefusalError
-        ? error
-        : new RefusalError('INTERNAL', error instanceof Error ? error.message : String(error), {
-            outcome: 'unknown',
-          });
-    const body = JSON.stringify({
-      code: refusal.code,
-      message: refusal.message,
-      outcome: refusal.outcome,
-      leaderAddress: refusal.leaderAddress,
-    });
-    this.#transport.send(to, 'bulk', [replyHead(id, false), Buffer.from(body, 'utf8')]);
+    this.#transport.send(to, 'bulk', [replyHead(id, false), writeRefusal(error)]);
   }
 
   #onReply(from: NodeId, frame: Uint8Array): void {
@@ -229,15 +217,26 @@ const replyHead = (id: number, ok: boolean): Uint8Array =>
 const unknown = (code: ErrorCode, message: string): RefusalError =>
   new RefusalError(code, message, { outcome: 'unknown' });
 
-function readRefusal(body: Uint8Array, from: NodeId): RefusalError {
+/** The bytes that carry any thrown value to another node. */
+export function writeRefusal(error: unknown): Buffer {
+  const { code, message, outcome, leaderAddress, reached } =
+    error instanceof RefusalError
+      ? error
+      : unknown('INTERNAL', error instanceof Error ? error.message : String(error));
+  return Buffer.from(JSON.stringify({ code, message, outcome, leaderAddress, reached }), 'utf8');
+}
+
+/** Reads what {@link writeRefusal} wrote. Other bytes give INTERNAL, outcome unknown. */
+export function readRefusal(body: Uint8Array, from: NodeId): RefusalError {
   try {
-    const { code, message, outcome, leaderAddress }: RefusalError = JSON.parse(
+    const { code, message, outcome, leaderAddress, reached }: RefusalError = JSON.parse(
       Buffer.from(body).toString('utf8'),
     );
     if (Object.hasOwn(ERRORS, code)) {
       return new RefusalError(code, message, {
         outcome: outcome === 'not-applied' ? outcome : 'unknown',
         leaderAddress: typeof leaderAddress === 'string' ? leaderAddress : undefined,
+        reached,
       });
     }
   } catch {

@@ -1,8 +1,8 @@
-/** One Consume stream on gRPC: bytes to and from a {@link ConsumeSession}. */
+/** One Consume stream on gRPC: bytes to and from a {@link ConsumeEnd}. */
 import type { ServerDuplexStream } from '@grpc/grpc-js';
 import type { RefusalError } from '@seriatim/protocol';
+import type { ConsumeEnd } from '../api/consume/consume-relay.ts';
 import type { ConsumeWire } from '../api/consume/consume-responses.ts';
-import type { ConsumeSession } from '../api/consume/consume-session.ts';
 import type { Outlet, StreamControl } from './unsent-bytes.ts';
 
 /**
@@ -12,7 +12,7 @@ import type { Outlet, StreamControl } from './unsent-bytes.ts';
 export async function serveConsumeStream(
   stream: ServerDuplexStream<Buffer, Buffer>,
   { controller, openOutlet }: StreamControl,
-  open: (wire: ConsumeWire) => ConsumeSession,
+  open: (wire: ConsumeWire) => ConsumeEnd,
 ): Promise<void> {
   let stalled: (refusal: RefusalError) => void = () => {};
   const outlet = openOutlet((refusal) => stalled(refusal));
@@ -32,10 +32,11 @@ export async function serveConsumeStream(
 function serve(
   stream: ServerDuplexStream<Buffer, Buffer>,
   signal: AbortSignal,
-  open: (wire: ConsumeWire) => ConsumeSession,
+  open: (wire: ConsumeWire) => ConsumeEnd,
   outlet: Outlet,
   onEnd: ConsumeWire['end'],
 ): void {
+  let isPaused = false;
   const session = open({
     // Take no requests from a client that does not read, because the answers would pile up.
     write: (bytes) => {
@@ -43,10 +44,15 @@ function serve(
       if (!outlet.full) return true;
       stream.pause();
       void outlet.writable().then(() => {
-        stream.resume();
+        if (!isPaused) stream.resume();
         session.drained();
       });
       return false;
+    },
+    pause: (pauses) => {
+      isPaused = pauses;
+      if (pauses) stream.pause();
+      else if (!outlet.full) stream.resume();
     },
     end: (refusal) => {
       signal.removeEventListener('abort', stop);

@@ -58,6 +58,7 @@ export class Pings {
       if (hasSpace) consumer.drained();
     };
     const consumer = open({
+      ...wire,
       write: (bytes) => {
         hasSpace = wire.write(bytes);
         if (this.#clock.now() - this.#planPing() < SILENT_MILLISECONDS) return hasSpace;

@@ -16,6 +16,7 @@ import { APPEND } from '../../src/partition-calls/partition-appender.ts';
 import { readRange } from '../../src/partition-calls/read-range.ts';
 import { GROUP_STATUS, PARTITION_STATUS } from '../../src/partition-calls/status.ts';
 import type { PeerCall } from '../../src/peer/call.ts';
+import { RELAY } from '../../src/peer/relay-link.ts';
 import { RealClock } from '../../src/runtime/real-clock.ts';
 
 /** A value, and its bytes. */
@@ -76,6 +77,7 @@ const range = {
   runOffsets: [3],
   body: [hex(BODY)],
 };
+const frame = (type: string, body = '', taken = 0) => ({ stream: 's', type, taken, body: utf8(body) });
 const sealed = { groups: ['a'], records: Uint8Array.of(1, 2) };
 
 /** The calls by their numbers on the wire. */
@@ -202,5 +204,28 @@ export const SAMPLE_CALLS = {
     shardImage(new ImagePages(new RealClock())),
     [json('{"shard":1,"reader":"r","page":0}')],
     [unchanged('\x01\x01\x02ab')],
+  ),
+  63: samples(
+    RELAY,
+    [
+      [
+        [frame('open', '{"name":"a","createdMs":7,"address":"::1"}'), frame('message', 'ab')],
+        utf8('\x01\x02\x01s\x00\x00*{"name":"a","createdMs":7,"address":"::1"}\x01s\x01\x00\x02ab'),
+      ],
+      [
+        [
+          frame('ready', '', 300),
+          frame('full', '', 1),
+          frame('half-close'),
+          frame('shut-down'),
+          frame('end'),
+        ],
+        hex('0105017302ac02000173030100017304000001730500000173060000'),
+      ],
+    ],
+    [
+      [[], hex('0100')],
+      [['s'], hex('01010173')],
+    ],
   ),
 };

@@ -21,7 +21,15 @@ export interface ConsumeWire {
    * afterwards.
    */
   end(refusal: unknown): void;
+  /**
+   * Stops taking requests, or takes them again, while the link of a relayed stream is full. A
+   * consumer inside the node needs none, because its credit limits its requests.
+   */
+  pause?(isPaused: boolean): void;
 }
+
+/** Where a consumer finds the leader of a partition; empty and 0 if that is not known. */
+export type LeaderHint = Pick<ConsumeEvent, 'leaderAddress' | 'leaderNode'>;
 
 /**
  * Writes the responses of a consumer's stream. Deliveries leave at once. Events, and answers to
@@ -104,11 +112,12 @@ export class ConsumeResponses {
   }
 }
 
-/**
- * Converts a partition's event to the one that the consumer gets. `leader` is the address of the
- * partition's new leader.
- */
-export function consumeEvent(partition: number, event: ConsumerEvent, leader: string): Partial<ConsumeEvent> {
+/** Converts a partition's event to the one that the consumer gets. */
+export function consumeEvent(
+  partition: number,
+  event: ConsumerEvent,
+  leader: LeaderHint,
+): Partial<ConsumeEvent> {
   switch (event.type) {
     case 'held': {
       const { group, routeEpoch, tokenEpoch, tokenCounter } = event;
@@ -129,6 +138,6 @@ export function consumeEvent(partition: number, event: ConsumerEvent, leader: st
       return { kind, partition, group, routeEpoch, firstSequence, lastSequence };
     }
     case 'leadership-ended':
-      return { kind: CONSUME_EVENT_KIND_LEADER_CHANGED, partition, leaderAddress: leader };
+      return { kind: CONSUME_EVENT_KIND_LEADER_CHANGED, partition, ...leader };
   }
 }

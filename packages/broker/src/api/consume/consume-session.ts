@@ -19,7 +19,7 @@ import type { ApiContext } from '../context.ts';
 import { AbsentError, leaderAddress } from '../look-up.ts';
 import { ConsumeCredit } from './consume-credit.ts';
 import { leasesToResume } from './consume-open.ts';
-import { ConsumeResponses, type ConsumeWire, consumeEvent } from './consume-responses.ts';
+import { ConsumeResponses, type ConsumeWire, consumeEvent, type LeaderHint } from './consume-responses.ts';
 import { type ConsumerStream, PartitionConsumer } from './partition-consumer.ts';
 
 /**
@@ -93,6 +93,11 @@ export class ConsumeSession implements ConsumerStream {
     } catch (refusal) {
       this.#end(refusal);
     }
+  }
+
+  /** The connection takes no more responses until {@link drained}. */
+  filled(): void {
+    this.#responses.full = true;
   }
 
   /** The connection takes more responses again. */
@@ -181,7 +186,13 @@ export class ConsumeSession implements ConsumerStream {
 
   #open(open: ConsumeOpen): void {
     this.#admit(open.topic);
-    const { state } = this.#context;
+    const { node, state } = this.#context;
+    if (open.node !== 0 && open.node !== node) {
+      throw new RefusalError(
+        'PEER_UNREACHABLE',
+        `node ${node} does not pass this stream on to node ${open.node}`,
+      );
+    }
     const { topic, subscription } = requireSubscription(state, open.topic, open.subscription);
     if (!subscription.ready) {
       const message = `subscription "${subscription.name}" is being changed; try again`;
@@ -257,8 +268,11 @@ export class ConsumeSession implements ConsumerStream {
       if (leader === undefined) return;
       // An own partition says ATTACHED.
       if (leader.node === this.#context.node) continue;
-      const leaderAddress = this.#leaderOf(partition);
-      this.#responses.event({ kind: CONSUME_EVENT_KIND_LEADER_CHANGED, partition, leaderAddress });
+      this.#responses.event({
+        kind: CONSUME_EVENT_KIND_LEADER_CHANGED,
+        partition,
+        ...this.#leaderOf(partition),
+      });
     }
   }
 
@@ -320,19 +334,20 @@ export class ConsumeSession implements ConsumerStream {
         routeEpoch,
         tokenEpoch,
         tokenCounter,
-        leaderAddress: this.#leaderOf(partition),
+        ...this.#leaderOf(partition),
         code: 'NOT_LEADER',
       });
     }
   }
 
-  /** Address of a partition's leader; empty if it is unknown or this node. */
-  #leaderOf(partition: number): string {
+  /** A partition's leader, unless that is this node. */
+  #leaderOf(partition: number): LeaderHint {
     const { state } = this.#context;
     const topic = this.#opened === null ? undefined : state.topicById(this.#opened.topic);
     const shard = topic?.partitions[partition]?.shard;
     const leader = shard === undefined ? undefined : this.#context.leaders.leader(shard)?.node;
-    return leader === undefined || leader === this.#context.node ? '' : leaderAddress(state, leader);
+    const leaderNode = leader === undefined || leader === this.#context.node ? 0 : leader;
+    return { leaderNode, leaderAddress: leaderAddress(state, leaderNode) };
   }
 
   #end(refusal: unknown): void {
@@ -341,7 +356,8 @@ export class ConsumeSession implements ConsumerStream {
     this.#over = true;
     this.#counters.streams--;
     this.#cancelLook();
-    for (const consumer of this.#consumers.values()) void consumer.close('broken');
+    const how = this.credit.draining ? 'interrupted' : 'broken';
+    for (const consumer of this.#consumers.values()) void consumer.close(how);
     this.#consumers.clear();
     this.#responses.end(refusal);
   }

@@ -5,6 +5,7 @@ import type {
   ConsumerIdentity,
   ConsumerSink,
   Delivery,
+  Departure,
   LastAnswers,
   ResumedLease,
   SettlementColumns,
@@ -56,7 +57,7 @@ export class PartitionConsumer implements ConsumerSink, CreditTaker {
   #leases: readonly ResumedLease[] | null;
   #attachment: Attachment | null = null;
   #attaching = false;
-  #closed: 'clean' | 'broken' | null = null;
+  #closed: Departure | null = null;
 
   constructor(
     stream: ConsumerStream,
@@ -173,7 +174,7 @@ export class PartitionConsumer implements ConsumerSink, CreditTaker {
    * Ends the attachment. After a normal leave, resolves with the outcome of the rows that had no
    * answer yet.
    */
-  async close(how: 'clean' | 'broken'): Promise<LastAnswers> {
+  async close(how: Departure): Promise<LastAnswers> {
     this.#closed = how;
     this.#stopListening();
     this.#stream.credit.leave(this);

@@ -5,7 +5,7 @@ import { by, counter, gauge, type PulledMetric, type Sample, type Series } from 
 
 /** The metrics of subscriptions and their consumers. */
 export function subscriptionMetrics(node: OpenNode): PulledMetric[] {
-  const { consumed } = node.api;
+  const { consumed, relay } = node.api;
   return [
     gauge(
       'seriatim_consume_records_read',
@@ -38,6 +38,11 @@ export function subscriptionMetrics(node: OpenNode): PulledMetric[] {
       bySubscription(node, ({ kept }) => kept?.sizeRatio ?? 0, Math.max),
     ),
     gauge('seriatim_consume_streams', "Consumers' streams that are open.", () => consumed.streams),
+    gauge(
+      'seriatim_relayed_streams',
+      "Consumers' streams that this node passes to others.",
+      () => relay.streams,
+    ),
     counter(
       'seriatim_delivered_messages_total',
       'Messages delivered to consumers since the start, repetitions included.',

@@ -9,6 +9,7 @@ import type {
   Attachment,
   ConsumerIdentity,
   ConsumerSink,
+  Departure,
   LastAnswers,
   SettlementColumns,
 } from '../../contracts/consume.ts';
@@ -126,7 +127,7 @@ export class ConsumerAttachment extends LeaseHolder implements Attachment {
     this.#tellSoon();
   }
 
-  async detach(how: 'clean' | 'broken'): Promise<LastAnswers> {
+  async detach(how: Departure): Promise<LastAnswers> {
     // Deferred settlements are refused, so their messages are delivered again.
     for (const settlement of this.#deferred) this.#note(settlement.number, 'LEASE_LOST');
     const answers = { refused: this.#refused, codes: this.#codes };

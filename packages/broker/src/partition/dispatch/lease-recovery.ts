@@ -107,8 +107,11 @@ export class LeaseRecovery {
     this.#finish();
   }
 
-  /** Keeps the leases of a consumer whose stream broke, for up to `resumeMilliseconds`. */
-  await(consumer: LeaseHolder): void {
+  /**
+   * Keeps the leases of a consumer whose stream ended, for up to `resumeMilliseconds`. `mayHaveDied`
+   * is false if a node ended the stream.
+   */
+  await(consumer: LeaseHolder, mayHaveDied: boolean): void {
     const { groups, onGone, clock, limits } = this.#options;
     const { session } = consumer.identity;
     noteInHand(consumer);
@@ -120,7 +123,7 @@ export class LeaseRecovery {
     this.#timers.get(session)?.();
     const cancel = clock.after(limits.resumeMilliseconds, () => {
       this.#timers.delete(session);
-      this.#release(session, true);
+      this.#release(session, mayHaveDied);
       onGone(session);
     });
     this.#timers.set(session, cancel);

@@ -1,6 +1,12 @@
 import type { Clock } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
-import type { ConsumerEvent, ConsumerIdentity, ConsumerSink, ResumedLease } from '../../contracts/consume.ts';
+import type {
+  ConsumerEvent,
+  ConsumerIdentity,
+  ConsumerSink,
+  Departure,
+  ResumedLease,
+} from '../../contracts/consume.ts';
 import type { SubscriptionView } from '../../contracts/subscription.ts';
 import type { LogReader } from '../read/log-reader.ts';
 import type { PartitionState } from '../state/partition-state.ts';
@@ -204,12 +210,12 @@ export class SubscriptionDispatcher {
   }
 
   /** Removes a consumer. Resolves with true when all its settlements are durable. */
-  async detach(consumer: ConsumerAttachment, how: 'clean' | 'broken'): Promise<boolean> {
+  async detach(consumer: ConsumerAttachment, how: Departure): Promise<boolean> {
     const { session } = consumer.identity;
     this.#consumers = this.#consumers.filter((other) => other !== consumer);
     if (this.#ended) return false;
-    if (how === 'broken') {
-      this.recovery.await(consumer);
+    if (how !== 'clean') {
+      this.recovery.await(consumer, how === 'broken');
       this.wake();
       return false;
     }
@@ -369,7 +375,7 @@ export class SubscriptionDispatcher {
     if (before === undefined) return;
     before.close();
     this.#consumers = this.#consumers.filter((other) => other !== before);
-    this.recovery.await(before);
+    this.recovery.await(before, true);
     const reason = new RefusalError(
       'SESSION_REPLACED',
       `a newer stream of session ${session} replaced this one`,

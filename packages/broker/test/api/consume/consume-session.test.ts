@@ -64,7 +64,6 @@ describe("a consumer's stream", () => {
       session: 'session-1',
       announces: true,
       groupMessagesMax: 0,
-      node: 0,
     };
     expect(dispatch(0).attachment.identity).toEqual(identity);
     cluster.lead(1, 1);

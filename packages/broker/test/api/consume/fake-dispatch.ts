@@ -4,6 +4,7 @@ import type {
   ConsumerIdentity,
   ConsumerSink,
   Delivery,
+  Departure,
   LastAnswers,
   PartitionDispatch,
   ResumedLease,
@@ -19,7 +20,7 @@ export class FakeAttachment implements Attachment {
   readonly replaced: (reason: RefusalError) => void;
   /** Rows as they came: number, kind, token counter, sequence. */
   readonly rows: { number: number; kind: number; counter: number; sequence: number; reason: string }[] = [];
-  detached: 'clean' | 'broken' | null = null;
+  detached: Departure | null = null;
   granted = 0;
   /** What the last rows come to when it is detached in order. */
   lastAnswers: LastAnswers = { durable: true, refused: [], codes: [] };
@@ -54,7 +55,7 @@ export class FakeAttachment implements Attachment {
     }
   }
 
-  async detach(how: 'clean' | 'broken'): Promise<LastAnswers> {
+  async detach(how: Departure): Promise<LastAnswers> {
     this.detached = how;
     return this.lastAnswers;
   }
