@@ -1,6 +1,8 @@
 /** `@seriatim/client/internal`: for the other packages of this repository. It is not public. */
 
 export { describeNodes } from './connection/node-discovery.ts';
+export { embed } from './consumer/consumer.ts';
+export type { DeliveredMessage } from './consumer/delivery.ts';
 export * as argumentChecks from './contracts/arguments.ts';
 export { UnreachableError } from './contracts/error.ts';
 export type {

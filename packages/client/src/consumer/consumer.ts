@@ -37,6 +37,24 @@ import { SuspectGate } from './suspect-gate.ts';
 const DEFAULT_CONCURRENCY = 16;
 const DEFAULT_CLOSE_MILLISECONDS = 10_000;
 
+const parts = new WeakMap<Consumer, { readonly intake: Intake; readonly reporter: EventReporter }>();
+
+/**
+ * Prepares a consumer to run inside a node, for a remote worker. It then writes nothing to stderr.
+ * The returned function holds its handlers back, or lets them start again.
+ */
+export function embed(consumer: Consumer): (isHeld: boolean) => void {
+  const { intake, reporter } = parts.get(consumer) as NonNullable<ReturnType<typeof parts.get>>;
+  reporter.isQuiet = true;
+  intake.isRemote = true;
+  return (isHeld) => {
+    if (intake.isHeld === isHeld) return;
+    intake.isHeld = isHeld;
+    if (isHeld) intake.demand.ready(0);
+    else intake.wakeUp();
+  };
+}
+
 /**
  * A member of a subscription. It gets the messages of each group in order. While it holds the lease
  * of a group, no other consumer gets that group. Any number of consumers can share a subscription,
@@ -82,6 +100,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
     const demand = new Demand(config.creditMessages, config.creditBytes);
     this.#pulse = new Pulse(clock);
     this.#intake = new Intake(clock, demand, this.#pulse);
+    parts.set(this, { intake: this.#intake, reporter: this.#reporter });
     this.#suspects = new SuspectGate(this.#intake);
     const identity = {
       topic,

@@ -210,6 +210,13 @@ export class DeliveredMessage implements ConsumedMessage {
     return bytesOf(this.#run.response, this.#run.row + this.#step, 1);
   }
 
+  /** The Message as its producer sent it. Not for applications. */
+  get encoded(): Buffer {
+    const { bytes, messageStarts, messageEnds } = this.#run.response;
+    const row = this.#run.row + this.#step;
+    return bytes.subarray(messageStarts[row], messageEnds[row]);
+  }
+
   get key(): Buffer {
     return this.#decoded().key;
   }
@@ -262,6 +269,13 @@ export class DeliveredMessage implements ConsumedMessage {
   interrupt(reason: unknown): void {
     this.#interrupted = this.signal;
     this.#run.lease.interrupt(reason);
+  }
+
+  /** Gives the group back as if no message had been taken. Not for applications. */
+  giveBack(): void {
+    const { lease } = this.#run;
+    lease.taken = lease.ackTo;
+    lease.release();
   }
 
   #tracedAck(): boolean {

@@ -30,6 +30,8 @@ const LINES: {
  * line to stderr instead.
  */
 export class EventReporter {
+  /** True: it writes nothing. */
+  isQuiet = false;
   readonly #emitter: EventEmitter<ConsumerEvents>;
   readonly #clock: ClientClock;
   readonly #consumer: string;
@@ -48,7 +50,7 @@ export class EventReporter {
 
   /** Above the limit, it says once how many lines it has left out. */
   #write(text: string | undefined): void {
-    if (text === undefined) return;
+    if (text === undefined || this.isQuiet) return;
     const now = this.#clock.now();
     if (now >= this.#periodEnds) {
       if (this.#lines > LINES_MAX) this.#line(`lines left out: ${this.#lines - LINES_MAX}`);

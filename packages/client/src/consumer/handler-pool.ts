@@ -177,7 +177,7 @@ export class HandlerPool {
     }
     this.#pumping = false;
     if (!this.#mayStart) this.#ramp.rest();
-    this.#intake.demand.ready(this.#concurrency - this.#working);
+    this.#intake.demand.ready(this.#intake.isHeld ? 0 : this.#concurrency - this.#working);
     if (this.#intake.over && this.#working === 0) this.#resolve();
   }
 
@@ -300,6 +300,8 @@ export class HandlerPool {
     // Without a free handler, the credit would be of no use to other groups.
     if (this.#working >= this.#concurrency) return;
     for (const { busy, run, runs, begunAt, milliseconds } of this.#lanes.values()) {
+      // A worker may never answer a lost task. Its group must not wait here for that.
+      if (busy && run?.lease.ended === true && this.#intake.isRemote) dropAll(runs, now);
       if (!busy || run === null || !run.takesTurns || run.lease.shed) continue;
       const { lease } = run;
       const each = Math.max(milliseconds, now - begunAt < LONG_MILLISECONDS ? 0 : now - begunAt);
@@ -338,6 +340,14 @@ function next(lane: Lane, now: number): DeliveredMessage | null {
     if (message === null) continue;
     lane.run = run;
     return message;
+  }
+}
+
+/** Gives the runs' group back, and returns their credit. */
+function dropAll(runs: DeliveredRun[], now: number): void {
+  for (const run of runs.splice(0)) {
+    run.lease.release();
+    run.take(now);
   }
 }
 

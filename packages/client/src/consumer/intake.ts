@@ -10,6 +10,10 @@ import type { Pulse } from './pulse.ts';
 export class Intake {
   /** What the application asks of the brokers. */
   readonly demand: Demand;
+  /** True if the handlers stand for a remote worker: see `embed`. */
+  isRemote = false;
+  /** While true, the application gets no message, and asks for none. */
+  isHeld = false;
   readonly #clock: ClientClock;
   readonly #pulse: Pulse;
   #queue: Delivery[] = [];
@@ -49,7 +53,7 @@ export class Intake {
 
   /** True if the application may get a message now. {@link wakeUp} is called when it may again. */
   get open(): boolean {
-    return !this.#over && !this.#pulse.stalled;
+    return !this.#over && !this.isHeld && !this.#pulse.stalled;
   }
 
   put(delivery: Delivery): void {
