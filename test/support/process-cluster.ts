@@ -1,12 +1,11 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Admin, Cluster } from '@seriatim/client';
+import { Admin, Cluster, type SecurityOptions } from '@seriatim/client';
 import { everyShardLed } from '../../scripts/lib/cluster-status.mjs';
 import { clientEndpoints, localNodes, type NodePorts } from '../../scripts/lib/local-cluster.mjs';
 import type { NodeProcess } from '../../scripts/lib/node-process.mjs';
 import { freePorts } from './free-ports.ts';
-import type { TestSecurity } from './test-security.ts';
 
 /** What differs from three nodes with default settings. */
 export interface ProcessClusterOptions {
@@ -17,8 +16,8 @@ export interface ProcessClusterOptions {
   readonly advertisedPeers?: readonly (number | undefined)[];
   /** Told where the nodes will listen for clients and for each other, before they start. */
   readonly ports?: (client: readonly number[], peer: readonly number[]) => void;
-  /** Makes the nodes ask for TLS and credentials. */
-  readonly security?: TestSecurity;
+  /** Makes the nodes ask for credentials. A `TestSecurity` also makes them use TLS. */
+  readonly security?: { readonly admin: SecurityOptions; settings(node: number): object };
   /** Goes into every node's node.json. */
   readonly settings?: Readonly<Record<string, unknown>>;
   /** Settings that differ between the nodes. */

@@ -1,0 +1,8 @@
+/**
+ * `npm run conformance -- [OPTION…] -- COMMAND…`: tests a client through its driver; see
+ * docs/reference/protocol/conformance.md.
+ */
+import { prepare, runSource } from './lib/prepare.mjs';
+
+prepare();
+process.exitCode = runSource('test/conformance/run.ts', process.argv.slice(2));

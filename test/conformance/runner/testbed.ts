@@ -1,0 +1,84 @@
+import type { ChildProcess } from 'node:child_process';
+import { type BrokerTransport, Cluster } from '@seriatim/client';
+import { grpcTransport } from '../../../packages/client/src/connection/grpc-transport.ts';
+import { freePorts } from '../../support/free-ports.ts';
+import { ProcessCluster } from '../../support/process-cluster.ts';
+import { TestSecurity } from '../../support/test-security.ts';
+import type { Connect } from '../driver-protocol.ts';
+import { startHaproxy } from './haproxy.ts';
+import { Network } from './network.ts';
+
+const address = (port: number): string => `127.0.0.1:${port}`;
+
+/**
+ * Three real nodes that ask for tokens. They advertise the ports of the {@link Network}, and have
+ * no TLS. So a driver that speaks TLS to haproxy can't use the advertised addresses.
+ */
+export class Testbed {
+  readonly nodes: ProcessCluster;
+  readonly network: Network;
+  /** The runner's own client. It bypasses the network, so that no scenario disturbs it. */
+  readonly cluster: Cluster;
+  readonly #security: TestSecurity;
+  #haproxy: { readonly port: number; readonly process: ChildProcess } | undefined;
+
+  private constructor(nodes: ProcessCluster, network: Network, security: TestSecurity) {
+    this.nodes = nodes;
+    this.network = network;
+    this.#security = security;
+    const grpc = grpcTransport({ token: security.admin.token });
+    const real = new Map(this.#advertised.map((port, at) => [address(port), nodes.endpoints[at]]));
+    const transport: BrokerTransport = {
+      connect: (to, cluster) => grpc.connect(real.get(to) ?? to, cluster),
+    };
+    this.cluster = new Cluster({ endpoints: this.#advertised.map(address), transport });
+  }
+
+  static async start({ proxy }: { readonly proxy: boolean }): Promise<Testbed> {
+    const security = await TestSecurity.create();
+    const network = new Network();
+    const [proxyPort = 0, ...advertised] = await freePorts(4);
+    let listening: readonly number[] = [];
+    await Promise.all(advertised.map((port, at) => network.forward(port, () => listening[at] ?? 0)));
+    const nodes = await ProcessCluster.start({
+      advertised,
+      ports: (client) => {
+        listening = client;
+      },
+      security: {
+        admin: { token: security.admin.token },
+        settings: () => ({ adminTokenFile: security.file('admin-token') }),
+      },
+    });
+    const testbed = new Testbed(nodes, network, security);
+    try {
+      const servers = nodes.ports.map(({ advertised: client = 0, http }) => ({ client, http }));
+      if (proxy)
+        testbed.#haproxy = { port: proxyPort, process: await startHaproxy(proxyPort, servers, security) };
+    } catch (error) {
+      await testbed.destroy();
+      throw error;
+    }
+    return testbed;
+  }
+
+  /** The first command of a driver, with a token that has all rights. */
+  connectCommand(proxy: boolean): Connect {
+    const { token } = this.#security.admin;
+    if (!proxy) return { op: 'connect', token, endpoints: this.#advertised.map(address) };
+    const endpoints = [address(this.#haproxy?.port ?? 0)];
+    return { op: 'connect', token, endpoints, caFile: this.#security.tls.authorityFile };
+  }
+
+  async destroy(): Promise<void> {
+    this.#haproxy?.process.kill('SIGKILL');
+    this.cluster.close();
+    await this.nodes.destroy();
+    this.network.close();
+    this.#security.destroy();
+  }
+
+  get #advertised(): number[] {
+    return this.nodes.ports.map(({ advertised = 0 }) => advertised);
+  }
+}

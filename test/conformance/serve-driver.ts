@@ -1,0 +1,78 @@
+/** The part of a driver that is the same for all clients in TypeScript: its input and output. */
+import { createInterface } from 'node:readline';
+import type { Receipt } from '@seriatim/testkit';
+import type { Connect, Finish, Order, Question, Task } from './driver-protocol.ts';
+
+/** A client, as its driver sees it. It throws errors with `code` and `outcome`. */
+export interface DrivenClient {
+  run(question: Exclude<Question, Connect>): Promise<readonly Receipt[] | undefined>;
+  stop(): void;
+  close(): Promise<void>;
+}
+
+interface Message {
+  readonly value: Uint8Array;
+  readonly sequence: number;
+  readonly headers: readonly { readonly name: string; readonly value: Uint8Array }[];
+}
+
+const waiting = new Map<number, (finish: Finish) => void>();
+let tasks = 0;
+
+const write = (line: object): void => console.log(JSON.stringify(line));
+const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
+
+/** Reports a task, and waits until the runner finishes it. Throws if `signal` aborts before. */
+export function awaitFinish(
+  facts: Pick<Task, 'group' | 'attempt' | 'token'>,
+  content: readonly Message[],
+  signal: AbortSignal,
+): Promise<Finish> {
+  signal.throwIfAborted();
+  const task = ++tasks;
+  const messages = content.map((message) => {
+    const headers = Object.fromEntries(message.headers.map(({ name, value }) => [name, text(value)]));
+    return {
+      value: text(message.value),
+      sequence: message.sequence,
+      headers,
+      traceparent: headers['traceparent'],
+    };
+  });
+  write({ event: 'task', task, ...facts, messages });
+  return new Promise((resolve, reject) => {
+    const cancel = (): void => {
+      waiting.delete(task);
+      write({ event: 'cancelled', task });
+      reject(signal.reason);
+    };
+    signal.addEventListener('abort', cancel, { once: true });
+    waiting.set(task, (finish) => {
+      waiting.delete(task);
+      signal.removeEventListener('abort', cancel);
+      resolve(finish);
+    });
+  });
+}
+
+/** Runs the commands on stdin. */
+export async function serveDriver(connect: (settings: Connect) => DrivenClient): Promise<void> {
+  let client: DrivenClient | undefined;
+  const answer = async ({ id, ...question }: Question & { readonly id: number }): Promise<void> => {
+    try {
+      if (question.op === 'connect') client = connect(question);
+      write({ id, ok: true, receipts: question.op === 'connect' ? undefined : await client?.run(question) });
+    } catch (error) {
+      const { code, outcome, message } = error as Record<string, unknown>;
+      write({ id, ok: false, code, outcome, message });
+    }
+  };
+  for await (const line of createInterface({ input: process.stdin })) {
+    const command: Order | (Question & { readonly id: number }) = JSON.parse(line);
+    if (command.op === 'finish') waiting.get(command.task)?.(command);
+    else if (command.op === 'stop') client?.stop();
+    else void answer(command);
+    if (command.op === 'send') write({ event: 'queued', id: command.id });
+  }
+  await client?.close();
+}
