@@ -175,22 +175,25 @@ export class ClusterConnection {
   }
 
   /**
-   * Chooses the node to ask: `preferred` if it is usable, otherwise the next usable node. If no
-   * node is usable, it chooses the node whose pause after a failure ends first.
+   * Chooses the node to ask. An advertised address might not be reachable from here, so the order
+   * is: `preferred` if it is promising, the next connected node other than `avoided`, any usable
+   * node, and the node whose pause after a failure ends first.
    */
-  pick(preferred?: string): NodeLink {
-    if (preferred !== undefined) {
-      const link = this.link(preferred);
-      if (link.usable) return link;
-    }
+  pick(preferred?: string, avoided?: string): NodeLink {
+    const first = preferred === undefined ? undefined : this.link(preferred);
+    if (first?.promising && preferred !== avoided) return first;
     const { candidates } = this.view;
+    let usable = first?.usable ? first : undefined;
     let soonest: NodeLink | undefined;
     for (let step = 0; step < candidates.length; step++) {
       const link = this.link(candidates[this.#turn++ % candidates.length] as string);
-      if (link.usable) return link;
+      if (link.ready && link.address !== avoided) return link;
+      if (link.usable && (usable === undefined || link.ready)) usable = link;
       if (soonest === undefined || link.pausedUntil < soonest.pausedUntil) soonest = link;
     }
-    return this.view.restoreBootstrap() ? this.pick() : (soonest as NodeLink);
+    // The loop went once around. The next call begins at another node.
+    this.#turn++;
+    return usable ?? (this.view.restoreBootstrap() ? this.pick() : (soonest as NodeLink));
   }
 
   /** Applies a node's description of the cluster, and closes the links to removed nodes. */

@@ -1,6 +1,11 @@
 import type { DescribeClusterResponse } from '@seriatim/protocol';
 
+/** A node, by its id or by its advertised address. Several nodes might advertise one address. */
+export type NodeName = number | string;
+
 interface KnownLeader {
+  /** 0: an answer gave only the address, and that does not identify a node. */
+  readonly node: number;
   readonly address: string;
   readonly term: number;
 }
@@ -66,7 +71,7 @@ export class ClusterView {
       const known = this.#leaders.get(topic)?.get(partition);
       if (known !== undefined && known.term > term) continue;
       const address = this.#addresses.get(leader);
-      if (address !== undefined) this.#set(topic, partition, { address, term });
+      if (address !== undefined) this.#set(topic, partition, { node: leader, address, term });
       else if (leader === 0) this.#leaders.get(topic)?.delete(partition);
     }
   }
@@ -81,18 +86,26 @@ export class ClusterView {
     return this.#leaders.get(topic)?.get(partition)?.address;
   }
 
+  /** Id of the partition's leader; undefined: not known. */
+  leaderNode(topic: string, partition: number): number | undefined {
+    return this.#leaders.get(topic)?.get(partition)?.node || undefined;
+  }
+
   /** Notes the leader that an answer named. */
-  learnLeader(topic: string, partition: number, leader: number | string): void {
+  learnLeader(topic: string, partition: number, leader: NodeName): void {
     const address = typeof leader === 'string' ? leader : this.#addresses.get(leader);
     if (address === undefined || address === '') return;
     const known = this.#leaders.get(topic)?.get(partition);
-    if (known?.address !== address) this.#set(topic, partition, { address, term: known?.term ?? 0 });
+    if (known?.address === address && (leader === address || leader === known.node)) return;
+    const node = typeof leader === 'number' ? leader : this.#onlyNodeAt(address);
+    this.#set(topic, partition, { node, address, term: known?.term ?? 0 });
   }
 
   /** Forgets a leader that refused or failed. */
-  forgetLeader(topic: string, partition: number, address: string): void {
+  forgetLeader(topic: string, partition: number, leader: NodeName): void {
     const partitions = this.#leaders.get(topic);
-    if (partitions?.get(partition)?.address === address) partitions.delete(partition);
+    const known = partitions?.get(partition);
+    if (known?.address === leader || known?.node === leader) partitions?.delete(partition);
   }
 
   /** The advertised address of a node, where known. */
@@ -126,6 +139,11 @@ export class ClusterView {
     for (const [topic, partitions] of this.#leaders) {
       for (const partition of partitions.keys()) this.forgetLeader(topic, partition, address);
     }
+  }
+
+  #onlyNodeAt(address: string): number {
+    const [first, second] = [...this.#addresses].filter(([, known]) => known === address);
+    return first !== undefined && second === undefined ? first[0] : 0;
   }
 
   #exists(topic: string, partition: number): void {

@@ -3,6 +3,8 @@ import { Backoff } from '../runtime/backoff.ts';
 
 /** Pause after a failed connection. It doubles with each failure. */
 const PAUSE = { firstMilliseconds: 100, maxMilliseconds: 1000 };
+/** For this long, the client expects that a new connection is about to be ready. */
+const NEW_MILLISECONDS = 500;
 
 /** A node's connection, and the pause after its failures. */
 export class NodeLink {
@@ -10,6 +12,7 @@ export class NodeLink {
   readonly connection: BrokerConnection;
   readonly #clock: ClientClock;
   readonly #backoff: Backoff;
+  readonly #newUntil: number;
   #pausedUntil = 0;
 
   constructor(address: string, connection: BrokerConnection, clock: ClientClock) {
@@ -17,6 +20,7 @@ export class NodeLink {
     this.connection = connection;
     this.#clock = clock;
     this.#backoff = new Backoff(PAUSE, clock);
+    this.#newUntil = clock.now() + NEW_MILLISECONDS;
   }
 
   /** End of the current pause, monotonic milliseconds. It lies in the past if there is no pause. */
@@ -31,6 +35,16 @@ export class NodeLink {
   get usable(): boolean {
     if (this.#pausedUntil > this.#clock.now()) return false;
     return this.#backoff.failures === 0 || this.connection.ready();
+  }
+
+  /** True if the link is usable and connected. If it is not connected, it starts to connect. */
+  get ready(): boolean {
+    return this.usable && this.connection.ready();
+  }
+
+  /** True if the link is ready, or so new that it is worth a wait. */
+  get promising(): boolean {
+    return this.ready || (this.usable && this.#clock.now() < this.#newUntil);
   }
 
   succeeded(): void {

@@ -8,11 +8,13 @@ import {
   CONSUME_ROWS_MAX,
   type ConsumeEvent,
   type ConsumeOpen,
+  REQUEST_TYPES,
   type RefusalError,
 } from '@seriatim/protocol';
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
+import type { NodeName } from '../connection/cluster-view.ts';
 import { isRetryable, SeriatimError, toSeriatimError, UnreachableError } from '../contracts/error.ts';
-import type { TimerKind } from '../contracts/ports.ts';
+import type { BrokerConnection, TimerKind } from '../contracts/ports.ts';
 import { Backoff } from '../runtime/backoff.ts';
 import type { ConsumerConfig } from './consumer-config.ts';
 import type { Demand } from './demand.ts';
@@ -59,6 +61,9 @@ export interface ConsumerStreamsListener extends DeliveryListener {
  *
  * Only the first request of a stream has `open`. So if a stream to the new leader exists already,
  * a new stream replaces it. The `open` also names the old stream's leases, so they continue.
+ *
+ * If the cluster relays, each `open` names its node. The stream then reaches that node through any
+ * address of the cluster. Nodes of earlier releases refuse that field, and must be dialled directly.
  */
 export class ConsumerStreams implements StreamOwner {
   readonly #cluster: ClusterConnection;
@@ -74,6 +79,8 @@ export class ConsumerStreams implements StreamOwner {
   #passAt = Number.POSITIVE_INFINITY;
   /** The generation of the cluster that gave the leases. */
   #generation = 0;
+  /** True if the cluster relays a stream to the node that its `open` names. */
+  #relays = false;
   #started = false;
   #closed = false;
   #onLeft: (() => void) | null = null;
@@ -131,14 +138,14 @@ export class ConsumerStreams implements StreamOwner {
   event(stream: NodeStream, event: ConsumeEvent): void {
     const node = this.#nodes.withStream(stream);
     if (node === undefined) return;
-    if (this.#nodes.succeeded(node)) this.#listener.connected(node.address);
+    if (this.#nodes.succeeded(node)) this.#listener.connected(stream.address);
     const { partition, group, routeEpoch, tokenEpoch, tokenCounter } = event;
     switch (event.kind) {
       case CONSUME_EVENT_KIND_ATTACHED:
         // If an old stream is still attached, it has the leases: wait for its LEADER_CHANGED.
         if (event.awaitsResume && !this.#served.has(partition)) this.#unresumed.add(partition);
         stream.attached.add(partition);
-        this.#cluster.view.learnLeader(this.#identity.topic, partition, stream.address);
+        this.#cluster.view.learnLeader(this.#identity.topic, partition, node.name);
         this.#listener.attached(partition, stream.address);
         if (this.#unresumed.has(partition) || this.#leases.hasUnnamed(partition)) this.#passWithin(0);
         return;
@@ -156,7 +163,7 @@ export class ConsumerStreams implements StreamOwner {
         this.#listener.fellBehind(event);
         return;
       case CONSUME_EVENT_KIND_LEADER_CHANGED:
-        this.#leaderChanged(stream, event);
+        this.#leaderChanged(node, stream, event);
         return;
       case CONSUME_EVENT_KIND_DRAINING:
         stream.flush();
@@ -181,7 +188,7 @@ export class ConsumerStreams implements StreamOwner {
       error ?? new SeriatimError('SHUTTING_DOWN', `${stream.address} ended the stream`),
       { topic: this.#identity.topic, address: stream.address },
     );
-    if (error instanceof UnreachableError) this.#cluster.link(stream.address).failed();
+    if (error instanceof UnreachableError) this.#cluster.link(node.dialled).failed();
     this.#nodes.lastError = failure;
     // Only this consumer uses the session, so SESSION_REPLACED is about its own older stream.
     const { code } = failure;
@@ -200,9 +207,10 @@ export class ConsumerStreams implements StreamOwner {
     const limits = { timeoutMilliseconds: timeoutMilliseconds || FIND_MILLISECONDS };
     while (!this.#closed) {
       try {
-        await this.#cluster.retrying('DescribeTopic', limits, (attempt) =>
-          attempt.connection.call('DescribeTopic', { name: topic }, attempt.timeoutMilliseconds),
-        );
+        await this.#cluster.retrying('DescribeTopic', limits, async (attempt) => {
+          await attempt.connection.call('DescribeTopic', { name: topic }, attempt.timeoutMilliseconds);
+          this.#relays = await offersRelay(attempt.connection);
+        });
         break;
       } catch (error) {
         const failure = toSeriatimError(error, { topic });
@@ -273,19 +281,25 @@ export class ConsumerStreams implements StreamOwner {
   #openMissing(): void {
     const { view, clock } = this.#cluster;
     const { topic } = this.#identity;
-    const wanted = new Map<string, number>();
-    const again = new Set<string>();
+    const wanted = new Map<NodeName, number>();
+    const again = new Set<NodeName>();
     for (let partition = 0; partition < view.partitions(topic); partition++) {
-      const leader = view.leader(topic, partition);
+      const leader = this.#leader(partition);
       if (leader === undefined) continue;
       wanted.set(leader, (wanted.get(leader) ?? 0) + 1);
       if (this.#unresumed.has(partition) || this.#leases.hasUnnamed(partition)) again.add(leader);
     }
     const now = clock.now();
     this.#nodes.share(wanted);
-    const due = [...this.#nodes].filter((node) => wanted.has(node.address) && node.retryAt <= now);
-    const opening = due.filter((node) => node.stream === null || again.has(node.address));
+    const due = [...this.#nodes].filter((node) => wanted.has(node.name) && node.retryAt <= now);
+    const opening = due.filter((node) => node.stream === null || again.has(node.name));
     for (const node of opening) this.#open(node);
+  }
+
+  #leader(partition: number): NodeName | undefined {
+    const { view } = this.#cluster;
+    const { topic } = this.#identity;
+    return this.#relays ? view.leaderNode(topic, partition) : view.leader(topic, partition);
   }
 
   #open(node: StreamNode): void {
@@ -295,27 +309,29 @@ export class ConsumerStreams implements StreamOwner {
     if (before !== null) {
       before.flush();
       before.cancel();
-      for (const partition of before.attached) view.learnLeader(topic, partition, node.address);
+      for (const partition of before.attached) view.learnLeader(topic, partition, node.name);
       this.#detachAll(before);
     }
     for (const partition of this.#unresumed)
-      if (view.leader(topic, partition) === node.address) this.#unresumed.delete(partition);
+      if (this.#leader(partition) === node.name) this.#unresumed.delete(partition);
     for (const lease of this.#leases.overdue(clock.now())) lease.expire();
     const named: Lease[] = [];
     for (const partition of this.#leases.detachedPartitions) {
-      if (view.leader(topic, partition) !== node.address) continue;
+      if (this.#leader(partition) !== node.name) continue;
       for (const lease of this.#leases.detached(partition)) {
         if (named.length === CONSUME_ROWS_MAX) break;
         named.push(lease);
       }
     }
+    const { address, connection } = this.#nodes.linkTo(node);
+    node.dialled = address;
     node.heard = false;
     // A stream that replaces another one opens at once. The next replacement must wait.
     node.retryAt = before === null ? 0 : clock.now() + SEARCH.firstMilliseconds;
     const options = {
-      address: node.address,
+      address: typeof node.name === 'string' ? node.name : (view.address(node.name) ?? address),
       topic,
-      connection: this.#cluster.link(node.address).connection,
+      connection,
       clock,
       config: this.#config,
       leases: this.#leases,
@@ -324,7 +340,7 @@ export class ConsumerStreams implements StreamOwner {
       listener: this.#listener,
       owner: this,
     };
-    node.stream = new NodeStream(options, openOf(this.#identity, named));
+    node.stream = new NodeStream(options, openOf(this.#identity, node.name, named));
     for (const lease of named) lease.named = node.stream;
   }
 
@@ -337,7 +353,7 @@ export class ConsumerStreams implements StreamOwner {
       detached.named = null;
       if (event.leaderAddress === '') this.#passWithin(SEARCH.firstMilliseconds);
       else {
-        this.#cluster.view.learnLeader(topic, partition, event.leaderAddress);
+        this.#cluster.view.learnLeader(topic, partition, event.leaderNode || event.leaderAddress);
         this.#passWithin(0);
       }
       return;
@@ -346,13 +362,12 @@ export class ConsumerStreams implements StreamOwner {
     if (lease !== undefined) this.#listener.lost(lease, code);
   }
 
-  #leaderChanged(stream: NodeStream, event: ConsumeEvent): void {
-    const { partition, leaderAddress } = event;
+  #leaderChanged({ name }: StreamNode, stream: NodeStream, event: ConsumeEvent): void {
+    const { partition, leaderNode, leaderAddress } = event;
     const { topic } = this.#identity;
     const { view } = this.#cluster;
-    view.forgetLeader(topic, partition, stream.address);
-    if (leaderAddress !== '' && leaderAddress !== stream.address)
-      view.learnLeader(topic, partition, leaderAddress);
+    view.forgetLeader(topic, partition, name);
+    if (leaderAddress !== name) view.learnLeader(topic, partition, leaderNode || leaderAddress);
     for (const lease of this.#leases.detach(stream, partition)) this.#listener.lost(lease, 'LEASE_TAKEN');
     this.#leases.unname(stream, partition);
     // Otherwise the partition is new, and this consumer has no leases there.
@@ -398,14 +413,22 @@ export class ConsumerStreams implements StreamOwner {
   }
 }
 
+/** False also if the node gives no answer. */
+function offersRelay(connection: BrokerConnection): Promise<boolean> {
+  return connection.call('GetCapabilities', {}, FIND_MILLISECONDS).then(
+    ({ requestTypes }) => requestTypes.includes(REQUEST_TYPES.RELAY),
+    () => false,
+  );
+}
+
 /** Makes the `open` of a stream's first request, which names the leases to resume. */
-function openOf(identity: ConsumerIdentity, named: readonly Lease[]): ConsumeOpen {
+function openOf(identity: ConsumerIdentity, node: NodeName, named: readonly Lease[]): ConsumeOpen {
   const heads = named.map(({ head }) => head);
   return {
     ...identity,
     announces: true,
     exactBytes: true,
-    node: 0,
+    node: typeof node === 'number' ? node : 0,
     resumeGroups: named.map(({ group }) => group),
     resumePartitions: named.map(({ partition }) => partition),
     resumeRouteEpochs: named.map(({ routeEpoch }) => routeEpoch),

@@ -42,6 +42,7 @@ export interface StreamOwner {
 }
 
 export interface NodeStreamOptions {
+  /** The node's advertised address. `connection` might lead to a node that relays. */
   readonly address: string;
   readonly topic: string;
   readonly subscription: string;

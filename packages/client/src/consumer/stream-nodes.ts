@@ -1,4 +1,6 @@
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
+import type { NodeName } from '../connection/cluster-view.ts';
+import type { NodeLink } from '../connection/node-link.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import { Backoff } from '../runtime/backoff.ts';
 import { CreditAccount } from './credit.ts';
@@ -10,7 +12,8 @@ const SILENT_MILLISECONDS = 1_000;
 
 /** What the consumer keeps about a node, across the streams to it. */
 export interface StreamNode {
-  readonly address: string;
+  /** The node's id if the cluster relays streams, and otherwise its address. */
+  readonly name: NodeName;
   readonly account: CreditAccount;
   /** The node has one of `streams` equal parts of the credit. */
   readonly shares: { streams: number };
@@ -20,6 +23,8 @@ export interface StreamNode {
   retryAt: number;
   /** True if the current stream has received an event. */
   heard: boolean;
+  /** The address that the newest stream has dialled. */
+  dialled: string;
 }
 
 /**
@@ -28,7 +33,7 @@ export interface StreamNode {
  */
 export class StreamNodes implements Iterable<StreamNode> {
   readonly #cluster: ClusterConnection;
-  readonly #nodes = new Map<string, StreamNode>();
+  readonly #nodes = new Map<NodeName, StreamNode>();
   readonly #demand: Demand;
   readonly #creditBytes: number;
   /** Since when no stream works, in monotonic milliseconds; null while one does. */
@@ -64,7 +69,7 @@ export class StreamNodes implements Iterable<StreamNode> {
   succeeded(node: StreamNode): boolean {
     node.heard = true;
     node.backoff.succeeded();
-    this.#cluster.link(node.address).succeeded();
+    this.#cluster.link(node.dialled).succeeded();
     this.lastError = null;
     this.#downSince = null;
     const isNews = this.#connected !== true;
@@ -89,8 +94,20 @@ export class StreamNodes implements Iterable<StreamNode> {
 
   /** The node that has this stream now. */
   withStream(stream: NodeStream): StreamNode | undefined {
-    const node = this.#nodes.get(stream.address);
-    return node?.stream === stream ? node : undefined;
+    for (const node of this) if (node.stream === stream) return node;
+    return undefined;
+  }
+
+  /**
+   * Chooses the link for the node's next stream: the advertised address where that works, and
+   * otherwise a node that relays. It avoids the address at which the last stream got no answer.
+   */
+  linkTo({ name, dialled, heard }: StreamNode): NodeLink {
+    if (typeof name === 'string') return this.#cluster.link(name);
+    const direct = this.#cluster.view.address(name);
+    // One broken connection is no reason to leave an address that worked.
+    if (heard && dialled === direct) return this.#cluster.link(direct);
+    return this.#cluster.pick(direct, heard ? undefined : dialled);
   }
 
   /** Ends every stream at once. */
@@ -105,20 +122,21 @@ export class StreamNodes implements Iterable<StreamNode> {
    * Divides the credit by the number of partitions that each node leads, so that all partitions
    * advance equally fast. Forgets the other nodes, if they have no stream and no messages here.
    */
-  share(wanted: ReadonlyMap<string, number>): void {
-    for (const address of wanted.keys()) if (!this.#nodes.has(address)) this.#add(address);
-    for (const [address, { stream, account }] of this.#nodes) {
-      if (stream === null && !wanted.has(address) && !account.waits) this.#nodes.delete(address);
+  share(wanted: ReadonlyMap<NodeName, number>): void {
+    for (const name of wanted.keys()) if (!this.#nodes.has(name)) this.#add(name);
+    for (const [name, { stream, account }] of this.#nodes) {
+      if (stream === null && !wanted.has(name) && !account.waits) this.#nodes.delete(name);
     }
-    const weightOf = ({ address }: StreamNode): number => wanted.get(address) ?? 1;
+    const weightOf = ({ name }: StreamNode): number => wanted.get(name) ?? 1;
     const all = [...this].reduce((sum, node) => sum + weightOf(node), 0);
     for (const node of this) node.shares.streams = all / weightOf(node);
   }
 
-  #add(address: string): void {
+  #add(name: NodeName): void {
     const shares = { demand: this.#demand, bytes: this.#creditBytes, streams: 1 };
     const account = new CreditAccount(shares);
     const backoff = new Backoff(this.#cluster.backoff, this.#cluster.clock);
-    this.#nodes.set(address, { address, shares, account, backoff, stream: null, retryAt: 0, heard: false });
+    const unopened = { stream: null, retryAt: 0, heard: false, dialled: '' };
+    this.#nodes.set(name, { name, shares, account, backoff, ...unopened });
   }
 }

@@ -59,7 +59,8 @@ export const ROUTE_EPOCH = 7;
 
 /** The broker's side of one stream. What it says arrives a millisecond later, in order. */
 export class FakeStream {
-  readonly address: string;
+  /** Of the node that serves the stream. */
+  address: string;
   readonly #listener: ConsumeListener;
   readonly #time: FakeTime;
   session = '';

@@ -129,7 +129,12 @@ export class FakeSubscriptions {
     for (const stream of this.streams) {
       const event = { ...EVENT, partition };
       if (stream.address === from)
-        stream.tell({ ...event, kind: CONSUME_EVENT_KIND_LEADER_CHANGED, leaderAddress: to });
+        stream.tell({
+          ...event,
+          kind: CONSUME_EVENT_KIND_LEADER_CHANGED,
+          leaderAddress: to,
+          leaderNode: node + 1,
+        });
       if (stream.address === to) stream.tell({ ...event, kind: CONSUME_EVENT_KIND_ATTACHED });
     }
     this.pump();
@@ -181,6 +186,7 @@ export class FakeSubscriptions {
     this.requests++;
     const request = decodeConsumeRequest(bytes);
     if (request.open !== null) {
+      stream.address = this.#broker.addresses[request.open.node - 1] ?? stream.address;
       const { address } = stream;
       const refusal = this.down.has(address)
         ? new UnreachableError('PEER_UNREACHABLE', `${address} is down`)
