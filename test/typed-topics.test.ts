@@ -297,6 +297,19 @@ it('lets a handler settle its message, and passes headers and options on', async
   expect(await broker.parked()).toMatchObject([{ reason: 'too late' }]);
 });
 
+it('ends a task before a value that does not fit, and rejects only that value', async () => {
+  const { broker, orders, untyped } = await setUp(z.number());
+  for (const value of ['1', '2', '3', '4', '"five"', '6'])
+    await untyped.send('orders', { group: 'a', value });
+  const tasks: number[][] = [];
+  const worker = orders.consumer({ subscription: 'billing' });
+  for (const name of ['failed', 'parked'] as const) worker.events.on(name, () => {});
+  void worker.run((messages) => tasks.push(messages.map(({ value }) => value)), { messagesPerTask: 3 });
+  await broker.drain();
+  expect(tasks).toEqual([[1, 2, 3], [4]]);
+  expect(await broker.parked()).toMatchObject([{ headSequence: 5 }]);
+});
+
 it('refuses something that is not a schema', async () => {
   const { broker } = await setUp(z.number());
   expect(() => broker.cluster.topic('orders', { schema: {} as never })).toThrow(

@@ -19,6 +19,22 @@ it('runs each handler inside its own span, also after an await', async () => {
   expect(errorsOf(spans())).toEqual(Array(6).fill(undefined));
 });
 
+it('gives a task one span, with a link to each of its messages', async () => {
+  const { clock, send, consumer, spans, counts } = setUpTelemetry();
+  await send('1', '2', '3');
+  const worker = consumer();
+  const end = worker.run(([first]) => void first.ack(), { messagesPerTask: 5 });
+  await clock.pass(1_000);
+  await clock.until(Promise.all([worker.close(), end]));
+  const [task, ...others] = spans('process t');
+  expect(others).toEqual([]);
+  expect(task?.parentSpanContext).toBeUndefined();
+  expect(task?.attributes['messaging.batch.message_count']).toBe(3);
+  expect(task?.links.map(({ context }) => context.spanId)).toEqual(idsOf(spans('send t')));
+  expect(parentsOf(spans('ack t'))).toEqual(Array(2).fill(task?.spanContext().spanId));
+  expect(await counts('messaging.client.consumed.messages')).toEqual({ ok: 3 });
+});
+
 it('starts a new trace for a message without a context', async () => {
   const { publish, work, spans } = setUpTelemetry();
   publish(2, 1);

@@ -15,6 +15,7 @@ import {
   LEASE_MILLISECONDS_MAX,
   NACK_BACKOFF,
   NACK_DELAY_MILLISECONDS_MAX,
+  TASK_MESSAGES_MAX,
 } from './limits.ts';
 import { encode, type Fields } from './message-fields.ts';
 import { strictDecoder } from './strict-decode.ts';
@@ -38,6 +39,7 @@ export const decodeConsumeRequest: (bytes: Buffer) => ConsumeRequest = strictDec
     atMost('withdraw_messages', request.withdrawMessages, CONSUME_CREDIT_MESSAGES_MAX);
     atMost('reserved_messages', request.reservedMessages, CONSUME_CREDIT_MESSAGES_MAX);
     atMost('credit_bytes', request.creditBytes, CONSUME_CREDIT_BYTES_MAX);
+    atMost('task_messages', request.taskMessages, TASK_MESSAGES_MAX);
     return request;
   },
 );

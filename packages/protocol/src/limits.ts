@@ -69,6 +69,8 @@ export const CONSUME_ROWS_MAX = 65_536;
 /** Maximum credit in one ConsumeRequest, in messages and in bytes. */
 export const CONSUME_CREDIT_MESSAGES_MAX = 1_000_000;
 export const CONSUME_CREDIT_BYTES_MAX: number = 256 * 1024 * 1024;
+/** Maximum number of messages of one group that a consumer handles together. */
+export const TASK_MESSAGES_MAX = 1024;
 /** Largest delay of a NACK, milliseconds. */
 export const NACK_DELAY_MILLISECONDS_MAX = 86_400_000;
 /** The delay of a NACK that asks for the subscription's back-off. */

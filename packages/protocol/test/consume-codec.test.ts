@@ -40,6 +40,7 @@ const anyColumns: fc.Arbitrary<ConsumeResponse> = fc.record({
       tokenCounter: natural,
       awaitsResume: fc.boolean(),
       takesTurns: fc.boolean(),
+      fillsTasks: fc.boolean(),
       leaderNode: fc.nat(),
       firstSequence: natural,
       lastSequence: natural,

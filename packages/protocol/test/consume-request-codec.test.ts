@@ -24,6 +24,7 @@ const NOTHING: ConsumeRequest = {
   groupMessages: 0,
   reservedMessages: 0,
   seeksQuiet: false,
+  taskMessages: 0,
   settleGroupMessages: [],
 };
 
@@ -91,6 +92,7 @@ const anyRequest: fc.Arbitrary<ConsumeRequest> = fc
     groupMessages: withdrawMessages,
     reservedMessages: messages,
     seeksQuiet: announces,
+    taskMessages: messages % 1025,
     settleGroupMessages: leave ? [] : rows.map(({ partition }) => partition),
     settleKinds: rows.map(({ kind }) => kind),
     settlePartitions: rows.map(({ partition }) => partition),
@@ -152,6 +154,7 @@ describe('consume request codec', () => {
   });
 
   it('refuses columns that are not parallel', () => {
+    expect(refused({ taskMessages: 1025 })).toContain('task_messages is 1025, the limit is 1024');
     expect(refused({ settleKinds: [0] })).toContain('settle_* columns have 0 and 1 values');
     expect(refused({ ...oneRow(1, 0) })).toContain('0 settle_reasons for 1 NACK');
     expect(refused({ ...oneRow(0, 0, ['why']) })).toContain('1 settle_reasons for 0 NACK');
@@ -190,7 +193,7 @@ describe('consume request codec', () => {
     expect(refused({ settleKinds: many })).toContain('more than 65536 values');
     expect(refused({ settleKinds: new Array<number>(CONSUME_ROWS_MAX * 10 + 1).fill(0) })).toContain('65536');
     expect(refusal(Buffer.from([0x22, 1, 0x80, 0x10, 5]))).toContain("runs over its field's end");
-    expect(refusal(Buffer.from([0x88, 1, 1]))).toContain('field 17');
+    expect(refusal(Buffer.from([0x90, 1, 1]))).toContain('field 18');
     expect(refusal(Buffer.from([0x10, 1, 0x10, 1]))).toContain('field creditMessages is given twice');
     expect(refusal(Buffer.from([0x15, 1, 0, 0, 0]))).toContain('field creditMessages');
     expect(refusal(Buffer.from([0x52, 2, 0xff, 0xfe]))).toContain('not UTF-8');

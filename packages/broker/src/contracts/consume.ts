@@ -120,6 +120,8 @@ export interface ConsumerSink {
    * takes no turns, and no such limit counts.
    */
   readonly groupMessages?: number;
+  /** A group gets a multiple of this many messages, even beyond the credit. 0 or missing: 1. */
+  readonly taskMessages?: number;
   /** How long it goes without credit: this time or last time, whichever is longer. Missing: 0. */
   readonly busyMilliseconds?: number;
   /** False while the stream's write buffer is full. The partition treats that as no credit. */

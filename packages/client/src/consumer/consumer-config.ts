@@ -1,4 +1,9 @@
-import { CONSUME_CREDIT_BYTES_MAX, CONSUME_CREDIT_MESSAGES_MAX, TOPIC_NAME } from '@seriatim/protocol';
+import {
+  CONSUME_CREDIT_BYTES_MAX,
+  CONSUME_CREDIT_MESSAGES_MAX,
+  TASK_MESSAGES_MAX,
+  TOPIC_NAME,
+} from '@seriatim/protocol';
 import {
   abortSignal,
   accepting,
@@ -12,7 +17,6 @@ import {
   TIMER_MILLISECONDS_MAX,
   wholeNumber,
 } from '../contracts/arguments.ts';
-import { TASK_MESSAGES_MAX } from './task-former.ts';
 
 /** Limits of a consumer. All are whole numbers; times are at most 2^31 - 1, the limit of timers. */
 export interface ConsumerConfig {

@@ -7,7 +7,7 @@ export interface CreditShares {
     readonly messages: number;
     /** More credit of each stream, which only quiet groups may use. */
     readonly reservedMessages?: number;
-    readonly pace?: Pick<HandlerPace, 'seeksQuiet' | 'groupMessages'>;
+    readonly pace?: Pick<HandlerPace, 'seeksQuiet' | 'groupMessages' | 'taskMessages'>;
   };
   /** How many bytes may be on their way or in memory, over all streams. */
   readonly bytes: number;
@@ -26,6 +26,8 @@ const TOP_UP_PART = 4;
 export class CreditAccount {
   /** True if the node of the current stream knows reserved credit and limits for groups. */
   takesTurns = false;
+  /** True if that node knows the size of tasks; null until it has attached a partition. */
+  #fillsTasks: boolean | null = null;
   readonly #shares: CreditShares;
   #grantedMessages = 0;
   #grantedBytes = 0;
@@ -64,14 +66,26 @@ export class CreditAccount {
     return this.takesTurns ? (this.#shares.demand.pace?.groupMessages ?? 0) : 0;
   }
 
+  /** The size of tasks that the node is to fill; 0: none. */
+  get taskMessages(): number {
+    return this.#fillsTasks === true && this.#wantsTasks ? (this.#shares.demand.pace?.taskMessages ?? 0) : 0;
+  }
+
   /** A new stream begins without credit. */
   reset(): void {
     this.takesTurns = false;
+    this.#fillsTasks = null;
     this.#reserved = 0;
     this.#seeksQuiet = false;
     this.#grantedMessages = 0;
     this.#grantedBytes = 0;
     this.#told = false;
+  }
+
+  /** The node has attached a partition. */
+  attached(fillsTasks: boolean): void {
+    this.#fillsTasks = fillsTasks;
+    if (this.#wantsTasks) this.check();
   }
 
   received(messages: number, bytes: number): void {
@@ -129,6 +143,10 @@ export class CreditAccount {
     return { messages, bytes };
   }
 
+  get #wantsTasks(): boolean {
+    return (this.#shares.demand.pace?.taskMessages ?? 1) > 1;
+  }
+
   get #toSeek(): boolean {
     return this.takesTurns && this.#shares.demand.pace?.seeksQuiet === true;
   }
@@ -142,6 +160,8 @@ export class CreditAccount {
   }
 
   #lackingMessages(): number {
+    // The node would spread early credit over many groups, and their first tasks would be small.
+    if (this.#fillsTasks === null && this.#wantsTasks) return 0;
     const free = this.#share(this.#shares.demand.messages) - this.#waitingMessages;
     return Math.max(0, free) + Math.max(0, this.#toReserve - this.#waitingFirst) - this.#grantedMessages;
   }

@@ -1,4 +1,4 @@
-import { TASK_BYTES_MAX } from './task-former.ts';
+import { TASK_BYTES_MAX } from './task.ts';
 
 /** The shortest time over which the speed is measured. */
 const MEASURE_MILLISECONDS = 10;

@@ -9,7 +9,7 @@ import { type HandlerPace, smoothed, WAITING_MILLISECONDS_MAX } from './demand.t
 import type { HandlerWatch } from './handler-watch.ts';
 import type { Intake } from './intake.ts';
 import type { SuspectGate } from './suspect-gate.ts';
-import { type Task, TaskFormer } from './task-former.ts';
+import { fillTask, type Task } from './task.ts';
 
 /** A handler throws this if a message can never be handled, however often it is tried. */
 export class RejectMessage extends Error {
@@ -79,7 +79,7 @@ export interface HandlerPoolOptions {
 export class HandlerPool {
   readonly #intake: Intake;
   readonly #handler: HandlerPoolOptions['handler'];
-  readonly #tasks: TaskFormer;
+  readonly #suspects: SuspectGate;
   readonly #watch: HandlerWatch;
   readonly #concurrency: number;
   readonly #onFailed: (event: FailedEvent) => void;
@@ -98,7 +98,7 @@ export class HandlerPool {
 
   constructor(options: HandlerPoolOptions) {
     const { intake, clock, watch, suspects, handler, messagesPerTask, concurrency, onFailed } = options;
-    this.#tasks = new TaskFormer(messagesPerTask, suspects);
+    this.#suspects = suspects;
     this.#intake = intake;
     this.#onFailed = onFailed;
     this.#handler = handler;
@@ -144,7 +144,6 @@ export class HandlerPool {
         run.take(this.#intake.takenAt);
         continue;
       }
-      if (delivery.suspect) this.#tasks.suspect(key);
       const known = this.#lanes.get(key);
       if (known !== undefined) {
         known.runs.push(run);
@@ -161,6 +160,14 @@ export class HandlerPool {
   /** True if a group waits, and a handler is free. */
   get #mayStart(): boolean {
     return this.#working < this.#concurrency && this.#first.length + this.#ready.length > 0;
+  }
+
+  /**
+   * True if tasks have only one message now, because a suspect is tried alone. Each crash counts
+   * against that suspect. So a crash must also reveal its real cause, which a full task would hide.
+   */
+  get #isCareful(): boolean {
+    return this.#pace.taskMessages > 1 && this.#suspects.triesAlone;
   }
 
   #pump(): void {
@@ -189,7 +196,9 @@ export class HandlerPool {
       if ((isOver || lane.run?.lease.shed === true) && left < TURN_TASKS) break;
       const first = next(lane, now);
       if (first === null) break;
-      const taken = this.#tasks.form(first, lane.run as DeliveredRun, lane.runs, now);
+      const taken: Task = [first];
+      if (this.#pace.taskMessages > 1 && !this.#isCareful)
+        fillTask(taken, (lane.run as DeliveredRun).lease, lane.runs, this.#pace.taskMessages, now);
       lane.begunAt = now;
       this.#pace.began(lane.run?.quiet === true);
       let working: Promise<void> | null;
@@ -289,7 +298,7 @@ export class HandlerPool {
       this.#pace.limitGroups(messageBytes, this.#lanes.size);
     }
     // The broker then has each acknowledgement before the next message can cause a crash.
-    if (this.#tasks.isCareful(lane.key)) lease.groupMessages = 1;
+    if (this.#isCareful) lease.groupMessages = 1;
   }
 
   /**

@@ -1,7 +1,7 @@
 import { SeriatimError } from '../contracts/error.ts';
 import type { RunOptions } from './consumer-config.ts';
 import type { SlowEvent } from './consumer-events.ts';
-import type { Task } from './task-former.ts';
+import type { Task } from './task.ts';
 
 const DEFAULT_WARNING_MILLISECONDS = 60_000;
 

@@ -1,6 +1,7 @@
 import type { Buffer } from 'node:buffer';
 import { markAsUntransferable } from 'node:worker_threads';
 import {
+  CONSUME_EVENT_KIND_ATTACHED,
   CONSUME_EVENT_KIND_BEGUN,
   type ConsumeEvent,
   type ConsumeOpen,
@@ -162,7 +163,9 @@ export class NodeStream implements LeaseStream, ConsumeListener {
 
   #tell(event: ConsumeEvent): void {
     const { partition, tokenEpoch, tokenCounter } = event;
-    if (event.takesTurns) this.#options.account.takesTurns = true;
+    const { account } = this.#options;
+    if (event.takesTurns) account.takesTurns = true;
+    if (event.kind === CONSUME_EVENT_KIND_ATTACHED) account.attached(event.fillsTasks);
     if (event.kind !== CONSUME_EVENT_KIND_BEGUN) this.#options.owner.event(this, event);
     else this.#options.leases.find(partition, tokenEpoch, tokenCounter)?.trial?.begun();
   }
@@ -290,7 +293,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     const isDue = account.look();
     const credit = isDue ? account.grant() : { messages: 0, bytes: 0 };
     if (open === null && settle.settleKinds.length === 0 && !isDue) return false;
-    const { reservedMessages, seeksQuiet, groupMessages } = account;
+    const { reservedMessages, seeksQuiet, groupMessages, taskMessages } = account;
     this.#call.send(
       encodeConsumeRequest({
         open,
@@ -300,6 +303,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
         reservedMessages,
         seeksQuiet,
         groupMessages,
+        taskMessages,
         ...settle,
         settleGroupMessages: groupMessages === 0 ? [] : settle.settleGroupMessages,
         leave: false,

@@ -319,6 +319,7 @@ describe('Consumer, after a change of leader', () => {
       tokenCounter: 0,
       awaitsResume: false,
       takesTurns: false,
+      fillsTasks: false,
       leaderNode: 0,
       firstSequence: 0,
     };

@@ -225,6 +225,7 @@ describe('Consumer, message by message', () => {
       code: '',
       awaitsResume: false,
       takesTurns: false,
+      fillsTasks: false,
       leaderNode: 0,
     };
     subscriptions.streams[0]?.tell({

@@ -202,7 +202,7 @@ describe('HandlerPace', () => {
 });
 
 describe('Consumer.run', () => {
-  it('sends nothing about turns to a node that has not offered them', async () => {
+  it('sends nothing about turns or tasks to a node that has not offered them', async () => {
     const { clock, transport, subscriptions, consumer, publish } = setUp(1);
     const sent: ReturnType<typeof decodeConsumeRequest>[] = [];
     transport.consume = (address, listener) => {
@@ -215,11 +215,11 @@ describe('Consumer.run', () => {
     };
     publish(100, 2);
     const member = consumer();
-    const running = member.run(() => clock.sleep(100));
+    const running = member.run(() => clock.sleep(100), { messagesPerTask: 5 });
     await clock.pass(1_000);
     await clock.until(Promise.all([member.close(), running]));
     expect(sent.length).toBeGreaterThan(5);
     const none = { groupMessages: 0, reservedMessages: 0, seeksQuiet: false, settleGroupMessages: [] };
-    for (const request of sent) expect(request).toMatchObject(none);
+    for (const request of sent) expect(request).toMatchObject({ ...none, taskMessages: 0 });
   });
 });

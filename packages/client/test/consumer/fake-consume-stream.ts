@@ -166,6 +166,7 @@ export const EVENT = {
   tokenCounter: 0,
   awaitsResume: false,
   takesTurns: false,
+  fillsTasks: false,
   leaderNode: 0,
   firstSequence: 0,
   lastSequence: 0,

@@ -1497,6 +1497,13 @@ export interface ConsumeRequest {
    * read that backlog.
    */
   readonly seeksQuiet: boolean;
+  /**
+   * The consumer handles up to this many messages of a group together, at most 1,024. The node
+   * rounds what a group gets up to a multiple of it, even if the credit of messages becomes
+   * negative. From a suspect on, this many messages of its group come one by one. Send it only
+   * after an ATTACHED event with `fills_tasks`. 0: 1.
+   */
+  readonly taskMessages: number;
 }
 
 /**
@@ -1661,12 +1668,16 @@ export interface ConsumeEvent {
    * for the consumer to name its leases. Open the stream again, even if there is nothing to name.
    */
   readonly awaitsResume: boolean;
-  /** ATTACHED: the node knows the fields of ConsumeRequest from `group_messages` on. */
+  /**
+   * ATTACHED: the node knows the fields of ConsumeRequest from `group_messages` to `seeks_quiet`.
+   */
   readonly takesTurns: boolean;
   /**
    * Id of the node at `leader_address`; 0: not known. Several nodes might advertise one address.
    */
   readonly leaderNode: number;
+  /** ATTACHED: the node knows `task_messages`. */
+  readonly fillsTasks: boolean;
 }
 
 export interface CreateSubscriptionRequest {

@@ -326,6 +326,7 @@ export function writeConsumeRequest(writer: WireWriter, from: Fields<ConsumeRequ
   writer.varintField(14, from.reservedMessages ?? 0);
   writer.packedField(15, from.settleGroupMessages ?? NONE);
   writer.varintField(16, from.seeksQuiet ? 1 : 0);
+  writer.varintField(17, from.taskMessages ?? 0);
 }
 
 /** Reads ConsumeRequest. Throws a RangeError where the bytes are none. */
@@ -346,6 +347,7 @@ export function readConsumeRequest(reader: WireReader): ConsumeRequest {
   let reservedMessages: number = 0;
   const settleGroupMessages: number[] = [];
   let seeksQuiet: boolean = false;
+  let taskMessages: number = 0;
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -365,10 +367,11 @@ export function readConsumeRequest(reader: WireReader): ConsumeRequest {
       case 112: reservedMessages = reader.varint(); break;
       case 122: case 120: reader.repeated(tag & 7, settleGroupMessages); break;
       case 128: seeksQuiet = reader.varint() !== 0; break;
+      case 136: taskMessages = reader.varint(); break;
       default: reader.skip(tag & 7);
     }
   }
-  return { open, creditMessages, creditBytes, settleKinds, settlePartitions, settleTokenEpochs, settleTokenCounters, settleSequences, settleMilliseconds, settleReasons, leave, withdrawMessages, groupMessages, reservedMessages, settleGroupMessages, seeksQuiet };
+  return { open, creditMessages, creditBytes, settleKinds, settlePartitions, settleTokenEpochs, settleTokenCounters, settleSequences, settleMilliseconds, settleReasons, leave, withdrawMessages, groupMessages, reservedMessages, settleGroupMessages, seeksQuiet, taskMessages };
 }
 
 /** Appends the fields of ConsumeOpen. */
@@ -536,6 +539,7 @@ function writeConsumeEvent(writer: WireWriter, from: Fields<ConsumeEvent>): void
   writer.varintField(11, from.awaitsResume ? 1 : 0);
   writer.varintField(12, from.takesTurns ? 1 : 0);
   writer.varintField(13, from.leaderNode ?? 0);
+  writer.varintField(14, from.fillsTasks ? 1 : 0);
 }
 
 /** Reads ConsumeEvent. Throws a RangeError where the bytes are none. */
@@ -553,6 +557,7 @@ function readConsumeEvent(reader: WireReader): ConsumeEvent {
   let awaitsResume: boolean = false;
   let takesTurns: boolean = false;
   let leaderNode: number = 0;
+  let fillsTasks: boolean = false;
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -569,8 +574,9 @@ function readConsumeEvent(reader: WireReader): ConsumeEvent {
       case 88: awaitsResume = reader.varint() !== 0; break;
       case 96: takesTurns = reader.varint() !== 0; break;
       case 104: leaderNode = reader.varint(); break;
+      case 112: fillsTasks = reader.varint() !== 0; break;
       default: reader.skip(tag & 7);
     }
   }
-  return { kind, partition, group, routeEpoch, tokenEpoch, tokenCounter, firstSequence, lastSequence, leaderAddress, code, awaitsResume, takesTurns, leaderNode };
+  return { kind, partition, group, routeEpoch, tokenEpoch, tokenCounter, firstSequence, lastSequence, leaderAddress, code, awaitsResume, takesTurns, leaderNode, fillsTasks };
 }

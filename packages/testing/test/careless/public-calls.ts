@@ -72,6 +72,10 @@ const RUNNING = {
     const options = { concurrency: 2, signal: handled.signal, closeMilliseconds: 1_000 };
     return { handler: () => handled.abort(), options };
   },
+  'run with tasks': () => {
+    const handled = new AbortController();
+    return { handler: () => handled.abort(), options: { messagesPerTask: 10, signal: handled.signal } };
+  },
 };
 const SETTLING = {
   ack: none,

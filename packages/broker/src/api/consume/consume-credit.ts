@@ -22,6 +22,7 @@ export class ConsumeCredit {
   /** As in the consumer's last request. */
   reservedMessages = 0;
   groupMessages = 0;
+  taskMessages = 0;
   seeksQuiet = false;
   /** The client counts bytes as this node does. */
   exactBytes = false;
@@ -79,6 +80,7 @@ export class ConsumeCredit {
     this.reservedMessages = request.reservedMessages;
     this.seeksQuiet = request.seeksQuiet;
     this.groupMessages = request.groupMessages;
+    this.taskMessages = request.taskMessages;
     this.#messages += request.creditMessages - request.withdrawMessages;
     this.bytes += request.creditBytes;
     // The client has granted the credit of all messages again, so their bytes are free too. Restore

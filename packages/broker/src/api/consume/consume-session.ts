@@ -143,7 +143,13 @@ export class ConsumeSession implements ConsumerStream {
   }
 
   attached(partition: number, awaitsResume: boolean): void {
-    this.#responses.event({ kind: CONSUME_EVENT_KIND_ATTACHED, partition, awaitsResume, takesTurns: true });
+    this.#responses.event({
+      kind: CONSUME_EVENT_KIND_ATTACHED,
+      partition,
+      awaitsResume,
+      takesTurns: true,
+      fillsTasks: true,
+    });
   }
 
   refused(partition: number, refusal: unknown, leases: readonly ResumedLease[]): void {

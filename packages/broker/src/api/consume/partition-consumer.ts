@@ -87,6 +87,9 @@ export class PartitionConsumer implements ConsumerSink, CreditTaker {
   get groupMessages(): number {
     return this.#stream.credit.groupMessages;
   }
+  get taskMessages(): number {
+    return this.#stream.credit.taskMessages;
+  }
   get busyMilliseconds(): number {
     return this.#stream.credit.busyMilliseconds;
   }

@@ -61,6 +61,8 @@ export class ActiveGroup {
   returned = false;
   /** The length of a turn that a consumer has set for this group. 0: the consumer's default. */
   turnMessages = 0;
+  /** How many more messages it delivers one by one, because they follow a suspect. */
+  singleMessages = 0;
   /** The sequences that retention has removed, until a consumer is told about them. */
   gap: { readonly first: number; readonly last: number } | null = null;
   #phase: GroupPhase;

@@ -14,13 +14,15 @@ type Draft = { -readonly [Field in keyof Delivery]: Delivery[Field] } & { readon
 export class DeliveryBuilder {
   messagesLeft = 0;
   bytesLeft = 0;
+  #taskMessages = 1;
   #draft: Draft = emptyDelivery();
   /** Bytes that are not in the body yet. Adjacent runs are joined into one part of the body. */
   #data: Uint8Array = NO_BYTES;
   #from = 0;
   #to = 0;
 
-  begin(messagesMax: number, bytesMax: number): void {
+  begin(messagesMax: number, bytesMax: number, taskMessages = 1): void {
+    this.#taskMessages = taskMessages;
     this.messagesLeft = messagesMax;
     this.bytesLeft = bytesMax;
     if (!this.empty) this.#draft = emptyDelivery();
@@ -32,6 +34,16 @@ export class DeliveryBuilder {
 
   get full(): boolean {
     return this.messagesLeft <= 0 || this.bytesLeft <= 0;
+  }
+
+  /**
+   * Returns how many messages the next group can get: `most`, or what is left, rounded up to whole
+   * tasks. It makes room for them, so the last task of a delivery can exceed the credit.
+   */
+  wholeTasks(most: number): number {
+    const count = Math.ceil(Math.min(most, this.messagesLeft) / this.#taskMessages) * this.#taskMessages;
+    this.messagesLeft = Math.max(this.messagesLeft, count);
+    return count;
   }
 
   /**

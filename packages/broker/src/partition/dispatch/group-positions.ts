@@ -46,6 +46,7 @@ export class GroupPositions {
       }
     }
     group.inFlightMessages -= settled;
+    group.singleMessages = Math.max(0, group.singleMessages - settled);
     progress.done += settled;
     this.writeRow(group, settled > 0);
   }

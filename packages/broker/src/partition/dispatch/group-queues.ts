@@ -81,8 +81,8 @@ export class GroupQueues {
   }
 
   /** How many more messages of the group its holder can get now. */
-  allowanceOf({ lease, inFlightMessages, turnMessages }: ActiveGroup): number {
-    const alone = lease !== null && lease.suspect !== 'no';
+  allowanceOf({ lease, inFlightMessages, turnMessages, singleMessages }: ActiveGroup): number {
+    const alone = singleMessages > 0 || (lease !== null && lease.suspect !== 'no');
     const { groupInFlightMax } = this.#options.limits;
     const wanted = alone ? 1 : lease?.holder.identity.groupMessagesMax || groupInFlightMax;
     const usual = lease?.holder.sink.groupMessages ?? 0;

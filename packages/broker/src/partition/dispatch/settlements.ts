@@ -146,6 +146,7 @@ export class Settlements {
     if (again !== null) {
       again.hadTurn = group.hadTurn;
       again.turnMessages = group.turnMessages;
+      again.singleMessages = group.singleMessages;
       again.returned = true;
     }
     groups.wake(key);

@@ -30,10 +30,15 @@ export function admitLater(consumer: LeaseHolder, partition: number, now: number
   return wait;
 }
 
-/** Call it when the suspect was settled or removed. The group is delivered normally again. */
+/**
+ * Call it when the suspect was settled or removed. If its consumer handles tasks, any message of
+ * the suspect's task might have caused the crash. So the rest of a task comes one by one, and the
+ * next crash makes the right message a suspect.
+ */
 export function clearSuspicion(lease: Lease): void {
   const { holder } = lease;
   lease.suspect = 'no';
+  lease.group.singleMessages = (holder.sink.taskMessages || 1) - 1;
   holder.suspects.delete(lease);
   holder.suspectsMax = Math.min(SUSPECTS_MAX, holder.suspectsMax + 1);
 }

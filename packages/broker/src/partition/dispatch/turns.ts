@@ -8,6 +8,8 @@ import type { UncommittedProgress } from './uncommitted-progress.ts';
 
 /** A newly leased group gets at most 1/16 of a consumer's credit, but at least one message. */
 const GROUPS_TOGETHER = 16;
+/** A delivery of tasks may be so many times larger than others, because its end cuts a task. */
+const TASK_DELIVERY_TIMES = 4;
 /**
  * A consumer's reserve is not used if another consumer is likely to be free much sooner. The
  * longest accepted wait is BUSIER_TIMES times the shortest wait, plus BUSIER_MILLISECONDS.
@@ -86,7 +88,9 @@ export class Turns {
     const { sink, more } = consumer;
     const { leases, ready } = this.#groups;
     const builder = this.#builder;
-    builder.begin(sink.creditMessages, Math.min(sink.creditBytes, this.#options.limits.deliveryBytesMax));
+    const task = sink.taskMessages || 1;
+    const bytesMax = this.#options.limits.deliveryBytesMax * (task > 1 ? TASK_DELIVERY_TIMES : 1);
+    builder.begin(sink.creditMessages, Math.min(sink.creditBytes, bytesMax), task);
     // Suspects come first: no other consumer can get them, so they must not wait for other groups.
     for (const lease of consumer.suspects) if (!builder.full) this.#takeMore(lease);
     // New groups come next and share the credit, because the consumer handles groups in parallel.
@@ -139,7 +143,8 @@ export class Turns {
     const { group } = lease;
     const { pool } = this.#options;
     const builder = this.#builder;
-    const lastMessagesLeft = builder.messagesLeft - most;
+    const portion = builder.wholeTasks(most);
+    const lastMessagesLeft = builder.messagesLeft - portion;
     while (group.readAheadMessages > 0 && !builder.full) {
       const wanted = Math.min(this.#groups.allowanceOf(group), builder.messagesLeft - lastMessagesLeft);
       if (wanted <= 0) break;

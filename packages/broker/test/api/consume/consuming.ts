@@ -27,6 +27,7 @@ export const NOTHING: ConsumeRequest = {
   groupMessages: 0,
   reservedMessages: 0,
   seeksQuiet: false,
+  taskMessages: 0,
   settleGroupMessages: [],
 };
 export const OPEN = {

@@ -1,0 +1,28 @@
+import type { DeliveredMessage, DeliveredRun } from './delivery.ts';
+import type { Lease } from './lease.ts';
+
+/** The messages of one call of a handler: at least one, of one lease, in order. */
+export type Task = [DeliveredMessage, ...DeliveredMessage[]];
+
+/**
+ * Maximum bytes of the messages in a task, unless it has only one. It leaves room for the other
+ * fields of a `Task` in 4 MiB, which is what gRPC libraries accept by default.
+ */
+export const TASK_BYTES_MAX: number = 4 * 1024 * 1024 - 64 * 1024;
+
+/**
+ * Moves waiting messages of `lease` from `runs` into a task that has its first message. A message
+ * with an attempt above 1 stays alone; every suspect has such an attempt.
+ */
+export function fillTask(task: Task, lease: Lease, runs: DeliveredRun[], most: number, now: number): void {
+  if (task[0].attempt > 1) return;
+  let { bytes } = task[0];
+  for (let run = runs[0]; run?.lease === lease && task.length < most; run = runs[0]) {
+    const message = run.peek();
+    if (message === null || message.attempt > 1) return;
+    bytes += message.bytes;
+    if (bytes > TASK_BYTES_MAX || run.take(now) === null) return;
+    task.push(message);
+    if (run.left === 0) runs.shift();
+  }
+}
