@@ -51,12 +51,9 @@ export class Api {
     this.produced = this.#produce.counters;
     ({ answers: this.#answers, streams: this.#streams } = callsOf(context, backup));
     servePartitionCalls(context);
-    const admit = (caller: Caller, topic: string): void => this.#check('Consume', caller, { topic });
-    this.relay = new ConsumeRelay(context, {
-      admit,
-      open: (caller, wire) =>
-        new ConsumeSession(context, wire, this.consumed, (topic) => admit(caller, topic)),
-      checkOpen: () => this.#checkOpen(),
+    this.relay = new ConsumeRelay(context, (caller, wire) => {
+      const admit = (topic: string): void => this.#check('Consume', caller, { topic });
+      return new ConsumeSession(context, wire, this.consumed, admit);
     });
   }
 

@@ -5,14 +5,11 @@ import { readRefusal, writeRefusal } from './peer-calls.ts';
 /** A window starts small and grows with what the reader takes, so an unread stream costs little. */
 const WINDOW_BYTES_MIN: number = 32 * 1024;
 const WINDOW_BYTES_MAX: number = 1024 * 1024;
-/** What a frame counts beside its body, so that empty messages fill a window too. */
-const FRAME_BYTES = 64;
 const NOTHING: Buffer = Buffer.alloc(0);
 
-/** The index of a type is its number on the wire. */
+/** The index of a type is its number on the wire. `ready` and `full` describe the reader. */
 export const FRAME_TYPES = ['open', 'message', 'ready', 'full', 'half-close', 'shut-down', 'end'] as const;
 
-/** A piece of a relayed stream. `ready` and `full` say whether the reader takes more. */
 export interface RelayFrame {
   readonly stream: string;
   readonly type: (typeof FRAME_TYPES)[number];
@@ -22,41 +19,28 @@ export interface RelayFrame {
   readonly body: Buffer;
 }
 
-/** The bytes that a frame with this body counts in a window and in a call. */
-export const costOf = (body: Buffer): number => body.length + FRAME_BYTES;
+/** The bytes that a frame counts. Empty messages must fill a window too. */
+export const costOf = (body: Buffer): number => body.length + 64;
 
-/** Hears what the other end of a stream does. */
-export interface RelayListener {
-  /** Returns false if the reader is full until it calls {@link RelayStream.drained}. */
-  message(bytes: Buffer): boolean;
-  /** The writer must wait, or may go on. */
+interface Listener {
+  /** Returns false if the reader is full until it tells the stream that it is ready. */
+  message(bytes: Buffer): unknown;
   writable(isWritable: boolean): void;
   signal?(type: 'half-close' | 'shut-down'): void;
-  /** The other end has ended the stream, or is lost. */
+  /** Called once. `refusal` says why the other end has ended the stream, or is lost. */
   ended(refusal: RefusalError | null): void;
 }
 
-/** What a stream needs of its link. */
-interface Link {
-  /** The largest window that each stream may have now, bytes. */
-  readonly share: () => number;
-  /** The stream has frames to send. */
-  readonly wake: () => void;
-}
+type Link = { readonly isFull: boolean; send(frame: RelayFrame): void };
 
-/**
- * One end of a relayed stream. Both ends work alike. As with a socket, `write` never drops a
- * message: it returns false when the writer must wait.
- */
+/** One end of a relayed stream. Both ends work alike. */
 export class RelayStream {
-  readonly id: string;
-  /** The link takes its frames from here. */
-  readonly unsent: RelayFrame[] = [];
-  listener: RelayListener | null = null;
+  listener: Listener | null = null;
+  readonly #id: string;
   readonly #link: Link;
+  #window = WINDOW_BYTES_MIN;
   /** Bytes that were written, and that the other end has not confirmed. */
   #unconfirmed = 0;
-  #window = WINDOW_BYTES_MIN;
   /** Bytes that have arrived, and that this end has not confirmed. */
   #taken = 0;
   #reader: 'ready' | 'full' = 'ready';
@@ -64,10 +48,11 @@ export class RelayStream {
   #phase: 'open' | 'waiting' | 'ended' = 'open';
 
   constructor(id: string, link: Link) {
-    this.id = id;
+    this.#id = id;
     this.#link = link;
   }
 
+  /** Like a socket, it never drops a message. It returns false if the writer must wait. */
   write(bytes: Buffer): boolean {
     this.send('message', bytes);
     this.#unconfirmed += costOf(bytes);
@@ -75,27 +60,20 @@ export class RelayStream {
     return this.#phase === 'open';
   }
 
-  /** This end's reader takes messages again. */
-  drained(): void {
-    if (this.#reader === 'ready') return;
-    this.#reader = 'ready';
-    this.tellState();
-  }
-
-  /** Ends the stream after the frames that wait. The listener hears nothing more. */
+  /** Ends the stream after the frames that wait. */
   end(refusal: unknown): void {
     this.send('end', refusal === null ? NOTHING : writeRefusal(refusal));
-    this.#phase = 'ended';
+    this.close(null);
   }
 
   send(type: RelayFrame['type'], body: Buffer = NOTHING, taken = 0): void {
-    if (this.#phase === 'ended') return;
-    this.unsent.push({ stream: this.id, type, taken, body });
-    this.#link.wake();
+    if (this.#phase !== 'ended') this.#link.send({ stream: this.#id, type, taken, body });
   }
 
-  tellState(): void {
-    this.send(this.#reader, NOTHING, this.#taken);
+  /** Tells the other end whether this end takes more messages, and confirms those that it has. */
+  tellReader(reader: 'ready' | 'full' = this.#reader): void {
+    this.#reader = reader;
+    this.send(reader, NOTHING, this.#taken);
     this.#taken = 0;
   }
 
@@ -107,27 +85,17 @@ export class RelayStream {
     else this.listener?.signal?.(type);
   }
 
-  /** The other end is gone. */
   close(refusal: RefusalError | null): void {
     if (this.#phase === 'ended') return;
     this.#phase = 'ended';
     this.listener?.ended(refusal);
   }
 
-  #checkSpace(): void {
-    const window = Math.max(WINDOW_BYTES_MIN, Math.min(this.#window, this.#link.share()));
-    const phase = this.#otherReader === 'ready' && this.#unconfirmed < window ? 'open' : 'waiting';
-    if (this.#phase === 'ended' || this.#phase === phase) return;
-    this.#phase = phase;
-    this.listener?.writable(phase === 'open');
-  }
-
   #take(bytes: Buffer): void {
-    const before = this.#reader;
     this.#taken += costOf(bytes);
-    if (this.listener?.message(bytes) === false) this.#reader = 'full';
     // The writer hears of a full reader at once. A silent consumer must get no further groups.
-    if (this.#reader !== before || this.#taken >= WINDOW_BYTES_MIN / 2) this.tellState();
+    if (this.listener?.message(bytes) === false && this.#reader === 'ready') this.tellReader('full');
+    else if (this.#taken >= WINDOW_BYTES_MIN / 2) this.tellReader();
   }
 
   #confirm(reader: 'ready' | 'full', taken: number): void {
@@ -135,5 +103,12 @@ export class RelayStream {
     this.#unconfirmed -= taken;
     this.#window = Math.min(WINDOW_BYTES_MAX, this.#window + taken);
     this.#checkSpace();
+  }
+
+  #checkSpace(): void {
+    const hasSpace = this.#otherReader === 'ready' && this.#unconfirmed < this.#window && !this.#link.isFull;
+    if (this.#phase !== (hasSpace ? 'waiting' : 'open')) return;
+    this.#phase = hasSpace ? 'open' : 'waiting';
+    this.listener?.writable(hasSpace);
   }
 }

@@ -114,9 +114,9 @@ export class ConsumeSession implements ConsumerStream {
     if (!this.#leaving) this.gone();
   }
 
-  /** The client is gone: it may resume its leases. */
-  gone(): void {
-    this.#end(null);
+  /** The client is gone, or is refused: it may resume its leases. */
+  gone(refusal: unknown = null): void {
+    this.#end(refusal);
   }
 
   /** The node shuts down: the consumer is told, and gets a moment to leave. */
@@ -193,12 +193,8 @@ export class ConsumeSession implements ConsumerStream {
   #open(open: ConsumeOpen): void {
     this.#admit(open.topic);
     const { node, state } = this.#context;
-    if (open.node !== 0 && open.node !== node) {
-      throw new RefusalError(
-        'PEER_UNREACHABLE',
-        `node ${node} does not pass this stream on to node ${open.node}`,
-      );
-    }
+    if (open.node !== 0 && open.node !== node)
+      throw new RefusalError('PEER_UNREACHABLE', `node ${node} can't pass this stream to node ${open.node}`);
     const { topic, subscription } = requireSubscription(state, open.topic, open.subscription);
     if (!subscription.ready) {
       const message = `subscription "${subscription.name}" is being changed; try again`;

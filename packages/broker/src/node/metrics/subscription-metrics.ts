@@ -38,11 +38,7 @@ export function subscriptionMetrics(node: OpenNode): PulledMetric[] {
       bySubscription(node, ({ kept }) => kept?.sizeRatio ?? 0, Math.max),
     ),
     gauge('seriatim_consume_streams', "Consumers' streams that are open.", () => consumed.streams),
-    gauge(
-      'seriatim_relayed_streams',
-      "Consumers' streams that this node passes to others.",
-      () => relay.streams,
-    ),
+    gauge('seriatim_relayed_streams', 'Streams that this node relays to others.', () => relay.streams),
     counter(
       'seriatim_delivered_messages_total',
       'Messages delivered to consumers since the start, repetitions included.',
