@@ -1,6 +1,11 @@
-/** The producer and the worker of docs/guides/python.md. */
+/**
+ * The released payments.py runs on the Python package. Its users have generated `seriatim/v1`
+ * themselves, so that folder is on the path too.
+ */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { AccessAdmin, SubscriptionAdmin } from '@seriatim/client';
@@ -12,6 +17,7 @@ import { ProcessCluster } from '../support/process-cluster.ts';
 import { repository } from '../support/source-files.ts';
 import { untilSettled } from '../support/subscriptions.ts';
 import { TestSecurity } from '../support/test-security.ts';
+import { installPythonClient } from './python-package.ts';
 import { buildPython } from './toolchain.ts';
 
 const program = join(repository, 'examples', 'python', 'payments.py');
@@ -23,15 +29,23 @@ producer = Producer(sys.argv[1:], token=os.environ["SERIATIM_TOKEN"], tls=os.env
 print([producer.send("large", "group", bytes(5000)) for _ in range(2)])
 `;
 
+const project = mkdtempSync(join(tmpdir(), 'seriatim-python-'));
+let python: string;
+
+beforeAll(async () => {
+  python = await installPythonClient(project);
+  buildPython(project);
+});
+afterAll(() => rmSync(project, { recursive: true, force: true }));
+
 it('books in order while a node dies, and parks a payment that fails', async () => {
   const cluster = await ProcessCluster.start();
   onTestFinished(() => cluster.destroy());
-  const { endpoints, directory } = cluster;
+  const { endpoints } = cluster;
   const command = async (words: string) => (await seriatim(endpoints, ...words.split(' '))).stdout;
   await command('topic create payments');
   await command('subscription create payments ledger --backoff 10ms');
-  const [python = ''] = buildPython(directory);
-  const env = { ...process.env, PYTHONPATH: directory, SERIATIM_ENDPOINTS: endpoints.join(',') };
+  const env = { ...process.env, PYTHONPATH: project, SERIATIM_ENDPOINTS: endpoints.join(',') };
   const send = () => promisify(execFile)(python, ['-B', program, 'send'], { env: { ...env, TRACEPARENT } });
   const worker = spawn(python, ['-B', program, 'work'], { env, stdio: ['ignore', 'pipe', 'ignore'] });
   onTestFinished(() => void worker.kill('SIGKILL'));
@@ -66,7 +80,6 @@ describe('on a secured cluster', () => {
   let security: TestSecurity;
   let cluster: ProcessCluster;
   let access: AccessAdmin;
-  let python: string;
 
   beforeAll(async () => {
     security = await TestSecurity.create();
@@ -75,7 +88,6 @@ describe('on a secured cluster', () => {
     for (const name of ['payments', 'large'])
       await cluster.admin.createTopic({ name, partitions: 3, replicas: 3 });
     await new SubscriptionAdmin({ cluster: cluster.cluster }).create({ topic: 'payments', name: 'ledger' });
-    [python = ''] = buildPython(cluster.directory);
   });
   afterAll(async () => {
     await cluster?.destroy();
@@ -86,7 +98,7 @@ describe('on a secured cluster', () => {
   function run(token: string, ...args: readonly string[]) {
     const env = {
       ...security.environment(token),
-      PYTHONPATH: cluster.directory,
+      PYTHONPATH: project,
       SERIATIM_ENDPOINTS: cluster.endpoints.join(','),
     };
     return promisify(execFile)(python, ['-B', ...args], {

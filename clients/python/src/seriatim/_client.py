@@ -1,0 +1,160 @@
+import asyncio
+import contextlib
+import itertools
+import random
+import re
+import threading
+import time
+import weakref
+from collections.abc import Callable, Iterator, Sequence
+from pathlib import Path
+from typing import Any, TypeVar
+
+import grpc
+
+from ._errors import RETRYABLE, SeriatimError, error_of, require
+from .v1 import broker_pb2 as api, subscription_pb2 as sub
+from .v1.broker_pb2_grpc import BrokerStub
+from .v1.subscription_pb2_grpc import SubscriptionsStub
+
+In = TypeVar("In")
+Out = TypeVar("Out")
+CALL_SECONDS_MAX, ATTEMPT_SECONDS_MIN = 30, 3
+# A node that refuses calls might be cut off. The client leaves it, but not more often than this.
+CONNECTION_SECONDS_MIN = 0.5
+_LOOPBACK = re.compile(r"(localhost|127(\.\d+){3}|\[::1\]):\d+")
+_OPTIONS = [("grpc.enable_retries", 0), ("grpc.max_receive_message_length", 256 << 20)]
+# Otherwise a new channel shares the socket of an old one, which might lead to a frozen node.
+_OPTIONS += [("grpc.use_local_subchannel_pool", 1)]
+
+
+class Connection:
+    """A channel to one endpoint. Each call on it must carry `metadata`."""
+
+    def __init__(self, endpoint: str, channel: grpc.Channel):
+        self.endpoint, self.channel, self.broker = endpoint, channel, BrokerStub(channel)
+        self.metadata: tuple[tuple[str, str], ...] = ()
+        self.users, self.kept_until = 0, time.monotonic() + CONNECTION_SECONDS_MIN
+
+
+class Client(contextlib.AbstractContextManager["Client"], contextlib.AbstractAsyncContextManager["Client"]):
+    """The connection to one cluster. Threads and event loops can share it."""
+
+    def __init__(
+        self,
+        endpoints: str | Sequence[str],
+        *,
+        token: str | None = None,
+        tls: bool | str | Path | None = None,
+        certificate: tuple[str | Path, str | Path] | None = None,
+        allow_plaintext_token: bool = False,
+    ):
+        addresses = [one.strip() for one in (endpoints.split(",") if isinstance(endpoints, str) else endpoints)]
+        require(addresses and all(addresses), "give at least one endpoint, as host:port")
+        require(re.fullmatch("[ -~]*", token := (token or "").strip()), "a token must be printable ASCII")
+        require(tls or not certificate, "a client certificate needs `tls`")
+        safe = tls or allow_plaintext_token or all(map(_LOOPBACK.fullmatch, addresses))
+        require(safe or not token, "a token needs `tls`, or `allow_plaintext_token=True`")
+        authority = None if isinstance(tls, bool) or not tls else Path(tls).read_bytes()
+        pair = [Path(file).read_bytes() for file in reversed(certificate or ())]
+        self._tls = grpc.ssl_channel_credentials(authority, *pair) if tls else None
+        self._token = (("authorization", f"Bearer {token}"),) if token else ()
+        self._endpoints, self._cluster = itertools.cycle(addresses), ""
+        self._lock, self._closed = threading.Lock(), False
+        self._current: Connection | None = None
+        self._limits: api.GetCapabilitiesResponse | None = None
+        self._producers: weakref.WeakSet[Any] = weakref.WeakSet()
+
+    def create_topic(self, name: str, **settings: Any) -> api.CreateTopicResponse:
+        """Creates a topic unless it exists. `settings` are fields of CreateTopicRequest."""
+        request = api.CreateTopicRequest(name=name, **settings)
+        return self.call(lambda channel: BrokerStub(channel).CreateTopic, request)
+
+    def create_subscription(self, topic: str, name: str, **settings: Any) -> sub.CreateSubscriptionResponse:
+        """Like `create_topic`. `settings` are fields of CreateSubscriptionRequest."""
+        request = sub.CreateSubscriptionRequest(topic=topic, name=name, **settings)
+        return self.call(lambda channel: SubscriptionsStub(channel).CreateSubscription, request)
+
+    def call(self, method: "Callable[[grpc.Channel], grpc.UnaryUnaryMultiCallable[In, Out]]", request: In) -> Out:
+        """Calls a generated stub. Retries for 30 s, also after an unknown outcome."""
+        return self._retry(lambda node, timeout: method(node.channel)(request, timeout, node.metadata))
+
+    @contextlib.contextmanager
+    def connect(self) -> Iterator[Connection]:
+        """Lends the connection for one attempt. After a failure, the next one has a new node."""
+        with self._lock:
+            require(not self._closed, "the client is closed", "CLOSED")
+            if self._current is None:
+                to, tls = next(self._endpoints), self._tls
+                channel = grpc.secure_channel(to, tls, _OPTIONS) if tls else grpc.insecure_channel(to, _OPTIONS)
+                self._current = Connection(to, channel)
+            node, sent = self._current, False
+            node.users += 1
+        try:
+            self._greet(node)
+            sent = True
+            yield node
+        except grpc.RpcError as cause:
+            error = error_of(cause, node.endpoint)
+            error.unknown &= sent
+            self._leave(node, error)
+            raise error from cause
+        finally:
+            with self._lock:
+                node.users -= 1
+                if node.users == 0 and node is not self._current:
+                    node.channel.close()
+
+    def close(self) -> None:
+        """Waits for pending sends, and disconnects. A worker that still runs ends with CLOSED."""
+        for producer in list(self._producers):
+            producer.close()
+        with self._lock:
+            if self._current and not self._current.users:
+                self._current.channel.close()
+            self._closed, self._current = True, None
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    async def __aexit__(self, *_: object) -> None:
+        await asyncio.to_thread(self.close)
+
+    def _greet(self, node: Connection, timeout: float = ATTEMPT_SECONDS_MIN) -> None:
+        """Pins the cluster. A dead node fails here, before a request's outcome can be unknown."""
+        if not self._cluster:
+            found = node.broker.DescribeCluster(api.DescribeClusterRequest(nodes_only=True), timeout, self._token)
+            self._cluster = self._cluster or found.cluster_id
+        if not node.metadata:
+            metadata = (*self._token, ("seriatim-cluster", self._cluster))
+            self._limits = node.broker.GetCapabilities(api.GetCapabilitiesRequest(), timeout, metadata)
+            node.metadata = metadata
+
+    def _leave(self, node: Connection, error: SeriatimError) -> None:
+        refused = error.code in RETRYABLE - {"LIMIT_EXCEEDED"} and time.monotonic() > node.kept_until
+        with self._lock:
+            if node is self._current and (refused or error.code == "PEER_UNREACHABLE"):
+                self._current = None
+
+    def _retry(self, attempt: Callable[[Connection, float], Out]) -> Out:
+        deadline, unknown, failures = time.monotonic() + CALL_SECONDS_MAX, False, 0
+        while True:
+            try:
+                with self.connect() as node:
+                    return attempt(node, ATTEMPT_SECONDS_MIN + failures)
+            except SeriatimError as error:
+                unknown = error.unknown = unknown or error.unknown
+                pause, failures = error.retry_after_seconds + pause_seconds(failures), failures + 1
+                if error.code not in RETRYABLE or time.monotonic() + pause > deadline:
+                    raise
+            time.sleep(pause)
+
+
+def pause_seconds(failures: int) -> float:
+    return min(0.05 * 2.0 ** min(failures, 5), 1) * random.uniform(0.5, 1)
+
+
+def start_thread(function: Callable[..., object], *args: object) -> threading.Thread:
+    thread = threading.Thread(target=function, args=args, name="seriatim", daemon=True)
+    thread.start()
+    return thread

@@ -1,0 +1,185 @@
+import heapq
+import time
+from collections import OrderedDict, deque
+from dataclasses import dataclass, field, replace
+
+from ._client import pause_seconds
+from ._errors import RETRYABLE, SeriatimError, log, require
+from ._send import REQUEST_FRAME_BYTES, Result, Send
+from .v1.broker_pb2 import GetCapabilitiesResponse
+
+# With this many groups, the producer forgets the idle ones. It also limits the halted groups.
+GROUPS_MAX = 100_000
+REQUEST_BYTES_TARGET, REQUEST_GROUPS_MAX = 1 << 20, 2048
+# A node refuses a whole request with these codes, although one message might be the cause.
+_ABOUT_ONE_MESSAGE = ("INVALID_MESSAGE", "INVALID_GROUP", "MESSAGE_TOO_LARGE", "BATCH_TOO_LARGE")
+
+
+@dataclass(eq=False, slots=True)
+class Group:
+    key: tuple[str, str]  # The topic and the group's name.
+    sends: list[Send] = field(default_factory=list)
+    identity: tuple[int, int] | None = None  # The producer id and epoch.
+    sequence: int = 1
+    run: int = 0  # The first so many sends form the run. After an unknown attempt it never changes.
+    unknown_since: float | None = None
+    sent_at: float | None = None  # Set while the run is in flight.
+    scheduled: bool = False  # Ready, delayed or in flight.
+    alone: bool = False  # Each send gets its own request.
+    failures: int = 0
+    error: SeriatimError | None = None
+    failed: tuple[Send, SeriatimError] | None = None
+
+
+class Groups:
+    """The producer's state. It does no I/O, and the producer's lock guards it."""
+
+    def __init__(self, buffer_bytes_max: int):
+        self.pending: OrderedDict[Send, Group] = OrderedDict()  # In the order of their deadlines.
+        self.results: list[tuple[Send, Result]] = []
+        self.halted: dict[tuple[str, str], SeriatimError] = {}
+        self.delayed: list[tuple[float, int, Group]] = []
+        self.identity: tuple[int, int] | None = None  # For groups that have none.
+        self._groups: dict[tuple[str, str], Group] = {}
+        self._ready: deque[Group] = deque()
+        self._free_bytes, self._groups_max = buffer_bytes_max, GROUPS_MAX
+
+    def add(self, key: tuple[str, str], send: Send) -> None:
+        group = self._groups.get(key)
+        if cause := self.halted.get(key) or (group and _unreported(group)):
+            self.results.append((send, SeriatimError("EARLIER_FAILED", str(cause))))
+            return
+        require(send.memory <= self._free_bytes, "wait for earlier sends", "BUFFER_FULL")
+        if group is None:
+            require(len(self.halted) < GROUPS_MAX, "resume the halted groups", "BUFFER_FULL")
+            if len(self._groups) >= self._groups_max:
+                self._groups = {key: one for key, one in self._groups.items() if one.scheduled or _unreported(one)}
+                # A forgotten group begins at sequence 1 again, and so needs a new producer id.
+                self.identity, self._groups_max = None, max(GROUPS_MAX, 2 * len(self._groups))
+            group = self._groups[key] = Group(key)
+        self._free_bytes -= send.memory
+        self.pending[send], group.failed = group, None
+        group.sends.append(send)
+        if not group.scheduled:
+            group.scheduled = True
+            self._ready.append(group)
+
+    def take(self, limits: GetCapabilitiesResponse) -> list[Group]:
+        """Forms the runs of one request. They have the same topic and producer id."""
+        now = time.monotonic()
+        while self.delayed and self.delayed[0][0] <= now:
+            self._ready.append(heapq.heappop(self.delayed)[2])
+        batch: list[Group] = []
+        others: list[Group] = []
+        space, count = limits.request_bytes_max - REQUEST_FRAME_BYTES, limits.request_messages_max
+        while self._ready and space > 0 and len(batch) + len(others) < REQUEST_GROUPS_MAX:
+            group = self._ready.popleft()
+            group.scheduled, group.identity = bool(group.sends), group.identity or self.identity
+            if not group.sends:
+                continue
+            if not batch:
+                # A slow link or a proxy might cause failures, so retries shrink.
+                space = 0 if group.alone else min(space, REQUEST_BYTES_TARGET) >> min(group.failures, 6)
+            if group.unknown_since is None:
+                group.run = _run_length(group.sends, space, count)
+            run, first = group.sends[: group.run], batch[0] if batch else group
+            size, length = sum(send.size for send in run), sum(len(send.messages) for send in run)
+            same = (group.key[0], group.identity) == (first.key[0], first.identity)
+            if batch and (group.alone or not same or size > space or length > count):
+                others.append(group)
+                continue
+            space, count, group.sent_at = space - size, count - length, now
+            batch.append(group)
+        self._ready.extendleft(reversed(others))
+        return batch
+
+    def settle(self, batch: list[Group], results: list[Result]) -> None:
+        pause, now = pause_seconds(batch[0].failures), time.monotonic()
+        for group, result in zip(batch, results, strict=True):
+            sent_at, group.sent_at = group.sent_at, None
+            if isinstance(result, list):
+                group.sequence += len(result)
+                receipts = iter(result)
+                for send in group.sends[: group.run]:
+                    self._report(send, [next(receipts) for _ in send.messages])
+                self._remove(group, 0, group.run)
+            else:
+                group.unknown_since = group.unknown_since or (sent_at if result.unknown else None)
+                self._refused(group, result, len(batch) > 1)
+            if group.sends and group.error:
+                heapq.heappush(self.delayed, (now + pause + group.error.retry_after_seconds, id(group), group))
+            else:
+                self._ready.append(group)
+
+    def expire(self) -> float | None:
+        """Fails the sends whose time is over. Returns the seconds until the next deadline."""
+        while self.pending:
+            send, group = next(iter(self.pending.items()))
+            if (left := send.deadline - time.monotonic()) > 0:
+                return left
+            last = str(group.error or "PEER_UNREACHABLE: no answer")
+            self._fail(group, SeriatimError("DEADLINE", last), keep_run=True)
+        return None
+
+    def _refused(self, group: Group, error: SeriatimError, shared: bool) -> None:
+        certain = group.unknown_since is None
+        group.error, group.failures = error, group.failures + 1
+        if certain and group.sends[0] not in self.pending:
+            self._remove(group, 0, group.run)  # It timed out in flight, and is not stored.
+        elif error.code in _ABOUT_ONE_MESSAGE and (shared or (certain and group.run > 1)):
+            group.alone = True
+        elif error.code in ("WRITER_UNKNOWN", "SEQUENCE_GAP") and certain:
+            self._renew(group)
+        elif error.code not in RETRYABLE:
+            if error.code != "SEQUENCE_CONFLICT":
+                self.halted[group.key] = error
+            if not certain:
+                self._renew(group)
+            self._fail(group, error, keep_run=False)
+        elif error.retry_after_seconds > max(0, group.sends[0].deadline - time.monotonic()):
+            self._fail(group, error, keep_run=True)
+
+    def _fail(self, group: Group, error: SeriatimError, keep_run: bool) -> None:
+        """Fails all sends of the group. With `keep_run`, a run that might be stored goes on."""
+        unknown = group.run if group.sent_at or group.unknown_since else 0
+        waiting = [(at, send) for at, send in enumerate(group.sends) if send in self.pending]
+        for at, send in waiting:
+            is_cause = at == 0 or at < unknown or (keep_run and send is waiting[0][1])
+            own = error if is_cause else SeriatimError("EARLIER_FAILED", str(error))
+            self._report(send, replace(own, unknown=at < unknown))
+        group.failed = (waiting[0][1], error) if waiting else group.failed
+        if error.code != "SEQUENCE_CONFLICT":
+            log.warning("a send to group %r failed: %s", group.key[1], error)
+        self._remove(group, unknown if keep_run else 0, len(group.sends))
+
+    def _report(self, send: Send, result: Result) -> None:
+        if self.pending.pop(send, None):
+            self.results.append((send, result))
+
+    def _remove(self, group: Group, start: int, end: int) -> None:
+        self._free_bytes += sum(send.memory for send in group.sends[start:end])
+        del group.sends[start:end]
+        if start == 0:
+            group.run = group.failures = 0
+            group.unknown_since = group.error = None
+            group.alone &= bool(group.sends)
+
+    def _renew(self, group: Group) -> None:
+        """Lets the group begin again with a producer id that it has never used."""
+        if group.identity == self.identity:
+            self.identity = None
+        group.identity, group.sequence = None, 1
+
+
+def _run_length(sends: list[Send], space: int, count: int) -> int:
+    """The number of sends that fit, at least 1. A send with an expected sequence stays alone."""
+    for at, send in enumerate(sends):
+        space, count = space - send.size, count - len(send.messages)
+        if at and (space < 0 or count < 0 or (sends[0].expected, send.expected) != (None, None)):
+            return at
+    return len(sends)
+
+
+def _unreported(group: Group) -> SeriatimError | None:
+    """A send must not pass a failure that the application can't know yet."""
+    return group.failed[1] if group.failed and not group.failed[0].is_reported() else None

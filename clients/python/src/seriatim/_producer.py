@@ -1,0 +1,169 @@
+import asyncio
+import atexit
+import math
+import threading
+import time
+from collections.abc import Sequence
+from concurrent.futures import Future
+from itertools import accumulate, pairwise
+from typing import Unpack
+
+from ._client import ATTEMPT_SECONDS_MIN, Client, Connection, start_thread
+from ._errors import SeriatimError, require
+from ._groups import Group, Groups
+from ._send import SEQUENCE_MAX, Awaited, Options, Receipt, Receipts, Result, Send, Value
+from .v1 import broker_pb2 as api
+
+Request = api.OrderedProduceRequest
+REQUESTS_IN_FLIGHT_MAX, ATTEMPT_SECONDS_MAX, GROUP_LIFE_MS_MIN = 4, 30, 600_000
+_LIMITS = api.GetCapabilitiesResponse(message_bytes_max=2**20, request_bytes_max=2**22, request_messages_max=2**16)
+
+
+class Producer:
+    """Stores each message once, in the order of the calls. `send_timeout` is in seconds."""
+
+    def __init__(self, client: Client, *, send_timeout: float = 30, buffer_bytes_max: int = 64 << 20):
+        require(0 < send_timeout <= 86_400, "`send_timeout` must be above 0, and at most a day")
+        self._client, self._timeout, self._closed = client, send_timeout, client._closed
+        self._groups, self._lock = Groups(buffer_bytes_max), threading.RLock()
+        self._sendable, self._reportable = threading.Condition(self._lock), threading.Condition(self._lock)
+        self._reporter: threading.Thread | None = None
+        client._producers.add(self)
+
+    def send(self, topic: str, group: str, *values: Value, **options: Unpack[Options]) -> Receipts:
+        """Stores all values or none, and returns their receipts. Raises SeriatimError."""
+        require(threading.current_thread() is not self._reporter, "use `submit` in a callback")
+        return self.submit(topic, group, *values, **options).result()
+
+    def submit(self, topic: str, group: str, *values: Value, **options: Unpack[Options]) -> Future[Receipts]:
+        """Like `send`, but returns at once. Raises if the client itself refuses the send."""
+        future: Future[Receipts] = Future()
+        future.set_running_or_notify_cancel()
+        self._add(topic, group, Send(group, values, options, future))
+        return future
+
+    def send_async(self, topic: str, group: str, *values: Value, **options: Unpack[Options]) -> Awaited:
+        """Like `submit`, for asyncio. The call fixes the order. Cancelling ends only the wait."""
+        future: Awaited = asyncio.get_running_loop().create_future()
+        self._add(topic, group, Send(group, values, options, future))
+        return future
+
+    def resume_group(self, topic: str, group: str) -> None:
+        """Lets a halted group take sends again."""
+        with self._lock:
+            self._groups.halted.pop((topic, group), None)
+
+    def close(self) -> None:
+        """Waits until each pending send is stored or has failed. The program's exit calls it."""
+        with self._lock:
+            self._closed = True
+            self._reportable.notify()
+        if self._reporter:
+            self._reporter.join()
+        atexit.unregister(self.close)
+
+    def _add(self, topic: str, group: str, send: Send) -> None:
+        valid = isinstance(topic, str) and topic.isascii() and 0 < len(topic) <= 128
+        require(valid, "a topic's name has 1 to 128 of [A-Za-z0-9._-]", "INVALID_TOPIC_NAME")
+        if self._client._limits is None and send.refusal(_LIMITS):
+            self._client._retry(lambda connection, timeout: None)  # The node might allow more.
+        if refusal := send.refusal(self._client._limits or _LIMITS):
+            raise refusal
+        with self._lock:
+            require(not self._closed, "the producer is closed", "CLOSED")
+            if self._reporter is None:
+                self._reporter = start_thread(self._report)
+                for _ in range(REQUESTS_IN_FLIGHT_MAX):
+                    start_thread(self._send_batches)
+                atexit.register(self.close)
+            require(self._reporter.is_alive(), "make a new client after a fork", "CLOSED")
+            send.deadline = time.monotonic() + self._timeout
+            self._groups.add((topic, group), send)
+            self._sendable.notify()
+            if self._groups.results or len(self._groups.pending) == 1:
+                self._reportable.notify()
+
+    def _report(self) -> None:
+        """Resolves the futures in order. Their callbacks run without the lock."""
+        while True:
+            with self._lock:
+                wait = self._groups.expire()
+                results, self._groups.results = self._groups.results, []
+                if not results and self._closed and wait is None:
+                    self._sendable.notify_all()
+                    return
+                if not results:
+                    self._reportable.wait(wait)
+            for send, result in results:
+                send.report(result)
+
+    def _send_batches(self) -> None:
+        groups = self._groups
+        while True:
+            with self._lock:
+                if self._closed and not groups.pending:
+                    return
+                if not (batch := groups.take(self._client._limits or _LIMITS)):
+                    self._sendable.wait(groups.delayed[0][0] - time.monotonic() if groups.delayed else None)
+                    continue
+                self._sendable.notify()
+            results = self._attempt(batch)
+            with self._lock:
+                groups.settle(batch, results)
+                self._reportable.notify()
+
+    def _attempt(self, batch: list[Group]) -> list[Result]:
+        timeout, sent = min(ATTEMPT_SECONDS_MIN + batch[0].failures, ATTEMPT_SECONDS_MAX), False
+        try:
+            with self._client.connect() as node:
+                late = _late_retries(node, batch, timeout)
+                request, sent = self._request(node, batch, late, timeout), True
+                response = node.broker.OrderedProduce(request, timeout, node.metadata)
+                results = _results(response, request.run_lengths, late)
+                if not response.successful_messages and isinstance(results[0], SeriatimError):
+                    self._client._leave(node, results[0])
+                return results
+        except Exception as cause:
+            error = cause if isinstance(cause, SeriatimError) else SeriatimError("INTERNAL", repr(cause), True)
+            error.unknown &= sent
+            return [error] * len(batch)
+
+    def _request(self, node: Connection, batch: list[Group], late: list[bool], timeout: float) -> Request:
+        if (identity := batch[0].identity) is None:
+            fresh = node.broker.InitProducer(api.InitProducerRequest(), timeout, node.metadata)
+            with self._lock:
+                identity = self._groups.identity = self._groups.identity or (fresh.producer_id, fresh.epoch)
+        request = Request(topic=batch[0].key[0], producer_id=identity[0], producer_epoch=identity[1])
+        for group, is_late in zip(batch, late, strict=True):
+            group.identity, expected = identity, group.sends[0].expected
+            request.messages.extend(run := [one for send in group.sends[: group.run] for one in send.messages])
+            request.run_lengths.append(len(run))
+            request.run_sequences.append(group.sequence)
+            # The highest sequence stores nothing, but gets the receipt of a stored run.
+            request.run_expected_sequences.append(SEQUENCE_MAX if is_late else 0 if expected is None else expected + 1)
+        return request
+
+
+def _late_retries(node: Connection, batch: list[Group], timeout: float) -> list[bool]:
+    """A group that has ended would store the retry of a run with sequence 1 again."""
+    firsts, life_ms = [group.unknown_since if group.sequence == 1 else None for group in batch], 0.0
+    topics = node.broker.ListTopics(api.ListTopicsRequest(), timeout, node.metadata).topics if any(firsts) else ()
+    for topic in topics:
+        if topic.name == batch[0].key[0]:
+            kept_ms = 0 if topic.retention_bytes else topic.retention_ms or math.inf
+            life_ms = max(min(topic.group_ttl_ms, GROUP_LIFE_MS_MIN), kept_ms)
+    return [at is not None and time.monotonic() - at >= life_ms / 2000 for at in firsts]
+
+
+def _results(response: api.OrderedProduceResponse, lengths: Sequence[int], late: list[bool]) -> list[Result]:
+    errors = {at: error for error in response.partition_errors for at in error.message_indexes}
+    receipts = list(map(Receipt, response.partitions, response.offsets, response.sequences))
+    results: list[Result] = []
+    for (start, end), is_late in zip(pairwise(accumulate(lengths, initial=0)), late, strict=True):
+        if (no := errors.get(start)) is None:
+            results.append([receipts[at] for at in range(start, end)])
+        elif is_late and no.code == "SEQUENCE_CONFLICT":
+            results.append(SeriatimError("WRITER_UNKNOWN", "the group might have ended since", True))
+        else:
+            results.append(SeriatimError(no.code, no.message, not no.not_applied, 0, no.current_sequence))
+    return results

@@ -1,0 +1,1 @@
+"""The messages and stubs that generate.py writes from the proto files."""

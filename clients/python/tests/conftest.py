@@ -1,0 +1,164 @@
+"""A node in the test's process. It keeps the rules for runs, and a test scripts its faults."""
+
+import contextlib
+import itertools
+import queue
+import threading
+from collections import defaultdict
+from concurrent.futures import ThreadPoolExecutor
+
+import grpc
+import pytest
+
+from seriatim import Client
+from seriatim.v1 import broker_pb2 as api, broker_pb2_grpc, message_pb2, work_pb2, work_pb2_grpc
+
+WAIT = 30  # This limit only detects a hang.
+
+
+def refuse(context, code, outcome="not-applied", **more):
+    more = {f"seriatim-{name.replace('_', '-')}": text for name, text in more.items()}
+    context.set_trailing_metadata(tuple({"seriatim-code": code, "seriatim-outcome": outcome, **more}.items()))
+    context.abort(grpc.StatusCode.UNAVAILABLE, "refused")
+
+
+class Stream:
+    """The node's end of a Work stream."""
+
+    def __init__(self, requests):
+        self.opening, self.responses, self.requests = next(requests).open, queue.Queue(), queue.Queue()
+        threading.Thread(target=self._read, args=(requests,), daemon=True).start()
+
+    def _read(self, requests):
+        with contextlib.suppress(grpc.RpcError):
+            for request in requests:
+                self.requests.put(request)
+        self.responses.put(None)
+
+    def give(self, number, group, *values):
+        places = range(1, len(values) + 1)
+        headers = [message_pb2.Header(name="traceparent", value=b"\xff")]
+        messages = [message_pb2.Message(value=value, headers=headers) for value in values]
+        task = work_pb2.Task(id=number, group=group, messages=messages, attempt=1, token={"counter": number})
+        for column in (task.sequences, task.offsets, task.timestamps_ms):
+            column.extend(places)
+        self.responses.put(work_pb2.WorkResponse(tasks=[task]))
+
+    def next(self):
+        return self.requests.get(timeout=WAIT)
+
+    def result(self):
+        [result] = self.next().results
+        return result
+
+    def heartbeat(self):
+        """When this returns, the worker has handled all earlier responses."""
+        self.responses.put(work_pb2.WorkResponse())
+        assert self.next() == work_pb2.WorkRequest()
+
+    def end(self, code=None):
+        self.responses.put(code)
+
+
+class Node(broker_pb2_grpc.BrokerServicer, work_pb2_grpc.WorkersServicer):
+    def __init__(self):
+        self.stored, self.runs, self.last = defaultdict(list), {}, defaultdict(int)
+        self.requests, self.peers, self.metadata, self.streams = [], [], {}, queue.Queue()
+        self.ids, self.lock = itertools.count(1), threading.Lock()
+        self.message_bytes_max, self.topic = 1 << 20, api.TopicInfo(name="t")
+        # Functions of the context, for the next requests: before and after storing.
+        self.before, self.after, self.refused = [], [], {}
+        self.server = grpc.server(ThreadPoolExecutor(16), options=[("grpc.max_receive_message_length", -1)])
+        broker_pb2_grpc.add_BrokerServicer_to_server(self, self.server)
+        work_pb2_grpc.add_WorkersServicer_to_server(self, self.server)
+        self.address = f"127.0.0.1:{self.server.add_insecure_port('127.0.0.1:0')}"
+        self.server.start()
+
+    def hold(self):
+        """Holds the next request. Returns the events for its arrival and its release."""
+        arrived, release = threading.Event(), threading.Event()
+        self.before.append(lambda _: (arrived.set(), release.wait(WAIT)))
+        return arrived, release
+
+    def stream(self):
+        return self.streams.get(timeout=WAIT)
+
+    def DescribeCluster(self, request, context):
+        return api.DescribeClusterResponse(cluster_id="ours")
+
+    def GetCapabilities(self, request, context):
+        limits = {"request_bytes_max": 4 << 20, "request_messages_max": 100}
+        return api.GetCapabilitiesResponse(message_bytes_max=self.message_bytes_max, **limits)
+
+    def ListTopics(self, request, context):
+        return api.ListTopicsResponse(topics=[self.topic])
+
+    def CreateTopic(self, request, context):
+        self.before.pop(0)(context)
+        return api.CreateTopicResponse(topic={"name": request.name, "partitions": request.partitions})
+
+    def InitProducer(self, request, context):
+        return api.InitProducerResponse(producer_id=next(self.ids), epoch=1)
+
+    def OrderedProduce(self, request, context):
+        self.requests.append(request)
+        self.peers.append(context.peer())
+        self.metadata = dict(context.invocation_metadata())
+        if self.before:
+            self.before.pop(0)(context)
+        if any(message.value == b"bad" for message in request.messages):
+            refuse(context, "INVALID_MESSAGE")
+        response, start = api.OrderedProduceResponse(), 0
+        columns = (request.run_lengths, request.run_sequences, request.run_expected_sequences)
+        for length, sequence, expected in zip(*columns, strict=True):
+            run = request.messages[start : start + length]
+            with self.lock:
+                first = self._store(request.producer_id, sequence, expected, run)
+            if isinstance(first, str):
+                error = response.partition_errors.add(code=first, not_applied=True, message_indexes=[start])
+                error.current_sequence, first = len(self.stored[run[0].message_group]), 0
+            for column in (response.partitions, response.offsets, response.sequences):
+                column.extend(range(first, first + length))
+            response.successful_messages += length if first else 0
+            start += length
+        if self.after:
+            self.after.pop(0)(context)
+        return response
+
+    def _store(self, producer, sequence, expected, run):
+        group, values = run[0].message_group, [message.value for message in run]
+        if group in self.refused:
+            return self.refused[group]
+        if known := self.runs.get((producer, group, sequence)):
+            return known[0] if known[1] == values else "REUSED_SEQUENCE"
+        if sequence != self.last[producer, group] + 1:
+            return "SEQUENCE_GAP"
+        first = len(self.stored[group]) + 1
+        if expected not in (0, first):
+            return "SEQUENCE_CONFLICT"
+        self.runs[producer, group, sequence] = (first, values)
+        self.last[producer, group] += len(run)
+        self.stored[group] += values
+        return first
+
+    def Work(self, requests, context):
+        stream = Stream(requests)
+        stream.peer = context.peer()
+        self.streams.put(stream)
+        for response in iter(stream.responses.get, None):
+            if isinstance(response, str):
+                refuse(context, response)
+            yield response
+
+
+@pytest.fixture
+def node():
+    node = Node()
+    yield node
+    node.server.stop(0).wait()
+
+
+@pytest.fixture
+def client(node):
+    with Client(node.address, token="secret") as client:
+        yield client

@@ -1,0 +1,240 @@
+import asyncio
+import time
+
+import grpc
+import pytest
+from conftest import WAIT, Node, refuse
+
+import seriatim_client
+from seriatim import Client, Producer, SeriatimError, _groups
+
+
+def lose(context):
+    context.abort(grpc.StatusCode.UNAVAILABLE, "a proxy lost the answer")
+
+
+def failure(future):
+    error = future.exception(WAIT)
+    return error.code, error.outcome
+
+
+def test_keeps_the_order_of_the_calls_within_the_limits_of_a_request(node, client):
+    producer = Producer(client)
+    producer.send("t", "first", "learns the limits")
+    futures = [producer.submit("t", f"g{at % 7}", str(at)) for at in range(700)]
+    assert [future.result(WAIT)[0].sequence for future in futures] == [at // 7 + 1 for at in range(700)]
+    assert node.stored["g3"] == [b"%d" % at for at in range(3, 700, 7)]
+    assert max(len(request.messages) for request in node.requests) <= 100
+    assert (node.metadata["seriatim-cluster"], node.metadata["authorization"]) == ("ours", "Bearer secret")
+
+
+def test_copies_the_data_and_combines_waiting_sends(node, client):
+    producer, (arrived, release), value = Producer(client), node.hold(), bytearray(b"b")
+    producer.submit("t", "g", "a")
+    assert arrived.wait(WAIT)
+    producer.submit("t", "g", value)
+    value[0] = ord("c")
+    producer.submit("t", "g", value, key="k", headers={"traceparent": "00"})
+    release.set()
+    producer.close()
+    assert node.stored["g"] == [b"a", b"b", b"c"]
+    last = node.requests[1].messages[1]
+    assert (last.key, last.headers[0].name, last.headers[0].value) == (b"k", "traceparent", b"00")
+
+
+def test_repeats_the_same_run_on_a_new_connection_after_a_lost_answer(node, client):
+    producer, (arrived, release) = Producer(client), node.hold()
+    node.after.append(lose)
+    first = producer.submit("t", "g", "a")
+    assert arrived.wait(WAIT)
+    second = producer.submit("t", "g", "b")
+    release.set()
+    assert [one.result(WAIT)[0].sequence for one in (first, second)] == [1, 2]
+    assert node.stored["g"] == [b"a", b"b"]
+    assert node.peers[0] != node.peers[1]
+
+
+def test_fails_over_to_the_next_endpoint(node):
+    dead = Node()
+    with Client([dead.address, node.address]) as client:
+        dead.server.stop(0).wait()
+        assert Producer(client).send("t", "g", "a")[0].sequence == 1
+
+
+def test_halts_a_group_until_it_is_resumed(node, client):
+    producer, (arrived, release) = Producer(client), node.hold()
+    node.refused["g"] = "TOO_MANY_GROUPS"
+    first = producer.submit("t", "g", "a")
+    assert arrived.wait(WAIT)
+    second = producer.submit("t", "g", "b")
+    release.set()
+    assert [failure(first), failure(second)] == [("TOO_MANY_GROUPS", "not-applied"), ("EARLIER_FAILED", "not-applied")]
+    node.refused.clear()
+    assert failure(producer.submit("t", "g", "c")) == ("EARLIER_FAILED", "not-applied")
+    producer.resume_group("t", "g")
+    producer.send("t", "g", "d")
+    assert node.stored["g"] == [b"d"]
+
+
+def test_a_conflict_has_the_current_sequence_and_does_not_halt(node, client):
+    producer = Producer(client)
+    producer.send("t", "g", "a", "b", expected_sequence=0)
+    error = producer.submit("t", "g", "c", expected_sequence=0).exception(WAIT)
+    assert (error.code, error.current_sequence) == ("SEQUENCE_CONFLICT", 2)
+    assert producer.send("t", "g", "c", expected_sequence=2)[0].sequence == 3
+
+
+def test_a_run_that_timed_out_stays_ahead_of_later_sends(node, client):
+    Producer(client).send("t", "other", "connects")
+    producer, (arrived, release) = Producer(client, send_timeout=1), node.hold()
+    node.after.append(lose)
+    first = producer.submit("t", "g", "a")
+    assert arrived.wait(WAIT)
+    assert failure(first) == ("DEADLINE", "unknown")
+    producer._timeout = WAIT
+    later = producer.submit("t", "g", "b")
+    release.set()
+    assert later.result(WAIT)[0].sequence == 2
+    assert node.stored["g"] == [b"a", b"b"]
+
+
+def test_a_refusal_after_an_unknown_attempt_is_unknown(node, client):
+    producer = Producer(client)
+    node.after.append(lose)
+    node.before += [lambda _: None, lambda context: refuse(context, "UNAUTHENTICATED")]
+    assert failure(producer.submit("t", "g", "a")) == ("UNAUTHENTICATED", "unknown")
+    producer.resume_group("t", "g")
+    assert producer.send("t", "g", "b")[0].sequence == 2
+
+
+def test_a_late_retry_only_asks_for_the_receipt(node, client):
+    producer, node.topic.retention_bytes, node.topic.group_ttl_ms = Producer(client), 1, 1
+    node.after.append(lose)
+    assert producer.send("t", "stored", "a")[0].sequence == 1
+    node.before.append(lose)
+    assert failure(producer.submit("t", "lost", "a")) == ("WRITER_UNKNOWN", "unknown")
+    assert node.stored["lost"] == []
+
+
+def test_takes_a_new_id_when_a_group_has_forgotten_it(node, client):
+    producer = Producer(client)
+    producer.send("t", "g", "a")
+    node.last.clear()
+    assert producer.send("t", "g", "b")[0].sequence == 2
+    assert [request.producer_id for request in node.requests] == [1, 1, 2]
+
+
+def test_forgets_idle_groups_without_reusing_a_sequence(node, client, monkeypatch):
+    monkeypatch.setattr(_groups, "GROUPS_MAX", 4)
+    producer = Producer(client)
+    for value in "ab":
+        for group in range(20):
+            producer.send("t", str(group), value)
+    assert list(node.stored.values()) == [[b"a", b"b"]] * 20
+    assert len(producer._groups._groups) < 10
+
+
+def test_a_bad_message_fails_no_earlier_send_and_no_other_group(node, client):
+    producer = Producer(client)
+    with producer._lock:  # All sends get into one request.
+        sends = [("g", "a"), ("g", "bad"), ("g", "c"), ("h", "d")]
+        futures = [producer.submit("t", group, value) for group, value in sends]
+    producer.close()
+    assert len(node.requests[0].messages) == 4
+    assert [failure(one)[0] for one in futures[1:3]] == ["INVALID_MESSAGE", "EARLIER_FAILED"]
+    assert node.stored == {"g": [b"a"], "h": [b"d"]}
+
+
+@pytest.mark.parametrize(
+    ("group", "values", "options", "code"),
+    [
+        ("", ["a"], {}, "INVALID_GROUP"),
+        ("é" * 129, ["a"], {}, "INVALID_GROUP"),
+        ("\ud800", ["a"], {}, "INVALID_GROUP"),
+        ("g", [], {}, "INVALID_ARGUMENT"),
+        ("g", ["a"], {"expected_sequence": -1}, "INVALID_ARGUMENT"),
+        ("g", ["a"], {"expected": 1}, "INVALID_ARGUMENT"),
+        ("g", ["a"], {"headers": {"": "x"}}, "INVALID_MESSAGE"),
+        ("g", [bytes(1 << 20)], {}, "MESSAGE_TOO_LARGE"),
+        ("g", [bytes(1 << 19)] * 8, {}, "BATCH_TOO_LARGE"),
+        ("g", [bytes(5000)], {}, "BUFFER_FULL"),
+    ],
+    ids=range(10),
+)
+def test_refuses_at_the_call_and_does_not_halt(node, client, group, values, options, code):
+    producer = Producer(client, buffer_bytes_max=4000)
+    with pytest.raises(SeriatimError, match=code):
+        producer.submit("t", group, *values, **options)
+    for _ in range(10):
+        producer.send("t", "g", "a")
+    assert node.stored == {"g": [b"a"] * 10}
+
+
+def test_asks_the_node_before_it_refuses_a_large_message(node, client):
+    node.message_bytes_max = 3 << 20
+    assert Producer(client).send("t", "g", bytes(2 << 20))[0].sequence == 1
+
+
+def test_a_number_is_not_a_value_and_a_closed_producer_refuses(client):
+    producer = Producer(client)
+    with pytest.raises(TypeError):
+        producer.submit("t", "g", 5)
+    client.close()
+    with pytest.raises(SeriatimError, match="CLOSED"):
+        producer.submit("t", "g", "a")
+
+
+def test_asyncio_keeps_the_order_of_the_calls_and_not_of_the_awaits(node, client):
+    async def main():
+        async with client:
+            producer = Producer(client)
+            futures = [producer.send_async("t", "g", value) for value in "abc"]
+            futures[0].cancel()
+            return [(await future)[0].sequence for future in reversed(futures[1:])]
+
+    assert asyncio.run(main()) == [3, 2]
+    assert node.stored["g"] == [b"a", b"b", b"c"]
+
+
+def test_no_send_passes_a_failure_that_the_loop_has_not_seen(node, client):
+    def block_until_failed(producer):
+        while producer._groups.pending:
+            time.sleep(0.01)
+
+    async def main():
+        producer = Producer(client)
+        first = producer.send_async("t", "g", "a", expected_sequence=5)
+        block_until_failed(producer)
+        errors = await asyncio.gather(first, producer.send_async("t", "g", "b"), return_exceptions=True)
+        await producer.send_async("t", "g", "c")
+        return [error.code for error in errors]
+
+    assert asyncio.run(main()) == ["SEQUENCE_CONFLICT", "EARLIER_FAILED"]
+    assert node.stored["g"] == [b"c"]
+
+
+def test_other_calls_retry_and_remember_an_unknown_outcome(node, client):
+    node.before += [lose, lambda _: None, lose, lambda context: refuse(context, "TOPIC_EXISTS")]
+    assert client.create_topic("t", partitions=2).topic.partitions == 2
+    with pytest.raises(SeriatimError, match="TOPIC_EXISTS") as caught:
+        client.create_topic("t")
+    assert caught.value.unknown
+
+
+def test_a_token_needs_tls_or_consent_beyond_loopback():
+    # A client connects only at its first call.
+    with pytest.raises(SeriatimError, match="allow_plaintext_token"):
+        Client("127.0.0.1:1,node.invalid:1", token="secret")
+    Client("node.invalid:1", token="secret", allow_plaintext_token=True).close()
+
+
+def test_the_deprecated_producer_gives_sequences_and_never_halts(node):
+    producer = seriatim_client.Producer([node.address], token=None, tls=None)
+    node.before.append(lambda context: refuse(context, "UNKNOWN_TOPIC"))
+    node.before.append(lambda context: refuse(context, "LIMIT_EXCEEDED", retry_after_ms="99000"))
+    with pytest.raises(seriatim_client.SeriatimError, match="UNKNOWN_TOPIC"):
+        producer.send("t", "g", b"a")
+    with pytest.raises(seriatim_client.SeriatimError, match="LIMIT_EXCEEDED") as caught:
+        producer.send("t", "g", b"a")
+    assert (caught.value.unknown, caught.value.retry_after_seconds) == (False, 99)
+    assert producer.send("t", "g", b"a", 0, headers=None) == 1

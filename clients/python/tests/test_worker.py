@@ -1,0 +1,254 @@
+import asyncio
+import os
+import queue
+import signal
+import subprocess
+import sys
+import threading
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+from conftest import WAIT
+
+import seriatim_client
+from seriatim import Reject, SeriatimError, Worker, _worker
+from seriatim.v1.work_pb2 import TASK_OUTCOME_DONE, TASK_OUTCOME_FAILED, TASK_OUTCOME_REJECTED, WorkResponse
+
+
+@pytest.fixture(autouse=True)
+def _patient(monkeypatch):
+    """The fake node sends a heartbeat only when a test asks for one."""
+    monkeypatch.setattr(_worker, "SILENCE_SECONDS_MAX", WAIT)
+
+
+@pytest.fixture
+def start(client):
+    """Runs a worker in a thread, and gives the future of its end."""
+    with ThreadPoolExecutor() as threads:
+        yield lambda run, *args: threads.submit(run, *args)
+        client.close()
+
+
+class Held:
+    """A handler that runs until the test releases it, even if it is cancelled."""
+
+    def __init__(self):
+        self.calls = queue.Queue()
+
+    def __call__(self, task):
+        release = threading.Event()
+        self.calls.put((task, release))
+        assert release.wait(WAIT)
+
+    def next(self):
+        return self.calls.get(timeout=WAIT)
+
+
+def test_reports_how_each_handler_ended(node, client, start):
+    errors = {"fail": ValueError("\ud800 why"), "reject": Reject("never"), "exit": SystemExit()}
+
+    def handle(task):
+        task.done_messages = 1 if task.group == "fail" else 9
+        if task.group in errors:
+            raise errors[task.group]
+
+    start(Worker(client, "t", "s", handle, messages_per_task=3, task_timeout=1.5).run)
+    stream, results = node.stream(), []
+    assert (stream.opening.answers_heartbeats, stream.opening.task_timeout_ms) == (True, 1500)
+    for number, group in enumerate(["done", *errors], 1):
+        stream.give(number, group, b"a", b"b", b"c")
+        results.append(stream.result())
+    assert [(one.task, one.outcome, one.done_messages) for one in results] == [
+        (1, TASK_OUTCOME_DONE, 0),
+        (2, TASK_OUTCOME_FAILED, 1),
+        (3, TASK_OUTCOME_REJECTED, 2),
+        (4, TASK_OUTCOME_FAILED, 2),
+    ]
+    assert "why" in results[1].reason
+
+
+def test_answers_heartbeats_while_a_handler_runs_and_cancels_a_lost_task(node, client, start):
+    start(Worker(client, "t", "s", held := Held()).run)
+    stream = node.stream()
+    stream.give(7, "g", b"a")
+    task, release = held.next()
+    assert (task.token, task.messages[0].headers) == ((0, 0, 0, 7), {"traceparent": "\udcff"})
+    stream.heartbeat()
+    assert not task.cancelled.is_set()
+    stream.responses.put(WorkResponse(lost_tasks=[7]))
+    assert task.cancelled.wait(WAIT)
+    release.set()
+    assert stream.result().task == 7
+
+
+@pytest.mark.parametrize(("concurrency", "group"), [(1, "other"), (2, "g")])
+def test_a_handler_of_an_ended_stream_keeps_its_slot_and_group(node, client, start, concurrency, group):
+    worker = Worker(client, "t", "s", held := Held(), concurrency=concurrency)
+    start(worker.run)
+    stream = node.stream()
+    stream.give(1, "g", b"old")
+    old, release = held.next()
+    stream.end("SHUTTING_DOWN")
+    stream = node.stream()
+    stream.give(1, group, b"new")
+    stream.heartbeat()
+    assert old.cancelled.is_set()
+    assert [job.task for job in worker._running.values()] == [old]
+    release.set()
+    _, release = held.next()
+    stream.heartbeat()  # The old handler's result does not come on this stream.
+    release.set()
+    assert stream.result().outcome == TASK_OUTCOME_DONE
+
+
+def test_leaves_a_silent_node_on_a_new_connection(node, client, start, monkeypatch):
+    start(Worker(client, "t", "s", print).run)
+    first = node.stream()
+    monkeypatch.setattr(_worker, "SILENCE_SECONDS_MAX", 0.5)
+    assert node.stream().peer != first.peer
+
+
+def test_a_stop_finishes_the_tasks_that_are_on_their_way(node, client, start):
+    worker = Worker(client, "t", "s", lambda task: None)
+    ended, stream = start(worker.run), node.stream()
+    worker.stop()
+    assert stream.next().stop
+    stream.give(1, "g", b"a")
+    assert stream.result().outcome == TASK_OUTCOME_DONE
+    assert not ended.done()
+    stream.end()
+    assert ended.result(WAIT) is None
+
+
+def test_the_time_limit_of_a_stop_cancels(node, client, start):
+    worker = Worker(client, "t", "s", held := Held(), stop_timeout=0)
+    ended = start(worker.run)
+    node.stream().give(1, "g", b"a")
+    task, release = held.next()
+    worker.stop()
+    assert task.cancelled.wait(WAIT)
+    release.set()
+    assert ended.result(WAIT) is None
+
+
+def test_ends_with_an_error_that_a_new_stream_cannot_fix(node, client, start):
+    ended = start(Worker(client, "t", "s", print).run)
+    node.stream().end("UNKNOWN_SUBSCRIPTION")
+    assert ended.exception(WAIT).code == "UNKNOWN_SUBSCRIPTION"
+
+
+@pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")
+def test_never_acknowledges_a_handler_that_has_not_run(node, client, start):
+    async def coroutine(task):
+        pass
+
+    def generator(task):
+        yield
+
+    with pytest.raises(SeriatimError, match="run_async"):
+        Worker(client, "t", "s", coroutine).run()
+    for handler in (lambda task: coroutine(task), generator):
+        ended, stream = start(Worker(client, "t", "s", handler).run), node.stream()
+        stream.give(1, "g", b"a")
+        assert "has not run" in ended.exception(WAIT).text
+        assert stream.requests.empty()
+
+
+def test_runs_async_handlers_on_the_loop_and_cancels_them(node, client):
+    async def main():
+        started, loop = asyncio.Queue(), asyncio.get_running_loop()
+
+        async def handle(task):
+            started.put_nowait(asyncio.get_running_loop())
+            await (asyncio.Event().wait() if task.group == "slow" else asyncio.sleep(0))
+
+        running = asyncio.create_task(Worker(client, "t", "s", handle).run_async())
+        stream = await asyncio.to_thread(node.stream)
+        stream.give(1, "slow", b"a")
+        assert await started.get() is loop
+        stream.responses.put(WorkResponse(lost_tasks=[1]))
+        assert "CancelledError" in (await asyncio.to_thread(stream.result)).reason
+        running.cancel()
+        assert (await asyncio.to_thread(stream.next)).stop
+        stream.give(2, "quick", b"a")
+        assert (await asyncio.to_thread(stream.result)).outcome == TASK_OUTCOME_DONE
+        stream.end()
+        with pytest.raises(asyncio.CancelledError):
+            await running
+
+    asyncio.run(asyncio.wait_for(main(), WAIT))
+
+
+def test_the_deprecated_worker_gives_single_messages(node, start):
+    seen = []
+    worker = seriatim_client.Worker([node.address], "t", "s", seen.append, 2, token=None, tls=None)
+    ended, stream = start(worker.run), node.stream()
+    stream.give(1, "g", b"a")
+    assert stream.result().outcome == TASK_OUTCOME_DONE
+    worker.stop()
+    stream.end()
+    ended.result(WAIT)
+    assert seen[0][:6] == ("g", 1, b"a", 1, 0, 1)
+    assert not seen[0].lost.is_set()
+
+
+@pytest.fixture
+def program(node):
+    children = []
+
+    def run(text):
+        head = f"import asyncio, sys, seriatim; from seriatim import *; client = Client({node.address!r})\n"
+        head += f"seriatim._worker.SILENCE_SECONDS_MAX = {WAIT}\n"
+        # A test runner in the background inherits an ignored SIGINT.
+        head += "import signal; signal.signal(signal.SIGINT, signal.default_int_handler)\n"
+        environment = {**os.environ, "PYTHONPATH": os.pathsep.join(sys.path)}
+        pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
+        children.append(subprocess.Popen([sys.executable, "-c", head + text], env=environment, **pipes))
+        return children[-1]
+
+    yield run
+    for child in children:
+        child.kill()
+        child.wait()
+
+
+WORKER = "Worker(client, 't', 's', lambda task: (print(flush=True), os.read(0, 1)))"
+
+
+@pytest.mark.parametrize(
+    ("number", "run"),
+    [
+        (signal.SIGINT, f"{WORKER}.run()"),
+        (signal.SIGTERM, f"{WORKER}.run()"),
+        (signal.SIGTERM, f"asyncio.run({WORKER}.run_async())"),
+    ],
+)
+def test_a_signal_lets_the_running_handler_finish(node, program, number, run):
+    child, stream = program(f"import os; {run}"), node.stream()
+    stream.give(1, "g", b"a")
+    child.stdout.readline()
+    child.send_signal(number)
+    assert stream.next().stop
+    child.stdin.close()
+    assert stream.result().outcome == TASK_OUTCOME_DONE
+    stream.end()
+    assert (child.wait(WAIT), child.stderr.read()) == (0, b"")
+
+
+@pytest.mark.parametrize("run", [f"{WORKER}.run()", f"asyncio.run({WORKER}.run_async())"])
+def test_a_second_ctrl_c_ends_a_program_whose_handler_hangs(node, program, run):
+    child, stream = program(f"import os; {run}"), node.stream()
+    stream.give(1, "g", b"a")
+    child.stdout.readline()
+    child.send_signal(signal.SIGINT)
+    assert stream.next().stop
+    child.send_signal(signal.SIGINT)
+    assert child.wait(WAIT / 2) == -signal.SIGINT
+
+
+def test_a_program_that_forgets_to_close_sends_all_and_logs_failures(node, program):
+    node.refused["h"] = "TOO_MANY_GROUPS"
+    child = program("producer = Producer(client); producer.submit('t', 'g', 'a'); producer.submit('t', 'h', 'b')")
+    assert child.wait(WAIT) == 0
+    assert node.stored["g"] == [b"a"]
+    assert b"TOO_MANY_GROUPS" in child.stderr.read()
