@@ -1,0 +1,111 @@
+package seriatim.client;
+
+import io.grpc.*;
+import io.grpc.stub.MetadataUtils;
+import java.util.*;
+import java.util.concurrent.*;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+import seriatim.proto.v1.*;
+
+/** Connects to one endpoint at a time, pins the cluster, and fails over to the next endpoint. */
+final class Connections {
+  static final long TIMEOUT_MS = 30_000;
+  private static final int RESPONSE_BYTES_MAX = 256 << 20;
+  private static final long ATTEMPT_STEP_MS = 3_000;
+  private static final long PAUSE_MS_MAX = 1_000;
+
+  private final List<String> endpoints;
+  private final ChannelCredentials credentials;
+  private final String token;
+  private final List<ManagedChannel> channels = new ArrayList<>();
+  private final AtomicReference<String> clusterId = new AtomicReference<>("");
+  private ManagedChannel shared;
+  volatile int sharedIndex = -1;
+  private boolean closed;
+
+  Connections(List<String> endpoints, ChannelCredentials credentials, String token) {
+    this.endpoints = endpoints;
+    this.credentials = credentials;
+    this.token = token;
+  }
+
+  /** Makes a new connection, which a balancer might lead to another node than the last one. */
+  synchronized ManagedChannel open(int index) {
+    SeriatimException.require(!closed, "CLOSED", "the client is closed");
+    channels.removeIf(ManagedChannel::isTerminated);
+    String address = endpoints.get(Math.floorMod(index, endpoints.size())).replace("[", "%5B").replace("]", "%5D");
+    channels.add(Grpc.newChannelBuilder("dns:///" + address, credentials).disableRetry()
+        .maxInboundMessageSize(RESPONSE_BYTES_MAX).build());
+    return channels.get(channels.size() - 1);
+  }
+
+  synchronized ManagedChannel shared() {
+    if (shared == null || closed) shared = open(++sharedIndex);
+    return shared;
+  }
+
+  /** Gives up a connection. Its calls can finish. */
+  synchronized void leave(ManagedChannel used) {
+    used.shutdown();
+    if (used == shared) shared = null;
+  }
+
+  synchronized void close() {
+    closed = true;
+    channels.forEach(ManagedChannel::shutdownNow);
+  }
+
+  /** Gives a stub that sends the token and the cluster's id. The first use asks for that id. */
+  BrokerGrpc.BrokerBlockingStub stub(Channel channel, long timeoutMs) {
+    var headers = new Metadata();
+    if (!token.isEmpty()) headers.put(key("authorization"), "Bearer " + token);
+    var stub = BrokerGrpc.newBlockingStub(channel).withDeadlineAfter(timeoutMs, TimeUnit.MILLISECONDS)
+        .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
+    var request = DescribeClusterRequest.newBuilder().setNodesOnly(true).build();
+    if (clusterId.get().isEmpty()) clusterId.compareAndSet("", stub.describeCluster(request).getClusterId());
+    SeriatimException.require(!clusterId.get().isEmpty(), "NOT_READY", "the node does not know its cluster yet");
+    headers.put(key("seriatim-cluster"), clusterId.get());
+    return stub;
+  }
+
+  /** Makes one attempt. Each earlier attempt that ran out of time makes its deadline longer. */
+  <T> T attempt(int timeouts, long limitMs, Function<BrokerGrpc.BrokerBlockingStub, T> call) {
+    ManagedChannel used = shared();
+    try {
+      return call.apply(stub(used, Math.min(limitMs, ATTEMPT_STEP_MS * (timeouts + 1))));
+    } catch (RuntimeException thrown) {
+      var error = SeriatimException.from(thrown);
+      if (error.isRetryable() && error.retryAfterMs == 0) leave(used);
+      throw error;
+    }
+  }
+
+  /** Retries an idempotent call until the timeout. */
+  <T> T call(Function<BrokerGrpc.BrokerBlockingStub, T> call) {
+    long endMs = nowMs() + TIMEOUT_MS;
+    boolean unknown = false;
+    for (int failures = 0, timeouts = 0; !Thread.currentThread().isInterrupted(); failures++) {
+      try {
+        return attempt(timeouts, endMs - nowMs(), call);
+      } catch (SeriatimException error) {
+        unknown |= error.unknown;
+        if (error.code.equals("DEADLINE")) timeouts++;
+        long pauseMs = pauseMs(failures, error);
+        if (!error.isRetryable() || nowMs() + pauseMs >= endMs) throw error.withUnknown(unknown);
+        LockSupport.parkNanos(pauseMs * 1_000_000);
+      }
+    }
+    throw new SeriatimException("CANCELLED", "the thread was interrupted", unknown, null);
+  }
+
+  static long pauseMs(int failures, SeriatimException error) {
+    long bound = Math.min(PAUSE_MS_MAX, 50L << Math.min(failures, 10));
+    return error.retryAfterMs + ThreadLocalRandom.current().nextLong(bound / 2, bound);
+  }
+
+  static long nowMs() { return System.nanoTime() / 1_000_000; }
+
+  static Metadata.Key<String> key(String name) { return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER); }
+}

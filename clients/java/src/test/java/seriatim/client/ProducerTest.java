@@ -1,0 +1,194 @@
+package seriatim.client;
+
+import static org.junit.jupiter.api.Assertions.*;
+import static seriatim.client.FakeNode.failure;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.*;
+import java.util.concurrent.*;
+import org.junit.jupiter.api.*;
+import org.junit.jupiter.api.function.Executable;
+
+@Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class ProducerTest {
+  private FakeNode node;
+  private SeriatimClient client;
+  private Producer producer;
+
+  @BeforeEach
+  void start() throws IOException {
+    node = new FakeNode();
+    client = SeriatimClient.builder(node.endpoint()).build();
+    producer = client.producer().build();
+  }
+
+  @AfterEach
+  void stop() {
+    client.close();
+    producer.close();
+    node.close();
+  }
+
+  @Test
+  void repeatsARunUnchangedAndBatchesTheSendsBehindIt() throws Exception {
+    send("1");
+    var first = node.nextProduce();
+    send("2");
+    var last = send("3");
+    first.loseAnswer();
+    var retry = node.nextProduce();
+    assertEquals(first.request(), retry.request());
+    retry.store();
+    var next = node.nextProduce();
+    assertEquals(List.of("2", "3"), next.values());
+    assertEquals(List.of(2L), next.request().getRunSequencesList());
+    next.store();
+    assertEquals(List.of(new Receipt(0, 1, 2)), last.get());
+  }
+
+  @Test
+  void haltsAGroupUntilItIsResumed() throws Exception {
+    var first = send("1");
+    var request = node.nextProduce();
+    var behind = send("2");
+    request.refuse("UNKNOWN_TOPIC");
+    assertEquals("UNKNOWN_TOPIC NOT_APPLIED", failure(first));
+    assertEquals("EARLIER_FAILED NOT_APPLIED", failure(behind));
+    assertEquals("EARLIER_FAILED NOT_APPLIED", failure(send("3")));
+    producer.resumeGroup("t", "g");
+    send("4");
+    var resumed = node.nextProduce();
+    assertEquals(List.of("4"), resumed.values());
+    assertEquals(List.of(1L), resumed.request().getRunSequencesList());
+  }
+
+  @Test
+  void reportsAConflictAndTakesNewSends() throws Exception {
+    var conditional = producer.send("t", "g", 4, Message.of("1"));
+    var request = node.nextProduce();
+    assertEquals(List.of(5L), request.request().getRunExpectedSequencesList());
+    request.conflict(7);
+    var error = (SeriatimException) assertThrows(ExecutionException.class, conditional::get).getCause();
+    assertEquals(7, error.currentSequence());
+    send("2");
+    assertEquals(List.of("2"), node.nextProduce().values());
+  }
+
+  @Test
+  void takesANewIdOnlyIfNoAttemptMightHaveStoredTheRun() throws Exception {
+    var sent = send("1");
+    var first = node.nextProduce();
+    first.refuse("WRITER_UNKNOWN");
+    var second = node.nextProduce();
+    assertTrue(second.request().getProducerId() > first.request().getProducerId());
+    second.loseAnswer();
+    node.nextProduce().refuse("WRITER_UNKNOWN");
+    assertEquals("WRITER_UNKNOWN UNKNOWN", failure(sent));
+  }
+
+  @Test
+  void onlyAsksForTheReceiptWhenTheGroupMightHaveEnded() throws Exception {
+    node.topic = node.topic.toBuilder().setRetentionMs(1).setGroupTtlMs(1).build();
+    var sent = send("1");
+    node.nextProduce().loseAnswer();
+    var probe = node.nextProduce();
+    assertEquals(List.of((1L << 53) - 1), probe.request().getRunExpectedSequencesList());
+    probe.conflict(0);
+    assertEquals("DEADLINE UNKNOWN", failure(sent));
+  }
+
+  @Test
+  void keepsARunThatTimedOutAheadOfLaterSends() throws Exception {
+    producer.close();
+    producer = client.producer().sendTimeout(Duration.ofMillis(300)).build();
+    // On a busy machine, a send can time out before it leaves.
+    while (!failure(send("1")).equals("DEADLINE UNKNOWN")) Thread.yield();
+    var first = node.nextProduce();
+    assertEquals("DEADLINE NOT_APPLIED", failure(send("2")));
+    first.loseAnswer();
+    assertEquals(first.request(), node.nextProduce().request());
+  }
+
+  @Test
+  void failsOnlyTheGroupThatTheNodeRefuses() throws Exception {
+    // While all requests are in flight, the next two groups have to share one.
+    var blockers = new ArrayList<FakeNode.Produce>();
+    for (int i = 0; i < 4; i++) {
+      producer.send("t", "blocker-" + i, Message.of(""));
+      blockers.add(node.nextProduce());
+    }
+    var bad = producer.send("t", "bad", Message.of("bad"));
+    var good = producer.send("t", "good", Message.of("good"));
+    blockers.get(0).store();
+    var shared = node.nextProduce();
+    assertEquals(List.of("bad", "good"), shared.values());
+    blockers.subList(1, 4).forEach(FakeNode.Produce::store);
+    shared.refuse("INVALID_MESSAGE");
+    for (int i = 0; i < 2; i++) {
+      var alone = node.nextProduce();
+      if (alone.values().contains("bad")) alone.refuse("INVALID_MESSAGE");
+      else alone.store();
+    }
+    assertEquals("INVALID_MESSAGE NOT_APPLIED", failure(bad));
+    assertEquals(1, good.get().size());
+  }
+
+  @Test
+  void letsACallbackWaitForALaterSendAndCloseTheProducer() throws Exception {
+    var chain = send("1").thenApply(receipts -> send("2").join()).thenRun(producer::close);
+    node.nextProduce().store();
+    node.nextProduce().store();
+    chain.get();
+    assertEquals("CLOSED", refusal(() -> send("3")));
+  }
+
+  @Test
+  void takesANewIdWhenItForgetsIdleGroups() throws Exception {
+    long firstId = 0;
+    for (int round = 0; round < 6; round++) {
+      var sends = new ArrayList<CompletableFuture<?>>();
+      for (int i = 0; i < 10_000; i++) sends.add(producer.send("t", round + "-" + i, Message.of("")));
+      for (int stored = 0; stored < sends.size(); ) {
+        var request = node.nextProduce();
+        if (firstId == 0) firstId = request.request().getProducerId();
+        stored += request.request().getMessagesCount();
+        request.store();
+      }
+      sends.forEach(CompletableFuture::join);
+    }
+    producer.send("t", "0-0", Message.of(""));
+    var again = node.nextProduce().request();
+    assertNotEquals(firstId, again.getProducerId());
+    assertEquals(List.of(1L), again.getRunSequencesList());
+  }
+
+  @Test
+  void refusesBadSendsBeforeItReturns() {
+    var message = Message.of("");
+    assertEquals("MESSAGE_TOO_LARGE", refusal(() -> send("x".repeat(1_000))));
+    assertEquals("INVALID_GROUP", refusal(() -> producer.send("t", "", message)));
+    assertEquals("INVALID_GROUP", refusal(() -> producer.send("t", "\ud800", message)));
+    assertEquals("INVALID_MESSAGE", refusal(() -> producer.send("t", "g", message.withHeader("", ""))));
+    assertEquals("INVALID_ARGUMENT", refusal(() -> producer.send("t", "g")));
+    assertEquals("INVALID_ARGUMENT", refusal(() -> producer.send("t", "g", -1, message)));
+    var many = Collections.nCopies(1_001, message).toArray(Message[]::new);
+    assertEquals("BATCH_TOO_LARGE", refusal(() -> producer.send("t", "g", many)));
+  }
+
+  @Test
+  void freesItsBufferWhenASendIsStored() throws Exception {
+    producer.close();
+    producer = client.producer().bufferBytesMax(400).build();
+    var first = send("1");
+    assertEquals("BUFFER_FULL", refusal(() -> send("2")));
+    node.nextProduce().store();
+    first.get();
+    send("3");
+    assertEquals(List.of("3"), node.nextProduce().values());
+  }
+
+  private CompletableFuture<List<Receipt>> send(String value) { return producer.send("t", "g", Message.of(value)); }
+
+  private static String refusal(Executable call) { return assertThrows(SeriatimException.class, call).code(); }
+}

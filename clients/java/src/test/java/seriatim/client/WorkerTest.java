@@ -1,0 +1,134 @@
+package seriatim.client;
+
+import static org.junit.jupiter.api.Assertions.*;
+import static seriatim.client.FakeNode.take;
+import static seriatim.proto.v1.TaskOutcome.*;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.*;
+import org.junit.jupiter.api.*;
+import seriatim.proto.v1.WorkResponse;
+
+@Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class WorkerTest {
+  private final BlockingQueue<Task> begun = new LinkedBlockingQueue<>();
+  private final Semaphore finishes = new Semaphore(0);
+  private FakeNode node;
+  private SeriatimClient client;
+
+  @BeforeEach
+  void start() throws IOException {
+    node = new FakeNode();
+    client = SeriatimClient.builder(node.endpoint()).build();
+  }
+
+  @AfterEach
+  void stop() {
+    client.close();
+    node.close();
+  }
+
+  @Test
+  void reportsHowTheHandlerEnded() throws Exception {
+    client.worker("t", "s").start(task -> {
+      task.markDone(task.group().equals("error") ? 3 : 1);
+      if (task.group().equals("error")) throw new AssertionError("x".repeat(5_000));
+      if (task.group().equals("reject")) throw new RejectException("no");
+    });
+    var work = node.nextStream();
+    work.give(1, "done", 3);
+    assertEquals(TASK_OUTCOME_DONE, work.next().getResults(0).getOutcome());
+    work.give(2, "reject", 3);
+    var rejected = work.next().getResults(0);
+    assertEquals(TASK_OUTCOME_REJECTED, rejected.getOutcome());
+    assertEquals(1, rejected.getDoneMessages());
+    work.give(3, "error", 3);
+    var failed = work.next().getResults(0);
+    assertEquals(TASK_OUTCOME_FAILED, failed.getOutcome());
+    assertEquals(2, failed.getDoneMessages());
+    assertEquals(1_024, failed.getReason().length());
+  }
+
+  @Test
+  void interruptsALostTaskAndStillAnswersIt() throws Exception {
+    client.worker("t", "s").start(this::waitForFinish);
+    var work = node.nextStream();
+    work.give(1, "g", 1);
+    Task task = take(begun);
+    work.heartbeat();
+    work.responses().onNext(WorkResponse.newBuilder().addLostTasks(1).build());
+    assertEquals(1, work.next().getResults(0).getTask());
+    assertTrue(task.isCancelled());
+  }
+
+  @Test
+  void countsTheHandlersOfAnEndedStreamAndDropsTheirResults() throws Exception {
+    client.worker("t", "s").concurrency(2).start(task -> {
+      begun.add(task);
+      if (task.group().equals("stubborn")) finishes.acquireUninterruptibly();
+      else new CountDownLatch(1).await();
+    });
+    var old = node.nextStream();
+    old.give(1, "stubborn", 1);
+    Task first = take(begun);
+    old.responses().onError(FakeNode.refusal("SHUTTING_DOWN"));
+    var work = node.nextStream();
+    assertTrue(first.isCancelled());
+    work.give(1, "stubborn", 1);
+    work.give(2, "second", 1);
+    work.give(3, "third", 1);
+    assertEquals("second", take(begun).group());
+    work.heartbeat();
+    assertNull(begun.poll());
+    finishes.release();
+    assertEquals("stubborn", take(begun).group());
+    work.heartbeat();
+    finishes.release();
+    assertEquals(1, work.next().getResults(0).getTask());
+    assertEquals("third", take(begun).group());
+  }
+
+  @Test
+  void finishesATaskThatArrivesAfterTheStop() throws Exception {
+    var worker = client.worker("t", "s").start(task -> {});
+    var work = node.nextStream();
+    worker.stop(Duration.ofMinutes(1));
+    assertTrue(work.next().getStop());
+    work.give(1, "g", 1);
+    assertEquals(TASK_OUTCOME_DONE, work.next().getResults(0).getOutcome());
+    assertFalse(worker.ended().isDone());
+    work.responses().onCompleted();
+    worker.close();
+  }
+
+  @Test
+  void cancelsItsHandlersWhenTheStopTakesTooLong() throws Exception {
+    var worker = client.worker("t", "s").start(this::waitForFinish);
+    node.nextStream().give(1, "g", 1);
+    Task task = take(begun);
+    worker.stop(Duration.ofMillis(1));
+    worker.ended().get();
+    assertTrue(task.isCancelled());
+  }
+
+  @Test
+  void endsWithAnErrorThatANewStreamCannotFix() throws Exception {
+    var worker = client.worker("t", "s").start(task -> {});
+    node.nextStream().responses().onError(FakeNode.refusal("UNKNOWN_SUBSCRIPTION"));
+    assertEquals("UNKNOWN_SUBSCRIPTION NOT_APPLIED", FakeNode.failure(worker.ended()));
+    assertThrows(SeriatimException.class, worker::close);
+  }
+
+  @Test
+  void endsAtANodeThatIsTooOld() throws Exception {
+    var worker = client.worker("t", "s").start(task -> {});
+    node.nextStream().responses().onError(io.grpc.Status.UNIMPLEMENTED.asException());
+    assertEquals("UNSUPPORTED UNKNOWN", FakeNode.failure(worker.ended()));
+  }
+
+  private void waitForFinish(Task task) throws InterruptedException {
+    begun.add(task);
+    finishes.acquire();
+  }
+}

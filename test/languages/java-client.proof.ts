@@ -1,0 +1,43 @@
+/** The library in clients/java: its checks, and the program of its README. */
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { beforeAll, expect, it, onTestFinished } from 'vitest';
+import { ProcessCluster } from '../support/process-cluster.ts';
+import { sourceFiles } from '../support/source-files.ts';
+import { INSTALL_MILLISECONDS_MAX } from '../support/user-project.ts';
+import { installJavaClient, JAVA_CLIENT, maven } from './java-library.ts';
+
+const SOURCE_LINES_MAX = 999;
+
+const readme = readFileSync(join(JAVA_CLIENT, 'README.md'), 'utf8');
+const blocks = [...readme.matchAll(/^```(\w*)\n(.*?)^```$/gms)];
+const block = (language: string): string => blocks.findLast(([, name]) => name === language)?.[2] ?? '';
+
+beforeAll(installJavaClient, INSTALL_MILLISECONDS_MAX);
+
+it('passes Checkstyle and its unit tests', { timeout: INSTALL_MILLISECONDS_MAX }, async () => {
+  await maven(['-Plint', 'checkstyle:check', 'surefire:test', '-DfailIfNoTests'], JAVA_CLIENT);
+});
+
+it('stays a thin client', () => {
+  const text = sourceFiles('clients/java/src/main', ['.java']).reduce((all, file) => all + file.text, '');
+  expect(text.trimEnd().split('\n').length).toBeLessThanOrEqual(SOURCE_LINES_MAX);
+});
+
+it("runs the README's program in an empty project", { timeout: INSTALL_MILLISECONDS_MAX }, async () => {
+  const project = mkdtempSync(join(tmpdir(), 'seriatim-java-'));
+  onTestFinished(() => rmSync(project, { recursive: true, force: true }));
+  const sources = join(project, 'src', 'main', 'java');
+  mkdirSync(sources, { recursive: true });
+  writeFileSync(join(sources, 'Main.java'), block('java'));
+  writeFileSync(join(project, 'pom.xml'), block('xml'));
+  const cluster = await ProcessCluster.start();
+  onTestFinished(() => cluster.destroy());
+
+  const output = await maven(['compile', 'exec:java', '-Dexec.mainClass=Main'], project, {
+    SERIATIM_ENDPOINTS: cluster.endpoints.join(','),
+  });
+
+  expect(output).toContain(block(''));
+});
