@@ -4,7 +4,7 @@ settings:
   autoInstallPeers: true
   excludeLinksFromLockfile: false
 
-packageExtensionsChecksum: sha256-pMUjlEJHgwWrVHBSwc2mQBrwKmlE4RsvhUXTG+ukw3o=
+packageExtensionsChecksum: sha256-z4/ke0iTU13UNJYQiYzuC25LDvccd25xYeVy0SuiZ2o=
 
 importers:
 
@@ -61,6 +61,9 @@ importers:
       '@seriatim/testkit':
         specifier: workspace:*
         version: link:packages/testkit
+      '@seriatim/work':
+        specifier: workspace:*
+        version: link:packages/work
       asn1js:
         specifier: 4.1.0
         version: 4.1.0
@@ -200,6 +203,9 @@ importers:
       '@seriatim/storage':
         specifier: workspace:*
         version: link:../storage
+      '@seriatim/work':
+        specifier: workspace:*
+        version: link:../work
       grpc-health-check:
         specifier: 2.1.0
         version: 2.1.0
@@ -399,6 +405,15 @@ importers:
       esbuild:
         specifier: 0.28.2
         version: 0.28.2
+
+  packages/work:
+    dependencies:
+      '@seriatim/client':
+        specifier: workspace:*
+        version: link:../client
+      '@seriatim/protocol':
+        specifier: workspace:*
+        version: link:../protocol
 
 packages:
 

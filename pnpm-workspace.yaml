@@ -17,6 +17,7 @@ packageExtensions:
       "@seriatim/storage": workspace:*
       "@seriatim/testing": workspace:*
       "@seriatim/testkit": workspace:*
+      "@seriatim/work": workspace:*
 # Their binaries are shipped inside the packages: no install script is needed.
 ignoredBuiltDependencies:
   - classic-level

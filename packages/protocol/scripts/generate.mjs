@@ -19,14 +19,16 @@ const COLUMNS_MAX = 100;
 /** Calls whose responses gRPC passes on as bytes: the generated codecs write and read them. */
 const BYTES_ANSWERED = new Set(['Fetch']);
 /** The same for requests and responses. */
-const BYTES = new Set(['OrderedProduce', 'OrderedProduceStream', 'Produce', 'Consume']);
+const BYTES = new Set(['OrderedProduce', 'OrderedProduceStream', 'Produce', 'Consume', 'Work']);
 /** Produce requests, which the strict walker reads, and the frame around them. */
 const READ_BY_HAND = new Set(['OrderedProduceRequest', 'ProduceRequest', 'OrderedProduceCall']);
 
 const root = new protobuf.Root();
 root.resolvePath = (_origin, path) => join(protoRoot, path);
 root.loadSync(
-  ['broker', 'subscription', 'access', 'desk', 'nodes', 'backup'].map((name) => `seriatim/v1/${name}.proto`),
+  ['broker', 'subscription', 'access', 'desk', 'nodes', 'backup', 'work'].map(
+    (name) => `seriatim/v1/${name}.proto`,
+  ),
   {
     alternateCommentMode: true,
   },
@@ -272,7 +274,7 @@ function codec(message) {
   const others = fieldsArray.filter((field) => kindOf(field) !== 'stored');
   const decoded = stored.length > 0 ? `Decoded${name}` : name;
   const places = stored.length > 0 ? ['bytes: reader.bytes', 'messageStarts', 'messageEnds'] : [];
-  const visible = hot.has(message) ? 'export ' : '';
+  const visible = hot.has(message) || stored.length > 0 ? 'export ' : '';
   const parts = [
     `/** Appends the fields of ${name}${stored.length > 0 ? ', except its messages' : ''}. */
 ${visible}function write${name}(writer: WireWriter, from: Fields<${name}>): void {

@@ -190,7 +190,7 @@ describe('error table', () => {
 
 describe('capabilities', () => {
   it('keep their numbers', () => {
-    const numbers = Array.from({ length: 38 }, (_, at) => at + 1);
+    const numbers = Array.from({ length: 39 }, (_, at) => at + 1);
     expect(Object.values(REQUEST_TYPES)).toEqual([
       ...numbers,
       40,

@@ -68,6 +68,7 @@ export const CALL_RULES: { readonly [Name in MethodName]: CallRule<RequestOf<Nam
   ListOperations: call(clusterAdmin),
 
   Consume: call(onTopic('consume')),
+  Work: call(onTopic('consume')),
   CreateSubscription: action(subscriptionAdmin),
   AlterSubscription: action(({ subscription }) => subscriptionAdmin(subscription)),
   ListSubscriptions: call(({ topic }) => (topic === '' ? [] : need(topic, ...RIGHTS))),

@@ -1,4 +1,5 @@
 import { type MethodName, RefusalError, type SmallCalls, toRefusal } from '@seriatim/protocol';
+import type { WorkHost, WorkStreams } from '@seriatim/work';
 import { CALL_RULES, type CallRule } from '../access/call-rules.ts';
 import type { Caller } from '../access/caller.ts';
 import type { BackupAnswers } from '../backup/service.ts';
@@ -8,6 +9,7 @@ import { type Answers, callsOf, STEP_MILLISECONDS, type StreamName, type Streams
 import { type ConsumeEnd, ConsumeRelay } from './consume/consume-relay.ts';
 import type { ConsumeWire } from './consume/consume-responses.ts';
 import { type ConsumeCounters, ConsumeSession } from './consume/consume-session.ts';
+import { admitWorker } from './consume/worker-admission.ts';
 import type { ApiContext } from './context.ts';
 import { confirmAbsence, confirmAbsenceInStream } from './look-up.ts';
 import { type ProduceCounters, ProduceHandler } from './produce/produce.ts';
@@ -43,9 +45,11 @@ export class Api {
   readonly #produce: ProduceHandler;
   readonly #answers: Answers;
   readonly #streams: Streams;
+  readonly #workers: WorkStreams;
   #isClosing = false;
 
-  constructor(context: ApiContext, backup: BackupAnswers) {
+  constructor(context: ApiContext, backup: BackupAnswers, workers: WorkStreams) {
+    this.#workers = workers;
     this.#context = context;
     this.#produce = new ProduceHandler(context);
     this.produced = this.#produce.counters;
@@ -151,6 +155,20 @@ export class Api {
   consume(caller: Caller, wire: ConsumeWire): ConsumeEnd {
     this.#checkOpen();
     return this.relay.open(caller, wire);
+  }
+
+  /** Opens a worker's stream. Its consumer calls this API as `caller`. */
+  work(caller: Caller, wire: ConsumeWire): ConsumeEnd {
+    const host: WorkHost = {
+      admit: (open) => {
+        this.#check('Work', caller, open);
+        return admitWorker(this.#context, open);
+      },
+      answer: (name, request, timeout) =>
+        this.answer(name, caller, request, this.#context.clock.now() + timeout),
+      consume: (inner) => this.consume(caller, inner),
+    };
+    return this.#workers.open(host, wire);
   }
 
   #checkOpen(): void {

@@ -90,7 +90,7 @@ const HANDLERS: Handlers<Exclude<keyof SmallCalls, keyof BackupAnswers | 'GetOve
     const { messageBytesMax, requestBytesMax, requestMessagesMax, groupBytesMax } = all;
     const limits = { messageBytesMax, requestBytesMax, requestMessagesMax, groupBytesMax };
     const requestTypes = Object.values(REQUEST_TYPES).filter(
-      (type) => type !== REQUEST_TYPES.RELAY || featureLevel >= RELAY_LEVEL,
+      (type) => featureLevel >= RELAY_LEVEL || (type !== REQUEST_TYPES.RELAY && type !== REQUEST_TYPES.WORK),
     );
     return { requestTypes, version: VERSION, featureLevel, ...limits };
   },

@@ -1,5 +1,6 @@
 import type { NodeId, ShardHost } from '@seriatim/multiraft';
 import { DEFAULT_LIMITS } from '@seriatim/protocol';
+import { WorkStreams } from '@seriatim/work';
 import { AuditLog } from '../access/audit-log.ts';
 import { Caller } from '../access/caller.ts';
 import { ANYBODY } from '../access/guard.ts';
@@ -25,6 +26,7 @@ export interface Foundation
   readonly config: NodeConfig;
   readonly log: Logger;
   readonly clusterId: string;
+  readonly random?: () => number;
   /** The meta shard is open in it already, with `state`. */
   readonly host: ShardHost;
   readonly disk: PartitionStorage;
@@ -39,6 +41,7 @@ export interface Services {
   readonly meta: MetaService;
   readonly partitions: NodePartitions;
   readonly api: Api;
+  readonly workers: WorkStreams;
   readonly context: ApiContext;
   /** A caller with all rights, for a program that runs the node without a server. */
   readonly caller: Caller;
@@ -91,6 +94,7 @@ export function openServices(foundation: Foundation): Services {
   const shared = { ...foundation, administration, admitRelayed, catchUp, submitChecked, partitions, limits };
   const { access, admin, assigner, nodes, operations, router, subscriptions } = meta;
   const context = { ...shared, access, admin, assigner, nodes, operations, router, subscriptions };
-  const api: Api = new Api(context, serveBackups(context));
-  return { meta, partitions, api, context, caller };
+  const workers = new WorkStreams(clock, foundation.random ?? Math.random);
+  const api: Api = new Api(context, serveBackups(context), workers);
+  return { meta, partitions, api, workers, context, caller };
 }

@@ -32,6 +32,8 @@ export const PID_FILE = 'node.pid';
 /** Parts of the time for stopping: handing leaderships over, and answering what is under way. */
 const HAND_OVER_PART = 0.4;
 const FINISH_PART = 0.3;
+/** Workers finish their tasks during the hand-over, and a little longer. */
+const WORKERS_PART = 0.5;
 const READY_LOOK_MILLISECONDS = 20;
 
 /**
@@ -118,8 +120,10 @@ async function serve(
   stops.add('clients', async () => {
     grpc.serve(false);
     page.notReady = 'the node is shutting down';
+    const finished = node.workers.stop(config.shutdownMilliseconds * WORKERS_PART);
     const left = await handOverLeaderships(host, clock, config.shutdownMilliseconds * HAND_OVER_PART);
     if (left > 0) log.warn({ shards: left }, 'no other node took over these leaderships');
+    await finished;
     api.close();
     const milliseconds = config.shutdownMilliseconds * FINISH_PART;
     await Promise.all([grpc.finishCalls(milliseconds), api.relay.finish(milliseconds)]);

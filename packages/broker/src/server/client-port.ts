@@ -308,7 +308,8 @@ export class ClientPort {
     }
     answer();
     if (!requestStream) this.#arriving.watch(stream, connection);
-    else if (name === 'Consume') this.#arriving.watchEach(stream, connection, SILENT_CONSUMER_MILLISECONDS);
+    else if (name === 'Consume' || name === 'Work')
+      this.#arriving.watchEach(stream, connection, SILENT_CONSUMER_MILLISECONDS);
     else this.#arriving.watchEach(stream, connection);
   }
 }

@@ -209,10 +209,13 @@ export class GrpcServer {
     }
     switch (name) {
       case 'Consume':
+      case 'Work':
       case 'OrderedProduceStream':
         return duplexHandler<Buffer, Buffer>((call) => {
           this.#port.follow(call);
-          return this.#counted(name === 'Consume' ? this.#consumeStream(call) : this.#produceStream(call));
+          return this.#counted(
+            name === 'OrderedProduceStream' ? this.#produceStream(call) : this.#consumeStream(name, call),
+          );
         }, onFailure);
       case 'OrderedProduce':
       case 'Produce':
@@ -236,11 +239,11 @@ export class GrpcServer {
     return this.#stream(call, (control) => serveResponseStream(call, control, open));
   }
 
-  async #consumeStream(stream: ServerDuplexStream<Buffer, Buffer>): Promise<void> {
+  async #consumeStream(name: 'Consume' | 'Work', stream: ServerDuplexStream<Buffer, Buffer>): Promise<void> {
     const caller = this.#port.callerOf(stream);
     const pings = this.#port.pingsOf(stream);
     const open = (wire: ConsumeWire) =>
-      pings.open(wire, (guarded) => this.#options.api.consume(caller, guarded));
+      pings.open(wire, (guarded) => this.#options.api[name === 'Work' ? 'work' : 'consume'](caller, guarded));
     return this.#stream(
       stream,
       (control) => serveConsumeStream(stream, control, open),

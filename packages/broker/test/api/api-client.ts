@@ -12,7 +12,7 @@ const UNLIMITED = () => Number.POSITIVE_INFINITY;
 /** Calls the API of a node with all rights. */
 export function apiClient(context: ApiContext) {
   const { clock, node } = context;
-  const api = new Api(context, {} as never);
+  const api = new Api(context, {} as never, {} as never);
   const caller = new Caller(ANYBODY, '', new Quota(clock, ANYBODY), new AuditLog(node, clock, () => {}));
   return {
     api,

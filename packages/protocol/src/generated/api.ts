@@ -495,10 +495,49 @@ export const backupService: BackupService = {
   ReadShardImage: smallMethod(BACKUP_SERVICE_NAME, 'ReadShardImage'),
 };
 
+/** Fully qualified name of the service, as health checks ask for it. */
+export const WORKERS_SERVICE_NAME = 'seriatim.v1.Workers';
+
+/**
+ * The simple way to consume a subscription: the node sends tasks, and the worker sends results. The
+ * service has the same port as Broker, and the same rules for errors, trailers and numbers.
+ */
+export interface WorkersService extends ServiceDefinition {
+  /**
+   * A worker's stream to any one node. That node gets the messages of all partitions, and keeps the
+   * leases of their groups. A worker has three rules:
+   * - Answer each task with one result.
+   * - When the stream ends, stop working on its tasks. Then open a new stream, to any node.
+   * - Expect that a message comes again, even after its result was sent.
+   *
+   * A new stream does not help after these errors. NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION
+   * (also when it is deleted). INVALID_ARGUMENT: INVALID_REQUEST. UNAUTHENTICATED and
+   * PERMISSION_DENIED (also when the token is revoked later). UNIMPLEMENTED: the node is too old.
+   *
+   * A new stream can help after these errors. UNAVAILABLE: SHUTTING_DOWN, SUBSCRIPTION_NOT_READY,
+   * NOT_READY (also while the cluster's feature level is below 8). RESOURCE_EXHAUSTED:
+   * TOO_MANY_CONSUMERS, OVERLOADED.
+   *
+   * If a stream ends while tasks have no result, the worker counts as crashed. The first message of
+   * each such task comes again, alone and with a higher attempt. So the poison policy applies in
+   * the end to a message that kills its workers. A node that stops in order sends no more tasks,
+   * waits for the results, and counts no failure.
+   */
+  readonly Work: MethodDefinition<Buffer, Buffer>;
+}
+
+/** Any RPC of Workers. */
+export type WorkersMethod = 'Work';
+
+/** For clients, and for `server.addService`. */
+export const workersService: WorkersService = {
+  Work: opaqueMethod(WORKERS_SERVICE_NAME, 'Work'),
+};
+
 /** The definition of every RPC, by its name. */
-export type Methods = Pick<BrokerService, BrokerMethod> & Pick<SubscriptionsService, SubscriptionsMethod> & Pick<AccessService, AccessMethod> & Pick<DeskService, DeskMethod> & Pick<NodesService, NodesMethod> & Pick<BackupService, BackupMethod>;
+export type Methods = Pick<BrokerService, BrokerMethod> & Pick<SubscriptionsService, SubscriptionsMethod> & Pick<AccessService, AccessMethod> & Pick<DeskService, DeskMethod> & Pick<NodesService, NodesMethod> & Pick<BackupService, BackupMethod> & Pick<WorkersService, WorkersMethod>;
 export type MethodName = keyof Methods;
-export const METHODS: Methods = { ...brokerService, ...subscriptionsService, ...accessService, ...deskService, ...nodesService, ...backupService };
+export const METHODS: Methods = { ...brokerService, ...subscriptionsService, ...accessService, ...deskService, ...nodesService, ...backupService, ...workersService };
 
 /** Request and response of each call that is neither a stream nor kept as bytes. */
 export interface SmallCalls {
@@ -593,6 +632,7 @@ export const REQUEST_TYPES = {
   DESCRIBE_CALLER: 36,
   LIST_AUDIT_EVENTS: 37,
   RELAY: 38,
+  WORK: 39,
   ORDERED_PRODUCE_STREAM: 40,
   GET_OVERVIEW: 41,
   WATCH_OVERVIEW: 42,
@@ -743,6 +783,19 @@ export const GROUP_RESOLUTION_SKIP = 2;
 export const GROUP_RESOLUTION_REPLACE = 3;
 /** Settle all messages of the group that are stored now. */
 export const GROUP_RESOLUTION_DISCARD = 4;
+
+// TaskOutcome
+
+/** Refused with INVALID_REQUEST, so that a forgotten field acknowledges nothing. */
+export const TASK_OUTCOME_UNSPECIFIED = 0;
+/** All messages of the task are done. */
+export const TASK_OUTCOME_DONE = 1;
+/**
+ * The message comes again after the subscription's back-off. The later messages of its group wait.
+ */
+export const TASK_OUTCOME_FAILED = 2;
+/** The message can never be handled. The subscription's poison policy applies at once. */
+export const TASK_OUTCOME_REJECTED = 3;
 
 export type GetCapabilitiesRequest = Record<never, never>;
 
@@ -2494,4 +2547,101 @@ export interface ReadShardImageRequest {
 export interface ReadShardImageResponse {
   /** Empty if the leader does not have this page: begin again with page 0. */
   readonly page: Uint8Array;
+}
+
+/**
+ * A request from the worker. Only the first request of a stream has `open`. A later request may be
+ * empty.
+ */
+export interface WorkRequest {
+  readonly open: WorkOpen | null;
+  readonly results: readonly TaskResult[];
+  /**
+   * The worker wants to stop. The node sends no more tasks, but some might be on their way. When
+   * all tasks have results and these are durable, the node ends the stream with the status OK.
+   */
+  readonly stop: boolean;
+}
+
+export interface WorkOpen {
+  readonly topic: string;
+  readonly subscription: string;
+  /** The worker's name, for people: up to 128 of [A-Za-z0-9._-]. Empty: a random name. */
+  readonly worker: string;
+  /** Maximum number of tasks without a result, 1 to 1,024; 0: 1. Each is of another group. */
+  readonly concurrency: number;
+  /**
+   * Maximum number of messages in a task, 1 to 1,024; 0: 1. The node does not wait to fill a task.
+   */
+  readonly messagesPerTask: number;
+  /** A task without a result fails after this many milliseconds, and is lost. 0: no limit. */
+  readonly taskTimeoutMs: number;
+  /**
+   * The worker sends a request, which may be empty, after each empty response. If no request comes
+   * for the subscription's lease time, the worker counts as crashed. Without this field, the node
+   * relies on HTTP/2 pings, which a proxy might answer for a frozen worker.
+   */
+  readonly answersHeartbeats: boolean;
+}
+
+/**
+ * A response to the worker. An empty response is a *heartbeat*. The node sends one when it has
+ * accepted the stream, and then every second. If no response comes for 5 seconds, the node or the
+ * network has failed: cancel the stream, and open a new one.
+ */
+export interface WorkResponse {
+  /** Tasks of different groups, which the worker can handle at the same time. */
+  readonly tasks: readonly Task[];
+  /**
+   * Ids of tasks whose lease is lost or whose time is over. Another worker might have their groups,
+   * so stop working on them. Each still needs a result, which only makes room for the next task.
+   */
+  readonly lostTasks: readonly number[];
+}
+
+/**
+ * The next messages of one group. The group's next task comes only after the result of this one.
+ */
+export interface Task {
+  /** Unique on this stream, from 1. */
+  readonly id: number;
+  /** Empty for messages without a group. */
+  readonly group: string;
+  /**
+   * For each message: its sequence in the group, its offset in the partition, and the broker's time
+   * stamp in milliseconds since 1970-01-01 UTC.
+   */
+  readonly sequences: readonly number[];
+  readonly offsets: readonly number[];
+  readonly timestampsMs: readonly number[];
+  readonly partition: number;
+  /**
+   * 1 for the first delivery; higher after failures. A task with a higher attempt has one message.
+   */
+  readonly attempt: number;
+  readonly token: FencingToken | null;
+}
+
+/**
+ * Tells a newer lease of a group from an older one. Compare the fields in their order. Another
+ * system should refuse a write if it has seen a higher token for the group.
+ */
+export interface FencingToken {
+  readonly generation: number;
+  readonly routeEpoch: number;
+  readonly epoch: number;
+  readonly counter: number;
+}
+
+export interface TaskResult {
+  /** The id of a task that has no result yet. Any other id ends the stream with INVALID_REQUEST. */
+  readonly task: number;
+  readonly outcome: number;
+  /** FAILED, REJECTED: why, for people. A reason over 1,024 bytes is cut. */
+  readonly reason: string;
+  /**
+   * FAILED, REJECTED: this many messages at the start of the task are done. The outcome is about
+   * the next message, so the number must be below the number of the task's messages.
+   */
+  readonly doneMessages: number;
 }

@@ -20,6 +20,12 @@ import type {
   ConsumeOpen,
   ConsumeResponse,
   ConsumeEvent,
+  WorkRequest,
+  WorkOpen,
+  WorkResponse,
+  Task,
+  FencingToken,
+  TaskResult,
 } from './api.ts';
 
 const NONE: readonly number[] = [];
@@ -579,4 +585,196 @@ function readConsumeEvent(reader: WireReader): ConsumeEvent {
     }
   }
   return { kind, partition, group, routeEpoch, tokenEpoch, tokenCounter, firstSequence, lastSequence, leaderAddress, code, awaitsResume, takesTurns, leaderNode, fillsTasks };
+}
+
+/** Appends the fields of WorkRequest. */
+export function writeWorkRequest(writer: WireWriter, from: Fields<WorkRequest>): void {
+  if (from.open) messageField(writer, 1, from.open, writeWorkOpen);
+  if (from.results?.length) for (const one of from.results) messageField(writer, 2, one, writeTaskResult);
+  writer.varintField(3, from.stop ? 1 : 0);
+}
+
+/** Reads WorkRequest. Throws a RangeError where the bytes are none. */
+export function readWorkRequest(reader: WireReader): WorkRequest {
+  let open: WorkOpen | null = null;
+  const results: TaskResult[] = [];
+  let stop: boolean = false;
+  while (!reader.done) {
+    const tag = reader.varint();
+    switch (tag) {
+      case 10: open = readWorkOpen(innerReader(reader)); break;
+      case 18: results.push(readTaskResult(innerReader(reader))); break;
+      case 24: stop = reader.varint() !== 0; break;
+      default: reader.skip(tag & 7);
+    }
+  }
+  return { open, results, stop };
+}
+
+/** Appends the fields of WorkOpen. */
+function writeWorkOpen(writer: WireWriter, from: Fields<WorkOpen>): void {
+  writer.stringField(1, from.topic ?? '');
+  writer.stringField(2, from.subscription ?? '');
+  writer.stringField(3, from.worker ?? '');
+  writer.varintField(4, from.concurrency ?? 0);
+  writer.varintField(5, from.messagesPerTask ?? 0);
+  writer.varintField(6, from.taskTimeoutMs ?? 0);
+  writer.varintField(7, from.answersHeartbeats ? 1 : 0);
+}
+
+/** Reads WorkOpen. Throws a RangeError where the bytes are none. */
+function readWorkOpen(reader: WireReader): WorkOpen {
+  let topic: string = '';
+  let subscription: string = '';
+  let worker: string = '';
+  let concurrency: number = 0;
+  let messagesPerTask: number = 0;
+  let taskTimeoutMs: number = 0;
+  let answersHeartbeats: boolean = false;
+  while (!reader.done) {
+    const tag = reader.varint();
+    switch (tag) {
+      case 10: topic = reader.string(); break;
+      case 18: subscription = reader.string(); break;
+      case 26: worker = reader.string(); break;
+      case 32: concurrency = reader.varint(); break;
+      case 40: messagesPerTask = reader.varint(); break;
+      case 48: taskTimeoutMs = reader.varint(); break;
+      case 56: answersHeartbeats = reader.varint() !== 0; break;
+      default: reader.skip(tag & 7);
+    }
+  }
+  return { topic, subscription, worker, concurrency, messagesPerTask, taskTimeoutMs, answersHeartbeats };
+}
+
+/** Appends the fields of WorkResponse. */
+export function writeWorkResponse(writer: WireWriter, from: Fields<WorkResponse>): void {
+  if (from.tasks?.length) for (const one of from.tasks) messageField(writer, 1, one, writeTask);
+  writer.packedField(2, from.lostTasks ?? NONE);
+}
+
+/** Reads WorkResponse. Throws a RangeError where the bytes are none. */
+export function readWorkResponse(reader: WireReader): WorkResponse {
+  const tasks: Task[] = [];
+  const lostTasks: number[] = [];
+  while (!reader.done) {
+    const tag = reader.varint();
+    switch (tag) {
+      case 10: tasks.push(readTask(innerReader(reader))); break;
+      case 18: case 16: reader.repeated(tag & 7, lostTasks); break;
+      default: reader.skip(tag & 7);
+    }
+  }
+  return { tasks, lostTasks };
+}
+
+/** The bytes of WorkResponse. */
+export const encodeWorkResponse = (from: Fields<WorkResponse>): Buffer => encode(writeWorkResponse, from);
+
+/** Reads WorkResponse. Throws a RangeError where the bytes are none. */
+export const decodeWorkResponse = (bytes: Buffer): WorkResponse => readWorkResponse(new WireReader(bytes));
+
+/** Appends the fields of Task, except its messages. */
+export function writeTask(writer: WireWriter, from: Fields<Task>): void {
+  writer.varintField(1, from.id ?? 0);
+  writer.stringField(2, from.group ?? '');
+  writer.packedField(4, from.sequences ?? NONE);
+  writer.packedField(5, from.offsets ?? NONE);
+  writer.packedField(6, from.timestampsMs ?? NONE);
+  writer.varintField(7, from.partition ?? 0);
+  writer.varintField(8, from.attempt ?? 0);
+  if (from.token) messageField(writer, 9, from.token, writeFencingToken);
+}
+
+/** {@link Task} as read. */
+export type DecodedTask = Task & StoredMessages;
+
+/** Reads Task. Throws a RangeError where the bytes are none. */
+export function readTask(reader: WireReader): DecodedTask {
+  let id: number = 0;
+  let group: string = '';
+  const sequences: number[] = [];
+  const offsets: number[] = [];
+  const timestampsMs: number[] = [];
+  let partition: number = 0;
+  let attempt: number = 0;
+  let token: FencingToken | null = null;
+  const messageStarts: number[] = [];
+  const messageEnds: number[] = [];
+  while (!reader.done) {
+    const tag = reader.varint();
+    switch (tag) {
+      case 26: {
+        const end = reader.delimitedEnd();
+        messageStarts.push(reader.position);
+        messageEnds.push(end);
+        reader.position = end;
+        break;
+      }
+      case 8: id = reader.varint(); break;
+      case 18: group = reader.string(); break;
+      case 34: case 32: reader.repeated(tag & 7, sequences); break;
+      case 42: case 40: reader.repeated(tag & 7, offsets); break;
+      case 50: case 48: reader.repeated(tag & 7, timestampsMs, true); break;
+      case 56: partition = reader.varint(); break;
+      case 64: attempt = reader.varint(); break;
+      case 74: token = readFencingToken(innerReader(reader)); break;
+      default: reader.skip(tag & 7);
+    }
+  }
+  return { id, group, sequences, offsets, timestampsMs, partition, attempt, token, bytes: reader.bytes, messageStarts, messageEnds };
+}
+
+/** Appends the fields of FencingToken. */
+function writeFencingToken(writer: WireWriter, from: Fields<FencingToken>): void {
+  writer.varintField(1, from.generation ?? 0);
+  writer.varintField(2, from.routeEpoch ?? 0);
+  writer.varintField(3, from.epoch ?? 0);
+  writer.varintField(4, from.counter ?? 0);
+}
+
+/** Reads FencingToken. Throws a RangeError where the bytes are none. */
+function readFencingToken(reader: WireReader): FencingToken {
+  let generation: number = 0;
+  let routeEpoch: number = 0;
+  let epoch: number = 0;
+  let counter: number = 0;
+  while (!reader.done) {
+    const tag = reader.varint();
+    switch (tag) {
+      case 8: generation = reader.varint(); break;
+      case 16: routeEpoch = reader.varint(); break;
+      case 24: epoch = reader.varint(); break;
+      case 32: counter = reader.varint(); break;
+      default: reader.skip(tag & 7);
+    }
+  }
+  return { generation, routeEpoch, epoch, counter };
+}
+
+/** Appends the fields of TaskResult. */
+function writeTaskResult(writer: WireWriter, from: Fields<TaskResult>): void {
+  writer.varintField(1, from.task ?? 0);
+  writer.varintField(2, from.outcome ?? 0);
+  writer.stringField(3, from.reason ?? '');
+  writer.varintField(4, from.doneMessages ?? 0);
+}
+
+/** Reads TaskResult. Throws a RangeError where the bytes are none. */
+function readTaskResult(reader: WireReader): TaskResult {
+  let task: number = 0;
+  let outcome: number = 0;
+  let reason: string = '';
+  let doneMessages: number = 0;
+  while (!reader.done) {
+    const tag = reader.varint();
+    switch (tag) {
+      case 8: task = reader.varint(); break;
+      case 16: outcome = reader.varint(); break;
+      case 26: reason = reader.string(); break;
+      case 32: doneMessages = reader.varint(); break;
+      default: reader.skip(tag & 7);
+    }
+  }
+  return { task, outcome, reason, doneMessages };
 }

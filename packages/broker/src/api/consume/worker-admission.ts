@@ -1,0 +1,25 @@
+import { RefusalError, type WorkOpen } from '@seriatim/protocol';
+import { RELAY_LEVEL } from '../../meta/model.ts';
+import { requireSubscription } from '../admin/subscription-requests.ts';
+import type { ApiContext } from '../context.ts';
+import { confirmAbsence } from '../look-up.ts';
+
+/** How long a worker waits for a certain answer on whether its subscription exists, milliseconds. */
+const CATCH_UP_MILLISECONDS = 4_000;
+
+/** Rejects if a worker can't start now. The result tells the subscription's current lease time. */
+export async function admitWorker(context: ApiContext, open: WorkOpen): Promise<() => number> {
+  const { state, clock, catchUp } = context;
+  if (state.featureLevel < RELAY_LEVEL) {
+    const message = `Work needs feature level ${RELAY_LEVEL}, but the cluster has ${state.featureLevel}; finish the upgrade`;
+    throw new RefusalError('NOT_READY', message);
+  }
+  const { subscription } = await confirmAbsence(
+    async () => requireSubscription(state, open.topic, open.subscription),
+    () => catchUp(clock.now() + CATCH_UP_MILLISECONDS),
+  );
+  if (subscription.ready)
+    return () => (state.subscriptionById(subscription.id) ?? subscription).leaseMilliseconds;
+  const message = `subscription "${subscription.name}" is being changed; try again`;
+  throw new RefusalError('SUBSCRIPTION_NOT_READY', message);
+}

@@ -1,0 +1,149 @@
+import type { ClientClock, DeliveredMessage } from '@seriatim/client/internal';
+import {
+  bytesField,
+  encodeWorkResponse,
+  messageField,
+  RefusalError,
+  TASK_OUTCOME_DONE,
+  TASK_OUTCOME_FAILED,
+  type TaskResult,
+  WireWriter,
+  writeTask,
+} from '@seriatim/protocol';
+
+/** The tasks of one turn of the event loop share a response, up to this size. */
+const RESPONSE_BYTES_MAX: number = 256 * 1024;
+/** Field numbers of `WorkResponse.tasks` and `Task.messages`. */
+const TASKS_FIELD = 1;
+const MESSAGES_FIELD = 3;
+
+interface OpenTask {
+  readonly id: number;
+  readonly messages: readonly DeliveredMessage[];
+  readonly first: DeliveredMessage;
+  readonly bytes: number;
+  /** Ends the consumer's handler, which frees its place. */
+  readonly resolve: () => void;
+  /** Monotonic milliseconds. */
+  sentAt: number;
+  toldLost: boolean;
+}
+
+/** The tasks of one worker that have no result. Each is a running handler of the consumer. */
+export class OpenTasks {
+  /** Bytes of their messages. */
+  bytes = 0;
+  readonly #clock: ClientClock;
+  readonly #write: (response: Buffer) => void;
+  readonly #sent = new Map<number, OpenTask>();
+  #unsent: OpenTask[] = [];
+  #unsentBytes = 0;
+  #lastId = 0;
+
+  constructor(clock: ClientClock, write: (response: Buffer) => void) {
+    this.#clock = clock;
+    this.#write = write;
+  }
+
+  /** How many tasks the worker still has to answer. */
+  get owed(): number {
+    return this.#sent.size;
+  }
+
+  /** Sends a task in the next turn. Resolves when its result has come. */
+  add(messages: readonly DeliveredMessage[]): Promise<void> {
+    const bytes = messages.reduce((sum, message) => sum + message.bytes, 0);
+    if (this.#unsentBytes + bytes > RESPONSE_BYTES_MAX) this.#send();
+    if (this.#unsent.length === 0) this.#clock.soon(() => this.#send());
+    this.bytes += bytes;
+    this.#unsentBytes += bytes;
+    const first = messages[0] as DeliveredMessage;
+    return new Promise((resolve) => {
+      this.#unsent.push({ id: ++this.#lastId, messages, first, bytes, resolve, sentAt: 0, toldLost: false });
+    });
+  }
+
+  /** Applies a result. The result of a lost task settles nothing. Throws INVALID_REQUEST. */
+  settle({ task: id, outcome, reason, doneMessages }: TaskResult): void {
+    const task = this.#sent.get(id);
+    if (task === undefined) throw invalidResult(`task ${id} was not sent, or has a result already`);
+    if (outcome !== TASK_OUTCOME_DONE) {
+      const { messages } = task;
+      const failed = messages[doneMessages];
+      if (failed === undefined)
+        throw invalidResult(
+          `done_messages is ${doneMessages}, but task ${id} has ${messages.length} messages`,
+        );
+      messages[doneMessages - 1]?.ack();
+      if (!failed.settled && outcome === TASK_OUTCOME_FAILED) failed.nack({ reason });
+      else if (!failed.settled) failed.reject(reason);
+    }
+    this.#close(task);
+  }
+
+  /** Fails the tasks that were sent `timeoutMilliseconds` ago. */
+  expire(timeoutMilliseconds: number): void {
+    const now = this.#clock.now();
+    for (const { first, sentAt } of this.#sent.values()) {
+      if (now - sentAt < timeoutMilliseconds) return;
+      if (!first.settled) first.nack({ reason: `the task had no result within ${timeoutMilliseconds} ms` });
+    }
+  }
+
+  /** Gives up the tasks of some partitions, and counts no failure. */
+  giveBack(isAffected: (partition: number) => boolean): void {
+    for (const { first } of this.#sent.values()) if (isAffected(first.partition)) first.giveBack();
+  }
+
+  /** Tells the worker of each task whose lease has ended, once. */
+  tellLost(): void {
+    const lost = [...this.#sent.values()].filter(({ first, toldLost }) => !toldLost && first.settled);
+    for (const task of lost) task.toldLost = true;
+    if (lost.length > 0) this.#write(encodeWorkResponse({ lostTasks: lost.map(({ id }) => id) }));
+  }
+
+  /** Gives back the tasks that were not sent yet. */
+  withdraw(): void {
+    for (const task of this.#unsent.splice(0)) {
+      task.first.giveBack();
+      this.#close(task);
+    }
+  }
+
+  /** Stops waiting for the results of lost tasks. */
+  forgetLost(): void {
+    for (const task of this.#sent.values()) if (task.first.settled) this.#close(task);
+  }
+
+  #close(task: OpenTask): void {
+    this.#sent.delete(task.id);
+    this.bytes -= task.bytes;
+    task.resolve();
+  }
+
+  #send(): void {
+    if (this.#unsent.length === 0) return;
+    const writer = new WireWriter(this.#unsentBytes + 128 * this.#unsent.length);
+    const now = this.#clock.now();
+    for (const task of this.#unsent) {
+      task.sentAt = now;
+      this.#sent.set(task.id, task);
+      messageField(writer, TASKS_FIELD, task, writeOpenTask);
+    }
+    this.#unsent = [];
+    this.#unsentBytes = 0;
+    this.#write(writer.take());
+  }
+}
+
+function writeOpenTask(writer: WireWriter, { id, messages, first }: OpenTask): void {
+  const { group, partition, attempt, token } = first;
+  const sequences = messages.map(({ sequence }) => sequence);
+  const offsets = messages.map(({ offset }) => offset);
+  const timestampsMs = messages.map(({ timestamp }) => timestamp);
+  writeTask(writer, { id, group, sequences, offsets, timestampsMs, partition, attempt, token });
+  for (const { encoded } of messages) bytesField(writer, MESSAGES_FIELD, encoded);
+}
+
+const invalidResult = (what: string): RefusalError =>
+  new RefusalError('INVALID_REQUEST', `TaskResult: ${what}`);

@@ -1,0 +1,233 @@
+import { Buffer } from 'node:buffer';
+import { Cluster, type Consumer, SeriatimError } from '@seriatim/client';
+import { type ClientClock, type DeliveredMessage, embed } from '@seriatim/client/internal';
+import { isErrorCode, RefusalError, type WorkOpen } from '@seriatim/protocol';
+import { innerConnection } from './inner-connection.ts';
+import { LeaderWatch } from './leader-watch.ts';
+import { OpenTasks } from './open-tasks.ts';
+import type { WorkHost, WorkWire } from './ports.ts';
+import { decodeWorkRequest } from './work-request.ts';
+
+const LOOK_MILLISECONDS = 100;
+const HEARTBEAT_MILLISECONDS = 1_000;
+const HEARTBEAT: Buffer = Buffer.alloc(0);
+/** The consumer's credit is this part of the bytes that open tasks may have. */
+const CREDIT_PART = 4;
+/** After a crash, messages that were on their way get this long to arrive and be given back. */
+const ARRIVAL_MILLISECONDS = 100;
+/** How long the consumer of an ended stream waits for the leaders: after a crash, and otherwise. */
+const DROP_MILLISECONDS_MAX = 1_000;
+const LEAVE_MILLISECONDS_MAX = 5_000;
+const WITHOUT_LIMIT = { timeoutMilliseconds: Number.POSITIVE_INFINITY };
+
+interface WorkSessionOptions {
+  readonly host: WorkHost;
+  readonly wire: WorkWire;
+  readonly clock: ClientClock;
+  /** The worker gets no further task while its open tasks have this many bytes. */
+  readonly bytesMax: () => number;
+  /** Called when the stream and its consumer have ended. */
+  readonly onClosed: () => void;
+}
+
+/** What a stream has once the node has accepted it. */
+interface Accepted {
+  readonly open: WorkOpen;
+  readonly cluster: Cluster;
+  readonly consumer: Consumer;
+  readonly leaders: LeaderWatch;
+  readonly hold: (isHeld: boolean) => void;
+  readonly leaseMilliseconds: () => number;
+}
+
+/** One worker's stream, independent of gRPC. The worker acts as the handler of a consumer. */
+export class WorkSession {
+  readonly #options: WorkSessionOptions;
+  readonly #tasks: OpenTasks;
+  /** `draining`: it sends no tasks, and waits for results. `leaving`: it ignores results too. */
+  #state: 'new' | 'open' | 'draining' | 'leaving' | 'over' = 'new';
+  #accepted: Accepted | null = null;
+  /** How the stream ends after draining. */
+  #status: RefusalError | null = null;
+  #isFull = false;
+  #heartbeatAt = 0;
+  #owesAnswer = false;
+  /** Counted in looks, so that a stall of this node is not taken for the worker's silence. */
+  #silentMilliseconds = 0;
+  #cancelLook: () => void = () => {};
+
+  constructor(options: WorkSessionOptions) {
+    this.#options = options;
+    this.#tasks = new OpenTasks(options.clock, (response) => this.#write(response));
+  }
+
+  /** Handles one request. An invalid one ends the stream. */
+  take(bytes: Buffer): void {
+    if (this.#state === 'leaving' || this.#state === 'over') return;
+    try {
+      const { open, results, stop } = decodeWorkRequest(bytes);
+      if ((this.#state === 'new') !== (open !== null))
+        throw new RefusalError('INVALID_REQUEST', 'WorkRequest: the first request, and no other, needs open');
+      this.#owesAnswer = false;
+      for (const result of results) this.#tasks.settle(result);
+      if (open !== null) this.#serve(open).catch((error: unknown) => this.#end(refusalOf(error)));
+      if (stop) this.drain(null);
+      this.#regulate();
+    } catch (refusal) {
+      this.#end(refusal);
+    }
+  }
+
+  /** The connection takes more responses again. */
+  drained(): void {
+    this.#isFull = false;
+    this.#silentMilliseconds = 0;
+    this.#regulate();
+  }
+
+  /** The worker sends no more requests. That is a stop if it has answered all tasks. */
+  halfClosed(): void {
+    const { owed } = this.#tasks;
+    if (owed === 0) this.drain(null);
+    else
+      this.#end(new RefusalError('INVALID_REQUEST', `the requests ended, but ${owed} tasks have no result`));
+  }
+
+  gone(): void {
+    this.#end(null);
+  }
+
+  /** Sends no more tasks, and ends the stream with `status` when all results are durable. */
+  drain(status: RefusalError | null): void {
+    if (this.#state === 'new') this.#end(status);
+    if (this.#state !== 'open') return;
+    this.#state = 'draining';
+    this.#status = status;
+    this.#tasks.withdraw();
+    void this.#accepted?.consumer.close(WITHOUT_LIMIT);
+  }
+
+  /** Stops waiting for results: the open tasks are lost, and count no failure. */
+  giveBack(status: RefusalError): void {
+    this.drain(status);
+    if (this.#state !== 'draining' || this.#tasks.owed === 0) return;
+    this.#state = 'leaving';
+    this.#status = status;
+    this.#tasks.giveBack(() => true);
+    this.#tasks.tellLost();
+    this.#tasks.forgetLost();
+  }
+
+  /** Ends the stream now, and counts no failure. */
+  shutDown(status: RefusalError): void {
+    this.giveBack(status);
+    this.#end(status);
+  }
+
+  async #serve(open: WorkOpen): Promise<void> {
+    this.#state = 'open';
+    const leaseMilliseconds = await this.#options.host.admit(open);
+    if (this.#state === 'open') await this.#consume(open, leaseMilliseconds);
+    this.#end(this.#status);
+  }
+
+  #consume(open: WorkOpen, leaseMilliseconds: () => number): Promise<void> {
+    const { host, clock, bytesMax } = this.#options;
+    const transport = { connect: () => innerConnection(host, clock) };
+    const cluster = new Cluster({ endpoints: ['this-node:0'], transport, clock, quiet: true });
+    const { topic, subscription, worker } = open;
+    const creditBytes = Math.ceil(bytesMax() / CREDIT_PART);
+    const consumer = cluster.consumer({ topic, subscription, name: worker || undefined, creditBytes });
+    const leaders = new LeaderWatch(clock, consumer.events);
+    consumer.events.on('leaseLost', () => {
+      if (this.#state !== 'draining' || this.#tasks.owed > 0) return;
+      this.#status ??= new RefusalError('NOT_COMMITTED', 'some results may be lost', { outcome: 'unknown' });
+    });
+    this.#accepted = { open, cluster, consumer, leaders, hold: embed(consumer), leaseMilliseconds };
+    this.#look(this.#accepted);
+    const handle = (messages: readonly unknown[]): Promise<void> => {
+      const answered = this.#tasks.add(messages as readonly DeliveredMessage[]);
+      this.#regulate();
+      return answered;
+    };
+    const limits = { concurrency: open.concurrency || 1, messagesPerTask: open.messagesPerTask || 1 };
+    // If the consumer fails, the worker hears of it at once.
+    return consumer.run(handle, { ...limits, closeMilliseconds: 0, handlerWarningMilliseconds: 0 });
+  }
+
+  /** Holds the consumer back while further tasks would only pile up in this node. */
+  #regulate(): void {
+    this.#accepted?.hold(this.#isFull || this.#tasks.bytes >= this.#options.bytesMax());
+  }
+
+  #write(response: Buffer): void {
+    if (this.#state === 'over' || this.#options.wire.write(response)) return;
+    this.#isFull = true;
+    this.#regulate();
+  }
+
+  #look(accepted: Accepted): void {
+    const { clock } = this.#options;
+    const { open, cluster, leaders } = accepted;
+    this.#cancelLook = clock.schedule(LOOK_MILLISECONDS, () => this.#look(accepted));
+    const partitions = cluster.view.partitions(open.topic) || 1;
+    const unreached = leaders.unreached(partitions);
+    if (unreached.length > 0) this.#tasks.giveBack((partition) => unreached.includes(partition));
+    if (open.taskTimeoutMs > 0) this.#tasks.expire(open.taskTimeoutMs);
+    this.#tasks.tellLost();
+    this.#regulate();
+    // A worker that still has tasks of other partitions stays, until it is idle.
+    if (unreached.length >= (this.#tasks.owed === 0 ? 1 : partitions)) this.#end(leaders.refusal(unreached));
+    else this.#beat(accepted);
+  }
+
+  /** Sends the heartbeat when it is due, and ends the stream of a silent worker. */
+  #beat({ open, leaseMilliseconds }: Accepted): void {
+    const now = this.#options.clock.now();
+    const isSilent = this.#isFull || this.#owesAnswer;
+    this.#silentMilliseconds = isSilent ? this.#silentMilliseconds + LOOK_MILLISECONDS : 0;
+    if (this.#silentMilliseconds > leaseMilliseconds()) {
+      const what = this.#isFull ? 'taken no response' : 'answered no heartbeat';
+      this.#end(new RefusalError('DEADLINE', `the worker has ${what} for ${leaseMilliseconds()} ms`));
+    } else if (now >= this.#heartbeatAt && !this.#isFull) {
+      this.#heartbeatAt = now + HEARTBEAT_MILLISECONDS - LOOK_MILLISECONDS / 2;
+      this.#owesAnswer = open.answersHeartbeats && this.#state !== 'leaving';
+      this.#write(HEARTBEAT);
+    }
+  }
+
+  #end(refusal: unknown): void {
+    if (this.#state === 'over') return;
+    this.#state = 'over';
+    this.#cancelLook();
+    this.#options.wire.end(refusal);
+    if (this.#accepted === null) this.#options.onClosed();
+    else void this.#close(this.#accepted).finally(this.#options.onClosed);
+  }
+
+  /**
+   * If tasks are open, the consumer does not leave: the leaders suspect what it still holds. So it
+   * first gives back all messages that the worker has not seen.
+   */
+  async #close({ cluster, consumer }: Accepted): Promise<void> {
+    consumer.stop();
+    this.#tasks.withdraw();
+    this.#tasks.forgetLost();
+    const hasCrashed = this.#tasks.owed > 0;
+    const flush = (): Promise<void> => consumer.flush();
+    const closed = hasCrashed
+      ? Promise.all([flush(), cluster.sleep(ARRIVAL_MILLISECONDS)]).then(flush)
+      : consumer.close(WITHOUT_LIMIT);
+    const waiting = new AbortController();
+    const milliseconds = hasCrashed ? DROP_MILLISECONDS_MAX : LEAVE_MILLISECONDS_MAX;
+    await Promise.race([closed, cluster.sleep(milliseconds, waiting.signal)]);
+    waiting.abort();
+    consumer.abort();
+    cluster.close();
+  }
+}
+
+function refusalOf(error: unknown): unknown {
+  if (!(error instanceof SeriatimError && isErrorCode(error.code))) return error;
+  return new RefusalError(error.code, error.message, { cause: error });
+}
