@@ -1,4 +1,5 @@
 import asyncio
+import pickle
 import time
 
 import grpc
@@ -80,6 +81,7 @@ def test_a_conflict_has_the_current_sequence_and_does_not_halt(node, client):
     producer = Producer(client)
     producer.send("t", "g", "a", "b", expected_sequence=0)
     error = producer.submit("t", "g", "c", expected_sequence=0).exception(WAIT)
+    error = pickle.loads(pickle.dumps(error))  # As a process pool does.
     assert (error.code, error.current_sequence) == ("SEQUENCE_CONFLICT", 2)
     assert producer.send("t", "g", "c", expected_sequence=2)[0].sequence == 3
 

@@ -1,7 +1,7 @@
 import heapq
 import time
 from collections import OrderedDict, deque
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 
 from ._client import pause_seconds
 from ._errors import RETRYABLE, SeriatimError, log, require
@@ -146,7 +146,8 @@ class Groups:
         for at, send in waiting:
             is_cause = at == 0 or at < unknown or (keep_run and send is waiting[0][1])
             own = error if is_cause else SeriatimError("EARLIER_FAILED", str(error))
-            self._report(send, replace(own, unknown=at < unknown))
+            wait = own.retry_after_seconds
+            self._report(send, SeriatimError(own.code, own.text, at < unknown, wait, own.current_sequence))
         group.failed = (waiting[0][1], error) if waiting else group.failed
         if error.code != "SEQUENCE_CONFLICT":
             log.warning("a send to group %r failed: %s", group.key[1], error)

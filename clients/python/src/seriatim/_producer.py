@@ -29,6 +29,7 @@ class Producer:
         self._sendable, self._reportable = threading.Condition(self._lock), threading.Condition(self._lock)
         self._reporter: threading.Thread | None = None
         client._producers.add(self)
+        atexit.register(self.close)
 
     def send(self, topic: str, group: str, *values: Value, **options: Unpack[Options]) -> Receipts:
         """Stores all values or none, and returns their receipts. Raises SeriatimError."""
@@ -75,7 +76,6 @@ class Producer:
                 self._reporter = start_thread(self._report)
                 for _ in range(REQUESTS_IN_FLIGHT_MAX):
                     start_thread(self._send_batches)
-                atexit.register(self.close)
             require(self._reporter.is_alive(), "make a new client after a fork", "CLOSED")
             send.deadline = time.monotonic() + self._timeout
             self._groups.add((topic, group), send)

@@ -24,12 +24,11 @@ class Producer:
     def send(self, topic: str, group: str, value: bytes, expected_sequence: int | None = None, **more: Any) -> int:
         self._producer.resume_group(topic, group)
         try:
-            [receipt] = self._producer.send(topic, group, value, expected_sequence=expected_sequence, **more)
+            return self._producer.send(topic, group, value, expected_sequence=expected_sequence, **more)[0].sequence
         except SeriatimError as error:
             if error.code == "DEADLINE":  # This API gives the code of the last attempt.
                 error.code, _, error.text = error.text.partition(": ")
             raise
-        return receipt.sequence
 
 
 class Worker(seriatim.Worker):

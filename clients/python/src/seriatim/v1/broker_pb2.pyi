@@ -66,6 +66,8 @@ class _RequestTypeEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._En
     REQUEST_TYPE_LIST_AUDIT_EVENTS: _RequestType.ValueType  # 37
     REQUEST_TYPE_RELAY: _RequestType.ValueType  # 38
     """Consume with `ConsumeOpen.node`. A node lists it from feature level 8 on."""
+    REQUEST_TYPE_WORK: _RequestType.ValueType  # 39
+    """A node lists it from feature level 8 on."""
     REQUEST_TYPE_ORDERED_PRODUCE_STREAM: _RequestType.ValueType  # 40
     REQUEST_TYPE_GET_OVERVIEW: _RequestType.ValueType  # 41
     REQUEST_TYPE_WATCH_OVERVIEW: _RequestType.ValueType  # 42
@@ -129,6 +131,8 @@ REQUEST_TYPE_DESCRIBE_CALLER: RequestType.ValueType  # 36
 REQUEST_TYPE_LIST_AUDIT_EVENTS: RequestType.ValueType  # 37
 REQUEST_TYPE_RELAY: RequestType.ValueType  # 38
 """Consume with `ConsumeOpen.node`. A node lists it from feature level 8 on."""
+REQUEST_TYPE_WORK: RequestType.ValueType  # 39
+"""A node lists it from feature level 8 on."""
 REQUEST_TYPE_ORDERED_PRODUCE_STREAM: RequestType.ValueType  # 40
 REQUEST_TYPE_GET_OVERVIEW: RequestType.ValueType  # 41
 REQUEST_TYPE_WATCH_OVERVIEW: RequestType.ValueType  # 42
