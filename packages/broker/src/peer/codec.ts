@@ -2,7 +2,7 @@
  * How the body of a call between nodes becomes bytes: as JSON, as it is, or as binary fields. One
  * list of fields gives both the encoder and the decoder.
  */
-import { ByteReader, ByteWriter, DecodeError } from '@seriatim/bytes';
+import { ByteReader, ByteWriter, DecodeError, type PartsWriter } from '@seriatim/bytes';
 import type { NodeId } from '@seriatim/multiraft';
 import { parseAnswer, parseJson, toJson } from '../runtime/json.ts';
 
@@ -32,12 +32,12 @@ export const jsonAnswer = <Value extends object>(): Codec<Value> => ({
   decode: (bytes, from) => parseAnswer(from, bytes),
 });
 
-/** The version byte 1, then the field. */
-export const binary = <Value>(field: Field<Value>): Codec<Value> => ({
+/** The version byte 1, then the field. With `parts`, large bytes are not copied. */
+export const binary = <Value>(field: Field<Value>, parts?: PartsWriter): Codec<Value> => ({
   encode(value) {
-    const writer = new ByteWriter(128).u8(1);
+    const writer = (parts ?? new ByteWriter(128)).u8(1);
     field.write(writer, value);
-    return [writer.view()];
+    return parts?.take() ?? [writer.view()];
   },
   decode(bytes) {
     const reader = new ByteReader(bytes);
@@ -76,10 +76,14 @@ export const text: Field<string> = {
   read: (reader) => reader.string(),
 };
 
-/** The length as a varint, then the bytes. They are copied, so they keep no larger body alive. */
+/** The length as a varint, then the bytes. A small part is copied, so that the body is freed. */
 export const bytes: Field<Buffer> = {
   write: (writer, value) => writer.delimited(value),
-  read: (reader) => Buffer.from(reader.delimited()),
+  read(reader) {
+    const { buffer, byteOffset, length } = reader.delimited();
+    const view = Buffer.from(buffer, byteOffset, length);
+    return 8 * length < buffer.byteLength ? Buffer.from(view) : view;
+  },
 };
 
 /** One byte: the index in `values`. Any other byte is a DecodeError with `complaint`. */

@@ -1,3 +1,4 @@
+import { PartsWriter } from '@seriatim/bytes';
 import type { NodeId } from '@seriatim/multiraft';
 import { RefusalError, toRefusal } from '@seriatim/protocol';
 import type { NodeContext } from '../contracts/context.ts';
@@ -19,11 +20,12 @@ const ANSWER_MILLISECONDS = 4_000;
 const RETRY_MILLISECONDS = 20;
 
 const type = oneOf(FRAME_TYPES, 'the type of a relayed frame is not known here');
+const FRAMES = list(record<RelayFrame>({ stream: text, type, taken: varint, body: bytes }));
 
 /** Carries frames of relayed streams. The answer names the streams that the node does not have. */
 export const RELAY: PeerCall<readonly RelayFrame[], readonly string[]> = {
   kind: CALL_KINDS.relay,
-  request: binary(list(record<RelayFrame>({ stream: text, type, taken: varint, body: bytes }))),
+  request: binary(FRAMES, new PartsWriter()),
   answer: binary(list(text)),
 };
 

@@ -6,6 +6,7 @@ import {
   RefusalError,
 } from '@seriatim/protocol';
 import { expect, test } from 'vitest';
+import type { ConsumeWire } from '../../src/api/consume/consume-responses.ts';
 import type { LastAnswers } from '../../src/contracts/consume.ts';
 import { serveConsumeStream } from '../../src/server/consume-stream.ts';
 import { UnsentBytes } from '../../src/server/unsent-bytes.ts';
@@ -66,10 +67,14 @@ async function served() {
   cluster.definitions.set(definition(1));
   const duplex = new FakeDuplex();
   const controller = new AbortController();
+  const wires: ConsumeWire[] = [];
   const ended = serveConsumeStream(
     duplex as unknown as ServerDuplexStream<Buffer, Buffer>,
     { controller, openOutlet: (onStalled) => new UnsentBytes(cluster.clock, 1).open(onStalled) },
-    (wire) => cluster.client.consume(wire),
+    (wire) => {
+      wires.push(wire);
+      return cluster.client.consume(wire);
+    },
   ).then(
     () => 'in order',
     (error: unknown) => (error instanceof RefusalError ? error.code : error),
@@ -79,7 +84,7 @@ async function served() {
   const attachment = cluster.partitions[0]?.dispatch.attachment;
   if (attachment === undefined) throw new Error('not attached');
   const last = () => decodeConsumeResponse(duplex.written.at(-1) ?? Buffer.alloc(0));
-  return { duplex, attachment, controller, ended, last };
+  return { duplex, attachment, controller, ended, last, wire: wires[0] };
 }
 
 test('a client that leaves and sends no more still gets its answers', async () => {
@@ -114,6 +119,23 @@ test('a client that does not read is not listened to until it does', async () =>
   await turn();
   expect(duplex.paused).toBe(false);
   expect(attachment.granted).toBeGreaterThan(0);
+});
+
+test('a relayed client is listened to only while it reads and the link has space', async () => {
+  const { duplex, wire } = await served();
+  const fill = (): unknown => wire?.write(Buffer.alloc(100));
+  duplex.reads = false;
+  fill();
+  wire?.pause?.(true);
+  duplex.readAll();
+  await turn();
+  expect(duplex.paused).toBe(true);
+  wire?.pause?.(false);
+  expect(duplex.paused).toBe(false);
+  duplex.reads = false;
+  fill();
+  wire?.pause?.(false);
+  expect(duplex.paused).toBe(true);
 });
 
 test('a node that shuts down says so, and ends what does not leave', async () => {

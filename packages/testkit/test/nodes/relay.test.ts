@@ -3,6 +3,7 @@ import { Admin, Cluster, OrderedProducer } from '@seriatim/client';
 import type { NodeId } from '@seriatim/multiraft';
 import * as protocol from '@seriatim/protocol';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { CALL_KINDS } from '../../../broker/src/peer/call.ts';
 import { type ServingNode, SimulatedCluster } from '../../src/nodes/simulated-cluster.ts';
 import { addressOf } from '../../src/producers/broker-node.ts';
 import { clientPorts } from '../../src/producers/cut-transport.ts';
@@ -215,6 +216,21 @@ test('refusals of the target and of the relay keep their code and outcome', asyn
     { code: 'INVALID_REQUEST', outcome: 'not-applied' },
   ]);
   expect(openStreams()).toEqual([0, 0]);
+});
+
+test('a relayed stream is never relayed again', async () => {
+  const call = relay.calls.call.bind(relay.calls);
+  // The frames reach a node that the stream does not name.
+  vi.spyOn(relay.calls, 'call').mockImplementation((to, kind, ...rest) =>
+    call(kind === CALL_KINDS.relay ? third.node : to, kind, ...rest),
+  );
+  const consumer = consume(relay);
+  await pass(100);
+  expect([third.api.relay.streams, third.api.consumed.streams, target.api.consumed.streams]).toEqual([
+    0, 0, 0,
+  ]);
+  await pass(1_000);
+  expect(consumer.ends).toMatchObject([{ code: 'PEER_UNREACHABLE' }]);
 });
 
 test('the relay is listed and used only from its feature level on', async () => {
