@@ -13,8 +13,8 @@ export interface Origin extends Pick<Identity, 'name' | 'createdMs'> {
 }
 
 /**
- * Finds the caller of a relayed stream, and counts the stream until `release` is called. Calls `end`
- * if the identity is revoked before that. Throws a {@link RefusalError}.
+ * Finds the caller of a relayed stream, and counts the stream until `release` is called. Calls
+ * `end` if the identity is revoked before that. Throws a {@link RefusalError}.
  */
 export type AdmitRelayed = (
   origin: Origin,

@@ -149,8 +149,8 @@ export class Api {
   }
 
   /**
-   * Opens a consumer's stream. Pass its requests to the result. If the first one names another node,
-   * this node relays the stream.
+   * Opens a consumer's stream. Pass its requests to the result. If the first one names another
+   * node, this node relays the stream.
    */
   consume(caller: Caller, wire: ConsumeWire): ConsumeEnd {
     this.#checkOpen();

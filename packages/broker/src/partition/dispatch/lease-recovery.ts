@@ -108,8 +108,8 @@ export class LeaseRecovery {
   }
 
   /**
-   * Keeps the leases of a consumer whose stream ended, for up to `resumeMilliseconds`. `mayHaveDied`
-   * is false if a node ended the stream.
+   * Keeps the leases of a consumer whose stream ended, for up to `resumeMilliseconds`.
+   * `mayHaveDied` is false if a node ended the stream.
    */
   await(consumer: LeaseHolder, mayHaveDied: boolean): void {
     const { groups, onGone, clock, limits } = this.#options;
