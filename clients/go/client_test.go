@@ -1,0 +1,95 @@
+package seriatim
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"net"
+	"sync/atomic"
+	"testing"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
+	pb "seriatim.invalid/seriatim/seriatimpb"
+)
+
+// NewClient dials nothing, so these hosts get no call.
+func TestNewClientChecksTheConfiguration(t *testing.T) {
+	remote := []string{"node.invalid:7101"}
+	for _, config := range []Config{
+		{}, {Endpoints: []string{""}}, {Endpoints: []string{"node"}}, {Endpoints: []string{" node:1"}},
+		{Endpoints: []string{"localhost:1"}, Token: "two words"}, {Endpoints: remote, Token: "t"},
+	} {
+		_, err := NewClient(config)
+		failsWith(t, err, "INVALID_ARGUMENT", NotApplied)
+	}
+	for _, config := range []Config{
+		{Endpoints: []string{"localhost:1", "127.0.0.1:1", "[::1]:1"}, Token: "t\n"}, {Endpoints: remote},
+		{Endpoints: remote, Token: "t", TLS: &tls.Config{}}, {Endpoints: remote, Token: "t", AllowPlainToken: true},
+	} {
+		_, err := NewClient(config)
+		must(t, err)
+	}
+}
+
+func TestACallFailsOverAndNamesItsClusterAndToken(t *testing.T) {
+	headers := make(chan metadata.MD, 1)
+	n := startNode(t, func(n *fakeNode) {
+		n.createTopic = func(ctx context.Context) error {
+			md, _ := metadata.FromIncomingContext(ctx)
+			headers <- md
+			return nil
+		}
+	})
+	broken, err := net.Listen("tcp", "127.0.0.1:0")
+	must(t, err)
+	defer broken.Close()
+	go func() {
+		for conn, err := broken.Accept(); err == nil; conn, err = broken.Accept() {
+			conn.Close()
+		}
+	}()
+	must(t, n.client(broken.Addr().String()).CreateTopic(t.Context(), &pb.CreateTopicRequest{}))
+	md := receive(t, headers)
+	equal(t, append(md["seriatim-cluster"], md["authorization"]...), []string{"ours", "Bearer secret"})
+}
+
+func TestAnUnknownAttemptMakesTheFinalOutcomeUnknown(t *testing.T) {
+	var attempts atomic.Int32
+	client := startNode(t, func(n *fakeNode) {
+		n.createTopic = func(ctx context.Context) error {
+			if attempts.Add(1) == 1 {
+				return errProxy
+			}
+			return refuse(ctx, codes.AlreadyExists, "TOPIC_EXISTS")
+		}
+	}).client()
+	failsWith(t, client.CreateTopic(t.Context(), &pb.CreateTopicRequest{}), "TOPIC_EXISTS", Unknown)
+	failsWith(t, client.CreateTopic(t.Context(), &pb.CreateTopicRequest{}), "TOPIC_EXISTS", NotApplied)
+}
+
+func TestAnEndedContextOrClientEndsACall(t *testing.T) {
+	client := startNode(t).client()
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	err := client.CreateTopic(ctx, &pb.CreateTopicRequest{})
+	failsWith(t, err, "CANCELLED", NotApplied)
+	equal(t, errors.Is(err, context.Canceled), true)
+	client.Close()
+	failsWith(t, client.CreateTopic(t.Context(), &pb.CreateTopicRequest{}), ErrClosed, NotApplied)
+}
+
+func TestCallGivesTheStubsTypedErrors(t *testing.T) {
+	err := startNode(t).client().Call(t.Context(), func(ctx context.Context, conn grpc.ClientConnInterface) error {
+		_, err := pb.NewBrokerClient(conn).DeleteTopic(ctx, &pb.DeleteTopicRequest{})
+		return err
+	})
+	failsWith(t, err, "UNSUPPORTED", Unknown)
+	equal(t, status.Code(err), codes.Unimplemented)
+}
+
+func TestAProxyWithoutARouteIsNotTakenForAnOldNode(t *testing.T) {
+	equal(t, statusError(status.Error(codes.Unimplemented, "404"), nil).retryable(), true)
+}

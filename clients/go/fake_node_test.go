@@ -1,0 +1,232 @@
+package seriatim
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"net"
+	"reflect"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/peer"
+	"google.golang.org/grpc/status"
+	pb "seriatim.invalid/seriatim/seriatimpb"
+)
+
+// hangTime only detects a test that hangs.
+const hangTime = time.Minute
+
+// fakeNode hands each produce request and each Work stream to the test, which answers it.
+type fakeNode struct {
+	pb.UnimplementedBrokerServer
+	pb.UnimplementedWorkersServer
+	t           *testing.T
+	address     string
+	messagesMax uint32
+	groupTTLMs  uint64
+	producers   atomic.Uint64
+	calls       chan *produceCall
+	streams     chan *workStream
+	createTopic func(context.Context) error
+}
+
+func startNode(t *testing.T, options ...func(*fakeNode)) *fakeNode {
+	t.Parallel()
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	must(t, err)
+	n := &fakeNode{t: t, address: listener.Addr().String(), messagesMax: 65_536, groupTTLMs: 86_400_000}
+	n.calls, n.streams = make(chan *produceCall), make(chan *workStream)
+	for _, option := range options {
+		option(n)
+	}
+	server := grpc.NewServer()
+	pb.RegisterBrokerServer(server, n)
+	pb.RegisterWorkersServer(server, n)
+	go server.Serve(listener)
+	t.Cleanup(server.Stop)
+	return n
+}
+
+func (n *fakeNode) client(before ...string) *Client {
+	config := Config{Endpoints: append(before, n.address), Token: "secret", Logger: slog.New(slog.DiscardHandler)}
+	client, err := NewClient(config)
+	must(n.t, err)
+	n.t.Cleanup(client.Close)
+	return client
+}
+
+func (n *fakeNode) DescribeCluster(context.Context, *pb.DescribeClusterRequest) (*pb.DescribeClusterResponse, error) {
+	return &pb.DescribeClusterResponse{ClusterId: "ours"}, nil
+}
+
+func (n *fakeNode) GetCapabilities(context.Context, *pb.GetCapabilitiesRequest) (*pb.GetCapabilitiesResponse, error) {
+	return &pb.GetCapabilitiesResponse{RequestBytesMax: 4 << 20, RequestMessagesMax: n.messagesMax}, nil
+}
+
+func (n *fakeNode) InitProducer(context.Context, *pb.InitProducerRequest) (*pb.InitProducerResponse, error) {
+	return &pb.InitProducerResponse{ProducerId: n.producers.Add(1), Epoch: 1}, nil
+}
+
+func (n *fakeNode) ListTopics(context.Context, *pb.ListTopicsRequest) (*pb.ListTopicsResponse, error) {
+	return &pb.ListTopicsResponse{Topics: []*pb.TopicInfo{{Name: "t", GroupTtlMs: n.groupTTLMs}}}, nil
+}
+
+func (n *fakeNode) CreateTopic(ctx context.Context, _ *pb.CreateTopicRequest) (*pb.CreateTopicResponse, error) {
+	return &pb.CreateTopicResponse{}, n.createTopic(ctx)
+}
+
+// refuse gives the error of a node, with its trailers.
+func refuse(ctx context.Context, grpcCode codes.Code, code Code) error {
+	_ = grpc.SetTrailer(ctx, metadata.Pairs("seriatim-code", string(code), "seriatim-outcome", "not-applied"))
+	return status.Error(grpcCode, "refused")
+}
+
+var errProxy = status.Error(codes.Unavailable, "a status without trailers")
+
+type produceCall struct {
+	*pb.OrderedProduceRequest
+	ctx   context.Context
+	reply *pb.OrderedProduceResponse
+	end   chan error
+}
+
+func (n *fakeNode) OrderedProduce(ctx context.Context, r *pb.OrderedProduceRequest) (*pb.OrderedProduceResponse, error) {
+	call := &produceCall{r, ctx, &pb.OrderedProduceResponse{}, make(chan error, 1)}
+	select {
+	case n.calls <- call:
+	case <-ctx.Done():
+	}
+	select {
+	case err := <-call.end:
+		return call.reply, err
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+// expect takes the next request, which must have these values.
+func (n *fakeNode) expect(values ...string) *produceCall {
+	n.t.Helper()
+	call := receive(n.t, n.calls)
+	equal(n.t, call.values(), values)
+	return call
+}
+
+func (c *produceCall) values() (values []string) {
+	for _, m := range c.Messages {
+		values = append(values, string(m.Value))
+	}
+	return values
+}
+
+// store answers with the producer's sequences as the group's, and with errors for some messages.
+func (c *produceCall) store(failures ...*pb.PartitionError) {
+	for run, length := range c.RunLengths {
+		for at := range uint64(length) {
+			c.reply.Sequences = append(c.reply.Sequences, c.RunSequences[run]+at)
+			c.reply.Offsets, c.reply.Partitions = append(c.reply.Offsets, 40), append(c.reply.Partitions, 2)
+		}
+	}
+	c.reply.PartitionErrors = failures
+	c.end <- nil
+}
+
+func (c *produceCall) refuse(grpcCode codes.Code, code Code) { c.end <- refuse(c.ctx, grpcCode, code) }
+
+func (c *produceCall) connection() string {
+	from, _ := peer.FromContext(c.ctx)
+	return from.Addr.String()
+}
+
+type workStream struct {
+	pb.Workers_WorkServer
+	t        *testing.T
+	open     *pb.WorkOpen
+	requests chan *pb.WorkRequest
+	end      chan error
+}
+
+func (n *fakeNode) Work(stream pb.Workers_WorkServer) error {
+	first, err := stream.Recv()
+	if err != nil {
+		return err
+	}
+	s := &workStream{stream, n.t, first.Open, make(chan *pb.WorkRequest, 100), make(chan error, 1)}
+	go func() {
+		for request, err := stream.Recv(); err == nil; request, err = stream.Recv() {
+			s.requests <- request
+		}
+	}()
+	select {
+	case n.streams <- s:
+	case <-stream.Context().Done():
+	}
+	select {
+	case err = <-s.end:
+	case <-stream.Context().Done():
+	}
+	return err
+}
+
+func (s *workStream) give(id uint64, group string, values ...string) {
+	task := &pb.Task{Id: id, Group: group, Attempt: 1, Token: &pb.FencingToken{Generation: 1, RouteEpoch: 2, Epoch: 3, Counter: 4}}
+	for at, value := range values {
+		headers := []*pb.Header{{Name: "traceparent", Value: []byte("00-1")}}
+		task.Messages = append(task.Messages, &pb.Message{MessageGroup: group, Value: []byte(value), Headers: headers})
+		task.Sequences = append(task.Sequences, uint64(at+1))
+	}
+	must(s.t, s.Send(&pb.WorkResponse{Tasks: []*pb.Task{task}}))
+}
+
+func (s *workStream) result() *pb.TaskResult {
+	s.t.Helper()
+	results := receive(s.t, s.requests).Results
+	equal(s.t, len(results), 1)
+	return results[0]
+}
+
+// heartbeat returns when the worker has read all earlier responses, and has sent nothing else.
+func (s *workStream) heartbeat() {
+	s.t.Helper()
+	must(s.t, s.Send(&pb.WorkResponse{}))
+	equal(s.t, receive(s.t, s.requests).String(), "")
+}
+
+func receive[T any](t *testing.T, channel <-chan T) T {
+	t.Helper()
+	select {
+	case value := <-channel:
+		return value
+	case <-time.After(hangTime):
+		t.Fatal("nothing came")
+		panic("unreachable")
+	}
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func equal[T any](t *testing.T, got, want T) {
+	t.Helper()
+	if !reflect.DeepEqual(got, want) {
+		t.Fatalf("got %+v, want %+v", got, want)
+	}
+}
+
+func failsWith(t *testing.T, err error, code Code, outcome Outcome) *Error {
+	t.Helper()
+	var failure *Error
+	if !errors.As(err, &failure) || !errors.Is(err, code) || failure.Outcome != outcome {
+		t.Fatalf("got %v, want %s (%s)", err, code, outcome)
+	}
+	return failure
+}

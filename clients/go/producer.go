@@ -1,0 +1,238 @@
+package seriatim
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+	"unicode/utf8"
+
+	wire "google.golang.org/protobuf/encoding/protowire"
+	pb "seriatim.invalid/seriatim/seriatimpb"
+)
+
+// Message is what a producer sends and a handler gets.
+type Message struct {
+	Group      string // 1 to 256 bytes of UTF-8. The messages of a group keep their order.
+	Key, Value []byte
+	Headers    map[string]string // Up to 64, such as "traceparent".
+}
+
+// Receipt says where a message is stored. Its sequence is its position in its group, from 1.
+type Receipt struct {
+	Partition        uint32
+	Offset, Sequence uint64
+	Err              error // An *Error if the message has failed.
+}
+
+// ProducerConfig has the limits of a producer. Zero means the default.
+type ProducerConfig struct {
+	SendTimeout     time.Duration // How long the producer retries a send. Default: 30 s.
+	BufferBytesMax  int           // Beyond it, sends fail with ErrBufferFull. Default: 64 MiB.
+	MessageBytesMax int           // Set it to the nodes' limit. Default: 1 MiB.
+	IdleGroupsMax   int           // Beyond it, the producer forgets idle groups. Default: 250,000.
+}
+
+// Producer stores each message once. The messages of a group keep the order of the calls.
+type Producer struct {
+	client      *Client
+	config      ProducerConfig
+	cancel      context.CancelFunc
+	pending     sync.WaitGroup // Messages without a result.
+	mu          sync.Mutex     // Guards the fields below, and all groups and futures.
+	wake        sync.Cond      // Tells the senders that a group is ready.
+	closed      bool
+	identity    *pb.InitProducerResponse // For groups that have none. Nil: ask for a new one.
+	limits      *pb.GetCapabilitiesResponse
+	groups      map[groupKey]*group
+	halted      map[groupKey]*Error
+	ready       []*group
+	keptGroups  int // Groups that were busy when the producer last forgot the idle ones.
+	bufferBytes int
+}
+
+// NewProducer starts a producer. Create one, and keep using it.
+func (c *Client) NewProducer(config ProducerConfig) *Producer {
+	ctx, cancel := context.WithCancel(c.ctx)
+	p := &Producer{client: c, cancel: cancel, groups: map[groupKey]*group{}, halted: map[groupKey]*Error{}}
+	p.config = ProducerConfig{cmp.Or(config.SendTimeout, defaultTimeout), cmp.Or(config.BufferBytesMax, 64<<20),
+		cmp.Or(config.MessageBytesMax, 1<<20), cmp.Or(config.IdleGroupsMax, 250_000)}
+	p.limits, p.wake.L = &pb.GetCapabilitiesResponse{RequestBytesMax: 4 << 20, RequestMessagesMax: 65_536}, &p.mu
+	for range requestsInFlightMax {
+		go p.sendRequests(ctx)
+	}
+	go p.expireSends(ctx)
+	return p
+}
+
+// SendOption changes one send.
+type SendOption func(*Future)
+
+// ExpectSequence stores all messages of a send if their group has exactly n before them, else none.
+func ExpectSequence(n uint64) SendOption {
+	return func(f *Future) { f.expected = min(n, neverSequence) + 1 }
+}
+
+// Send copies and queues messages of any groups, and never waits. After an error, none is queued.
+func (p *Producer) Send(topic string, messages []Message, options ...SendOption) (f *Future, err error) {
+	f = &Future{producer: p, receipts: make([]Receipt, len(messages)), open: len(messages)}
+	for _, option := range options {
+		option(f)
+	}
+	if len(messages) == 0 || !validName(topic) || f.expected >= neverSequence {
+		return nil, refusal("INVALID_ARGUMENT", "a send needs a topic, messages, and a sequence below 2^53 - 2")
+	}
+	encoded, bytes := make([][]byte, len(messages)), 0
+	for at, m := range messages {
+		if encoded[at], err = m.encode(p.config.MessageBytesMax); err != nil {
+			return nil, err
+		} else if f.expected != 0 && m.Group != messages[0].Group {
+			return nil, refusal("INVALID_ARGUMENT", "with an expected sequence, send to only one group")
+		}
+		bytes += len(encoded[at])
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	needed := bytes + len(messages)*overheadBytes
+	fits := len(messages) <= int(p.limits.RequestMessagesMax) && bytes <= int(p.limits.RequestBytesMax)
+	halted := slices.IndexFunc(messages, func(m Message) bool { return p.halted[groupKey{topic, m.Group}] != nil })
+	switch {
+	case p.closed || p.client.ctx.Err() != nil:
+		return nil, errClosed
+	case halted >= 0:
+		return nil, earlierFailed(p.halted[groupKey{topic, messages[halted].Group}])
+	case needed > p.config.BufferBytesMax || f.expected != 0 && !fits:
+		return nil, refusal("BATCH_TOO_LARGE", "split this send of %d messages and %d bytes", len(messages), bytes)
+	case p.bufferBytes+len(p.halted)*overheadBytes+needed > p.config.BufferBytesMax:
+		return nil, refusal(ErrBufferFull, "the buffer of %d bytes is full", p.config.BufferBytesMax)
+	}
+	p.pending.Add(len(messages))
+	f.deadline, p.bufferBytes = time.Now().Add(p.config.SendTimeout), p.bufferBytes+needed
+	if len(p.groups) >= p.keptGroups+p.config.IdleGroupsMax {
+		maps.DeleteFunc(p.groups, func(_ groupKey, g *group) bool { return g.phase == idle })
+		p.identity, p.keptGroups = nil, len(p.groups) // With a new id, they can begin at 1 again.
+	}
+	for at, m := range messages {
+		g := p.groups[groupKey{topic, m.Group}]
+		if g == nil {
+			g = &group{groupKey: groupKey{topic, m.Group}}
+			p.groups[g.groupKey] = g
+		}
+		if g.queue = append(g.queue, entry{encoded[at], f, at}); g.phase == idle {
+			p.schedule(g)
+		}
+	}
+	return f, nil
+}
+
+// SendOrderedMessages sends messages of any groups, and waits for their receipts.
+func (p *Producer) SendOrderedMessages(ctx context.Context, topic string, messages []Message,
+	options ...SendOption) ([]Receipt, error) {
+	if ctx.Err() != nil {
+		return nil, contextError(ctx, NotApplied, "the context ended before the send")
+	}
+	f, err := p.Send(topic, messages, options...)
+	if err != nil {
+		return nil, err
+	}
+	return f.Wait(ctx)
+}
+
+// SendMessageGroupBatch sends messages to one group, whatever their field Group says, and waits.
+func (p *Producer) SendMessageGroupBatch(ctx context.Context, topic, group string, messages []Message,
+	options ...SendOption) ([]Receipt, error) {
+	messages = slices.Clone(messages)
+	for at := range messages {
+		messages[at].Group = group
+	}
+	return p.SendOrderedMessages(ctx, topic, messages, options...)
+}
+
+// SendSingleOrderedMessage sends one message, and waits for its receipt. The key may be nil.
+func (p *Producer) SendSingleOrderedMessage(ctx context.Context, topic, group string, key, value []byte,
+	options ...SendOption) (Receipt, error) {
+	receipts, err := p.SendOrderedMessages(ctx, topic, []Message{{group, key, value, nil}}, options...)
+	return append(receipts, Receipt{Err: err})[0], err
+}
+
+// ResumeGroup lets a halted group take messages again.
+func (p *Producer) ResumeGroup(topic, group string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	delete(p.halted, groupKey{topic, group})
+}
+
+// Close refuses new sends, and waits until each pending send has a result or has timed out.
+func (p *Producer) Close() {
+	p.mu.Lock()
+	p.closed = true
+	p.mu.Unlock()
+	p.pending.Wait()
+	p.cancel()
+}
+
+// Future is the result of one send.
+type Future struct {
+	producer *Producer
+	expected uint64 // The sequence that the first message must get. 0: any.
+	deadline time.Time
+	receipts []Receipt
+	open     int           // Messages without a result.
+	done     chan struct{} // Exists only if somebody has asked for it.
+}
+
+// Done gives a channel that is closed when every message has a result.
+func (f *Future) Done() <-chan struct{} {
+	f.producer.mu.Lock()
+	defer f.producer.mu.Unlock()
+	if f.done == nil {
+		if f.done = make(chan struct{}); f.open == 0 {
+			close(f.done)
+		}
+	}
+	return f.done
+}
+
+// Wait gives a receipt for each message, and the error of the first one that failed. The error is
+// NotApplied only if no message is stored. If the context ends first, the send goes on.
+func (f *Future) Wait(ctx context.Context) ([]Receipt, error) {
+	select {
+	case <-f.Done():
+	case <-ctx.Done():
+		return nil, contextError(ctx, Unknown, "the context ended, but the send goes on")
+	}
+	at := slices.IndexFunc(f.receipts, func(r Receipt) bool { return r.Err != nil })
+	applied := func(r Receipt) bool { return r.Err == nil || r.Err.(*Error).Outcome == Unknown }
+	if at >= 0 && slices.ContainsFunc(f.receipts, applied) {
+		return f.receipts, f.receipts[at].Err.(*Error).with(Unknown)
+	}
+	return f.receipts, f.receipts[max(at, 0)].Err
+}
+
+// encode gives the bytes of a seriatim.v1.Message. They are also the producer's copy.
+func (m *Message) encode(bytesMax int) ([]byte, error) {
+	b := make([]byte, 0, len(m.Key)+len(m.Value)+len(m.Group)+12)
+	b = appendField(appendField(appendField(b, 1, m.Key), 2, m.Value), 3, m.Group)
+	for name, value := range m.Headers {
+		if b = appendField(b, 5, appendField(appendField(nil, 1, name), 2, value)); !validName(name) || len(m.Headers) > 64 {
+			return nil, refusal("INVALID_MESSAGE", "give at most 64 headers, named by 1 to 256 bytes of UTF-8")
+		}
+	}
+	if !validName(m.Group) {
+		return nil, refusal("INVALID_GROUP", "the group %.300q is not 1 to 256 bytes of UTF-8", m.Group)
+	} else if len(b) > bytesMax {
+		return nil, refusal("MESSAGE_TOO_LARGE", "a message has %d bytes, the limit is %d", len(b), bytesMax)
+	}
+	return b, nil
+}
+
+func validName(s string) bool { return s != "" && len(s) <= 256 && utf8.ValidString(s) }
+
+func appendField[T string | []byte](b []byte, field wire.Number, value T) []byte {
+	if len(value) == 0 {
+		return b
+	}
+	return append(wire.AppendVarint(wire.AppendTag(b, field, wire.BytesType), uint64(len(value))), value...)
+}

@@ -1,0 +1,170 @@
+package seriatim
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"runtime/debug"
+	"strings"
+	"sync"
+	"time"
+
+	pb "seriatim.invalid/seriatim/seriatimpb"
+)
+
+// WorkerConfig says what a worker consumes, and how. Zero means the default.
+type WorkerConfig struct {
+	Topic, Subscription, Name    string        // The worker's name is for people. Default: random.
+	Concurrency, MessagesPerTask uint32        // Each up to 1,024. Default: 1.
+	TaskTimeout                  time.Duration // After it, a task fails and is lost. Default: none.
+	StopTimeout                  time.Duration // After it, a stop cancels the tasks. Default: 30 s.
+}
+
+// Handler handles one task. After an error or a panic, the message comes again; but see [Reject].
+// The context ends when the task is lost: another worker might then have the group.
+type Handler func(ctx context.Context, task *Task) error
+
+// Task has the next messages of one group, in order.
+type Task struct {
+	Group     string
+	Messages  []Message
+	Sequences []uint64  // For each message: its position in the group.
+	Attempt   uint32    // 1 for the first delivery, and higher after failures.
+	Token     [4]uint64 // The fencing token. A newer lease has a higher one, by slices.Compare.
+	Done      int       // Count the finished messages here. An error is then about the next one.
+}
+
+type rejection struct{ error }
+
+// Reject marks a handler's error as permanent: the subscription's poison policy applies at once.
+func Reject(reason error) error { return rejection{cmp.Or(reason, errors.New("rejected"))} }
+
+type worker struct {
+	WorkerConfig
+	handler  Handler
+	heard    time.Time       // When the last response came. The back-off grows from then on.
+	stop     context.Context // The caller's. Its end begins the graceful stop.
+	slots    chan struct{}   // Has an element for each running handler, of any stream.
+	running  sync.Map        // For each group with a handler: a channel that is closed at its end.
+	handlers sync.WaitGroup
+}
+
+// Work runs the handler for a subscription's tasks, until an error that a new stream can't fix.
+// When ctx ends, it finishes its tasks and returns nil. It always waits for its handlers.
+func (c *Client) Work(ctx context.Context, config WorkerConfig, handler Handler) error {
+	if handler == nil || min(config.TaskTimeout, config.StopTimeout) < 0 || config.TaskTimeout > 1000*time.Hour {
+		return refusal("INVALID_ARGUMENT", "a worker needs a handler, and timeouts from 0 to 1,000 hours")
+	}
+	w := &worker{WorkerConfig: config, handler: handler, stop: ctx, slots: make(chan struct{}, max(config.Concurrency, 1))}
+	defer w.handlers.Wait()
+	for w.heard = time.Now(); ctx.Err() == nil; {
+		stream, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
+		silence := time.AfterFunc(silenceMax, func() { cancel(errors.New("the node is silent")) })
+		err := c.use(stream, func(ctx context.Context, l *link) error { return w.serve(ctx, cancel, l, silence) })
+		if cancel(nil); context.Cause(stream) == errStopTimeout {
+			return errStopTimeout
+		} else if err != nil && !err.retryable() && err.Code != "INTERNAL" {
+			return err
+		} else if err != nil {
+			c.config.Logger.Warn("seriatim: the worker's stream ended", "error", err, "cause", context.Cause(stream))
+			sleep(ctx, backoff(time.Since(w.heard)+400*time.Millisecond, err))
+		}
+	}
+	return nil
+}
+
+// serve runs one stream until it ends. It returns nil after a graceful stop.
+func (w *worker) serve(ctx context.Context, cancel context.CancelCauseFunc, l *link, silence *time.Timer) error {
+	stream, err := pb.NewWorkersClient(l).Work(ctx)
+	if err != nil {
+		return statusError(err, nil)
+	}
+	var sending sync.Mutex
+	// If a send fails, Recv gives the reason.
+	send := func(r *pb.WorkRequest) { sending.Lock(); defer sending.Unlock(); _ = stream.Send(r) }
+	send(&pb.WorkRequest{Open: &pb.WorkOpen{Topic: w.Topic, Subscription: w.Subscription, Worker: w.Name,
+		Concurrency: w.Concurrency, MessagesPerTask: w.MessagesPerTask, AnswersHeartbeats: true,
+		TaskTimeoutMs: uint32((w.TaskTimeout + time.Millisecond - 1).Milliseconds())}})
+	defer context.AfterFunc(w.stop, func() {
+		send(&pb.WorkRequest{Stop: true})
+		sleep(ctx, cmp.Or(w.StopTimeout, defaultTimeout))
+		cancel(errStopTimeout)
+	})()
+	var cancels sync.Map // By the id of the task.
+	for ; ; w.heard = time.Now() {
+		response, err := stream.Recv()
+		if silence.Reset(silenceMax); err == io.EOF && w.stop.Err() != nil {
+			return nil
+		} else if err != nil {
+			return statusError(err, stream.Trailer())
+		} else if len(response.Tasks)+len(response.LostTasks) == 0 {
+			send(&pb.WorkRequest{})
+		}
+		for _, task := range response.Tasks {
+			ctx, cancel := context.WithCancel(ctx)
+			cancels.Store(task.Id, cancel)
+			w.handlers.Go(func() {
+				defer func() { cancels.Delete(task.Id); cancel() }()
+				w.handle(ctx, task, send)
+			})
+		}
+		for _, id := range response.LostTasks {
+			if cancel, ok := cancels.Load(id); ok {
+				cancel.(context.CancelFunc)()
+			}
+		}
+	}
+}
+
+// handle waits until the group and a slot are free, runs the handler, and sends the result.
+func (w *worker) handle(ctx context.Context, t *pb.Task, send func(*pb.WorkRequest)) {
+	task, err := newTask(t), errors.New("the task was lost, or its handler did not return")
+	defer func() {
+		if value := recover(); value != nil {
+			err = fmt.Errorf("panic: %v\n%s", value, debug.Stack())
+		}
+		result := &pb.TaskResult{Task: t.Id, Outcome: pb.TaskOutcome_TASK_OUTCOME_DONE}
+		if err != nil {
+			result.Reason = strings.ToValidUTF8(fmt.Sprintf("%.1024v", err), "?")
+			result.DoneMessages = uint32(max(0, min(task.Done, len(t.Messages)-1)))
+			if result.Outcome = pb.TaskOutcome_TASK_OUTCOME_FAILED; errors.As(err, &rejection{}) {
+				result.Outcome = pb.TaskOutcome_TASK_OUTCOME_REJECTED
+			}
+		}
+		send(&pb.WorkRequest{Results: []*pb.TaskResult{result}})
+	}()
+	for mine := make(chan struct{}); t.Group != ""; {
+		other, busy := w.running.LoadOrStore(t.Group, mine)
+		if !busy {
+			defer func() { w.running.Delete(t.Group); close(mine) }()
+			break
+		}
+		select {
+		case <-other.(chan struct{}):
+		case <-ctx.Done():
+			return
+		}
+	}
+	select {
+	case w.slots <- struct{}{}:
+		defer func() { <-w.slots }()
+	case <-ctx.Done():
+	}
+	if ctx.Err() == nil {
+		err = w.handler(ctx, task)
+	}
+}
+
+func newTask(t *pb.Task) *Task {
+	token := [4]uint64{t.Token.GetGeneration(), t.Token.GetRouteEpoch(), t.Token.GetEpoch(), t.Token.GetCounter()}
+	task := &Task{Group: t.Group, Sequences: t.Sequences, Attempt: t.Attempt, Token: token}
+	for at, m := range t.Messages {
+		task.Messages = append(task.Messages, Message{m.MessageGroup, m.Key, m.Value, map[string]string{}})
+		for _, header := range m.Headers {
+			task.Messages[at].Headers[header.Name] = string(header.Value)
+		}
+	}
+	return task
+}

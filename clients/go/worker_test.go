@@ -1,0 +1,139 @@
+package seriatim
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	pb "seriatim.invalid/seriatim/seriatimpb"
+)
+
+// handlerCall is a running handler. It ignores its context, and ends as the test says.
+type handlerCall struct {
+	*Task
+	ctx context.Context
+	end chan func() error
+}
+
+type testWorker struct {
+	calls chan handlerCall
+	stop  context.CancelFunc
+	ended chan error
+}
+
+func startWorker(n *fakeNode, config WorkerConfig) (*testWorker, *workStream) {
+	ctx, stop := context.WithCancel(n.t.Context())
+	w, client := &testWorker{make(chan handlerCall, 10), stop, make(chan error, 1)}, n.client()
+	go func() {
+		w.ended <- client.Work(ctx, config, func(ctx context.Context, task *Task) error {
+			call := handlerCall{task, ctx, make(chan func() error)}
+			w.calls <- call
+			return (<-call.end)()
+		})
+	}()
+	return w, receive(n.t, n.streams)
+}
+
+func done() error { return nil }
+
+func TestAHandlersEndBecomesTheResult(t *testing.T) {
+	w, s := startWorker(startNode(t), WorkerConfig{MessagesPerTask: 3, TaskTimeout: time.Microsecond})
+	equal(t, fmt.Sprint(s.open.AnswersHeartbeats, s.open.MessagesPerTask, s.open.TaskTimeoutMs), "true 3 1")
+	for id, c := range []struct {
+		end  func() error
+		done int
+		want string
+	}{
+		{done, 0, "DONE 0 "},
+		{func() error { return errors.New("bad \xff") }, 1, "FAILED 1 bad ?"},
+		{func() error { return fmt.Errorf("a: %w", Reject(errors.New("b"))) }, 3, "REJECTED 2 a: b"},
+		{func() error { panic("oh") }, -1, "FAILED 0 panic: oh"},
+		{func() error { runtime.Goexit(); return nil }, 0, "FAILED 0 the task was lost"},
+	} {
+		s.give(uint64(id+1), "a", "1", "2", "3")
+		call := receive(t, w.calls)
+		equal(t, fmt.Sprint(call.Group, call.Sequences, call.Attempt, call.Token), "a[1 2 3] 1 [1 2 3 4]")
+		equal(t, call.Messages[1], Message{"a", nil, []byte("2"), map[string]string{"traceparent": "00-1"}})
+		s.heartbeat()
+		call.Done = c.done
+		call.end <- c.end
+		r := s.result()
+		got := fmt.Sprintf("%d %v %d %s", r.Task, r.Outcome, r.DoneMessages, r.Reason)
+		if !strings.HasPrefix(got, fmt.Sprintf("%d TASK_OUTCOME_%s", id+1, c.want)) {
+			t.Fatalf("got %q, want %q", got, c.want)
+		}
+	}
+}
+
+func TestALostTaskIsCancelledAndItsGroupWaitsForItsHandler(t *testing.T) {
+	w, s := startWorker(startNode(t), WorkerConfig{Concurrency: 3})
+	s.give(1, "a", "first")
+	lost := receive(t, w.calls)
+	must(t, s.Send(&pb.WorkResponse{LostTasks: []uint64{1}}))
+	receive(t, lost.ctx.Done())
+	s.give(2, "a", "waits, and is lost too")
+	s.give(3, "b", "other")
+	equal(t, receive(t, w.calls).Group, "b")
+	must(t, s.Send(&pb.WorkResponse{LostTasks: []uint64{2}}))
+	equal(t, s.result().Task, 2)
+	s.give(4, "a", "next")
+	lost.end <- lost.ctx.Err
+	equal(t, s.result().Task, 1)
+	equal(t, string(receive(t, w.calls).Messages[0].Value), "next")
+}
+
+func TestAHandlerOfAnEndedStreamKeepsItsSlotAndSendsNoResult(t *testing.T) {
+	n := startNode(t)
+	w, s := startWorker(n, WorkerConfig{})
+	s.give(7, "a", "old")
+	old := receive(t, w.calls)
+	s.end <- errProxy
+	receive(t, old.ctx.Done())
+	s = receive(t, n.streams)
+	s.give(1, "b", "new")
+	s.heartbeat()
+	equal(t, len(w.calls), 0)
+	old.end <- done
+	receive(t, w.calls).end <- done
+	equal(t, s.result().Task, 1)
+}
+
+func TestAStopFinishesTheTasksThatAreStillOnTheirWay(t *testing.T) {
+	w, s := startWorker(startNode(t), WorkerConfig{})
+	w.stop()
+	equal(t, receive(t, s.requests).Stop, true)
+	s.give(1, "a", "late")
+	call := receive(t, w.calls)
+	must(t, call.ctx.Err())
+	call.end <- done
+	equal(t, s.result().Outcome, pb.TaskOutcome_TASK_OUTCOME_DONE)
+	equal(t, len(w.ended), 0)
+	s.end <- nil
+	must(t, receive(t, w.ended))
+}
+
+func TestAStopCancelsTheTasksAfterItsTime(t *testing.T) {
+	w, s := startWorker(startNode(t), WorkerConfig{StopTimeout: time.Millisecond})
+	s.give(1, "a", "slow")
+	call := receive(t, w.calls)
+	w.stop()
+	receive(t, call.ctx.Done())
+	call.end <- call.ctx.Err
+	failsWith(t, receive(t, w.ended), ErrDeadline, Unknown)
+}
+
+func TestAWorkerEndsOnlyAtAnErrorThatANewStreamCannotFix(t *testing.T) {
+	n := startNode(t)
+	w, s := startWorker(n, WorkerConfig{})
+	for _, code := range []Code{"SHUTTING_DOWN", "INTERNAL"} {
+		s.end <- refuse(s.Context(), codes.Unavailable, code)
+		s = receive(t, n.streams)
+	}
+	s.end <- refuse(s.Context(), codes.NotFound, "UNKNOWN_SUBSCRIPTION")
+	failsWith(t, receive(t, w.ended), "UNKNOWN_SUBSCRIPTION", NotApplied)
+}
