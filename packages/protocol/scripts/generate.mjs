@@ -1,12 +1,14 @@
 /**
- * Writes src/generated from proto/seriatim/v1/*.proto: the descriptor, the API's types, constants
+ * Writes src/generated from proto/seriatim/v1/*.proto: the descriptors, the API's types, constants
  * and services with the comments of the proto files, and the codecs of the hot messages. With
  * --check it only compares.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { createRequire } from 'node:module';
+import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import protobuf from 'protobufjs';
+import { fileDescriptor } from './file-descriptor.mjs';
 
 const here = dirname(fileURLToPath(import.meta.url));
 const protoRoot = join(here, '..', '..', '..', 'proto');
@@ -359,10 +361,21 @@ export const DESCRIPTOR: INamespace = JSON.parse(
 );
 `;
 
+const health = createRequire(join(here, '..', '..', 'broker', 'package.json'))('grpc-health-check');
+const reflected = [
+  ...root.files.map((path) => fileDescriptor(relative(protoRoot, path).replaceAll('\\', '/'), path)),
+  fileDescriptor('grpc/health/v1/health.proto', health.protoPath),
+];
+const files = `${HEAD}
+/** The FileDescriptorProto of each proto file and of the health service, in base64. */
+export const FILE_DESCRIPTORS: readonly string[] = ${JSON.stringify(reflected, null, 2)};
+`;
+
 for (const [name, text] of Object.entries({
   'api.ts': api,
   'codecs.ts': codecs,
   'descriptor.ts': descriptor,
+  'file-descriptors.ts': files,
 })) {
   const file = join(target, name);
   if (!process.argv.includes('--check')) writeFileSync(file, text);

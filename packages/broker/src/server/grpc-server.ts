@@ -9,18 +9,16 @@ import {
 import { ReflectionService } from '@grpc/reflection';
 import type { Clock } from '@seriatim/multiraft';
 import {
-  BROKER_SERVICE_NAME,
   duplexHandler,
   type FailureListener,
   GRPC_MESSAGE_BYTES_MAX,
   METHODS,
   type MethodName,
   RefusalError,
-  SUBSCRIPTIONS_SERVICE_NAME,
   streamHandler,
   unaryHandler,
 } from '@seriatim/protocol';
-import { brokerPackage } from '@seriatim/protocol/reflection';
+import { reflectedFiles } from '@seriatim/protocol/reflection';
 import { HealthImplementation } from 'grpc-health-check';
 import type { Caller } from '../access/caller.ts';
 import type { Guard } from '../access/guard.ts';
@@ -88,6 +86,8 @@ export interface GrpcServerOptions {
 
 /** A client gets this long to take the final status of a stream, milliseconds. */
 const STREAM_END_MILLISECONDS = 250;
+/** What a health check can ask for: each service, and the empty name for the whole node. */
+const HEALTH_NAMES = new Set(['', ...Object.values(METHODS).map(({ path }) => path.split('/')[1] ?? '')]);
 
 /**
  * Serves the API over gRPC, with health checks and reflection. Produce requests, consumer
@@ -99,11 +99,7 @@ export class GrpcServer {
   readonly #options: GrpcServerOptions;
   readonly #server: Server;
   readonly #port: ClientPort;
-  readonly #health = new HealthImplementation({
-    '': 'NOT_SERVING',
-    [BROKER_SERVICE_NAME]: 'NOT_SERVING',
-    [SUBSCRIPTIONS_SERVICE_NAME]: 'NOT_SERVING',
-  });
+  readonly #health = new HealthImplementation();
   readonly #streams = new Set<AbortController>();
   readonly #unsent: UnsentBytes;
   #bytesInFlight = 0;
@@ -127,8 +123,9 @@ export class GrpcServer {
     });
     const names = Object.keys(METHODS) as MethodName[];
     this.#server.addService(METHODS, Object.fromEntries(names.map((name) => [name, this.#handlerOf(name)])));
+    this.serve(false);
     this.#health.addToServer(this.#server);
-    new ReflectionService(brokerPackage).addToServer(this.#server);
+    new ReflectionService(reflectedFiles).addToServer(this.#server);
     this.#port = new ClientPort({
       grpc: this.#server,
       clock: options.clock,
@@ -149,10 +146,7 @@ export class GrpcServer {
 
   /** Sets what health checks answer. */
   serve(serving: boolean): void {
-    const status = serving ? 'SERVING' : 'NOT_SERVING';
-    this.#health.setStatus('', status);
-    this.#health.setStatus(BROKER_SERVICE_NAME, status);
-    this.#health.setStatus(SUBSCRIPTIONS_SERVICE_NAME, status);
+    for (const name of HEALTH_NAMES) this.#health.setStatus(name, serving ? 'SERVING' : 'NOT_SERVING');
   }
 
   /** Calls being handled, streams included. */

@@ -6,6 +6,7 @@ import {
   DEFAULT_LIMITS,
   decodeOrderedProduceResponse,
   fromServiceError,
+  METHODS,
   RefusalError,
 } from '@seriatim/protocol';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
@@ -180,18 +181,23 @@ describe('wrong input over gRPC', () => {
 });
 
 describe('the gRPC server', () => {
-  test('answers health checks, and reflection lists the service', async () => {
+  const services = [...new Set(Object.values(METHODS).map(({ path }) => path.split('/')[1] ?? ''))];
+
+  test.each(['', ...services])('answers the health check of "%s"', async (service) => {
     const bytes = await new Promise<Buffer>((resolve, reject) => {
       client.makeUnaryRequest(
         '/grpc.health.v1.Health/Check',
         same,
         same,
-        Buffer.alloc(0),
+        field(1, service),
         (error, response) => (error === null && response !== undefined ? resolve(response) : reject(error)),
       );
     });
     expect([...bytes]).toEqual([8, 1]);
-    const listed = await new Promise<string>((resolve, reject) => {
+  });
+
+  const reflect = (question: Buffer): Promise<string> =>
+    new Promise<string>((resolve, reject) => {
       const stream = client.makeBidiStreamRequest(
         '/grpc.reflection.v1.ServerReflection/ServerReflectionInfo',
         same,
@@ -202,9 +208,13 @@ describe('the gRPC server', () => {
         stream.end();
       });
       stream.on('error', reject);
-      stream.write(field(7, '*'));
+      stream.write(question);
     });
-    expect(listed).toContain('seriatim.v1.Broker');
+
+  test('lists all services by reflection, and gives the files by their names', async () => {
+    const listed = await reflect(field(7, '*'));
+    for (const service of [...services, 'grpc.health.v1.Health']) expect(listed).toContain(service);
+    expect(await reflect(field(3, 'seriatim/v1/message.proto'))).toContain('message_group');
   });
 
   test('ends a reading stream with SHUTTING_DOWN when it shuts down', async () => {
