@@ -71,6 +71,11 @@ export const CONSUME_CREDIT_MESSAGES_MAX = 1_000_000;
 export const CONSUME_CREDIT_BYTES_MAX: number = 256 * 1024 * 1024;
 /** Maximum number of messages of one group that a consumer handles together. */
 export const TASK_MESSAGES_MAX = 1024;
+/**
+ * Maximum bytes of the messages in a task, unless it has only one. It leaves room for the other
+ * fields of a `Task` in 4 MiB, which is what gRPC libraries accept by default.
+ */
+export const TASK_BYTES_MAX: number = 4 * 1024 * 1024 - 64 * 1024;
 /** Largest delay of a NACK, milliseconds. */
 export const NACK_DELAY_MILLISECONDS_MAX = 86_400_000;
 /** The delay of a NACK that asks for the subscription's back-off. */

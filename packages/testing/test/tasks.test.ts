@@ -73,6 +73,15 @@ describe('the size of a task', () => {
     expect(new Set(groups.slice(0, 18).flat()).size).toBe(12);
   });
 
+  it('is full even if it is larger than an ordinary delivery', async () => {
+    const { broker, send, start, tasks } = await setUp();
+    await send('a', 10, 'x'.repeat(64 * 1024));
+    await broker.advance(10);
+    start({ messagesPerTask: 10 });
+    await broker.drain();
+    expect(tasks).toEqual([range(1, 10)]);
+  });
+
   it('stays below 4 MiB', async () => {
     const { broker, send, start, tasks } = await setUp();
     let release = (): void => {};
@@ -167,7 +176,7 @@ describe('a task that does not succeed', () => {
     expect([tasks, failed]).toEqual([[[1, 2, 3], [2], [3]], ['2/1']]);
   });
 
-  it('does not share a task with the messages of a later lease', async () => {
+  it('aborts the signals of all its messages when its lease is lost', async () => {
     const { broker, send, start, tasks } = await setUp();
     await send('a', 3);
     let release = (): void => {};
@@ -184,6 +193,22 @@ describe('a task that does not succeed', () => {
     await broker.drain();
     expect(tasks).toEqual([[1, 2, 3], [1], [2], [3]]);
   });
+});
+
+it('keeps a group whose waiting messages are only one more task', async () => {
+  const { broker, send, start } = await setUp();
+  const counters: number[] = [];
+  let release = (): void => {};
+  start({ messagesPerTask: 50 }, ([{ token }]) =>
+    counters.push(token.counter) === 1 ? new Promise((resolve) => (release = resolve)) : undefined,
+  );
+  await send('a', 1);
+  await broker.advance(0);
+  await send('a', 40);
+  await broker.advance(500);
+  release();
+  await broker.drain();
+  expect(counters).toEqual([counters[0], counters[0]]);
 });
 
 it('ends its running task when it closes, and gives the rest back without blame', async () => {
@@ -206,6 +231,42 @@ describe('a crash during a task', () => {
     start({ messagesPerTask: 3 });
     await broker.drain();
     expect(tasks).toEqual([[1, 2, 3], [1], [2], [3], [4, 5, 6], [7, 8, 9]]);
+  });
+
+  it('keeps them alone if their worker gives the group back', async () => {
+    const { broker, send, start, tasks } = await setUp();
+    await send('a', 8);
+    const { worker } = start({ messagesPerTask: 4 }, forever);
+    await broker.advance(10);
+    await broker.crashConsumer(worker);
+    // It stops before the second message arrives.
+    start({ messagesPerTask: 4 }, ([first], closing) => void first.ackAndWait().then(() => closing.close()));
+    await broker.advance(100);
+    start({ messagesPerTask: 4 });
+    await broker.drain();
+    expect(tasks).toEqual([range(1, 4), [1], [2], [3], [4], range(5, 8)]);
+  });
+
+  it('makes all tasks small while a suspect is tried that has failed before', async () => {
+    const { broker, send, start, tasks } = await setUp();
+    await send('suspect', 1);
+    for (const _ of range(1, 2)) {
+      const { worker } = start({ messagesPerTask: 3 }, forever);
+      await broker.advance('5s');
+      await broker.crashConsumer(worker);
+    }
+    let release = (): void => {};
+    start({ messagesPerTask: 3 }, ([{ group }]) =>
+      group === 'suspect' ? new Promise((resolve) => (release = resolve)) : undefined,
+    );
+    await broker.advance('5s');
+    await send('other', 3);
+    await broker.advance('1s');
+    release();
+    await broker.drain();
+    await send('other', 3);
+    await broker.drain();
+    expect(tasks.slice(3)).toEqual([[1], [2], [3], [4, 5, 6]]);
   });
 
   it.each([1, 3])('parks only the message that kills workers, with %i of them', async (count) => {

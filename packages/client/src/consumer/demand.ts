@@ -1,4 +1,4 @@
-import { TASK_BYTES_MAX } from './task.ts';
+import { TASK_BYTES_MAX } from '@seriatim/protocol';
 
 /** The shortest time over which the speed is measured. */
 const MEASURE_MILLISECONDS = 10;

@@ -1,14 +1,9 @@
+import { TASK_BYTES_MAX } from '@seriatim/protocol';
 import type { DeliveredMessage, DeliveredRun } from './delivery.ts';
 import type { Lease } from './lease.ts';
 
 /** The messages of one call of a handler: at least one, of one lease, in order. */
 export type Task = [DeliveredMessage, ...DeliveredMessage[]];
-
-/**
- * Maximum bytes of the messages in a task, unless it has only one. It leaves room for the other
- * fields of a `Task` in 4 MiB, which is what gRPC libraries accept by default.
- */
-export const TASK_BYTES_MAX: number = 4 * 1024 * 1024 - 64 * 1024;
 
 /**
  * Moves waiting messages of `lease` from `runs` into a task that has its first message. A message

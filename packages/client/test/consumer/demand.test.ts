@@ -202,6 +202,14 @@ describe('HandlerPace', () => {
 });
 
 describe('Consumer.run', () => {
+  it('gives a group whole tasks, and fewer messages if they are large', () => {
+    const { pace } = new Demand(1_000, 8 * 1024 * 1024);
+    pace.usePool(4, 100);
+    expect(pace.groupMessages).toBe(100);
+    expect([1_000, 50].map((milliseconds) => pace.messagesFor(milliseconds, 10, 1))).toEqual([100, 300]);
+    expect([20_000, 1_000_000].map((bytes) => pace.messagesFor(10, bytes, 1))).toEqual([200, 4]);
+  });
+
   it('sends nothing about turns or tasks to a node that has not offered them', async () => {
     const { clock, transport, subscriptions, consumer, publish } = setUp(1);
     const sent: ReturnType<typeof decodeConsumeRequest>[] = [];
