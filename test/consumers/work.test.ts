@@ -1,5 +1,7 @@
 /** The Work call on real nodes, with a worker that knows only work.proto. */
 import { Buffer } from 'node:buffer';
+import { spawn } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Client, type MethodDefinition, type ServiceError } from '@grpc/grpc-js';
 import { loadSync } from '@grpc/proto-loader';
@@ -110,4 +112,31 @@ test('a node that stops waits for the result of a task, and stores it', async ()
   await expect.poll(() => second.tasks).toMatchObject([{ sequences: [2], attempt: 1 }]);
   second.call.cancel();
   expect(nodes.unexpectedEnds).toEqual([]);
+});
+
+test("the guide's worker handles all messages, and goes on at the next node after a kill", async () => {
+  const open = await ProcessCluster.start();
+  onTestFinished(() => open.destroy());
+  await open.cluster.admin.topics.create({ name: 'orders', partitions: 3 });
+  await open.cluster.admin.subscriptions.create({ topic: 'orders', name: 'billing' });
+  const guide = readFileSync(join(repository, 'docs/guides/other-languages.md'), 'utf8');
+  const program = /```js\n(.*?)```/s.exec(guide)?.[1] ?? '';
+  const worker = spawn(process.execPath, ['--input-type=module', '--eval', program], {
+    cwd: repository,
+    env: { ...process.env, SERIATIM_ENDPOINTS: open.endpoints.join() },
+  });
+  onTestFinished(() => void worker.kill());
+  let output = '';
+  worker.stdout.on('data', (text) => {
+    output += text;
+  });
+  const producer = open.cluster.producer();
+  const handled = async (value: string): Promise<void> => {
+    await Promise.all([...'abcdef'].map((group) => producer.send('orders', { group, value })));
+    for (const group of 'abcdef') await expect.poll(() => output).toContain(`${group} ${value}\n`);
+  };
+  await handled('before');
+  await open.kill(open.node(1));
+  await handled('after');
+  await producer.close();
 });

@@ -2,6 +2,7 @@ import type { Buffer } from 'node:buffer';
 import {
   readWorkRequest,
   strictDecoder,
+  TASK_MESSAGES_MAX,
   TASK_OUTCOME_DONE,
   TASK_OUTCOME_REJECTED,
   TOPIC_NAME,
@@ -10,7 +11,6 @@ import {
 } from '@seriatim/protocol';
 
 const CONCURRENCY_MAX = 1_024;
-const MESSAGES_PER_TASK_MAX = 1_024;
 
 /** Reads a WorkRequest strictly. Throws a RefusalError INVALID_REQUEST that names the field. */
 export const decodeWorkRequest: (bytes: Buffer) => WorkRequest = strictDecoder('WorkRequest', (bytes) => {
@@ -24,7 +24,7 @@ export const decodeWorkRequest: (bytes: Buffer) => WorkRequest = strictDecoder('
   const { open, results } = request;
   if (open !== null) {
     within('open.concurrency', open.concurrency, 0, CONCURRENCY_MAX);
-    within('open.messages_per_task', open.messagesPerTask, 0, MESSAGES_PER_TASK_MAX);
+    within('open.messages_per_task', open.messagesPerTask, 0, TASK_MESSAGES_MAX);
     if (open.worker !== '' && !TOPIC_NAME.test(open.worker))
       throw new RangeError('open.worker is not up to 128 of [A-Za-z0-9._-]');
   }
