@@ -13,6 +13,8 @@ const HEARTBEAT_MILLISECONDS = 1_000;
 const HEARTBEAT: Buffer = Buffer.alloc(0);
 /** The consumer's credit is this part of the bytes that open tasks may have. */
 const CREDIT_PART = 4;
+/** The results of several round trips to the worker share a request to the leader. */
+const LINGER_MILLISECONDS = 10;
 /** After a crash, messages that were on their way get this long to arrive and be given back. */
 const ARRIVAL_MILLISECONDS = 100;
 /** How long the consumer of an ended stream waits for the leaders: after a crash, and otherwise. */
@@ -137,7 +139,8 @@ export class WorkSession {
     const cluster = new Cluster({ endpoints: ['this-node:0'], transport, clock, quiet: true });
     const { topic, subscription, worker } = open;
     const creditBytes = Math.ceil(bytesMax() / CREDIT_PART);
-    const consumer = cluster.consumer({ topic, subscription, name: worker || undefined, creditBytes });
+    const config = { creditBytes, lingerMilliseconds: LINGER_MILLISECONDS };
+    const consumer = cluster.consumer({ topic, subscription, name: worker || undefined, ...config });
     const leaders = new LeaderWatch(clock, consumer.events);
     consumer.events.on('leaseLost', () => {
       if (this.#state !== 'draining' || this.#tasks.owed > 0) return;

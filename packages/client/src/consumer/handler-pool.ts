@@ -41,6 +41,12 @@ const LONG_MILLISECONDS = 100;
 const LONG_STALL_MILLISECONDS = 1_000;
 const CAREFUL_STEP_MILLISECONDS = 100;
 const CAREFUL_STEPS = 10;
+/**
+ * What the way to a remote worker and back may take. It does not count as the handler's time,
+ * because brokers deliver to slow handlers in small parts, and that halves the rate of fast ones.
+ */
+const TRIP_MILLISECONDS = 1;
+const TRIP_MILLISECONDS_PER_TASK = 0.1;
 
 const processChannel = tracingChannel('seriatim:process:start');
 const processEndChannel = tracingChannel('seriatim:process:end');
@@ -288,7 +294,8 @@ export class HandlerPool {
   /** A handler has ended. Its time decides how many messages the broker gives at a time. */
   #measure(lane: Lane, task: Task): void {
     this.#intake.demand.finished(task.length);
-    const milliseconds = this.#intake.touch() - lane.begunAt;
+    const trip = this.#intake.isRemote ? TRIP_MILLISECONDS + this.#working * TRIP_MILLISECONDS_PER_TASK : 0;
+    const milliseconds = Math.max(0, this.#intake.touch() - lane.begunAt - trip);
     const { lease, messageBytes } = lane.run as DeliveredRun;
     this.#pace.ended(milliseconds);
     // A pause of all handlers says nothing about this group.

@@ -28,9 +28,9 @@ export class SimulatedWorker {
   onHeartbeat: () => void = () => {};
   readonly #node: ServingNode;
 
-  constructor(node: ServingNode, open: Partial<protocol.WorkOpen> | null, caller = node.caller) {
+  constructor(node: ServingNode, open: Partial<protocol.WorkOpen> | null) {
     this.#node = node;
-    this.stream = node.api.work(caller, {
+    this.stream = node.api.work(node.caller, {
       write: (bytes) => this.#read(bytes),
       end: (error) => {
         const { code = 'OK', message = '' } = error === null ? {} : protocol.toRefusal(error);

@@ -2,7 +2,7 @@ import { RefusalError, type WorkOpen } from '@seriatim/protocol';
 import { RELAY_LEVEL } from '../../meta/model.ts';
 import { requireSubscription } from '../admin/subscription-requests.ts';
 import type { ApiContext } from '../context.ts';
-import { confirmAbsence } from '../look-up.ts';
+import { AbsentError, confirmAbsence } from '../look-up.ts';
 
 /** How long a worker waits for a certain answer on whether its subscription exists, milliseconds. */
 const CATCH_UP_MILLISECONDS = 4_000;
@@ -14,12 +14,12 @@ export async function admitWorker(context: ApiContext, open: WorkOpen): Promise<
     const message = `Work needs feature level ${RELAY_LEVEL}, but the cluster has ${state.featureLevel}; finish the upgrade`;
     throw new RefusalError('NOT_READY', message);
   }
-  const { subscription } = await confirmAbsence(
-    async () => requireSubscription(state, open.topic, open.subscription),
-    () => catchUp(clock.now() + CATCH_UP_MILLISECONDS),
-  );
-  if (subscription.ready)
-    return () => (state.subscriptionById(subscription.id) ?? subscription).leaseMilliseconds;
-  const message = `subscription "${subscription.name}" is being changed; try again`;
-  throw new RefusalError('SUBSCRIPTION_NOT_READY', message);
+  const find = async () => {
+    const { subscription } = requireSubscription(state, open.topic, open.subscription);
+    if (subscription.ready) return subscription;
+    // A worker often starts just after its subscription was created at another node.
+    throw new AbsentError('SUBSCRIPTION_NOT_READY', `subscription "${subscription.name}" is being changed`);
+  };
+  const found = await confirmAbsence(find, () => catchUp(clock.now() + CATCH_UP_MILLISECONDS));
+  return () => (state.subscriptionById(found.id) ?? found).leaseMilliseconds;
 }
