@@ -58,12 +58,12 @@ describe('another cluster at an advertised address', () => {
     const cluster = connect(remote.endpoints[0] as string);
     const worker = cluster.consumer({ topic: 'a', subscription: 's' });
     const seen: string[] = [];
-    worker.events.on('disconnected', ({ error }) => seen.push(error.code));
+    worker.events.on('connected', () => {});
     void worker.run(({ value }) => void seen.push(`${value}`));
     const producer = new OrderedProducer({ cluster });
     const values = Array.from({ length: 20 }, (_, index) => `${index}`);
     for (const value of values) await producer.send('a', { group: `g${value}`, value });
-    await expect.poll(() => seen, { timeout: 20_000 }).toEqual(['WRONG_CLUSTER']);
+    await expect.poll(() => seen.toSorted(), { timeout: 20_000 }).toEqual(values.toSorted());
     worker.abort();
     expect(await stored({ cluster }, 'a')).toEqual(values);
 

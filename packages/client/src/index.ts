@@ -80,12 +80,14 @@ export type {
   FellBehindEvent,
   LeaseLostEvent,
   ParkedEvent,
+  PartialEvent,
   RefusedEvent,
   SlowEvent,
 } from './consumer/consumer-events.ts';
 export { type FakeMessage, fakeMessage } from './consumer/fake-message.ts';
 export { type MessageHandler, RejectMessage, type TaskHandler } from './consumer/handler-pool.ts';
 export type { ConsumedBatch } from './consumer/message-iterator.ts';
+export type { ConsumerStatus } from './consumer/status-watch.ts';
 export type { Duration } from './contracts/arguments.ts';
 export type { ConsumedMessage, LeaseToken, NackOptions } from './contracts/consumed-message.ts';
 export {

@@ -42,6 +42,11 @@ function noteTroubles(terminal: Terminal, consumer: Consumer): void {
   const told = new Map<string, string>();
   // Otherwise the consumer reports these too.
   for (const name of ['connected', 'disconnected'] as const) consumer.events.on(name, () => {});
+  consumer.events.on('partial', ({ missingPartitions, error }) => {
+    const what = `no messages from partition ${missingPartitions.join(', ')}`;
+    note(terminal, `${what}, trying again: ${error.code}: ${error.message}`);
+    consumer.events.once('connected', () => note(terminal, 'all partitions are served again'));
+  });
   consumer.events.on('leaseLost', ({ group, code }) =>
     note(terminal, `lost group "${safe(group)}": ${code}`),
   );

@@ -32,9 +32,9 @@ export class IdleWatch {
   readonly #options: IdleWatchOptions;
   /**
    * Addresses that serve each partition. For a moment, both the old and the new leader may serve
-   * it.
+   * it, and both may advertise the same address.
    */
-  readonly #attached = new Map<number, Set<string>>();
+  readonly #attached = new Map<number, string[]>();
   #timer: NodeJS.Timeout | undefined;
   #busy = false;
   #over = false;
@@ -48,13 +48,13 @@ export class IdleWatch {
   }
 
   attached(partition: number, address: string): void {
-    const addresses = this.#attached.get(partition) ?? new Set();
-    this.#attached.set(partition, addresses.add(address));
+    this.#attached.set(partition, [...(this.#attached.get(partition) ?? []), address]);
     this.#arm();
   }
 
   detached(partition: number, address: string): void {
-    this.#attached.get(partition)?.delete(address);
+    const addresses = this.#attached.get(partition);
+    if (addresses?.includes(address)) addresses.splice(addresses.indexOf(address), 1);
     this.#arm();
   }
 
@@ -93,7 +93,7 @@ export class IdleWatch {
 
   #lacking(): readonly number[] {
     const all = Array.from({ length: Math.max(1, this.#options.partitions()) }, (_, partition) => partition);
-    return all.filter((partition) => (this.#attached.get(partition)?.size ?? 0) === 0);
+    return all.filter((partition) => (this.#attached.get(partition)?.length ?? 0) === 0);
   }
 
   async #quiet(): Promise<void> {

@@ -2,7 +2,7 @@ import type { Buffer } from 'node:buffer';
 import { Writable } from 'node:stream';
 import type { Server } from '@grpc/grpc-js';
 import { RefusalError, unaryHandler } from '@seriatim/protocol';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { FakeSubscriptions } from '../../../client/test/consumer/fake-subscriptions.ts';
 import type { FakeBroker } from '../../../client/test/support/fake-broker.ts';
 import { run } from '../../src/program.ts';
@@ -84,6 +84,21 @@ describe('seriatim consume', () => {
     expect(lines.find(({ group }) => group === 'raw')).toMatchObject({ valueBase64: '//4=' });
     for (let group = 0; group < 4; group++) expect(subscriptions.settled(group % 2, `g${group}`)).toBe(10);
     expect(subscriptions.streams).toEqual([]);
+  });
+
+  it('says which partitions it does not hear', async () => {
+    subscriptions.partition(1).leader = -1;
+    let stop = (): void => {};
+    const write = vi.spyOn(Sink.prototype, 'write');
+    onTestFinished(() => write.mockRestore());
+    const ended = consume(['--subscription', 's'], (_stdout, interrupt) => {
+      stop = interrupt;
+    });
+    await vi.waitFor(() => expect(write).toHaveBeenCalled(), 20_000);
+    stop();
+    expect((await ended).err).toBe(
+      'no messages from partition 1, trying again: NO_LEADER: no leader is known\n',
+    );
   });
 
   it('stops after so many, and leaves the rest to others', async () => {

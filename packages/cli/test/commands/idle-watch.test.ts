@@ -133,3 +133,10 @@ test('what the cluster says does not count when a message came meanwhile', async
   await pass(5 * IDLE);
   expect(said).toEqual([]);
 });
+
+test('a partition stays served if its old and its new leader advertise the same address', async () => {
+  for (const partition of [0, 1, 1]) watch.attached(partition, 'door:1');
+  watch.detached(1, 'door:1');
+  await pass(IDLE);
+  expect(said).toEqual(['idle']);
+});

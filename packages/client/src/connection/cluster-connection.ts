@@ -175,25 +175,22 @@ export class ClusterConnection {
   }
 
   /**
-   * Chooses the node to ask. An advertised address might not be reachable from here, so the order
-   * is: `preferred` if it is promising, the next connected node other than `avoided`, any usable
-   * node, and the node whose pause after a failure ends first.
+   * Chooses the node to ask: `preferred` if it is promising, otherwise the next connected node
+   * other than `avoided`. If there is none, it chooses the link that is most likely to work.
    */
   pick(preferred?: string, avoided?: string): NodeLink {
-    const first = preferred === undefined ? undefined : this.link(preferred);
-    if (first?.promising && preferred !== avoided) return first;
+    if (preferred !== undefined && preferred !== avoided && this.link(preferred).promising)
+      return this.link(preferred);
     const { candidates } = this.view;
-    let usable = first?.usable ? first : undefined;
-    let soonest: NodeLink | undefined;
+    let best: NodeLink | undefined;
     for (let step = 0; step < candidates.length; step++) {
       const link = this.link(candidates[this.#turn++ % candidates.length] as string);
       if (link.ready && link.address !== avoided) return link;
-      if (link.usable && (usable === undefined || link.ready)) usable = link;
-      if (soonest === undefined || link.pausedUntil < soonest.pausedUntil) soonest = link;
+      if (best === undefined || link.isBetterThan(best)) best = link;
     }
     // The loop went once around. The next call begins at another node.
     this.#turn++;
-    return usable ?? (this.view.restoreBootstrap() ? this.pick() : (soonest as NodeLink));
+    return !best?.usable && this.view.restoreBootstrap() ? this.pick() : (best as NodeLink);
   }
 
   /** Applies a node's description of the cluster, and closes the links to removed nodes. */
@@ -223,8 +220,13 @@ export class ClusterConnection {
     this.#refreshedAt = this.clock.now();
     const link = this.pick();
     try {
-      this.learn(await link.connection.call('DescribeCluster', { nodesOnly: false }, 1000));
+      const description = await link.connection.call('DescribeCluster', { nodesOnly: false }, 1000);
+      this.learn(description);
       link.succeeded();
+      // The address might be a balancer's. A new connection can then lead to another node.
+      const { nodes } = description;
+      const isCutOff = nodes.filter(({ alive }) => alive).length * 2 < nodes.length;
+      if (isCutOff && this.view.onlyNodeAt(link.address) === 0) link.connection.reconnect?.();
     } catch (error) {
       if (error instanceof UnreachableError) link.failed();
     }

@@ -76,9 +76,14 @@ export class ClusterView {
     }
   }
 
-  /** The number of known partitions of the topic. Only {@link clear} lowers it. */
+  /** The number of known partitions of the topic. A description of the cluster never lowers it. */
   partitions(topic: string): number {
     return this.#partitions.get(topic) ?? 0;
+  }
+
+  /** A topic can have fewer partitions than before, if somebody has deleted and created it. */
+  setPartitions(topic: string, partitions: number): void {
+    this.#partitions.set(topic, partitions);
   }
 
   /** Address of the partition's leader; undefined: not known. */
@@ -97,7 +102,7 @@ export class ClusterView {
     if (address === undefined || address === '') return;
     const known = this.#leaders.get(topic)?.get(partition);
     if (known?.address === address && (leader === address || leader === known.node)) return;
-    const node = typeof leader === 'number' ? leader : this.#onlyNodeAt(address);
+    const node = typeof leader === 'number' ? leader : this.onlyNodeAt(address);
     this.#set(topic, partition, { node, address, term: known?.term ?? 0 });
   }
 
@@ -111,6 +116,12 @@ export class ClusterView {
   /** The advertised address of a node, where known. */
   address(node: number): string | undefined {
     return this.#addresses.get(node);
+  }
+
+  /** The id of the node that advertises this address; 0: no node does, or several do. */
+  onlyNodeAt(address: string): number {
+    const [first, second] = [...this.#addresses].filter(([, known]) => known === address);
+    return first !== undefined && second === undefined ? first[0] : 0;
   }
 
   /**
@@ -139,11 +150,6 @@ export class ClusterView {
     for (const [topic, partitions] of this.#leaders) {
       for (const partition of partitions.keys()) this.forgetLeader(topic, partition, address);
     }
-  }
-
-  #onlyNodeAt(address: string): number {
-    const [first, second] = [...this.#addresses].filter(([, known]) => known === address);
-    return first !== undefined && second === undefined ? first[0] : 0;
   }
 
   #exists(topic: string, partition: number): void {

@@ -136,6 +136,10 @@ class GrpcConnection implements BrokerConnection {
     });
   }
 
+  reconnect(): void {
+    if (this.#channel.leave()) this.#produceStream.close();
+  }
+
   close(): void {
     this.#produceStream.close();
     this.#channel.close();

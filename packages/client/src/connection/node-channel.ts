@@ -1,4 +1,4 @@
-import type { EventEmitter } from 'node:events';
+import { type EventEmitter, setMaxListeners } from 'node:events';
 import type { Socket } from 'node:net';
 import { setTimeout } from 'node:timers';
 import { type ChannelCredentials, type ChannelOptions, Client, connectivityState } from '@grpc/grpc-js';
@@ -18,7 +18,7 @@ export const LOOK_MILLISECONDS = 100;
  * number. Otherwise the operating system would try an outdated address of a node for minutes.
  */
 const DIAL_LOOKS = { first: 20, max: 80 };
-/** The minimum time between two reconnections that a node of another cluster causes. */
+/** The minimum time between two reconnections that {@link NodeChannel.leave} causes. */
 const LEAVE_MILLISECONDS = 1_000;
 
 /**
@@ -68,6 +68,8 @@ export class NodeChannel {
   #gaveUpAt = Number.NEGATIVE_INFINITY;
   #patience = 1;
   #client: Client;
+  /** Ends the TCP connection attempts of the client. */
+  #attempts = new AbortController();
   #dialledAt = Number.NEGATIVE_INFINITY;
   #dialLooks = 0;
   #dialLooksMax = DIAL_LOOKS.first;
@@ -107,10 +109,12 @@ export class NodeChannel {
     return call;
   }
 
-  /** Disconnects from a node of another cluster. The next call resolves the host name again. */
-  leave(): void {
+  /** Leaves a node that is of no use, and resolves the host name again. False: not yet. */
+  leave(): boolean {
     const isDue = performance.now() - this.#dialledAt >= LEAVE_MILLISECONDS;
-    if (isDue && this.state() === connectivityState.READY) this.#redial();
+    if (!isDue || this.state() !== connectivityState.READY) return false;
+    this.#redial();
+    return true;
   }
 
   #redial(): void {
@@ -134,6 +138,8 @@ export class NodeChannel {
       else this.#add(socket);
     });
     const client = new Client(this.#address, observed, { ...CHANNEL_OPTIONS, ...options, ...proxy });
+    this.#attempts = new AbortController();
+    abortAttemptsWith(client, this.#attempts.signal);
     return client;
   }
 
@@ -151,7 +157,9 @@ export class NodeChannel {
   #hangUp(): void {
     const connecting = this.#client.getChannel().getConnectivityState(false) !== connectivityState.READY;
     this.#client.close();
-    if (connecting) for (const { socket } of this.#sockets) socket.destroy();
+    if (!connecting) return;
+    for (const { socket } of this.#sockets) socket.destroy();
+    this.#attempts.abort();
   }
 
   #watch(): void {
@@ -209,6 +217,23 @@ function lookNow(): void {
   const looks = [...dueLooks];
   dueLooks.clear();
   for (const look of looks) look();
+}
+
+/**
+ * grpc-js never ends an attempt to connect. If the address drops packets, the attempt keeps the
+ * process alive for minutes. The channel's own pool passes each address on to `net.connect`, so a
+ * signal in the address reaches the socket.
+ */
+function abortAttemptsWith(client: Client, signal: AbortSignal): void {
+  const pool: SubchannelPool = Reflect.get(client.getChannel(), 'internalChannel').subchannelPool;
+  const create = pool.getOrCreateSubchannel.bind(pool);
+  // A host name can have many addresses.
+  setMaxListeners(0, signal);
+  pool.getOrCreateSubchannel = (target, address, ...rest) => create(target, { ...address, signal }, ...rest);
+}
+
+interface SubchannelPool {
+  getOrCreateSubchannel(target: unknown, address: object, ...rest: unknown[]): unknown;
 }
 
 /**

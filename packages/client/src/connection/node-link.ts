@@ -14,6 +14,7 @@ export class NodeLink {
   readonly #backoff: Backoff;
   readonly #newUntil: number;
   #pausedUntil = 0;
+  #hasWorked = false;
 
   constructor(address: string, connection: BrokerConnection, clock: ClientClock) {
     this.address = address;
@@ -47,7 +48,18 @@ export class NodeLink {
     return this.ready || (this.usable && this.#clock.now() < this.#newUntil);
   }
 
+  /** An address that has never worked comes last: it might drop packets, and cost a timeout. */
+  isBetterThan(other: NodeLink): boolean {
+    return (this.#rank - other.#rank || this.#pausedUntil - other.#pausedUntil) < 0;
+  }
+
+  get #rank(): number {
+    if (this.promising) return this.ready ? 0 : 1;
+    return this.#hasWorked ? 2 : 3;
+  }
+
   succeeded(): void {
+    this.#hasWorked = true;
     this.#backoff.succeeded();
     this.#pausedUntil = 0;
   }

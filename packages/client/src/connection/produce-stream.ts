@@ -60,7 +60,7 @@ export class ProduceStream {
     this.#stream?.end();
     this.#lost(
       this.#stream,
-      new RefusalError('SHUTTING_DOWN', 'the client was closed', { outcome: 'unknown' }),
+      new RefusalError('SHUTTING_DOWN', 'the connection was closed', { outcome: 'unknown' }),
     );
   }
 

@@ -12,7 +12,7 @@ import type { LegacyEvents, LegacyRouteEpoch } from '../contracts/legacy.ts';
  * each of the first six, unless the application listens to it.
  */
 export interface ConsumerEvents extends LegacyEvents {
-  /** The consumer has its first connection, or one again after `disconnected`. */
+  /** The consumer hears all partitions: at first, or again after `partial` or `disconnected`. */
   connected: [{ readonly topic: string; readonly subscription: string; readonly address: string }];
   /** The consumer has had no connection for a second, and keeps trying. `error` is the last one. */
   disconnected: [{ readonly topic: string; readonly subscription: string; readonly error: SeriatimError }];
@@ -24,6 +24,11 @@ export interface ConsumerEvents extends LegacyEvents {
   slow: [SlowEvent];
   /** Retention removed messages of a group before this subscription delivered them. */
   fellBehind: [FellBehindEvent];
+  /**
+   * The consumer has not heard from some partitions for 3 s, and keeps trying. Without a listener,
+   * it emits a process warning with the code SERIATIM_PARTIAL.
+   */
+  partial: [PartialEvent];
   /** The leader of a partition serves this consumer. */
   attached: [{ readonly topic: string; readonly partition: number; readonly address: string }];
   /** The leader no longer serves this consumer, which looks for the next leader. */
@@ -37,6 +42,15 @@ export interface ConsumerEvents extends LegacyEvents {
   refused: [RefusedEvent];
   /** A stream to a node failed or could not be opened. The consumer opens it again. */
   streamError: [{ readonly topic: string; readonly address: string; readonly error: SeriatimError }];
+}
+
+/** A consumer gets only a part of its subscription's messages. */
+export interface PartialEvent {
+  readonly topic: string;
+  readonly subscription: string;
+  readonly missingPartitions: readonly number[];
+  /** Why the first of them is missing. */
+  readonly error: SeriatimError;
 }
 
 /** A message whose handler threw. */

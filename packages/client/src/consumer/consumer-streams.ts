@@ -21,6 +21,7 @@ import type { Demand } from './demand.ts';
 import type { Lease } from './lease.ts';
 import type { LeaseRegistry } from './lease-registry.ts';
 import { type DeliveryListener, NodeStream, type StreamOwner } from './node-stream.ts';
+import { type ConsumerStatus, StatusWatch } from './status-watch.ts';
 import { type StreamNode, StreamNodes } from './stream-nodes.ts';
 
 /** How often to ask the cluster while a partition has no stream, or a lease has no leader. */
@@ -28,6 +29,12 @@ const SEARCH = { firstMilliseconds: 50, maxMilliseconds: 500 };
 
 /** How long to ask for the topic before an error is reported. Then the consumer asks again. */
 const FIND_MILLISECONDS = 2_000;
+
+/**
+ * A stream without any answer is replaced after this time. A proxy that answers pings itself might
+ * have passed it to a frozen node.
+ */
+const ANSWER_MILLISECONDS = 5_000;
 
 /** Who the consumer is, and what it asks for. */
 interface ConsumerIdentity {
@@ -40,8 +47,10 @@ interface ConsumerIdentity {
 
 /** What {@link ConsumerStreams} reports to the consumer. */
 export interface ConsumerStreamsListener extends DeliveryListener {
-  /** There is a connection, for the first time or after {@link disconnected}. */
+  /** All partitions are served, for the first time or after one of the next two reports. */
   connected(address: string): void;
+  /** These partitions have been missing for a while. `error` is about the first one. */
+  partial(missingPartitions: readonly number[], error: SeriatimError): void;
   /** There has been no connection for a while. */
   disconnected(error: SeriatimError): void;
   attached(partition: number, address: string): void;
@@ -63,7 +72,7 @@ export interface ConsumerStreamsListener extends DeliveryListener {
  * a new stream replaces it. The `open` also names the old stream's leases, so they continue.
  *
  * If the cluster relays, each `open` names its node. The stream then reaches that node through any
- * address of the cluster. Nodes of earlier releases refuse that field, and must be dialled directly.
+ * address of the cluster. Older nodes refuse that field, so the consumer dials them directly.
  */
 export class ConsumerStreams implements StreamOwner {
   readonly #cluster: ClusterConnection;
@@ -75,6 +84,7 @@ export class ConsumerStreams implements StreamOwner {
   /** Partitions whose new leader does not know this consumer's leases yet. */
   readonly #unresumed = new Set<number>();
   readonly #search: Backoff;
+  readonly #watch: StatusWatch;
   #cancelPass: (() => void) | null = null;
   #passAt = Number.POSITIVE_INFINITY;
   /** The generation of the cluster that gave the leases. */
@@ -100,6 +110,15 @@ export class ConsumerStreams implements StreamOwner {
     this.#listener = listener;
     this.#nodes = new StreamNodes(cluster, demand, config.creditBytes);
     this.#search = new Backoff(SEARCH, cluster.clock);
+    this.#watch = new StatusWatch(cluster.clock);
+  }
+
+  get status(): ConsumerStatus {
+    const served = this.#served;
+    const all = Array(this.#cluster.view.partitions(this.#identity.topic)).keys();
+    const missingPartitions = [...all].filter((partition) => !served.has(partition));
+    const state = missingPartitions.length > 0 ? 'partial' : 'connected';
+    return { state: this.#nodes.up ? state : 'disconnected', missingPartitions };
   }
 
   /** Begins to consume, if it has not yet. */
@@ -138,7 +157,7 @@ export class ConsumerStreams implements StreamOwner {
   event(stream: NodeStream, event: ConsumeEvent): void {
     const node = this.#nodes.withStream(stream);
     if (node === undefined) return;
-    if (this.#nodes.succeeded(node)) this.#listener.connected(stream.address);
+    this.#nodes.succeeded(node);
     const { partition, group, routeEpoch, tokenEpoch, tokenCounter } = event;
     switch (event.kind) {
       case CONSUME_EVENT_KIND_ATTACHED:
@@ -146,6 +165,7 @@ export class ConsumerStreams implements StreamOwner {
         if (event.awaitsResume && !this.#served.has(partition)) this.#unresumed.add(partition);
         stream.attached.add(partition);
         this.#cluster.view.learnLeader(this.#identity.topic, partition, node.name);
+        this.#report(stream.address);
         this.#listener.attached(partition, stream.address);
         if (this.#unresumed.has(partition) || this.#leases.hasUnnamed(partition)) this.#passWithin(0);
         return;
@@ -182,7 +202,10 @@ export class ConsumerStreams implements StreamOwner {
       return;
     }
     this.#nodes.noteState();
-    const pause = node.backoff.failed();
+    // It is normal that an advertised address does not work from here. A relay comes next.
+    const isAdvertised = !this.#cluster.view.endpoints.includes(node.dialled);
+    const fallsBack = this.#relays && isAdvertised && !node.heard && error instanceof UnreachableError;
+    const pause = fallsBack && node.error === null ? 0 : node.backoff.failed();
     node.retryAt = this.#cluster.clock.now() + pause;
     const failure = toSeriatimError(
       error ?? new SeriatimError('SHUTTING_DOWN', `${stream.address} ended the stream`),
@@ -190,13 +213,14 @@ export class ConsumerStreams implements StreamOwner {
     );
     if (error instanceof UnreachableError) this.#cluster.link(node.dialled).failed();
     this.#nodes.lastError = failure;
+    node.error = failure;
     // Only this consumer uses the session, so SESSION_REPLACED is about its own older stream.
     const { code } = failure;
     if (!(error instanceof UnreachableError || code === 'SESSION_REPLACED' || isRetryable(code))) {
       this.#fail(failure);
       return;
     }
-    this.#listener.streamError(stream.address, failure);
+    if (!fallsBack) this.#listener.streamError(stream.address, failure);
     this.#passWithin(pause);
   }
 
@@ -208,8 +232,10 @@ export class ConsumerStreams implements StreamOwner {
     while (!this.#closed) {
       try {
         await this.#cluster.retrying('DescribeTopic', limits, async (attempt) => {
-          await attempt.connection.call('DescribeTopic', { name: topic }, attempt.timeoutMilliseconds);
-          this.#relays = await offersRelay(attempt.connection);
+          const { connection } = attempt;
+          const found = await connection.call('DescribeTopic', { name: topic }, attempt.timeoutMilliseconds);
+          this.#cluster.view.setPartitions(topic, found.partitions.length);
+          this.#relays = await offersRelay(connection);
         });
         break;
       } catch (error) {
@@ -221,7 +247,7 @@ export class ConsumerStreams implements StreamOwner {
         }
         this.#listener.streamError('', failure);
         this.#nodes.lastError = failure;
-        this.#reportLoss();
+        this.#report();
       }
     }
     this.#generation = this.#cluster.identity.generation;
@@ -238,13 +264,23 @@ export class ConsumerStreams implements StreamOwner {
     await this.#cluster.refresh();
     if (this.#closed || this.#restartInNewCluster()) return;
     if (!this.#cluster.closed) this.#openMissing();
-    this.#reportLoss();
+    this.#report();
+    if (!this.#relays && this.#watch.troubled) void this.#seekRelay();
     const fatal = this.#nodes.fatalError(this.#config.timeoutMilliseconds);
     if (fatal !== null) this.#fail(fatal);
     else if (this.#complete) {
       this.#search.succeeded();
       this.#passWithin(this.#config.pollMilliseconds, 'check');
     } else this.#passWithin(this.#search.failed());
+  }
+
+  /** Begins to name nodes if the cluster has got the relay since the consumer started. */
+  async #seekRelay(): Promise<void> {
+    if (!(await offersRelay(this.#cluster.pick().connection)) || this.#relays || this.#closed) return;
+    this.#relays = true;
+    for (const { stream } of this.#nodes) if (stream !== null) this.#retire(stream);
+    this.#nodes.cancel();
+    this.#passWithin(0);
   }
 
   /** Ends all leases in a new cluster, where they would settle other messages. True if it did. */
@@ -292,7 +328,9 @@ export class ConsumerStreams implements StreamOwner {
     const now = clock.now();
     this.#nodes.share(wanted);
     const due = [...this.#nodes].filter((node) => wanted.has(node.name) && node.retryAt <= now);
-    const opening = due.filter((node) => node.stream === null || again.has(node.name));
+    const isStuck = ({ heard, openedAt }: StreamNode): boolean =>
+      this.#relays && !heard && now - openedAt >= ANSWER_MILLISECONDS;
+    const opening = due.filter((node) => node.stream === null || again.has(node.name) || isStuck(node));
     for (const node of opening) this.#open(node);
   }
 
@@ -307,10 +345,8 @@ export class ConsumerStreams implements StreamOwner {
     const { clock, view } = this.#cluster;
     const before = node.stream;
     if (before !== null) {
-      before.flush();
-      before.cancel();
       for (const partition of before.attached) view.learnLeader(topic, partition, node.name);
-      this.#detachAll(before);
+      this.#retire(before);
     }
     for (const partition of this.#unresumed)
       if (this.#leader(partition) === node.name) this.#unresumed.delete(partition);
@@ -325,6 +361,7 @@ export class ConsumerStreams implements StreamOwner {
     }
     const { address, connection } = this.#nodes.linkTo(node);
     node.dialled = address;
+    node.openedAt = clock.now();
     node.heard = false;
     // A stream that replaces another one opens at once. The next replacement must wait.
     node.retryAt = before === null ? 0 : clock.now() + SEARCH.firstMilliseconds;
@@ -379,6 +416,13 @@ export class ConsumerStreams implements StreamOwner {
     this.#passWithin(0);
   }
 
+  /** Ends a stream that another one replaces. Its leases wait for that one. */
+  #retire(stream: NodeStream): void {
+    stream.flush();
+    stream.cancel();
+    this.#detachAll(stream);
+  }
+
   #detachAll(stream: NodeStream): void {
     for (const lease of this.#leases.detach(stream)) this.#listener.lost(lease, 'LEASE_TAKEN');
     this.#leases.unname(stream);
@@ -389,9 +433,15 @@ export class ConsumerStreams implements StreamOwner {
     stream.attached.clear();
   }
 
-  #reportLoss(): void {
-    const error = this.#nodes.disconnected();
-    if (error !== null) this.#listener.disconnected(error);
+  /** `address`: of the node that has just attached a partition. */
+  #report(address = ''): void {
+    const { state, missingPartitions } = this.status;
+    if (!this.#watch.isNews(state, this.#nodes.noteState())) return;
+    const [first] = missingPartitions;
+    if (state === 'disconnected')
+      this.#listener.disconnected(this.#nodes.lastError ?? new SeriatimError('DEADLINE', 'no node answers'));
+    else if (first === undefined) this.#listener.connected(address);
+    else this.#listener.partial(missingPartitions, this.#nodes.troubleOf(this.#leader(first)));
   }
 
   #fail(error: SeriatimError): void {

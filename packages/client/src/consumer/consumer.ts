@@ -32,6 +32,7 @@ import { LeaseRegistry } from './lease-registry.ts';
 import { BatchIterator, type ConsumedBatch, MessageIterator } from './message-iterator.ts';
 import { Pulse } from './pulse.ts';
 import { endsLease, kindName, type SentRow, settles } from './settlement-ledger.ts';
+import type { ConsumerStatus } from './status-watch.ts';
 import { SuspectGate } from './suspect-gate.ts';
 
 const DEFAULT_CONCURRENCY = 16;
@@ -111,6 +112,11 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
     };
     this.#streams = new ConsumerStreams(cluster, config, identity, this.#leases, demand, this.#listener());
     this.#keeper = new LeaseKeeper(config, this.#leases, this.#intake);
+  }
+
+  /** Which partitions the consumer hears at this moment, for example for a health check. */
+  get status(): ConsumerStatus {
+    return this.#streams.status;
   }
 
   /**
@@ -338,6 +344,8 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
     const { topic, subscription } = this;
     return {
       connected: (address) => this.#reporter.tell('connected', { topic, subscription, address }),
+      partial: (missingPartitions, error) =>
+        this.#reporter.tell('partial', { topic, subscription, missingPartitions, error }),
       disconnected: (error) => this.#reporter.tell('disconnected', { topic, subscription, error }),
       delivered: (delivery: Delivery) => {
         this.#pulse.leaseMilliseconds = delivery.runs[0]?.lease.leaseMilliseconds ?? 0;

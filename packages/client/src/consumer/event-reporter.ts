@@ -16,6 +16,8 @@ const LINES: {
   connected: ({ topic, subscription }) => `connected to subscription ${subscription} of topic ${topic}`,
   disconnected: ({ topic, subscription, error }) =>
     `no connection to subscription ${subscription} of topic ${topic}, trying again: ${error.message}`,
+  partial: ({ topic, subscription, missingPartitions, error }) =>
+    `no messages from partition ${missingPartitions.join(', ')} of topic ${topic} for subscription ${subscription}, trying again: ${error.message}`,
   failed: (event) => `${messageOf(event)} failed, attempt ${event.attempt}: ${reasonOf(event.error)}`,
   parked: (event) =>
     `${messageOf(event)} is parked, and its group waits for an operator: ${reasonInOneLine(event.reason)}`,
@@ -45,12 +47,19 @@ export class EventReporter {
   }
 
   tell<Name extends keyof ConsumerEvents>(name: Name, event: ConsumerEvents[Name][0]): void {
-    if (!emitSafely(this.#emitter, name, event)) this.#write(LINES[name]?.(event));
+    if (emitSafely(this.#emitter, name, event) || this.isQuiet) return;
+    const text = LINES[name]?.(event);
+    if (name !== 'partial') this.#write(text);
+    else
+      process.emitWarning(`${this.#consumer}: ${text}`, {
+        type: 'SeriatimWarning',
+        code: 'SERIATIM_PARTIAL',
+      });
   }
 
   /** Above the limit, it says once how many lines it has left out. */
   #write(text: string | undefined): void {
-    if (text === undefined || this.isQuiet) return;
+    if (text === undefined) return;
     const now = this.#clock.now();
     if (now >= this.#periodEnds) {
       if (this.#lines > LINES_MAX) this.#line(`lines left out: ${this.#lines - LINES_MAX}`);

@@ -7,9 +7,6 @@ import { CreditAccount } from './credit.ts';
 import type { Demand } from './demand.ts';
 import type { NodeStream } from './node-stream.ts';
 
-/** A connection that is lost for less than this time is not reported. */
-const SILENT_MILLISECONDS = 1_000;
-
 /** What the consumer keeps about a node, across the streams to it. */
 export interface StreamNode {
   /** The node's id if the cluster relays streams, and otherwise its address. */
@@ -25,12 +22,13 @@ export interface StreamNode {
   heard: boolean;
   /** The address that the newest stream has dialled. */
   dialled: string;
+  /** When the newest stream was opened, in monotonic milliseconds. */
+  openedAt: number;
+  /** The last failure since a stream of this node received something. */
+  error: SeriatimError | null;
 }
 
-/**
- * The nodes to which a consumer has streams, or had them. They share its credit. The consumer is
- * connected while the stream of one of them works.
- */
+/** The nodes to which a consumer has streams, or had them. They share its credit. */
 export class StreamNodes implements Iterable<StreamNode> {
   readonly #cluster: ClusterConnection;
   readonly #nodes = new Map<NodeName, StreamNode>();
@@ -38,8 +36,6 @@ export class StreamNodes implements Iterable<StreamNode> {
   readonly #creditBytes: number;
   /** Since when no stream works, in monotonic milliseconds; null while one does. */
   #downSince: number | null = null;
-  /** Null before the first connection, and before the first report that there is none. */
-  #connected: boolean | null = null;
   /** The last failure since a stream received something. */
   lastError: SeriatimError | null = null;
 
@@ -60,28 +56,34 @@ export class StreamNodes implements Iterable<StreamNode> {
   /** Notes whether any stream works. Returns for how many milliseconds none has worked. */
   noteState(): number {
     const now = this.#cluster.clock.now();
-    const up = [...this].some(({ stream, heard }) => stream !== null && heard);
-    this.#downSince = up ? null : (this.#downSince ?? now);
+    this.#downSince = this.up ? null : (this.#downSince ?? now);
     return now - (this.#downSince ?? now);
   }
 
-  /** The node's stream received something. Returns true if the consumer was not connected. */
-  succeeded(node: StreamNode): boolean {
+  /** The node's stream received something. */
+  succeeded(node: StreamNode): void {
     node.heard = true;
+    node.error = null;
     node.backoff.succeeded();
     this.#cluster.link(node.dialled).succeeded();
     this.lastError = null;
     this.#downSince = null;
-    const isNews = this.#connected !== true;
-    this.#connected = true;
-    return isNews;
   }
 
-  /** Returns an error once when there has been no stream for {@link SILENT_MILLISECONDS}. */
-  disconnected(): SeriatimError | null {
-    if (this.noteState() < SILENT_MILLISECONDS || this.#connected === false) return null;
-    this.#connected = false;
-    return this.lastError ?? new SeriatimError('DEADLINE', 'no node answers');
+  /** True if the stream of some node works. */
+  get up(): boolean {
+    return [...this].some(({ stream, heard }) => stream !== null && heard);
+  }
+
+  /** Says why no message comes from a partition that `leader` leads. */
+  troubleOf(leader: NodeName | undefined): SeriatimError {
+    if (leader === undefined) return new SeriatimError('NO_LEADER', 'no leader is known');
+    const { error, heard } = this.#nodes.get(leader) ?? {};
+    if (error) return error;
+    if (typeof leader === 'number' || !heard)
+      return new SeriatimError('DEADLINE', `node ${leader} is silent`);
+    const message = `${leader} does not lead to the leader; give each node an address of its own, or upgrade the cluster to feature level 8, which relays streams`;
+    return new SeriatimError('NOT_LEADER', message);
   }
 
   /** Gives an error if the cluster is closed, or after `limit` ms without a stream; 0: no limit. */
@@ -100,14 +102,16 @@ export class StreamNodes implements Iterable<StreamNode> {
 
   /**
    * Chooses the link for the node's next stream: the advertised address where that works, and
-   * otherwise a node that relays. It avoids the address at which the last stream got no answer.
+   * otherwise a node that relays. It avoids the address through which the last stream failed.
    */
-  linkTo({ name, dialled, heard }: StreamNode): NodeLink {
+  linkTo({ name, dialled, heard, error }: StreamNode): NodeLink {
     if (typeof name === 'string') return this.#cluster.link(name);
     const direct = this.#cluster.view.address(name);
     // One broken connection is no reason to leave an address that worked.
     if (heard && dialled === direct) return this.#cluster.link(direct);
-    return this.#cluster.pick(direct, heard ? undefined : dialled);
+    // A node that only starts or stops would refuse a relayed stream too.
+    const answered = dialled === direct && (error?.code === 'NOT_READY' || error?.code === 'SHUTTING_DOWN');
+    return this.#cluster.pick(direct, heard || answered ? undefined : dialled);
   }
 
   /** Ends every stream at once. */
@@ -136,7 +140,7 @@ export class StreamNodes implements Iterable<StreamNode> {
     const shares = { demand: this.#demand, bytes: this.#creditBytes, streams: 1 };
     const account = new CreditAccount(shares);
     const backoff = new Backoff(this.#cluster.backoff, this.#cluster.clock);
-    const unopened = { stream: null, retryAt: 0, heard: false, dialled: '' };
+    const unopened = { stream: null, retryAt: 0, heard: false, dialled: '', openedAt: 0, error: null };
     this.#nodes.set(name, { name, shares, account, backoff, ...unopened });
   }
 }

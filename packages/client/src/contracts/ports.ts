@@ -80,6 +80,8 @@ export interface BrokerConnection {
     request: protocol.ListParkedGroupsRequest,
   ): IncomingStream<protocol.ListParkedGroupsResponse>;
   consume(listener: ConsumeListener): ConsumeCall;
+  /** Later calls use a new connection. Running calls might fail. */
+  reconnect?(): void;
   close(): void;
 }
 

@@ -8,6 +8,7 @@ import {
 } from '../consumer/consumer-config.ts';
 import type { ConsumerEvents } from '../consumer/consumer-events.ts';
 import { RejectMessage } from '../consumer/handler-pool.ts';
+import type { ConsumerStatus } from '../consumer/status-watch.ts';
 import { callback } from '../contracts/arguments.ts';
 import type { ConsumedMessage } from '../contracts/consumed-message.ts';
 import { describeIssues, readValue } from './json-value.ts';
@@ -32,6 +33,11 @@ export class TypedConsumer<Value> {
     this.events = consumer.events;
     this.#consumer = consumer;
     this.#schema = schema;
+  }
+
+  /** See {@link Consumer.status}. */
+  get status(): ConsumerStatus {
+    return this.#consumer.status;
   }
 
   /**

@@ -1,3 +1,4 @@
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { promises as dns } from 'node:dns';
 import { once } from 'node:events';
 import { createServer as createHttpServer } from 'node:http';
@@ -60,6 +61,24 @@ const outcomeOf = (connection: BrokerConnection, timeout = 60_000): Promise<unkn
   );
 
 describe('a connection', () => {
+  it('ends its attempt to connect when it is closed, so that the process can end', async () => {
+    const connection = open(`127.0.0.1:${await listen(createServer())}`);
+    const state = await new Promise((resolve) => {
+      const onSocket = (message: unknown): void => {
+        const { socket } = message as { socket: Socket };
+        queueMicrotask(() => {
+          const { connecting } = socket;
+          connection.close();
+          resolve({ connecting, destroyed: socket.destroyed });
+        });
+      };
+      subscribe('net.client.socket', onSocket);
+      ends.push(() => unsubscribe('net.client.socket', onSocket));
+      connection.ready();
+    });
+    expect(state).toEqual({ connecting: true, destroyed: true });
+  });
+
   it('gives a silent node up long before the deadline of its call', async () => {
     const { server, freeze } = forwarder((await fakeNode()).port);
     const connection = open(`127.0.0.1:${await listen(server)}`);

@@ -10,17 +10,17 @@ import { FakeSubscriptions } from './fake-subscriptions.ts';
 export const ADDRESSES: readonly string[] = ['n:1', 'n:2', 'n:3'];
 
 /** A cluster of three fake nodes in virtual time, with a topic `t` and a subscription `s`. */
-export function setUp(partitions = 3) {
+export function setUp(partitions = 3, endpoints = ADDRESSES) {
   const clock = new TestClock(5);
   const broker = new FakeBroker(ADDRESSES);
   broker.createTopic('t', partitions);
   const transport = new FakeTransport(broker, clock);
   const subscriptions = new FakeSubscriptions(broker, clock, 't');
   transport.consume = (address, listener) => subscriptions.consume(address, listener);
-  const cluster = new Cluster({ endpoints: ADDRESSES, transport, clock });
+  const cluster = new Cluster({ endpoints, transport, clock });
   const consumer = (options: Partial<ConsumerOptions> = {}): Consumer => {
     const made = cluster.consumer({ topic: 't', subscription: 's', ...options });
-    for (const name of ['connected', 'disconnected', 'failed', 'parked'] as const)
+    for (const name of ['connected', 'partial', 'disconnected', 'failed', 'parked'] as const)
       made.events.on(name, () => {});
     return made;
   };

@@ -47,6 +47,8 @@ export class FakeTransport implements BrokerTransport {
   readonly down = new Set<string>();
   /** Nodes that take connections and say nothing: calls under way hang until their time is over. */
   readonly frozen = new Set<string>();
+  /** Addresses for which the client has asked for a new connection. */
+  readonly reconnected = new Set<string>();
   fate: (address: string, bytes: Buffer) => Fate = () => 'ok';
   /** Milliseconds from request to answer. */
   latency: () => number = () => 2;
@@ -91,6 +93,7 @@ export class FakeTransport implements BrokerTransport {
         throw new RefusalError('UNSUPPORTED', 'listParkedGroups');
       },
       consume: (listener) => this.consume(address, listener),
+      reconnect: () => void this.reconnected.add(address),
       close: () => {},
     };
   }

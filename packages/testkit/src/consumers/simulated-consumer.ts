@@ -58,7 +58,8 @@ export class SimulatedConsumer {
     });
     this.#consumer.events.on('refused', ({ group, sequence }) => this.#note('refused', group, sequence));
     // Otherwise it writes a line for each.
-    for (const name of ['connected', 'disconnected'] as const) this.#consumer.events.on(name, () => {});
+    for (const name of ['connected', 'partial', 'disconnected'] as const)
+      this.#consumer.events.on(name, () => {});
     this.#consumer.events.on('leaseLost', ({ group }) => this.#note('lost', group, 0));
   }
 

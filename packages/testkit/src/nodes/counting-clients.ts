@@ -41,7 +41,7 @@ export class CountingClients {
       answer('CreateSubscription', request as never, deadline),
     );
     const consumer = this.#cluster.consumer({ topic: TOPIC, subscription: name, name });
-    for (const event of ['connected', 'disconnected', 'leaseLost'] as const)
+    for (const event of ['connected', 'partial', 'disconnected', 'leaseLost'] as const)
       consumer.events.on(event, () => {});
     const seen = new Map<string, number>();
     const run = async (): Promise<void> => {

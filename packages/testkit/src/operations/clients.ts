@@ -16,7 +16,15 @@ import { ORDERS } from './ledger.ts';
 
 export const SUBSCRIPTION = 'work';
 
-const REPORTED_EVENTS = ['connected', 'disconnected', 'failed', 'parked', 'slow', 'fellBehind'] as const;
+const REPORTED_EVENTS = [
+  'connected',
+  'partial',
+  'disconnected',
+  'failed',
+  'parked',
+  'slow',
+  'fellBehind',
+] as const;
 
 /** A process with the SDK's clients. */
 export class Clients {
