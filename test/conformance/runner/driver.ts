@@ -13,6 +13,12 @@ import {
 const LOG_CHARACTERS_MAX = 2_000;
 const LINE_CHARACTERS_SHOWN = 200;
 
+/** A driver has its own process group, so Ctrl-C does not reach it. */
+const started = new Set<Driver>();
+process.on('exit', () => {
+  for (const driver of started) driver.kill();
+});
+
 /** What a driver has said about a command so far. */
 export interface Call {
   queued: boolean;
@@ -35,6 +41,7 @@ export class Driver {
   constructor([program = '', ...args]: readonly string[]) {
     // In a process group of its own, so that `kill` also reaches a driver behind a wrapper script.
     this.#child = spawn(program, args, { detached: true });
+    started.add(this);
     this.#child.stdin.on('error', () => {});
     this.#child.stderr.setEncoding('utf8').on('data', (text: string) => {
       this.log = (this.log + text).slice(-LOG_CHARACTERS_MAX);

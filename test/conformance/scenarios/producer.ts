@@ -71,7 +71,7 @@ async function headers(trial: Trial): Promise<void> {
 
 async function largeMessages(trial: Trial): Promise<void> {
   const sender = await begin(trial);
-  // While the first answer waits, more than one request can hold piles up.
+  // While the first answer is held, the waiting sends grow beyond the limit of one request.
   const { value, wire } = heldValue(trial);
   const good = [value, ...numbered('large', 5).map((id) => id.padEnd(LARGE_BYTES))].map((one) =>
     sender.send('a', [one]),
