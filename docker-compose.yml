@@ -1,6 +1,6 @@
 # Three nodes on one machine, good for docker-compose 1.29 and docker compose 2. `npm run image` builds the image first.
-# Clients outside use 127.0.0.1:7101, :7102 and :7103, which is what the nodes advertise to them; among
-# themselves the nodes use their names on the network.
+# Clients on the host use 127.0.0.1:7101, :7102 and :7103. Clients in this network use seriatim-1:7101,
+# seriatim-2:7101 and seriatim-3:7101, as the service `example` does.
 
 x-node: &node
   image: seriatim:dev
@@ -76,6 +76,20 @@ services:
     volumes:
       - data-3:/var/lib/seriatim
       - secret:/var/lib/seriatim-secret
+
+  # An application beside the cluster: `docker-compose run --rm example`. Any image with Node will do.
+  example:
+    image: seriatim:dev
+    profiles: [example]
+    depends_on:
+      seriatim-1: { condition: service_healthy }
+      seriatim-2: { condition: service_healthy }
+      seriatim-3: { condition: service_healthy }
+    environment:
+      SERIATIM_ENDPOINTS: seriatim-1:7101,seriatim-2:7101,seriatim-3:7101
+    volumes:
+      - .:/app:ro
+    command: [node, /app/examples/workers.mjs]
 
   # `COMPOSE_PROFILES=monitoring docker-compose up -d` starts these two as well: Prometheus with the
   # alerts, and Grafana with a dashboard. docs/operating/monitoring.md says more.

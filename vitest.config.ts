@@ -34,6 +34,7 @@ const NEED_TOOLS = [
   'test/kubernetes/*.proof.ts',
   'test/languages/*.proof.ts',
   'test/monitoring/*.test.ts',
+  'test/proxies/*.proof.ts',
   'test/recipes/{from-bullmq,outbox}.test.ts',
   'test/sqs/boto3.test.ts',
 ];

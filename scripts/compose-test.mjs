@@ -1,8 +1,9 @@
 /**
  * `npm run test:compose`: builds the image and tries both compose files. For each, it starts three
  * nodes, kills one under load, starts it again, and reads everything back through the published
- * ports. Then it checks that a node whose process ends comes back by itself. Starts a Docker engine
- * of its own where none runs (root on Debian), and leaves nothing behind.
+ * ports. Then it checks that a node whose process ends comes back by itself. It also runs the
+ * example service, which consumes from inside the network. Starts a Docker engine of its own where
+ * none runs (root on Debian), and leaves nothing behind.
  */
 import assert from 'node:assert/strict';
 import { execFile, spawnSync } from 'node:child_process';
@@ -190,6 +191,7 @@ async function testFile(file, env) {
     await compose('up', '-d');
     await allHealthy(compose, env);
     console.log('Three containers are healthy.');
+    if (file !== secureFile) console.log(`In a container: ${await compose('run', '--rm', '-T', 'example')}`);
     const credentials =
       file === secureFile ? await checkCredentials(compose, env, join(directory, 'authority.pem')) : {};
     const { Cluster } = await import('@seriatim/client');

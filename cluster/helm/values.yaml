@@ -33,6 +33,12 @@ nodeSelector: {}
 tolerations: []
 podAnnotations: {}
 
+# A further Service, NAME-external, for clients outside the Kubernetes cluster.
+external:
+  # LoadBalancer or NodePort. Empty: no such Service.
+  type: ""
+  annotations: {}
+
 # Who may reach the client port: `from` of a NetworkPolicy. Empty: everyone.
 # Callers need credentials in any case.
 clientsFrom: []

@@ -95,6 +95,18 @@ describe('the Helm chart', () => {
     await expect(plane.run(`${RENDER} --set shutdownSeconds=61`)).rejects.toThrow('schema');
   });
 
+  it('offers only the client port to callers outside', async () => {
+    const file = join(plane.directory, 'external.yaml');
+    const values = '--set external.type=LoadBalancer,external.annotations.a=b';
+    writeFileSync(file, await plane.run(`${RENDER} ${values} --show-only templates/services.yaml`));
+    const { items } = JSON.parse(await plane.run('kubectl apply --dry-run=server -o json -f', file));
+    expect(items.at(-1)).toMatchObject({
+      metadata: { name: 'seriatim-external', annotations: { a: 'b' } },
+      spec: { type: 'LoadBalancer', selector: items[0].spec.selector, ports: [{ targetPort: 7101 }] },
+    });
+    await expect(plane.run(`${RENDER} --set external.type=Ingress`)).rejects.toThrow('schema');
+  });
+
   it('forms a secured cluster, and updates it pod by pod within the disruption budget', async () => {
     await plane.run('helm install seriatim cluster/helm');
     for (const pod of await startPods(...NAMES)) await pod.reportReady();

@@ -1,5 +1,5 @@
 {{- $ports := include "seriatim.ports" . | fromYaml -}}
-# The way in for clients. They then connect to the pods by name.
+# The way in for clients inside the Kubernetes cluster.
 apiVersion: v1
 kind: Service
 metadata:
@@ -27,3 +27,20 @@ spec:
     {{- range $name, $port := $ports }}
     - { name: {{ $name }}, port: {{ $port }}, appProtocol: tcp }
     {{- end }}
+{{- with .Values.external }}
+{{- if .type }}
+---
+# The way in for clients outside. It never offers the HTTP port.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $.Release.Name }}-external
+  labels: {{ include "seriatim.labels" $ }}
+  annotations: {{ toJson (.annotations | default dict) }}
+spec:
+  type: {{ .type }}
+  selector: {{ include "seriatim.labels" $ }}
+  ports:
+    - { name: client, port: {{ $ports.client }}, appProtocol: tcp }
+{{- end }}
+{{- end }}

@@ -1,0 +1,161 @@
+/**
+ * `npm run costs:one-address -- [rates | unread]`: the speed of the relay and of `Work`, and the
+ * effect of streams that nobody reads. The cases take turns, so that noise affects all alike.
+ */
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Client, credentials } from '@grpc/grpc-js';
+import { Cluster } from '@seriatim/client';
+import { encodeConsumeRequest, METHODS } from '@seriatim/protocol';
+import { freePorts } from '../support/free-ports.ts';
+import { answerTasks, openWork } from '../support/plain-worker.ts';
+import { ProcessCluster } from '../support/process-cluster.ts';
+import { SteadyLoad } from '../support/steady-load.ts';
+
+const ROUNDS = 5;
+const MESSAGES = 300_000;
+const GROUPS = 10_000;
+const CONCURRENCY = 1_024;
+const UNREAD_STREAMS = 8;
+const MIB = 1024 * 1024;
+
+/** Consumes the backlog, and resolves when all of it is acknowledged. */
+type Drain = (nodes: ProcessCluster, subscription: string) => Promise<void>;
+
+const median = (values: readonly number[]): number =>
+  values.toSorted((a, b) => a - b)[values.length >> 1] ?? 0;
+
+async function fill(nodes: ProcessCluster, topic: string, messages: number, bytes: number): Promise<void> {
+  await nodes.admin.createTopic({ name: topic, partitions: 8 });
+  const producer = nodes.cluster.producer();
+  const value = Buffer.alloc(bytes);
+  for (let sent = 0; sent < messages; sent += 1_000) {
+    const batch = Array.from({ length: 1_000 }, (_, at) => ({ group: `g-${(sent + at) % GROUPS}`, value }));
+    await producer.send(topic, batch);
+  }
+  await producer.close();
+}
+
+const run: Drain = async (nodes, subscription) => {
+  const cluster = new Cluster({ endpoints: nodes.endpoints.slice(0, 1) });
+  const consumer = cluster.consumer({ topic: 'small', subscription });
+  let left = MESSAGES;
+  await consumer.run(() => void (--left === 0 && consumer.close()), { concurrency: CONCURRENCY });
+  await consumer.close();
+  cluster.close();
+};
+
+const work =
+  (messagesPerTask: number): Drain =>
+  async (nodes, subscription) => {
+    const open = { topic: 'small', subscription, concurrency: CONCURRENCY, messagesPerTask };
+    const stream = openWork(nodes.endpoints[0] ?? '', open);
+    let left = MESSAGES;
+    answerTasks(stream, ({ messages }) => {
+      left -= messages.length;
+      if (left === 0) stream.write({ stop: true });
+    });
+    await once(stream, 'end');
+  };
+
+async function measureRates(direct: ProcessCluster, hidden: ProcessCluster): Promise<void> {
+  for (const nodes of [direct, hidden]) await fill(nodes, 'small', MESSAGES, 100);
+  const cases = [
+    { name: '`run`, direct', nodes: direct, drain: run },
+    { name: '`run`, through one node', nodes: hidden, drain: run },
+    { name: '`Work`, 1 message in a task', nodes: direct, drain: work(1) },
+    { name: '`Work`, up to 100 in a task', nodes: direct, drain: work(100) },
+  ].map((one) => ({ ...one, rates: [] as number[] }));
+  // Round 0 is the warm-up.
+  for (let round = 0; round <= ROUNDS; round++) {
+    for (const { nodes, drain, rates } of round % 2 === 0 ? cases : cases.toReversed()) {
+      await nodes.cluster.admin.subscriptions.create({ topic: 'small', name: 's', start: 'earliest' });
+      const start = performance.now();
+      await drain(nodes, 's');
+      if (round > 0) rates.push((MESSAGES * 1_000) / (performance.now() - start));
+      await nodes.cluster.admin.subscriptions.delete('small', 's');
+    }
+  }
+  for (const { name, rates } of cases) {
+    const ratios = rates.map((rate, round) => rate / (cases[0]?.rates[round] ?? 0));
+    const range = `${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)}`;
+    console.log(`${name}: ${median(rates).toFixed(0)} messages/s, ${median(ratios).toFixed(2)} (${range})`);
+  }
+}
+
+/** Opens streams at node 1 that ask for all messages and read none. Returns what ends them. */
+function openUnread(nodes: ProcessCluster, subscription: string): () => void {
+  const [endpoint = ''] = nodes.endpoints;
+  const client = new Client(endpoint, credentials.createInsecure());
+  const streams = Array.from({ length: UNREAD_STREAMS }, (_, at) => {
+    const open = { topic: 'large', subscription };
+    if (at % 2 === 0) return openWork(endpoint, { ...open, concurrency: 1_024, messagesPerTask: 1_024 });
+    const call = client.makeBidiStreamRequest(METHODS.Consume.path, encodeConsumeRequest, (bytes) => bytes);
+    const session = { consumer: 'unread', session: `unread-${at}`, node: 2 + ((at >> 1) % 2) };
+    call.write({ open: { ...open, ...session }, creditMessages: 60_000, creditBytes: 1_000 * MIB });
+    return call.on('error', () => {});
+  });
+  return () => {
+    for (const stream of streams) stream.cancel();
+    client.close();
+  };
+}
+
+const residentMib = ({ nodes }: ProcessCluster): string =>
+  nodes
+    .map(({ pid }) => /VmRSS:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1])
+    .map((kib) => Math.round(Number(kib) / 1024))
+    .join(', ');
+
+/** The longest wait of a send while node 3 is killed and its partitions elect other leaders. */
+async function pauseOfKill(nodes: ProcessCluster): Promise<number> {
+  const producer = nodes.cluster.producer();
+  const load = new SteadyLoad(producer, 'small', 500);
+  await sleep(1_000);
+  await nodes.kill(nodes.node(3));
+  await sleep(2_000);
+  const { failures } = await load.stop();
+  if (failures.length > 0) throw new Error(failures[0]);
+  await producer.close();
+  await nodes.startAll();
+  return Math.round(Math.max(...load.latencies));
+}
+
+async function measureUnread(nodes: ProcessCluster): Promise<void> {
+  await fill(nodes, 'large', 50_000, 10_240);
+  const pauses = { without: [] as number[], with: [] as number[] };
+  for (let round = 0; round < 2 * ROUNDS; round++) {
+    const leads = async () =>
+      (await nodes.admin.describeTopic('small')).partitions.some((one) => one.leader === 3);
+    while (!(await leads())) await sleep(500);
+    if (round % 2 === 1) {
+      pauses.without.push(await pauseOfKill(nodes));
+      continue;
+    }
+    await nodes.cluster.admin.subscriptions.create({ topic: 'large', name: `s-${round}`, start: 'earliest' });
+    const close = openUnread(nodes, `s-${round}`);
+    for (const seconds of round === 0 ? [0, 5, 10, 15, 20] : []) {
+      console.log(
+        `unread streams, 500 MiB of backlog, after ${seconds} s: ${residentMib(nodes)} MiB resident`,
+      );
+      await sleep(5_000);
+    }
+    pauses.with.push(await pauseOfKill(nodes));
+    close();
+  }
+  for (const [name, values] of Object.entries(pauses))
+    console.log(`pause after a kill, ${name} unread streams: ${median(values)} ms (${values.join(', ')})`);
+}
+
+const [only] = process.argv.slice(2);
+const direct = await ProcessCluster.start();
+try {
+  if (only !== 'unread') {
+    const hidden = await ProcessCluster.start({ advertised: await freePorts(3) });
+    await measureRates(direct, hidden).finally(() => hidden.destroy());
+  } else await direct.admin.createTopic({ name: 'small', partitions: 8 });
+  if (only !== 'rates') await measureUnread(direct);
+} finally {
+  await direct.destroy();
+}
