@@ -455,7 +455,10 @@ type ConsumeRequest struct {
 	// rounds what a group gets up to a multiple of it, even if the credit of messages becomes
 	// negative. From a suspect on, this many messages of its group come one by one. Send it only
 	// after an ATTACHED event with `fills_tasks`. 0: 1.
-	TaskMessages  uint32 `protobuf:"varint,17,opt,name=task_messages,json=taskMessages,proto3" json:"task_messages,omitempty"`
+	TaskMessages uint32 `protobuf:"varint,17,opt,name=task_messages,json=taskMessages,proto3" json:"task_messages,omitempty"`
+	// Asks for a response, which may be empty. A proxy that answers HTTP/2 pings itself might keep a
+	// stream open after its node has failed. Set it only if GetCapabilities lists REQUEST_TYPE_RELAY.
+	Ping          bool `protobuf:"varint,18,opt,name=ping,proto3" json:"ping,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -607,6 +610,13 @@ func (x *ConsumeRequest) GetTaskMessages() uint32 {
 		return x.TaskMessages
 	}
 	return 0
+}
+
+func (x *ConsumeRequest) GetPing() bool {
+	if x != nil {
+		return x.Ping
+	}
+	return false
 }
 
 // Opens a stream. The `resume_*` arrays are parallel: they name the leases that this consumer wants
@@ -3640,7 +3650,7 @@ var File_seriatim_v1_subscription_proto protoreflect.FileDescriptor
 
 const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\n" +
-	"\x1eseriatim/v1/subscription.proto\x12\vseriatim.v1\x1a\x19seriatim/v1/message.proto\"\xef\x05\n" +
+	"\x1eseriatim/v1/subscription.proto\x12\vseriatim.v1\x1a\x19seriatim/v1/message.proto\"\x83\x06\n" +
 	"\x0eConsumeRequest\x12,\n" +
 	"\x04open\x18\x01 \x01(\v2\x18.seriatim.v1.ConsumeOpenR\x04open\x12'\n" +
 	"\x0fcredit_messages\x18\x02 \x01(\rR\x0ecreditMessages\x12!\n" +
@@ -3660,7 +3670,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x15settle_group_messages\x18\x0f \x03(\rR\x13settleGroupMessages\x12\x1f\n" +
 	"\vseeks_quiet\x18\x10 \x01(\bR\n" +
 	"seeksQuiet\x12#\n" +
-	"\rtask_messages\x18\x11 \x01(\rR\ftaskMessages\"\xab\x05\n" +
+	"\rtask_messages\x18\x11 \x01(\rR\ftaskMessages\x12\x12\n" +
+	"\x04ping\x18\x12 \x01(\bR\x04ping\"\xab\x05\n" +
 	"\vConsumeOpen\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\"\n" +
 	"\fsubscription\x18\x02 \x01(\tR\fsubscription\x12\x1a\n" +

@@ -248,7 +248,7 @@ type WorkResponse struct {
 	// Tasks of different groups, which the worker can handle at the same time.
 	Tasks []*Task `protobuf:"bytes,1,rep,name=tasks,proto3" json:"tasks,omitempty"`
 	// Ids of tasks whose lease is lost or whose time is over. Another worker might have their groups,
-	// so stop working on them. Each still needs a result, which only makes room for the next task.
+	// so stop working on them. Each still needs a result, which only lets another task come.
 	LostTasks     []uint64 `protobuf:"varint,2,rep,packed,name=lost_tasks,json=lostTasks,proto3" json:"lost_tasks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

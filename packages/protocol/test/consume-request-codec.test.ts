@@ -25,6 +25,7 @@ const NOTHING: ConsumeRequest = {
   reservedMessages: 0,
   seeksQuiet: false,
   taskMessages: 0,
+  ping: false,
   settleGroupMessages: [],
 };
 
@@ -93,6 +94,7 @@ const anyRequest: fc.Arbitrary<ConsumeRequest> = fc
     reservedMessages: messages,
     seeksQuiet: announces,
     taskMessages: messages % 1025,
+    ping: !announces,
     settleGroupMessages: leave ? [] : rows.map(({ partition }) => partition),
     settleKinds: rows.map(({ kind }) => kind),
     settlePartitions: rows.map(({ partition }) => partition),
@@ -193,7 +195,7 @@ describe('consume request codec', () => {
     expect(refused({ settleKinds: many })).toContain('more than 65536 values');
     expect(refused({ settleKinds: new Array<number>(CONSUME_ROWS_MAX * 10 + 1).fill(0) })).toContain('65536');
     expect(refusal(Buffer.from([0x22, 1, 0x80, 0x10, 5]))).toContain("runs over its field's end");
-    expect(refusal(Buffer.from([0x90, 1, 1]))).toContain('field 18');
+    expect(refusal(Buffer.from([0x98, 1, 1]))).toContain('field 19');
     expect(refusal(Buffer.from([0x10, 1, 0x10, 1]))).toContain('field creditMessages is given twice');
     expect(refusal(Buffer.from([0x15, 1, 0, 0, 0]))).toContain('field creditMessages');
     expect(refusal(Buffer.from([0x52, 2, 0xff, 0xfe]))).toContain('not UTF-8');

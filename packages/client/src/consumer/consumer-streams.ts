@@ -260,6 +260,8 @@ export class ConsumerStreams implements StreamOwner {
     this.#cancelPass = null;
     this.#passAt = Number.POSITIVE_INFINITY;
     if (this.#closed || this.#restartInNewCluster()) return;
+    if (this.#relays) this.#endSilent();
+    if (this.#closed) return;
     if (!this.#cluster.closed) this.#openMissing();
     await this.#cluster.refresh();
     if (this.#closed || this.#restartInNewCluster()) return;
@@ -272,6 +274,15 @@ export class ConsumerStreams implements StreamOwner {
       this.#search.succeeded();
       this.#passWithin(this.#config.pollMilliseconds, 'check');
     } else this.#passWithin(this.#search.failed());
+  }
+
+  /** Ends the streams whose node is gone, although a proxy keeps them open. */
+  #endSilent(): void {
+    for (const { stream } of [...this.#nodes]) {
+      if (stream === null || stream.checkAlive()) continue;
+      stream.cancel();
+      this.ended(stream, new UnreachableError('PEER_UNREACHABLE', `${stream.address} answers no ping`));
+    }
   }
 
   /** Begins to name nodes if the cluster has got the relay since the consumer started. */

@@ -25,6 +25,10 @@ import { endsLease, type SentRow, SettlementLedger, settles } from './settlement
 const LINGER_ROWS_MAX = 1_024;
 /** Pause before rows are sent again that the broker refused with OVERLOADED. */
 const OVERLOAD_PAUSE_MILLISECONDS = 50;
+/** A stream that has received nothing for this long sends pings. */
+const QUIET_MILLISECONDS = 4_000;
+/** The least time that a ping has for its answer. It has the lease time if that is longer. */
+const PING_MILLISECONDS_MIN = 10_000;
 
 /** What a stream tells the consumer about its messages. */
 export interface DeliveryListener {
@@ -69,10 +73,17 @@ export class NodeStream implements LeaseStream, ConsumeListener {
   #leaving = false;
   #cancelTimer: (() => void) | null = null;
   #soon = false;
+  /** When the last response came, in monotonic milliseconds. */
+  #heardAt: number;
+  /** When the oldest ping without a response was sent. */
+  #pingedAt: number | null = null;
+  /** On a slow link, the answer to a ping waits behind messages for up to the lease time. */
+  #pingMilliseconds = PING_MILLISECONDS_MIN;
 
   constructor(options: NodeStreamOptions, open: ConsumeOpen) {
     this.address = options.address;
     this.#options = options;
+    this.#heardAt = options.clock.now();
     this.#ledger = new SettlementLedger(this, options.config.unansweredRowsMax);
     options.account.reset();
     options.account.onDue = () => this.#schedule();
@@ -111,6 +122,15 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     while (this.#ledger.ready || this.#options.account.look()) if (!this.#send(null)) return;
   }
 
+  /** Pings the node if the stream is quiet. Returns false if the node has not answered in time. */
+  checkAlive(): boolean {
+    const now = this.#options.clock.now();
+    if (this.#over || this.#leaving || now - this.#heardAt < QUIET_MILLISECONDS) return true;
+    this.#pingedAt ??= now;
+    this.#send(null, true);
+    return now - this.#pingedAt < this.#pingMilliseconds;
+  }
+
   /** Sends the last settlements and leaves. The broker then ends the stream. */
   leave(): void {
     this.flush();
@@ -128,6 +148,8 @@ export class NodeStream implements LeaseStream, ConsumeListener {
 
   response(bytes: Buffer): void {
     if (this.#over) return;
+    this.#heardAt = this.#options.clock.now();
+    this.#pingedAt = null;
     // The values of many groups are views of these bytes. A transfer to a thread would empty all.
     markAsUntransferable(bytes.buffer);
     const response = this.#readable(() => decodeConsumeResponse(bytes));
@@ -241,6 +263,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     const now = clock.now();
     const runs: DeliveredRun[] = [];
     const messages = response.messageStarts.length;
+    this.#pingMilliseconds = Math.max(PING_MILLISECONDS_MIN, leaseMilliseconds);
     account.received(messages, bytesOf(response, 0, messages));
     let row = 0;
     for (let run = 0; run < runLengths.length; run++) {
@@ -287,12 +310,12 @@ export class NodeStream implements LeaseStream, ConsumeListener {
   }
 
   /** Sends one request. Returns false if there was nothing to send. */
-  #send(open: ConsumeOpen | null): boolean {
+  #send(open: ConsumeOpen | null, ping = false): boolean {
     const { account, clock } = this.#options;
     const settle = this.#ledger.take(clock.now());
     const isDue = account.look();
     const credit = isDue ? account.grant() : { messages: 0, bytes: 0 };
-    if (open === null && settle.settleKinds.length === 0 && !isDue) return false;
+    if (open === null && settle.settleKinds.length === 0 && !isDue && !ping) return false;
     const { reservedMessages, seeksQuiet, groupMessages, taskMessages } = account;
     this.#call.send(
       encodeConsumeRequest({
@@ -307,6 +330,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
         ...settle,
         settleGroupMessages: groupMessages === 0 ? [] : settle.settleGroupMessages,
         leave: false,
+        ping,
       }),
     );
     return true;

@@ -202,6 +202,7 @@ export class FakeSubscriptions {
     stream.creditBytes += request.creditBytes;
     stream.creditMax = Math.max(stream.creditMax, stream.creditMessages);
     this.#settle(stream, request);
+    if (request.ping) stream.answer(0, [], []);
     if (request.leave) {
       for (const { groups } of this.#partitions) {
         for (const state of groups.values()) if (state.lease?.stream === stream) state.lease = null;

@@ -111,6 +111,31 @@ describe('a consumer with one address', () => {
     expect(member.status).toEqual({ state: 'connected', missingPartitions: [] });
   });
 
+  it('keeps quiet streams, but replaces those that a proxy holds open to a failed node', async () => {
+    const { clock, transport, publish, dialled, hide, start } = behind();
+    const { consume } = transport;
+    const held: { isMute: boolean }[] = [];
+    transport.consume = (address, listener) => {
+      const proxy = { isMute: false };
+      held.push(proxy);
+      return consume(address, {
+        response: (bytes) => void (proxy.isMute || listener.response(bytes)),
+        ended: (error) => void (proxy.isMute || listener.ended(error)),
+      });
+    };
+    hide();
+    const { handled } = start();
+    await clock.pass(5_000);
+    dialled.length = 0;
+    await clock.pass(60_000);
+    expect(dialled).toEqual([]);
+    for (const proxy of held) proxy.isMute = true;
+    await clock.pass(21_000);
+    publish(30, 6);
+    await clock.pass(500);
+    expect(handled).toHaveLength(30);
+  });
+
   it('follows a leader, and keeps its leases, if all nodes advertise the same address', async () => {
     const { clock, subscriptions, consumer, publish, advertiseDoor } = behind();
     advertiseDoor();

@@ -1557,6 +1557,11 @@ export interface ConsumeRequest {
    * after an ATTACHED event with `fills_tasks`. 0: 1.
    */
   readonly taskMessages: number;
+  /**
+   * Asks for a response, which may be empty. A proxy that answers HTTP/2 pings itself might keep a
+   * stream open after its node has failed. Set it only if GetCapabilities lists REQUEST_TYPE_RELAY.
+   */
+  readonly ping: boolean;
 }
 
 /**
@@ -2594,7 +2599,7 @@ export interface WorkResponse {
   readonly tasks: readonly Task[];
   /**
    * Ids of tasks whose lease is lost or whose time is over. Another worker might have their groups,
-   * so stop working on them. Each still needs a result, which only makes room for the next task.
+   * so stop working on them. Each still needs a result, which only lets another task come.
    */
   readonly lostTasks: readonly number[];
 }

@@ -333,6 +333,7 @@ export function writeConsumeRequest(writer: WireWriter, from: Fields<ConsumeRequ
   writer.packedField(15, from.settleGroupMessages ?? NONE);
   writer.varintField(16, from.seeksQuiet ? 1 : 0);
   writer.varintField(17, from.taskMessages ?? 0);
+  writer.varintField(18, from.ping ? 1 : 0);
 }
 
 /** Reads ConsumeRequest. Throws a RangeError where the bytes are none. */
@@ -354,6 +355,7 @@ export function readConsumeRequest(reader: WireReader): ConsumeRequest {
   const settleGroupMessages: number[] = [];
   let seeksQuiet: boolean = false;
   let taskMessages: number = 0;
+  let ping: boolean = false;
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -374,10 +376,11 @@ export function readConsumeRequest(reader: WireReader): ConsumeRequest {
       case 122: case 120: reader.repeated(tag & 7, settleGroupMessages); break;
       case 128: seeksQuiet = reader.varint() !== 0; break;
       case 136: taskMessages = reader.varint(); break;
+      case 144: ping = reader.varint() !== 0; break;
       default: reader.skip(tag & 7);
     }
   }
-  return { open, creditMessages, creditBytes, settleKinds, settlePartitions, settleTokenEpochs, settleTokenCounters, settleSequences, settleMilliseconds, settleReasons, leave, withdrawMessages, groupMessages, reservedMessages, settleGroupMessages, seeksQuiet, taskMessages };
+  return { open, creditMessages, creditBytes, settleKinds, settlePartitions, settleTokenEpochs, settleTokenCounters, settleSequences, settleMilliseconds, settleReasons, leave, withdrawMessages, groupMessages, reservedMessages, settleGroupMessages, seeksQuiet, taskMessages, ping };
 }
 
 /** Appends the fields of ConsumeOpen. */

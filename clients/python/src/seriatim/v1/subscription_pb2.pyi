@@ -281,6 +281,7 @@ class ConsumeRequest(google.protobuf.message.Message):
     SETTLE_GROUP_MESSAGES_FIELD_NUMBER: builtins.int
     SEEKS_QUIET_FIELD_NUMBER: builtins.int
     TASK_MESSAGES_FIELD_NUMBER: builtins.int
+    PING_FIELD_NUMBER: builtins.int
     credit_messages: builtins.int
     """How many more messages the broker may send; 0: none. The unused credit is at most 1,000,000."""
     credit_bytes: builtins.int
@@ -315,6 +316,10 @@ class ConsumeRequest(google.protobuf.message.Message):
     rounds what a group gets up to a multiple of it, even if the credit of messages becomes
     negative. From a suspect on, this many messages of its group come one by one. Send it only
     after an ATTACHED event with `fills_tasks`. 0: 1.
+    """
+    ping: builtins.bool
+    """Asks for a response, which may be empty. A proxy that answers HTTP/2 pings itself might keep a
+    stream open after its node has failed. Set it only if GetCapabilities lists REQUEST_TYPE_RELAY.
     """
     @property
     def open(self) -> global___ConsumeOpen: ...
@@ -369,9 +374,10 @@ class ConsumeRequest(google.protobuf.message.Message):
         settle_group_messages: collections.abc.Iterable[builtins.int] | None = ...,
         seeks_quiet: builtins.bool = ...,
         task_messages: builtins.int = ...,
+        ping: builtins.bool = ...,
     ) -> None: ...
     def HasField(self, field_name: typing.Literal["open", b"open"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing.Literal["credit_bytes", b"credit_bytes", "credit_messages", b"credit_messages", "group_messages", b"group_messages", "leave", b"leave", "open", b"open", "reserved_messages", b"reserved_messages", "seeks_quiet", b"seeks_quiet", "settle_group_messages", b"settle_group_messages", "settle_kinds", b"settle_kinds", "settle_milliseconds", b"settle_milliseconds", "settle_partitions", b"settle_partitions", "settle_reasons", b"settle_reasons", "settle_sequences", b"settle_sequences", "settle_token_counters", b"settle_token_counters", "settle_token_epochs", b"settle_token_epochs", "task_messages", b"task_messages", "withdraw_messages", b"withdraw_messages"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["credit_bytes", b"credit_bytes", "credit_messages", b"credit_messages", "group_messages", b"group_messages", "leave", b"leave", "open", b"open", "ping", b"ping", "reserved_messages", b"reserved_messages", "seeks_quiet", b"seeks_quiet", "settle_group_messages", b"settle_group_messages", "settle_kinds", b"settle_kinds", "settle_milliseconds", b"settle_milliseconds", "settle_partitions", b"settle_partitions", "settle_reasons", b"settle_reasons", "settle_sequences", b"settle_sequences", "settle_token_counters", b"settle_token_counters", "settle_token_epochs", b"settle_token_epochs", "task_messages", b"task_messages", "withdraw_messages", b"withdraw_messages"]) -> None: ...
 
 global___ConsumeRequest = ConsumeRequest
 

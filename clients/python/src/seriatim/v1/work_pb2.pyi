@@ -141,7 +141,7 @@ class WorkResponse(google.protobuf.message.Message):
     @property
     def lost_tasks(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
         """Ids of tasks whose lease is lost or whose time is over. Another worker might have their groups,
-        so stop working on them. Each still needs a result, which only makes room for the next task.
+        so stop working on them. Each still needs a result, which only lets another task come.
         """
 
     def __init__(

@@ -92,6 +92,11 @@ export class ConsumeResponses {
     this.#write({}, []);
   }
 
+  /** Writes an empty response, unless responses wait already. */
+  answerPing(): void {
+    if (!this.#over && !this.full) this.full = !this.#wire.write(encodeConsumeResponse({}, []));
+  }
+
   end(refusal: unknown): void {
     this.#over = true;
     this.#wire.end(refusal);

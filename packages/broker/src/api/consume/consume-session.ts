@@ -187,6 +187,7 @@ export class ConsumeSession implements ConsumerStream {
       }
     }
     this.#settle(request);
+    if (request.ping) this.#responses.answerPing();
     if (request.leave) void this.#leave();
   }
 

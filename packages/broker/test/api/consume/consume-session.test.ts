@@ -71,6 +71,17 @@ describe("a consumer's stream", () => {
     expect(events().map(({ partition }) => partition)).toEqual([0, 2, 1]);
   });
 
+  it('answers a ping with an empty response, unless the connection is full', async () => {
+    const { responses, wire, send, open } = setUp();
+    await open();
+    responses.length = 0;
+    wire.full = true;
+    send({ ping: true });
+    send({ ping: true });
+    await turn();
+    expect(responses).toMatchObject([{ events: [], settledRows: 0 }]);
+  });
+
   it('is attached when the node comes to lead, and told when it ceases to', async () => {
     const { cluster, dispatch, events, open } = setUp();
     dispatch(0).leads = false;

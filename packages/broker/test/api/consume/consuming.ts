@@ -28,6 +28,7 @@ export const NOTHING: ConsumeRequest = {
   reservedMessages: 0,
   seeksQuiet: false,
   taskMessages: 0,
+  ping: false,
   settleGroupMessages: [],
 };
 export const OPEN = {
