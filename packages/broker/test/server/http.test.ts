@@ -78,6 +78,7 @@ function metrics(): NodeMetrics {
     meta: { router: { hitRate: () => 0.75 } },
     api: {
       consumed: { streams: 2, delivered: 30, settlements: 20, refusedSettlements: 1 },
+      relay: { streams: 1 },
       produced: { requests: 1, messages: 2, bytes: 3, unrouted: new Map([['NO_META_LEADER', 4]]) },
     },
     members: { peers: () => [2] },

@@ -30,6 +30,7 @@ const INTERNAL = [
   'onClose',
   'sleep',
   'interrupt',
+  'giveBack',
 ];
 
 interface Case extends PublicCall {

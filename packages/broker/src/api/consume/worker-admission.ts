@@ -4,7 +4,7 @@ import { requireSubscription } from '../admin/subscription-requests.ts';
 import type { ApiContext } from '../context.ts';
 import { AbsentError, confirmAbsence } from '../look-up.ts';
 
-/** How long a worker waits for a certain answer on whether its subscription exists, milliseconds. */
+/** How long a worker waits to learn whether its subscription exists. */
 const CATCH_UP_MILLISECONDS = 4_000;
 
 /** Rejects if a worker can't start now. The result tells the subscription's current lease time. */
