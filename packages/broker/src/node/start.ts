@@ -32,8 +32,9 @@ export const PID_FILE = 'node.pid';
 /** Parts of the time for stopping: handing leaderships over, and answering what is under way. */
 const HAND_OVER_PART = 0.4;
 const FINISH_PART = 0.3;
-/** Workers finish their tasks during the hand-over, and a little longer. */
+/** Workers finish their tasks first. The hand-over gets less time if they need long. */
 const WORKERS_PART = 0.5;
+const WORKERS_AND_HAND_OVER_PART = 0.7;
 const READY_LOOK_MILLISECONDS = 20;
 
 /**
@@ -120,12 +121,14 @@ async function serve(
   stops.add('clients', async () => {
     grpc.serve(false);
     page.notReady = 'the node is shutting down';
-    const finished = node.workers.stop(config.shutdownMilliseconds * WORKERS_PART);
-    const left = await handOverLeaderships(host, clock, config.shutdownMilliseconds * HAND_OVER_PART);
+    const total = config.shutdownMilliseconds;
+    const end = clock.now() + total * WORKERS_AND_HAND_OVER_PART;
+    // If the node waited after the hand-over, the balancer would give it leaderships back.
+    await node.workers.stop(total * WORKERS_PART);
+    const left = await handOverLeaderships(host, clock, Math.min(total * HAND_OVER_PART, end - clock.now()));
     if (left > 0) log.warn({ shards: left }, 'no other node took over these leaderships');
-    await finished;
     api.close();
-    const milliseconds = config.shutdownMilliseconds * FINISH_PART;
+    const milliseconds = total * FINISH_PART;
     await Promise.all([grpc.finishCalls(milliseconds), api.relay.finish(milliseconds)]);
   });
 
