@@ -422,7 +422,8 @@ type ConsumeRequest struct {
 	// Tokens of the leases.
 	SettleTokenEpochs   []uint64 `protobuf:"varint,6,rep,packed,name=settle_token_epochs,json=settleTokenEpochs,proto3" json:"settle_token_epochs,omitempty"`
 	SettleTokenCounters []uint64 `protobuf:"varint,7,rep,packed,name=settle_token_counters,json=settleTokenCounters,proto3" json:"settle_token_counters,omitempty"`
-	// Sequence in the group; 0 for EXTEND, BEGIN and RELEASE.
+	// Sequence in the group; 0 for EXTEND and BEGIN. RELEASE: 0, or the last sequence of a task that
+	// failed as a whole. If the stream has `task_messages`, those messages then come one by one.
 	SettleSequences []uint64 `protobuf:"varint,8,rep,packed,name=settle_sequences,json=settleSequences,proto3" json:"settle_sequences,omitempty"`
 	// NACK: milliseconds until the next delivery, 0 to 86,400,000; 4294967295: the subscription's
 	// back-off. EXTEND: the lease lasts at least this many milliseconds from now, up to 3,600,000; 0:

@@ -492,7 +492,9 @@ type TaskResult struct {
 	// FAILED, REJECTED: why, for people. A reason over 1,024 bytes is cut.
 	Reason string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
 	// FAILED, REJECTED: this many messages at the start of the task are done. The outcome is about
-	// the next message, so the number must be below the number of the task's messages.
+	// the next message, so the number must be below the number of the task's messages. With 0, a task
+	// of several messages counts no failure, and its messages come again one by one. A task that
+	// reaches `task_timeout_ms` does the same.
 	DoneMessages  uint32 `protobuf:"varint,4,opt,name=done_messages,json=doneMessages,proto3" json:"done_messages,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -130,7 +130,32 @@ describe('a task that does not succeed', () => {
     expect([failed, attempts]).toEqual([['3/1'], [1, 2, 1]]);
   });
 
-  it('rejects that message', async () => {
+  it.each([
+    ['throws', () => Promise.reject(new Error('no'))],
+    ['rejects', () => Promise.reject(new RejectMessage('never'))],
+    ['hangs', forever],
+  ])('blames only the bad message if the handler %s before any message is done', async (_how, fail) => {
+    const { broker, send, start, tasks } = await setUp({ maxDeliveries: 1 });
+    await send('a', 9);
+    start({ messagesPerTask: 5, handlerTimeout: '1s' }, (messages) =>
+      sequencesOf(messages).includes(4) ? fail() : undefined,
+    );
+    await broker.advance('5s');
+    expect(tasks).toEqual([range(1, 5), [1], [2], [3], [4]]);
+    expect(await broker.parked()).toMatchObject([{ group: 'a', headSequence: 4 }]);
+  });
+
+  it('is full again after its messages have come one by one', async () => {
+    const { broker, send, start, tasks } = await setUp({ maxDeliveries: 1 });
+    await send('a', 6);
+    start({ messagesPerTask: 3 }, async () => {
+      if (tasks.length === 1) throw new Error('once');
+    });
+    await broker.drain();
+    expect(tasks).toEqual([[1, 2, 3], [1], [2], [3], [4, 5, 6]]);
+  });
+
+  it('rejects the first message that is not acknowledged', async () => {
     const { broker, send, start } = await setUp();
     await send('a', 5);
     start({ messagesPerTask: 5 }, ([first]) => {

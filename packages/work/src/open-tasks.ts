@@ -21,7 +21,9 @@ interface OpenTask {
   readonly id: number;
   readonly messages: readonly DeliveredMessage[];
   readonly first: DeliveredMessage;
-  readonly bytes: number;
+  readonly last: DeliveredMessage;
+  /** The messages as their producers sent them. Each is a view of a whole delivery. */
+  readonly encoded: readonly Buffer[];
   /** Ends the consumer's handler, which frees its place. */
   readonly resolve: () => void;
   /** Monotonic milliseconds. */
@@ -31,11 +33,13 @@ interface OpenTask {
 
 /** The tasks of one worker that have no result. Each is a running handler of the consumer. */
 export class OpenTasks {
-  /** Bytes of their messages. */
+  /** Bytes of the deliveries that they keep in memory. */
   bytes = 0;
   readonly #clock: ClientClock;
   readonly #write: (response: Buffer) => void;
   readonly #sent = new Map<number, OpenTask>();
+  /** How many of their messages each delivery has. */
+  readonly #uses = new Map<ArrayBufferLike, number>();
   #unsent: OpenTask[] = [];
   #unsentBytes = 0;
   #lastId = 0;
@@ -52,14 +56,17 @@ export class OpenTasks {
 
   /** Sends a task in the next turn. Resolves when its result has come. */
   add(messages: readonly DeliveredMessage[]): Promise<void> {
-    const bytes = messages.reduce((sum, message) => sum + message.bytes, 0);
+    const encoded = messages.map((message) => message.encoded);
+    const bytes = encoded.reduce((sum, { length }) => sum + length, 0);
     if (this.#unsentBytes + bytes > RESPONSE_BYTES_MAX) this.#send();
     if (this.#unsent.length === 0) this.#clock.soon(() => this.#send());
-    this.bytes += bytes;
+    this.#count(encoded, 1);
     this.#unsentBytes += bytes;
     const first = messages[0] as DeliveredMessage;
+    const last = messages.at(-1) ?? first;
+    const id = ++this.#lastId;
     return new Promise((resolve) => {
-      this.#unsent.push({ id: ++this.#lastId, messages, first, bytes, resolve, sentAt: 0, toldLost: false });
+      this.#unsent.push({ id, messages, first, last, encoded, resolve, sentAt: 0, toldLost: false });
     });
   }
 
@@ -75,6 +82,7 @@ export class OpenTasks {
           `done_messages is ${doneMessages}, but task ${id} has ${messages.length} messages`,
         );
       messages[doneMessages - 1]?.ack();
+      task.first.splitTask(task.last);
       if (!failed.settled && outcome === TASK_OUTCOME_FAILED) failed.nack({ reason });
       else if (!failed.settled) failed.reject(reason);
     }
@@ -84,8 +92,9 @@ export class OpenTasks {
   /** Fails the tasks that were sent `timeoutMilliseconds` ago. */
   expire(timeoutMilliseconds: number): void {
     const now = this.#clock.now();
-    for (const { first, sentAt } of this.#sent.values()) {
+    for (const { first, last, sentAt } of this.#sent.values()) {
       if (now - sentAt < timeoutMilliseconds) return;
+      first.splitTask(last);
       if (!first.settled) first.nack({ reason: `the task had no result within ${timeoutMilliseconds} ms` });
     }
   }
@@ -117,8 +126,18 @@ export class OpenTasks {
 
   #close(task: OpenTask): void {
     this.#sent.delete(task.id);
-    this.bytes -= task.bytes;
+    this.#count(task.encoded, -1);
     task.resolve();
+  }
+
+  #count(messages: readonly Buffer[], change: 1 | -1): void {
+    for (const { buffer } of messages) {
+      const before = this.#uses.get(buffer) ?? 0;
+      const uses = before + change;
+      if (before === 0 || uses === 0) this.bytes += change * buffer.byteLength;
+      if (uses === 0) this.#uses.delete(buffer);
+      else this.#uses.set(buffer, uses);
+    }
   }
 
   #send(): void {
@@ -136,13 +155,13 @@ export class OpenTasks {
   }
 }
 
-function writeOpenTask(writer: WireWriter, { id, messages, first }: OpenTask): void {
+function writeOpenTask(writer: WireWriter, { id, messages, first, encoded }: OpenTask): void {
   const { group, partition, attempt, token } = first;
   const sequences = messages.map(({ sequence }) => sequence);
   const offsets = messages.map(({ offset }) => offset);
   const timestampsMs = messages.map(({ timestamp }) => timestamp);
   writeTask(writer, { id, group, sequences, offsets, timestampsMs, partition, attempt, token });
-  for (const { encoded } of messages) bytesField(writer, MESSAGES_FIELD, encoded);
+  for (const message of encoded) bytesField(writer, MESSAGES_FIELD, message);
 }
 
 const invalidResult = (what: string): RefusalError =>

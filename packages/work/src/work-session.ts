@@ -180,7 +180,8 @@ export class WorkSession {
     this.#tasks.tellLost();
     this.#regulate();
     // A worker that still has tasks of other partitions stays, until it is idle.
-    if (unreached.length >= (this.#tasks.owed === 0 ? 1 : partitions)) this.#end(leaders.refusal(unreached));
+    const canMove = unreached.length > 0 && this.#tasks.owed === 0;
+    if (canMove || unreached.length >= partitions) this.#end(leaders.refusal(unreached));
     else this.#beat(accepted);
   }
 

@@ -45,8 +45,8 @@ function noteTroubles(terminal: Terminal, consumer: Consumer): void {
   consumer.events.on('partial', ({ missingPartitions, error }) => {
     const what = `no messages from partition ${missingPartitions.join(', ')}`;
     note(terminal, `${what}, trying again: ${error.code}: ${error.message}`);
-    consumer.events.once('connected', () => note(terminal, 'all partitions are served again'));
   });
+  consumer.events.on('complete', () => note(terminal, 'all partitions are served again'));
   consumer.events.on('leaseLost', ({ group, code }) =>
     note(terminal, `lost group "${safe(group)}": ${code}`),
   );

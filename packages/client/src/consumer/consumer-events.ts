@@ -12,7 +12,7 @@ import type { LegacyEvents, LegacyRouteEpoch } from '../contracts/legacy.ts';
  * each of the first six, unless the application listens to it.
  */
 export interface ConsumerEvents extends LegacyEvents {
-  /** The consumer hears all partitions: at first, or again after `partial` or `disconnected`. */
+  /** The consumer has its first connection, or one again after `disconnected`. */
   connected: [{ readonly topic: string; readonly subscription: string; readonly address: string }];
   /** The consumer has had no connection for a second, and keeps trying. `error` is the last one. */
   disconnected: [{ readonly topic: string; readonly subscription: string; readonly error: SeriatimError }];
@@ -29,6 +29,8 @@ export interface ConsumerEvents extends LegacyEvents {
    * it emits a process warning with the code SERIATIM_PARTIAL.
    */
   partial: [PartialEvent];
+  /** The consumer hears all partitions again after `partial`. */
+  complete: [{ readonly topic: string; readonly subscription: string }];
   /** The leader of a partition serves this consumer. */
   attached: [{ readonly topic: string; readonly partition: number; readonly address: string }];
   /** The leader no longer serves this consumer, which looks for the next leader. */

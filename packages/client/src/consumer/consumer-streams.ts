@@ -47,10 +47,12 @@ interface ConsumerIdentity {
 
 /** What {@link ConsumerStreams} reports to the consumer. */
 export interface ConsumerStreamsListener extends DeliveryListener {
-  /** All partitions are served, for the first time or after one of the next two reports. */
+  /** A stream works: the first one, or the first after `disconnected`. */
   connected(address: string): void;
   /** These partitions have been missing for a while. `error` is about the first one. */
   partial(missingPartitions: readonly number[], error: SeriatimError): void;
+  /** All partitions are served again after `partial`. */
+  complete(): void;
   /** There has been no connection for a while. */
   disconnected(error: SeriatimError): void;
   attached(partition: number, address: string): void;
@@ -158,6 +160,7 @@ export class ConsumerStreams implements StreamOwner {
     const node = this.#nodes.withStream(stream);
     if (node === undefined) return;
     this.#nodes.succeeded(node);
+    if (this.#watch.connects()) this.#listener.connected(stream.address);
     const { partition, group, routeEpoch, tokenEpoch, tokenCounter } = event;
     switch (event.kind) {
       case CONSUME_EVENT_KIND_ATTACHED:
@@ -165,7 +168,7 @@ export class ConsumerStreams implements StreamOwner {
         if (event.awaitsResume && !this.#served.has(partition)) this.#unresumed.add(partition);
         stream.attached.add(partition);
         this.#cluster.view.learnLeader(this.#identity.topic, partition, node.name);
-        this.#report(stream.address);
+        this.#report();
         this.#listener.attached(partition, stream.address);
         if (this.#unresumed.has(partition) || this.#leases.hasUnnamed(partition)) this.#passWithin(0);
         return;
@@ -444,14 +447,13 @@ export class ConsumerStreams implements StreamOwner {
     stream.attached.clear();
   }
 
-  /** `address`: of the node that has just attached a partition. */
-  #report(address = ''): void {
+  #report(): void {
     const { state, missingPartitions } = this.status;
     if (!this.#watch.isNews(state, this.#nodes.noteState())) return;
     const [first] = missingPartitions;
     if (state === 'disconnected')
       this.#listener.disconnected(this.#nodes.lastError ?? new SeriatimError('DEADLINE', 'no node answers'));
-    else if (first === undefined) this.#listener.connected(address);
+    else if (first === undefined) this.#listener.complete();
     else this.#listener.partial(missingPartitions, this.#nodes.troubleOf(this.#leader(first)));
   }
 

@@ -148,13 +148,15 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
    *
    * - If the handler returns, all messages are acknowledged.
    * - `ack()` on a message records that it and the earlier ones are done.
-   * - If the handler throws, the first message that is not acknowledged fails, or is rejected. The
-   *   later messages come again, and count no failure.
+   * - If the handler throws before any message is done, the messages come again one by one. So
+   *   only the bad message counts a failure.
+   * - If it throws later, the first message that is not acknowledged fails, or is rejected.
    * - A message whose attempt is above 1 comes alone.
    *
    * `concurrency` and the time limits count tasks. All else is as for single messages.
    */
-  run(handler: TaskHandler, options: TaskOptions): Promise<void>;
+  // The type parameter lets a subclass override `run` with only the other signature.
+  run<Handler extends TaskHandler>(handler: Handler, options: TaskOptions): Promise<void>;
   /**
    * Calls `handler` for each message: groups in parallel, and the messages of a group one after
    * another.
@@ -346,6 +348,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
       connected: (address) => this.#reporter.tell('connected', { topic, subscription, address }),
       partial: (missingPartitions, error) =>
         this.#reporter.tell('partial', { topic, subscription, missingPartitions, error }),
+      complete: () => this.#reporter.tell('complete', { topic, subscription }),
       disconnected: (error) => this.#reporter.tell('disconnected', { topic, subscription, error }),
       delivered: (delivery: Delivery) => {
         this.#pulse.leaseMilliseconds = delivery.runs[0]?.lease.leaseMilliseconds ?? 0;

@@ -278,6 +278,16 @@ export class DeliveredMessage implements ConsumedMessage {
     lease.release();
   }
 
+  /**
+   * Call it on the first message of a task that failed. If the task has several messages and none is
+   * done, any of them might be the cause. They then come again one by one, and count no failure.
+   * Not for applications.
+   */
+  splitTask(last: DeliveredMessage): void {
+    const { lease } = this.#run;
+    if (last !== this && !this.settled && lease.canSplit) lease.split(last.sequence);
+  }
+
   #tracedAck(): boolean {
     return this.#traced('ack', () => this.#run.lease.ack(this.sequence));
   }

@@ -27,7 +27,7 @@ export type MessageHandler = (message: ConsumedMessage) => void | Promise<void>;
 
 /**
  * Handles the next messages of one group; there is at least one. If it returns, all are
- * acknowledged. If it throws, the first one that is not acknowledged failed.
+ * acknowledged.
  */
 export type TaskHandler = (messages: [ConsumedMessage, ...ConsumedMessage[]]) => void | Promise<void>;
 
@@ -284,7 +284,8 @@ export class HandlerPool {
     const message = task.find((one) => one.sequence > ackTo) ?? lastOf(task);
     const { topic, partition, group, sequence, attempt } = message;
     this.#onFailed({ topic, partition, group, sequence, attempt, error });
-    // The handler has settled the message itself, or the lease is lost.
+    task[0].splitTask(lastOf(task));
+    // The handler has settled the message itself, or the lease has ended.
     if (message.settled) return;
     if (error instanceof RejectMessage) message.reject(reasonOf(error));
     // The text of a plain Error was written for this place. Others, like TypeError, need a stack.

@@ -95,6 +95,8 @@ export class Lease {
   groupMessages = 0;
   /** True if its waiting messages were dropped. It is given back when its handler ends. */
   shed = false;
+  /** True if its leader knows {@link split}. */
+  canSplit = false;
   /** Until then it may wait for a handler, unless the handlers are overdue; monotonic. */
   keptUntil: number = Number.NEGATIVE_INFINITY;
   /** The subscription's name. */
@@ -243,6 +245,11 @@ export class Lease {
   release(): void {
     if (this.#ended || this.settled || this.inHand) return;
     this.#endWith({ kind: SETTLEMENT_KIND_RELEASE, sequence: 0, milliseconds: 0, reason: '' });
+  }
+
+  /** Ends the lease without a failure. The messages up to `sequence` come again one by one. */
+  split(sequence: number): void {
+    this.#endWith({ kind: SETTLEMENT_KIND_RELEASE, sequence, milliseconds: 0, reason: '' });
   }
 
   /** Its messages no longer count as waiting for a handler. Their bytes still use credit. */

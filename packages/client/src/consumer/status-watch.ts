@@ -35,6 +35,14 @@ export class StatusWatch {
     return this.#reported === 'partial' || this.#reported === 'disconnected';
   }
 
+  /** A stream has received something. True if that is the first, or the first after a loss. */
+  connects(): boolean {
+    if (this.#reported !== null && this.#reported !== 'disconnected') return false;
+    this.#reported = 'connected';
+    this.#partialSince = null;
+    return true;
+  }
+
   /** True if `state` must be reported now. `downMilliseconds`: the time without a stream. */
   isNews(state: ConsumerStatus['state'], downMilliseconds: number): boolean {
     const now = this.#clock.now();

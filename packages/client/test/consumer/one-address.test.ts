@@ -54,6 +54,7 @@ function reports({ events }: Consumer): readonly string[] {
   events.on('partial', ({ missingPartitions, error }) =>
     said.push(`partial ${missingPartitions} ${error.code}`),
   );
+  events.on('complete', () => said.push('complete'));
   events.on('disconnected', () => said.push('disconnected'));
   return said;
 }
@@ -161,12 +162,12 @@ describe('a consumer with one address', () => {
     await clock.pass(10_000);
     expect(subscriptions.opens.map(({ open }) => open.node)).toEqual([0]);
     expect(handled).toHaveLength(10);
-    expect(said).toEqual(['partial 1,2 NOT_LEADER']);
+    expect(said).toEqual(['connected', 'partial 1,2 NOT_LEADER']);
     expect(member.status).toEqual({ state: 'partial', missingPartitions: [1, 2] });
     broker.requestTypes = Object.values(REQUEST_TYPES);
     await clock.pass(1_000);
     expect(handled).toHaveLength(30);
-    expect(said).toEqual(['partial 1,2 NOT_LEADER', 'connected']);
+    expect(said).toEqual(['connected', 'partial 1,2 NOT_LEADER', 'complete']);
   });
 });
 
@@ -185,7 +186,7 @@ describe('a consumer that misses a partition', () => {
       subscriptions.down.clear();
     }
     await clock.pass(1_000);
-    expect(said).toEqual(['connected', 'partial 1 PEER_UNREACHABLE', 'connected']);
+    expect(said).toEqual(['connected', 'partial 1 PEER_UNREACHABLE', 'complete']);
     await clock.until(member.close());
     expect(member.status).toEqual({ state: 'disconnected', missingPartitions: [0, 1, 2] });
   });

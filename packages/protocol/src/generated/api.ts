@@ -516,7 +516,8 @@ export interface WorkersService extends ServiceDefinition {
    *
    * A new stream can help after these errors. UNAVAILABLE: SHUTTING_DOWN, SUBSCRIPTION_NOT_READY,
    * NOT_READY (also while the cluster's feature level is below 8). RESOURCE_EXHAUSTED:
-   * TOO_MANY_CONSUMERS, OVERLOADED.
+   * TOO_MANY_CONSUMERS, OVERLOADED, LIMIT_EXCEEDED. It also helps after DEADLINE (the worker was
+   * silent) and NOT_COMMITTED (some results before a stop may be lost).
    *
    * If a stream ends while tasks have no result, the worker counts as crashed. The first message of
    * each such task comes again, alone and with a higher attempt. So the poison policy applies in
@@ -1505,7 +1506,10 @@ export interface ConsumeRequest {
   /** Tokens of the leases. */
   readonly settleTokenEpochs: readonly number[];
   readonly settleTokenCounters: readonly number[];
-  /** Sequence in the group; 0 for EXTEND, BEGIN and RELEASE. */
+  /**
+   * Sequence in the group; 0 for EXTEND and BEGIN. RELEASE: 0, or the last sequence of a task that
+   * failed as a whole. If the stream has `task_messages`, those messages then come one by one.
+   */
   readonly settleSequences: readonly number[];
   /**
    * NACK: milliseconds until the next delivery, 0 to 86,400,000; 4294967295: the subscription's
@@ -2646,7 +2650,9 @@ export interface TaskResult {
   readonly reason: string;
   /**
    * FAILED, REJECTED: this many messages at the start of the task are done. The outcome is about
-   * the next message, so the number must be below the number of the task's messages.
+   * the next message, so the number must be below the number of the task's messages. With 0, a task
+   * of several messages counts no failure, and its messages come again one by one. A task that
+   * reaches `task_timeout_ms` does the same.
    */
   readonly doneMessages: number;
 }

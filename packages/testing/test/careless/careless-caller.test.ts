@@ -31,6 +31,7 @@ const INTERNAL = [
   'sleep',
   'interrupt',
   'giveBack',
+  'splitTask',
 ];
 
 interface Case extends PublicCall {

@@ -149,8 +149,8 @@ describe('the memory of a node', () => {
       const one = worker(leader(), { concurrency: 1_024 });
       await sleep(2_000);
       expect(() => worker(leader())).toThrow('1024 Work streams');
-      // Its part of 256 MiB is 256 KiB.
-      expect(one.tasks).toHaveLength(6);
+      // Its part of 256 MiB is 256 KiB. The fifth task keeps a third delivery of two messages.
+      expect(one.tasks).toHaveLength(5);
       for (const { stream } of idle) stream.gone();
       await sleep(2_000);
       expect(one.tasks).toHaveLength(20);

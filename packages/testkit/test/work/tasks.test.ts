@@ -82,6 +82,35 @@ describe('a worker', () => {
       printed.mockRestore();
     }));
 
+  it.each(['fails', 'hangs'])('gets single messages after a task %s with none done', (how) =>
+    withWorkScene({ maxDeliveries: 1 }, async ({ worker, send, sleep, cluster }) => {
+      await send(['a1', 'a2', 'a3', 'a4']);
+      const one = worker(1, { messagesPerTask: 4, taskTimeoutMs: 1_000 });
+      one.onTask = async (task) => {
+        if (!task.values.includes('a3')) return one.answer(task);
+        if (how === 'hangs') await sleep(1_500);
+        one.answer(task, { outcome: TASK_OUTCOME_FAILED });
+      };
+      await sleep(10_000);
+      const seen = one.tasks.map(({ values, attempt }) => `${values}#${attempt}`);
+      expect(seen).toEqual(['a1,a2,a3,a4#1', 'a1#1', 'a2#1', 'a3#1']);
+      const group = await cluster.admin.groups.get(NAMES.topic, NAMES.subscription, 'a');
+      expect(group).toMatchObject({ state: 'parked', settledSequence: 2 });
+    }),
+  );
+
+  it('leaves short groups to other workers, although it asks for large tasks', () =>
+    withWorkScene({}, async ({ worker, send, sleep, leader }) => {
+      const groups = Array.from({ length: 300 }, (_, at) => String(at));
+      await send(groups, (value) => value);
+      const slow = worker(leader(), { messagesPerTask: 10 });
+      slow.onTask = (task) => void sleep(1_000).then(() => slow.answer(task));
+      await sleep(2_000);
+      const fast = worker(leader(), { concurrency: 16 }).finishAll();
+      await sleep(5_000);
+      expect(fast.tasks.length).toBeGreaterThan(250);
+    }));
+
   it('loses a task at its timeout, and another worker gets the group before the result', () =>
     withWorkScene({}, async ({ worker, send, until, sleep }) => {
       await send(['a1', 'a2']);

@@ -335,7 +335,9 @@ class ConsumeRequest(google.protobuf.message.Message):
     def settle_token_counters(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]: ...
     @property
     def settle_sequences(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
-        """Sequence in the group; 0 for EXTEND, BEGIN and RELEASE."""
+        """Sequence in the group; 0 for EXTEND and BEGIN. RELEASE: 0, or the last sequence of a task that
+        failed as a whole. If the stream has `task_messages`, those messages then come one by one.
+        """
 
     @property
     def settle_milliseconds(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:

@@ -255,7 +255,9 @@ class TaskResult(google.protobuf.message.Message):
     """FAILED, REJECTED: why, for people. A reason over 1,024 bytes is cut."""
     done_messages: builtins.int
     """FAILED, REJECTED: this many messages at the start of the task are done. The outcome is about
-    the next message, so the number must be below the number of the task's messages.
+    the next message, so the number must be below the number of the task's messages. With 0, a task
+    of several messages counts no failure, and its messages come again one by one. A task that
+    reaches `task_timeout_ms` does the same.
     """
     def __init__(
         self,

@@ -61,7 +61,7 @@ export class ActiveGroup {
   returned = false;
   /** The length of a turn that a consumer has set for this group. 0: the consumer's default. */
   turnMessages = 0;
-  /** How many more messages it delivers one by one, because they follow a suspect. */
+  /** How many more messages it delivers one by one, to find the one that made a task fail. */
   singleMessages = 0;
   /** The sequences that retention has removed, until a consumer is told about them. */
   gap: { readonly first: number; readonly last: number } | null = null;

@@ -36,14 +36,9 @@ export class DeliveryBuilder {
     return this.messagesLeft <= 0 || this.bytesLeft <= 0;
   }
 
-  /**
-   * Returns how many messages the next group can get: `most`, or what is left, rounded up to whole
-   * tasks. It makes room for them, so the last task of a delivery can exceed the credit.
-   */
+  /** How many messages the next group can get: `most` or what is left, rounded up to tasks. */
   wholeTasks(most: number): number {
-    const count = Math.ceil(Math.min(most, this.messagesLeft) / this.#taskMessages) * this.#taskMessages;
-    this.messagesLeft = Math.max(this.messagesLeft, count);
-    return count;
+    return Math.ceil(Math.min(most, this.messagesLeft) / this.#taskMessages) * this.#taskMessages;
   }
 
   /**

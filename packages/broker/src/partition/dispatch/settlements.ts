@@ -75,6 +75,7 @@ export class Settlements {
       case SETTLEMENT_KIND_BEGIN:
         return this.#begin(lease);
       case SETTLEMENT_KIND_RELEASE:
+        if (settlement.sequence > 0) splitTask(lease, settlement.sequence);
         return this.#release(lease.group);
       default:
         return 'INVALID_REQUEST';
@@ -142,7 +143,7 @@ export class Settlements {
     const isSuspect = (progress.rows.flagsOf(key) & FLAG_SUSPECT) !== 0;
     // When many busy groups wait, they are read faster in the normal queue, where they share reads.
     const waits = groups.toRead.length >= RETURNED_BUSY_MAX && !groups.isQuiet(group);
-    const again = isSuspect || waits ? null : groups.createFromRow(key);
+    const again = isSuspect || (waits && group.singleMessages === 0) ? null : groups.createFromRow(key);
     if (again !== null) {
       again.hadTurn = group.hadTurn;
       again.turnMessages = group.turnMessages;
@@ -199,6 +200,11 @@ export class Settlements {
     const failures = row < 0 ? 0 : progress.rows.failures(row);
     return Math.min(backoffMaxMilliseconds, backoffMilliseconds * 2 ** Math.min(failures, 40));
   }
+}
+
+/** Makes the messages of a failed task come one by one. `last` is its last sequence. */
+function splitTask({ group, holder }: Lease, last: number): void {
+  group.singleMessages = Math.max(1, Math.min(last - group.settled, holder.sink.taskMessages ?? 0));
 }
 
 /** Truncates the text to at most `bytesMax` bytes of UTF-8, without splitting a character. */

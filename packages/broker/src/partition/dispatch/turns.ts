@@ -144,6 +144,9 @@ export class Turns {
     const { pool } = this.#options;
     const builder = this.#builder;
     const portion = builder.wholeTasks(most);
+    // The last task of a delivery can exceed the credit.
+    const loan = Math.max(0, portion - builder.messagesLeft);
+    builder.messagesLeft += loan;
     const lastMessagesLeft = builder.messagesLeft - portion;
     while (group.readAheadMessages > 0 && !builder.full) {
       const wanted = Math.min(this.#groups.allowanceOf(group), builder.messagesLeft - lastMessagesLeft);
@@ -154,6 +157,7 @@ export class Turns {
       builder.add(pool, run, lease, attempts);
       pool.forgetBytes(run);
     }
+    builder.messagesLeft -= loan;
     this.#groups.offer(group);
   }
 
