@@ -30,7 +30,7 @@ spec:
     matchLabels: { app.kubernetes.io/name: seriatim, app.kubernetes.io/instance: "seriatim" }
 ---
 # Source: seriatim/templates/services.yaml
-# The way in for clients. They then connect to the pods by name.
+# The way in for clients inside the Kubernetes cluster.
 apiVersion: v1
 kind: Service
 metadata:
