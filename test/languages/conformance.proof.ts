@@ -1,14 +1,19 @@
 /** All clients play the conformance scenarios at the same time, on one cluster. */
+import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { buildDriver as go } from '../conformance/drivers/go.ts';
 import { buildDriver as java } from '../conformance/drivers/java.ts';
 import { buildDriver as python } from '../conformance/drivers/python.ts';
+import { RUBY_DRIVER, RUBY_EXAMPLE, buildDriver as ruby } from '../conformance/drivers/ruby.ts';
 import { sourceDriver, buildDriver as typescript } from '../conformance/drivers/typescript.ts';
 import { play, type Result } from '../conformance/runner/play.ts';
 import { Testbed } from '../conformance/runner/testbed.ts';
 import type { Candidate } from '../conformance/runner/trial.ts';
 import { SCENARIOS } from '../conformance/scenarios/index.ts';
 import { FLAWS, type Flaw } from '../conformance/wrong-clients/flaws.ts';
+import { findProgram } from '../support/tools.ts';
 
 const DRIVERS = { typescript, go, java, python };
 const ROUTES = { direct: false, 'through haproxy with TLS': true };
@@ -34,6 +39,7 @@ const wrongClient = (flaw: string, only: readonly string[], patienceSeconds: num
   patienceSeconds,
 });
 const FLAW_SCENARIOS = Object.values(FLAWS).map(({ scenario }) => scenario);
+const WORKER_SCENARIOS = SCENARIOS.map(({ name }) => name).filter((name) => name.startsWith('worker/'));
 
 beforeAll(async () => {
   const candidates = [
@@ -41,6 +47,13 @@ beforeAll(async () => {
       wrongClient(flaw, [scenario], WRONG_PATIENCE_SECONDS),
     ),
     wrongClient('none' satisfies Flaw, FLAW_SCENARIOS, PATIENCE_SECONDS),
+    {
+      name: 'ruby',
+      command: await ruby(),
+      proxy: false,
+      only: WORKER_SCENARIOS,
+      patienceSeconds: PATIENCE_SECONDS,
+    },
   ];
   for (const [language, buildDriver] of Object.entries(DRIVERS)) {
     const command = await buildDriver();
@@ -63,6 +76,25 @@ describe.each(Object.keys(DRIVERS))('the %s client', (language) => {
       `${language} ${route}`,
       SCENARIOS.map(({ name }) => name),
     );
+  });
+});
+
+describe('the Ruby worker', () => {
+  const worker = join(RUBY_EXAMPLE, 'worker.rb');
+
+  it('passes the worker scenarios directly', () => {
+    expect(WORKER_SCENARIOS).not.toEqual([]);
+    expectPassed('ruby', WORKER_SCENARIOS);
+  });
+
+  it('has at most 60 lines', () => {
+    expect(readFileSync(worker, 'utf8').trimEnd().split('\n').length).toBeLessThanOrEqual(60);
+  });
+
+  it('passes rubocop, and so does its driver', { timeout: PATIENCE_SECONDS * 1_000 }, () => {
+    const options = ['--config', join(RUBY_EXAMPLE, '.rubocop.yml'), '--cache', 'false'];
+    const { status, stdout, stderr } = spawnSync(findProgram('rubocop'), [...options, worker, RUBY_DRIVER]);
+    expect(status, `${stdout}${stderr}`).toBe(0);
   });
 });
 
