@@ -29,7 +29,11 @@ final class Completions {
     pool.execute(() -> { for (Entry entry = first; entry != null; entry = after(entry)) entry.complete.run(); });
   }
 
-  private synchronized Entry after(Entry done) { return done == current ? current = queue.poll() : null; }
+  private synchronized Entry after(Entry done) {
+    if (done != current) return null; // Another thread has taken over.
+    current = queue.poll();
+    return current;
+  }
 
   static ExecutorService daemonPool() {
     return Executors.newCachedThreadPool(body -> {

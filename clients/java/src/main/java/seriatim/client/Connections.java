@@ -11,18 +11,21 @@ import seriatim.proto.v1.*;
 
 /** Connects to one endpoint at a time, pins the cluster, and fails over to the next endpoint. */
 final class Connections {
+  static final System.Logger LOG = System.getLogger("seriatim.client");
   static final long TIMEOUT_MS = 30_000;
   private static final int RESPONSE_BYTES_MAX = 256 << 20;
   private static final long ATTEMPT_STEP_MS = 3_000;
   private static final long PAUSE_MS_MAX = 1_000;
 
+  /** The producers that still need these connections. */
+  final Set<SendQueues> producers = ConcurrentHashMap.newKeySet();
   private final List<String> endpoints;
   private final ChannelCredentials credentials;
   private final String token;
   private final List<ManagedChannel> channels = new ArrayList<>();
   private final AtomicReference<String> clusterId = new AtomicReference<>("");
   private ManagedChannel shared;
-  volatile int sharedIndex = -1;
+  private int sharedIndex = -1;
   private boolean closed;
 
   Connections(List<String> endpoints, ChannelCredentials credentials, String token) {
@@ -71,8 +74,7 @@ final class Connections {
   }
 
   /** Makes one attempt. Each earlier attempt that ran out of time makes its deadline longer. */
-  <T> T attempt(int timeouts, long limitMs, Function<BrokerGrpc.BrokerBlockingStub, T> call) {
-    ManagedChannel used = shared();
+  <T> T attempt(ManagedChannel used, int timeouts, long limitMs, Function<BrokerGrpc.BrokerBlockingStub, T> call) {
     try {
       return call.apply(stub(used, Math.min(limitMs, ATTEMPT_STEP_MS * (timeouts + 1))));
     } catch (RuntimeException thrown) {
@@ -88,7 +90,7 @@ final class Connections {
     boolean unknown = false;
     for (int failures = 0, timeouts = 0; !Thread.currentThread().isInterrupted(); failures++) {
       try {
-        return attempt(timeouts, endMs - nowMs(), call);
+        return attempt(shared(), timeouts, endMs - nowMs(), call);
       } catch (SeriatimException error) {
         unknown |= error.unknown;
         if (error.code.equals("DEADLINE")) timeouts++;

@@ -11,14 +11,14 @@ public record Message(ByteString key, ByteString value, List<Header> headers) {
   public Message { headers = List.copyOf(headers); }
 
   /** Makes a message whose value is this text in UTF-8. */
-  public static Message of(String text) { return of(ByteString.copyFromUtf8(text).toByteArray()); }
+  public static Message of(String text) { return new Message(ByteString.EMPTY, utf8(text), List.of()); }
 
   /** Makes a message whose value is a copy of these bytes. */
   public static Message of(byte[] data) { return new Message(ByteString.EMPTY, ByteString.copyFrom(data), List.of()); }
 
   /** Gives a copy with one more header. Trace context goes into {@code traceparent}. */
   public Message withHeader(String name, String text) {
-    var header = Header.newBuilder().setName(name).setValue(ByteString.copyFromUtf8(text)).build();
+    var header = Header.newBuilder().setName(name).setValue(utf8(text)).build();
     return new Message(key, value, Stream.concat(headers.stream(), Stream.of(header)).toList());
   }
 
@@ -28,5 +28,11 @@ public record Message(ByteString key, ByteString value, List<Header> headers) {
   /** Reads the first header of this name as UTF-8. */
   public Optional<String> header(String name) {
     return headers.stream().filter(h -> h.getName().equals(name)).findFirst().map(h -> h.getValue().toStringUtf8());
+  }
+
+  private static ByteString utf8(String text) {
+    var bytes = ByteString.copyFromUtf8(text); // It turns a lone surrogate into "?".
+    SeriatimException.require(bytes.toStringUtf8().equals(text), "INVALID_MESSAGE", "the text has a lone surrogate");
+    return bytes;
   }
 }

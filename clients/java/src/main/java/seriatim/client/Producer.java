@@ -2,7 +2,6 @@ package seriatim.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static seriatim.client.SeriatimException.require;
-import java.time.Duration;
 import java.util.*;
 import java.util.concurrent.CompletableFuture;
 import seriatim.proto.v1.*;
@@ -12,9 +11,9 @@ public final class Producer implements AutoCloseable {
   private final GetCapabilitiesResponse limits;
   private final SendQueues queues;
 
-  private Producer(Builder settings) {
-    limits = settings.connections.call( broker -> broker.getCapabilities(GetCapabilitiesRequest.getDefaultInstance()));
-    queues = new SendQueues(settings.timeoutMs, settings.bufferBytesMax, limits, settings.connections);
+  Producer(Connections connections, long timeoutMs, long bufferBytesMax) {
+    limits = connections.call(broker -> broker.getCapabilities(GetCapabilitiesRequest.getDefaultInstance()));
+    queues = new SendQueues(timeoutMs, bufferBytesMax, limits, connections);
   }
 
   /** Stores messages of one group once, all or none. Throws if the producer itself refuses. */
@@ -62,23 +61,5 @@ public final class Producer implements AutoCloseable {
   private static boolean isName(String text, int bytesMax) {
     byte[] bytes = text.getBytes(UTF_8);
     return bytes.length > 0 && bytes.length <= bytesMax && new String(bytes, UTF_8).equals(text);
-  }
-
-  /** The settings of a producer. */
-  public static final class Builder {
-    private final Connections connections;
-    private long timeoutMs = Connections.TIMEOUT_MS;
-    private long bufferBytesMax = 64 << 20;
-
-    Builder(Connections connections) { this.connections = connections; }
-
-    /** Sets the time after which a send fails with DEADLINE. The default is 30 s. */
-    public Builder sendTimeout(Duration time) { timeoutMs = SeriatimClient.millis(time); return this; }
-
-    /** Sets the memory for pending sends, above which a send is refused. The default is 64 MiB. */
-    public Builder bufferBytesMax(long bytes) { bufferBytesMax = bytes; return this; }
-
-    /** Asks a node for its limits, and starts the producer. */
-    public Producer build() { return new Producer(this); }
   }
 }

@@ -1,6 +1,7 @@
 package seriatim.client;
 
-import static seriatim.client.Connections.nowMs;
+import static seriatim.client.Connections.*;
+import java.lang.System.Logger.Level;
 import java.util.*;
 import java.util.concurrent.*;
 import java.util.concurrent.atomic.AtomicLong;
@@ -29,7 +30,6 @@ final class SendQueues {
     Run run;
     long producerId; // 0: the group takes the newest id, and begins at sequence 1.
     long nextSequence;
-    Future<?> failed; // Until this future is done, the caller can't know of the group's failure.
 
     Group(Key key) { this.key = key; }
   }
@@ -55,6 +55,8 @@ final class SendQueues {
   private final AtomicLong bufferBytes = new AtomicLong();
   private final Map<Key, Group> groups = new HashMap<>();
   private final Map<Key, SeriatimException> halted = new HashMap<>();
+  /** Until all futures of these sends are done, their callers can't know of the group's failure. */
+  private final Map<Key, List<Send>> failed = new HashMap<>();
   /** The groups with sends or a run, and those of them that a sender can take now. */
   private final Set<Group> active = new LinkedHashSet<>(), ready = new LinkedHashSet<>();
   private final CompletableFuture<Void> drained = new CompletableFuture<>();
@@ -65,6 +67,7 @@ final class SendQueues {
     this.timeoutMs = timeoutMs;
     this.bufferBytesMax = bufferBytesMax;
     this.limits = limits;
+    connections.producers.add(this);
     var sender = new Sender(connections, this);
     var senders = Completions.daemonPool();
     for (int i = 0; i < REQUESTS_IN_FLIGHT_MAX; i++) senders.submit(() -> { while (true) sender.attempt(take()); });
@@ -72,6 +75,7 @@ final class SendQueues {
       while (tick(nowMs())) LockSupport.parkNanos(TICK_NANOS);
       senders.shutdownNow();
       completions.pool.shutdown();
+      connections.producers.remove(this);
       drained.complete(null);
     });
   }
@@ -81,12 +85,18 @@ final class SendQueues {
     long bytes = send.bytes + OVERHEAD_BYTES * send.messages.size();
     SeriatimException.require(bufferBytes.get() + OVERHEAD_BYTES * halted.size() + bytes <= bufferBytesMax,
         "BUFFER_FULL", "the buffer is full: wait for earlier sends, or raise bufferBytesMax");
+    if (halted.containsKey(key) || !allDone(failed.getOrDefault(key, List.of()))) {
+      send.future.completeExceptionally(earlierFailed(halted.get(key))); // The caller knows at once.
+      return;
+    }
     bufferBytes.addAndGet(bytes);
-    if (groups.size() - active.size() > IDLE_GROUPS_MAX && groups.values().retainAll(active)) newestId = 0;
+    if (groups.size() - active.size() > IDLE_GROUPS_MAX) {
+      groups.values().retainAll(active);
+      newestId = 0;
+    }
     Group group = groups.computeIfAbsent(key, Group::new);
-    if (halted.containsKey(key) || group.failed != null && !group.failed.isDone()) {
-      complete(send, null, earlierFailed(halted.get(key)));
-    } else if (group.waiting.add(send) && group.run == null) advance(group);
+    group.waiting.add(send);
+    if (group.run == null) advance(group);
   }
 
   synchronized void resume(Key key) { halted.remove(key); }
@@ -154,17 +164,21 @@ final class SendQueues {
     endRun(run.group);
   }
 
-  synchronized void refused(List<Run> runs, SeriatimException error) {
+  synchronized void refused(List<Run> runs, SeriatimException answer) {
+    boolean tooLate = answer.code.equals("SEQUENCE_CONFLICT") && runs.get(0).late;
+    var error = tooLate ? new SeriatimException("WRITER_UNKNOWN", "it is too late to retry", true, null) : answer;
     boolean forgotten = error.code.equals("WRITER_UNKNOWN") || error.code.equals("SEQUENCE_GAP");
     boolean conflict = error.code.equals("SEQUENCE_CONFLICT");
     boolean shared = runs.size() > 1 && error.code.matches("INVALID_(MESSAGE|GROUP|REQUEST)|.*_TOO_LARGE");
     for (Run run : runs) {
       Group group = run.group;
       if (group.run != run) continue; // It has timed out while it waited for a producer id.
-      run.unknown |= error.unknown;
+      // The retry of a stored run is no conflict, and no attempt fits a group that has passed it.
+      boolean passed = conflict && error.currentSequence >= run.sends.get(0).expected;
+      run.unknown = !passed && (run.unknown || error.unknown);
       run.alone |= shared;
       run.lastError = error;
-      run.dueMs = nowMs() + Connections.pauseMs(run.failures++, error);
+      run.dueMs = nowMs() + pauseMs(run.failures++, error);
       if (error.code.equals("DEADLINE")) run.timeouts++;
       boolean again = error.isRetryable() || shared || forgotten && !run.unknown;
       if (forgotten || !again && run.unknown) {
@@ -173,9 +187,8 @@ final class SendQueues {
       }
       if (run.abandoned && (conflict || !run.unknown)) endRun(group);
       else if (!again) {
-        var reason = run.late && conflict ? new SeriatimException("DEADLINE", "too late to retry", true, null) : error;
-        if (!conflict || run.late) halted.put(group.key, reason);
-        failAll(group, run.abandoned ? earlierFailed(reason) : reason, run.unknown);
+        if (!conflict) halted.put(group.key, error);
+        failAll(group, run.abandoned ? earlierFailed(error) : error, run.unknown);
         endRun(group);
       }
     }
@@ -184,6 +197,7 @@ final class SendQueues {
   /** Starts due retries, and fails sends that have timed out. Gives false at the end. */
   private synchronized boolean tick(long now) {
     boolean pending = !completions.tick();
+    failed.values().removeIf(SendQueues::allDone);
     for (Group group : List.copyOf(active)) {
       Run run = group.run;
       if (run != null && run.dueMs <= now) advance(group);
@@ -208,7 +222,8 @@ final class SendQueues {
     for (int i = 0; i < sends.size(); i++) {
       complete(sends.get(i), null, i == 0 || i < doubtful ? error.withUnknown(i < doubtful) : earlierFailed(error));
     }
-    if (!sends.isEmpty()) group.failed = sends.get(0).future;
+    if (!sends.isEmpty()) failed.put(group.key, sends);
+    LOG.log(Level.WARNING, "A send to {0} in {1} has failed: {2}", group.key.group, group.key.topic, error);
   }
 
   private void complete(Send send, List<Receipt> receipts, SeriatimException error) {
@@ -231,6 +246,8 @@ final class SendQueues {
     active.add(group);
     if (ready.add(group)) notify();
   }
+
+  private static boolean allDone(List<Send> sends) { return sends.stream().allMatch(send -> send.future.isDone()); }
 
   private static List<Send> unanswered(Run run) { return run == null || run.abandoned ? List.of() : run.sends; }
 

@@ -14,12 +14,14 @@ record Sender(Connections connections, SendQueues queues) {
     int timeouts = runs.stream().mapToInt(run -> run.timeouts).max().orElse(0);
     long id = runs.get(0).producerId;
     try {
-      connections.attempt(timeouts, Connections.TIMEOUT_MS, broker -> {
-        if (id != 0) report(runs, broker.orderedProduce(request(broker, runs).setProducerId(id).build()));
+      var used = connections.shared();
+      connections.attempt(used, timeouts, Connections.TIMEOUT_MS, broker -> {
+        if (id != 0) report(used, runs, broker.orderedProduce(request(broker, runs).setProducerId(id).build()));
         else queues.identified(runs, broker.initProducer(InitProducerRequest.getDefaultInstance()).getProducerId());
         return null;
       });
-    } catch (SeriatimException error) {
+    } catch (RuntimeException thrown) {
+      var error = SeriatimException.from(thrown);
       queues.refused(runs, id == 0 && error.unknown ? error.withUnknown(false) : error);
     }
   }
@@ -39,7 +41,7 @@ record Sender(Connections connections, SendQueues queues) {
     return request;
   }
 
-  private void report(List<Run> runs, OrderedProduceResponse response) {
+  private void report(io.grpc.ManagedChannel used, List<Run> runs, OrderedProduceResponse response) {
     var errors = new HashMap<Integer, SeriatimException>();
     for (PartitionError wire : response.getPartitionErrorsList()) {
       var error = new SeriatimException(wire.getCode(), wire.getMessage(), !wire.getNotApplied(), null);
@@ -48,7 +50,7 @@ record Sender(Connections connections, SendQueues queues) {
     }
     // A node that stores nothing might be cut off from the others.
     boolean stuck = errors.values().stream().anyMatch(SeriatimException::isRetryable);
-    if (stuck && response.getSuccessfulMessages() == 0) connections.leave(connections.shared());
+    if (stuck && response.getSuccessfulMessages() == 0) connections.leave(used);
     for (int i = 0, first = 0; i < runs.size(); first += runs.get(i++).count) {
       if (errors.containsKey(first)) queues.refused(List.of(runs.get(i)), errors.get(first));
       else queues.stored(runs.get(i), response, first);

@@ -2,15 +2,14 @@ package seriatim.client;
 
 import static seriatim.client.SeriatimException.require;
 import io.grpc.*;
-import java.io.IOException;
-import java.nio.file.Path;
+import java.net.URI;
 import java.time.Duration;
 import java.util.*;
 import seriatim.proto.v1.*;
 
 /** The connection to a cluster. Threads can share it. Calls throw {@link SeriatimException}. */
 public final class SeriatimClient implements AutoCloseable {
-  private final Connections connections;
+  final Connections connections;
 
   private SeriatimClient(Connections connections) { this.connections = connections; }
 
@@ -28,20 +27,22 @@ public final class SeriatimClient implements AutoCloseable {
         .withDeadline(broker.getCallOptions().getDeadline()).createSubscription(request.build())).getSubscription();
   }
 
-  /** Begins a producer. Only the sends of one producer keep their order, so share it. */
-  public Producer.Builder producer() { return new Producer.Builder(connections); }
+  /** Starts a producer. Only the sends of one producer keep their order, so share it. */
+  public Producer producer() { return producer(Duration.ofMillis(Connections.TIMEOUT_MS), 64 << 20); }
+
+  /** Starts a producer with its own limits for a send's time and the pending sends' memory. */
+  public Producer producer(Duration sendTimeout, long bufferBytesMax) {
+    return new Producer(connections, millis(sendTimeout), bufferBytesMax);
+  }
 
   /** Begins a worker for a subscription. */
   public Worker.Builder worker(String topic, String name) { return new Worker.Builder(connections, topic, name); }
 
-  /** Opens a channel for generated stubs, to an endpoint that answers. It never retries. */
-  public Channel channel() {
-    connections.call(broker -> broker.getCapabilities(GetCapabilitiesRequest.getDefaultInstance()));
-    return connections.stub(connections.open(connections.sharedIndex), Connections.TIMEOUT_MS).getChannel();
+  /** Waits for the pending sends, and closes all producers and connections. Close workers first. */
+  @Override public void close() {
+    connections.producers.stream().map(SendQueues::close).toList().forEach(drained -> drained.join());
+    connections.close();
   }
-
-  /** Closes all connections at once. Close workers and producers first. */
-  @Override public void close() { connections.close(); }
 
   static int millis(Duration time) {
     require(time.toDays() < 24 && time.toMillis() > 0, "INVALID_ARGUMENT", "%s is not 1 ms to 24 days", time);
@@ -51,23 +52,14 @@ public final class SeriatimClient implements AutoCloseable {
   /** The settings of a client. */
   public static final class Builder {
     private final List<String> endpoints;
-    private final TlsChannelCredentials.Builder tls = TlsChannelCredentials.newBuilder();
-    private boolean encrypted, plaintextToken;
+    private ChannelCredentials credentials = InsecureChannelCredentials.create();
+    private boolean plaintextToken;
     private String token = "";
 
     private Builder(String[] endpoints) { this.endpoints = Arrays.stream(endpoints).map(String::strip).toList(); }
 
-    /** Uses TLS, and trusts the certificate authorities of the JVM. */
-    public Builder tls() { encrypted = true; return this; }
-
-    /** Uses TLS, and trusts only the authorities in this PEM file. */
-    public Builder tls(Path authority) throws IOException { tls.trustManager(authority.toFile()); return tls(); }
-
-    /** Uses TLS with a client certificate. Both files are PEM, and the key is PKCS #8. */
-    public Builder clientCertificate(Path certificate, Path key) throws IOException {
-      tls.keyManager(certificate.toFile(), key.toFile());
-      return tls();
-    }
+    /** Uses TLS with these {@link TlsChannelCredentials}. */
+    public Builder tls(ChannelCredentials value) { credentials = value; return this; }
 
     /** Sends this token with each call; null means none. It needs TLS, except on loopback. */
     public Builder token(String value) { token = value == null ? "" : value.strip(); return this; }
@@ -80,11 +72,12 @@ public final class SeriatimClient implements AutoCloseable {
       require(!endpoints.isEmpty(), "INVALID_ARGUMENT", "give at least one endpoint");
       for (String endpoint : endpoints) {
         require(endpoint.matches("([\\w.-]+|\\[[\\w:.]+]):\\d+"), "INVALID_ARGUMENT", "%s is no host:port", endpoint);
+        require(URI.create("//" + endpoint).getHost() != null, "INVALID_ARGUMENT",
+            "gRPC refuses the host of %s: use a DNS name without underscores, or an IP address", endpoint);
         boolean loopback = endpoint.matches("(?i)(localhost|127(\\.\\d{1,3}){3}|\\[::1]):\\d+");
-        require(token.isEmpty() || encrypted || plaintextToken || loopback, "INVALID_ARGUMENT",
-            "the token would reach %s in plain text: call tls() or allowPlaintextToken()", endpoint);
+        require(token.isEmpty() || credentials instanceof TlsChannelCredentials || plaintextToken || loopback,
+            "INVALID_ARGUMENT", "the token would reach %s in plain text: call tls or allowPlaintextToken", endpoint);
       }
-      var credentials = encrypted ? tls.build() : InsecureChannelCredentials.create();
       return new SeriatimClient(new Connections(endpoints, credentials, token));
     }
   }

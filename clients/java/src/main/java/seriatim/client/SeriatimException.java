@@ -27,9 +27,11 @@ public final class SeriatimException extends RuntimeException {
   public static SeriatimException from(Throwable error) {
     if (error instanceof SeriatimException own) return own;
     Status status = Status.fromThrowable(error);
+    boolean fromGrpc = trailer(error, "content-type").orElse("").startsWith("application/grpc");
     var code = trailer(error, "seriatim-code").orElse(switch (status.getCode()) {
       case DEADLINE_EXCEEDED -> "DEADLINE";
       case UNAUTHENTICATED, PERMISSION_DENIED -> status.getCode().name();
+      case UNIMPLEMENTED -> fromGrpc ? "UNSUPPORTED" : "PEER_UNREACHABLE"; // Or a proxy's 404.
       default -> "PEER_UNREACHABLE";
     });
     boolean unknown = !trailer(error, "seriatim-outcome").orElse("").equals("not-applied");

@@ -10,13 +10,6 @@ public final class Task {
   volatile boolean cancelled;
   Thread thread; // The handler's thread while it runs. The worker's lock guards it.
 
-  /** Orders a group's leases. Let your database refuse a write if it has seen a higher token. */
-  public record Token(long generation, long routeEpoch, long epoch, long counter) implements Comparable<Token> {
-    @Override public int compareTo(Token other) { return Arrays.compare(fields(), other.fields()); }
-
-    private long[] fields() { return new long[] {generation, routeEpoch, epoch, counter}; }
-  }
-
   Task(seriatim.proto.v1.Task wire) {
     this.wire = wire;
     messages = wire.getMessagesList().stream()
@@ -35,17 +28,17 @@ public final class Task {
   /** Gives 1 for the first delivery, and a higher number after failures. */
   public int attempt() { return wire.getAttempt(); }
 
-  /** Gives the fencing token of the group's lease. */
-  public Token token() {
-    var token = wire.getToken();
-    return new Token(token.getGeneration(), token.getRouteEpoch(), token.getEpoch(), token.getCounter());
-  }
+  /** Gives the token of the group's lease. Refuse a write if you have seen a higher token. */
+  public seriatim.proto.v1.FencingToken token() { return wire.getToken(); }
 
   /** Says that the first messages are done. If the handler then throws, the next one fails. */
   public void markDone(int count) { doneMessages = Objects.checkIndex(count, messages.size() + 1); }
 
   /** Tells whether the task is lost. The worker then also interrupts the handler's thread. */
   public boolean isCancelled() { return cancelled; }
+
+  /** Tasks with the same key never run at once. Each partition has an empty group of its own. */
+  Object orderKey() { return group().isEmpty() ? wire.getPartition() : group(); }
 
   void cancel() {
     cancelled = true;

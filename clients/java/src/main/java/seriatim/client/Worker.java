@@ -1,7 +1,7 @@
 package seriatim.client;
 
 import static java.lang.System.Logger.Level.WARNING;
-import static seriatim.client.Connections.nowMs;
+import static seriatim.client.Connections.*;
 import static seriatim.proto.v1.TaskOutcome.*;
 import io.grpc.*;
 import java.time.Duration;
@@ -11,7 +11,6 @@ import seriatim.proto.v1.*;
 
 /** Runs a handler for the tasks of a subscription, and reconnects by itself. */
 public final class Worker implements AutoCloseable {
-  private static final System.Logger LOG = System.getLogger("seriatim.client");
   private static final long SILENCE_MS_MAX = 5_000;
 
   private final Object lock = new Object();
@@ -19,7 +18,7 @@ public final class Worker implements AutoCloseable {
   private final Handler handler;
   private final ExecutorService pool = Completions.daemonPool();
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
-  /** By group, or by task without a group. It includes the handlers of ended streams. */
+  /** The order keys of the running tasks. It includes the handlers of ended streams. */
   private final Set<Object> running = new HashSet<>();
   private final List<Task> waiting = new ArrayList<>();
   private Stream stream;
@@ -41,7 +40,7 @@ public final class Worker implements AutoCloseable {
   /** Begins a graceful stop, and returns at once. After the limit, it cancels the handlers. */
   public void stop(Duration limit) {
     synchronized (lock) {
-      stopByMs = Math.min(stopByMs, nowMs() + SeriatimClient.millis(limit));
+      stopByMs = Math.min(stopByMs, nowMs() + (limit.isZero() ? 0 : SeriatimClient.millis(limit)));
       if (stream != null && !stopping) stream.call.sendMessage(WorkRequest.newBuilder().setStop(true).build());
       stopping = true;
       lock.notifyAll();
@@ -53,7 +52,7 @@ public final class Worker implements AutoCloseable {
 
   /** Stops within 30 s, and waits for the end. Throws the error that ended the worker, if any. */
   @Override public void close() {
-    stop(Duration.ofMillis(Connections.TIMEOUT_MS));
+    stop(Duration.ofMillis(TIMEOUT_MS));
     Throwable error = ended.handle((none, thrown) -> thrown).join();
     if (error != null) throw SeriatimException.from(error);
   }
@@ -78,12 +77,10 @@ public final class Worker implements AutoCloseable {
     } catch (StatusRuntimeException | SeriatimException thrown) {
       channel.shutdownNow();
       var error = SeriatimException.from(thrown);
-      boolean tooOld = Status.fromThrowable(thrown).getCode() == Status.Code.UNIMPLEMENTED;
-      if (tooOld) throw new SeriatimException("UNSUPPORTED", "the node does not know Work", error.unknown, thrown);
       if (!error.isRetryable() && !error.code.equals("INTERNAL")) throw error;
       LOG.log(WARNING, "A stream of {0} has ended: {1}", open.getSubscription(), error.getMessage());
       synchronized (lock) {
-        if (!stopping) lock.wait(Connections.pauseMs(failures++, error));
+        if (!stopping) lock.wait(pauseMs(failures++, error));
         return !stopping;
       }
     }
@@ -92,7 +89,8 @@ public final class Worker implements AutoCloseable {
   private void startWaiting() {
     for (var tasks = waiting.iterator(); tasks.hasNext() && running.size() < Math.max(1, open.getConcurrency()); ) {
       Task task = tasks.next();
-      if (!running.add(task.group().isEmpty() ? task : task.group())) continue;
+      if (running.contains(task.orderKey())) continue;
+      running.add(task.orderKey());
       tasks.remove();
       pool.execute(() -> handle(task));
     }
@@ -106,14 +104,16 @@ public final class Worker implements AutoCloseable {
       handler.handle(task);
       result.setOutcome(TASK_OUTCOME_DONE);
     } catch (Throwable thrown) {
-      if (thrown instanceof RejectException) result.setOutcome(TASK_OUTCOME_REJECTED);
+      Throwable cause = thrown;
+      while (cause instanceof CompletionException || cause instanceof ExecutionException) cause = cause.getCause();
+      if (cause instanceof RejectException) result.setOutcome(TASK_OUTCOME_REJECTED);
       result.setDoneMessages(Math.min(task.doneMessages, task.messages().size() - 1));
       result.setReason("%.1024s".formatted(thrown)); // The node keeps no more.
       if (!task.cancelled) LOG.log(WARNING, "A task of the group " + task.group() + " has failed", thrown);
     } finally {
       synchronized (lock) {
         task.thread = null;
-        running.remove(task.group().isEmpty() ? task : task.group());
+        running.remove(task.orderKey());
         if (stream != null) stream.answer(task, result);
         startWaiting();
       }

@@ -32,6 +32,11 @@ final class FakeNode extends BrokerGrpc.BrokerImplBase implements AutoCloseable 
           .setNotApplied(true).addMessageIndexes(0).setCurrentSequence(current)).build());
     }
 
+    void loseLeader() {
+      reply(answer, receipts().addPartitionErrors(PartitionError.newBuilder().setCode("NOT_COMMITTED")
+          .addMessageIndexes(0)).build());
+    }
+
     void refuse(String code) { answer.onError(refusal(code)); }
 
     void loseAnswer() { answer.onError(Status.UNAVAILABLE.asException()); }
@@ -47,8 +52,10 @@ final class FakeNode extends BrokerGrpc.BrokerImplBase implements AutoCloseable 
       implements StreamObserver<WorkRequest> {
     WorkRequest next() throws InterruptedException { return take(requests); }
 
-    void give(long id, String group, int messages) {
-      var task = seriatim.proto.v1.Task.newBuilder().setId(id).setGroup(group)
+    void give(long id, String group, int messages) { give(id, group, messages, 0); }
+
+    void give(long id, String group, int messages, int partition) {
+      var task = seriatim.proto.v1.Task.newBuilder().setId(id).setGroup(group).setPartition(partition)
           .addAllMessages(Collections.nCopies(messages, seriatim.proto.v1.Message.getDefaultInstance()));
       responses.onNext(WorkResponse.newBuilder().addTasks(task).build());
     }

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.*;
 import java.util.concurrent.*;
+import java.util.logging.*;
 import org.junit.jupiter.api.*;
 import org.junit.jupiter.api.function.Executable;
 
@@ -20,13 +21,13 @@ class ProducerTest {
   void start() throws IOException {
     node = new FakeNode();
     client = SeriatimClient.builder(node.endpoint()).build();
-    producer = client.producer().build();
+    producer = client.producer();
   }
 
   @AfterEach
   void stop() {
+    client.connections.close(); // The sends that a test leaves unanswered fail at once.
     client.close();
-    producer.close();
     node.close();
   }
 
@@ -95,13 +96,87 @@ class ProducerTest {
     var probe = node.nextProduce();
     assertEquals(List.of((1L << 53) - 1), probe.request().getRunExpectedSequencesList());
     probe.conflict(0);
-    assertEquals("DEADLINE UNKNOWN", failure(sent));
+    assertEquals("WRITER_UNKNOWN UNKNOWN", failure(sent));
+    assertEquals("EARLIER_FAILED NOT_APPLIED", failure(send("2")));
+  }
+
+  @Test
+  void haltsAGroupWhenTheRetryOfASendThatTimedOutIsTooLate() throws Exception {
+    node.topic = node.topic.toBuilder().setRetentionMs(1).setGroupTtlMs(1).build();
+    producer = client.producer(Duration.ofMillis(300), 1 << 20);
+    while (!failure(send("1")).equals("DEADLINE UNKNOWN")) Thread.yield();
+    node.nextProduce().loseAnswer();
+    node.nextProduce().conflict(0);
+    // On a busy machine, a send can time out before the conflict arrives.
+    String next = failure(send("2"));
+    while (next.equals("DEADLINE NOT_APPLIED")) next = failure(send("2"));
+    assertEquals("EARLIER_FAILED NOT_APPLIED", next);
+  }
+
+  @Test
+  void knowsThatALostAttemptIsNotStoredOnlyIfTheGroupHasPassedIt() throws Exception {
+    var passed = producer.send("t", "passed", 4, Message.of(""));
+    node.nextProduce().loseAnswer();
+    node.nextProduce().conflict(5);
+    assertEquals("SEQUENCE_CONFLICT NOT_APPLIED", failure(passed));
+    var ahead = producer.send("t", "ahead", 4, Message.of(""));
+    node.nextProduce().loseAnswer();
+    node.nextProduce().conflict(3);
+    assertEquals("SEQUENCE_CONFLICT UNKNOWN", failure(ahead));
+  }
+
+  @Test
+  void keepsTheConnectionThatHasReplacedTheOneOfAFailedRequest() throws Exception {
+    send("1");
+    var request = node.nextProduce();
+    client.connections.leave(client.connections.shared());
+    var replacement = client.connections.shared();
+    request.loseLeader();
+    node.nextProduce();
+    assertFalse(replacement.isShutdown());
+  }
+
+  @Test
+  void storesPendingSendsWhenOnlyTheClientIsClosed() throws Exception {
+    send("1");
+    var first = node.nextProduce();
+    var last = send("2");
+    var closing = new Thread(client::close);
+    closing.start();
+    while (closing.isAlive() && closing.getState() != Thread.State.WAITING) Thread.yield();
+    assertEquals("CLOSED", refusal(() -> send("3")));
+    first.store();
+    node.nextProduce().store();
+    closing.join();
+    assertEquals(1, last.getNow(List.of()).size());
+  }
+
+  @Test
+  void logsAFailureThatNobodyWaitsFor() throws Exception {
+    var lines = new ConcurrentLinkedQueue<String>();
+    var logger = Logger.getLogger("seriatim.client");
+    logger.setFilter(entry -> lines.add(new SimpleFormatter().formatMessage(entry)));
+    try {
+      producer.send("typo", "order-17", Message.of(""));
+      node.nextProduce().refuse("UNKNOWN_TOPIC");
+      producer.close();
+    } finally {
+      logger.setFilter(null);
+    }
+    assertTrue(lines.stream().anyMatch(line -> line.matches(".*order-17.*typo.*UNKNOWN_TOPIC.*")), lines::toString);
+  }
+
+  @Test
+  void refusesTextThatUtf8CannotHold() {
+    assertEquals("INVALID_MESSAGE", refusal(() -> Message.of("a\ud800")));
+    assertEquals("INVALID_MESSAGE", refusal(() -> Message.of("").withHeader("name", "\udc00")));
+    assertEquals("?\ud83d\ude00", Message.of("?\ud83d\ude00").text());
   }
 
   @Test
   void keepsARunThatTimedOutAheadOfLaterSends() throws Exception {
     producer.close();
-    producer = client.producer().sendTimeout(Duration.ofMillis(300)).build();
+    producer = client.producer(Duration.ofMillis(300), 1 << 20);
     // On a busy machine, a send can time out before it leaves.
     while (!failure(send("1")).equals("DEADLINE UNKNOWN")) Thread.yield();
     var first = node.nextProduce();
@@ -179,7 +254,7 @@ class ProducerTest {
   @Test
   void freesItsBufferWhenASendIsStored() throws Exception {
     producer.close();
-    producer = client.producer().bufferBytesMax(400).build();
+    producer = client.producer(Duration.ofSeconds(30), 400);
     var first = send("1");
     assertEquals("BUFFER_FULL", refusal(() -> send("2")));
     node.nextProduce().store();

@@ -127,6 +127,60 @@ class WorkerTest {
     assertEquals("UNSUPPORTED UNKNOWN", FakeNode.failure(worker.ended()));
   }
 
+  @Test
+  void goesOnAfterTheNotFoundOfAProxy() throws Exception {
+    try (var proxy = new ProxyWithoutRoute();
+        var proxied = SeriatimClient.builder(proxy.endpoint(), node.endpoint()).build()) {
+      proxied.worker("t", "s").start(task -> {});
+      proxy.answerNotFound();
+      node.nextStream().heartbeat();
+    }
+  }
+
+  @Test
+  void runsOneHandlerForTheMessagesWithoutGroupOfEachPartition() throws Exception {
+    client.worker("t", "s").concurrency(3).start(task -> {
+      begun.add(task);
+      if (task.wire.getPartition() == 0) finishes.acquireUninterruptibly();
+    });
+    var old = node.nextStream();
+    old.give(1, "", 1, 0);
+    take(begun);
+    old.responses().onError(FakeNode.refusal("SHUTTING_DOWN"));
+    var work = node.nextStream();
+    work.give(1, "", 1, 0);
+    work.give(2, "", 1, 1);
+    assertEquals(2, work.next().getResults(0).getTask());
+    assertEquals(1, take(begun).wire.getPartition());
+    assertNull(begun.poll());
+    finishes.release(2);
+    assertEquals(1, work.next().getResults(0).getTask());
+  }
+
+  @Test
+  void cancelsItsHandlersAtOnceWithALimitOfZero() throws Exception {
+    var worker = client.worker("t", "s").start(this::waitForFinish);
+    node.nextStream().give(1, "g", 1);
+    Task task = take(begun);
+    worker.stop(Duration.ZERO);
+    worker.ended().get();
+    assertTrue(task.isCancelled());
+  }
+
+  @Test
+  void findsARejectionInTheExceptionOfAFuture() throws Exception {
+    client.worker("t", "s").start(task -> {
+      var future = CompletableFuture.failedFuture(new RejectException("no"));
+      if (task.group().equals("join")) future.join();
+      else future.get();
+    });
+    var work = node.nextStream();
+    work.give(1, "join", 1);
+    assertEquals(TASK_OUTCOME_REJECTED, work.next().getResults(0).getOutcome());
+    work.give(2, "get", 1);
+    assertEquals(TASK_OUTCOME_REJECTED, work.next().getResults(0).getOutcome());
+  }
+
   private void waitForFinish(Task task) throws InterruptedException {
     begun.add(task);
     finishes.acquire();

@@ -3,8 +3,8 @@ package seriatim.driver;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.gson.Gson;
+import io.grpc.TlsChannelCredentials;
 import java.io.*;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.*;
 import java.util.concurrent.*;
@@ -94,11 +94,12 @@ public final class Driver {
 
   private void connect(Command command) throws IOException {
     var settings = SeriatimClient.builder(command.endpoints).token(command.token);
-    if (command.caFile != null) settings.tls(Path.of(command.caFile));
+    if (command.caFile != null) {
+      settings.tls(TlsChannelCredentials.newBuilder().trustManager(new File(command.caFile)).build());
+    }
     client = settings.build();
-    var producing = client.producer();
-    if (command.sendTimeoutMs != null) producing.sendTimeout(Duration.ofMillis(command.sendTimeoutMs));
-    producer = producing.build();
+    Long timeoutMs = command.sendTimeoutMs;
+    producer = timeoutMs == null ? client.producer() : client.producer(Duration.ofMillis(timeoutMs), 64 << 20);
   }
 
   private CompletableFuture<List<Receipt>> send(Command command) {
@@ -127,7 +128,7 @@ public final class Driver {
     finishes.put(id, finish);
     var token = task.token();
     write(Map.of("event", "task", "task", id, "group", task.group(), "attempt", task.attempt(),
-        "token", List.of(token.generation(), token.routeEpoch(), token.epoch(), token.counter()),
+        "token", List.of(token.getGeneration(), token.getRouteEpoch(), token.getEpoch(), token.getCounter()),
         "messages", IntStream.range(0, task.messages().size()).mapToObj(index -> describe(task, index)).toList()));
     try {
       Command command = finish.get();
