@@ -5,14 +5,16 @@ import { join } from 'node:path';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { sourceFiles } from '../support/source-files.ts';
-import { INSTALL_MILLISECONDS_MAX } from '../support/user-project.ts';
-import { installJavaClient, JAVA_CLIENT, maven } from './java-library.ts';
+import { findProgram } from '../support/tools.ts';
+import { INSTALL_MILLISECONDS_MAX, run } from '../support/user-project.ts';
+import { installJavaClient, JAVA_CLIENT, JVM_FLAGS, maven } from './java-library.ts';
 
 const SOURCE_LINES_MAX = 999;
 
 const readme = readFileSync(join(JAVA_CLIENT, 'README.md'), 'utf8');
 const blocks = [...readme.matchAll(/^```(\w*)\n(.*?)^```$/gms)];
-const block = (language: string): string => blocks.findLast(([, name]) => name === language)?.[2] ?? '';
+const block = (language: string, index: number): string =>
+  blocks.filter(([, name]) => name === language).at(index)?.[2] ?? '';
 
 beforeAll(installJavaClient, INSTALL_MILLISECONDS_MAX);
 
@@ -25,19 +27,27 @@ it('stays a thin client', () => {
   expect(text.trimEnd().split('\n').length).toBeLessThanOrEqual(SOURCE_LINES_MAX);
 });
 
-it("runs the README's program in an empty project", { timeout: INSTALL_MILLISECONDS_MAX }, async () => {
+it("runs the README's program in an empty project, and from one jar", {
+  timeout: INSTALL_MILLISECONDS_MAX,
+}, async () => {
   const project = mkdtempSync(join(tmpdir(), 'seriatim-java-'));
   onTestFinished(() => rmSync(project, { recursive: true, force: true }));
   const sources = join(project, 'src', 'main', 'java');
   mkdirSync(sources, { recursive: true });
-  writeFileSync(join(sources, 'Main.java'), block('java'));
-  writeFileSync(join(project, 'pom.xml'), block('xml'));
+  writeFileSync(join(sources, 'Main.java'), block('java', 0));
+  writeFileSync(
+    join(project, 'pom.xml'),
+    block('xml', 0).replace('</project>', `${block('xml', 1)}</project>`),
+  );
   const cluster = await ProcessCluster.start();
   onTestFinished(() => cluster.destroy());
 
-  const output = await maven(['compile', 'exec:java', '-Dexec.mainClass=Main'], project, {
-    SERIATIM_ENDPOINTS: cluster.endpoints.join(','),
-  });
+  const variables = { SERIATIM_ENDPOINTS: cluster.endpoints.join(',') };
 
-  expect(output).toContain(block(''));
+  const fromMaven = await maven(['package', 'exec:java', '-Dexec.mainClass=Main'], project, variables);
+  const jar = [...JVM_FLAGS, '-cp', 'target/shop-1.jar', 'Main'];
+  const fromJar = await run(findProgram('java'), jar, project, variables);
+
+  expect(fromMaven).toContain(block('', -1));
+  expect(fromJar).toBe(block('', -1));
 });
