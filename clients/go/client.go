@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"fmt"
 	"log/slog"
 	"math/rand/v2"
 	"net"
@@ -15,9 +16,11 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
 	pb "seriatim.invalid/seriatim/seriatimpb"
 )
 
@@ -29,12 +32,13 @@ type Config struct {
 	TLS             *tls.Config  // Nil: no encryption. An empty value trusts the system's roots.
 	Token           string       // From `seriatim token create`.
 	AllowPlainToken bool         // Lets the token travel without TLS to other hosts.
-	Logger          *slog.Logger // Gets the errors that are retried. Default: slog.Default().
+	Logger          *slog.Logger // Gets retries and unseen failures. Default: slog.Default().
 }
 
 // Client belongs to the first cluster that answers. Many goroutines can share it and its producers.
 type Client struct {
 	config  Config
+	log     *slog.Logger
 	ctx     context.Context // Ends at Close.
 	cancel  context.CancelFunc
 	cluster atomic.Pointer[string]
@@ -53,7 +57,6 @@ type link struct {
 // NewClient checks the configuration. The first call connects.
 func NewClient(config Config) (*Client, error) {
 	config.Endpoints, config.Token = slices.Clone(config.Endpoints), strings.TrimSpace(config.Token)
-	config.Logger = cmp.Or(config.Logger, slog.Default())
 	badToken := strings.ContainsFunc(config.Token, func(r rune) bool { return r < '!' || r > '~' })
 	if len(config.Endpoints) == 0 || badToken {
 		return nil, refusal("INVALID_ARGUMENT", "give an endpoint, and only printable ASCII as a token")
@@ -67,7 +70,7 @@ func NewClient(config Config) (*Client, error) {
 		}
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	return &Client{config: config, ctx: ctx, cancel: cancel}, nil
+	return &Client{config: config, log: cmp.Or(config.Logger, slog.Default()), ctx: ctx, cancel: cancel}, nil
 }
 
 // Close ends all calls, producers and workers with [ErrClosed]. Stop them first to let them finish.
@@ -83,26 +86,15 @@ func (c *Client) CreateSubscription(ctx context.Context, s *pb.CreateSubscriptio
 	return c.retry(ctx, pb.Subscriptions_CreateSubscription_FullMethodName, s, &pb.CreateSubscriptionResponse{})
 }
 
-// Call finds a node that answers, and runs f once with a connection for the stubs of seriatimpb.
-func (c *Client) Call(ctx context.Context, f func(context.Context, grpc.ClientConnInterface) error) (err error) {
-	in, out := &pb.GetCapabilitiesRequest{}, &pb.GetCapabilitiesResponse{}
-	run := func(ctx context.Context, l *link) error { err = f(ctx, l); return nil }
-	if err := c.retry(ctx, pb.Broker_GetCapabilities_FullMethodName, in, out); err != nil {
-		return err.(*Error).with(NotApplied)
-	} else if err := c.use(ctx, run); err != nil {
-		return err
-	}
-	return err
-}
-
 // retry repeats an idempotent call until the context ends, or for 30 s if that has no deadline.
 func (c *Client) retry(ctx context.Context, method string, in, out any) error {
 	deadline, _ := ctx.Deadline()
 	ctx, cancel := context.WithDeadline(ctx, cmp.Or(deadline, time.Now().Add(defaultTimeout)))
 	defer cancel()
-	call := func(ctx context.Context, l *link) error { return l.Invoke(ctx, method, in, out) }
 	for began, outcome := time.Now(), NotApplied; ; {
-		err := c.try(ctx, time.Since(began), call)
+		attempt, cancel := context.WithTimeout(ctx, min(3*time.Second+time.Since(began)/3, time.Minute))
+		err := c.use(attempt, func(ctx context.Context, l *link) error { return l.Invoke(ctx, method, in, out) })
+		cancel()
 		if err == nil {
 			return nil
 		} else if err.Outcome == Unknown {
@@ -185,13 +177,6 @@ func (l *link) Invoke(ctx context.Context, method string, in, out any, options .
 	return nil
 }
 
-// try is use with a deadline. The deadline and the back-off grow with the age of the call.
-func (c *Client) try(ctx context.Context, age time.Duration, attempt func(context.Context, *link) error) *Error {
-	ctx, cancel := context.WithTimeout(ctx, min(3*time.Second+age/3, time.Minute))
-	defer cancel()
-	return c.use(ctx, attempt)
-}
-
 func backoff(age time.Duration, err *Error) time.Duration {
 	half := min(10*time.Millisecond+age/4, 500*time.Millisecond)
 	return err.RetryAfter + half + rand.N(half)
@@ -204,4 +189,70 @@ func sleep(ctx context.Context, pause time.Duration) bool {
 	case <-ctx.Done():
 	}
 	return ctx.Err() == nil
+}
+
+// Code is the stable name of an error, and a target for [errors.Is]. The README lists the codes.
+type Code string
+
+// Outcome says whether a failed call has changed something.
+type Outcome string
+
+const (
+	ErrBufferFull       Code = "BUFFER_FULL"       // Wait for earlier sends, and send again.
+	ErrClosed           Code = "CLOSED"            // The producer or the client is closed.
+	ErrDeadline         Code = "DEADLINE"          // The time for the call is over.
+	ErrEarlierFailed    Code = "EARLIER_FAILED"    // This send would overtake one that has failed.
+	ErrSequenceConflict Code = "SEQUENCE_CONFLICT" // See [ExpectSequence].
+
+	NotApplied Outcome = "not-applied" // Certainly nothing has changed.
+	Unknown    Outcome = "unknown"     // The call, or a part of it, might have taken effect.
+)
+
+// Error is the error of every call in this package. Check its Code, and never its text.
+type Error struct {
+	Code            Code
+	Outcome         Outcome
+	Message         string
+	CurrentSequence uint64        // With ErrSequenceConflict: the group's last sequence.
+	RetryAfter      time.Duration // With LIMIT_EXCEEDED: how long to wait.
+	cause           error         // Of gRPC or of the context.
+}
+
+func (c Code) Error() string          { return string(c) }
+func (e *Error) Error() string        { return fmt.Sprintf("%s (%s): %s", e.Code, e.Outcome, e.Message) }
+func (e *Error) Is(target error) bool { return target == e.Code }
+func (e *Error) Unwrap() error        { return e.cause }
+func (e *Error) retryable() bool      { return slices.Contains(retryableCodes, string(e.Code)) }
+func (e *Error) badInput() bool       { return status.Code(e) == codes.InvalidArgument }
+func (e Error) with(o Outcome) *Error { e.Outcome = o; return &e }
+
+var retryableCodes = strings.Fields(`TOPIC_NOT_READY NOT_LEADER NO_LEADER NO_META_LEADER
+	NOT_COMMITTED PEER_UNREACHABLE NOT_READY SHUTTING_DOWN STALE_ROUTE WRONG_CLUSTER NEW_CLUSTER
+	OVERLOADED DISK_FULL DEADLINE SUBSCRIPTION_NOT_READY TOO_MANY_CONSUMERS LIMIT_EXCEEDED`)
+var errClosed = refusal(ErrClosed, "the producer or the client is closed")
+
+func refusal(code Code, format string, args ...any) *Error {
+	return &Error{Code: code, Outcome: NotApplied, Message: fmt.Sprintf(format, args...)}
+}
+
+func contextError(ctx context.Context, outcome Outcome, message string) *Error {
+	code := map[error]Code{context.DeadlineExceeded: ErrDeadline, context.Canceled: "CANCELLED"}[ctx.Err()]
+	return &Error{Code: code, Outcome: outcome, Message: message, cause: ctx.Err()}
+}
+
+// statusError translates a failed call. Without trailers, gRPC or a proxy has made the status.
+func statusError(err error, trailers metadata.MD) *Error {
+	if strings.Contains(err.Error(), "grpc: error while marshaling") && len(trailers) == 0 {
+		return refusal("INVALID_ARGUMENT", "%s", status.Convert(err).Message())
+	}
+	trailer := func(name string) string { return strings.Join(trailers.Get(name), "") }
+	byStatus := map[codes.Code]Code{codes.DeadlineExceeded: ErrDeadline,
+		codes.Unauthenticated: "UNAUTHENTICATED", codes.PermissionDenied: "PERMISSION_DENIED"}
+	if trailer("content-type") != "" { // Otherwise it is the 404 of a proxy that has no route yet.
+		byStatus[codes.Unimplemented] = "UNSUPPORTED"
+	}
+	code := cmp.Or(Code(trailer("seriatim-code")), byStatus[status.Code(err)], "PEER_UNREACHABLE")
+	outcome := cmp.Or(Outcome(trailer("seriatim-outcome")), Unknown)
+	wait, _ := time.ParseDuration(trailer("seriatim-retry-after-ms") + "ms")
+	return &Error{code, outcome, status.Convert(err).Message(), 0, wait, err}
 }

@@ -8,7 +8,6 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
@@ -81,15 +80,21 @@ func TestAnEndedContextOrClientEndsACall(t *testing.T) {
 	failsWith(t, client.CreateTopic(t.Context(), &pb.CreateTopicRequest{}), ErrClosed, NotApplied)
 }
 
-func TestCallGivesTheStubsTypedErrors(t *testing.T) {
-	err := startNode(t).client().Call(t.Context(), func(ctx context.Context, conn grpc.ClientConnInterface) error {
-		_, err := pb.NewBrokerClient(conn).DeleteTopic(ctx, &pb.DeleteTopicRequest{})
-		return err
-	})
+func TestACallThatTheNodeLacksIsUnsupported(t *testing.T) {
+	err := startNode(t).client().CreateSubscription(t.Context(), &pb.CreateSubscriptionRequest{})
 	failsWith(t, err, "UNSUPPORTED", Unknown)
 	equal(t, status.Code(err), codes.Unimplemented)
 }
 
 func TestAProxyWithoutARouteIsNotTakenForAnOldNode(t *testing.T) {
 	equal(t, statusError(status.Error(codes.Unimplemented, "404"), nil).retryable(), true)
+}
+
+func TestANameThatIsNotUTF8IsRefused(t *testing.T) {
+	client := startNode(t).client()
+	ctx, cancel := context.WithTimeout(t.Context(), hangTime)
+	defer cancel()
+	failsWith(t, client.CreateTopic(ctx, &pb.CreateTopicRequest{Name: "\xff"}), "INVALID_ARGUMENT", NotApplied)
+	err := client.Work(ctx, WorkerConfig{Subscription: "\xff"}, func(context.Context, *Task) error { return nil })
+	failsWith(t, err, "INVALID_ARGUMENT", NotApplied)
 }

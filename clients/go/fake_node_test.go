@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net"
 	"reflect"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -28,7 +29,9 @@ type fakeNode struct {
 	t           *testing.T
 	address     string
 	messagesMax uint32
-	groupTTLMs  uint64
+	bytesMax    uint32 // Of a message.
+	topic       *pb.TopicInfo
+	log         logLines
 	producers   atomic.Uint64
 	calls       chan *produceCall
 	streams     chan *workStream
@@ -39,7 +42,8 @@ func startNode(t *testing.T, options ...func(*fakeNode)) *fakeNode {
 	t.Parallel()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
-	n := &fakeNode{t: t, address: listener.Addr().String(), messagesMax: 65_536, groupTTLMs: 86_400_000}
+	n := &fakeNode{t: t, address: listener.Addr().String(), messagesMax: 65_536, bytesMax: 1 << 20}
+	n.topic, n.log = &pb.TopicInfo{Name: "t", GroupTtlMs: 86_400_000}, make(logLines, 100)
 	n.calls, n.streams = make(chan *produceCall), make(chan *workStream)
 	for _, option := range options {
 		option(n)
@@ -53,11 +57,17 @@ func startNode(t *testing.T, options ...func(*fakeNode)) *fakeNode {
 }
 
 func (n *fakeNode) client(before ...string) *Client {
-	config := Config{Endpoints: append(before, n.address), Token: "secret", Logger: slog.New(slog.DiscardHandler)}
+	config := Config{Endpoints: append(before, n.address), Token: "secret", Logger: slog.New(slog.NewTextHandler(n.log, nil))}
 	client, err := NewClient(config)
 	must(n.t, err)
 	n.t.Cleanup(client.Close)
 	return client
+}
+
+func (n *fakeNode) producer(config ProducerConfig) *Producer {
+	p, err := n.client().NewProducer(n.t.Context(), config)
+	must(n.t, err)
+	return p
 }
 
 func (n *fakeNode) DescribeCluster(context.Context, *pb.DescribeClusterRequest) (*pb.DescribeClusterResponse, error) {
@@ -65,7 +75,7 @@ func (n *fakeNode) DescribeCluster(context.Context, *pb.DescribeClusterRequest) 
 }
 
 func (n *fakeNode) GetCapabilities(context.Context, *pb.GetCapabilitiesRequest) (*pb.GetCapabilitiesResponse, error) {
-	return &pb.GetCapabilitiesResponse{RequestBytesMax: 4 << 20, RequestMessagesMax: n.messagesMax}, nil
+	return &pb.GetCapabilitiesResponse{MessageBytesMax: n.bytesMax, RequestBytesMax: 4 << 20, RequestMessagesMax: n.messagesMax}, nil
 }
 
 func (n *fakeNode) InitProducer(context.Context, *pb.InitProducerRequest) (*pb.InitProducerResponse, error) {
@@ -73,7 +83,7 @@ func (n *fakeNode) InitProducer(context.Context, *pb.InitProducerRequest) (*pb.I
 }
 
 func (n *fakeNode) ListTopics(context.Context, *pb.ListTopicsRequest) (*pb.ListTopicsResponse, error) {
-	return &pb.ListTopicsResponse{Topics: []*pb.TopicInfo{{Name: "t", GroupTtlMs: n.groupTTLMs}}}, nil
+	return &pb.ListTopicsResponse{Topics: []*pb.TopicInfo{n.topic}}, nil
 }
 
 func (n *fakeNode) CreateTopic(ctx context.Context, _ *pb.CreateTopicRequest) (*pb.CreateTopicResponse, error) {
@@ -132,7 +142,10 @@ func (c *produceCall) store(failures ...*pb.PartitionError) {
 			c.reply.Offsets, c.reply.Partitions = append(c.reply.Offsets, 40), append(c.reply.Partitions, 2)
 		}
 	}
-	c.reply.PartitionErrors = failures
+	c.reply.PartitionErrors, c.reply.SuccessfulMessages = failures, uint32(len(c.Messages))
+	for _, failure := range failures {
+		c.reply.SuccessfulMessages -= uint32(len(failure.MessageIndexes))
+	}
 	c.end <- nil
 }
 
@@ -195,6 +208,28 @@ func (s *workStream) heartbeat() {
 	s.t.Helper()
 	must(s.t, s.Send(&pb.WorkResponse{}))
 	equal(s.t, receive(s.t, s.requests).String(), "")
+}
+
+// logLines keeps the first lines of the client's log.
+type logLines chan string
+
+func (l logLines) Write(line []byte) (int, error) {
+	select {
+	case l <- string(line):
+	default:
+	}
+	return len(line), nil
+}
+
+// logged checks the next line of the client's log.
+func (n *fakeNode) logged(parts ...string) {
+	n.t.Helper()
+	line := receive(n.t, n.log)
+	for _, part := range parts {
+		if !strings.Contains(line, part) {
+			n.t.Fatalf("the log has %q, want %q in it", line, part)
+		}
+	}
 }
 
 func receive[T any](t *testing.T, channel <-chan T) T {

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 	"unicode/utf8"
 
@@ -29,10 +30,8 @@ type Receipt struct {
 
 // ProducerConfig has the limits of a producer. Zero means the default.
 type ProducerConfig struct {
-	SendTimeout     time.Duration // How long the producer retries a send. Default: 30 s.
-	BufferBytesMax  int           // Beyond it, sends fail with ErrBufferFull. Default: 64 MiB.
-	MessageBytesMax int           // Set it to the nodes' limit. Default: 1 MiB.
-	IdleGroupsMax   int           // Beyond it, the producer forgets idle groups. Default: 250,000.
+	SendTimeout    time.Duration // How long the producer retries a send. Default: 30 s.
+	BufferBytesMax int           // Beyond it, sends fail with ErrBufferFull. Default: 64 MiB.
 }
 
 // Producer stores each message once. The messages of a group keep the order of the calls.
@@ -40,12 +39,12 @@ type Producer struct {
 	client      *Client
 	config      ProducerConfig
 	cancel      context.CancelFunc
-	pending     sync.WaitGroup // Messages without a result.
+	limits      pb.GetCapabilitiesResponse
+	pending     sync.WaitGroup // Sends that are not done, or not logged.
 	mu          sync.Mutex     // Guards the fields below, and all groups and futures.
 	wake        sync.Cond      // Tells the senders that a group is ready.
 	closed      bool
 	identity    *pb.InitProducerResponse // For groups that have none. Nil: ask for a new one.
-	limits      *pb.GetCapabilitiesResponse
 	groups      map[groupKey]*group
 	halted      map[groupKey]*Error
 	ready       []*group
@@ -53,18 +52,20 @@ type Producer struct {
 	bufferBytes int
 }
 
-// NewProducer starts a producer. Create one, and keep using it.
-func (c *Client) NewProducer(config ProducerConfig) *Producer {
+// NewProducer asks a node for its limits, and starts a producer. Create one, and keep using it.
+func (c *Client) NewProducer(ctx context.Context, config ProducerConfig) (*Producer, error) {
+	p := &Producer{client: c, groups: map[groupKey]*group{}, halted: map[groupKey]*Error{}}
+	if err := c.retry(ctx, pb.Broker_GetCapabilities_FullMethodName, &pb.GetCapabilitiesRequest{}, &p.limits); err != nil {
+		return nil, err
+	}
+	p.config = ProducerConfig{cmp.Or(config.SendTimeout, defaultTimeout), cmp.Or(config.BufferBytesMax, 64<<20)}
 	ctx, cancel := context.WithCancel(c.ctx)
-	p := &Producer{client: c, cancel: cancel, groups: map[groupKey]*group{}, halted: map[groupKey]*Error{}}
-	p.config = ProducerConfig{cmp.Or(config.SendTimeout, defaultTimeout), cmp.Or(config.BufferBytesMax, 64<<20),
-		cmp.Or(config.MessageBytesMax, 1<<20), cmp.Or(config.IdleGroupsMax, 250_000)}
-	p.limits, p.wake.L = &pb.GetCapabilitiesResponse{RequestBytesMax: 4 << 20, RequestMessagesMax: 65_536}, &p.mu
+	p.cancel, p.wake.L = cancel, &p.mu
 	for range requestsInFlightMax {
 		go p.sendRequests(ctx)
 	}
 	go p.expireSends(ctx)
-	return p
+	return p, nil
 }
 
 // SendOption changes one send.
@@ -77,7 +78,7 @@ func ExpectSequence(n uint64) SendOption {
 
 // Send copies and queues messages of any groups, and never waits. After an error, none is queued.
 func (p *Producer) Send(topic string, messages []Message, options ...SendOption) (f *Future, err error) {
-	f = &Future{producer: p, receipts: make([]Receipt, len(messages)), open: len(messages)}
+	f = &Future{receipts: make([]Receipt, len(messages)), done: make(chan struct{})}
 	for _, option := range options {
 		option(f)
 	}
@@ -86,7 +87,7 @@ func (p *Producer) Send(topic string, messages []Message, options ...SendOption)
 	}
 	encoded, bytes := make([][]byte, len(messages)), 0
 	for at, m := range messages {
-		if encoded[at], err = m.encode(p.config.MessageBytesMax); err != nil {
+		if encoded[at], err = m.encode(int(p.limits.MessageBytesMax)); err != nil {
 			return nil, err
 		} else if f.expected != 0 && m.Group != messages[0].Group {
 			return nil, refusal("INVALID_ARGUMENT", "with an expected sequence, send to only one group")
@@ -98,20 +99,23 @@ func (p *Producer) Send(topic string, messages []Message, options ...SendOption)
 	needed := bytes + len(messages)*overheadBytes
 	fits := len(messages) <= int(p.limits.RequestMessagesMax) && bytes <= int(p.limits.RequestBytesMax)
 	halted := slices.IndexFunc(messages, func(m Message) bool { return p.halted[groupKey{topic, m.Group}] != nil })
+	overtakes := func(m Message) bool { g := p.groups[groupKey{topic, m.Group}]; return g != nil && g.unreported > 0 }
 	switch {
 	case p.closed || p.client.ctx.Err() != nil:
 		return nil, errClosed
 	case halted >= 0:
 		return nil, earlierFailed(p.halted[groupKey{topic, messages[halted].Group}])
+	case slices.ContainsFunc(messages, overtakes):
+		return nil, refusal(ErrEarlierFailed, "an earlier send has failed in this group, and is not done yet")
 	case needed > p.config.BufferBytesMax || f.expected != 0 && !fits:
 		return nil, refusal("BATCH_TOO_LARGE", "split this send of %d messages and %d bytes", len(messages), bytes)
 	case p.bufferBytes+len(p.halted)*overheadBytes+needed > p.config.BufferBytesMax:
 		return nil, refusal(ErrBufferFull, "the buffer of %d bytes is full", p.config.BufferBytesMax)
 	}
-	p.pending.Add(len(messages))
+	p.pending.Add(1)
 	f.deadline, p.bufferBytes = time.Now().Add(p.config.SendTimeout), p.bufferBytes+needed
-	if len(p.groups) >= p.keptGroups+p.config.IdleGroupsMax {
-		maps.DeleteFunc(p.groups, func(_ groupKey, g *group) bool { return g.phase == idle })
+	if len(p.groups) >= p.keptGroups+idleGroupsMax {
+		maps.DeleteFunc(p.groups, func(_ groupKey, g *group) bool { return g.phase == idle && g.unreported == 0 })
 		p.identity, p.keptGroups = nil, len(p.groups) // With a new id, they can begin at 1 again.
 	}
 	for at, m := range messages {
@@ -120,7 +124,8 @@ func (p *Producer) Send(topic string, messages []Message, options ...SendOption)
 			g = &group{groupKey: groupKey{topic, m.Group}}
 			p.groups[g.groupKey] = g
 		}
-		if g.queue = append(g.queue, entry{encoded[at], f, at}); g.phase == idle {
+		g.queue = append(g.queue, entry{encoded[at], f, at})
+		if g.phase == idle {
 			p.schedule(g)
 		}
 	}
@@ -175,32 +180,27 @@ func (p *Producer) Close() {
 
 // Future is the result of one send.
 type Future struct {
-	producer *Producer
-	expected uint64 // The sequence that the first message must get. 0: any.
-	deadline time.Time
-	receipts []Receipt
-	open     int           // Messages without a result.
-	done     chan struct{} // Exists only if somebody has asked for it.
+	expected         uint64 // The sequence that the first message must get. 0: any.
+	deadline         time.Time
+	receipts         []Receipt
+	failed           []*group     // For each message that has failed.
+	results, waiters atomic.Int64 // Messages with a result, and calls of Wait.
+	done             chan struct{}
 }
 
 // Done gives a channel that is closed when every message has a result.
-func (f *Future) Done() <-chan struct{} {
-	f.producer.mu.Lock()
-	defer f.producer.mu.Unlock()
-	if f.done == nil {
-		if f.done = make(chan struct{}); f.open == 0 {
-			close(f.done)
-		}
-	}
-	return f.done
-}
+func (f *Future) Done() <-chan struct{} { return f.done }
 
 // Wait gives a receipt for each message, and the error of the first one that failed. The error is
 // NotApplied only if no message is stored. If the context ends first, the send goes on.
 func (f *Future) Wait(ctx context.Context) ([]Receipt, error) {
+	f.waiters.Add(1)
 	select {
-	case <-f.Done():
+	case <-f.done:
 	case <-ctx.Done():
+	}
+	f.waiters.Add(-1)
+	if int(f.results.Load()) < len(f.receipts) {
 		return nil, contextError(ctx, Unknown, "the context ended, but the send goes on")
 	}
 	at := slices.IndexFunc(f.receipts, func(r Receipt) bool { return r.Err != nil })
@@ -216,7 +216,8 @@ func (m *Message) encode(bytesMax int) ([]byte, error) {
 	b := make([]byte, 0, len(m.Key)+len(m.Value)+len(m.Group)+12)
 	b = appendField(appendField(appendField(b, 1, m.Key), 2, m.Value), 3, m.Group)
 	for name, value := range m.Headers {
-		if b = appendField(b, 5, appendField(appendField(nil, 1, name), 2, value)); !validName(name) || len(m.Headers) > 64 {
+		b = appendField(b, 5, appendField(appendField(nil, 1, name), 2, value))
+		if !validName(name) || len(m.Headers) > 64 {
 			return nil, refusal("INVALID_MESSAGE", "give at most 64 headers, named by 1 to 256 bytes of UTF-8")
 		}
 	}

@@ -51,7 +51,7 @@ func (n *fakeNode) serve(answer func(*produceCall)) {
 
 func TestASendCopiesItsMessagesAndGivesReceipts(t *testing.T) {
 	n := startNode(t)
-	p := n.client().NewProducer(ProducerConfig{})
+	p := n.producer(ProducerConfig{})
 	sent := []Message{{"a", []byte("key"), []byte("a1"), map[string]string{"traceparent": "00-1"}}}
 	f, err := p.Send("t", append(sent, messages("b1", "a2")...))
 	must(t, err)
@@ -74,7 +74,7 @@ func TestManyGoroutinesKeepTheirOrderWithinTheNodesLimits(t *testing.T) {
 		}
 		call.store()
 	})
-	p := n.client().NewProducer(ProducerConfig{})
+	p := n.producer(ProducerConfig{})
 	var senders sync.WaitGroup
 	for _, group := range strings.Split("abcdefgh", "") {
 		senders.Go(func() {
@@ -95,7 +95,7 @@ func TestManyGoroutinesKeepTheirOrderWithinTheNodesLimits(t *testing.T) {
 
 func TestARetryHasTheSameRunAndANewConnection(t *testing.T) {
 	n := startNode(t)
-	p := n.client().NewProducer(ProducerConfig{})
+	p := n.producer(ProducerConfig{})
 	first := send(t, p, "a1")
 	lost := n.expect("a1")
 	second := send(t, p, "a2")
@@ -113,7 +113,7 @@ func TestARetryHasTheSameRunAndANewConnection(t *testing.T) {
 
 func TestARefusalHaltsOnlyItsGroupUntilItIsResumed(t *testing.T) {
 	n := startNode(t)
-	p := n.client().NewProducer(ProducerConfig{})
+	p := n.producer(ProducerConfig{})
 	both := send(t, p, "a1", "b1")
 	call := n.expect("a1", "b1")
 	behind := send(t, p, "a2")
@@ -139,7 +139,7 @@ func TestOneBadMessageDoesNotFailTheOtherGroupsOfItsRequest(t *testing.T) {
 			call.store()
 		}
 	})
-	receipts, _ := n.client().NewProducer(ProducerConfig{}).
+	receipts, _ := n.producer(ProducerConfig{}).
 		SendOrderedMessages(t.Context(), "t", messages("a", "b", "c", "d-bad", "e", "f", "g"))
 	failsWith(t, receipts[3].Err, "MESSAGE_TOO_LARGE", NotApplied)
 	for _, receipt := range slices.Delete(receipts, 3, 4) {
@@ -149,7 +149,7 @@ func TestOneBadMessageDoesNotFailTheOtherGroupsOfItsRequest(t *testing.T) {
 
 func TestAConflictFailsTheSendsBehindItAndDoesNotHalt(t *testing.T) {
 	n := startNode(t)
-	p := n.client().NewProducer(ProducerConfig{})
+	p := n.producer(ProducerConfig{})
 	send(t, p, "a1")
 	conditional, err := p.Send("t", messages("a2", "a3"), ExpectSequence(1))
 	must(t, err)
@@ -167,7 +167,7 @@ func TestAConflictFailsTheSendsBehindItAndDoesNotHalt(t *testing.T) {
 
 func TestAForgottenProducerTakesANewIDUnlessTheRunMightBeStored(t *testing.T) {
 	n := startNode(t)
-	p := n.client().NewProducer(ProducerConfig{})
+	p := n.producer(ProducerConfig{})
 	send(t, p, "a1")
 	n.expect("a1").store()
 	f := send(t, p, "a2")
@@ -184,8 +184,8 @@ func TestAForgottenProducerTakesANewIDUnlessTheRunMightBeStored(t *testing.T) {
 }
 
 func TestALateRetryOnlyAsksForTheReceipt(t *testing.T) {
-	n := startNode(t, func(n *fakeNode) { n.groupTTLMs = 2 })
-	f := send(t, n.client().NewProducer(ProducerConfig{}), "a1")
+	n := startNode(t, func(n *fakeNode) { n.topic.GroupTtlMs, n.topic.RetentionMs = 2, 2 })
+	f := send(t, n.producer(ProducerConfig{}), "a1")
 	n.expect("a1").end <- errProxy
 	probe := n.expect("a1")
 	equal(t, probe.RunExpectedSequences, []uint64{neverSequence})
@@ -202,7 +202,7 @@ func timeOut(p *Producer) {
 
 func TestARunThatTimedOutStaysAheadOfLaterSends(t *testing.T) {
 	n := startNode(t)
-	p := n.client().NewProducer(ProducerConfig{})
+	p := n.producer(ProducerConfig{})
 	first := send(t, p, "a1")
 	lost := n.expect("a1")
 	behind := send(t, p, "a2")
@@ -225,7 +225,7 @@ func TestARunThatTimedOutStaysAheadOfLaterSends(t *testing.T) {
 }
 
 func TestCloseWaitsUntilPendingSendsTimeOut(t *testing.T) {
-	p := startNode(t).client().NewProducer(ProducerConfig{SendTimeout: time.Millisecond})
+	p := startNode(t).producer(ProducerConfig{SendTimeout: time.Millisecond})
 	f := send(t, p, "a1")
 	p.Close()
 	equal(t, f.receipts[0].Err.(*Error).Code, ErrDeadline)
@@ -236,12 +236,13 @@ func TestCloseWaitsUntilPendingSendsTimeOut(t *testing.T) {
 func TestAnEndedContextOrClientEndsTheWait(t *testing.T) {
 	n := startNode(t)
 	client := n.client()
-	p := client.NewProducer(ProducerConfig{})
+	p, err := client.NewProducer(t.Context(), ProducerConfig{})
+	must(t, err)
 	f := send(t, p, "a1")
 	n.expect("a1")
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	_, err := f.Wait(ctx)
+	_, err = f.Wait(ctx)
 	failsWith(t, err, "CANCELLED", Unknown)
 	_, err = p.SendSingleOrderedMessage(ctx, "t", "a", nil, nil)
 	failsWith(t, err, "CANCELLED", NotApplied)
@@ -250,7 +251,7 @@ func TestAnEndedContextOrClientEndsTheWait(t *testing.T) {
 }
 
 func TestSendRefusesBadInputAtOnce(t *testing.T) {
-	p := startNode(t).client().NewProducer(ProducerConfig{BufferBytesMax: 1000, MessageBytesMax: 600})
+	p := startNode(t, func(n *fakeNode) { n.bytesMax = 600 }).producer(ProducerConfig{BufferBytesMax: 1000})
 	send(t, p, strings.Repeat("a", 500))
 	for code, sent := range map[Code][]Message{
 		"INVALID_ARGUMENT":  nil,
@@ -271,7 +272,8 @@ func TestSendRefusesBadInputAtOnce(t *testing.T) {
 
 func TestAForgottenGroupBeginsAgainWithANewID(t *testing.T) {
 	n := startNode(t)
-	p := n.client().NewProducer(ProducerConfig{IdleGroupsMax: 2})
+	p := n.producer(ProducerConfig{})
+	p.keptGroups = 2 - idleGroupsMax // The producer forgets idle groups as soon as it has two.
 	var ids []uint64
 	for _, value := range []string{"a", "b", "c", "a"} {
 		f := send(t, p, value)
@@ -282,4 +284,124 @@ func TestAForgottenGroupBeginsAgainWithANewID(t *testing.T) {
 		must(t, errorOf(t, f))
 	}
 	equal(t, ids, []uint64{1, 1, 2, 2})
+}
+
+func refusedAt(code string, indexes ...uint32) *pb.PartitionError {
+	return &pb.PartitionError{Code: code, NotApplied: true, MessageIndexes: indexes}
+}
+
+func TestAGroupRefusesSendsUntilItsFailedSendIsDone(t *testing.T) {
+	n := startNode(t)
+	p := n.producer(ProducerConfig{})
+	p.keptGroups = 2 - idleGroupsMax // The producer forgets idle groups as soon as it has two.
+	conditional, err := p.Send("t", messages("a1"), ExpectSequence(5))
+	must(t, err)
+	conflict := n.expect("a1")
+	both := send(t, p, "a2", "b1")
+	slow := n.expect("b1")
+	conflict.store(refusedAt("SEQUENCE_CONFLICT", 0))
+	failsWith(t, errorOf(t, conditional), ErrSequenceConflict, NotApplied)
+	send(t, p, "c1") // The producer now forgets its idle groups.
+	n.expect("c1").store()
+	p.ResumeGroup("t", "a")
+	_, err = p.Send("t", messages("a3"))
+	failsWith(t, err, ErrEarlierFailed, NotApplied)
+	slow.store()
+	failsWith(t, errorOf(t, both), ErrEarlierFailed, Unknown)
+	send(t, p, "a4")
+	n.expect("a4")
+}
+
+func TestTheNodesLimitDecidesWhichMessageIsTooLarge(t *testing.T) {
+	for _, limit := range []int{100, 2 << 20} {
+		t.Run(fmt.Sprint(limit), func(t *testing.T) {
+			n := startNode(t, func(n *fakeNode) { n.bytesMax = uint32(limit) })
+			p, allowed := n.producer(ProducerConfig{}), strings.Repeat("a", limit-10)
+			f := send(t, p, allowed)
+			_, err := p.Send("t", messages(strings.Repeat("a", limit)))
+			failsWith(t, err, "MESSAGE_TOO_LARGE", NotApplied)
+			n.expect(allowed).store()
+			must(t, errorOf(t, f))
+		})
+	}
+}
+
+func TestAPartitionsErrorCausesAFailOverOnlyIfNothingIsStored(t *testing.T) {
+	n := startNode(t)
+	send(t, n.producer(ProducerConfig{}), "a1", "b1")
+	mixed := n.expect("a1", "b1")
+	mixed.store(refusedAt("DISK_FULL", 0))
+	alone := n.expect("a1")
+	equal(t, alone.connection(), mixed.connection())
+	alone.store(refusedAt("NO_LEADER", 0))
+	equal(t, n.expect("a1").connection() == alone.connection(), false)
+}
+
+// backdate moves the first attempt of group "a" into the past. Its run must be in a request.
+func backdate(p *Producer, age time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.groups[groupKey{"t", "a"}].began = time.Now().Add(-age)
+}
+
+func TestOnlyTimeoutsLengthenTheDeadlineOfARequest(t *testing.T) {
+	n := startNode(t)
+	p := n.producer(ProducerConfig{})
+	send(t, p, "a1")
+	call := n.expect("a1")
+	backdate(p, time.Hour)
+	call.refuse(codes.Unavailable, "NO_LEADER")
+	call = n.expect("a1")
+	deadline, _ := call.ctx.Deadline()
+	equal(t, time.Until(deadline) < 4*time.Second, true)
+	refused := time.Now()
+	call.refuse(codes.DeadlineExceeded, ErrDeadline)
+	deadline, _ = n.expect("a1").ctx.Deadline()
+	equal(t, deadline.Sub(refused) > 4500*time.Millisecond, true)
+}
+
+func TestRetentionDecidesWhetherARetryIsLate(t *testing.T) {
+	const day = 86_400_000
+	for name, c := range map[string]struct {
+		topic *pb.TopicInfo
+		want  uint64
+	}{
+		"unlimited":   {&pb.TopicInfo{GroupTtlMs: 1}, 0},
+		"long":        {&pb.TopicInfo{GroupTtlMs: 1, RetentionMs: day}, 0},
+		"half passed": {&pb.TopicInfo{GroupTtlMs: day, RetentionMs: day / 12}, neverSequence},
+		"by size":     {&pb.TopicInfo{GroupTtlMs: day, RetentionMs: day, RetentionBytes: 1}, neverSequence},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := startNode(t, func(n *fakeNode) { n.topic, c.topic.Name = c.topic, "t" })
+			p := n.producer(ProducerConfig{})
+			send(t, p, "a1")
+			lost := n.expect("a1")
+			backdate(p, time.Hour)
+			lost.end <- errProxy
+			equal(t, append(n.expect("a1").RunExpectedSequences, 0)[0], c.want)
+		})
+	}
+}
+
+func TestAFailedSendThatNobodyWaitsForIsLogged(t *testing.T) {
+	n := startNode(t)
+	p := n.producer(ProducerConfig{})
+	send(t, p, "a1")
+	n.expect("a1").refuse(codes.NotFound, "UNKNOWN_TOPIC")
+	p.Close()
+	equal(t, len(n.log), 1)
+	n.logged("a send failed", "topic=t", "group=a", "UNKNOWN_TOPIC")
+}
+
+func TestWaitPrefersTheResultToAnEndedContext(t *testing.T) {
+	n := startNode(t)
+	f := send(t, n.producer(ProducerConfig{}), "a1")
+	n.expect("a1").store()
+	receive(t, f.Done())
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	for range 100 {
+		_, err := f.Wait(ctx)
+		must(t, err)
+	}
 }

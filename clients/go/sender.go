@@ -13,6 +13,7 @@ const (
 	requestsInFlightMax, requestBytesTarget = 4, 512 << 10
 	overheadBytes                           = 128       // Of the buffer, for a message or a halted group.
 	framingBytes                            = 24        // Of a request, for a message.
+	idleGroupsMax                           = 250_000   // Beyond it, the producer forgets them.
 	neverSequence                           = 1<<53 - 1 // A run that expects it stores nothing.
 	idle, queued, flying                    = 0, 1, 2   // A group is empty, waits, or is in a request.
 )
@@ -22,16 +23,18 @@ type groupKey struct{ topic, name string }
 type group struct {
 	groupKey
 	run
-	phase    int
-	lane     uint32 // Its partition modulo 8.
-	identity *pb.InitProducerResponse
-	stored   uint64 // Messages that are stored with this identity.
-	queue    []entry
+	phase      int
+	unreported int    // Failed messages whose futures are not done. A new send would overtake them.
+	lane       uint32 // Its partition modulo 8.
+	identity   *pb.InitProducerResponse
+	stored     uint64 // Messages that are stored with this identity.
+	queue      []entry
 }
 
 // run describes the start of a group's queue. Its messages do not change between attempts.
 type run struct {
 	length, bytes int
+	timeouts      int // Each makes the deadline of the next attempt longer.
 	expected      uint64
 	runsMax       int // After a refused request, this limit helps to find the bad run. 0: none.
 	began         time.Time
@@ -45,13 +48,25 @@ type entry struct {
 	index  int
 }
 
-func (e *entry) resolve(receipt Receipt) {
-	if f := e.future; f != nil {
-		e.future, f.receipts[e.index], f.open = nil, receipt, f.open-1
-		if f.open == 0 && f.done != nil {
-			close(f.done)
+// resolve gives a queued message its result. The last result of a send ends its future.
+func (p *Producer) resolve(g *group, at int, receipt Receipt) {
+	f := g.queue[at].future
+	if f == nil {
+		return
+	}
+	g.queue[at].future, f.receipts[g.queue[at].index] = nil, receipt
+	if receipt.Err != nil {
+		g.unreported, f.failed = g.unreported+1, append(f.failed, g)
+	}
+	if err := receipt.Err; err != nil && len(f.failed) == 1 && f.waiters.Load() == 0 { // Logs without the lock.
+		p.pending.Go(func() { p.client.log.Warn("seriatim: a send failed", "topic", g.topic, "group", g.name, "error", err) })
+	}
+	if int(f.results.Add(1)) == len(f.receipts) {
+		for _, g := range f.failed {
+			g.unreported--
 		}
-		f.producer.pending.Done()
+		close(f.done)
+		p.pending.Done()
 	}
 }
 
@@ -70,7 +85,8 @@ func (p *Producer) remove(g *group, from, to int) {
 	for _, e := range g.queue[from:to] {
 		p.bufferBytes -= len(e.bytes) + overheadBytes
 	}
-	if g.queue = slices.Delete(g.queue, from, to); from == 0 {
+	g.queue = slices.Delete(g.queue, from, to)
+	if from == 0 {
 		g.run = run{}
 	}
 }
@@ -79,16 +95,17 @@ func (p *Producer) remove(g *group, from, to int) {
 // run that might be stored stays in the queue, so that no later send overtakes it.
 func (p *Producer) fail(g *group, err *Error) {
 	kept, first := 0, (*Future)(nil)
-	if g.phase == flying || g.unknown {
+	if g.unknown || g.phase == flying && g.identity != nil {
 		kept = g.length
 	}
 	for at, e := range g.queue {
-		if first = cmp.Or(first, e.future); at < kept {
-			g.queue[at].resolve(Receipt{Err: err.with(Unknown)})
+		first = cmp.Or(first, e.future)
+		if at < kept {
+			p.resolve(g, at, Receipt{Err: err.with(Unknown)})
 		} else if e.future == first {
-			e.resolve(Receipt{Err: err.with(NotApplied)})
+			p.resolve(g, at, Receipt{Err: err.with(NotApplied)})
 		} else {
-			e.resolve(Receipt{Err: earlierFailed(err)})
+			p.resolve(g, at, Receipt{Err: earlierFailed(err)})
 		}
 	}
 	p.remove(g, kept, len(g.queue))
@@ -98,15 +115,14 @@ func earlierFailed(e *Error) *Error { return refusal(ErrEarlierFailed, "an earli
 
 // expireSends is the one timer of all sends. When the context ends, it fails those that are left.
 func (p *Producer) expireSends(ctx context.Context) {
-	for pause, open := p.config.SendTimeout, true; open; {
-		open, pause = sleep(ctx, max(pause, 50*time.Millisecond)), p.config.SendTimeout
+	expired := func(e entry) bool { return e.future != nil && time.Until(e.future.deadline) <= 0 }
+	for open := true; open; {
+		open = sleep(ctx, max(p.config.SendTimeout/30, 10*time.Millisecond))
 		p.mu.Lock()
 		for _, g := range p.groups {
-			if at := slices.IndexFunc(g.queue, func(e entry) bool { return e.future != nil }); !open {
+			if !open {
 				p.fail(g, errClosed)
-			} else if at >= 0 && time.Until(g.queue[at].future.deadline) > 0 {
-				pause = min(pause, time.Until(g.queue[at].future.deadline))
-			} else if at >= 0 {
+			} else if slices.ContainsFunc(g.queue, expired) {
 				p.fail(g, refusal(ErrDeadline, "the send timed out; its last error: %v", g.lastError))
 			}
 		}
@@ -118,10 +134,8 @@ func (p *Producer) expireSends(ctx context.Context) {
 // request has one run of each of its groups. If they have no identity, it asks for one instead.
 type request struct {
 	pb.OrderedProduceRequest
-	groups   []*group
-	age      time.Duration     // Of its oldest run.
-	failures map[int]*Error    // By the index of the message.
-	late     map[int]time.Time // The runs with sequence 1 that might be stored, and since when.
+	groups   []*group       // While they are flying, only settle changes their runs.
+	failures map[int]*Error // By the index of the message.
 	reply    *pb.OrderedProduceResponse
 }
 
@@ -132,51 +146,63 @@ func (p *Producer) sendRequests(ctx context.Context) {
 	for ctx.Err() == nil {
 		if len(p.ready) == 0 {
 			p.wake.Wait()
-		} else if r := p.nextRequest(); len(r.groups) > 0 {
+		} else if groups, bytes := p.takeGroups(); len(groups) > 0 {
+			r := newRequest(groups, bytes)
+			ctx, cancel := context.WithTimeout(ctx, time.Duration(min(3+2*groups[0].timeouts, 60))*time.Second)
 			p.mu.Unlock()
-			err := p.client.try(ctx, r.age, func(ctx context.Context, l *link) error { return p.attempt(ctx, l, r) })
-			if err != nil && err.retryable() {
-				p.client.config.Logger.Warn("seriatim: sending again", "topic", r.Topic, "error", err)
-			}
+			err := p.client.use(ctx, func(ctx context.Context, l *link) error { return p.attempt(ctx, l, r) })
+			cancel()
 			p.mu.Lock()
 			p.settle(r, err)
 		}
 	}
 }
 
-// nextRequest takes the first ready group, and those that can share its request. Under load it
-// keeps to one lane, because a few large appends cost the nodes less than many small ones.
-func (p *Producer) nextRequest() *request {
-	messagesMax := int(p.limits.RequestMessagesMax)
-	bytesMax := min(requestBytesTarget, int(p.limits.RequestBytesMax)-256)
-	r := &request{late: map[int]time.Time{}, failures: map[int]*Error{}}
-	first, loaded, messages, bytes, full := p.ready[0], len(p.ready) > 1000, 0, 0, false
-	p.ready = slices.DeleteFunc(p.ready, func(g *group) bool {
-		if g.identity = cmp.Or(g.identity, p.identity); len(g.queue) == 0 {
-			p.schedule(g)
-			return true
-		} else if full || loaded && g.lane != first.lane ||
-			g.topic != first.topic || g.identity != first.identity || g.runsMax != first.runsMax {
-			return false
-		} else if g.identity != nil && g.length == 0 {
+// takeGroups fills one request. Under load it keeps to a lane, since large appends are cheaper.
+func (p *Producer) takeGroups() (taken []*group, bytes int) {
+	first, others := p.ready[0], p.ready[:0]
+	messagesMax, bytesMax := int(p.limits.RequestMessagesMax), min(requestBytesTarget, int(p.limits.RequestBytesMax)-256)
+	messages, full := 0, false
+	for _, g := range p.ready {
+		g.identity = cmp.Or(g.identity, p.identity)
+		nearby := g.topic == first.topic && (g.lane == first.lane || len(p.ready) <= 1000)
+		shares := !full && nearby && g.identity == first.identity && g.runsMax == first.runsMax
+		if shares && g.length == 0 {
 			g.formRun(messagesMax, bytesMax)
 		}
-		messages, bytes = messages+g.length, bytes+g.bytes
-		full = len(r.groups) > 0 && (messages > messagesMax || bytes > bytesMax || len(r.groups) == g.runsMax)
-		if !full {
-			r.groups = append(r.groups, g)
+		fits := messages+g.length <= messagesMax && bytes+g.bytes <= bytesMax && len(taken) != g.runsMax
+		full = full || shares && !fits && len(taken) > 0
+		if len(g.queue) == 0 {
+			p.schedule(g) // Its sends have timed out, so it becomes idle.
+		} else if shares && !full {
+			taken, messages, bytes = append(taken, g), messages+g.length, bytes+g.bytes
+		} else {
+			others = append(others, g)
 		}
-		return !full
-	})
-	r.Topic, r.ProducerId, r.ProducerEpoch = first.topic, first.identity.GetProducerId(), first.identity.GetEpoch()
-	field, now := make([]byte, 0, bytes), time.Now()
-	for _, g := range r.groups {
-		if g.began = cmp.Or(g.began, now); g.identity != nil {
-			g.phase = flying
+	}
+	p.ready = others
+	return taken, bytes
+}
+
+// formRun takes one send with an expected sequence, or as many other messages as fit.
+func (g *group) formRun(messagesMax, bytesMax int) {
+	for at, e := range g.queue {
+		head, bytes := g.queue[0].future, g.bytes+len(e.bytes)+framingBytes
+		fits := head.expected == 0 && e.future.expected == 0 && at < messagesMax && bytes <= bytesMax
+		inseparable := at == 0 || head.expected != 0 && e.future == head
+		if !fits && !inseparable {
+			break
 		}
-		if r.age = max(r.age, now.Sub(g.began)); g.stored == 0 && g.unknown {
-			r.late[len(r.RunLengths)] = g.began
-		}
+		g.length, g.bytes, g.expected = at+1, bytes, head.expected
+	}
+}
+
+func newRequest(groups []*group, bytes int) *request {
+	r, id, now := &request{groups: groups, failures: map[int]*Error{}}, groups[0].identity, time.Now()
+	field := make([]byte, 0, bytes)
+	r.Topic, r.ProducerId, r.ProducerEpoch = groups[0].topic, id.GetProducerId(), id.GetEpoch()
+	for _, g := range groups {
+		g.phase, g.began = flying, cmp.Or(g.began, now)
 		r.RunLengths, r.RunSequences = append(r.RunLengths, uint32(g.length)), append(r.RunSequences, g.stored+1)
 		r.RunExpectedSequences = append(r.RunExpectedSequences, g.expected)
 		for _, e := range g.queue[:g.length] {
@@ -187,48 +213,20 @@ func (p *Producer) nextRequest() *request {
 	return r
 }
 
-// formRun takes one send with an expected sequence, or as many other messages as fit.
-func (g *group) formRun(messagesMax, bytesMax int) {
-	g.expected = g.queue[0].future.expected
-	for at, e := range g.queue {
-		fits := e.future.expected == 0 && at < messagesMax && g.bytes+len(e.bytes)+framingBytes <= bytesMax
-		if at > 0 && (g.expected == 0 && !fits || g.expected != 0 && e.future != g.queue[0].future) {
-			break
-		}
-		g.length, g.bytes = at+1, g.bytes+len(e.bytes)+framingBytes
-	}
-}
-
-// attempt sends a request. It also returns a partition's retryable error, to cause a fail-over.
+// attempt sends a request. If that stores nothing, a partition's error can cause a fail-over too.
 func (p *Producer) attempt(ctx context.Context, l *link, r *request) (err error) {
 	broker := pb.NewBrokerClient(l)
 	if r.ProducerId == 0 {
-		limits, limitsErr := broker.GetCapabilities(ctx, &pb.GetCapabilitiesRequest{})
 		identity, err := broker.InitProducer(ctx, &pb.InitProducerRequest{})
-		if err = cmp.Or(limitsErr, err); err != nil {
+		if err != nil {
 			return err.(*Error).with(NotApplied)
 		}
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		p.limits, p.identity = limits, cmp.Or(p.identity, identity)
+		p.identity = cmp.Or(p.identity, identity)
 		return nil
-	} else if len(r.late) > 0 { // A group that has ended would store its first run again.
-		list, err := broker.ListTopics(ctx, &pb.ListTopicsRequest{})
-		if err != nil {
-			return err
-		}
-		lifeMs := uint64(600_000)
-		if at := slices.IndexFunc(list.Topics, func(t *pb.TopicInfo) bool { return t.Name == r.Topic }); at >= 0 {
-			lifeMs = min(lifeMs, list.Topics[at].GroupTtlMs)
-		}
-		for at, began := range r.late {
-			if time.Since(began).Milliseconds() >= int64(lifeMs/2) {
-				r.RunExpectedSequences[at] = neverSequence
-			}
-		}
-	}
-	if slices.Max(r.RunExpectedSequences) == 0 {
-		r.RunExpectedSequences = nil
+	} else if err := r.disarmLateRuns(ctx, broker); err != nil {
+		return err
 	}
 	r.reply, err = broker.OrderedProduce(ctx, &r.OrderedProduceRequest)
 	for _, e := range r.reply.GetPartitionErrors() {
@@ -237,8 +235,30 @@ func (p *Producer) attempt(ctx context.Context, l *link, r *request) (err error)
 		for _, index := range e.MessageIndexes {
 			r.failures[int(index)] = failure
 		}
-		if failure.retryable() {
+		if failure.retryable() && r.reply.SuccessfulMessages == 0 {
 			err = failure
+		}
+	}
+	return err
+}
+
+// disarmLateRuns lets a late retry only ask for its receipt: an ended group would store it again.
+func (r *request) disarmLateRuns(ctx context.Context, broker pb.BrokerClient) error {
+	atRisk := func(g *group) bool { return g.stored == 0 && g.unknown }
+	if !slices.ContainsFunc(r.groups, atRisk) {
+		return nil
+	}
+	list, err := broker.ListTopics(ctx, &pb.ListTopicsRequest{})
+	idleMs, keptMs := uint64(600_000), uint64(0) // A group lives for at least the longer time.
+	if at := slices.IndexFunc(list.GetTopics(), func(t *pb.TopicInfo) bool { return t.Name == r.Topic }); at >= 0 {
+		idleMs = min(idleMs, list.Topics[at].GroupTtlMs)
+		if list.Topics[at].RetentionBytes == 0 {
+			keptMs = cmp.Or(list.Topics[at].RetentionMs, 1<<63)
+		}
+	}
+	for at, g := range r.groups {
+		if atRisk(g) && uint64(time.Since(g.began).Milliseconds()) >= max(idleMs, keptMs)/2 {
+			r.RunExpectedSequences[at] = neverSequence
 		}
 	}
 	return err
@@ -249,48 +269,55 @@ func (p *Producer) settle(r *request, callErr *Error) {
 	again, pause, next := []*group(nil), time.Duration(0), 0
 	for at, g := range r.groups {
 		err, start := callErr, next
-		if next += int(r.RunLengths[at]); r.reply != nil {
+		next += int(r.RunLengths[at])
+		if r.reply != nil {
 			err = r.failures[start]
+		} else if err != nil && err.Code == ErrDeadline {
+			g.timeouts++
 		}
 		if err != nil && err.Code == ErrSequenceConflict && r.RunExpectedSequences[at] == neverSequence {
 			err = refusal("WRITER_UNKNOWN", "the group might have ended, and forgotten these messages")
 		}
-		switch g.unknown = g.unknown || err != nil && err.Outcome == Unknown; {
-		case err == nil && r.reply != nil:
+		g.phase, g.lastError, g.unknown = queued, err, g.unknown || err != nil && err.Outcome == Unknown
+		switch {
+		case err == nil && r.reply == nil: // The request has only got an identity.
+		case err == nil:
 			for i := start; i < next; i++ {
-				g.queue[i-start].resolve(Receipt{r.reply.Partitions[i], r.reply.Offsets[i], r.reply.Sequences[i], nil})
+				p.resolve(g, i-start, Receipt{r.reply.Partitions[i], r.reply.Offsets[i], r.reply.Sequences[i], nil})
 			}
 			g.stored, g.lane = g.stored+uint64(g.length), r.reply.Partitions[start]%8
 			p.remove(g, 0, g.length)
-		case err != nil && err.badInput() && len(r.groups) > 1:
-			g.runsMax = len(r.groups) / 2
-		case err != nil && p.refused(g, err):
-			again, pause = append(again, g), max(pause, backoff(r.age, err))
+		case err.retryable():
+			again, pause = append(again, g), max(pause, backoff(time.Since(g.began), err))
 			continue
+		case err.badInput() && len(r.groups) > 1:
+			g.runsMax = len(r.groups) / 2
+		case len(g.queue) > 0:
+			p.refuse(g, err)
 		}
 		p.schedule(g)
 	}
 	if len(again) > 0 {
+		go p.client.log.Warn("seriatim: sending again", "topic", r.Topic, "error", again[0].lastError)
 		time.AfterFunc(pause, func() { p.mu.Lock(); defer p.mu.Unlock(); p.schedule(again...) })
 	}
 }
 
-// refused handles an error of the group's run, and tells whether the producer repeats the run.
-func (p *Producer) refused(g *group, err *Error) bool {
-	if g.phase, g.lastError = queued, err; err.retryable() || len(g.queue) == 0 {
-		return true
-	}
-	// A retry of a stored run is a duplicate. So a run that its group has passed is not stored.
+// refuse fails the group's sends, unless a new identity can safely repeat its run.
+func (p *Producer) refuse(g *group, err *Error) {
 	conflict, forgotten := err.Code == ErrSequenceConflict, err.Code == "WRITER_UNKNOWN" || err.Code == "SEQUENCE_GAP"
-	if g.unknown = g.unknown && !(conflict && err.CurrentSequence >= g.expected); g.unknown || forgotten {
+	if conflict && err.CurrentSequence >= g.expected {
+		g.unknown = false // The group has passed the run, and a stored run would get its receipt.
+	}
+	if g.unknown || forgotten {
 		if p.identity == g.identity {
 			p.identity = nil
 		}
-		if g.identity, g.stored = nil, 0; !g.unknown {
-			return true
-		}
+		g.identity, g.stored = nil, 0
 	}
-	if !conflict {
+	if forgotten && !g.unknown {
+		return
+	} else if !conflict {
 		p.halted[g.groupKey] = err
 	}
 	if g.queue[0].future == nil { // The run's own send has timed out.
@@ -298,5 +325,4 @@ func (p *Producer) refused(g *group, err *Error) bool {
 	}
 	p.fail(g, err)
 	p.remove(g, 0, len(g.queue))
-	return false
 }

@@ -19,7 +19,6 @@ type WorkerConfig struct {
 	Topic, Subscription, Name    string        // The worker's name is for people. Default: random.
 	Concurrency, MessagesPerTask uint32        // Each up to 1,024. Default: 1.
 	TaskTimeout                  time.Duration // After it, a task fails and is lost. Default: none.
-	StopTimeout                  time.Duration // After it, a stop cancels the tasks. Default: 30 s.
 }
 
 // Handler handles one task. After an error or a panic, the message comes again; but see [Reject].
@@ -28,12 +27,13 @@ type Handler func(ctx context.Context, task *Task) error
 
 // Task has the next messages of one group, in order.
 type Task struct {
-	Group     string
-	Messages  []Message
-	Sequences []uint64  // For each message: its position in the group.
-	Attempt   uint32    // 1 for the first delivery, and higher after failures.
-	Token     [4]uint64 // The fencing token. A newer lease has a higher one, by slices.Compare.
-	Done      int       // Count the finished messages here. An error is then about the next one.
+	Group              string
+	Messages           []Message
+	Partition          uint32
+	Sequences, Offsets []uint64  // For each message: its position in the group, and in the partition.
+	Attempt            uint32    // 1 for the first delivery, and higher after failures.
+	Token              [4]uint64 // The fencing token. A newer lease has a higher one, by slices.Compare.
+	Done               int       // Count the finished messages here. An error is then about the next one.
 }
 
 type rejection struct{ error }
@@ -44,7 +44,7 @@ func Reject(reason error) error { return rejection{cmp.Or(reason, errors.New("re
 type worker struct {
 	WorkerConfig
 	handler  Handler
-	heard    time.Time       // When the last response came. The back-off grows from then on.
+	client   *Client
 	stop     context.Context // The caller's. Its end begins the graceful stop.
 	slots    chan struct{}   // Has an element for each running handler, of any stream.
 	running  sync.Map        // For each group with a handler: a channel that is closed at its end.
@@ -54,48 +54,44 @@ type worker struct {
 // Work runs the handler for a subscription's tasks, until an error that a new stream can't fix.
 // When ctx ends, it finishes its tasks and returns nil. It always waits for its handlers.
 func (c *Client) Work(ctx context.Context, config WorkerConfig, handler Handler) error {
-	if handler == nil || min(config.TaskTimeout, config.StopTimeout) < 0 || config.TaskTimeout > 1000*time.Hour {
-		return refusal("INVALID_ARGUMENT", "a worker needs a handler, and timeouts from 0 to 1,000 hours")
+	if handler == nil || config.TaskTimeout < 0 || config.TaskTimeout > 1000*time.Hour {
+		return refusal("INVALID_ARGUMENT", "a worker needs a handler, and a TaskTimeout from 0 to 1,000 hours")
 	}
-	w := &worker{WorkerConfig: config, handler: handler, stop: ctx, slots: make(chan struct{}, max(config.Concurrency, 1))}
+	w := &worker{WorkerConfig: config, client: c, handler: handler, stop: ctx}
+	w.slots = make(chan struct{}, max(config.Concurrency, 1))
 	defer w.handlers.Wait()
-	for w.heard = time.Now(); ctx.Err() == nil; {
+	for ctx.Err() == nil {
 		stream, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 		silence := time.AfterFunc(silenceMax, func() { cancel(errors.New("the node is silent")) })
-		err := c.use(stream, func(ctx context.Context, l *link) error { return w.serve(ctx, cancel, l, silence) })
-		if cancel(nil); context.Cause(stream) == errStopTimeout {
-			return errStopTimeout
-		} else if err != nil && !err.retryable() && err.Code != "INTERNAL" {
+		err := c.use(stream, func(ctx context.Context, l *link) error { return w.serve(ctx, l, silence) })
+		cancel(nil)
+		if err != nil && !err.retryable() && err.Code != "INTERNAL" {
 			return err
 		} else if err != nil {
-			c.config.Logger.Warn("seriatim: the worker's stream ended", "error", err, "cause", context.Cause(stream))
-			sleep(ctx, backoff(time.Since(w.heard)+400*time.Millisecond, err))
+			c.log.Warn("seriatim: the worker's stream ended", "topic", w.Topic, "error", err, "cause", context.Cause(stream))
+			sleep(ctx, backoff(time.Second, err))
 		}
 	}
 	return nil
 }
 
 // serve runs one stream until it ends. It returns nil after a graceful stop.
-func (w *worker) serve(ctx context.Context, cancel context.CancelCauseFunc, l *link, silence *time.Timer) error {
+func (w *worker) serve(ctx context.Context, l *link, silence *time.Timer) error {
 	stream, err := pb.NewWorkersClient(l).Work(ctx)
 	if err != nil {
 		return statusError(err, nil)
 	}
-	var sending sync.Mutex
-	// If a send fails, Recv gives the reason.
+	var sending sync.Mutex // If a send fails, Recv gives the reason.
 	send := func(r *pb.WorkRequest) { sending.Lock(); defer sending.Unlock(); _ = stream.Send(r) }
 	send(&pb.WorkRequest{Open: &pb.WorkOpen{Topic: w.Topic, Subscription: w.Subscription, Worker: w.Name,
 		Concurrency: w.Concurrency, MessagesPerTask: w.MessagesPerTask, AnswersHeartbeats: true,
 		TaskTimeoutMs: uint32((w.TaskTimeout + time.Millisecond - 1).Milliseconds())}})
-	defer context.AfterFunc(w.stop, func() {
-		send(&pb.WorkRequest{Stop: true})
-		sleep(ctx, cmp.Or(w.StopTimeout, defaultTimeout))
-		cancel(errStopTimeout)
-	})()
+	defer context.AfterFunc(w.stop, func() { send(&pb.WorkRequest{Stop: true}) })()
 	var cancels sync.Map // By the id of the task.
-	for ; ; w.heard = time.Now() {
+	for {
 		response, err := stream.Recv()
-		if silence.Reset(silenceMax); err == io.EOF && w.stop.Err() != nil {
+		silence.Reset(silenceMax)
+		if err == io.EOF && w.stop.Err() != nil {
 			return nil
 		} else if err != nil {
 			return statusError(err, stream.Trailer())
@@ -120,25 +116,25 @@ func (w *worker) serve(ctx context.Context, cancel context.CancelCauseFunc, l *l
 
 // handle waits until the group and a slot are free, runs the handler, and sends the result.
 func (w *worker) handle(ctx context.Context, t *pb.Task, send func(*pb.WorkRequest)) {
-	task, err := newTask(t), errors.New("the task was lost, or its handler did not return")
+	task, reason := newTask(t), "the task was lost, or its handler did not return"
+	result := &pb.TaskResult{Task: t.Id, Outcome: pb.TaskOutcome_TASK_OUTCOME_FAILED}
 	defer func() {
 		if value := recover(); value != nil {
-			err = fmt.Errorf("panic: %v\n%s", value, debug.Stack())
+			reason = fmt.Sprintf("panic: %v\n%s", value, debug.Stack())
 		}
-		result := &pb.TaskResult{Task: t.Id, Outcome: pb.TaskOutcome_TASK_OUTCOME_DONE}
-		if err != nil {
-			result.Reason = strings.ToValidUTF8(fmt.Sprintf("%.1024v", err), "?")
+		if result.Outcome != pb.TaskOutcome_TASK_OUTCOME_DONE {
+			w.client.log.Warn("seriatim: a task failed", "topic", w.Topic, "group", t.Group, "error", reason)
+			result.Reason = strings.ToValidUTF8(fmt.Sprintf("%.1024s", reason), "?")
 			result.DoneMessages = uint32(max(0, min(task.Done, len(t.Messages)-1)))
-			if result.Outcome = pb.TaskOutcome_TASK_OUTCOME_FAILED; errors.As(err, &rejection{}) {
-				result.Outcome = pb.TaskOutcome_TASK_OUTCOME_REJECTED
-			}
 		}
 		send(&pb.WorkRequest{Results: []*pb.TaskResult{result}})
 	}()
-	for mine := make(chan struct{}); t.Group != ""; {
-		other, busy := w.running.LoadOrStore(t.Group, mine)
+	// Each partition has its own empty group, but other groups can move. No name has the byte 0xff.
+	key, mine := cmp.Or(t.Group, fmt.Sprint("\xff", t.Partition)), make(chan struct{})
+	for {
+		other, busy := w.running.LoadOrStore(key, mine)
 		if !busy {
-			defer func() { w.running.Delete(t.Group); close(mine) }()
+			defer func() { w.running.Delete(key); close(mine) }()
 			break
 		}
 		select {
@@ -153,13 +149,20 @@ func (w *worker) handle(ctx context.Context, t *pb.Task, send func(*pb.WorkReque
 	case <-ctx.Done():
 	}
 	if ctx.Err() == nil {
-		err = w.handler(ctx, task)
+		err := w.handler(ctx, task)
+		reason = fmt.Sprint(err)
+		if err == nil {
+			result.Outcome = pb.TaskOutcome_TASK_OUTCOME_DONE
+		} else if errors.As(err, &rejection{}) { // The error's methods can panic too.
+			result.Outcome = pb.TaskOutcome_TASK_OUTCOME_REJECTED
+		}
 	}
 }
 
 func newTask(t *pb.Task) *Task {
 	token := [4]uint64{t.Token.GetGeneration(), t.Token.GetRouteEpoch(), t.Token.GetEpoch(), t.Token.GetCounter()}
-	task := &Task{Group: t.Group, Sequences: t.Sequences, Attempt: t.Attempt, Token: token}
+	task := &Task{Group: t.Group, Partition: t.Partition, Sequences: t.Sequences, Offsets: t.Offsets,
+		Attempt: t.Attempt, Token: token}
 	for at, m := range t.Messages {
 		task.Messages = append(task.Messages, Message{m.MessageGroup, m.Key, m.Value, map[string]string{}})
 		for _, header := range m.Headers {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"runtime"
 	"strings"
 	"testing"
@@ -21,16 +22,17 @@ type handlerCall struct {
 }
 
 type testWorker struct {
-	calls chan handlerCall
-	stop  context.CancelFunc
-	ended chan error
+	calls  chan handlerCall
+	stop   context.CancelFunc
+	ended  chan error
+	client *Client
 }
 
 func startWorker(n *fakeNode, config WorkerConfig) (*testWorker, *workStream) {
 	ctx, stop := context.WithCancel(n.t.Context())
-	w, client := &testWorker{make(chan handlerCall, 10), stop, make(chan error, 1)}, n.client()
+	w := &testWorker{make(chan handlerCall, 10), stop, make(chan error, 1), n.client()}
 	go func() {
-		w.ended <- client.Work(ctx, config, func(ctx context.Context, task *Task) error {
+		w.ended <- w.client.Work(ctx, config, func(ctx context.Context, task *Task) error {
 			call := handlerCall{task, ctx, make(chan func() error)}
 			w.calls <- call
 			return (<-call.end)()
@@ -53,6 +55,7 @@ func TestAHandlersEndBecomesTheResult(t *testing.T) {
 		{func() error { return errors.New("bad \xff") }, 1, "FAILED 1 bad ?"},
 		{func() error { return fmt.Errorf("a: %w", Reject(errors.New("b"))) }, 3, "REJECTED 2 a: b"},
 		{func() error { panic("oh") }, -1, "FAILED 0 panic: oh"},
+		{func() error { return (*fs.PathError)(nil) }, 0, "FAILED 0 panic: "},
 		{func() error { runtime.Goexit(); return nil }, 0, "FAILED 0 the task was lost"},
 	} {
 		s.give(uint64(id+1), "a", "1", "2", "3")
@@ -117,14 +120,16 @@ func TestAStopFinishesTheTasksThatAreStillOnTheirWay(t *testing.T) {
 	must(t, receive(t, w.ended))
 }
 
-func TestAStopCancelsTheTasksAfterItsTime(t *testing.T) {
-	w, s := startWorker(startNode(t), WorkerConfig{StopTimeout: time.Millisecond})
+func TestClosingTheClientCancelsTheTasksOfAStop(t *testing.T) {
+	w, s := startWorker(startNode(t), WorkerConfig{})
 	s.give(1, "a", "slow")
 	call := receive(t, w.calls)
 	w.stop()
+	equal(t, receive(t, s.requests).Stop, true)
+	w.client.Close()
 	receive(t, call.ctx.Done())
 	call.end <- call.ctx.Err
-	failsWith(t, receive(t, w.ended), ErrDeadline, Unknown)
+	failsWith(t, receive(t, w.ended), ErrClosed, Unknown)
 }
 
 func TestAWorkerEndsOnlyAtAnErrorThatANewStreamCannotFix(t *testing.T) {
@@ -136,4 +141,42 @@ func TestAWorkerEndsOnlyAtAnErrorThatANewStreamCannotFix(t *testing.T) {
 	}
 	s.end <- refuse(s.Context(), codes.NotFound, "UNKNOWN_SUBSCRIPTION")
 	failsWith(t, receive(t, w.ended), "UNKNOWN_SUBSCRIPTION", NotApplied)
+}
+
+func TestAHandlersFailureIsLogged(t *testing.T) {
+	n := startNode(t)
+	w, s := startWorker(n, WorkerConfig{})
+	for id, end := range []func() error{done, func() error { return errors.New("no stock") }, func() error { panic("oh") }} {
+		s.give(uint64(id+1), "a", "1")
+		receive(t, w.calls).end <- end
+		s.result()
+	}
+	equal(t, len(n.log), 2)
+	n.logged("a task failed", "group=a", "no stock")
+	n.logged("panic: oh", "worker_test.go")
+}
+
+func TestAGroupOrAPartitionsMessagesWithoutAGroupHaveOneHandler(t *testing.T) {
+	n := startNode(t)
+	w, s := startWorker(n, WorkerConfig{Concurrency: 8})
+	give := func(id uint64, group string, partition uint32) {
+		task := &pb.Task{Id: id, Group: group, Partition: partition, Messages: []*pb.Message{{}}, Offsets: []uint64{id}}
+		must(t, s.Send(&pb.WorkResponse{Tasks: []*pb.Task{task}}))
+	}
+	give(1, "", 4)
+	old := receive(t, w.calls)
+	give(2, "moves", 4)
+	receive(t, w.calls)
+	s.end <- errProxy
+	s = receive(t, n.streams)
+	give(3, "", 4)
+	give(4, "moves", 5)
+	give(5, "", 5)
+	other := receive(t, w.calls)
+	equal(t, fmt.Sprint(other.Partition, other.Offsets), "5 [5]")
+	must(t, s.Send(&pb.WorkResponse{LostTasks: []uint64{3, 4}}))
+	equal(t, s.result().Task+s.result().Task, 3+4) // Only a task that still waits ends by itself.
+	give(6, "", 4)
+	old.end <- done
+	equal(t, receive(t, w.calls).Offsets, []uint64{6})
 }

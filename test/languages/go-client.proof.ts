@@ -41,7 +41,7 @@ describe('the Go client', { timeout: BUILD_MILLISECONDS_MAX }, () => {
   });
 
   it('retries exactly the retryable codes', () => {
-    const listed = /retryableCodes = strings.Fields\(`([^`]+)`/.exec(read(GO_MODULE, 'errors.go'))?.[1];
+    const listed = /retryableCodes = strings.Fields\(`([^`]+)`/.exec(read(GO_MODULE, 'client.go'))?.[1];
     const retryable = Object.entries(ERRORS).flatMap(([code, row]) => (row.retryable ? code : []));
     expect(listed?.split(/\s+/).sort()).toEqual(retryable.sort());
   });
@@ -56,7 +56,6 @@ describe('the Go client', { timeout: BUILD_MILLISECONDS_MAX }, () => {
     const readme = read(GO_MODULE, 'README.md');
     const block = (language: string): string => readme.split(`\`\`\`${language}\n`)[1]?.split('```')[0] ?? '';
     const project = emptyDirectory();
-    await go('mod init shop', project);
     writeFileSync(join(project, 'main.go'), block('go'));
     const cluster = await ProcessCluster.start();
     onTestFinished(() => cluster.destroy());

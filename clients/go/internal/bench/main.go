@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials/insecure"
 	"seriatim.invalid/seriatim"
 	"seriatim.invalid/seriatim/seriatimpb"
 )
@@ -51,8 +52,11 @@ func run(ctx context.Context) error {
 	if err := client.CreateTopic(ctx, topic); err != nil {
 		return err
 	}
-	defer deleteTopic(ctx, client, l.topic)
-	l.producer = client.NewProducer(seriatim.ProducerConfig{})
+	defer deleteTopic(ctx, l.topic)
+	l.producer, err = client.NewProducer(ctx, seriatim.ProducerConfig{})
+	if err != nil {
+		return err
+	}
 	defer l.producer.Close()
 	for group := range *groups {
 		l.names = append(l.names, fmt.Sprintf("group-%010d", group))
@@ -78,11 +82,13 @@ func run(ctx context.Context) error {
 	return nil
 }
 
-func deleteTopic(ctx context.Context, client *seriatim.Client, name string) {
-	err := client.Call(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) error {
-		_, err := seriatimpb.NewBrokerClient(conn).DeleteTopic(ctx, &seriatimpb.DeleteTopicRequest{Name: name})
-		return err
-	})
+func deleteTopic(ctx context.Context, name string) {
+	endpoint, _, _ := strings.Cut(*endpoints, ",")
+	conn, err := grpc.NewClient(endpoint, grpc.WithTransportCredentials(insecure.NewCredentials()))
+	if err == nil {
+		defer conn.Close()
+		_, err = seriatimpb.NewBrokerClient(conn).DeleteTopic(ctx, &seriatimpb.DeleteTopicRequest{Name: name})
+	}
 	if err != nil {
 		log.Printf("the topic %s is not deleted: %v", name, err)
 	}

@@ -61,7 +61,7 @@ func main() {
 		}
 		d.start(c)
 	}
-	if d.client != nil {
+	if d.producer != nil {
 		d.producer.Close()
 		d.client.Close()
 	}
@@ -113,7 +113,7 @@ func (d *driver) connect(c command) (err error) {
 	}
 	if d.client, err = seriatim.NewClient(config); err == nil {
 		timeout := time.Duration(c.SendTimeoutMs) * time.Millisecond
-		d.producer = d.client.NewProducer(seriatim.ProducerConfig{SendTimeout: timeout})
+		d.producer, err = d.client.NewProducer(context.Background(), seriatim.ProducerConfig{SendTimeout: timeout})
 	}
 	return err
 }
