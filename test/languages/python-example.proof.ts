@@ -1,12 +1,9 @@
-/**
- * The released payments.py runs on the Python package. Its users have generated `seriatim/v1`
- * themselves, so that folder is on the path too.
- */
+/** The deprecated client in examples/python, installed by the recipe of commit 22d8508. */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { AccessAdmin, SubscriptionAdmin } from '@seriatim/client';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -17,10 +14,13 @@ import { ProcessCluster } from '../support/process-cluster.ts';
 import { repository } from '../support/source-files.ts';
 import { untilSettled } from '../support/subscriptions.ts';
 import { TestSecurity } from '../support/test-security.ts';
-import { installPythonClient } from './python-package.ts';
-import { buildPython } from './toolchain.ts';
+import { developmentPython, installPythonClient } from './python-package.ts';
 
-const program = join(repository, 'examples', 'python', 'payments.py');
+const RECIPE = `
+"$PYTHON" -m grpc_tools.protoc -I "$CLONE"/proto --python_out=. --grpc_python_out=. "$CLONE"/proto/seriatim/v1/*.proto
+cp "$CLONE"/examples/python/*.py .
+`;
+const program = 'payments.py';
 const TRACEPARENT = `00-${'a1'.repeat(16)}-${'b2'.repeat(8)}-01`;
 const SEND_TWICE = `
 import os, sys
@@ -29,25 +29,37 @@ producer = Producer(sys.argv[1:], token=os.environ["SERIATIM_TOKEN"], tls=os.env
 print([producer.send("large", "group", bytes(5000)) for _ in range(2)])
 `;
 
-const project = mkdtempSync(join(tmpdir(), 'seriatim-python-'));
-let python: string;
+const root = mkdtempSync(join(tmpdir(), 'seriatim-python-'));
+const [project, copiesOnly] = [join(root, 'project'), join(root, 'copies')];
+/** `plain` has grpcio and grpcio-tools, but not our package. */
+const pythons = { plain: '', withPackage: '' };
 
 beforeAll(async () => {
-  python = await installPythonClient(project);
-  buildPython(project);
+  pythons.plain = developmentPython();
+  pythons.withPackage = await installPythonClient(root);
+  mkdirSync(project);
+  const env = { ...process.env, PYTHON: pythons.plain, CLONE: repository };
+  await promisify(execFile)('sh', ['-ec', RECIPE], { cwd: project, env });
+  cpSync(join(repository, 'examples', 'python'), copiesOnly, { recursive: true });
 });
-afterAll(() => rmSync(project, { recursive: true, force: true }));
+afterAll(() => rmSync(root, { recursive: true, force: true }));
 
-it('books in order while a node dies, and parks a payment that fails', async () => {
+it.each([
+  ['with generated code', 'plain', project],
+  ['with generated code and the package', 'withPackage', project],
+  ['with only the package', 'withPackage', copiesOnly],
+] as const)('books in order while a node dies, and parks a payment that fails, %s', async (_, kind, cwd) => {
+  const python = pythons[kind];
   const cluster = await ProcessCluster.start();
   onTestFinished(() => cluster.destroy());
   const { endpoints } = cluster;
   const command = async (words: string) => (await seriatim(endpoints, ...words.split(' '))).stdout;
   await command('topic create payments');
   await command('subscription create payments ledger --backoff 10ms');
-  const env = { ...process.env, PYTHONPATH: project, SERIATIM_ENDPOINTS: endpoints.join(',') };
-  const send = () => promisify(execFile)(python, ['-B', program, 'send'], { env: { ...env, TRACEPARENT } });
-  const worker = spawn(python, ['-B', program, 'work'], { env, stdio: ['ignore', 'pipe', 'ignore'] });
+  const env = { ...process.env, SERIATIM_ENDPOINTS: endpoints.join(',') };
+  const send = () =>
+    promisify(execFile)(python, ['-B', program, 'send'], { cwd, env: { ...env, TRACEPARENT } });
+  const worker = spawn(python, ['-B', program, 'work'], { cwd, env, stdio: ['ignore', 'pipe', 'ignore'] });
   onTestFinished(() => void worker.kill('SIGKILL'));
   const closed = once(worker, 'close');
   let output = '';
@@ -98,12 +110,11 @@ describe('on a secured cluster', () => {
   function run(token: string, ...args: readonly string[]) {
     const env = {
       ...security.environment(token),
-      PYTHONPATH: project,
       SERIATIM_ENDPOINTS: cluster.endpoints.join(','),
     };
-    return promisify(execFile)(python, ['-B', ...args], {
+    return promisify(execFile)(pythons.plain, ['-B', ...args], {
       env,
-      cwd: dirname(program),
+      cwd: project,
       timeout: 25_000,
       killSignal: 'SIGKILL',
     });

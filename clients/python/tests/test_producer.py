@@ -6,7 +6,6 @@ import grpc
 import pytest
 from conftest import WAIT, Node, refuse
 
-import seriatim_client
 from seriatim import Client, Producer, SeriatimError, _groups
 
 
@@ -230,13 +229,7 @@ def test_a_token_needs_tls_or_consent_beyond_loopback():
     Client("node.invalid:1", token="secret", allow_plaintext_token=True).close()
 
 
-def test_the_deprecated_producer_gives_sequences_and_never_halts(node):
-    producer = seriatim_client.Producer([node.address], token=None, tls=None)
-    node.before.append(lambda context: refuse(context, "UNKNOWN_TOPIC"))
+def test_fails_at_once_if_a_limit_outlasts_the_timeout(node, client):
     node.before.append(lambda context: refuse(context, "LIMIT_EXCEEDED", retry_after_ms="99000"))
-    with pytest.raises(seriatim_client.SeriatimError, match="UNKNOWN_TOPIC"):
-        producer.send("t", "g", b"a")
-    with pytest.raises(seriatim_client.SeriatimError, match="LIMIT_EXCEEDED") as caught:
-        producer.send("t", "g", b"a")
-    assert (caught.value.unknown, caught.value.retry_after_seconds) == (False, 99)
-    assert producer.send("t", "g", b"a", 0, headers=None) == 1
+    error = Producer(client).submit("t", "g", "a").exception(WAIT)
+    assert (error.code, error.unknown, error.retry_after_seconds) == ("LIMIT_EXCEEDED", False, 99)

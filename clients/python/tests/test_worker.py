@@ -10,7 +10,6 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from conftest import WAIT
 
-import seriatim_client
 from seriatim import Reject, SeriatimError, Worker, _worker
 from seriatim.v1.work_pb2 import TASK_OUTCOME_DONE, TASK_OUTCOME_FAILED, TASK_OUTCOME_REJECTED, WorkResponse
 
@@ -177,19 +176,6 @@ def test_runs_async_handlers_on_the_loop_and_cancels_them(node, client):
             await running
 
     asyncio.run(asyncio.wait_for(main(), WAIT))
-
-
-def test_the_deprecated_worker_gives_single_messages(node, start):
-    seen = []
-    worker = seriatim_client.Worker([node.address], "t", "s", seen.append, 2, token=None, tls=None)
-    ended, stream = start(worker.run), node.stream()
-    stream.give(1, "g", b"a")
-    assert stream.result().outcome == TASK_OUTCOME_DONE
-    worker.stop()
-    stream.end()
-    ended.result(WAIT)
-    assert seen[0][:6] == ("g", 1, b"a", 1, 0, 1)
-    assert not seen[0].lost.is_set()
 
 
 @pytest.fixture
