@@ -2,7 +2,10 @@
 
 import contextlib
 import itertools
+import os
 import queue
+import subprocess
+import sys
 import threading
 from collections import defaultdict
 from concurrent.futures import ThreadPoolExecutor
@@ -148,6 +151,8 @@ class Node(broker_pb2_grpc.BrokerServicer, work_pb2_grpc.WorkersServicer):
         for response in iter(stream.responses.get, None):
             if isinstance(response, str):
                 refuse(context, response)
+            if isinstance(response, tuple):
+                context.abort(*response)
             yield response
 
 
@@ -162,3 +167,23 @@ def node():
 def client(node):
     with Client(node.address, token="secret") as client:
         yield client
+
+
+@pytest.fixture
+def program(node):
+    children = []
+
+    def run(text):
+        head = f"import asyncio, sys, seriatim; from seriatim import *; client = Client({node.address!r})\n"
+        head += f"seriatim._worker.SILENCE_SECONDS_MAX = {WAIT}\n"
+        # A test runner in the background inherits an ignored SIGINT.
+        head += "import signal; signal.signal(signal.SIGINT, signal.default_int_handler)\n"
+        environment = {**os.environ, "PYTHONPATH": os.pathsep.join(sys.path)}
+        pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
+        children.append(subprocess.Popen([sys.executable, "-c", head + text], env=environment, **pipes))
+        return children[-1]
+
+    yield run
+    for child in children:
+        child.kill()
+        child.wait()

@@ -1,16 +1,16 @@
 import asyncio
-import os
 import queue
 import signal
-import subprocess
-import sys
 import threading
+import time
 from concurrent.futures import ThreadPoolExecutor
+from types import SimpleNamespace
 
+import grpc
 import pytest
 from conftest import WAIT
 
-from seriatim import Reject, SeriatimError, Worker, _worker
+from seriatim import Producer, Reject, SeriatimError, Worker, _worker
 from seriatim.v1.work_pb2 import TASK_OUTCOME_DONE, TASK_OUTCOME_FAILED, TASK_OUTCOME_REJECTED, WorkResponse
 
 
@@ -107,6 +107,61 @@ def test_leaves_a_silent_node_on_a_new_connection(node, client, start, monkeypat
     assert node.stream().peer != first.peer
 
 
+def test_a_pause_of_the_process_is_not_silence_of_the_node(node, client, start, monkeypatch):
+    worker, ticks, pause = Worker(client, "t", "s", held := Held()), threading.Semaphore(0), [0]
+    original = worker._next
+
+    def tick(stream):
+        if pause[0]:
+            ticks.release()
+        return original(stream)
+
+    monkeypatch.setattr(worker, "_next", tick)
+    monkeypatch.setattr(_worker, "time", SimpleNamespace(monotonic=lambda: time.monotonic() + pause[0]))
+    start(worker.run)
+    stream = node.stream()
+    stream.give(1, "g", b"a")
+    task, release = held.next()
+    pause[0] = 10 * WAIT  # As if a handler had held the GIL.
+    for _ in range(5):
+        assert ticks.acquire(timeout=WAIT)
+    assert not task.cancelled.is_set()
+    release.set()
+    assert stream.result().outcome == TASK_OUTCOME_DONE
+
+
+def test_only_a_grpc_server_can_say_that_it_lacks_the_call(node, client, start):
+    ended = start(Worker(client, "t", "s", print).run)
+    # grpcio makes this status from the 404 of a proxy.
+    node.stream().end((grpc.StatusCode.UNIMPLEMENTED, "Received http2 header with status: 404"))
+    node.stream().end((grpc.StatusCode.UNIMPLEMENTED, "no such method"))
+    assert ended.exception(WAIT).code == "UNSUPPORTED"
+
+
+@pytest.mark.parametrize("call", ["thread", "submit", "send_async"])
+def test_a_future_that_the_handler_returns_decides_the_result(node, client, start, call):
+    producer, node.refused["refused"] = Producer(client), "TOO_MANY_GROUPS"
+
+    async def forward(task):
+        return getattr(producer, call)("t", task.group, "copy")
+
+    if call == "thread":
+        start(Worker(client, "t", "s", lambda task: producer.submit("t", task.group, "copy")).run)
+    else:
+        start(asyncio.run, Worker(client, "t", "s", forward).run_async())
+    stream = node.stream()
+    stream.give(1, "refused", b"a")
+    assert "TOO_MANY_GROUPS" in stream.result().reason
+    stream.give(2, "g", b"a")
+    assert stream.result().outcome == TASK_OUTCOME_DONE
+    assert node.stored["g"] == [b"copy"]
+
+
+def test_refuses_a_handler_that_is_not_callable(client):
+    with pytest.raises(SeriatimError, match="`handler`"):
+        Worker(client, "t", "s", None)
+
+
 def test_a_stop_finishes_the_tasks_that_are_on_their_way(node, client, start):
     worker = Worker(client, "t", "s", lambda task: None)
     ended, stream = start(worker.run), node.stream()
@@ -178,26 +233,6 @@ def test_runs_async_handlers_on_the_loop_and_cancels_them(node, client):
     asyncio.run(asyncio.wait_for(main(), WAIT))
 
 
-@pytest.fixture
-def program(node):
-    children = []
-
-    def run(text):
-        head = f"import asyncio, sys, seriatim; from seriatim import *; client = Client({node.address!r})\n"
-        head += f"seriatim._worker.SILENCE_SECONDS_MAX = {WAIT}\n"
-        # A test runner in the background inherits an ignored SIGINT.
-        head += "import signal; signal.signal(signal.SIGINT, signal.default_int_handler)\n"
-        environment = {**os.environ, "PYTHONPATH": os.pathsep.join(sys.path)}
-        pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
-        children.append(subprocess.Popen([sys.executable, "-c", head + text], env=environment, **pipes))
-        return children[-1]
-
-    yield run
-    for child in children:
-        child.kill()
-        child.wait()
-
-
 WORKER = "Worker(client, 't', 's', lambda task: (print(flush=True), os.read(0, 1)))"
 
 
@@ -230,6 +265,31 @@ def test_a_second_ctrl_c_ends_a_program_whose_handler_hangs(node, program, run):
     assert stream.next().stop
     child.send_signal(signal.SIGINT)
     assert child.wait(WAIT / 2) == -signal.SIGINT
+
+
+FORKS = f"""
+import multiprocessing, time
+context = multiprocessing.get_context("fork")
+began = context.Event()
+def handle(task):
+    child = context.Process(target=lambda: (began.set(), time.sleep({WAIT / 2})))
+    child.start()
+    began.wait()
+    child.terminate()
+    child.join()
+    print(child.exitcode, flush=True)
+Worker(client, "t", "s", handle).run()
+"""
+
+
+def test_sigterm_ends_a_child_that_a_handler_has_forked(node, program, monkeypatch):
+    monkeypatch.setenv("GRPC_ENABLE_FORK_SUPPORT", "0")  # The child does not use gRPC.
+    parent, stream = program(FORKS), node.stream()
+    stream.give(1, "g", b"a")
+    assert parent.stdout.readline() == b"-15\n"
+    assert stream.result().outcome == TASK_OUTCOME_DONE
+    parent.terminate()
+    assert stream.next().stop
 
 
 def test_a_program_that_forgets_to_close_sends_all_and_logs_failures(node, program):

@@ -3,6 +3,7 @@ import contextlib
 import inspect
 import threading
 from collections.abc import Awaitable, Callable
+from concurrent.futures import Future
 from dataclasses import dataclass, field
 from logging import DEBUG, ERROR
 
@@ -34,7 +35,7 @@ class Task:
 
 
 class Job:
-    """One call of the handler. If that returns an awaitable, `loop` runs it."""
+    """One call of the handler. If that returns a future or an awaitable, the job waits for it."""
 
     def __init__(self, task: api.Task, loop: asyncio.AbstractEventLoop | None, on_end: Callable[["Job"], None]):
         messages = []
@@ -46,11 +47,13 @@ class Job:
         self.key = task.group or task.partition  # Messages without a group are one group.
         self.result = api.TaskResult(task=task.id)  # It has no outcome until the handler has run.
         self._length, self._loop, self._on_end = len(messages), loop, on_end
-        self._future: asyncio.Future[object] | None = None
+        self._future: asyncio.Future[None] | None = None
 
     def run(self, handler: Callable[[Task], object]) -> None:
         try:
             value = handler(self.task)
+            while isinstance(value, Future):
+                value = value.result()
             if self._loop and inspect.isawaitable(value):
                 self._loop.call_soon_threadsafe(self._await, value)
             elif inspect.isawaitable(value) or inspect.isgenerator(value) or inspect.isasyncgen(value):
@@ -67,7 +70,7 @@ class Job:
                 self._loop.call_soon_threadsafe(lambda: self._future and self._future.cancel())
 
     def _await(self, value: Awaitable[object]) -> None:
-        future = self._future = asyncio.ensure_future(value)
+        future = self._future = asyncio.ensure_future(_finish(value))
         future.add_done_callback(lambda f: self._end(asyncio.CancelledError() if f.cancelled() else f.exception()))
         if self.task.cancelled.is_set():
             future.cancel()
@@ -83,3 +86,8 @@ class Job:
                 result.reason = repr(error)[:1024].encode(errors="replace").decode()
                 result.done_messages = max(0, min(task.done_messages, self._length - 1))
         self._on_end(self)
+
+
+async def _finish(value: object) -> None:
+    while isinstance(value, Future) or inspect.isawaitable(value):
+        value = await (asyncio.wrap_future(value) if isinstance(value, Future) else value)

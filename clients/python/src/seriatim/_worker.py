@@ -32,7 +32,7 @@ class _Stream:
         self.requests: queue.SimpleQueue[api.WorkRequest | None] = queue.SimpleQueue()
         self.jobs: dict[int, Job] = {}  # The tasks that have no result.
         self.waiting: list[Job] = []  # Not started: older handlers might have their slot or group.
-        self.heard_at, self.stop_sent, self._events = time.monotonic(), False, events
+        self.silent_seconds, self.stop_sent, self._events = 0.0, False, events
         self.call = WorkersStub(node.channel).Work(iter(self.requests.get, None), metadata=node.metadata)
         start_thread(self._read)
 
@@ -44,7 +44,6 @@ class _Stream:
     def _read(self) -> None:
         with contextlib.suppress(grpc.RpcError):
             for response in self.call:
-                self.heard_at = time.monotonic()
                 self._events.put((self, response))
         self._events.put((self, None))
 
@@ -66,6 +65,7 @@ class Worker:
     stop_timeout: float = 30
 
     def __post_init__(self) -> None:
+        require(callable(self.handler), f"`handler` must be a function, not {self.handler!r}")
         require(0 < self.concurrency <= 1024, "`concurrency` must be 1 to 1,024")
         self._events: queue.SimpleQueue[_Event] = queue.SimpleQueue()
         self._running: dict[str | int, Job] = {}
@@ -148,7 +148,7 @@ class Worker:
             if self._stop_by and time.monotonic() > self._stop_by:
                 log.warning("the stop timed out, so the worker cancels %d tasks", len(stream.jobs))
                 return
-            if time.monotonic() - stream.heard_at > SILENCE_SECONDS_MAX:
+            if stream.silent_seconds > SILENCE_SECONDS_MAX:
                 error = SeriatimError("PEER_UNREACHABLE", f"{node.endpoint} is silent", True)
                 self.client._leave(node, error)
                 raise error
@@ -156,10 +156,13 @@ class Worker:
                 if job.task.cancelled.is_set():
                     stream.waiting.remove(job)
                     stream.answer(job)
-                elif len(self._running) < self.concurrency and self._running.setdefault(job.key, job) is job:
+                elif len(self._running) < self.concurrency and job.key not in self._running:
+                    self._running[job.key] = job
                     stream.waiting.remove(job)
                     start_thread(contextvars.copy_context().run, job.run, self.handler)
-        require(stream.call.code() != grpc.StatusCode.UNIMPLEMENTED, "upgrade the nodes", "UNSUPPORTED")
+        # grpcio hides the content type. So only its text shows the 404 of a proxy without a route.
+        if "http2 header with status" not in (stream.call.details() or ""):
+            require(stream.call.code() != grpc.StatusCode.UNIMPLEMENTED, "upgrade the nodes", "UNSUPPORTED")
         if isinstance(stream.call, grpc.RpcError) and stream.call.code() != grpc.StatusCode.OK:
             raise stream.call
 
@@ -168,6 +171,8 @@ class Worker:
         try:
             event = self._events.get(timeout=TICK_SECONDS)
         except queue.Empty:
+            if stream:  # The clock would also count the time in which a handler holds the GIL.
+                stream.silent_seconds += TICK_SECONDS
             return True
         if isinstance(event, Job):
             del self._running[event.key]
@@ -177,7 +182,7 @@ class Worker:
         elif event[0] is stream:
             if (response := event[1]) is None:
                 return False
-            self._failures = 0
+            self._failures = stream.silent_seconds = 0
             if not response.tasks and not response.lost_tasks:
                 stream.requests.put(api.WorkRequest())
             for task in response.tasks:
@@ -208,3 +213,7 @@ def _on_signal(*_: object) -> None:
             signal.signal(number, default)
     for worker in _signalled:
         worker.stop()
+
+
+if hasattr(os, "register_at_fork"):  # A forked child has no worker, so it gets the defaults back.
+    os.register_at_fork(after_in_child=_on_signal)
