@@ -1,12 +1,14 @@
 import asyncio
 import pickle
+import sys
+import threading
 import time
 
 import grpc
 import pytest
 from conftest import WAIT, Node, refuse
 
-from seriatim import Client, Producer, SeriatimError, _groups
+from seriatim import Client, Producer, SeriatimError, _client, _groups, _producer
 
 
 def lose(context):
@@ -16,6 +18,11 @@ def lose(context):
 def failure(future):
     error = future.exception(WAIT)
     return error.code, error.outcome
+
+
+def block_until_failed(producer):
+    while producer._groups.pending:
+        time.sleep(0.01)
 
 
 def test_keeps_the_order_of_the_calls_within_the_limits_of_a_request(node, client):
@@ -198,10 +205,6 @@ def test_asyncio_keeps_the_order_of_the_calls_and_not_of_the_awaits(node, client
 
 
 def test_no_send_passes_a_failure_that_the_loop_has_not_seen(node, client):
-    def block_until_failed(producer):
-        while producer._groups.pending:
-            time.sleep(0.01)
-
     async def main():
         producer = Producer(client)
         first = producer.send_async("t", "g", "a", expected_sequence=5)
@@ -212,6 +215,24 @@ def test_no_send_passes_a_failure_that_the_loop_has_not_seen(node, client):
 
     assert asyncio.run(main()) == ["SEQUENCE_CONFLICT", "EARLIER_FAILED"]
     assert node.stored["g"] == [b"c"]
+
+
+def test_a_cancelled_wait_lets_no_send_pass_the_other_failures(node, client):
+    async def main():
+        producer = Producer(client)
+        with producer._lock:
+            first = producer.send_async("t", "g", "a", expected_sequence=5)
+            second = producer.send_async("t", "g", "b")
+        first.cancel()
+        block_until_failed(producer)
+        third = producer.send_async("t", "g", "c")
+        second.cancel()
+        errors = await asyncio.gather(third, producer.send_async("t", "g", "d"), return_exceptions=True)
+        await producer.send_async("t", "g", "e")
+        return [error.code for error in errors]
+
+    assert asyncio.run(main()) == ["EARLIER_FAILED"] * 2
+    assert node.stored["g"] == [b"e"]
 
 
 def test_other_calls_retry_and_remember_an_unknown_outcome(node, client):
@@ -233,3 +254,120 @@ def test_fails_at_once_if_a_limit_outlasts_the_timeout(node, client):
     node.before.append(lambda context: refuse(context, "LIMIT_EXCEEDED", retry_after_ms="99000"))
     error = Producer(client).submit("t", "g", "a").exception(WAIT)
     assert (error.code, error.unknown, error.retry_after_seconds) == ("LIMIT_EXCEEDED", False, 99)
+
+
+def test_a_short_limit_fails_no_send_behind_a_run_that_timed_out(node, client):
+    producer, (arrived, release) = Producer(client), node.hold()
+    node.after.append(lose)
+    node.before.append(lambda context: refuse(context, "LIMIT_EXCEEDED", retry_after_ms="10"))
+    first = producer.submit("t", "g", "a")
+    assert arrived.wait(WAIT)
+    with producer._lock:
+        next(iter(producer._groups.pending)).deadline = 0
+        producer._reportable.notify()
+    assert failure(first) == ("DEADLINE", "unknown")
+    later = producer.submit("t", "g", "b")
+    release.set()
+    assert later.result(WAIT)[0].sequence == 2
+
+
+@pytest.mark.parametrize("call", ["send", "create_topic"])
+def test_only_a_timeout_gives_the_next_attempt_more_time(node, client, monkeypatch, call):
+    timeouts, original = [], grpc._channel._UnaryUnaryMultiCallable.__call__
+
+    def record(method, request, timeout, *rest):
+        if type(request).__name__ in ("OrderedProduceRequest", "CreateTopicRequest"):
+            timeouts.append(timeout)
+        return original(method, request, timeout, *rest)
+
+    monkeypatch.setattr(grpc._channel._UnaryUnaryMultiCallable, "__call__", record)
+    for module in (_client, _producer):
+        monkeypatch.setattr(module, "ATTEMPT_SECONDS_MIN", 20)
+    node.before += [lose, lambda context: context.abort(grpc.StatusCode.DEADLINE_EXCEEDED, "slow"), lose, id]
+    if call == "send":
+        Producer(client).send("t", "g", "a")
+    else:
+        client.create_topic("t")
+    assert timeouts == [20, 20, 21, 21]
+
+
+@pytest.mark.parametrize(("expected", "outcome"), [(0, "not-applied"), (2, "unknown")])
+def test_a_conflict_after_a_lost_attempt_is_certain_if_the_group_has_passed(node, client, expected, outcome):
+    producer = Producer(client)
+    producer.send("t", "g", "a")
+    node.before.append(lose)
+    assert failure(producer.submit("t", "g", "b", expected_sequence=expected)) == ("SEQUENCE_CONFLICT", outcome)
+    assert producer.send("t", "g", "c")[0].sequence == 2
+
+
+def test_none_is_no_key(node, client):
+    Producer(client).send("t", "g", "a", key=None)
+    assert node.requests[0].messages[0].key == b""
+
+
+@pytest.mark.parametrize("endpoints", ["http://127.0.0.1:1", "127.0.0.1", "127.0.0.1:1,", []])
+def test_an_endpoint_is_a_host_and_a_port(endpoints):
+    with pytest.raises(SeriatimError, match="host:port"):
+        Client(endpoints)
+
+
+def test_goes_on_after_a_callback_that_exits(node, client, caplog):
+    producer, (_, release) = Producer(client), node.hold()
+    producer.submit("t", "g", "a").add_done_callback(lambda _: sys.exit(1))
+    later = producer.submit("t", "g", "b")
+    release.set()
+    assert later.result(WAIT)[0].sequence == 2
+    assert "SystemExit" in caplog.text
+
+
+@pytest.mark.parametrize("what", ["client", "producer"])
+def test_a_callback_can_close_and_the_pending_sends_go_on(node, client, monkeypatch, what):
+    monkeypatch.setattr(_client, "CLOSE_SECONDS_MAX", 0.1)
+    producer, (arrived, release), returned = Producer(client), node.hold(), threading.Event()
+    close = client.close if what == "client" else producer.close
+    producer.submit("t", "g", "a").add_done_callback(lambda _: (close(), returned.set()))
+    assert arrived.wait(WAIT)
+    later, (_, release_later) = producer.submit("t", "g", "b"), node.hold()
+    release.set()
+    assert returned.wait(WAIT)
+    release_later.set()
+    assert later.result(WAIT)[0].sequence == 2
+    producer._reporter.join(WAIT)
+    assert not producer._reporter.is_alive()
+
+
+# The signal comes at a place where the main thread holds a lock.
+INTERRUPTED = """
+import threading
+seriatim._client.CLOSE_SECONDS_MAX = 0.1
+signal.signal(signal.SIGTERM, lambda *_: (client.close(), sys.exit(0)))
+producer = Producer(client)
+future = producer.submit("t", "g", "a")
+owner, name = {}
+original = getattr(owner, name)
+def interrupted(*args):
+    if threading.current_thread() is threading.main_thread():
+        setattr(owner, name, original)
+        print(flush=True)
+        signal.raise_signal(signal.SIGTERM)
+    return original(*args)
+setattr(owner, name, interrupted)
+{}
+"""
+
+
+@pytest.mark.parametrize(
+    ("place", "call"),
+    [
+        ("producer._groups, 'add'", "producer.submit('t', 'g', 'b')"),
+        ("future._condition, 'wait'", "future.result()"),
+        ("seriatim._client, 'require'", "client.create_topic('t')"),
+    ],
+)
+def test_a_signal_handler_can_close_and_the_exit_waits(node, program, place, call):
+    _, release = node.hold()
+    child = program(INTERRUPTED.format(place, call))
+    child.stdout.readline()
+    release.set()
+    assert (child.wait(WAIT), child.stderr.read()) == (0, b"")
+    assert node.stored["g"] == [b"a"]

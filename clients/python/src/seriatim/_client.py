@@ -1,10 +1,12 @@
 import asyncio
 import contextlib
+import inspect
 import itertools
 import random
 import re
 import threading
 import time
+import traceback
 import weakref
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
@@ -22,6 +24,8 @@ Out = TypeVar("Out")
 CALL_SECONDS_MAX, ATTEMPT_SECONDS_MIN = 30, 3
 # A node that refuses calls might be cut off. The client leaves it, but not more often than this.
 CONNECTION_SECONDS_MIN = 0.5
+CLOSE_SECONDS_MAX = 2  # In a signal handler or a callback.
+_LOCKING_MODULES = {__name__, "seriatim._producer", "concurrent.futures._base", "logging"}
 _LOOPBACK = re.compile(r"(localhost|127(\.\d+){3}|\[::1\]):\d+")
 _OPTIONS = [("grpc.enable_retries", 0), ("grpc.max_receive_message_length", 256 << 20)]
 # Otherwise a new channel shares the socket of an old one, which might lead to a frozen node.
@@ -50,7 +54,8 @@ class Client(contextlib.AbstractContextManager["Client"], contextlib.AbstractAsy
         allow_plaintext_token: bool = False,
     ):
         addresses = [one.strip() for one in (endpoints.split(",") if isinstance(endpoints, str) else endpoints)]
-        require(addresses and all(addresses), "give at least one endpoint, as host:port")
+        valid = addresses and all(re.fullmatch(r"[^/\s]+:\d+", one) for one in addresses)
+        require(valid, f"give at least one endpoint, each as host:port, not {endpoints!r}")
         require(re.fullmatch("[ -~]*", token := (token or "").strip()), "a token must be printable ASCII")
         require(tls or not certificate, "a client certificate needs `tls`")
         safe = tls or allow_plaintext_token or all(map(_LOOPBACK.fullmatch, addresses))
@@ -77,7 +82,18 @@ class Client(contextlib.AbstractContextManager["Client"], contextlib.AbstractAsy
 
     def call(self, method: "Callable[[grpc.Channel], grpc.UnaryUnaryMultiCallable[In, Out]]", request: In) -> Out:
         """Calls a generated stub. Retries for 30 s, also after an unknown outcome."""
-        return self._retry(lambda node, timeout: method(node.channel)(request, timeout, node.metadata))
+        deadline, unknown, failures, timeouts = time.monotonic() + CALL_SECONDS_MAX, False, 0, 0
+        while True:
+            try:
+                with self.connect() as node:
+                    return method(node.channel)(request, ATTEMPT_SECONDS_MIN + timeouts, node.metadata)
+            except SeriatimError as error:
+                unknown = error.unknown = unknown or error.unknown
+                pause, failures = error.retry_after_seconds + pause_seconds(failures), failures + 1
+                timeouts += error.code == "DEADLINE"
+                if error.code not in RETRYABLE or time.monotonic() + pause > deadline:
+                    raise
+            time.sleep(pause)
 
     @contextlib.contextmanager
     def connect(self) -> Iterator[Connection]:
@@ -107,6 +123,9 @@ class Client(contextlib.AbstractContextManager["Client"], contextlib.AbstractAsy
 
     def close(self) -> None:
         """Waits for pending sends, and disconnects. A worker that still runs ends with CLOSED."""
+        close_without_deadlock(self._close)
+
+    def _close(self) -> None:
         for producer in list(self._producers):
             producer.close()
         with self._lock:
@@ -136,18 +155,14 @@ class Client(contextlib.AbstractContextManager["Client"], contextlib.AbstractAsy
             if node is self._current and (refused or error.code == "PEER_UNREACHABLE"):
                 self._current = None
 
-    def _retry(self, attempt: Callable[[Connection, float], Out]) -> Out:
-        deadline, unknown, failures = time.monotonic() + CALL_SECONDS_MAX, False, 0
-        while True:
-            try:
-                with self.connect() as node:
-                    return attempt(node, ATTEMPT_SECONDS_MIN + failures)
-            except SeriatimError as error:
-                unknown = error.unknown = unknown or error.unknown
-                pause, failures = error.retry_after_seconds + pause_seconds(failures), failures + 1
-                if error.code not in RETRYABLE or time.monotonic() + pause > deadline:
-                    raise
-            time.sleep(pause)
+
+def close_without_deadlock(close: Callable[[], None]) -> None:
+    """A signal handler or a callback runs inside other code, which `close` might wait for."""
+    modules = (frame.f_globals.get("__name__") for frame, _ in traceback.walk_stack(inspect.currentframe()))
+    if _LOCKING_MODULES.intersection(itertools.dropwhile(_LOCKING_MODULES.__contains__, modules)):
+        start_thread(close).join(CLOSE_SECONDS_MAX)
+    else:
+        close()
 
 
 def pause_seconds(failures: int) -> float:

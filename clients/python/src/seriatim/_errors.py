@@ -34,7 +34,8 @@ def error_of(call: Any, endpoint: str) -> SeriatimError:
     trailers = dict(call.trailing_metadata() or ())
     text = call.details() if "seriatim-code" in trailers else f"{endpoint}: {call.details()}"
     unknown, wait_ms = trailers.get("seriatim-outcome") != "not-applied", trailers.get("seriatim-retry-after-ms")
-    return SeriatimError(trailers.get("seriatim-code", "PEER_UNREACHABLE"), text, unknown, int(wait_ms or 0) / 1000)
+    code = trailers.get("seriatim-code", "DEADLINE" if call.code().name == "DEADLINE_EXCEEDED" else "PEER_UNREACHABLE")
+    return SeriatimError(code, text, unknown, int(wait_ms or 0) / 1000)
 
 
 def require(condition: object, text: str, code: str = "INVALID_ARGUMENT") -> None:

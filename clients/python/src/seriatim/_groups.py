@@ -1,4 +1,5 @@
 import heapq
+import math
 import time
 from collections import OrderedDict, deque
 from dataclasses import dataclass, field
@@ -27,8 +28,9 @@ class Group:
     scheduled: bool = False  # Ready, delayed or in flight.
     alone: bool = False  # Each send gets its own request.
     failures: int = 0
+    timeouts: int = 0  # Each gives the later attempts a second more.
     error: SeriatimError | None = None
-    failed: tuple[Send, SeriatimError] | None = None
+    failed: list[tuple[Send, SeriatimError]] = field(default_factory=list)  # Until reported.
 
 
 class Groups:
@@ -46,8 +48,11 @@ class Groups:
 
     def add(self, key: tuple[str, str], send: Send) -> None:
         group = self._groups.get(key)
-        if cause := self.halted.get(key) or (group and _unreported(group)):
-            self.results.append((send, SeriatimError("EARLIER_FAILED", str(cause))))
+        unreported = _unreported(group) if group else None
+        if cause := self.halted.get(key, unreported):
+            send.report(SeriatimError("EARLIER_FAILED", str(cause)))
+            if group:
+                group.failed.append((send, cause))
             return
         require(send.memory <= self._free_bytes, "wait for earlier sends", "BUFFER_FULL")
         if group is None:
@@ -57,12 +62,13 @@ class Groups:
                 # A forgotten group begins at sequence 1 again, and so needs a new producer id.
                 self.identity, self._groups_max = None, max(GROUPS_MAX, 2 * len(self._groups))
             group = self._groups[key] = Group(key)
-        self._free_bytes -= send.memory
-        self.pending[send], group.failed = group, None
-        group.sends.append(send)
+        # In this order, an exception from a signal handler leaves no send that is never sent.
         if not group.scheduled:
             group.scheduled = True
             self._ready.append(group)
+        self._free_bytes -= send.memory
+        self.pending[send] = group
+        group.sends.append(send)
 
     def take(self, limits: GetCapabilitiesResponse) -> list[Group]:
         """Forms the runs of one request. They have the same topic and producer id."""
@@ -122,8 +128,13 @@ class Groups:
         return None
 
     def _refused(self, group: Group, error: SeriatimError, shared: bool) -> None:
+        if error.code == "SEQUENCE_CONFLICT" and error.current_sequence > (group.sends[0].expected or 0):
+            # A stored run would be a duplicate, and a delayed attempt would conflict too.
+            group.unknown_since = None
         certain = group.unknown_since is None
         group.error, group.failures = error, group.failures + 1
+        group.timeouts += error.code == "DEADLINE"
+        deadline = next((send.deadline for send in group.sends if send in self.pending), math.inf)
         if certain and group.sends[0] not in self.pending:
             self._remove(group, 0, group.run)  # It timed out in flight, and is not stored.
         elif error.code in _ABOUT_ONE_MESSAGE and (shared or (certain and group.run > 1)):
@@ -136,7 +147,7 @@ class Groups:
             if not certain:
                 self._renew(group)
             self._fail(group, error, keep_run=False)
-        elif error.retry_after_seconds > max(0, group.sends[0].deadline - time.monotonic()):
+        elif error.retry_after_seconds > max(0, deadline - time.monotonic()):
             self._fail(group, error, keep_run=True)
 
     def _fail(self, group: Group, error: SeriatimError, keep_run: bool) -> None:
@@ -148,7 +159,7 @@ class Groups:
             own = error if is_cause else SeriatimError("EARLIER_FAILED", str(error))
             wait = own.retry_after_seconds
             self._report(send, SeriatimError(own.code, own.text, at < unknown, wait, own.current_sequence))
-        group.failed = (waiting[0][1], error) if waiting else group.failed
+            group.failed.append((send, error))
         if error.code != "SEQUENCE_CONFLICT":
             log.warning("a send to group %r failed: %s", group.key[1], error)
         self._remove(group, unknown if keep_run else 0, len(group.sends))
@@ -161,7 +172,7 @@ class Groups:
         self._free_bytes += sum(send.memory for send in group.sends[start:end])
         del group.sends[start:end]
         if start == 0:
-            group.run = group.failures = 0
+            group.run = group.failures = group.timeouts = 0
             group.unknown_since = group.error = None
             group.alone &= bool(group.sends)
 
@@ -183,4 +194,6 @@ def _run_length(sends: list[Send], space: int, count: int) -> int:
 
 def _unreported(group: Group) -> SeriatimError | None:
     """A send must not pass a failure that the application can't know yet."""
-    return group.failed[1] if group.failed and not group.failed[0].is_reported() else None
+    while group.failed and group.failed[-1][0].is_reported():
+        group.failed.pop()
+    return group.failed[-1][1] if group.failed else None

@@ -8,11 +8,12 @@ from concurrent.futures import Future
 from itertools import accumulate, pairwise
 from typing import Unpack
 
-from ._client import ATTEMPT_SECONDS_MIN, Client, Connection, start_thread
-from ._errors import SeriatimError, require
+from ._client import ATTEMPT_SECONDS_MIN, Client, Connection, close_without_deadlock, start_thread
+from ._errors import SeriatimError, log, require
 from ._groups import Group, Groups
 from ._send import SEQUENCE_MAX, Awaited, Options, Receipt, Receipts, Result, Send, Value
 from .v1 import broker_pb2 as api
+from .v1.broker_pb2_grpc import BrokerStub
 
 Request = api.OrderedProduceRequest
 REQUESTS_IN_FLIGHT_MAX, ATTEMPT_SECONDS_MAX, GROUP_LIFE_MS_MIN = 4, 30, 600_000
@@ -56,6 +57,9 @@ class Producer:
 
     def close(self) -> None:
         """Waits until each pending send is stored or has failed. The program's exit calls it."""
+        close_without_deadlock(self._close)
+
+    def _close(self) -> None:
         with self._lock:
             self._closed = True
             self._reportable.notify()
@@ -66,21 +70,20 @@ class Producer:
     def _add(self, topic: str, group: str, send: Send) -> None:
         valid = isinstance(topic, str) and topic.isascii() and 0 < len(topic) <= 128
         require(valid, "a topic's name has 1 to 128 of [A-Za-z0-9._-]", "INVALID_TOPIC_NAME")
-        if self._client._limits is None and send.refusal(_LIMITS):
-            self._client._retry(lambda connection, timeout: None)  # The node might allow more.
-        if refusal := send.refusal(self._client._limits or _LIMITS):
-            raise refusal
+        if self._client._limits is None and send.size > _LIMITS.message_bytes_max:  # The node might allow more.
+            self._client.call(lambda channel: BrokerStub(channel).GetCapabilities, api.GetCapabilitiesRequest())
+        send.check(self._client._limits or _LIMITS)
         with self._lock:
             require(not self._closed, "the producer is closed", "CLOSED")
             if self._reporter is None:
-                self._reporter = start_thread(self._report)
                 for _ in range(REQUESTS_IN_FLIGHT_MAX):
                     start_thread(self._send_batches)
+                self._reporter = start_thread(self._report)
             require(self._reporter.is_alive(), "make a new client after a fork", "CLOSED")
             send.deadline = time.monotonic() + self._timeout
+            self._sendable.notify()  # First, because a signal handler might raise at any point.
             self._groups.add((topic, group), send)
-            self._sendable.notify()
-            if self._groups.results or len(self._groups.pending) == 1:
+            if len(self._groups.pending) == 1:
                 self._reportable.notify()
 
     def _report(self) -> None:
@@ -95,7 +98,10 @@ class Producer:
                 if not results:
                     self._reportable.wait(wait)
             for send, result in results:
-                send.report(result)
+                try:
+                    send.report(result)
+                except BaseException:  # A future catches only Exception, and so not SystemExit.
+                    log.exception("a callback failed")
 
     def _send_batches(self) -> None:
         groups = self._groups
@@ -113,7 +119,7 @@ class Producer:
                 self._reportable.notify()
 
     def _attempt(self, batch: list[Group]) -> list[Result]:
-        timeout, sent = min(ATTEMPT_SECONDS_MIN + batch[0].failures, ATTEMPT_SECONDS_MAX), False
+        timeout, sent = min(ATTEMPT_SECONDS_MIN + batch[0].timeouts, ATTEMPT_SECONDS_MAX), False
         try:
             with self._client.connect() as node:
                 late = _late_retries(node, batch, timeout)

@@ -26,7 +26,7 @@ Result = Receipts | SeriatimError
 
 
 class Options(TypedDict, total=False):
-    key: Value
+    key: Value | None
     headers: Mapping[str, str] | None
     expected_sequence: int | None  # The number of messages that the group must have before.
 
@@ -43,22 +43,22 @@ class Send:
         require(_is_name(group), "a group must be 1 to 256 bytes of UTF-8", "INVALID_GROUP")
         valid = len(headers) <= 64 and all(map(_is_name, headers))
         require(valid, "at most 64 headers, with names of 1 to 256 bytes", "INVALID_MESSAGE")
-        key, pairs = _bytes(options.get("key", b"")), [Header(name=n, value=_bytes(headers[n])) for n in headers]
+        given = options.get("key")
+        key = b"" if given is None else _bytes(given)
+        pairs = [Header(name=name, value=_bytes(value)) for name, value in headers.items()]
         self.messages = [Message(message_group=group, key=key, value=_bytes(v), headers=pairs) for v in values]
         sizes = [message.ByteSize() for message in self.messages]
         self.largest, self.size = max(sizes), sum(sizes) + MESSAGE_FRAME_BYTES * len(sizes)
         self.memory = self.size + MESSAGE_OBJECT_BYTES * len(sizes)
         self.expected, self.future, self.deadline = expected, future, 0.0
 
-    def refusal(self, limits: GetCapabilitiesResponse) -> SeriatimError | None:
+    def check(self, limits: GetCapabilitiesResponse) -> None:
         for code, unit, value, limit in (
             ("MESSAGE_TOO_LARGE", "bytes", self.largest, limits.message_bytes_max),
             ("BATCH_TOO_LARGE", "bytes", self.size + REQUEST_FRAME_BYTES, limits.request_bytes_max),
             ("BATCH_TOO_LARGE", "messages", len(self.messages), limits.request_messages_max),
         ):
-            if value > limit:
-                return SeriatimError(code, f"{value} {unit} exceed the limit of {limit}")
-        return None
+            require(value <= limit, f"{value} {unit} exceed the limit of {limit}", code)
 
     def is_reported(self) -> bool:
         future = self.future
