@@ -18,6 +18,8 @@ http:
     seriatim:
       loadBalancer:
         serversTransport: seriatim
+        # A node that has failed gets no calls for a while.
+        passiveHealthCheck: { failureWindow: 10s, maxFailedAttempts: 1 }
         servers:
           - url: https://10.0.0.1:7101
           - url: https://10.0.0.2:7101

@@ -62,11 +62,13 @@ async function startApplication(topic: string) {
   const handled = { sdk: new Map<string, number[]>(), work: new Map<string, number[]>() };
   const note = (seen: Map<string, number[]>, group: string, value: Buffer) =>
     seen.set(group, [...new Set([...(seen.get(group) ?? []), value[0] ?? -1])]);
-  for (const name of ['sdk', 'work']) await cluster.admin.subscriptions.create({ topic, name });
+  for (const name of ['sdk', 'work']) await cluster.admin.subscriptions.create({ topic, name, lease: '10s' });
 
   const consumer = cluster.consumer({ topic, subscription: 'sdk' });
   const running = consumer.run(({ group, value }) => void note(handled.sdk, group, value));
   const breaks: string[] = [];
+  let attachments = 0;
+  consumer.events.on('attached', () => attachments++).on('detached', () => attachments--);
   consumer.events.on('streamError', ({ error }) => breaks.push(error.message));
   const access = {
     ...security.admin,
@@ -94,7 +96,8 @@ async function startApplication(topic: string) {
     cluster.close();
   });
 
-  const producer = cluster.producer();
+  // Behind nginx, several attempts in a row can go to a frozen node.
+  const producer = cluster.producer({ attemptTimeout: '3s', timeout: '90s' });
   const groups = Array.from({ length: GROUPS }, (_, at) => `group-${at}`);
   const rounds: number[] = [];
   /** Sends 3 MB, and waits until both consumers have handled all rounds in order. */
@@ -109,7 +112,7 @@ async function startApplication(topic: string) {
     const all = new Map(groups.map((group) => [group, rounds]));
     await expect.poll(() => handled, { timeout: 60_000 }).toEqual({ sdk: all, work: all });
   }
-  return { round, breaks };
+  return { round, breaks, attachments: () => attachments };
 }
 
 describe('through each proxy', () => {
@@ -141,13 +144,17 @@ describe('through each proxy', () => {
 
   it('all messages arrive while a node is frozen', async () => {
     nodes.node(2).signal('SIGSTOP');
-    await Promise.all(applications.map(({ round }) => round()));
-    nodes.node(2).signal('SIGCONT');
+    await Promise.all(applications.map(({ round }) => round())).finally(() =>
+      nodes.node(2).signal('SIGCONT'),
+    );
     await nodes.ready();
   });
 
   it('all messages arrive after a node is killed', async () => {
     await nodes.kill(nodes.node(1));
     await Promise.all(applications.map(({ round }) => round()));
+    // traefik keeps the streams to that node open, so only the consumer's pings find the failure.
+    const attachments = () => applications.map((one) => one.attachments());
+    await expect.poll(attachments, { timeout: 60_000 }).toEqual([3, 3, 3]);
   });
 });

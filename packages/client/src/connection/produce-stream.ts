@@ -10,6 +10,11 @@ import { decodeProduceReply, encodeProduceCall, RefusalError } from '@seriatim/p
 const SWEEP_MILLISECONDS = 100;
 /** Added to a call's timeout, so that the node's more detailed timeout error arrives first. */
 const GRACE_MILLISECONDS = 50;
+/**
+ * A stream is replaced if a call expires, and no call has had an answer for this long. A proxy that
+ * answers pings itself might have passed the stream to a frozen node.
+ */
+const SILENT_MILLISECONDS = 5_000;
 
 const NEVER_OPENED: ReadonlySet<string> = new Set([
   'UNSUPPORTED',
@@ -36,6 +41,8 @@ export class ProduceStream {
   #stream: ClientDuplexStream<Buffer, Buffer> | null = null;
   #calls = new Map<number, OpenCall>();
   #nextCall = 1;
+  /** When the first call after the last answer was sent; null if there is none. */
+  #silentSince: number | null = null;
   #sweep: NodeJS.Timeout | null = null;
 
   constructor(options: ProduceStreamOptions) {
@@ -49,6 +56,7 @@ export class ProduceStream {
       const call = this.#nextCall++;
       const expiresAt = performance.now() + timeoutMilliseconds + GRACE_MILLISECONDS;
       this.#calls.set(call, { resolve, reject, expiresAt });
+      this.#silentSince ??= performance.now();
       this.#sweep ??= setInterval(() => this.#expire(), SWEEP_MILLISECONDS).unref();
       stream.write(
         encodeProduceCall({ call, timeoutMs: Math.max(1, Math.ceil(timeoutMilliseconds)), request }),
@@ -74,6 +82,7 @@ export class ProduceStream {
   }
 
   #answered(stream: ClientDuplexStream<Buffer, Buffer>, bytes: Buffer): void {
+    this.#silentSince = null;
     try {
       const { call, answer } = decodeProduceReply(bytes);
       const open = this.#calls.get(call);
@@ -90,6 +99,7 @@ export class ProduceStream {
   #lost(stream: ClientDuplexStream<Buffer, Buffer> | null, error: RefusalError): void {
     if (stream !== this.#stream) return;
     this.#stream = null;
+    this.#silentSince = null;
     const calls = this.#calls;
     this.#calls = new Map();
     this.#rest();
@@ -100,8 +110,13 @@ export class ProduceStream {
     const now = performance.now();
     for (const [call, { reject, expiresAt }] of this.#calls) {
       if (expiresAt > now) continue;
+      const error = new RefusalError('DEADLINE', 'no answer came in time', { outcome: 'unknown' });
       this.#calls.delete(call);
-      reject(new RefusalError('DEADLINE', 'no answer came in time', { outcome: 'unknown' }));
+      reject(error);
+      if (now - (this.#silentSince ?? now) < SILENT_MILLISECONDS) continue;
+      this.#stream?.cancel();
+      this.#lost(this.#stream, error);
+      return;
     }
     if (this.#calls.size === 0) this.#rest();
   }

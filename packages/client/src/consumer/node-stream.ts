@@ -29,6 +29,8 @@ const OVERLOAD_PAUSE_MILLISECONDS = 50;
 const QUIET_MILLISECONDS = 4_000;
 /** The least time that a ping has for its answer. It has the lease time if that is longer. */
 const PING_MILLISECONDS_MIN = 10_000;
+/** A stream assumes this lease time until a delivery tells the real one. */
+const USUAL_LEASE_MILLISECONDS = 30_000;
 
 /** What a stream tells the consumer about its messages. */
 export interface DeliveryListener {
@@ -78,7 +80,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
   /** When the oldest ping without a response was sent. */
   #pingedAt: number | null = null;
   /** On a slow link, the answer to a ping waits behind messages for up to the lease time. */
-  #pingMilliseconds = PING_MILLISECONDS_MIN;
+  #pingMilliseconds = USUAL_LEASE_MILLISECONDS;
 
   constructor(options: NodeStreamOptions, open: ConsumeOpen) {
     this.address = options.address;

@@ -92,6 +92,21 @@ describe('a produce stream', () => {
     expect(vi.getTimerCount()).toBe(0);
   });
 
+  it('replaces a stream that stays silent, as one does behind a proxy when its node freezes', async () => {
+    const { streams, send } = opened();
+    const [one, two] = [send('one', 6_000), send('two', 60_000)];
+    await vi.advanceTimersByTimeAsync(6_200);
+    expect([await one, await two, streams[0]?.cancelled]).toEqual([
+      'DEADLINE unknown',
+      'DEADLINE unknown',
+      true,
+    ]);
+    const [three, four] = [send('three', 6_000), send('four')];
+    streams[1]?.answer(4, Buffer.from('fourth'));
+    await vi.advanceTimersByTimeAsync(6_200);
+    expect([await three, await four, streams[1]?.cancelled]).toEqual(['DEADLINE unknown', 'fourth', false]);
+  });
+
   it('breaks off when an answer cannot be read', async () => {
     const { streams, send } = opened();
     const one = send('one');

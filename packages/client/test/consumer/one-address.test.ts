@@ -131,7 +131,7 @@ describe('a consumer with one address', () => {
     await clock.pass(60_000);
     expect(dialled).toEqual([]);
     for (const proxy of held) proxy.isMute = true;
-    await clock.pass(21_000);
+    await clock.pass(41_000);
     publish(30, 6);
     await clock.pass(500);
     expect(handled).toHaveLength(30);
