@@ -38,7 +38,7 @@ class Worker
       outbox << nil # gRPC reports the status OK only after the requests have ended.
     end
     call.execute.each do |response|
-      silence = 0
+      silence = -response.extra_wait_ms / 100
       outbox << {} if response.tasks.empty? && response.lost_tasks.empty?
       jobs.keep_if { |thread, _| thread.alive? }
       jobs.each_value { |job| job.cancel.close if response.lost_tasks.include?(job.task.id) }

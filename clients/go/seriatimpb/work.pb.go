@@ -249,7 +249,10 @@ type WorkResponse struct {
 	Tasks []*Task `protobuf:"bytes,1,rep,name=tasks,proto3" json:"tasks,omitempty"`
 	// Ids of tasks whose lease is lost or whose time is over. Another worker might have their groups,
 	// so stop working on them. Each still needs a result, which only lets another task come.
-	LostTasks     []uint64 `protobuf:"varint,2,rep,packed,name=lost_tasks,json=lostTasks,proto3" json:"lost_tasks,omitempty"`
+	LostTasks []uint64 `protobuf:"varint,2,rep,packed,name=lost_tasks,json=lostTasks,proto3" json:"lost_tasks,omitempty"`
+	// Above 0: the next response is large, and heartbeats can't overtake it on a slow link. Wait this
+	// many milliseconds for it, in addition to the 5 seconds. The other fields are empty then.
+	ExtraWaitMs   uint32 `protobuf:"varint,3,opt,name=extra_wait_ms,json=extraWaitMs,proto3" json:"extra_wait_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -296,6 +299,13 @@ func (x *WorkResponse) GetLostTasks() []uint64 {
 		return x.LostTasks
 	}
 	return nil
+}
+
+func (x *WorkResponse) GetExtraWaitMs() uint32 {
+	if x != nil {
+		return x.ExtraWaitMs
+	}
+	return 0
 }
 
 // The next messages of one group. The group's next task comes only after the result of this one.
@@ -574,11 +584,12 @@ const file_seriatim_v1_work_proto_rawDesc = "" +
 	"\vconcurrency\x18\x04 \x01(\rR\vconcurrency\x12*\n" +
 	"\x11messages_per_task\x18\x05 \x01(\rR\x0fmessagesPerTask\x12&\n" +
 	"\x0ftask_timeout_ms\x18\x06 \x01(\rR\rtaskTimeoutMs\x12-\n" +
-	"\x12answers_heartbeats\x18\a \x01(\bR\x11answersHeartbeats\"V\n" +
+	"\x12answers_heartbeats\x18\a \x01(\bR\x11answersHeartbeats\"z\n" +
 	"\fWorkResponse\x12'\n" +
 	"\x05tasks\x18\x01 \x03(\v2\x11.seriatim.v1.TaskR\x05tasks\x12\x1d\n" +
 	"\n" +
-	"lost_tasks\x18\x02 \x03(\x04R\tlostTasks\"\xa4\x02\n" +
+	"lost_tasks\x18\x02 \x03(\x04R\tlostTasks\x12\"\n" +
+	"\rextra_wait_ms\x18\x03 \x01(\rR\vextraWaitMs\"\xa4\x02\n" +
 	"\x04Task\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x120\n" +

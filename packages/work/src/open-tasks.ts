@@ -54,6 +54,13 @@ export class OpenTasks {
     return this.#sent.size;
   }
 
+  /** True if the worker has a task of this group. */
+  has(partition: number, group: string): boolean {
+    return [...this.#sent.values()].some(
+      ({ first }) => first.partition === partition && first.group === group,
+    );
+  }
+
   /** Sends a task in the next turn. Resolves when its result has come. */
   add(messages: readonly DeliveredMessage[]): Promise<void> {
     const encoded = messages.map((message) => message.encoded);

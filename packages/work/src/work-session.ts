@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer';
 import { Cluster, type Consumer, SeriatimError } from '@seriatim/client';
 import { type ClientClock, type DeliveredMessage, embed } from '@seriatim/client/internal';
-import { isErrorCode, RefusalError, type WorkOpen } from '@seriatim/protocol';
+import { encodeWorkResponse, isErrorCode, RefusalError, type WorkOpen } from '@seriatim/protocol';
 import { innerConnection } from './inner-connection.ts';
 import { LeaderWatch } from './leader-watch.ts';
 import { OpenTasks } from './open-tasks.ts';
@@ -11,6 +11,10 @@ import { decodeWorkRequest } from './work-request.ts';
 const LOOK_MILLISECONDS = 100;
 const HEARTBEAT_MILLISECONDS = 1_000;
 const HEARTBEAT: Buffer = Buffer.alloc(0);
+/** A worker on a link of this speed gets each response in time. */
+const SLOW_BYTES_PER_MILLISECOND = 50;
+/** A response that can take longer is announced. A worker waits 5 s anyway. */
+const UNANNOUNCED_MILLISECONDS = 4_000;
 /** The consumer's credit is this part of the bytes that open tasks may have. */
 const CREDIT_PART = 4;
 /** The results of several round trips to the worker share a request to the leader. */
@@ -142,8 +146,9 @@ export class WorkSession {
     const config = { creditBytes, lingerMilliseconds: LINGER_MILLISECONDS };
     const consumer = cluster.consumer({ topic, subscription, name: worker || undefined, ...config });
     const leaders = new LeaderWatch(clock, consumer.events);
-    consumer.events.on('leaseLost', () => {
-      if (this.#state !== 'draining' || this.#tasks.owed > 0) return;
+    consumer.events.on('leaseLost', ({ partition, group }) => {
+      // The worker hears of the loss if its task is still open.
+      if (this.#state !== 'draining' || this.#tasks.has(partition, group)) return;
       this.#status ??= new RefusalError('NOT_COMMITTED', 'some results may be lost', { outcome: 'unknown' });
     });
     this.#accepted = { open, cluster, consumer, leaders, hold: embed(consumer), leaseMilliseconds };
@@ -164,7 +169,12 @@ export class WorkSession {
   }
 
   #write(response: Buffer): void {
-    if (this.#state === 'over' || this.#options.wire.write(response)) return;
+    if (this.#state === 'over') return;
+    const { wire } = this.#options;
+    const milliseconds = Math.ceil(response.length / SLOW_BYTES_PER_MILLISECOND);
+    const extraWaitMs = Math.min(milliseconds, this.#accepted?.leaseMilliseconds() ?? 0);
+    if (milliseconds > UNANNOUNCED_MILLISECONDS) wire.write(encodeWorkResponse({ extraWaitMs }));
+    if (wire.write(response)) return;
     this.#isFull = true;
     this.#regulate();
   }

@@ -1,8 +1,11 @@
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 /** A marker is found even if it lies across two reads, provided that it is at most this long. */
 const MARKER_BYTES_MAX = 128;
+/** A slow connection carries 100 kB of answers per second. */
+const SLOW = { bytes: 5_000, milliseconds: 50 };
 
 type Connection = readonly [client: Socket, node: Socket];
 
@@ -13,6 +16,13 @@ type Connection = readonly [client: Socket, node: Socket];
 export class Wire {
   readonly #connections = new Set<Connection>();
   #hold: ((connection: Connection) => void) | undefined;
+
+  /** True: answers arrive slowly. */
+  isSlow = false;
+
+  slows(connection: Connection): boolean {
+    return this.isSlow && this.#connections.has(connection);
+  }
 
   /** Requests arrive, but answers wait. This also applies to connections that join later. */
   holdAnswers(): void {
@@ -95,11 +105,25 @@ export class Network {
       for (const [marker, wire] of this.#wires) if (seen.includes(marker)) wire.join(connection);
       node.write(bytes);
     });
-    node.on('data', (bytes) => client.write(bytes));
+    node.on('data', (bytes) => {
+      if ([...this.#wires.values()].some((wire) => wire.slows(connection))) void trickle(connection, bytes);
+      else client.write(bytes);
+    });
     for (const [one, other] of [connection, [node, client] as const]) {
       one.on('error', () => {});
       // On a held connection, the other side does not learn of the end either.
       one.on('close', () => one.isPaused() || other.destroySoon());
     }
   }
+}
+
+async function trickle([client, node]: Connection, bytes: Buffer): Promise<void> {
+  node.pause();
+  for (let at = 0; at < bytes.length; at += SLOW.bytes) {
+    const part = bytes.subarray(at, at + SLOW.bytes);
+    client.write(part);
+    await sleep((SLOW.milliseconds * part.length) / SLOW.bytes);
+  }
+  if (client.destroyed) node.destroy();
+  else node.resume();
 }

@@ -11,6 +11,7 @@ export const WORKER_SCENARIOS: readonly PlainScenario[] = [
   { name: 'worker/silent-connection', play: silentConnection },
   { name: 'worker/killed-worker', play: killedWorker },
   { name: 'worker/long-task', play: longTask },
+  { name: 'worker/slow-link', play: slowLink },
   { name: 'worker/broken-connection', play: brokenConnection },
   { name: 'worker/tasks', play: tasks },
   { name: 'worker/several-messages', play: severalMessages },
@@ -231,6 +232,15 @@ async function silentConnection(trial: Trial): Promise<void> {
   wire.silence();
   await untilCancelled(trial, handler, 'on a silent connection');
   wire.admitNew();
+  await handlers.complete();
+}
+
+async function slowLink(trial: Trial): Promise<void> {
+  const [handlers, driver] = await begin(trial);
+  const wire = trial.watch(trial.topic);
+  wire.isSlow = true;
+  await handlers.send(['a'], 1, { value: 'x'.repeat(700_000) });
+  handlers.work(driver);
   await handlers.complete();
 }
 

@@ -512,7 +512,8 @@ export interface WorkersService extends ServiceDefinition {
    *
    * A new stream does not help after these errors. NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION
    * (also when it is deleted). INVALID_ARGUMENT: INVALID_REQUEST. UNAUTHENTICATED and
-   * PERMISSION_DENIED (also when the token is revoked later). UNIMPLEMENTED: the node is too old.
+   * PERMISSION_DENIED. UNIMPLEMENTED: the node is too old. If a token is revoked, the node might
+   * close the connection first. The next stream then gets UNAUTHENTICATED.
    *
    * A new stream can help after these errors. UNAVAILABLE: SHUTTING_DOWN, SUBSCRIPTION_NOT_READY,
    * NOT_READY (also while the cluster's feature level is below 8). RESOURCE_EXHAUSTED:
@@ -2606,6 +2607,11 @@ export interface WorkResponse {
    * so stop working on them. Each still needs a result, which only lets another task come.
    */
   readonly lostTasks: readonly number[];
+  /**
+   * Above 0: the next response is large, and heartbeats can't overtake it on a slow link. Wait this
+   * many milliseconds for it, in addition to the 5 seconds. The other fields are empty then.
+   */
+  readonly extraWaitMs: number;
 }
 
 /**

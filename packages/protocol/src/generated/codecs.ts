@@ -654,21 +654,24 @@ function readWorkOpen(reader: WireReader): WorkOpen {
 export function writeWorkResponse(writer: WireWriter, from: Fields<WorkResponse>): void {
   if (from.tasks?.length) for (const one of from.tasks) messageField(writer, 1, one, writeTask);
   writer.packedField(2, from.lostTasks ?? NONE);
+  writer.varintField(3, from.extraWaitMs ?? 0);
 }
 
 /** Reads WorkResponse. Throws a RangeError where the bytes are none. */
 export function readWorkResponse(reader: WireReader): WorkResponse {
   const tasks: Task[] = [];
   const lostTasks: number[] = [];
+  let extraWaitMs: number = 0;
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
       case 10: tasks.push(readTask(innerReader(reader))); break;
       case 18: case 16: reader.repeated(tag & 7, lostTasks); break;
+      case 24: extraWaitMs = reader.varint(); break;
       default: reader.skip(tag & 7);
     }
   }
-  return { tasks, lostTasks };
+  return { tasks, lostTasks, extraWaitMs };
 }
 
 /** The bytes of WorkResponse. */

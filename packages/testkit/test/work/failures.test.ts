@@ -107,6 +107,21 @@ describe('a node that is cut off', () => {
       expect(one.status).toBe('NOT_COMMITTED');
     }));
 
+  it('reports a lost result at a stop, although another task is still open', () =>
+    withWorkScene({ leaseMilliseconds: 1_000 }, async (scene) => {
+      await scene.send(['a1', 'b1']);
+      const id = scene.follower();
+      const one = scene.worker(id, { concurrency: 2 });
+      await scene.until(() => one.tasks.length === 2);
+      one.send({ stop: true });
+      cut(scene, id, [1, 2, 3]);
+      one.answer(one.tasks[0]);
+      await scene.sleep(4_000);
+      one.answer(one.tasks[1]);
+      await scene.until(() => one.status !== null);
+      expect(one.status).toBe('NOT_COMMITTED');
+    }));
+
   it('from one leader keeps a worker until it has answered its other tasks', () =>
     withWorkScene({ partitions: 3 }, async (scene) => {
       await scene.send(groups(12), byNumber);

@@ -15,6 +15,8 @@ export class SimulatedWorker {
   readonly tasks: SeenTask[] = [];
   readonly lost: number[] = [];
   readonly stream: ReturnType<ServingNode['api']['work']>;
+  /** Each `extra_wait_ms` above 0. */
+  readonly waits: number[] = [];
   heartbeats = 0;
   responses = 0;
   bytes = 0;
@@ -67,6 +69,7 @@ export class SimulatedWorker {
     this.responses++;
     this.bytes += bytes.length;
     this.lost.push(...response.lostTasks);
+    if (response.extraWaitMs > 0) this.waits.push(response.extraWaitMs);
     if (bytes.length === 0) {
       this.heartbeats++;
       clock.soon(() => this.onHeartbeat());

@@ -190,6 +190,14 @@ describe('the node', () => {
       expect(one.status).toBe('UNKNOWN_SUBSCRIPTION');
     }));
 
+  it('announces a large response with the time for a slow link, up to the lease time', () =>
+    withWorkScene({ leaseMilliseconds: 10_000 }, async ({ worker, send, until }) => {
+      await send([100_000, 300_000, 900_000].map((bytes) => 'a'.repeat(bytes)));
+      const one = worker(1).finishAll();
+      await until(() => one.tasks.length === 3);
+      expect(one.waits.map((wait) => Math.floor(wait / 1_000))).toEqual([6, 10]);
+    }));
+
   it('offers Work only from feature level 8', () =>
     withWorkScene({}, async ({ worker, until, node }) => {
       const offered = async () => (await node(1).answer('GetCapabilities', {}, 0)).requestTypes;

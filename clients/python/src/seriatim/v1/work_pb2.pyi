@@ -134,6 +134,11 @@ class WorkResponse(google.protobuf.message.Message):
 
     TASKS_FIELD_NUMBER: builtins.int
     LOST_TASKS_FIELD_NUMBER: builtins.int
+    EXTRA_WAIT_MS_FIELD_NUMBER: builtins.int
+    extra_wait_ms: builtins.int
+    """Above 0: the next response is large, and heartbeats can't overtake it on a slow link. Wait this
+    many milliseconds for it, in addition to the 5 seconds. The other fields are empty then.
+    """
     @property
     def tasks(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___Task]:
         """Tasks of different groups, which the worker can handle at the same time."""
@@ -149,8 +154,9 @@ class WorkResponse(google.protobuf.message.Message):
         *,
         tasks: collections.abc.Iterable[global___Task] | None = ...,
         lost_tasks: collections.abc.Iterable[builtins.int] | None = ...,
+        extra_wait_ms: builtins.int = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["lost_tasks", b"lost_tasks", "tasks", b"tasks"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["extra_wait_ms", b"extra_wait_ms", "lost_tasks", b"lost_tasks", "tasks", b"tasks"]) -> None: ...
 
 global___WorkResponse = WorkResponse
 

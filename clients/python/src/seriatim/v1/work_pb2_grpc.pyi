@@ -35,7 +35,8 @@ class WorkersStub:
 
     A new stream does not help after these errors. NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION
     (also when it is deleted). INVALID_ARGUMENT: INVALID_REQUEST. UNAUTHENTICATED and
-    PERMISSION_DENIED (also when the token is revoked later). UNIMPLEMENTED: the node is too old.
+    PERMISSION_DENIED. UNIMPLEMENTED: the node is too old. If a token is revoked, the node might
+    close the connection first. The next stream then gets UNAUTHENTICATED.
 
     A new stream can help after these errors. UNAVAILABLE: SHUTTING_DOWN, SUBSCRIPTION_NOT_READY,
     NOT_READY (also while the cluster's feature level is below 8). RESOURCE_EXHAUSTED:
@@ -65,7 +66,8 @@ class WorkersAsyncStub:
 
     A new stream does not help after these errors. NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION
     (also when it is deleted). INVALID_ARGUMENT: INVALID_REQUEST. UNAUTHENTICATED and
-    PERMISSION_DENIED (also when the token is revoked later). UNIMPLEMENTED: the node is too old.
+    PERMISSION_DENIED. UNIMPLEMENTED: the node is too old. If a token is revoked, the node might
+    close the connection first. The next stream then gets UNAUTHENTICATED.
 
     A new stream can help after these errors. UNAVAILABLE: SHUTTING_DOWN, SUBSCRIPTION_NOT_READY,
     NOT_READY (also while the cluster's feature level is below 8). RESOURCE_EXHAUSTED:
@@ -97,7 +99,8 @@ class WorkersServicer(metaclass=abc.ABCMeta):
 
         A new stream does not help after these errors. NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION
         (also when it is deleted). INVALID_ARGUMENT: INVALID_REQUEST. UNAUTHENTICATED and
-        PERMISSION_DENIED (also when the token is revoked later). UNIMPLEMENTED: the node is too old.
+        PERMISSION_DENIED. UNIMPLEMENTED: the node is too old. If a token is revoked, the node might
+        close the connection first. The next stream then gets UNAUTHENTICATED.
 
         A new stream can help after these errors. UNAVAILABLE: SHUTTING_DOWN, SUBSCRIPTION_NOT_READY,
         NOT_READY (also while the cluster's feature level is below 8). RESOURCE_EXHAUSTED:
