@@ -82,8 +82,9 @@ export class LeaseKeeper {
     const surplus: Lease[] = [];
     if (most >= this.#config.creditMessages) return surplus;
     let waiting = 0;
-    for (const lease of this.#leases.all()) {
-      if (lease.ended || lease.inHand || lease.settled) continue;
+    // In the registry's order, the groups of its first partition would never be given back.
+    const idle = [...this.#leases.all()].filter((lease) => !(lease.ended || lease.inHand || lease.settled));
+    for (const lease of idle.sort((one, other) => one.arrival - other.arrival)) {
       if (waiting < most) waiting += lease.last - lease.taken;
       else if (!this.#keeps(lease, now)) surplus.push(lease);
     }

@@ -10,6 +10,7 @@ type Tokens = Map<number, Map<number, Lease>>;
 export class LeaseRegistry {
   readonly #held = new Map<number, Tokens>();
   readonly #detached = new Map<number, Map<string, Lease>>();
+  #arrivals = 0;
   /** Leases whose failure was sent and not answered. */
   readonly failing: Set<Lease> = new Set();
   /** Gives the name by which the application knows a code of these leases. */
@@ -26,6 +27,7 @@ export class LeaseRegistry {
 
   /** Registers a lease with its stream and token. */
   attach(lease: Lease, stream: LeaseStream, epoch: number, counter: number): void {
+    lease.arrival ||= ++this.#arrivals;
     lease.stream = stream;
     lease.named = null;
     lease.tokenEpoch = epoch;

@@ -54,6 +54,8 @@ export class Lease {
   readonly routeEpoch: number;
   /** Identifies the group among all partitions. */
   readonly key: string;
+  /** A lease that came later has a higher number; 0: not registered yet. */
+  arrival = 0;
   tokenEpoch = 0;
   tokenCounter = 0;
   /**
