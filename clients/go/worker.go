@@ -90,7 +90,7 @@ func (w *worker) serve(ctx context.Context, l *link, silence *time.Timer) error 
 	var cancels sync.Map // By the id of the task.
 	for {
 		response, err := stream.Recv()
-		silence.Reset(silenceMax)
+		silence.Reset(silenceMax + time.Duration(response.GetExtraWaitMs())*time.Millisecond)
 		if err == io.EOF && w.stop.Err() != nil {
 			return nil
 		} else if err != nil {

@@ -182,7 +182,7 @@ class Worker:
         elif event[0] is stream:
             if (response := event[1]) is None:
                 return False
-            self._failures = stream.silent_seconds = 0
+            self._failures, stream.silent_seconds = 0, -response.extra_wait_ms / 1000
             if not response.tasks and not response.lost_tasks:
                 stream.requests.put(api.WorkRequest())
             for task in response.tasks:

@@ -124,7 +124,7 @@ public final class Worker implements AutoCloseable {
   private final class Stream extends ClientCall.Listener<WorkResponse> {
     private ClientCall<WorkRequest, WorkResponse> call;
     private final Map<Long, Task> unanswered = new HashMap<>();
-    private long silentAtMs;
+    private long silentAtMs = nowMs() + SILENCE_MS_MAX;
     private StatusRuntimeException end;
 
     /** Waits for the end of the stream, and throws unless that is a graceful stop. */
@@ -136,7 +136,6 @@ public final class Worker implements AutoCloseable {
         call.sendMessage(WorkRequest.newBuilder().setOpen(open).build());
         call.request(1);
         stream = this;
-        silentAtMs = nowMs() + SILENCE_MS_MAX;
         for (long left; end == null && (left = Math.min(silentAtMs, stopByMs) - nowMs()) > 0; ) lock.wait(left);
         stream = null;
         waiting.clear();
@@ -155,7 +154,8 @@ public final class Worker implements AutoCloseable {
     @Override public void onMessage(WorkResponse response) {
       synchronized (lock) {
         if (stream != this) return;
-        silentAtMs = nowMs() + SILENCE_MS_MAX;
+        if (silentAtMs > nowMs() + SILENCE_MS_MAX) lock.notifyAll(); // An extra wait ends early.
+        silentAtMs = nowMs() + SILENCE_MS_MAX + response.getExtraWaitMs();
         failures = 0;
         if (response.getSerializedSize() == 0) call.sendMessage(WorkRequest.getDefaultInstance());
         response.getTasksList().forEach(t -> waiting.add(unanswered.computeIfAbsent(t.getId(), id -> new Task(t))));
