@@ -85,8 +85,7 @@ func (p *Producer) remove(g *group, from, to int) {
 	for _, e := range g.queue[from:to] {
 		p.bufferBytes -= len(e.bytes) + overheadBytes
 	}
-	g.queue = slices.Delete(g.queue, from, to)
-	if from == 0 {
+	if g.queue = slices.Delete(g.queue, from, to); from == 0 {
 		g.run = run{}
 	}
 }
@@ -198,11 +197,10 @@ func (g *group) formRun(messagesMax, bytesMax int) {
 }
 
 func newRequest(groups []*group, bytes int) *request {
-	r, id, now := &request{groups: groups, failures: map[int]*Error{}}, groups[0].identity, time.Now()
-	field := make([]byte, 0, bytes)
+	r, id, field := &request{groups: groups, failures: map[int]*Error{}}, groups[0].identity, make([]byte, 0, bytes)
 	r.Topic, r.ProducerId, r.ProducerEpoch = groups[0].topic, id.GetProducerId(), id.GetEpoch()
 	for _, g := range groups {
-		g.phase, g.began = flying, cmp.Or(g.began, now)
+		g.phase, g.began = flying, cmp.Or(g.began, time.Now())
 		r.RunLengths, r.RunSequences = append(r.RunLengths, uint32(g.length)), append(r.RunSequences, g.stored+1)
 		r.RunExpectedSequences = append(r.RunExpectedSequences, g.expected)
 		for _, e := range g.queue[:g.length] {
@@ -227,6 +225,9 @@ func (p *Producer) attempt(ctx context.Context, l *link, r *request) (err error)
 		return nil
 	} else if err := r.disarmLateRuns(ctx, broker); err != nil {
 		return err
+	}
+	if slices.Max(r.RunExpectedSequences) == 0 {
+		r.RunExpectedSequences = nil
 	}
 	r.reply, err = broker.OrderedProduce(ctx, &r.OrderedProduceRequest)
 	for _, e := range r.reply.GetPartitionErrors() {
