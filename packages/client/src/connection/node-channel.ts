@@ -229,7 +229,17 @@ function abortAttemptsWith(client: Client, signal: AbortSignal): void {
   const create = pool.getOrCreateSubchannel.bind(pool);
   // A host name can have many addresses.
   setMaxListeners(0, signal);
-  pool.getOrCreateSubchannel = (target, address, ...rest) => create(target, { ...address, signal }, ...rest);
+  pool.getOrCreateSubchannel = (target, address, ...rest) => {
+    const abortable = {
+      ...address,
+      // With a signal that has aborted already, Node.js reports an error but still connects.
+      get signal(): AbortSignal {
+        signal.throwIfAborted();
+        return signal;
+      },
+    };
+    return create(target, abortable, ...rest);
+  };
 }
 
 interface SubchannelPool {

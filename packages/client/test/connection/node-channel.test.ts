@@ -79,6 +79,20 @@ describe('a connection', () => {
     expect(state).toEqual({ connecting: true, destroyed: true });
   });
 
+  it('leaves no socket open if it is closed just before its attempt to connect', async () => {
+    const address = `127.0.0.1:${await listen(createServer())}`;
+    const sockets: Socket[] = [];
+    const onSocket = (message: unknown): void => void sockets.push((message as { socket: Socket }).socket);
+    subscribe('net.client.socket', onSocket);
+    ends.push(() => unsubscribe('net.client.socket', onSocket));
+    const connection = open(address);
+    connection.ready();
+    await new Promise((resolve) => process.nextTick(resolve));
+    connection.close();
+    for (let turn = 0; turn < 5; turn++) await new Promise((resolve) => setImmediate(resolve));
+    expect(sockets.filter(({ destroyed }) => !destroyed)).toHaveLength(0);
+  });
+
   it('gives a silent node up long before the deadline of its call', async () => {
     const { server, freeze } = forwarder((await fakeNode()).port);
     const connection = open(`127.0.0.1:${await listen(server)}`);
