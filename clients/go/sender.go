@@ -146,8 +146,8 @@ func (p *Producer) sendRequests(ctx context.Context) {
 		if len(p.ready) == 0 {
 			p.wake.Wait()
 		} else if groups, bytes := p.takeGroups(); len(groups) > 0 {
-			r := newRequest(groups, bytes)
-			ctx, cancel := context.WithTimeout(ctx, time.Duration(min(3+2*groups[0].timeouts, 60))*time.Second)
+			r, slowest := newRequest(groups, bytes), slices.MaxFunc(groups, func(a, b *group) int { return a.timeouts - b.timeouts })
+			ctx, cancel := context.WithTimeout(ctx, time.Duration(min(3+2*slowest.timeouts, 60))*time.Second)
 			p.mu.Unlock()
 			err := p.client.use(ctx, func(ctx context.Context, l *link) error { return p.attempt(ctx, l, r) })
 			cancel()
@@ -250,9 +250,9 @@ func (r *request) disarmLateRuns(ctx context.Context, broker pb.BrokerClient) er
 		return nil
 	}
 	list, err := broker.ListTopics(ctx, &pb.ListTopicsRequest{})
-	idleMs, keptMs := uint64(600_000), uint64(0) // A group lives for at least the longer time.
+	var idleMs, keptMs uint64 // A group lives for at least the longer time.
 	if at := slices.IndexFunc(list.GetTopics(), func(t *pb.TopicInfo) bool { return t.Name == r.Topic }); at >= 0 {
-		idleMs = min(idleMs, list.Topics[at].GroupTtlMs)
+		idleMs = min(600_000, list.Topics[at].GroupTtlMs)
 		if list.Topics[at].RetentionBytes == 0 {
 			keptMs = cmp.Or(list.Topics[at].RetentionMs, 1<<63)
 		}

@@ -227,12 +227,12 @@ def test_a_cancelled_wait_lets_no_send_pass_the_other_failures(node, client):
         block_until_failed(producer)
         third = producer.send_async("t", "g", "c")
         second.cancel()
-        errors = await asyncio.gather(third, producer.send_async("t", "g", "d"), return_exceptions=True)
-        await producer.send_async("t", "g", "e")
-        return [error.code for error in errors]
+        code = third.exception().code  # It has failed at its call, so no later send can pass it unseen.
+        await producer.send_async("t", "g", "d")
+        return code
 
-    assert asyncio.run(main()) == ["EARLIER_FAILED"] * 2
-    assert node.stored["g"] == [b"e"]
+    assert asyncio.run(main()) == "EARLIER_FAILED"
+    assert node.stored["g"] == [b"d"]
 
 
 def test_other_calls_retry_and_remember_an_unknown_outcome(node, client):

@@ -50,9 +50,7 @@ class Groups:
         group = self._groups.get(key)
         unreported = _unreported(group) if group else None
         if cause := self.halted.get(key, unreported):
-            send.report(SeriatimError("EARLIER_FAILED", str(cause)))
-            if group:
-                group.failed.append((send, cause))
+            send.report(SeriatimError("EARLIER_FAILED", str(cause)), on_loop=True)
             return
         require(send.memory <= self._free_bytes, "wait for earlier sends", "BUFFER_FULL")
         if group is None:
@@ -169,7 +167,9 @@ class Groups:
             self.results.append((send, result))
 
     def _remove(self, group: Group, start: int, end: int) -> None:
-        self._free_bytes += sum(send.memory for send in group.sends[start:end])
+        for send in group.sends[start:end]:
+            self._free_bytes += send.memory
+            send.messages = []  # `Group.failed` can keep the send for long.
         del group.sends[start:end]
         if start == 0:
             group.run = group.failures = group.timeouts = 0

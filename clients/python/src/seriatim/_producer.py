@@ -119,7 +119,7 @@ class Producer:
                 self._reportable.notify()
 
     def _attempt(self, batch: list[Group]) -> list[Result]:
-        timeout, sent = min(ATTEMPT_SECONDS_MIN + batch[0].timeouts, ATTEMPT_SECONDS_MAX), False
+        timeout, sent = min(ATTEMPT_SECONDS_MIN + max(one.timeouts for one in batch), ATTEMPT_SECONDS_MAX), False
         try:
             with self._client.connect() as node:
                 late = _late_retries(node, batch, timeout)

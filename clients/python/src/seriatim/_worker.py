@@ -168,12 +168,14 @@ class Worker:
 
     def _next(self, stream: _Stream | None) -> bool:
         """Handles one event, if it comes within a tick. Returns False when `stream` has ended."""
+        began = time.monotonic()
         try:
             event = self._events.get(timeout=TICK_SECONDS)
         except queue.Empty:
-            if stream:  # The clock would also count the time in which a handler holds the GIL.
-                stream.silent_seconds += TICK_SECONDS
             return True
+        finally:
+            if stream:  # A longer wait means that a handler has held the GIL.
+                stream.silent_seconds += min(time.monotonic() - began, TICK_SECONDS)
         if isinstance(event, Job):
             del self._running[event.key]
             require(event.result.outcome, "the handler has not run: it yields, or it needs `run_async`")

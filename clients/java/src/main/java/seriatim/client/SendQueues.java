@@ -1,7 +1,7 @@
 package seriatim.client;
 
+import static java.lang.System.Logger.Level.WARNING;
 import static seriatim.client.Connections.*;
-import java.lang.System.Logger.Level;
 import java.util.*;
 import java.util.concurrent.*;
 import java.util.concurrent.atomic.AtomicLong;
@@ -223,7 +223,7 @@ final class SendQueues {
       complete(sends.get(i), null, i == 0 || i < doubtful ? error.withUnknown(i < doubtful) : earlierFailed(error));
     }
     if (!sends.isEmpty()) failed.put(group.key, sends);
-    LOG.log(Level.WARNING, "A send to {0} in {1} has failed: {2}", group.key.group, group.key.topic, error);
+    completions.add(CompletableFuture.allOf(), () -> LOG.log(WARNING, "A send to {0} failed: {1}", group.key, error));
   }
 
   private void complete(Send send, List<Receipt> receipts, SeriatimException error) {

@@ -163,7 +163,7 @@ class ProducerTest {
     } finally {
       logger.setFilter(null);
     }
-    assertTrue(lines.stream().anyMatch(line -> line.matches(".*order-17.*typo.*UNKNOWN_TOPIC.*")), lines::toString);
+    assertTrue(lines.stream().anyMatch(line -> line.matches(".*typo.*order-17.*UNKNOWN_TOPIC.*")), lines::toString);
   }
 
   @Test
