@@ -35,6 +35,7 @@ interface OpenTask {
 export class OpenTasks {
   /** Bytes of the deliveries that they keep in memory. */
   bytes = 0;
+  #all: { bytes: number };
   readonly #clock: ClientClock;
   readonly #write: (response: Buffer) => void;
   readonly #sent = new Map<number, OpenTask>();
@@ -44,7 +45,9 @@ export class OpenTasks {
   #unsentBytes = 0;
   #lastId = 0;
 
-  constructor(clock: ClientClock, write: (response: Buffer) => void) {
+  /** `all` counts the bytes of all streams of the node. */
+  constructor(clock: ClientClock, all: { bytes: number }, write: (response: Buffer) => void) {
+    this.#all = all;
     this.#clock = clock;
     this.#write = write;
   }
@@ -131,6 +134,12 @@ export class OpenTasks {
     for (const task of this.#sent.values()) if (task.first.settled) this.#close(task);
   }
 
+  /** The stream is over, so its bytes no longer count. */
+  dispose(): void {
+    this.#all.bytes -= this.bytes;
+    this.#all = { bytes: 0 };
+  }
+
   #close(task: OpenTask): void {
     this.#sent.delete(task.id);
     this.#count(task.encoded, -1);
@@ -141,7 +150,9 @@ export class OpenTasks {
     for (const { buffer } of messages) {
       const before = this.#uses.get(buffer) ?? 0;
       const uses = before + change;
-      if (before === 0 || uses === 0) this.bytes += change * buffer.byteLength;
+      const bytes = before === 0 || uses === 0 ? change * buffer.byteLength : 0;
+      this.bytes += bytes;
+      this.#all.bytes += bytes;
       if (uses === 0) this.#uses.delete(buffer);
       else this.#uses.set(buffer, uses);
     }

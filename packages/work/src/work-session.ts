@@ -6,6 +6,7 @@ import { innerConnection } from './inner-connection.ts';
 import { LeaderWatch } from './leader-watch.ts';
 import { OpenTasks } from './open-tasks.ts';
 import type { WorkHost, WorkWire } from './ports.ts';
+import type { TaskMemory } from './task-memory.ts';
 import { decodeWorkRequest } from './work-request.ts';
 
 const LOOK_MILLISECONDS = 100;
@@ -30,8 +31,7 @@ interface WorkSessionOptions {
   readonly host: WorkHost;
   readonly wire: WorkWire;
   readonly clock: ClientClock;
-  /** The worker gets no further task while its open tasks have this many bytes. */
-  readonly bytesMax: () => number;
+  readonly memory: TaskMemory;
   /** Called when the stream and its consumer have ended. */
   readonly onClosed: () => void;
 }
@@ -64,7 +64,7 @@ export class WorkSession {
 
   constructor(options: WorkSessionOptions) {
     this.#options = options;
-    this.#tasks = new OpenTasks(options.clock, (response) => this.#write(response));
+    this.#tasks = new OpenTasks(options.clock, options.memory, (response) => this.#write(response));
   }
 
   /** Handles one request. An invalid one ends the stream. */
@@ -138,18 +138,21 @@ export class WorkSession {
   }
 
   #consume(open: WorkOpen, leaseMilliseconds: () => number): Promise<void> {
-    const { host, clock, bytesMax } = this.#options;
+    const { host, clock, memory } = this.#options;
     const transport = { connect: () => innerConnection(host, clock) };
     const cluster = new Cluster({ endpoints: ['this-node:0'], transport, clock, quiet: true });
     const { topic, subscription, worker } = open;
-    const creditBytes = Math.ceil(bytesMax() / CREDIT_PART);
+    const creditBytes = Math.ceil(memory.share / CREDIT_PART);
     const config = { creditBytes, lingerMilliseconds: LINGER_MILLISECONDS };
     const consumer = cluster.consumer({ topic, subscription, name: worker || undefined, ...config });
     const leaders = new LeaderWatch(clock, consumer.events);
     consumer.events.on('leaseLost', ({ partition, group }) => {
-      // The worker hears of the loss if its task is still open.
-      if (this.#state !== 'draining' || this.#tasks.has(partition, group)) return;
-      this.#status ??= new RefusalError('NOT_COMMITTED', 'some results may be lost', { outcome: 'unknown' });
+      if (this.#state !== 'draining') return;
+      if (this.#tasks.has(partition, group)) this.#tasks.tellLost();
+      else
+        this.#status ??= new RefusalError('NOT_COMMITTED', 'some results may be lost', {
+          outcome: 'unknown',
+        });
     });
     this.#accepted = { open, cluster, consumer, leaders, hold: embed(consumer), leaseMilliseconds };
     this.#look(this.#accepted);
@@ -165,7 +168,7 @@ export class WorkSession {
 
   /** Holds the consumer back while further tasks would only pile up in this node. */
   #regulate(): void {
-    this.#accepted?.hold(this.#isFull || this.#tasks.bytes >= this.#options.bytesMax());
+    this.#accepted?.hold(this.#isFull || this.#options.memory.isFull(this.#tasks.bytes));
   }
 
   #write(response: Buffer): void {
@@ -237,6 +240,7 @@ export class WorkSession {
     await Promise.race([closed, cluster.sleep(milliseconds, waiting.signal)]);
     waiting.abort();
     consumer.abort();
+    this.#tasks.dispose();
     cluster.close();
   }
 }

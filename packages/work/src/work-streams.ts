@@ -1,14 +1,11 @@
 import type { ClientClock } from '@seriatim/client/internal';
 import { RefusalError } from '@seriatim/protocol';
 import type { NodeClock, WorkHost, WorkWire } from './ports.ts';
+import { TaskMemory } from './task-memory.ts';
 import { WorkSession } from './work-session.ts';
 
 /** Work streams of one node. One more is refused with TOO_MANY_CONSUMERS. */
 export const WORK_STREAMS_MAX = 1_024;
-/** A stream gets no further task while its open tasks have this many bytes. */
-const STREAM_BYTES_MAX: number = 32 * 1024 * 1024;
-/** Many streams have less: each has an equal part of this. */
-const NODE_BYTES_MAX: number = 256 * 1024 * 1024;
 /** Workers get this part of the time for stopping. The rest is for giving their groups back. */
 const RESULTS_PART = 0.8;
 const STOP_LOOK_MILLISECONDS = 10;
@@ -18,6 +15,7 @@ export class WorkStreams {
   readonly #clock: ClientClock;
   /** A session stays here until its consumer has ended, which may be after its stream. */
   readonly #sessions = new Set<WorkSession>();
+  readonly memory: TaskMemory = new TaskMemory(this.#sessions);
   #isStopping = false;
 
   constructor(clock: NodeClock, random: () => number) {
@@ -40,7 +38,7 @@ export class WorkStreams {
       host,
       wire,
       clock: this.#clock,
-      bytesMax: () => Math.min(STREAM_BYTES_MAX, NODE_BYTES_MAX / this.#sessions.size),
+      memory: this.memory,
       onClosed: () => this.#sessions.delete(session),
     });
     this.#sessions.add(session);

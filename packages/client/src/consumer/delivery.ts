@@ -279,9 +279,9 @@ export class DeliveredMessage implements ConsumedMessage {
   }
 
   /**
-   * Call it on the first message of a task that failed. If the task has several messages and none is
-   * done, any of them might be the cause. They then come again one by one, and count no failure.
-   * Not for applications.
+   * Call it on the first message of a task that failed. If the task has several messages and none
+   * is done, any of them might be the cause. They then come again one by one, and count no
+   * failure. Not for applications.
    */
   splitTask(last: DeliveredMessage): void {
     const { lease } = this.#run;

@@ -23,6 +23,8 @@ export interface ConsumerStatus {
 export class StatusWatch {
   readonly #clock: ClientClock;
   #reported: ConsumerStatus['state'] | null = null;
+  /** True from a report of missing partitions until all are served again. */
+  #owesComplete = false;
   /** Monotonic milliseconds. */
   #partialSince: number | null = null;
 
@@ -38,7 +40,7 @@ export class StatusWatch {
   /** A stream has received something. True if that is the first, or the first after a loss. */
   connects(): boolean {
     if (this.#reported !== null && this.#reported !== 'disconnected') return false;
-    this.#reported = 'connected';
+    this.#reported = this.#owesComplete ? 'partial' : 'connected';
     this.#partialSince = null;
     return true;
   }
@@ -52,6 +54,7 @@ export class StatusWatch {
     if (this.#partialSince !== null && now - this.#partialSince < PARTIAL_MILLISECONDS) return false;
     const before = this.#reported;
     this.#reported = state;
+    if (state !== 'disconnected') this.#owesComplete = state === 'partial';
     return state !== before;
   }
 }

@@ -191,6 +191,20 @@ describe('a consumer that misses a partition', () => {
     expect(member.status).toEqual({ state: 'disconnected', missingPartitions: [0, 1, 2] });
   });
 
+  it('reports that it is complete again, also after it was disconnected', async () => {
+    const { clock, subscriptions, start } = behind();
+    const { said } = start();
+    for (const address of ['n:2', 'n:1', 'n:3']) {
+      await clock.pass(5_000);
+      subscriptions.down.add(address);
+      subscriptions.breakNode(address);
+    }
+    await clock.pass(5_000);
+    subscriptions.down.clear();
+    await clock.pass(5_000);
+    expect(said.slice(1)).toEqual(['partial 1 PEER_UNREACHABLE', 'disconnected', 'connected', 'complete']);
+  });
+
   it('emits one process warning if nobody listens', async () => {
     const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
     const { clock, cluster, subscriptions } = behind();

@@ -156,8 +156,11 @@ describe('the memory of a node', () => {
     }));
 
   it('holds a limited number of bytes in open tasks, and a limited number of streams', () =>
-    withWorkScene({}, async ({ worker, send, sleep, leader }) => {
+    withWorkScene({}, async ({ worker, send, sleep, leader, node }) => {
       await send(groups(20, 'x'.repeat(50_000)), byNumber);
+      const { memory } = node(leader()).workers;
+      const ofOthers = 256 * 1024 * 1024;
+      memory.bytes += ofOthers;
       const idle: SimulatedWorker[] = Array.from({ length: WORK_STREAMS_MAX - 1 }, () =>
         worker(leader(), null),
       );
@@ -166,8 +169,11 @@ describe('the memory of a node', () => {
       expect(() => worker(leader())).toThrow('1024 Work streams');
       // Its part of 256 MiB is 256 KiB. The fifth task keeps a third delivery of two messages.
       expect(one.tasks).toHaveLength(5);
-      for (const { stream } of idle) stream.gone();
+      memory.bytes -= ofOthers;
       await sleep(2_000);
       expect(one.tasks).toHaveLength(20);
+      for (const { stream } of [one, ...idle]) stream.gone();
+      await sleep(2_000);
+      expect(memory.bytes).toBe(0);
     }));
 });
