@@ -14,33 +14,47 @@ import { ProcessCluster } from '../support/process-cluster.ts';
 import { SteadyLoad } from '../support/steady-load.ts';
 
 const ROUNDS = 5;
-const MESSAGES = 300_000;
-const GROUPS = 10_000;
-const CONCURRENCY = 1_024;
+const CONCURRENCY = 256;
 const UNREAD_STREAMS = 8;
+const KILLS = 12;
 const MIB = 1024 * 1024;
 
+/** The messages of the groups take turns in the log. */
+interface Backlog {
+  readonly topic: string;
+  readonly messages: number;
+  readonly groups: number;
+  readonly bytes: number;
+}
+
+const BACKLOGS: readonly Backlog[] = [
+  { topic: 'short-groups', messages: 100_000, groups: 100_000, bytes: 100 },
+  { topic: 'long-groups', messages: 200_000, groups: 1_000, bytes: 100 },
+];
+const LARGE: Backlog = { topic: 'large', messages: 50_000, groups: 10_000, bytes: 10_240 };
+
 /** Consumes the backlog, and resolves when all of it is acknowledged. */
-type Drain = (nodes: ProcessCluster, subscription: string) => Promise<void>;
+type Drain = (nodes: ProcessCluster, backlog: Backlog) => Promise<void>;
 
 const median = (values: readonly number[]): number =>
   values.toSorted((a, b) => a - b)[values.length >> 1] ?? 0;
 
-async function fill(nodes: ProcessCluster, topic: string, messages: number, bytes: number): Promise<void> {
+async function fill(nodes: ProcessCluster, { topic, messages, groups, bytes }: Backlog): Promise<void> {
   await nodes.admin.createTopic({ name: topic, partitions: 8 });
   const producer = nodes.cluster.producer();
   const value = Buffer.alloc(bytes);
   for (let sent = 0; sent < messages; sent += 1_000) {
-    const batch = Array.from({ length: 1_000 }, (_, at) => ({ group: `g-${(sent + at) % GROUPS}`, value }));
+    const batch = Array.from({ length: 1_000 }, (_, at) => ({ group: `g-${(sent + at) % groups}`, value }));
     await producer.send(topic, batch);
   }
   await producer.close();
 }
 
-const run: Drain = async (nodes, subscription) => {
+const run: Drain = async (nodes, { topic, messages }) => {
   const cluster = new Cluster({ endpoints: nodes.endpoints.slice(0, 1) });
-  const consumer = cluster.consumer({ topic: 'small', subscription });
-  let left = MESSAGES;
+  const consumer = cluster.consumer({ topic, subscription: 's' });
+  consumer.events.on('connected', () => {});
+  let left = messages;
   await consumer.run(() => void (--left === 0 && consumer.close()), { concurrency: CONCURRENCY });
   await consumer.close();
   cluster.close();
@@ -48,19 +62,20 @@ const run: Drain = async (nodes, subscription) => {
 
 const work =
   (messagesPerTask: number): Drain =>
-  async (nodes, subscription) => {
-    const open = { topic: 'small', subscription, concurrency: CONCURRENCY, messagesPerTask };
+  async (nodes, { topic, messages }) => {
+    const open = { topic, subscription: 's', concurrency: CONCURRENCY, messagesPerTask };
     const stream = openWork(nodes.endpoints[0] ?? '', open);
-    let left = MESSAGES;
-    answerTasks(stream, ({ messages }) => {
-      left -= messages.length;
+    let left = messages;
+    answerTasks(stream, (task) => {
+      left -= task.messages.length;
       if (left === 0) stream.write({ stop: true });
     });
     await once(stream, 'end');
   };
 
-async function measureRates(direct: ProcessCluster, hidden: ProcessCluster): Promise<void> {
-  for (const nodes of [direct, hidden]) await fill(nodes, 'small', MESSAGES, 100);
+async function measureRates(direct: ProcessCluster, hidden: ProcessCluster, backlog: Backlog): Promise<void> {
+  const { topic, messages } = backlog;
+  for (const nodes of [direct, hidden]) await fill(nodes, backlog);
   const cases = [
     { name: '`run`, direct', nodes: direct, drain: run },
     { name: '`run`, through one node', nodes: hidden, drain: run },
@@ -70,17 +85,19 @@ async function measureRates(direct: ProcessCluster, hidden: ProcessCluster): Pro
   // Round 0 is the warm-up.
   for (let round = 0; round <= ROUNDS; round++) {
     for (const { nodes, drain, rates } of round % 2 === 0 ? cases : cases.toReversed()) {
-      await nodes.cluster.admin.subscriptions.create({ topic: 'small', name: 's', start: 'earliest' });
+      await nodes.cluster.admin.subscriptions.create({ topic, name: 's', start: 'earliest' });
       const start = performance.now();
-      await drain(nodes, 's');
-      if (round > 0) rates.push((MESSAGES * 1_000) / (performance.now() - start));
-      await nodes.cluster.admin.subscriptions.delete('small', 's');
+      await drain(nodes, backlog);
+      if (round > 0) rates.push((messages * 1_000) / (performance.now() - start));
+      await nodes.cluster.admin.subscriptions.delete(topic, 's');
     }
   }
   for (const { name, rates } of cases) {
     const ratios = rates.map((rate, round) => rate / (cases[0]?.rates[round] ?? 0));
     const range = `${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)}`;
-    console.log(`${name}: ${median(rates).toFixed(0)} messages/s, ${median(ratios).toFixed(2)} (${range})`);
+    console.log(
+      `${topic}, ${name}: ${median(rates).toFixed(0)} messages/s, ${median(ratios).toFixed(2)} (${range})`,
+    );
   }
 }
 
@@ -108,12 +125,18 @@ const residentMib = ({ nodes }: ProcessCluster): string =>
     .map((kib) => Math.round(Number(kib) / 1024))
     .join(', ');
 
-/** The longest wait of a send while node 3 is killed and its partitions elect other leaders. */
+/** The longest wait of a send while node 2 or 3 is killed and its partitions elect other leaders. */
 async function pauseOfKill(nodes: ProcessCluster): Promise<number> {
+  let victim: number | undefined;
+  while (victim === undefined) {
+    await sleep(500);
+    const { partitions } = await nodes.admin.describeTopic('small');
+    victim = partitions.find(({ leader }) => leader > 1)?.leader;
+  }
   const producer = nodes.cluster.producer();
   const load = new SteadyLoad(producer, 'small', 500);
   await sleep(1_000);
-  await nodes.kill(nodes.node(3));
+  await nodes.kill(nodes.node(victim));
   await sleep(2_000);
   const { failures } = await load.stop();
   if (failures.length > 0) throw new Error(failures[0]);
@@ -123,13 +146,12 @@ async function pauseOfKill(nodes: ProcessCluster): Promise<number> {
 }
 
 async function measureUnread(nodes: ProcessCluster): Promise<void> {
-  await fill(nodes, 'large', 50_000, 10_240);
+  await nodes.admin.createTopic({ name: 'small', partitions: 8 });
+  await fill(nodes, LARGE);
   const pauses = { without: [] as number[], with: [] as number[] };
-  for (let round = 0; round < 2 * ROUNDS; round++) {
-    const leads = async () =>
-      (await nodes.admin.describeTopic('small')).partitions.some((one) => one.leader === 3);
-    while (!(await leads())) await sleep(500);
-    if (round % 2 === 1) {
+  for (let round = 0; round < KILLS; round++) {
+    // The killed nodes take turns, so each case gets two rounds in a row.
+    if (round % 4 >= 2) {
       pauses.without.push(await pauseOfKill(nodes));
       continue;
     }
@@ -141,6 +163,8 @@ async function measureUnread(nodes: ProcessCluster): Promise<void> {
       );
       await sleep(5_000);
     }
+    // The leaders first fill the streams.
+    await sleep(3_000);
     pauses.with.push(await pauseOfKill(nodes));
     close();
   }
@@ -153,8 +177,12 @@ const direct = await ProcessCluster.start();
 try {
   if (only !== 'unread') {
     const hidden = await ProcessCluster.start({ advertised: await freePorts(3) });
-    await measureRates(direct, hidden).finally(() => hidden.destroy());
-  } else await direct.admin.createTopic({ name: 'small', partitions: 8 });
+    try {
+      for (const backlog of BACKLOGS) await measureRates(direct, hidden, backlog);
+    } finally {
+      await hidden.destroy();
+    }
+  }
   if (only !== 'rates') await measureUnread(direct);
 } finally {
   await direct.destroy();
