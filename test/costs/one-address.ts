@@ -5,9 +5,9 @@
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Client, credentials } from '@grpc/grpc-js';
+import { Client, credentials, type ServiceError, status } from '@grpc/grpc-js';
 import { Cluster } from '@seriatim/client';
-import { encodeConsumeRequest, METHODS } from '@seriatim/protocol';
+import { CONSUME_CREDIT_BYTES_MAX, encodeConsumeRequest, METHODS } from '@seriatim/protocol';
 import { freePorts } from '../support/free-ports.ts';
 import { answerTasks, openWork } from '../support/plain-worker.ts';
 import { ProcessCluster } from '../support/process-cluster.ts';
@@ -15,9 +15,8 @@ import { SteadyLoad } from '../support/steady-load.ts';
 
 const ROUNDS = 5;
 const CONCURRENCY = 256;
-const UNREAD_STREAMS = 8;
-const KILLS = 12;
-const MIB = 1024 * 1024;
+const UNREAD_STREAMS = 4;
+const KILLS = 4;
 
 /** The messages of the groups take turns in the log. */
 interface Backlog {
@@ -101,23 +100,23 @@ async function measureRates(direct: ProcessCluster, hidden: ProcessCluster, back
   }
 }
 
-/** Opens streams at node 1 that ask for all messages and read none. Returns what ends them. */
-function openUnread(nodes: ProcessCluster, subscription: string): () => void {
-  const [endpoint = ''] = nodes.endpoints;
-  const client = new Client(endpoint, credentials.createInsecure());
-  const streams = Array.from({ length: UNREAD_STREAMS }, (_, at) => {
-    const open = { topic: 'large', subscription };
-    if (at % 2 === 0) return openWork(endpoint, { ...open, concurrency: 1_024, messagesPerTask: 1_024 });
-    const call = client.makeBidiStreamRequest(METHODS.Consume.path, encodeConsumeRequest, (bytes) => bytes);
-    const session = { consumer: 'unread', session: `unread-${at}`, node: 2 + ((at >> 1) % 2) };
-    call.write({ open: { ...open, ...session }, creditMessages: 60_000, creditBytes: 1_000 * MIB });
-    return call.on('error', () => {});
-  });
-  return () => {
-    for (const stream of streams) stream.cancel();
+/** Opens a stream at node 1 that asks for all messages and reads none. */
+type OpenUnread = (endpoint: string, subscription: string, at: number) => { cancel(): void };
+
+const unreadWork: OpenUnread = (endpoint, subscription) =>
+  openWork(endpoint, { topic: LARGE.topic, subscription, concurrency: 1_024, messagesPerTask: 1_024 });
+
+const unreadRelayed: OpenUnread = (endpoint, subscription, at) => {
+  const client = new Client(endpoint, credentials.createInsecure(), { 'grpc.use_local_subchannel_pool': 1 });
+  const call = client.makeBidiStreamRequest(METHODS.Consume.path, encodeConsumeRequest, (bytes) => bytes);
+  const session = { consumer: 'unread', session: `unread-${at}`, node: 2 + (at % 2) };
+  const credit = { creditMessages: 60_000, creditBytes: CONSUME_CREDIT_BYTES_MAX };
+  call.write({ open: { topic: LARGE.topic, subscription, ...session }, ...credit });
+  return call.on('error', (error: ServiceError) => {
     client.close();
-  };
-}
+    if (error.code === status.INVALID_ARGUMENT) throw error;
+  });
+};
 
 const residentMib = ({ nodes }: ProcessCluster): string =>
   nodes
@@ -125,7 +124,7 @@ const residentMib = ({ nodes }: ProcessCluster): string =>
     .map((kib) => Math.round(Number(kib) / 1024))
     .join(', ');
 
-/** The longest wait of a send while node 2 or 3 is killed and its partitions elect other leaders. */
+/** The longest wait of a send while node 2 or 3 is killed, and others take its partitions. */
 async function pauseOfKill(nodes: ProcessCluster): Promise<number> {
   let victim: number | undefined;
   while (victim === undefined) {
@@ -148,28 +147,31 @@ async function pauseOfKill(nodes: ProcessCluster): Promise<number> {
 async function measureUnread(nodes: ProcessCluster): Promise<void> {
   await nodes.admin.createTopic({ name: 'small', partitions: 8 });
   await fill(nodes, LARGE);
-  const pauses = { without: [] as number[], with: [] as number[] };
+  const cases = [
+    { name: 'no streams', open: null },
+    { name: 'unread relayed streams', open: unreadRelayed },
+    { name: 'unread Work streams', open: unreadWork },
+  ].map((one) => ({ ...one, pauses: [] as number[] }));
   for (let round = 0; round < KILLS; round++) {
-    // The killed nodes take turns, so each case gets two rounds in a row.
-    if (round % 4 >= 2) {
-      pauses.without.push(await pauseOfKill(nodes));
-      continue;
-    }
-    await nodes.cluster.admin.subscriptions.create({ topic: 'large', name: `s-${round}`, start: 'earliest' });
-    const close = openUnread(nodes, `s-${round}`);
-    for (const seconds of round === 0 ? [0, 5, 10, 15, 20] : []) {
-      console.log(
-        `unread streams, 500 MiB of backlog, after ${seconds} s: ${residentMib(nodes)} MiB resident`,
+    for (const [index, { name, open, pauses }] of cases.entries()) {
+      const subscription = `s-${round}-${index}`;
+      await nodes.cluster.admin.subscriptions.create({ topic: LARGE.topic, name: subscription });
+      const memory = [residentMib(nodes)];
+      const streams = Array.from({ length: UNREAD_STREAMS }, (_, at) =>
+        open?.(nodes.endpoints[0] ?? '', subscription, at),
       );
-      await sleep(5_000);
+      // The leaders first fill the streams.
+      for (let look = 0; look < (round === 0 && open !== null ? 3 : 1); look++) {
+        await sleep(4_000);
+        memory.push(residentMib(nodes));
+      }
+      if (round === 0) console.log(`${name}: MiB resident, every 4 s: ${memory.join(' | ')}`);
+      pauses.push(await pauseOfKill(nodes));
+      for (const stream of streams) stream?.cancel();
     }
-    // The leaders first fill the streams.
-    await sleep(3_000);
-    pauses.with.push(await pauseOfKill(nodes));
-    close();
   }
-  for (const [name, values] of Object.entries(pauses))
-    console.log(`pause after a kill, ${name} unread streams: ${median(values)} ms (${values.join(', ')})`);
+  for (const { name, pauses } of cases)
+    console.log(`${name}: a pause of ${median(pauses)} ms after a kill (${pauses.join(', ')})`);
 }
 
 const [only] = process.argv.slice(2);
