@@ -155,7 +155,11 @@ async function measureUnread(nodes: ProcessCluster): Promise<void> {
   for (let round = 0; round < KILLS; round++) {
     for (const [index, { name, open, pauses }] of cases.entries()) {
       const subscription = `s-${round}-${index}`;
-      await nodes.cluster.admin.subscriptions.create({ topic: LARGE.topic, name: subscription });
+      await nodes.cluster.admin.subscriptions.create({
+        topic: LARGE.topic,
+        name: subscription,
+        start: 'earliest',
+      });
       const memory = [residentMib(nodes)];
       const streams = Array.from({ length: UNREAD_STREAMS }, (_, at) =>
         open?.(nodes.endpoints[0] ?? '', subscription, at),

@@ -40,7 +40,7 @@ export class StatusWatch {
   /** A stream has received something. True if that is the first, or the first after a loss. */
   connects(): boolean {
     if (this.#reported !== null && this.#reported !== 'disconnected') return false;
-    this.#reported = this.#owesComplete ? 'partial' : 'connected';
+    this.#reported = 'connected';
     this.#partialSince = null;
     return true;
   }
@@ -54,7 +54,8 @@ export class StatusWatch {
     if (this.#partialSince !== null && now - this.#partialSince < PARTIAL_MILLISECONDS) return false;
     const before = this.#reported;
     this.#reported = state;
+    const isOwed = this.#owesComplete && state === 'connected';
     if (state !== 'disconnected') this.#owesComplete = state === 'partial';
-    return state !== before;
+    return isOwed || state !== before;
   }
 }

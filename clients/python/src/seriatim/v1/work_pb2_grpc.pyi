@@ -41,7 +41,7 @@ class WorkersStub:
     A new stream can help after these errors. UNAVAILABLE: SHUTTING_DOWN, SUBSCRIPTION_NOT_READY,
     NOT_READY (also while the cluster's feature level is below 8). RESOURCE_EXHAUSTED:
     TOO_MANY_CONSUMERS, OVERLOADED, LIMIT_EXCEEDED. It also helps after DEADLINE (the worker was
-    silent) and NOT_COMMITTED (a result was lost during a stop).
+    silent) and NOT_COMMITTED (a result may be lost during a stop).
 
     If a stream ends while tasks have no result, the worker counts as crashed. The first message of
     each such task comes again, alone and with a higher attempt. So the poison policy applies in
@@ -72,7 +72,7 @@ class WorkersAsyncStub:
     A new stream can help after these errors. UNAVAILABLE: SHUTTING_DOWN, SUBSCRIPTION_NOT_READY,
     NOT_READY (also while the cluster's feature level is below 8). RESOURCE_EXHAUSTED:
     TOO_MANY_CONSUMERS, OVERLOADED, LIMIT_EXCEEDED. It also helps after DEADLINE (the worker was
-    silent) and NOT_COMMITTED (a result was lost during a stop).
+    silent) and NOT_COMMITTED (a result may be lost during a stop).
 
     If a stream ends while tasks have no result, the worker counts as crashed. The first message of
     each such task comes again, alone and with a higher attempt. So the poison policy applies in
@@ -105,7 +105,7 @@ class WorkersServicer(metaclass=abc.ABCMeta):
         A new stream can help after these errors. UNAVAILABLE: SHUTTING_DOWN, SUBSCRIPTION_NOT_READY,
         NOT_READY (also while the cluster's feature level is below 8). RESOURCE_EXHAUSTED:
         TOO_MANY_CONSUMERS, OVERLOADED, LIMIT_EXCEEDED. It also helps after DEADLINE (the worker was
-        silent) and NOT_COMMITTED (a result was lost during a stop).
+        silent) and NOT_COMMITTED (a result may be lost during a stop).
 
         If a stream ends while tasks have no result, the worker counts as crashed. The first message of
         each such task comes again, alone and with a higher attempt. So the poison policy applies in
