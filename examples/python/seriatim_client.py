@@ -137,7 +137,9 @@ class Worker:
             self.stubs[node.address] = subscription_pb2_grpc.SubscriptionsStub(channel)
         sessions = [_Session(self, home) for home in self.stubs for _ in range(self._concurrency)]
         for thread in [_start(session.run) for session in sessions]:
-            thread.join()
+            # If another thread takes a signal, its handler runs only when this thread wakes.
+            while thread.is_alive():
+                thread.join(TICK_SECONDS)
         if self.failure is not None:
             raise self.failure
 
