@@ -19,7 +19,7 @@ export interface GrpcConsumeCallOptions {
 export class GrpcConsumeCall implements ConsumeCall {
   readonly #listener: ConsumeListener;
   /** Requests that wait for the connection. */
-  #waiting: Buffer[] = [];
+  #waiting: [request: Buffer, isLast: boolean][] = [];
   #stream: ClientDuplexStream<Buffer, Buffer> | null = null;
   #over = false;
   /** Tells {@link StreamOpenings} that it can open the next stream. */
@@ -41,9 +41,10 @@ export class GrpcConsumeCall implements ConsumeCall {
     options.connected().then(() => options.openings.enter(begin), fail);
   }
 
-  send(request: Buffer): void {
+  send(request: Buffer, isLast = false): void {
     if (this.#over) return;
-    if (this.#stream === null) this.#waiting.push(request);
+    if (this.#stream === null) this.#waiting.push([request, isLast]);
+    else if (isLast) this.#stream.end(request);
     else this.#stream.write(request);
   }
 
@@ -67,7 +68,7 @@ export class GrpcConsumeCall implements ConsumeCall {
     stream.on('status', (status) => {
       if (status.code === 0) this.#end(null);
     });
-    for (const request of this.#waiting.splice(0)) stream.write(request);
+    for (const [request, isLast] of this.#waiting.splice(0)) this.send(request, isLast);
   }
 
   #end(error: RefusalError | null): void {

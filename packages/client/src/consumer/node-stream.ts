@@ -136,10 +136,11 @@ export class NodeStream implements LeaseStream, ConsumeListener {
   /** Sends the last settlements and leaves. The broker then ends the stream. */
   leave(): void {
     this.flush();
-    if (this.#over) return;
+    if (this.#over || this.#leaving) return;
     this.#leaving = true;
     const settle = this.#ledger.take(this.#options.clock.now());
-    this.#call.send(encodeConsumeRequest({ ...settle, settleGroupMessages: [], leave: true }));
+    // traefik passes the end of a stream on only after the client has closed its side.
+    this.#call.send(encodeConsumeRequest({ ...settle, settleGroupMessages: [], leave: true }), true);
   }
 
   /** Ends the stream at once. Its owner is not called again. */

@@ -53,8 +53,9 @@ export interface ConsumeListener {
 export interface ConsumeCall {
   /**
    * Sends a ConsumeRequest, or keeps it until the connection is ready. Does nothing after the end.
+   * `isLast` also closes the client's side of the stream.
    */
-  send(request: Buffer): void;
+  send(request: Buffer, isLast?: boolean): void;
   /** Ends the stream at once. The listener is not called again. */
   cancel(): void;
 }
