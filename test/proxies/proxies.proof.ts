@@ -96,8 +96,7 @@ async function startApplication(topic: string) {
     cluster.close();
   });
 
-  // Behind nginx, several attempts in a row can go to a frozen node.
-  const producer = cluster.producer({ attemptTimeout: '3s', timeout: '90s' });
+  const producer = cluster.producer();
   const groups = Array.from({ length: GROUPS }, (_, at) => `group-${at}`);
   const rounds: number[] = [];
   /** Sends 3 MB, and waits until both consumers have handled all rounds in order. */

@@ -5,8 +5,7 @@ import { HEADERS, LARGE_BYTES, MESSAGE_BYTES_MAX, numbered, TRACEPARENT } from '
 
 const SHORT_TIMEOUT_MILLISECONDS = 2_000;
 const EARLIER_FAILED = 'EARLIER_FAILED (not-applied)';
-/** On a busy machine an answer can get lost. The outcome of a node's refusal is then unknown. */
-const CONFLICT = 'SEQUENCE_CONFLICT';
+const CONFLICT = 'SEQUENCE_CONFLICT (not-applied)';
 
 export const PRODUCER_SCENARIOS: readonly PlainScenario[] = [
   { name: 'producer/unknown-outcome', play: unknownOutcome },
@@ -40,7 +39,7 @@ async function create(trial: Trial): Promise<void> {
   const driver = await trial.driver();
   const subscribe = { op: 'createSubscription', topic, subscription: 'created' } as const;
   const early = await trial.answer(subscribe.op, driver.ask(subscribe));
-  expectError('a subscription of a missing topic', early, 'UNKNOWN_TOPIC');
+  expectError('a subscription of a missing topic', early, 'UNKNOWN_TOPIC (not-applied)');
   await trial.succeed(driver, { op: 'createTopic', topic, partitions: 2 });
   await trial.succeed(driver, subscribe);
   const { subscription, partitions } = await cluster.admin.subscriptions.get(topic, 'created');
@@ -89,15 +88,12 @@ async function largeMessages(trial: Trial): Promise<void> {
 async function expectedSequence(trial: Trial): Promise<void> {
   const sender = await begin(trial);
   await sender.succeed([sender.send('a', ['first', 'second'], { expectedSequence: 0 })]);
-  const outcomes: string[] = [];
   for (const wrong of [0, 1, 3]) {
     const answer = await sender.answer(
       sender.send('a', numbered(`expects-${wrong}`, 2), { expectedSequence: wrong }),
     );
     expectError(`a send that expects ${wrong} of 2 messages`, answer, CONFLICT);
-    if (!answer.ok) outcomes.push(answer.outcome);
   }
-  expectEqual('whether a conflict is reported as not applied', outcomes.includes('not-applied'), true);
   await sender.succeed([
     sender.send('a', ['third'], { expectedSequence: 2 }),
     sender.send('a', ['fourth']),
@@ -141,7 +137,7 @@ async function haltedGroup(trial: Trial): Promise<void> {
   const driver = await trial.driver();
   const sender = new Sender(trial, driver);
   const refused = await sender.answer(sender.send('a', ['refused']));
-  expectError('a send to a missing topic', refused, 'UNKNOWN_TOPIC');
+  expectError('a send to a missing topic', refused, 'UNKNOWN_TOPIC (not-applied)');
   await trial.createTopic();
   expectError('a send to a halted group', await sender.answer(sender.send('a', ['halted'])), EARLIER_FAILED);
   await trial.succeed(driver, { op: 'resumeGroup', topic: trial.topic, group: 'a' });
