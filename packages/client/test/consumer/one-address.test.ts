@@ -205,6 +205,20 @@ describe('a consumer that misses a partition', () => {
     expect(said.slice(1)).toEqual(['partial 1 PEER_UNREACHABLE', 'disconnected', 'connected', 'complete']);
   });
 
+  it('reports a partition again if it is still missing after a new connection', async () => {
+    const { clock, subscriptions, start } = behind();
+    const { said } = start();
+    for (const address of ['n:2', 'n:1', 'n:3']) {
+      await clock.pass(5_000);
+      subscriptions.down.add(address);
+      subscriptions.breakNode(address);
+    }
+    await clock.pass(5_000);
+    for (const address of ['n:1', 'n:3']) subscriptions.down.delete(address);
+    await clock.pass(8_000);
+    expect(said.slice(2)).toEqual(['disconnected', 'connected', 'partial 1 PEER_UNREACHABLE']);
+  });
+
   it('emits one process warning if nobody listens', async () => {
     const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
     const { clock, cluster, subscriptions } = behind();

@@ -155,6 +155,14 @@ describe('the memory of a node', () => {
       expect(deaf.status).toBe('DEADLINE');
     }));
 
+  it('gives one stream no task beyond 32 MiB', () =>
+    withWorkScene({}, async ({ worker, send, sleep, leader }) => {
+      await send(groups(40, 'x'.repeat(1_000_000)), byNumber);
+      const one = worker(leader(), { concurrency: 1_024 });
+      await sleep(5_000);
+      expect(one.tasks).toHaveLength(34);
+    }));
+
   it('holds a limited number of bytes in open tasks, and a limited number of streams', () =>
     withWorkScene({}, async ({ worker, send, sleep, leader, node }) => {
       await send(groups(20, 'x'.repeat(50_000)), byNumber);
