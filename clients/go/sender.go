@@ -276,7 +276,7 @@ func (p *Producer) settle(r *request, callErr *Error) {
 		} else if err != nil && err.Code == ErrDeadline {
 			g.timeouts++
 		}
-		if err != nil && err.Code == ErrSequenceConflict && r.RunExpectedSequences[at] == neverSequence {
+		if err != nil && err.Code == ErrSequenceConflict && r.RunExpectedSequences != nil && r.RunExpectedSequences[at] == neverSequence {
 			err = refusal("WRITER_UNKNOWN", "the group might have ended, and forgotten these messages")
 		}
 		g.phase, g.lastError, g.unknown = queued, err, g.unknown || err != nil && err.Outcome == Unknown
