@@ -134,7 +134,7 @@ export class OpenTasks {
     for (const task of this.#sent.values()) if (task.first.settled) this.#close(task);
   }
 
-  /** The stream is over, so its bytes no longer count. */
+  /** Takes this stream's bytes out of the node's total. Later changes leave that total alone. */
   dispose(): void {
     this.#all.bytes -= this.bytes;
     this.#all = { bytes: 0 };

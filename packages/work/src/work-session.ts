@@ -14,7 +14,7 @@ const HEARTBEAT_MILLISECONDS = 1_000;
 const HEARTBEAT: Buffer = Buffer.alloc(0);
 /** A worker on a link of this speed gets each response in time. */
 const SLOW_BYTES_PER_MILLISECOND = 50;
-/** A response that can take longer is announced. A worker waits 5 s anyway. */
+/** The node announces a response that takes longer than this on such a link. */
 const UNANNOUNCED_MILLISECONDS = 4_000;
 /** The consumer's credit is this part of the bytes that open tasks may have. */
 const CREDIT_PART = 4;

@@ -32,7 +32,7 @@ export const PID_FILE = 'node.pid';
 /** Parts of the time for stopping: handing leaderships over, and answering what is under way. */
 const HAND_OVER_PART = 0.4;
 const FINISH_PART = 0.3;
-/** Workers finish their tasks first. The hand-over gets less time if they need long. */
+/** Workers finish their tasks first. If that takes long, the hand-over gets less time. */
 const WORKERS_PART = 0.5;
 const WORKERS_AND_HAND_OVER_PART = 0.7;
 const READY_LOOK_MILLISECONDS = 20;

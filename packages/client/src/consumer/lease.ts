@@ -97,7 +97,7 @@ export class Lease {
   groupMessages = 0;
   /** True if its waiting messages were dropped. It is given back when its handler ends. */
   shed = false;
-  /** True if its leader knows {@link split}. */
+  /** True if its leader supports {@link split}. Nodes of earlier releases don't. */
   canSplit = false;
   /** Until then it may wait for a handler, unless the handlers are overdue; monotonic. */
   keptUntil: number = Number.NEGATIVE_INFINITY;
