@@ -101,6 +101,8 @@ async function open(): Promise<ReadonlyMap<number, ToyShard>> {
   // A real node would start over as another replica; here nothing may ever be lost.
   if (opened.type === 'lost') return fail('its data is lost', opened.reason);
   const { store, recovered, identity } = opened;
+  // From this level on, the journal reuses its files.
+  await store.identity.update({ featureLevel: 8 });
   const links = new PeerLinks({
     node: self,
     bootNumber: () => identity.bootNumber,

@@ -31,6 +31,7 @@ const journal = new Journal({
   config: defaultStorageConfig,
   journal: 1,
   salt: () => 1,
+  mayReuse: () => true,
   onFault: (error) => {
     throw error;
   },

@@ -44,7 +44,7 @@ export async function* dumpJournal(files: FileSystem, directory: string): DumpLi
       yield `file ${name}: DAMAGED: ${scanned}`;
       continue;
     }
-    yield `file ${name} journal ${scanned.head.journal} size ${scanned.size} used ${scanned.end} frames ${scanned.frames.length}`;
+    yield `file ${name} journal ${scanned.head.journal} size ${scanned.size} used ${scanned.end} frames ${scanned.frames.length}${scanned.head.isReused ? ' reused' : ''}`;
     for (const frame of scanned.frames) {
       yield ` frame ${frame.number} at ${frame.position} bytes ${frame.body.length}`;
       for (const record of decodeRecords(frame.body)) yield `  ${recordLine(record)}`;

@@ -364,8 +364,9 @@ export class NodeStore implements LogStore {
   /** Shrinks a journal that is too large: asks for images, and copies old uncommitted entries. */
   #reviewJournal(): void {
     const { config } = this.#parts;
-    const { fileBytes, totalBytes } = journalLimits(config, this.#space.freeBytes);
-    this.#journal.fileBytesMax = fileBytes;
+    const limits = journalLimits(config, this.#space.freeBytes);
+    this.#journal.limitTo(limits);
+    const { fileBytes, totalBytes } = limits;
     if (!this.#hasStarted || this.#journal.fileBytes <= totalBytes) return;
     for (const shard of this.#journal.holdsOldest((held) => this.#coveredTo(held))) {
       const stored = this.#shards.get(shard);

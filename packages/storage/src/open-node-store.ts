@@ -423,6 +423,7 @@ class StoreOpening {
       config: this.#config,
       journal: this.#keeper.current.journal,
       salt: () => Math.floor(random() * 2 ** 32),
+      mayReuse: () => this.#keeper.current.featureLevel !== undefined,
       onFault: (error) => this.#fault(error),
       onSync: this.#options.onSync,
       pause: this.#options.pause,

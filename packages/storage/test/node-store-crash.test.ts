@@ -37,6 +37,7 @@ describe('NodeStore after a crash', () => {
 
   /** Writes, overwrites, commits, checkpoints and receives; notes what was confirmed. */
   async function live(store: NodeStore, from: number, progress: Progress): Promise<void> {
+    await store.identity.update({ featureLevel: 8 });
     await write(store, entries(1, 3), { shard: RESTING });
     progress.resting = true;
     for (let i = from; i < from + 24; i += 3) {

@@ -18,6 +18,7 @@ describe('every guarantee holds', { timeout: 600_000 }, () => {
         readBack: sum(({ readBack }) => readBack),
         memoryLosses: sum(({ effects }) => effects.memoryLosses),
         repairedSegments: sum(({ effects }) => effects.repairedSegments),
+        reusedFiles: sum(({ effects }) => effects.reusedFiles),
         slowWrites: sum(({ effects }) => effects.slowWrites),
         wrongStarts: sum(({ effects }) => effects.wrongStarts),
         refusals: sum(({ effects }) => effects.refusals),

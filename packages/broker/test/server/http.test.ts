@@ -61,8 +61,8 @@ function metrics(): NodeMetrics {
   const definitions = new FakeDefinitions();
   definitions.set(definition(6, { name: 'billing' }));
   const statistics = {
-    journal: { flushes: 6, bytes: 7, files: 1, lastFlushMilliseconds: 1 },
-    journalFileBytes: 8,
+    journal: { flushes: 6, bytes: 7, files: 1, spareBytes: 3, lastFlushMilliseconds: 1 },
+    journalFileBytes: 5,
     freeBytes: 9,
     status: 'ok',
     damage: { found: 3, restored: 2, waiting: 1 },

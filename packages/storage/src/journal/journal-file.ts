@@ -11,7 +11,7 @@ import { journalFileName } from './journal-scan.ts';
 /** What the journal remembers about a file until it is removed. */
 export interface JournalFileExtent {
   readonly file: number;
-  /** Bytes used. */
+  /** Bytes used. A finished file counts with its whole length. */
   bytes: number;
   /** For each shard, the highest index for which this file is still needed. */
   readonly highest: Map<ShardId, Index>;
@@ -36,20 +36,30 @@ export interface WritableJournalFile {
   readonly bytes: number;
 }
 
-/**
- * Creates a journal file. Its head and zeros are durable before it gets its final name, and the
- * name is durable when this resolves. So a file with a final name had an undamaged head.
- */
+/** Creates a journal file that is filled with zeros. */
 export async function createJournalFile(
   files: FileSystem,
   directory: string,
   head: JournalHead,
 ): Promise<WritableJournalFile> {
+  const path = join(directory, `${journalFileName(head.file)}.new`);
+  await unlinkIfThere(files, path);
+  return completeJournalFile(files, directory, { path, handle: await files.create(path) }, head);
+}
+
+/**
+ * Makes a journal file from a file with a temporary name. Its head and its length are durable
+ * before it gets its final name, and the name is durable when this resolves. So a file with a final
+ * name had an undamaged head.
+ */
+export async function completeJournalFile(
+  files: FileSystem,
+  directory: string,
+  { path: temporary, handle }: { readonly path: string; readonly handle: OpenFile },
+  head: JournalHead,
+): Promise<WritableJournalFile> {
   const { file, bytes, salt } = head;
   const path = join(directory, journalFileName(file));
-  const temporary = `${path}.new`;
-  await unlinkIfThere(files, temporary);
-  const handle = await files.create(temporary);
   await handle.write(0, [encodeHead(head)]);
   await handle.preallocate(bytes);
   await handle.sync();

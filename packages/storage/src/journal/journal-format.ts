@@ -1,8 +1,9 @@
 /**
  * Format of a journal file: a head block of 512 bytes, then frames. Each frame starts at a multiple
  * of 512, so no two frames share a sector. A torn write then never touches the frame before. Every
- * checksum includes the file's random salt. So bytes of another file, of an older copy, or inside a
- * message never pass for a frame.
+ * checksum includes the file's salt. So bytes of another file, of an earlier use of this file, or
+ * inside a message never pass for a frame. After the last frame, a new file has zeros, and a reused
+ * file has its old bytes.
  *
  * A frame has a header, a body, and zeros up to the next multiple of 512. The header holds the
  * magic number, body length, frame number, body checksum, 4 unused bytes, and its own checksum.
@@ -16,9 +17,11 @@ import type { EntryType, Index, ReplicaId, Term } from '@seriatim/raft';
 export const FRAME_ALIGNMENT = 512;
 /** Bytes of a frame before its body. */
 export const FRAME_HEADER_BYTES = 28;
-/** Version of the files that this program writes, and the only one it reads. */
-export const JOURNAL_VERSION = 1;
 
+/** Version of a reused file, and the highest one that this program reads. */
+const JOURNAL_VERSION = 2;
+/** Version of a file that was filled with zeros. Programs before feature level 8 read only this. */
+const VERSION_WITH_ZEROS = 1;
 const FILE_MAGIC = 0x4e524a53; // "SJRN"
 const FRAME_MAGIC = 0x4d415246; // "FRAM"
 const HEAD_BYTES = 44;
@@ -33,6 +36,8 @@ export interface JournalHead {
   /** Size of the file at its creation. It is truncated only after a later file is in use. */
   readonly bytes: number;
   readonly salt: number;
+  /** The file had another number before, and still holds bytes from then. */
+  readonly isReused: boolean;
 }
 
 /** A frame's header. */
@@ -97,7 +102,8 @@ export function aligned(position: number): number {
 /** A head block. */
 export function encodeHead(head: JournalHead): Uint8Array {
   const writer = new ByteWriter(FRAME_ALIGNMENT);
-  writer.u32(FILE_MAGIC).u32(JOURNAL_VERSION).f64(head.file).f64(head.journal).f64(head.bytes).f64(head.salt);
+  writer.u32(FILE_MAGIC).u32(head.isReused ? JOURNAL_VERSION : VERSION_WITH_ZEROS);
+  writer.f64(head.file).f64(head.journal).f64(head.bytes).f64(head.salt);
   writer.u32(crc32(writer.view(0, HEAD_BYTES - 4)));
   return writer.zeros(FRAME_ALIGNMENT - HEAD_BYTES).view();
 }
@@ -114,7 +120,8 @@ export function decodeHead(bytes: Uint8Array): JournalHead | string {
   const head = { file: reader.f64(), journal: reader.f64(), bytes: reader.f64(), salt: reader.f64() };
   if (magic !== FILE_MAGIC || reader.u32() !== crc32(bytes.subarray(0, HEAD_BYTES - 4)))
     return 'head damaged';
-  if (version === JOURNAL_VERSION) return head;
+  const isReused = version === JOURNAL_VERSION;
+  if (isReused || version === VERSION_WITH_ZEROS) return { ...head, isReused };
   throw new Error(
     `journal file has version ${version}, this program reads version ${JOURNAL_VERSION}: use a newer program`,
   );

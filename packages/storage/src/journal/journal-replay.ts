@@ -75,14 +75,15 @@ export async function replayJournal(
       replay.leftover.push(number);
       continue;
     }
-    replay.begin(number, scanned.end, scanned.size < scanned.head.bytes);
+    const isShortened = scanned.size < scanned.head.bytes;
+    replay.begin(number, isShortened ? scanned.size : scanned.end, isShortened);
     const contradiction = replay.frames(scanned.frames);
     if (contradiction !== null) return lost(contradiction);
   }
   // The first frame of a journal is durable before anything is confirmed.
   if (numbers.length > 0 && replay.lastFrame === 0)
     return { type: 'lost', reason: `${directory}: no file holds a readable frame` };
-  // A file is cut to its used length only after the first frame of the next one was durable.
+  // A file is truncated only after the first frame of the next one was durable.
   if (replay.lastIsShortened)
     return { type: 'lost', reason: `${directory}: the file after the last readable one is missing` };
   return replay.result();

@@ -11,6 +11,7 @@ import {
   decodeHead,
   FRAME_ALIGNMENT,
   FRAME_HEADER_BYTES,
+  type FrameHeader,
   frameBodyAt,
   frameHeaderAt,
   type JournalHead,
@@ -33,7 +34,10 @@ export interface ScannedFile {
   readonly end: number;
   /** Length of the file as it was found. */
   readonly size: number;
-  /** `torn`: an incomplete frame follows the last readable one. */
+  /**
+   * `torn`: an incomplete frame follows the last readable one. In a reused file, only a frame with
+   * a readable header shows that.
+   */
   readonly tail: 'clean' | 'torn';
   /** Describes damage to confirmed frames; null if there is none. */
   readonly damage: string | null;
@@ -86,16 +90,16 @@ export function scanFrames(bytes: Uint8Array, head: JournalHead, next: readonly 
   });
   for (;;) {
     const header = frameHeaderAt(bytes, position, head.salt);
-    if (header === null) return ended(...explainUnreadable(bytes, position, head.salt));
+    if (header === null) return ended(...explainUnreadable(bytes, position, head));
     if (expected.length > 0 && !expected.includes(header.number)) {
       return ended('clean', `frame ${header.number} at ${position}, expected frame ${expected.join(' or ')}`);
     }
     const body = frameBodyAt(bytes, position, header, head.salt);
     const end = aligned(position + FRAME_HEADER_BYTES + header.length);
     if (body === null) {
-      // The journal begins a frame only when the one before is durable. So any later bytes prove
-      // that this frame was durable.
-      const proven = end < bytes.length && !isZero(bytes, end);
+      // The journal begins a frame only when the one before is durable. So anything that it wrote
+      // later proves that this frame was durable. Among old bytes, only a header shows that.
+      const proven = head.isReused ? headerFrom(bytes, end, head.salt) !== null : !isZero(bytes, end);
       return ended('torn', proven ? `frame ${header.number} at ${position} is damaged` : null);
     }
     frames.push({ number: header.number, position, body });
@@ -111,13 +115,20 @@ export function scanFrames(bytes: Uint8Array, head: JournalHead, next: readonly 
 function explainUnreadable(
   bytes: Uint8Array,
   position: number,
-  salt: number,
+  { salt, isReused }: JournalHead,
 ): ['clean' | 'torn', string | null] {
-  for (let at = position + FRAME_ALIGNMENT; at < bytes.length; at += FRAME_ALIGNMENT) {
-    const later = frameHeaderAt(bytes, at, salt);
-    if (later !== null) return ['torn', `frame before ${later.number} at ${position} can't be read`];
+  const later = headerFrom(bytes, position + FRAME_ALIGNMENT, salt);
+  if (later !== null) return ['torn', `frame before ${later.number} at ${position} can't be read`];
+  return [isReused || isZero(bytes, position) ? 'clean' : 'torn', null];
+}
+
+/** The first readable header at or after `from`. */
+function headerFrom(bytes: Uint8Array, from: number, salt: number): FrameHeader | null {
+  for (let at = from; at < bytes.length; at += FRAME_ALIGNMENT) {
+    const header = frameHeaderAt(bytes, at, salt);
+    if (header !== null) return header;
   }
-  return [isZero(bytes, position) ? 'clean' : 'torn', null];
+  return null;
 }
 
 const zeros = Buffer.alloc(64 * 1024);

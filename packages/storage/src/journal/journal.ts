@@ -13,7 +13,9 @@ import {
 } from './journal-file.ts';
 import { encodeFrame, FRAME_ALIGNMENT, frameBytes, type JournalShardState } from './journal-format.ts';
 import { JournalLedger, noteExtents } from './journal-ledger.ts';
+import { type JournalLimits, journalLimits } from './journal-limits.ts';
 import { journalFileName } from './journal-scan.ts';
+import { SPARE_SUFFIX, SpareFiles } from './spare-files.ts';
 
 /** Options of a journal that continues after a replay. */
 export interface JournalOptions {
@@ -25,6 +27,8 @@ export interface JournalOptions {
   readonly journal: number;
   /** Returns a random salt for a new file. */
   readonly salt: () => number;
+  /** Whether released files may be reused. Earlier programs can't read a reused file. */
+  readonly mayReuse: () => boolean;
   readonly onFault: (error: Error) => void;
   readonly onSync?: ((milliseconds: number) => void) | undefined;
   readonly pause?: (() => Promise<void> | null) | undefined;
@@ -43,6 +47,10 @@ export interface JournalStatistics {
   readonly flushes: number;
   readonly bytes: number;
   readonly files: number;
+  /** How many files were made from spare files. */
+  readonly reusedFiles: number;
+  /** Bytes of the released files that wait for reuse. */
+  readonly spareBytes: number;
   /** Milliseconds that the last flush took, write and sync. */
   readonly lastFlushMilliseconds: number;
 }
@@ -55,11 +63,11 @@ export interface JournalStatistics {
  * Large entries are not copied. The journal never retries: it stops at the first failure.
  */
 export class Journal {
-  /** Size of new files. A larger file is used only up to this size. */
-  fileBytesMax: number;
   readonly #options: JournalOptions;
   readonly #ledger: JournalLedger;
   readonly #extents: JournalFileExtent[];
+  readonly #spares: SpareFiles;
+  #limits: JournalLimits;
   #current: WritableJournalFile | null = null;
   #coming: Promise<WritableJournalFile> | null = null;
   #releasing: Promise<number> = Promise.resolve(0);
@@ -71,13 +79,15 @@ export class Journal {
   #cancelProof: (() => void) | null = null;
   #idleWaiters: (() => void)[] = [];
   #flushes = 0;
+  #reusedFiles = 0;
   #flushedAt = 0;
   #bytes = 0;
   #lastFlushMilliseconds = 0;
 
   constructor(options: JournalOptions) {
     this.#options = options;
-    this.fileBytesMax = options.config.journalFileBytes;
+    this.#limits = journalLimits(options.config, Number.POSITIVE_INFINITY);
+    this.#spares = new SpareFiles(options.files, options.directory);
     this.#extents = options.extents.map((extent) => ({ ...extent }));
     this.#nextFrame = options.nextFrame;
     this.#nextFile = options.nextFile;
@@ -100,11 +110,19 @@ export class Journal {
       flushes: this.#flushes,
       bytes: this.#bytes,
       files: this.#extents.length,
+      reusedFiles: this.#reusedFiles,
+      spareBytes: this.#spares.bytes,
       lastFlushMilliseconds: this.#lastFlushMilliseconds,
     };
   }
 
-  /** Bytes used in all files. The newest file takes more space on disk. */
+  /** Sets new limits, and removes the spare files that exceed them. */
+  limitTo(limits: JournalLimits): void {
+    this.#limits = limits;
+    void this.#guard(() => this.#spares.shrinkTo(this.#spareBytesMax()));
+  }
+
+  /** Bytes of all files in use. The newest file takes more space on disk. */
   get fileBytes(): number {
     return this.#extents.reduce((sum, { bytes }) => sum + bytes, 0);
   }
@@ -153,8 +171,8 @@ export class Journal {
   }
 
   /**
-   * Removes the oldest files that no shard needs: all their entries are at or below `coveredTo`.
-   * Resolves with the number of removed files.
+   * Releases the oldest files that no shard needs: all their entries are at or below `coveredTo`.
+   * Each becomes a spare file, or is removed. Resolves with the number of released files.
    */
   release(coveredTo: (shard: ShardId) => Index): Promise<number> {
     // One at a time, so that a crash leaves no gap between the files.
@@ -167,20 +185,24 @@ export class Journal {
     while (this.#extents.length > 1 && this.holdsOldest(coveredTo).length === 0 && !this.#isOver()) {
       const oldest = this.#extents.shift();
       if (oldest === undefined) break;
-      await this.#guard(async () => {
-        await unlinkIfThere(this.#options.files, join(this.#options.directory, journalFileName(oldest.file)));
-      });
+      await this.#guard(() => this.#spares.add(oldest, this.#spareBytesMax()));
       released++;
     }
     if (released > 0) await this.#guard(() => this.#options.files.syncDirectory(this.#options.directory));
     return released;
   }
 
+  #spareBytesMax(): number {
+    return this.#options.mayReuse() ? Math.max(0, this.#limits.withSparesBytes - this.fileBytes) : 0;
+  }
+
   /**
-   * Waits for the running flush, writes an empty frame that proves the last one, and closes the
-   * file. Resolves with the number of the last frame, or null if the journal has failed.
+   * Removes the spare files, waits for the running flush, writes an empty frame that proves the
+   * last one, and closes the file. Resolves with the number of the last frame, or null if the
+   * journal has failed.
    */
   async close(): Promise<number | null> {
+    await this.#guard(() => this.#spares.shrinkTo(0));
     await this.#settled();
     await this.#prove();
     await this.#settled();
@@ -281,7 +303,7 @@ export class Journal {
    */
   #isFull(file: WritableJournalFile, bodyBytes: number): boolean {
     const end = file.extent.bytes + frameBytes(bodyBytes);
-    return end + FRAME_ALIGNMENT > Math.min(file.bytes, this.fileBytesMax);
+    return end + FRAME_ALIGNMENT > Math.min(file.bytes, this.#limits.fileBytes);
   }
 
   async #takeFile(): Promise<WritableJournalFile> {
@@ -291,15 +313,17 @@ export class Journal {
     return file;
   }
 
-  #create(): Promise<WritableJournalFile> {
+  async #create(): Promise<WritableJournalFile> {
     const { files, directory, journal, salt } = this.#options;
-    const head = { file: this.#nextFile++, journal, bytes: this.fileBytesMax, salt: salt() };
-    return createJournalFile(files, directory, head);
+    const head = { file: this.#nextFile++, journal, bytes: this.#limits.fileBytes };
+    const reused = await this.#spares.reuse(head);
+    if (reused !== null) this.#reusedFiles++;
+    return reused ?? createJournalFile(files, directory, { ...head, salt: salt(), isReused: false });
   }
 
   /** Makes the next file while this one fills, so that no flush waits for it. */
   #prepareAhead(file: WritableJournalFile): void {
-    if (this.#coming !== null || file.extent.bytes * 2 < Math.min(file.bytes, this.fileBytesMax)) return;
+    if (this.#coming !== null || file.extent.bytes * 2 < Math.min(file.bytes, this.#limits.fileBytes)) return;
     const coming = this.#create();
     coming.catch((error: unknown) => this.#fail(error));
     this.#coming = coming;
@@ -319,10 +343,15 @@ export class Journal {
     await handle.close();
   }
 
-  /** Truncates the unused end of the previous file. The new file must be durable. */
+  /**
+   * Truncates the previous file. The new file must be durable. A file that may be reused loses only
+   * its last sector, because its next use would have to fill the rest with zeros again.
+   */
   async #trimBefore(before: WritableJournalFile | null): Promise<void> {
     if (before !== null) {
-      await before.handle.truncate(before.extent.bytes);
+      const { extent, bytes } = before;
+      if (this.#spareBytesMax() > 0) extent.bytes = Math.max(extent.bytes, bytes - FRAME_ALIGNMENT);
+      await before.handle.truncate(extent.bytes);
       await closeJournalFile(before);
       return;
     }
@@ -371,8 +400,8 @@ export class Journal {
 }
 
 /**
- * Removes journal files without a readable frame: they were created ahead, or their first frame is
- * torn.
+ * Removes spare files, and journal files without a readable frame: those were created ahead, or
+ * their first frame is torn.
  */
 export async function removeLeftover(
   files: FileSystem,
@@ -380,7 +409,8 @@ export async function removeLeftover(
   leftover: readonly number[],
 ): Promise<void> {
   for (const name of await files.list(directory)) {
-    if (name.endsWith('.new')) await files.unlink(join(directory, name));
+    if (name.endsWith('.new') || name.endsWith(SPARE_SUFFIX))
+      await unlinkIfThere(files, join(directory, name));
   }
   for (const file of leftover) await unlinkIfThere(files, join(directory, journalFileName(file)));
   await files.syncDirectory(directory);

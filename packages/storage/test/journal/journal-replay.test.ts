@@ -23,6 +23,7 @@ async function begin(directory: string, clock: ManualClock): Promise<Journal> {
     config: { ...defaultStorageConfig, journalFileBytes: 8_192 },
     journal: JOURNAL,
     salt: () => 99,
+    mayReuse: () => true,
     onFault: (error) => {
       throw error;
     },

@@ -25,6 +25,7 @@ function optionsFor(directory: string, change: Partial<JournalOptions> = {}): Jo
     config: { ...defaultStorageConfig, journalFileBytes: 8_192 },
     journal: JOURNAL,
     salt: () => 99,
+    mayReuse: () => true,
     onFault: (error) => {
       throw error;
     },
@@ -122,19 +123,29 @@ describe('Journal', () => {
     expect(picture(await replay(directory))).toMatch(/^7 1 3 2 /);
   });
 
-  test('removes one file at a time, also if it is asked twice', async () => {
-    const removing = { now: 0, most: 0 };
-    const unlink = (path: string): Promise<void> => {
-      if (!path.endsWith('.journal')) return files.unlink(path);
-      removing.most = Math.max(removing.most, ++removing.now);
-      return files.unlink(path).finally(() => removing.now--);
-    };
-    const journal = await begin(temporaryDirectory(), { files: { ...files, unlink } });
-    for (let i = 1; i <= 30; i++) await put(journal, entries(i, i, 400));
-    await Promise.all([journal.release(() => 30 as Index), journal.release(() => 30 as Index)]);
-    await journal.close();
-    expect([removing.most, journal.statistics().files]).toEqual([1, 1]);
-  });
+  test.each([false, true])(
+    'releases one file at a time, also if it is asked twice (reuse: %s)',
+    async (reuses) => {
+      const removing = { now: 0, most: 0 };
+      const counted = (path: string, change: Promise<void>): Promise<void> => {
+        if (!path.endsWith('.journal')) return change;
+        removing.most = Math.max(removing.most, ++removing.now);
+        return change.finally(() => removing.now--);
+      };
+      const journal = await begin(temporaryDirectory(), {
+        files: {
+          ...files,
+          unlink: (path) => counted(path, files.unlink(path)),
+          rename: (from, to) => counted(from, files.rename(from, to)),
+        },
+        mayReuse: () => reuses,
+      });
+      for (let i = 1; i <= 30; i++) await put(journal, entries(i, i, 400));
+      await Promise.all([journal.release(() => 30 as Index), journal.release(() => 30 as Index)]);
+      await journal.close();
+      expect([removing.most, journal.statistics().files]).toEqual([1, 1]);
+    },
+  );
 
   test('keeps its last file until the next one has a durable frame', async () => {
     const released: number[] = [];

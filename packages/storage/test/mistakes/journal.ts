@@ -133,7 +133,7 @@ export const journalMistakes: readonly Mistake[] = [
       file.write(end - 100, Buffer.alloc(101));
       expect(indexes(shardOf(await machine.open()).entries)).toEqual([1]);
     },
-    mutants: [{ file: 'journal/journal-scan.ts', find: ' && !isZero(bytes, end)', replace: '' }],
+    mutants: [{ file: 'journal/journal-scan.ts', find: '!isZero(bytes, end)', replace: 'true' }],
   },
   {
     title: 'a frame of another file inside a message proves nothing',

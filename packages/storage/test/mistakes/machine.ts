@@ -2,7 +2,8 @@
 import type { NodeId } from '@seriatim/multiraft';
 import { expect } from 'vitest';
 import type { DiskSpeed } from '../../../testkit/src/simulation/simulated-disk.ts';
-import type { OpenedNodeStore } from '../../src/open-node-store.ts';
+import type { Loss } from '../../../testkit/src/simulation/simulated-file.ts';
+import type { LostNodeStore, NodeStoreOptions, OpenedNodeStore } from '../../src/open-node-store.ts';
 import { smallConfig } from '../support/fixture.ts';
 import type { Library } from './mistake.ts';
 
@@ -23,10 +24,10 @@ export class Machine {
   readonly #random: InstanceType<Library['Random']>;
   #process: InstanceType<Library['SimulatedProcess']>;
 
-  constructor(library: Library) {
+  constructor(library: Library, seed = 'machine') {
     this.#library = library;
     this.#scheduler = new library.Scheduler();
-    this.#random = new library.Random('machine');
+    this.#random = new library.Random(seed);
     this.disk = new library.SimulatedDisk(this.#scheduler, this.#random.fork('disk'));
     this.#process = new library.SimulatedProcess(this.#scheduler, 1, 1);
   }
@@ -50,8 +51,15 @@ export class Machine {
   }
 
   /** Opens the store, which must be whole. */
-  async open(): Promise<OpenedNodeStore> {
-    const opened = await this.wait(
+  async open(change: Partial<NodeStoreOptions> = {}): Promise<OpenedNodeStore> {
+    const opened = await this.tryOpen(change);
+    expect(opened.type === 'lost' ? opened.reason : 'open').toBe('open');
+    return opened as OpenedNodeStore;
+  }
+
+  /** Opens the store, which may be lost. */
+  tryOpen(change: Partial<NodeStoreOptions> = {}): Promise<OpenedNodeStore | LostNodeStore> {
+    return this.wait(
       this.#library.openNodeStore({
         directory: DIRECTORY,
         node: 1 as NodeId,
@@ -61,10 +69,9 @@ export class Machine {
         random: () => this.#random.next(),
         onFault: (error) => expect(error).toBeUndefined(),
         config: smallConfig,
+        ...change,
       }),
     );
-    expect(opened.type === 'lost' ? opened.reason : 'open').toBe('open');
-    return opened as OpenedNodeStore;
   }
 
   /** The disk as the process that runs now sees it. */
@@ -78,10 +85,10 @@ export class Machine {
     this.#process = new this.#library.SimulatedProcess(this.#scheduler, 1, 1);
   }
 
-  /** Only what was synced is left. */
-  losePower(): void {
+  /** Only what was synced is left, unless `loss` says otherwise. */
+  losePower(loss: Loss = 'all'): void {
     this.killProcess();
-    this.disk.crash('all');
+    this.disk.crash(loss);
   }
 
   /** Power fails, and the store is opened again. */

@@ -6,7 +6,7 @@ import type { FileSystem, OpenFile } from '../../src/files/ports.ts';
 
 /** Counts changes to the disk; from the `limit`-th on nothing happens and nothing resolves. */
 export class CrashPoint {
-  readonly limit: number;
+  limit: number;
   count = 0;
   /** Resolves when the crash point is reached and what was under way has ended. */
   readonly died: Promise<void>;

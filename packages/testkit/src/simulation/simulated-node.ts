@@ -66,6 +66,8 @@ export interface NodeEffects {
   lostStates: number;
   /** Damaged or missing segments that were repaired from other replicas. */
   repairedSegments: number;
+  /** Journal files that a process had reused when it crashed. */
+  reusedFiles: number;
   /** Writes that took more than a second. */
   slowWrites: number;
   /** Starts with a wall time that was wrong by more than a minute. */
@@ -102,6 +104,7 @@ export class SimulatedNode {
     memoryLosses: 0,
     lostStates: 0,
     repairedSegments: 0,
+    reusedFiles: 0,
     slowWrites: 0,
     wrongStarts: 0,
   };
@@ -167,6 +170,7 @@ export class SimulatedNode {
   crash(loss: Loss): void {
     const running = this.#running;
     if (running === null) return;
+    this.effects.reusedFiles += this.nodeStore?.statistics().journal.reusedFiles ?? 0;
     this.#running = null;
     this.effects.slowWrites += running.store?.slowWrites ?? 0;
     running.process.kill();
@@ -263,6 +267,8 @@ export class SimulatedNode {
     const { process } = running;
     const opened = await storage.open(process, (error) => this.#ended(running, error));
     const memory = opened.nodeStore === null ? null : await this.#takePart(running, opened.nodeStore);
+    // From this level on, the journal reuses its files.
+    await memory?.opened.store.identity.update({ featureLevel: 8 });
     const recovered = memory?.recovered ?? opened.recovered;
     const inner = memory?.opened.store ?? opened.store;
     const store = new ObservedStore(inner, observer, () => this.#options.scheduler.now);

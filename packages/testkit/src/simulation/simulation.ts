@@ -184,6 +184,7 @@ class Simulation {
       memoryLosses: sum('memoryLosses'),
       lostStates: sum('lostStates'),
       repairedSegments: sum('repairedSegments'),
+      reusedFiles: sum('reusedFiles'),
       slowWrites: sum('slowWrites'),
       wrongStarts: sum('wrongStarts'),
       refusals: this.#network.refusals,

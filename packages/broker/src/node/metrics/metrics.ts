@@ -215,7 +215,11 @@ function trafficMetrics({ api: { produced }, grpc, links, members, storage }: Me
       'Damaged segments that wait for their repair.',
       () => disk().damage.waiting,
     ),
-    gauge('seriatim_journal_file_bytes', 'Bytes of journal files on disk.', () => disk().journalFileBytes),
+    gauge(
+      'seriatim_journal_file_bytes',
+      'Bytes of journal files on disk.',
+      () => disk().journalFileBytes + disk().journal.spareBytes,
+    ),
     gauge('seriatim_free_bytes', 'Free bytes on the disk of the data directory.', () => disk().freeBytes),
     gauge('seriatim_calls_in_flight', 'Calls being handled, streams included.', () => grpc.callsInFlight),
     gauge(
