@@ -35,10 +35,22 @@ export function usedBy(pids: readonly number[]): Cost {
   return costOf((name) => sum(costs.map((cost) => cost[name])));
 }
 
+/** Bytes that these processes have read, from files and sockets, since they started. */
+export function readBy(pids: readonly number[]): number {
+  return sum(pids.map((pid) => field(readFileSync(`/proc/${pid}/io`, 'utf8'), 'rchar')));
+}
+
+/** Bytes that a process has written to files since it started. */
+export function storedBy(pid: number): number {
+  return field(readFileSync(`/proc/${pid}/io`, 'utf8'), 'write_bytes');
+}
+
+function field(text: string, name: string): number {
+  return Number(new RegExp(`^${name}:\\s*(\\d+)`, 'm').exec(text)?.[1]);
+}
+
 function usedByOne(pid: number): Cost {
   const read = (file: string): string => readFileSync(`/proc/${pid}/${file}`, 'utf8');
-  const field = (text: string, name: string): number =>
-    Number(new RegExp(`^${name}:\\s*(\\d+)`, 'm').exec(text)?.[1]);
   // User and system time are the 12th and 13th field after the name of the process.
   const ticks = read('stat')
     .replace(/^.*\) /, '')

@@ -28,6 +28,13 @@ import { type SegmentReader, segmentReader } from './segments/segment-reader.ts'
 import { ShardSegments, type ShardSegmentsOptions } from './segments/shard-segments.ts';
 import { StoredShard } from './stored-shard.ts';
 
+/**
+ * A shard's log grows by this many times the size of its image before the next image is due. So
+ * the cost of images follows the bytes written, and not the number of groups. A higher value makes
+ * a start replay more entries.
+ */
+const LOG_PER_IMAGE = 5;
+
 /** The parts of a {@link NodeStore}. `openNodeStore` puts them together. */
 export interface NodeStoreParts {
   readonly config: StorageConfig;
@@ -246,11 +253,10 @@ export class NodeStore implements LogStore {
   checkpointDue(shard: ShardId): boolean {
     const stored = this.#shards.get(shard);
     if (stored === undefined || stored.segments.next - 1 <= this.#coveredByImage(stored)) return false;
+    const { config, images } = this.#parts;
+    const dueBytes = Math.max(config.checkpointBytes, LOG_PER_IMAGE * (images.newest(shard)?.bytes ?? 0));
     return (
-      stored.isPressed ||
-      stored.awaitsRemoval ||
-      stored.hasDamagedImage ||
-      stored.uncoveredBytes >= this.#parts.config.checkpointBytes
+      stored.isPressed || stored.awaitsRemoval || stored.hasDamagedImage || stored.uncoveredBytes >= dueBytes
     );
   }
 

@@ -152,6 +152,26 @@ describe('NodeStore', () => {
     await again.store.close();
   });
 
+  test('asks for the next image after five times the size of the last one, also after a restart', async () => {
+    const directory = temporaryDirectory();
+    let { store } = await openWhole(directory);
+    const append = async (from: number, to: number): Promise<void> => {
+      await write(store, entries(from, to, 100), { term: 1 });
+      commit(store, from, to);
+    };
+    await append(1, 1);
+    await store.checkpoint(SHARD, REPLICA, meta(1), chunksOf('x'.repeat(1_000)));
+    await append(2, 100);
+    expect(store.checkpointDue(SHARD)).toBe(false);
+    await store.close();
+    ({ store } = await openWhole(directory));
+    commit(store, 2, 100);
+    expect(store.checkpointDue(SHARD)).toBe(false);
+    await append(101, 110);
+    expect(store.checkpointDue(SHARD)).toBe(true);
+    await store.close();
+  });
+
   test('asks shards that keep an old journal file for an image, and copies forward what nobody commits', async () => {
     const directory = temporaryDirectory();
     const { store } = await openWhole(directory);

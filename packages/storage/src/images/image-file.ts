@@ -35,6 +35,12 @@ export interface ImageSubject {
   readonly meta: SnapshotMeta;
 }
 
+/** A complete image on disk. */
+export interface StoredImage extends ImageFooter {
+  /** The size of its file. */
+  readonly bytes: number;
+}
+
 /** Name of an image's file. */
 export function imageFileName({ shard, generation }: ImageName): string {
   return `${shard}.${generation}${IMAGE_SUFFIX}`;
@@ -83,7 +89,7 @@ export class ImageFileWriter {
   }
 
   /** Makes the image durable under its name. */
-  async complete(segments: SegmentPosition): Promise<ImageFooter> {
+  async complete(segments: SegmentPosition): Promise<StoredImage> {
     const { replica, meta } = this.#subject;
     const { shard, generation } = this.#name;
     const chunkCount = this.#chunkCount;
@@ -93,7 +99,7 @@ export class ImageFileWriter {
     await file.close();
     await this.#files.rename(this.#temporary, join(this.#directory, imageFileName(this.#name)));
     await this.#files.syncDirectory(this.#directory);
-    return footer;
+    return { ...footer, bytes: this.#position };
   }
 
   /** Removes what was written. */
@@ -125,15 +131,18 @@ export async function readFooter(
   files: FileSystem,
   directory: string,
   name: ImageName,
-): Promise<ImageFooter | null> {
+): Promise<StoredImage | null> {
   const file = await files.open(join(directory, imageFileName(name)), 'read');
   try {
-    const end = (await file.size()) - FOOTER_LENGTH_BYTES;
+    const bytes = await file.size();
+    const end = bytes - FOOTER_LENGTH_BYTES;
     if (end < 0) return null;
     const length = Buffer.from(await file.read(end, FOOTER_LENGTH_BYTES)).readUInt32LE();
     if (length > Math.min(end, FOOTER_BYTES_MAX)) return null;
     const footer = decodeFooter(await file.read(end - length, length));
-    return footer?.shard === name.shard && footer.generation === name.generation ? footer : null;
+    return footer?.shard === name.shard && footer.generation === name.generation
+      ? { ...footer, bytes }
+      : null;
   } finally {
     await file.close();
   }

@@ -9,9 +9,9 @@ import {
   imageNameOf,
   readChunks,
   readFooter,
+  type StoredImage,
   soundChunks,
 } from './image-file.ts';
-import type { ImageFooter } from './image-format.ts';
 
 /**
  * Number of attempts to read an image at start before it counts as unreadable. A disk may fail for
@@ -27,7 +27,7 @@ const READS_MAX = 3;
 export class ImageStore {
   readonly #files: FileSystem;
   readonly #directory: string;
-  readonly #newest = new Map<ShardId, ImageFooter>();
+  readonly #newest = new Map<ShardId, StoredImage>();
   /** Generations that have a file, damaged ones included. */
   readonly #stored = new Map<ShardId, Set<number>>();
   /** Highest generation ever used. */
@@ -69,7 +69,7 @@ export class ImageStore {
   }
 
   /** The newest complete image of a shard. */
-  newest(shard: ShardId): ImageFooter | undefined {
+  newest(shard: ShardId): StoredImage | undefined {
     return this.#newest.get(shard);
   }
 
@@ -89,7 +89,7 @@ export class ImageStore {
    * Registers a completed image. The newest one becomes the shard's image, and older ones are
    * removed.
    */
-  async adopt(footer: ImageFooter): Promise<void> {
+  async adopt(footer: StoredImage): Promise<void> {
     const { shard, generation } = footer;
     this.#note(shard, generation);
     const newest = Math.max(generation, this.#newest.get(shard)?.generation ?? 0);
@@ -104,7 +104,7 @@ export class ImageStore {
    * code `io` at a damaged chunk. It does the same if a newer image replaced this one before the
    * first chunk was read.
    */
-  read(shard: ShardId): { readonly footer: ImageFooter; readonly chunks: AsyncIterable<Uint8Array> } | null {
+  read(shard: ShardId): { readonly footer: StoredImage; readonly chunks: AsyncIterable<Uint8Array> } | null {
     const footer = this.#newest.get(shard);
     if (footer === undefined) return null;
     return { footer, chunks: readChunks(this.#files, this.#directory, footer) };
@@ -137,7 +137,7 @@ export class ImageStore {
   }
 
   /** The footer of an image that is whole, or why it can't be used. */
-  async #soundOrReason(shard: ShardId, generation: number): Promise<ImageFooter | string> {
+  async #soundOrReason(shard: ShardId, generation: number): Promise<StoredImage | string> {
     for (let reads = 1; ; reads++) {
       try {
         return (await this.#sound(shard, generation)) ?? 'damaged';
@@ -153,7 +153,7 @@ export class ImageStore {
     shard: ShardId,
     generation: number,
     pace: (bytes: number) => Promise<void> = async () => {},
-  ): Promise<ImageFooter | null> {
+  ): Promise<StoredImage | null> {
     const footer = await readFooter(this.#files, this.#directory, { shard, generation });
     if (footer === null) return null;
     for await (const chunk of soundChunks(this.#files, this.#directory, footer)) {

@@ -10,7 +10,7 @@ export interface StorageConfig {
    * image, or copy their entries to the newest file.
    */
   readonly journalBytesMax: number;
-  /** A shard needs a new image after this many bytes of entries. */
+  /** A shard needs a new image after this many bytes of entries, or later if its image is large. */
   readonly checkpointBytes: number;
   /**
    * Pause after a flush before the journal writes an empty frame. That frame proves that the flush
