@@ -12,6 +12,8 @@ export class FakeSource implements RecordSource {
   removed: number[] = [];
   reads = 0;
   groupReads = 0;
+  /** Bytes of all entries that reads have returned. */
+  bytesRead = 0;
   /** True: the segments are missing. */
   empty = false;
 
@@ -30,6 +32,7 @@ export class FakeSource implements RecordSource {
       entries.push(entry);
       bytes += entry.data.length;
     }
+    this.bytesRead += bytes;
     return Promise.resolve({ entries, nextOffset });
   }
 

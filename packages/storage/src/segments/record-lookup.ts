@@ -47,6 +47,8 @@ export interface Damaged {
 export type RecordAnswer = RecordsFound | BelowFirst | Damaged;
 
 const WINDOW_BYTES = 64 * 1024;
+/** The first read of a single record. A larger record is then read with its exact size. */
+const FIRST_READ_BYTES = 512;
 
 /** Answers from this replica alone. */
 export function readRecords(shard: ShardSegments, question: RecordQuestion): Promise<RecordAnswer> {
@@ -126,7 +128,7 @@ async function readGroup(
     bytes += entry.data.length;
     if (records.length > 0 && bytes > bytesMax) return false;
     records.push(record);
-    return bytes < bytesMax;
+    return bytes + entry.data.length <= bytesMax;
   };
   // Decide now what to read from files and what from memory. Both change while this waits for the
   // disk.
@@ -227,7 +229,7 @@ async function recordAt(
   position: number,
 ): Promise<SegmentRecord | null> {
   const records: SegmentRecord[] = [];
-  await scanSegment(shard.options.files, segment, position, WINDOW_BYTES, (record) => {
+  await scanSegment(shard.options.files, segment, position, FIRST_READ_BYTES, (record) => {
     records.push(record);
     return false;
   });

@@ -161,6 +161,16 @@ export const modelMutants: readonly Mutant[] = [
     ],
   },
   {
+    name: 'a group takes a kept run, although an earlier one is missing',
+    edits: [
+      {
+        file: 'broker/src/partition/dispatch/record-scan.ts',
+        find: 'if (run === undefined || !intake.continues(group, run)) return false;',
+        replace: 'if (run === undefined) return false;',
+      },
+    ],
+  },
+  {
     name: 'a group that took a part of what an entry has for it goes on behind the entry',
     edits: [
       {

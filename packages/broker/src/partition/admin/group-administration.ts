@@ -369,7 +369,7 @@ export class GroupAdministration implements PartitionAdministration {
     const row = rows.row(at);
     const detail = rows.details.get(key);
     // List the group even if its head can't be read now.
-    const head = await this.#options.log.head(key, row.next).catch(() => undefined);
+    const head = await dispatcher.kept.head(key, row.next).catch(() => undefined);
     const isGone = head !== undefined && isHeadGone(key, row, head, this.#options.state.lowWatermark);
     const last = key === 0 ? row.settled + 1 : this.#options.state.records.lastSequence(key - 1);
     return {

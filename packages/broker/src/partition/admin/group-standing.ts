@@ -79,10 +79,14 @@ export interface Seen {
 }
 
 /** Reads the group's first message at or after `from`. Rejects like LogReader.read. */
-export async function look({ log, state }: SubscriptionDispatcher, key: number, from: number): Promise<Seen> {
+export async function look(
+  { kept, state }: SubscriptionDispatcher,
+  key: number,
+  from: number,
+): Promise<Seen> {
   const last = state.lastSequenceOf(key);
   const end = state.nextOffset;
-  return { from, head: await log.head(key, from), last, end };
+  return { from, head: await kept.head(key, from), last, end };
 }
 
 /**

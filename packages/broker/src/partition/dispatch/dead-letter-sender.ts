@@ -4,6 +4,7 @@ import type { Head } from '../read/log-reader.ts';
 import { FLAG_DEAD_LETTERING, FLAG_PARKED, type Row } from '../state/subscription-rows.ts';
 import { NumberQueue } from './collections/queues.ts';
 import type { DispatchContext } from './dispatch-context.ts';
+import type { KeptRuns } from './kept-runs.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
 
 /** Letters that are written at the same time. Other groups wait in a queue. */
@@ -34,8 +35,9 @@ const NOT_WRITTEN: Written = { result: { type: 'retry' }, sequence: 0 };
 export interface DeadLetterSenderOptions
   extends Pick<
     DispatchContext,
-    'applied' | 'clock' | 'deadLetters' | 'log' | 'partition' | 'settings' | 'shard' | 'state' | 'topic'
+    'applied' | 'clock' | 'deadLetters' | 'partition' | 'settings' | 'shard' | 'state' | 'topic'
   > {
+  readonly kept: Pick<KeptRuns, 'head'>;
   readonly progress: UncommittedProgress;
   /** Called when the group's head is settled or removed, so that the group can continue. */
   readonly onContinued: (key: number) => void;
@@ -189,14 +191,14 @@ export class DeadLetterSender {
 
   /** Builds the letter for a group's head. Returns null if the log cannot be read now. */
   async #letter(key: number, row: Row): Promise<DeadLetter | typeof HEAD_GONE | typeof POLICY_GONE | null> {
-    const { applied, log, settings, state, topic, partition } = this.#options;
+    const { applied, kept, settings, state, topic, partition } = this.#options;
     const { rows } = applied;
     const view = settings();
     const reason = rows.details.get(key)?.reason ?? '';
     const replacement = rows.replacements.get(key);
     let head: Head | null;
     try {
-      head = await log.head(key, row.next);
+      head = await kept.head(key, row.next);
     } catch {
       return null;
     }

@@ -30,6 +30,11 @@ export const defaultSubscriptionLimits = {
   /** Reads from disk through group indexes at the same time. Other groups wait in a queue. */
   catchUpReadsMax: 4,
   /**
+   * Bytes that reads from disk keep for groups that are behind. At this limit the messages of some
+   * groups are dropped, and read again when these groups need them.
+   */
+  keptBytesMax: 8_388_608,
+  /**
    * Rows in one progress command. A command is proposed as soon as this many rows have changed. If
    * every row has a reason of `reasonBytesMax`, the command has 4.5 MiB, which is well below what
    * nodes can send to each other in one piece.

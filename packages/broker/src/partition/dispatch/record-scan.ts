@@ -1,5 +1,4 @@
 import type { Entry } from '@seriatim/raft';
-import { EVERY_GROUP } from '../read/log-reader.ts';
 import { cutBefore, type RecordRun, RunCursor } from '../read/run-cursor.ts';
 import type { EntriesFound } from '../state/memory-tail.ts';
 import { FLAG_SUSPECT } from '../state/subscription-rows.ts';
@@ -8,6 +7,7 @@ import type { DispatchContext } from './dispatch-context.ts';
 import type { GroupIntake } from './group-intake.ts';
 import type { GroupPositions } from './group-positions.ts';
 import type { GroupQueues } from './group-queues.ts';
+import type { KeptRuns } from './kept-runs.ts';
 import type { LeaseHolder } from './lease-holder.ts';
 import { countRemoved } from './removed-records.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
@@ -30,6 +30,7 @@ export interface RecordScanOptions
   readonly positions: GroupPositions;
   readonly progress: UncommittedProgress;
   readonly intake: GroupIntake;
+  readonly kept: KeptRuns;
   /** Called when an asynchronous read has ended, so that the dispatcher looks for work. */
   readonly onRead: () => void;
   /** Called if messages were lost because retention removed `[from, to)` ahead of the scan. */
@@ -119,6 +120,7 @@ export class RecordScan {
     const { toRead, ready, readAheadBytes } = this.#options.groups;
     const { catchUpReadsMax, searchBytesMax } = this.#options.limits;
     if (toRead.length === 0 || this.#groupsReading >= catchUpReadsMax) return false;
+    if (this.#options.kept.mustWait) return false;
     // A group that was given back is read even if newer messages have filled the read-ahead.
     const isDue =
       toRead.hasUrgent && ready.returnedLength < catchUpReadsMax && readAheadBytes < searchBytesMax;
@@ -159,9 +161,9 @@ export class RecordScan {
       const group = this.#begin(groups.toRead.shift());
       if (group === null) continue;
       const found = log.readMemory(group.readFrom, limits.deliveryBytesMax, group.key);
-      if (found === null) void this.#readSegments(group);
-      else this.#take(group, found);
-      gave ||= found !== null;
+      if (found !== null) this.#take(group, found);
+      if (found !== null || this.#takeKept(group)) gave = true;
+      else void this.#readSegments(group);
     }
     return gave;
   }
@@ -189,7 +191,10 @@ export class RecordScan {
   }
 
   async #scanSegments(offset: number): Promise<void> {
-    const found = await this.#read(offset, EVERY_GROUP);
+    const { limits, log } = this.#options;
+    const found = await log
+      .read(offset, DELIVERIES_PER_SCAN_READ * limits.deliveryBytesMax)
+      .catch(() => null);
     if (found === null) await this.#pause();
     this.#scanReading = false;
     if (this.#ended) return;
@@ -211,13 +216,6 @@ export class RecordScan {
       cutBefore(run, window.end);
       intake.scanned(run, this.#seeksQuiet && this.#isFull);
     }
-  }
-
-  /** Returns null if the records can't be read now. */
-  #read(offset: number, key: number): Promise<EntriesFound | null> {
-    const { limits, log } = this.#options;
-    const deliveries = key === EVERY_GROUP ? DELIVERIES_PER_SCAN_READ : 1;
-    return log.read(offset, deliveries * limits.deliveryBytesMax, key).catch(() => null);
   }
 
   #pause(): Promise<void> {
@@ -246,10 +244,11 @@ export class RecordScan {
   }
 
   async #readSegments(group: ActiveGroup): Promise<void> {
-    const { groups, onRead } = this.#options;
+    const { groups, kept, limits, onRead, state } = this.#options;
     const { readRestarts } = group;
     this.#groupsReading++;
-    const found = await this.#read(Math.max(group.readFrom, this.#options.state.lowWatermark), group.key);
+    const from = Math.max(group.readFrom, state.lowWatermark);
+    const found = await kept.read(group.key, from, limits.deliveryBytesMax).catch(() => null);
     this.#groupsReading--;
     if (found === null) await this.#pause();
     if (this.#ended) return;
@@ -262,6 +261,29 @@ export class RecordScan {
       }
     }
     onRead();
+  }
+
+  /** Like `#take`, but with kept runs. Returns false if the group's next run is not kept. */
+  #takeKept(group: ActiveGroup): boolean {
+    const { countRead, groups, intake, kept, limits } = this.#options;
+    const bytesMax = groups.readAheadBytes + limits.deliveryBytesMax;
+    let run = kept.after(group.key, group.readFrom);
+    if (run === undefined || !intake.continues(group, run)) return false;
+    for (;;) {
+      countRead(run.count);
+      const whole = intake.readByIndex(group, { ...run }, this.#messagesMax(group));
+      if (!whole || groups.readAheadBytes >= bytesMax) {
+        this.#readDone(group, group.readFrom, whole);
+        return true;
+      }
+      const next = kept.after(group.key, group.readFrom);
+      if (next === undefined || !intake.continues(group, next)) {
+        // The group's next read must not bring this entry again.
+        this.#readDone(group, Math.min(run.entryEnd, next?.offset ?? run.entryEnd), true);
+        return true;
+      }
+      run = next;
+    }
   }
 
   /** Adds the result of a read to the group's read-ahead, up to about the size of one delivery. */

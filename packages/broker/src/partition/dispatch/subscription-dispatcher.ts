@@ -23,6 +23,7 @@ import { EarlierPartitions } from './earlier-partitions.ts';
 import { GroupIntake } from './group-intake.ts';
 import { GroupPositions } from './group-positions.ts';
 import { GroupQueues } from './group-queues.ts';
+import { KeptRuns } from './kept-runs.ts';
 import type { Lease } from './lease.ts';
 import { LeaseRecovery, lostLease } from './lease-recovery.ts';
 import { RecordScan } from './record-scan.ts';
@@ -58,8 +59,9 @@ export interface OperatorCommand {
  * ```
  *
  * LeaseRecovery and EarlierPartitions hold groups back. DeadLetterSender settles heads that failed
- * too often, and SessionRegister replicates which consumers are attached. The constructor connects
- * these parts. Of the parts, only ConsumerAttachment knows the dispatcher.
+ * too often, and SessionRegister replicates which consumers are attached. KeptRuns lets groups that
+ * are behind share reads. The constructor connects these parts. Of the parts, only
+ * ConsumerAttachment knows the dispatcher.
  *
  * A group is identified by its key: its number + 1, or 0 for all messages without a group.
  * Other terms in this folder:
@@ -88,6 +90,7 @@ export class SubscriptionDispatcher {
   readonly window: OffsetWindow;
   readonly pool: RunPool = new RunPool();
   readonly groups: GroupQueues;
+  readonly kept: KeptRuns;
   readonly progress: UncommittedProgress;
   readonly recovery: LeaseRecovery;
   readonly earlier: EarlierPartitions;
@@ -135,7 +138,9 @@ export class SubscriptionDispatcher {
       const gap = { group: '', routeEpoch: 0, firstSequence: from + 1, lastSequence: to };
       for (const consumer of this.#consumers) consumer.event({ type: 'fell-behind', ...gap });
     };
-    this.#scan = new RecordScan({ ...shared, intake: new GroupIntake(shared), onRead: wake, onLost });
+    const kept = new KeptRuns({ ...shared, onFree: wake });
+    this.kept = kept;
+    this.#scan = new RecordScan({ ...shared, kept, intake: new GroupIntake(shared), onRead: wake, onLost });
     this.#turns = new Turns(shared);
     this.settlements = new Settlements({ ...shared, onDeadLetter: (key) => this.letters.add(key) });
     this.#sessions = new SessionRegister(context);
@@ -152,7 +157,7 @@ export class SubscriptionDispatcher {
       groups.wake(key);
       this.wake();
     };
-    this.letters = new DeadLetterSender({ ...context, progress, onContinued });
+    this.letters = new DeadLetterSender({ ...context, kept, progress, onContinued });
   }
 
   /** True after leadership has ended, or a new generation has begun. */
@@ -242,6 +247,7 @@ export class SubscriptionDispatcher {
     this.#ended = true;
     this.#cancelTimer();
     this.#scan.end();
+    this.kept.end();
     this.recovery.end();
     this.earlier.end();
     this.progress.end();

@@ -12,6 +12,9 @@ export const EVERY_GROUP = -1;
 /** Bytes of entries that {@link LogReader.findRun} reads at a time. */
 const FIND_BYTES = 256 * 1024;
 
+/** Reads the entries for a search, like {@link LogReader.read}. */
+type ReadEntries = (offset: number) => Promise<EntriesFound>;
+
 /** The first message of a group, and its position. */
 export interface Head {
   readonly offset: number;
@@ -71,12 +74,13 @@ export class LogReader {
     from: number,
     to: number,
     take: (run: RecordRun) => T | undefined,
+    read: ReadEntries = (offset) => this.read(offset, FIND_BYTES, key),
   ): Promise<T | null> {
     const slices = timeSlices(this.#clock);
     const run = new RunCursor();
     const end = Math.min(to, this.state.nextOffset);
     for (let next = Math.max(from, this.state.lowWatermark); next < end; ) {
-      const { entries, nextOffset } = await this.read(next, FIND_BYTES, key);
+      const { entries, nextOffset } = await read(next);
       for (const entry of entries) {
         for (run.open(entry); run.next(); ) {
           if (key !== EVERY_GROUP && run.key !== key) continue;
@@ -96,11 +100,12 @@ export class LogReader {
    * Returns a group's first message at or after `offset` with a sequence of at least `minSequence`,
    * or null if there is none. Rejects like {@link read}.
    */
-  head(key: number, offset: number, minSequence = 0): Promise<Head | null> {
-    return this.findRun(key, offset, Number.POSITIVE_INFINITY, (run) => {
+  head(key: number, offset: number, minSequence = 0, read?: ReadEntries): Promise<Head | null> {
+    const take = (run: RecordRun): Head | undefined => {
       cutBefore(run, run.offset + minSequence - run.sequence);
       return run.count === 0 ? undefined : firstMessage(run);
-    });
+    };
+    return this.findRun(key, offset, Number.POSITIVE_INFINITY, take, read);
   }
 
   /**
@@ -120,7 +125,8 @@ function groupOf(key: number): number | null {
   return key > 0 ? key - 1 : null;
 }
 
-function firstMessage({ offset, sequence, routeEpoch, timestamp, data, start, end }: RecordRun): Head {
+/** The first message of a run that is not empty. */
+export function firstMessage({ offset, sequence, routeEpoch, timestamp, data, start, end }: RecordRun): Head {
   let at = start + 1;
   while ((data[at] as number) >= 0x80) at++;
   const message = data.subarray(at + 1, messageEnd(data, start, end));

@@ -48,6 +48,7 @@ const LIMITS = {
   groupInFlightMax: 4,
   deliveryBytesMax: 30,
   catchUpReadsMax: 1,
+  keptBytesMax: 3_000,
   progressRowsMax: 3,
   progressInFlightMax: 2,
 };

@@ -1,0 +1,158 @@
+import { describe, expect, it, vi } from 'vitest';
+import type { GroupAction, SubscriptionId } from '../../../src/contracts/subscription.ts';
+import type { SubscriptionLimits } from '../../../src/partition/dispatch/limits.ts';
+import type { PartitionSubscriptions } from '../../../src/partition/dispatch/partition-subscriptions.ts';
+import { store } from '../append/appending.ts';
+import type { Setup } from '../setup.ts';
+import { type FakeConsumer, groupOf } from './fake-consumer.ts';
+import { consumer, pass, remove, subscribed, turn } from './subscribed.ts';
+
+const ID = 1 as SubscriptionId;
+const ACTOR = { who: 'me', why: 'a test' };
+const RETRY: GroupAction = { ...ACTOR, type: 'retry', headSequence: 0 };
+const GROUPS = Array.from({ length: 60 }, (_, number) => `g${number}`);
+const SEQUENCES = [1, 2, 3, 4, 5];
+const MESSAGES = GROUPS.length * SEQUENCES.length;
+/** Each round of messages fills four entries. The steps mix the groups differently each time. */
+const STEPS = [1, 7, 11, 13, 17];
+const ENTRY_GROUPS = 15;
+
+/** A log on disk, and a consumer that holds all its messages. Reads are counted from here on. */
+async function delivered(limits: Partial<SubscriptionLimits> = {}) {
+  const setup = await subscribed({}, { deliveryBytesMax: 500, ...limits }, { tailBytesMax: 1 });
+  for (const [round, step] of STEPS.entries()) {
+    const runs = GROUPS.map((_, at) => ({
+      group: `g${(at * step) % GROUPS.length}`,
+      values: [`:${round + 1}`],
+    }));
+    for (let from = 0; from < runs.length; from += ENTRY_GROUPS)
+      await store(setup, runs.slice(from, from + ENTRY_GROUPS), { id: 0, epoch: 0 });
+  }
+  const logBytes = (await setup.source.read(0, Number.POSITIVE_INFINITY, null)).entries.reduce(
+    (sum, { data }) => sum + data.length,
+    0,
+  );
+  const one = await consumer(setup, 'one', 10 * MESSAGES);
+  while (one.all.length < MESSAGES) await turn(setup);
+  const heads = one.all.splice(0).filter(({ sequence }) => sequence === 1);
+  setup.source.bytesRead = 0;
+  return { setup, one, heads, passes: () => setup.source.bytesRead / logBytes };
+}
+
+async function parked(limits: Partial<SubscriptionLimits> = {}) {
+  const scene = await delivered(limits);
+  for (const head of scene.heads) scene.one.reject(head);
+  await pass(scene.setup, 10);
+  return scene;
+}
+
+async function act(setup: Setup, group: string, action: GroupAction): Promise<void> {
+  const asked = setup.partition.administration.act(ID, group, action, setup.clock.time + 1_000);
+  for (let round = 0; round < 3; round++) await turn(setup);
+  await asked;
+}
+
+/** Acknowledges everything, and expects each message once, in the order of its group. */
+async function expectAll(setup: Setup, one: FakeConsumer): Promise<void> {
+  for (let round = 0; round < 1_000 && one.all.length < MESSAGES; round++) {
+    one.grant(one.open.length);
+    one.ackAll();
+    await pass(setup, 10);
+  }
+  const sorted = one.all.toSorted((a, b) => GROUPS.indexOf(groupOf(a)) - GROUPS.indexOf(groupOf(b)));
+  expect(sorted.map(({ content }) => content)).toEqual(
+    GROUPS.flatMap((group) => SEQUENCES.map((sequence) => `${group}:${sequence}`)),
+  );
+}
+
+const keptBytes = ({ partition }: Setup): number | undefined =>
+  (partition.dispatch as PartitionSubscriptions).dispatcher(ID)?.kept.bytes;
+
+describe('groups share one pass over the log', () => {
+  it('when an operator lists them, and retries one after the other', async () => {
+    const { setup, one, heads, passes } = await parked();
+    const listed = setup.partition.administration.parked(ID, null, setup.clock.time + 1_000);
+    await turn(setup);
+    expect((await listed).map(({ headOffset }) => headOffset)).toEqual(heads.map(({ offset }) => offset));
+    for (const group of GROUPS) await act(setup, group, RETRY);
+    await expectAll(setup, one);
+    expect(passes()).toBeLessThanOrEqual(1);
+  });
+
+  it('when an operator retries them all at once', async () => {
+    const { setup, one, passes } = await parked();
+    const { administration } = setup.partition;
+    const asked = GROUPS.map((group) => administration.act(ID, group, RETRY, setup.clock.time + 60_000));
+    await expectAll(setup, one);
+    await Promise.all(asked);
+    expect(passes()).toBeLessThanOrEqual(1);
+  });
+
+  it('when their back-offs end at different times', async () => {
+    const { setup, one, heads, passes } = await delivered();
+    for (const [at, head] of heads.entries()) one.nack(head, 50 * (at + 1));
+    await expectAll(setup, one);
+    expect(passes()).toBeLessThanOrEqual(1);
+  });
+
+  it('when their consumer has died, and another one takes a few at a time', async () => {
+    const { setup, one, passes } = await delivered();
+    void one.attachment?.detach('broken');
+    await pass(setup, 2_100);
+    await expectAll(setup, await consumer(setup, 'other', 3));
+    expect(passes()).toBeLessThanOrEqual(1);
+  });
+
+  it('when they were rewound', async () => {
+    const { setup, one, passes } = await delivered();
+    one.ackAll();
+    void one.attachment?.detach('clean');
+    await pass(setup, 10);
+    for (const group of GROUPS) await act(setup, group, { ...ACTOR, type: 'rewind', sequence: 1 });
+    setup.source.bytesRead = 0;
+    await expectAll(setup, await consumer(setup, 'other', 3));
+    expect(passes()).toBeLessThanOrEqual(1);
+  });
+});
+
+describe('kept runs', () => {
+  it('stay within their limit, and the groups that come next stay longest', async () => {
+    // A third of the runs fit.
+    const keptBytesMax = 33_000;
+    const { setup, one, passes } = await parked({ keptBytesMax });
+    for (const group of GROUPS) {
+      await act(setup, group, RETRY);
+      one.ackAll();
+      expect(keptBytes(setup)).toBeLessThanOrEqual(keptBytesMax);
+    }
+    await expectAll(setup, one);
+    expect(passes()).toBeLessThanOrEqual(5);
+  });
+
+  it('are dropped after a minute without a read', async () => {
+    const { setup, one } = await parked();
+    await act(setup, 'g0', RETRY);
+    one.ackAll();
+    expect(keptBytes(setup)).toBeGreaterThan(0);
+    await pass(setup, 60_000);
+    expect(keptBytes(setup)).toBe(0);
+  });
+
+  it('are not delivered after retention has removed their messages', async () => {
+    const { setup, one } = await parked();
+    await act(setup, 'g0', RETRY);
+    await remove(setup, GROUPS.length);
+    await act(setup, 'g1', RETRY);
+    const sequences = one.all.filter((message) => groupOf(message) === 'g1').map(({ sequence }) => sequence);
+    expect(sequences).toEqual([2, 3, 4, 5]);
+  });
+
+  it('let other groups go on while one read hangs', async () => {
+    const { setup, one, heads } = await delivered();
+    vi.spyOn(setup.source, 'read').mockReturnValueOnce(new Promise(() => {}));
+    for (const head of heads.slice(0, 2)) one.nack(head);
+    await turn(setup);
+    await pass(setup, 100);
+    expect(one.contents()[0]).toBe('g1:1');
+  });
+});
