@@ -138,7 +138,7 @@ export class NodeFiles {
 
 function kindOf(name: string): FileKind | null {
   if (name === 'identity') return 'identity';
-  if (name.startsWith('journal/')) return 'journal';
+  if (name.endsWith('.journal')) return 'journal';
   if (name.startsWith('images/')) return /LOCK|LOG/.test(name) ? null : 'image';
   if (!name.startsWith('segments/')) return null;
   if (name.endsWith('.segment')) return 'segment';

@@ -52,7 +52,10 @@ export interface Identity {
   readonly isConverted?: boolean;
   /** A restore made this directory, and was its first start. */
   readonly isRestored?: boolean;
-  /** The cluster's feature level, from 8 on. Programs of level 7 must not start here then. */
+  /**
+   * The cluster's feature level, from 8 on. Programs of level 7 must not start here then, so the
+   * journal may reuse its files.
+   */
   readonly featureLevel?: number;
   /** The nodes of the cluster, in the broker's own form. */
   readonly membership?: unknown;

@@ -217,7 +217,7 @@ function trafficMetrics({ api: { produced }, grpc, links, members, storage }: Me
     ),
     gauge(
       'seriatim_journal_file_bytes',
-      'Bytes of journal files on disk.',
+      'Bytes of journal files on disk, including spare files.',
       () => disk().journalFileBytes + disk().journal.spareBytes,
     ),
     gauge('seriatim_free_bytes', 'Free bytes on the disk of the data directory.', () => disk().freeBytes),
