@@ -35,9 +35,9 @@ const mebibyte = 1024 * 1024;
  * power cuts.
  */
 const storage = {
-  journalFileBytes: 4 * mebibyte,
-  journalBytesMax: 16 * mebibyte,
-  checkpointBytes: mebibyte / 2,
+  journalFileBytes: mebibyte / 16,
+  journalBytesMax: mebibyte / 4,
+  checkpointBytes: mebibyte / 32,
   segmentBytes: 2 * mebibyte,
   freeBytesRefuse: 8 * mebibyte,
   freeBytesStop: 4 * mebibyte,
@@ -49,8 +49,8 @@ const fail = (what: string, error: unknown): never => {
 };
 
 /**
- * The machine's files, with a journal whose frames are never synced. The first sync of a new file,
- * which makes its head durable, stays: so what is missing later is messages, not files.
+ * The machine's files, with a journal whose frames are never synced. The sync that makes a file's
+ * head durable stays: so what is missing later is messages, not files.
  */
 function withoutSync(files: FileSystem): FileSystem {
   const lazy = (path: string, open: OpenFile, honest: number): OpenFile => {
@@ -70,7 +70,11 @@ function withoutSync(files: FileSystem): FileSystem {
   return {
     create: async (path) => lazy(path, await files.create(path), 1),
     open: async (path, mode) =>
-      lazy(path, await files.open(path, mode === 'durable' ? 'readWrite' : mode), 0),
+      lazy(
+        path,
+        await files.open(path, mode === 'durable' ? 'readWrite' : mode),
+        path.endsWith('.spare') ? 1 : 0,
+      ),
     rename: (from, to) => files.rename(from, to),
     unlink: (path) => files.unlink(path),
     list: (directory) => files.list(directory),

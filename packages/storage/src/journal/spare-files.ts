@@ -44,7 +44,7 @@ export class SpareFiles {
     }
   }
 
-  /** Makes the next journal file from a spare file. Resolves with null if there is no usable one. */
+  /** Makes the next journal file from a spare file. Gives null if there is no usable one. */
   async reuse(next: Omit<JournalHead, 'salt' | 'isReused'>): Promise<WritableJournalFile | null> {
     const path = this.#spares.pop()?.path;
     if (path === undefined) return null;

@@ -39,7 +39,7 @@ async function expectEntries(machine: Machine, confirmed: number) {
   return { store, last };
 }
 
-/** Releases two files and fills them again. Returns false if the crash came too late to stop that. */
+/** Releases two files and fills them again. Returns false if that ended before the crash. */
 async function crashAtStep(library: Library, step: number, loss: Loss, seed: string): Promise<boolean> {
   const machine = new Machine(library, seed);
   const point = new CrashPoint(Number.POSITIVE_INFINITY);

@@ -29,9 +29,11 @@ async function withTopic(...[simulation, connect]: Parameters<Parameters<typeof 
     world,
     replicaOn,
     statuses,
+    /** `bytes` are free once the node has removed the spare files of its journal. */
     leaveFree: (node: number, bytes: number) => {
       const disk = world.disk(node as NodeId);
-      disk.capacityBytes = disk.usedBytes + bytes;
+      const spareBytes = disk.paths('.spare').reduce((sum, path) => sum + disk.find(path).size, 0);
+      disk.capacityBytes = disk.usedBytes - spareBytes + bytes;
     },
     /** Sends messages of 4 KiB, ten a second. Returns the code of the first refusal. */
     send: async (count: number): Promise<string | null> => {
