@@ -24,7 +24,7 @@ const FAKE_TIMERS = [
 ];
 
 /** Tests outside `packages/` that start no node. */
-const WITHOUT_NODES = ['test/*.test.ts', 'test/fuzz/*.test.ts'];
+const WITHOUT_NODES = ['test/*.test.ts', 'test/{fuzz,peers}/*.test.ts'];
 
 const SMOKE = ['test/smoke/*.test.ts'];
 

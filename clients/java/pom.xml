@@ -176,7 +176,11 @@
             <version>3.6.0</version>
             <configuration>
               <configLocation>checkstyle.xml</configLocation>
-              <sourceDirectories><directory>src</directory></sourceDirectories>
+              <sourceDirectories>
+                <directory>src</directory>
+                <!-- The Kafka client of `npm run bench:peers`, which has no build of its own. -->
+                <directory>../../test/peers</directory>
+              </sourceDirectories>
               <includeResources>false</includeResources>
               <includeTestResources>false</includeTestResources>
             </configuration>

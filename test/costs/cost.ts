@@ -49,17 +49,22 @@ function field(text: string, name: string): number {
   return Number(new RegExp(`^${name}:\\s*(\\d+)`, 'm').exec(text)?.[1]);
 }
 
-function usedByOne(pid: number): Cost {
-  const read = (file: string): string => readFileSync(`/proc/${pid}/${file}`, 'utf8');
+/** The CPU time that a process has used since it started. */
+export function cpuMicrosOf(pid: number): number {
   // User and system time are the 12th and 13th field after the name of the process.
-  const ticks = read('stat')
+  const ticks = readFileSync(`/proc/${pid}/stat`, 'utf8')
     .replace(/^.*\) /, '')
     .split(' ')
     .slice(11, 13);
+  return sum(ticks.map(Number)) * MICROS_PER_TICK;
+}
+
+function usedByOne(pid: number): Cost {
+  const read = (file: string): string => readFileSync(`/proc/${pid}/${file}`, 'utf8');
   const threads = readdirSync(`/proc/${pid}/task`).map((thread) => read(`task/${thread}/status`));
   const io = read('io');
   return {
-    cpuMicros: sum(ticks.map(Number)) * MICROS_PER_TICK,
+    cpuMicros: cpuMicrosOf(pid),
     calls: field(io, 'syscr') + field(io, 'syscw'),
     wakeUps: sum(threads.map((status) => field(status, 'voluntary_ctxt_switches'))),
     bytes: field(io, 'rchar') + field(io, 'wchar'),

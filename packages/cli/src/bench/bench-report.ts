@@ -159,7 +159,7 @@ function mediansOf(rounds: readonly Round[]): Required<Round> {
 }
 
 /** 0 if there are no values. */
-function median(values: readonly number[]): number {
+export function median(values: readonly number[]): number {
   const sorted = Float64Array.from(values).sort();
   return rounded(((sorted[(sorted.length - 1) >> 1] ?? 0) + (sorted[sorted.length >> 1] ?? 0)) / 2);
 }

@@ -1,0 +1,51 @@
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import type { ClientLibrary } from '../../../packages/cli/src/bench/bench-consume.ts';
+import type { CreateTopic } from './topic.ts';
+
+const HANDLERS = 256;
+
+/** Makes topics with the client library of `clone`, in its default settings. */
+export async function seriatimTopics(endpoints: readonly string[], clone: string): Promise<CreateTopic> {
+  const library: ClientLibrary = await import(
+    pathToFileURL(join(clone, 'packages/client/dist/index.js')).href
+  );
+  const cluster = new library.Cluster({ endpoints });
+  const admin = new library.Admin({ cluster });
+  const subscriptions = new library.SubscriptionAdmin({ cluster });
+
+  return async (topic, partitions) => {
+    await admin.createTopic({ name: topic, partitions });
+    const producer = new library.OrderedProducer({ cluster });
+    let subscribed = 0;
+    return {
+      send: (message) => producer.send(topic, message),
+      async sendMany(messages) {
+        const [failure] = (await producer.sendSettled(topic, messages)).failures;
+        if (failure !== undefined) throw failure.error;
+      },
+      async subscribe() {
+        if (subscribed > 0) await subscriptions.delete(topic, `worker-${subscribed}`);
+        await subscriptions.create({ topic, name: `worker-${++subscribed}` });
+      },
+      async consume(messages) {
+        const consumer = cluster.consumer({ topic, subscription: `worker-${subscribed}` });
+        let handled = 0;
+        const handler = (): void => {
+          if (++handled === messages) setImmediate(() => void consumer.close());
+        };
+        await consumer.run(handler, { concurrency: HANDLERS });
+        await consumer.close();
+        if (handled !== messages) throw new Error(`the consumer handled ${handled} of ${messages} messages`);
+      },
+      async leaders() {
+        const description = await admin.describeTopic(topic);
+        return new Set(description.partitions.map(({ leader }) => leader).filter((id) => id !== 0)).size;
+      },
+      async delete() {
+        await producer.close();
+        await admin.deleteTopic(topic);
+      },
+    };
+  };
+}

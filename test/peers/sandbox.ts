@@ -1,0 +1,57 @@
+import { type ChildProcess, spawn } from 'node:child_process';
+import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, statfsSync } from 'node:fs';
+import { constants, tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { endWithStarter } from '../../scripts/lib/node-process.mjs';
+
+const TMPFS_TYPE = 0x01021994;
+const LOG_LINES_MAX = 25;
+/** A killed server may still create a file while its directory is removed. */
+const REMOVE_RETRIES_MAX = 5;
+
+/** Owns the benchmark's processes and data, and removes both when this process exits. */
+export class Sandbox {
+  readonly directory: string;
+  readonly #children = new Set<ChildProcess>();
+  readonly #wrapper = endWithStarter('/usr/bin/setpriv');
+
+  constructor() {
+    if (statfsSync(tmpdir()).type === TMPFS_TYPE) {
+      throw new Error(`${tmpdir()} is in memory, where a sync costs nothing. Set TMPDIR to a real disk.`);
+    }
+    this.directory = mkdtempSync(join(tmpdir(), 'seriatim-peers-'));
+    process.once('exit', () => {
+      for (const child of this.#children) child.kill('SIGKILL');
+      rmSync(this.directory, { recursive: true, force: true, maxRetries: REMOVE_RETRIES_MAX });
+    });
+    for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
+      process.on(signal, () => process.exit(128 + constants.signals[signal]));
+    }
+  }
+
+  /**
+   * Starts a process. If it fails, the benchmark prints the end of its log and exits. A `client`
+   * has pipes for standard input and output. Only a `tool` is expected to end.
+   */
+  start(name: string, role: 'server' | 'client' | 'tool', command: readonly string[]): ChildProcess {
+    const logFile = join(this.directory, `${name}.log`);
+    const log = openSync(logFile, 'a');
+    const [program = '', ...args] = [...this.#wrapper, ...command];
+    // Its own process group keeps Ctrl-C from it, which would look like a failure.
+    const child = spawn(program, args, {
+      stdio: role === 'client' ? ['pipe', 'pipe', log] : ['ignore', log, log],
+      detached: true,
+    });
+    closeSync(log);
+    this.#children.add(child);
+    child.once('exit', (code, signal) => {
+      if (role === 'tool' && code === 0) return;
+      const tail = readFileSync(logFile, 'utf8').trimEnd().split('\n').slice(-LOG_LINES_MAX);
+      console.error(
+        [...tail, `${name} has ended unexpectedly (${signal ?? `exit code ${code}`}).`].join('\n'),
+      );
+      process.exit(1);
+    });
+    return child;
+  }
+}
