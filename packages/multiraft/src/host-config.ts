@@ -42,7 +42,7 @@ export function raftConfig(
   return {
     replica,
     commitToldAtOnce: followersRead,
-    deferredBytesMax: followersRead ? 0 : DEFERRED_BYTES_MAX,
+    deferredBytesMax: DEFERRED_BYTES_MAX,
     electionTimeoutTicks: ticks(config.electionTimeoutMilliseconds, config),
     heartbeatTicks: ticks(config.heartbeatMilliseconds, config),
     refusedCampaignTicks: {

@@ -7,6 +7,7 @@ import {
   type Index,
   type Message,
   NO_REPLICA,
+  type Pace,
   type ProposeResult,
   Raft,
   type RaftStatus,
@@ -102,9 +103,9 @@ export class ShardRunner implements Shard {
     return this.#core.awaitsImage;
   }
 
-  propose(data: Uint8Array, settle: (fate: Fate) => void): ProposeResult {
+  propose(data: Uint8Array, settle: (fate: Fate) => void, pace?: Pace): ProposeResult {
     this.#host.touched(this);
-    const result = this.#closed ? CLOSED : this.#core.propose(data);
+    const result = this.#closed ? CLOSED : this.#core.propose(data, pace);
     if (result.type === 'accepted') {
       this.#proposals.add(result.index, result.term, settle);
       this.#host.wake(this);
@@ -270,8 +271,10 @@ export class ShardRunner implements Shard {
     if (ready.committed.length > 0) {
       const idle = this.#backlog.empty;
       this.#backlog.add(ready.committed);
+      // The leader waits for a follower's write, so the follower applies while its disk works.
+      if (ready.writeId !== 0 && this.#soft.role !== 'leader') this.#host.wake(this);
       // If entries waited already, their next turn is planned.
-      if (idle) this.#applySlice();
+      else if (idle) this.#applySlice();
     }
     if (ready.reads.length > 0) this.#reads.outcomes(ready.reads, this.#readable());
     for (const replica of ready.imagesWanted) this.#host.wantImage(this, replica);

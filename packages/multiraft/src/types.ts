@@ -4,6 +4,7 @@ import type {
   Configuration,
   ConfigurationChange,
   Index,
+  Pace,
   ProposeResult,
   RaftStatus,
   Refusal,
@@ -38,7 +39,7 @@ export interface Shard {
    * accepted, `settle` is called exactly once, and never inside this call. `applied` comes after
    * the state machine has applied the entry.
    */
-  propose(data: Uint8Array, settle: (fate: Fate) => void): ProposeResult;
+  propose(data: Uint8Array, settle: (fate: Fate) => void, pace?: Pace): ProposeResult;
   /**
    * ReadIndex: calls `done(true)` when the applied state is at least as new as this call,
    * `done(false)` when it can't be known.
@@ -88,7 +89,7 @@ export interface ShardSpec {
   readonly initial: Configuration;
   /**
    * The state is read on followers too: they are told of each commit at once, instead of with the
-   * next entries or heartbeat.
+   * next entries or heartbeat. A proposal can give another {@link Pace}.
    */
   readonly followersRead: boolean;
   /**

@@ -49,6 +49,8 @@ export interface Leading {
   sendDue: boolean;
   /** Only the answer to this entry or a later one can make a member spare. */
   raceFrom: Index;
+  /** All members wait for the entries up to this index, and for their commit. */
+  awaited: Index;
   /** Newest round; its heartbeats may still be in the outbox. */
   round: number;
   /** The newest round's heartbeats have not left yet, so that a new read can join it. */

@@ -17,7 +17,9 @@ export function isDeferred({ log, config }: Core, leading: Leading, progress: Pr
     return false;
   }
   const areFew = next >= log.cacheFirst && log.last - next < DEFERRED_ENTRIES_MAX;
-  return next > sendUpTo && areFew && log.bytes(next, log.last) < config.deferredBytesMax;
+  return (
+    next > sendUpTo && next > leading.awaited && areFew && log.bytes(next, log.last) < config.deferredBytesMax
+  );
 }
 
 /** Call it when a member's match has risen, before the commit index follows. */

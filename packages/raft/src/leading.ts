@@ -2,7 +2,7 @@ import { membersOf } from './configuration.ts';
 import type { Core, Leading } from './core.ts';
 import { higher, lower, shift } from './position.ts';
 import { Progress } from './progress.ts';
-import type { Entry, EntryType, Index, ReplicaId } from './types.ts';
+import type { Entry, EntryType, Index, Pace, ReplicaId } from './types.ts';
 import { NO_REPLICA } from './types.ts';
 
 /** A fresh state for a term that `core` has won; the no-op is not appended yet. */
@@ -15,6 +15,7 @@ export function newLeading(core: Core): Leading {
     heartbeatElapsed: 0,
     sendDue: false,
     raceFrom: shift(log.last, 1),
+    awaited: 0 as Index,
     round: 0,
     roundJoinable: false,
     roundStarts: [],
@@ -33,10 +34,17 @@ export function newLeading(core: Core): Leading {
  * Appends an entry to the leader's log. The next Ready sends it. A configuration takes effect at
  * once (paper 6).
  */
-export function appendAsLeader(core: Core, leading: Leading, type: EntryType, data: Uint8Array): Entry {
+export function appendAsLeader(
+  core: Core,
+  leading: Leading,
+  type: EntryType,
+  data: Uint8Array,
+  pace: Pace = core.config.commitToldAtOnce ? 'all' : 'quorum',
+): Entry {
   const entry = core.log.append(core.term, type, data);
   leading.uncommittedBytes += data.length;
   leading.sendDue = true;
+  if (pace === 'all') leading.awaited = entry.index;
   if (core.configurations.append(entry)) {
     followConfiguration(core, leading, entry.index);
   }

@@ -30,6 +30,7 @@ import type {
   HeartbeatResponse,
   Index,
   Message,
+  Pace,
   ProposeResult,
   RaftConfig,
   RaftStatus,
@@ -90,8 +91,9 @@ export class Raft {
 
   /**
    * Asks to replicate a command. The next Ready sends all commands that were proposed until then.
+   * The default of `pace` follows from `commitToldAtOnce`.
    */
-  propose(data: Uint8Array): ProposeResult {
+  propose(data: Uint8Array, pace?: Pace): ProposeResult {
     const { leading, config } = this.#core;
     if (leading === null) {
       return this.#refused('notLeader');
@@ -103,7 +105,7 @@ export class Raft {
     if (leading.uncommittedBytes > 0 && leading.uncommittedBytes + data.length > config.uncommittedBytesMax) {
       return this.#refused('tooMuchUncommitted');
     }
-    const { index, term } = appendAsLeader(this.#core, leading, 'command', data);
+    const { index, term } = appendAsLeader(this.#core, leading, 'command', data, pace);
     return { type: 'accepted', index, term };
   }
 
@@ -188,9 +190,17 @@ export class Raft {
     core.log.evict();
   }
 
-  /** The state machine has applied everything up to `index`. */
+  /**
+   * The state machine has applied everything up to `index`. A leader drops those of these entries
+   * from memory that all members have.
+   */
   applied(index: Index): void {
-    this.#core.log.appliedTo(index);
+    const { log, leading } = this.#core;
+    log.appliedTo(index);
+    if (leading === null) return;
+    let everywhere = index;
+    for (const { match } of leading.progress.values()) everywhere = Math.min(everywhere, match) as Index;
+    log.evict(everywhere);
   }
 
   /** Removes applied entries up to `index` from memory. The core reads them by `entriesWanted`. */

@@ -18,13 +18,11 @@ export function replicate(core: Core, leading: Leading): void {
   leading.sendDue = false;
   for (const progress of leading.progress.values()) {
     progress.wantsEntries = false;
-    if (isDeferred(core, leading, progress)) {
-      continue;
-    }
-    while (canSend(core, progress) && sendNext(core, leading, progress)) {
+    const waits = isDeferred(core, leading, progress);
+    while (!waits && canSend(core, progress) && sendNext(core, leading, progress)) {
       // Each turn moves `next` or makes `canSend` false.
     }
-    if (core.config.commitToldAtOnce) tellCommit(core, progress);
+    tellCommit(core, leading, progress);
   }
 }
 
@@ -230,11 +228,13 @@ function sendAppend(core: Core, progress: Progress, previousTerm: Term, entries:
 }
 
 /**
- * Tells a member that has everything what is committed; others learn it with their next entries.
+ * Tells a member of a commit that it waits for, unless an append is on its way. Its answer comes
+ * here again.
  */
-function tellCommit(core: Core, progress: Progress): void {
-  const hasAll = progress.state === 'replicate' && progress.match === core.log.last;
-  if (hasAll && progress.commitTold < core.log.commit) {
+function tellCommit(core: Core, leading: Leading, progress: Progress): void {
+  const { state, match, next, commitTold } = progress;
+  const isAnswered = state === 'replicate' && match === next - 1;
+  if (isAnswered && commitTold < Math.min(core.log.commit, leading.awaited, match)) {
     const term = core.log.term(progress.match);
     if (term !== undefined) {
       sendAppend(core, progress, term, []);

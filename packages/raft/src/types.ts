@@ -299,8 +299,7 @@ export interface RaftConfig {
    */
   readonly cacheBytesMax: number;
   /**
-   * True: idle followers are told at once what is committed. False: they learn it with the next
-   * entries or heartbeat. This saves a message per commit if nobody reads a follower's state.
+   * True if the followers' states are read: the usual {@link Pace} is then `all`, else `quorum`.
    */
   readonly commitToldAtOnce: boolean;
   /**
@@ -311,6 +310,13 @@ export interface RaftConfig {
   /** Uniform in [0, 1), seeded by the caller. */
   readonly random: () => number;
 }
+
+/**
+ * Who waits for an entry. `all`: every member gets it at once, and is told at once that it is
+ * committed. `quorum`: spare members get it later, and followers learn of the commit with the next
+ * entries or heartbeat. This saves a write and several messages.
+ */
+export type Pace = 'all' | 'quorum';
 
 /**
  * What a core starts from, read back from disk. `entries` are all above `snapshot.index`, dense.

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { Network } from './network.ts';
 import { replicaId } from './replica.ts';
 
@@ -77,4 +77,45 @@ test('a spare follower takes over the leadership without a tick', () => {
   network.settle();
   expect(network.get(3).raft.status().role).toBe('leader');
   expect(network.get(3).state).toEqual(['a']);
+});
+
+describe('a shard whose followers are read', () => {
+  function read(): Network {
+    const network = new Network(3, { ...settings, commitToldAtOnce: true });
+    network.elect(1);
+    network.get(1).raft.propose(Buffer.from('a'), 'quorum');
+    network.settle();
+    return network;
+  }
+  const states = (network: Network) => [...network.replicas.values()].map(({ state }) => state.join(''));
+
+  test('tells followers of an entry for the quorum only after heartbeats', () => {
+    const network = read();
+    expect(stored(network)).toEqual([1, 1, 0]);
+    expect(states(network)).toEqual(['a', '', '']);
+    network.tick(settings.heartbeatTicks);
+    expect(states(network)).toEqual(['a', 'a', 'a']);
+  });
+
+  test('sends that entry at once before an entry for all', () => {
+    const network = read();
+    network.propose(1, 'b');
+    expect(states(network)).toEqual(['ab', 'ab', 'ab']);
+  });
+
+  test('tells the commit of an entry for all, also if one for the quorum follows', () => {
+    const network = read();
+    const { raft } = network.get(1);
+    raft.propose(Buffer.from('b'));
+    raft.propose(Buffer.from('c'), 'quorum');
+    network.settle();
+    expect(states(network).map((state) => state.slice(0, 2))).toEqual(['ab', 'ab', 'ab']);
+  });
+
+  test('brings all followers up to date for a read', () => {
+    const network = read();
+    network.get(1).raft.read(1);
+    network.settle();
+    expect(states(network)).toEqual(['a', 'a', 'a']);
+  });
 });
