@@ -4,12 +4,13 @@
  */
 import { type Clock, META_SHARD, type Shard, type ShardId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
-import { Counter, collectDefaultMetrics, Histogram, Registry } from 'prom-client';
+import { Counter, collectDefaultMetrics, Registry } from 'prom-client';
 import type { TopicView } from '../../contracts/cluster.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
 import type { GrpcServer } from '../../server/grpc-server.ts';
 import type { Security } from '../security.ts';
 import type { OpenNode } from '../wiring.ts';
+import { Durations } from './durations.ts';
 import {
   by,
   counter,
@@ -35,8 +36,8 @@ export class NodeMetrics {
   readonly #registry = new Registry();
   readonly #clock: Clock;
   readonly #refused: Counter<'method' | 'code'>;
-  readonly #fsync: Histogram;
-  readonly #produce: Histogram;
+  readonly #fsync: Durations;
+  readonly #produce: Durations;
 
   constructor(sources: MetricSources, clock: Clock) {
     this.#clock = clock;
@@ -47,13 +48,13 @@ export class NodeMetrics {
       labelNames: ['method', 'code'],
       registers: [this.#registry],
     });
-    this.#fsync = new Histogram({
+    this.#fsync = new Durations({
       name: 'seriatim_fsync_duration_seconds',
       help: 'Time of one durable write of the journal.',
       buckets: [0.0005, 0.001, 0.002, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 5],
       registers: [this.#registry],
     });
-    this.#produce = new Histogram({
+    this.#produce = new Durations({
       name: 'seriatim_produce_duration_seconds',
       help: 'Time from a produce request to its response, without refused requests.',
       buckets: [0.001, 0.002, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10],
@@ -78,12 +79,12 @@ export class NodeMetrics {
 
   /** A produce request was answered after this time. */
   produced(milliseconds: number): void {
-    this.#produce.observe(milliseconds / 1_000);
+    this.#produce.add(milliseconds);
   }
 
   /** A sync of the journal took this long. */
   synced(milliseconds: number): void {
-    this.#fsync.observe(milliseconds / 1_000);
+    this.#fsync.add(milliseconds);
   }
 
   async scrape(): Promise<{ readonly contentType: string; readonly body: string }> {
