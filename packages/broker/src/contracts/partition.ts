@@ -21,6 +21,8 @@ export interface Partition {
   openWriter(opening: WriterOpening, deadline: number): Promise<readonly WriterPosition[]>;
   /** Bytes of records that this replica appended as the leader, since it was opened. */
   readonly appendedBytes: number;
+  /** The load of the records that this replica applied since it was opened; see `loadOf`. */
+  readonly appliedLoad: number;
   /** First offset not yet readable here (everything below is committed and applied here). */
   readonly highWatermark: Offset;
   /** First offset still stored. */

@@ -2,9 +2,9 @@
  * Sends commands to the meta shard from any node, and waits until the local replica shows their
  * effect.
  */
-import { type NodeId, ownBytes, type Shard } from '@seriatim/multiraft';
+import { type Fate, type NodeId, ownBytes, type Shard } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
-import type { Index, ProposeResult } from '@seriatim/raft';
+import type { Index, Pace, ProposeResult } from '@seriatim/raft';
 import type { NodeContext } from '../contracts/context.ts';
 import {
   type AppliedCommand,
@@ -74,13 +74,14 @@ export class MetaClient {
    * Resolves with the answer of the command once the local replica has applied it. Rejects with a
    * {@link RefusalError} by `deadline`: NO_META_LEADER (never proposed), NOT_COMMITTED (outcome
    * unknown), DEADLINE (applied, but not here yet) or OVERLOADED. An answer of type `refused` is
-   * returned, not thrown: see {@link submitChecked}.
+   * returned, not thrown: see {@link submitChecked}. `pace` counts only if this node leads meta.
    */
   async submit<Command extends MetaCommand>(
     command: Command,
     deadline: number,
+    pace: Pace = 'all',
   ): Promise<MetaResult<Command>> {
-    const { index, result } = await this.#propose(encodeCommand(command), deadline);
+    const { index, result } = await this.#propose(encodeCommand(command), deadline, pace);
     await untilApplied(this.#options, index, deadline, () => {
       const message = `applied by the cluster at ${index}, but not on this node yet`;
       return new RefusalError('DEADLINE', message, { outcome: 'unknown' });
@@ -107,7 +108,7 @@ export class MetaClient {
     this.#options.leader.changes.wake();
   }
 
-  async #propose(data: Uint8Array, deadline: number): Promise<AppliedCommand> {
+  async #propose(data: Uint8Array, deadline: number, pace: Pace): Promise<AppliedCommand> {
     const { clock } = this.#options;
     if (this.#underWay >= this.#commandsMax) {
       throw new RefusalError(
@@ -120,7 +121,7 @@ export class MetaClient {
     this.#underWay += 1;
     try {
       while (clock.now() < deadline && !this.#stopped) {
-        const attempt = await this.#attempt(data, deadline);
+        const attempt = await this.#attempt(data, deadline, pace);
         if (attempt.type === 'applied') return attempt.applied;
         unknown ||= attempt.unknown;
         reason = attempt.reason;
@@ -139,9 +140,9 @@ export class MetaClient {
     throw new RefusalError('NO_META_LEADER', `a meta command was not taken in time: ${reason}`);
   }
 
-  async #attempt(data: Uint8Array, deadline: number): Promise<Attempt> {
+  async #attempt(data: Uint8Array, deadline: number, pace: Pace): Promise<Attempt> {
     const { state, node } = this.#options;
-    if (state.leadership.leads) return this.#proposeHere(data, deadline);
+    if (state.leadership.leads) return this.#proposeHere(data, deadline, pace);
     const leader = this.#options.leader.node;
     if (leader === undefined)
       return { type: 'failed', unknown: false, reason: 'the meta shard has no leader' };
@@ -171,14 +172,14 @@ export class MetaClient {
   }
 
   /** Proposes a command in one synchronous step, then waits for its outcome. */
-  async #proposeHere(data: Uint8Array, deadline: number): Promise<Attempt> {
+  async #proposeHere(data: Uint8Array, deadline: number, pace: Pace): Promise<Attempt> {
     const { clock, state, shard } = this.#options;
     const replica = shard();
     if (replica === undefined)
       return { type: 'failed', unknown: false, reason: 'the meta replica is not open' };
     let at: ProposeResult | null = null;
     const fate = new Promise<Attempt>((resolve) => {
-      const proposed = replica.propose(data, (settled) => {
+      const settle = (settled: Fate): void => {
         const result = at?.type === 'accepted' ? state.takeResult(at.index, at.term) : null;
         if (settled.type === 'applied' && result !== null) {
           resolve({ type: 'applied', applied: { index: settled.index, result } });
@@ -186,7 +187,8 @@ export class MetaClient {
           const unknown = settled.type !== 'overwritten';
           resolve({ type: 'failed', unknown, reason: `the proposal's fate is ${settled.type}` });
         }
-      });
+      };
+      const proposed = replica.propose(data, settle, pace);
       if (proposed.type === 'refused') {
         resolve({ type: 'failed', unknown: false, reason: `the meta leader refused: ${proposed.reason}` });
         return;
@@ -206,7 +208,7 @@ export class MetaClient {
     if (!this.#options.state.leadership.leads) {
       throw new RefusalError('NOT_LEADER', `node ${this.#options.node} does not lead the meta shard`);
     }
-    const attempt = await this.#proposeHere(ownBytes(body), deadline);
+    const attempt = await this.#proposeHere(ownBytes(body), deadline, 'all');
     if (attempt.type === 'applied') return attempt.applied;
     throw new RefusalError(attempt.unknown ? 'NOT_COMMITTED' : 'NOT_LEADER', attempt.reason, {
       outcome: attempt.unknown ? 'unknown' : 'not-applied',
@@ -221,6 +223,7 @@ export async function untilApplied(
   deadline: number,
   late: () => RefusalError,
 ): Promise<void> {
+  if (state.appliedIndex >= index) return;
   let cancel = (): void => {};
   const reached = new Promise<void>((resolve) => {
     cancel = state.whenApplied(index, resolve);

@@ -6,6 +6,8 @@ import type { ControlContext } from './context.ts';
 
 /** What the assigner needs. */
 export interface RouteAssignerOptions extends Pick<ControlContext, 'clock' | 'state' | 'submit'> {
+  /** True if this node leads all partitions of a topic. No other node then waits for its routes. */
+  readonly leadsAll?: (topic: TopicId) => boolean;
   /** Groups in one command (5,000: about 6 ms to apply). */
   readonly commandGroupsMax?: number;
   /** Bytes of names in one command (512 KiB). */
@@ -138,12 +140,14 @@ export class RouteAssigner {
 
   async #send(gathering: Gathering): Promise<void> {
     const topics = [...gathering.topics].map(([topic, names]) => groupColumns(topic, names));
+    const { leadsAll = () => false } = this.#options;
+    const pace = topics.every(({ topic }) => leadsAll(topic)) ? 'quorum' : 'all';
     let failure: Error | null = null;
     let deadline: number;
     do {
       ({ deadline } = gathering);
       failure = await this.#options
-        .submit({ type: 'assignRoutes', topics }, deadline)
+        .submit({ type: 'assignRoutes', topics }, deadline, pace)
         .then(() => null, notStored);
       // A request that joined meanwhile may have more time.
     } while (failure !== null && gathering.deadline > deadline);

@@ -24,6 +24,7 @@ import { MetaCatchUp } from './catch-up.ts';
 import { MetaClient } from './client.ts';
 import type { ControlContext } from './context.ts';
 import { Controller } from './leader/controller.ts';
+import type { GatheringOptions } from './leader/leader-gathering.ts';
 import { NodeBalancer } from './leader/node-balancer.ts';
 import { OperationDriver } from './leader/operation-driver.ts';
 import { OperationSteps } from './leader/operation-steps.ts';
@@ -48,6 +49,8 @@ export interface MetaServiceOptions
     Omit<PlacementWatcherOptions, 'isCurrent' | 'onFailure'> {
   /** How this node is to be registered. */
   readonly registration: Omit<NodeRecord, 'id' | 'featureLevel' | 'bootNumber'>;
+  /** Without it, the leaders of all topics stay spread. */
+  readonly gathering?: GatheringOptions | undefined;
 }
 
 function isMember(shard: Shard | undefined, replica: ReplicaId, state: MetaState): boolean {
@@ -103,7 +106,7 @@ export class MetaService {
     this.context = context;
     const steps = new OperationSteps(context);
     this.router = new Router(state);
-    this.assigner = new RouteAssigner(context);
+    this.assigner = new RouteAssigner({ ...context, leadsAll: (topic) => this.#leadsAll(topic) });
     this.admin = new MetaAdmin(context);
     this.subscriptions = new MetaSubscriptionAdmin(context);
     this.operations = new OperationAdmin({ ...context, steps });
@@ -112,7 +115,14 @@ export class MetaService {
     this.driver = new OperationDriver({ ...context, stepsOf: steps.of.bind(steps) });
     const traffic = new TrafficBalancer(context);
     const nodes: NodeBalancer = new NodeBalancer(context);
-    this.#controller = new Controller({ ...context, traffic, nodes });
+    this.#controller = new Controller({ ...context, traffic, nodes, gathering: options.gathering });
+  }
+
+  #leadsAll(topic: TopicId): boolean {
+    const { leaders, node, state } = this.#options;
+    return (
+      state.topicById(topic)?.partitions.every(({ shard }) => leaders.leader(shard)?.node === node) ?? false
+    );
   }
 
   #newWatcher(): PlacementWatcher {

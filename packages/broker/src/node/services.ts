@@ -32,6 +32,8 @@ export interface Foundation
   readonly disk: PartitionStorage;
   /** What backups read. */
   readonly storage: BackupPorts['storage'];
+  /** Milliseconds for which the event loop has worked since the start. */
+  readonly busyMilliseconds?: () => number;
   /** True while most nodes agree on the time. */
   readonly clockTrusted: () => boolean;
 }
@@ -49,7 +51,7 @@ export interface Services {
 
 /** Connects control, partitions and the API. Nothing runs until `meta` is started. */
 export function openServices(foundation: Foundation): Services {
-  const { clock, config, host, log, node, state } = foundation;
+  const { busyMilliseconds = () => 0, clock, config, host, log, node, state } = foundation;
   const deadLetters = new DeadLetterProducer({
     state,
     produce: (request, deadline) => api.produce('OrderedProduce', null, request, deadline),
@@ -70,6 +72,9 @@ export function openServices(foundation: Foundation): Services {
     found: new Map(foundation.disk.recovered.map(({ shard, replica }) => [shard, replica])),
     shard: (id) => host.get(id),
     highWatermark: (id) => partitions.get(id)?.highWatermark ?? 0,
+    gathering: config.spreadLeaders
+      ? undefined
+      : { node, busyMilliseconds, appliedLoad: (id) => partitions.get(id)?.appliedLoad },
     cluster: { id: foundation.clusterId, nodes: config.peers.map(({ id }) => id as NodeId) },
     registration: {
       clientAddress: config.advertise.client,

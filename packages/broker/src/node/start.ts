@@ -89,6 +89,7 @@ async function openMachine(
     token: randomUUID,
     tls: security.tls,
     admitRelayed: security.guard.admitRelayed,
+    busyMilliseconds: () => performance.eventLoopUtilization().active,
     onClock: (time) => security.audit.stampWith(time),
     tell: (state) => {
       page.notReady = state;

@@ -62,6 +62,8 @@ export interface Machine {
   readonly admitRelayed?: AdmitRelayed;
   /** Gets the node's clock, before the node waits for its peers. */
   readonly onClock?: (clock: Clock) => void;
+  /** Milliseconds for which the event loop has worked since the start. */
+  readonly busyMilliseconds?: () => number;
   /** Told what a start waits for. */
   readonly tell?: (state: string) => void;
   /** Told how long each produce request took that was not refused. */

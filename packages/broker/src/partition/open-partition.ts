@@ -167,6 +167,9 @@ class LocalPartition implements OpenPartition {
   get appendedBytes(): number {
     return this.#leader.appendedBytes;
   }
+  get appliedLoad(): number {
+    return this.state.traffic.load;
+  }
   get highWatermark(): Offset {
     return this.state.nextOffset as Offset;
   }

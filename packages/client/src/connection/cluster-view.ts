@@ -91,6 +91,15 @@ export class ClusterView {
     return this.#leaders.get(topic)?.get(partition)?.address;
   }
 
+  /** Address of the node that leads all partitions of the topic; undefined: none is known to. */
+  soleLeader(topic: string): string | undefined {
+    const address = this.leader(topic, 0);
+    for (let partition = this.partitions(topic) - 1; partition > 0; partition--) {
+      if (this.leader(topic, partition) !== address) return undefined;
+    }
+    return address;
+  }
+
   /** Id of the partition's leader; undefined: not known. */
   leaderNode(topic: string, partition: number): number | undefined {
     return this.#leaders.get(topic)?.get(partition)?.node || undefined;

@@ -121,7 +121,8 @@ export class RequestFormer {
     if (queue.empty || !queue.open) return null;
     const { requestBytesTarget, requestsPerNodeMax, inFlightBytesMax } = this.#config;
     const leader = this.#leader(topic, queue);
-    const link = leader ?? this.#cluster.pick();
+    // A node that leads the whole topic stores a new group without a hop.
+    const link = leader ?? this.#cluster.pick(this.#cluster.view.soleLeader(topic.name));
     const underWay = this.#requests.get(link) ?? 0;
     const bytesMax = this.#window.requestBytesMax(this.#bytesInFlight, queue.inFlight === 0);
     if (!link.usable || underWay >= requestsPerNodeMax || bytesMax === 0) return null;

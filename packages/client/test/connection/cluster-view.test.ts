@@ -24,6 +24,18 @@ const description = (leader: number, term: number): DescribeClusterResponse => (
 });
 
 describe('ClusterView', () => {
+  it('names a sole leader only if it knows that one node leads every partition', () => {
+    const view = new ClusterView(['b:1']);
+    expect(view.soleLeader('t')).toBeUndefined();
+    view.learn(description(1, 1));
+    view.learnLeader('t', 2, 1);
+    expect(view.soleLeader('t')).toBeUndefined();
+    view.learnLeader('t', 1, 2);
+    expect(view.soleLeader('t')).toBeUndefined();
+    view.learnLeader('t', 1, 1);
+    expect(view.soleLeader('t')).toBe('n:1');
+  });
+
   it('begins with the bootstrap addresses and learns those that nodes advertise', () => {
     const view = new ClusterView(['b:1', 'b:1', 'n:1']);
     expect(view.candidates).toEqual(['b:1', 'n:1']);

@@ -1,18 +1,22 @@
 import { RefusalError } from '@seriatim/protocol';
+import type { PartitionView } from '../../contracts/cluster.ts';
 import type { MetaCommand } from '../../meta/execute.ts';
 import { FEATURE_LEVEL, placedPartitions } from '../../meta/model.ts';
 import { pauseUnless, Waiters } from '../../runtime/deadline.ts';
 import type { ControlContext } from '../context.ts';
 import { LeaderBalancer } from './leader-balancer.ts';
+import { type GatheringOptions, LeaderGathering } from './leader-gathering.ts';
 import type { NodeBalancer } from './node-balancer.ts';
 import type { TrafficBalancer } from './traffic-balancer.ts';
 
 type Context = Pick<
   ControlContext,
-  'clock' | 'state' | 'leaders' | 'submit' | 'ask' | 'alive' | 'cluster' | 'onEvent'
+  'node' | 'clock' | 'state' | 'leaders' | 'submit' | 'ask' | 'alive' | 'cluster' | 'onEvent'
 > & {
   readonly traffic: TrafficBalancer;
   readonly nodes: NodeBalancer;
+  /** Without it, the leaders of all topics stay spread. */
+  readonly gathering?: GatheringOptions | undefined;
 };
 
 /**
@@ -37,6 +41,8 @@ export class Controller {
   readonly #context: Context;
   readonly #balancer = new LeaderBalancer();
   readonly #changes = new Waiters();
+  /** Exists only while this node leads meta. */
+  #gathering: LeaderGathering | null = null;
   #hasChanged = false;
 
   constructor(context: Context) {
@@ -64,7 +70,7 @@ export class Controller {
         });
         await pauseUnless(clock, PAUSE_MILLISECONDS_MIN, signal);
         pause = this.#balancer.spread ? SETTLED_MILLISECONDS : ROUND_MILLISECONDS;
-      }
+      } else this.#gathering = null;
       if (!this.#hasChanged && !signal.aborted) await this.#changes.wait(clock, pause);
     }
   }
@@ -81,11 +87,7 @@ export class Controller {
       await this.#submit({ type: 'raiseFeatureLevel', level });
     }
     await this.#context.nodes.round();
-    const partitions = state
-      .topics()
-      .flatMap(placedPartitions)
-      .filter(({ leaving }) => leaving === undefined);
-    const transfers = this.#balancer.round(clock.now(), partitions, leaders, alive);
+    const transfers = this.#balancer.round(clock.now(), this.#wantedLeaders(), leaders, alive);
     await Promise.all(
       transfers.map(async ({ shard, replica, from, to }) => {
         const question = { type: 'transfer', shard, to: replica } as const;
@@ -94,6 +96,25 @@ export class Controller {
       }),
     );
     await traffic.round();
+  }
+
+  /** The partitions whose leaders may move, each with the replica that shall lead first. */
+  #wantedLeaders(): readonly PartitionView[] {
+    const { clock, gathering, node, state } = this.#context;
+    const topics = state.topics().map((topic) => ({
+      id: topic.id,
+      partitions: placedPartitions(topic).filter(({ leaving }) => leaving === undefined),
+    }));
+    if (gathering !== undefined) this.#gathering ??= new LeaderGathering(gathering);
+    this.#gathering?.look(clock.now(), topics);
+    return topics.flatMap(({ id, partitions }): readonly PartitionView[] => {
+      const place = this.#gathering?.placeOf(id) ?? 'spread';
+      if (place !== 'here') return place === 'spread' ? partitions : [];
+      return partitions.map((one) => ({
+        ...one,
+        replicas: one.replicas.filter((placed) => placed.node === node),
+      }));
+    });
   }
 
   async #submit(command: MetaCommand): Promise<void> {

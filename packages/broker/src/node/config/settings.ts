@@ -46,6 +46,8 @@ export interface Settings {
   readonly withoutMajority: boolean;
   /** Counts jumps of the clock, and the time that the node was stopped, as age of messages. */
   readonly trustClock?: boolean | undefined;
+  /** Keeps the leaders of a topic spread over the nodes, also while its load is light. */
+  readonly spreadLeaders?: boolean | undefined;
   readonly limits: {
     readonly messageBytesMax: number;
     readonly requestBytesMax: number;
@@ -132,6 +134,7 @@ export const settingsSchema: z.ZodType<Settings> = z.strictObject({
   insecure: z.boolean().default(false),
   withoutMajority: z.boolean().default(false),
   trustClock: z.boolean().default(false),
+  spreadLeaders: z.boolean().default(false),
   limits: z
     .strictObject({
       messageBytesMax: whole(1, 4 * MEBIBYTE).default(MEBIBYTE),

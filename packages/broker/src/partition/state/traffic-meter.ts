@@ -20,6 +20,8 @@ const GOLDEN_RATIO = 0.618_033_988_749_895;
  * some nanoseconds, and the memory does not grow with the number of groups.
  */
 export class TrafficMeter {
+  /** All the load that the meter has counted. */
+  load = 0;
   #time = 0;
   /** Sums that fade with time. */
   #bytes = 0;
@@ -38,6 +40,7 @@ export class TrafficMeter {
     this.#bytes += bytes;
     this.#messages += records;
     const load = loadOf(bytes, records);
+    this.load += load;
     if (load < this.#loadToNextSample) this.#loadToNextSample -= load;
     else this.#sample(entry);
   }

@@ -1,0 +1,157 @@
+/**
+ * Chooses the topics whose partitions are all led by this node, the leader of meta. With light
+ * load, their messages then share requests and flushes, and a new group gets its route without a
+ * hop. See docs/decisions/cluster/037-light-topics-gather-their-leaders.md.
+ */
+import type { NodeId, ShardId } from '@seriatim/multiraft';
+import type { PartitionView, TopicId } from '../../contracts/cluster.ts';
+import { loadOf } from '../../contracts/traffic.ts';
+
+/** Shortest time between two looks at the load. */
+const LOOK_MILLISECONDS = 1_000;
+/** Below this load per second, a topic is idle: its messages have nothing to share. */
+const LOAD_MIN = loadOf(0, 100);
+/** Most load per second of all gathered topics together. A topic joins them only up to half. */
+const LOAD_MAX = loadOf(5_000_000, 25_000);
+/** The node is too busy if its event loop works for more than this part of the time. */
+const BUSY_MAX = 0.9;
+/** Most gathered partitions. All of them elect new leaders when this node fails. */
+const PARTITIONS_MAX = 32;
+/** Looks in a row that must find a light load, or too much load, before leaders move. */
+const LIGHT_LOOKS = 3;
+const HEAVY_LOOKS = 2;
+/** An idle topic stays gathered for this time, so that pauses in its load move no leaders. */
+const IDLE_MILLISECONDS = 600_000;
+/** A topic that was too heavy stays spread for this time. It doubles with each repetition. */
+const BAN_MILLISECONDS = { first: 60_000, max: 86_400_000 };
+
+/** What the choice needs to know of this node. */
+export interface GatheringOptions {
+  readonly node: NodeId;
+  /** The load that this node's replica has applied since it was opened; undefined: none is open. */
+  readonly appliedLoad: (shard: ShardId) => number | undefined;
+  /** Milliseconds for which the event loop has worked since the start. */
+  readonly busyMilliseconds: () => number;
+}
+
+/** A topic with its partitions. */
+export interface TopicPartitions {
+  readonly id: TopicId;
+  readonly partitions: readonly PartitionView[];
+}
+
+interface Watched {
+  readonly id: TopicId;
+  partitions: number;
+  applied: number;
+  /** Load per second between the last two looks. */
+  load: number;
+  lightLooks: number;
+  activeAt: number;
+  ban: number;
+  bannedUntil: number;
+}
+
+/** Watches the load of topics. It is not replicated: a new leader of meta begins with none. */
+export class LeaderGathering {
+  readonly #options: GatheringOptions;
+  #watched = new Map<TopicId, Watched>();
+  readonly #gathered = new Set<Watched>();
+  #lookedAt = Number.NEGATIVE_INFINITY;
+  #busyMilliseconds = 0;
+  #heavyLooks = 0;
+
+  constructor(options: GatheringOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Where the leaders of a topic belong. `stay`: the topic may be gathered soon, so a move could be
+   * in vain.
+   */
+  placeOf(topic: TopicId): 'here' | 'spread' | 'stay' {
+    const watched = this.#watched.get(topic);
+    if (watched === undefined) return 'spread';
+    if (this.#gathered.has(watched)) return 'here';
+    return watched.lightLooks > 0 ? 'stay' : 'spread';
+  }
+
+  /** Looks at the load, unless it did so lately. `now` is in monotonic milliseconds. */
+  look(now: number, topics: readonly TopicPartitions[]): void {
+    const passed = now - this.#lookedAt;
+    if (passed < LOOK_MILLISECONDS) return;
+    const busyMilliseconds = this.#options.busyMilliseconds();
+    const isBusy = busyMilliseconds - this.#busyMilliseconds > BUSY_MAX * passed;
+    this.#busyMilliseconds = busyMilliseconds;
+    this.#lookedAt = now;
+    this.#measure(topics, now, passed);
+    this.#shed(now, isBusy);
+    for (const topic of this.#watched.values()) {
+      if (this.#gathered.has(topic)) continue;
+      const isLight = !isBusy && now >= topic.bannedUntil && topic.load >= LOAD_MIN && this.#hasRoom(topic);
+      topic.lightLooks = isLight ? topic.lightLooks + 1 : 0;
+      if (topic.lightLooks >= LIGHT_LOOKS) this.#gathered.add(topic);
+    }
+  }
+
+  /** Watches only the topics that have all their partitions on this node. */
+  #measure(topics: readonly TopicPartitions[], now: number, passed: number): void {
+    const before = this.#watched;
+    this.#watched = new Map();
+    for (const { id, partitions } of topics) {
+      const applied = this.#appliedLoad(partitions);
+      if (applied === undefined) continue;
+      const unseen = { id, partitions: 0, applied, load: 0, lightLooks: 0, activeAt: now, bannedUntil: now };
+      const topic = before.get(id) ?? { ...unseen, ban: BAN_MILLISECONDS.first };
+      topic.partitions = partitions.length;
+      topic.load = (Math.max(0, applied - topic.applied) * 1_000) / passed;
+      topic.applied = applied;
+      if (topic.load >= LOAD_MIN) topic.activeAt = now;
+      this.#watched.set(id, topic);
+    }
+  }
+
+  #appliedLoad(partitions: readonly PartitionView[]): number | undefined {
+    const { appliedLoad, node } = this.#options;
+    let sum = 0;
+    for (const { shard, replicas } of partitions) {
+      const load = replicas.some((placed) => placed.node === node) ? appliedLoad(shard) : undefined;
+      if (load === undefined) return undefined;
+      sum += load;
+    }
+    return sum;
+  }
+
+  /** Lets idle topics go, and the heaviest ones if this node has too much to do. */
+  #shed(now: number, isBusy: boolean): void {
+    for (const topic of this.#gathered) {
+      if (!this.#watched.has(topic.id) || now - topic.activeAt > IDLE_MILLISECONDS) this.#release(topic);
+    }
+    const isOverLimits = (): boolean =>
+      this.#sum('load') > LOAD_MAX || this.#sum('partitions') > PARTITIONS_MAX;
+    this.#heavyLooks = isBusy || isOverLimits() ? this.#heavyLooks + 1 : 0;
+    if (this.#heavyLooks < HEAVY_LOOKS) return;
+    for (const topic of [...this.#gathered].sort((left, right) => right.load - left.load)) {
+      // Consumers can keep the node busy, and their work is not part of the load.
+      if (!isBusy && !isOverLimits()) return;
+      this.#release(topic);
+      topic.bannedUntil = now + topic.ban;
+      topic.ban = Math.min(2 * topic.ban, BAN_MILLISECONDS.max);
+    }
+  }
+
+  #release(topic: Watched): void {
+    this.#gathered.delete(topic);
+    topic.lightLooks = 0;
+  }
+
+  #hasRoom({ load, partitions }: Watched): boolean {
+    return this.#sum('load') + load <= LOAD_MAX / 2 && this.#sum('partitions') + partitions <= PARTITIONS_MAX;
+  }
+
+  #sum(field: 'load' | 'partitions'): number {
+    let sum = 0;
+    for (const topic of this.#gathered) sum += topic[field];
+    return sum;
+  }
+}

@@ -1,0 +1,100 @@
+import type { NodeId, ShardId } from '@seriatim/multiraft';
+import { expect, test } from 'vitest';
+import type { TopicId } from '../../../src/contracts/cluster.ts';
+import { loadOf } from '../../../src/contracts/traffic.ts';
+import { LeaderGathering } from '../../../src/control/leader/leader-gathering.ts';
+
+/** Node 1 watches topics 0, 1, … with these numbers of partitions. */
+function watching(...sizes: number[]) {
+  const topics = sizes.map((length, id) => ({
+    id: id as TopicId,
+    partitions: Array.from({ length }, (_, partition) => ({
+      partition,
+      shard: (100 * id + partition) as ShardId,
+      replicas: [1, 2, 3].map((node) => ({ node: node as NodeId, replica: node as never })),
+    })),
+  }));
+  const applied = new Map<number, number>();
+  let now = 0;
+  let busy = 0;
+  const gathering = new LeaderGathering({
+    node: 1 as NodeId,
+    appliedLoad: (shard) => applied.get(shard) ?? 0,
+    busyMilliseconds: () => busy,
+  });
+  gathering.look(now, topics);
+  /** Lets time pass with these messages per second, and returns the places of the topics. */
+  const pass = (seconds: number, rates: number[], { busyPart = 0.3, bytes = 200 } = {}) => {
+    for (let second = 0; second < seconds; second++) {
+      for (const [id, rate] of rates.entries())
+        applied.set(100 * id, (applied.get(100 * id) ?? 0) + loadOf(rate * bytes, rate));
+      busy += 1_000 * busyPart;
+      now += 1_000;
+      gathering.look(now, topics);
+    }
+    return topics.map(({ id }) => gathering.placeOf(id));
+  };
+  return { pass, topics };
+}
+
+test('gathers a topic after three seconds of light load, and moves no leader meanwhile', () => {
+  const { pass } = watching(8, 8, 8);
+  expect(pass(2, [500, 5, 100_000])).toEqual(['stay', 'spread', 'spread']);
+  expect(pass(1, [500, 5, 100_000])).toEqual(['here', 'spread', 'spread']);
+});
+
+test('short bursts gather nothing', () => {
+  const { pass } = watching(8);
+  for (let burst = 0; burst < 5; burst++) {
+    pass(2, [500]);
+    expect(pass(1, [0])).toEqual(['spread']);
+  }
+});
+
+test('few large messages are a heavy load', () => {
+  expect(watching(8).pass(5, [50], { bytes: 1_000_000 })).toEqual(['spread']);
+});
+
+test('spreads the heaviest topic after two seconds of too much load', () => {
+  const { pass } = watching(8, 8);
+  pass(3, [500, 500]);
+  expect(pass(1, [500, 100_000])).toEqual(['here', 'here']);
+  expect(pass(1, [500, 100_000])).toEqual(['here', 'spread']);
+});
+
+test('a busy node spreads all topics, and gathers none', () => {
+  const { pass } = watching(8, 8, 8);
+  pass(3, [500, 500, 0]);
+  expect(pass(2, [500, 500, 500], { busyPart: 0.95 })).toEqual(['spread', 'spread', 'spread']);
+});
+
+test('each overload keeps a topic spread for twice as long', () => {
+  const { pass } = watching(8);
+  pass(3, [500]);
+  for (const seconds of [60, 120, 240]) {
+    pass(2, [100_000]);
+    expect(pass(seconds - 1, [500])).toEqual(['spread']);
+    expect(pass(3, [500])).toEqual(['here']);
+  }
+});
+
+test('a topic stays gathered through ten idle minutes', () => {
+  const { pass } = watching(8);
+  pass(3, [500]);
+  expect(pass(600, [0])).toEqual(['here']);
+  expect(pass(1, [0])).toEqual(['spread']);
+});
+
+test('gathers at most 32 partitions, and a deleted topic makes room', () => {
+  const { pass, topics } = watching(24, 8, 8, 33);
+  expect(pass(5, [500, 500, 500, 500])).toEqual(['here', 'here', 'spread', 'spread']);
+  topics.shift();
+  expect(pass(3, [0, 500, 500, 500])).toEqual(['here', 'here', 'spread']);
+});
+
+test('spreads a topic as soon as one of its replicas is placed elsewhere', () => {
+  const { pass, topics } = watching(8);
+  pass(3, [500]);
+  topics[0]?.partitions[7]?.replicas.shift();
+  expect(pass(1, [500])).toEqual(['spread']);
+});

@@ -1,0 +1,37 @@
+/** The leaders of a topic with light load, on three real nodes. */
+import { OrderedProducer } from '@seriatim/client';
+import { expect, it, onTestFinished } from 'vitest';
+import { ProcessCluster } from '../support/process-cluster.ts';
+import { SteadyLoad } from '../support/steady-load.ts';
+
+it('gather on one node, and on another one after its death, while no send fails', async () => {
+  const cluster = await ProcessCluster.start();
+  onTestFinished(() => cluster.destroy());
+  await cluster.admin.createTopic({ name: 'light', partitions: 6 });
+  const leaders = async () => {
+    const { partitions } = await cluster.admin.describeTopic('light');
+    return [...new Set(partitions.map(({ leader }) => leader))];
+  };
+  const gathered = async (not: number) => {
+    let found: number[] = [];
+    const isGathered = async () => {
+      found = await leaders();
+      return found.length === 1 && found[0] !== 0 && found[0] !== not;
+    };
+    await expect.poll(isGathered, { timeout: 50_000, interval: 200 }).toBe(true);
+    return found[0] as number;
+  };
+  expect(await leaders()).toHaveLength(3);
+  const producer = new OrderedProducer({ endpoints: cluster.endpoints });
+  const load = new SteadyLoad(producer, 'light', 200);
+
+  const first = await gathered(0);
+  await cluster.kill(cluster.node(first));
+  await gathered(first);
+
+  const { sent, failures } = await load.stop();
+  await producer.close();
+  expect(failures).toEqual([]);
+  const { partitions } = await cluster.admin.describeTopic('light');
+  expect(partitions.reduce((sum, { highWatermark }) => sum + highWatermark, 0)).toBe(sent);
+}, 120_000);
