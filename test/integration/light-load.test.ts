@@ -4,7 +4,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { SteadyLoad } from '../support/steady-load.ts';
 
-it('gather on one node, and on another one after its death, while no send fails', async () => {
+it('gather on one node, then on another after its death, and spread under a heavy load', async () => {
   const cluster = await ProcessCluster.start();
   onTestFinished(() => cluster.destroy());
   await cluster.admin.createTopic({ name: 'light', partitions: 6 });
@@ -29,9 +29,30 @@ it('gather on one node, and on another one after its death, while no send fails'
   await cluster.kill(cluster.node(first));
   await gathered(first);
 
+  // Each node knows a new group at once.
+  const groups = ['new-1', 'new-2', 'new-3', 'new-4'];
+  for (const [index, group] of groups.entries()) {
+    await producer.send('light', { group, value: 'x' });
+    const listed: string[] = [];
+    for await (const route of cluster.admin.listRoutes({ topic: 'light', prefix: 'new-' }))
+      listed.push(route.group);
+    expect(listed.sort()).toEqual(groups.slice(0, index + 1));
+  }
+
+  let large = 0;
+  const value = Buffer.alloc(500_000);
+  while ((await leaders()).length < 2) {
+    await producer.send(
+      'light',
+      Array.from({ length: 8 }, () => ({ group: `g-${large++ % 100}`, value })),
+    );
+  }
+
   const { sent, failures } = await load.stop();
   await producer.close();
   expect(failures).toEqual([]);
   const { partitions } = await cluster.admin.describeTopic('light');
-  expect(partitions.reduce((sum, { highWatermark }) => sum + highWatermark, 0)).toBe(sent);
+  expect(partitions.reduce((sum, { highWatermark }) => sum + highWatermark, 0)).toBe(
+    sent + groups.length + large,
+  );
 }, 120_000);

@@ -109,6 +109,8 @@ export async function startKafka(sandbox: Sandbox, java: readonly string[]): Pro
       `controller.quorum.voters=${controllers.map((address, index) => `${index + 1}@${address}`).join(',')}`,
       `log.dirs=${join(sandbox.directory, name)}`,
       'auto.create.topics.enable=false',
+      // A fetcher syncs its partitions one after the other.
+      'num.replica.fetchers=3',
       // The kernel sizes the buffers of the sockets, as it does for the other systems.
       'socket.send.buffer.bytes=-1',
       'socket.receive.buffer.bytes=-1',

@@ -9,7 +9,7 @@ export interface Figures {
   readonly cpuMicrosPerMessage: number;
   /** Only for bulk, and only if the disk has counters. */
   readonly diskBytesPerByte?: number | undefined;
-  /** Only for bulk. */
+  /** How many nodes lead the topic. */
   readonly leaders?: number | undefined;
 }
 

@@ -12,7 +12,7 @@ import { Sandbox } from './sandbox.ts';
 import { System } from './system.ts';
 
 /** For each kind of load. */
-const WARM_UP_SECONDS = { Seriatim: 10, NATS: 2, Kafka: 60 };
+const WARM_UP_SECONDS = { Seriatim: 8, NATS: 4, Kafka: 90 };
 
 // The exit stops the clusters and removes their data, so every path must end in it.
 try {

@@ -13,6 +13,8 @@ const KNOWN_GROUPS = 10_000;
 const BACKLOG_GROUPS = 100_000;
 /** A system has been idle before its turn, so its load runs this long before the clock starts. */
 const LEAD_IN_SECONDS = 0.2;
+/** A light load calls each function seldom, so compilers need longer to notice it. */
+const LIGHT_WARM_UP_FACTOR = 4;
 const ANSWER_MILLISECONDS_MAX = 120_000;
 /** A system counts as idle if its processes use less than this share of a core during one pause. */
 const IDLE_CORES_MAX = 0.4;
@@ -42,8 +44,9 @@ export class System {
    * Yields the messages per second of each turn, which show whether the system still gains speed.
    */
   async *warmUp(rows: readonly Row[], seconds: number): AsyncGenerator<[Row, number]> {
-    for (const kind of new Set(rows.map((row) => row.kind))) {
-      for (let spent = 0; spent < seconds; ) {
+    // Light loads come last, because their rows come first.
+    for (const kind of [...new Set(rows.map((row) => row.kind))].reverse()) {
+      for (let spent = 0; spent < seconds * (kind === 'light' ? LIGHT_WARM_UP_FACTOR : 1); ) {
         for (const row of WARM_UP_ROWS.filter((one) => one.kind === kind)) {
           const turn = await this.#timed({ ...row.load, topic: await this.#open(row) });
           spent += turn.seconds;
@@ -66,9 +69,9 @@ export class System {
       result: p99Milliseconds ?? messages / seconds,
       cpuMicrosPerMessage: cpuMicros / messages,
     };
-    if (row.kind !== 'bulk' || load.type !== 'callers') return figures;
-
     const { leaders } = await this.#ask({ type: 'leaders', topic });
+    if (row.kind !== 'bulk' || load.type !== 'callers') return { ...figures, leaders };
+
     await this.#awaitIdle();
     const diskBytes = (await this.#disk.settle()) - diskBytesBefore;
     const storedBytes = (messages + (leadIn.messages ?? 0)) * load.bytes * REPLICAS;
@@ -84,10 +87,10 @@ export class System {
     this.#heavyTopic = undefined;
   }
 
-  /** Light loads have their own topic, because a topic's load can decide where its leaders are. */
+  /** Each kind has its own topic, because a topic's load can decide where its leaders are. */
   async #open({ kind }: Row): Promise<string> {
     let topic: string = kind;
-    if (kind === 'busy' || kind === 'bulk') {
+    if (kind === 'bulk') {
       this.#heavyTopic ??= `heavy-${++this.#heavyTopics}`;
       topic = this.#heavyTopic;
     }

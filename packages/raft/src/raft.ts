@@ -190,17 +190,9 @@ export class Raft {
     core.log.evict();
   }
 
-  /**
-   * The state machine has applied everything up to `index`. A leader drops those of these entries
-   * from memory that all members have.
-   */
+  /** The state machine has applied everything up to `index`. */
   applied(index: Index): void {
-    const { log, leading } = this.#core;
-    log.appliedTo(index);
-    if (leading === null) return;
-    let everywhere = index;
-    for (const { match } of leading.progress.values()) everywhere = Math.min(everywhere, match) as Index;
-    log.evict(everywhere);
+    this.#core.log.appliedTo(index);
   }
 
   /** Removes applied entries up to `index` from memory. The core reads them by `entriesWanted`. */

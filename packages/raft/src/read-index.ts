@@ -22,11 +22,6 @@ export function requestRead(core: Core, id: number): Refusal | null {
   if (!leading.roundJoinable) {
     beginRound(core, leading);
   }
-  if (core.config.commitToldAtOnce) {
-    // The reader may be a follower, which then waits until it has applied this much.
-    leading.awaited = higher(leading.awaited, core.log.commit);
-    leading.sendDue = true;
-  }
   leading.reads.push({ id, round: leading.round, index: higher(core.log.commit, leading.noop) });
   releaseReads(core, leading);
   return null;
@@ -88,6 +83,11 @@ export function releaseReads(core: Core, leading: Leading): void {
   }
   if (count > 0) {
     leading.reads.splice(0, count);
+    if (core.config.commitToldAtOnce) {
+      // The reader may be a follower, which then waits for all that the leader has applied.
+      leading.awaited = core.log.last;
+      leading.sendDue = true;
+    }
   }
 }
 

@@ -112,10 +112,12 @@ describe('a shard whose followers are read', () => {
     expect(states(network).map((state) => state.slice(0, 2))).toEqual(['ab', 'ab', 'ab']);
   });
 
-  test('brings all followers up to date for a read', () => {
+  test('brings all followers up to date for a read, with what is proposed meanwhile', () => {
     const network = read();
-    network.get(1).raft.read(1);
+    const { raft } = network.get(1);
+    raft.read(1);
+    raft.propose(Buffer.from('b'), 'quorum');
     network.settle();
-    expect(states(network)).toEqual(['a', 'a', 'a']);
+    expect(states(network)).toEqual(['ab', 'ab', 'ab']);
   });
 });

@@ -2,7 +2,7 @@
  * What the broker's folders need of each other. Each need is declared here once, so a folder runs
  * the same way in a process and in a simulation.
  */
-import type { NodeId, ShardId } from '@seriatim/multiraft';
+import { META_SHARD, type NodeId, type ShardId } from '@seriatim/multiraft';
 import type { ErrorCode, Route, TopicSettings } from '@seriatim/protocol';
 import type { ReplicaId } from '@seriatim/raft';
 
@@ -248,4 +248,10 @@ export interface PeerCalls {
     kind: number,
     handler: (from: NodeId, body: Uint8Array, deadline: number) => Promise<readonly Uint8Array[]>,
   ): void;
+}
+
+/** The leader of the meta shard, if it also leads all partitions of the topic. */
+export function gatheredAt(leaders: LeaderDirectory, { partitions }: TopicView): NodeId | undefined {
+  const node = leaders.leader(META_SHARD)?.node;
+  return partitions.every(({ shard }) => leaders.leader(shard)?.node === node) ? node : undefined;
 }

@@ -11,7 +11,7 @@
 
 import { META_SHARD, type Shard, type ShardId } from '@seriatim/multiraft';
 import type { ReplicaId } from '@seriatim/raft';
-import type { OldRoute, TopicId } from '../contracts/cluster.ts';
+import { gatheredAt, type OldRoute, type TopicId } from '../contracts/cluster.ts';
 import { wantedMembers } from '../meta/membership.ts';
 import { FEATURE_LEVEL, type NodeRecord, placedPartitions } from '../meta/model.ts';
 import type { MetaState } from '../meta/state.ts';
@@ -120,9 +120,8 @@ export class MetaService {
 
   #leadsAll(topic: TopicId): boolean {
     const { leaders, node, state } = this.#options;
-    return (
-      state.topicById(topic)?.partitions.every(({ shard }) => leaders.leader(shard)?.node === node) ?? false
-    );
+    const view = state.topicById(topic);
+    return view !== undefined && gatheredAt(leaders, view) === node;
   }
 
   #newWatcher(): PlacementWatcher {

@@ -3,13 +3,14 @@ import {
   type ListRoutesRequest,
   type ListRoutesResponse,
   type PartitionInfo,
+  RefusalError,
   type ReplicaInfo,
   ROUTES_PAGE_MAX,
   type Route,
   type TopicInfo,
   topicSettings,
 } from '@seriatim/protocol';
-import { type PartitionView, pinOf, routeOf, type TopicView } from '../../contracts/cluster.ts';
+import { gatheredAt, type PartitionView, pinOf, routeOf, type TopicView } from '../../contracts/cluster.ts';
 import {
   groupStatuses,
   type MemberStatus,
@@ -22,6 +23,8 @@ import { AbsentError, requireGroupName, requirePartition, requireTopic } from '.
 
 /** A replica is in sync if it lacks at most this many entries: they may be on their way. */
 const IN_FLIGHT_ENTRIES_MAX = 64;
+/** Longest wait for the newest routes. After it, a node answers with the routes that it has. */
+const ROUTES_MILLISECONDS = 250;
 
 /**
  * The RPCs that describe the cluster, topics and routes. They answer from what this node knows and
@@ -57,6 +60,7 @@ export const DESCRIBE_HANDLERS: Handlers<'DescribeCluster' | 'DescribeTopic' | '
   /** The same facts as DescribeCluster, and how far each replica is behind. */
   async DescribeTopic(context, { name }) {
     const topic = requireTopic(context.state, name);
+    await catchUpWithRoutes(context, topic);
     const loads = context.state.loads(topic.id);
     const statuses = await partitionStatuses(
       context,
@@ -105,6 +109,7 @@ export async function* listRoutes(
 ): AsyncGenerator<ListRoutesResponse, void, undefined> {
   const topic = requireTopic(context.state, request.topic);
   if (!request.anyPartition) requirePartition(topic, request.partition);
+  await catchUpWithRoutes(context, topic);
   const slices = timeSlices(context.clock);
   let page: KnownRoute[] = [];
   for (const route of context.state.routes(topic.id)) {
@@ -118,6 +123,17 @@ export async function* listRoutes(
     page = [];
   }
   if (page.length > 0) yield { routes: await withLastAppends(context, topic, page) };
+}
+
+/** The new routes of a gathered topic reach the other nodes late, unless these ask. */
+async function catchUpWithRoutes(
+  { catchUp, clock, leaders, node }: ApiContext,
+  topic: TopicView,
+): Promise<void> {
+  if ((gatheredAt(leaders, topic) ?? node) === node) return;
+  await catchUp(clock.now() + ROUTES_MILLISECONDS).catch((error: unknown) => {
+    if (!(error instanceof RefusalError)) throw error;
+  });
 }
 
 type KnownRoute = Pick<Route, 'group' | 'partition' | 'epoch'>;

@@ -1,6 +1,7 @@
 import { RefusalError } from '@seriatim/protocol';
 import type { PartitionView } from '../../contracts/cluster.ts';
 import type { MetaCommand } from '../../meta/execute.ts';
+import { memberOf } from '../../meta/membership.ts';
 import { FEATURE_LEVEL, placedPartitions } from '../../meta/model.ts';
 import { pauseUnless, Waiters } from '../../runtime/deadline.ts';
 import type { ControlContext } from '../context.ts';
@@ -100,20 +101,22 @@ export class Controller {
 
   /** The partitions whose leaders may move, each with the replica that shall lead first. */
   #wantedLeaders(): readonly PartitionView[] {
-    const { clock, gathering, node, state } = this.#context;
+    const { clock, gathering, leaders, node, state } = this.#context;
     const topics = state.topics().map((topic) => ({
       id: topic.id,
       partitions: placedPartitions(topic).filter(({ leaving }) => leaving === undefined),
     }));
-    if (gathering !== undefined) this.#gathering ??= new LeaderGathering(gathering);
+    const isActive = (memberOf(state.membership, node)?.state ?? 'active') === 'active';
+    if (gathering === undefined || !isActive) this.#gathering = null;
+    else this.#gathering ??= new LeaderGathering(gathering);
     this.#gathering?.look(clock.now(), topics);
-    return topics.flatMap(({ id, partitions }): readonly PartitionView[] => {
+    return topics.flatMap(({ id, partitions }) => {
       const place = this.#gathering?.placeOf(id) ?? 'spread';
-      if (place !== 'here') return place === 'spread' ? partitions : [];
-      return partitions.map((one) => ({
-        ...one,
-        replicas: one.replicas.filter((placed) => placed.node === node),
-      }));
+      if (place === 'spread') return partitions;
+      return partitions.map((partition) => {
+        const wanted = place === 'here' ? node : leaders.leader(partition.shard)?.node;
+        return { ...partition, replicas: partition.replicas.filter((placed) => placed.node === wanted) };
+      });
     });
   }
 

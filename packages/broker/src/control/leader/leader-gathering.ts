@@ -22,8 +22,10 @@ const LIGHT_LOOKS = 3;
 const HEAVY_LOOKS = 2;
 /** An idle topic stays gathered for this time, so that pauses in its load move no leaders. */
 const IDLE_MILLISECONDS = 600_000;
-/** A topic that was too heavy stays spread for this time. It doubles with each repetition. */
+/** A topic that was too heavy stays spread for this time. It doubles with each quick repetition. */
 const BAN_MILLISECONDS = { first: 60_000, max: 86_400_000 };
+/** After a topic was gathered for this time, its next ban is short again. */
+const CALM_MILLISECONDS = 600_000;
 
 /** What the choice needs to know of this node. */
 export interface GatheringOptions {
@@ -48,6 +50,7 @@ interface Watched {
   load: number;
   lightLooks: number;
   activeAt: number;
+  gatheredAt: number;
   ban: number;
   bannedUntil: number;
 }
@@ -90,7 +93,9 @@ export class LeaderGathering {
       if (this.#gathered.has(topic)) continue;
       const isLight = !isBusy && now >= topic.bannedUntil && topic.load >= LOAD_MIN && this.#hasRoom(topic);
       topic.lightLooks = isLight ? topic.lightLooks + 1 : 0;
-      if (topic.lightLooks >= LIGHT_LOOKS) this.#gathered.add(topic);
+      if (topic.lightLooks < LIGHT_LOOKS) continue;
+      topic.gatheredAt = now;
+      this.#gathered.add(topic);
     }
   }
 
@@ -102,7 +107,7 @@ export class LeaderGathering {
       const applied = this.#appliedLoad(partitions);
       if (applied === undefined) continue;
       const unseen = { id, partitions: 0, applied, load: 0, lightLooks: 0, activeAt: now, bannedUntil: now };
-      const topic = before.get(id) ?? { ...unseen, ban: BAN_MILLISECONDS.first };
+      const topic = before.get(id) ?? { ...unseen, gatheredAt: now, ban: BAN_MILLISECONDS.first };
       topic.partitions = partitions.length;
       topic.load = (Math.max(0, applied - topic.applied) * 1_000) / passed;
       topic.applied = applied;
@@ -135,6 +140,8 @@ export class LeaderGathering {
       // Consumers can keep the node busy, and their work is not part of the load.
       if (!isBusy && !isOverLimits()) return;
       this.#release(topic);
+      if (topic.load < LOAD_MIN) continue;
+      if (now - topic.gatheredAt >= CALM_MILLISECONDS) topic.ban = BAN_MILLISECONDS.first;
       topic.bannedUntil = now + topic.ban;
       topic.ban = Math.min(2 * topic.ban, BAN_MILLISECONDS.max);
     }

@@ -78,6 +78,22 @@ test('each overload keeps a topic spread for twice as long', () => {
   }
 });
 
+test('hourly bursts do not prolong that time', () => {
+  const { pass } = watching(8);
+  for (let hour = 0; hour < 3; hour++) {
+    pass(3_600, [500]);
+    expect(pass(2, [100_000])).toEqual(['spread']);
+    expect(pass(62, [500])).toEqual(['here']);
+  }
+});
+
+test('a topic that was idle while the node was busy may return at once', () => {
+  const { pass } = watching(8);
+  pass(3, [500]);
+  expect(pass(2, [0], { busyPart: 0.95 })).toEqual(['spread']);
+  expect(pass(3, [500])).toEqual(['here']);
+});
+
 test('a topic stays gathered through ten idle minutes', () => {
   const { pass } = watching(8);
   pass(3, [500]);
