@@ -17,6 +17,15 @@ describe('MultiRaft', () => {
     });
   });
 
+  it('lets a follower apply an entry while it writes the next one', async () => {
+    const cluster = await Cluster.started();
+    for (const { id } of cluster.followers()) cluster.flushMilliseconds.set(id, 40);
+    await cluster.write('a');
+    cluster.leader().shard.propose(Buffer.from('b'), () => undefined);
+    await cluster.run(10);
+    expect(cluster.followers().map(({ id }) => cluster.words(id))).toContainEqual(['a']);
+  });
+
   it('answers reads on the leader when a quorum confirms it, and refuses them on a follower', async () => {
     const cluster = await Cluster.started();
     await cluster.write('a');
