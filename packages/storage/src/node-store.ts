@@ -34,8 +34,6 @@ import { StoredShard } from './stored-shard.ts';
  * a start replay more entries.
  */
 const LOG_PER_IMAGE = 5;
-/** Large images raise `journalBytesMax` by at most this factor. That bounds what a start reads. */
-const JOURNAL_GROWTH_MAX = 2;
 
 /** The parts of a {@link NodeStore}. `openNodeStore` puts them together. */
 export interface NodeStoreParts {
@@ -369,18 +367,9 @@ export class NodeStore implements LogStore {
     this.#reviewJournal();
   }
 
-  /** The journal's limit. It rises with the images, so that it does not ask for them early. */
-  #journalBytesMax(): number {
-    const { config, images } = this.#parts;
-    // The newest file and the next one are allocated, but not filled.
-    let wanted = 2 * config.journalFileBytes;
-    for (const shard of this.#shards.keys()) wanted += LOG_PER_IMAGE * (images.newest(shard)?.bytes ?? 0);
-    return Math.min(Math.max(wanted, config.journalBytesMax), JOURNAL_GROWTH_MAX * config.journalBytesMax);
-  }
-
   /** Shrinks a journal that is too large: asks for images, and copies old uncommitted entries. */
   #reviewJournal(): void {
-    const config = { ...this.#parts.config, journalBytesMax: this.#journalBytesMax() };
+    const { config } = this.#parts;
     const limits = journalLimits(config, this.#space.freeBytes);
     this.#journal.limitTo(limits);
     const { fileBytes, totalBytes } = limits;

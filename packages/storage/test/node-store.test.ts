@@ -172,33 +172,6 @@ describe('NodeStore', () => {
     await store.close();
   });
 
-  /** Writes 100 kB, and an image of `imageBytes` whenever one is due. */
-  async function withImagesOf(imageBytes: number) {
-    const { store } = await openWhole(temporaryDirectory());
-    let [images, journalBytes] = [0, 0];
-    for (let index = 1; index <= 100; index++) {
-      await write(store, [entry(index, 1_000)], { term: 1 });
-      store.committed(SHARD, [entry(index, 1_000)], describeEntry);
-      journalBytes = Math.max(journalBytes, store.statistics().journalFileBytes);
-      if (!store.checkpointDue(SHARD)) continue;
-      await store.checkpoint(SHARD, REPLICA, meta(index), [new Uint8Array(imageBytes)]);
-      images++;
-    }
-    await store.close();
-    return { images, journalBytes };
-  }
-
-  test('lets the journal grow beyond its limit until a large image is due', async () => {
-    // After 5 kB, and then after each 40 kB.
-    expect((await withImagesOf(8_000)).images).toBe(3);
-  });
-
-  test('lets the journal grow to at most twice its limit, however large the images are', async () => {
-    const { journalBytesMax = 0, journalFileBytes = 0 } = smallConfig;
-    const { journalBytes } = await withImagesOf(60_000);
-    expect(journalBytes).toBeLessThanOrEqual(2 * journalBytesMax + journalFileBytes);
-  });
-
   test('asks shards that keep an old journal file for an image, and copies forward what nobody commits', async () => {
     const directory = temporaryDirectory();
     const { store } = await openWhole(directory);

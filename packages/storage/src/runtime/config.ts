@@ -7,7 +7,7 @@ export interface StorageConfig {
   readonly journalFileBytes: number;
   /**
    * Limit for all journal files together. Above it, shards that need the oldest file write an
-   * image, or copy their entries to the newest file. Large images can double the limit.
+   * image, or copy their entries to the newest file.
    */
   readonly journalBytesMax: number;
   /** A shard needs a new image after this many bytes of entries, or later if its image is large. */
