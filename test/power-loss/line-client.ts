@@ -7,12 +7,13 @@ export type ToyRequest =
   | { readonly type: 'put'; readonly key: number; readonly value: string }
   /** Every pair of one shard, read linearizably. */
   | { readonly type: 'dump'; readonly shard: number }
-  /** Which shards this node leads for sure. */
+  /** Which shards this node leads for sure, and how many journal files it has reused. */
   | { readonly type: 'status' };
 
 export interface ToyAnswer {
   readonly ok: boolean;
   readonly leads?: readonly number[];
+  readonly reusedFiles?: number;
   readonly pairs?: readonly (readonly [number, string])[];
 }
 

@@ -19,6 +19,8 @@ const { values: options } = parseArgs({
 });
 const cycles = Number(options.cycles);
 const withoutSync = options['without-sync'];
+/** The first cycles run at feature level 7, whose journal reuses no files. */
+const cyclesWithoutReuse = withoutSync ? 0 : Math.floor(cycles / 3);
 
 interface Cycle {
   readonly acknowledged: number;
@@ -75,6 +77,7 @@ async function run(): Promise<boolean> {
       withoutSync,
     );
     for (let cycle = 1; cycle <= cycles; cycle++) {
+      cluster.reusesFiles = cycle > cyclesWithoutReuse;
       const result = await runCycle(cluster, volumes);
       lost += result.lost;
       const outcome = result.broken ?? `${result.lost} lost`;
@@ -100,7 +103,11 @@ async function run(): Promise<boolean> {
     );
     return found;
   }
-  return lost === 0 && broken === 0;
+  const { reusedFiles } = cluster;
+  console.log(
+    reusedFiles > 0 ? `${reusedFiles} journal files reused` : 'NO JOURNAL FILE WAS REUSED: run more cycles.',
+  );
+  return lost === 0 && broken === 0 && reusedFiles > 0;
 }
 
 const unavailable = volumesUnavailable();

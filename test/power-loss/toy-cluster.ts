@@ -13,6 +13,10 @@ const startMilliseconds = 30_000;
 /** Three toy nodes and what was acknowledged by them over all their lives. */
 export class ToyCluster {
   readonly acknowledged = new Map<number, string>();
+  /** Whether the nodes of the next start have feature level 8, and so reuse journal files. */
+  reusesFiles = false;
+  /** Journal files that the nodes had reused before the power cuts. */
+  reusedFiles = 0;
   readonly #directories: readonly string[];
   readonly #withoutSync: boolean;
   readonly #peerPorts: readonly number[];
@@ -67,6 +71,10 @@ export class ToyCluster {
     };
     const lanes = Array.from({ length: inFlight }, lane);
     await pause(milliseconds);
+    const statuses = await Promise.all(this.#clients.map((client) => client.request({ type: 'status' })));
+    for (const { reusedFiles = 0 } of statuses) this.reusedFiles += reusedFiles;
+    // Otherwise the cut would always come at a moment when the nodes have just answered.
+    await pause(Math.random() * 20);
     cut();
     await pause(50);
     stopped = true;
@@ -118,6 +126,7 @@ export class ToyCluster {
       peerPorts: this.#peerPorts,
       clientPort: this.#clientPorts[node - 1],
       withoutSync: this.#withoutSync,
+      reusesFiles: this.reusesFiles,
     };
     const args = ['--import', 'tsx', '--conditions=seriatim-source', program, JSON.stringify(settings)];
     // Its input ends with this process: then the node ends as well, and holds no disk.

@@ -10,6 +10,7 @@ import type { ReplicaId } from '@seriatim/raft';
 import {
   type FileSystem,
   lockDirectory,
+  type NodeStore,
   nodeFileSystem,
   type OpenFile,
   openNodeStore,
@@ -23,6 +24,7 @@ interface Settings {
   readonly peerPorts: readonly number[];
   readonly clientPort: number;
   readonly withoutSync: boolean;
+  readonly reusesFiles: boolean;
 }
 const settings = JSON.parse(process.argv[2] ?? '{}') as Settings;
 const self = settings.node as NodeId;
@@ -90,7 +92,12 @@ interface ToyShard {
   readonly machine: ToyMachine;
 }
 
-async function open(): Promise<ReadonlyMap<number, ToyShard>> {
+interface ToyNode {
+  readonly store: NodeStore;
+  readonly shards: ReadonlyMap<number, ToyShard>;
+}
+
+async function open(): Promise<ToyNode> {
   const files = nodeFileSystem();
   const opened = await openNodeStore({
     directory: settings.directory,
@@ -106,7 +113,7 @@ async function open(): Promise<ReadonlyMap<number, ToyShard>> {
   if (opened.type === 'lost') return fail('its data is lost', opened.reason);
   const { store, recovered, identity } = opened;
   // From this level on, the journal reuses its files.
-  await store.identity.update({ featureLevel: 8 });
+  if (settings.reusesFiles) await store.identity.update({ featureLevel: 8 });
   const links = new PeerLinks({
     node: self,
     bootNumber: () => identity.bootNumber,
@@ -146,19 +153,16 @@ async function open(): Promise<ReadonlyMap<number, ToyShard>> {
   for (const [index, port] of settings.peerPorts.entries()) {
     links.addPeer((index + 1) as NodeId, { host: '127.0.0.1', port });
   }
-  return shards;
+  return { store, shards };
 }
 
-function answer(
-  shards: ReadonlyMap<number, ToyShard>,
-  request: ToyRequest,
-  done: (answer: ToyAnswer) => void,
-): void {
+function answer({ store, shards }: ToyNode, request: ToyRequest, done: (answer: ToyAnswer) => void): void {
   switch (request.type) {
     case 'status':
       done({
         ok: true,
         leads: [...shards].filter(([, one]) => one.shard.leadsForSure()).map(([number]) => number),
+        reusedFiles: store.statistics().journal.reusedFiles,
       });
       return;
     case 'put': {
@@ -177,13 +181,13 @@ function answer(
   }
 }
 
-function serve(shards: ReadonlyMap<number, ToyShard>, socket: Socket): void {
+function serve(node: ToyNode, socket: Socket): void {
   socket.on('error', () => {});
   const lines = createInterface(socket);
   lines.on('error', () => {});
   lines.on('line', (line) => {
     const request = JSON.parse(line) as ToyRequest & { readonly id: number };
-    answer(shards, request, (result) => {
+    answer(node, request, (result) => {
       if (!socket.destroyed) socket.write(`${JSON.stringify({ id: request.id, ...result })}\n`);
     });
   });
@@ -191,8 +195,8 @@ function serve(shards: ReadonlyMap<number, ToyShard>, socket: Socket): void {
 
 process.stdin.on('end', () => process.exit(0)).resume();
 try {
-  const shards = await open();
-  createServer({ noDelay: true }, (socket) => serve(shards, socket)).listen(settings.clientPort, '127.0.0.1');
+  const node = await open();
+  createServer({ noDelay: true }, (socket) => serve(node, socket)).listen(settings.clientPort, '127.0.0.1');
 } catch (error) {
   fail('could not start', error);
 }

@@ -50,6 +50,8 @@ export interface SimulatedNodeOptions {
   readonly storage: NodeStorage;
   readonly random: Random;
   readonly config: HostConfig;
+  /** True: the node has feature level 8, so its journal reuses files. False: it has level 7. */
+  readonly reusesFiles: boolean;
   readonly observer: (shard: ShardId) => ShardObserver;
   readonly nodes: readonly SimulatedNode[];
   /** The node lost its memory and got new replicas in these shards. */
@@ -267,8 +269,7 @@ export class SimulatedNode {
     const { process } = running;
     const opened = await storage.open(process, (error) => this.#ended(running, error));
     const memory = opened.nodeStore === null ? null : await this.#takePart(running, opened.nodeStore);
-    // From this level on, the journal reuses its files.
-    await memory?.opened.store.identity.update({ featureLevel: 8 });
+    if (this.#options.reusesFiles) await memory?.opened.store.identity.update({ featureLevel: 8 });
     const recovered = memory?.recovered ?? opened.recovered;
     const inner = memory?.opened.store ?? opened.store;
     const store = new ObservedStore(inner, observer, () => this.#options.scheduler.now);

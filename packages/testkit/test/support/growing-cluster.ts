@@ -46,7 +46,9 @@ export class GrowingCluster {
       const random = new Random(id);
       const disk = new SimulatedDisk(scheduler, random.fork('disk'));
       const storage = new DiskStorage(disk, random.fork('storage'), id);
-      this.#nodes.push(new SimulatedNode({ ...shared, id, disk, storage, random, onReplaced() {} }));
+      this.#nodes.push(
+        new SimulatedNode({ ...shared, id, disk, storage, random, reusesFiles: true, onReplaced() {} }),
+      );
     }
     const send = network.send.bind(network);
     network.send = (end, to, channel, parts) => {
