@@ -45,6 +45,11 @@ export function storedBy(pid: number): number {
   return field(readFileSync(`/proc/${pid}/io`, 'utf8'), 'write_bytes');
 }
 
+/** The most memory that a process has had since it started (its peak RSS), in bytes. */
+export function peakBytesOf(pid: number): number {
+  return 1024 * field(readFileSync(`/proc/${pid}/status`, 'utf8'), 'VmHWM');
+}
+
 function field(text: string, name: string): number {
   return Number(new RegExp(`^${name}:\\s*(\\d+)`, 'm').exec(text)?.[1]);
 }

@@ -4,31 +4,42 @@
  * `seriatim-node`. It needs Linux, because it reads /proc.
  */
 import { randomBytes } from 'node:crypto';
-import { readdirSync, statSync } from 'node:fs';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { OrderedProducer, RejectMessage, SubscriptionAdmin } from '@seriatim/client';
 import { ProcessCluster } from '../support/process-cluster.ts';
-import { readBy, storedBy } from './cost.ts';
+import { peakBytesOf, readBy } from './cost.ts';
+import { ImageWatch, logBytes, megabytes } from './image-watch.ts';
 
 const KIB = 1024;
 const MESSAGES_PER_CALL = 1_000;
 const CALLS_AT_ONCE = 8;
-/** Segments and images are written within this time after the last message. */
+/** A node finishes its work in the background within this time. */
 const SETTLE_MILLISECONDS = 1_500;
-const LOOK_MILLISECONDS = 20;
+const CYCLES = 2;
+/** The restart replays at least this part of the most that a start would have had to replay. */
+const WORST_PART = 0.9;
 /** A step that has no common divisor with the numbers of groups, so it visits each group. */
 const STRIDE = 7_919;
 const [TOPIC, SUBSCRIPTION] = ['growth', 'all'];
 const [chosen = '', program] = process.argv.slice(2);
 
-const CASES: Readonly<Record<string, (nodes: ProcessCluster) => Promise<void>>> = {
-  'images with 100,000 groups': (nodes) => images(nodes, 100_000),
-  'images with 1,000,000 groups': (nodes) => images(nodes, 1_000_000),
-  'retry of 1,000 parked groups': (nodes) => retry(nodes, 1_000, 20),
+interface Case {
+  readonly partitions?: number;
+  readonly measure: (nodes: ProcessCluster) => Promise<void>;
+}
+
+const CASES: Readonly<Record<string, Case>> = {
+  'images with 100,000 groups': { measure: (nodes) => images(nodes, 100_000) },
+  'images with 1,000,000 groups': { measure: (nodes) => images(nodes, 1_000_000) },
+  'retry of 1,000 parked groups': { measure: (nodes) => retry(nodes, 1_000, 20) },
+  // The parked messages take 20 MB, which is more than a partition keeps for a subscription.
+  'retry of 1,000 parked groups in one partition': {
+    partitions: 1,
+    measure: (nodes) => retry(nodes, 1_000, 20),
+  },
 };
 
-for (const [name, measure] of Object.entries(CASES)) {
+for (const [name, { measure, ...topic }] of Object.entries(CASES)) {
   if (!name.includes(chosen)) continue;
   console.log(name);
   const nodes = await ProcessCluster.start({
@@ -37,41 +48,49 @@ for (const [name, measure] of Object.entries(CASES)) {
     ...(program === undefined ? {} : { program }),
   });
   try {
-    await nodes.admin.createTopic({ name: TOPIC, groupsMax: 2_000_000 });
+    await nodes.admin.createTopic({ name: TOPIC, groupsMax: 2_000_000, ...topic });
     await measure(nodes);
   } finally {
     await nodes.destroy();
   }
 }
 
-/** Creates the groups, then sends more than the journal holds, and then restarts a node. */
+/**
+ * Creates the groups, and then counts whole cycles, in which each partition writes an image. At the
+ * end it kills a node when a start has the most to replay.
+ */
 async function images(nodes: ProcessCluster, groups: number): Promise<void> {
   // The names are as long as a UUID.
   const nameOf = (number: number): string => String(number).padStart(36, 'group-');
-  await countImages(nodes, 'new groups', () => fill(nodes, groups, 100, nameOf));
-  await countImages(nodes, 'afterwards', () =>
-    fill(nodes, 600_000, KIB, (number) => nameOf((number * STRIDE) % 10_000)),
-  );
-  await nodes.kill(nodes.node(1));
+  const sendUntil = (isDone: () => boolean): Promise<void> =>
+    fill(nodes, isDone, KIB, (number) => nameOf((number * STRIDE) % 10_000));
+  const { partitions } = await nodes.admin.describeTopic(TOPIC);
+  const watch = new ImageWatch(nodes.node(1));
+  const cycle = (): Promise<void> => {
+    const written = watch.countShards();
+    return sendUntil(() => written() >= partitions.length);
+  };
+  try {
+    await fill(nodes, (sent) => sent >= groups, 100, nameOf);
+    watch.report('new groups');
+    await cycle();
+    watch.report('until each partition has an image');
+    for (let done = 0; done < CYCLES; done++) await cycle();
+    watch.report(`${CYCLES} cycles`);
+    const worst = WORST_PART * watch.uncoveredBytesMax;
+    await sendUntil(() => watch.uncoveredBytes >= worst);
+    await nodes.kill(nodes.node(1));
+  } finally {
+    watch.stop();
+  }
   const start = performance.now();
   await nodes.startAll();
-  console.log(`  restart     ${((performance.now() - start) / 1_000).toFixed(1)} s`);
-}
-
-async function countImages(nodes: ProcessCluster, phase: string, work: () => Promise<void>): Promise<void> {
-  const { pid = 0 } = nodes.node(1);
-  const earlier = sizesIn(nodes, 'images');
-  const [logBefore, storedBefore] = [logBytes(nodes), storedBy(pid)];
-  const written = new Map<string, number>();
-  // An image stays until the shard's next one is complete, which takes much longer than a look.
-  const looks = setInterval(() => {
-    for (const [name, bytes] of sizesIn(nodes, 'images'))
-      if (name.endsWith('.image') && !earlier.has(name)) written.set(name, bytes);
-  }, LOOK_MILLISECONDS);
-  await work().finally(() => clearInterval(looks));
-  const [bytes, log, stored] = [total(written), logBytes(nodes) - logBefore, storedBy(pid) - storedBefore];
-  const part = (whole: number): string => `${((100 * bytes) / whole).toFixed(0)} % of ${megabytes(whole)}`;
-  console.log(`  ${phase}  ${megabytes(bytes)} of images: ${part(stored)} written, ${part(log)} of log`);
+  const seconds = ((performance.now() - start) / 1_000).toFixed(1);
+  await sleep(SETTLE_MILLISECONDS);
+  const replayed = `${megabytes(watch.uncoveredBytes)} to replay (at most ${megabytes(watch.uncoveredBytesMax)})`;
+  console.log(
+    `  restart with ${replayed}: ${seconds} s, peak RSS ${megabytes(peakBytesOf(nodes.node(1).pid ?? 0))}`,
+  );
 }
 
 /** Parks every tenth group, and then retries these one by one, as `group resolve --all` does. */
@@ -79,7 +98,12 @@ async function retry(nodes: ProcessCluster, parked: number, messagesEach: number
   const admin = new SubscriptionAdmin({ cluster: nodes.cluster });
   await admin.create({ topic: TOPIC, name: SUBSCRIPTION });
   const groups = 10 * parked;
-  await fill(nodes, groups * messagesEach, KIB, (number) => String((number * STRIDE) % groups));
+  await fill(
+    nodes,
+    (sent) => sent >= groups * messagesEach,
+    KIB,
+    (number) => String((number * STRIDE) % groups),
+  );
   await consume(nodes, (groups - parked) * messagesEach, (group) => group.endsWith('0'));
   await sleep(SETTLE_MILLISECONDS);
   const pids = nodes.nodes.map(({ pid = 0 }) => pid);
@@ -90,21 +114,25 @@ async function retry(nodes: ProcessCluster, parked: number, messagesEach: number
     for (const name of names) await admin.resolveGroup(TOPIC, SUBSCRIPTION, name, { type: 'retry' });
   };
   await Promise.all([consume(nodes, parked * messagesEach, () => false), retryAll()]);
-  const [read, log, seconds] = [readBy(pids) - before, logBytes(nodes), (performance.now() - start) / 1_000];
+  const [read, log, seconds] = [
+    readBy(pids) - before,
+    logBytes(nodes.node(1)),
+    (performance.now() - start) / 1_000,
+  ];
   const times = `${(read / log).toFixed(2)} times the log of ${megabytes(log)}`;
   console.log(`  ${megabytes(read)} read in ${seconds.toFixed(1)} s: ${times}`);
 }
 
 async function fill(
   { cluster }: ProcessCluster,
-  count: number,
+  isDone: (sent: number) => boolean,
   bytes: number,
   groupOf: (number: number) => string,
 ): Promise<void> {
   const producer = new OrderedProducer({ cluster, timeoutMilliseconds: 300_000 });
   const value = randomBytes(bytes);
   const calls: Promise<unknown>[] = [];
-  for (let from = 0; from < count; from += MESSAGES_PER_CALL) {
+  for (let from = 0; !isDone(from); from += MESSAGES_PER_CALL) {
     const messages = Array.from({ length: MESSAGES_PER_CALL }, (_, at) => ({
       group: groupOf(from + at),
       value,
@@ -113,7 +141,6 @@ async function fill(
     if (calls.length >= CALLS_AT_ONCE) await calls.shift();
   }
   await Promise.all(calls);
-  await sleep(SETTLE_MILLISECONDS);
 }
 
 /** Consumes until `count` messages have succeeded. */
@@ -133,26 +160,4 @@ async function consume(
     },
     { concurrency: 16 },
   );
-}
-
-/** The sizes of the files in a folder of the first node, by their paths. */
-function sizesIn(nodes: ProcessCluster, folder: string): Map<string, number> {
-  const root = join(nodes.node(1).directory, folder);
-  const sizeOf = (path: string): number => statSync(join(root, path), { throwIfNoEntry: false })?.size ?? 0;
-  const sizes = readdirSync(root, { recursive: true, encoding: 'utf8' }).map(
-    (path) => [path, sizeOf(path)] as const,
-  );
-  return new Map(sizes.filter(([, bytes]) => bytes > 0));
-}
-
-function logBytes(nodes: ProcessCluster): number {
-  return total(sizesIn(nodes, 'segments'));
-}
-
-function total(sizes: ReadonlyMap<string, number>): number {
-  return [...sizes.values()].reduce((sum, bytes) => sum + bytes, 0);
-}
-
-function megabytes(bytes: number): string {
-  return `${(bytes / 1e6).toFixed(0)} MB`;
 }
