@@ -423,6 +423,7 @@ class StoreOpening {
       config: this.#config,
       journal: this.#keeper.current.journal,
       salt: () => Math.floor(random() * 2 ** 32),
+      // The identity has a level only from level 8 on, when no earlier program can start here.
       mayReuse: () => this.#keeper.current.featureLevel !== undefined,
       onFault: (error) => this.#fault(error),
       onSync: this.#options.onSync,
