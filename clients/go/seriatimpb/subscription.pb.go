@@ -669,9 +669,13 @@ type ConsumeOpen struct {
 	// the receiving node relays the stream, so a consumer needs only one address. Set it only if
 	// GetCapabilities lists REQUEST_TYPE_RELAY. The stream ends with UNAVAILABLE: PEER_UNREACHABLE if
 	// the relay can't reach the node, or loses it.
-	Node          uint32 `protobuf:"varint,17,opt,name=node,proto3" json:"node,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Node uint32 `protobuf:"varint,17,opt,name=node,proto3" json:"node,omitempty"`
+	// Partitions in which the consumer may have leases that `resume_*` does not name, because it
+	// expects their leaders on other nodes. If this node leads one, it keeps waiting for those
+	// leases. Set it only if GetCapabilities lists REQUEST_TYPE_RELAY.
+	UnlistedPartitions []uint32 `protobuf:"varint,18,rep,packed,name=unlisted_partitions,json=unlistedPartitions,proto3" json:"unlisted_partitions,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *ConsumeOpen) Reset() {
@@ -821,6 +825,13 @@ func (x *ConsumeOpen) GetNode() uint32 {
 		return x.Node
 	}
 	return 0
+}
+
+func (x *ConsumeOpen) GetUnlistedPartitions() []uint32 {
+	if x != nil {
+		return x.UnlistedPartitions
+	}
+	return nil
 }
 
 // A response to the consumer: messages of one partition, answers to settlements, and events. Each
@@ -3672,7 +3683,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\vseeks_quiet\x18\x10 \x01(\bR\n" +
 	"seeksQuiet\x12#\n" +
 	"\rtask_messages\x18\x11 \x01(\rR\ftaskMessages\x12\x12\n" +
-	"\x04ping\x18\x12 \x01(\bR\x04ping\"\xab\x05\n" +
+	"\x04ping\x18\x12 \x01(\bR\x04ping\"\xdc\x05\n" +
 	"\vConsumeOpen\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\"\n" +
 	"\fsubscription\x18\x02 \x01(\tR\fsubscription\x12\x1a\n" +
@@ -3692,7 +3703,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\vexact_bytes\x18\x0f \x01(\bR\n" +
 	"exactBytes\x12,\n" +
 	"\x12group_messages_max\x18\x10 \x01(\rR\x10groupMessagesMax\x12\x12\n" +
-	"\x04node\x18\x11 \x01(\rR\x04node\"\xbf\x05\n" +
+	"\x04node\x18\x11 \x01(\rR\x04node\x12/\n" +
+	"\x13unlisted_partitions\x18\x12 \x03(\rR\x12unlistedPartitions\"\xbf\x05\n" +
 	"\x0fConsumeResponse\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x1f\n" +
 	"\vrun_lengths\x18\x02 \x03(\rR\n" +

@@ -45,6 +45,7 @@ export const decodeConsumeRequest: (bytes: Buffer) => ConsumeRequest = strictDec
 );
 
 function checkOpen(open: ConsumeOpen): void {
+  atMost('the length of unlisted_partitions', open.unlistedPartitions.length, CONSUME_ROWS_MAX);
   parallel('resume', open.resumeGroups, [
     open.resumePartitions,
     open.resumeRouteEpochs,

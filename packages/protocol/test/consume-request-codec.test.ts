@@ -86,6 +86,7 @@ const anyRequest: fc.Arbitrary<ConsumeRequest> = fc
             resumeSequences: leases.map(({ sequence }) => sequence),
             resumeHeadOffsets: leases.map(({ headOffset }) => headOffset),
             resumeHeadAttempts: leases.map(({ headAttempt }) => headAttempt),
+            unlistedPartitions: leases.map((_, partition) => partition),
             resumeSettledSequences: leases.map(({ settled }) => settled),
           },
     creditMessages: messages,

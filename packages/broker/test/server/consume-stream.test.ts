@@ -51,6 +51,7 @@ const OPEN = request({
     resumeHeadOffsets: [],
     resumeHeadAttempts: [],
     resumeSettledSequences: [],
+    unlistedPartitions: [],
   },
 });
 const ACK = {

@@ -391,8 +391,18 @@ export class ConsumerStreams implements StreamOwner {
       listener: this.#listener,
       owner: this,
     };
-    node.stream = new NodeStream(options, openOf(this.#identity, node.name, named));
+    const unlisted = this.#relays ? this.#expectedElsewhere(node.name) : [];
+    node.stream = new NodeStream(options, openOf(this.#identity, node.name, named, unlisted));
     for (const lease of named) lease.named = node.stream;
+  }
+
+  /**
+   * Partitions that may have leases, and that are not known to be led by `node`. It may have become
+   * their leader just now, and must not conclude that this consumer has no leases there.
+   */
+  #expectedElsewhere(node: NodeName): readonly number[] {
+    const partitions = new Set([...this.#served, ...this.#unresumed, ...this.#leases.detachedPartitions]);
+    return [...partitions].filter((partition) => this.#leader(partition) !== node);
   }
 
   #leaseLost(event: ConsumeEvent): void {
@@ -485,13 +495,19 @@ function offersRelay(connection: BrokerConnection): Promise<boolean> {
 }
 
 /** Makes the `open` of a stream's first request, which names the leases to resume. */
-function openOf(identity: ConsumerIdentity, node: NodeName, named: readonly Lease[]): ConsumeOpen {
+function openOf(
+  identity: ConsumerIdentity,
+  node: NodeName,
+  named: readonly Lease[],
+  unlistedPartitions: readonly number[],
+): ConsumeOpen {
   const heads = named.map(({ head }) => head);
   return {
     ...identity,
     announces: true,
     exactBytes: true,
     node: typeof node === 'number' ? node : 0,
+    unlistedPartitions,
     resumeGroups: named.map(({ group }) => group),
     resumePartitions: named.map(({ partition }) => partition),
     resumeRouteEpochs: named.map(({ routeEpoch }) => routeEpoch),

@@ -57,6 +57,19 @@ describe('Consumer, after a broken stream', () => {
     await clock.until(member.close());
   });
 
+  it('tells a node of which partitions it does not list its leases', async () => {
+    const { clock, subscriptions, consumer, publish } = setUp(3);
+    publish(3, 3);
+    const member = consumer();
+    await clock.until(take(member, 3));
+    subscriptions.breakNode('n:1');
+    await clock.pass(300);
+    const { open } = subscriptions.opens.at(-1) as (typeof subscriptions.opens)[0];
+    expect(open.resumePartitions).toEqual([0]);
+    expect(open.unlistedPartitions.toSorted()).toEqual([1, 2]);
+    await clock.until(member.close());
+  });
+
   it('says of each lease how far it is: what is answered, and the first message that it has not acknowledged', async () => {
     const { clock, subscriptions, consumer, publish } = setUp(1);
     publish(3, 1);

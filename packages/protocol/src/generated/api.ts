@@ -1636,6 +1636,12 @@ export interface ConsumeOpen {
    * the relay can't reach the node, or loses it.
    */
   readonly node: number;
+  /**
+   * Partitions in which the consumer may have leases that `resume_*` does not name, because it
+   * expects their leaders on other nodes. If this node leads one, it keeps waiting for those
+   * leases. Set it only if GetCapabilities lists REQUEST_TYPE_RELAY.
+   */
+  readonly unlistedPartitions: readonly number[];
 }
 
 /**

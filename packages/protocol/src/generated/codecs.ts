@@ -402,6 +402,7 @@ function writeConsumeOpen(writer: WireWriter, from: Fields<ConsumeOpen>): void {
   writer.varintField(15, from.exactBytes ? 1 : 0);
   writer.varintField(16, from.groupMessagesMax ?? 0);
   writer.varintField(17, from.node ?? 0);
+  writer.packedField(18, from.unlistedPartitions ?? NONE);
 }
 
 /** Reads ConsumeOpen. Throws a RangeError where the bytes are none. */
@@ -423,6 +424,7 @@ function readConsumeOpen(reader: WireReader): ConsumeOpen {
   let exactBytes: boolean = false;
   let groupMessagesMax: number = 0;
   let node: number = 0;
+  const unlistedPartitions: number[] = [];
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -443,10 +445,11 @@ function readConsumeOpen(reader: WireReader): ConsumeOpen {
       case 120: exactBytes = reader.varint() !== 0; break;
       case 128: groupMessagesMax = reader.varint(); break;
       case 136: node = reader.varint(); break;
+      case 146: case 144: reader.repeated(tag & 7, unlistedPartitions); break;
       default: reader.skip(tag & 7);
     }
   }
-  return { topic, subscription, consumer, session, resumeGroups, resumePartitions, resumeRouteEpochs, resumeTokenEpochs, resumeTokenCounters, resumeSequences, resumeHeadOffsets, resumeHeadAttempts, resumeSettledSequences, announces, exactBytes, groupMessagesMax, node };
+  return { topic, subscription, consumer, session, resumeGroups, resumePartitions, resumeRouteEpochs, resumeTokenEpochs, resumeTokenCounters, resumeSequences, resumeHeadOffsets, resumeHeadAttempts, resumeSettledSequences, announces, exactBytes, groupMessagesMax, node, unlistedPartitions };
 }
 
 /** Appends the fields of ConsumeResponse, except its messages. */

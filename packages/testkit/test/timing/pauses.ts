@@ -9,6 +9,8 @@ import { TimedCluster } from './timed-cluster.ts';
 
 const TOPIC = 'orders';
 const WARM_UP_MILLISECONDS = 3_000;
+/** By then, the leaders of a topic with light load have moved to one node. */
+const GATHER_MILLISECONDS = 5_000;
 /** About the time that a real process needs to start. */
 const START_MILLISECONDS = 1_500;
 
@@ -41,7 +43,9 @@ export function leaderless(seed: number): Promise<number> {
 export function cutOff(seed: number): Promise<{ pauseMilliseconds: number; leaderChanged: boolean }> {
   const cluster = new TimedCluster(seed);
   return cluster.run(async () => {
-    const { load, leader } = await threePartitions(cluster);
+    const { load } = await threePartitions(cluster);
+    await cluster.sleep(GATHER_MILLISECONDS);
+    const leader = await firstLeader(cluster);
     cluster.transport.silent.add(addressOf(leader));
     await cluster.sleep(5_000);
     const leaderChanged = (await firstLeader(cluster)) !== leader;

@@ -416,6 +416,7 @@ class ConsumeOpen(google.protobuf.message.Message):
     EXACT_BYTES_FIELD_NUMBER: builtins.int
     GROUP_MESSAGES_MAX_FIELD_NUMBER: builtins.int
     NODE_FIELD_NUMBER: builtins.int
+    UNLISTED_PARTITIONS_FIELD_NUMBER: builtins.int
     topic: builtins.str
     subscription: builtins.str
     consumer: builtins.str
@@ -474,6 +475,13 @@ class ConsumeOpen(google.protobuf.message.Message):
         the group was rewound, and the lease is lost.
         """
 
+    @property
+    def unlisted_partitions(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
+        """Partitions in which the consumer may have leases that `resume_*` does not name, because it
+        expects their leaders on other nodes. If this node leads one, it keeps waiting for those
+        leases. Set it only if GetCapabilities lists REQUEST_TYPE_RELAY.
+        """
+
     def __init__(
         self,
         *,
@@ -494,8 +502,9 @@ class ConsumeOpen(google.protobuf.message.Message):
         exact_bytes: builtins.bool = ...,
         group_messages_max: builtins.int = ...,
         node: builtins.int = ...,
+        unlisted_partitions: collections.abc.Iterable[builtins.int] | None = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["announces", b"announces", "consumer", b"consumer", "exact_bytes", b"exact_bytes", "group_messages_max", b"group_messages_max", "node", b"node", "resume_groups", b"resume_groups", "resume_head_attempts", b"resume_head_attempts", "resume_head_offsets", b"resume_head_offsets", "resume_partitions", b"resume_partitions", "resume_route_epochs", b"resume_route_epochs", "resume_sequences", b"resume_sequences", "resume_settled_sequences", b"resume_settled_sequences", "resume_token_counters", b"resume_token_counters", "resume_token_epochs", b"resume_token_epochs", "session", b"session", "subscription", b"subscription", "topic", b"topic"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["announces", b"announces", "consumer", b"consumer", "exact_bytes", b"exact_bytes", "group_messages_max", b"group_messages_max", "node", b"node", "resume_groups", b"resume_groups", "resume_head_attempts", b"resume_head_attempts", "resume_head_offsets", b"resume_head_offsets", "resume_partitions", b"resume_partitions", "resume_route_epochs", b"resume_route_epochs", "resume_sequences", b"resume_sequences", "resume_settled_sequences", b"resume_settled_sequences", "resume_token_counters", b"resume_token_counters", "resume_token_epochs", b"resume_token_epochs", "session", b"session", "subscription", b"subscription", "topic", b"topic", "unlisted_partitions", b"unlisted_partitions"]) -> None: ...
 
 global___ConsumeOpen = ConsumeOpen
 

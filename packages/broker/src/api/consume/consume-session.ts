@@ -211,7 +211,8 @@ export class ConsumeSession implements ConsumerStream {
       identity: { subscription: subscription.id, consumer, session, announces, groupMessagesMax },
     };
     this.#knownPartitions = topic.partitions.length;
-    this.#look(true);
+    const unlisted = new Set(open.unlistedPartitions);
+    this.#look((partition) => this.#leases.has(partition) || !unlisted.has(partition));
     for (const [partition, leases] of this.#leases) this.#loseLeases(partition, leases);
     this.#leases.clear();
   }
@@ -232,8 +233,11 @@ export class ConsumeSession implements ConsumerStream {
     }
   }
 
-  /** Attaches to what this node leads; ends the stream when the subscription is gone. */
-  #look(opening = false): void {
+  /**
+   * Attaches to what this node leads; ends the stream when the subscription is gone. `isListed`
+   * tells the partitions whose leases the consumer has named just now.
+   */
+  #look(isListed: (partition: number) => boolean = () => false): void {
     if (this.#opened === null || this.#over || this.#leaving) return;
     const { identity } = this.#opened;
     const subscription = this.#context.state.subscriptionById(identity.subscription);
@@ -251,7 +255,8 @@ export class ConsumeSession implements ConsumerStream {
       }
       if (local === undefined) continue;
       if (!this.#consumers.has(partition)) {
-        const leases = opening && local.dispatch.leads ? (this.#leases.get(partition) ?? []) : null;
+        const leases =
+          isListed(partition) && local.dispatch.leads ? (this.#leases.get(partition) ?? []) : null;
         if (local.dispatch.leads) this.#leases.delete(partition);
         this.#consumers.set(partition, new PartitionConsumer(this, local, identity, leases));
       }

@@ -213,6 +213,13 @@ describe("a consumer's stream", () => {
     expect(events().at(-1)).toMatchObject({ kind: CONSUME_EVENT_KIND_HELD, group: 'a', tokenCounter: 1 });
   });
 
+  it('keeps waiting for the leases of a partition that the consumer expects elsewhere', async () => {
+    const { dispatch, open } = setUp();
+    await open({ unlistedPartitions: [2] });
+    expect(dispatch(0).attachment.resumed).toEqual([]);
+    expect(dispatch(2).attachment.resumed).toBeNull();
+  });
+
   it('leaves in order: what was not answered is, then the stream ends', async () => {
     const { dispatch, responses, wire, send, open } = setUp();
     await open();

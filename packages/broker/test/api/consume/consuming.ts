@@ -49,6 +49,7 @@ export const OPEN = {
   resumeHeadOffsets: [] as number[],
   resumeHeadAttempts: [] as number[],
   resumeSettledSequences: [] as number[],
+  unlistedPartitions: [] as number[],
 };
 
 /** A stream to node 1, which leads partitions 0 and 2 of three. */
