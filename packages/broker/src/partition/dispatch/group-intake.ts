@@ -89,6 +89,12 @@ export class GroupIntake {
     return run.sequence <= next && next < run.sequence + run.count;
   }
 
+  /** The group's messages that must be read before this run. It is infinite if that is unknown. */
+  unreadBefore(group: ActiveGroup, run: RecordRun): number {
+    if (group.settled < 0 || group.routeEpoch !== run.routeEpoch) return Number.POSITIVE_INFINITY;
+    return run.sequence - this.#lastRead(group) - 1;
+  }
+
   /** True if retention has removed messages between the group's last read message and this run. */
   #leavesGap(group: ActiveGroup, run: RecordRun): boolean {
     if (!this.#options.state.isDense(run.key) || group.empty || run.offset < group.readFrom) return false;

@@ -15,8 +15,11 @@ const IDLE_MILLISECONDS = 60_000;
 /** A slow read, as of a damaged segment, holds the next read back for at most this long. */
 const WAIT_MILLISECONDS = 100;
 /** A read of so many bytes returns one entry. */
-const ONE_ENTRY = 1;
+export const ONE_ENTRY = 1;
 const KEYS = 2 ** 32;
+
+/** The scan reads messages to deliver them. Operators and dead letters need only heads. */
+type Purpose = 'scan' | 'head';
 
 /** A run with its own copy of the messages. */
 export interface KeptRun extends Readonly<RecordRun> {
@@ -48,6 +51,8 @@ export class KeptRuns {
   /** False if the last read found only its own group. Reads then need not wait for each other. */
   #isShared = true;
   #reading: Promise<void> | null = null;
+  /** Set after a read for a head. Heads wait for it, so that the scan can begin the next read. */
+  #scanTurn: Promise<void> | null = null;
   #cancelExpiry: () => void = () => {};
   #ended = false;
 
@@ -79,16 +84,8 @@ export class KeptRuns {
   }
 
   /** Like LogReader.read for one group. First look at {@link mustWait}. */
-  async read(key: number, offset: number, bytesMax: number): Promise<EntriesFound> {
-    const release = this.#isShared ? this.#holdOthersBack() : null;
-    try {
-      // If later runs are kept, their entries need no second read. So read only one entry.
-      const found = await this.#options.log.read(offset, this.after(key, offset) ? ONE_ENTRY : bytesMax, key);
-      if (!this.#ended) this.#keep(key, found.entries);
-      return found;
-    } finally {
-      release?.();
-    }
+  read(key: number, offset: number, bytesMax: number): Promise<EntriesFound> {
+    return this.#read('scan', key, offset, bytesMax);
   }
 
   /** Like LogReader.head, but the head of a group that is behind shares its reads from disk. */
@@ -103,14 +100,26 @@ export class KeptRuns {
         cutBefore(run, from);
         if (run.sequence === settled + 1) return firstMessage(run);
       }
-      if (this.#reading === null) break;
-      await this.#reading;
+      const other = this.#reading ?? this.#scanTurn;
+      if (other === null) break;
+      await other;
     }
-    return log.head(key, from, 0, (offset) => this.read(key, offset, ONE_ENTRY));
+    return log.head(key, from, 0, (offset) => this.#read('head', key, offset, ONE_ENTRY));
+  }
+
+  async #read(purpose: Purpose, key: number, offset: number, bytesMax: number): Promise<EntriesFound> {
+    const release = this.#isShared ? this.#holdOthersBack(purpose) : null;
+    try {
+      const found = await this.#options.log.read(offset, bytesMax, key);
+      if (!this.#ended) this.#keep(key, found.entries);
+      return found;
+    } finally {
+      release?.();
+    }
   }
 
   /** Makes {@link mustWait} true, until the returned function is called or the time is over. */
-  #holdOthersBack(): () => void {
+  #holdOthersBack(purpose: Purpose): () => void {
     const { clock, onFree } = this.#options;
     let resolve: () => void;
     const reading = new Promise<void>((done) => {
@@ -121,10 +130,18 @@ export class KeptRuns {
       if (this.#reading === reading) this.#reading = null;
       resolve();
       onFree();
+      // A head continues in a microtask, and the scan only with `clock.soon`. So without this, a
+      // long list of heads would keep every group that is behind waiting.
+      if (purpose === 'head') this.#scanTurn ??= this.#passTurn();
     };
     const cancel = clock.after(WAIT_MILLISECONDS, release);
     this.#reading = reading;
     return release;
+  }
+
+  async #passTurn(): Promise<void> {
+    await new Promise<void>((resolve) => this.#options.clock.soon(resolve));
+    this.#scanTurn = null;
   }
 
   /** Copies runs from the entries that were read for the group `reader`. */

@@ -7,7 +7,7 @@ import type { DispatchContext } from './dispatch-context.ts';
 import type { GroupIntake } from './group-intake.ts';
 import type { GroupPositions } from './group-positions.ts';
 import type { GroupQueues } from './group-queues.ts';
-import type { KeptRuns } from './kept-runs.ts';
+import { type KeptRuns, ONE_ENTRY } from './kept-runs.ts';
 import type { LeaseHolder } from './lease-holder.ts';
 import { countRemoved } from './removed-records.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
@@ -23,6 +23,8 @@ const DELIVERIES_PER_SCAN_READ = 4;
  * is kept for quiet groups.
  */
 const TURNS_PART = 2;
+/** A group reads entry by entry if at most this many of its messages precede a kept run. */
+const NEAR_MESSAGES = 8;
 
 export interface RecordScanOptions
   extends Pick<DispatchContext, 'clock' | 'countRead' | 'limits' | 'log' | 'pool' | 'state' | 'window'> {
@@ -244,11 +246,16 @@ export class RecordScan {
   }
 
   async #readSegments(group: ActiveGroup): Promise<void> {
-    const { groups, kept, limits, onRead, state } = this.#options;
+    const { groups, intake, kept, limits, onRead, state } = this.#options;
     const { readRestarts } = group;
     this.#groupsReading++;
     const from = Math.max(group.readFrom, state.lowWatermark);
-    const found = await kept.read(group.key, from, limits.deliveryBytesMax).catch(() => null);
+    // A longer read would fetch the entries of the kept runs again.
+    const ahead = kept.after(group.key, from);
+    const isNear = ahead !== undefined && intake.unreadBefore(group, ahead) <= NEAR_MESSAGES;
+    const found = await kept
+      .read(group.key, from, isNear ? ONE_ENTRY : limits.deliveryBytesMax)
+      .catch(() => null);
     this.#groupsReading--;
     if (found === null) await this.#pause();
     if (this.#ended) return;

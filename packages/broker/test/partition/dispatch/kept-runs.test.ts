@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it, vi } from 'vitest';
 import type { GroupAction, SubscriptionId } from '../../../src/contracts/subscription.ts';
 import type { SubscriptionLimits } from '../../../src/partition/dispatch/limits.ts';
@@ -5,7 +6,7 @@ import type { PartitionSubscriptions } from '../../../src/partition/dispatch/par
 import { store } from '../append/appending.ts';
 import type { Setup } from '../setup.ts';
 import { type FakeConsumer, groupOf } from './fake-consumer.ts';
-import { consumer, pass, remove, subscribed, turn } from './subscribed.ts';
+import { consumer, pass, produce, remove, subscribed, turn } from './subscribed.ts';
 
 const ID = 1 as SubscriptionId;
 const ACTOR = { who: 'me', why: 'a test' };
@@ -72,7 +73,7 @@ describe('groups share one pass over the log', () => {
   it('when an operator lists them, and retries one after the other', async () => {
     const { setup, one, heads, passes } = await parked();
     const listed = setup.partition.administration.parked(ID, null, setup.clock.time + 1_000);
-    await turn(setup);
+    for (const _ of GROUPS) await turn(setup);
     expect((await listed).map(({ headOffset }) => headOffset)).toEqual(heads.map(({ offset }) => offset));
     for (const group of GROUPS) await act(setup, group, RETRY);
     await expectAll(setup, one);
@@ -154,5 +155,47 @@ describe('kept runs', () => {
     await turn(setup);
     await pass(setup, 100);
     expect(one.contents()[0]).toBe('g1:1');
+  });
+
+  it.each([1, 3])('let a group and %i lists of parked groups take turns at the disk', async (lists) => {
+    // Nothing is kept, so each head needs a read.
+    const { setup, one, heads } = await delivered({ keptBytesMax: 1 });
+    const { clock, partition, source } = setup;
+    for (const head of heads.slice(1)) one.reject(head);
+    await pass(setup, 10);
+    const read = source.read.bind(source);
+    const readers: (number | null)[] = [];
+    vi.spyOn(source, 'read').mockImplementation((offset, bytesMax, group) => {
+      readers.push(group);
+      return new Promise((resolve) => clock.after(10, () => resolve(read(offset, bytesMax, group))));
+    });
+    for (let list = 0; list < lists; list++)
+      void partition.administration.parked(ID, null, clock.time + 60_000);
+    await turn(setup);
+    for (const head of heads.slice(0, 1)) one.nack(head);
+    for (let step = 0; step < 5; step++) {
+      clock.advance(10);
+      // As in a real process, all microtasks run before the callbacks of `soon`.
+      await setImmediate();
+      await turn(setup);
+    }
+    expect(readers.map((group) => (group === 0 ? 'g0' : 'list')).join(' ')).toBe('list g0 list g0 list g0');
+    expect(one.contents()[0]).toBe('g0:1');
+  });
+
+  it('do not make a group read entry by entry up to a run that is far ahead', async () => {
+    const setup = await subscribed({}, {}, { tailBytesMax: 1 });
+    const early = Array.from({ length: 100 }, (_, at) => `a${at + 1}`);
+    for (const words of [...early, 'a101 b1', 'c1']) await produce(setup, words);
+    const one = await consumer(setup, 'one');
+    for (const message of one.all.splice(0)) if (message.sequence === 1) one.reject(message);
+    await pass(setup, 10);
+    await act(setup, 'b', RETRY);
+    expect(keptBytes(setup)).toBeGreaterThan(0);
+    setup.source.groupReads = 0;
+    await act(setup, 'a', RETRY);
+    // One read for the head, and one for the messages.
+    expect(setup.source.groupReads).toBe(2);
+    expect(one.all.filter((message) => groupOf(message) === 'a')).toHaveLength(101);
   });
 });

@@ -23,7 +23,7 @@ import {
   stuckGroups,
 } from '../dispatch/dispatcher-check.ts';
 import { subscribed, turn } from '../dispatch/subscribed.ts';
-import { replay, type Setup, settle } from '../setup.ts';
+import { peek, replay, type Setup, settle } from '../setup.ts';
 import { ModelConsumer } from './model-consumer.ts';
 import { EXAMPLES } from './model-examples.ts';
 import { ModelOperator } from './model-operator.ts';
@@ -157,7 +157,9 @@ class World {
     const { setup } = this;
     const deadline = setup.clock.time + 100;
     const answer = setup.partition.administration.parked(SUBSCRIPTION, null, deadline).catch(() => []);
-    await turn(setup);
+    // The list lets the dispatcher run after each head that it has read from disk.
+    const listed = peek(answer);
+    for (let round = 0; round <= GROUPS.length && listed.value === undefined; round++) await turn(setup);
     for (const { group, headSequence } of await answer) {
       this.oracle.forgiven(group);
       const action = { type: 'retry', headSequence, who: 'test', why: '' } as const;
