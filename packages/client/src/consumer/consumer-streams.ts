@@ -397,12 +397,14 @@ export class ConsumerStreams implements StreamOwner {
   }
 
   /**
-   * Partitions that may have leases, and that are not known to be led by `node`. It may have become
-   * their leader just now, and must not conclude that this consumer has no leases there.
+   * Partitions whose leases another stream still has, or that are not known to be led by `node`. It
+   * may lead them by now, and must not conclude that this consumer has no leases there.
    */
   #expectedElsewhere(node: NodeName): readonly number[] {
-    const partitions = new Set([...this.#served, ...this.#unresumed, ...this.#leases.detachedPartitions]);
-    return [...partitions].filter((partition) => this.#leader(partition) !== node);
+    const waiting = [...this.#unresumed, ...this.#leases.detachedPartitions];
+    return [
+      ...new Set([...this.#served, ...waiting.filter((partition) => this.#leader(partition) !== node)]),
+    ];
   }
 
   #leaseLost(event: ConsumeEvent): void {
