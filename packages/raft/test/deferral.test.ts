@@ -112,6 +112,13 @@ describe('a shard whose followers are read', () => {
     expect(states(network).map((state) => state.slice(0, 2))).toEqual(['ab', 'ab', 'ab']);
   });
 
+  test('brings all followers up to date for a read', () => {
+    const network = read();
+    network.get(1).raft.read(1);
+    network.settle();
+    expect(states(network)).toEqual(['a', 'a', 'a']);
+  });
+
   test('brings all followers up to date for a read, with what is proposed meanwhile', () => {
     const network = read();
     const { raft } = network.get(1);

@@ -172,6 +172,20 @@ describe('NodeStore', () => {
     await store.close();
   });
 
+  test('keeps the journal at its limit, however large the images are', async () => {
+    const { journalBytesMax = 0, journalFileBytes = 0 } = smallConfig;
+    const { store } = await openWhole(temporaryDirectory());
+    for (let index = 1; index <= 100; index++) {
+      await write(store, [entry(index, 1_000)], { term: 1 });
+      store.committed(SHARD, [entry(index, 1_000)], describeEntry);
+      const { journalFileBytes: bytes } = store.statistics();
+      expect(bytes).toBeLessThanOrEqual(journalBytesMax + journalFileBytes);
+      if (store.checkpointDue(SHARD))
+        await store.checkpoint(SHARD, REPLICA, meta(index), [new Uint8Array(60_000)]);
+    }
+    await store.close();
+  });
+
   test('asks shards that keep an old journal file for an image, and copies forward what nobody commits', async () => {
     const directory = temporaryDirectory();
     const { store } = await openWhole(directory);

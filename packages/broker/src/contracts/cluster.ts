@@ -251,7 +251,7 @@ export interface PeerCalls {
 }
 
 /** The leader of the meta shard, if it also leads all partitions of the topic. */
-export function gatheredAt(leaders: LeaderDirectory, { partitions }: TopicView): NodeId | undefined {
+export function gatheringNode(leaders: LeaderDirectory, { partitions }: TopicView): NodeId | undefined {
   const node = leaders.leader(META_SHARD)?.node;
   return partitions.every(({ shard }) => leaders.leader(shard)?.node === node) ? node : undefined;
 }

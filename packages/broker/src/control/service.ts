@@ -11,7 +11,7 @@
 
 import { META_SHARD, type Shard, type ShardId } from '@seriatim/multiraft';
 import type { ReplicaId } from '@seriatim/raft';
-import { gatheredAt, type OldRoute, type TopicId } from '../contracts/cluster.ts';
+import { gatheringNode, type OldRoute, type TopicId } from '../contracts/cluster.ts';
 import { wantedMembers } from '../meta/membership.ts';
 import { FEATURE_LEVEL, type NodeRecord, placedPartitions } from '../meta/model.ts';
 import type { MetaState } from '../meta/state.ts';
@@ -121,7 +121,7 @@ export class MetaService {
   #leadsAll(topic: TopicId): boolean {
     const { leaders, node, state } = this.#options;
     const view = state.topicById(topic);
-    return view !== undefined && gatheredAt(leaders, view) === node;
+    return view !== undefined && gatheringNode(leaders, view) === node;
   }
 
   #newWatcher(): PlacementWatcher {

@@ -85,6 +85,8 @@ export class ConsumerStreams implements StreamOwner {
   readonly #nodes: StreamNodes;
   /** Partitions whose new leader does not know this consumer's leases yet. */
   readonly #unresumed = new Set<number>();
+  /** Partitions whose leader waited for this consumer's leases when it attached last. */
+  readonly #awaiting = new Set<number>();
   readonly #search: Backoff;
   readonly #watch: StatusWatch;
   #cancelPass: (() => void) | null = null;
@@ -166,6 +168,8 @@ export class ConsumerStreams implements StreamOwner {
       case CONSUME_EVENT_KIND_ATTACHED:
         // If an old stream is still attached, it has the leases: wait for its LEADER_CHANGED.
         if (event.awaitsResume && !this.#served.has(partition)) this.#unresumed.add(partition);
+        if (event.awaitsResume) this.#awaiting.add(partition);
+        else this.#awaiting.delete(partition);
         stream.attached.add(partition);
         this.#cluster.view.learnLeader(this.#identity.topic, partition, node.name);
         this.#report();
@@ -358,6 +362,10 @@ export class ConsumerStreams implements StreamOwner {
     const { topic } = this.#identity;
     const { clock, view } = this.#cluster;
     const before = node.stream;
+    // The node has all leases of these partitions, even if a frozen leader's stream is still open.
+    const known = new Set(
+      [...(before?.attached ?? [])].filter((partition) => !this.#awaiting.has(partition)),
+    );
     if (before !== null) {
       for (const partition of before.attached) view.learnLeader(topic, partition, node.name);
       this.#retire(before);
@@ -391,7 +399,7 @@ export class ConsumerStreams implements StreamOwner {
       listener: this.#listener,
       owner: this,
     };
-    const unlisted = this.#relays ? this.#expectedElsewhere(node.name) : [];
+    const unlisted = this.#relays ? this.#expectedElsewhere(node.name).filter((one) => !known.has(one)) : [];
     node.stream = new NodeStream(options, openOf(this.#identity, node.name, named, unlisted));
     for (const lease of named) lease.named = node.stream;
   }

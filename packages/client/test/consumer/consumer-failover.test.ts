@@ -1,4 +1,5 @@
 import {
+  CONSUME_EVENT_KIND_ATTACHED,
   CONSUME_EVENT_KIND_DRAINING,
   CONSUME_EVENT_KIND_LEADER_CHANGED,
   RefusalError,
@@ -69,6 +70,27 @@ describe('Consumer, after a broken stream', () => {
     expect(open.unlistedPartitions.toSorted()).toEqual([1, 2]);
     await clock.until(member.close());
   });
+
+  it.each([
+    [true, [1, 2]],
+    [false, [2]],
+  ])(
+    'beside the stream of a frozen leader, with awaitsResume %s, leaves out %j',
+    async (awaitsResume, unlisted) => {
+      const { clock, subscriptions, consumer, publish } = setUp(3);
+      publish(3, 3);
+      const member = consumer();
+      await clock.until(take(member, 3));
+      const stream = [...subscriptions.streams].find(({ address }) => address === 'n:1');
+      stream?.tell({ ...EVENT, kind: CONSUME_EVENT_KIND_ATTACHED, partition: 1, awaitsResume });
+      await clock.pass(10);
+      const before = subscriptions.opens.length;
+      stream?.tell({ ...EVENT, kind: CONSUME_EVENT_KIND_LEADER_CHANGED, partition: 0, leaderNode: 1 });
+      await clock.pass(300);
+      expect(subscriptions.opens[before]?.open.unlistedPartitions.toSorted()).toEqual(unlisted);
+      await clock.until(member.close());
+    },
+  );
 
   it('says of each lease how far it is: what is answered, and the first message that it has not acknowledged', async () => {
     const { clock, subscriptions, consumer, publish } = setUp(1);

@@ -10,7 +10,13 @@ import {
   type TopicInfo,
   topicSettings,
 } from '@seriatim/protocol';
-import { gatheredAt, type PartitionView, pinOf, routeOf, type TopicView } from '../../contracts/cluster.ts';
+import {
+  gatheringNode,
+  type PartitionView,
+  pinOf,
+  routeOf,
+  type TopicView,
+} from '../../contracts/cluster.ts';
 import {
   groupStatuses,
   type MemberStatus,
@@ -130,7 +136,7 @@ async function catchUpWithRoutes(
   { catchUp, clock, leaders, node }: ApiContext,
   topic: TopicView,
 ): Promise<void> {
-  if ((gatheredAt(leaders, topic) ?? node) === node) return;
+  if ((gatheringNode(leaders, topic) ?? node) === node) return;
   await catchUp(clock.now() + ROUTES_MILLISECONDS).catch((error: unknown) => {
     if (!(error instanceof RefusalError)) throw error;
   });

@@ -76,9 +76,9 @@ export class LeaseRecovery {
     return this.#missing.size + this.#timers.size;
   }
 
-  /** True if the session might have leases of an earlier term, and has not listed them yet. */
+  /** True if the session might have leases of an earlier term or stream, and has not listed them. */
   awaits(session: string): boolean {
-    return this.#open && this.#missing.has(session);
+    return (this.#open && this.#missing.has(session)) || this.#timers.has(session);
   }
 
   /** Until when the group waits for its holder, in monotonic milliseconds. 0: it does not wait. */

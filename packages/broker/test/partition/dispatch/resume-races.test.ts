@@ -27,6 +27,12 @@ it('tells a consumer that came too early to name its leases', async () => {
   expect((await again(setup, leases)).attachment?.awaitsResume).toBe(false);
 });
 
+it('tells a consumer whose stream broke to name its leases', async () => {
+  const { setup, leases } = await withOneLease();
+  expect((await again(setup, null)).attachment?.awaitsResume).toBe(true);
+  expect((await again(setup, leases)).attachment?.awaitsResume).toBe(false);
+});
+
 it('does not wait for a consumer that has left', async () => {
   const { setup } = await withOneLease();
   await nextLeader(setup);
