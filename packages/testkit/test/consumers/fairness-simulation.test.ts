@@ -16,7 +16,12 @@ const BUSY: Readonly<Record<string, Mix>> = {
     handlers: 4,
     milliseconds: 8_000,
   },
-  'handlers of 1 ms': { backlogs: [backlog(20, 600, 100, 1)], handlers: 4, milliseconds: 2_000 },
+  'handlers of 1 ms': {
+    backlogs: [backlog(20, 600, 100, 1)],
+    handlers: 4,
+    milliseconds: 2_000,
+    quietEveryMilliseconds: 20,
+  },
   'handlers of a second': {
     backlogs: [backlog(20, 50, 100, 1_000)],
     handlers: 4,
