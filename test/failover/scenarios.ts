@@ -27,17 +27,23 @@ async function onStage(
     readonly partitions: number;
     readonly replicas: number;
     readonly proxied: boolean;
+    readonly spreadLeaders?: boolean;
   },
   play: (stage: Stage) => Promise<Outcome>,
 ): Promise<Outcome> {
-  const { nodes, partitions, replicas, proxied } = options;
+  const { nodes, partitions, replicas, proxied, spreadLeaders = false } = options;
   const targets: number[] = [];
   const proxies = proxied
     ? await Promise.all(Array.from({ length: nodes }, (_, node) => TcpProxy.open(() => targets[node] ?? 1)))
     : [];
   const advertised = proxied ? { advertised: proxies.map(({ port }) => port) } : {};
   // The proxies' targets are free ports until the nodes listen there.
-  const starting = ProcessCluster.start({ nodes, ...advertised, ports: (ports) => targets.push(...ports) });
+  const starting = ProcessCluster.start({
+    nodes,
+    settings: { spreadLeaders },
+    ...advertised,
+    ports: (ports) => targets.push(...ports),
+  });
   let cluster: ProcessCluster | undefined;
   let own: Cluster | undefined;
   try {
@@ -94,7 +100,9 @@ export function leaderless(seconds: number): Promise<Outcome> {
 
 /** Only this client cannot reach the node that leads: it goes through another one. */
 export function cutOff(): Promise<Outcome> {
-  return onStage({ nodes: 3, partitions: 3, replicas: 3, proxied: true }, async (stage) => {
+  // Without gathering, only the cut could move the leader.
+  const options = { nodes: 3, partitions: 3, replicas: 3, proxied: true, spreadLeaders: true };
+  return onStage(options, async (stage) => {
     const { cluster, producer, proxies } = stage;
     const load = new Load(producer, TOPIC, groupNames(60));
     await pause(2_000);
