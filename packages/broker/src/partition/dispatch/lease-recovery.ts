@@ -76,7 +76,7 @@ export class LeaseRecovery {
     return this.#missing.size + this.#timers.size;
   }
 
-  /** True if the session might have leases of an earlier term or stream, and has not listed them. */
+  /** True if the session might have unlisted leases of an earlier term or stream. */
   awaits(session: string): boolean {
     return (this.#open && this.#missing.has(session)) || this.#timers.has(session);
   }
