@@ -42,6 +42,8 @@ export class Testbed {
     await Promise.all(advertised.map((port, at) => network.forward(port, () => listening[at] ?? 0)));
     const nodes = await ProcessCluster.start({
       advertised,
+      // Many drivers share the machine. A node that waits for a core must not lose its partitions.
+      settings: { raft: { electionTimeoutMilliseconds: 4_000 } },
       ports: (client) => {
         listening = client;
       },

@@ -77,6 +77,11 @@ export class Trial {
     await this.cluster.admin.topics.create({ name: this.topic, partitions });
   }
 
+  /** The Raft term of the topic's first partition. Each new leader has a higher one. */
+  async term(): Promise<number | undefined> {
+    return (await this.cluster.admin.topics.get(this.topic)).partitions[0]?.term;
+  }
+
   /** Creates a token with these rights on the trial's topic. {@link revokeToken} ends it. */
   createToken(right: 'produce' | 'consume'): Promise<string> {
     return this.cluster.admin.identities.create({ name: this.topic, allow: [`${right}:${this.topic}`] });

@@ -1,9 +1,11 @@
+import type { Send } from '../driver-protocol.ts';
 import type { PlainScenario } from '../runner/scenario.ts';
 import { Sender } from '../runner/sender.ts';
 import { expectEqual, expectError, type Trial } from '../runner/trial.ts';
 import { HEADERS, LARGE_BYTES, MESSAGE_BYTES_MAX, numbered, TRACEPARENT } from './samples.ts';
 
 const SHORT_TIMEOUT_MILLISECONDS = 2_000;
+const FIRST_ATTEMPT_MILLISECONDS = 10_000;
 const EARLIER_FAILED = 'EARLIER_FAILED (not-applied)';
 const CONFLICT = 'SEQUENCE_CONFLICT (not-applied)';
 
@@ -104,17 +106,30 @@ async function expectedSequence(trial: Trial): Promise<void> {
 
 async function lostAnswer(trial: Trial): Promise<void> {
   const sender = await begin(trial);
-  // The first run of a group, a later run, and a conditional run.
-  for (const [at, more] of [{}, {}, { expectedSequence: 6 }].entries()) {
-    const { value, wire } = heldValue(trial, `lost-${at}`);
-    const sent = sender.send('a', [value, `with-${at}`], more);
-    await trial.until('the message to be stored', () => sender.isStored(sent));
-    sender.send('a', [`behind-${at}`]);
+  /** False if the first attempt stored nothing. A client may wait for an answer to try again. */
+  const loseAnswer = async (group: string, at: number, more: Partial<Send>): Promise<boolean> => {
+    const { value, wire } = heldValue(trial, `lost-${group}-${at}`);
+    const sent = sender.send(group, [value, `with-${at}`], more);
+    const deadline = performance.now() + FIRST_ATTEMPT_MILLISECONDS;
+    const { isStored } = await trial.until('the message to be stored', async () => {
+      const isStored = await sender.isStored(sent);
+      return (isStored || performance.now() > deadline) && { isStored };
+    });
+    sender.send(group, [`behind-${at}`]);
     await sender.untilQueued();
     wire.cut();
     await sender.check();
     await sender.succeed();
-  }
+    return isStored;
+  };
+  let tries = 0;
+  await trial.until('messages that are stored while their answers wait', async () => {
+    const group = `group-${++tries}`;
+    // The first run of a group, a later run, and a conditional run.
+    for (const [at, more] of [{}, {}, { expectedSequence: 6 }].entries())
+      if (!(await loseAnswer(group, at, more))) return false;
+    return true;
+  });
 }
 
 async function orderAfterFailure(trial: Trial): Promise<void> {

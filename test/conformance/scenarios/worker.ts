@@ -191,7 +191,8 @@ async function killedWorker(trial: Trial): Promise<void> {
   handlers.work(driver);
   await handlers.handlerOf('bystander');
   handlers.rule = waitIn('deadly');
-  for (let crashes = 0; ; crashes++) {
+  // A new leader does not know which message the worker had begun, so the count starts again.
+  for (let crashes = 0, inTerm = 0, term = await trial.term(); ; crashes++, inTerm++) {
     const next = await trial.until('the deadly message to come, or its group to be parked', async () => {
       const { state, settledSequence } = await handlers.explain('deadly');
       if (settledSequence > 0)
@@ -199,7 +200,9 @@ async function killedWorker(trial: Trial): Promise<void> {
       return state === 'parked' ? state : handlers.running.find(({ group }) => group === 'deadly');
     });
     if (next === 'parked') break;
-    if (crashes === CRASHES_MAX) throw new Error(`a message killed ${crashes} workers, and was not blamed`);
+    const termNow = await trial.term();
+    if (termNow !== term) [term, inTerm] = [termNow, 0];
+    if (inTerm === CRASHES_MAX) throw new Error(`a message killed ${inTerm} workers, and was not blamed`);
     if (crashes > 0) await handlers.untilState('bystander', 'drained');
     handlers.killWorker();
     handlers.work(await trial.driver());
