@@ -1,7 +1,7 @@
 import { OrderedProducer, RepairDesk, SubscriptionAdmin } from '@seriatim/client';
 import type { Overview } from '@seriatim/protocol';
 import type { Browser, Locator, Page } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { openBrowser } from './browser.ts';
 import { parkWithFiftyCauses } from './incident.ts';
@@ -133,12 +133,18 @@ describe('the screens of parked groups', () => {
     await texts('.badge.warning').toEqual([]);
   });
 
-  /** Opens a screen with the cluster's overview, as changed by `change`, in place of the stream. */
+  /**
+   * Opens a screen with the cluster's overview, as changed by `change`, in place of the stream. If
+   * `change` throws, it gets a later overview.
+   */
   async function openWith(screen: string, change = (overview: Overview) => overview): Promise<void> {
     const desk = new RepairDesk({ cluster: nodes.cluster });
-    // A node shares an overview for a moment, so it might still have the cause of the BOM.
-    await expect.poll(async () => (await desk.overview()).causes.length, SOON).toBe(50);
-    const overview = change(await desk.overview());
+    // Each node shares its reports for a moment, so any answer can have a cause of an earlier test.
+    const overview = await vi.waitFor(async () => {
+      const answer = await desk.overview();
+      expect(answer.causes).toHaveLength(50);
+      return change(answer);
+    }, SOON);
     await page.route('**/api/WatchOverview', (route) => route.fulfill({ json: { overview } }));
     onTestFinished(async () => {
       await page.unrouteAll();
@@ -208,7 +214,10 @@ describe('the screens of parked groups', () => {
       resolution: { type: 'retry' },
     } as const;
     await new RepairDesk({ cluster: nodes.cluster }).start(repair);
-    await openWith('parked');
+    await openWith('parked', (overview) => {
+      expect(overview.repairs).toMatchObject([{ state: 'running' }]);
+      return overview;
+    });
     await shows('Cancel repair');
     const sizes = await page.locator('summary > :nth-child(3)').allTextContents();
     expect(sizes).toHaveLength(50);
