@@ -134,7 +134,7 @@ export function returnRun(run: Run): void {
 export function dropRun(run: Run): void {
   const { lane, givenUp } = run;
   lane.run = null;
-  // The next run takes the same sequence, so the broker refuses an attempt that arrives after it.
+  lane.keepsIdentity = true;
   lane.nextSequence = run.firstSequence;
   if (givenUp !== null) failWaiting(lane, new GroupHaltedError(givenUp));
 }

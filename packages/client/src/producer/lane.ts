@@ -132,6 +132,11 @@ export class Lane {
    */
   renewed = false;
   nextSequence = 1;
+  /**
+   * True if a delayed attempt of a dropped run may still arrive. The next run must then take its
+   * identity and sequence, so that the broker refuses that attempt afterwards.
+   */
+  keepsIdentity = false;
   /** The run that is in flight or waits for its retry. */
   run: Run | null = null;
   /** Set after a message failed for good. New messages fail with it until `resumeGroup`. */
@@ -160,6 +165,7 @@ export class Lane {
   begin(identity: ProducerIdentity, nextSequence: number): void {
     this.identity = identity;
     this.spoiledIdentity = null;
+    this.keepsIdentity = false;
     this.nextSequence = nextSequence;
   }
 

@@ -184,7 +184,7 @@ export class ProducerLanes {
     for (const { lanes } of this.topics.values()) {
       if (lanes.size <= this.#config.lanesMax) continue;
       for (const [group, lane] of lanes) {
-        if (lane.idle && !lane.queued && lane.halted === null) lanes.delete(group);
+        if (lane.idle && !lane.queued && lane.halted === null && !lane.keepsIdentity) lanes.delete(group);
       }
     }
   }

@@ -1,6 +1,7 @@
 import type { TopicInfo } from '@seriatim/protocol';
 import { expect, it } from 'vitest';
-import { failure, setUp } from './producer-setup.ts';
+import type { Fate } from '../support/fake-transport.ts';
+import { failure, messagesOf, setUp } from './producer-setup.ts';
 
 const MINUTE = 60_000;
 
@@ -92,4 +93,26 @@ it('fails a send that waited behind a message that timed out and is not stored',
   reconnect();
   expect(await clock.until(second)).toMatchObject({ code: 'EARLIER_FAILED' });
   expect(stored()).toEqual([]);
+});
+
+it.each([
+  ['has too many groups', { lanesMax: 2 }],
+  ['is unknown to another group', {}],
+])('refuses a delayed attempt after a later message, if the producer %s', async (_name, options) => {
+  const { clock, broker, transport, producer } = setUp({ partitions: 1, quiet: true, ...options });
+  await clock.until(producer.send('t', messagesOf(1, 1)));
+  const fates: Fate[] = ['late'];
+  transport.fate = () => fates.shift() ?? 'ok';
+  const delayed = producer.send('t', { group: 'a', value: 'delayed' }, { timeout: 5_000 });
+  expect(await clock.until(failure(delayed))).toMatchObject({ outcome: 'unknown' });
+  await clock.pass(1_000);
+
+  broker.topic('t').groups.delete('g0');
+  await clock.until(producer.send('t', messagesOf(3, 3)));
+  await clock.pass(100);
+  expect(broker.initProducerCalls).toBeGreaterThan(1);
+
+  await clock.until(producer.send('t', { group: 'a', value: 'later' }));
+  await clock.pass(MINUTE);
+  expect(broker.group('t', 'a')).toEqual(['later']);
 });
