@@ -127,14 +127,19 @@ export class WireReader extends ByteReader<Buffer> {
     const end = this.delimitedEnd();
     const { bytes } = this;
     let position = this.position;
+    let index = into.length;
+    // An array that grows step by step allocates three times its final size.
+    let count = 0;
+    for (let at = position; at < end; at++) if ((bytes[at] as number) < 0x80) count++;
+    into.length += count;
     while (position < end) {
       const byte = bytes[position] as number;
       if (byte < 0x80) {
-        into.push(byte);
+        into[index++] = byte;
         position++;
       } else {
         this.position = position;
-        into.push(signed ? this.int64() : this.varint());
+        into[index++] = signed ? this.int64() : this.varint();
         position = this.position;
       }
     }

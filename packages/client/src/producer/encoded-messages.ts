@@ -1,11 +1,13 @@
 import { Buffer } from 'node:buffer';
-import { encodeMessage, WireWriter } from '@seriatim/protocol';
+import { encodeMessage, varintSize, WireWriter } from '@seriatim/protocol';
 import type { MessageInput } from '../contracts/message-input.ts';
 
 const NO_BYTES: Buffer = Buffer.alloc(0);
 const NO_WORDS: DataView = new DataView(new ArrayBuffer(0));
 /** The tag of a request's field `messages`. */
 const TAG_MESSAGES = 0x7a;
+/** The tag of a message's field `message_group`. */
+const TAG_GROUP = 0x1a;
 /** More than the bytes of a message's tag and length. */
 const FRAMING_BYTES = 8;
 /** Up to this size, a loop copies faster than a call into the runtime. */
@@ -25,13 +27,16 @@ let spareBytes = 0;
  */
 export class EncodedMessages {
   /** The group of each message. */
-  readonly groups: string[] = [];
+  readonly groups: string[];
   /** Start and end of each message's fields in the writer. */
-  readonly #bounds: number[] = [];
+  readonly #bounds: number[];
   readonly #writer = new MessageWriter(0);
+  #count = 0;
 
-  /** Has space for `count` messages with `bytes` together, and grows for more. */
+  /** Add at least `count` messages. It has space for them and their `bytes`, and grows for more. */
   constructor(count: number, bytes: number) {
+    this.groups = new Array<string>(count);
+    this.#bounds = new Array<number>(2 * count);
     this.#writer.bytes = takeBuffer(bytes + (count + 2) * FRAMING_BYTES);
   }
 
@@ -46,8 +51,10 @@ export class EncodedMessages {
       keepBuffer(bytes);
     }
     encodeMessage(writer, message, NO_BYTES, size);
-    this.#bounds.push(writer.length - size, writer.length);
-    this.groups.push(message.group as string);
+    const index = this.#count++;
+    this.#bounds[2 * index] = writer.length - size;
+    this.#bounds[2 * index + 1] = writer.length;
+    this.groups[index] = message.group as string;
   }
 
   /** Gives the memory away. Call it when all messages are settled. */
@@ -56,17 +63,18 @@ export class EncodedMessages {
     this.#writer.clear();
   }
 
-  /** Bytes of the message at `index`, without its group. */
-  size(index: number): number {
-    return (this.#bounds[2 * index + 1] as number) - (this.#bounds[2 * index] as number);
+  /** Bytes of the message at `index`, with its group. */
+  size(index: number, group: EncodedGroup): number {
+    return this.#sizeWithoutGroup(index) + 1 + varintSize(group.length) + group.length;
   }
 
   /** Appends the message at `index` to a request. */
-  copy(index: number, groupField: Buffer, request: MessageWriter): void {
+  copy(index: number, group: EncodedGroup, request: MessageWriter): void {
     const start = this.#bounds[2 * index] as number;
-    const size = this.size(index);
-    request.reserve(size + groupField.length + 2 * FRAMING_BYTES);
-    request.u8(TAG_MESSAGES).varint(size + groupField.length);
+    const size = this.#sizeWithoutGroup(index);
+    const total = this.size(index, group);
+    request.reserve(total + 2 * FRAMING_BYTES);
+    request.u8(TAG_MESSAGES).varint(total);
     if (size > LOOP_BYTES_MAX) request.raw(this.#writer.bytes, start, start + size);
     else {
       const source = this.#writer.words;
@@ -76,8 +84,26 @@ export class EncodedMessages {
         target.setInt32(length + at, source.getInt32(start + at, true), true);
       request.length += size;
     }
-    request.raw(groupField);
+    const { bytes, length: groupStart } = request.u8(TAG_GROUP).varint(group.length);
+    for (let at = 0; at < group.length; at++) bytes[groupStart + at] = group.charCodeAt(at);
+    request.length += group.length;
   }
+
+  #sizeWithoutGroup(index: number): number {
+    return (this.#bounds[2 * index + 1] as number) - (this.#bounds[2 * index] as number);
+  }
+}
+
+/**
+ * A group's name in UTF-8, with one character for each byte. A lane lives long, and a small Buffer
+ * in it would keep 8 KiB of Node's pool in memory.
+ */
+export type EncodedGroup = string & { readonly brand: 'EncodedGroup' };
+
+/** An ASCII name is its own encoding, and takes no further memory. */
+export function encodeGroup(group: string): EncodedGroup {
+  const isAscii = Buffer.byteLength(group) === group.length;
+  return (isAscii ? group : Buffer.from(group).toString('latin1')) as EncodedGroup;
 }
 
 /** Holds encoded messages: those of a call, or a request. */

@@ -5,10 +5,11 @@
  */
 
 import type { Buffer } from 'node:buffer';
-import { encodeGroupField, type ReachedLimit } from '@seriatim/protocol';
+import type { ReachedLimit } from '@seriatim/protocol';
 import type { GroupHaltedError, SeriatimError } from '../contracts/error.ts';
 import type { ClientClock } from '../contracts/ports.ts';
 import { Backoff, type BackoffConfig } from '../runtime/backoff.ts';
+import { type EncodedGroup, encodeGroup } from './encoded-messages.ts';
 import type { SendCall } from './send-call.ts';
 
 /** Refusals that an election causes. */
@@ -117,7 +118,7 @@ export function isAwaited(run: Run): boolean {
 export class Lane {
   readonly topic: TopicLanes;
   readonly group: string;
-  readonly groupField: Buffer;
+  readonly encodedGroup: EncodedGroup;
   /** The group's partition, from an answer; -1: not known yet. */
   partition = -1;
   identity: ProducerIdentity | null = null;
@@ -149,7 +150,7 @@ export class Lane {
   constructor(topic: TopicLanes, group: string) {
     this.topic = topic;
     this.group = group;
-    this.groupField = encodeGroupField(group);
+    this.encodedGroup = encodeGroup(group);
   }
 
   /** True if the lane has something to send now. */

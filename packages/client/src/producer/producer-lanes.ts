@@ -57,6 +57,8 @@ export class ProducerLanes {
     for (let index = 0; index < call.length; index++) {
       const group = groups[index] as string;
       if (lane === null || lane.group !== group) lane = topic.lane(group);
+      // The caller's equal string can now die young, so the garbage collector need not copy it.
+      groups[index] = lane.group;
       if (lane.halted !== null) call.failed(index, lane.halted);
       else {
         lane.append(call, index);

@@ -161,15 +161,15 @@ export class RequestBuilder {
     const messages = order.messages as EncodedMessages;
     const whole = order.expectedSequence !== undefined;
     const writer = this.#writer;
-    const { groupField } = lane;
+    const { encodedGroup } = lane;
     let index = segment.head;
     let taken = 0;
     while (taken < segment.count) {
       const must = whole || (force && taken === 0);
       if (this.full && !must) break;
-      const size = messages.size(index) + groupField.length;
+      const size = messages.size(index, encodedGroup);
       if (writer.length + size > this.#bytesMax && writer.length > 0 && !must) break;
-      messages.copy(index, groupField, writer);
+      messages.copy(index, encodedGroup, writer);
       this.#messages++;
       if (++taken < segment.count) index = segment.call.next(index);
     }

@@ -2,7 +2,7 @@ import type { SeriatimError } from '../contracts/error.ts';
 import type { Receipt } from '../contracts/message.ts';
 import type { EncodedMessages } from './encoded-messages.ts';
 
-const PENDING = 0;
+/** The status of a pending message is 0. */
 const STORED = 1;
 const DUPLICATE = 2;
 const FAILED = 3;
@@ -94,7 +94,7 @@ export interface CallOwner {
 export interface SendOrder {
   readonly topic: string;
   /** Each message's group. A call that was refused at once has one entry for each of its groups. */
-  readonly groups: readonly string[];
+  readonly groups: string[];
   /** Null if the call was refused at once. */
   readonly messages: EncodedMessages | null;
   /** Monotonic milliseconds. */
@@ -132,7 +132,7 @@ export class SendCall {
   /** True until the producer has space for the call. */
   waitsForSpace = false;
   readonly #owner: CallOwner;
-  readonly #rows: number[];
+  readonly #rows: Float64Array;
   #pending: number;
   #resolve: (result: SendResult) => void = NOBODY;
 
@@ -142,7 +142,7 @@ export class SendCall {
     this.number = owner.nextNumber();
     this.length = count;
     this.#owner = owner;
-    this.#rows = new Array<number>(count * ROW).fill(PENDING);
+    this.#rows = new Float64Array(count * ROW);
     this.#pending = count;
     this.result = new Promise((resolve) => {
       this.#resolve = resolve;

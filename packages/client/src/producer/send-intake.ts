@@ -159,7 +159,7 @@ export class SendIntake {
 
   #call(
     topic: string,
-    groups: readonly string[],
+    groups: string[],
     messages: EncodedMessages | null,
     bytes: number,
     options: GroupSendOptions,

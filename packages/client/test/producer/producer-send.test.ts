@@ -17,6 +17,18 @@ describe('OrderedProducer.send', () => {
     expect(broker.group('t', 'g4')).toEqual(['4', '13', '22', '31', '40', '49', '58', '67', '76', '85']);
   });
 
+  it('sends the names of groups in UTF-8, at any length', async () => {
+    const { broker, clock, producer } = setUp();
+    const groups = ['a', 'ü', 'Ã¼', '注文', '👩‍🔧', 'x'.repeat(127), 'x'.repeat(128), 'ü'.repeat(128)];
+    await clock.until(
+      producer.send(
+        't',
+        groups.map((group) => ({ group, value: group })),
+      ),
+    );
+    expect(groups.flatMap((group) => broker.group('t', group))).toEqual(groups);
+  });
+
   it('keeps the order of a group between single messages and batches', async () => {
     const { broker, clock, producer } = setUp({ lingerMilliseconds: 50 });
     const calls: Promise<unknown>[] = [
