@@ -11,8 +11,8 @@ import { PEERS, type Peer, type Row } from './rows.ts';
 import { Sandbox } from './sandbox.ts';
 import { System } from './system.ts';
 
-/** For each kind of load. */
-const WARM_UP_SECONDS = { Seriatim: 8, NATS: 4, Kafka: 90 };
+/** For each kind of load. Compilers need this time, and a journal to release its first files. */
+const WARM_UP_SECONDS = { Seriatim: 30, NATS: 8, Kafka: 90 };
 
 // The exit stops the clusters and removes their data, so every path must end in it.
 try {

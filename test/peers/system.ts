@@ -14,7 +14,7 @@ const BACKLOG_GROUPS = 100_000;
 /** A system has been idle before its turn, so its load runs this long before the clock starts. */
 const LEAD_IN_SECONDS = 0.2;
 /** A light load calls each function seldom, so compilers need longer to notice it. */
-const LIGHT_WARM_UP_FACTOR = 4;
+const LIGHT_WARM_UP_FACTOR = 2;
 const ANSWER_MILLISECONDS_MAX = 120_000;
 /** A system counts as idle if its processes use less than this share of a core during one pause. */
 const IDLE_CORES_MAX = 0.4;
