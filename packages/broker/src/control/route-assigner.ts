@@ -1,6 +1,7 @@
 import { RefusalError } from '@seriatim/protocol';
 import type { TopicId } from '../contracts/cluster.ts';
 import { groupColumns } from '../meta/command-codec.ts';
+import { TOGETHER_LEVEL } from '../meta/model.ts';
 import { before } from '../runtime/deadline.ts';
 import type { ControlContext } from './context.ts';
 
@@ -140,14 +141,15 @@ export class RouteAssigner {
 
   async #send(gathering: Gathering): Promise<void> {
     const topics = [...gathering.topics].map(([topic, names]) => groupColumns(topic, names));
-    const { leadsAll = () => false } = this.#options;
-    const pace = topics.every(({ topic }) => leadsAll(topic)) ? 'quorum' : 'all';
+    const { leadsAll = () => false, state } = this.#options;
+    const isLocal = topics.every(({ topic }) => leadsAll(topic));
+    const together = isLocal && gathering.groups > 1 && state.featureLevel >= TOGETHER_LEVEL;
     let failure: Error | null = null;
     let deadline: number;
     do {
       ({ deadline } = gathering);
       failure = await this.#options
-        .submit({ type: 'assignRoutes', topics }, deadline, pace)
+        .submit({ type: 'assignRoutes', topics, together }, deadline, isLocal ? 'quorum' : 'all')
         .then(() => null, notStored);
       // A request that joined meanwhile may have more time.
     } while (failure !== null && gathering.deadline > deadline);

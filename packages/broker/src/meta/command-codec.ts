@@ -16,6 +16,7 @@ const VERSION = 2;
 const ANSWER_VERSION = 1;
 const FORM_JSON = 1;
 const FORM_ASSIGN_ROUTES = 2;
+const FORM_ASSIGN_TOGETHER = 3;
 const HEADER_BYTES = 2;
 /** Topic id, count of names, bytes of names. */
 const TOPIC_HEADER_BYTES = 16;
@@ -24,7 +25,7 @@ const TOPIC_HEADER_BYTES = 16;
 export function encodeCommand(command: MetaCommand): Uint8Array {
   switch (command.type) {
     case 'assignRoutes':
-      return encodeColumns(command.topics);
+      return encodeColumns(command.together ? FORM_ASSIGN_TOGETHER : FORM_ASSIGN_ROUTES, command.topics);
     default: {
       const json = toJson(command);
       const bytes = new Uint8Array(HEADER_BYTES + json.length);
@@ -49,6 +50,8 @@ export function decodeCommand(bytes: Uint8Array): MetaCommand {
     }
     case FORM_ASSIGN_ROUTES:
       return { type: 'assignRoutes', topics: decodeColumns(bytes) };
+    case FORM_ASSIGN_TOGETHER:
+      return { type: 'assignRoutes', topics: decodeColumns(bytes), together: true };
     default:
       throw new MetaFormatError(`meta command has the unknown form ${bytes[1] ?? 'none'}: upgrade this node`);
   }
@@ -94,13 +97,13 @@ export function groupColumns(topic: TopicId, groups: readonly Uint8Array[]): Gro
   return { topic, ends, bytes };
 }
 
-function encodeColumns(topics: readonly GroupColumns[]): Uint8Array {
+function encodeColumns(form: number, topics: readonly GroupColumns[]): Uint8Array {
   let size = HEADER_BYTES + 4;
   for (const topic of topics) size += TOPIC_HEADER_BYTES + topic.ends.length * 4 + topic.bytes.length;
   const bytes = new Uint8Array(size);
   const view = new DataView(bytes.buffer);
   bytes[0] = VERSION;
-  bytes[1] = FORM_ASSIGN_ROUTES;
+  bytes[1] = form;
   view.setUint32(HEADER_BYTES, topics.length, true);
   let at = HEADER_BYTES + 4;
   for (const topic of topics) {

@@ -39,6 +39,8 @@ export const NODES_LEVEL = 7;
 export const SAFEGUARDS_LEVEL = 8;
 /** Every node serves the streams that other nodes relay. */
 export const RELAY_LEVEL = 8;
+/** Every node knows the command that places new groups together. */
+export const TOGETHER_LEVEL = 8;
 /** Most partitions of one topic. */
 export const PARTITIONS_MAX = 1024;
 /** Partitions of a topic for which none are asked. */

@@ -7,6 +7,10 @@ import { PartitionChooser } from './partition-chooser.ts';
 export const GROUP_BYTES_MAX = 256;
 
 const ROWS_AT_ONCE = 32_768;
+/** Most new groups that go to one partition together. All replicas must use the same limits. */
+const TOGETHER_GROUPS_MAX = 32;
+/** They add at most this part to the partition's load. */
+const TOGETHER_SHARE_MAX = 0.02;
 const OPTIONS = { columns: { partition: 'u16', epoch: 'f64' } } as const;
 
 /**
@@ -94,6 +98,14 @@ export class RouteTable {
   /** Epoch of a row: the log index that assigned it. */
   epoch(row: number): number {
     return this.#epochColumn.get(row);
+  }
+
+  /** The least loaded partition, if this many new groups hardly change its load. */
+  partitionForAll(groups: number): number | undefined {
+    const { loads } = this.#chooser;
+    const least = Math.min(...loads);
+    const areFew = groups <= Math.min(TOGETHER_GROUPS_MAX, least * TOGETHER_SHARE_MAX);
+    return areFew ? loads.indexOf(least) : undefined;
   }
 
   /**

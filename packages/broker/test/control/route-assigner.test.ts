@@ -5,7 +5,7 @@ import type { TopicId } from '../../src/contracts/cluster.ts';
 import { MetaClient } from '../../src/control/client.ts';
 import { MetaLeader } from '../../src/control/meta-leader.ts';
 import { RouteAssigner, type RouteAssignerOptions } from '../../src/control/route-assigner.ts';
-import { decodeCommand } from '../../src/meta/command-codec.ts';
+import { decodeCommand, groupColumns } from '../../src/meta/command-codec.ts';
 import { FakeLeaders, FakeMetaShard, FakeNetwork, registerNodes, topicCommand, utf8 } from '../meta/fakes.ts';
 
 let clock: ManualClock;
@@ -159,5 +159,46 @@ describe('route assigner', () => {
       .flatMap((command) => (command.type === 'assignRoutes' ? command.topics : []));
     expect(assigned.reduce((sum, { ends }) => sum + ends.length, 0)).toBe(39);
     expect(meta.state(1).routeCount(topic)).toBe(39);
+  });
+});
+
+describe('new groups of one command', () => {
+  /** Gives how many of `groups` each of four partitions gets. The partitions have `load` each. */
+  async function place({ groups = 8, load = 400, level = 8, leadsAll = true, before = () => {} }) {
+    meta = new FakeMetaShard(1);
+    registerNodes(meta, 3, level);
+    meta.apply({ type: 'raiseFeatureLevel', level });
+    meta.apply(topicCommand('orders', 4, 3));
+    topic = meta.state(1).topic('orders')?.id as TopicId;
+    meta.apply({ type: 'assignRoutes', topics: [groupColumns(topic, names(1_000, 1_000 + 4 * load))] });
+    before();
+    meta.lead(1);
+    assigner = newAssigner({ leadsAll: () => leadsAll });
+    await assign(names(0, groups));
+    return meta
+      .state(1)
+      .loads(topic)
+      .map((now) => now - load);
+  }
+
+  test('share the least loaded partition if this node leads the whole topic', async () => {
+    expect(await place({})).toEqual([8, 0, 0, 0]);
+    for (const from of [10, 20, 30]) await assign(names(from, from + 5));
+    await assign(names(40, 44));
+    expect(meta.state(1).loads(topic)).toEqual([408, 409, 405, 405]);
+  });
+
+  test('leave a pinned group in its partition', async () => {
+    const before = () => void meta.apply({ type: 'pinGroup', topic, group: 'g3', partition: 2 });
+    expect(await place({ before })).toEqual([7, 0, 1, 0]);
+  });
+
+  test.each([
+    ['they would add more than 2 percent', { load: 399 }, 2],
+    ['they are more than 32', { groups: 36, load: 2_000 }, 9],
+    ['other nodes lead partitions', { leadsAll: false }, 2],
+    ['a node may not know the command', { level: 7 }, 2],
+  ])('are spread if %s', async (_name, options, each) => {
+    expect(await place(options)).toEqual([each, each, each, each]);
   });
 });

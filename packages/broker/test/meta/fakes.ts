@@ -209,7 +209,7 @@ export class FakeMetaShard {
 }
 
 /** Registers nodes 1 to n. */
-export function registerNodes(meta: FakeMetaShard, nodes: number): void {
+export function registerNodes(meta: FakeMetaShard, nodes: number, featureLevel = 1): void {
   meta.apply({ type: 'form', clusterId: 'c', nodes: ids(nodes) });
   for (const id of ids(nodes)) {
     meta.apply({
@@ -219,7 +219,7 @@ export function registerNodes(meta: FakeMetaShard, nodes: number): void {
       peerAddress: `127.0.0.1:720${id}`,
       pid: 100 + id,
       bootNumber: 1,
-      featureLevel: 1,
+      featureLevel,
     });
   }
 }

@@ -7,13 +7,14 @@ import { DONE, type Done, type GroupColumns, type Refused, refused } from '../mo
 
 /**
  * Gives a route to each group that has none. Its epoch is the log index of this command, so it
- * rises with each new assignment.
+ * rises with each new assignment. With `together`, a few groups may share the least loaded
+ * partition, so that their first messages share a log entry.
  *
  * @returns `assigned`: new routes. `full`: groups left out because their topic is at `groupsMax`.
  */
 export function assignRoutes(
   tables: MetaTables,
-  { topics }: { readonly topics: readonly GroupColumns[] },
+  { topics, together }: { readonly topics: readonly GroupColumns[]; readonly together?: boolean },
   index: Index,
 ): { readonly type: 'routes'; readonly assigned: number; readonly full: number } {
   let assigned = 0;
@@ -22,13 +23,14 @@ export function assignRoutes(
     const table = tables.routes.get(topic);
     if (table === undefined) continue;
     const record = tables.topics.get(topic);
+    const shared = together ? table.partitionForAll(ends.length) : undefined;
     let start = 0;
     for (const end of ends) {
       const place =
         record?.pinned === undefined
           ? undefined
           : pinOf(record, Buffer.from(bytes.subarray(start, end)).toString('utf8'));
-      const outcome = table.assign(bytes, start, end, index, place);
+      const outcome = table.assign(bytes, start, end, index, place ?? shared);
       if (outcome === 'assigned') assigned += 1;
       else if (outcome === 'full') full += 1;
       start = end;
