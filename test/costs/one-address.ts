@@ -179,7 +179,8 @@ async function measureUnread(nodes: ProcessCluster): Promise<void> {
 }
 
 const [only] = process.argv.slice(2);
-const direct = await ProcessCluster.start();
+// The fail-over needs a leader on node 2 or 3.
+const direct = await ProcessCluster.start({ settings: { spreadLeaders: true } });
 try {
   if (only !== 'unread') {
     const hidden = await ProcessCluster.start({ advertised: await freePorts(3) });

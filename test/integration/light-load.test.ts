@@ -21,7 +21,7 @@ it('gather on one node, then on another after its death, and spread under a heav
     await expect.poll(isGathered, { timeout: 50_000, interval: 200 }).toBe(true);
     return found[0] as number;
   };
-  expect(await leaders()).toHaveLength(3);
+  await expect.poll(async () => (await leaders()).sort()).toEqual([1, 2, 3]);
   const producer = new OrderedProducer({ endpoints: cluster.endpoints });
   const load = new SteadyLoad(producer, 'light', 200);
 
@@ -41,7 +41,7 @@ it('gather on one node, then on another after its death, and spread under a heav
 
   let large = 0;
   const value = Buffer.alloc(500_000);
-  while ((await leaders()).length < 2) {
+  while ((await leaders()).filter((leader) => leader !== 0).length < 2) {
     await producer.send(
       'light',
       Array.from({ length: 8 }, () => ({ group: `g-${large++ % 100}`, value })),
@@ -51,8 +51,5 @@ it('gather on one node, then on another after its death, and spread under a heav
   const { sent, failures } = await load.stop();
   await producer.close();
   expect(failures).toEqual([]);
-  const { partitions } = await cluster.admin.describeTopic('light');
-  expect(partitions.reduce((sum, { highWatermark }) => sum + highWatermark, 0)).toBe(
-    sent + groups.length + large,
-  );
+  expect(await cluster.storedMessages('light')).toBe(sent + groups.length + large);
 }, 120_000);

@@ -58,8 +58,7 @@ test('certificates are replaced under 20,000 messages a second without an error'
   expect(failures).toEqual([]);
   expect(retries).not.toContain('PEER_UNREACHABLE');
   expect(linkChanges()).toEqual(before);
-  const { partitions } = await nodes.admin.describeTopic('orders');
-  expect(partitions.reduce((sum, { highWatermark }) => sum + highWatermark, 0)).toBe(sent);
+  expect(await nodes.storedMessages('orders')).toBe(sent);
   // New links use the new certificates.
   await nodes.kill(nodes.node(1));
   await nodes.startAll();

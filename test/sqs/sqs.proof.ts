@@ -147,9 +147,8 @@ it('delivers 20,000 messages of 500 groups by the rules of SQS', { timeout: 600_
   console.log(
     JSON.stringify({ seconds, ...application.figures, received, handled: checker.handled, handledAgain }),
   );
-  const { partitions } = await nodes.admin.describeTopic(queue.name);
   expect(violations.slice(0, 20)).toEqual([]);
-  expect(partitions.reduce((sum, { highWatermark }) => sum + highWatermark, 0)).toBe(MESSAGES);
+  expect(await nodes.storedMessages(queue.name)).toBe(MESSAGES);
   expect(sentBeforeCrash).toBeLessThan(MESSAGES);
   expect(await endpoint.end('SIGTERM')).toBe(0);
   expect(nodes.unexpectedEnds).toEqual([]);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { Admin, Cluster, type SecurityOptions } from '@seriatim/client';
 import { everyShardLed } from '../../scripts/lib/cluster-status.mjs';
 import { clientEndpoints, localNodes, type NodePorts } from '../../scripts/lib/local-cluster.mjs';
-import type { NodeProcess } from '../../scripts/lib/node-process.mjs';
+import { type NodeProcess, until } from '../../scripts/lib/node-process.mjs';
 import { freePorts } from './free-ports.ts';
 
 /** What differs from three nodes with default settings. */
@@ -144,12 +144,26 @@ export class ProcessCluster {
     return node.stop();
   }
 
-  /** The node that leads the partition now. */
+  /** The node that leads the partition now. Waits while the leadership moves. */
   async leaderOf(topic: string, partition: number): Promise<NodeProcess> {
-    const { partitions } = await this.admin.describeTopic(topic);
-    const leader = partitions.find((one) => one.partition === partition)?.leader ?? 0;
-    if (leader === 0) throw new Error(`${topic}/${partition} has no leader`);
+    let leader = 0;
+    await until(`an answer of the leader of ${topic}/${partition}`, 30_000, async () => {
+      const { partitions } = await this.admin.describeTopic(topic);
+      leader = partitions.find((one) => one.partition === partition && !one.silent)?.leader ?? 0;
+      return leader !== 0;
+    });
     return this.node(leader);
+  }
+
+  /** How many messages the topic has stored. Waits until the leaders of all partitions answer. */
+  async storedMessages(topic: string): Promise<number> {
+    let stored = 0;
+    await until(`an answer of all leaders of ${topic}`, 30_000, async () => {
+      const { partitions } = await this.admin.describeTopic(topic);
+      stored = partitions.reduce((sum, { highWatermark }) => sum + highWatermark, 0);
+      return partitions.every(({ silent }) => !silent);
+    });
+    return stored;
   }
 
   /** The node that leads the meta shard now. */
