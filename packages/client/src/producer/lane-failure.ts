@@ -55,11 +55,16 @@ export function failRun(run: Run, refusal: RunRefusal): SeriatimError {
   for (const segment of segmentsOf(run)) failSegment(segment, error);
   failWaiting(lane, new GroupHaltedError(error));
   lane.run = null;
-  if (run.unknown || IDENTITY_LOST.has(refusal.code) || refusal.code === 'PRODUCER_FENCED') {
+  // A conflict shows that the group does not have the run.
+  const mayBeStored = run.unknown && refusal.code !== 'SEQUENCE_CONFLICT';
+  if (mayBeStored || IDENTITY_LOST.has(refusal.code) || refusal.code === 'PRODUCER_FENCED') {
     // The client no longer knows the identity's sequence in this group.
     lane.spoiledIdentity = run.identity;
     lane.identity = null;
-  } else lane.nextSequence = run.firstSequence;
+  } else {
+    lane.nextSequence = run.firstSequence;
+    lane.keepsIdentity ||= run.unknown;
+  }
   return error;
 }
 

@@ -178,16 +178,20 @@ export class ProducerLanes {
   }
 
   /**
-   * Forgets idle lanes of crowded topics. They hold nothing important: a new identity starts new
-   * sequences, and a named producer asks the broker again.
+   * Forgets idle lanes of crowded topics. A new identity starts new sequences, and a named producer
+   * asks the broker again. The newest lanes that keep their identity stay, up to half of the limit.
    */
   forgetIdle(): void {
     this.crowded = false;
     for (const { lanes } of this.topics.values()) {
       if (lanes.size <= this.#config.lanesMax) continue;
+      const keeping: string[] = [];
       for (const [group, lane] of lanes) {
-        if (lane.idle && !lane.queued && lane.halted === null && !lane.keepsIdentity) lanes.delete(group);
+        if (!lane.idle || lane.queued || lane.halted !== null) continue;
+        if (lane.keepsIdentity) keeping.push(group);
+        else lanes.delete(group);
       }
+      for (const group of keeping.slice(0, -Math.ceil(this.#config.lanesMax / 2))) lanes.delete(group);
     }
   }
 }

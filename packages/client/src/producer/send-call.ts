@@ -2,7 +2,7 @@ import type { SeriatimError } from '../contracts/error.ts';
 import type { Receipt } from '../contracts/message.ts';
 import type { EncodedMessages } from './encoded-messages.ts';
 
-/** The status of a pending message is 0. */
+// The status of a message. It is 0 while the message is pending.
 const STORED = 1;
 const DUPLICATE = 2;
 const FAILED = 3;

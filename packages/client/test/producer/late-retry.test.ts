@@ -116,3 +116,30 @@ it.each([
   await clock.pass(MINUTE);
   expect(broker.group('t', 'a')).toEqual(['later']);
 });
+
+it('refuses a delayed attempt after a later message, if a conflict came in between', async () => {
+  const { clock, broker, transport, producer } = setUp({ partitions: 1, quiet: true });
+  const send = (value: string, options = {}) => producer.send('t', { group: 'a', value }, options);
+  const fates: Fate[] = ['late'];
+  transport.fate = () => fates.shift() ?? 'ok';
+  await clock.until(failure(send('delayed', { timeout: 5_000 })));
+  await clock.pass(1_000);
+  fates.push('answer lost');
+  const conflict = await clock.until(failure(send('wrong', { expectedSequence: 7 })));
+  expect(conflict.code).toBe('SEQUENCE_CONFLICT');
+  await clock.until(send('later'));
+  await clock.pass(MINUTE);
+  expect(broker.group('t', 'a')).toEqual(['later']);
+});
+
+it('stays within its limit of groups, however many messages have timed out', async () => {
+  const { clock, broker, producer, send, reconnect } = setUpCut('request lost', {}, { lanesMax: 4 });
+  await clock.until(failure(producer.send('t', messagesOf(20, 20), { timeout: 1_000 })));
+  reconnect();
+  await clock.pass(MINUTE);
+  await clock.until(send('first'));
+  await clock.pass(100);
+  const identities = broker.initProducerCalls;
+  for (const value of ['second', 'third']) await clock.until(send(value));
+  expect(broker.initProducerCalls).toBe(identities);
+});
