@@ -109,17 +109,17 @@ export class RouteTable {
   }
 
   /**
-   * Gives the group `bytes[start, end)` a route with this epoch, unless it has one. `pinned`: the
+   * Gives the group `bytes[start, end)` a route with this epoch, unless it has one. `place`: the
    * partition that it must go to.
    */
-  assign(bytes: Uint8Array, start: number, end: number, epoch: number, pinned?: number): AssignOutcome {
+  assign(bytes: Uint8Array, start: number, end: number, epoch: number, place?: number): AssignOutcome {
     if (end <= start || end - start > GROUP_BYTES_MAX) return 'refused';
     const before = this.#table.size;
     if (before >= this.#groupsMax) return this.#table.find(bytes, start, end) >= 0 ? 'kept' : 'full';
     const row = this.#table.insert(bytes, start, end);
     if (this.#table.size === before) return 'kept';
-    const partition = pinned ?? this.#chooser.choose(bytes.subarray(start, end));
-    if (pinned !== undefined) this.#chooser.add(pinned);
+    const partition = place ?? this.#chooser.choose(bytes.subarray(start, end));
+    if (place !== undefined) this.#chooser.add(place);
     this.#groups[partition] = (this.#groups[partition] ?? 0) + 1;
     this.#partitionColumn.set(row, partition);
     this.#epochColumn.set(row, epoch);
