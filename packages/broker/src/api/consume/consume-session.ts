@@ -211,8 +211,7 @@ export class ConsumeSession implements ConsumerStream {
       identity: { subscription: subscription.id, consumer, session, announces, groupMessagesMax },
     };
     this.#knownPartitions = topic.partitions.length;
-    const unlisted = new Set(open.unlistedPartitions);
-    this.#look((partition) => this.#leases.has(partition) || !unlisted.has(partition));
+    this.#look(open);
     for (const [partition, leases] of this.#leases) this.#loseLeases(partition, leases);
     this.#leases.clear();
   }
@@ -234,10 +233,10 @@ export class ConsumeSession implements ConsumerStream {
   }
 
   /**
-   * Attaches to what this node leads; ends the stream when the subscription is gone. `isListed`
-   * tells the partitions whose leases the consumer has named just now.
+   * Attaches to what this node leads; ends the stream when the subscription is gone. `open` is given
+   * if the consumer has named its leases just now.
    */
-  #look(isListed: (partition: number) => boolean = () => false): void {
+  #look(open?: ConsumeOpen): void {
     if (this.#opened === null || this.#over || this.#leaving) return;
     const { identity } = this.#opened;
     const subscription = this.#context.state.subscriptionById(identity.subscription);
@@ -246,6 +245,7 @@ export class ConsumeSession implements ConsumerStream {
       this.#end(new RefusalError('UNKNOWN_SUBSCRIPTION', 'the subscription was deleted'));
       return;
     }
+    const unlisted = new Set(open?.unlistedPartitions);
     for (const { shard, partition } of topic.partitions) {
       const local = this.#context.partitions.get(shard);
       const known = this.#consumers.get(partition);
@@ -256,9 +256,10 @@ export class ConsumeSession implements ConsumerStream {
       if (local === undefined) continue;
       if (!this.#consumers.has(partition)) {
         const leases =
-          isListed(partition) && local.dispatch.leads ? (this.#leases.get(partition) ?? []) : null;
+          open !== undefined && local.dispatch.leads ? (this.#leases.get(partition) ?? []) : null;
         if (local.dispatch.leads) this.#leases.delete(partition);
-        this.#consumers.set(partition, new PartitionConsumer(this, local, identity, leases));
+        const isPartial = unlisted.has(partition);
+        this.#consumers.set(partition, new PartitionConsumer(this, local, identity, leases, isPartial));
       }
       this.#consumers.get(partition)?.look();
     }

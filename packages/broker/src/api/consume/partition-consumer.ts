@@ -55,6 +55,8 @@ export class PartitionConsumer implements ConsumerSink, CreditTaker {
    * this node led.
    */
   #leases: readonly ResumedLease[] | null;
+  /** True if the consumer may have further leases here. */
+  readonly #isPartial: boolean;
   #attachment: Attachment | null = null;
   #attaching = false;
   #closed: Departure | null = null;
@@ -64,11 +66,13 @@ export class PartitionConsumer implements ConsumerSink, CreditTaker {
     partition: Partition,
     identity: ConsumerIdentity,
     leases: readonly ResumedLease[] | null,
+    isPartial: boolean,
   ) {
     this.#stream = stream;
     this.#partition = partition;
     this.#identity = identity;
     this.#leases = leases;
+    this.#isPartial = isPartial;
     this.#stopListening = partition.dispatch.onDispatchChange(() => this.look());
   }
 
@@ -116,7 +120,7 @@ export class PartitionConsumer implements ConsumerSink, CreditTaker {
     const leases = this.#leases;
     this.#leases = null;
     this.#partition.dispatch
-      .attach(this.#identity, this, leases, (reason) => this.#stream.replaced(reason))
+      .attach(this.#identity, this, leases, (reason) => this.#stream.replaced(reason), this.#isPartial)
       .then(
         (attachment) => this.#attached(attachment),
         (refusal: unknown) => {

@@ -18,6 +18,8 @@ export interface LeaseRecoveryOptions
   readonly progress: UncommittedProgress;
   /** Called for a lease with messages in flight whose holder did not resume it in time. */
   readonly abandon: (lease: Lease) => void;
+  /** True if the session has a stream here, so its process is alive. */
+  readonly isAttached: (session: string) => boolean;
   /** Called for a session that did not resume in time. */
   readonly onGone: (session: string) => void;
   /** Called when groups have become free, so that the dispatcher looks for work. */
@@ -112,7 +114,7 @@ export class LeaseRecovery {
    * `mayHaveDied` is false if a node ended the stream.
    */
   await(consumer: LeaseHolder, mayHaveDied: boolean): void {
-    const { groups, onGone, clock, limits } = this.#options;
+    const { groups, isAttached, onGone, clock, limits } = this.#options;
     const { session } = consumer.identity;
     noteInHand(consumer);
     for (const lease of groups.leases.values()) {
@@ -123,7 +125,7 @@ export class LeaseRecovery {
     this.#timers.get(session)?.();
     const cancel = clock.after(limits.resumeMilliseconds, () => {
       this.#timers.delete(session);
-      this.#release(session, mayHaveDied);
+      this.#release(session, mayHaveDied && !isAttached(session));
       onGone(session);
     });
     this.#timers.set(session, cancel);

@@ -79,6 +79,7 @@ export class PartitionSubscriptions implements PartitionDispatch {
     sink: ConsumerSink,
     resumed: readonly ResumedLease[] | null,
     replaced: (reason: RefusalError) => void,
+    isPartial = false,
   ): Promise<Attachment> {
     await this.confirm();
     const view = this.#options.definitions.subscriptionById(identity.subscription);
@@ -90,7 +91,7 @@ export class PartitionSubscriptions implements PartitionDispatch {
         `subscription ${view.name} is being changed; try again`,
       );
     }
-    return dispatcher.attach(identity, sink, resumed, replaced);
+    return dispatcher.attach(identity, sink, resumed, replaced, isPartial);
   }
 
   /** Resolves when a quorum has confirmed that this replica leads; rejects with NOT_LEADER. */

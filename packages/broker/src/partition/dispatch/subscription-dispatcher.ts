@@ -147,6 +147,7 @@ export class SubscriptionDispatcher {
     this.recovery = new LeaseRecovery({
       ...shared,
       abandon: (lease) => this.settlements.abandon(lease, 'the consumer did not resume its lease'),
+      isAttached: (session) => this.#isAttached(session),
       onGone: (session) => {
         if (!this.#isAttached(session)) void this.#sessions.gone(session);
       },
@@ -186,6 +187,7 @@ export class SubscriptionDispatcher {
     sink: ConsumerSink,
     resumed: readonly ResumedLease[] | null,
     replaced: (reason: RefusalError) => void,
+    isPartial: boolean,
   ): Promise<ConsumerAttachment> {
     const { clock, limits, applied } = this.#context;
     const { session } = identity;
@@ -199,7 +201,7 @@ export class SubscriptionDispatcher {
     this.#consumers.push(consumer);
     const named = resumed ?? [];
     const events = named.map((lease) => this.recovery.resume(consumer, lease));
-    if (resumed !== null) this.recovery.settled(session);
+    if (resumed !== null && !isPartial) this.recovery.settled(session);
     await this.#register(consumer);
     // Leadership might have ended right after the session's entry was applied.
     if (this.#ended) throw attachingLost();

@@ -215,9 +215,20 @@ describe("a consumer's stream", () => {
 
   it('keeps waiting for the leases of a partition that the consumer expects elsewhere', async () => {
     const { dispatch, open } = setUp();
-    await open({ unlistedPartitions: [2] });
-    expect(dispatch(0).attachment.resumed).toEqual([]);
-    expect(dispatch(2).attachment.resumed).toBeNull();
+    await open({
+      unlistedPartitions: [2],
+      resumeGroups: ['a'],
+      resumePartitions: [2],
+      resumeRouteEpochs: [1],
+      resumeTokenEpochs: [3],
+      resumeTokenCounters: [7],
+      resumeSequences: [4],
+      resumeHeadOffsets: [0],
+      resumeHeadAttempts: [0],
+      resumeSettledSequences: [3],
+    });
+    expect(dispatch(0).attachment).toMatchObject({ resumed: [], isPartial: false });
+    expect(dispatch(2).attachment).toMatchObject({ resumed: [{ group: 'a' }], isPartial: true });
   });
 
   it('leaves in order: what was not answered is, then the stream ends', async () => {

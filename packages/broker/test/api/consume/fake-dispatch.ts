@@ -77,10 +77,11 @@ export class FakeDispatch implements PartitionDispatch {
     sink: ConsumerSink,
     resumed: readonly ResumedLease[] | null,
     replaced: (reason: RefusalError) => void,
+    isPartial = false,
   ): Promise<Attachment> {
     if (this.refusal !== null) throw this.refusal;
     const attachment = new FakeAttachment(identity, sink, resumed, replaced);
-    this.attachments.push(attachment);
+    this.attachments.push(Object.assign(attachment, { isPartial }));
     return attachment;
   }
 

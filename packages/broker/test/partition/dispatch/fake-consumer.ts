@@ -67,6 +67,7 @@ export class FakeConsumer implements ConsumerSink {
     partition: Partition,
     subscription = 1,
     resumed: readonly ResumedLease[] | null = [],
+    isPartial = false,
   ): Promise<this> {
     this.attachment = await partition.dispatch.attach(
       {
@@ -81,6 +82,7 @@ export class FakeConsumer implements ConsumerSink {
       (reason) => {
         this.replacedBy = reason;
       },
+      isPartial,
     );
     return this;
   }

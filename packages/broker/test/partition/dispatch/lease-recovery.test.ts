@@ -28,6 +28,21 @@ describe('a holder after a change of leader', () => {
     expect(other.contents()).toEqual([]);
   });
 
+  it.each([0, 1])('keeps its other groups when a partial list names %i of them', async (count) => {
+    const setup = await subscribed();
+    const first = await consumer(setup, 'one');
+    await produce(setup, 'a1 b1');
+    const leases = first.leases();
+    await nextLeader(setup);
+    void first.attach(setup.partition, 1, leases.slice(0, count), true);
+    await pass(setup, 100);
+    expect(first.attachment?.awaitsResume).toBe(true);
+    void first.attach(setup.partition, 1, leases);
+    await pass(setup, 20);
+    expect(first.lost()).toEqual([]);
+    expect(first.contents()).toEqual(['a:1', 'b:1']);
+  });
+
   it('is given them again after its time, when it says nothing, and stays attached', async () => {
     const setup = await subscribed();
     const first = await consumer(setup, 'one');

@@ -47,6 +47,18 @@ async function handle(setup: Setup, one: FakeConsumer, poison: string): Promise<
   return false;
 }
 
+it('blames no message of a consumer that came back without naming its lease', async () => {
+  const setup = await subscribed();
+  await produce(setup, 'a1');
+  const one = await consumer(setup, 'one');
+  void one.attach(setup.partition, 1, null);
+  await turn(setup);
+  await pass(setup, GONE_MILLISECONDS);
+  await progress(setup);
+  expect(failures(setup)).toEqual([]);
+  expect(one.all.map(({ suspect }) => suspect)).toEqual([false, false]);
+});
+
 describe('a message that kills its consumers', () => {
   it('is parked after six deaths, and no group that was handed out beside it counts a failure', async () => {
     const setup = await subscribed();
