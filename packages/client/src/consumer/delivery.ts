@@ -36,16 +36,15 @@ export class DeliveredRun {
   /** Index of its first message in the response. */
   readonly row: number;
   readonly length: number;
-  readonly offset: number;
   readonly sequence: number;
-  readonly attempt: number;
-  readonly timestamp: number;
   /** The size of its first message. */
   readonly messageBytes: number;
   /** Its group has few messages, and has had no turn since it last had none. */
   readonly quiet: boolean;
   /** The next run of the same lease. */
   next: DeliveredRun | null = null;
+  /** Its place among the runs of the response. */
+  readonly #index: number;
   readonly #account: CreditAccount;
   #next = 0;
   /** True while its messages count as waiting for the application. */
@@ -64,13 +63,23 @@ export class DeliveredRun {
     this.response = response;
     this.row = row;
     this.length = response.runLengths[run] as number;
-    this.offset = response.runOffsets[run] ?? 0;
+    this.#index = run;
     this.sequence = response.runSequences[run] ?? 0;
-    this.attempt = response.runAttempts[run] ?? 1;
-    this.timestamp = response.runTimestampsMs[run] ?? 0;
     this.messageBytes = bytesOf(response, row, 1);
     this.quiet = run < response.quietRuns;
     this.#account = account;
+  }
+
+  get offset(): number {
+    return this.response.runOffsets[this.#index] ?? 0;
+  }
+
+  get attempt(): number {
+    return this.response.runAttempts[this.#index] ?? 1;
+  }
+
+  get timestamp(): number {
+    return this.response.runTimestampsMs[this.#index] ?? 0;
   }
 
   get lastSequence(): number {
@@ -90,7 +99,7 @@ export class DeliveredRun {
   /** It goes before the runs of busy groups, and uses reserved credit while it waits. */
   goFirst(now: number): void {
     this.#first = true;
-    this.lease.keptUntil = Math.max(this.lease.keptUntil, now + QUIET_KEPT_MILLISECONDS);
+    this.lease.keptUntil = Math.max(this.lease.keptUntil ?? now, now + QUIET_KEPT_MILLISECONDS);
     this.#account.wentFirst(this.length);
   }
 
@@ -112,7 +121,8 @@ export class DeliveredRun {
   take(now: number): DeliveredMessage | null {
     if (this.left > 0 && this.lease.isOver(now)) this.lease.expire();
     // Another consumer may be far ahead in this group by now.
-    if (this.left > 0 && now >= this.lease.doubtfulAt) this.lease.release();
+    const { doubtfulAt } = this.lease;
+    if (this.left > 0 && doubtfulAt !== null && now >= doubtfulAt) this.lease.release();
     if (this.left === 0) {
       this.#release();
       return null;

@@ -49,7 +49,7 @@ export class LeaseKeeper {
     const doubtfulAt = now - stallMilliseconds + RESUME_MILLISECONDS;
     for (const partition of this.#leases.detachedPartitions) {
       for (const lease of this.#leases.detached(partition))
-        lease.doubtfulAt = Math.min(lease.doubtfulAt, doubtfulAt);
+        lease.doubtfulAt = Math.min(lease.doubtfulAt ?? doubtfulAt, doubtfulAt);
     }
     if (stallMilliseconds === 0) this.#giveBack(now);
     const all = stallMilliseconds * PASSES_PER_LEASE > this.#shortest;
@@ -99,7 +99,7 @@ export class LeaseKeeper {
    */
   #keeps(lease: Lease, now: number): boolean {
     if (this.#givenBack.delete(headOf(lease))) lease.keptUntil = Number.POSITIVE_INFINITY;
-    return now < lease.keptUntil && !this.#intake.demand.pace.overdue;
+    return lease.keptUntil !== null && now < lease.keptUntil && !this.#intake.demand.pace.overdue;
   }
 
   /** Extends the leases that are in use: `all` of them, or those that are due. */

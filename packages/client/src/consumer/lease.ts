@@ -45,7 +45,8 @@ interface Watcher {
 
 /**
  * One consumer's right to one group, and how far the application has settled it. It needs a few
- * numbers per group, and nothing per message.
+ * numbers per group, and nothing per message. Rarely used fields begin as null, because V8
+ * allocates an object for each empty array and for each infinite number.
  */
 export class Lease {
   readonly topic: string;
@@ -66,7 +67,7 @@ export class Lease {
   /** The stream whose `open` names the lease, until that stream answers. */
   named: LeaseStream | null = null;
   /** While it has no stream: from when another consumer may have the group; monotonic. */
-  doubtfulAt: number = Number.POSITIVE_INFINITY;
+  doubtfulAt: number | null = null;
   /** Last sequence that arrived. */
   last: number;
   /**
@@ -100,7 +101,7 @@ export class Lease {
   /** True if its leader supports {@link split}. Nodes of earlier releases don't. */
   canSplit = false;
   /** Until then it may wait for a handler, unless the handlers are overdue; monotonic. */
-  keptUntil: number = Number.NEGATIVE_INFINITY;
+  keptUntil: number | null = null;
   /** The subscription's name. */
   subscription = '';
   /** Of the subscription. A reset ends the lease. */
@@ -124,7 +125,7 @@ export class Lease {
   #reason = 'LEASE_LOST';
   /** The code of the error that aborts the signal. */
   #lostCode = 'LEASE_LOST';
-  #watchers: Watcher[] = [];
+  #watchers: Watcher[] | null = null;
 
   /**
    * `first` is the sequence of the first message of the lease. `onExpired` is called when its time
@@ -308,7 +309,7 @@ export class Lease {
     const { stream, failure } = this;
     const left = Math.max(this.#wanted, Math.ceil(this.deadline - now));
     this.deadline = now + this.leaseMilliseconds;
-    this.doubtfulAt = Number.POSITIVE_INFINITY;
+    this.doubtfulAt = null;
     if (stream === null) return;
     if (this.trial !== null) stream.begin(this);
     if (left > this.leaseMilliseconds) {
@@ -343,12 +344,12 @@ export class Lease {
   /** The broker answered settlements up to `sequence`. */
   answered(sequence: number): void {
     if (sequence > this.ackedTo) this.ackedTo = sequence;
-    if (this.#watchers.length > 0) this.#wake((watcher) => watcher.sequence <= sequence);
+    this.#wake((watcher) => watcher.sequence <= sequence);
   }
 
   /** Wakes all watchers, because no more answers will come. */
   over(): void {
-    if (this.#watchers.length > 0) this.#wake(() => true);
+    this.#wake(() => true);
   }
 
   /**
@@ -356,6 +357,7 @@ export class Lease {
    * for the answer to a failure.
    */
   watch(sequence: number, done: () => void): void {
+    this.#watchers ??= [];
     this.#watchers.push({ sequence, done });
   }
 
@@ -396,6 +398,7 @@ export class Lease {
   }
 
   #wake(due: (watcher: Watcher) => boolean): void {
+    if (this.#watchers === null) return;
     const ready = this.#watchers.filter(due);
     this.#watchers = this.#watchers.filter((watcher) => !due(watcher));
     for (const { done } of ready) done();
