@@ -4,7 +4,7 @@
  * a retry only if it is an exact repetition.
  */
 
-import type { Buffer } from 'node:buffer';
+import { Buffer } from 'node:buffer';
 import type { ReachedLimit } from '@seriatim/protocol';
 import type { GroupHaltedError, SeriatimError } from '../contracts/error.ts';
 import type { ClientClock } from '../contracts/ports.ts';
@@ -321,8 +321,9 @@ export class TopicLanes {
   lane(group: string): Lane {
     let lane = this.lanes.get(group);
     if (lane === undefined) {
-      lane = new Lane(this, group);
-      this.lanes.set(group, lane);
+      // The name is copied, because a part of a longer string keeps that whole string in memory.
+      lane = new Lane(this, Buffer.from(group).toString());
+      this.lanes.set(lane.group, lane);
     }
     return lane;
   }
