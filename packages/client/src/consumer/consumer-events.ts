@@ -37,7 +37,8 @@ export interface ConsumerEvents extends LegacyEvents {
   detached: [{ readonly topic: string; readonly partition: number; readonly address: string }];
   /**
    * The consumer lost the lease of a group with unsettled messages. They are delivered again, to
-   * this or another consumer.
+   * this or another consumer. The event also comes if only the answer to an acknowledgement was
+   * lost with its stream. Those messages are settled, and do not come again.
    */
   leaseLost: [LeaseLostEvent];
   /** The broker refused a settlement. */
