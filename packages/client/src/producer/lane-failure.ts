@@ -55,7 +55,7 @@ export function failRun(run: Run, refusal: RunRefusal): SeriatimError {
   for (const segment of segmentsOf(run)) failSegment(segment, error);
   failWaiting(lane, new GroupHaltedError(error));
   lane.run = null;
-  // A conflict shows that the group does not have the run.
+  // A conflict shows that the group does not have the run yet. A delayed attempt may follow.
   const mayBeStored = run.unknown && refusal.code !== 'SEQUENCE_CONFLICT';
   if (mayBeStored || IDENTITY_LOST.has(refusal.code) || refusal.code === 'PRODUCER_FENCED') {
     // The client no longer knows the identity's sequence in this group.
@@ -63,7 +63,7 @@ export function failRun(run: Run, refusal: RunRefusal): SeriatimError {
     lane.identity = null;
   } else {
     lane.nextSequence = run.firstSequence;
-    lane.keepsIdentity ||= run.unknown;
+    if (run.unknown) lane.keepsIdentitySince = run.firstSentAt;
   }
   return error;
 }
@@ -139,7 +139,7 @@ export function returnRun(run: Run): void {
 export function dropRun(run: Run): void {
   const { lane, givenUp } = run;
   lane.run = null;
-  lane.keepsIdentity = true;
+  lane.keepsIdentitySince = run.firstSentAt;
   lane.nextSequence = run.firstSequence;
   if (givenUp !== null) failWaiting(lane, new GroupHaltedError(givenUp));
 }

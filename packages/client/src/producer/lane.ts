@@ -134,10 +134,10 @@ export class Lane {
   renewed = false;
   nextSequence = 1;
   /**
-   * True if a delayed attempt of a dropped run may still arrive. The next run must then take its
-   * identity and sequence, so that the broker refuses that attempt afterwards.
+   * Set to `firstSentAt` of a run that has ended while a delayed attempt may still arrive. The next
+   * run must take its identity and sequence, so that the broker refuses that attempt afterwards.
    */
-  keepsIdentity = false;
+  keepsIdentitySince: number | null = null;
   /** The run that is in flight or waits for its retry. */
   run: Run | null = null;
   /** Set after a message failed for good. New messages fail with it until `resumeGroup`. */
@@ -166,7 +166,7 @@ export class Lane {
   begin(identity: ProducerIdentity, nextSequence: number): void {
     this.identity = identity;
     this.spoiledIdentity = null;
-    this.keepsIdentity = false;
+    this.keepsIdentitySince = null;
     this.nextSequence = nextSequence;
   }
 
@@ -311,6 +311,8 @@ export class TopicLanes {
   readonly #clock: ClientClock;
   readonly lanes: Map<string, Lane> = new Map();
   readonly queues: Map<number, LaneQueue> = new Map();
+  /** Idle lanes that the producer could not forget last time. They do not count for `lanesMax`. */
+  keptLanes = 0;
 
   constructor(name: string, backoff: BackoffConfig, clock: ClientClock) {
     this.name = name;

@@ -65,7 +65,7 @@ export class ProducerLanes {
         this.ready(lane);
       }
     }
-    if (topic.lanes.size > this.#config.lanesMax) this.crowded = true;
+    if (this.#isCrowded(topic)) this.crowded = true;
   }
 
   /**
@@ -179,19 +179,24 @@ export class ProducerLanes {
 
   /**
    * Forgets idle lanes of crowded topics. A new identity starts new sequences, and a named producer
-   * asks the broker again. The newest lanes that keep their identity stay, up to half of the limit.
+   * asks the broker again. Halted lanes stay, and for `groupTtl` those that keep their identity.
    */
   forgetIdle(): void {
     this.crowded = false;
-    for (const { lanes } of this.topics.values()) {
-      if (lanes.size <= this.#config.lanesMax) continue;
-      const keeping: string[] = [];
-      for (const [group, lane] of lanes) {
-        if (!lane.idle || lane.queued || lane.halted !== null) continue;
-        if (lane.keepsIdentity) keeping.push(group);
-        else lanes.delete(group);
+    const oldest = this.#cluster.clock.now() - this.#config.groupTtlMilliseconds;
+    for (const topic of this.topics.values()) {
+      if (!this.#isCrowded(topic)) continue;
+      topic.keptLanes = 0;
+      for (const { group, idle, queued, halted, keepsIdentitySince } of topic.lanes.values()) {
+        if (!idle || queued) continue;
+        if (halted !== null || (keepsIdentitySince !== null && keepsIdentitySince > oldest))
+          topic.keptLanes++;
+        else topic.lanes.delete(group);
       }
-      for (const group of keeping.slice(0, -Math.ceil(this.#config.lanesMax / 2))) lanes.delete(group);
     }
+  }
+
+  #isCrowded({ lanes, keptLanes }: TopicLanes): boolean {
+    return lanes.size - keptLanes > this.#config.lanesMax;
   }
 }

@@ -213,7 +213,7 @@ export class RequestFormer {
   #hasIdentity(lane: Lane): boolean {
     const identity = this.#identity as ProducerIdentity;
     if (lane.run !== null || lane.identity === identity) return true;
-    if (lane.keepsIdentity && lane.identity?.generation === identity.generation) return true;
+    if (lane.keepsIdentitySince !== null && lane.identity?.generation === identity.generation) return true;
     if (lane.spoiledIdentity === identity && this.#config.idempotent) {
       this.identitySpoiled = true;
       return false;

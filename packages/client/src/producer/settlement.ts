@@ -165,7 +165,7 @@ function store(run: Run, response: OrderedProduceResponse, first: number): void 
   }
   lane.run = null;
   lane.renewed = false;
-  lane.keepsIdentity = false;
+  lane.keepsIdentitySince = null;
   lane.partition = partition;
 }
 

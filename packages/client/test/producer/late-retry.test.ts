@@ -103,7 +103,11 @@ it.each([
   await clock.until(producer.send('t', messagesOf(1, 1)));
   const fates: Fate[] = ['late'];
   transport.fate = () => fates.shift() ?? 'ok';
-  const delayed = producer.send('t', { group: 'a', value: 'delayed' }, { timeout: 5_000 });
+  const delayed = producer.send(
+    't',
+    ['a', 'b', 'c'].map((group) => ({ group, value: 'delayed' })),
+    { timeout: 5_000 },
+  );
   expect(await clock.until(failure(delayed))).toMatchObject({ outcome: 'unknown' });
   await clock.pass(1_000);
 
@@ -132,7 +136,7 @@ it('refuses a delayed attempt after a later message, if a conflict came in betwe
   expect(broker.group('t', 'a')).toEqual(['later']);
 });
 
-it('stays within its limit of groups, however many messages have timed out', async () => {
+it('does not change its id again and again after many messages have timed out', async () => {
   const { clock, broker, producer, send, reconnect } = setUpCut('request lost', {}, { lanesMax: 4 });
   await clock.until(failure(producer.send('t', messagesOf(20, 20), { timeout: 1_000 })));
   reconnect();
