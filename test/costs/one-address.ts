@@ -180,10 +180,11 @@ async function measureUnread(nodes: ProcessCluster): Promise<void> {
 
 const [only] = process.argv.slice(2);
 // The fail-over needs a leader on node 2 or 3.
-const direct = await ProcessCluster.start({ settings: { spreadLeaders: true } });
+const settings = { spreadLeaders: true };
+const direct = await ProcessCluster.start({ settings });
 try {
   if (only !== 'unread') {
-    const hidden = await ProcessCluster.start({ advertised: await freePorts(3) });
+    const hidden = await ProcessCluster.start({ settings, advertised: await freePorts(3) });
     try {
       for (const backlog of BACKLOGS) await measureRates(direct, hidden, backlog);
     } finally {
