@@ -225,10 +225,10 @@ export interface PartitionDispatch {
   /**
    * Attaches a consumer. Each lease in `resumed` is answered by an event before any delivery.
    * `resumed` is null if the stream was opened before this node led. The consumer has then not said
-   * what it holds, so leases that wait for it go on waiting. The same holds for the other leases if
-   * the list `isPartial`. `replaced` is called when a newer attachment of the same session arrives.
-   * Rejects with {@link RefusalError}: NOT_LEADER, UNKNOWN_SUBSCRIPTION, SUBSCRIPTION_NOT_READY,
-   * TOO_MANY_CONSUMERS.
+   * what it holds, so leases that wait for it go on waiting. With `isPartial`, the leases that
+   * `resumed` does not name go on waiting too. `replaced` is called when a newer attachment of the
+   * same session arrives. Rejects with {@link RefusalError}: NOT_LEADER, UNKNOWN_SUBSCRIPTION,
+   * SUBSCRIPTION_NOT_READY, TOO_MANY_CONSUMERS.
    */
   attach(
     identity: ConsumerIdentity,

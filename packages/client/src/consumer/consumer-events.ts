@@ -36,9 +36,8 @@ export interface ConsumerEvents extends LegacyEvents {
   /** The leader no longer serves this consumer, which looks for the next leader. */
   detached: [{ readonly topic: string; readonly partition: number; readonly address: string }];
   /**
-   * The consumer lost the lease of a group with unsettled messages. They are delivered again, to
-   * this or another consumer. The event also comes if only the answer to an acknowledgement was
-   * lost with its stream. Those messages are settled, and do not come again.
+   * The consumer lost the lease of a group before the broker confirmed all its messages. Those that
+   * the broker has not settled are delivered again, to this or another consumer.
    */
   leaseLost: [LeaseLostEvent];
   /** The broker refused a settlement. */

@@ -100,7 +100,10 @@ export class Lease {
   shed = false;
   /** True if its leader supports {@link split}. Nodes of earlier releases don't. */
   canSplit = false;
-  /** Until then it may wait for a handler, unless the handlers are overdue; monotonic. */
+  /**
+   * Until then it may wait for a handler, unless the handlers are overdue; monotonic. Null: it may
+   * not wait. Infinity: it was given back once, and came again.
+   */
   keptUntil: number | null = null;
   /** The subscription's name. */
   subscription = '';
@@ -398,7 +401,7 @@ export class Lease {
   }
 
   #wake(due: (watcher: Watcher) => boolean): void {
-    if (this.#watchers === null) return;
+    if (this.#watchers === null || this.#watchers.length === 0) return;
     const ready = this.#watchers.filter(due);
     this.#watchers = this.#watchers.filter((watcher) => !due(watcher));
     for (const { done } of ready) done();
