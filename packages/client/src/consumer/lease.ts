@@ -102,7 +102,7 @@ export class Lease {
   canSplit = false;
   /**
    * Until then it may wait for a handler, unless the handlers are overdue; monotonic. Null: it may
-   * not wait. Infinity: it was given back once, and came again.
+   * be given back at once. Infinity: it was given back once, and came again.
    */
   keptUntil: number | null = null;
   /** The subscription's name. */

@@ -136,6 +136,7 @@ export class Lane {
   /**
    * Set to `firstSentAt` of a run that has ended while a delayed attempt may still arrive. The next
    * run must take its identity and sequence, so that the broker refuses that attempt afterwards.
+   * Null: there is no such run.
    */
   keepsIdentitySince: number | null = null;
   /** The run that is in flight or waits for its retry. */
@@ -311,7 +312,7 @@ export class TopicLanes {
   readonly #clock: ClientClock;
   readonly lanes: Map<string, Lane> = new Map();
   readonly queues: Map<number, LaneQueue> = new Map();
-  /** Idle lanes that the producer could not forget last time. They do not count for `lanesMax`. */
+  /** How many idle lanes the last `forgetIdle` had to keep. They do not count for `lanesMax`. */
   keptLanes = 0;
 
   constructor(name: string, backoff: BackoffConfig, clock: ClientClock) {

@@ -65,7 +65,8 @@ export interface ProducerConfig extends LegacyProducerOption {
   readonly attemptTimeoutMilliseconds: number;
   /**
    * Number of groups that the producer remembers. Above it, the producer takes a new identity and
-   * forgets the groups without pending messages. Default: 1,000,000.
+   * forgets the groups without pending messages. Halted groups stay, and do not count. The same
+   * holds for a day for a group whose failed message can still arrive. Default: 1,000,000.
    */
   readonly lanesMax: number;
   /** Maximum number of messages in accepted calls that are not settled. Default: 1,000,000. */

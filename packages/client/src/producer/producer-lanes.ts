@@ -8,6 +8,9 @@ import type { ProducerConfig } from './producer-config.ts';
 import { haltedChannel, type ProducerEvents, retryChannel } from './producer-events.ts';
 import type { SendCall } from './send-call.ts';
 
+/** The producer assumes that no network or frozen node holds an attempt for longer than this. */
+const ATTEMPT_DELAY_MILLISECONDS_MAX = 24 * 60 * 60 * 1000;
+
 /** The lanes of a producer: for each group, the messages that wait or are in flight. */
 export class ProducerLanes {
   readonly topics: Map<string, TopicLanes> = new Map();
@@ -179,11 +182,11 @@ export class ProducerLanes {
 
   /**
    * Forgets idle lanes of crowded topics. A new identity starts new sequences, and a named producer
-   * asks the broker again. Halted lanes stay, and for `groupTtl` those that keep their identity.
+   * asks the broker again. Halted lanes stay, and so do those whose delayed attempt can arrive.
    */
   forgetIdle(): void {
     this.crowded = false;
-    const oldest = this.#cluster.clock.now() - this.#config.groupTtlMilliseconds;
+    const oldest = this.#cluster.clock.now() - ATTEMPT_DELAY_MILLISECONDS_MAX;
     for (const topic of this.topics.values()) {
       if (!this.#isCrowded(topic)) continue;
       topic.keptLanes = 0;

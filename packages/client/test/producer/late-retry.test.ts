@@ -147,3 +147,18 @@ it('does not change its id again and again after many messages have timed out', 
   for (const value of ['second', 'third']) await clock.until(send(value));
   expect(broker.initProducerCalls).toBe(identities);
 });
+
+it.each([
+  [23, 'its old', true],
+  [25, 'a new', false],
+])('%i hours after a timeout, a crowded producer sends the group with %s id', async (hours, _id, isOld) => {
+  const { clock, broker, producer, send, reconnect } = setUpCut('request lost', {}, { lanesMax: 2 });
+  await clock.until(failure(producer.send('t', { group: 'a', value: 'lost' }, { timeout: 1_000 })));
+  reconnect();
+  await clock.pass(hours * 60 * MINUTE);
+  await clock.until(producer.send('t', messagesOf(3, 3)));
+  await clock.pass(100);
+  await clock.until(send('later'));
+  const ids = broker.requests.map(({ walked }) => walked.producerId);
+  expect(ids.at(-1) === ids[0]).toBe(isOld);
+});

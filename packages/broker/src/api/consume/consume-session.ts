@@ -233,8 +233,8 @@ export class ConsumeSession implements ConsumerStream {
   }
 
   /**
-   * Attaches to what this node leads; ends the stream when the subscription is gone. `open` is given
-   * if the consumer has named its leases just now.
+   * Attaches to what this node leads; ends the stream when the subscription is gone. `open` is
+   * given if the consumer has named its leases just now.
    */
   #look(open?: ConsumeOpen): void {
     if (this.#opened === null || this.#over || this.#leaving) return;
