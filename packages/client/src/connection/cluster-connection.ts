@@ -134,6 +134,8 @@ export class ClusterConnection {
   readonly view: ClusterView;
   readonly backoff: BackoffConfig;
   readonly identity: ClusterIdentity;
+  /** @internal Set if the last {@link refresh} was refused because of the credentials. */
+  lockedOut: RefusalError | null = null;
   readonly #transport: BrokerTransport;
   readonly #links = new Map<string, NodeLink>();
   readonly #stopDiscovery: () => void;
@@ -219,6 +221,7 @@ export class ClusterConnection {
     if (pause > 0) await this.sleep(pause);
     this.#refreshedAt = this.clock.now();
     const link = this.pick();
+    this.lockedOut = null;
     try {
       const description = await link.connection.call('DescribeCluster', { nodesOnly: false }, 1000);
       this.learn(description);
@@ -229,6 +232,7 @@ export class ClusterConnection {
       if (isCutOff && this.view.onlyNodeAt(link.address) === 0) link.connection.reconnect?.();
     } catch (error) {
       if (error instanceof UnreachableError) link.failed();
+      else if (error instanceof RefusalError && error.code === 'UNAUTHENTICATED') this.lockedOut = error;
     }
   }
 

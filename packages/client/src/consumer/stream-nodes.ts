@@ -1,7 +1,7 @@
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
 import type { NodeName } from '../connection/cluster-view.ts';
 import type { NodeLink } from '../connection/node-link.ts';
-import { SeriatimError } from '../contracts/error.ts';
+import { SeriatimError, toSeriatimError } from '../contracts/error.ts';
 import { Backoff } from '../runtime/backoff.ts';
 import { CreditAccount } from './credit.ts';
 import type { Demand } from './demand.ts';
@@ -86,9 +86,14 @@ export class StreamNodes implements Iterable<StreamNode> {
     return new SeriatimError('NOT_LEADER', message);
   }
 
-  /** Gives an error if the cluster is closed, or after `limit` ms without a stream; 0: no limit. */
+  /**
+   * Gives an error if the cluster is closed or refuses the credentials, or after `limit` ms without
+   * a stream; 0: no limit.
+   */
   fatalError(limit: number): SeriatimError | null {
     if (this.#cluster.closed) return new SeriatimError('CLOSED', 'the client is closed');
+    // Without a known leader, the consumer opens no stream that could get this refusal.
+    if (this.#cluster.lockedOut !== null && !this.up) return toSeriatimError(this.#cluster.lockedOut);
     if (limit === 0 || this.noteState() < limit) return null;
     const { code = 'DEADLINE', message = 'no node could be asked' } = this.lastError ?? {};
     return new SeriatimError(code, `no stream for ${limit} ms: ${message}`, { cause: this.lastError });

@@ -297,6 +297,23 @@ describe('Consumer, after a change of leader', () => {
     await clock.until(member.close());
   });
 
+  it('ends if its token is revoked while it knows no leader', async () => {
+    const { clock, subscriptions, consumer, transport, cluster } = setUp(1);
+    let code = '';
+    const running = consumer().run(() => {});
+    running.catch((error) => {
+      code = error.code;
+    });
+    await clock.pass(500);
+    transport.onCall = () => {
+      throw new RefusalError('UNAUTHENTICATED', 'the token was revoked');
+    };
+    cluster.view.forgetLeader('t', 0, 'n:1');
+    subscriptions.breakNode('n:1');
+    await clock.pass(5_000);
+    expect(code).toBe('UNAUTHENTICATED');
+  });
+
   it('names a lease at the leader when the node that it asked is not', async () => {
     const { clock, subscriptions, consumer, publish, cluster } = setUp(1);
     publish(2, 1);
