@@ -44,7 +44,7 @@ export function verdictOf(run: Run, refusal: RunRefusal, idempotent: boolean): V
  * Fails a run that was refused for good, and the messages that wait behind it. Those would
  * otherwise overtake a message that the caller may send again. Returns the run's error.
  */
-export function failRun(run: Run, refusal: RunRefusal): SeriatimError {
+export function failRun(run: Run, refusal: RunRefusal, now: number): SeriatimError {
   const { lane } = run;
   const { currentSequence } = refusal;
   const details = { group: lane.group, partition: lane.partition, attempts: run.attempts };
@@ -63,7 +63,7 @@ export function failRun(run: Run, refusal: RunRefusal): SeriatimError {
     lane.identity = null;
   } else {
     lane.nextSequence = run.firstSequence;
-    if (run.unknown) lane.keepsIdentitySince = run.firstSentAt;
+    if (run.unknown) lane.keepsIdentitySince = now;
   }
   return error;
 }
@@ -136,10 +136,10 @@ export function returnRun(run: Run): void {
 }
 
 /** Ends a run whose calls were all given up, and that the group does not have. */
-export function dropRun(run: Run): void {
+export function dropRun(run: Run, now: number): void {
   const { lane, givenUp } = run;
   lane.run = null;
-  lane.keepsIdentitySince = run.firstSentAt;
+  lane.keepsIdentitySince = now;
   lane.nextSequence = run.firstSequence;
   if (givenUp !== null) failWaiting(lane, new GroupHaltedError(givenUp));
 }

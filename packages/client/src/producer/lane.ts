@@ -134,7 +134,7 @@ export class Lane {
   renewed = false;
   nextSequence = 1;
   /**
-   * Set to `firstSentAt` of a run that has ended while a delayed attempt may still arrive. The next
+   * When a run ended whose delayed attempt may still arrive; monotonic milliseconds. The next
    * run must take its identity and sequence, so that the broker refuses that attempt afterwards.
    * Null: there is no such run.
    */

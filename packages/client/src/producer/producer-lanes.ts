@@ -107,7 +107,7 @@ export class ProducerLanes {
   /** Fails a run that was refused for good. */
   fail(run: Run, refusal: RunRefusal): void {
     this.beforeFailure();
-    const error = failRun(run, refusal);
+    const error = failRun(run, refusal, this.#cluster.clock.now());
     // After a SEQUENCE_CONFLICT the caller knows the current sequence and can continue. A producer
     // that is not idempotent keeps no order.
     if (this.#config.idempotent && refusal.code !== 'SEQUENCE_CONFLICT') this.halt(run.lane, error);
@@ -123,8 +123,8 @@ export class ProducerLanes {
     this.beforeFailure();
     const { code, message } = replacedCluster('unknown');
     if (!run.unknown) returnRun(run);
-    else if (isAwaited(run)) failRun(run, { code, message, notApplied: false });
-    else dropRun(run);
+    else if (isAwaited(run)) failRun(run, { code, message, notApplied: false }, this.#cluster.clock.now());
+    else dropRun(run, this.#cluster.clock.now());
     run.lane.renewed = false;
   }
 

@@ -113,7 +113,7 @@ export class Settlement {
     for (const queue of request.queues) queue.succeeded();
     if (!isAwaited(run)) {
       if (run.givenUp !== null) this.#lanes.beforeFailure();
-      dropRun(run);
+      dropRun(run, this.#cluster.clock.now());
       return;
     }
     const verdict = retryDeadline(run, lifetime, this.#cluster.clock.now());

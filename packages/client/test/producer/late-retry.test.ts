@@ -162,3 +162,25 @@ it.each([
   const ids = broker.requests.map(({ walked }) => walked.producerId);
   expect(ids.at(-1) === ids[0]).toBe(isOld);
 });
+
+it('counts that day from the end of the retries', async () => {
+  const backoff = { firstMilliseconds: 10 * MINUTE, maxMilliseconds: 10 * MINUTE };
+  const { clock, broker, transport, producer } = setUp({ partitions: 1, quiet: true, lanesMax: 2, backoff });
+  const lost = failure(producer.send('t', { group: 'a', value: 'lost' }, { timeout: 1_000 }));
+  transport.fate = () => {
+    transport.fate = () => 'refused';
+    return 'request lost';
+  };
+  await clock.until(lost);
+  const passHours = async (hours: number) => {
+    for (let step = 0; step < hours * 12; step++) await clock.pass(5 * MINUTE);
+  };
+  await passHours(3);
+  transport.fate = () => 'ok';
+  await passHours(23);
+  await clock.until(producer.send('t', messagesOf(3, 3)));
+  await clock.pass(100);
+  expect(broker.initProducerCalls).toBe(2);
+  await clock.until(producer.send('t', { group: 'a', value: 'later' }));
+  expect(broker.requests.at(-1)?.walked.producerId).toBe(broker.requests[0]?.walked.producerId);
+});
