@@ -17,7 +17,7 @@ const ABSENT = ts.TypeFlags.Undefined | ts.TypeFlags.Void;
 
 /** Members that connect the parts of the client, or a simulation. */
 const WIRING =
-  /^(Cluster\.(view|identity|link|pick|learn|refresh|retrying|sleep|onClose)|\w*\.(transport|clock))$/;
+  /^(Cluster\.(view|identity|link|pick|learn|refresh|lockedOut|retrying|sleep|onClose)|\w*\.(transport|clock))$/;
 
 /** What a build offers. */
 export interface Offer {

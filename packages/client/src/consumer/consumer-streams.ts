@@ -275,7 +275,7 @@ export class ConsumerStreams implements StreamOwner {
     if (!this.#cluster.closed) this.#openMissing();
     this.#report();
     if (!this.#relays && this.#watch.troubled) void this.#seekRelay();
-    const fatal = this.#nodes.fatalError(this.#config.timeoutMilliseconds);
+    const fatal = this.#nodes.fatalError(this.#identity.topic, this.#config.timeoutMilliseconds);
     if (fatal !== null) this.#fail(fatal);
     else if (this.#complete) {
       this.#search.succeeded();

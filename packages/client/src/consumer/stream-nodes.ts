@@ -90,10 +90,12 @@ export class StreamNodes implements Iterable<StreamNode> {
    * Gives an error if the cluster is closed or refuses the credentials, or after `limit` ms without
    * a stream; 0: no limit.
    */
-  fatalError(limit: number): SeriatimError | null {
+  fatalError(topic: string, limit: number): SeriatimError | null {
     if (this.#cluster.closed) return new SeriatimError('CLOSED', 'the client is closed');
     // Without a known leader, the consumer opens no stream that could get this refusal.
-    if (this.#cluster.lockedOut !== null && !this.up) return toSeriatimError(this.#cluster.lockedOut);
+    const { lockedOut } = this.#cluster;
+    if (lockedOut !== null && [...this].every(({ stream }) => stream === null))
+      return toSeriatimError(lockedOut, { topic });
     if (limit === 0 || this.noteState() < limit) return null;
     const { code = 'DEADLINE', message = 'no node could be asked' } = this.lastError ?? {};
     return new SeriatimError(code, `no stream for ${limit} ms: ${message}`, { cause: this.lastError });

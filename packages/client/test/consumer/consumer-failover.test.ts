@@ -314,6 +314,22 @@ describe('Consumer, after a change of leader', () => {
     expect(code).toBe('UNAUTHENTICATED');
   });
 
+  it('waits for the answer of its leader if another node refuses its token', async () => {
+    const { clock, subscriptions, consumer, transport } = setUp(1);
+    const errors: unknown[] = [];
+    consumer()
+      .run(() => {})
+      .catch((error) => errors.push(error));
+    await clock.pass(500);
+    transport.onCall = () => {
+      throw new RefusalError('UNAUTHENTICATED', 'the token is not known');
+    };
+    transport.consume = () => ({ send() {}, cancel() {} });
+    subscriptions.breakNode('n:1');
+    await clock.pass(800);
+    expect(errors).toEqual([]);
+  });
+
   it('names a lease at the leader when the node that it asked is not', async () => {
     const { clock, subscriptions, consumer, publish, cluster } = setUp(1);
     publish(2, 1);
