@@ -26,13 +26,21 @@ export async function flawedWorker(
   flaw: Flaw,
   stop: AbortSignal,
 ): Promise<void> {
-  while ((await workOnStream(settings, work, flaw, stop)) !== status.OK && !stop.aborted) {
-    if (flaw === 'never reconnects') await new Promise(() => {});
+  for (;;) {
+    const { code, hadTask } = await workOnStream(settings, work, flaw, stop);
+    if (code === status.OK || stop.aborted) return;
+    // On a busy machine a stream can end before its first task, where no scenario expects a flaw.
+    if (flaw === 'never reconnects' && hadTask) await new Promise(() => {});
     await sleep(RETRY_MILLISECONDS);
   }
 }
 
-async function workOnStream(settings: Connect, work: Work, flaw: Flaw, stop: AbortSignal): Promise<status> {
+async function workOnStream(
+  settings: Connect,
+  work: Work,
+  flaw: Flaw,
+  stop: AbortSignal,
+): Promise<{ readonly code: status; readonly hadTask: boolean }> {
   const { client, metadata } = dial('Workers', settings);
   const stream: ClientDuplexStream<object, WorkResponse> = client['Work']?.(metadata);
   const running = new Map<number, AbortController>();
@@ -70,7 +78,7 @@ async function workOnStream(settings: Connect, work: Work, flaw: Flaw, stop: Abo
   for (const lost of running.values()) lost.abort();
   running.clear();
   client.close();
-  return code;
+  return { code, hadTask: lastOfGroup.size > 0 };
 }
 
 async function handle(
