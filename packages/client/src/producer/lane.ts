@@ -145,6 +145,8 @@ export class Lane {
   halted: GroupHaltedError | null = null;
   /** True if the lane is in a {@link LaneQueue}. */
   queued = false;
+  /** True if the lane got a message or an answer since the last sweep; see `lane-sweeper.ts`. */
+  used = true;
   first: Segment | null = null;
   last: Segment | null = null;
 
@@ -312,7 +314,7 @@ export class TopicLanes {
   readonly #clock: ClientClock;
   readonly lanes: Map<string, Lane> = new Map();
   readonly queues: Map<number, LaneQueue> = new Map();
-  /** How many idle lanes the last `forgetIdle` had to keep. They do not count for `lanesMax`. */
+  /** How many idle lanes the producer last had to keep. They do not count for `lanesMax`. */
   keptLanes = 0;
 
   constructor(name: string, backoff: BackoffConfig, clock: ClientClock) {

@@ -66,7 +66,8 @@ export interface ProducerConfig extends LegacyProducerOption {
   /**
    * Number of groups that the producer remembers. Above it, the producer takes a new identity and
    * forgets the groups without pending messages. Halted groups stay, and do not count. The same
-   * holds for a day for a group whose failed message can still arrive. Default: 1,000,000.
+   * holds for a day for a group whose failed message can still arrive. Below this number, the
+   * producer looks for idle groups to forget every 10 minutes. Default: 1,000,000.
    */
   readonly lanesMax: number;
   /** Maximum number of messages in accepted calls that are not settled. Default: 1,000,000. */

@@ -76,6 +76,7 @@ export class ProducerLanes {
    * last one may have ended before its message came.
    */
   ready(lane: Lane): void {
+    lane.used = true;
     if (!lane.ready) return;
     if (!lane.queued) lane.topic.queue(lane.partition).push(lane);
     this.#onReady();
@@ -186,20 +187,49 @@ export class ProducerLanes {
    */
   forgetIdle(): void {
     this.crowded = false;
-    const oldest = this.#cluster.clock.now() - ATTEMPT_DELAY_MILLISECONDS_MAX;
-    for (const topic of this.topics.values()) {
-      if (!this.#isCrowded(topic)) continue;
-      topic.keptLanes = 0;
-      for (const { group, idle, queued, halted, keepsIdentitySince } of topic.lanes.values()) {
-        if (!idle || queued) continue;
-        if (halted !== null || (keepsIdentitySince !== null && keepsIdentitySince > oldest))
-          topic.keptLanes++;
-        else topic.lanes.delete(group);
+    for (const topic of this.topics.values()) if (this.#isCrowded(topic)) this.#forget(topic, 'idle');
+  }
+
+  /** As {@link forgetIdle}, but in all topics, and only lanes unused since {@link clearUsed}. */
+  forgetStale(): void {
+    for (const topic of this.topics.values()) this.#forget(topic, 'stale');
+  }
+
+  /** Counts the lanes that {@link forgetStale} would forget, and all lanes. */
+  count(): { readonly stale: number; readonly total: number } {
+    const now = this.#cluster.clock.now();
+    let stale = 0;
+    let total = 0;
+    for (const { lanes } of this.topics.values()) {
+      total += lanes.size;
+      for (const lane of lanes.values()) {
+        if (!lane.used && lane.idle && !lane.queued && !mustStay(lane, now)) stale++;
       }
+    }
+    return { stale, total };
+  }
+
+  clearUsed(): void {
+    for (const { lanes } of this.topics.values()) for (const lane of lanes.values()) lane.used = false;
+  }
+
+  #forget(topic: TopicLanes, which: 'idle' | 'stale'): void {
+    const now = this.#cluster.clock.now();
+    topic.keptLanes = 0;
+    for (const lane of topic.lanes.values()) {
+      if (!lane.idle || lane.queued) continue;
+      if (mustStay(lane, now)) topic.keptLanes++;
+      else if (which === 'idle' || !lane.used) topic.lanes.delete(lane.group);
     }
   }
 
   #isCrowded({ lanes, keptLanes }: TopicLanes): boolean {
     return lanes.size - keptLanes > this.#config.lanesMax;
   }
+}
+
+/** True if the order of an idle lane's group still depends on that lane. */
+function mustStay({ halted, keepsIdentitySince }: Lane, now: number): boolean {
+  if (halted !== null) return true;
+  return keepsIdentitySince !== null && now - keepsIdentitySince < ATTEMPT_DELAY_MILLISECONDS_MAX;
 }

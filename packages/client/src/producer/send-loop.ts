@@ -5,6 +5,7 @@ import { Gatherer } from './gatherer.ts';
 import { IdentitySource } from './identity-source.ts';
 import type { ProducerIdentity } from './lane.ts';
 import { LaneOpener } from './lane-opener.ts';
+import { LaneSweeper } from './lane-sweeper.ts';
 import { groupLifetime, needsLifetime } from './late-retry.ts';
 import type { ProducerConfig } from './producer-config.ts';
 import type { ProducerEvents } from './producer-events.ts';
@@ -37,6 +38,7 @@ export class SendLoop {
   readonly #identities: IdentitySource;
   readonly #former: RequestFormer;
   readonly #settlement: Settlement;
+  readonly #sweeper: LaneSweeper;
   #unwatch: (() => void) | null = null;
   #scheduled = false;
   #cancelTimer: () => void = () => {};
@@ -58,6 +60,7 @@ export class SendLoop {
       producerName === null ? null : new LaneOpener(cluster, this.lanes, this.#identities, producerName);
     this.#former = new RequestFormer(cluster, config, this.lanes, this.opener);
     this.#settlement = new Settlement(cluster, this.lanes, config.idempotent);
+    this.#sweeper = new LaneSweeper(cluster, config, this.lanes, this.#identities);
   }
 
   /** Call it before each send, so that closing the cluster ends the send. */
@@ -72,6 +75,7 @@ export class SendLoop {
   }
 
   close(): void {
+    this.#sweeper.close();
     this.#cancelTimer();
     this.#stopWatching();
   }
