@@ -749,14 +749,17 @@ type PartitionInfo struct {
 	LowWatermark uint64 `protobuf:"varint,7,opt,name=low_watermark,json=lowWatermark,proto3" json:"low_watermark,omitempty"`
 	// Only in DescribeTopic: how far each replica is.
 	ReplicaStates []*ReplicaInfo `protobuf:"bytes,8,rep,name=replica_states,json=replicaStates,proto3" json:"replica_states,omitempty"`
-	// Groups whose route points here.
+	// Groups that are awake, and whose route points here.
 	Groups uint64 `protobuf:"varint,9,opt,name=groups,proto3" json:"groups,omitempty"`
 	// True: no leader answered. The watermarks are then those of the answering node's replica, which
 	// can be behind. They are 0 if that node has no replica. Always false if that node has a release
 	// before feature level 8.
-	Silent        bool `protobuf:"varint,10,opt,name=silent,proto3" json:"silent,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Silent bool `protobuf:"varint,10,opt,name=silent,proto3" json:"silent,omitempty"`
+	// Groups that sleep in this partition; unknown if `silent`. The number may include up to 1,024
+	// groups that retention has just ended.
+	SleepingGroups uint64 `protobuf:"varint,11,opt,name=sleeping_groups,json=sleepingGroups,proto3" json:"sleeping_groups,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *PartitionInfo) Reset() {
@@ -859,6 +862,13 @@ func (x *PartitionInfo) GetSilent() bool {
 	return false
 }
 
+func (x *PartitionInfo) GetSleepingGroups() uint64 {
+	if x != nil {
+		return x.SleepingGroups
+	}
+	return 0
+}
+
 type ReplicaInfo struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Node id.
@@ -936,12 +946,17 @@ type CreateTopicRequest struct {
 	RetentionMs uint64 `protobuf:"varint,4,opt,name=retention_ms,json=retentionMs,proto3" json:"retention_ms,omitempty"`
 	// Bytes kept per partition. Above this size the oldest segments are removed; 0: no limit.
 	RetentionBytes uint64 `protobuf:"varint,5,opt,name=retention_bytes,json=retentionBytes,proto3" json:"retention_bytes,omitempty"`
-	// Maximum number of message groups with a route; 0: 2,000,000. Further groups are refused with
-	// TOO_MANY_GROUPS.
+	// Maximum number of message groups that are awake; 0: 2,000,000. Further groups are refused with
+	// TOO_MANY_GROUPS. From 90 % of this number on, the groups that are idle longest go to sleep
+	// early, after at least 2 s. In a topic with a size limit or a retention under 10 minutes, they
+	// wait at least 10 minutes, or `group_ttl_ms` if that is shorter.
 	GroupsMax uint64 `protobuf:"varint,6,opt,name=groups_max,json=groupsMax,proto3" json:"groups_max,omitempty"`
-	// Milliseconds without a new message after which a group ends; 0: 24 hours. It stays while any of
-	// its messages is stored or a subscription needs it. Its next message starts again at sequence 1,
-	// in a higher route epoch.
+	// Milliseconds without a new message after which a group leaves memory, unless a subscription
+	// needs it; 0: 24 hours.
+	//   - While any of its messages is stored, the group sleeps. Its next message wakes it and
+	//     continues its sequence, in the same partition and route epoch.
+	//   - When retention has removed its messages, the group ends. Its next message starts again at
+	//     sequence 1, in a higher route epoch.
 	GroupTtlMs uint64 `protobuf:"varint,7,opt,name=group_ttl_ms,json=groupTtlMs,proto3" json:"group_ttl_ms,omitempty"`
 	// Milliseconds between two searches for such groups; 0: 30 minutes.
 	CleanupIntervalMs uint64 `protobuf:"varint,8,opt,name=cleanup_interval_ms,json=cleanupIntervalMs,proto3" json:"cleanup_interval_ms,omitempty"`
@@ -1110,9 +1125,9 @@ type TopicInfo struct {
 	RetentionMs uint64 `protobuf:"varint,5,opt,name=retention_ms,json=retentionMs,proto3" json:"retention_ms,omitempty"`
 	// Bytes per partition; 0: no limit.
 	RetentionBytes uint64 `protobuf:"varint,6,opt,name=retention_bytes,json=retentionBytes,proto3" json:"retention_bytes,omitempty"`
-	// Maximum number of message groups.
+	// Maximum number of message groups that are awake.
 	GroupsMax uint64 `protobuf:"varint,7,opt,name=groups_max,json=groupsMax,proto3" json:"groups_max,omitempty"`
-	// Milliseconds without a new message after which a group may end.
+	// Milliseconds without a new message after which a group may go to sleep or end.
 	GroupTtlMs uint64 `protobuf:"varint,8,opt,name=group_ttl_ms,json=groupTtlMs,proto3" json:"group_ttl_ms,omitempty"`
 	// Milliseconds between two searches for such groups.
 	CleanupIntervalMs uint64 `protobuf:"varint,9,opt,name=cleanup_interval_ms,json=cleanupIntervalMs,proto3" json:"cleanup_interval_ms,omitempty"`
@@ -3069,7 +3084,9 @@ type Route struct {
 	Pinned bool `protobuf:"varint,8,opt,name=pinned,proto3" json:"pinned,omitempty"`
 	// True: no leader answered, so `last_sequence` and `last_access_ms` are unknown. Always false if
 	// the answering node has a release before feature level 8.
-	Silent        bool `protobuf:"varint,9,opt,name=silent,proto3" json:"silent,omitempty"`
+	Silent bool `protobuf:"varint,9,opt,name=silent,proto3" json:"silent,omitempty"`
+	// True: the group sleeps, so its route is not in memory. Its next message wakes it.
+	Asleep        bool `protobuf:"varint,10,opt,name=asleep,proto3" json:"asleep,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3167,6 +3184,13 @@ func (x *Route) GetSilent() bool {
 	return false
 }
 
+func (x *Route) GetAsleep() bool {
+	if x != nil {
+		return x.Asleep
+	}
+	return false
+}
+
 type ListRoutesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Topic string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
@@ -3174,7 +3198,9 @@ type ListRoutesRequest struct {
 	Partition    uint32 `protobuf:"varint,2,opt,name=partition,proto3" json:"partition,omitempty"`
 	AnyPartition bool   `protobuf:"varint,3,opt,name=any_partition,json=anyPartition,proto3" json:"any_partition,omitempty"`
 	// Only groups whose names begin with this text; empty: all.
-	Prefix        string `protobuf:"bytes,4,opt,name=prefix,proto3" json:"prefix,omitempty"`
+	Prefix string `protobuf:"bytes,4,opt,name=prefix,proto3" json:"prefix,omitempty"`
+	// Leaves out sleeping groups.
+	AwakeOnly     bool `protobuf:"varint,5,opt,name=awake_only,json=awakeOnly,proto3" json:"awake_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3235,6 +3261,13 @@ func (x *ListRoutesRequest) GetPrefix() string {
 		return x.Prefix
 	}
 	return ""
+}
+
+func (x *ListRoutesRequest) GetAwakeOnly() bool {
+	if x != nil {
+		return x.AwakeOnly
+	}
+	return false
 }
 
 type MoveGroupsRequest struct {
@@ -3963,7 +3996,7 @@ func (x *OperationInfo) GetWaitsFor() []string {
 
 type ListRoutesResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// 1 to 1,000.
+	// Up to 1,000. A page can be empty while the node searches sleeping groups: keep reading.
 	Routes        []*Route `protobuf:"bytes,1,rep,name=routes,proto3" json:"routes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4040,7 +4073,7 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x03pid\x18\x04 \x01(\rR\x03pid\"6\n" +
 	"\bMetaInfo\x12\x16\n" +
 	"\x06leader\x18\x01 \x01(\rR\x06leader\x12\x12\n" +
-	"\x04term\x18\x02 \x01(\x04R\x04term\"\xc8\x02\n" +
+	"\x04term\x18\x02 \x01(\x04R\x04term\"\xf1\x02\n" +
 	"\rPartitionInfo\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\rR\tpartition\x12\x16\n" +
@@ -4052,7 +4085,8 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x0ereplica_states\x18\b \x03(\v2\x18.seriatim.v1.ReplicaInfoR\rreplicaStates\x12\x16\n" +
 	"\x06groups\x18\t \x01(\x04R\x06groups\x12\x16\n" +
 	"\x06silent\x18\n" +
-	" \x01(\bR\x06silent\"Q\n" +
+	" \x01(\bR\x06silent\x12'\n" +
+	"\x0fsleeping_groups\x18\v \x01(\x04R\x0esleepingGroups\"Q\n" +
 	"\vReplicaInfo\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x16\n" +
 	"\x06behind\x18\x02 \x01(\x04R\x06behind\x12\x16\n" +
@@ -4233,7 +4267,7 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\"<\n" +
 	"\x10GetRouteResponse\x12(\n" +
-	"\x05route\x18\x01 \x01(\v2\x12.seriatim.v1.RouteR\x05route\"\xfa\x01\n" +
+	"\x05route\x18\x01 \x01(\v2\x12.seriatim.v1.RouteR\x05route\"\x92\x02\n" +
 	"\x05Route\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x12\x1c\n" +
@@ -4243,12 +4277,16 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\rlast_sequence\x18\x06 \x01(\x04R\flastSequence\x12$\n" +
 	"\x0elast_access_ms\x18\a \x01(\x03R\flastAccessMs\x12\x16\n" +
 	"\x06pinned\x18\b \x01(\bR\x06pinned\x12\x16\n" +
-	"\x06silent\x18\t \x01(\bR\x06silent\"\x84\x01\n" +
+	"\x06silent\x18\t \x01(\bR\x06silent\x12\x16\n" +
+	"\x06asleep\x18\n" +
+	" \x01(\bR\x06asleep\"\xa3\x01\n" +
 	"\x11ListRoutesRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\rR\tpartition\x12#\n" +
 	"\rany_partition\x18\x03 \x01(\bR\fanyPartition\x12\x16\n" +
-	"\x06prefix\x18\x04 \x01(\tR\x06prefix\"d\n" +
+	"\x06prefix\x18\x04 \x01(\tR\x06prefix\x12\x1d\n" +
+	"\n" +
+	"awake_only\x18\x05 \x01(\bR\tawakeOnly\"d\n" +
 	"\x11MoveGroupsRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12!\n" +
 	"\fto_partition\x18\x02 \x01(\rR\vtoPartition\x12\x16\n" +

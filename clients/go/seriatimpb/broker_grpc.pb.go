@@ -123,10 +123,13 @@ type BrokerClient interface {
 	// UNAVAILABLE: NO_LEADER, NOT_LEADER, NOT_READY: open it again at the leader, after the last
 	// record received.
 	Fetch(ctx context.Context, in *FetchRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[FetchResponse], error)
-	// The route of a group. NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_GROUP (the group has no route).
+	// The route of a group, awake or asleep. The call does not wake the group. NOT_FOUND:
+	// UNKNOWN_TOPIC, UNKNOWN_GROUP (the group has no route).
 	GetRoute(ctx context.Context, in *GetRouteRequest, opts ...grpc.CallOption) (*GetRouteResponse, error)
 	// The routes of a topic, filtered, in no particular order, in pages of up to 1,000. Routes that
-	// are created or deleted meanwhile may be missing. NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_PARTITION.
+	// are created or deleted meanwhile may be missing. The call includes sleeping groups, and does
+	// not wake them. A search through millions of them can take tens of seconds, so use GetRoute for
+	// an exact name. NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_PARTITION.
 	ListRoutes(ctx context.Context, in *ListRoutesRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[ListRoutesResponse], error)
 	// Moves groups to another partition of their topic, and answers when they are there. Producers
 	// and consumers go on, and each group keeps its order and its sequences. NOT_FOUND:
@@ -452,10 +455,13 @@ type BrokerServer interface {
 	// UNAVAILABLE: NO_LEADER, NOT_LEADER, NOT_READY: open it again at the leader, after the last
 	// record received.
 	Fetch(*FetchRequest, grpc.ServerStreamingServer[FetchResponse]) error
-	// The route of a group. NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_GROUP (the group has no route).
+	// The route of a group, awake or asleep. The call does not wake the group. NOT_FOUND:
+	// UNKNOWN_TOPIC, UNKNOWN_GROUP (the group has no route).
 	GetRoute(context.Context, *GetRouteRequest) (*GetRouteResponse, error)
 	// The routes of a topic, filtered, in no particular order, in pages of up to 1,000. Routes that
-	// are created or deleted meanwhile may be missing. NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_PARTITION.
+	// are created or deleted meanwhile may be missing. The call includes sleeping groups, and does
+	// not wake them. A search through millions of them can take tens of seconds, so use GetRoute for
+	// an exact name. NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_PARTITION.
 	ListRoutes(*ListRoutesRequest, grpc.ServerStreamingServer[ListRoutesResponse]) error
 	// Moves groups to another partition of their topic, and answers when they are there. Producers
 	// and consumers go on, and each group keeps its order and its sequences. NOT_FOUND:

@@ -501,9 +501,12 @@ type TopicSummary struct {
 	// Partitions whose leader did not answer. All figures of the topic leave them out.
 	SilentPartitions uint32 `protobuf:"varint,3,opt,name=silent_partitions,json=silentPartitions,proto3" json:"silent_partitions,omitempty"`
 	Messages         uint64 `protobuf:"varint,4,opt,name=messages,proto3" json:"messages,omitempty"`
-	Groups           uint64 `protobuf:"varint,5,opt,name=groups,proto3" json:"groups,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// Groups that are awake.
+	Groups uint64 `protobuf:"varint,5,opt,name=groups,proto3" json:"groups,omitempty"`
+	// Groups that sleep, as in PartitionInfo.
+	SleepingGroups uint64 `protobuf:"varint,6,opt,name=sleeping_groups,json=sleepingGroups,proto3" json:"sleeping_groups,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *TopicSummary) Reset() {
@@ -567,6 +570,13 @@ func (x *TopicSummary) GetMessages() uint64 {
 func (x *TopicSummary) GetGroups() uint64 {
 	if x != nil {
 		return x.Groups
+	}
+	return 0
+}
+
+func (x *TopicSummary) GetSleepingGroups() uint64 {
+	if x != nil {
+		return x.SleepingGroups
 	}
 	return 0
 }
@@ -1691,7 +1701,7 @@ const file_seriatim_v1_desk_proto_rawDesc = "" +
 	"\x0eled_partitions\x18\a \x01(\rR\rledPartitions\x12'\n" +
 	"\x0freplicas_behind\x18\b \x01(\rR\x0ereplicasBehind\x12\x1d\n" +
 	"\n" +
-	"free_bytes\x18\t \x01(\x04R\tfreeBytes\"\xa3\x01\n" +
+	"free_bytes\x18\t \x01(\x04R\tfreeBytes\"\xcc\x01\n" +
 	"\fTopicSummary\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1e\n" +
 	"\n" +
@@ -1699,7 +1709,8 @@ const file_seriatim_v1_desk_proto_rawDesc = "" +
 	"partitions\x12+\n" +
 	"\x11silent_partitions\x18\x03 \x01(\rR\x10silentPartitions\x12\x1a\n" +
 	"\bmessages\x18\x04 \x01(\x04R\bmessages\x12\x16\n" +
-	"\x06groups\x18\x05 \x01(\x04R\x06groups\"\xa4\x03\n" +
+	"\x06groups\x18\x05 \x01(\x04R\x06groups\x12'\n" +
+	"\x0fsleeping_groups\x18\x06 \x01(\x04R\x0esleepingGroups\"\xa4\x03\n" +
 	"\x13SubscriptionSummary\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +

@@ -24,6 +24,8 @@ const BYTES_ANSWERED = new Set(['Fetch']);
 const BYTES = new Set(['OrderedProduce', 'OrderedProduceStream', 'Produce', 'Consume', 'Work']);
 /** Produce requests, which the strict walker reads, and the frame around them. */
 const READ_BY_HAND = new Set(['OrderedProduceRequest', 'ProduceRequest', 'OrderedProduceCall']);
+/** Fields that a request got after its release. Programs that leave them out must still compile. */
+const OPTIONAL = new Set(['ListRoutesRequest.awakeOnly']);
 
 const root = new protobuf.Root();
 root.resolvePath = (_origin, path) => join(protoRoot, path);
@@ -113,7 +115,10 @@ function declaration(message) {
   if (message.fieldsArray.length === 0) return `${head}export type ${message.name} = Record<never, never>;\n`;
   const fields = message.fieldsArray
     .filter((field) => kindOf(field) !== 'stored')
-    .map((field) => `${comment(field.comment, '  ')}  readonly ${field.name}: ${typeOf(field)};\n`);
+    .map((field) => {
+      const mark = OPTIONAL.has(`${message.name}.${field.name}`) ? '?' : '';
+      return `${comment(field.comment, '  ')}  readonly ${field.name}${mark}: ${typeOf(field)};\n`;
+    });
   return `${head}export interface ${message.name} {\n${fields.join('')}}\n`;
 }
 

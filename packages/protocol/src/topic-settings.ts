@@ -2,6 +2,8 @@
  * The settings of a topic. `default` is the value that 0 stands for. `option` and `help` belong to
  * `seriatim topic create`; an option with `<time>` takes values such as `30m`. To add a setting,
  * add its field to the proto file, a line here, and the code that uses it.
+ *
+ * The text of a released `help` is part of the public type. A `description` supersedes it.
  */
 export const TOPIC_SETTINGS = {
   retentionMs: {
@@ -18,16 +20,19 @@ export const TOPIC_SETTINGS = {
     default: 2_000_000,
     option: '--groups-max <n>',
     help: 'maximum number of message groups; 0: 2,000,000',
+    description: 'maximum number of message groups that are awake; 0: 2,000,000' as string,
   },
   groupTtlMs: {
     default: 86_400_000,
     option: '--group-ttl <time>',
     help: 'time without a new message after which a group may end; 0: 24h',
+    description: 'time without a new message after which a group may sleep or end; 0: 24h' as string,
   },
   cleanupIntervalMs: {
     default: 1_800_000,
     option: '--cleanup-interval <time>',
     help: 'time between two searches for groups that may end; 0: 30m',
+    description: 'time between two searches for groups that may sleep or end; 0: 30m' as string,
   },
   autoBalance: {
     default: 0,

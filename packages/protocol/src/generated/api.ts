@@ -111,11 +111,16 @@ export interface BrokerService extends ServiceDefinition {
    * record received.
    */
   readonly Fetch: MethodDefinition<FetchRequest, Buffer>;
-  /** The route of a group. NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_GROUP (the group has no route). */
+  /**
+   * The route of a group, awake or asleep. The call does not wake the group. NOT_FOUND:
+   * UNKNOWN_TOPIC, UNKNOWN_GROUP (the group has no route).
+   */
   readonly GetRoute: MethodDefinition<GetRouteRequest, GetRouteResponse>;
   /**
    * The routes of a topic, filtered, in no particular order, in pages of up to 1,000. Routes that
-   * are created or deleted meanwhile may be missing. NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_PARTITION.
+   * are created or deleted meanwhile may be missing. The call includes sleeping groups, and does
+   * not wake them. A search through millions of them can take tens of seconds, so use GetRoute for
+   * an exact name. NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_PARTITION.
    */
   readonly ListRoutes: MethodDefinition<ListRoutesRequest, ListRoutesResponse>;
   /**
@@ -876,7 +881,7 @@ export interface PartitionInfo {
   readonly lowWatermark: number;
   /** Only in DescribeTopic: how far each replica is. */
   readonly replicaStates: readonly ReplicaInfo[];
-  /** Groups whose route points here. */
+  /** Groups that are awake, and whose route points here. */
   readonly groups: number;
   /**
    * True: no leader answered. The watermarks are then those of the answering node's replica, which
@@ -884,6 +889,11 @@ export interface PartitionInfo {
    * before feature level 8.
    */
   readonly silent: boolean;
+  /**
+   * Groups that sleep in this partition; unknown if `silent`. The number may include up to 1,024
+   * groups that retention has just ended.
+   */
+  readonly sleepingGroups: number;
 }
 
 export interface ReplicaInfo {
@@ -913,14 +923,19 @@ export interface CreateTopicRequest {
   /** Bytes kept per partition. Above this size the oldest segments are removed; 0: no limit. */
   readonly retentionBytes: number;
   /**
-   * Maximum number of message groups with a route; 0: 2,000,000. Further groups are refused with
-   * TOO_MANY_GROUPS.
+   * Maximum number of message groups that are awake; 0: 2,000,000. Further groups are refused with
+   * TOO_MANY_GROUPS. From 90 % of this number on, the groups that are idle longest go to sleep
+   * early, after at least 2 s. In a topic with a size limit or a retention under 10 minutes, they
+   * wait at least 10 minutes, or `group_ttl_ms` if that is shorter.
    */
   readonly groupsMax: number;
   /**
-   * Milliseconds without a new message after which a group ends; 0: 24 hours. It stays while any of
-   * its messages is stored or a subscription needs it. Its next message starts again at sequence 1,
-   * in a higher route epoch.
+   * Milliseconds without a new message after which a group leaves memory, unless a subscription
+   * needs it; 0: 24 hours.
+   * - While any of its messages is stored, the group sleeps. Its next message wakes it and
+   *   continues its sequence, in the same partition and route epoch.
+   * - When retention has removed its messages, the group ends. Its next message starts again at
+   *   sequence 1, in a higher route epoch.
    */
   readonly groupTtlMs: number;
   /** Milliseconds between two searches for such groups; 0: 30 minutes. */
@@ -951,9 +966,9 @@ export interface TopicInfo {
   readonly retentionMs: number;
   /** Bytes per partition; 0: no limit. */
   readonly retentionBytes: number;
-  /** Maximum number of message groups. */
+  /** Maximum number of message groups that are awake. */
   readonly groupsMax: number;
-  /** Milliseconds without a new message after which a group may end. */
+  /** Milliseconds without a new message after which a group may go to sleep or end. */
   readonly groupTtlMs: number;
   /** Milliseconds between two searches for such groups. */
   readonly cleanupIntervalMs: number;
@@ -1328,6 +1343,8 @@ export interface Route {
    * the answering node has a release before feature level 8.
    */
   readonly silent: boolean;
+  /** True: the group sleeps, so its route is not in memory. Its next message wakes it. */
+  readonly asleep: boolean;
 }
 
 export interface ListRoutesRequest {
@@ -1337,6 +1354,8 @@ export interface ListRoutesRequest {
   readonly anyPartition: boolean;
   /** Only groups whose names begin with this text; empty: all. */
   readonly prefix: string;
+  /** Leaves out sleeping groups. */
+  readonly awakeOnly?: boolean;
 }
 
 export interface MoveGroupsRequest {
@@ -1436,7 +1455,7 @@ export interface OperationInfo {
 }
 
 export interface ListRoutesResponse {
-  /** 1 to 1,000. */
+  /** Up to 1,000. A page can be empty while the node searches sleeping groups: keep reading. */
   readonly routes: readonly Route[];
 }
 
@@ -2271,7 +2290,10 @@ export interface TopicSummary {
   /** Partitions whose leader did not answer. All figures of the topic leave them out. */
   readonly silentPartitions: number;
   readonly messages: number;
+  /** Groups that are awake. */
   readonly groups: number;
+  /** Groups that sleep, as in PartitionInfo. */
+  readonly sleepingGroups: number;
 }
 
 /**

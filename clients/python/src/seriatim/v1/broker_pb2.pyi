@@ -376,6 +376,7 @@ class PartitionInfo(google.protobuf.message.Message):
     REPLICA_STATES_FIELD_NUMBER: builtins.int
     GROUPS_FIELD_NUMBER: builtins.int
     SILENT_FIELD_NUMBER: builtins.int
+    SLEEPING_GROUPS_FIELD_NUMBER: builtins.int
     topic: builtins.str
     partition: builtins.int
     """From 0."""
@@ -388,11 +389,15 @@ class PartitionInfo(google.protobuf.message.Message):
     low_watermark: builtins.int
     """First offset that is still stored. It equals `high_watermark` if no record is stored."""
     groups: builtins.int
-    """Groups whose route points here."""
+    """Groups that are awake, and whose route points here."""
     silent: builtins.bool
     """True: no leader answered. The watermarks are then those of the answering node's replica, which
     can be behind. They are 0 if that node has no replica. Always false if that node has a release
     before feature level 8.
+    """
+    sleeping_groups: builtins.int
+    """Groups that sleep in this partition; unknown if `silent`. The number may include up to 1,024
+    groups that retention has just ended.
     """
     @property
     def replicas(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
@@ -415,8 +420,9 @@ class PartitionInfo(google.protobuf.message.Message):
         replica_states: collections.abc.Iterable[global___ReplicaInfo] | None = ...,
         groups: builtins.int = ...,
         silent: builtins.bool = ...,
+        sleeping_groups: builtins.int = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["groups", b"groups", "high_watermark", b"high_watermark", "leader", b"leader", "low_watermark", b"low_watermark", "partition", b"partition", "replica_states", b"replica_states", "replicas", b"replicas", "silent", b"silent", "term", b"term", "topic", b"topic"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["groups", b"groups", "high_watermark", b"high_watermark", "leader", b"leader", "low_watermark", b"low_watermark", "partition", b"partition", "replica_states", b"replica_states", "replicas", b"replicas", "silent", b"silent", "sleeping_groups", b"sleeping_groups", "term", b"term", "topic", b"topic"]) -> None: ...
 
 global___PartitionInfo = PartitionInfo
 
@@ -472,13 +478,18 @@ class CreateTopicRequest(google.protobuf.message.Message):
     retention_bytes: builtins.int
     """Bytes kept per partition. Above this size the oldest segments are removed; 0: no limit."""
     groups_max: builtins.int
-    """Maximum number of message groups with a route; 0: 2,000,000. Further groups are refused with
-    TOO_MANY_GROUPS.
+    """Maximum number of message groups that are awake; 0: 2,000,000. Further groups are refused with
+    TOO_MANY_GROUPS. From 90 % of this number on, the groups that are idle longest go to sleep
+    early, after at least 2 s. In a topic with a size limit or a retention under 10 minutes, they
+    wait at least 10 minutes, or `group_ttl_ms` if that is shorter.
     """
     group_ttl_ms: builtins.int
-    """Milliseconds without a new message after which a group ends; 0: 24 hours. It stays while any of
-    its messages is stored or a subscription needs it. Its next message starts again at sequence 1,
-    in a higher route epoch.
+    """Milliseconds without a new message after which a group leaves memory, unless a subscription
+    needs it; 0: 24 hours.
+    - While any of its messages is stored, the group sleeps. Its next message wakes it and
+      continues its sequence, in the same partition and route epoch.
+    - When retention has removed its messages, the group ends. Its next message starts again at
+      sequence 1, in a higher route epoch.
     """
     cleanup_interval_ms: builtins.int
     """Milliseconds between two searches for such groups; 0: 30 minutes."""
@@ -550,9 +561,9 @@ class TopicInfo(google.protobuf.message.Message):
     retention_bytes: builtins.int
     """Bytes per partition; 0: no limit."""
     groups_max: builtins.int
-    """Maximum number of message groups."""
+    """Maximum number of message groups that are awake."""
     group_ttl_ms: builtins.int
-    """Milliseconds without a new message after which a group may end."""
+    """Milliseconds without a new message after which a group may go to sleep or end."""
     cleanup_interval_ms: builtins.int
     """Milliseconds between two searches for such groups."""
     auto_balance: builtins.int
@@ -1403,6 +1414,7 @@ class Route(google.protobuf.message.Message):
     LAST_ACCESS_MS_FIELD_NUMBER: builtins.int
     PINNED_FIELD_NUMBER: builtins.int
     SILENT_FIELD_NUMBER: builtins.int
+    ASLEEP_FIELD_NUMBER: builtins.int
     topic: builtins.str
     group: builtins.str
     partition: builtins.int
@@ -1420,6 +1432,8 @@ class Route(google.protobuf.message.Message):
     """True: no leader answered, so `last_sequence` and `last_access_ms` are unknown. Always false if
     the answering node has a release before feature level 8.
     """
+    asleep: builtins.bool
+    """True: the group sleeps, so its route is not in memory. Its next message wakes it."""
     def __init__(
         self,
         *,
@@ -1432,8 +1446,9 @@ class Route(google.protobuf.message.Message):
         last_access_ms: builtins.int = ...,
         pinned: builtins.bool = ...,
         silent: builtins.bool = ...,
+        asleep: builtins.bool = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["epoch", b"epoch", "group", b"group", "last_access_ms", b"last_access_ms", "last_sequence", b"last_sequence", "leader", b"leader", "partition", b"partition", "pinned", b"pinned", "silent", b"silent", "topic", b"topic"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["asleep", b"asleep", "epoch", b"epoch", "group", b"group", "last_access_ms", b"last_access_ms", "last_sequence", b"last_sequence", "leader", b"leader", "partition", b"partition", "pinned", b"pinned", "silent", b"silent", "topic", b"topic"]) -> None: ...
 
 global___Route = Route
 
@@ -1445,12 +1460,15 @@ class ListRoutesRequest(google.protobuf.message.Message):
     PARTITION_FIELD_NUMBER: builtins.int
     ANY_PARTITION_FIELD_NUMBER: builtins.int
     PREFIX_FIELD_NUMBER: builtins.int
+    AWAKE_ONLY_FIELD_NUMBER: builtins.int
     topic: builtins.str
     partition: builtins.int
     """Only routes to this partition; ignored with `any_partition`."""
     any_partition: builtins.bool
     prefix: builtins.str
     """Only groups whose names begin with this text; empty: all."""
+    awake_only: builtins.bool
+    """Leaves out sleeping groups."""
     def __init__(
         self,
         *,
@@ -1458,8 +1476,9 @@ class ListRoutesRequest(google.protobuf.message.Message):
         partition: builtins.int = ...,
         any_partition: builtins.bool = ...,
         prefix: builtins.str = ...,
+        awake_only: builtins.bool = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["any_partition", b"any_partition", "partition", b"partition", "prefix", b"prefix", "topic", b"topic"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["any_partition", b"any_partition", "awake_only", b"awake_only", "partition", b"partition", "prefix", b"prefix", "topic", b"topic"]) -> None: ...
 
 global___ListRoutesRequest = ListRoutesRequest
 
@@ -1748,7 +1767,7 @@ class ListRoutesResponse(google.protobuf.message.Message):
     ROUTES_FIELD_NUMBER: builtins.int
     @property
     def routes(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___Route]:
-        """1 to 1,000."""
+        """Up to 1,000. A page can be empty while the node searches sleeping groups: keep reading."""
 
     def __init__(
         self,

@@ -277,7 +277,8 @@ class BrokerServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def GetRoute(self, request, context):
-        """The route of a group. NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_GROUP (the group has no route).
+        """The route of a group, awake or asleep. The call does not wake the group. NOT_FOUND:
+        UNKNOWN_TOPIC, UNKNOWN_GROUP (the group has no route).
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -285,7 +286,9 @@ class BrokerServicer(object):
 
     def ListRoutes(self, request, context):
         """The routes of a topic, filtered, in no particular order, in pages of up to 1,000. Routes that
-        are created or deleted meanwhile may be missing. NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_PARTITION.
+        are created or deleted meanwhile may be missing. The call includes sleeping groups, and does
+        not wake them. A search through millions of them can take tens of seconds, so use GetRoute for
+        an exact name. NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_PARTITION.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

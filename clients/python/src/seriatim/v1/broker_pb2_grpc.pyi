@@ -167,14 +167,18 @@ class BrokerStub:
         seriatim.v1.broker_pb2.GetRouteRequest,
         seriatim.v1.broker_pb2.GetRouteResponse,
     ]
-    """The route of a group. NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_GROUP (the group has no route)."""
+    """The route of a group, awake or asleep. The call does not wake the group. NOT_FOUND:
+    UNKNOWN_TOPIC, UNKNOWN_GROUP (the group has no route).
+    """
 
     ListRoutes: grpc.UnaryStreamMultiCallable[
         seriatim.v1.broker_pb2.ListRoutesRequest,
         seriatim.v1.broker_pb2.ListRoutesResponse,
     ]
     """The routes of a topic, filtered, in no particular order, in pages of up to 1,000. Routes that
-    are created or deleted meanwhile may be missing. NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_PARTITION.
+    are created or deleted meanwhile may be missing. The call includes sleeping groups, and does
+    not wake them. A search through millions of them can take tens of seconds, so use GetRoute for
+    an exact name. NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_PARTITION.
     """
 
     MoveGroups: grpc.UnaryUnaryMultiCallable[
@@ -365,14 +369,18 @@ class BrokerAsyncStub:
         seriatim.v1.broker_pb2.GetRouteRequest,
         seriatim.v1.broker_pb2.GetRouteResponse,
     ]
-    """The route of a group. NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_GROUP (the group has no route)."""
+    """The route of a group, awake or asleep. The call does not wake the group. NOT_FOUND:
+    UNKNOWN_TOPIC, UNKNOWN_GROUP (the group has no route).
+    """
 
     ListRoutes: grpc.aio.UnaryStreamMultiCallable[
         seriatim.v1.broker_pb2.ListRoutesRequest,
         seriatim.v1.broker_pb2.ListRoutesResponse,
     ]
     """The routes of a topic, filtered, in no particular order, in pages of up to 1,000. Routes that
-    are created or deleted meanwhile may be missing. NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_PARTITION.
+    are created or deleted meanwhile may be missing. The call includes sleeping groups, and does
+    not wake them. A search through millions of them can take tens of seconds, so use GetRoute for
+    an exact name. NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_PARTITION.
     """
 
     MoveGroups: grpc.aio.UnaryUnaryMultiCallable[
@@ -591,7 +599,9 @@ class BrokerServicer(metaclass=abc.ABCMeta):
         request: seriatim.v1.broker_pb2.GetRouteRequest,
         context: _ServicerContext,
     ) -> typing.Union[seriatim.v1.broker_pb2.GetRouteResponse, collections.abc.Awaitable[seriatim.v1.broker_pb2.GetRouteResponse]]:
-        """The route of a group. NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_GROUP (the group has no route)."""
+        """The route of a group, awake or asleep. The call does not wake the group. NOT_FOUND:
+        UNKNOWN_TOPIC, UNKNOWN_GROUP (the group has no route).
+        """
 
     @abc.abstractmethod
     def ListRoutes(
@@ -600,7 +610,9 @@ class BrokerServicer(metaclass=abc.ABCMeta):
         context: _ServicerContext,
     ) -> typing.Union[collections.abc.Iterator[seriatim.v1.broker_pb2.ListRoutesResponse], collections.abc.AsyncIterator[seriatim.v1.broker_pb2.ListRoutesResponse]]:
         """The routes of a topic, filtered, in no particular order, in pages of up to 1,000. Routes that
-        are created or deleted meanwhile may be missing. NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_PARTITION.
+        are created or deleted meanwhile may be missing. The call includes sleeping groups, and does
+        not wake them. A search through millions of them can take tens of seconds, so use GetRoute for
+        an exact name. NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_PARTITION.
         """
 
     @abc.abstractmethod

@@ -210,12 +210,16 @@ class TopicSummary(google.protobuf.message.Message):
     SILENT_PARTITIONS_FIELD_NUMBER: builtins.int
     MESSAGES_FIELD_NUMBER: builtins.int
     GROUPS_FIELD_NUMBER: builtins.int
+    SLEEPING_GROUPS_FIELD_NUMBER: builtins.int
     name: builtins.str
     partitions: builtins.int
     silent_partitions: builtins.int
     """Partitions whose leader did not answer. All figures of the topic leave them out."""
     messages: builtins.int
     groups: builtins.int
+    """Groups that are awake."""
+    sleeping_groups: builtins.int
+    """Groups that sleep, as in PartitionInfo."""
     def __init__(
         self,
         *,
@@ -224,8 +228,9 @@ class TopicSummary(google.protobuf.message.Message):
         silent_partitions: builtins.int = ...,
         messages: builtins.int = ...,
         groups: builtins.int = ...,
+        sleeping_groups: builtins.int = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["groups", b"groups", "messages", b"messages", "name", b"name", "partitions", b"partitions", "silent_partitions", b"silent_partitions"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["groups", b"groups", "messages", b"messages", "name", b"name", "partitions", b"partitions", "silent_partitions", b"silent_partitions", "sleeping_groups", b"sleeping_groups"]) -> None: ...
 
 global___TopicSummary = TopicSummary
 
