@@ -1,6 +1,6 @@
 import { OrderedProducer, RepairDesk, SubscriptionAdmin } from '@seriatim/client';
 import type { Overview } from '@seriatim/protocol';
-import type { Browser, Locator, Page } from 'playwright-core';
+import type { Browser, Locator, Page, Route } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { openBrowser } from './browser.ts';
@@ -109,6 +109,22 @@ describe('the screens of parked groups', () => {
     await texts('td a').toEqual(orders(300, 10));
     await find('nobody');
     await shows('The topic has no group whose name begins with "nobody"');
+  });
+
+  test('find a sleeping group by its name before the list arrives, and read past empty pages', async () => {
+    onTestFinished(() => page.unrouteAll());
+    const exact = { group: 'old-1', asleep: true };
+    await page.route('**/api/GetRoute', (call) => call.fulfill({ json: { route: exact } }));
+    const lists: Route[] = [];
+    await page.route('**/api/ListRoutes', (call) => void lists.push(call));
+    await open('group/orders/billing/old-1/list');
+    await texts('.names > span').toEqual(['old-1 (asleep)']);
+    await expect.poll(() => lists.length).toBeGreaterThan(0);
+    const pages = [[], [{ group: 'old-10', asleep: false }], [], [exact]];
+    await lists.at(-1)?.fulfill({ body: pages.map((routes) => JSON.stringify({ routes })).join('\n') });
+    await texts('.names > span').toEqual(['old-1 (asleep)', 'old-10']);
+    await open('group/orders/billing/order-101');
+    await shows('asleep, until its next message');
   });
 
   test('mark a replaced message and its BOM, and replace it again without the BOM', async () => {

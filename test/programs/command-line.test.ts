@@ -97,6 +97,7 @@ describe('seriatim', () => {
       leader: expect.any(Number),
       lastSequence: count,
       lastAccess: expect.anything(),
+      asleep: false,
       pinned: false,
     });
     const listed = await run('route', 'list', 'changes', '--prefix', 'packages/part-3/', '--json');

@@ -81,7 +81,7 @@ describe('seriatim topic', () => {
     });
     const shown = (await seriatim('topic', 'describe', 't')).out;
     expect(shown).toContain('node 1');
-    expect(shown).toContain('0 of 2,000,000 groups. They stay for ever');
+    expect(shown).toMatch(/0 of 2,000,000 groups awake; asleep: 0\..* It stays for ever/);
     expect((await seriatim('topic', 'delete', 't')).code).toBe(0);
     const gone = await seriatim('topic', 'describe', 't', '--json');
     expect(gone).toMatchObject({ code: 1, out: '' });
@@ -272,6 +272,7 @@ describe('seriatim route and cluster', () => {
       lastSequence: 2,
       lastAccess: 1_700_000_000_000,
       pinned: false,
+      asleep: false,
     });
     const listed = (await seriatim('route', 'list', 't', '--prefix', 'a', '--json')).lines();
     expect(listed.map(({ group }) => group)).toEqual(['a', 'ab']);
@@ -279,6 +280,23 @@ describe('seriatim route and cluster', () => {
     const none = await seriatim('route', 'get', 't', 'zzz');
     expect(none.code).toBe(1);
     expect(none.err).toContain('UNKNOWN_GROUP');
+  });
+
+  it('tells sleeping groups from those that are awake, and moves them last', async () => {
+    broker.createTopic('t', 1);
+    const path = fileOf('asleep.ndjson', ['{"g":"a"}', '{"g":"b"}', '{"g":"c"}']);
+    await seriatim('produce', 't', '--file', path, '--group-field', 'g');
+    broker.asleep.add('a').add('b');
+    expect((await seriatim('route', 'get', 't', 'a', '--json')).lines()).toMatchObject([{ asleep: true }]);
+    expect((await seriatim('route', 'list', 't')).out).toMatch(/^b\t.*\tasleep\nc\t.*\tawake$/m);
+    expect((await seriatim('route', 'list', 't', '--awake', '--json')).lines()).toMatchObject([
+      { group: 'c' },
+    ]);
+    expect((await seriatim('topic', 'describe', 't')).out).toContain(
+      '1 of 2,000,000 groups awake; asleep: 2.',
+    );
+    await seriatim('route', 'move', 't', '--from', '0', '--count', '2', '--to', '1');
+    expect(balance.moves).toMatchObject([{ groups: ['c', 'a'] }]);
   });
 
   it('shows the traffic, plans moves and makes them', async () => {

@@ -9,7 +9,7 @@ import { hasLeader, isPartial } from './coverage.ts';
 import { ActorFields, question, who } from './dialog.tsx';
 import { ParkedGroups, TopicGroups } from './group-lists.tsx';
 import { ago, may } from './live.ts';
-import { Facts, GROUP_STATES, number, onFields } from './parts.tsx';
+import { Facts, GROUP_STATES, number, onFields, UnknownValue } from './parts.tsx';
 import { askForGroup, ResolveButtons } from './resolutions.tsx';
 import { href, route } from './route.ts';
 import { type Answer, useAnswer } from './use-answer.ts';
@@ -78,7 +78,13 @@ function Matches({ overview, topic, name, group: prefix }: Place & { overview: O
       {prefix !== '' && (
         <>
           <h2>Groups in any state{beginning}</h2>
-          <TopicGroups overview={overview} topic={topic} name={name} prefix={prefix} />
+          <TopicGroups
+            key={`${topic}/${prefix}`}
+            overview={overview}
+            topic={topic}
+            name={name}
+            prefix={prefix}
+          />
         </>
       )}
     </>
@@ -150,6 +156,7 @@ function Group({
             'Consumer that has it': visibleName(found.consumer) || 'none',
             'Failures of its next message': found.failures,
             Partition: found.partition,
+            'Awake or asleep': <SleepState topic={topic} group={group} />,
             ...since,
           }}
         />
@@ -176,6 +183,13 @@ function Group({
       <ActionLog {...place} />
     </>
   );
+}
+
+function SleepState({ topic, group }: Omit<Place, 'name'>) {
+  const request = { topic, group };
+  const found = useAnswer((signal) => call('GetRoute', request, signal), [request], 2_000).value?.route;
+  if (!found) return <UnknownValue />;
+  return found.asleep ? 'asleep, until its next message' : 'awake';
 }
 
 /** The group's sequences from left to right. A short range still gets room for its label. */

@@ -31,7 +31,8 @@ export const TopicsScreen = ({ overview }: { overview: Overview }) => (
           </>
         ),
         Messages: (topic) => <Figure value={topic.messages} of={topic} />,
-        Groups: ({ groups }) => <Figure value={groups} />,
+        'Groups awake': ({ groups }) => <Figure value={groups} />,
+        'Groups asleep': (topic) => <Figure value={topic.sleepingGroups} of={topic} />,
         Partitions: ({ partitions }) => partitions,
       }}
     />
@@ -74,7 +75,10 @@ export function TopicScreen({ topic, group }: { topic: string; group: string }) 
                       .toSorted((a, b) => a.node - b.node)
                       .map(({ node, reason }) => `node ${node} ${reason || 'in sync'}`)
                       .join(', '),
-              Groups: ({ groups }) => groups,
+              'Groups awake': ({ groups }) => groups,
+              'Groups asleep': ({ sleepingGroups, silent }) => (
+                <Figure value={silent ? null : sleepingGroups} />
+              ),
               'First offset': ({ lowWatermark, silent }) => <Figure value={silent ? null : lowWatermark} />,
               'Next offset': ({ highWatermark, silent }) => <Figure value={silent ? null : highWatermark} />,
             }}

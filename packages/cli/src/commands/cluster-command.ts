@@ -10,7 +10,7 @@ import { note, type Terminal, write, writeJson } from '../output/terminal.ts';
 import { commandText } from '../output/text.ts';
 import { isSilent, noneText, noteOutage, type Outage, unknownField } from './outage.ts';
 import { totalsOf } from './subscription-command.ts';
-import { health, lagOf, messagesCell } from './topic-command.ts';
+import { health, lagOf, messagesCell, sleepingCell } from './topic-command.ts';
 
 interface TopicStatus {
   readonly name: string;
@@ -24,7 +24,8 @@ const TOO_FEW = ', too few replicas';
 const TOPICS: Columns<TopicStatus> = {
   Topic: ({ name }) => name,
   Messages: ({ partitions }) => messagesCell(partitions),
-  Groups: ({ partitions }) => partitions.reduce((sum, { groups }) => sum + groups, 0),
+  'Groups awake': ({ partitions }) => partitions.reduce((sum, { groups }) => sum + groups, 0),
+  Asleep: ({ partitions }) => sleepingCell(partitions),
   State: ({ partitions, lacksReplicas }) => prose(health(partitions) + (lacksReplicas ? TOO_FEW : '')),
 };
 

@@ -25,6 +25,7 @@ const ROUTES: Columns<Route> = {
     return route.lastAccessMs === 0 ? '' : fromNow(route.lastAccessMs);
   },
   Pinned: ({ pinned }) => (pinned ? 'yes' : 'no'),
+  State: ({ asleep }) => (asleep ? 'asleep' : 'awake'),
 };
 
 /** The code of a partition whose leader has measured for less than 30 s. */
@@ -66,10 +67,13 @@ export async function getRoute(
 }
 
 /** `route list`: routes are shown as they arrive, so that a million of them need little memory. */
-export async function listRoutes(terminal: Terminal, options: TopicOptions & RouteFilter): Promise<void> {
-  const { topic, partition, prefix } = options;
+export async function listRoutes(
+  terminal: Terminal,
+  options: TopicOptions & Omit<RouteFilter, 'awakeOnly'> & { readonly awake?: boolean },
+): Promise<void> {
+  const { topic, partition, prefix, awake } = options;
   await reading(Admin, terminal, options, async (admin, _call, outage) => {
-    const routes = admin.listRoutes({ topic, partition, prefix });
+    const routes = admin.listRoutes({ topic, partition, prefix, awakeOnly: awake });
     if (options.json) for await (const route of routes) await writeJson(terminal, routeLine(route, outage));
     else
       await writeTable(
@@ -194,23 +198,25 @@ function groupsByTarget(moves: DescribeTrafficResponse['moves']): ReadonlyMap<nu
   return found;
 }
 
+/** Takes sleeping groups only if too few are awake, because moving them shifts no load. */
 async function firstGroups(
   admin: Admin,
   topic: string,
   partition: number | undefined,
   wanted = 0,
 ): Promise<readonly string[]> {
-  const groups: string[] = [];
-  for await (const { group, pinned } of admin.listRoutes({ topic, partition })) {
-    if (pinned) continue;
-    groups.push(group);
-    if (groups.length === wanted) break;
+  const groups = new Set<string>();
+  for (const awakeOnly of [true, false]) {
+    for await (const { group, pinned } of admin.listRoutes({ topic, partition, awakeOnly })) {
+      if (!pinned) groups.add(group);
+      if (groups.size === wanted) return [...groups];
+    }
   }
-  return groups;
+  return [...groups];
 }
 
 function routeLine(route: Route, outage: Outage): object {
-  const { topic, group, partition, epoch, leader, lastSequence, lastAccessMs, pinned } = route;
+  const { topic, group, partition, epoch, leader, lastSequence, lastAccessMs, pinned, asleep } = route;
   return {
     topic,
     group,
@@ -220,6 +226,7 @@ function routeLine(route: Route, outage: Outage): object {
     lastSequence,
     lastAccess: lastAccessMs,
     pinned,
+    asleep,
     ...unknownField(outage, Number(isSilent(route))),
   };
 }

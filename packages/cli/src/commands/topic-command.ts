@@ -15,14 +15,15 @@ const TOPICS: Columns<TopicInfo> = {
   Replicas: ({ replicas }) => replicas,
   'Keeps messages': ({ retentionMs }) => (retentionMs === 0 ? 'for ever' : span(retentionMs)),
   'Bytes per partition': ({ retentionBytes }) => (retentionBytes === 0 ? 'no limit' : size(retentionBytes)),
-  'Max groups': ({ groupsMax }) => groupsMax,
+  'Max groups awake': ({ groupsMax }) => groupsMax,
 };
 
 const PARTITIONS: Columns<PartitionInfo> = {
   Partition: ({ partition }) => partition,
   Leader: leaderText,
   Messages: (partition) => messagesCell([partition]),
-  Groups: ({ groups }) => groups,
+  'Groups awake': ({ groups }) => groups,
+  Asleep: (partition) => sleepingCell([partition]),
   Replicas: (partition) =>
     prose(
       `nodes ${partition.replicas.join(', ')}: ${isSilent(partition) ? UNKNOWN : lagOf(partition) || 'in sync'}`,
@@ -103,7 +104,7 @@ export async function deleteTopic(terminal: Terminal, options: TopicOptions & Co
   await say(terminal, options, { deleted: name }, `topic ${name} deleted`);
 }
 
-/** Says how many groups a topic has and may have, and when one ends. */
+/** Says how many groups a topic has and may have, and when one sleeps or ends. */
 function groupsText(
   { groupsMax, groupTtlMs, retentionBytes, retentionMs }: TopicInfo,
   partitions: readonly PartitionInfo[],
@@ -111,14 +112,17 @@ function groupsText(
   const groups = partitions.reduce((sum, partition) => sum + partition.groups, 0);
   const end =
     retentionMs === 0 && retentionBytes === 0
-      ? 'They stay for ever, like their messages.'
-      : `A group ends when retention has removed its messages, no new one came for ${span(groupTtlMs)} (less near the limit), and no subscription needs it.`;
-  return `${groups.toLocaleString('en')} of ${count(groupsMax, 'group')}. ${end}`;
+      ? 'It stays for ever, like its messages.'
+      : 'It ends when retention has removed its messages.';
+  const asleep = sleepingCell(partitions).toLocaleString('en');
+  const sleep = `A group sleeps when no message came for ${span(groupTtlMs)} (less near the limit) and no subscription needs it.`;
+  return `${groups.toLocaleString('en')} of ${count(groupsMax, 'group')} awake; asleep: ${asleep}. ${sleep} ${end}`;
 }
 
 function describedPartition(partition: PartitionInfo): object {
   const { topic: _, replicaStates, ...rest } = partition;
-  return { ...rest, silent: isSilent(partition), replicaStates };
+  const silent = isSilent(partition);
+  return { ...rest, sleepingGroups: silent ? null : rest.sleepingGroups, silent, replicaStates };
 }
 
 /** Names the leader of a partition, or of a route's partition. */
@@ -131,6 +135,13 @@ export function leaderText({ leader, silent }: Pick<PartitionInfo, 'leader' | 's
 export function messagesCell(partitions: readonly PartitionInfo[]): number | string {
   const stored = partitions.reduce((sum, one) => sum + one.highWatermark - one.lowWatermark, 0);
   return sumCell(stored, !partitions.some(isSilent));
+}
+
+/** The sleeping groups. Only the leader of a partition reports them. */
+export function sleepingCell(partitions: readonly PartitionInfo[]): number | string {
+  const known = partitions.filter((one) => !isSilent(one));
+  const sleeping = known.reduce((sum, one) => sum + one.sleepingGroups, 0);
+  return sumCell(sleeping, known.length === partitions.length);
 }
 
 /** Says which replicas of a partition are behind and why. Empty: none is. */

@@ -28,8 +28,8 @@ export function addSettings<Name extends string>(
     );
 }
 
-function optionOf({ option, help, words, min = 0, max }: Setting, terminal: Terminal): Option {
-  const made = new Option(option, help);
+function optionOf({ option, help, description, words, min = 0, max }: Setting, terminal: Terminal): Option {
+  const made = new Option(option, description ?? help);
   if (words !== undefined) return made.choices(words);
   if (option.endsWith('<time>')) return made.argParser((text) => timeOf(made, text, terminal));
   if (option.endsWith('<size>')) return made.argParser(byteCount);

@@ -13,6 +13,7 @@ export function addRouteCommands({ root, leaf, run }: CommandLine): void {
   leaf(route, 'list <topic>', 'List the routes of a topic.')
     .option('--partition <n>', 'only routes to this partition', wholeNumber(0))
     .option('--prefix <text>', 'only groups that begin with this text')
+    .option('--awake', 'leave out sleeping groups; quicker if there are millions')
     .action(run(commands, 'listRoutes'));
   leaf(route, 'move <topic> [group]', 'Move a group, or some groups of a partition, to another partition.')
     .requiredOption('--to <n>', 'the partition that the groups move to', wholeNumber(0))

@@ -444,6 +444,12 @@ describe('without a quorum', () => {
     ]);
   });
 
+  it('`topic describe` does not claim that no group sleeps', async () => {
+    expect((await seriatim('topic', 'describe', 't')).out).toMatch(/\tunknown\tnodes/);
+    const { json } = await seriatim('topic', 'describe', 't', '--json');
+    expect(json).toMatchObject([{ partitions: [{ sleepingGroups: null }] }]);
+  });
+
   it('`route list` does not claim that a group does not exist', async () => {
     expect((await seriatim('route', 'list', 't')).err).toContain(
       'It is unknown whether there are such groups.',

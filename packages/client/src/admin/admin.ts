@@ -24,7 +24,16 @@ import {
   tellHint,
 } from '../connection/cluster-client.ts';
 import type { CallOptions } from '../connection/cluster-connection.ts';
-import { type Checks, fields, list, object, optional, text, withLongNames } from '../contracts/arguments.ts';
+import {
+  type Checks,
+  fields,
+  flag,
+  list,
+  object,
+  optional,
+  text,
+  withLongNames,
+} from '../contracts/arguments.ts';
 import { SeriatimError, toSeriatimError } from '../contracts/error.ts';
 import type { LegacyRetentionOption } from '../contracts/legacy.ts';
 import { nameText, partitionNumber, rounded, uint32, uint64 } from '../contracts/request-checks.ts';
@@ -53,6 +62,8 @@ export interface RouteFilter {
   readonly partition?: number | undefined;
   /** Only groups whose names begin with this text. */
   readonly prefix?: string | undefined;
+  /** Leaves out sleeping groups. Default: false. */
+  readonly awakeOnly?: boolean | undefined;
 }
 
 const amount = optional(rounded(uint64()));
@@ -82,6 +93,7 @@ const ROUTE_FILTER = fields<RouteFilter>({
   topic: nameText,
   partition: optional(partitionNumber),
   prefix: optional(nameText),
+  awakeOnly: optional(flag),
 });
 
 /**
@@ -143,7 +155,7 @@ export class Admin extends ClusterClient {
     await this.remove('DeleteTopic', { name: nameText(name, 'name') }, callOptions(options), 'UNKNOWN_TOPIC');
   }
 
-  /** Gives the route of a group. Throws UNKNOWN_GROUP if it has none. */
+  /** Gives the route of a group, and does not wake it. Throws UNKNOWN_GROUP if it has none. */
   async getRoute(topic: string, group: string, options: CallOptions = {}): Promise<Route> {
     const { route } = await this.call('GetRoute', groupIn(topic, group), callOptions(options));
     return present(route, group);
@@ -151,11 +163,19 @@ export class Admin extends ClusterClient {
 
   /**
    * Gives the routes of a topic one by one. If the stream breaks, it throws and does not resume.
+   * It includes sleeping groups, and does not wake them. A search through millions of them can take
+   * tens of seconds: set `awakeOnly`, or use {@link getRoute} for an exact name.
    */
   listRoutes(filter: RouteFilter): AsyncGenerator<Route, void, void> {
     return beginNow(() => {
-      const { topic, partition, prefix = '' } = ROUTE_FILTER(filter, 'filter');
-      const request = { topic, partition: partition ?? 0, anyPartition: partition === undefined, prefix };
+      const { topic, partition, prefix = '', awakeOnly = false } = ROUTE_FILTER(filter, 'filter');
+      const request = {
+        topic,
+        partition: partition ?? 0,
+        anyPartition: partition === undefined,
+        prefix,
+        awakeOnly,
+      };
       return this.items(
         'ListRoutes',
         topic,

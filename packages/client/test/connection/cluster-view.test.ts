@@ -18,6 +18,7 @@ const description = (leader: number, term: number): DescribeClusterResponse => (
       lowWatermark: 0,
       replicaStates: [],
       groups: 0,
+      sleepingGroups: 0,
       silent: false,
     },
   ],

@@ -37,6 +37,7 @@ export class FakeBroker {
   readonly topics = new Map<string, FakeTopic>();
   /** Groups that stay where they are, in every topic. */
   readonly pinned = new Set<string>();
+  readonly asleep = new Set<string>();
   /** The nodes can't confirm that they know every topic. */
   behind = false;
   readonly #walker = new MessageWalker();
@@ -239,11 +240,17 @@ export class FakeBroker {
           lowWatermark: 0,
           silent: false,
           replicaStates: this.addresses.map((_, index) => ({ node: index + 1, behind: 0, reason: '' })),
-          groups: [...this.topic(topic).groups.values()].filter((state) => state.partition === partition)
-            .length,
+          groups: this.#groupCount(topic, partition, false),
+          sleepingGroups: this.#groupCount(topic, partition, true),
         })),
       ),
     };
+  }
+
+  #groupCount(topic: string, partition: number, asleep: boolean): number {
+    return [...this.topic(topic).groups].filter(
+      ([group, state]) => state.partition === partition && this.asleep.has(group) === asleep,
+    ).length;
   }
 
   route(topicName: string, group: string): Route {
@@ -256,6 +263,7 @@ export class FakeBroker {
       epoch: 1,
       lastAccessMs: 1_700_000_000_000,
       pinned: this.pinned.has(group),
+      asleep: this.asleep.has(group),
       silent: false,
     };
     return { topic: topicName, group, partition, leader, lastSequence, ...fixed };

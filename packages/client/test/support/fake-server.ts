@@ -76,10 +76,14 @@ export async function serveFake(
       const groups = [...broker.topic(request.topic).groups.keys()].filter((group) =>
         group.startsWith(request.prefix),
       );
-      const routes = groups.map((group) => broker.route(request.topic, group));
+      const routes = groups
+        .map((group) => broker.route(request.topic, group))
+        .filter(({ asleep }) => !(asleep && request.awakeOnly));
       const response: ListRoutesResponse = {
         routes: routes.filter((route) => request.anyPartition || route.partition === request.partition),
       };
+      // A node can send empty pages while it searches sleeping groups.
+      stream.write({ routes: [] });
       stream.write(response);
     }),
     Fetch: streamHandler(async (request: FetchRequest, stream) => {
