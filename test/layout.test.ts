@@ -19,6 +19,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'partition/admin',
     'partition/dispatch',
     'partition/append',
+    'partition/sleep',
     'partition/read',
     'partition/state',
     'meta',
@@ -29,7 +30,14 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'runtime',
   ],
   client: ['.', 'typed', 'admin consumer producer reader', 'connection', 'runtime', 'contracts'],
-  storage: ['conformance', '.', 'data-directory images segments', 'journal tables', 'files', 'runtime'],
+  storage: [
+    'conformance',
+    '.',
+    'data-directory images segments',
+    'index-store journal tables',
+    'files',
+    'runtime',
+  ],
   cli: ['bin', '.', 'syntax', 'commands', 'bench import', 'input', 'options', 'output'],
 };
 

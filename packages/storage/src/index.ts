@@ -12,6 +12,8 @@ export type { FreeSpaceStatus } from './files/free-space.ts';
 export { nodeFileSystem } from './files/node-file-system.ts';
 export * from './files/ports.ts';
 export { readSmallFile, writeSmallFile } from './files/small-file.ts';
+export { type IndexChange, type IndexStore, MemoryIndexStore } from './index-store/index-store.ts';
+export { LevelIndexStore } from './index-store/level-index-store.ts';
 export type { JournalStatistics } from './journal/journal.ts';
 export { NodeStore, type StorageStatistics } from './node-store.ts';
 export {
@@ -27,6 +29,7 @@ export type { BelowFirst, RecordsFound } from './segments/record-lookup.ts';
 export { decodePiece, encodePiece, type RecordPiece } from './segments/segment-copy.ts';
 export type { SegmentRecord } from './segments/segment-format.ts';
 export type { SegmentExtent, SegmentReader } from './segments/segment-reader.ts';
+export { hashBytes } from './tables/group-slots.ts';
 export {
   type Columns,
   GroupTable,
@@ -34,4 +37,4 @@ export {
 } from './tables/group-table.ts';
 export type { KeySnapshot } from './tables/key-slab.ts';
 export { KeyTable } from './tables/key-table.ts';
-export { PagedMap, SharedPages } from './tables/shared-pages.ts';
+export { Column, PagedMap, SharedPages } from './tables/shared-pages.ts';

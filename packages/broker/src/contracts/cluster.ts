@@ -199,12 +199,22 @@ export interface MetaView {
   /** A topic's routes, read lazily. */
   routes(topic: TopicId): Iterable<Pick<Route, 'group' | 'partition' | 'epoch'>>;
   routeCount(topic: TopicId): number;
+  /** Undefined: each group of the topic has a route. Each change gives a new object. */
+  sleepMarks(topic: TopicId): SleepMarks | undefined;
   /** Groups per partition of a topic. */
   loads(topic: TopicId): readonly number[];
   /** The newest instance of a named producer that this replica knows of. */
   writer(name: string): WriterView | undefined;
   /** Calls `listener` after applied entries have changed nodes, topics or placement. */
   onChange(listener: () => void): void;
+}
+
+/** What the meta shard keeps about the routes that a topic's partitions have given up. */
+export interface SleepMarks {
+  /** The highest epoch of these routes. */
+  readonly epoch: number;
+  /** For each partition, a log index from which on it knows their groups; 0: it gave up none. */
+  readonly indexes: readonly number[];
 }
 
 /** The route of a group by its name; undefined: it has none. */

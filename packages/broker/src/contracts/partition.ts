@@ -2,6 +2,7 @@
 import type { Shard, ShardId } from '@seriatim/multiraft';
 import type { AppendAnswer, AppendBatch, Offset, TopicId, WriterOpening, WriterPosition } from './cluster.ts';
 import type { PartitionDispatch } from './consume.ts';
+import type { FoundGroups, GroupPage } from './sleep.ts';
 import type { PartitionAdministration, SubscriptionId } from './subscription.ts';
 
 /** A partition's replica on this node. */
@@ -40,13 +41,22 @@ export interface Partition {
    */
   read(offset: Offset, bytesMax: number, group: string | null, routeEpoch?: number): Promise<RecordRange>;
   /** Says where a group was before its route led here, in this epoch, and whether it has left. */
-  stay(group: string, routeEpoch: number): StayStatus;
+  stay(group: string, routeEpoch: number): Promise<StayStatus>;
+  /**
+   * Finds those of these groups that the partition has, in memory or asleep. Refuses if this
+   * replica has neither applied the index `applied` nor leads, or while it builds its index.
+   */
+  findGroups(names: readonly Uint8Array[], applied: number): Promise<FoundGroups>;
+  /** A page of the groups with a prefix. The first is `from` 0. Refuses like {@link findGroups}. */
+  listGroups(from: number, prefix: string, applied: number): Promise<GroupPage>;
+  /** The partition's groups that have no route. */
+  sleepingCount(): number;
   /**
    * Resolves when the high watermark passes `offset`, or groups leave, or the partition closes, or
    * `signal` aborts.
    */
   waitFor(offset: Offset, signal: AbortSignal): Promise<void>;
-  /** The last append to a group, as applied here; null if the partition does not know the group. */
+  /** The last append to a group, as applied here; null if the group is not in memory. */
   group(name: string): GroupStatus | null;
   /** Groups that have a record here, without those that moved away. */
   groupCount(): number;

@@ -1,12 +1,20 @@
 import { RefusalError } from '@seriatim/protocol';
 import type { TopicId } from '../contracts/cluster.ts';
+import type { FindSleeping, PlacedGroup } from '../contracts/sleep.ts';
 import { groupColumns } from '../meta/command-codec.ts';
 import { TOGETHER_LEVEL } from '../meta/model.ts';
-import { before } from '../runtime/deadline.ts';
+import { before, pause } from '../runtime/deadline.ts';
 import type { ControlContext } from './context.ts';
+
+/** In a full topic whose groups can sleep, new groups wait this long for room. */
+const ROOM_MILLISECONDS = 3_000;
+const ROOM_LOOK_MILLISECONDS = 20;
+/** The longest search for sleeping groups. The request's other groups wait for its answer. */
+const SEARCH_MILLISECONDS = 3_000;
 
 /** What the assigner needs. */
 export interface RouteAssignerOptions extends Pick<ControlContext, 'clock' | 'state' | 'submit'> {
+  readonly findSleeping: FindSleeping;
   /** True if this node leads all partitions of a topic. No other node then waits for its routes. */
   readonly leadsAll?: (topic: TopicId) => boolean;
   /** Groups in one command (5,000: about 6 ms to apply). */
@@ -17,9 +25,23 @@ export interface RouteAssignerOptions extends Pick<ControlContext, 'clock' | 'st
   readonly waitingGroupsMax?: number;
 }
 
+/** The groups of one topic in a command, and their SleepSearch. */
+interface TopicGroups {
+  readonly names: Uint8Array[];
+  since: number;
+  readonly found: Record<number, readonly [partition: number, epoch: number]>;
+}
+
+/** The sleeping groups among some names, by their positions. `since`: see SleepSearch. */
+interface Search {
+  readonly since: number;
+  readonly found: ReadonlyMap<number, PlacedGroup>;
+}
+const NO_SEARCH: Search = { since: 0, found: new Map() };
+
 /** Groups that share one command. */
 class Gathering {
-  readonly topics: Map<TopicId, Uint8Array[]> = new Map();
+  readonly topics: Map<TopicId, TopicGroups> = new Map();
   readonly settled: Promise<void>;
   groups = 0;
   bytes = 0;
@@ -60,29 +82,85 @@ export class RouteAssigner {
   }
 
   /**
-   * Resolves when the local meta state has the routes. A new group of a full topic gets none, so
-   * look up each group afterwards. Rejects with a {@link RefusalError} (nothing applied) by
-   * `deadline`.
+   * Resolves when the local meta state has the routes. A sleeping group gets its old route back. A
+   * group of a full topic gets none, so look up each group afterwards. Rejects with a
+   * {@link RefusalError} (nothing applied) by `deadline`.
    */
-  async assign(topic: TopicId, groups: readonly Uint8Array[], deadline: number): Promise<void> {
-    const { clock, state } = this.#options;
-    const gatherings = this.#gather(topic, groups, deadline);
-    for (const gathering of gatherings) {
-      await before(clock, deadline, gathering.settled, () => {
-        return new RefusalError('DEADLINE', 'new message groups got no route in time; nothing was stored');
-      });
-    }
-    if (state.topicById(topic) === undefined)
-      throw new RefusalError('UNKNOWN_TOPIC', 'the topic was deleted');
+  assign(topic: TopicId, groups: readonly Uint8Array[], deadline: number): Promise<void> {
+    return this.#route(topic, groups, deadline, 'all');
   }
 
-  /** Adds the groups that have no route to gatherings, and returns these gatherings. */
-  #gather(topic: TopicId, groups: readonly Uint8Array[], deadline: number): Set<Gathering> {
+  /**
+   * Like {@link assign}, but only for those of the groups that sleep. Rejects with TOO_MANY_GROUPS
+   * if the topic has no room for them.
+   */
+  async wake(topic: TopicId, groups: readonly string[], deadline: number): Promise<void> {
+    if (this.#options.state.sleepMarks(topic) === undefined) return;
+    await this.#route(
+      topic,
+      groups.map((group) => Buffer.from(group, 'utf8')),
+      deadline,
+      'sleeping',
+    );
+  }
+
+  async #route(
+    topic: TopicId,
+    groups: readonly Uint8Array[],
+    deadline: number,
+    which: 'all' | 'sleeping',
+  ): Promise<void> {
+    const { clock, state } = this.#options;
+    const late = (): Error =>
+      new RefusalError('DEADLINE', 'new message groups got no route in time; nothing was stored');
+    const hasNoRoute = (name: Uint8Array): boolean => state.findRoute(topic, name, 0, name.length) < 0;
+    const giveUpAt = clock.now() + Math.min(ROOM_MILLISECONDS, (deadline - clock.now()) / 2);
+    for (let left = groups.filter(hasNoRoute); left.length > 0; left = left.filter(hasNoRoute)) {
+      let search =
+        state.sleepMarks(topic) === undefined ? NO_SEARCH : await this.#search(topic, left, deadline);
+      if (which === 'sleeping') {
+        const found = [...search.found.values()];
+        left = found.map(({ at }) => left[at] as Uint8Array);
+        search = { ...search, found: new Map(found.entries()) };
+      }
+      for (const { settled } of this.#gather(topic, left, search, deadline))
+        await before(clock, deadline, settled, late);
+      if (state.topicById(topic) === undefined)
+        throw new RefusalError('UNKNOWN_TOPIC', 'the topic was deleted');
+      // Meta ignores a search that is out of date, and sleeping groups make room in a full topic.
+      if (state.sleepMarks(topic) === undefined || !left.some(hasNoRoute)) return;
+      if (await this.#hasRoomBy(topic, giveUpAt)) continue;
+      if (which === 'all') return;
+      throw new RefusalError(
+        'TOO_MANY_GROUPS',
+        'the topic has no room to wake these groups; raise --groups-max',
+      );
+    }
+  }
+
+  /** Call it in the same step that found these groups without a route. */
+  async #search(topic: TopicId, names: readonly Uint8Array[], deadline: number): Promise<Search> {
+    const { clock, findSleeping, state } = this.#options;
+    const since = state.routeEpochMax;
+    const found = await findSleeping(topic, names, Math.min(deadline, clock.now() + SEARCH_MILLISECONDS));
+    return { since, found: new Map(found.map((group) => [group.at, group])) };
+  }
+
+  async #hasRoomBy(topic: TopicId, time: number): Promise<boolean> {
+    const { clock, state } = this.#options;
+    while (state.routeCount(topic) >= (state.topicById(topic)?.groupsMax ?? 0)) {
+      if (clock.now() >= time) return false;
+      await pause(clock, ROOM_LOOK_MILLISECONDS);
+    }
+    return true;
+  }
+
+  /** Adds the groups to gatherings, and returns these gatherings. */
+  #gather(topic: TopicId, groups: readonly Uint8Array[], search: Search, deadline: number): Set<Gathering> {
     const gatherings = new Set<Gathering>();
     try {
-      for (const name of groups) {
-        if (this.#options.state.findRoute(topic, name, 0, name.length) >= 0) continue;
-        const gathering = this.#join(topic, name);
+      for (let at = 0; at < groups.length; at++) {
+        const gathering = this.#join(topic, groups[at] as Uint8Array, search.since, search.found.get(at));
         gathering.deadline = Math.max(gathering.deadline, deadline);
         gatherings.add(gathering);
       }
@@ -96,7 +174,7 @@ export class RouteAssigner {
     return gatherings;
   }
 
-  #join(topic: TopicId, name: Uint8Array): Gathering {
+  #join(topic: TopicId, name: Uint8Array, since: number, asleep: PlacedGroup | undefined): Gathering {
     const key = keyOf(name);
     const known = this.#travelling.get(topic)?.get(key);
     if (known !== undefined) return known;
@@ -104,9 +182,11 @@ export class RouteAssigner {
     const travelling = this.#travelling.get(topic) ?? new Map<string, Gathering>();
     this.#travelling.set(topic, travelling);
     travelling.set(key, gathering);
-    const names = gathering.topics.get(topic);
-    if (names === undefined) gathering.topics.set(topic, [name]);
-    else names.push(name);
+    const groups = gathering.topics.get(topic) ?? { names: [], since, found: {} };
+    gathering.topics.set(topic, groups);
+    groups.since = Math.min(groups.since, since);
+    if (asleep !== undefined) groups.found[groups.names.length] = [asleep.partition, asleep.routeEpoch];
+    groups.names.push(name);
     gathering.groups += 1;
     gathering.bytes += name.length;
     this.#waiting += 1;
@@ -140,7 +220,10 @@ export class RouteAssigner {
   }
 
   async #send(gathering: Gathering): Promise<void> {
-    const topics = [...gathering.topics].map(([topic, names]) => groupColumns(topic, names));
+    const topics = [...gathering.topics].map(([topic, { names }]) => groupColumns(topic, names));
+    const searches = [...gathering.topics.values()].map(({ since, found }) => ({ since, found }));
+    // Nodes of earlier releases know only commands without searches.
+    const groups = searches.some(({ since }) => since > 0) ? { topics, searches } : { topics };
     const { leadsAll = () => false, state } = this.#options;
     const isLocal = topics.every(({ topic }) => leadsAll(topic));
     const together = isLocal && gathering.groups > 1 && state.featureLevel >= TOGETHER_LEVEL;
@@ -149,7 +232,7 @@ export class RouteAssigner {
     do {
       ({ deadline } = gathering);
       failure = await this.#options
-        .submit({ type: 'assignRoutes', topics, together }, deadline, isLocal ? 'quorum' : 'all')
+        .submit({ type: 'assignRoutes', ...groups, together }, deadline, isLocal ? 'quorum' : 'all')
         .then(() => null, notStored);
       // A request that joined meanwhile may have more time.
     } while (failure !== null && gathering.deadline > deadline);
@@ -159,7 +242,7 @@ export class RouteAssigner {
 
   #forget(gathering: Gathering): void {
     this.#waiting -= gathering.groups;
-    for (const [topic, names] of gathering.topics) {
+    for (const [topic, { names }] of gathering.topics) {
       const travelling = this.#travelling.get(topic);
       for (const name of names) travelling?.delete(keyOf(name));
       if (travelling?.size === 0) this.#travelling.delete(topic);

@@ -12,6 +12,8 @@
 import { META_SHARD, type Shard, type ShardId } from '@seriatim/multiraft';
 import type { ReplicaId } from '@seriatim/raft';
 import { gatheringNode, type OldRoute, type TopicId } from '../contracts/cluster.ts';
+import type { FindSleeping } from '../contracts/sleep.ts';
+import { groupColumns } from '../meta/command-codec.ts';
 import { wantedMembers } from '../meta/membership.ts';
 import { FEATURE_LEVEL, type NodeRecord, placedPartitions } from '../meta/model.ts';
 import type { MetaState } from '../meta/state.ts';
@@ -47,6 +49,7 @@ export interface MetaServiceOptions
   extends Omit<ControlContext, 'leader' | 'shard' | 'submit' | 'submitChecked' | 'ask' | 'waits' | 'catchUp'>,
     Pick<NodeAgentOptions, 'shard' | 'highWatermark' | 'diskHasRoom'>,
     Omit<PlacementWatcherOptions, 'isCurrent' | 'onFailure'> {
+  readonly findSleeping: FindSleeping;
   /** How this node is to be registered. */
   readonly registration: Omit<NodeRecord, 'id' | 'featureLevel' | 'bootNumber'>;
   /** Without it, the leaders of all topics stay spread. */
@@ -106,10 +109,14 @@ export class MetaService {
     this.context = context;
     const steps = new OperationSteps(context);
     this.router = new Router(state);
-    this.assigner = new RouteAssigner({ ...context, leadsAll: (topic) => this.#leadsAll(topic) });
+    this.assigner = new RouteAssigner({
+      ...context,
+      findSleeping: options.findSleeping,
+      leadsAll: (topic) => this.#leadsAll(topic),
+    });
     this.admin = new MetaAdmin(context);
     this.subscriptions = new MetaSubscriptionAdmin(context);
-    this.operations = new OperationAdmin({ ...context, steps });
+    this.operations = new OperationAdmin({ ...context, steps, assigner: this.assigner });
     this.access = new MetaAccessAdmin(context);
     this.nodes = new MetaNodeAdmin(context, () => nodes.isSettled());
     this.driver = new OperationDriver({ ...context, stepsOf: steps.of.bind(steps) });
@@ -200,12 +207,23 @@ export class MetaService {
     );
   }
 
-  /** Removes routes of a topic, each if it still has its epoch. Rejects as `submit` does. */
-  async removeRoutes(topic: TopicId, routes: readonly OldRoute[]): Promise<void> {
-    const groups = routes.map(({ name }) => Buffer.from(name).toString('utf8'));
+  /** Removes routes to a partition; see NodeServices.removeRoutes. Rejects as `submit` does. */
+  async removeRoutes(
+    topic: TopicId,
+    routes: readonly OldRoute[],
+    partition = 0,
+    sleepIndex = 0,
+  ): Promise<void> {
+    const names = routes.map(({ name }) => name);
     const epochs = routes.map(({ epoch }) => epoch);
     const deadline = this.#options.clock.now() + REMOVE_MILLISECONDS;
-    await this.#client.submit({ type: 'removeRoutes', topic, groups, epochs }, deadline);
+    if (sleepIndex > 0) {
+      const topics = [groupColumns(topic, names)];
+      await this.#client.submit({ type: 'sleepRoutes', topics, epochs, partition, sleepIndex }, deadline);
+    } else {
+      const groups = names.map((name) => Buffer.from(name).toString('utf8'));
+      await this.#client.submit({ type: 'removeRoutes', topic, groups, epochs }, deadline);
+    }
   }
 
   /** Ends all of it; replicas stay open. */

@@ -2,6 +2,8 @@
  * Encodes commands: a version byte, a form byte, then the fields. Rare commands are JSON. New
  * routes are columns, since tens of thousands of them arrive per second.
  */
+
+import { ByteReader, ByteWriter } from '@seriatim/bytes';
 import type { NodeId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import type { Index } from '@seriatim/raft';
@@ -17,6 +19,8 @@ const ANSWER_VERSION = 1;
 const FORM_JSON = 1;
 const FORM_ASSIGN_ROUTES = 2;
 const FORM_ASSIGN_TOGETHER = 3;
+/** The columns, then the other fields as JSON, then the length of that JSON as u32. */
+const FORM_MIXED = 4;
 const HEADER_BYTES = 2;
 /** Topic id, count of names, bytes of names. */
 const TOPIC_HEADER_BYTES = 16;
@@ -24,7 +28,10 @@ const TOPIC_HEADER_BYTES = 16;
 /** Bytes of a command, as proposed. */
 export function encodeCommand(command: MetaCommand): Uint8Array {
   switch (command.type) {
+    case 'sleepRoutes':
+      return encodeMixed(command);
     case 'assignRoutes':
+      if (command.searches !== undefined) return encodeMixed(command);
       return encodeColumns(command.together ? FORM_ASSIGN_TOGETHER : FORM_ASSIGN_ROUTES, command.topics);
     default: {
       const json = toJson(command);
@@ -52,9 +59,25 @@ export function decodeCommand(bytes: Uint8Array): MetaCommand {
       return { type: 'assignRoutes', topics: decodeColumns(bytes) };
     case FORM_ASSIGN_TOGETHER:
       return { type: 'assignRoutes', topics: decodeColumns(bytes), together: true };
+    case FORM_MIXED:
+      return decodeMixed(bytes);
     default:
       throw new MetaFormatError(`meta command has the unknown form ${bytes[1] ?? 'none'}: upgrade this node`);
   }
+}
+
+function encodeMixed({ topics, ...fields }: { readonly topics: readonly GroupColumns[] }): Uint8Array {
+  const columns = encodeColumns(FORM_MIXED, topics);
+  const json = toJson(fields);
+  return new ByteWriter(columns.length + json.length + 4).raw(columns).raw(json).u32(json.length).copy();
+}
+
+function decodeMixed(bytes: Uint8Array): MetaCommand {
+  const end = bytes.length - 4;
+  const start = end < 0 ? -1 : end - new ByteReader(bytes, end).u32();
+  if (start < 0) throw new MetaFormatError('meta command with routes is broken: it is too short');
+  const topics = decodeColumns(bytes.subarray(0, start));
+  return Object.assign(decodeFields(bytes.subarray(start, end)), { topics });
 }
 
 function decodeFields(bytes: Uint8Array): MetaCommand {

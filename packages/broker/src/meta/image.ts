@@ -79,6 +79,7 @@ export function* readImage(
   for (const topic of tables.topics.values()) {
     const routes = new RouteTable(topic.partitions.length, topic.groupsMax, topic.traffic);
     yield* routes.load(iterator);
+    routes.sleepMarks = content.sleepMarks?.[topic.id];
     tables.routes.set(topic.id, routes);
   }
   if (iterator.next().done !== true) throw new MetaFormatError('meta image: chunks behind its end');
@@ -95,6 +96,9 @@ type Document = ReturnType<typeof documentOf>;
 
 function documentOf(tables: MetaTables, applied: Index) {
   const { clusterId, featureLevel, metaReplicas, next, nodes, topics, operations, writers } = tables;
+  const marks = [...tables.routes].flatMap(([id, { sleepMarks }]) =>
+    sleepMarks ? [[id, sleepMarks] as const] : [],
+  );
   return {
     applied,
     clusterId,
@@ -108,6 +112,7 @@ function documentOf(tables: MetaTables, applied: Index) {
     repairs: [...tables.repairs.values()],
     nodes: [...nodes.values()],
     topics: [...topics.values()],
+    sleepMarks: marks.length === 0 ? undefined : Object.fromEntries(marks),
     operations: [...operations.values()],
     writers: [...writers].map(([name, writer]) => ({ name, ...writer })),
     subscriptions: [...tables.subscriptions.all()].map((record) => ({

@@ -41,6 +41,8 @@ export const SAFEGUARDS_LEVEL = 8;
 export const RELAY_LEVEL = 8;
 /** Every node knows the command that places new groups together. */
 export const TOGETHER_LEVEL = 8;
+/** Every node knows sleeping groups. */
+export const SLEEP_LEVEL = 8;
 /** Most partitions of one topic. */
 export const PARTITIONS_MAX = 1024;
 /** Partitions of a topic for which none are asked. */
@@ -221,6 +223,14 @@ export interface GroupColumns {
   readonly topic: TopicId;
   readonly ends: Uint32Array;
   readonly bytes: Uint8Array;
+}
+
+/** The result of a search for sleeping groups among the names of one {@link GroupColumns}. */
+export interface SleepSearch {
+  /** MetaState.routeEpochMax when the groups had no route, before the search; 0: there was none. */
+  readonly since: number;
+  /** The groups that were found, by their position among the names. */
+  readonly found: Readonly<Record<number, readonly [partition: number, epoch: number]>>;
 }
 
 /** Answer of a command that has nothing to return. */

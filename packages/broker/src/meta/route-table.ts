@@ -1,5 +1,6 @@
 /** Routes of one topic: group → partition and epoch, in typed arrays. */
 import { GroupTable } from '@seriatim/storage';
+import type { SleepMarks } from '../contracts/cluster.ts';
 import { MetaFormatError } from '../runtime/json.ts';
 import { PartitionChooser } from './partition-chooser.ts';
 
@@ -31,6 +32,8 @@ export interface TrafficLoads {
 
 /** One topic's part of the route table, with the loads that follow from it. */
 export class RouteTable {
+  /** See MetaView.sleepMarks. */
+  sleepMarks: SleepMarks | undefined;
   #groupsMax: number;
   /** Groups per partition. */
   readonly #groups: number[];
@@ -119,7 +122,7 @@ export class RouteTable {
     const row = this.#table.insert(bytes, start, end);
     if (this.#table.size === before) return 'kept';
     const partition = place ?? this.#chooser.choose(bytes.subarray(start, end));
-    if (place !== undefined) this.#chooser.add(place);
+    if (place !== undefined && epoch > this.#countedFrom) this.#chooser.add(place);
     this.#groups[partition] = (this.#groups[partition] ?? 0) + 1;
     this.#partitionColumn.set(row, partition);
     this.#epochColumn.set(row, epoch);

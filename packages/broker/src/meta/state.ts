@@ -2,7 +2,7 @@
 
 import type { EntryDescription, Leadership, NodeId, ShardId, StateMachine } from '@seriatim/multiraft';
 import type { Entry, Index, ReplicaId, Term } from '@seriatim/raft';
-import type { MetaView, ReplicaPlacement, TopicId, WriterView } from '../contracts/cluster.ts';
+import type { MetaView, ReplicaPlacement, SleepMarks, TopicId, WriterView } from '../contracts/cluster.ts';
 import type { ActionRecord, SubscriptionDefinitions, SubscriptionId } from '../contracts/subscription.ts';
 import type { AccessTable } from './access-table.ts';
 import { decodeCommand } from './command-codec.ts';
@@ -33,6 +33,7 @@ const NOBODY: Leadership = {
 const QUIET: ReadonlySet<string> = new Set([
   'assignRoutes',
   'removeRoutes',
+  'sleepRoutes',
   'openWriter',
   'recordAudit',
   'advanceRepair',
@@ -129,6 +130,10 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
   /** Last index applied here. */
   get appliedIndex(): Index {
     return this.#applied;
+  }
+  /** Each route that is assigned or moved by a later command has a higher epoch. */
+  get routeEpochMax(): number {
+    return this.#applied + this.#tables.next.epochOffset;
   }
   /** Who leads the meta shard, as this replica sees it. */
   get leadership(): Leadership {
@@ -303,6 +308,9 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
   }
   routeCount(topic: TopicId): number {
     return this.#tables.routes.get(topic)?.count ?? 0;
+  }
+  sleepMarks(topic: TopicId): SleepMarks | undefined {
+    return this.#tables.routes.get(topic)?.sleepMarks;
   }
   loads(topic: TopicId): readonly number[] {
     return this.#tables.routes.get(topic)?.loads ?? [];

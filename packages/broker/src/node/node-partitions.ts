@@ -1,18 +1,22 @@
 import type { RecoveredShard, ShardHost, ShardId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
-import type { OldRoute, TopicId } from '../contracts/cluster.ts';
+import { type IndexStore, MemoryIndexStore } from '@seriatim/storage';
+import type { TopicId } from '../contracts/cluster.ts';
 import type { DeadLetterWriter } from '../contracts/consume.ts';
 import type { PartitionMoves } from '../contracts/move.ts';
 import type { LocalPartitions, Partition } from '../contracts/partition.ts';
+import type { FoundGroups } from '../contracts/sleep.ts';
 import type { ControlContext } from '../control/context.ts';
 import type { LocalReplica } from '../control/member/placement-watcher.ts';
-import { SAFEGUARDS_LEVEL } from '../meta/model.ts';
+import type { MetaService } from '../control/service.ts';
+import { SAFEGUARDS_LEVEL, SLEEP_LEVEL } from '../meta/model.ts';
 import {
   defaultPartitionConfig,
   type OpenPartition,
   openPartition,
   type PartitionConfig,
   type RecordSource,
+  shardPrefix,
 } from '../partition/index.ts';
 
 /** What partitions need of the node's disk. */
@@ -28,13 +32,27 @@ export interface PartitionStorage {
   readonly majorityHasRoom: (shard: ShardId) => boolean;
 }
 
-interface Context extends Pick<ControlContext, 'clock' | 'state' | 'catchUp'> {
+/** Where the index of sleeping groups is kept. */
+export interface IndexOptions {
+  /** Default: in memory. */
+  readonly indexStore?: IndexStore;
+  /** See PartitionConfig. Simulations need small tables. */
+  readonly indexTableCommandsMax?: number;
+}
+
+interface Context extends IndexOptions, Pick<ControlContext, 'clock' | 'state' | 'catchUp'> {
   readonly host: ShardHost;
   readonly disk: PartitionStorage;
   readonly clockTrusted: () => boolean;
   readonly retentionMs: number;
-  /** Removes routes of a topic, each if it still has its epoch. */
-  readonly removeRoutes: (topic: TopicId, routes: readonly OldRoute[]) => Promise<void>;
+  readonly removeRoutes: MetaService['removeRoutes'];
+  // NodeServices describes the next two.
+  readonly partitionOf: (topic: TopicId, group: string) => Promise<number>;
+  readonly askOtherReplicas: (
+    shard: ShardId,
+    names: readonly Uint8Array[],
+    applied: number,
+  ) => Promise<FoundGroups>;
   /** Asks another partition, wherever its leader is. */
   readonly movesAt: (shard: ShardId) => PartitionMoves;
   readonly deadLetters: DeadLetterWriter;
@@ -47,6 +65,7 @@ interface Context extends Pick<ControlContext, 'clock' | 'state' | 'catchUp'> {
 export class NodePartitions implements LocalPartitions {
   readonly #context: Context;
   readonly #config: PartitionConfig;
+  readonly #indexStore: IndexStore;
   /** How long the last look for unused groups took, of any partition; 0: there was none. */
   cleanupMilliseconds = 0;
   /** Each is used once. */
@@ -58,7 +77,9 @@ export class NodePartitions implements LocalPartitions {
     this.#config = {
       ...defaultPartitionConfig,
       retentionIntervalMilliseconds: context.retentionMs,
+      indexTableCommandsMax: context.indexTableCommandsMax ?? defaultPartitionConfig.indexTableCommandsMax,
     };
+    this.#indexStore = context.indexStore ?? new MemoryIndexStore();
     this.#recovered = new Map(context.disk.recovered.map((found) => [found.shard, found]));
     context.state.onSubscriptionChange((topic) => {
       for (const partition of this.#open.values()) {
@@ -93,15 +114,16 @@ export class NodePartitions implements LocalPartitions {
       catchUp,
       source: disk.sourceOf(shard),
       config: this.#config,
-      removeRoutes: (routes) => removeRoutes(wanted.topic.id, routes),
+      removeRoutes: (routes, sleepIndex) => removeRoutes(wanted.topic.id, routes, partition, sleepIndex),
       routeEpochOf: (name) => {
         const row = state.findRoute(wanted.topic.id, name, 0, name.length);
         return row < 0 ? 0 : state.routeEpoch(wanted.topic.id, row);
       },
-      routePartitionOf: (name) => {
-        const row = state.findRoute(wanted.topic.id, name, 0, name.length);
-        return row < 0 ? -1 : state.routePartition(wanted.topic.id, row);
-      },
+      partitionOf: (group) => this.#context.partitionOf(wanted.topic.id, group),
+      partitionCount: () => state.loads(wanted.topic.id).length,
+      canSleep: () => state.featureLevel >= SLEEP_LEVEL,
+      indexStore: this.#indexStore,
+      askOtherReplicas: (names, applied) => this.#context.askOtherReplicas(shard, names, applied),
       routes: {
         partition,
         count: () => state.loads(wanted.topic.id)[partition] ?? 0,
@@ -146,6 +168,8 @@ export class NodePartitions implements LocalPartitions {
   /** Forgets a closed replica and its files. */
   async remove(shard: ShardId): Promise<void> {
     this.#recovered.delete(shard);
+    // If this fails, the store throws all its values away.
+    this.#indexStore.clear(shardPrefix(shard)).catch(() => {});
     await this.#context.disk.remove(shard);
   }
 

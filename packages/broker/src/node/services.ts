@@ -11,17 +11,19 @@ import { DeadLetterProducer } from '../api/produce/dead-letters.ts';
 import { type BackupPorts, serveBackups } from '../backup/service.ts';
 import { MetaService, type MetaServiceOptions } from '../control/service.ts';
 import { LeaderAdministration, serveAdministration } from '../partition-calls/administration.ts';
+import { askOtherReplicas, findSleeping, placeOfGroup } from '../partition-calls/sleeping-groups.ts';
 import type { Logger } from '../runtime/log.ts';
 import { VERSION } from '../runtime/version.ts';
 import type { NodeConfig } from './config/config.ts';
 import { tellLostState } from './disk/lost-state.ts';
-import { NodePartitions, type PartitionStorage } from './node-partitions.ts';
+import { type IndexOptions, NodePartitions, type PartitionStorage } from './node-partitions.ts';
 
 /** What the services get from consensus and storage, or from a model of them. */
 export interface Foundation
   extends Pick<MetaServiceOptions, 'node' | 'clock' | 'calls' | 'leaders' | 'alive' | 'token' | 'state'>,
     Pick<MetaServiceOptions, 'knownNodes' | 'bootNumber' | 'metaReplica' | 'diskHasRoom' | 'onReplaced'>,
     Pick<ApiContext, 'health' | 'onProduced'>,
+    IndexOptions,
     Partial<Pick<ApiContext, 'admitRelayed'>> {
   readonly config: NodeConfig;
   readonly log: Logger;
@@ -60,15 +62,19 @@ export function openServices(foundation: Foundation): Services {
     ...foundation,
     deadLetters,
     retentionMs: config.retentionCheckMilliseconds,
-    removeRoutes: (topic, routes) => meta.removeRoutes(topic, routes),
+    removeRoutes: (...removal) => meta.removeRoutes(...removal),
+    partitionOf: async (topic, group) => (await placeOfGroup(ports, topic, group))?.partition ?? -1,
+    askOtherReplicas: (shard, names, applied) => askOtherReplicas(ports, { shard, names, applied }),
     movesAt: (shard) => administration.at(shard),
     catchUp: (deadline) => meta.context.catchUp(deadline),
   });
-  const administration: LeaderAdministration = new LeaderAdministration({ ...foundation, partitions });
-  serveAdministration({ ...foundation, partitions });
+  const ports = { ...foundation, partitions };
+  const administration: LeaderAdministration = new LeaderAdministration(ports);
+  serveAdministration(ports);
   const meta: MetaService = new MetaService({
     ...foundation,
     administration,
+    findSleeping: (topic, names, deadline) => findSleeping(ports, topic, names, deadline),
     found: new Map(foundation.disk.recovered.map(({ shard, replica }) => [shard, replica])),
     shard: (id) => host.get(id),
     highWatermark: (id) => partitions.get(id)?.highWatermark ?? 0,

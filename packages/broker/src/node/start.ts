@@ -5,7 +5,7 @@ import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { META_SHARD } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
-import { nodeFileSystem } from '@seriatim/storage';
+import { LevelIndexStore, nodeFileSystem } from '@seriatim/storage';
 import { StopList } from '../runtime/stop-list.ts';
 import { GrpcServer } from '../server/grpc-server.ts';
 import { HttpApi } from '../server/http-api.ts';
@@ -28,6 +28,7 @@ export interface RunningNode {
 
 /** Name of the file with the process id, in the data directory. */
 export const PID_FILE = 'node.pid';
+const INDEX_DIRECTORY = 'group-index';
 
 /** Parts of the time for stopping: handing leaderships over, and answering what is under way. */
 const HAND_OVER_PART = 0.4;
@@ -68,6 +69,12 @@ async function openMachine(
     onSync: (milliseconds) => page.metrics?.synced(milliseconds),
   });
   stops.add('storage', () => storage.store.close());
+  const indexStore = new LevelIndexStore({
+    clock,
+    directory: join(storage.directory, INDEX_DIRECTORY),
+    onDiscarded: (reason) => log.warn({ reason }, 'the index of sleeping groups is built again from the log'),
+  });
+  stops.add('index', () => indexStore.close());
   const stopReserving = await keepReserveWhenRoom({
     files: nodeFileSystem(),
     directory: config.dataDirectory,
@@ -84,6 +91,7 @@ async function openMachine(
   stops.add('peer links', () => links.close());
   return {
     storage,
+    indexStore,
     links,
     random: Math.random,
     token: randomUUID,

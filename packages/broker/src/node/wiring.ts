@@ -32,6 +32,7 @@ import { type ClusterPart, takePart } from './joining.ts';
 import { KnownMembers } from './known-members.ts';
 import { trimMetaLog } from './meta-retention.ts';
 import { nodeHealth } from './metrics/node-health.ts';
+import type { IndexOptions } from './node-partitions.ts';
 import type { Links } from './peers.ts';
 import { replicaLinks, serveRecords } from './replica-links.ts';
 import type { Security } from './security.ts';
@@ -50,7 +51,7 @@ export interface NodeOptions {
 }
 
 /** What a node gets from its machine, or from a simulation. */
-export interface Machine {
+export interface Machine extends IndexOptions {
   readonly storage: NodeStorage;
   readonly links: Links;
   /** Uniform in [0, 1). */

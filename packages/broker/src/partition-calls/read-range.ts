@@ -61,10 +61,11 @@ async function readHere(
   const offset = startOf(partition, request, confirmed);
   const waits = Math.min(request.waitMilliseconds, WAIT_MILLISECONDS_MAX);
   const { group, routeEpoch, bytesMax } = request;
-  const stayed = (): StayStatus | null => (routeEpoch === 0 ? null : partition.stay(group, routeEpoch));
-  if (offset === partition.highWatermark && waits > 0 && stayed()?.isOver !== true)
+  const stayed = async (): Promise<StayStatus | null> =>
+    routeEpoch === 0 ? null : partition.stay(group, routeEpoch);
+  if (offset === partition.highWatermark && waits > 0 && (await stayed())?.isOver !== true)
     await waitAtEnd(clock, partition, offset, waits, signal);
-  const stay = stayed();
+  const stay = await stayed();
   const read = (from: Offset) => partition.read(from, bytesMax, group === '' ? null : group, routeEpoch);
   const answer = (range: RecordRange): ReadAnswer => {
     return { highWatermark: Math.max(confirmed, partition.highWatermark), range, stay };

@@ -2,6 +2,7 @@ import { type CallPorts, serveLeader } from './leader-call.ts';
 import { OPEN_WRITER } from './open-writer.ts';
 import { APPEND } from './partition-appender.ts';
 import { readRange } from './read-range.ts';
+import { FIND_GROUPS, LIST_GROUPS } from './sleeping-groups.ts';
 import { GROUP_STATUS, PARTITION_STATUS } from './status.ts';
 
 /** Answers the calls that other nodes make for their producers and readers. */
@@ -11,4 +12,6 @@ export function servePartitionCalls(ports: CallPorts): void {
   serveLeader(ports, PARTITION_STATUS);
   serveLeader(ports, GROUP_STATUS);
   serveLeader(ports, OPEN_WRITER);
+  serveLeader(ports, FIND_GROUPS);
+  serveLeader(ports, LIST_GROUPS);
 }

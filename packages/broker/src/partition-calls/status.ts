@@ -29,6 +29,7 @@ export interface PartitionStatus {
   readonly lastIndex: number;
   readonly groups: number;
   readonly members: readonly MemberStatus[];
+  readonly sleepingGroups: number;
 }
 
 const memberProgress = record<Omit<MemberStatus, 'active' | 'learner'>>({
@@ -51,6 +52,12 @@ const member: Field<MemberStatus> = {
   },
 };
 
+/** A last field that earlier releases neither write nor read. It is left out if it is 0. */
+const addedCount: Field<number> = {
+  write: (writer, count) => void (count > 0 && writer.varint(count)),
+  read: (reader) => (reader.done ? 0 : reader.varint()),
+};
+
 /** Calls {@link partitionStatus} at the partition's leader. */
 export const PARTITION_STATUS: LeaderCall<ShardRequest, PartitionStatus> = {
   kind: CALL_KINDS.partitionStatus,
@@ -64,6 +71,7 @@ export const PARTITION_STATUS: LeaderCall<ShardRequest, PartitionStatus> = {
       lastIndex: varint,
       groups: varint,
       members: list(member),
+      sleepingGroups: addedCount,
     }),
   ),
   handle: async (ports, { shard }) => partitionStatus(replicaOf(ports, shard)),
@@ -74,12 +82,12 @@ const lastOffset: Field<number> = {
   write: (writer, offset) => writer.varint(offset + 1),
   read: (reader) => reader.varint() - 1,
 };
-const groupStatus = record<GroupStatus>({
+export const GROUP_STATUS_FIELDS: Readonly<Record<keyof GroupStatus, Field<number>>> = {
   routeEpoch: varint,
   lastSequence: varint,
   lastOffset,
   lastTimestamp: varint,
-});
+};
 
 /** Asks for the last append to each group. The answer has null for an unknown group. */
 export const GROUP_STATUS: LeaderCall<
@@ -88,10 +96,18 @@ export const GROUP_STATUS: LeaderCall<
 > = {
   kind: CALL_KINDS.groupStatus,
   request: binary(record({ shard: varint, groups: list(text) })),
-  answer: binary(list(nullable(groupStatus))),
+  answer: binary(list(nullable(record<GroupStatus>(GROUP_STATUS_FIELDS)))),
   async handle(ports, { shard, groups }) {
     const partition = replicaOf(ports, shard);
-    return groups.map((name) => partition.group(name));
+    const statuses = groups.map((name) => partition.group(name));
+    if (!statuses.includes(null)) return statuses;
+    // A group that goes to sleep keeps its route for a moment.
+    const found = await partition.findGroups(
+      groups.map((name) => Buffer.from(name, 'utf8')),
+      0,
+    );
+    for (const group of found.groups) statuses[group.at] = group;
+    return statuses;
   },
 };
 
@@ -106,6 +122,7 @@ export function partitionStatus(partition: Partition): PartitionStatus {
     lowWatermark: partition.lowWatermark,
     lastIndex: raft.last,
     groups: partition.groupCount(),
+    sleepingGroups: partition.sleepingCount(),
     members: leads
       ? raft.progress.map(({ replica, state, match, active, learner }) => ({
           replica,

@@ -20,13 +20,17 @@ import type {
   RetentionPreview,
   StayStatus,
 } from '../contracts/partition.ts';
+import type { FoundGroups, GroupPage } from '../contracts/sleep.ts';
 import type { SubscriptionId } from '../contracts/subscription.ts';
 import { GroupAdministration } from './admin/group-administration.ts';
 import { RetentionCheck } from './admin/retention/retention-check.ts';
 import { SubscriptionMeter } from './admin/subscription-meter.ts';
 import { GroupExpiry } from './append/group-expiry.ts';
+import { GroupSleep } from './append/group-sleep.ts';
+import { IdleGroups } from './append/idle-groups.ts';
 import { PartitionLeader } from './append/partition-leader.ts';
 import { notLeading } from './append/proposed.ts';
+import { RouteRemover } from './append/route-remover.ts';
 import { UnusedRoutes } from './append/unused-routes.ts';
 import { WriterOpener } from './append/writer-opener.ts';
 import { defaultSubscriptionLimits, type SubscriptionLimits } from './dispatch/limits.ts';
@@ -35,10 +39,13 @@ import { LogReader } from './read/log-reader.ts';
 import { readRange } from './read/range-reader.ts';
 import type { RecordSource } from './read/record-source.ts';
 import { WatermarkWaiters } from './read/watermark-waiters.ts';
+import { findGroups, listGroups } from './sleep/group-directory.ts';
+import { SleepingGroups } from './sleep/sleeping-groups.ts';
 import type { PartitionConfig } from './state/config.ts';
 import { stayOf } from './state/group-move.ts';
 import type { NodeServices, PartitionContext } from './state/partition-context.ts';
 import { PartitionState } from './state/partition-state.ts';
+import type { SleepRecord } from './state/sleep-command.ts';
 
 /** What a partition's replica is made of. */
 export interface PartitionOptions extends NodeServices {
@@ -79,6 +86,11 @@ class LocalPartition implements OpenPartition {
   readonly #leader: PartitionLeader;
   readonly #opener: WriterOpener;
   readonly #expiry: GroupExpiry;
+  readonly #sleeping: SleepingGroups;
+  readonly #sleep: GroupSleep;
+  readonly #idleGroups: IdleGroups;
+  readonly #remover: RouteRemover;
+  readonly #routes: NodeServices['routes'];
   readonly #retention: RetentionCheck;
   #shard: Shard | null = null;
   #leadership: Leadership | null = null;
@@ -104,14 +116,18 @@ class LocalPartition implements OpenPartition {
     };
     const context = { ...options, state, shard, limits, log: this.#log };
 
-    const onOldRoutes = (routes: readonly OldRoute[]): void => this.#expiry.removeRoutes(routes);
+    const remover = new RouteRemover(context);
+    const onOldRoutes = (routes: readonly OldRoute[]): void => void remover.remove(routes);
     const leader = new PartitionLeader({ ...context, onOldRoutes });
+    const sleeping = new SleepingGroups({ ...context, shardId: options.shard });
+    const sleep = new GroupSleep({ ...context, leader, sleeping, onWoken: () => this.#idleGroups.check() });
     const unusedRoutes = new UnusedRoutes({ ...context, leader, onOldRoutes });
     // A first message by such a route may be in the log behind the producer's fence.
     const close = (old: readonly OldRoute[]): void => void unusedRoutes.close(old);
     const meter = new SubscriptionMeter();
     const subscriptions = new PartitionSubscriptions({
       ...context,
+      sleep,
       figuresOf: (dispatcher) => meter.figures(dispatcher),
       keptFor: (subscription) => this.#retention.keptFor(subscription),
     });
@@ -119,9 +135,21 @@ class LocalPartition implements OpenPartition {
     const goesBack = (): boolean => this.administration.goesBack;
     this.#leader = leader;
     this.#subscriptions = subscriptions;
-    this.#opener = new WriterOpener({ ...context, leader, onOldRoutes: close });
-    this.#expiry = new GroupExpiry({ ...context, leader, unusedRoutes, inUse });
-    this.administration = new GroupAdministration({ ...context, leader, subscriptions });
+    this.#opener = new WriterOpener({ ...context, leader, onOldRoutes: close, onMovedRoutes: onOldRoutes });
+    this.#routes = options.routes;
+    this.#remover = remover;
+    this.#sleeping = sleeping;
+    this.#sleep = sleep;
+    this.#idleGroups = new IdleGroups({ ...context, leader, sleep, remover, inUse });
+    this.#expiry = new GroupExpiry({
+      ...context,
+      leader,
+      unusedRoutes,
+      inUse,
+      remover,
+      idleGroups: this.#idleGroups,
+    });
+    this.administration = new GroupAdministration({ ...context, leader, sleep, subscriptions });
     this.#retention = new RetentionCheck({ ...context, source, subscriptions, goesBack });
     this.#listen(source);
   }
@@ -131,6 +159,7 @@ class LocalPartition implements OpenPartition {
       advanced: () => {
         this.#waiters.advanced(this.state.nextOffset);
         this.#subscriptions.advanced();
+        this.#idleGroups.check();
       },
       sealed: () => this.#waiters.wakeAll(),
       repositioned: (subscription) => this.#subscriptions.repositioned(subscription as SubscriptionId),
@@ -141,6 +170,7 @@ class LocalPartition implements OpenPartition {
         this.#leadership = leadership;
         this.#leader.onLeadership(leadership);
         this.#subscriptions.onLeadership(leadership);
+        this.#idleGroups.check();
       },
     });
   }
@@ -149,6 +179,7 @@ class LocalPartition implements OpenPartition {
     this.#shard = await openShard(this.state);
     this.#scheduleRetention();
     this.#expiry.start();
+    this.#sleeping.prepare();
   }
 
   get shard(): Shard {
@@ -178,11 +209,12 @@ class LocalPartition implements OpenPartition {
   }
 
   append(batch: AppendBatch, deadline: number): Promise<AppendAnswer> {
-    return this.#leader.append(batch, deadline);
+    return this.#sleep.append(batch, deadline);
   }
 
   openWriter(opening: WriterOpening, deadline: number): Promise<readonly WriterPosition[]> {
-    return this.#opener.open(opening, deadline);
+    const names = opening.groups.map(({ name }) => name);
+    return this.#sleep.whileAwake(names, () => this.#opener.open(opening, deadline));
   }
 
   confirmedHighWatermark(deadline: number): Promise<Offset> {
@@ -205,11 +237,27 @@ class LocalPartition implements OpenPartition {
   }
 
   read(offset: Offset, bytesMax: number, group: string | null, routeEpoch?: number): Promise<RecordRange> {
-    return readRange(this.#log, offset, bytesMax, group, this.#config.scanBytesMax, routeEpoch);
+    const read = (asleep?: SleepRecord): Promise<RecordRange> =>
+      readRange(this.#log, offset, bytesMax, group, this.#config.scanBytesMax, routeEpoch, asleep);
+    return group === null ? read() : this.#sleeping.byName(group, read);
   }
 
-  stay(group: string, routeEpoch: number): StayStatus {
-    return stayOf(this.state, group, routeEpoch);
+  stay(group: string, routeEpoch: number): Promise<StayStatus> {
+    return this.#sleeping.byName(group, (asleep) =>
+      asleep?.routeEpoch === routeEpoch
+        ? { isOver: false, earlier: [] }
+        : stayOf(this.state, group, routeEpoch),
+    );
+  }
+
+  async findGroups(names: readonly Uint8Array[], applied: number): Promise<FoundGroups> {
+    if (this.state.appliedIndex < applied) await this.#subscriptions.confirm();
+    return findGroups(this.state, this.#sleeping, names);
+  }
+
+  async listGroups(from: number, prefix: string, applied: number): Promise<GroupPage> {
+    if (this.state.appliedIndex < applied) await this.#subscriptions.confirm();
+    return listGroups(this.state, this.#sleeping, from, prefix);
   }
 
   waitFor(offset: Offset, signal: AbortSignal): Promise<void> {
@@ -221,18 +269,16 @@ class LocalPartition implements OpenPartition {
     const bytes = Buffer.from(name, 'utf8');
     if (bytes.length === 0) return null;
     const group = this.state.names.find(bytes, 0, bytes.length);
-    if (group < 0) return null;
-    const records = this.state.records;
-    return {
-      routeEpoch: records.routeEpoch(group),
-      lastSequence: records.lastSequence(group),
-      lastOffset: records.lastOffset(group),
-      lastTimestamp: records.lastTimestamp(group),
-    };
+    return group < 0 ? null : this.state.records.status(group);
   }
 
   groupCount(): number {
     return this.state.names.size - this.state.former.size;
+  }
+
+  sleepingCount(): number {
+    const { count, hasBegun } = this.state.sleep;
+    return hasBegun ? Math.max(0, count + this.groupCount() - this.#routes.count()) : 0;
   }
 
   previewRetention(change: RetentionChange): Promise<RetentionPreview> {
@@ -243,6 +289,9 @@ class LocalPartition implements OpenPartition {
     this.#closed = true;
     this.#cancelRetention();
     this.#expiry.stop();
+    this.#idleGroups.stop();
+    this.#remover.stop();
+    this.#sleeping.close();
     this.#subscriptions.close();
     this.#leader.close();
     this.#opener.close();
@@ -253,6 +302,7 @@ class LocalPartition implements OpenPartition {
     if (this.#closed) return;
     this.#cancelRetention = this.#clock.after(this.#config.retentionIntervalMilliseconds, () => {
       void this.#retention.run();
+      this.#sleeping.prepare();
       this.#scheduleRetention();
     });
   }

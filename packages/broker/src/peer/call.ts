@@ -26,6 +26,8 @@ export const CALL_KINDS = {
   shardLog: 61,
   shardImage: 62,
   relay: 63,
+  findGroups: 64,
+  listGroups: 65,
 } as const;
 
 /** One kind of call, and how its request and its answer travel. */

@@ -12,6 +12,7 @@ export class FakeSource implements RecordSource {
   removed: number[] = [];
   reads = 0;
   groupReads = 0;
+  commandReads = 0;
   /** Bytes of all entries that reads have returned. */
   bytesRead = 0;
   /** True: the segments are missing. */
@@ -41,6 +42,11 @@ export class FakeSource implements RecordSource {
       if (header.timestamp >= timestamp) return Promise.resolve(header.baseOffset);
     }
     return Promise.resolve(-1);
+  }
+
+  async command(index: number): Promise<Uint8Array | null> {
+    this.commandReads++;
+    return this.empty ? null : (this.shard?.log[index - 1]?.data ?? null);
   }
 
   segments(): readonly SegmentView[] {

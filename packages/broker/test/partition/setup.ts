@@ -1,4 +1,5 @@
 import { DEFAULT_TOPIC_SETTINGS, RefusalError, type TopicSettings } from '@seriatim/protocol';
+import { MemoryIndexStore } from '@seriatim/storage';
 import { MANUAL_TURNS, ManualClock } from '../../../testkit/test/support/manual-clock.ts';
 import type { AppendAnswer, AppendReceipt, OldRoute, TopicId } from '../../src/contracts/cluster.ts';
 import type { DeadLetter, DeadLetterResult } from '../../src/contracts/consume.ts';
@@ -41,7 +42,13 @@ export const ALONE = {
   routes: { partition: 0, count: () => 0, list: () => [] },
   routeCount: () => 0,
   routeEpochOf: () => 0,
-  routePartitionOf: () => -1,
+  partitionOf: async () => -1,
+  partitionCount: () => 1,
+  canSleep: () => false,
+  get indexStore() {
+    return new MemoryIndexStore();
+  },
+  askOtherReplicas: () => Promise.reject(new RefusalError('NOT_READY', 'there is no other replica')),
   removeRoutes: async () => {},
   movesOf: () => {
     throw new RefusalError('NOT_READY', 'other partitions can not be asked here');

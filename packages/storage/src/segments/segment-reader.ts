@@ -56,6 +56,8 @@ export interface SegmentReader {
     offset: number,
     bytesMax: number,
   ): Promise<RecordsFound | BelowFirst | Unreadable>;
+  /** Reads the entry at `index`, with or without records. Finds none if it is not here yet. */
+  readEntry(shard: ShardId, index: Index): Promise<RecordsFound | BelowFirst | Unreadable>;
   /**
    * First offset whose entry has a time stamp at or above `timestamp` (milliseconds since 1970);
    * -1: there is none.
@@ -99,6 +101,8 @@ export function segmentReader(
         ...none,
         nextOffset: offset,
       },
+    readEntry: async (shard, from) =>
+      (await damaged.read(shard, { type: 'index', from, bytesMax: 1 })) ?? { ...none, nextOffset: 0 },
     offsetAtTime: async (shard, timestamp) => {
       const found = await damaged.read(shard, { type: 'time', timestamp });
       if (found?.type === 'unreadable') return found;

@@ -17,7 +17,8 @@ const SLOTS_MOVED = 32;
 const REMOVED = -1;
 
 /**
- * Computes a 32-bit hash of `bytes[start, end)`. Nothing outside the process depends on its values.
+ * Computes a 32-bit hash of `bytes[start, end)`. The index of sleeping groups stores its values: if
+ * they change, that index needs a new version.
  */
 export function hashBytes(bytes: Uint8Array, start: number, end: number, seed: number): number {
   let hash = (seed ^ (end - start)) | 0;

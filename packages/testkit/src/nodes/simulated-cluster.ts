@@ -10,6 +10,7 @@ import { Scheduler } from '../simulation/scheduler.ts';
 import { SimulatedDisk } from '../simulation/simulated-disk.ts';
 import { SimulatedFileSystem } from '../simulation/simulated-file-system.ts';
 import { SimulatedProcess } from '../simulation/simulated-process.ts';
+import { SimulatedIndex } from './simulated-index.ts';
 
 /** A node that has joined its cluster. */
 export interface ServingNode extends broker.OpenNode, ReachedNode {}
@@ -31,6 +32,7 @@ export class SimulatedCluster {
   readonly events: string[] = [];
   readonly #random: Random;
   readonly #disks = new Map<NodeId, SimulatedDisk>();
+  readonly #indexes = new Map<NodeId, SimulatedIndex>();
   readonly #storages = new Map<NodeId, broker.NodeStorage>();
   readonly #clockErrors = new Map<NodeId, number>();
   readonly #tuning: Tuning;
@@ -96,6 +98,13 @@ export class SimulatedCluster {
     return disk;
   }
 
+  /** It stays when the node loses its disk, as it does when a node sets its data aside. */
+  index(node: NodeId): SimulatedIndex {
+    const index = this.#indexes.get(node) ?? new SimulatedIndex(this.#random.fork(`index ${node}`));
+    this.#indexes.set(node, index);
+    return index;
+  }
+
   note(event: string): void {
     this.events.push(`${Math.round(this.scheduler.now)} ${event}`);
   }
@@ -122,6 +131,8 @@ export class SimulatedCluster {
     const stops = new broker.StopList(() => {});
     const opened = await broker.openNode(options, stops, {
       storage,
+      indexStore: this.index(node).open(process),
+      indexTableCommandsMax: 1 + (process.id % 2),
       links: this.#links(node, process, storage),
       random: () => random.next(),
       token: () => `${random.next()}`,

@@ -5,6 +5,7 @@ import { backUp } from './backups.ts';
 import { SUBSCRIPTION, unlessRefused } from './clients.ts';
 import { type Command, REPLACEMENT } from './delivery-checker.ts';
 import { DEAD_LETTERS, isRemoved, ORDERS, type Stored } from './ledger.ts';
+import { checkRead, checkRoute } from './look-ups.ts';
 import type { Scene } from './scene.ts';
 
 /** `group` is drawn for each step. */
@@ -50,6 +51,12 @@ export const ACTIONS: Readonly<Record<string, Action>> = {
       ...QUICK_EXPIRY,
       groupsMax: random.pick([0, 0, 4]),
     }),
+  idle: async (scene) => {
+    await scene.clients.admin.alterTopic(ORDERS, QUICK_EXPIRY);
+    await scene.sleep(scene.random.between(500, 1_500));
+  },
+  getRoute: (scene, group) => scene.begin(checkRoute(scene, group)),
+  readGroup: (scene, group) => scene.begin(checkRead(scene, group)),
   alterSubscription: ({ clients, random }) =>
     clients.subscriptions.alter(...WORK, {
       maxDeliveries: random.pick([1, 2, 5]),

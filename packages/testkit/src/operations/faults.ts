@@ -18,6 +18,13 @@ export const FAULTS: Readonly<Record<string, Action>> = {
   killAfterLetter: (scene) => killAfter(scene, 'letter'),
   killAfterRemoval: (scene) => killAfter(scene, 'removal'),
   killAfterGroupEnd: (scene) => killAfter(scene, 'groupEnd'),
+  killAfterSleep: (scene) => killAfter(scene, 'sleep'),
+  killAfterWake: (scene) => killAfter(scene, 'wake'),
+  damageIndex: (scene) => {
+    const kind = scene.random.pick(['bits', 'zeros', 'deletion', 'older copy'] as const);
+    for (const node of scene.random.chance(0.5) ? scene.founders : [anyNode(scene)])
+      scene.world.index(node).damage(kind);
+  },
   powerCut: (scene) => {
     for (const node of [...scene.world.processes.keys()]) scene.kill(node, duration(scene));
   },

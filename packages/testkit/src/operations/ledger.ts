@@ -22,7 +22,7 @@ export interface Stored extends Omit<StoredMessage, 'headers'> {
 }
 
 /** What the first replica that applied an entry did. */
-export type Change = 'message' | 'letter' | 'removal' | 'groupEnd';
+export type Change = 'message' | 'letter' | 'removal' | 'groupEnd' | 'sleep' | 'wake';
 
 /** The retention settings of a topic, and when they may have been in force. */
 export interface Retention extends Period, Pick<TopicSettings, 'retentionMs' | 'retentionBytes'> {
@@ -35,6 +35,7 @@ interface Log {
   nextOffset: number;
   lowWatermark: number;
   groups: number;
+  asleep: number;
   reading: Promise<void>;
 }
 
@@ -44,6 +45,7 @@ interface Log {
  */
 export class Ledger {
   readonly retentions: Retention[] = [];
+  readonly changes: Change[] = [];
   onChange: (change: Change, node: NodeId) => void = () => {};
   onStored: (message: Stored) => void = () => {};
   /** Called for messages that went by their age. */
@@ -78,15 +80,18 @@ export class Ledger {
 
   #follow(node: ServingNode, replica: OpenPartition): void {
     const known = this.#known.get(replica) ?? this.#meet(node, replica);
-    const { appliedIndex, nextOffset, lowWatermark, names } = replica.state;
+    const { appliedIndex, nextOffset, lowWatermark, names, sleep } = replica.state;
     if (known === undefined || appliedIndex <= known.log.appliedIndex) return;
     const { topic, log } = known;
     const changes: Change[] = [];
     if (nextOffset > log.nextOffset) changes.push(topic === ORDERS ? 'message' : 'letter');
     if (lowWatermark > log.lowWatermark) changes.push('removal');
-    if (names.size < log.groups) changes.push('groupEnd');
+    if (names.size + sleep.count < log.groups + log.asleep) changes.push('groupEnd');
+    if (sleep.count > log.asleep) changes.push('sleep');
+    if (sleep.count < log.asleep && names.size > log.groups) changes.push('wake');
+    this.changes.push(...changes);
     const removedFrom = log.lowWatermark;
-    Object.assign(log, { appliedIndex, nextOffset, lowWatermark, groups: names.size });
+    Object.assign(log, { appliedIndex, nextOffset, lowWatermark, groups: names.size, asleep: sleep.count });
     if (changes.length === 0) return;
     log.reading = log.reading
       .then(async () => {
@@ -101,7 +106,7 @@ export class Ledger {
     const topic = state.topicById(replica.topic)?.name;
     if (topic === undefined) return undefined;
     const key = `${topic}/${replica.partition}`;
-    const empty = { appliedIndex: 0, nextOffset: 0, lowWatermark: 0, groups: 0 };
+    const empty = { appliedIndex: 0, nextOffset: 0, lowWatermark: 0, groups: 0, asleep: 0 };
     const log = this.#logs.get(key) ?? { ...empty, messages: [], reading: Promise.resolve() };
     this.#logs.set(key, log);
     this.#known.set(replica, { topic, log });

@@ -63,6 +63,7 @@ export async function simulateOperations(
     .finally(() => removeBackup(scene));
   count('messages', scene.ledger.all(ORDERS).length);
   count('letters', scene.ledger.all(DEAD_LETTERS).length);
+  for (const change of scene.ledger.changes) if (change === 'sleep' || change === 'wake') count(change);
   count('virtualSeconds', Math.round(scene.now / 1_000));
   return { violations: faults, events, trace: scheduler.trace, counts };
 }
@@ -167,6 +168,7 @@ function leftovers({ node, state, partitions }: ServingNode): string[] {
     const place = `${state.topicById(topic)?.name}/${partition}`;
     found.push([replica.nextOffset - replica.lowWatermark, `messages in ${place}`]);
     found.push([replica.names.size, `group records in ${place}`]);
+    found.push([replica.sleep.count, `sleeping groups in ${place}`]);
     for (const { rows, floor } of replica.subscriptions.all()) {
       // A row that says nothing only waits for the next sweep.
       const kept = Array.from({ length: rows.count }, (_, row) => row).filter(

@@ -196,6 +196,7 @@ function logSource(
       }
       return { entries, nextOffset };
     },
+    command: async (index) => logs.get(shard)?.entries.find((entry) => entry.index === index)?.data ?? null,
     offsetAtTime: async (time) => {
       for (const { timestamp, offset } of stored(0)) if (timestamp >= time) return offset;
       return -1;

@@ -1,36 +1,13 @@
 import { META_SHARD } from '@seriatim/multiraft';
-import {
-  type ListRoutesRequest,
-  type ListRoutesResponse,
-  type PartitionInfo,
-  RefusalError,
-  type ReplicaInfo,
-  ROUTES_PAGE_MAX,
-  type Route,
-  type TopicInfo,
-  topicSettings,
-} from '@seriatim/protocol';
-import {
-  gatheringNode,
-  type PartitionView,
-  pinOf,
-  routeOf,
-  type TopicView,
-} from '../../contracts/cluster.ts';
-import {
-  groupStatuses,
-  type MemberStatus,
-  type PartitionStatus,
-  partitionStatuses,
-} from '../../partition-calls/status.ts';
-import { timeSlices } from '../../runtime/time-slices.ts';
+import { type PartitionInfo, type ReplicaInfo, type TopicInfo, topicSettings } from '@seriatim/protocol';
+import type { PartitionView, TopicView } from '../../contracts/cluster.ts';
+import { type MemberStatus, type PartitionStatus, partitionStatuses } from '../../partition-calls/status.ts';
 import type { ApiContext, Handlers } from '../context.ts';
-import { AbsentError, requireGroupName, requirePartition, requireTopic } from '../look-up.ts';
+import { requireTopic } from '../look-up.ts';
+import { catchUpWithRoutes, getRoute } from './routes.ts';
 
 /** A replica is in sync if it lacks at most this many entries: they may be on their way. */
 const IN_FLIGHT_ENTRIES_MAX = 64;
-/** Longest wait for the newest routes. After it, a node answers with the routes that it has. */
-const ROUTES_MILLISECONDS = 250;
 
 /**
  * The RPCs that describe the cluster, topics and routes. They answer from what this node knows and
@@ -80,20 +57,7 @@ export const DESCRIBE_HANDLERS: Handlers<'DescribeCluster' | 'DescribeTopic' | '
     };
   },
 
-  /** Refuses with UNKNOWN_GROUP when the group has no route. */
-  async GetRoute(context, request) {
-    const topic = requireTopic(context.state, request.topic);
-    requireGroupName(context.limits, request.group);
-    const found = routeOf(context.state, topic.id, request.group);
-    if (found === undefined) {
-      throw new AbsentError(
-        'UNKNOWN_GROUP',
-        `group ${JSON.stringify(request.group)} of topic "${topic.name}" has no route`,
-      );
-    }
-    const [route] = await withLastAppends(context, topic, [{ group: request.group, ...found }]);
-    return { route: route ?? null };
-  },
+  GetRoute: getRoute,
 };
 
 /** A topic as the API shows it. */
@@ -105,82 +69,6 @@ export function topicInfo(topic: TopicView): TopicInfo {
     replicas: topic.replicas,
     ...topicSettings((name) => topic[name]),
   };
-}
-
-/** ListRoutes in pages of at most {@link ROUTES_PAGE_MAX}. */
-export async function* listRoutes(
-  context: ApiContext,
-  request: ListRoutesRequest,
-  signal: AbortSignal,
-): AsyncGenerator<ListRoutesResponse, void, undefined> {
-  const topic = requireTopic(context.state, request.topic);
-  if (!request.anyPartition) requirePartition(topic, request.partition);
-  await catchUpWithRoutes(context, topic);
-  const slices = timeSlices(context.clock);
-  let page: KnownRoute[] = [];
-  for (const route of context.state.routes(topic.id)) {
-    if (slices.over) await slices.next();
-    if (signal.aborted) return;
-    if (!request.anyPartition && route.partition !== request.partition) continue;
-    if (!route.group.startsWith(request.prefix)) continue;
-    page.push(route);
-    if (page.length < ROUTES_PAGE_MAX) continue;
-    yield { routes: await withLastAppends(context, topic, page) };
-    page = [];
-  }
-  if (page.length > 0) yield { routes: await withLastAppends(context, topic, page) };
-}
-
-/** The new routes of a gathered topic reach the other nodes late, unless these ask. */
-async function catchUpWithRoutes(
-  { catchUp, clock, leaders, node }: ApiContext,
-  topic: TopicView,
-): Promise<void> {
-  if ((gatheringNode(leaders, topic) ?? node) === node) return;
-  await catchUp(clock.now() + ROUTES_MILLISECONDS).catch((error: unknown) => {
-    if (!(error instanceof RefusalError)) throw error;
-  });
-}
-
-type KnownRoute = Pick<Route, 'group' | 'partition' | 'epoch'>;
-
-async function withLastAppends(
-  context: ApiContext,
-  topic: TopicView,
-  routes: readonly KnownRoute[],
-): Promise<Route[]> {
-  const groupsOf = new Map<number, string[]>();
-  for (const { partition, group } of routes) {
-    const groups = groupsOf.get(partition);
-    if (groups === undefined) groupsOf.set(partition, [group]);
-    else groups.push(group);
-  }
-  const states = new Map<string, { readonly lastSequence: number; readonly lastTimestamp: number }>();
-  const silent = new Set<number>();
-  await Promise.all(
-    [...groupsOf].map(async ([partition, groups]) => {
-      const shard = topic.partitions[partition]?.shard;
-      const found = shard === undefined ? null : await groupStatuses(context, shard, groups);
-      if (found === null) silent.add(partition);
-      found?.forEach((state, index) => {
-        if (state !== null) states.set(groups[index] ?? '', state);
-      });
-    }),
-  );
-  return routes.map(({ group, partition, epoch }) => {
-    const shard = topic.partitions[partition]?.shard;
-    return {
-      topic: topic.name,
-      group,
-      partition,
-      epoch,
-      leader: shard === undefined ? 0 : (context.leaders.leader(shard)?.node ?? 0),
-      lastSequence: states.get(group)?.lastSequence ?? 0,
-      lastAccessMs: states.get(group)?.lastTimestamp ?? 0,
-      pinned: pinOf(topic, group) !== undefined,
-      silent: silent.has(partition),
-    };
-  });
 }
 
 function partitionInfo(
@@ -202,6 +90,7 @@ function partitionInfo(
     lowWatermark: status?.lowWatermark ?? 0,
     replicaStates: withReplicas ? replicaInfos(partition, status, leader?.node ?? 0) : [],
     groups: loads[partition.partition] ?? 0,
+    sleepingGroups: status?.sleepingGroups ?? 0,
     silent: leader === undefined || status?.leads !== true,
   };
 }

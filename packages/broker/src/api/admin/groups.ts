@@ -8,7 +8,7 @@ import {
   RefusalError,
 } from '@seriatim/protocol';
 import { byGroupName, causeOf, selects } from '../../contracts/causes.ts';
-import { type PartitionView, routeOf } from '../../contracts/cluster.ts';
+import type { PartitionView } from '../../contracts/cluster.ts';
 import {
   type GroupAction,
   type GroupActionResult,
@@ -19,6 +19,7 @@ import {
 } from '../../contracts/subscription.ts';
 import { actorOf } from '../../contracts/subscription-check.ts';
 import { SAFEGUARDS_LEVEL } from '../../meta/model.ts';
+import { placeOfGroup } from '../../partition-calls/sleeping-groups.ts';
 import type { ApiContext, Handlers } from '../context.ts';
 import { AbsentError, requireGroupName } from '../look-up.ts';
 import { requireSubscription, resolutionOf } from './subscription-requests.ts';
@@ -183,13 +184,14 @@ async function actWithoutGroup(
  * until its messages are settled.
  */
 async function placeOf(
-  { administration, limits, state }: ApiContext,
+  context: ApiContext,
   request: Named,
   deadline: number,
 ): Promise<{ readonly subscription: SubscriptionView; readonly partition: PartitionView }> {
+  const { administration, limits, state } = context;
   const { topic, subscription } = requireSubscription(state, request.topic, request.name);
   requireGroupName(limits, request.group);
-  const route = routeOf(state, topic.id, request.group);
+  const route = await placeOfGroup(context, topic.id, request.group, deadline);
   const partition = route === undefined ? undefined : topic.partitions[route.partition];
   if (partition === undefined) {
     const message = `topic "${topic.name}" stores no messages of group ${JSON.stringify(request.group)}`;

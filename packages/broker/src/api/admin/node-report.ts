@@ -35,6 +35,8 @@ export interface NodeReport extends NodeHealth {
   readonly partitions: readonly {
     readonly shard: number;
     readonly messages: number;
+    /** Nodes of earlier releases do not report it. */
+    readonly sleepingGroups?: number;
     /** Nodes whose replica is not in sync. */
     readonly behind: readonly number[];
   }[];
@@ -63,7 +65,12 @@ export async function reportOf(
     if (!partition.dispatch.leads || owner === undefined) continue;
     const replicas = replicaInfos(owner.partition, partitionStatus(partition), node);
     const behind = replicas.flatMap((replica) => (replica.reason === '' ? [] : replica.node));
-    led.push({ shard, messages: partition.highWatermark - partition.lowWatermark, behind });
+    led.push({
+      shard,
+      messages: partition.highWatermark - partition.lowWatermark,
+      sleepingGroups: partition.sleepingCount(),
+      behind,
+    });
     figures.push(...(await partition.dispatch.figures()));
   }
   return { ...health, node, partitions: led, subscriptions: [...sumFigures(figures).values()] };

@@ -7,7 +7,7 @@ import { AbsentError, requireGroupName, requirePartition, requireTopic } from '.
 /** The RPCs that move groups between partitions, and say which ones should move. */
 export const MOVE_HANDLERS: Handlers<'MoveGroups' | 'PinGroup' | 'DescribeTraffic'> = {
   /** Resolves when the groups have moved. */
-  async MoveGroups({ operations, state }, request, deadline) {
+  async MoveGroups({ assigner, operations, state }, request, deadline) {
     const { groups, toPartition } = request;
     if (groups.length === 0 || groups.length > MOVED_GROUPS_MAX) {
       const message = `${groups.length} groups; one request moves 1 to ${MOVED_GROUPS_MAX}`;
@@ -15,6 +15,7 @@ export const MOVE_HANDLERS: Handlers<'MoveGroups' | 'PinGroup' | 'DescribeTraffi
     }
     const topic = requireTopic(state, request.topic);
     requirePartition(topic, toPartition);
+    await assigner.wake(topic.id, groups, deadline);
     for (const group of groups) {
       const pinned = pinOf(topic, group) ?? toPartition;
       if (pinned !== toPartition) {

@@ -75,6 +75,7 @@ export function overviewOf(
       silentPartitions: partitions.filter(({ shard }) => !led.has(shard)).length,
       messages: partitions.reduce((sum, { shard }) => sum + (led.get(shard)?.messages ?? 0), 0),
       groups: state.routeCount(id),
+      sleepingGroups: partitions.reduce((sum, { shard }) => sum + (led.get(shard)?.sleepingGroups ?? 0), 0),
     };
     const found = [...topicFindings(summary, record)];
     for (const { id: subscription, name, paused } of state.subscriptions(id)) {

@@ -5,6 +5,7 @@
 import { encodeFetchResponse, type FetchRequest, RefusalError } from '@seriatim/protocol';
 import { routeOf } from '../../contracts/cluster.ts';
 import type { GroupStay } from '../../contracts/partition.ts';
+import { placeOfGroup } from '../../partition-calls/sleeping-groups.ts';
 import type { ApiContext } from '../context.ts';
 import { requirePartition, requireTopic } from '../look-up.ts';
 import { type FetchPlace, fetchRecords, placeOf, untilLed } from './fetch.ts';
@@ -53,7 +54,7 @@ async function firstPlace(
   if (from === 'earliest') return null;
   // An old route would lead to messages that are not new.
   await context.catchUp(context.clock.now() + CATCH_UP_MILLISECONDS);
-  const route = signal.aborted ? null : presentStay(context, request);
+  const route = signal.aborted ? null : await presentStay(context, request);
   return route === null ? null : { ...route, from, offset: 0 };
 }
 
@@ -94,26 +95,30 @@ async function newerRoute(
   after: number,
   signal: AbortSignal,
 ): Promise<GroupStay | null> {
-  const { clock } = context;
-  const newer = (): GroupStay | null => {
-    const route = presentStay(context, request);
+  const { clock, state } = context;
+  let searched: unknown;
+  const newer = async (): Promise<GroupStay | null> => {
+    const { id } = requireTopic(state, request.topic);
+    // A search can find something new only after more groups have gone to sleep.
+    if (routeOf(state, id, request.group) === undefined && state.sleepMarks(id) === searched) return null;
+    searched = state.sleepMarks(id);
+    const route = await presentStay(context, request);
     return route !== null && route.routeEpoch > after ? route : null;
   };
-  let route = newer();
+  let route = await newer();
   if (route === null && request.untilEnd) {
     await context.catchUp(clock.now() + CATCH_UP_MILLISECONDS);
     return newer();
   }
-  for (; route === null && !signal.aborted; route = newer()) {
+  for (; route === null && !signal.aborted; route = await newer()) {
     await new Promise<void>((resolve) => clock.after(ROUTE_MILLISECONDS, resolve));
   }
   return route;
 }
 
-/** Where the group's route leads, as this node knows it. Throws UNKNOWN_TOPIC. */
-function presentStay({ state }: ApiContext, request: FetchRequest): GroupStay | null {
-  const route = routeOf(state, requireTopic(state, request.topic).id, request.group);
-  return route === undefined ? null : { partition: route.partition, routeEpoch: route.epoch };
+/** Where the group is, as this node knows it. Rejects with UNKNOWN_TOPIC or NOT_READY. */
+async function presentStay(context: ApiContext, { topic, group }: FetchRequest): Promise<GroupStay | null> {
+  return (await placeOfGroup(context, requireTopic(context.state, topic).id, group)) ?? null;
 }
 
 /** Says that a stream begins before the group's first message. */

@@ -5,9 +5,11 @@ import { MOVES_LEVEL, type Operation } from '../../meta/model.ts';
 import type { MetaState } from '../../meta/state.ts';
 import type { ControlContext } from '../context.ts';
 import type { OperationSteps } from '../leader/operation-steps.ts';
+import type { RouteAssigner } from '../route-assigner.ts';
 
 type Context = Pick<ControlContext, 'clock' | 'state' | 'submitChecked' | 'waits' | 'token'> & {
   readonly steps: OperationSteps;
+  readonly assigner: Pick<RouteAssigner, 'wake'>;
 };
 
 /** Work on several partitions or nodes, which the meta leader drives until it is done. */
@@ -41,6 +43,23 @@ export class OperationAdmin {
    * moves, and with DEADLINE if it still moves them.
    */
   async moveGroups(topic: TopicId, groups: readonly string[], to: number, deadline: number): Promise<number> {
+    const { assigner, state } = this.#context;
+    const placeOf = (group: string): number | undefined => routeOf(state, topic, group)?.partition;
+    let moved = 0;
+    await assigner.wake(topic, groups, deadline);
+    for (let left = groups; left.length > 0; ) {
+      await this.#move(topic, left, to, deadline);
+      // These may have gone to sleep before the move began, or after it.
+      const asleep = left.filter((group) => placeOf(group) === undefined);
+      moved += left.filter((group) => placeOf(group) === to).length;
+      await assigner.wake(topic, asleep, deadline);
+      moved += asleep.filter((group) => placeOf(group) === to).length;
+      left = asleep.filter((group) => (placeOf(group) ?? to) !== to);
+    }
+    return moved;
+  }
+
+  async #move(topic: TopicId, groups: readonly string[], to: number, deadline: number): Promise<void> {
     const { clock, state, submitChecked, token, waits } = this.#context;
     await waits.untilEveryNodeKnows('groups that move', MOVES_LEVEL, deadline);
     // Callers try again, and each command with its names would stay in the log.
@@ -62,7 +81,6 @@ export class OperationAdmin {
     };
     const late = () => 'the groups still move; list the operations to see what they wait for';
     await waits.until(deadline, haveMoved, late);
-    return groups.filter((group) => routeOf(state, topic, group)?.partition === to).length;
   }
 
   /**
@@ -74,6 +92,7 @@ export class OperationAdmin {
     await waits.untilEveryNodeKnows('groups that are pinned', MOVES_LEVEL, deadline);
     await submitChecked({ type: 'pinGroup', topic, group, partition }, deadline);
     if (partition === null) return;
+    await this.#context.assigner.wake(topic, [group], deadline);
     const isWanted = (): boolean => {
       const record = state.topicById(topic);
       return record !== undefined && pinOf(record, group) === partition;

@@ -3,34 +3,46 @@ import { PINNED_GROUPS_MAX } from '@seriatim/protocol';
 import type { Index } from '@seriatim/raft';
 import { pinOf, type TopicId } from '../../contracts/cluster.ts';
 import type { MetaTables } from '../meta-tables.ts';
-import { DONE, type Done, type GroupColumns, type Refused, refused } from '../model.ts';
+import { DONE, type Done, type GroupColumns, type Refused, refused, type SleepSearch } from '../model.ts';
 
 /**
  * Gives a route to each group that has none. Its epoch is the log index of this command, so it
  * rises with each new assignment. With `together`, a few groups may share the least loaded
  * partition, so that their first messages share a log entry.
  *
+ * `searches` has one item for each topic. A group that was found asleep gets its old route back.
+ *
  * @returns `assigned`: new routes. `full`: groups left out because their topic is at `groupsMax`.
  */
 export function assignRoutes(
   tables: MetaTables,
-  { topics, together }: { readonly topics: readonly GroupColumns[]; readonly together?: boolean },
+  command: {
+    readonly topics: readonly GroupColumns[];
+    readonly together?: boolean;
+    readonly searches?: readonly SleepSearch[];
+  },
   index: Index,
 ): { readonly type: 'routes'; readonly assigned: number; readonly full: number } {
+  const { topics, together, searches } = command;
   let assigned = 0;
   let full = 0;
-  for (const { topic, ends, bytes } of topics) {
+  for (const [at, { topic, ends, bytes }] of topics.entries()) {
     const table = tables.routes.get(topic);
+    const search = searches?.[at];
     if (table === undefined) continue;
+    // The search may have missed a group that began or moved after it, and sleeps by now.
+    if ((table.sleepMarks?.epoch ?? 0) > (search?.since ?? 0)) continue;
     const record = tables.topics.get(topic);
     const shared = together ? table.partitionForAll(ends.length) : undefined;
     let start = 0;
-    for (const end of ends) {
+    for (let row = 0; row < ends.length; row++) {
+      const end = ends[row] as number;
+      const old = search?.found[row];
       const place =
         record?.pinned === undefined
           ? undefined
           : pinOf(record, Buffer.from(bytes.subarray(start, end)).toString('utf8'));
-      const outcome = table.assign(bytes, start, end, index, place ?? shared);
+      const outcome = table.assign(bytes, start, end, old?.[1] ?? index, old?.[0] ?? place ?? shared);
       if (outcome === 'assigned') assigned += 1;
       else if (outcome === 'full') full += 1;
       start = end;
@@ -94,5 +106,47 @@ export function removeRoutes(
     const row = table.named(group);
     if (row >= 0 && table.epoch(row) === epochs[at]) table.remove(row);
   });
+  return DONE;
+}
+
+/**
+ * Like {@link removeRoutes}, but the groups may still exist. The replicas of `partition` find them
+ * once they have applied `sleepIndex`. A group that is being moved keeps its route, because it can
+ * be between two partitions. `topics` has one item.
+ */
+export function sleepRoutes(
+  tables: MetaTables,
+  command: {
+    readonly topics: readonly GroupColumns[];
+    readonly epochs: readonly number[];
+    readonly partition: number;
+    readonly sleepIndex: number;
+  },
+): Done {
+  const {
+    topics: [columns],
+    epochs,
+    partition,
+    sleepIndex,
+  } = command;
+  const table = columns && tables.routes.get(columns.topic);
+  if (columns === undefined || table === undefined) return DONE;
+  const { topic, ends, bytes } = columns;
+  const moving = new Set(
+    tables.moves(topic).flatMap(({ groups }) => groups.map((group) => table.named(group))),
+  );
+  let highest = 0;
+  for (let at = 0; at < ends.length; at++) {
+    const row = table.find(bytes, at === 0 ? 0 : (ends[at - 1] as number), ends[at] as number);
+    if (row < 0 || table.epoch(row) !== epochs[at] || moving.has(row)) continue;
+    highest = Math.max(highest, table.epoch(row));
+    table.remove(row);
+  }
+  if (highest === 0) return DONE;
+  const { epoch = 0, indexes = [] } = table.sleepMarks ?? {};
+  table.sleepMarks = {
+    epoch: Math.max(epoch, highest),
+    indexes: table.loads.map((_, at) => Math.max(indexes[at] ?? 0, at === partition ? sleepIndex : 0)),
+  };
   return DONE;
 }

@@ -28,6 +28,12 @@ export function segmentSource(reader: SegmentReader, shard: ShardId): RecordSour
       if (typeof found !== 'number') throw refusal(found);
       return found;
     },
+    command: async (index) => {
+      const found = await reader.readEntry(shard, index as Index);
+      if (found.type === 'unreadable') throw refusal(found);
+      const entry = found.type === 'records' ? found.records[0]?.entry : undefined;
+      return entry?.index === index ? entry.data : null;
+    },
     segments: () => {
       // A segment without records (no-ops, members) ends where the one before it does.
       let nextOffset = 0;

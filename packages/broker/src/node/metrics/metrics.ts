@@ -102,6 +102,11 @@ function routingMetrics({ api, leaders, meta, partitions, state }: MetricSources
   const leader = (shard: ShardId): number => leaders.leader(shard)?.node ?? 0;
   const loadsOf = ({ id, name: topic }: TopicView): Sample[] =>
     state.loads(id).map((load, partition) => [{ topic, partition }, load]);
+  const sleepingOf = ({ name: topic, partitions: all }: TopicView): Sample[] =>
+    all.flatMap(({ partition, shard }): Sample[] => {
+      const count = partitions.get(shard)?.sleepingCount();
+      return count === undefined ? [] : [[{ topic, partition }, count]];
+    });
   const leadersOf = ({ name: topic, partitions }: TopicView): Sample[] =>
     partitions.map(({ partition, shard }) => [{ topic, partition }, leader(shard)]);
   return [
@@ -114,8 +119,13 @@ function routingMetrics({ api, leaders, meta, partitions, state }: MetricSources
       by(['topic', 'partition'], () => state.topics().flatMap(loadsOf)),
     ),
     gauge(
+      'seriatim_sleeping_groups',
+      'Message groups that sleep in a partition with a replica on this node.',
+      by(['topic', 'partition'], () => state.topics().flatMap(sleepingOf)),
+    ),
+    gauge(
       'seriatim_groups_max',
-      'Most message groups that a topic may have.',
+      'Most message groups of a topic that may be awake.',
       by(['topic'], () => state.topics().map((topic) => [{ topic: topic.name }, topic.groupsMax])),
     ),
     gauge(

@@ -65,7 +65,7 @@ const QUICK_RECORDS_MAX = 4_096;
 
 /** What administration needs. */
 export interface GroupAdministrationOptions
-  extends Pick<SubscriptionsContext, 'limits' | 'log' | 'partition' | 'shard'>,
+  extends Pick<SubscriptionsContext, 'limits' | 'log' | 'partition' | 'shard' | 'sleep'>,
     LaterStaysOptions {
   readonly subscriptions: PartitionSubscriptions;
   readonly leader: Pick<PartitionLeader, 'changeGroups'>;
@@ -138,7 +138,7 @@ export class GroupAdministration implements PartitionAdministration {
   }
 
   explain(subscription: SubscriptionId, group: string, deadline: number): Promise<GroupExplanation> {
-    return this.#by(deadline, async () => {
+    return this.#byAwake([group], deadline, async () => {
       const dispatcher = this.#dispatcher(subscription);
       const key = this.#key(dispatcher, group);
       const explanation = await explain(dispatcher, key);
@@ -152,7 +152,7 @@ export class GroupAdministration implements PartitionAdministration {
     after: string | null,
     deadline: number,
   ): Promise<readonly ParkedGroupStatus[]> {
-    return this.#by(deadline, async () => {
+    return this.#byAwake(after === null ? [] : [after], deadline, async () => {
       const dispatcher = this.#dispatcher(subscription);
       const from = after === null ? -1 : this.#key(dispatcher, after);
       return this.#parkedPage(dispatcher, async () => {
@@ -193,10 +193,11 @@ export class GroupAdministration implements PartitionAdministration {
     action: GroupAction,
     deadline: number,
   ): Promise<GroupActionResult> {
-    const run = (): Promise<GroupActionResult> => {
-      const dispatcher = this.#dispatcher(subscription);
-      return this.#operator.act(dispatcher, this.#key(dispatcher, group), action);
-    };
+    const run = (): Promise<GroupActionResult> =>
+      this.#options.sleep.whileAwake([Buffer.from(group, 'utf8')], () => {
+        const dispatcher = this.#dispatcher(subscription);
+        return this.#operator.act(dispatcher, this.#key(dispatcher, group), action);
+      });
     return action.type === 'rewind' ? this.#byGoingBack(deadline, run) : this.#by(deadline, run);
   }
 
@@ -242,7 +243,8 @@ export class GroupAdministration implements PartitionAdministration {
   }
 
   seal(groups: readonly GroupRoute[], deadline: number): Promise<SealedGroups> {
-    return this.#by(deadline, async () => {
+    const leaving = groups.map(({ group }) => group);
+    return this.#byAwake(leaving, deadline, async () => {
       const { leader, partition, state } = this.#options;
       const names = groups.map(({ group }) => Buffer.from(group, 'utf8'));
       await proposed((settle) =>
@@ -403,6 +405,11 @@ export class GroupAdministration implements PartitionAdministration {
     const key = keyOf(dispatcher, group);
     if (key >= 0) return key;
     throw new RefusalError('UNKNOWN_GROUP', `group ${JSON.stringify(group)} is not in this partition`);
+  }
+
+  #byAwake<T>(groups: readonly string[], deadline: number, run: () => Promise<T>): Promise<T> {
+    const names = groups.map((group) => Buffer.from(group, 'utf8'));
+    return this.#by(deadline, () => this.#options.sleep.whileAwake(names, run));
   }
 
   #byGoingBack<T>(deadline: number, run: () => Promise<T>): Promise<T> {

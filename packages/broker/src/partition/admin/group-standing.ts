@@ -56,6 +56,8 @@ function presentRow({ progress: { rows }, state }: SubscriptionDispatcher, key: 
  */
 export function knownRow(dispatcher: SubscriptionDispatcher, key: number): Row | null {
   const { state } = dispatcher;
+  // The group sleeps, so only its messages show its position.
+  if (!state.names.has(key - 1) && key > 0 && state.sleep.reserves(key - 1)) return null;
   const row = presentRow(dispatcher, key);
   const group = dispatcher.groups.active.get(key);
   if (group !== undefined && group.settled >= 0 && group.routeEpoch === row.routeEpoch)

@@ -8,7 +8,7 @@ import type { PartitionState } from '../state/partition-state.ts';
 /** What a partition needs to reach the later stays of its former groups. */
 export type LaterStaysOptions = Pick<
   PartitionContext,
-  'clock' | 'hasSafeguards' | 'movesOf' | 'routePartitionOf' | 'state'
+  'clock' | 'hasSafeguards' | 'movesOf' | 'partitionOf' | 'state'
 >;
 
 /**
@@ -32,7 +32,10 @@ export class LaterStays {
   async messages(keys: readonly number[]): Promise<ReadonlyMap<number, number>> {
     const asked = new Map<number, number[]>();
     for (const key of keys.filter((one) => this.has(one))) {
-      const partition = this.#partitionOf(key);
+      const partition = await this.#partitionOf(key).catch((error: unknown) => {
+        if (error instanceof RefusalError) return -1;
+        throw error;
+      });
       if (partition >= 0) asked.set(partition, [...(asked.get(partition) ?? []), key]);
     }
     const counts = new Map<number, number>();
@@ -60,7 +63,7 @@ export class LaterStays {
     onDiscarded: (messages: number) => void,
   ): Promise<void> {
     const { clock, movesOf, state } = this.#options;
-    const present = this.#partitionOf(key);
+    const present = await this.#partitionOf(key);
     if (present < 0) return;
     const group = state.nameOf(key);
     const stays = (await this.#ask(present, [key])).get(key) ?? [];
@@ -75,9 +78,10 @@ export class LaterStays {
     }
   }
 
-  #partitionOf(key: number): number {
-    const { routePartitionOf, state } = this.#options;
-    return routePartitionOf(state.names.view(key - 1));
+  async #partitionOf(key: number): Promise<number> {
+    const { partitionOf, state } = this.#options;
+    const partition = this.has(key) ? await partitionOf(state.nameOf(key)) : -1;
+    return this.has(key) ? partition : -1;
   }
 
   /** The stays after the one here, by key. None: the group is not in that partition now. */

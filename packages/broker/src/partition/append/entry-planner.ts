@@ -74,7 +74,16 @@ export class EntryPlanner {
   start(): void {
     this.drop();
     this.#nextOffset = this.#state.nextOffset;
-    this.#nextGroup = this.#state.names.firstFree(0);
+    this.#nextGroup = this.#freeNumber(0);
+  }
+
+  /** Call it when numbers of sleeping groups have become free, with the lowest one. */
+  freed(from: number): void {
+    if (from < this.#nextGroup) this.#nextGroup = this.#freeNumber(from);
+  }
+
+  isClosing(group: number): boolean {
+    return this.#checker.closing.has(group);
   }
 
   /** The change that these names' groups leave, as far as they are known here. */
@@ -129,7 +138,13 @@ export class EntryPlanner {
 
   /** False also for the number of a group that is new or arrives in an entry in flight. */
   #isFree(group: number): boolean {
-    return !this.#state.names.has(group) && this.#pending.newest(group) < 0 && !this.#arriving.has(group);
+    const { names, sleep } = this.#state;
+    return (
+      !sleep.reserves(group) &&
+      !names.has(group) &&
+      this.#pending.newest(group) < 0 &&
+      !this.#arriving.has(group)
+    );
   }
 
   /**
@@ -283,8 +298,8 @@ export class EntryPlanner {
   }
 
   #freeNumber(from: number): number {
-    let number = this.#state.names.firstFree(from);
-    while (!this.#isFree(number)) number = this.#state.names.firstFree(number + 1);
+    let number = from;
+    while (!this.#isFree(number)) number = this.#state.sleep.firstUnreserved(number + 1);
     return number;
   }
 }

@@ -1,6 +1,7 @@
 import type { Clock } from '@seriatim/multiraft';
 import { isFuture, timeAgo } from '../../contracts/node-time.ts';
 import type { SegmentView } from '../read/record-source.ts';
+import type { PartitionState } from '../state/partition-state.ts';
 
 /** All records below `offset` were stored at `time`. */
 interface Mark {
@@ -35,6 +36,18 @@ export class FutureStamps {
     if (old === this.#marks[0] && nextOffset !== undefined)
       this.#marks = [{ offset: nextOffset, time: now }, ...this.#marks.slice(0, 1)];
     return old?.offset ?? 0;
+  }
+
+  /** Returns a function that is true for each group that got no message for `milliseconds`. */
+  idleGroups(state: PartitionState, milliseconds: number): (group: number) => boolean {
+    const idleSince = timeAgo(this.#clock, milliseconds);
+    const idleBelow = this.olderBelow(milliseconds, state.nextOffset);
+    const now = this.#clock.wallTime();
+    return (group) => {
+      const stamp = state.records.lastTimestamp(group);
+      const offset = state.records.lastOffset(group);
+      return stamp > now ? offset >= 0 && offset < idleBelow : stamp < idleSince;
+    };
   }
 
   /** Returns the segments with the ages that are known for this retention; 0: no limit. */

@@ -7,38 +7,32 @@
 import { DEFAULT_TOPIC_SETTINGS, GROUP_IDLE_MILLISECONDS_MIN, RefusalError } from '@seriatim/protocol';
 import type { OldRoute } from '../../contracts/cluster.ts';
 import type { GroupRoute } from '../../contracts/move.ts';
-import { timeAgo } from '../../contracts/node-time.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
 import { COMMAND_END, COMMAND_FORGET, encodeForget, type GroupEnd } from '../state/command.ts';
 import type { PartitionContext } from '../state/partition-context.ts';
-import { askRemainders } from './ask-remainders.ts';
+import { ANSWER_MILLISECONDS, askRemainders } from './ask-remainders.ts';
 import { FutureStamps } from './future-stamps.ts';
+import { type IdleGroups, NEARLY_FULL } from './idle-groups.ts';
 import type { PartitionLeader } from './partition-leader.ts';
+import type { RouteRemover } from './route-remover.ts';
 import type { UnusedRoutes } from './unused-routes.ts';
 
 /** Groups that one command ends. Applying it takes about 1 ms. */
 const GROUPS_AT_ONCE = 512;
-/** Most old routes that wait to be removed. More are dropped: the next round finds them again. */
-const ROUTES_WAITING_MAX = 100_000;
-/** Pause before the next attempt to remove routes, milliseconds. */
-const RETRY_MILLISECONDS = 500;
 /** Longest time until changed settings take effect, milliseconds. */
 const LOOK_MILLISECONDS_MAX = 10_000;
 
-/**
- * From this part of the topic's `groupsMax` on, groups end before their time, those that are unused
- * for longest first.
- */
-const NEARLY_FULL = 0.9;
 /** Exactness of the time that groups may stay when the topic is nearly full. */
 const IDLE_STEPS = 64;
 
 type Shared = 'clock' | 'clockTrusted' | 'hasSafeguards' | 'onCleanup' | 'settings' | 'state';
-type Routing = 'movesOf' | 'removeRoutes' | 'routeCount' | 'routeEpochOf';
+type Routing = 'catchUp' | 'movesOf' | 'routeCount' | 'routeEpochOf';
 
 /** What expiry needs of its partition. */
 export interface GroupExpiryOptions extends Pick<PartitionContext, Shared | Routing> {
   readonly leader: Pick<PartitionLeader, 'changeGroups' | 'leads'>;
+  readonly remover: RouteRemover;
+  readonly idleGroups: Pick<IdleGroups, 'check' | 'round'>;
   readonly unusedRoutes: Pick<UnusedRoutes, 'search'>;
   /** True while a consumer or an operator works on a group. */
   readonly inUse: (group: number) => boolean;
@@ -47,13 +41,12 @@ export interface GroupExpiryOptions extends Pick<PartitionContext, Shared | Rout
 /**
  * Ends unused groups in two steps. First the partition forgets the group and refuses its old route
  * for ever. Then the route is removed. Each step may run twice. If a leader dies between them, the
- * next leader's round finds the route, see {@link UnusedRoutes}.
+ * next leader's round finds the route, see {@link UnusedRoutes}. Each round also lets idle groups
+ * go to sleep.
  */
 export class GroupExpiry {
   readonly #options: GroupExpiryOptions;
-  readonly #oldRoutes: OldRoute[] = [];
   readonly #futureStamps: FutureStamps;
-  #isRemoving = false;
   #lastRound = 0;
   #cancel: () => void = () => {};
   #stopped = false;
@@ -73,17 +66,12 @@ export class GroupExpiry {
     this.#cancel();
   }
 
-  /** Removes routes that no partition accepts any more. */
-  removeRoutes(routes: readonly OldRoute[]): void {
-    this.#oldRoutes.push(...routes.slice(0, ROUTES_WAITING_MAX - this.#oldRoutes.length));
-    if (!this.#isRemoving) void this.#remove();
-  }
-
   #runLater(): void {
     const { clock, settings } = this.#options;
     if (this.#stopped) return;
     const left = this.#lastRound + settings().cleanupIntervalMs - clock.now();
     this.#cancel = clock.after(Math.min(Math.max(left, 1), LOOK_MILLISECONDS_MAX), () => {
+      this.#options.idleGroups.check();
       const isDue = this.#excess > 0 || clock.now() - this.#lastRound >= settings().cleanupIntervalMs;
       void (isDue ? this.#round() : Promise.resolve()).then(() => this.#runLater());
     });
@@ -95,18 +83,23 @@ export class GroupExpiry {
     this.#lastRound = began;
     if (!leader.leads) return;
     // Routes that wait for their removal would be found again.
-    if (!this.#isRemoving) await this.#options.unusedRoutes.search();
+    if (this.#options.remover.isIdle) await this.#options.unusedRoutes.search();
     const unused: number[] = [];
     const idle = await this.#idleLimit();
     const isUnused = this.#unused(idle);
     await timeSlices(clock).each(
       () => state.records.end,
-      (group) => void (isUnused(group) && unused.push(group)),
+      (row) => {
+        const group = state.names.groupIn(row);
+        if (isUnused(group)) unused.push(group);
+      },
     );
     while (unused.length > 0 && !this.#stopped) {
       const groups = await this.#storedNowhere(unused.splice(-GROUPS_AT_ONCE));
+      if (state.sleep.hasBegun && !(await this.#knowsRoutes(groups))) break;
       if (!(await this.#end(groups, idle))) break;
     }
+    await this.#options.idleGroups.round();
     onCleanup(clock.now() - began);
   }
 
@@ -128,7 +121,8 @@ export class GroupExpiry {
     let longest = DEFAULT_TOPIC_SETTINGS.groupTtlMs;
     await timeSlices(clock).each(
       () => (groupTtlMs > longest ? state.records.end : 0),
-      (group) => {
+      (row) => {
+        const group = state.names.groupIn(row);
         if (isUnused(group)) longest = Math.max(longest, now - state.records.lastTimestamp(group) + 1);
       },
     );
@@ -137,7 +131,8 @@ export class GroupExpiry {
     const counts = new Array<number>(IDLE_STEPS + 1).fill(0);
     await timeSlices(clock).each(
       () => state.records.end,
-      (group) => {
+      (row) => {
+        const group = state.names.groupIn(row);
         if (!isUnused(group)) return;
         const idle = now - state.records.lastTimestamp(group) - GROUP_IDLE_MILLISECONDS_MIN;
         const at = Math.min(IDLE_STEPS, Math.max(0, Math.floor(idle / step)));
@@ -151,20 +146,14 @@ export class GroupExpiry {
 
   /** Whether a group may end now, if nobody has used it for so many milliseconds. */
   #unused(idleMilliseconds: number): (group: number) => boolean {
-    const { clock, clockTrusted, inUse, state } = this.#options;
+    const { clockTrusted, inUse, state } = this.#options;
     if (!clockTrusted()) return () => false;
-    const idleSince = timeAgo(clock, idleMilliseconds);
-    const idleBelow = this.#futureStamps.olderBelow(idleMilliseconds, state.nextOffset);
-    const now = clock.wallTime();
-    const isIdle = (stamp: number, offset: number): boolean =>
-      stamp > now ? offset >= 0 && offset < idleBelow : stamp < idleSince;
+    const isIdle = this.#futureStamps.idleGroups(state, idleMilliseconds);
     const isNeeded = state.subscriptions.needed(!this.#options.hasSafeguards());
     return (group) =>
       state.names.has(group) &&
       state.records.lastOffset(group) < state.lowWatermark &&
-      (state.former.has(group)
-        ? this.#hasMoved(group)
-        : isIdle(state.records.lastTimestamp(group), state.records.lastOffset(group))) &&
+      (state.former.has(group) ? this.#hasMoved(group) : isIdle(group)) &&
       !isNeeded(group) &&
       !inUse(group);
   }
@@ -177,6 +166,18 @@ export class GroupExpiry {
     const epoch = routeEpochOf(state.names.view(group));
     // A lower one means that this node's routes are behind.
     return epoch === 0 || epoch > state.records.routeEpoch(group);
+  }
+
+  /** A sleeping group gets its route back for a move. `#hasMoved` must not miss that route. */
+  async #knowsRoutes(groups: readonly number[]): Promise<boolean> {
+    const { catchUp, clock, state } = this.#options;
+    try {
+      if (groups.some((group) => state.former.has(group))) await catchUp(clock.now() + ANSWER_MILLISECONDS);
+      return true;
+    } catch (error) {
+      if (error instanceof RefusalError) return false;
+      throw error;
+    }
   }
 
   /**
@@ -225,23 +226,8 @@ export class GroupExpiry {
       );
       if (result.type === 'refused') resolve(false);
     });
-    if (isApplied) this.removeRoutes(routes.filter(({ name }) => names.find(name, 0, name.length) < 0));
+    if (isApplied)
+      void this.#options.remover.remove(routes.filter(({ name }) => names.find(name, 0, name.length) < 0));
     return isApplied;
-  }
-
-  async #remove(): Promise<void> {
-    const { clock, removeRoutes } = this.#options;
-    this.#isRemoving = true;
-    while (this.#oldRoutes.length > 0 && !this.#stopped) {
-      const routes = this.#oldRoutes.slice(0, GROUPS_AT_ONCE);
-      try {
-        await removeRoutes(routes);
-        this.#oldRoutes.splice(0, routes.length);
-      } catch (error) {
-        if (!(error instanceof RefusalError)) throw error;
-        await new Promise<void>((resolve) => clock.after(RETRY_MILLISECONDS, resolve));
-      }
-    }
-    this.#isRemoving = false;
   }
 }

@@ -82,11 +82,21 @@ export class PartitionLeader {
     this.#diskHasRoom = options.diskHasRoom;
     this.#onOldRoutes = options.onOldRoutes;
     this.#planner = new EntryPlanner(options.state);
+    options.state.listen({ freed: (from) => this.#planner.freed(from) });
   }
 
   /** It leads, and a quorum has confirmed that. */
   get leads(): boolean {
     return this.#leadership.confirmed;
+  }
+
+  get term(): number {
+    return this.#leadership.term;
+  }
+
+  /** True while a command is in flight that ends the group, seals it, or puts it to sleep. */
+  isClosing(group: number): boolean {
+    return this.#planner.isClosing(group);
   }
 
   /** Bytes of records that this replica appended as the leader, since it was opened. */

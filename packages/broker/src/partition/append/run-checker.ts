@@ -58,7 +58,7 @@ export class RunChecker {
   readonly closing: Map<number, number> = new Map();
   /** The same for names that may have no number yet: no append may begin such a group. */
   readonly closingNames: Map<string, number> = new Map();
-  /** The run's route may belong to a group that ended here. The group must get a new route. */
+  /** The run's route may belong to a group that ended or sleeps here. It must be removed. */
   isForgotten = false;
   readonly #state: PartitionState;
   readonly #pending: PendingRuns;
@@ -96,7 +96,7 @@ export class RunChecker {
     }
     if (group < 0) return this.#checkNew(batch, run, routeEpoch, nextGroup);
     this.group = group;
-    if (this.closing.has(group)) return this.#stale(routeEpoch, 'the group ends or moves');
+    if (this.closing.has(group)) return this.#stale(routeEpoch, 'the group ends, moves or goes to sleep');
     const newest = this.#pending.newest(group);
     const current = newest >= 0 ? this.#pending.routeEpoch(newest) : this.#state.records.routeEpoch(group);
     if (routeEpoch !== current) {
@@ -111,9 +111,11 @@ export class RunChecker {
   }
 
   #checkNew(batch: AppendBatch, run: number, routeEpoch: number, nextGroup: number): number {
-    const { former, highestForgotten, records } = this.#state;
+    const { former, highestForgotten, records, sleep } = this.#state;
     const left = former.of(this.nameKey).at(-1);
     const hasMoved = left !== undefined && routeEpoch <= records.routeEpoch(left);
+    // A replica that was behind may have brought this route back. Meta keeps it during a move.
+    this.isForgotten = hasMoved && sleep.hasBegun;
     if (hasMoved || this.closingNames.has(this.nameKey)) return this.#stale(routeEpoch, 'the group moved');
     this.isForgotten = routeEpoch <= highestForgotten;
     if (this.isForgotten)

@@ -19,9 +19,9 @@ export interface UnusedRoutesOptions extends Pick<PartitionContext, 'clock' | 's
 
 /**
  * Finds routes that lead to this partition although it has no record of their groups. Either the
- * group's first message was never stored, or a leader stopped between a group's end and the removal
- * of its route. The search compares two replicated tables, so a new leader needs nothing from the
- * old one.
+ * group's first message was never stored, or a leader stopped between a group's end or sleep and
+ * the removal of its route. The search compares two replicated tables, so a new leader needs
+ * nothing from the old one.
  */
 export class UnusedRoutes {
   readonly #options: UnusedRoutesOptions;
@@ -35,8 +35,9 @@ export class UnusedRoutes {
   /** Closes the routes that ended, and those that were unused in the last search too. */
   async search(): Promise<void> {
     const { clock, routes, state } = this.#options;
-    // A record without a route can hide a route here, but such a record ends by itself.
-    if (routes.count() <= state.names.size - state.former.size) return;
+    // A record without a route can hide a route here. It leaves memory soon, unless it has moved.
+    const routeless = state.former.size + (state.sleep.hasBegun ? state.records.movedCount : 0);
+    if (routes.count() <= Math.max(0, state.names.size - routeless)) return;
     const epochMax = Math.max(this.#seenEpoch, state.highestForgotten);
     const slices = timeSlices(clock);
     const unused: OldRoute[] = [];

@@ -12,6 +12,7 @@ export interface WriterOpenerOptions extends Pick<PartitionContext, 'clock' | 's
   readonly leader: PartitionLeader;
   /** As in PartitionLeaderOptions. */
   readonly onOldRoutes: (routes: readonly OldRoute[]) => void;
+  readonly onMovedRoutes: (routes: readonly OldRoute[]) => void;
 }
 
 const NOTHING: WriterPosition = { known: true, lastProducerSequence: 0, lastGroupSequence: 0 };
@@ -101,6 +102,8 @@ export class WriterOpener {
     const { names, records } = this.#options.state;
     const group = names.find(name, 0, name.length);
     if (group < 0 && groupAt(this.#options.state, name, routeEpoch) >= 0) {
+      // As in RunChecker: a replica that was behind may have brought this route back.
+      if (this.#options.state.sleep.hasBegun) this.#options.onMovedRoutes([{ name, epoch: routeEpoch }]);
       throw new RefusalError('STALE_ROUTE', 'the group moved to another partition; look the route up again');
     }
     // Nothing of this route epoch is stored yet, from any producer.

@@ -1,4 +1,5 @@
 import type { SubscriptionView } from '../../contracts/subscription.ts';
+import type { GroupSleep } from '../append/group-sleep.ts';
 import type { LogReader } from '../read/log-reader.ts';
 import type { PartitionContext } from '../state/partition-context.ts';
 import type { SubscriptionProgress } from '../state/subscription-progress.ts';
@@ -14,6 +15,7 @@ export interface SubscriptionsContext
   > {
   readonly log: LogReader;
   readonly limits: SubscriptionLimits;
+  readonly sleep: Pick<GroupSleep, 'isAwake' | 'noneSleeps' | 'wake' | 'whileAwake'>;
 }
 
 /** What is fixed for the life of one dispatcher. Each part picks the fields that it uses. */

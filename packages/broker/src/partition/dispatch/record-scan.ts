@@ -27,7 +27,10 @@ const TURNS_PART = 2;
 const NEAR_MESSAGES = 8;
 
 export interface RecordScanOptions
-  extends Pick<DispatchContext, 'clock' | 'countRead' | 'limits' | 'log' | 'pool' | 'state' | 'window'> {
+  extends Pick<
+    DispatchContext,
+    'clock' | 'countRead' | 'limits' | 'log' | 'pool' | 'sleep' | 'state' | 'window'
+  > {
   readonly groups: GroupQueues;
   readonly positions: GroupPositions;
   readonly progress: UncommittedProgress;
@@ -94,11 +97,15 @@ export class RecordScan {
     const found = log.readMemory(window.end, STEP_BYTES);
     if (found === null) {
       this.#scanReading = true;
-      void this.#scanSegments(window.end);
+      void this.#scanLater(window.end);
       return false;
     }
     for (const entry of found.entries) {
-      this.#scanEntry(entry);
+      if (!this.#scanEntry(entry)) {
+        this.#scanReading = true;
+        void this.#scanLater(window.end);
+        return false;
+      }
       if (this.#isFull && !this.#searches) return false;
     }
     return true;
@@ -192,32 +199,58 @@ export class RecordScan {
     onRead();
   }
 
-  async #scanSegments(offset: number): Promise<void> {
+  /** Makes a step of the scan that has to wait: for the disk, or for groups that sleep. */
+  async #scanLater(offset: number): Promise<void> {
     const { limits, log } = this.#options;
     const found = await log
       .read(offset, DELIVERIES_PER_SCAN_READ * limits.deliveryBytesMax)
       .catch(() => null);
+    const sleepers = this.#sleepersIn(found?.entries ?? []);
     if (found === null) await this.#pause();
+    else if (sleepers.length > 0 && !this.#ended) await this.#wake(sleepers);
     this.#scanReading = false;
     if (this.#ended) return;
     // If retention has removed these records during the read, their groups might have ended, and
     // new groups might have the same keys. So ignore the records: the next step counts them as
     // lost.
     const isStored = offset >= this.#options.state.lowWatermark;
-    if (isStored) for (const entry of found?.entries ?? []) this.#scanEntry(entry);
+    if (isStored) for (const entry of found?.entries ?? []) if (!this.#scanEntry(entry)) break;
     this.#options.onRead();
   }
 
-  #scanEntry(entry: Entry): void {
-    const { intake, countRead, window, state, pool } = this.#options;
+  /** The numbers of the sleeping groups that the scan would meet in these entries. */
+  #sleepersIn(entries: readonly Entry[]): number[] {
+    const { sleep, window } = this.#options;
+    const run = this.#runs;
+    const groups = new Set<number>();
+    for (const entry of sleep.noneSleeps ? [] : entries) {
+      for (run.open(entry); run.next(); ) {
+        if (run.key > 0 && run.offset + run.count > window.end && !sleep.isAwake(run.key - 1))
+          groups.add(run.key - 1);
+      }
+    }
+    return [...groups];
+  }
+
+  async #wake(groups: readonly number[]): Promise<void> {
+    const { sleep } = this.#options;
+    await sleep.wake(groups).catch(() => {});
+    if (!sleep.isAwake(groups[0] as number)) await this.#pause();
+  }
+
+  /** Returns false if it has stopped before the run of a sleeping group. */
+  #scanEntry(entry: Entry): boolean {
+    const { intake, countRead, window, sleep, state, pool } = this.#options;
     const run = this.#runs;
     pool.passed(entry.data);
     for (run.open(entry); run.next(); ) {
       if (run.offset + run.count <= window.end || run.offset >= state.nextOffset) continue;
+      if (run.key > 0 && !sleep.isAwake(run.key - 1)) return false;
       countRead(run.count);
       cutBefore(run, window.end);
       intake.scanned(run, this.#seeksQuiet && this.#isFull);
     }
+    return true;
   }
 
   #pause(): Promise<void> {

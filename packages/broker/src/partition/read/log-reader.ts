@@ -42,8 +42,8 @@ export class LogReader {
 
   /** Like {@link read}, but synchronous. Returns null if the records are not in memory. */
   readMemory(offset: number, bytesMax: number, key: number = EVERY_GROUP): EntriesFound | null {
-    const { tail, records, nextOffset } = this.state;
-    const isPastEnd = offset >= nextOffset || (key > 0 && records.lastOffset(key - 1) < offset);
+    const { tail, names, records, nextOffset } = this.state;
+    const isPastEnd = offset >= nextOffset || (names.has(key - 1) && records.lastOffset(key - 1) < offset);
     if (isPastEnd) return { entries: [], nextOffset: Math.max(offset, nextOffset) };
     // An entry has only a small part for one group. So a read of one group gets all entries, and
     // its caller stops when it has enough.

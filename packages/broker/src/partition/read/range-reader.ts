@@ -5,12 +5,14 @@ import type { RecordRange } from '../../contracts/partition.ts';
 import { messageEnd } from '../state/field-walk.ts';
 import { groupNumbers } from '../state/former-groups.ts';
 import type { PartitionState } from '../state/partition-state.ts';
+import type { SleepRecord } from '../state/sleep-command.ts';
 import { EVERY_GROUP, type LogReader } from './log-reader.ts';
 import { cutBefore, type RecordRun, RunCursor } from './run-cursor.ts';
 
 /**
  * Implements Partition.read. A read of one group stops after `lookBytesMax` bytes of entries, and
- * returns what it has found. Rejects with OFFSET_OUT_OF_RANGE, and like LogReader.read.
+ * returns what it has found. Rejects with OFFSET_OUT_OF_RANGE, and like LogReader.read. `asleep` is
+ * the group's record if it sleeps.
  */
 export async function readRange(
   log: LogReader,
@@ -19,11 +21,12 @@ export async function readRange(
   group: string | null,
   lookBytesMax: number,
   routeEpoch = 0,
+  asleep?: SleepRecord,
 ): Promise<RecordRange> {
   const { nextOffset: end } = log.state;
   mustBeStored(offset, log);
   const range = new GrowingRange(offset, bytesMax);
-  const stays = group === null ? [] : staysOf(log.state, group, routeEpoch);
+  const stays = group === null ? [] : staysOf(log.state, group, routeEpoch, asleep);
   for (let looked = 0; range.nextOffset < end && !range.isFull && looked < lookBytesMax; ) {
     const stay = stays.find(({ lastOffset }) => lastOffset >= range.nextOffset);
     const { key, lastOffset } = group === null ? EVERYTHING : (stay ?? NOTHING);
@@ -61,11 +64,16 @@ const EVERYTHING: Stay = { key: EVERY_GROUP, lastOffset: Number.POSITIVE_INFINIT
 const NOTHING: Stay = { key: 0, lastOffset: Number.POSITIVE_INFINITY };
 
 /** The first stay comes first. With a route epoch, there is at most one. */
-function staysOf(state: PartitionState, group: string, routeEpoch: number): readonly Stay[] {
-  const { records } = state;
-  return groupNumbers(state, group)
-    .filter((number) => routeEpoch === 0 || records.routeEpoch(number) === routeEpoch)
-    .map((number) => ({ key: number + 1, lastOffset: records.lastOffset(number) }));
+function staysOf(
+  state: PartitionState,
+  name: string,
+  routeEpoch: number,
+  asleep?: SleepRecord,
+): readonly Stay[] {
+  const inMemory = groupNumbers(state, name).map((group) => ({ group, ...state.records.status(group) }));
+  return (asleep === undefined ? inMemory : [...inMemory, asleep])
+    .filter((stay) => routeEpoch === 0 || stay.routeEpoch === routeEpoch)
+    .map(({ group, lastOffset }) => ({ key: group + 1, lastOffset }));
 }
 
 /**

@@ -34,6 +34,8 @@ export interface RecordSource {
    * -1: there is none.
    */
   offsetAtTime(timestamp: number): Promise<number>;
+  /** The data of the entry at `index`; null: the segments lack it. Rejects like {@link read}. */
+  command(index: number): Promise<Uint8Array | null>;
   /** From the oldest to the newest. */
   segments(): readonly SegmentView[];
   /**

@@ -15,6 +15,7 @@
  * | 5 seal, 6 install | see group-move.ts |
  * | 7 to 10 | see subscription-command.ts |
  * | 11 end | as forget; since feature level 8 |
+ * | 12 to 14 | see sleep-command.ts |
  *
  * After an openWriter command, the log has no append of this producer with a lower epoch. A forget
  * command removes a group only if its epoch and last sequence are still the same, and no

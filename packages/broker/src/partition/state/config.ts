@@ -28,6 +28,8 @@ export const defaultPartitionConfig = {
   scanBytesMax: 4_194_304,
   /** Readers that wait for new records at the same time. More are refused with OVERLOADED. */
   waitersMax: 100_000,
+  /** Sleep commands in one table of the index. A restart reads up to this many from the log. */
+  indexTableCommandsMax: 256,
   /** Milliseconds between two retention checks. */
   retentionIntervalMilliseconds: 10_000,
 } as const;

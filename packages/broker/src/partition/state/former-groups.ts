@@ -1,4 +1,4 @@
-import type { KeyTable } from '@seriatim/storage';
+import type { GroupNames } from './group-names.ts';
 import type { GroupRecords } from './group-records.ts';
 
 /**
@@ -44,7 +44,7 @@ export class FormerGroups {
 
 /** The part of a partition's state that knows its groups. */
 export interface GroupTables {
-  readonly names: KeyTable;
+  readonly names: GroupNames;
   readonly records: GroupRecords;
   readonly former: FormerGroups;
 }

@@ -118,8 +118,7 @@ export function applyInstall(state: PartitionState, { routeEpoch, fences, groups
       const isUnused = records.lastOffset(known) < 0 && records.routeEpoch(known) < routeEpoch;
       if (isUnused) records.read(known, routeEpoch, new ByteReader(record));
     } else if (routeEpoch > state.highestForgotten) {
-      names.add(group, name, 0, name.length);
-      records.add(group);
+      state.addGroup(group, name, 0, name.length);
       records.read(group, routeEpoch, new ByteReader(record));
     }
   }

@@ -1,5 +1,7 @@
 import type { ByteReader, ByteWriter } from '@seriatim/bytes';
 import { PagedMap, SharedPages } from '@seriatim/storage';
+import type { GroupStatus } from '../../contracts/partition.ts';
+import type { GroupNames } from './group-names.ts';
 import {
   GROUP_WRITERS_MAX,
   idleLonger,
@@ -26,6 +28,10 @@ const STRIDE = INLINE_WRITER + WRITER_STRIDE;
 const PAGE_GROUPS = 256;
 const PAGE_SHIFT = 8;
 const NO_OFFSET = -1;
+/** A group that is not in memory reads as zeros. */
+const NO_PAGE = new Float64Array(PAGE_GROUPS * STRIDE);
+const NO_STAYS: readonly Stay[] = [];
+const NO_WRITERS = new WriterRows();
 
 /** Sequences of a group that another partition stored before the group moved here. */
 export interface Stay {
@@ -47,7 +53,7 @@ export interface WriterPlace {
  * nothing to walk, and growing copies nothing. Few groups have several writers or stays: maps
  * hold those.
  *
- * The leader of the partition numbers the groups. A new group gets the lowest free number.
+ * The leader of the partition numbers the groups. {@link GroupNames} gives each number a row.
  */
 export class GroupRecords {
   #pages = new SharedPages((page: Float64Array) => page.slice());
@@ -57,7 +63,13 @@ export class GroupRecords {
   // One result object, overwritten by each look-up, because look-ups happen for each run.
   readonly #place: { rows: Float64Array; at: number } = { rows: new Float64Array(0), at: 0 };
 
-  /** One above the highest number that was ever in use. */
+  readonly #rows: GroupNames;
+
+  constructor(rows: GroupNames) {
+    this.#rows = rows;
+  }
+
+  /** One above the highest row that was ever in use. */
   get end(): number {
     return this.#end;
   }
@@ -79,13 +91,26 @@ export class GroupRecords {
     return this.#page(group)[this.#at(group) + LAST_TIMESTAMP] as number;
   }
 
+  status(group: number): GroupStatus {
+    return {
+      routeEpoch: this.routeEpoch(group),
+      lastSequence: this.lastSequence(group),
+      lastOffset: this.lastOffset(group),
+      lastTimestamp: this.lastTimestamp(group),
+    };
+  }
+
   stays(group: number): readonly Stay[] {
-    return this.#stays.get(group) ?? [];
+    return this.#stays.size === 0 ? NO_STAYS : (this.#stays.get(this.#rows.rowOf(group)) ?? NO_STAYS);
+  }
+
+  get movedCount(): number {
+    return this.#stays.size;
   }
 
   /** The groups that have {@link stays}. */
   *moved(): Generator<number> {
-    for (const [group] of this.#stays.entries()) yield group;
+    for (const [row] of this.#stays.entries()) yield this.#rows.groupIn(row);
   }
 
   /** The group's stay in this partition. Without messages it ends before its first sequence. */
@@ -106,7 +131,7 @@ export class GroupRecords {
 
   writerCount(group: number): number {
     const inline = this.#page(group)[this.#at(group) + INLINE_WRITER + WRITER_PRODUCER] === 0 ? 0 : 1;
-    return inline + (this.#writers.get(group)?.count ?? 0);
+    return inline + (this.#writers.get(this.#rows.rowOf(group))?.count ?? 0);
   }
 
   /** The producer's row, or null when this group does not know it. */
@@ -121,7 +146,8 @@ export class GroupRecords {
     }
     // The first writer gets the inline row, and the row stays in use. If it is free, there are no
     // further writers.
-    const others = page[inline + WRITER_PRODUCER] === 0 ? undefined : this.#writers.get(group);
+    const others =
+      page[inline + WRITER_PRODUCER] === 0 ? undefined : this.#writers.get(this.#rows.rowOf(group));
     const at = others === undefined ? -1 : others.find(producer);
     if (others === undefined || at < 0) return null;
     place.rows = others.rows;
@@ -131,23 +157,24 @@ export class GroupRecords {
 
   /** Highest producer id whose row was displaced in this group; 0: none. */
   displacedProducer(group: number): number {
-    return this.#writers.get(group)?.displacedProducer ?? 0;
+    return this.#writers.get(this.#rows.rowOf(group))?.displacedProducer ?? 0;
   }
 
   /** Adds an empty record for a new group. */
   add(group: number): void {
-    while (group >> PAGE_SHIFT >= this.#pages.pages.length) {
+    const row = this.#rows.rowOf(group);
+    while (row >> PAGE_SHIFT >= this.#pages.pages.length) {
       this.#pages.push(new Float64Array(PAGE_GROUPS * STRIDE));
     }
     this.#change(group)[this.#at(group) + LAST_OFFSET] = NO_OFFSET;
-    this.#end = Math.max(this.#end, group + 1);
+    this.#end = Math.max(this.#end, row + 1);
   }
 
-  /** Removes a group's record; its number is free. */
+  /** Removes a group's record. The group must still have its row. */
   remove(group: number): void {
     this.#change(group).fill(0, this.#at(group), this.#at(group) + STRIDE);
-    this.#writers.delete(group);
-    this.#stays.delete(group);
+    this.#writers.delete(this.#rows.rowOf(group));
+    this.#stays.delete(this.#rows.rowOf(group));
   }
 
   /**
@@ -160,8 +187,8 @@ export class GroupRecords {
     page[at + ROUTE_EPOCH] = routeEpoch;
     page[at + LAST_SEQUENCE] = 0;
     page.fill(0, at + INLINE_WRITER, at + STRIDE);
-    this.#writers.delete(group);
-    this.#stays.delete(group);
+    this.#writers.delete(this.#rows.rowOf(group));
+    this.#stays.delete(this.#rows.rowOf(group));
   }
 
   /** Updates the group's last sequence, offset and time stamp after a run. */
@@ -190,7 +217,7 @@ export class GroupRecords {
     index: number,
   ): void {
     this.#change(group);
-    this.#writers.change(group);
+    this.#writers.change(this.#rows.rowOf(group));
     const place = this.writer(group, producer) ?? this.#newWriter(group);
     const { rows, at } = place;
     rows[at + WRITER_PRODUCER] = producer;
@@ -206,8 +233,8 @@ export class GroupRecords {
 
   /**
    * Writes a group's record for the partition that it moves to: v last sequence, v last time stamp,
-   * its stays, its inline writer as {@link WRITER_STRIDE} v, its other writers. A stay without
-   * messages is left out, unless the group `isPaused` here: later partitions must then wait for it.
+   * its stays, its writers. A stay without messages is left out, unless the group `isPaused` here:
+   * later partitions must then wait for it.
    */
   write(group: number, partition: number, writer: ByteWriter, isPaused = false): void {
     const stays = this.stays(group);
@@ -215,11 +242,26 @@ export class GroupRecords {
     writer.varint(here.lastSequence);
     writer.varint(this.lastTimestamp(group));
     writeStays(writer, isPaused || here.lastSequence >= here.firstSequence ? [...stays, here] : stays);
+    this.writeWriters(group, writer);
+  }
+
+  /** Writes the inline writer as {@link WRITER_STRIDE} varints, then the other writers. */
+  writeWriters(group: number, writer: ByteWriter): void {
+    const page = this.#page(group);
     const inline = this.#at(group) + INLINE_WRITER;
     for (let field = 0; field < WRITER_STRIDE; field++) {
-      writer.varint(this.#page(group)[inline + field] as number);
+      writer.varint(page[inline + field] as number);
     }
-    (this.#writers.get(group) ?? new WriterRows()).write(writer);
+    (this.#writers.get(this.#rows.rowOf(group)) ?? NO_WRITERS).write(writer);
+  }
+
+  /** Reads what {@link writeWriters} wrote into a record without writers. */
+  readWriters(group: number, reader: ByteReader): void {
+    const page = this.#change(group);
+    const inline = this.#at(group) + INLINE_WRITER;
+    for (let field = 0; field < WRITER_STRIDE; field++) page[inline + field] = reader.varint();
+    const writers = WriterRows.read(reader);
+    if (writers.count > 0) this.#writers.set(this.#rows.rowOf(group), writers);
   }
 
   /**
@@ -234,18 +276,16 @@ export class GroupRecords {
     page[at + LAST_SEQUENCE] = reader.varint();
     page[at + LAST_TIMESTAMP] = reader.varint();
     const stays = readStays(reader);
-    if (stays.length > 0) this.#stays.set(group, stays);
-    for (let field = 0; field < WRITER_STRIDE; field++) page[at + INLINE_WRITER + field] = reader.varint();
-    const writers = WriterRows.read(reader);
-    if (writers.count > 0) this.#writers.set(group, writers);
+    if (stays.length > 0) this.#stays.set(this.#rows.rowOf(group), stays);
+    this.readWriters(group, reader);
     // Log indexes of another partition mean nothing here: whoever writes here is displaced later.
     page[at + INLINE_WRITER + WRITER_INDEX] = 0;
-    writers.forgetIndexes();
+    this.#writers.get(this.#rows.rowOf(group))?.forgetIndexes();
   }
 
-  /** Copies the records. Both sides share pages until one changes them, see {@link SharedPages}. */
+  /** Copies the records for an image. Both sides share pages, see {@link SharedPages}. */
   copy(): GroupRecords {
-    const copy = new GroupRecords();
+    const copy = new GroupRecords(this.#rows);
     copy.#pages = this.#pages.copy();
     copy.#end = this.#end;
     copy.#writers = this.#writers.copy();
@@ -264,20 +304,17 @@ export class GroupRecords {
     }
   }
 
-  /**
-   * Writes the further writers and the stays, in order of group number. Yields after each
-   * group.
-   */
+  /** Writes the further writers and the stays, in order of row. Yields after each group. */
   *writeExtras(writer: ByteWriter): Generator<void> {
     writer.varint(this.#writers.size);
-    for (const [group, writers] of this.#writers.entries()) {
-      writer.varint(group);
+    for (const [row, writers] of this.#writers.entries()) {
+      writer.varint(row);
       writers.write(writer);
       yield;
     }
     writer.varint(this.#stays.size);
-    for (const [group, stays] of this.#stays.entries()) {
-      writer.varint(group);
+    for (const [row, stays] of this.#stays.entries()) {
+      writer.varint(row);
       writeStays(writer, stays);
       yield;
     }
@@ -287,8 +324,8 @@ export class GroupRecords {
    * Reads `count` groups that {@link rowBytes} and {@link writeExtras} wrote. Yields after each
    * step.
    */
-  static *read(reader: ByteReader, count: number): Generator<void, GroupRecords> {
-    const records = new GroupRecords();
+  static *read(reader: ByteReader, count: number, rows: GroupNames): Generator<void, GroupRecords> {
+    const records = new GroupRecords(rows);
     while (records.#end < count) {
       const groups = Math.min(PAGE_GROUPS, count - records.#end);
       const page = new Float64Array(PAGE_GROUPS * STRIDE);
@@ -309,16 +346,17 @@ export class GroupRecords {
   }
 
   #page(group: number): Float64Array {
-    return this.#pages.pages[group >> PAGE_SHIFT] as Float64Array;
+    const row = this.#rows.rowOf(group);
+    return row < 0 ? NO_PAGE : (this.#pages.pages[row >> PAGE_SHIFT] as Float64Array);
   }
 
   /** Returns the group's page for writing. */
   #change(group: number): Float64Array {
-    return this.#pages.change(group >> PAGE_SHIFT);
+    return this.#pages.change(this.#rows.rowOf(group) >> PAGE_SHIFT);
   }
 
   #at(group: number): number {
-    return (group & (PAGE_GROUPS - 1)) * STRIDE;
+    return (this.#rows.rowOf(group) & (PAGE_GROUPS - 1)) * STRIDE;
   }
 
   #newWriter(group: number): WriterPlace {
@@ -330,10 +368,10 @@ export class GroupRecords {
       place.at = inline;
       return place;
     }
-    let others = this.#writers.get(group);
+    let others = this.#writers.get(this.#rows.rowOf(group));
     if (others === undefined) {
       others = new WriterRows();
-      this.#writers.set(group, others);
+      this.#writers.set(this.#rows.rowOf(group), others);
     }
     if (others.count < GROUP_WRITERS_MAX - 1) {
       place.at = others.add();

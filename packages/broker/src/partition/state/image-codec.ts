@@ -2,34 +2,38 @@
  * Writes and reads the image of a partition's state: a stream in chunks of at most 64 KiB. Its
  * layout (`v` is a varint):
  * - u8 version, v applied index, v next offset, v low watermark, v first index kept, v highest
- *   forgotten epoch, v last time stamp, v group numbers
+ *   forgotten epoch, v last time stamp, v rows
  * - since version 5: v groups that moved away, each v group
- * - the groups' names in order of group number, each v length and bytes; a free number has length 0
+ * - the groups' names in order of row, each v length and bytes; a free row has length 0. Since
+ *   version 7, v group number follows each name. Before, the row is the number.
  * - the groups' rows as they are in memory (GroupRecords.rowBytes), which makes an image cheap
- * - v groups with further writers, each v group and writers (WriterRows.write)
- * - v groups with stays, each v group, v stays, each (v partition, v route epoch, v first
+ * - v groups with further writers, each v row and writers (WriterRows.write)
+ * - v groups with stays, each v row, v stays, each (v partition, v route epoch, v first
  *   sequence, v last sequence)
  * - since version 2: v fenced producers, each v id, v epoch
  * - since version 3: the subscriptions (SubscriptionsState.write); since version 6 their actions
  *   have the names of ended groups
+ * - since version 7: the sleeping groups (SleepSummary.write)
  *
  * Replicas with the same applied index write the same image. So its checksum is the hash of the
  * applied state.
  */
 import { ByteReader, ByteWriter } from '@seriatim/bytes';
-import type { KeySnapshot, KeyTable } from '@seriatim/storage';
 import { FormerGroups, nameKey } from './former-groups.ts';
+import type { GroupNames, NamesSnapshot } from './group-names.ts';
 import { GroupRecords } from './group-records.ts';
 import { mustHold } from './shard-fault.ts';
+import { SleepSummary } from './sleep-summary.ts';
 import { ENDED_NAMES_SINCE } from './subscription-progress.ts';
 import { SubscriptionsState } from './subscription-state.ts';
 import { WriterFences } from './writer-fences.ts';
 
-const IMAGE_VERSION = 6;
+const IMAGE_VERSION = 7;
 /** The first image version that has the part. In an older image the part is empty. */
 const FENCES_SINCE = 2;
 const SUBSCRIPTIONS_SINCE = 3;
 const FORMER_GROUPS_SINCE = 5;
+const SLEEP_SINCE = 7;
 /** Largest chunk that the log store accepts. */
 export const IMAGE_CHUNK_BYTES_MAX: number = 64 * 1024;
 /** A chunk ends at this size, so that one more group with all its writers still fits. */
@@ -54,16 +58,18 @@ export interface StateNumbers {
  */
 export function* writeImage(
   numbers: StateNumbers,
-  names: KeySnapshot,
+  names: NamesSnapshot,
   former: readonly number[],
   records: GroupRecords,
   fences: WriterFences,
   subscriptions: SubscriptionsState,
+  sleep: SleepSummary,
 ): Generator<Uint8Array> {
   const writer = new ByteWriter(IMAGE_CHUNK_BYTES_MAX);
-  // Groups with actions end only from feature level 8 on. Before, a program of level 7 must be able
-  // to read the image.
-  const version = subscriptions.hasEndedNames ? ENDED_NAMES_SINCE : FORMER_GROUPS_SINCE;
+  // The lowest version that can hold the state. Until feature level 8, that is one which a program
+  // of level 7 can read.
+  const awake = subscriptions.hasEndedNames ? ENDED_NAMES_SINCE : FORMER_GROUPS_SINCE;
+  const version = sleep.hasBegun ? SLEEP_SINCE : awake;
   writer.u8(version);
   writer.varint(numbers.appliedIndex);
   writer.varint(numbers.nextOffset);
@@ -77,8 +83,10 @@ export function* writeImage(
     writer.varint(group);
     if (writer.length >= CUT_BYTES) yield* cut(writer);
   }
-  for (let group = 0; group < records.end; group++) {
-    writer.delimited(names.has(group) ? names.view(group) : NO_NAME);
+  for (let row = 0; row < records.end; row++) {
+    const isUsed = names.keys.has(row);
+    writer.delimited(isUsed ? names.keys.view(row) : NO_NAME);
+    if (version >= SLEEP_SINCE && isUsed) writer.varint(names.numbers.get(row) - 1);
     if (writer.length >= CUT_BYTES) yield* cut(writer);
   }
   yield* cut(writer);
@@ -86,6 +94,7 @@ export function* writeImage(
   for (const _ of records.writeExtras(writer)) if (writer.length >= CUT_BYTES) yield* cut(writer);
   for (const _ of fences.write(writer)) if (writer.length >= CUT_BYTES) yield* cut(writer);
   for (const _ of subscriptions.write(writer, version)) if (writer.length >= CUT_BYTES) yield* cut(writer);
+  if (sleep.hasBegun) for (const _ of sleep.write(writer)) if (writer.length >= CUT_BYTES) yield* cut(writer);
   yield* cut(writer);
 }
 
@@ -136,6 +145,7 @@ export interface ImageContent {
   readonly records: GroupRecords;
   readonly fences: WriterFences;
   readonly subscriptions: SubscriptionsState;
+  readonly sleep: SleepSummary;
 }
 
 /**
@@ -143,7 +153,7 @@ export interface ImageContent {
  * after {@link ITEMS_AT_ONCE} items. Throws a ShardFault for an unknown version and a DecodeError
  * for bytes that end early.
  */
-export function* readImage(chunks: Iterable<Uint8Array>, names: KeyTable): Generator<void, ImageContent> {
+export function* readImage(chunks: Iterable<Uint8Array>, names: GroupNames): Generator<void, ImageContent> {
   const reader = new ChunkReader(chunks[Symbol.iterator]());
   const items = readItems(reader, names);
   for (let chunksRead = 0, count = 1; ; count++) {
@@ -155,7 +165,7 @@ export function* readImage(chunks: Iterable<Uint8Array>, names: KeyTable): Gener
   }
 }
 
-function* readItems(reader: ChunkReader, names: KeyTable): Generator<void, ImageContent> {
+function* readItems(reader: ChunkReader, names: GroupNames): Generator<void, ImageContent> {
   const version = reader.u8();
   mustHold(
     version >= 1 && version <= IMAGE_VERSION,
@@ -177,16 +187,17 @@ function* readItems(reader: ChunkReader, names: KeyTable): Generator<void, Image
     yield;
   }
   const keys = new Map<number, string>();
-  for (let group = 0; group < count; group++) {
+  for (let row = 0; row < count; row++) {
     const length = reader.varint();
     const start = reader.advance(length);
     const { bytes } = reader;
-    const hasMoved = left.has(group);
+    const group = version >= SLEEP_SINCE && length > 0 ? reader.varint() : row;
+    const hasMoved = length > 0 && left.has(group);
     mustHold(
       length === 0 || hasMoved || names.find(bytes, start, start + length) < 0,
       `partition image: it has the name of group ${group} twice`,
     );
-    if (length > 0) names.add(group, bytes, start, start + length);
+    if (length > 0) names.add(row, group, bytes, start, start + length);
     if (hasMoved) {
       names.unlist(group);
       keys.set(group, nameKey(bytes, start, start + length));
@@ -198,12 +209,13 @@ function* readItems(reader: ChunkReader, names: KeyTable): Generator<void, Image
     former.add(group, keys.get(group) ?? '');
     yield;
   }
-  const records = yield* GroupRecords.read(reader, count);
+  const records = yield* GroupRecords.read(reader, count, names);
   const fences = version < FENCES_SINCE ? new WriterFences() : yield* WriterFences.read(reader);
   const subscriptions =
     version < SUBSCRIPTIONS_SINCE
       ? new SubscriptionsState()
       : yield* SubscriptionsState.read(reader, version);
+  const sleep = version < SLEEP_SINCE ? new SleepSummary() : yield* SleepSummary.read(reader);
   mustHold(reader.atEnd, 'partition image: unexpected bytes after its end');
-  return { numbers, former, records, fences, subscriptions };
+  return { numbers, former, records, fences, subscriptions, sleep };
 }

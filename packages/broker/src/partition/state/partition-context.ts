@@ -1,8 +1,10 @@
 import type { Clock, Shard } from '@seriatim/multiraft';
 import type { TopicSettings } from '@seriatim/protocol';
+import type { IndexStore } from '@seriatim/storage';
 import type { OldRoute, TopicId } from '../../contracts/cluster.ts';
 import type { DeadLetterWriter } from '../../contracts/consume.ts';
 import type { PartitionMoves } from '../../contracts/move.ts';
+import type { FoundGroups } from '../../contracts/sleep.ts';
 import type { SubscriptionDefinitions } from '../../contracts/subscription.ts';
 import type { PartitionConfig } from './config.ts';
 import type { PartitionState } from './partition-state.ts';
@@ -24,10 +26,19 @@ export interface NodeServices {
   readonly routeCount: () => number;
   /** Epoch of a group's route, as this node knows it; 0: it has none. */
   readonly routeEpochOf: (name: Uint8Array) => number;
-  /** Partition of a group's route, as this node knows it; -1: it has none. */
-  readonly routePartitionOf: (name: Uint8Array) => number;
-  /** Removes these routes of the topic. A route that has a newer epoch now stays. */
-  readonly removeRoutes: (routes: readonly OldRoute[]) => Promise<void>;
+  /** The partition of a group, awake or asleep; -1: it has none. Rejects with a RefusalError. */
+  readonly partitionOf: (group: string) => Promise<number>;
+  readonly partitionCount: () => number;
+  /**
+   * Removes these routes of the topic. A route that has a newer epoch now stays. `sleepIndex` is 0
+   * if none of the groups exists. Otherwise, replicas that have applied this index find them.
+   */
+  readonly removeRoutes: (routes: readonly OldRoute[], sleepIndex: number) => Promise<void>;
+  /** True when all nodes know sleeping groups. */
+  readonly canSleep: () => boolean;
+  readonly indexStore: IndexStore;
+  /** Calls Partition.findGroups at any other replica of this partition. */
+  readonly askOtherReplicas: (names: readonly Uint8Array[], applied: number) => Promise<FoundGroups>;
   /** The leader of any partition of the topic, for groups that move. */
   readonly movesOf: (partition: number) => PartitionMoves;
   /** True when all nodes know COMMAND_END and the calls about a group's later stays. */

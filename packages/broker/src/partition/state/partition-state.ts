@@ -1,7 +1,6 @@
 import { crc32 } from '@seriatim/bytes';
 import type { EntryDescription, Leadership, StateMachine } from '@seriatim/multiraft';
 import type { Entry } from '@seriatim/raft';
-import { KeyTable } from '@seriatim/storage';
 import { AppendHeader } from './append-header.ts';
 import {
   COMMAND_APPEND,
@@ -13,9 +12,9 @@ import {
   decodeForget,
   decodeOpenWriter,
   decodeRemoveBefore,
-  type GroupEnd,
 } from './command.ts';
 import { FormerGroups } from './former-groups.ts';
+import { applyWake, ending, fallingAsleep } from './group-life.ts';
 import {
   applyInstall,
   applySeal,
@@ -24,10 +23,19 @@ import {
   decodeInstall,
   decodeSeal,
 } from './group-move.ts';
+import { GroupNames } from './group-names.ts';
 import { GroupRecords } from './group-records.ts';
 import { readImage, writeImage } from './image-codec.ts';
 import { MemoryTail } from './memory-tail.ts';
 import { mustHold, ShardFault } from './shard-fault.ts';
+import {
+  COMMAND_SLEEP,
+  COMMAND_SLEEP_AGAIN,
+  COMMAND_WAKE,
+  decodeSleep,
+  type SleepCommand,
+} from './sleep-command.ts';
+import { SleepSummary } from './sleep-summary.ts';
 import {
   COMMAND_GROUP_ACTION,
   COMMAND_POSITION,
@@ -67,7 +75,11 @@ export interface StateListener {
   leadership?(leadership: Leadership): void;
   /** Groups moved away. */
   sealed?(): void;
-  /** These groups ended. New groups may get their numbers. */
+  /** Retention ended sleeping groups. Numbers from this one on may be free again. */
+  freed?(from: number): void;
+  /** A sleep command was applied. */
+  slept?(command: SleepCommand): void;
+  /** These groups ended or went to sleep. New groups may get the numbers of those that ended. */
   forgotten?(groups: readonly number[]): void;
   /** A subscription was created, reset or deleted in this partition. */
   repositioned?(subscription: number): void;
@@ -80,8 +92,9 @@ export interface StateListener {
  */
 export class PartitionState implements StateMachine {
   /** Names of the groups by number. An image replaces this object and {@link records}. */
-  names: KeyTable;
-  records: GroupRecords = new GroupRecords();
+  names: GroupNames;
+  records: GroupRecords;
+  sleep: SleepSummary = new SleepSummary();
   /** Groups that moved away. Their names are not found in {@link names}. */
   former: FormerGroups = new FormerGroups();
   /** Epochs of named producers. */
@@ -102,7 +115,8 @@ export class PartitionState implements StateMachine {
 
   constructor(options: PartitionStateOptions) {
     this.#options = options;
-    this.names = new KeyTable(options.seed);
+    this.names = new GroupNames(options.seed);
+    this.records = new GroupRecords(this.names);
     this.tail = new MemoryTail(options.tailBytesMax);
   }
 
@@ -121,8 +135,8 @@ export class PartitionState implements StateMachine {
     return this.#firstIndex;
   }
   /**
-   * Highest route epoch of a group that this partition has forgotten. An unknown group may append
-   * only with a higher one.
+   * Highest route epoch of a group that ended or went to sleep here. A group that is not in memory
+   * may append only with a higher one.
    */
   get highestForgotten(): number {
     return this.#highestForgotten;
@@ -144,7 +158,7 @@ export class PartitionState implements StateMachine {
   lastOffsetOf(key: number): number {
     return key === 0 ? this.#nextOffset - 1 : this.records.lastOffset(key - 1);
   }
-  /** 0 for messages without a group, and for a group that has ended. */
+  /** 0 for messages without a group, and for a group that is not in memory. */
   routeEpochOf(key: number): number {
     return key === 0 ? 0 : this.records.routeEpoch(key - 1);
   }
@@ -153,7 +167,15 @@ export class PartitionState implements StateMachine {
    * a group have no other gaps only while there are no groups.
    */
   isDense(key: number): boolean {
-    return key !== 0 || this.names.size === 0;
+    return key !== 0 || this.names.size + this.sleep.count === 0;
+  }
+
+  /** Adds a group with an empty record. Only a command that is being applied may call this. */
+  addGroup(group: number, name: Uint8Array, start: number, end: number): void {
+    // The images of earlier releases have each group in the row with its number.
+    const row = this.sleep.hasBegun ? this.names.firstFreeRow() : group;
+    this.names.add(row, group, name, start, end);
+    this.records.add(group);
   }
 
   listen(listener: StateListener): void {
@@ -195,6 +217,7 @@ export class PartitionState implements StateMachine {
       this.records.copy(),
       this.fences.copy(),
       this.subscriptions.copy(),
+      this.sleep.copy(),
     );
   }
 
@@ -203,13 +226,14 @@ export class PartitionState implements StateMachine {
   }
 
   *restoreInSteps(chunks: Iterable<Uint8Array>): Generator<void, void> {
-    const names = new KeyTable(this.#options.seed);
-    const { numbers, former, records, fences, subscriptions } = yield* readImage(chunks, names);
+    const names = new GroupNames(this.#options.seed);
+    const { numbers, former, records, fences, subscriptions, sleep } = yield* readImage(chunks, names);
     this.names = names;
     this.former = former;
     this.records = records;
     this.fences = fences;
     this.subscriptions = subscriptions;
+    this.sleep = sleep;
     this.tail.clear();
     this.#appliedIndex = numbers.appliedIndex;
     this.#nextOffset = numbers.nextOffset;
@@ -281,7 +305,16 @@ export class PartitionState implements StateMachine {
       }
       case COMMAND_FORGET:
       case COMMAND_END:
-        this.#applyForget(decodeForget(entry.data), kind === COMMAND_FORGET);
+        this.#forget(ending(this, decodeForget(entry.data), kind === COMMAND_FORGET));
+        return;
+      case COMMAND_SLEEP:
+        this.#applySleep(decodeSleep(entry.index, entry.data));
+        return;
+      case COMMAND_SLEEP_AGAIN:
+        this.#forget(fallingAsleep(this, decodeForget(entry.data)));
+        return;
+      case COMMAND_WAKE:
+        applyWake(this, decodeSleep(entry.index, entry.data).records);
         return;
       case COMMAND_SEAL:
         this.#highestForgotten = Math.max(this.#highestForgotten, applySeal(this, decodeSeal(entry.data)));
@@ -319,8 +352,7 @@ export class PartitionState implements StateMachine {
         !this.names.has(group) && this.names.find(entry.data, start, end) < 0,
         `entry ${entry.index} declares group ${group}, which is there already`,
       );
-      this.names.add(group, entry.data, start, end);
-      this.records.add(group);
+      this.addGroup(group, entry.data, start, end);
     }
     const groups: number[] = [];
     let offset = base;
@@ -386,24 +418,24 @@ export class PartitionState implements StateMachine {
     );
   }
 
-  #applyForget(ends: readonly GroupEnd[], byPast: boolean): void {
-    const forgotten = new Map<number, string>();
-    const { names, records } = this;
-    const isNeeded = this.subscriptions.needed(byPast);
-    for (const { group, routeEpoch, lastSequence } of ends) {
-      const isUnchanged =
-        names.has(group) &&
-        records.routeEpoch(group) === routeEpoch &&
-        records.lastSequence(group) === lastSequence;
-      if (!isUnchanged || isNeeded(group)) continue;
-      forgotten.set(group, this.nameOf(group + 1));
-      names.remove(group);
+  #applySleep(command: SleepCommand): void {
+    const { index, previous, records } = command;
+    mustHold(previous === this.sleep.lastIndex, `entry ${index} names ${previous} as the last sleep command`);
+    this.sleep.lastIndex = index;
+    this.#forget(fallingAsleep(this, records));
+    for (const listener of this.#listeners) listener.slept?.(command);
+  }
+
+  /** Takes groups out of memory. No append can begin them again with their route epochs. */
+  #forget(groups: readonly number[]): void {
+    this.subscriptions.forget(groups, (key) => this.nameOf(key));
+    for (const group of groups) {
+      this.#highestForgotten = Math.max(this.#highestForgotten, this.records.routeEpoch(group));
+      this.records.remove(group);
+      this.names.remove(group);
       this.former.remove(group);
-      records.remove(group);
-      this.#highestForgotten = Math.max(this.#highestForgotten, routeEpoch);
     }
-    this.subscriptions.forget(forgotten);
-    for (const listener of this.#listeners) listener.forgotten?.([...forgotten.keys()]);
+    for (const listener of this.#listeners) listener.forgotten?.(groups);
   }
 
   #applySubscription(kind: number, data: Uint8Array): void {
@@ -422,6 +454,8 @@ export class PartitionState implements StateMachine {
     );
     this.#lowWatermark = Math.max(this.#lowWatermark, command.lowWatermark);
     this.#firstIndex = Math.max(this.#firstIndex, command.firstIndex);
+    const freed = this.sleep.removeBefore(this.#lowWatermark);
+    for (const listener of this.#listeners) listener.freed?.(freed);
     for (const listener of this.#listeners) listener.removed?.(this.#lowWatermark, this.#firstIndex);
   }
 }

@@ -104,14 +104,15 @@ export class SubscriptionsState {
     };
   }
 
-  /** Forgets where ended groups stood. Their actions stay, with the names that `groups` gives. */
-  forget(groups: ReadonlyMap<number, string>): void {
+  /** Forgets where groups stood that end or sleep. Their actions stay, with their names. */
+  forget(groups: readonly number[], nameOf: (key: number) => string): void {
     for (const subscription of this.#subscriptions.values()) {
-      for (const group of groups.keys()) subscription.rows.clear(group + 1);
-      subscription.actions = subscription.actions.map((action) => {
-        const ended = groups.get(action.key - 1);
-        return ended === undefined ? action : { ...action, key: ENDED, ended };
-      });
+      for (const group of groups) subscription.rows.clear(group + 1);
+      subscription.actions = subscription.actions.map((action) =>
+        action.key !== ENDED && groups.includes(action.key - 1)
+          ? { ...action, key: ENDED, ended: nameOf(action.key) }
+          : action,
+      );
     }
   }
 

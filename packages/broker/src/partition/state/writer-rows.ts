@@ -33,6 +33,7 @@ export const WRITER_INDEX = 8;
 export const WRITER_STRIDE = 9;
 
 const ROWS_AT_FIRST = 2;
+const NO_ROWS = new Float64Array(0);
 
 /** The writers of one group beyond the inline one, at most {@link GROUP_WRITERS_MAX} - 1. */
 export class WriterRows {
@@ -42,7 +43,7 @@ export class WriterRows {
    * a refusal to storing a message twice.
    */
   displacedProducer = 0;
-  #rows: Float64Array = new Float64Array(ROWS_AT_FIRST * WRITER_STRIDE);
+  #rows: Float64Array = NO_ROWS;
   #count = 0;
 
   get count(): number {
@@ -65,7 +66,7 @@ export class WriterRows {
   add(): number {
     const at = this.#count++ * WRITER_STRIDE;
     if (at === this.#rows.length) {
-      const larger = new Float64Array(this.#rows.length * 2);
+      const larger = new Float64Array(Math.max(ROWS_AT_FIRST * WRITER_STRIDE, this.#rows.length * 2));
       larger.set(this.#rows);
       this.#rows = larger;
     }

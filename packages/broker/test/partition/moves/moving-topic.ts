@@ -46,7 +46,7 @@ export class MovingTopic {
         {
           partition,
           movesOf: (other) => topic.moves(other),
-          routePartitionOf: (name) => topic.routes.get(Buffer.from(name).toString('utf8'))?.partition ?? -1,
+          partitionOf: async (group) => topic.routes.get(group)?.partition ?? -1,
           routeEpochOf: (name) => topic.routes.get(Buffer.from(name).toString('utf8'))?.epoch ?? 0,
         },
       );

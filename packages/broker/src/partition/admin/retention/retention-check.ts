@@ -4,6 +4,7 @@ import type { RetentionChange, RetentionPreview } from '../../../contracts/parti
 import type { KeptMessages } from '../../../contracts/repair.ts';
 import type { SubscriptionDefinitions } from '../../../contracts/subscription.ts';
 import { FutureStamps } from '../../append/future-stamps.ts';
+import { protectsSleepers } from '../../append/idle-groups.ts';
 import type { PartitionSubscriptions } from '../../dispatch/partition-subscriptions.ts';
 import type { SubscriptionDispatcher } from '../../dispatch/subscription-dispatcher.ts';
 import type { RecordSource } from '../../read/record-source.ts';
@@ -121,6 +122,7 @@ export class RetentionCheck {
   /** Decides and proposes in one step, so that no group is parked or paused in between. */
   #apply(isCurrent: boolean): void {
     const { clock, clockTrusted, goesBack, settings, shard } = this.#options;
+    if (protectsSleepers(this.#options)) return;
     const timestamp = clock.wallTime();
     const limits = settings();
     const since = this.#graceStart(limits);

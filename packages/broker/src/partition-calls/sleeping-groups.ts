@@ -1,0 +1,181 @@
+/** Asks the replicas of partitions for groups that have no route. No leader is needed. */
+import type { NodeId } from '@seriatim/multiraft';
+import { RefusalError } from '@seriatim/protocol';
+import { type MetaView, type PartitionView, routeOf, type TopicId } from '../contracts/cluster.ts';
+import type { NodeContext } from '../contracts/context.ts';
+import type { GroupStay } from '../contracts/partition.ts';
+import type { FoundGroup, FoundGroups, GroupPage, PlacedGroup } from '../contracts/sleep.ts';
+import { CALL_KINDS, callPeer } from '../peer/call.ts';
+import { binary, type Field, list, record, text, varint } from '../peer/codec.ts';
+import { before, pause } from '../runtime/deadline.ts';
+import { type CallPorts, type LeaderCall, replicaOf, type ShardRequest } from './leader-call.ts';
+import { GROUP_STATUS_FIELDS } from './status.ts';
+
+/** If a replica takes longer than this, the next one is asked too. */
+const ANSWER_MILLISECONDS = 500;
+/** Pause after all replicas have refused. */
+const RETRY_MILLISECONDS = 50;
+/** The time for a look-up whose caller has no deadline. */
+export const LOOK_UP_MILLISECONDS = 2_000;
+
+type Ports = CallPorts & Pick<NodeContext, 'alive'> & { readonly state: MetaView };
+
+interface ReplicaRequest extends ShardRequest {
+  /** A follower refuses unless it has applied this index. */
+  readonly applied: number;
+}
+
+interface FindRequest extends ReplicaRequest {
+  readonly names: readonly Uint8Array[];
+}
+
+const name: Field<Uint8Array> = {
+  write: (writer, value) => writer.delimited(value),
+  read: (reader) => reader.delimited(),
+};
+
+/** Calls Partition.findGroups. */
+export const FIND_GROUPS: LeaderCall<FindRequest, FoundGroups> = {
+  kind: CALL_KINDS.findGroups,
+  request: binary(record({ shard: varint, applied: varint, names: list(name) })),
+  answer: binary(
+    record({
+      applied: varint,
+      groups: list(record<FoundGroup>({ ...GROUP_STATUS_FIELDS, at: varint, index: varint })),
+    }),
+  ),
+  handle: async (ports, { shard, applied, names }) => replicaOf(ports, shard).findGroups(names, applied),
+};
+
+/** Calls Partition.listGroups. */
+export const LIST_GROUPS: LeaderCall<
+  ReplicaRequest & { readonly from: number; readonly prefix: string },
+  GroupPage
+> = {
+  kind: CALL_KINDS.listGroups,
+  request: binary(record({ shard: varint, applied: varint, from: varint, prefix: text })),
+  answer: binary(
+    record({
+      next: varint,
+      groups: list(record<GroupPage['groups'][number]>({ ...GROUP_STATUS_FIELDS, group: text })),
+    }),
+  ),
+  handle: async (ports, { shard, applied, from, prefix }) =>
+    replicaOf(ports, shard).listGroups(from, prefix, applied),
+};
+
+/** Implements FindSleeping. Call it right after the routes were looked up. */
+export async function findSleeping(
+  ports: Ports,
+  topic: TopicId,
+  names: readonly Uint8Array[],
+  deadline: number,
+): Promise<readonly PlacedGroup[]> {
+  const placed = new Map<number, PlacedGroup>();
+  const ask = async (view: PartitionView): Promise<void> => {
+    const { partition, shard } = view;
+    const applied = sleepIndexOf(ports.state, topic, view);
+    if (applied === 0) return;
+    const { groups } = await askAnyReplica(
+      ports,
+      FIND_GROUPS,
+      { shard, applied, names },
+      ports.node,
+      deadline,
+    );
+    for (const group of groups) {
+      // A replica that is behind may still have a group that has moved away.
+      if (group.routeEpoch > (placed.get(group.at)?.routeEpoch ?? 0))
+        placed.set(group.at, { ...group, partition });
+    }
+  };
+  await Promise.all(ports.state.topicById(topic)?.partitions.map(ask) ?? []);
+  return [...placed.values()];
+}
+
+/** Where a group is, awake or asleep; undefined: it does not exist. Rejects like FindSleeping. */
+export async function placeOfGroup(
+  ports: Ports,
+  topic: TopicId,
+  group: string,
+  deadline: number = ports.clock.now() + LOOK_UP_MILLISECONDS,
+): Promise<GroupStay | undefined> {
+  const route = routeOf(ports.state, topic, group);
+  if (route !== undefined) return { partition: route.partition, routeEpoch: route.epoch };
+  const [found] = await findSleeping(ports, topic, [Buffer.from(group, 'utf8')], deadline);
+  return found && { partition: found.partition, routeEpoch: found.routeEpoch };
+}
+
+/** Calls {@link FIND_GROUPS} at any replica on another node. */
+export function askOtherReplicas(ports: Ports, request: FindRequest): Promise<FoundGroups> {
+  return askAnyReplica(ports, FIND_GROUPS, request, null, ports.clock.now() + ANSWER_MILLISECONDS);
+}
+
+/** A partition's index in SleepMarks. It is 0 too if a recovery has given the partition up. */
+export function sleepIndexOf(
+  state: MetaView,
+  topic: TopicId,
+  { partition, replicas }: PartitionView,
+): number {
+  return replicas.length === 0 ? 0 : (state.sleepMarks(topic)?.indexes[partition] ?? 0);
+}
+
+/**
+ * Asks a shard's replicas in turn until one answers. It begins at the node `first`; with null it
+ * leaves this node out. Rejects with NOT_READY by `deadline`.
+ */
+export async function askAnyReplica<Request extends ReplicaRequest, Answer>(
+  ports: Ports,
+  call: LeaderCall<Request, Answer>,
+  request: Request,
+  first: NodeId | null,
+  deadline: number,
+): Promise<Answer> {
+  const { calls, clock, state } = ports;
+  const asked = new Map<NodeId, Promise<Answer>>();
+  let reason = 'none of its nodes answers';
+  const late = (): RefusalError => new RefusalError('DEADLINE', 'its replicas did not answer in time');
+  const ask = async (node: NodeId): Promise<Answer> => {
+    try {
+      return await (node === ports.node
+        ? call.handle(ports, request, deadline)
+        : callPeer(calls, node, call, request, deadline));
+    } catch (error) {
+      asked.delete(node);
+      throw error;
+    }
+  };
+  do {
+    for (const node of replicaNodes(ports, request, first)) {
+      if (!asked.has(node)) asked.set(node, ask(node));
+      try {
+        const until = Math.min(deadline, clock.now() + ANSWER_MILLISECONDS);
+        return await before(clock, until, Promise.race(asked.values()), late);
+      } catch (error) {
+        if (!(error instanceof RefusalError)) throw error;
+        reason = error.message;
+      }
+    }
+    await pause(clock, Math.min(RETRY_MILLISECONDS, deadline - clock.now()));
+  } while (clock.now() + 1 < deadline);
+  const partition = state.shardOwner(request.shard)?.partition.partition;
+  throw new RefusalError('NOT_READY', `partition ${partition} can't say which groups sleep in it: ${reason}`);
+}
+
+/** The living nodes with a replica: `first`, then the leader, then the others. */
+function replicaNodes(
+  { alive, leaders, node, state }: Ports,
+  { shard }: ShardRequest,
+  first: NodeId | null,
+): NodeId[] {
+  const replicas = state.shardOwner(shard)?.partition.replicas;
+  if (replicas === undefined) throw new RefusalError('UNKNOWN_TOPIC', 'the topic was deleted');
+  const placed = replicas.map((replica) => replica.node);
+  const leader = leaders.leader(shard)?.node;
+  const nodes = new Set([
+    ...placed.filter((one) => one === first),
+    ...(leader === undefined ? [] : [leader]),
+    ...placed,
+  ]);
+  return [...nodes].filter((one) => alive(one) && (first !== null || one !== node));
+}

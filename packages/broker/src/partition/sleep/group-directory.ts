@@ -1,0 +1,51 @@
+/** Finds and lists a replica's groups, in memory or asleep. It wakes none. */
+import { ROUTES_PAGE_MAX } from '@seriatim/protocol';
+import type { FoundGroup, FoundGroups, GroupPage } from '../../contracts/sleep.ts';
+import type { PartitionState } from '../state/partition-state.ts';
+import type { SleepRecord } from '../state/sleep-command.ts';
+import type { SleepingGroups } from './sleeping-groups.ts';
+
+/** See Partition.findGroups. */
+export function findGroups(
+  state: PartitionState,
+  sleeping: SleepingGroups,
+  names: readonly Uint8Array[],
+): Promise<FoundGroups> {
+  const groups = new Map<number, FoundGroup>();
+  const lookInMemory = (at: number): void => {
+    const name = names[at] as Uint8Array;
+    const group = state.names.find(name, 0, name.length);
+    if (group >= 0) groups.set(at, { ...state.records.status(group), at, index: 0 });
+  };
+  for (let at = 0; at < names.length; at++) lookInMemory(at);
+  return sleeping.byNames(names, 'own', (found, candidates) => {
+    // These groups may have woken during the search.
+    candidates.forEach(lookInMemory);
+    for (const [at, record] of found) groups.set(at, { ...record, at });
+    return { applied: state.appliedIndex, groups: [...groups.values()] };
+  });
+}
+
+/** See Partition.listGroups. A group keeps its number when it sleeps, so it is listed once. */
+export function listGroups(
+  state: PartitionState,
+  sleeping: SleepingGroups,
+  from: number,
+  prefix: string,
+): Promise<GroupPage> {
+  const numbers = Array.from({ length: ROUTES_PAGE_MAX }, (_, at) => from + at);
+  return sleeping.byNumbers(numbers, (found) => {
+    const { former, names, records, sleep } = state;
+    const groups = numbers.flatMap((number, at) => {
+      const record = found.get(at);
+      if (record === undefined && (!names.has(number) || former.has(number))) return [];
+      const group = record === undefined ? state.nameOf(number + 1) : nameIn(record);
+      return group.startsWith(prefix) ? { ...(record ?? records.status(number)), group } : [];
+    });
+    const next = from + numbers.length;
+    return { groups, next: next < Math.max(names.numbersEnd, sleep.numbersEnd) ? next : 0 };
+  });
+}
+
+const nameIn = ({ data, nameStart, nameEnd }: SleepRecord): string =>
+  Buffer.from(data.buffer, data.byteOffset + nameStart, nameEnd - nameStart).toString('utf8');

@@ -1,0 +1,156 @@
+/**
+ * The index has two *pointers* for each record of a sleep command: from the hash of the group's
+ * name, and from its number, to the command's log index. Pointers are spread over *buckets*.
+ *
+ * The keys and values in the store, where `v` is a varint:
+ * - `SHARD/VERSION/head/LAST`: v last, v previous, u32 command checksum, u32 checksum of each
+ *   bucket, u32 checksum of all that
+ * - `SHARD/VERSION/BUCKET/LAST`: v last, v length, pointers, each (u32 key, v last - index)
+ *
+ * So a bucket's values are next to each other, and one write of a value stores many pointers.
+ */
+import { ByteReader, ByteWriter, crc32, DecodeError } from '@seriatim/bytes';
+import { hashBytes, type IndexChange } from '@seriatim/storage';
+import type { SleepCommand } from '../state/sleep-command.ts';
+import type { KeyFilter } from './key-filter.ts';
+
+/** Raise it when the layout or the hash changes. Nodes then build their indexes again. */
+const VERSION = 1;
+export const NAME_BUCKETS = 1_024;
+const NUMBER_BUCKETS = 128;
+const BUCKETS = NAME_BUCKETS + NUMBER_BUCKETS;
+/** A subscription meets groups about in the order of their numbers, so neighbours share a bucket. */
+const NEIGHBOURS = 2_048;
+/** The checksum of a bucket without pointers, which is not stored. */
+const EMPTY = 0;
+
+export const nameBucket = (bytes: Uint8Array, start: number, end: number): number =>
+  hashBytes(bytes, start, end, 0x5bd1e995) % NAME_BUCKETS;
+export const nameHash = (bytes: Uint8Array, start: number, end: number): number =>
+  hashBytes(bytes, start, end, 0x1b873593) | 0;
+export const numberBucket = (group: number): number =>
+  NAME_BUCKETS + (Math.floor(group / NEIGHBOURS) % NUMBER_BUCKETS);
+
+/** What all keys of a shard begin with. */
+export const shardPrefix = (shard: number): string => `${shard}/`;
+export const bucketPrefix = (shard: number, bucket: number | 'head'): string =>
+  `${shardPrefix(shard)}${VERSION}/${bucket}/`;
+
+/**
+ * The pointers to some sleep commands that follow each other. A table grows in memory, and is then
+ * stored once. Its checksums stay in memory, so a missing value is noticed like a wrong one.
+ */
+export class IndexTable {
+  /** The index of its last command, and of the sleep command before its first. */
+  last = 0;
+  previous: number = Number.POSITIVE_INFINITY;
+  /** CRC-32 of its last command. It shows whether a stored table belongs to this log. */
+  commandChecksum = 0;
+  commands = 0;
+  records = 0;
+  /** For each bucket, pairs of key and index. Null: they are only in the store. */
+  #pointers: number[][] | null = [];
+  readonly #checksums = new Uint32Array(BUCKETS);
+
+  get isStored(): boolean {
+    return this.#pointers === null;
+  }
+
+  /** Adds the command after its last or before its first. Adds the names to `filters` too. */
+  add({ index, data, previous, records }: SleepCommand, filters: readonly (KeyFilter | undefined)[]): void {
+    if (index > this.last) this.commandChecksum = crc32(data);
+    this.last = Math.max(this.last, index);
+    this.previous = Math.min(this.previous, previous);
+    this.commands++;
+    this.records += records.length;
+    for (const { group, nameStart, nameEnd } of records) {
+      const bucket = nameBucket(data, nameStart, nameEnd);
+      const hash = nameHash(data, nameStart, nameEnd);
+      filters[bucket]?.add(hash);
+      this.#point(bucket, hash, index);
+      this.#point(numberBucket(group), group, index);
+    }
+  }
+
+  /**
+   * Appends a bucket's pairs of key and index to `pairs`. `stored` is the result of
+   * {@link readBucket}. Throws a DecodeError if the table's value there is missing or wrong.
+   */
+  collect(bucket: number, stored: ReadonlyMap<number, Uint8Array>, pairs: number[]): void {
+    for (const number of this.#pointers?.[bucket] ?? []) pairs.push(number);
+    if (!this.isStored || this.#checksums[bucket] === EMPTY) return;
+    const bytes = stored.get(this.last);
+    if (bytes === undefined || checksumOf(bytes) !== this.#checksums[bucket]) {
+      throw new DecodeError(`bucket ${bucket} of table ${this.last} is missing or damaged`);
+    }
+    for (const reader = new ByteReader(bytes); !reader.done; ) {
+      pairs.push(reader.u32() | 0, this.last - reader.varint());
+    }
+  }
+
+  /** The changes that store the table. Call {@link stored} when they are written. */
+  encode(shard: number): IndexChange[] {
+    const changes: IndexChange[] = [];
+    const pointers = new ByteWriter(1_024);
+    this.#pointers?.forEach((pairs, bucket) => {
+      pointers.reset();
+      for (let at = 0; at < pairs.length; at += 2) {
+        pointers.u32((pairs[at] as number) >>> 0).varint(this.last - (pairs[at + 1] as number));
+      }
+      this.#checksums[bucket] = checksumOf(pointers.view());
+      const value = new ByteWriter(16 + pointers.length).varint(this.last).delimited(pointers.view());
+      changes.push([this.#key(shard, bucket), value.view()]);
+    });
+    const head = new ByteWriter(32 + 4 * BUCKETS).varint(this.last).varint(this.previous);
+    for (const checksum of [this.commandChecksum, ...this.#checksums]) head.u32(checksum);
+    return [...changes, [this.#key(shard, 'head'), head.u32(crc32(head.view())).view()]];
+  }
+
+  stored(): void {
+    this.#pointers = null;
+  }
+
+  /** The changes that delete the table from the store. */
+  removal(shard: number): IndexChange[] {
+    const buckets = [...this.#checksums.keys()].filter((bucket) => this.#checksums[bucket] !== EMPTY);
+    return ['head' as const, ...buckets].map((bucket) => [this.#key(shard, bucket), null]);
+  }
+
+  /** Reads the joined heads of a shard. Throws a DecodeError if one is damaged. */
+  static readHeads(bytes: Uint8Array): IndexTable[] {
+    const tables: IndexTable[] = [];
+    for (const reader = new ByteReader(bytes); !reader.done; ) {
+      const start = reader.position;
+      const table = new IndexTable();
+      table.last = reader.varint();
+      table.previous = reader.varint();
+      table.commandChecksum = reader.u32();
+      for (let bucket = 0; bucket < BUCKETS; bucket++) table.#checksums[bucket] = reader.u32();
+      const checksum = crc32(bytes.subarray(start, reader.position));
+      if (reader.u32() !== checksum) throw new DecodeError('the head of a table is damaged');
+      table.stored();
+      tables.push(table);
+    }
+    return tables;
+  }
+
+  #point(bucket: number, key: number, index: number): void {
+    if (this.#pointers === null) throw new Error('a stored table never changes');
+    this.#pointers[bucket] ??= [];
+    this.#pointers[bucket].push(key, index);
+  }
+
+  #key(shard: number, bucket: number | 'head'): string {
+    return `${bucketPrefix(shard, bucket)}${this.last}`;
+  }
+}
+
+/** Splits the joined values of a bucket by the `last` of their tables. Throws a DecodeError. */
+export function readBucket(bytes: Uint8Array): ReadonlyMap<number, Uint8Array> {
+  const values = new Map<number, Uint8Array>();
+  for (const reader = new ByteReader(bytes); !reader.done; ) values.set(reader.varint(), reader.delimited());
+  return values;
+}
+
+/** Never {@link EMPTY}. */
+const checksumOf = (bytes: Uint8Array): number => crc32(bytes) || 1;

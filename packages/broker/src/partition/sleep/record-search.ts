@@ -1,0 +1,86 @@
+import type { SleepCommand, SleepRecord } from '../state/sleep-command.ts';
+import { nameBucket, nameHash, numberBucket } from './index-table.ts';
+import type { IndexKey } from './sleep-index.ts';
+
+/** Collects the newest record of some groups from the sleep commands that it is given. */
+export class RecordSearch {
+  readonly keys: readonly IndexKey[];
+  /** For each key, the newest record so far. */
+  readonly records: (SleepRecord | undefined)[];
+  /** Null: the keys are group numbers. */
+  readonly #names: readonly Uint8Array[] | null;
+  /** The positions of each key in {@link keys}. */
+  readonly #positions = new Map<number, number[]>();
+
+  private constructor(keys: readonly IndexKey[], names: readonly Uint8Array[] | null) {
+    this.keys = keys;
+    this.records = keys.map(() => undefined);
+    this.#names = names;
+    for (const [at, { key }] of keys.entries()) {
+      const others = this.#positions.get(key);
+      if (others === undefined) this.#positions.set(key, [at]);
+      else others.push(at);
+    }
+  }
+
+  static byNames(names: readonly Uint8Array[]): RecordSearch {
+    const keyOf = (name: Uint8Array): IndexKey => ({
+      bucket: nameBucket(name, 0, name.length),
+      key: nameHash(name, 0, name.length),
+    });
+    return new RecordSearch(names.map(keyOf), names);
+  }
+
+  static byNumbers(groups: readonly number[]): RecordSearch {
+    return new RecordSearch(
+      groups.map((key) => ({ bucket: numberBucket(key), key })),
+      null,
+    );
+  }
+
+  take({ data, index, records }: SleepCommand): void {
+    for (const record of records) {
+      const { group, nameStart, nameEnd } = record;
+      const positions = this.#positions.get(
+        this.#names === null ? group : nameHash(data, nameStart, nameEnd),
+      );
+      if (positions === undefined) continue;
+      for (const at of positions) {
+        const name = this.#names?.[at];
+        const isSame = name === undefined || Buffer.compare(name, data.subarray(nameStart, nameEnd)) === 0;
+        if (isSame && index > (this.records[at]?.index ?? 0)) this.records[at] = detached(record);
+      }
+    }
+  }
+
+  /**
+   * The commands to read next: for each key, its newest pointer that is not in `read`, unless a
+   * newer record was found. `pointers` has the log indexes for each key.
+   */
+  missing(pointers: readonly (readonly number[])[], read: ReadonlySet<number>): number[] {
+    const missing = new Set<number>();
+    for (const [at, indexes] of pointers.entries()) {
+      const newest = indexes.reduce(
+        (highest, index) => (read.has(index) ? highest : Math.max(highest, index)),
+        0,
+      );
+      if (newest > (this.records[at]?.index ?? 0)) missing.add(newest);
+    }
+    return [...missing];
+  }
+}
+
+/** A copy that does not keep the whole command in memory. */
+function detached(record: SleepRecord): SleepRecord {
+  const { start, nameStart, nameEnd, end } = record;
+  const data = Buffer.allocUnsafe(end - start);
+  data.set(record.data.subarray(start, end));
+  return {
+    ...record,
+    data,
+    start: 0,
+    nameStart: nameStart - start,
+    nameEnd: nameEnd - start,
+    end: end - start,
+  };
+}

@@ -1,0 +1,241 @@
+import { crc32, DecodeError } from '@seriatim/bytes';
+import { RefusalError } from '@seriatim/protocol';
+import { type IndexChange, StorageError } from '@seriatim/storage';
+import { pause, Waiters } from '../../runtime/deadline.ts';
+import { timeSlices } from '../../runtime/time-slices.ts';
+import type { PartitionContext } from '../state/partition-context.ts';
+import type { SleepCommand } from '../state/sleep-command.ts';
+import { bucketPrefix, IndexTable, NAME_BUCKETS, readBucket } from './index-table.ts';
+import { KeyFilter } from './key-filter.ts';
+
+/** A table is stored when it has this many records, or the configured number of commands. */
+const TABLE_RECORDS_MAX = 65_536;
+/** Look-ups wait this long for a build that has just begun. Later, another replica is quicker. */
+const BUILD_WAIT_MILLISECONDS = 250;
+/** Pause before a sleep command that can't be read is tried again. */
+const RETRY_MILLISECONDS = 500;
+const BUCKETS_AT_ONCE = 16;
+const NO_BYTES = new Uint8Array(0);
+
+export interface SleepIndexOptions
+  extends Pick<PartitionContext, 'clock' | 'config' | 'indexStore' | 'state'> {
+  readonly shardId: number;
+  /** Reads a sleep command; null: retention has removed it. Rejects with a RefusalError. */
+  readonly readCommand: (index: number) => Promise<SleepCommand | null>;
+}
+
+/** A group's name hash or number, and the bucket with its pointers. */
+export interface IndexKey {
+  readonly bucket: number;
+  readonly key: number;
+}
+
+/**
+ * Says which sleep commands of a partition may have a group's record. Its tables cover all these
+ * commands without a gap, and it checks each value that it reads. So it never misses a record.
+ * It serves until the store is discarded or an image replaces the state.
+ */
+export class SleepIndex {
+  readonly #options: SleepIndexOptions;
+  readonly #generation: number;
+  readonly #begunAt: number;
+  readonly #built = new Waiters();
+  /** Takes the commands that are applied from now on. */
+  #newest = new IndexTable();
+  #older: IndexTable[] = [];
+  /** Counts the tables whose pointers have left memory. */
+  #storedTables = 0;
+  #storing: Promise<void> = Promise.resolve();
+  /** A bucket of names gets its filter when it is read. A full filter causes reads, and so grows. */
+  readonly #filters = new Array<KeyFilter | undefined>(NAME_BUCKETS).fill(undefined);
+  #phase: 'building' | 'built' | 'ended' = 'building';
+  #hindrance = '';
+
+  /** Begins to cover the sleep commands up to the index `last`. */
+  constructor(options: SleepIndexOptions, last: number) {
+    this.#options = options;
+    this.#generation = options.indexStore.generation;
+    this.#begunAt = options.clock.now();
+    if (last === 0) this.#phase = 'built';
+    // The command at `last` can be read only after the current entries are applied.
+    else options.clock.soon(() => void this.#build(last));
+  }
+
+  get hasEnded(): boolean {
+    return this.#phase === 'ended' || this.#generation !== this.#options.indexStore.generation;
+  }
+
+  end(): void {
+    this.#phase = 'ended';
+  }
+
+  /** Call it with each later sleep command. */
+  add(command: SleepCommand): void {
+    this.#newest.add(command, this.#filters);
+    if (!this.#isFull(this.#newest)) return;
+    void this.#close(this.#newest);
+    this.#newest = new IndexTable();
+  }
+
+  /** Drops the tables whose commands retention has removed. */
+  trim(): void {
+    const { shardId, state } = this.#options;
+    const removed = this.#older.filter(({ last }) => last < state.firstIndex);
+    this.#older = this.#older.filter(({ last }) => last >= state.firstIndex);
+    this.#storing = this.#storing.then(async () => {
+      for (const table of removed) await this.#write(table.removal(shardId));
+    });
+  }
+
+  /** False only if no command has the key. It reads nothing. */
+  mayHave(bucket: number, key: number): boolean {
+    return bucket >= NAME_BUCKETS || (this.#filters[bucket]?.mayHave(key) ?? true);
+  }
+
+  /**
+   * For each key, the log indexes of the commands that may have its record. Commands that are added
+   * meanwhile may be missing. Rejects with NOT_READY while the index is being built.
+   */
+  async pointers(keys: readonly IndexKey[]): Promise<readonly (readonly number[])[]> {
+    const { clock } = this.#options;
+    const isOver = (): true | undefined => this.#phase !== 'building' || undefined;
+    await this.#built.until(clock, this.#begunAt + BUILD_WAIT_MILLISECONDS, isOver, () => this.#notReady());
+    const wanted = new Map<number, Map<number, number[]>>();
+    for (const { bucket, key } of keys) wanted.set(bucket, (wanted.get(bucket) ?? new Map()).set(key, []));
+    const slices = timeSlices(clock, 'records');
+    for (const left = [...wanted]; left.length > 0; ) {
+      if (slices.over) await slices.next();
+      // Another look-up may have made the filters meanwhile.
+      const some = left
+        .splice(-BUCKETS_AT_ONCE)
+        .filter(([bucket, found]) => [...found.keys()].some((key) => this.mayHave(bucket, key)));
+      await this.#search(some).catch((error: unknown) => {
+        this.#failed(error);
+        throw this.#notReady();
+      });
+    }
+    return keys.map(({ bucket, key }) => wanted.get(bucket)?.get(key) ?? []);
+  }
+
+  /** Reads buckets, and adds their indexes to the lists of the wanted keys. */
+  async #search(wanted: readonly (readonly [number, ReadonlyMap<number, number[]>])[]): Promise<void> {
+    const { indexStore, shardId } = this.#options;
+    const prefixes = wanted.map(([bucket]) => bucketPrefix(shardId, bucket));
+    let values: readonly Uint8Array[] = [];
+    // A table that is stored during the read is neither in the result nor in memory.
+    for (let covered = 0; covered !== this.#storedTables && prefixes.length > 0; ) {
+      covered = this.#storedTables;
+      values = await indexStore.read(prefixes);
+    }
+    if (this.hasEnded) throw this.#notReady();
+    for (const [at, [bucket, found]] of wanted.entries()) {
+      const stored = readBucket(values[at] ?? NO_BYTES);
+      const pairs: number[] = [];
+      for (const table of [...this.#older, this.#newest]) table.collect(bucket, stored, pairs);
+      const needsFilter = bucket < NAME_BUCKETS && this.#filters[bucket]?.isFull !== false;
+      const filter = needsFilter ? new KeyFilter(pairs.length / 2) : undefined;
+      for (let pair = 0; pair < pairs.length; pair += 2) {
+        found.get(pairs[pair] as number)?.push(pairs[pair + 1] as number);
+        filter?.add(pairs[pair] as number);
+      }
+      if (needsFilter) this.#filters[bucket] = filter;
+    }
+  }
+
+  /** Walks the chain of sleep commands backwards. It jumps over each table that the store has. */
+  async #build(last: number): Promise<void> {
+    const heads = await this.#heads();
+    let table = new IndexTable();
+    for (let command = await this.#read(last); command !== null; ) {
+      const head = heads.get(command.index);
+      const isStored = head?.commandChecksum === crc32(command.data);
+      if (isStored) {
+        this.#older.push(head);
+        this.#storedTables++;
+      } else {
+        table.add(command, []);
+      }
+      if (isStored || this.#isFull(table)) {
+        await this.#close(table);
+        table = new IndexTable();
+      }
+      command = await this.#read(isStored ? head.previous : command.previous);
+    }
+    void this.#close(table);
+    this.#phase = this.hasEnded ? 'ended' : 'built';
+    this.#built.wake();
+    for (const head of heads.values()) {
+      const isUsed = this.#older.some((one) => one.last === head.last);
+      if (!isUsed) await this.#write(head.removal(this.#options.shardId));
+    }
+  }
+
+  /** The stored tables by their last index. None if they can't be read. */
+  async #heads(): Promise<ReadonlyMap<number, IndexTable>> {
+    const { indexStore, shardId } = this.#options;
+    try {
+      const [bytes = NO_BYTES] = await indexStore.read([bucketPrefix(shardId, 'head')]);
+      return new Map(IndexTable.readHeads(bytes).map((table) => [table.last, table]));
+    } catch (error) {
+      this.#failed(error);
+      return new Map();
+    }
+  }
+
+  /** Tries until it has the command. Null: the chain or this index has ended. */
+  async #read(index: number): Promise<SleepCommand | null> {
+    while (index > 0 && !this.hasEnded) {
+      try {
+        return await this.#options.readCommand(index);
+      } catch (error) {
+        if (!(error instanceof RefusalError)) throw error;
+        this.#hindrance = ` (entry ${index}: ${error.message})`;
+        await pause(this.#options.clock, RETRY_MILLISECONDS);
+      }
+    }
+    return null;
+  }
+
+  #isFull({ commands, records }: IndexTable): boolean {
+    return records >= TABLE_RECORDS_MAX || commands >= this.#options.config.indexTableCommandsMax;
+  }
+
+  /** Stores a table that is complete. If that fails, it stays in memory until the next attempt. */
+  #close(complete: IndexTable): Promise<void> {
+    if (complete.commands === 0) return this.#storing;
+    this.#older.push(complete);
+    this.#storing = this.#storing.then(async () => {
+      for (const table of this.#older.filter(({ isStored }) => !isStored)) {
+        if (!(await this.#write(table.encode(this.#options.shardId)))) return;
+        table.stored();
+        this.#storedTables++;
+      }
+    });
+    return this.#storing;
+  }
+
+  async #write(changes: readonly IndexChange[]): Promise<boolean> {
+    if (this.hasEnded) return false;
+    try {
+      await this.#options.indexStore.write(changes);
+      return true;
+    } catch (error) {
+      this.#failed(error);
+      return false;
+    }
+  }
+
+  /** Discards the store if it gave wrong bytes. Throws errors that are not about the store. */
+  #failed(error: unknown): void {
+    if (error instanceof StorageError) return;
+    if (!(error instanceof DecodeError)) throw error;
+    if (!this.hasEnded) this.#options.indexStore.discard(`shard ${this.#options.shardId}: ${error.message}`);
+  }
+
+  #notReady(): RefusalError {
+    return new RefusalError(
+      'NOT_READY',
+      `the index of sleeping groups is being built${this.#hindrance}; try again`,
+    );
+  }
+}

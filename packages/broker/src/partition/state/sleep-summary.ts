@@ -1,0 +1,119 @@
+import type { ByteReader, ByteWriter } from '@seriatim/bytes';
+
+/** Numbers are reserved, and groups are counted, in ranges of this size. */
+const RANGE = 1_024;
+
+/**
+ * What the replicated state keeps about sleeping groups: a few numbers for a thousand groups. Their
+ * records are only in the log. A sleeping group has ended when its last offset is removed.
+ */
+export class SleepSummary {
+  /** Index of the last sleep command; 0: there was none. Each command names the one before it. */
+  lastIndex = 0;
+  /** The newest time stamp of a message whose group went to sleep. */
+  newestTimestamp = 0;
+  /** Sleeping groups. It can include up to {@link RANGE} groups that have just ended. */
+  count = 0;
+  /** No group with this number or a higher one has slept. */
+  numbersEnd = 0;
+  /** For each range of group numbers, the highest last offset of a group that slept. */
+  #reserved = new Map<number, number>();
+  /** For each range of offsets, the sleeping groups whose last offset is in it. */
+  #counts = new Map<number, number>();
+  /** For each range of offsets, the highest of these last offsets. */
+  #highest = new Map<number, number>();
+
+  /** True once a sleep command was applied. From then on, a group can exist without a route. */
+  get hasBegun(): boolean {
+    return this.lastIndex > 0;
+  }
+
+  add(group: number, lastOffset: number, lastTimestamp: number): void {
+    this.newestTimestamp = Math.max(this.newestTimestamp, lastTimestamp);
+    this.numbersEnd = Math.max(this.numbersEnd, group + 1);
+    raise(this.#reserved, rangeOf(group), lastOffset);
+    raise(this.#highest, rangeOf(lastOffset), lastOffset);
+    this.#count(rangeOf(lastOffset), 1);
+  }
+
+  /** Call it for a group that wakes. */
+  remove(lastOffset: number): void {
+    this.#count(rangeOf(lastOffset), -1);
+  }
+
+  /** Drops the ranges whose groups have all ended. Returns the lowest freed number, or infinity. */
+  removeBefore(lowWatermark: number): number {
+    let lowest = Number.POSITIVE_INFINITY;
+    for (const [range, offset] of this.#reserved) {
+      if (offset >= lowWatermark) continue;
+      this.#reserved.delete(range);
+      lowest = Math.min(lowest, range * RANGE);
+    }
+    for (const [range, offset] of this.#highest) {
+      if (offset < lowWatermark) this.#count(range, -(this.#counts.get(range) ?? 0));
+    }
+    return lowest;
+  }
+
+  /** True if a sleeping group may have this number, so that no new group can get it. */
+  reserves(group: number): boolean {
+    return group < this.numbersEnd && this.#reserved.has(rangeOf(group));
+  }
+
+  /** The lowest number from `from` on that is not reserved. */
+  firstUnreserved(from: number): number {
+    let group = from;
+    while (this.reserves(group)) group = Math.min((rangeOf(group) + 1) * RANGE, this.numbersEnd);
+    return group;
+  }
+
+  copy(): SleepSummary {
+    const copy = Object.assign(new SleepSummary(), this);
+    copy.#reserved = new Map(this.#reserved);
+    copy.#counts = new Map(this.#counts);
+    copy.#highest = new Map(this.#highest);
+    return copy;
+  }
+
+  /** Four varints, then three maps: each its size and its pairs. Yields after each pair. */
+  *write(writer: ByteWriter): Generator<void> {
+    writer.varint(this.lastIndex).varint(this.newestTimestamp).varint(this.count).varint(this.numbersEnd);
+    for (const map of [this.#reserved, this.#counts, this.#highest]) {
+      writer.varint(map.size);
+      for (const [range, value] of map) {
+        writer.varint(range).varint(value);
+        yield;
+      }
+    }
+  }
+
+  static *read(reader: ByteReader): Generator<void, SleepSummary> {
+    const summary = new SleepSummary();
+    summary.lastIndex = reader.varint();
+    summary.newestTimestamp = reader.varint();
+    summary.count = reader.varint();
+    summary.numbersEnd = reader.varint();
+    for (const map of [summary.#reserved, summary.#counts, summary.#highest]) {
+      for (let left = reader.varint(); left > 0; left--) {
+        map.set(reader.varint(), reader.varint());
+        yield;
+      }
+    }
+    return summary;
+  }
+
+  #count(range: number, change: number): void {
+    const count = (this.#counts.get(range) ?? 0) + change;
+    this.count += change;
+    this.#counts.set(range, count);
+    if (count > 0) return;
+    this.#counts.delete(range);
+    this.#highest.delete(range);
+  }
+}
+
+const rangeOf = (number: number): number => Math.floor(number / RANGE);
+
+function raise(map: Map<number, number>, key: number, value: number): void {
+  if (value > (map.get(key) ?? -1)) map.set(key, value);
+}

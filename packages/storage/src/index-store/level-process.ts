@@ -1,0 +1,63 @@
+/** The process behind a LevelIndexStore. Its arguments: the directory, and `keep` or `discard`. */
+import { rm } from 'node:fs/promises';
+import { Level } from 'level';
+import type { LevelAnswer, LevelQuestion } from './level-index-store.ts';
+
+/** LevelDB keeps the index of each open file in memory. */
+const OPEN_FILES_MAX = 128;
+const READ_BYTES = 1024 * 1024;
+
+const [directory = '', mode] = process.argv.slice(2);
+const opened = open();
+let written: Promise<unknown> = opened;
+
+// A terminal and a service manager signal all processes of a node. This one ends with its node.
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => {});
+// A normal exit would wait for LevelDB's threads, and a new node needs the directory at once.
+process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'));
+process.on('message', ({ id, question }: { readonly id: number; readonly question: LevelQuestion }) => {
+  const reply = (answer: LevelAnswer): unknown => process.send?.(answer);
+  const answered = (question.type === 'read' ? opened : written).then(() => answer(question));
+  if (question.type !== 'read') written = answered;
+  answered.then(
+    (values) => reply({ id, values }),
+    (error: Error) => reply({ id, values: [], failure: String(error.cause ?? error) }),
+  );
+});
+opened.catch(() => {});
+
+async function open(): Promise<Level<string, Uint8Array>> {
+  if (mode === 'discard') await rm(directory, { recursive: true, force: true, maxRetries: 3 });
+  // Most values are hashes, which do not compress.
+  const options = { valueEncoding: 'view', compression: false, maxOpenFiles: OPEN_FILES_MAX };
+  const level = new Level<string, Uint8Array>(directory, options);
+  await level.open();
+  return level;
+}
+
+async function answer(question: LevelQuestion): Promise<readonly Uint8Array[]> {
+  const level = await opened;
+  switch (question.type) {
+    case 'read': {
+      const read = (prefix: string): Promise<Uint8Array[]> => {
+        const options = { ...rangeOf(prefix), highWaterMarkBytes: READ_BYTES };
+        return level.values(options).all();
+      };
+      return (await Promise.all(question.prefixes.map(read))).map((values) => Buffer.concat(values));
+    }
+    case 'write':
+      await level.batch(
+        question.changes.map(([key, value]) =>
+          value === null ? { type: 'del', key } : { type: 'put', key, value },
+        ),
+      );
+      return [];
+    case 'clear':
+      await level.clear(rangeOf(question.prefix));
+      return [];
+  }
+}
+
+function rangeOf(prefix: string): { readonly gte: string; readonly lt: string } {
+  return { gte: prefix, lt: `${prefix}\x7f` };
+}
