@@ -124,17 +124,18 @@ groups:
           summary: Messages to new groups are refused with {{ $labels.code }}.
           runbook_url: docs/operating/runbooks/topics.md#11-messages-get-no-route
 
-      # At 100% messages to new groups are refused. 80% leaves time to raise the limit.
+      # A healthy topic swings between 75% and 90%, as idle groups go to sleep. At 100% messages to
+      # new and sleeping groups are refused.
       - alert: SeriatimGroupsNearLimit
         expr: |
           sum by (job, topic) (max by (job, topic, partition) (seriatim_partition_loads))
-          / max by (job, topic) (seriatim_groups_max) > 0.8
+          / max by (job, topic) (seriatim_groups_max) > 0.95
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: >-
             Topic {{ $labels.topic }} has {{ $value | humanizePercentage }} of the groups that it may
-            have.
+            have awake.
           runbook_url: docs/operating/runbooks/topics.md#8-a-topic-has-too-many-groups
 
       # A partition takes 1 MiB/s with ease, so below that an uneven load does no harm. 30 minutes

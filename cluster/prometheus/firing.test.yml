@@ -117,17 +117,17 @@ tests:
               summary: Messages to new groups are refused with TOO_MANY_GROUPS.
               runbook_url: docs/operating/runbooks/topics.md#11-messages-get-no-route
 
-  - name: a topic with 85 of 100 message groups, as two nodes know
+  - name: a topic with 96 of 100 message groups awake, as two nodes know
     interval: 1m
     input_series:
       - series: 'seriatim_partition_loads{job="seriatim", instance="1", topic="orders", partition="0"}'
-        values: "43x20"
+        values: "49x20"
       - series: 'seriatim_partition_loads{job="seriatim", instance="1", topic="orders", partition="1"}'
-        values: "42x20"
+        values: "47x20"
       - series: 'seriatim_partition_loads{job="seriatim", instance="2", topic="orders", partition="0"}'
-        values: "43x20"
+        values: "49x20"
       - series: 'seriatim_partition_loads{job="seriatim", instance="2", topic="orders", partition="1"}'
-        values: "42x20"
+        values: "47x20"
       - series: 'seriatim_groups_max{job="seriatim", instance="1", topic="orders"}'
         values: "100x20"
     alert_rule_test:
@@ -136,7 +136,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: seriatim, topic: orders }
             exp_annotations:
-              summary: Topic orders has 85% of the groups that it may have.
+              summary: Topic orders has 96% of the groups that it may have awake.
               runbook_url: docs/operating/runbooks/topics.md#8-a-topic-has-too-many-groups
 
   - name: a partition that takes most of the load, also when its leader changes

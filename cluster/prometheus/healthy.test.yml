@@ -46,9 +46,9 @@ tests:
         values: "0x300"
       - series: 'seriatim_unrouted_groups_total{job="seriatim", instance="1", code="NO_META_LEADER"}'
         values: "0x69 20 60x230"
-      # The idle topic has many groups, and may have a few more.
+      # The idle topic's groups swing between 75% and 90% of its limit, and then stay at 95%.
       - series: 'seriatim_partition_loads{job="seriatim", instance="3", topic="idle", partition="0"}'
-        values: "79x300"
+        values: "75+1x15 75+1x15 95x268"
       - series: 'seriatim_groups_max{job="seriatim", instance="3", topic="idle"}'
         values: "100x300"
       # The busy topic's load is even, and one group has a burst. The idle topic had a little.
