@@ -50,6 +50,15 @@ export function peakBytesOf(pid: number): number {
   return 1024 * field(readFileSync(`/proc/${pid}/status`, 'utf8'), 'VmHWM');
 }
 
+/** The memory of a process and its children, without the pages of files, in bytes. */
+export function ownBytesOf(pid: number): number {
+  const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').match(/\d+/g) ?? [];
+  return (
+    1024 * field(readFileSync(`/proc/${pid}/status`, 'utf8'), 'RssAnon') +
+    sum(children.map(Number).map(ownBytesOf))
+  );
+}
+
 function field(text: string, name: string): number {
   return Number(new RegExp(`^${name}:\\s*(\\d+)`, 'm').exec(text)?.[1]);
 }

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { runDamage } from './damage.ts';
+import { runIndexDamage } from './index-damage.ts';
 
 it('loses nothing and serves no wrong byte while the files of one node after the other are damaged', async () => {
   const report = await runDamage({ rounds: 12, seed: 3, log: () => {} });
@@ -7,4 +8,10 @@ it('loses nothing and serves no wrong byte while the files of one node after the
   expect(report.damages).toBe(12);
   expect(report.verdict.acknowledged).toBeGreaterThan(500);
   expect(report.reads).toBeGreaterThan(50);
+}, 300_000);
+
+it('uses no sequence twice while the indexes of sleeping groups are damaged', async () => {
+  const report = await runIndexDamage(10, 1);
+  expect(report.problems).toEqual([]);
+  expect(report.damages).toBeGreaterThanOrEqual(10);
 }, 300_000);

@@ -8,7 +8,7 @@ import { join, relative } from 'node:path';
 
 /** What a node keeps on its disk. */
 export const fileKinds = ['identity', 'journal', 'segment', 'index', 'image'] as const;
-export type FileKind = (typeof fileKinds)[number];
+export type FileKind = (typeof fileKinds)[number] | 'level';
 
 const PAGE_BYTES = 4_096;
 
@@ -86,10 +86,13 @@ export class NodeFiles {
     this.#copies = copies;
   }
 
-  /** Damages up to `count` files of the stopped node, with copies of an earlier stop at hand. */
-  async damageStopped(random: () => number, count: number): Promise<Damage[]> {
+  /**
+   * Damages up to `count` files of the stopped node, with copies of an earlier stop at hand. All
+   * files that can be damaged must be in `folder`.
+   */
+  async damageStopped(random: () => number, count: number, folder = ''): Promise<Damage[]> {
     const sound = `${this.#copies}.new`;
-    await cp(this.#directory, sound, { recursive: true });
+    await cp(join(this.#directory, folder), join(sound, folder), { recursive: true });
     const done: Damage[] = [];
     for (let i = 0; i < count; i++) done.push(...(await this.#damage(random, this.#targets(false))));
     await rm(this.#copies, { recursive: true, force: true });
@@ -138,6 +141,7 @@ export class NodeFiles {
 
 function kindOf(name: string): FileKind | null {
   if (name === 'identity') return 'identity';
+  if (name.startsWith('group-index/')) return /LOCK|LOG/.test(name) ? null : 'level';
   if (name.endsWith('.journal')) return 'journal';
   if (name.startsWith('images/')) return /LOCK|LOG/.test(name) ? null : 'image';
   if (!name.startsWith('segments/')) return null;

@@ -91,7 +91,7 @@ export function withoutRoute(state: MetaView, { id, name, groupsMax }: TopicView
     return new RefusalError('STALE_ROUTE', 'the new route was removed again; try again');
   return new RefusalError(
     'TOO_MANY_GROUPS',
-    `topic "${name}" has ${groupsMax} message groups, its limit; raise --groups-max, or set a lower --retention or --group-ttl`,
+    `topic "${name}" has ${groupsMax} message groups awake, its limit; raise --groups-max, or set a lower --group-ttl`,
   );
 }
 

@@ -1,5 +1,5 @@
 import { RefusalError } from '@seriatim/protocol';
-import type { TopicId } from '../contracts/cluster.ts';
+import type { SleepMarks, TopicId } from '../contracts/cluster.ts';
 import type { FindSleeping, PlacedGroup } from '../contracts/sleep.ts';
 import { groupColumns } from '../meta/command-codec.ts';
 import { TOGETHER_LEVEL } from '../meta/model.ts';
@@ -70,6 +70,8 @@ export class RouteAssigner {
   readonly #waitingMax: number;
   /** The gathering that each waiting group belongs to, by topic and name. */
   readonly #travelling = new Map<TopicId, Map<string, Gathering>>();
+  /** A topic's marks when a wait for room failed. Nobody waits again until they change. */
+  readonly #fullAt = new Map<TopicId, SleepMarks | undefined>();
   readonly #queue: Gathering[] = [];
   #waiting = 0;
   #flushing = false;
@@ -149,7 +151,8 @@ export class RouteAssigner {
   async #hasRoomBy(topic: TopicId, time: number): Promise<boolean> {
     const { clock, state } = this.#options;
     while (state.routeCount(topic) >= (state.topicById(topic)?.groupsMax ?? 0)) {
-      if (clock.now() >= time) return false;
+      if (clock.now() >= time) this.#fullAt.set(topic, state.sleepMarks(topic));
+      if (this.#fullAt.get(topic) === state.sleepMarks(topic)) return false;
       await pause(clock, ROOM_LOOK_MILLISECONDS);
     }
     return true;

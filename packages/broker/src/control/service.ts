@@ -211,8 +211,8 @@ export class MetaService {
   async removeRoutes(
     topic: TopicId,
     routes: readonly OldRoute[],
-    partition = 0,
-    sleepIndex = 0,
+    partition: number,
+    sleepIndex: number,
   ): Promise<void> {
     const names = routes.map(({ name }) => name);
     const epochs = routes.map(({ epoch }) => epoch);

@@ -131,7 +131,7 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
   get appliedIndex(): Index {
     return this.#applied;
   }
-  /** Each route that is assigned or moved by a later command has a higher epoch. */
+  /** A new route, and a move that begins, get a higher epoch from now on. */
   get routeEpochMax(): number {
     return this.#applied + this.#tables.next.epochOffset;
   }

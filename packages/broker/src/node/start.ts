@@ -72,6 +72,7 @@ async function openMachine(
   const indexStore = new LevelIndexStore({
     clock,
     directory: join(storage.directory, INDEX_DIRECTORY),
+    hasRoom: () => storage.store.status() !== 'stop',
     onDiscarded: (reason) => log.warn({ reason }, 'the index of sleeping groups is built again from the log'),
   });
   stops.add('index', () => indexStore.close());

@@ -63,7 +63,8 @@ async function readHere(
   const { group, routeEpoch, bytesMax } = request;
   const stayed = async (): Promise<StayStatus | null> =>
     routeEpoch === 0 ? null : partition.stay(group, routeEpoch);
-  if (offset === partition.highWatermark && waits > 0 && (await stayed())?.isOver !== true)
+  const mayWait = offset === partition.highWatermark && waits > 0;
+  if (mayWait && (routeEpoch === 0 || (await stayed())?.isOver !== true))
     await waitAtEnd(clock, partition, offset, waits, signal);
   const stay = await stayed();
   const read = (from: Offset) => partition.read(from, bytesMax, group === '' ? null : group, routeEpoch);

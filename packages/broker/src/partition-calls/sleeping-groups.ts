@@ -75,7 +75,7 @@ export async function findSleeping(
   const ask = async (view: PartitionView): Promise<void> => {
     const { partition, shard } = view;
     const applied = sleepIndexOf(ports.state, topic, view);
-    if (applied === 0) return;
+    if (applied === 0 || names.length === 0) return;
     const { groups } = await askAnyReplica(
       ports,
       FIND_GROUPS,
@@ -122,7 +122,7 @@ export function sleepIndexOf(
 
 /**
  * Asks a shard's replicas in turn until one answers. It begins at the node `first`; with null it
- * leaves this node out. Rejects with NOT_READY by `deadline`.
+ * leaves this node out. Rejects with NOT_READY by `deadline`, or with RECORDS_DAMAGED.
  */
 export async function askAnyReplica<Request extends ReplicaRequest, Answer>(
   ports: Ports,
@@ -146,13 +146,15 @@ export async function askAnyReplica<Request extends ReplicaRequest, Answer>(
     }
   };
   do {
-    for (const node of replicaNodes(ports, request, first)) {
+    const nodes = replicaNodes(ports, request, first);
+    if (nodes.length === 0) break;
+    for (const node of nodes) {
       if (!asked.has(node)) asked.set(node, ask(node));
       try {
         const until = Math.min(deadline, clock.now() + ANSWER_MILLISECONDS);
         return await before(clock, until, Promise.race(asked.values()), late);
       } catch (error) {
-        if (!(error instanceof RefusalError)) throw error;
+        if (!(error instanceof RefusalError) || error.code === 'RECORDS_DAMAGED') throw error;
         reason = error.message;
       }
     }

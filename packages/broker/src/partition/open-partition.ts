@@ -164,6 +164,7 @@ class LocalPartition implements OpenPartition {
       sealed: () => this.#waiters.wakeAll(),
       repositioned: (subscription) => this.#subscriptions.repositioned(subscription as SubscriptionId),
       forgotten: (groups) => this.#subscriptions.forgotten(groups),
+      lettersRestored: (group) => this.#subscriptions.lettersRestored(group),
       removed: (_lowWatermark, firstIndex) => source.removeBefore(firstIndex),
       restored: (firstIndex, nextOffset) => source.expect(firstIndex, nextOffset),
       leadership: (leadership) => {

@@ -5,7 +5,7 @@ import { StorageError } from '../files/ports.ts';
 import type { IndexChange, IndexStore } from './index-store.ts';
 
 const PROGRAM = '../../dist/index-store/level-process.js';
-/** The process hangs if it owes an answer for this many seconds, and gives none. */
+/** The process hangs if its oldest call gets no answer for this many seconds. */
 const SILENT_SECONDS_MAX = 30;
 /** If even an empty database fails, as on a full disk, calls are refused for this long. */
 const REST_MILLISECONDS = 60_000;
@@ -24,6 +24,8 @@ export interface LevelAnswer {
 export interface LevelIndexStoreOptions {
   readonly directory: string;
   readonly clock: Clock;
+  /** Writes are refused while this is false. Default: always true. */
+  readonly hasRoom?: () => boolean;
   /** Called each time that the database is thrown away. */
   readonly onDiscarded: (reason: string) => void;
 }
@@ -80,7 +82,8 @@ export class LevelIndexStore implements IndexStore {
   #ask(question: LevelQuestion): Promise<readonly Uint8Array[]> {
     return new Promise((resolve, reject) => {
       const fail = (reason: string): void => reject(new StorageError('io', `the index failed: ${reason}`));
-      if (this.#options.clock.now() < this.#restsUntil) return fail('it is closed');
+      if (this.#options.clock.now() < this.#restsUntil) return fail('it is closed, or has just failed twice');
+      if (question.type === 'write' && this.#options.hasRoom?.() === false) return fail('the disk is full');
       const id = this.#nextId++;
       this.#waiting.set(id, ({ values, failure }) =>
         failure === undefined ? resolve(values) : fail(failure),
@@ -97,7 +100,7 @@ export class LevelIndexStore implements IndexStore {
     const mode = this.generation > 0 ? 'discard' : 'keep';
     const child = fork(new URL(PROGRAM, import.meta.url), [this.#options.directory, mode], {
       execArgv: ['--max-semi-space-size=2'],
-      env: { ...process.env, NODE_OPTIONS: '', UV_THREADPOOL_SIZE: '2' },
+      env: { ...process.env, UV_THREADPOOL_SIZE: '2' },
       serialization: 'advanced',
       stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
     });
@@ -106,7 +109,7 @@ export class LevelIndexStore implements IndexStore {
     child.on('exit', (code, signal) => fail(`its process ended with ${signal ?? code}`));
     child.on('message', (answer: LevelAnswer) => {
       if (answer.failure !== undefined) return fail(answer.failure);
-      this.#silentSeconds = 0;
+      if (answer.id === this.#waiting.keys().next().value) this.#silentSeconds = 0;
       this.#waiting.get(answer.id)?.(answer);
       this.#waiting.delete(answer.id);
     });
@@ -127,7 +130,8 @@ export class LevelIndexStore implements IndexStore {
   /** LevelDB survives a kill: it has passed each finished write to the operating system. */
   #end(failure: string): void {
     this.#cancelWatch();
-    this.#child?.kill('SIGKILL');
+    // A process that did not start has no id, and the signal could reach other processes.
+    if (this.#child?.pid !== undefined) this.#child.kill('SIGKILL');
     this.#child = null;
     for (const [id, settle] of this.#waiting) settle({ id, values: [], failure });
     this.#waiting.clear();

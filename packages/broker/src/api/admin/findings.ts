@@ -15,7 +15,7 @@ const CERTIFICATE_MILLISECONDS: number = 14 * 24 * 60 * 60_000;
 const OLD_MESSAGE_MILLISECONDS: number = 10 * 60_000;
 /** A disk is nearly full with this many times the free space that the node needs. */
 const DISK_FACTOR = 4;
-const GROUPS_PART = 0.8;
+const GROUPS_PART = 0.95;
 /** Parts of the size limit behind a waiting message. Messages are removed from 1 on. */
 const SIZE_RATIO_WARNING = 0.5;
 const SIZE_RATIO_CRITICAL = 0.9;
@@ -157,7 +157,12 @@ export function* topicFindings(
   }
   if (groups >= groupsMax * GROUPS_PART) {
     const problem = `Topic ${name} has ${count(groups, 'group')}. At ${groupsMax.toLocaleString('en')} it refuses new ones.`;
-    yield finding(8, problem, 'Raise --groups-max, or give the topic a retention.', groups >= groupsMax);
+    yield finding(
+      8,
+      problem,
+      'Raise --groups-max, or resolve parked groups, which cannot sleep.',
+      groups >= groupsMax,
+    );
   }
 }
 

@@ -1,13 +1,15 @@
 import { MOVED_GROUPS_MAX, RefusalError, toRefusal } from '@seriatim/protocol';
 import { pinOf, routeOf } from '../../contracts/cluster.ts';
 import { byLoad, compareLoads, groupsToAsk, planMoves, type Traffic } from '../../contracts/traffic.ts';
+import { findSleeping } from '../../partition-calls/sleeping-groups.ts';
 import type { Handlers } from '../context.ts';
 import { AbsentError, requireGroupName, requirePartition, requireTopic } from '../look-up.ts';
 
 /** The RPCs that move groups between partitions, and say which ones should move. */
 export const MOVE_HANDLERS: Handlers<'MoveGroups' | 'PinGroup' | 'DescribeTraffic'> = {
   /** Resolves when the groups have moved. */
-  async MoveGroups({ assigner, operations, state }, request, deadline) {
+  async MoveGroups(context, request, deadline) {
+    const { operations, state } = context;
     const { groups, toPartition } = request;
     if (groups.length === 0 || groups.length > MOVED_GROUPS_MAX) {
       const message = `${groups.length} groups; one request moves 1 to ${MOVED_GROUPS_MAX}`;
@@ -15,14 +17,18 @@ export const MOVE_HANDLERS: Handlers<'MoveGroups' | 'PinGroup' | 'DescribeTraffi
     }
     const topic = requireTopic(state, request.topic);
     requirePartition(topic, toPartition);
-    await assigner.wake(topic.id, groups, deadline);
+    const routeless = groups.filter((group) => routeOf(state, topic.id, group) === undefined);
+    const unknown = new Set(routeless);
+    const names = routeless.map((group) => Buffer.from(group, 'utf8'));
+    for (const { at } of await findSleeping(context, topic.id, names, deadline))
+      unknown.delete(routeless[at] as string);
     for (const group of groups) {
       const pinned = pinOf(topic, group) ?? toPartition;
       if (pinned !== toPartition) {
         const message = `group ${JSON.stringify(group)} is pinned to partition ${pinned}; unpin it first`;
         throw new RefusalError('INVALID_REQUEST', message);
       }
-      if (routeOf(state, topic.id, group) !== undefined) continue;
+      if (!unknown.has(group)) continue;
       const message = `group ${JSON.stringify(group)} of topic "${topic.name}" has no route`;
       throw new AbsentError('UNKNOWN_GROUP', message);
     }

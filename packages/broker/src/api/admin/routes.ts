@@ -4,6 +4,7 @@ import {
   type GetRouteResponse,
   type ListRoutesRequest,
   type ListRoutesResponse,
+  type ProduceLimits,
   RefusalError,
   ROUTES_PAGE_MAX,
   type Route,
@@ -15,7 +16,9 @@ import {
   routeOf,
   type TopicView,
 } from '../../contracts/cluster.ts';
+import type { NodeContext } from '../../contracts/context.ts';
 import type { GroupStatus } from '../../contracts/partition.ts';
+import type { ControlContext } from '../../control/context.ts';
 import {
   askAnyReplica,
   findSleeping,
@@ -25,7 +28,6 @@ import {
 } from '../../partition-calls/sleeping-groups.ts';
 import { groupStatuses } from '../../partition-calls/status.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
-import type { ApiContext } from '../context.ts';
 import { AbsentError, requireGroupName, requirePartition, requireTopic } from '../look-up.ts';
 
 /** Longest wait for the newest routes. After it, a node answers with the routes that it has. */
@@ -33,12 +35,13 @@ const ROUTES_MILLISECONDS = 250;
 /** A list that finds nothing for this long sends an empty page, to show that it goes on. */
 const SILENCE_MILLISECONDS = 1_000;
 
+type Context = NodeContext & Pick<ControlContext, 'catchUp' | 'state'> & { readonly limits: ProduceLimits };
 type KnownRoute = Pick<Route, 'group' | 'partition' | 'epoch'>;
 type Pages = AsyncGenerator<ListRoutesResponse, void, undefined>;
 
 /** Refuses with UNKNOWN_GROUP if the group does not exist. */
 export async function getRoute(
-  context: ApiContext,
+  context: Context,
   request: GetRouteRequest,
   deadline: number,
 ): Promise<GetRouteResponse> {
@@ -62,11 +65,7 @@ export async function getRoute(
 }
 
 /** ListRoutes in pages of at most {@link ROUTES_PAGE_MAX}. */
-export async function* listRoutes(
-  context: ApiContext,
-  request: ListRoutesRequest,
-  signal: AbortSignal,
-): Pages {
+export async function* listRoutes(context: Context, request: ListRoutesRequest, signal: AbortSignal): Pages {
   const { clock, state } = context;
   const topic = requireTopic(state, request.topic);
   const asked = request.anyPartition ? topic.partitions : [requirePartition(topic, request.partition)];
@@ -92,7 +91,7 @@ export async function* listRoutes(
 }
 
 async function* listPartition(
-  context: ApiContext,
+  context: Context,
   topic: TopicView,
   view: PartitionView,
   prefix: string,
@@ -129,7 +128,7 @@ async function* listPartition(
 
 /** The new routes of a gathered topic reach the other nodes late, unless these ask. */
 export async function catchUpWithRoutes(
-  { catchUp, clock, leaders, node }: ApiContext,
+  { catchUp, clock, leaders, node }: Context,
   topic: TopicView,
 ): Promise<void> {
   if ((gatheringNode(leaders, topic) ?? node) === node) return;
@@ -139,7 +138,7 @@ export async function catchUpWithRoutes(
 }
 
 async function withLastAppends(
-  context: ApiContext,
+  context: Context,
   topic: TopicView,
   routes: readonly KnownRoute[],
 ): Promise<Route[]> {
@@ -168,7 +167,7 @@ async function withLastAppends(
 }
 
 function described(
-  { leaders }: ApiContext,
+  { leaders }: Context,
   topic: TopicView,
   { group, partition, epoch }: KnownRoute,
   status: GroupStatus | undefined,

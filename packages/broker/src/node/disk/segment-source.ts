@@ -2,7 +2,7 @@
 import type { ShardId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import type { Index } from '@seriatim/raft';
-import type { SegmentReader, Unreadable } from '@seriatim/storage';
+import { type SegmentReader, StorageError, type Unreadable } from '@seriatim/storage';
 import type { RecordSource } from '../../partition/index.ts';
 
 /**
@@ -29,7 +29,9 @@ export function segmentSource(reader: SegmentReader, shard: ShardId): RecordSour
       return found;
     },
     command: async (index) => {
-      const found = await reader.readEntry(shard, index as Index);
+      const found = await reader.readEntry(shard, index as Index).catch((error: unknown) => {
+        throw error instanceof StorageError ? new RefusalError('NOT_READY', error.message) : error;
+      });
       if (found.type === 'unreadable') throw refusal(found);
       const entry = found.type === 'records' ? found.records[0]?.entry : undefined;
       return entry?.index === index ? entry.data : null;

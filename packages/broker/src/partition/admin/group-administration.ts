@@ -218,7 +218,8 @@ export class GroupAdministration implements PartitionAdministration {
     resolution: Resolution | null,
     deadline: number,
   ): Promise<readonly GroupResult[]> {
-    return this.#by(deadline, () =>
+    const names = groups.map(({ group }) => group);
+    return this.#byAwake(names, deadline, () =>
       repairGroups(this.#operator, this.#dispatcher(subscription), groups, resolution),
     );
   }

@@ -48,17 +48,17 @@ export class GroupSleep {
 
   /** True if a group with stored messages is in memory, and no command in flight changes that. */
   isAwake(group: number): boolean {
-    return this.noneSleeps || (this.#options.state.names.has(group) && !this.#isFalling(group));
+    return this.noneSleeps || (this.#options.state.names.has(group) && !this.#isLeaving(group));
   }
 
-  /** True if a sleep command in the log still has the group's present record. */
+  /** True if this replica woke the group, and it has got no message since. */
   isUnchanged(group: number): boolean {
     return this.woken.get(group) === this.#options.state.records.lastOffset(group);
   }
 
   /** Wakes groups by their numbers. They can sleep again at any time, unless they are in use. */
   async wake(groups: readonly number[]): Promise<void> {
-    if (groups.some((group) => this.#isFalling(group))) await Promise.all(this.#flights);
+    if (groups.some((group) => this.#isLeaving(group))) await Promise.all(this.#flights);
     await this.#options.sleeping.byNumbers(groups, (found) => this.#proposeWake(found));
   }
 
@@ -81,7 +81,7 @@ export class GroupSleep {
     if (names.length === 0) return leader.append(batch, deadline);
     return this.#holding(names, async () => {
       const late = (): RefusalError => new RefusalError('DEADLINE', 'sleeping groups did not wake in time');
-      const until = Math.min(deadline, clock.now() + APPEND_WAIT_MILLISECONDS);
+      const until = clock.now() + Math.min((deadline - clock.now()) / 2, APPEND_WAIT_MILLISECONDS);
       await before(clock, until, this.#wakeHeld(names), late).catch((error: unknown) => {
         if (!(error instanceof RefusalError)) throw error;
       });
@@ -99,8 +99,10 @@ export class GroupSleep {
     const { leader, state } = this.#options;
     const held = new Set([...this.#held].flat().map((name) => state.names.find(name, 0, name.length)));
     const free = groups.filter((group) => !held.has(group));
-    const unchanged = free.filter((group) => this.isUnchanged(group));
-    const changed = free.filter((group) => !this.isUnchanged(group));
+    const isInLog = (group: number): boolean =>
+      this.isUnchanged(group) && !state.subscriptions.hasLetters(group);
+    const unchanged = free.filter(isInLog);
+    const changed = free.filter((group) => !isInLog(group));
     const flights: Promise<void>[] = [];
     if (unchanged.length > 0) {
       const ends = unchanged.map((group) => ({ group, ...state.records.status(group) }));
@@ -117,7 +119,7 @@ export class GroupSleep {
     return this.#options.state.sleep.count === 0 && this.#flights.size === 0;
   }
 
-  #isFalling(group: number): boolean {
+  #isLeaving(group: number): boolean {
     return this.#flights.size > 0 && this.#options.leader.isClosing(group);
   }
 
@@ -131,7 +133,7 @@ export class GroupSleep {
       const isOld = (routeEpoch[run] as number) <= highestForgotten;
       if (start === end || (!isOld && this.#flights.size === 0)) continue;
       const group = names.find(body, start, end);
-      if (group < 0 ? isOld : this.#isFalling(group)) sleepers.push(body.subarray(start, end));
+      if (group < 0 ? isOld : this.#isLeaving(group)) sleepers.push(body.subarray(start, end));
     }
     return sleepers;
   }
@@ -149,7 +151,7 @@ export class GroupSleep {
     const { leader, sleeping, state } = this.#options;
     if (!leader.leads) throw notLeading();
     const numberOf = (name: Uint8Array): number => state.names.find(name, 0, name.length);
-    if (names.some((name) => this.#isFalling(numberOf(name)))) await Promise.all(this.#flights);
+    if (names.some((name) => this.#isLeaving(numberOf(name)))) await Promise.all(this.#flights);
     const absent = names.filter((name) => name.length > 0 && numberOf(name) < 0);
     await sleeping.byNames(absent, 'any', (found) => this.#proposeWake(found));
   }

@@ -1,5 +1,4 @@
 import { GROUP_IDLE_MILLISECONDS_MIN, RefusalError, type TopicSettings } from '@seriatim/protocol';
-import { isFuture, timeAgo } from '../../contracts/node-time.ts';
 import { pause } from '../../runtime/deadline.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
 import { canLeaveMemory } from '../state/group-life.ts';
@@ -12,7 +11,7 @@ import type { RouteRemover } from './route-remover.ts';
 /** From this part of the topic's `groupsMax` on, groups sleep or end before their time. */
 export const NEARLY_FULL = 0.9;
 /** Groups then go to sleep until the topic is down to this part. */
-const RELIEVED = 0.75;
+const TARGET_PART = 0.75;
 /** Even then, a group that was used within this time stays awake. */
 const EARLY_MILLISECONDS = 2_000;
 /** Rows that show how long the groups of a nearly full topic have been idle. */
@@ -45,7 +44,7 @@ export interface IdleGroupsOptions extends Pick<PartitionContext, Shared | Routi
 export class IdleGroups {
   readonly #options: IdleGroupsOptions;
   readonly #futureStamps: FutureStamps;
-  #isRelieving = false;
+  #isMakingRoom = false;
   #wokenMax = WOKEN_GROUPS_STEP;
   #stopped = false;
 
@@ -58,18 +57,18 @@ export class IdleGroups {
     this.#stopped = true;
   }
 
-  /** Puts the groups to sleep that are unused for `groupTtl`, and that all subscriptions have read. */
+  /** Puts groups to sleep that are unused for `groupTtl`, and that all subscriptions have read. */
   async round(): Promise<void> {
     if (!this.#isActive) return;
-    const isIdle = this.#idle(this.#options.settings().groupTtlMs);
-    const isRead = this.#read();
+    const isIdle = this.#idleTest(this.#options.settings().groupTtlMs);
+    const isRead = this.#readTest();
     await this.#putToSleep(await this.#all((group) => isIdle(group) && isRead(group)), isIdle);
     await this.#returnWoken();
   }
 
   /** Call it when groups have come into memory. If there are too many, some go to sleep early. */
   check(): void {
-    if (!this.#isRelieving && this.#needsRelief) void this.#relieve();
+    if (!this.#isMakingRoom && this.#needsRoom) void this.#makeRoom();
   }
 
   get #isActive(): boolean {
@@ -80,28 +79,30 @@ export class IdleGroups {
     return this.#options.routeCount() > NEARLY_FULL * this.#options.settings().groupsMax;
   }
 
-  get #needsRelief(): boolean {
+  get #needsRoom(): boolean {
     return this.#isActive && (this.#isNearlyFull || this.#options.sleep.woken.size >= this.#wokenMax);
   }
 
-  async #relieve(): Promise<void> {
+  async #makeRoom(): Promise<void> {
     const { clock, sleep } = this.#options;
-    this.#isRelieving = true;
-    for (let wait = PAUSE_MILLISECONDS_MIN; this.#needsRelief; ) {
+    this.#isMakingRoom = true;
+    for (let wait = PAUSE_MILLISECONDS_MIN; this.#needsRoom; ) {
       await pause(clock, wait);
       const returned = sleep.woken.size >= this.#wokenMax ? await this.#returnWoken() : 0;
       const slept = this.#isActive && this.#isNearlyFull ? await this.#sleepEarly() : 0;
       wait = returned + slept > 0 ? PAUSE_MILLISECONDS_MIN : Math.min(2 * wait, PAUSE_MILLISECONDS_MAX);
     }
-    this.#isRelieving = false;
+    this.#isMakingRoom = false;
   }
 
   /** Puts this partition's part of the surplus to sleep, the longest idle groups first. */
   async #sleepEarly(): Promise<number> {
     const { routeCount, routes, settings, state } = this.#options;
     const { groupsMax, groupTtlMs } = settings();
-    const isIdle = this.#idle(Math.max(Math.min(EARLY_MILLISECONDS, groupTtlMs), protectedAge(settings())));
-    const isFree = this.#free();
+    const isIdle = this.#idleTest(
+      Math.max(Math.min(EARLY_MILLISECONDS, groupTtlMs), protectedAge(settings())),
+    );
+    const isFree = this.#freeTest();
     const step = Math.ceil(state.records.end / SAMPLES);
     const offsets: number[] = [];
     for (let row = 0; row < state.records.end; row += step) {
@@ -109,7 +110,7 @@ export class IdleGroups {
       if (isIdle(group) && isFree(group) && this.#hasRoute(group))
         offsets.push(state.records.lastOffset(group));
     }
-    const surplus = routes.count() * (1 - (RELIEVED * groupsMax) / routeCount());
+    const surplus = routes.count() * (1 - (TARGET_PART * groupsMax) / routeCount());
     const last = offsets
       .sort((a, b) => a - b)
       .slice(0, Math.ceil(surplus / step))
@@ -124,7 +125,7 @@ export class IdleGroups {
     const { clock, partitionCount, settings, sleep } = this.#options;
     const woken = [...sleep.woken.keys()];
     const areTooMany = woken.length > (WOKEN_PART_MAX * settings().groupsMax) / partitionCount();
-    const isRead = this.#read();
+    const isRead = this.#readTest();
     const groups: number[] = [];
     await timeSlices(clock).each(
       () => woken.length,
@@ -140,7 +141,7 @@ export class IdleGroups {
     return slept;
   }
 
-  /** The groups in memory that pass a test. Neighbours by number then share their commands. */
+  /** The groups in memory that pass a test. A group may come twice. */
   async #all(passes: GroupTest): Promise<number[]> {
     const { clock, state } = this.#options;
     const groups: number[] = [];
@@ -162,7 +163,9 @@ export class IdleGroups {
       const commands: Promise<number>[] = [];
       while (groups.length > 0 && commands.length < COMMANDS_AT_ONCE) {
         if (slices.over) await slices.next();
-        commands.push(this.#propose(groups.splice(-COMMAND_GROUPS_MAX).filter(isDue).filter(this.#free())));
+        commands.push(
+          this.#propose(groups.splice(-COMMAND_GROUPS_MAX).filter(isDue).filter(this.#freeTest())),
+        );
       }
       for (const slept of await Promise.all(commands)) count += slept;
     }
@@ -190,7 +193,7 @@ export class IdleGroups {
   }
 
   /** Whether a group may go to sleep now, apart from its age. */
-  #free(): GroupTest {
+  #freeTest(): GroupTest {
     const { inUse, leader, state } = this.#options;
     const isNeeded = state.subscriptions.needed(false);
     return (group) =>
@@ -211,13 +214,13 @@ export class IdleGroups {
     return routeEpochOf(state.names.view(group)) === state.records.routeEpoch(group);
   }
 
-  #idle(milliseconds: number): GroupTest {
+  #idleTest(milliseconds: number): GroupTest {
     const { clockTrusted, state } = this.#options;
     return clockTrusted() ? this.#futureStamps.idleGroups(state, milliseconds) : () => false;
   }
 
   /** Whether the floors of all subscriptions have passed a group's messages. */
-  #read(): GroupTest {
+  #readTest(): GroupTest {
     const { state } = this.#options;
     const floor = Math.min(...[...state.subscriptions.all()].map(({ floor }) => floor));
     return (group) => state.records.lastOffset(group) < floor;
@@ -228,18 +231,7 @@ export class IdleGroups {
  * A group must know its writers for a while, because producers can retry. But a sleeping group ends
  * with its last message. Returns that while if retention could be quicker, and otherwise 0.
  */
-function protectedAge({ groupTtlMs, retentionBytes, retentionMs }: TopicSettings): number {
+export function protectedAge({ groupTtlMs, retentionBytes, retentionMs }: TopicSettings): number {
   const age = Math.min(groupTtlMs, GROUP_IDLE_MILLISECONDS_MIN);
   return retentionBytes > 0 || (retentionMs > 0 && retentionMs < age) ? age : 0;
-}
-
-/** True if retention must wait: it was shortened just after young groups went to sleep. */
-export function protectsSleepers({
-  clock,
-  settings,
-  state,
-}: Pick<PartitionContext, 'clock' | 'settings' | 'state'>): boolean {
-  const { count, newestTimestamp } = state.sleep;
-  const age = protectedAge(settings());
-  return count > 0 && age > 0 && newestTimestamp >= timeAgo(clock, age) && !isFuture(clock, newestTimestamp);
 }

@@ -35,7 +35,7 @@ export class UnusedRoutes {
   /** Closes the routes that ended, and those that were unused in the last search too. */
   async search(): Promise<void> {
     const { clock, routes, state } = this.#options;
-    // A record without a route can hide a route here. It leaves memory soon, unless it has moved.
+    // A record without a route can hide a route here. Most leave memory, but not moved ones.
     const routeless = state.former.size + (state.sleep.hasBegun ? state.records.movedCount : 0);
     if (routes.count() <= Math.max(0, state.names.size - routeless)) return;
     const epochMax = Math.max(this.#seenEpoch, state.highestForgotten);

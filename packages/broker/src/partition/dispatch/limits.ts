@@ -23,6 +23,11 @@ export const defaultSubscriptionLimits = {
    * for is marked as behind. This limits how much a new leader has to scan again.
    */
   floorDistanceMax: 262_144,
+  /**
+   * Groups that are behind, such as parked ones. They stay in memory. At this limit the scan waits
+   * before the next sleeping group.
+   */
+  behindToWakeMax: 250_000,
   /** Unsettled messages that a holder can have of one group. At this limit it gets no more. */
   groupInFlightMax: 1_024,
   /** Bytes of one delivery, and of one read of a group that is behind. */

@@ -149,13 +149,20 @@ export class PartitionSubscriptions implements PartitionDispatch {
     return false;
   }
 
-  /** Call it when groups have ended, because new groups can get the same numbers. */
+  /** Call it when groups have ended or sleep. New groups can get the same numbers. */
   forgotten(numbers: readonly number[]): void {
     for (const { progress, earlier } of this.#dispatchers.values()) {
       for (const group of numbers) {
         progress.rows.clear(group + 1);
         earlier.forget(group + 1);
       }
+    }
+  }
+
+  /** See StateListener.lettersRestored. */
+  lettersRestored(group: number): void {
+    for (const { applied, progress } of this.#dispatchers.values()) {
+      progress.rows.restoreDeadLetters(group + 1, applied.rows.deadLettersOf(group + 1));
     }
   }
 

@@ -1,3 +1,4 @@
+import { RefusalError } from '@seriatim/protocol';
 import type { Entry } from '@seriatim/raft';
 import { cutBefore, type RecordRun, RunCursor } from '../read/run-cursor.ts';
 import type { EntriesFound } from '../state/memory-tail.ts';
@@ -233,8 +234,11 @@ export class RecordScan {
   }
 
   async #wake(groups: readonly number[]): Promise<void> {
-    const { sleep } = this.#options;
-    await sleep.wake(groups).catch(() => {});
+    const { limits, progress, sleep } = this.#options;
+    if (progress.rows.behind >= limits.behindToWakeMax) return this.#pause();
+    await sleep.wake(groups).catch((error: unknown) => {
+      if (!(error instanceof RefusalError)) throw error;
+    });
     if (!sleep.isAwake(groups[0] as number)) await this.#pause();
   }
 

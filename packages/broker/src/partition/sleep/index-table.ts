@@ -17,9 +17,9 @@ import type { KeyFilter } from './key-filter.ts';
 /** Raise it when the layout or the hash changes. Nodes then build their indexes again. */
 const VERSION = 1;
 export const NAME_BUCKETS = 1_024;
-const NUMBER_BUCKETS = 128;
+const NUMBER_BUCKETS = 1_024;
 const BUCKETS = NAME_BUCKETS + NUMBER_BUCKETS;
-/** A subscription meets groups about in the order of their numbers, so neighbours share a bucket. */
+/** A subscription meets groups roughly in order of number, so neighbours share a bucket. */
 const NEIGHBOURS = 2_048;
 /** The checksum of a bucket without pointers, which is not stored. */
 const EMPTY = 0;

@@ -6,7 +6,7 @@ const BLOCK_WORDS = 16;
 /** A new filter has room for this many times its keys. */
 const GROWTH = 1.5;
 
-/** A Bloom filter of 32-bit hashes. With too many keys it stays right, but more absent keys pass. */
+/** A Bloom filter of 32-bit hashes. If it gets too many keys, more absent keys pass. */
 export class KeyFilter {
   readonly #words: Int32Array;
   #keys = 0;

@@ -14,7 +14,9 @@ const TABLE_RECORDS_MAX = 65_536;
 const BUILD_WAIT_MILLISECONDS = 250;
 /** Pause before a sleep command that can't be read is tried again. */
 const RETRY_MILLISECONDS = 500;
-const BUCKETS_AT_ONCE = 16;
+const BUCKETS_AT_ONCE = 8;
+/** A build waits while this many tables can't be stored, as on a full disk. */
+const UNSTORED_TABLES_MAX = 16;
 const NO_BYTES = new Uint8Array(0);
 
 export interface SleepIndexOptions
@@ -46,10 +48,11 @@ export class SleepIndex {
   /** Counts the tables whose pointers have left memory. */
   #storedTables = 0;
   #storing: Promise<void> = Promise.resolve();
-  /** A bucket of names gets its filter when it is read. A full filter causes reads, and so grows. */
+  /** A bucket of names gets a filter when it is read. A full one causes reads, and so grows. */
   readonly #filters = new Array<KeyFilter | undefined>(NAME_BUCKETS).fill(undefined);
   #phase: 'building' | 'built' | 'ended' = 'building';
-  #hindrance = '';
+  /** Why the build can't read its next command. */
+  #hindrance: RefusalError | null = null;
 
   /** Begins to cover the sleep commands up to the index `last`. */
   constructor(options: SleepIndexOptions, last: number) {
@@ -73,7 +76,7 @@ export class SleepIndex {
   add(command: SleepCommand): void {
     this.#newest.add(command, this.#filters);
     if (!this.#isFull(this.#newest)) return;
-    void this.#close(this.#newest);
+    void this.#complete(this.#newest);
     this.#newest = new IndexTable();
   }
 
@@ -123,6 +126,7 @@ export class SleepIndex {
     const prefixes = wanted.map(([bucket]) => bucketPrefix(shardId, bucket));
     let values: readonly Uint8Array[] = [];
     // A table that is stored during the read is neither in the result nor in memory.
+    // Without stored tables, nothing is read.
     for (let covered = 0; covered !== this.#storedTables && prefixes.length > 0; ) {
       covered = this.#storedTables;
       values = await indexStore.read(prefixes);
@@ -156,12 +160,14 @@ export class SleepIndex {
         table.add(command, []);
       }
       if (isStored || this.#isFull(table)) {
-        await this.#close(table);
+        await this.#complete(table);
+        while (this.#unstored.length >= UNSTORED_TABLES_MAX && !this.hasEnded)
+          await pause(this.#options.clock, RETRY_MILLISECONDS);
         table = new IndexTable();
       }
       command = await this.#read(isStored ? head.previous : command.previous);
     }
-    void this.#close(table);
+    void this.#complete(table);
     this.#phase = this.hasEnded ? 'ended' : 'built';
     this.#built.wake();
     for (const head of heads.values()) {
@@ -186,10 +192,12 @@ export class SleepIndex {
   async #read(index: number): Promise<SleepCommand | null> {
     while (index > 0 && !this.hasEnded) {
       try {
-        return await this.#options.readCommand(index);
+        const command = await this.#options.readCommand(index);
+        this.#hindrance = null;
+        return command;
       } catch (error) {
         if (!(error instanceof RefusalError)) throw error;
-        this.#hindrance = ` (entry ${index}: ${error.message})`;
+        this.#hindrance = error;
         await pause(this.#options.clock, RETRY_MILLISECONDS);
       }
     }
@@ -200,12 +208,20 @@ export class SleepIndex {
     return records >= TABLE_RECORDS_MAX || commands >= this.#options.config.indexTableCommandsMax;
   }
 
-  /** Stores a table that is complete. If that fails, it stays in memory until the next attempt. */
-  #close(complete: IndexTable): Promise<void> {
-    if (complete.commands === 0) return this.#storing;
-    this.#older.push(complete);
+  #complete(table: IndexTable): Promise<void> {
+    if (table.commands === 0) return this.#storing;
+    this.#older.push(table);
+    return this.store();
+  }
+
+  get #unstored(): IndexTable[] {
+    return this.#older.filter(({ isStored }) => !isStored);
+  }
+
+  /** Stores the complete tables. If that fails, they stay in memory until the next call. */
+  store(): Promise<void> {
     this.#storing = this.#storing.then(async () => {
-      for (const table of this.#older.filter(({ isStored }) => !isStored)) {
+      for (const table of this.#unstored) {
         if (!(await this.#write(table.encode(this.#options.shardId)))) return;
         table.stored();
         this.#storedTables++;
@@ -233,9 +249,9 @@ export class SleepIndex {
   }
 
   #notReady(): RefusalError {
-    return new RefusalError(
-      'NOT_READY',
-      `the index of sleeping groups is being built${this.#hindrance}; try again`,
-    );
+    if (this.#hindrance === null)
+      return new RefusalError('NOT_READY', 'the index of sleeping groups is being built; try again');
+    const { code, message } = this.#hindrance;
+    return new RefusalError(code, `the records of sleeping groups can't be read: ${message}`);
   }
 }

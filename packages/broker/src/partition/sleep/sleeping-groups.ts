@@ -50,9 +50,9 @@ export class SleepingGroups {
     });
   }
 
-  /** Begins to build the index if it is needed and missing. */
+  /** Begins to build the index if it is needed and missing. Repeats writes that have failed. */
   prepare(): void {
-    if (this.#options.state.sleep.hasBegun) this.#indexUpTo();
+    if (this.#options.state.sleep.hasBegun) void this.#indexUpTo().store();
   }
 
   close(): void {

@@ -2,7 +2,7 @@
 import type { GroupEnd } from './command.ts';
 import { nameKey } from './former-groups.ts';
 import type { PartitionState } from './partition-state.ts';
-import { type SleepRecord, writersIn } from './sleep-command.ts';
+import { detailsIn, type SleepRecord } from './sleep-command.ts';
 
 /**
  * A group with a higher number stays in memory. Sleeping groups keep their numbers, and a number
@@ -13,20 +13,15 @@ const SLEEPING_NUMBER_MAX = 1_000_000_000;
 /** The groups of an end command that can still end. `byPast`: see SubscriptionsState.needed. */
 export function ending(state: PartitionState, ends: readonly GroupEnd[], byPast: boolean): number[] {
   const isNeeded = state.subscriptions.needed(byPast);
-  return ends.filter((end) => isUnchanged(state, end) && !isNeeded(end.group)).map(({ group }) => group);
+  const due = ends.filter((end) => isUnchanged(state, end) && !isNeeded(end.group));
+  return [...new Set(due.map(({ group }) => group))];
 }
 
 /** Notes and returns the groups of a sleep command that can still sleep. */
 export function fallingAsleep(state: PartitionState, ends: readonly GroupEnd[]): number[] {
   const { records, sleep } = state;
-  const isNeeded = state.subscriptions.needed(false);
-  const groups: number[] = [];
-  for (const end of ends) {
-    const { group } = end;
-    if (!isUnchanged(state, end) || !canLeaveMemory(state, group) || isNeeded(group)) continue;
-    sleep.add(group, records.lastOffset(group), records.lastTimestamp(group));
-    groups.push(group);
-  }
+  const groups = ending(state, ends, false).filter((group) => canLeaveMemory(state, group));
+  for (const group of groups) sleep.add(group, records.lastOffset(group), records.lastTimestamp(group));
   return groups;
 }
 
@@ -45,8 +40,12 @@ export function isAsleep({ lowWatermark, names }: PartitionState, record: SleepR
   return record.lastOffset >= lowWatermark && !names.has(record.group);
 }
 
-/** Applies a wake command. It may come twice, or after retention has ended a group. */
-export function applyWake(state: PartitionState, woken: readonly SleepRecord[]): void {
+/**
+ * Applies a wake command. It may come twice, or after retention has ended a group. Returns the
+ * groups that have got their counts of dead letters back.
+ */
+export function applyWake(state: PartitionState, woken: readonly SleepRecord[]): number[] {
+  const withLetters: number[] = [];
   const { former, names, records } = state;
   for (const record of woken) {
     if (!isAsleep(state, record)) continue;
@@ -55,13 +54,17 @@ export function applyWake(state: PartitionState, woken: readonly SleepRecord[]):
     state.addGroup(group, data, nameStart, nameEnd);
     records.beginEpoch(group, record.routeEpoch);
     records.advance(group, record.lastSequence, record.lastOffset, record.lastTimestamp);
-    records.readWriters(group, writersIn(record));
+    const details = detailsIn(record);
+    records.readWriters(group, details);
+    if (!details.done) withLetters.push(group);
+    state.subscriptions.readLetters(group, details);
     state.sleep.remove(record.lastOffset);
     if (!isTaken) continue;
     // A recovery has lost a part of meta's log, and the group has begun again since.
     names.unlist(group);
     former.add(group, nameKey(data, nameStart, nameEnd));
   }
+  return withLetters;
 }
 
 function isUnchanged(

@@ -77,6 +77,8 @@ export interface StateListener {
   sealed?(): void;
   /** Retention ended sleeping groups. Numbers from this one on may be free again. */
   freed?(from: number): void;
+  /** A group woke, and the subscriptions have its counts of dead letters again. */
+  lettersRestored?(group: number): void;
   /** A sleep command was applied. */
   slept?(command: SleepCommand): void;
   /** These groups ended or went to sleep. New groups may get the numbers of those that ended. */
@@ -314,7 +316,9 @@ export class PartitionState implements StateMachine {
         this.#forget(fallingAsleep(this, decodeForget(entry.data)));
         return;
       case COMMAND_WAKE:
-        applyWake(this, decodeSleep(entry.index, entry.data).records);
+        for (const group of applyWake(this, decodeSleep(entry.index, entry.data).records)) {
+          for (const listener of this.#listeners) listener.lettersRestored?.(group);
+        }
         return;
       case COMMAND_SEAL:
         this.#highestForgotten = Math.max(this.#highestForgotten, applySeal(this, decodeSeal(entry.data)));

@@ -6,12 +6,13 @@
  * - 14 sleepAgain: like forget. The groups are unchanged since their last sleep command.
  *
  * A record is: v group number, v route epoch, v last sequence, v last offset, v last time stamp,
- * bytes name, bytes writers (GroupRecords.writeWriters).
+ * bytes name, bytes details (GroupRecords.writeWriters, then SubscriptionsState.writeLetters).
  */
 import { ByteReader, ByteWriter } from '@seriatim/bytes';
 import type { GroupStatus } from '../../contracts/partition.ts';
 import { beginCommand, type GroupEnd } from './command.ts';
 import type { GroupTables } from './former-groups.ts';
+import type { SubscriptionsState } from './subscription-state.ts';
 
 /** Kind: groups leave memory, and the command keeps their records. */
 export const COMMAND_SLEEP = 12;
@@ -41,18 +42,19 @@ export interface SleepCommand {
 }
 
 export function encodeSleep(
-  { names, records }: GroupTables,
+  { names, records, subscriptions }: GroupTables & { readonly subscriptions: SubscriptionsState },
   previous: number,
   groups: readonly number[],
 ): Uint8Array {
   const writer = beginCommand(COMMAND_SLEEP, 16 + groups.length * 96).varint(previous);
-  const writers = new ByteWriter(256);
+  const details = new ByteWriter(256);
   for (const group of groups) {
     writer.varint(group).varint(records.routeEpoch(group)).varint(records.lastSequence(group));
     writer.varint(records.lastOffset(group)).varint(records.lastTimestamp(group));
-    writers.reset();
-    records.writeWriters(group, writers);
-    writer.delimited(names.view(group)).varint(writers.length).raw(writers.bytes, 0, writers.length);
+    details.reset();
+    records.writeWriters(group, details);
+    subscriptions.writeLetters(group, details);
+    writer.delimited(names.view(group)).varint(details.length).raw(details.bytes, 0, details.length);
   }
   return writer.copy();
 }
@@ -68,7 +70,7 @@ export function decodeSleep(index: number, data: Uint8Array): SleepCommand {
   const reader = new ByteReader(data, 2);
   const previous = reader.varint();
   const records: SleepRecord[] = [];
-  const skipWriters = (): number => {
+  const skipDetails = (): number => {
     reader.advance(reader.varint());
     return reader.position;
   };
@@ -84,15 +86,15 @@ export function decodeSleep(index: number, data: Uint8Array): SleepCommand {
       lastTimestamp: reader.varint(),
       nameStart: reader.advance(reader.varint()),
       nameEnd: reader.position,
-      end: skipWriters(),
+      end: skipDetails(),
     });
   }
   return { index, data, previous, records };
 }
 
-/** A reader at the start of a record's writers. */
-export function writersIn({ data, nameEnd }: SleepRecord): ByteReader {
-  const reader = new ByteReader(data, nameEnd);
+/** A reader at the start of a record's details. */
+export function detailsIn({ data, nameEnd, end }: SleepRecord): ByteReader {
+  const reader = new ByteReader(data, nameEnd, end);
   reader.varint();
   return reader;
 }

@@ -181,6 +181,18 @@ export class SubscriptionRows {
     return row < 0 ? 0 : this.flags(row);
   }
 
+  /** Dead letters of a key; 0 when it has no row. */
+  deadLettersOf(key: number): number {
+    const row = this.find(key);
+    return row < 0 ? 0 : this.deadLetters(row);
+  }
+
+  /** Gives a group that wakes its count back, so that its next letter is not taken for a repeat. */
+  restoreDeadLetters(key: number, deadLetters: number): void {
+    const row = this.find(key);
+    this.setDeadLetters(row < 0 ? this.add(key) : row, deadLetters);
+  }
+
   /** How often the head was delivered without success, as far as that is known. */
   tries(row: number): number {
     return this.failures(row) + ((this.flags(row) & FLAG_SUSPECT) === 0 ? 0 : 1);

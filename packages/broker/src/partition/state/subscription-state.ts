@@ -116,6 +116,28 @@ export class SubscriptionsState {
     }
   }
 
+  /** True if any subscription has sent dead letters of the group. */
+  hasLetters(group: number): boolean {
+    for (const { rows } of this.all()) if (rows.deadLettersOf(group + 1) > 0) return true;
+    return false;
+  }
+
+  /** Writes v subscription and v dead letters, for each subscription that has any of the group. */
+  writeLetters(group: number, writer: ByteWriter): void {
+    for (const { id, rows } of this.all()) {
+      const letters = rows.deadLettersOf(group + 1);
+      if (letters > 0) writer.varint(id).varint(letters);
+    }
+  }
+
+  /** Reads what {@link writeLetters} wrote, up to the reader's end. */
+  readLetters(group: number, reader: ByteReader): void {
+    while (!reader.done) {
+      const [subscription, letters] = [this.get(reader.varint()), reader.varint()];
+      subscription?.rows.restoreDeadLetters(group + 1, letters);
+    }
+  }
+
   /** True if an image needs the version `ENDED_NAMES_SINCE`. */
   get hasEndedNames(): boolean {
     return [...this.all()].some(({ actions }) => actions.some(({ key }) => key === ENDED));

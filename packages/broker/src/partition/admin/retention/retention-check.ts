@@ -1,13 +1,13 @@
 import { RefusalError } from '@seriatim/protocol';
-import { timeAgo } from '../../../contracts/node-time.ts';
+import { isFuture, timeAgo } from '../../../contracts/node-time.ts';
 import type { RetentionChange, RetentionPreview } from '../../../contracts/partition.ts';
 import type { KeptMessages } from '../../../contracts/repair.ts';
 import type { SubscriptionDefinitions } from '../../../contracts/subscription.ts';
 import { FutureStamps } from '../../append/future-stamps.ts';
-import { protectsSleepers } from '../../append/idle-groups.ts';
+import { protectedAge } from '../../append/idle-groups.ts';
 import type { PartitionSubscriptions } from '../../dispatch/partition-subscriptions.ts';
 import type { SubscriptionDispatcher } from '../../dispatch/subscription-dispatcher.ts';
-import type { RecordSource } from '../../read/record-source.ts';
+import type { RecordSource, SegmentView } from '../../read/record-source.ts';
 import { encodeRemoveBefore } from '../../state/command.ts';
 import type { PartitionContext } from '../../state/partition-context.ts';
 import type { SubscriptionProgress } from '../../state/subscription-progress.ts';
@@ -122,7 +122,6 @@ export class RetentionCheck {
   /** Decides and proposes in one step, so that no group is parked or paused in between. */
   #apply(isCurrent: boolean): void {
     const { clock, clockTrusted, goesBack, settings, shard } = this.#options;
-    if (protectsSleepers(this.#options)) return;
     const timestamp = clock.wallTime();
     const limits = settings();
     const since = this.#graceStart(limits);
@@ -147,7 +146,27 @@ export class RetentionCheck {
     if (clock.now() - this.#fullSince >= FULL_MILLISECONDS_MIN)
       waiting = yieldToDisk(segments, limits, wallTime, waiting);
     const needed = neededFrom(definitions, state.subscriptions, change?.subscription);
-    return decideRetention(segments, limits, wallTime, needed, waiting);
+    return decideRetention(
+      segments,
+      limits,
+      wallTime,
+      Math.min(needed, this.#youngFrom(segments, limits)),
+      waiting,
+    );
+  }
+
+  /**
+   * If retention was shortened just after young groups went to sleep, their messages must stay for
+   * their `protectedAge`. Returns the first offset that may be theirs, or infinity.
+   */
+  #youngFrom(segments: readonly SegmentView[], limits: RetentionLimits): number {
+    const { clock, settings, state } = this.#options;
+    const { count, newestTimestamp } = state.sleep;
+    const age = protectedAge({ ...settings(), ...limits });
+    if (count === 0 || age === 0 || isFuture(clock, newestTimestamp)) return Number.POSITIVE_INFINITY;
+    const since = timeAgo(clock, age);
+    if (newestTimestamp < since) return Number.POSITIVE_INFINITY;
+    return decideRetention(segments, { retentionMs: age, retentionBytes: 0 }, since + age).lowWatermark;
   }
 
   #removes({ lowWatermark, firstIndex }: RetentionCut): boolean {

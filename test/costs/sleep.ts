@@ -1,0 +1,174 @@
+/**
+ * `npm run costs:sleep -- [--groups N]`: lets N groups pass through one topic without retention,
+ * wakes some, restarts the nodes, and reads all with a new subscription.
+ * `--against PROGRAM` compares the rates with another build of `seriatim-node` instead.
+ * It needs Linux, because it reads /proc.
+ */
+import { randomBytes, randomInt } from 'node:crypto';
+import { parseArgs } from 'node:util';
+import { ProcessCluster } from '../support/process-cluster.ts';
+import { ownBytesOf } from './cost.ts';
+import { megabytes } from './image-watch.ts';
+
+const TOPIC = 'orders';
+const GROUPS_MAX = 500_000;
+/** Figures are printed after this many groups. It is the default limit of a topic too. */
+const STEP = 2_000_000;
+const MESSAGES_PER_CALL = 1_000;
+const CALLS_AT_ONCE = 8;
+const WAKINGS = 2_000;
+const KNOWN_GROUPS = 10_000;
+const ROUNDS = 3;
+/** The metric of the event loop includes the time between two of its samples. */
+const SAMPLE_MILLISECONDS = 50;
+const VALUE = randomBytes(100);
+
+const { values } = parseArgs({
+  options: { groups: { type: 'string', default: '20000000' }, against: { type: 'string' } },
+});
+const nameOf = (number: number): string => `order-${number}`;
+const secondsSince = (start: number): number => (performance.now() - start) / 1_000;
+
+if (values.against === undefined)
+  await withNodes(GROUPS_MAX, (nodes) => passThrough(nodes, Number(values.groups)));
+else await compare(values.against);
+
+async function withNodes(
+  groupsMax: number,
+  run: (nodes: ProcessCluster) => Promise<void>,
+  program?: string,
+): Promise<void> {
+  const nodes = await ProcessCluster.start(program === undefined ? {} : { program });
+  try {
+    await nodes.cluster.admin.topics.create({ name: TOPIC, groupsMax });
+    await run(nodes);
+    if (nodes.unexpectedEnds.length > 0) throw new Error(nodes.unexpectedEnds.join('\n'));
+  } finally {
+    await nodes.destroy();
+  }
+}
+
+/** The other build keeps all groups awake. The first groups, of which none sleeps, do not count. */
+async function compare(other: string): Promise<void> {
+  const measure = (name: string) => async (nodes: ProcessCluster) => {
+    await send(nodes, 0, GROUPS_MAX, nameOf);
+    const fresh = await send(nodes, GROUPS_MAX, STEP, nameOf);
+    const known = await send(nodes, 0, STEP, (number) => nameOf(STEP - 1 - (number % KNOWN_GROUPS)));
+    console.log(`${name}: ${fresh} messages a second to new groups, ${known} to known groups`);
+  };
+  for (let round = 0; round < ROUNDS; round++) {
+    await withNodes(STEP, measure('other'), other);
+    await withNodes(GROUPS_MAX, measure('this'));
+  }
+}
+
+async function passThrough(nodes: ProcessCluster, groups: number): Promise<void> {
+  for (let from = 0; from < groups; from += STEP) {
+    const to = Math.min(groups, from + STEP);
+    await watched(nodes, `${to} groups`, () => send(nodes, from, to, nameOf));
+  }
+  await wake(nodes, groups);
+  await nodes.killAll();
+  const start = performance.now();
+  await nodes.startAll();
+  const producer = nodes.cluster.producer({ timeoutMilliseconds: 300_000 });
+  await producer.send(
+    TOPIC,
+    [0, groups].map((number) => ({ group: nameOf(number), value: VALUE })),
+  );
+  console.log(
+    `restart of all nodes, until an old and a new group are stored: ${secondsSince(start).toFixed(1)} s`,
+  );
+  await watched(nodes, 'a new subscription', () => consume(nodes, groups + 1));
+}
+
+/** Prints the rate of some work, and the figures of the worst node. */
+async function watched(nodes: ProcessCluster, name: string, work: () => Promise<number>): Promise<void> {
+  const scrape = () =>
+    Promise.all(nodes.nodes.map(async (node) => (await nodes.http(node, '/metrics')).text()));
+  let peak = 0;
+  const timer = setInterval(() => {
+    peak = Math.max(peak, ...nodes.nodes.map(({ pid = 0 }) => ownBytesOf(pid)));
+  }, 250);
+  await scrape();
+  const rate = await work().finally(() => clearInterval(timer));
+  const metrics = (await scrape()).join('');
+  const highest = (metric: string): number =>
+    Math.max(
+      0,
+      ...[...metrics.matchAll(new RegExp(`^${metric}\\S* (\\S+)`, 'gm'))].map(([, value]) => Number(value)),
+    );
+  const delay = Math.round(1_000 * highest('nodejs_eventloop_lag_p99_seconds') - SAMPLE_MILLISECONDS);
+  const refused = highest('seriatim_unrouted_groups_total');
+  console.log(
+    `${name}: ${rate} a second, peak ${megabytes(peak)}, loop delay p99 ${delay} ms, ${refused} refused`,
+  );
+}
+
+/** Returns messages a second. */
+async function send(
+  { cluster }: ProcessCluster,
+  from: number,
+  to: number,
+  groupOf: (number: number) => string,
+): Promise<number> {
+  const producer = cluster.producer({ timeoutMilliseconds: 300_000 });
+  const start = performance.now();
+  const calls: Promise<unknown>[] = [];
+  for (let first = from; first < to; first += MESSAGES_PER_CALL) {
+    const length = Math.min(MESSAGES_PER_CALL, to - first);
+    calls.push(
+      producer.send(
+        TOPIC,
+        Array.from({ length }, (_, at) => ({ group: groupOf(first + at), value: VALUE })),
+      ),
+    );
+    if (calls.length >= CALLS_AT_ONCE) await calls.shift();
+  }
+  await Promise.all(calls);
+  await producer.close();
+  return Math.round((to - from) / secondsSince(start));
+}
+
+/** Sends two messages to each of some old groups: the first one wakes it. */
+async function wake({ cluster }: ProcessCluster, groups: number): Promise<void> {
+  const producer = cluster.producer();
+  const times: number[][] = [[], []];
+  const apart = Math.floor((groups - 2 * GROUPS_MAX) / WAKINGS);
+  for (let done = 0; done < WAKINGS; done++) {
+    const group = nameOf(done * apart + randomInt(apart));
+    for (const [at, list] of times.entries()) {
+      const start = performance.now();
+      const { sequence } = await producer.send(TOPIC, { group, value: VALUE });
+      list.push(performance.now() - start);
+      if (sequence !== at + 2) throw new Error(`${group} got sequence ${sequence}`);
+    }
+  }
+  const [asleep, awake] = times.map((list) =>
+    [0.5, 0.99].map((part) => list.sort((a, b) => a - b)[part * WAKINGS]?.toFixed(1)).join(' and '),
+  );
+  console.log(`a send at p50 and p99: ${asleep} ms to a sleeping group, ${awake} ms to one that is awake`);
+}
+
+/** Reads all messages, and throws if one overtakes another. Returns messages a second. */
+async function consume(nodes: ProcessCluster, groups: number): Promise<number> {
+  const messages = await nodes.storedMessages(TOPIC);
+  await nodes.cluster.admin.subscriptions.create({ topic: TOPIC, name: 'all', start: 'earliest' });
+  const consumer = nodes.cluster.consumer({ topic: TOPIC, subscription: 'all' });
+  const sequences = new Uint8Array(groups);
+  const start = performance.now();
+  let left = messages;
+  for await (const batch of consumer.batches()) {
+    for (const { group, sequence } of batch) {
+      const number = Number(group.slice(nameOf(0).length - 1));
+      const next = (sequences[number] ?? 0) + 1;
+      if (sequence > next) throw new Error(`${group} got sequence ${sequence} before ${next}`);
+      if (sequence < next) continue;
+      sequences[number] = sequence;
+      left--;
+    }
+    batch.ack();
+    if (left === 0) break;
+  }
+  return Math.round(messages / secondsSince(start));
+}

@@ -1,0 +1,119 @@
+/** Damages the indexes of sleeping groups, and kills nodes, while groups sleep and wake. */
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Cluster } from '@seriatim/client';
+import { Random } from '@seriatim/testkit';
+import { ProcessCluster } from '../support/process-cluster.ts';
+import { NodeFiles } from './damages.ts';
+
+const TOPIC = 'orders';
+const FIRST_GROUPS = 3_000;
+const NEW_GROUPS = 20;
+const WOKEN_GROUPS = 150;
+
+export interface IndexDamageReport {
+  readonly damages: number;
+  readonly kills: number;
+  readonly messages: number;
+  /** How often a node threw its index away, by the reason without its numbers. */
+  readonly discards: Readonly<Record<string, number>>;
+  readonly problems: readonly string[];
+}
+
+/** Each round kills one node or all, and damages a file in the index of each killed node. */
+export async function runIndexDamage(damagesMin: number, seed: number): Promise<IndexDamageReport> {
+  const random = new Random(`index ${seed}`);
+  const nodes = await ProcessCluster.start();
+  const groups: { partition: number; sequence: number }[] = [];
+  const report = {
+    damages: 0,
+    kills: 0,
+    messages: 0,
+    discards: {} as Record<string, number>,
+    problems: [] as string[],
+  };
+  const producer = nodes.cluster.producer({ timeoutMilliseconds: 120_000 });
+
+  async function send(old: number, fresh: number): Promise<void> {
+    const woken = new Set(Array.from({ length: old }, () => random.below(groups.length)));
+    const numbers = [...woken, ...Array.from({ length: fresh }, (_, at) => groups.length + at)];
+    const receipts = await producer.send(
+      TOPIC,
+      numbers.map((number) => ({ group: `${number}`, value: 'x' })),
+    );
+    for (const [at, { partition, sequence }] of receipts.entries()) {
+      const number = numbers[at] ?? 0;
+      const last = groups[number] ?? { partition, sequence: 0 };
+      if (partition !== last.partition || sequence !== last.sequence + 1)
+        report.problems.push(
+          `${number}: #${sequence} in partition ${partition} after ${JSON.stringify(last)}`,
+        );
+      groups[number] = { partition, sequence };
+    }
+    report.messages += receipts.length;
+  }
+
+  /** A node asks its own index first. */
+  async function lookUpAt(endpoint: string): Promise<void> {
+    const cluster = new Cluster({ endpoints: [endpoint] });
+    const look = async (number: number): Promise<void> => {
+      const route = await cluster.admin.routes.get(TOPIC, `${number}`);
+      if (route?.partition !== groups[number]?.partition)
+        report.problems.push(`${number}: ${JSON.stringify(route)}`);
+    };
+    await Promise.all(Array.from({ length: NEW_GROUPS }, () => look(random.below(groups.length)))).finally(
+      () => cluster.close(),
+    );
+  }
+
+  try {
+    await nodes.cluster.admin.topics.create({
+      name: TOPIC,
+      partitions: 3,
+      groupTtlMs: 100,
+      cleanupIntervalMs: 100,
+    });
+    await send(0, FIRST_GROUPS);
+    while (report.damages < damagesMin && report.problems.length === 0) {
+      const sending = sleep(300).then(() => send(WOKEN_GROUPS, NEW_GROUPS));
+      await sleep(random.between(250, 550));
+      for (const node of random.chance(0.5) ? nodes.nodes : [random.pick(nodes.nodes)]) {
+        await nodes.kill(node);
+        report.kills++;
+        const index = join(node.directory, 'group-index');
+        if (!existsSync(index)) continue;
+        // The process with LevelDB ends a moment after its node.
+        await sleep(100);
+        const files = new NodeFiles(node.directory, join(nodes.directory, `older-${node.id}`), ['level']);
+        report.damages += (await files.damageStopped(() => random.next(), 1, 'group-index')).length;
+      }
+      await nodes.startAll();
+      await sending;
+      await Promise.all(nodes.endpoints.map(lookUpAt));
+    }
+    const read = groups.map(() => 0);
+    for await (const batch of nodes.cluster.reader().readBatches({ topic: TOPIC, untilEnd: true })) {
+      for (const { group, partition, sequence } of batch) {
+        const number = Number(group);
+        if (sequence !== (read[number] ?? 0) + 1 || partition !== groups[number]?.partition)
+          report.problems.push(`${group}: #${sequence} is stored in partition ${partition}`);
+        read[number] = sequence;
+      }
+    }
+    if (groups.some(({ sequence }, number) => read[number] !== sequence))
+      report.problems.push('messages are lost');
+    for (const node of nodes.nodes) {
+      for (const line of readFileSync(node.logFile, 'utf8').match(
+        /.*index of sleeping groups is built again.*/g,
+      ) ?? []) {
+        const reason = String(JSON.parse(line).reason).replace(/\/\S+|\d+/g, 'N');
+        report.discards[reason] = (report.discards[reason] ?? 0) + 1;
+      }
+    }
+    report.problems.push(...nodes.unexpectedEnds);
+    return report;
+  } finally {
+    await nodes.destroy();
+  }
+}

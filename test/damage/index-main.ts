@@ -1,0 +1,7 @@
+/** `npm run damage:index -- [DAMAGES] [SEED]`. Exit 0 only if every guarantee held. */
+import { runIndexDamage } from './index-damage.ts';
+
+const [damages = 200, seed = Date.now() % 1_000_000] = process.argv.slice(2).map(Number);
+const report = await runIndexDamage(damages, seed);
+console.log({ seed, ...report });
+process.exitCode = report.damages > 0 && report.problems.length === 0 ? 0 : 1;
