@@ -135,7 +135,7 @@ export class FakePartition {
       read: async (offset, bytesMax, group) => this.read(offset, bytesMax, group),
       waitFor: (offset, signal) =>
         new Promise((resolve) => {
-          if (high() > offset) return resolve();
+          if (high() > offset || signal.aborted) return resolve();
           this.waiting.push(resolve);
           signal.addEventListener('abort', () => resolve());
         }),
@@ -146,7 +146,10 @@ export class FakePartition {
       },
       groupCount: () => this.sequences.size,
       previewRetention: () => Promise.reject(new Error('this fake has no retention')),
-      stay: () => ({ isOver: false, earlier: [] }),
+      sleepingCount: () => 0,
+      findGroups: async () => ({ applied: 1, groups: [] }),
+      listGroups: () => Promise.reject(new Error('no group of this fake sleeps')),
+      stay: async () => ({ isOver: false, earlier: [] }),
       dispatch: this.dispatch,
       get administration(): never {
         throw new Error('not needed here');
@@ -291,7 +294,10 @@ export class FakeCluster {
           return state.findRoute(topic, bytes, start, end);
         },
       },
-      assigner: { assign: (_topic, groups, deadline) => this.#assign(groups, deadline) },
+      assigner: {
+        assign: (_topic, groups, deadline) => this.#assign(groups, deadline),
+        wake: async () => {},
+      },
       admin: {
         createTopic: async () => {
           throw new RefusalError('TOPIC_EXISTS', 'topic "orders" exists');
@@ -388,6 +394,7 @@ export class FakeCluster {
       routeEpoch: (_topic, row) => this.routes[row]?.epoch ?? 0,
       routes: () => this.routes,
       routeCount: () => this.routes.length,
+      sleepMarks: () => undefined,
       loads: () =>
         this.partitions.map((_, at) => this.routes.filter(({ partition }) => partition === at).length),
       writer: (name) => this.writers.get(name),

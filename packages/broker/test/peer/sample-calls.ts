@@ -14,6 +14,7 @@ import { ADMINISTRATION } from '../../src/partition-calls/administration.ts';
 import { OPEN_WRITER } from '../../src/partition-calls/open-writer.ts';
 import { APPEND } from '../../src/partition-calls/partition-appender.ts';
 import { readRange } from '../../src/partition-calls/read-range.ts';
+import { FIND_GROUPS, LIST_GROUPS } from '../../src/partition-calls/sleeping-groups.ts';
 import { GROUP_STATUS, PARTITION_STATUS } from '../../src/partition-calls/status.ts';
 import type { PeerCall } from '../../src/peer/call.ts';
 import { RELAY } from '../../src/peer/relay-link.ts';
@@ -66,6 +67,16 @@ const members = [
   { replica: 2, state: 'replicate', match: 8, active: true, learner: false },
   { replica: 3, state: 'snapshot', match: 0, active: false, learner: true },
 ];
+const status = {
+  leads: true,
+  term: 3,
+  highWatermark: 300,
+  lowWatermark: 2,
+  lastIndex: 9,
+  groups: 4,
+  members,
+};
+const sleeper = { routeEpoch: 1, lastSequence: 300, lastOffset: 6, lastTimestamp: 1.7e12 };
 const read = { shard, offset: 300, bytesMax: 1000, waitMilliseconds: 50 };
 const range = {
   baseOffset: 3,
@@ -126,10 +137,8 @@ export const SAMPLE_CALLS = {
     PARTITION_STATUS,
     [[{ shard }, hex('0105')]],
     [
-      [
-        { leads: true, term: 3, highWatermark: 300, lowWatermark: 2, lastIndex: 9, groups: 4, members },
-        hex('010103ac02020904020201080103020002'),
-      ],
+      [{ ...status, sleepingGroups: 0 }, hex('010103ac02020904020201080103020002')],
+      [{ ...status, sleepingGroups: 300 }, hex('010103ac02020904020201080103020002ac02')],
     ],
   ),
   5: samples(
@@ -227,5 +236,15 @@ export const SAMPLE_CALLS = {
       [[], hex('0100')],
       [['s'], hex('01010173')],
     ],
+  ),
+  64: samples(
+    FIND_GROUPS,
+    [[{ shard, applied: 9, names: [utf8('a'), utf8('grün')] }, hex('010509020161056772c3bc6e')]],
+    [[{ applied: 10, groups: [{ ...sleeper, at: 1, index: 8 }] }, hex('010a0101ac020780d095ffbc310108')]],
+  ),
+  65: samples(
+    LIST_GROUPS,
+    [[{ shard, applied: 9, from: 1000, prefix: 'a' }, hex('010509e8070161')]],
+    [[{ next: 2000, groups: [{ ...sleeper, group: 'ab' }] }, hex('01d00f0101ac020780d095ffbc31026162')]],
   ),
 };

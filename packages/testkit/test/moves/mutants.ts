@@ -64,8 +64,8 @@ export const moveMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'broker/src/partition/state/group-records.ts',
-        find: 'writer.varint(this.#page(group)[inline + field] as number);',
-        replace: 'writer.varint(0 * (this.#page(group)[inline + field] as number));',
+        find: 'writer.varint(page[inline + field] as number);',
+        replace: 'writer.varint(0 * (page[inline + field] as number));',
       },
     ],
   },
@@ -114,7 +114,7 @@ export const moveMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'broker/src/partition/state/partition-state.ts',
-        find: 'this.#highestForgotten = Math.max(this.#highestForgotten, routeEpoch);',
+        find: 'this.#highestForgotten = Math.max(this.#highestForgotten, this.records.routeEpoch(group));',
         replace: '',
       },
     ],

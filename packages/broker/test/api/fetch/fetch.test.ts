@@ -203,6 +203,7 @@ describe('descriptions', () => {
       expect(route).toEqual({
         topic: 'orders',
         group: 'odd',
+        asleep: false,
         partition: 0,
         epoch: 2,
         leader: 1,

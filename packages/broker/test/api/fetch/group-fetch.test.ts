@@ -61,6 +61,8 @@ class Node {
         routePartition: () => route().partition,
         routeEpoch: () => route().epoch,
         shardOwner: () => 1,
+        topicById: () => ({ partitions }),
+        sleepMarks: () => undefined,
       },
       catchUp: async () => this.catchUp(),
       leaders: {
@@ -176,6 +178,7 @@ describe('Fetch that follows a group', () => {
       node.catchUp();
       await topic.send('a', [`:${value}`]);
       await topic.pass(60);
+      await topic.turn();
       for (const { seen } of readers) expect(seen.at(-1)).toBe(`a:${value}`);
     }
     for (const { seen } of readers) expect(seen).toHaveLength(4);
@@ -215,6 +218,7 @@ describe('Fetch that follows a group', () => {
     expect(receipt(await topic.send('a', [':new'])).firstSequence).toEqual([1]);
     node.catchUp();
     await topic.pass(100);
+    await topic.turn();
     expect(reader.seen).toEqual(['a:1', 'a:new']);
   });
 

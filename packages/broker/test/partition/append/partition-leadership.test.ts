@@ -1,8 +1,9 @@
-import { KeyTable } from '@seriatim/storage';
 import { describe, expect, it } from 'vitest';
 import { RUN_DUPLICATE, RUN_REFUSED, RUN_STORED, RUN_UNKNOWN } from '../../../src/contracts/cluster.ts';
+import { GroupNames } from '../../../src/partition/state/group-names.ts';
 import { GroupRecords } from '../../../src/partition/state/group-records.ts';
 import { writeImage } from '../../../src/partition/state/image-codec.ts';
+import { SleepSummary } from '../../../src/partition/state/sleep-summary.ts';
 import { SubscriptionsState } from '../../../src/partition/state/subscription-state.ts';
 import { WriterFences } from '../../../src/partition/state/writer-fences.ts';
 import { batch } from '../batches.ts';
@@ -124,14 +125,16 @@ describe('a partition leader whose leadership is in doubt', () => {
   it('takes an unknown group only in an epoch above those it has forgotten', async () => {
     const setup = await setUp();
     const numbers = { ...ZEROES, highestForgotten: 9 };
+    const names = new GroupNames();
     setup.partition.state.restore([
       ...writeImage(
         numbers,
-        new KeyTable().snapshot(),
+        names.snapshot(),
         [],
-        new GroupRecords(),
+        new GroupRecords(names),
         new WriterFences(),
         new SubscriptionsState(),
+        new SleepSummary(),
       ),
     ]);
     setup.shard.leadConfirmed();

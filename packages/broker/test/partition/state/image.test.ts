@@ -15,10 +15,9 @@ function newState(): PartitionState {
 }
 
 function addGroup(state: PartitionState): void {
-  const group = state.names.firstFree(0);
+  const group = state.names.firstFreeRow();
   const name = Buffer.from(`group-${group}`);
-  state.names.add(group, name, 0, name.length);
-  state.records.add(group);
+  state.addGroup(group, name, 0, name.length);
   state.records.beginEpoch(group, 1);
 }
 
