@@ -1,7 +1,8 @@
 import { RefusalError } from '@seriatim/protocol';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { ManualClock, REAL_TURNS, settle } from '../../../testkit/test/support/manual-clock.ts';
-import type { TopicId } from '../../src/contracts/cluster.ts';
+import { routeOf, type TopicId } from '../../src/contracts/cluster.ts';
+import type { FindSleeping, PlacedGroup } from '../../src/contracts/sleep.ts';
 import { MetaClient } from '../../src/control/client.ts';
 import { MetaLeader } from '../../src/control/meta-leader.ts';
 import { RouteAssigner, type RouteAssignerOptions } from '../../src/control/route-assigner.ts';
@@ -26,6 +27,7 @@ function newAssigner(limits: Partial<RouteAssignerOptions> = {}): RouteAssigner 
   return new RouteAssigner({
     clock,
     state: meta.state(1),
+    findSleeping: () => Promise.reject(new Error('no group sleeps')),
     submit: (command, deadline) => {
       if (command.type === 'assignRoutes') {
         sent.push(command.topics.reduce((sum, { ends }) => sum + ends.length, 0));
@@ -200,5 +202,90 @@ describe('new groups of one command', () => {
     ['a node may not know the command', { level: 7 }, 2],
   ])('are spread if %s', async (_name, options, each) => {
     expect(await place(options)).toEqual([each, each, each, each]);
+  });
+});
+
+describe('route assigner with sleeping groups', () => {
+  const sleepers = new Map<string, Omit<PlacedGroup, 'at'>>();
+  const route = (group: string) => routeOf(meta.state(1), topic, group);
+  const findSleeping: FindSleeping = async (_topic, asked) =>
+    asked.flatMap((name, at) => {
+      const found = sleepers.get(`${Buffer.from(name)}`);
+      return found === undefined ? [] : { ...found, at };
+    });
+
+  /** Returns the route that the group had. */
+  function sleep(group: string): unknown {
+    const { partition, epoch } = route(group) ?? expect.fail(`${group} has no route`);
+    sleepers.set(group, {
+      partition,
+      routeEpoch: epoch,
+      index: 9,
+      lastSequence: 1,
+      lastOffset: 0,
+      lastTimestamp: 1,
+    });
+    const topics = [groupColumns(topic, [utf8(group)])];
+    meta.apply({ type: 'sleepRoutes', topics, epochs: [epoch], partition, sleepIndex: 9 });
+    return { partition, epoch };
+  }
+
+  beforeEach(async () => {
+    sleepers.clear();
+    assigner = newAssigner({ findSleeping });
+    await assign(names(0, 4));
+  });
+
+  test('gives old routes back in a command that several requests share', async () => {
+    const old = ['g2', 'g3'].map(sleep);
+    await Promise.all([assign(names(3, 6)), assign(names(0, 3))]);
+    expect(['g2', 'g3'].map(route)).toEqual(old);
+    expect(sent).toEqual([4, 4]);
+  });
+
+  test('wakes only groups that exist', async () => {
+    const old = sleep('g1');
+    await assigner.wake(topic, ['g0', 'nobody', 'g1'], clock.now() + 1_000);
+    expect(['nobody', 'g1'].map(route)).toEqual([undefined, old]);
+  });
+
+  test('searches again if a group began and went to sleep during the search', async () => {
+    sleep('g0');
+    let old: unknown;
+    const slow = newAssigner({
+      findSleeping: async (...question) => {
+        if (old !== undefined) return findSleeping(...question);
+        await assign(names(9, 10));
+        old = sleep('g9');
+        return [];
+      },
+    });
+    await slow.assign(topic, names(9, 10), clock.now() + 1_000);
+    expect(route('g9')).toEqual(old);
+  });
+
+  test('assigns nothing if the search fails', async () => {
+    sleep('g0');
+    assigner = newAssigner({
+      findSleeping: () => Promise.reject(new RefusalError('NOT_READY', 'no replica')),
+    });
+    expect(await assign(names(0, 1))).toMatchObject({ code: 'NOT_READY' });
+    expect(route('g0')).toBeUndefined();
+  });
+
+  test('waits a limited time for room in a full topic', async () => {
+    const old = sleep('g0');
+    await assign(names(4, 101));
+    const refused = assigner.wake(topic, ['g0'], clock.now() + 200).catch((error: unknown) => error);
+    await clock.pass(200);
+    expect(await refused).toMatchObject({ code: 'TOO_MANY_GROUPS' });
+    sleep('g2');
+    await assign(names(101, 102));
+    const waiting = assign(names(0, 1));
+    await clock.pass(100);
+    sleep('g1');
+    await clock.pass(50);
+    await waiting;
+    expect(route('g0')).toEqual(old);
   });
 });
