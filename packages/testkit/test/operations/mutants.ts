@@ -2,7 +2,7 @@
 import type { Edit, Mutant } from '../mutants/mutants.ts';
 
 interface OperationMutant extends Mutant {
-  /** The rule that it breaks. */
+  /** The rule that it breaks, as a regular expression. */
   readonly rule: string;
   /** The simulation draws only from these, so that a few seeds are enough. */
   readonly actions: string;
@@ -11,6 +11,9 @@ interface OperationMutant extends Mutant {
 }
 
 const edit = (file: string, find: string, replace: string): readonly Edit[] => [{ file, find, replace }];
+
+/** A send or a look-up can be the first to meet a sleeping group that was lost. */
+const ORDER_OR_FOUND = '(?:order|found)';
 
 export const mutants: readonly OperationMutant[] = [
   {
@@ -61,7 +64,11 @@ export const mutants: readonly OperationMutant[] = [
     rule: 'retention',
     actions: 'poison,explain,retentionByAge,wait',
     seed: 1,
-    edits: edit('broker/src/partition/admin/retention/retention-check.ts', 'needed, waiting);', 'needed);'),
+    edits: edit(
+      'broker/src/partition/admin/retention/retention-check.ts',
+      'let waiting = Math.min(...waitingFrom);',
+      'let waiting = Infinity;',
+    ),
   },
   {
     name: 'age removes the later messages of a parked group that has moved',
@@ -132,8 +139,8 @@ export const mutants: readonly OperationMutant[] = [
     seed: 1,
     edits: edit(
       'broker/src/partition/open-partition.ts',
-      'leader, unusedRoutes, inUse }',
-      'leader, unusedRoutes, inUse, hasSafeguards: () => false }',
+      'idleGroups: this.#idleGroups,',
+      'idleGroups: this.#idleGroups, hasSafeguards: () => false,',
     ),
   },
   {
@@ -143,7 +150,7 @@ export const mutants: readonly OperationMutant[] = [
     seed: 1,
     edits: edit(
       'broker/src/partition/append/group-expiry.ts',
-      'if (!this.#isRemoving) await this.#options.unusedRoutes.search();',
+      'if (this.#options.remover.isIdle) await this.#options.unusedRoutes.search();',
       '',
     ),
   },
@@ -196,6 +203,147 @@ export const mutants: readonly OperationMutant[] = [
       'broker/src/partition/admin/group-administration.ts',
       'group === null || name === group',
       'group === null || key === keyOf(dispatcher, group)',
+    ),
+  },
+  {
+    name: 'a woken group uses its last sequence again',
+    rule: 'order',
+    actions: 'send,send,idle',
+    seed: 1,
+    edits: edit(
+      'broker/src/partition/state/group-life.ts',
+      'group, record.lastSequence,',
+      'group, record.lastSequence - 1,',
+    ),
+  },
+  {
+    name: 'a search takes the oldest record of a sleeping group',
+    rule: 'order',
+    actions: 'send,send,idle',
+    seed: 1,
+    edits: edit(
+      'broker/src/partition/sleep/record-search.ts',
+      'Math.max(highest, index)',
+      '(read.size > 0 ? 0 : Math.min(highest || index, index))',
+    ),
+  },
+  {
+    name: 'a cached record outlives the next sleep of its group',
+    rule: 'order',
+    actions: 'send,send,idle',
+    seed: 1,
+    edits: edit(
+      'broker/src/partition/sleep/sleeping-groups.ts',
+      'slept: (command) => {\n        this.#recent.clear();',
+      'slept: (command) => {',
+    ),
+  },
+  {
+    name: 'a group that changed while it was awake sleeps with its old record',
+    rule: 'order',
+    actions: 'send,send,idle',
+    seed: 1,
+    edits: edit(
+      'broker/src/partition/append/group-sleep.ts',
+      'this.woken.get(group) === this.#options.state.records.lastOffset(group)',
+      'this.woken.has(group)',
+    ),
+  },
+  {
+    name: "a new group gets a sleeping group's number",
+    rule: ORDER_OR_FOUND,
+    actions: 'send,idle,getRoute',
+    seed: 1,
+    edits: edit(
+      'broker/src/partition/state/sleep-summary.ts',
+      'group < this.numbersEnd &&',
+      'group < this.numbersEnd - 1 &&',
+    ),
+  },
+  {
+    name: 'a missing value of the index counts as an empty one',
+    rule: ORDER_OR_FOUND,
+    actions: 'send,idle,damageIndex,getRoute',
+    seed: 1,
+    edits: edit(
+      'broker/src/partition/sleep/index-table.ts',
+      'const bytes = stored.get(this.last);',
+      'const bytes = stored.get(this.last); if (bytes === undefined) return;',
+    ),
+  },
+  {
+    name: 'the filters do not learn of groups that go to sleep',
+    rule: ORDER_OR_FOUND,
+    actions: 'send,idle,getRoute',
+    seed: 1,
+    edits: edit('broker/src/partition/sleep/index-table.ts', 'filters[bucket]?.add(hash);', ''),
+  },
+  {
+    name: 'the index answers while it is being built',
+    rule: ORDER_OR_FOUND,
+    actions: 'send,idle,damageIndex,killAfterWake,getRoute',
+    seed: 1,
+    edits: edit(
+      'broker/src/partition/sleep/sleep-index.ts',
+      "this.#phase !== 'building' || undefined",
+      'true',
+    ),
+  },
+  {
+    name: 'a sleeping group gets its route back with a new epoch',
+    rule: 'order',
+    actions: 'send,send,idle',
+    seed: 1,
+    edits: edit('broker/src/meta/commands/routes.ts', 'old?.[1] ?? index', 'index'),
+  },
+  {
+    name: 'a pin or the load decides where a sleeping group wakes',
+    rule: 'order',
+    actions: 'send,send,idle',
+    seed: 1,
+    edits: edit('broker/src/meta/commands/routes.ts', 'old?.[0] ?? place', 'place'),
+  },
+  {
+    name: "meta forgets the other partitions' sleeping groups",
+    rule: ORDER_OR_FOUND,
+    actions: 'send,idle,getRoute',
+    seed: 1,
+    edits: edit('broker/src/meta/commands/routes.ts', 'Math.max(indexes[at] ?? 0,', 'Math.max(0,'),
+  },
+  {
+    name: 'a read takes a sleeping group for one without messages',
+    rule: 'found',
+    actions: 'send,idle,readGroup',
+    seed: 1,
+    edits: edit('broker/src/partition/read/log-reader.ts', 'names.has(key - 1) &&', 'key > 0 &&'),
+  },
+  {
+    name: "meta's image loses that groups sleep",
+    rule: ORDER_OR_FOUND,
+    actions: 'send,idle,powerCut,getRoute',
+    seed: 1,
+    edits: edit('broker/src/meta/image.ts', 'routes.sleepMarks = content.sleepMarks?.[topic.id];', ''),
+  },
+  {
+    name: 'a group that has moved here sleeps without its earlier stays',
+    rule: 'order',
+    actions: 'send,idle,move,reset',
+    seed: 1,
+    edits: edit(
+      'broker/src/partition/state/group-life.ts',
+      'former.has(group) || records.stays(group).length > 0',
+      'former.has(group)',
+    ),
+  },
+  {
+    name: 'the index believes a value with a wrong checksum',
+    rule: ORDER_OR_FOUND,
+    actions: 'send,idle,damageIndex,getRoute',
+    seed: 1,
+    edits: edit(
+      'broker/src/partition/sleep/index-table.ts',
+      ' || checksumOf(bytes) !== this.#checksums[bucket]',
+      '',
     ),
   },
 ];
