@@ -68,18 +68,24 @@ async function passThrough(nodes: ProcessCluster, groups: number): Promise<void>
     await watched(nodes, `${to} groups`, () => send(nodes, from, to, nameOf));
   }
   await wake(nodes, groups);
-  await nodes.killAll();
+  await restart(nodes, 'one node', () => nodes.kill(nodes.node(1)), groups);
+  await restart(nodes, 'all nodes', () => nodes.killAll(), groups + 1);
+  await watched(nodes, 'a new subscription', () => consume(nodes, groups + 2));
+}
+
+/** Measures the time until all nodes are ready, and have stored an old and a new group. */
+async function restart(
+  nodes: ProcessCluster,
+  name: string,
+  kill: () => Promise<void>,
+  fresh: number,
+): Promise<void> {
+  await kill();
   const start = performance.now();
   await nodes.startAll();
-  const producer = nodes.cluster.producer({ timeoutMilliseconds: 300_000 });
-  await producer.send(
-    TOPIC,
-    [0, groups].map((number) => ({ group: nameOf(number), value: VALUE })),
-  );
-  console.log(
-    `restart of all nodes, until an old and a new group are stored: ${secondsSince(start).toFixed(1)} s`,
-  );
-  await watched(nodes, 'a new subscription', () => consume(nodes, groups + 1));
+  const messages = [fresh % STEP, fresh].map((number) => ({ group: nameOf(number), value: VALUE }));
+  await nodes.cluster.producer({ timeoutMilliseconds: 300_000 }).send(TOPIC, messages);
+  console.log(`restart after a kill of ${name}: ${secondsSince(start).toFixed(1)} s`);
 }
 
 /** Prints the rate of some work, and the figures of the worst node. */
@@ -170,5 +176,6 @@ async function consume(nodes: ProcessCluster, groups: number): Promise<number> {
     batch.ack();
     if (left === 0) break;
   }
+  await consumer.close();
   return Math.round(messages / secondsSince(start));
 }

@@ -135,7 +135,7 @@ export class RouteAssigner {
       if (which === 'all') return;
       throw new RefusalError(
         'TOO_MANY_GROUPS',
-        'the topic has no room to wake these groups; raise --groups-max',
+        'too many groups of the topic are awake to wake these; raise --groups-max',
       );
     }
   }

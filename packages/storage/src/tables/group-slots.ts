@@ -1,5 +1,5 @@
 /**
- * The hash part of a {@link GroupTable}: open addressing with linear probing, 4 bytes a slot. It
+ * The hash part of a {@link GroupTable}: open addressing with linear probing, 5 bytes a slot. It
  * grows in small steps: each change moves a few numbers from the old slots to the new ones. Until
  * all are moved, a look-up searches both.
  */
@@ -47,7 +47,10 @@ export class GroupSlots {
   readonly #slab: KeySlab;
   #hashes = new Uint32Array(256);
   #slots = new Int32Array(SLOTS_MIN);
+  /** A byte of the hash for each slot; 0: it is empty. A search for a new key reads only these. */
+  #tags = new Uint8Array(SLOTS_MIN);
   #old: Int32Array | null = null;
+  #oldTags = this.#tags;
   #oldNext = 0;
   #size = 0;
 
@@ -57,7 +60,7 @@ export class GroupSlots {
 
   /** Memory held. */
   get memoryBytes(): number {
-    return this.#hashes.byteLength + this.#slots.byteLength + (this.#old?.byteLength ?? 0);
+    return this.#hashes.byteLength + 5 * (this.#slots.length + (this.#old?.length ?? 0));
   }
 
   /** Sizes an empty table for `count` numbers, so that it need not grow step by step. */
@@ -66,14 +69,15 @@ export class GroupSlots {
     let slots = SLOTS_MIN;
     while (count * 4 > slots * 3) slots *= 2;
     this.#slots = new Int32Array(slots);
+    this.#tags = new Uint8Array(slots);
     this.#hashes = new Uint32Array(Math.max(count, this.#hashes.length));
   }
 
   /** The number whose key is `bytes[start, end)`, or -1. */
   find(hash: number, bytes: Uint8Array, start: number, end: number): number {
-    const found = this.#probe(this.#slots, hash, bytes, start, end);
+    const found = this.#probe(this.#slots, this.#tags, hash, bytes, start, end);
     if (found >= 0 || this.#old === null) return found;
-    return this.#probe(this.#old, hash, bytes, start, end);
+    return this.#probe(this.#old, this.#oldTags, hash, bytes, start, end);
   }
 
   /** Adds a number whose key is not yet there. */
@@ -89,8 +93,10 @@ export class GroupSlots {
     if (this.#size * 4 > this.#slots.length * 3) {
       this.#moveAll();
       this.#old = this.#slots;
+      this.#oldTags = this.#tags;
       this.#oldNext = 0;
       this.#slots = new Int32Array(this.#slots.length * 2);
+      this.#tags = new Uint8Array(this.#slots.length);
     }
     this.#put(number);
   }
@@ -103,21 +109,30 @@ export class GroupSlots {
     this.#moveSome();
   }
 
-  #probe(slots: Int32Array, hash: number, bytes: Uint8Array, start: number, end: number): number {
+  #probe(
+    slots: Int32Array,
+    tags: Uint8Array,
+    hash: number,
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+  ): number {
     const mask = slots.length - 1;
-    for (let slot = hash & mask; ; slot = (slot + 1) & mask) {
+    const tag = tagOf(hash);
+    for (let slot = hash & mask; tags[slot] !== 0; slot = (slot + 1) & mask) {
+      if (tags[slot] !== tag) continue;
       const held = slots[slot] as number;
-      if (held === 0) return -1;
-      if (held === REMOVED) continue;
-      const number = held - 1;
-      if (this.#hashes[number] === hash && this.#slab.equals(number, bytes, start, end)) return number;
+      if (held !== REMOVED && this.#slab.equals(held - 1, bytes, start, end)) return held - 1;
     }
+    return -1;
   }
 
   #put(number: number): void {
     const mask = this.#slots.length - 1;
-    let slot = (this.#hashes[number] as number) & mask;
-    while (this.#slots[slot] !== 0) slot = (slot + 1) & mask;
+    const hash = this.#hashes[number] as number;
+    let slot = hash & mask;
+    while (this.#tags[slot] !== 0) slot = (slot + 1) & mask;
+    this.#tags[slot] = tagOf(hash);
     this.#slots[slot] = number + 1;
   }
 
@@ -149,9 +164,11 @@ export class GroupSlots {
       // slots form a ring.
       if (((slot - home) & mask) < ((slot - gap) & mask)) continue;
       slots[gap] = slots[slot] as number;
+      this.#tags[gap] = this.#tags[slot] as number;
       gap = slot;
     }
     slots[gap] = 0;
+    this.#tags[gap] = 0;
   }
 
   #moveAll(): void {
@@ -166,6 +183,10 @@ export class GroupSlots {
       const held = old[this.#oldNext] as number;
       if (held > 0) this.#put(held - 1);
     }
-    if (end === old.length) this.#old = null;
+    if (end < old.length) return;
+    this.#old = null;
+    this.#oldTags = this.#tags;
   }
 }
+
+const tagOf = (hash: number): number => hash >>> 24 || 1;

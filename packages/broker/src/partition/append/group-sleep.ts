@@ -48,7 +48,7 @@ export class GroupSleep {
 
   /** True if a group with stored messages is in memory, and no command in flight changes that. */
   isAwake(group: number): boolean {
-    return this.noneSleeps || (this.#options.state.names.has(group) && !this.#isLeaving(group));
+    return this.#noneSleeps || (this.#options.state.names.has(group) && !this.#isLeaving(group));
   }
 
   /** True if this replica woke the group, and it has got no message since. */
@@ -67,7 +67,7 @@ export class GroupSleep {
     const { leader } = this.#options;
     const { term } = leader;
     return this.#holding(names, async () => {
-      if (!this.noneSleeps) await this.#wakeHeld(names);
+      if (!this.#noneSleeps) await this.#wakeHeld(names);
       // Another leader may have put them to sleep again.
       if (leader.term !== term) throw notLeading();
       return run();
@@ -77,7 +77,7 @@ export class GroupSleep {
   /** Wakes a batch's groups, and appends it. A run whose group still sleeps gets STALE_ROUTE. */
   append(batch: AppendBatch, deadline: number): Promise<AppendAnswer> {
     const { clock, leader } = this.#options;
-    const names = this.noneSleeps ? [] : this.#sleepersIn(batch);
+    const names = this.#noneSleeps ? [] : this.#sleepersIn(batch);
     if (names.length === 0) return leader.append(batch, deadline);
     return this.#holding(names, async () => {
       const late = (): RefusalError => new RefusalError('DEADLINE', 'sleeping groups did not wake in time');
@@ -115,7 +115,7 @@ export class GroupSleep {
     await Promise.all(flights);
   }
 
-  get noneSleeps(): boolean {
+  get #noneSleeps(): boolean {
     return this.#options.state.sleep.count === 0 && this.#flights.size === 0;
   }
 

@@ -15,7 +15,7 @@ export interface SubscriptionsContext
   > {
   readonly log: LogReader;
   readonly limits: SubscriptionLimits;
-  readonly sleep: Pick<GroupSleep, 'isAwake' | 'noneSleeps' | 'wake' | 'whileAwake'>;
+  readonly sleep: Pick<GroupSleep, 'isAwake' | 'wake' | 'whileAwake'>;
 }
 
 /** What is fixed for the life of one dispatcher. Each part picks the fields that it uses. */

@@ -26,6 +26,8 @@ const DELIVERIES_PER_SCAN_READ = 4;
 const TURNS_PART = 2;
 /** A group reads entry by entry if at most this many of its messages precede a kept run. */
 const NEAR_MESSAGES = 8;
+/** The scan wakes about this many groups together. */
+const WOKEN_AT_ONCE = 2_048;
 
 export interface RecordScanOptions
   extends Pick<
@@ -206,40 +208,39 @@ export class RecordScan {
     const found = await log
       .read(offset, DELIVERIES_PER_SCAN_READ * limits.deliveryBytesMax)
       .catch(() => null);
-    const sleepers = this.#sleepersIn(found?.entries ?? []);
-    if (found === null) await this.#pause();
-    else if (sleepers.length > 0 && !this.#ended) await this.#wake(sleepers);
+    const left = [...(found?.entries ?? [])];
+    let canGoOn = found !== null;
+    // If retention has removed these records meanwhile, their groups might have ended, and new
+    // groups might have the same keys. So ignore the records: the next step counts them as lost.
+    const isStored = (): boolean => offset >= this.#options.state.lowWatermark;
+    while (canGoOn && left[0] !== undefined && !this.#ended && isStored()) {
+      if (this.#scanEntry(left[0])) left.shift();
+      else canGoOn = await this.#wake(left);
+    }
+    if (!canGoOn) await this.#pause();
     this.#scanReading = false;
-    if (this.#ended) return;
-    // If retention has removed these records during the read, their groups might have ended, and
-    // new groups might have the same keys. So ignore the records: the next step counts them as
-    // lost.
-    const isStored = offset >= this.#options.state.lowWatermark;
-    if (isStored) for (const entry of found?.entries ?? []) if (!this.#scanEntry(entry)) break;
-    this.#options.onRead();
+    if (!this.#ended) this.#options.onRead();
   }
 
-  /** The numbers of the sleeping groups that the scan would meet in these entries. */
-  #sleepersIn(entries: readonly Entry[]): number[] {
-    const { sleep, window } = this.#options;
+  /** Wakes the next sleeping groups in these entries. Returns false if the first still sleeps. */
+  async #wake(entries: readonly Entry[]): Promise<boolean> {
+    const { limits, onRead, progress, sleep, window } = this.#options;
+    onRead();
+    if (progress.rows.behind >= limits.behindToWakeMax) return false;
     const run = this.#runs;
-    const groups = new Set<number>();
-    for (const entry of sleep.noneSleeps ? [] : entries) {
+    const sleepers = new Set<number>();
+    for (const entry of entries) {
+      if (sleepers.size >= WOKEN_AT_ONCE) break;
       for (run.open(entry); run.next(); ) {
-        if (run.key > 0 && run.offset + run.count > window.end && !sleep.isAwake(run.key - 1))
-          groups.add(run.key - 1);
+        const isAhead = run.key > 0 && run.offset + run.count > window.end;
+        if (isAhead && !sleep.isAwake(run.key - 1)) sleepers.add(run.key - 1);
       }
     }
-    return [...groups];
-  }
-
-  async #wake(groups: readonly number[]): Promise<void> {
-    const { limits, progress, sleep } = this.#options;
-    if (progress.rows.behind >= limits.behindToWakeMax) return this.#pause();
+    const groups = [...sleepers];
     await sleep.wake(groups).catch((error: unknown) => {
       if (!(error instanceof RefusalError)) throw error;
     });
-    if (!sleep.isAwake(groups[0] as number)) await this.#pause();
+    return sleep.isAwake(groups[0] as number);
   }
 
   /** Returns false if it has stopped before the run of a sleeping group. */

@@ -13,6 +13,7 @@ import { ByteReader, ByteWriter, crc32, DecodeError } from '@seriatim/bytes';
 import { hashBytes, type IndexChange } from '@seriatim/storage';
 import type { SleepCommand } from '../state/sleep-command.ts';
 import type { KeyFilter } from './key-filter.ts';
+import { PointerLists } from './pointer-lists.ts';
 
 /** Raise it when the layout or the hash changes. Nodes then build their indexes again. */
 const VERSION = 1;
@@ -48,8 +49,8 @@ export class IndexTable {
   commandChecksum = 0;
   commands = 0;
   records = 0;
-  /** For each bucket, pairs of key and index. Null: they are only in the store. */
-  #pointers: number[][] | null = [];
+  /** Null: they are only in the store. */
+  #pointers: PointerLists | null = new PointerLists(BUCKETS);
   readonly #checksums = new Uint32Array(BUCKETS);
 
   get isStored(): boolean {
@@ -58,6 +59,9 @@ export class IndexTable {
 
   /** Adds the command after its last or before its first. Adds the names to `filters` too. */
   add({ index, data, previous, records }: SleepCommand, filters: readonly (KeyFilter | undefined)[]): void {
+    const pointers = this.#pointers;
+    if (pointers === null) throw new Error('a stored table never changes');
+    pointers.begin(index, 2 * records.length);
     if (index > this.last) this.commandChecksum = crc32(data);
     this.last = Math.max(this.last, index);
     this.previous = Math.min(this.previous, previous);
@@ -67,8 +71,8 @@ export class IndexTable {
       const bucket = nameBucket(data, nameStart, nameEnd);
       const hash = nameHash(data, nameStart, nameEnd);
       filters[bucket]?.add(hash);
-      this.#point(bucket, hash, index);
-      this.#point(numberBucket(group), group, index);
+      pointers.add(bucket, hash);
+      pointers.add(numberBucket(group), group);
     }
   }
 
@@ -77,7 +81,7 @@ export class IndexTable {
    * {@link readBucket}. Throws a DecodeError if the table's value there is missing or wrong.
    */
   collect(bucket: number, stored: ReadonlyMap<number, Uint8Array>, pairs: number[]): void {
-    for (const number of this.#pointers?.[bucket] ?? []) pairs.push(number);
+    this.#pointers?.each(bucket, (key, index) => pairs.push(key, index));
     if (!this.isStored || this.#checksums[bucket] === EMPTY) return;
     const bytes = stored.get(this.last);
     if (bytes === undefined || checksumOf(bytes) !== this.#checksums[bucket]) {
@@ -92,15 +96,15 @@ export class IndexTable {
   encode(shard: number): IndexChange[] {
     const changes: IndexChange[] = [];
     const pointers = new ByteWriter(1_024);
-    this.#pointers?.forEach((pairs, bucket) => {
+    const write = (key: number, index: number): unknown => pointers.u32(key >>> 0).varint(this.last - index);
+    for (let bucket = 0; bucket < BUCKETS; bucket++) {
       pointers.reset();
-      for (let at = 0; at < pairs.length; at += 2) {
-        pointers.u32((pairs[at] as number) >>> 0).varint(this.last - (pairs[at + 1] as number));
-      }
+      this.#pointers?.each(bucket, write);
+      if (pointers.length === 0) continue;
       this.#checksums[bucket] = checksumOf(pointers.view());
       const value = new ByteWriter(16 + pointers.length).varint(this.last).delimited(pointers.view());
       changes.push([this.#key(shard, bucket), value.view()]);
-    });
+    }
     const head = new ByteWriter(32 + 4 * BUCKETS).varint(this.last).varint(this.previous);
     for (const checksum of [this.commandChecksum, ...this.#checksums]) head.u32(checksum);
     return [...changes, [this.#key(shard, 'head'), head.u32(crc32(head.view())).view()]];
@@ -132,12 +136,6 @@ export class IndexTable {
       tables.push(table);
     }
     return tables;
-  }
-
-  #point(bucket: number, key: number, index: number): void {
-    if (this.#pointers === null) throw new Error('a stored table never changes');
-    this.#pointers[bucket] ??= [];
-    this.#pointers[bucket].push(key, index);
   }
 
   #key(shard: number, bucket: number | 'head'): string {

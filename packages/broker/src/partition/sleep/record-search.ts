@@ -2,6 +2,9 @@ import type { SleepCommand, SleepRecord } from '../state/sleep-command.ts';
 import { nameBucket, nameHash, numberBucket } from './index-table.ts';
 import type { IndexKey } from './sleep-index.ts';
 
+/** Fewer records of one command are copied, so that the command can be freed. */
+const SHARING_RECORDS_MIN = 64;
+
 /** Collects the newest record of some groups from the sleep commands that it is given. */
 export class RecordSearch {
   readonly keys: readonly IndexKey[];
@@ -24,11 +27,7 @@ export class RecordSearch {
   }
 
   static byNames(names: readonly Uint8Array[]): RecordSearch {
-    const keyOf = (name: Uint8Array): IndexKey => ({
-      bucket: nameBucket(name, 0, name.length),
-      key: nameHash(name, 0, name.length),
-    });
-    return new RecordSearch(names.map(keyOf), names);
+    return new RecordSearch(keysOf(names), names);
   }
 
   static byNumbers(groups: readonly number[]): RecordSearch {
@@ -39,6 +38,7 @@ export class RecordSearch {
   }
 
   take({ data, index, records }: SleepCommand): void {
+    const taken: number[] = [];
     for (const record of records) {
       const { group, nameStart, nameEnd } = record;
       const positions = this.#positions.get(
@@ -48,9 +48,13 @@ export class RecordSearch {
       for (const at of positions) {
         const name = this.#names?.[at];
         const isSame = name === undefined || Buffer.compare(name, data.subarray(nameStart, nameEnd)) === 0;
-        if (isSame && index > (this.records[at]?.index ?? 0)) this.records[at] = detached(record);
+        if (!isSame || index <= (this.records[at]?.index ?? 0)) continue;
+        this.records[at] = record;
+        taken.push(at);
       }
     }
+    if (taken.length < SHARING_RECORDS_MIN)
+      for (const at of taken) this.records[at] = detached(this.records[at] as SleepRecord);
   }
 
   /**
@@ -70,7 +74,18 @@ export class RecordSearch {
   }
 }
 
-/** A copy that does not keep the whole command in memory. */
+/** All partitions of a topic are asked for the same list of names. */
+const knownKeys = new WeakMap<readonly Uint8Array[], readonly IndexKey[]>();
+
+/** The keys of a list of names, which must not change. */
+export function keysOf(names: readonly Uint8Array[]): readonly IndexKey[] {
+  const keys =
+    knownKeys.get(names) ??
+    names.map((name) => ({ bucket: nameBucket(name, 0, name.length), key: nameHash(name, 0, name.length) }));
+  knownKeys.set(names, keys);
+  return keys;
+}
+
 function detached(record: SleepRecord): SleepRecord {
   const { start, nameStart, nameEnd, end } = record;
   const data = Buffer.allocUnsafe(end - start);

@@ -4,8 +4,7 @@ import { nameKey } from '../state/former-groups.ts';
 import { isAsleep } from '../state/group-life.ts';
 import type { PartitionContext } from '../state/partition-context.ts';
 import { decodeSleep, type SleepCommand, type SleepRecord } from '../state/sleep-command.ts';
-import { nameBucket, nameHash } from './index-table.ts';
-import { RecordSearch } from './record-search.ts';
+import { keysOf, RecordSearch } from './record-search.ts';
 import { SleepIndex, type SleepIndexOptions } from './sleep-index.ts';
 
 /** Sleep commands that one look-up reads at the same time. */
@@ -62,7 +61,7 @@ export class SleepingGroups {
 
   /**
    * Looks for groups that are not in memory at this call. With the `source` `any`, another replica
-   * stands in for an index that is being built. `candidates` has the positions of all groups that
+   * answers while this one builds its index. `candidates` has the positions of all groups that
    * may have slept at this call.
    */
   async byNames<T>(
@@ -105,8 +104,8 @@ export class SleepingGroups {
     const positions: number[] = [];
     if (this.#options.state.sleep.count === 0) return positions;
     const index = this.#indexUpTo();
-    names.forEach((name, at) => {
-      if (index.mayHave(nameBucket(name, 0, name.length), nameHash(name, 0, name.length))) positions.push(at);
+    keysOf(names).forEach(({ bucket, key }, at) => {
+      if (index.mayHave(bucket, key)) positions.push(at);
     });
     return positions;
   }

@@ -16,10 +16,13 @@ export class GroupNames {
   readonly #keys: KeyTable;
   /** The group's number + 1 for each row; 0: the row is free. */
   readonly #numbers = new Column('u32');
-  /** Finds the row of each group whose number differs from its row. */
-  readonly #displaced: KeyTable;
-  readonly #number = new Uint32Array(1);
-  readonly #numberBytes = new Uint8Array(this.#number.buffer);
+  /**
+   * A hash table of the groups whose number differs from their row. The low bits of a number give
+   * the first row + 1 of a chain, and `#chain` gives the next one; 0 ends it. Neighbouring numbers
+   * are mostly used together, so this keeps them together in memory.
+   */
+  #heads = new Uint32Array(1);
+  readonly #chain = new Column('u32');
   /** The last result of {@link rowOf}. Callers ask for one group several times in a row. */
   #lastGroup = -1;
   #lastRow = -1;
@@ -29,7 +32,6 @@ export class GroupNames {
   /** `seed`: as in KeyTable. */
   constructor(seed?: number) {
     this.#keys = new KeyTable(seed);
-    this.#displaced = new KeyTable(seed);
   }
 
   get size(): number {
@@ -77,8 +79,8 @@ export class GroupNames {
     this.numbersEnd = Math.max(this.numbersEnd, group + 1);
     this.#numbers.reserve(row + 1);
     this.#numbers.set(row, group + 1);
-    this.#number[0] = group;
-    if (row !== group) this.#displaced.add(row, this.#numberBytes, 0, this.#numberBytes.length);
+    if (row !== group && this.size > this.#heads.length) this.#linkAll();
+    else if (row !== group) this.#link(row, group);
     this.#lastGroup = group;
     this.#lastRow = row;
   }
@@ -92,7 +94,7 @@ export class GroupNames {
     const row = this.rowOf(group);
     this.#keys.remove(row);
     this.#numbers.set(row, 0);
-    if (row !== group) this.#displaced.remove(row);
+    if (row !== group) this.#unlink(row, group);
     this.#freeFrom = Math.min(this.#freeFrom, row);
     this.#lastRow = -1;
   }
@@ -110,8 +112,37 @@ export class GroupNames {
   #search(group: number): number {
     if (group < 0) return -1;
     if (group < this.#keys.end && this.#numbers.get(group) === group + 1) return group;
-    if (this.#displaced.size === 0) return -1;
-    this.#number[0] = group;
-    return this.#displaced.find(this.#numberBytes, 0, this.#numberBytes.length);
+    let row = (this.#heads[this.#headOf(group)] as number) - 1;
+    while (row >= 0 && this.#numbers.get(row) !== group + 1) row = this.#chain.get(row) - 1;
+    return row;
+  }
+
+  #headOf(group: number): number {
+    return group & (this.#heads.length - 1);
+  }
+
+  #link(row: number, group: number): void {
+    this.#chain.reserve(row + 1);
+    this.#chain.set(row, this.#heads[this.#headOf(group)] as number);
+    this.#heads[this.#headOf(group)] = row + 1;
+  }
+
+  #unlink(row: number, group: number): void {
+    let before = (this.#heads[this.#headOf(group)] as number) - 1;
+    if (before === row) {
+      this.#heads[this.#headOf(group)] = this.#chain.get(row);
+      return;
+    }
+    while (this.#chain.get(before) !== row + 1) before = this.#chain.get(before) - 1;
+    this.#chain.set(before, this.#chain.get(row));
+  }
+
+  /** Builds the hash table again, with space for at least twice the groups. */
+  #linkAll(): void {
+    this.#heads = new Uint32Array(2 ** Math.ceil(Math.log2(2 * this.size)));
+    for (let row = 0; row < this.#keys.end; row++) {
+      const group = this.#numbers.get(row) - 1;
+      if (group >= 0 && group !== row) this.#link(row, group);
+    }
   }
 }
