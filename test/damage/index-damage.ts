@@ -24,7 +24,8 @@ export interface IndexDamageReport {
 /** Each round kills one node or all, and damages a file in the index of each killed node. */
 export async function runIndexDamage(damagesMin: number, seed: number): Promise<IndexDamageReport> {
   const random = new Random(`index ${seed}`);
-  const nodes = await ProcessCluster.start();
+  // A node that starts from an image needs its index for the sleep commands before that image.
+  const nodes = await ProcessCluster.start({ settings: { storage: { imageAfterBytes: 65_536 } } });
   const groups: { partition: number; sequence: number }[] = [];
   const report = {
     damages: 0,
@@ -75,6 +76,7 @@ export async function runIndexDamage(damagesMin: number, seed: number): Promise<
       cleanupIntervalMs: 100,
     });
     await send(0, FIRST_GROUPS);
+    for (let left = 10; left > 0; left--) await sleep(300).then(() => send(FIRST_GROUPS, 0));
     while (report.damages < damagesMin && report.problems.length === 0) {
       const sending = sleep(300).then(() => send(WOKEN_GROUPS, NEW_GROUPS));
       await sleep(random.between(250, 550));

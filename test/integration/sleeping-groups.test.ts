@@ -11,7 +11,8 @@ let nodes: ProcessCluster;
 let partitions: number[];
 
 beforeAll(async () => {
-  nodes = await ProcessCluster.start();
+  // With so few groups, only a node that starts from an image stores its index.
+  nodes = await ProcessCluster.start({ settings: { storage: { imageAfterBytes: 65_536 } } });
   await nodes.admin.createTopic({ name: TOPIC, partitions: 2, groupTtlMs: 3_000, cleanupIntervalMs: 1_000 });
 });
 afterAll(() => nodes.destroy());
@@ -37,7 +38,8 @@ it('takes all routes out of memory, and still shows each group', async () => {
   partitions = (await producer().send(TOPIC, MESSAGES)).map(({ partition }) => partition);
   await untilAllSleep();
   const listed = [];
-  for await (const { group, asleep } of nodes.admin.listRoutes(TOPIC)) if (asleep) listed.push(group);
+  for await (const { group, asleep } of nodes.admin.listRoutes({ topic: TOPIC }))
+    if (asleep) listed.push(group);
   expect(listed.sort()).toEqual(GROUPS.toSorted());
   expect(await nodes.admin.getRoute(TOPIC, 'order-7')).toMatchObject({
     asleep: true,
@@ -88,10 +90,17 @@ it('gives a new subscription all messages in order', async () => {
     if (--left === 0) break;
   }
   expect(left).toBe(0);
+  await nodes.cluster.admin.subscriptions.delete(TOPIC, 'all');
 });
 
 it('opens the index in Level with the program of the installed package', async () => {
-  // A start reads the index only if the node's image, which an orderly stop writes, has sleepers.
+  // This is several times the size of an image, so each partition writes one.
+  for (let left = 3; left > 0; left--)
+    await producer().send(
+      TOPIC,
+      GROUPS.map((group) => ({ group, value: 'x'.repeat(1_000) })),
+    );
+  await untilAllSleep();
   const node = nodes.node(1);
   await nodes.stop(node);
   await nodes.startAll();

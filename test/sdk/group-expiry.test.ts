@@ -7,7 +7,10 @@ const GROUPS_MAX = 600;
 onEachTarget((target) => {
   async function groups(topic: string): Promise<number> {
     const { partitions } = await target.admin.describeTopic(topic);
-    return partitions.reduce((sum, partition) => sum + partition.groups, 0);
+    return partitions.reduce(
+      (sum, partition) => sum + partition.groups + partition.sleepingGroups + Number(partition.silent),
+      0,
+    );
   }
 
   it('lets any number of groups pass through a topic, over a change of leaders', async () => {
@@ -32,7 +35,9 @@ onEachTarget((target) => {
 
   it('changes the settings of a topic while it is used', async () => {
     const producer = new OrderedProducer({ cluster: target.cluster });
-    await target.admin.createTopic({ name: 'small', partitions: 1, replicas: 3, groupsMax: 2 });
+    // With a size limit, no group goes to sleep within ten minutes.
+    const limits = { groupsMax: 2, retentionBytes: 2 ** 30 };
+    await target.admin.createTopic({ name: 'small', partitions: 1, replicas: 3, ...limits });
     for (const group of ['a', 'b']) await producer.sendSingleOrderedMessage('small', group, undefined, '1');
     const refused = producer.sendSingleOrderedMessage('small', 'c', undefined, '1');
     await expect(refused).rejects.toMatchObject({ code: 'TOO_MANY_GROUPS' });

@@ -19,7 +19,8 @@ const SAMPLES = 2_048;
 /** The shortest pause between two early rounds. It doubles while they find nothing. */
 const PAUSE_MILLISECONDS_MIN = 50;
 const PAUSE_MILLISECONDS_MAX = 800;
-const COMMANDS_AT_ONCE = 16;
+/** For all partitions of a topic together. More would block the event loops that apply them. */
+const COMMANDS_AT_ONCE = 24;
 /** The woken groups are looked at again when there are at least this many more. */
 const WOKEN_GROUPS_STEP = 8_192;
 /** Woken groups with unread messages can fill this part of a partition's share of `groupsMax`. */
@@ -161,7 +162,7 @@ export class IdleGroups {
     let count = 0;
     while (groups.length > 0 && this.#isActive) {
       const commands: Promise<number>[] = [];
-      while (groups.length > 0 && commands.length < COMMANDS_AT_ONCE) {
+      while (groups.length > 0 && commands.length < COMMANDS_AT_ONCE / this.#options.partitionCount()) {
         if (slices.over) await slices.next();
         commands.push(
           this.#propose(groups.splice(-COMMAND_GROUPS_MAX).filter(isDue).filter(this.#freeTest())),

@@ -11,6 +11,13 @@ export class KeyFilter {
   readonly #words: Int32Array;
   #keys = 0;
 
+  /** A filter with these keys, and with space for more. */
+  static of(keys: readonly number[]): KeyFilter {
+    const filter = new KeyFilter(new Set(keys).size);
+    for (const key of keys) filter.add(key);
+    return filter;
+  }
+
   constructor(keys: number) {
     const blocks = 1 + Math.floor((keys * GROWTH * KEY_BITS) / (32 * BLOCK_WORDS));
     this.#words = new Int32Array(blocks * BLOCK_WORDS);
@@ -20,7 +27,9 @@ export class KeyFilter {
     return this.#keys * KEY_BITS > this.#words.length * 32;
   }
 
+  /** A key counts once, however often its group has slept. */
   add(key: number): void {
+    if (this.mayHave(key)) return;
     const block = this.#blockOf(key);
     for (let left = BITS_SET, bits = next(key); left > 0; left--, bits = next(bits)) {
       const word = block + (bits >>> 28);

@@ -136,13 +136,11 @@ export class SleepIndex {
       const stored = readBucket(values[at] ?? NO_BYTES);
       const pairs: number[] = [];
       for (const table of [...this.#older, this.#newest]) table.collect(bucket, stored, pairs);
-      const needsFilter = bucket < NAME_BUCKETS && this.#filters[bucket]?.isFull !== false;
-      const filter = needsFilter ? new KeyFilter(pairs.length / 2) : undefined;
       for (let pair = 0; pair < pairs.length; pair += 2) {
         found.get(pairs[pair] as number)?.push(pairs[pair + 1] as number);
-        filter?.add(pairs[pair] as number);
       }
-      if (needsFilter) this.#filters[bucket] = filter;
+      const needsFilter = bucket < NAME_BUCKETS && this.#filters[bucket]?.isFull !== false;
+      if (needsFilter) this.#filters[bucket] = KeyFilter.of(pairs.filter((_, pair) => pair % 2 === 0));
     }
   }
 

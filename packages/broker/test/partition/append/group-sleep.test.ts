@@ -1,12 +1,13 @@
 import { GROUP_STATE_DRAINED } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
-import { RUN_DUPLICATE } from '../../../src/contracts/cluster.ts';
+import { RUN_DUPLICATE, type TopicId } from '../../../src/contracts/cluster.ts';
 import type { SubscriptionId } from '../../../src/contracts/subscription.ts';
 import { encodeRemoveBefore } from '../../../src/partition/state/command.ts';
 import { COMMAND_SLEEP_AGAIN, encodeSleep } from '../../../src/partition/state/sleep-command.ts';
 import { batch, contents } from '../batches.ts';
 import { consumer } from '../dispatch/subscribed.ts';
-import { replay, type Setup } from '../setup.ts';
+import { definition } from '../fake-definitions.ts';
+import { replay, type Setup, setUp } from '../setup.ts';
 import {
   answered,
   awake,
@@ -18,6 +19,7 @@ import {
   send,
   sleep,
   subscribe,
+  TTL,
   withGroups,
 } from '../sleep/sleeping.ts';
 
@@ -250,4 +252,47 @@ describe('a sleeping group', () => {
       expect(copy.sleep.count).toBe(state.sleep.count);
     }
   });
+});
+
+it('counts the dead letters of a group on after each sleep, so that none passes for a repeat', async () => {
+  const setup = await withGroups('a');
+  await subscribe(setup);
+  setup.definitions.set(definition(1, { maxDeliveries: 1, poisonPolicy: 1, deadLetterTopic: 5 as TopicId }));
+  const reader = await consumer(setup, 'reader');
+  const rewind = { type: 'rewind', sequence: 1, who: '', why: '' } as const;
+  for (let round = 0; round < 3; round++) {
+    for (const message of [...reader.open]) reader.nack(message, 0, 'bad');
+    await sleep(setup);
+    await answered(setup, setup.partition.administration.act(ID, 'a', rewind, deadline(setup)));
+    await pass(setup, 200);
+  }
+  expect(setup.letters.map(({ producerSequence }) => producerSequence)).toEqual([1, 2, 3]);
+  expect(replay(setup.shard).hash()).toBe(setup.partition.state.hash());
+});
+
+it('wakes no group for a subscription that has too many groups behind', async () => {
+  const settings = { groupTtlMs: TTL, cleanupIntervalMs: 1_000 };
+  const setup = await setUp({}, { behindToWakeMax: 1 }, settings, { canSleep: () => true });
+  setup.shard.leadConfirmed();
+  for (const group of 'ab') await send(setup, { group });
+  await sleep(setup);
+  await subscribe(setup);
+  const act = (type: 'pause' | 'resume') =>
+    answered(setup, setup.partition.administration.act(ID, 'a', { type, who: '', why: '' }, deadline(setup)));
+  await act('pause');
+  const reader = await consumer(setup, 'reader');
+  await pass(setup, 500);
+  expect([awake(setup, 'ab'), reader.contents()]).toEqual(['a', []]);
+  await act('resume');
+  await pass(setup, 500);
+  reader.ackAll();
+  await pass(setup, 500);
+  expect(reader.contents()).toEqual(['a:x', 'b:x']);
+});
+
+it('counts a group once that a sleep command names twice', async () => {
+  const { partition, shard } = await withGroups('ab');
+  shard.push('command', encodeSleep(partition.state, 0, [0, 0]));
+  shard.commit();
+  expect([partition.state.sleep.count, partition.groupCount()]).toEqual([1, 1]);
 });
