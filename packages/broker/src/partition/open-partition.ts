@@ -128,6 +128,7 @@ class LocalPartition implements OpenPartition {
     const subscriptions = new PartitionSubscriptions({
       ...context,
       sleep,
+      sleeping,
       figuresOf: (dispatcher) => meter.figures(dispatcher),
       keptFor: (subscription) => this.#retention.keptFor(subscription),
     });

@@ -1,9 +1,12 @@
 /** How far a subscription is behind, as a whole and group by group. */
 
+import { GROUP_STATE_PAUSED, GROUP_STATE_READY } from '@seriatim/protocol';
 import type { PartitionLagStatus } from '../../contracts/subscription.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import { EVERY_GROUP } from '../read/log-reader.ts';
+import type { Sleepers } from '../sleep/sleeping-groups.ts';
+import { nameIn } from '../state/sleep-command.ts';
 import { FLAG_BEHIND, FLAG_PARKED, NO_ROW } from '../state/subscription-rows.ts';
 import { FirstItems } from './first-items.ts';
 import { knownRow, stateOf } from './group-standing.ts';
@@ -20,7 +23,7 @@ export async function subscriptionLag(
   const { state, clock } = dispatcher;
   const { groupsBehind, groupsParked, firstBehind } = await countGroups(dispatcher);
   const oldest = await oldestTimestamp(dispatcher, firstBehind);
-  const unseen = topGroups > 0 ? await unseenGroups(dispatcher, recordsMax) : new Map<number, number>();
+  const unseen = topGroups > 0 ? await unseenGroups(dispatcher, recordsMax) : null;
   let groupsHeld = 0;
   for (const { waiting } of dispatcher.groups.leases.values()) if (!waiting) groupsHeld++;
   return {
@@ -33,7 +36,7 @@ export async function subscriptionLag(
     consumers: dispatcher.consumers.length,
     consumerNames: dispatcher.consumers.map(({ identity }) => identity.consumer).sort(),
     oldestUnsettledMs: oldest === null ? 0 : Math.max(0, clock.wallTime() - oldest),
-    top: topGroups > 0 ? await topOf(dispatcher, topGroups, unseen) : [],
+    top: unseen !== null ? await topOf(dispatcher, topGroups, unseen) : [],
   };
 }
 
@@ -84,19 +87,23 @@ async function oldestTimestamp(
   return Math.min(open, behind.timestamp);
 }
 
-/**
- * Groups that the scan has not met, with the last sequence before their first unsettled message.
- */
-async function unseenGroups(
-  dispatcher: SubscriptionDispatcher,
-  recordsMax: number,
-): Promise<Map<number, number>> {
+/** Groups that the scan has not met, by key. */
+interface Unseen {
+  /** The last sequence before the first unsettled message. */
+  readonly settled: Map<number, number>;
+  /** For those that sleep, the last sequence that was read. */
+  readonly asleep: Map<number, number>;
+}
+
+async function unseenGroups(dispatcher: SubscriptionDispatcher, recordsMax: number): Promise<Unseen> {
   const { state, log } = dispatcher;
   const from = dispatcher.window.end;
-  const unseen = new Map<number, number>();
+  const unseen: Unseen = { settled: new Map(), asleep: new Map() };
   const to = Math.min(state.nextOffset, from + recordsMax);
   await log.findRun(EVERY_GROUP, from, to, (run) => {
-    if (run.key !== 0 && !unseen.has(run.key)) unseen.set(run.key, run.sequence - 1);
+    if (run.key === 0) return;
+    if (!unseen.settled.has(run.key)) unseen.settled.set(run.key, run.sequence - 1);
+    if (!state.names.has(run.key - 1)) unseen.asleep.set(run.key, run.sequence + run.count - 1);
   });
   return unseen;
 }
@@ -110,11 +117,11 @@ interface Lag {
 async function topOf(
   dispatcher: SubscriptionDispatcher,
   count: number,
-  unseen: ReadonlyMap<number, number>,
+  unseen: Unseen,
 ): Promise<PartitionLagStatus['top']> {
   const { rows } = dispatcher.progress;
   const slices = timeSlices(dispatcher.clock);
-  const settled = new Map(unseen);
+  const { asleep, settled } = unseen;
   for (const [key, group] of dispatcher.groups.active)
     if (key !== 0 && group.settled >= 0) settled.set(key, group.settled);
   await slices.each(
@@ -128,11 +135,31 @@ async function topOf(
   const lagging = new FirstItems<Lag>(count, (a, b) => b.unsettled - a.unsettled || a.key - b.key);
   for (const [key, sequence] of settled) {
     if (slices.over) await slices.next();
-    const unsettled = dispatcher.state.lastSequenceOf(key) - sequence;
+    const unsettled = Math.max(dispatcher.state.lastSequenceOf(key), asleep.get(key) ?? 0) - sequence;
     if (unsettled > 0) lagging.add({ key, settled: sequence, unsettled });
   }
-  return lagging.take().map(({ key, unsettled, settled: sequence }) => {
-    const state = stateOf(dispatcher, key, knownRow(dispatcher, key) ?? { ...NO_ROW, settled: sequence });
+  const top = lagging.take();
+  const groups = top.map(({ key }) => key - 1);
+  if (groups.every((group) => dispatcher.state.names.has(group)))
+    return described(dispatcher, top, new Map());
+  return dispatcher.sleeping.byNumbers(groups, (sleepers) => described(dispatcher, top, sleepers));
+}
+
+/** Leaves out groups that have ended meanwhile. */
+function described(
+  dispatcher: SubscriptionDispatcher,
+  top: readonly Lag[],
+  sleepers: Sleepers,
+): PartitionLagStatus['top'] {
+  const groups = top.flatMap(({ key, unsettled, settled }, at) => {
+    const record = sleepers.get(at);
+    if (record !== undefined) {
+      const state: number = dispatcher.settings().paused ? GROUP_STATE_PAUSED : GROUP_STATE_READY;
+      return { group: nameIn(record), unsettled: record.lastSequence - settled, state };
+    }
+    if (!dispatcher.state.names.has(key - 1)) return [];
+    const state = stateOf(dispatcher, key, knownRow(dispatcher, key) ?? { ...NO_ROW, settled });
     return { group: dispatcher.state.nameOf(key), unsettled, state };
   });
+  return groups.sort((a, b) => b.unsettled - a.unsettled);
 }

@@ -1,6 +1,7 @@
 import type { SubscriptionView } from '../../contracts/subscription.ts';
 import type { GroupSleep } from '../append/group-sleep.ts';
 import type { LogReader } from '../read/log-reader.ts';
+import type { SleepingGroups } from '../sleep/sleeping-groups.ts';
 import type { PartitionContext } from '../state/partition-context.ts';
 import type { SubscriptionProgress } from '../state/subscription-progress.ts';
 import type { OffsetWindow } from './collections/offset-window.ts';
@@ -15,6 +16,7 @@ export interface SubscriptionsContext
   > {
   readonly log: LogReader;
   readonly limits: SubscriptionLimits;
+  readonly sleeping: Pick<SleepingGroups, 'byNumbers'>;
   readonly sleep: Pick<GroupSleep, 'isAwake' | 'wake' | 'whileAwake'>;
 }
 

@@ -83,6 +83,7 @@ export class SubscriptionDispatcher {
   readonly clock: Clock;
   readonly state: PartitionState;
   readonly log: LogReader;
+  readonly sleeping: DispatchContext['sleeping'];
   // DispatchContext describes the next three fields.
   readonly applied: SubscriptionProgress;
   readonly tokenEpoch: number;
@@ -114,6 +115,7 @@ export class SubscriptionDispatcher {
     this.clock = options.clock;
     this.state = options.state;
     this.log = options.log;
+    this.sleeping = options.sleeping;
     this.applied = options.applied;
     this.tokenEpoch = options.tokenEpoch;
     this.settings = options.settings;

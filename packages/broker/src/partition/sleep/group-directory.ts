@@ -2,7 +2,7 @@
 import { ROUTES_PAGE_MAX } from '@seriatim/protocol';
 import type { FoundGroup, FoundGroups, GroupPage } from '../../contracts/sleep.ts';
 import type { PartitionState } from '../state/partition-state.ts';
-import type { SleepRecord } from '../state/sleep-command.ts';
+import { nameIn } from '../state/sleep-command.ts';
 import type { SleepingGroups } from './sleeping-groups.ts';
 
 /** See Partition.findGroups. */
@@ -46,6 +46,3 @@ export function listGroups(
     return { groups, next: next < Math.max(names.numbersEnd, sleep.numbersEnd) ? next : 0 };
   });
 }
-
-const nameIn = ({ data, nameStart, nameEnd }: SleepRecord): string =>
-  Buffer.from(data.buffer, data.byteOffset + nameStart, nameEnd - nameStart).toString('utf8');

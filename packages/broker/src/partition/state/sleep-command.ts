@@ -98,3 +98,6 @@ export function detailsIn({ data, nameEnd, end }: SleepRecord): ByteReader {
   reader.varint();
   return reader;
 }
+
+export const nameIn = ({ data, nameStart, nameEnd }: SleepRecord): string =>
+  Buffer.from(data.buffer, data.byteOffset + nameStart, nameEnd - nameStart).toString('utf8');

@@ -1,4 +1,4 @@
-import { GROUP_STATE_DRAINED } from '@seriatim/protocol';
+import { GROUP_STATE_DRAINED, GROUP_STATE_READY } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
 import { RUN_DUPLICATE, type TopicId } from '../../../src/contracts/cluster.ts';
 import type { SubscriptionId } from '../../../src/contracts/subscription.ts';
@@ -295,4 +295,16 @@ it('counts a group once that a sleep command names twice', async () => {
   shard.push('command', encodeSleep(partition.state, 0, [0, 0]));
   shard.commit();
   expect([partition.state.sleep.count, partition.groupCount()]).toEqual([1, 1]);
+});
+
+it('shows sleeping groups among those with waiting messages, and does not wake them', async () => {
+  const setup = await withGroups('abbcb');
+  await sleep(setup);
+  await subscribe(setup);
+  const { top } = await answered(setup, setup.partition.administration.lag(ID, 2, deadline(setup)));
+  expect(top).toEqual([
+    { group: 'b', unsettled: 3, state: GROUP_STATE_READY },
+    { group: 'a', unsettled: 1, state: GROUP_STATE_READY },
+  ]);
+  expect(awake(setup, 'abc')).toBe('');
 });
