@@ -373,6 +373,8 @@ export class GroupAdministration implements PartitionAdministration {
     const detail = rows.details.get(key);
     // List the group even if its head can't be read now.
     const head = await dispatcher.kept.head(key, row.next).catch(() => undefined);
+    // It may have been resolved during the read, and have left memory.
+    if (key > 0 && !dispatcher.state.names.has(key - 1)) return null;
     const isGone = head !== undefined && isHeadGone(key, row, head, this.#options.state.lowWatermark);
     const last = key === 0 ? row.settled + 1 : this.#options.state.records.lastSequence(key - 1);
     return {

@@ -33,6 +33,8 @@ export async function eachParked(
     if (detail === undefined || (rows.flagsOf(key) & FLAG_PARKED) === 0) continue;
     let parking = parkings.get(detail);
     if (parking === undefined) {
+      // After a reset these rows are old, and the group may have left memory.
+      if (key > 0 && !state.names.has(key - 1)) continue;
       const group = dispatcher.state.nameOf(key);
       parking = { key, group, cause: causeOf(detail.reason, group), time: detail.time };
       parkings.set(detail, parking);

@@ -196,6 +196,7 @@ export class DeadLetterSender {
     const view = settings();
     const reason = rows.details.get(key)?.reason ?? '';
     const replacement = rows.replacements.get(key);
+    const group = state.nameOf(key);
     let head: Head | null;
     try {
       head = await kept.head(key, row.next);
@@ -207,7 +208,7 @@ export class DeadLetterSender {
     if (view.deadLetterTopic === null) return POLICY_GONE;
     return {
       topic: view.deadLetterTopic,
-      group: state.nameOf(key),
+      group,
       producerId: view.deadLetterProducer,
       producerSequence: row.deadLetters + 1,
       message: replacement ?? head.message,
