@@ -1,6 +1,6 @@
 /**
  * `npm run costs:sleep -- [--groups N]`: lets N groups pass through one topic without retention,
- * wakes some, restarts the nodes, and reads all with a new subscription.
+ * wakes some, reads all with a new subscription, and restarts nodes.
  * `--against PROGRAM` compares the rates with another build of `seriatim-node` instead.
  * It needs Linux, because it reads /proc.
  */
@@ -69,8 +69,8 @@ async function passThrough(nodes: ProcessCluster, groups: number): Promise<void>
   }
   await wake(nodes, groups);
   await restart(nodes, 'one node', () => nodes.kill(nodes.node(1)), groups);
+  await watched(nodes, 'a new subscription', () => consume(nodes, groups + 1));
   await restart(nodes, 'all nodes', () => nodes.killAll(), groups + 1);
-  await watched(nodes, 'a new subscription', () => consume(nodes, groups + 2));
 }
 
 /** Measures the time until all nodes are ready, and have stored an old and a new group. */

@@ -1,4 +1,6 @@
 /** Damages the indexes of sleeping groups, and kills nodes, while groups sleep and wake. */
+
+import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -79,6 +81,8 @@ export async function runIndexDamage(damagesMin: number, seed: number): Promise<
     for (let left = 10; left > 0; left--) await sleep(300).then(() => send(FIRST_GROUPS, 0));
     while (report.damages < damagesMin && report.problems.length === 0) {
       const sending = sleep(300).then(() => send(WOKEN_GROUPS, NEW_GROUPS));
+      sending.catch(() => {});
+      if (report.kills > 2 * damagesMin + 20) throw new Error('the nodes write no index');
       await sleep(random.between(250, 550));
       for (const node of random.chance(0.5) ? nodes.nodes : [random.pick(nodes.nodes)]) {
         await nodes.kill(node);
@@ -86,7 +90,8 @@ export async function runIndexDamage(damagesMin: number, seed: number): Promise<
         const index = join(node.directory, 'group-index');
         if (!existsSync(index)) continue;
         // The process with LevelDB ends a moment after its node.
-        await sleep(100);
+        do await sleep(100);
+        while (spawnSync('ps', ['-A', '-ww', '-o', 'args']).stdout?.includes(index));
         const files = new NodeFiles(node.directory, join(nodes.directory, `older-${node.id}`), ['level']);
         report.damages += (await files.damageStopped(() => random.next(), 1, 'group-index')).length;
       }

@@ -1,5 +1,5 @@
 /** A topic without retention, whose groups sleep after 3 s. Each test needs the ones before it. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { ProcessCluster } from '../support/process-cluster.ts';
@@ -103,6 +103,7 @@ it('opens the index in Level with the program of the installed package', async (
   await untilAllSleep();
   const node = nodes.node(1);
   await nodes.stop(node);
+  rmSync(join(node.directory, 'group-index'), { recursive: true, force: true });
   await nodes.startAll();
   await expect.poll(() => readdirSync(join(node.directory, 'group-index'))).toContain('CURRENT');
   expect(readFileSync(node.logFile, 'utf8')).not.toContain('is built again');

@@ -94,7 +94,10 @@ const drained = (): Promise<void> =>
 async function expireAllGroups(): Promise<void> {
   await nodes.admin.alterTopic(topic, { retentionMs: 100, groupTtlMs: 100 });
   await eventually('the expiry', async () =>
-    (await nodes.admin.describeTopic(topic)).partitions.every(({ groups }) => groups === 0),
+    (await nodes.admin.describeTopic(topic)).partitions.every(
+      ({ groups, silent, highWatermark, lowWatermark }) =>
+        groups === 0 && !silent && lowWatermark === highWatermark,
+    ),
   );
   await nodes.admin.alterTopic(topic, { retentionMs: 3_600_000, groupTtlMs: 3_600_000 });
 }

@@ -70,8 +70,8 @@ export class RouteAssigner {
   readonly #waitingMax: number;
   /** The gathering that each waiting group belongs to, by topic and name. */
   readonly #travelling = new Map<TopicId, Map<string, Gathering>>();
-  /** A topic's marks when a wait for room failed. Nobody waits again until they change. */
-  readonly #fullAt = new Map<TopicId, SleepMarks | undefined>();
+  /** Since when a full topic has had these marks, so that no group has gone to sleep. */
+  readonly #fullSince = new WeakMap<SleepMarks, number>();
   readonly #queue: Gathering[] = [];
   #waiting = 0;
   #flushing = false;
@@ -135,7 +135,7 @@ export class RouteAssigner {
       if (which === 'all') return;
       throw new RefusalError(
         'TOO_MANY_GROUPS',
-        'too many groups of the topic are awake to wake these; raise --groups-max',
+        'the topic has reached its limit of awake groups; raise --groups-max',
       );
     }
   }
@@ -151,8 +151,11 @@ export class RouteAssigner {
   async #hasRoomBy(topic: TopicId, time: number): Promise<boolean> {
     const { clock, state } = this.#options;
     while (state.routeCount(topic) >= (state.topicById(topic)?.groupsMax ?? 0)) {
-      if (clock.now() >= time) this.#fullAt.set(topic, state.sleepMarks(topic));
-      if (this.#fullAt.get(topic) === state.sleepMarks(topic)) return false;
+      const marks = state.sleepMarks(topic);
+      if (marks === undefined) return false;
+      const since = this.#fullSince.get(marks) ?? clock.now();
+      this.#fullSince.set(marks, since);
+      if (clock.now() >= Math.min(time, since + ROOM_MILLISECONDS)) return false;
       await pause(clock, ROOM_LOOK_MILLISECONDS);
     }
     return true;

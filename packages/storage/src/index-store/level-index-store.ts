@@ -4,6 +4,7 @@ import type { Clock } from '@seriatim/multiraft';
 import { StorageError } from '../files/ports.ts';
 import type { IndexChange, IndexStore } from './index-store.ts';
 
+/** The package exports it too, because bundles contain only what is exported. */
 const PROGRAM = '../../dist/index-store/level-process.js';
 /** The process hangs if its oldest call gets no answer for this many seconds. */
 const SILENT_SECONDS_MAX = 30;
@@ -24,7 +25,7 @@ export interface LevelAnswer {
 export interface LevelIndexStoreOptions {
   readonly directory: string;
   readonly clock: Clock;
-  /** Writes are refused while this is false. Default: always true. */
+  /** New values are refused while this is false. Default: always true. */
   readonly hasRoom?: () => boolean;
   /** Called each time that the database is thrown away. */
   readonly onDiscarded: (reason: string) => void;
@@ -83,7 +84,8 @@ export class LevelIndexStore implements IndexStore {
     return new Promise((resolve, reject) => {
       const fail = (reason: string): void => reject(new StorageError('io', `the index failed: ${reason}`));
       if (this.#options.clock.now() < this.#restsUntil) return fail('it is closed, or has just failed twice');
-      if (question.type === 'write' && this.#options.hasRoom?.() === false) return fail('the disk is full');
+      const adds = question.type === 'write' && question.changes.some(([, value]) => value !== null);
+      if (adds && this.#options.hasRoom?.() === false) return fail('the disk is full');
       const id = this.#nextId++;
       this.#waiting.set(id, ({ values, failure }) =>
         failure === undefined ? resolve(values) : fail(failure),
@@ -99,7 +101,8 @@ export class LevelIndexStore implements IndexStore {
   #start(): ChildProcess {
     const mode = this.generation > 0 ? 'discard' : 'keep';
     const child = fork(new URL(PROGRAM, import.meta.url), [this.#options.directory, mode], {
-      execArgv: ['--max-semi-space-size=2'],
+      execArgv: ['--max-semi-space-size=2', '--expose-gc'],
+      // NODE_OPTIONS stays, because Yarn's Plug'n'Play needs it to find modules.
       env: { ...process.env, UV_THREADPOOL_SIZE: '2' },
       serialization: 'advanced',
       stdio: ['ignore', 'ignore', 'ignore', 'ipc'],

@@ -6,10 +6,13 @@ import type { LevelAnswer, LevelQuestion } from './level-index-store.ts';
 /** LevelDB keeps the index of each open file in memory. */
 const OPEN_FILES_MAX = 128;
 const READ_BYTES = 1024 * 1024;
+/** A closed iterator keeps its values in memory that V8 does not count, until it is collected. */
+const READS_PER_COLLECTION = 256;
 
 const [directory = '', mode] = process.argv.slice(2);
 const opened = open();
 let written: Promise<unknown> = opened;
+let reads = 0;
 
 // A terminal and a service manager signal all processes of a node. This one ends with its node.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => {});
@@ -40,6 +43,7 @@ async function answer(question: LevelQuestion): Promise<readonly Uint8Array[]> {
   switch (question.type) {
     case 'read': {
       const read = (prefix: string): Promise<Uint8Array[]> => {
+        if (++reads % READS_PER_COLLECTION === 0) globalThis.gc?.();
         const options = { ...rangeOf(prefix), highWaterMarkBytes: READ_BYTES };
         return level.values(options).all();
       };

@@ -156,7 +156,7 @@ export function* topicFindings(
     );
   }
   if (groups >= groupsMax * GROUPS_PART) {
-    const problem = `Topic ${name} has ${count(groups, 'group')}. At ${groupsMax.toLocaleString('en')} it refuses new ones.`;
+    const problem = `Topic ${name} has ${count(groups, 'group')} awake. At ${groupsMax.toLocaleString('en')} it refuses new ones.`;
     yield finding(
       8,
       problem,

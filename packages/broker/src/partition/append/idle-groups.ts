@@ -19,7 +19,7 @@ const SAMPLES = 2_048;
 /** The shortest pause between two early rounds. It doubles while they find nothing. */
 const PAUSE_MILLISECONDS_MIN = 50;
 const PAUSE_MILLISECONDS_MAX = 800;
-/** For all partitions of a topic together. More would block the event loops that apply them. */
+/** Shared by a topic's partitions; each gets at least one. More would block event loops. */
 const COMMANDS_AT_ONCE = 24;
 /** The woken groups are looked at again when there are at least this many more. */
 const WOKEN_GROUPS_STEP = 8_192;

@@ -225,8 +225,12 @@ export class RecordScan {
   /** Wakes the next sleeping groups in these entries. Returns false if the first still sleeps. */
   async #wake(entries: readonly Entry[]): Promise<boolean> {
     const { limits, onRead, progress, sleep, window } = this.#options;
+    // The runs that were scanned so far can be delivered meanwhile.
     onRead();
-    if (progress.rows.behind >= limits.behindToWakeMax) return false;
+    if (progress.rows.behind >= limits.behindToWakeMax) {
+      while (progress.rows.behind >= limits.behindToWakeMax && !this.#ended) await this.#pause();
+      return false;
+    }
     const run = this.#runs;
     const sleepers = new Set<number>();
     for (const entry of entries) {

@@ -1,5 +1,5 @@
-/** With this many bits for each key, about 2 of 1,000 absent keys pass. */
-const KEY_BITS = 14;
+/** With this many bits for each key, fewer than 1 of 1,000 absent keys pass. */
+const KEY_BITS = 18;
 const BITS_SET = 8;
 /** All bits of a key are in one block of 512, so that a look-up reads one cache line. */
 const BLOCK_WORDS = 16;

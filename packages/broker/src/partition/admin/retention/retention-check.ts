@@ -146,27 +146,24 @@ export class RetentionCheck {
     if (clock.now() - this.#fullSince >= FULL_MILLISECONDS_MIN)
       waiting = yieldToDisk(segments, limits, wallTime, waiting);
     const needed = neededFrom(definitions, state.subscriptions, change?.subscription);
-    return decideRetention(
-      segments,
-      limits,
-      wallTime,
-      Math.min(needed, this.#youngFrom(segments, limits)),
-      waiting,
-    );
+    // A preview must also count the messages that go a few minutes later.
+    const young = change === undefined ? this.#youngFrom(segments) : needed;
+    return decideRetention(segments, limits, wallTime, Math.min(needed, young), waiting);
   }
 
   /**
    * If retention was shortened just after young groups went to sleep, their messages must stay for
    * their `protectedAge`. Returns the first offset that may be theirs, or infinity.
    */
-  #youngFrom(segments: readonly SegmentView[], limits: RetentionLimits): number {
+  #youngFrom(segments: readonly SegmentView[]): number {
     const { clock, settings, state } = this.#options;
     const { count, newestTimestamp } = state.sleep;
-    const age = protectedAge({ ...settings(), ...limits });
+    const age = protectedAge(settings());
     if (count === 0 || age === 0 || isFuture(clock, newestTimestamp)) return Number.POSITIVE_INFINITY;
     const since = timeAgo(clock, age);
     if (newestTimestamp < since) return Number.POSITIVE_INFINITY;
-    return decideRetention(segments, { retentionMs: age, retentionBytes: 0 }, since + age).lowWatermark;
+    const nowWithoutJumps = since + age;
+    return decideRetention(segments, { retentionMs: age, retentionBytes: 0 }, nowWithoutJumps).lowWatermark;
   }
 
   #removes({ lowWatermark, firstIndex }: RetentionCut): boolean {
