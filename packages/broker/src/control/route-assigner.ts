@@ -70,7 +70,7 @@ export class RouteAssigner {
   readonly #waitingMax: number;
   /** The gathering that each waiting group belongs to, by topic and name. */
   readonly #travelling = new Map<TopicId, Map<string, Gathering>>();
-  /** Since when a full topic has had these marks, so that no group has gone to sleep. */
+  /** When a caller first found a topic full. Its marks change when a group goes to sleep. */
   readonly #fullSince = new WeakMap<SleepMarks, number>();
   readonly #queue: Gathering[] = [];
   #waiting = 0;

@@ -4,7 +4,7 @@ import type { Clock } from '@seriatim/multiraft';
 import { StorageError } from '../files/ports.ts';
 import type { IndexChange, IndexStore } from './index-store.ts';
 
-/** The package exports it too, because bundles contain only what is exported. */
+/** package.json exports this file, because bundles contain only what is exported. */
 const PROGRAM = '../../dist/index-store/level-process.js';
 /** The process hangs if its oldest call gets no answer for this many seconds. */
 const SILENT_SECONDS_MAX = 30;

@@ -161,5 +161,6 @@ function described(
     const state = stateOf(dispatcher, key, knownRow(dispatcher, key) ?? { ...NO_ROW, settled });
     return { group: dispatcher.state.nameOf(key), unsettled, state };
   });
+  // Sleeping groups were chosen by the messages that were read, and may have more.
   return groups.sort((a, b) => b.unsettled - a.unsettled);
 }

@@ -28,6 +28,8 @@ const TURNS_PART = 2;
 const NEAR_MESSAGES = 8;
 /** The scan wakes about this many groups together. */
 const WOKEN_AT_ONCE = 2_048;
+/** Pauses between two attempts while too many groups are behind. */
+const LIMIT_PAUSES = 20;
 
 export interface RecordScanOptions
   extends Pick<
@@ -228,7 +230,9 @@ export class RecordScan {
     // The runs that were scanned so far can be delivered meanwhile.
     onRead();
     if (progress.rows.behind >= limits.behindToWakeMax) {
-      while (progress.rows.behind >= limits.behindToWakeMax && !this.#ended) await this.#pause();
+      // Each new attempt reads the entries again, so wait longer than usual.
+      for (let left = LIMIT_PAUSES; left > 0 && progress.rows.behind >= limits.behindToWakeMax; left--)
+        await this.#pause();
       return false;
     }
     const run = this.#runs;

@@ -147,7 +147,7 @@ export class RetentionCheck {
       waiting = yieldToDisk(segments, limits, wallTime, waiting);
     const needed = neededFrom(definitions, state.subscriptions, change?.subscription);
     // A preview must also count the messages that go a few minutes later.
-    const young = change === undefined ? this.#youngFrom(segments) : needed;
+    const young = change === undefined ? this.#youngFrom(segments) : Number.POSITIVE_INFINITY;
     return decideRetention(segments, limits, wallTime, Math.min(needed, young), waiting);
   }
 
