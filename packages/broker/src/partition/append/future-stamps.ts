@@ -19,6 +19,8 @@ export class FutureStamps {
   readonly #clock: Clock;
   /** The last two, the newer one first. */
   #marks: readonly Mark[] = [];
+  /** Groups that moved here with a future stamp. They have no offset that shows their age. */
+  readonly #arrivals = new Map<number, { readonly stamp: number; readonly at: number }>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -46,8 +48,17 @@ export class FutureStamps {
     return (group) => {
       const stamp = state.records.lastTimestamp(group);
       const offset = state.records.lastOffset(group);
-      return stamp > now ? offset >= 0 && offset < idleBelow : stamp < idleSince;
+      if (stamp <= now) return stamp < idleSince;
+      return offset >= 0 ? offset < idleBelow : this.#knownFor(group, stamp) > milliseconds;
     };
+  }
+
+  /** Milliseconds since this replica first saw the group with this stamp. */
+  #knownFor(group: number, stamp: number): number {
+    const seen = this.#arrivals.get(group);
+    if (seen?.stamp === stamp) return this.#clock.now() - seen.at;
+    this.#arrivals.set(group, { stamp, at: this.#clock.now() });
+    return 0;
   }
 
   /** Returns the segments with the ages that are known for this retention; 0: no limit. */
