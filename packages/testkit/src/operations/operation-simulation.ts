@@ -121,6 +121,9 @@ async function takeSteps(
   }
   scene.ledger.onChange = () => {};
   await Promise.all(scene.pending);
+  // A run can draw no send. Settling and expiry would then check nothing.
+  if (scene.ledger.all(ORDERS).length === 0)
+    await scene.send(random.pick(scene.groups), ['sound']).catch(unlessRefused);
 }
 
 /** Lets every group go on, until the subscription is done with each message. */
