@@ -23,9 +23,18 @@ const BYTES_ANSWERED = new Set(['Fetch']);
 /** The same for requests and responses. */
 const BYTES = new Set(['OrderedProduce', 'OrderedProduceStream', 'Produce', 'Consume', 'Work']);
 /** Produce requests, which the strict walker reads, and the frame around them. */
-const READ_BY_HAND = new Set(['OrderedProduceRequest', 'ProduceRequest', 'OrderedProduceCall']);
+const READ_BY_HAND = new Set([
+  'OrderedProduceRequest',
+  'ProduceRequest',
+  'OrderedProduceCall',
+  'TimerChange',
+]);
 /** Fields that a request got after its release. Programs that leave them out must still compile. */
-const OPTIONAL = new Set(['ListRoutesRequest.awakeOnly']);
+const OPTIONAL = new Set([
+  'ListRoutesRequest.awakeOnly',
+  'CreateTopicRequest.holdTimers',
+  'OrderedProduceRequest.timers',
+]);
 
 const root = new protobuf.Root();
 root.resolvePath = (_origin, path) => join(protoRoot, path);
@@ -57,13 +66,13 @@ const hot = new Set(
 
 /**
  * What the codecs do with a field. `stored`: messages, which travel as they lie on disk. `frame`: a
- * hot message inside another one; it stays bytes.
+ * hot message inside another one, or a timer's message; it stays bytes.
  * @param {protobuf.Field} field
  */
-function kindOf({ resolvedType, type, repeated }) {
+function kindOf({ parent, resolvedType, type, repeated }) {
   if (resolvedType instanceof protobuf.Type) {
     if (repeated && resolvedType.name === 'Message') return 'stored';
-    return hot.has(resolvedType) ? 'frame' : 'message';
+    return hot.has(resolvedType) || parent?.name === 'TimerChange' ? 'frame' : 'message';
   }
   if (type === 'bool') return 'boolean';
   return type === 'string' || type === 'bytes' ? type : 'number';

@@ -39,6 +39,11 @@ export const TOPIC_SETTINGS = {
     option: '--auto-balance <n>',
     help: '1: groups move by themselves, so that partitions have the same load; 0: they stay',
   },
+  holdTimers: {
+    default: 0,
+    option: '--hold-timers <n>',
+    help: '1: timers do not fire; 0: they fire when they are due',
+  },
 } as const;
 
 export type TopicSettings = { readonly [Name in keyof typeof TOPIC_SETTINGS]: number };

@@ -66,6 +66,8 @@ export const CALL_RULES: { readonly [Name in MethodName]: CallRule<RequestOf<Nam
   PinGroup: action(onTopic('admin')),
   DescribeTraffic: call(onTopic('admin')),
   ListOperations: call(clusterAdmin),
+  ListTimers: call(onTopic('consume', 'resolve')),
+  CancelTimer: action(onTopic('produce', 'resolve')),
 
   Consume: call(onTopic('consume')),
   Work: call(onTopic('consume')),

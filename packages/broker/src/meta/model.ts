@@ -43,6 +43,8 @@ export const RELAY_LEVEL = 8;
 export const TOGETHER_LEVEL = 8;
 /** Every node knows sleeping groups. */
 export const SLEEP_LEVEL = 8;
+/** Timers, and the settlement that postpones a group. */
+export const TIMERS_LEVEL = 8;
 /** Most partitions of one topic. */
 export const PARTITIONS_MAX = 1024;
 /** Partitions of a topic for which none are asked. */

@@ -150,10 +150,23 @@ export interface BrokerService extends ServiceDefinition {
    * ended.
    */
   readonly ListOperations: MethodDefinition<ListOperationsRequest, ListOperationsResponse>;
+  /**
+   * The pending timers of a topic or of one group, the earliest first. A group that does not exist
+   * has none. A topic's list may lack the groups that move at this moment. NOT_FOUND:
+   * UNKNOWN_TOPIC. UNAVAILABLE: NO_LEADER, NOT_LEADER, STALE_ROUTE (the group moves).
+   * UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
+   */
+  readonly ListTimers: MethodDefinition<ListTimersRequest, ListTimersResponse>;
+  /**
+   * Cancels one timer, and says whether it was pending. This call is for operators: it has no order
+   * with the sends of a producer, as a TimerChange has. Errors as ListTimers, and also DISK_FULL,
+   * OVERLOADED, and NOT_COMMITTED with outcome unknown.
+   */
+  readonly CancelTimer: MethodDefinition<CancelTimerRequest, CancelTimerResponse>;
 }
 
 /** Any RPC of Broker. */
-export type BrokerMethod = 'GetCapabilities' | 'DescribeCluster' | 'CreateTopic' | 'ListTopics' | 'DescribeTopic' | 'AlterTopic' | 'DeleteTopic' | 'InitProducer' | 'OpenWriter' | 'OrderedProduce' | 'OrderedProduceStream' | 'Produce' | 'Fetch' | 'GetRoute' | 'ListRoutes' | 'MoveGroups' | 'PinGroup' | 'DescribeTraffic' | 'ListOperations';
+export type BrokerMethod = 'GetCapabilities' | 'DescribeCluster' | 'CreateTopic' | 'ListTopics' | 'DescribeTopic' | 'AlterTopic' | 'DeleteTopic' | 'InitProducer' | 'OpenWriter' | 'OrderedProduce' | 'OrderedProduceStream' | 'Produce' | 'Fetch' | 'GetRoute' | 'ListRoutes' | 'MoveGroups' | 'PinGroup' | 'DescribeTraffic' | 'ListOperations' | 'ListTimers' | 'CancelTimer';
 
 /** For clients, and for `server.addService`. */
 export const brokerService: BrokerService = {
@@ -176,6 +189,8 @@ export const brokerService: BrokerService = {
   PinGroup: smallMethod(BROKER_SERVICE_NAME, 'PinGroup'),
   DescribeTraffic: smallMethod(BROKER_SERVICE_NAME, 'DescribeTraffic'),
   ListOperations: smallMethod(BROKER_SERVICE_NAME, 'ListOperations'),
+  ListTimers: smallMethod(BROKER_SERVICE_NAME, 'ListTimers'),
+  CancelTimer: smallMethod(BROKER_SERVICE_NAME, 'CancelTimer'),
 };
 
 /** Fully qualified name of the service, as health checks ask for it. */
@@ -562,6 +577,8 @@ export interface SmallCalls {
   readonly PinGroup: [PinGroupRequest, PinGroupResponse];
   readonly DescribeTraffic: [DescribeTrafficRequest, DescribeTrafficResponse];
   readonly ListOperations: [ListOperationsRequest, ListOperationsResponse];
+  readonly ListTimers: [ListTimersRequest, ListTimersResponse];
+  readonly CancelTimer: [CancelTimerRequest, CancelTimerResponse];
   readonly CreateSubscription: [CreateSubscriptionRequest, CreateSubscriptionResponse];
   readonly AlterSubscription: [AlterSubscriptionRequest, AlterSubscriptionResponse];
   readonly ListSubscriptions: [ListSubscriptionsRequest, ListSubscriptionsResponse];
@@ -648,6 +665,8 @@ export const REQUEST_TYPES = {
   LIST_REPAIRS: 45,
   FIND_OFFSET: 46,
   PREVIEW_RETENTION: 47,
+  LIST_TIMERS: 48,
+  CANCEL_TIMER: 49,
   LIST_NODES: 50,
   ADD_NODE: 51,
   DRAIN_NODE: 52,
@@ -708,6 +727,8 @@ export const SETTLEMENT_KIND_BEGIN = 4;
  * consumers get the unsettled messages at once.
  */
 export const SETTLEMENT_KIND_RELEASE = 5;
+/** As NACK with a delay, but it counts no failure. Since feature level 8. */
+export const SETTLEMENT_KIND_POSTPONE = 6;
 
 // ConsumeEventKind
 
@@ -760,7 +781,7 @@ export const GROUP_STATE_DRAINED = 0;
 export const GROUP_STATE_READY = 1;
 /** A consumer has it. */
 export const GROUP_STATE_HELD = 2;
-/** Waits after a failure. */
+/** Waits after a failure, or because a consumer postponed it. */
 export const GROUP_STATE_DELAYED = 3;
 /** Waits for an operator. */
 export const GROUP_STATE_PARKED = 4;
@@ -803,6 +824,11 @@ export const TASK_OUTCOME_DONE = 1;
 export const TASK_OUTCOME_FAILED = 2;
 /** The message can never be handled. The subscription's poison policy applies at once. */
 export const TASK_OUTCOME_REJECTED = 3;
+/**
+ * The message comes again after `postpone_ms`, and no failure is counted. The later messages of its
+ * group wait.
+ */
+export const TASK_OUTCOME_POSTPONED = 4;
 
 export type GetCapabilitiesRequest = Record<never, never>;
 
@@ -945,6 +971,8 @@ export interface CreateTopicRequest {
    * So all partitions get about the same load. 0: groups stay where they are.
    */
   readonly autoBalance: number;
+  /** 1: timers do not fire. They can still be set and cancelled. 0: they fire when they are due. */
+  readonly holdTimers?: number;
 }
 
 export interface CreateTopicResponse {
@@ -974,6 +1002,8 @@ export interface TopicInfo {
   readonly cleanupIntervalMs: number;
   /** 1: groups move by themselves to balance the load. */
   readonly autoBalance: number;
+  /** 1: timers do not fire. */
+  readonly holdTimers: number;
 }
 
 export type ListTopicsRequest = Record<never, never>;
@@ -1140,6 +1170,78 @@ export interface OrderedProduceRequest {
    * still counts as a duplicate.
    */
   readonly runExpectedSequences: readonly number[];
+  /**
+   * Up to `request_messages_max` changes. A group's changes apply in this order, in one commit with
+   * all its messages in this request. A retry repeats them unchanged. Below feature level 8, the
+   * request is refused with UNSUPPORTED.
+   */
+  readonly timers?: readonly TimerChange[];
+}
+
+/**
+ * Sets, replaces or cancels a named timer of a group. When a timer is due, the broker appends its
+ * message to the group, once. It adds two headers at the end: `seriatim-timer` with the name, and
+ * `seriatim-timer-due` with the due time in decimal milliseconds since 1970-01-01 UTC.
+ *
+ * A group has at most 256 timers with 128 KiB. A partition has at most 1,000,000 with 256 MiB. A
+ * change beyond that is refused with TOO_MANY_TIMERS, together with the group's messages and other
+ * changes in the request. A wrong change makes the whole request fail with INVALID_TIMER.
+ */
+export interface TimerChange {
+  /** The request must have a message of this group. */
+  readonly group: string;
+  /** 1 to 128 bytes of UTF-8. */
+  readonly name: string;
+  /**
+   * The timer is due this many milliseconds after the leader has accepted it; at most 3,660 days.
+   */
+  readonly afterMs: number;
+  /**
+   * In place of `after_ms`: the due time, milliseconds since 1970-01-01 UTC, at most 3,660 days
+   * ahead. A timer in the past fires at once. A value below 10^12 looks like seconds, and is
+   * refused.
+   */
+  readonly atMs: number;
+  /** Removes the timer, if there is one. The change then has no time and no message. */
+  readonly cancel: boolean;
+  /**
+   * The group's messages in this request are only placeholders, and are not stored. They must have
+   * no field but the group, and all changes of the group must agree on this. A placeholder counts
+   * in the producer's sequence, and gets a status with offset 0 and sequence 0.
+   */
+  readonly timersOnly: boolean;
+  /**
+   * The timer's message, without `message_group`. It has at most 16 KiB (MESSAGE_TOO_LARGE) and 62
+   * headers.
+   */
+  readonly message: Buffer | null;
+}
+
+export interface ListTimersRequest {
+  readonly topic: string;
+  /** Empty: all groups. */
+  readonly group: string;
+  /** Maximum number of timers in the answer, up to 1,000; 0: 256, the limit of a group. */
+  readonly limit: number;
+}
+
+export interface ListTimersResponse {
+  readonly timers: readonly PendingTimer[];
+  /** The number of all pending timers of the group or the topic. */
+  readonly total: number;
+  /** The topic has the setting `hold_timers`, so none of them fires. */
+  readonly held: boolean;
+}
+
+export interface CancelTimerRequest {
+  readonly topic: string;
+  readonly group: string;
+  readonly name: string;
+}
+
+export interface CancelTimerResponse {
+  /** False: the group had no such timer. It may have fired, or an earlier call cancelled it. */
+  readonly cancelled: boolean;
 }
 
 /**
@@ -1502,6 +1604,16 @@ export interface Header {
   readonly name: string;
   /** Any bytes; may be empty. */
   readonly value: Uint8Array;
+}
+
+/** A timer that has not fired yet. */
+export interface PendingTimer {
+  readonly group: string;
+  readonly name: string;
+  /** Milliseconds since 1970-01-01 UTC. */
+  readonly dueMs: number;
+  /** The size of its encoded Message. */
+  readonly messageBytes: number;
 }
 
 /**
@@ -2026,6 +2138,12 @@ export interface ExplainGroupResponse {
    * false if the answering node or the partition's leader has a release before feature level 8.
    */
   readonly headReplaced: boolean;
+  /** Only for DELAYED: a consumer postponed the group, and `why` is its reason. */
+  readonly postponed: boolean;
+  /** The group's timers, the earliest first. */
+  readonly timers: readonly PendingTimer[];
+  /** The partition that has the group's timers did not answer, so `timers` is empty. */
+  readonly timersUnknown: boolean;
 }
 
 export interface ListParkedGroupsRequest {
@@ -2680,13 +2798,15 @@ export interface TaskResult {
   /** The id of a task that has no result yet. Any other id ends the stream with INVALID_REQUEST. */
   readonly task: number;
   readonly outcome: number;
-  /** FAILED, REJECTED: why, for people. A reason over 1,024 bytes is cut. */
+  /** All but DONE: why, for people. A reason over 1,024 bytes is cut. */
   readonly reason: string;
   /**
-   * FAILED, REJECTED: this many messages at the start of the task are done. The outcome is about
-   * the next message, so the number must be below the number of the task's messages. With 0, a task
-   * of several messages counts no failure, and its messages come again one by one. A task that
-   * reaches `task_timeout_ms` does the same.
+   * All but DONE: this many messages at the start of the task are done. The outcome is about the
+   * next message, so the number must be below the number of the task's messages. With 0, a task of
+   * several messages counts no failure, and its messages come again one by one. A task that reaches
+   * `task_timeout_ms` does the same. POSTPONED with 0 postpones the whole task.
    */
   readonly doneMessages: number;
+  /** POSTPONED: how long the group waits, 1 to 86,400,000 milliseconds. */
+  readonly postponeMs: number;
 }

@@ -7,6 +7,7 @@ import {
 import { WireReader, type WireWriter } from '../wire.ts';
 import type {
   OrderedProduceRequest,
+  TimerChange,
   OrderedProduceResponse,
   OrderedProduceCall,
   OrderedProduceReply,
@@ -38,6 +39,18 @@ export function writeOrderedProduceRequest(writer: WireWriter, from: Fields<Orde
   writer.packedField(4, from.runLengths ?? NONE);
   writer.packedField(5, from.runSequences ?? NONE);
   writer.packedField(6, from.runExpectedSequences ?? NONE);
+  if (from.timers?.length) for (const one of from.timers) messageField(writer, 7, one, writeTimerChange);
+}
+
+/** Appends the fields of TimerChange. */
+function writeTimerChange(writer: WireWriter, from: Fields<TimerChange>): void {
+  writer.stringField(1, from.group ?? '');
+  writer.stringField(2, from.name ?? '');
+  writer.varintField(3, from.afterMs ?? 0);
+  writer.varintField(4, from.atMs ?? 0);
+  writer.varintField(5, from.cancel ? 1 : 0);
+  writer.varintField(6, from.timersOnly ? 1 : 0);
+  if (from.message) bytesField(writer, 15, from.message);
 }
 
 /** Appends the fields of OrderedProduceResponse. */
@@ -767,6 +780,7 @@ function writeTaskResult(writer: WireWriter, from: Fields<TaskResult>): void {
   writer.varintField(2, from.outcome ?? 0);
   writer.stringField(3, from.reason ?? '');
   writer.varintField(4, from.doneMessages ?? 0);
+  writer.varintField(5, from.postponeMs ?? 0);
 }
 
 /** Reads TaskResult. Throws a RangeError where the bytes are none. */
@@ -775,6 +789,7 @@ function readTaskResult(reader: WireReader): TaskResult {
   let outcome: number = 0;
   let reason: string = '';
   let doneMessages: number = 0;
+  let postponeMs: number = 0;
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -782,8 +797,9 @@ function readTaskResult(reader: WireReader): TaskResult {
       case 16: outcome = reader.varint(); break;
       case 26: reason = reader.string(); break;
       case 32: doneMessages = reader.varint(); break;
+      case 40: postponeMs = reader.varint(); break;
       default: reader.skip(tag & 7);
     }
   }
-  return { task, outcome, reason, doneMessages };
+  return { task, outcome, reason, doneMessages, postponeMs };
 }
