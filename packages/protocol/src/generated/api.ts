@@ -727,7 +727,11 @@ export const SETTLEMENT_KIND_BEGIN = 4;
  * consumers get the unsettled messages at once.
  */
 export const SETTLEMENT_KIND_RELEASE = 5;
-/** As NACK with a delay, but it counts no failure. Since feature level 8. */
+/**
+ * As NACK with a delay, but it counts no failure, and the head is no longer a suspect. Send it only
+ * after an ATTACHED event with `fills_tasks`. Below feature level 8, the node refuses the row with
+ * UNSUPPORTED, and the lease continues.
+ */
 export const SETTLEMENT_KIND_POSTPONE = 6;
 
 // ConsumeEventKind
@@ -826,7 +830,7 @@ export const TASK_OUTCOME_FAILED = 2;
 export const TASK_OUTCOME_REJECTED = 3;
 /**
  * The message comes again after `postpone_ms`, and no failure is counted. The later messages of its
- * group wait.
+ * group wait. Below feature level 8 the delay is the same, but it counts as a failure.
  */
 export const TASK_OUTCOME_POSTPONED = 4;
 
@@ -1646,11 +1650,12 @@ export interface ConsumeRequest {
   /**
    * NACK: milliseconds until the next delivery, 0 to 86,400,000; 4294967295: the subscription's
    * back-off. EXTEND: the lease lasts at least this many milliseconds from now, up to 3,600,000; 0:
-   * the subscription's lease time. Otherwise 0.
+   * the subscription's lease time. POSTPONE: the delay, 1 to 86,400,000. Otherwise 0.
    */
   readonly settleMilliseconds: readonly number[];
   /**
-   * The reason of each NACK and REJECT row, in order, for people. Reasons over 1,024 bytes are cut.
+   * The reason of each NACK, REJECT and POSTPONE row, in order, for people. Reasons over 1,024
+   * bytes are cut.
    */
   readonly settleReasons: readonly string[];
   /**
@@ -1876,7 +1881,7 @@ export interface ConsumeEvent {
    * Id of the node at `leader_address`; 0: not known. Several nodes might advertise one address.
    */
   readonly leaderNode: number;
-  /** ATTACHED: the node knows `task_messages`. */
+  /** ATTACHED: the node knows `task_messages` and SETTLEMENT_KIND_POSTPONE. */
   readonly fillsTasks: boolean;
 }
 
@@ -2127,7 +2132,7 @@ export interface ExplainGroupResponse {
    * otherwise 0.
    */
   readonly untilMs: number;
-  /** Reason of the last failure, or of the pause. */
+  /** Reason of the last failure, of the postponement, or of the pause. */
   readonly why: string;
   /** What happens next, a sentence for people. */
   readonly next: string;
