@@ -9,9 +9,11 @@ export type {
   GetCapabilitiesResponse,
   IdentityInfo,
   ListNodesResponse,
+  ListTimersResponse,
   OperationInfo,
   Overview,
   ParkedGroup,
+  PendingTimer,
   PoisonPolicy,
   PreviewRetentionResponse,
   RecoveredShardInfo,
@@ -30,6 +32,7 @@ export {
   Admin,
   type NewTopic,
   type RouteFilter,
+  type TimerListOptions,
   type TopicChanges,
 } from './admin/admin.ts';
 export type { ClusterAdmin } from './admin/cluster-admin.ts';
@@ -97,8 +100,10 @@ export {
   type SeriatimErrorCode,
 } from './contracts/error.ts';
 export type { HoldLostEvent, HoldToken } from './contracts/legacy.ts';
-export type { OrderedMessage, Receipt } from './contracts/message.ts';
+export type { OrderedMessage, Receipt, TimerReceipt } from './contracts/message.ts';
+export { Postpone } from './contracts/postpone.ts';
 export type { StoredMessage } from './contracts/record.ts';
+export type { FiredTimer, ScheduledMessage, Timer, TimerKey, Timers } from './contracts/timer.ts';
 export type {
   ConsumeStep,
   ProcessStart,

@@ -11,12 +11,16 @@ import {
   type Header,
   NACK_BACKOFF,
   SETTLEMENT_KIND_NACK,
+  SETTLEMENT_KIND_POSTPONE,
   SETTLEMENT_KIND_REJECT,
   varintSize,
   WireReader,
 } from '@seriatim/protocol';
+import type { Duration } from '../contracts/arguments.ts';
 import type { ConsumedMessage, LeaseToken, NackOptions } from '../contracts/consumed-message.ts';
-import { detailedReasonOf } from '../contracts/reason.ts';
+import { postponeDelay } from '../contracts/postpone.ts';
+import { detailedReasonOf, reasonOf } from '../contracts/reason.ts';
+import { type FiredTimer, firedTimerOf } from '../contracts/timer.ts';
 import { type SettleStart, type TypedChannel, tracingChannel } from '../contracts/tracing.ts';
 import type { CreditAccount } from './credit.ts';
 import type { Failure, Lease } from './lease.ts';
@@ -239,6 +243,10 @@ export class DeliveredMessage implements ConsumedMessage {
     return this.#decoded().headers;
   }
 
+  get timer(): FiredTimer | undefined {
+    return firedTimerOf(this.headers);
+  }
+
   get producerTimestamp(): number {
     return this.#decoded().producerTimestamp;
   }
@@ -269,6 +277,11 @@ export class DeliveredMessage implements ConsumedMessage {
     const { sequence } = this;
     const kind = SETTLEMENT_KIND_REJECT;
     return this.#fail('reject', { kind, sequence, milliseconds: 0, reason: detailedReasonOf(reason) });
+  }
+
+  postpone(delay: Duration, reason: unknown = ''): boolean {
+    const row = { sequence: this.sequence, milliseconds: postponeDelay(delay), reason: reasonOf(reason) };
+    return this.#fail('nack', { kind: SETTLEMENT_KIND_POSTPONE, ...row });
   }
 
   extend(milliseconds = 0): boolean {
@@ -305,17 +318,17 @@ export class DeliveredMessage implements ConsumedMessage {
   #fail(kind: 'nack' | 'reject', failure: Failure): boolean {
     const { lease } = this.#run;
     if (!settleChannel.hasSubscribers) return lease.fail(failure);
-    return this.#traced(kind, () => lease.fail(failure));
+    return this.#traced(kind, () => lease.fail(failure), failure.kind === SETTLEMENT_KIND_POSTPONE);
   }
 
   /** Calls `settle`, and follows the settlement until the broker answers or the lease is gone. */
-  #traced(kind: SettleStart['kind'], settle: () => boolean): boolean {
+  #traced(kind: SettleStart['kind'], settle: () => boolean, postponed = false): boolean {
     const { lease } = this.#run;
     const { sequence } = this;
     // `run` acknowledges after each handler, also after one that has settled the message itself.
     if (lease.ackTo >= sequence || lease.failure !== null) return settle();
     const accepted = settle();
-    const start: SettleStart = { subscription: lease.subscription, message: this, kind };
+    const start: SettleStart = { subscription: lease.subscription, message: this, kind, postponed };
     const end = (): void => {
       const confirmed = kind === 'ack' ? lease.durableTo >= sequence : lease.failureDurable;
       settleEndChannel.publish({ start, confirmed });

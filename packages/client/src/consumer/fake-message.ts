@@ -5,9 +5,11 @@ import {
   encodeMessage,
   type MessageContent,
   messageSize,
+  TIMER_DUE_HEADER,
+  TIMER_HEADER,
   WireWriter,
 } from '@seriatim/protocol';
-import { fields, optional, text, wholeNumber } from '../contracts/arguments.ts';
+import { fields, nested, optional, text, wholeNumber } from '../contracts/arguments.ts';
 import type { ConsumedMessage } from '../contracts/consumed-message.ts';
 import type { OrderedMessage } from '../contracts/message.ts';
 import { type MessageInput, readMessages } from '../contracts/message-input.ts';
@@ -17,6 +19,8 @@ import { Lease } from './lease.ts';
 
 /** The content of a fake message, and what a broker would add. */
 export interface FakeMessage extends OrderedMessage {
+  /** The timer that sent it. Default: none. */
+  readonly timer?: ConsumedMessage['timer'];
   /** Default: `test`. */
   readonly topic?: string | undefined;
   /** Default: 0. */
@@ -41,6 +45,7 @@ const PLACE = fields<Omit<FakeMessage, keyof MessageContent>>(
     sequence: number,
     attempt: number,
     timestamp: number,
+    timer: optional(nested<{ name: string; due: number }>({ name: text, due: wholeNumber() })),
   },
   ['key', 'value', 'headers', 'producerTimestamp'],
 );
@@ -60,8 +65,15 @@ export function fakeMessage(given: FakeMessage): ConsumedMessage {
     attempt = 1,
     ...rest
   } = PLACE(given, 'message');
-  const { group, timestamp = Date.now() } = rest;
-  const message = readMessages([given], {})[0] as MessageInput;
+  const { group, timer, timestamp = Date.now() } = rest;
+  const content = readMessages([given], {})[0] as MessageInput;
+  const headers = [...(content.headers ?? [])];
+  if (timer)
+    headers.push(
+      { name: TIMER_HEADER, value: timer.name },
+      { name: TIMER_DUE_HEADER, value: `${timer.due}` },
+    );
+  const message = { ...content, headers };
   const groupField = encodeGroupField(group);
   const writer = new WireWriter(64);
   encodeMessage(writer, message, groupField, messageSize(message, groupField.length));

@@ -7,14 +7,19 @@
 import { Buffer } from 'node:buffer';
 import { isUint8Array } from 'node:util/types';
 import { DEFAULT_LIMITS, type MessageContent } from '@seriatim/protocol';
-import { accepting, fromDigits, list, object, text } from './arguments.ts';
+import { accepting, fromDigits, invalidArgument, list, object, text } from './arguments.ts';
 import { SeriatimError } from './error.ts';
 import { groupOf, oldTimestampOf } from './legacy.ts';
 import { reasonOf } from './reason.ts';
+import { readSoleTimer, readTimers, type TimerInput } from './timer-input.ts';
 
 /** A message whose content has the right types. Its group is not checked yet. */
 export interface MessageInput extends MessageContent {
   readonly group: string | undefined;
+  /** Never empty. */
+  readonly timers?: readonly TimerInput[] | undefined;
+  /** True for a placeholder, which carries one change of a timer and is not stored. */
+  readonly timersOnly?: boolean;
 }
 
 /** What replaces a field of the caller's messages. */
@@ -23,11 +28,14 @@ export interface MessageOverrides {
   readonly shared?: { readonly group: string | undefined } | undefined;
   /** Turns a value into its content. Throws a SeriatimError. */
   readonly convert?: ((value: unknown) => string) | undefined;
+  /** Each message is the argument of this method, and becomes a placeholder. */
+  readonly timerMethod?: 'schedule' | 'cancelTimer';
 }
 
 type Header = NonNullable<MessageContent['headers']>[number];
 
 const CONTENT = 'bytes or a string';
+const TIMER_ADVICE = 'to send a message later, use schedule() or the field "timers"';
 const warnedFields = new Set<string>();
 const array = accepting<readonly unknown[]>('an array', Array.isArray);
 const content = accepting<string | Uint8Array>(CONTENT, isContent);
@@ -47,7 +55,8 @@ export function readMessages(given: unknown, overrides: MessageOverrides): Messa
   try {
     const all = Array.isArray(given) ? given : array(given, 'messages');
     const messages = new Array<MessageInput>(all.length);
-    for (index = 0; index < messages.length; index++) messages[index] = readMessage(all[index], overrides);
+    const read = overrides.timerMethod === undefined ? readMessage : readPlaceholder;
+    for (index = 0; index < messages.length; index++) messages[index] = read(all[index], overrides);
     return messages;
   } catch (error) {
     throw index < 0 ? unreadable(error, 'messages') : messageError(error, index);
@@ -104,10 +113,14 @@ function readMessage(given: unknown, { shared, convert }: MessageOverrides): Mes
     expectedSequence,
     delay,
   } = message;
+  const { timers, timer, after, at } = message;
   // Other fields are no mistake: a consumed message has many, and a search for them would be slow.
   if (expectedSequence !== undefined) warnOnce('expectedSequence', 'pass it in the options of the call');
-  if (delay !== undefined) warnOnce('delay', 'the broker has no delayed messages');
-  return {
+  if (delay !== undefined) warnOnce('delay', TIMER_ADVICE);
+  if (after !== undefined) warnOnce('after', TIMER_ADVICE);
+  if (at !== undefined) warnOnce('at', TIMER_ADVICE);
+  if (timer !== undefined && !('due' in Object(timer))) warnOnce('timer', TIMER_ADVICE);
+  const input = {
     group: (shared === undefined ? groupOf(message) : shared.group) as string | undefined,
     key: key === undefined || isContent(key) ? key : content(key, 'key'),
     value: convert?.(value) ?? (isContent(value) ? value : valueContent(value, 'value')),
@@ -117,6 +130,21 @@ function readMessage(given: unknown, { shared, convert }: MessageOverrides): Mes
         : Math.trunc(+time(fromDigits(producerTimestamp), 'producerTimestamp')),
     headers: headers === undefined ? headers : readHeaders(headers),
   };
+  if (timers === undefined) return input;
+  if (shared !== undefined && shared.group === undefined)
+    throw invalidArgument('timers', 'a timer belongs to a group, and this call names none');
+  return { ...input, timers: readTimers(timers, contentReader(convert)) };
+}
+
+function readPlaceholder(given: unknown, { timerMethod, convert }: MessageOverrides): MessageInput {
+  const fields = object(given, 'timer');
+  const timer = readSoleTimer(fields, timerMethod === 'schedule' ? contentReader(convert) : undefined);
+  const { group } = fields;
+  return { group: group as string | undefined, value: '', timers: [timer], timersOnly: true };
+}
+
+function contentReader(convert: MessageOverrides['convert']): (timer: unknown) => MessageInput {
+  return (timer) => readMessage(timer, { convert });
 }
 
 function warnOnce(field: string, advice: string): void {

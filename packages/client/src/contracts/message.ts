@@ -15,3 +15,8 @@ export interface Receipt {
   /** An earlier attempt had stored it: this is the original receipt. */
   readonly duplicate: boolean;
 }
+
+/** Confirms the change of a timer. No message was stored, so `offset` and `sequence` are 0. */
+export interface TimerReceipt extends Receipt {
+  readonly name: string;
+}

@@ -1,6 +1,7 @@
 import type { Buffer } from 'node:buffer';
 import { type DecodedFetchResponse, decodeMessage, type Header } from '@seriatim/protocol';
 import type { LegacyRouteEpoch } from './legacy.ts';
+import { type FiredTimer, firedTimerOf } from './timer.ts';
 
 /** A message that was read from a partition. */
 export interface StoredMessage extends LegacyRouteEpoch {
@@ -27,6 +28,8 @@ export interface StoredMessage extends LegacyRouteEpoch {
   /** The producer's own time stamp; 0: not given. */
   readonly producerTimestamp: number;
   readonly headers: readonly Header[];
+  /** The timer that sent it, if any. It comes from two headers, which a forwarded copy keeps. */
+  readonly timer?: FiredTimer | undefined;
 }
 
 /** The messages of one response, in their order. */
@@ -46,7 +49,7 @@ export function messagesOf(topic: string, response: DecodedFetchResponse): Store
         throw new RangeError(`run ${run} has fewer messages than ${count}`);
       // Naming the fields is faster than a spread.
       const { key, value, group, producerTimestamp, headers } = decodeMessage(bytes, start, end);
-      stored.push({
+      const message = {
         topic,
         partition,
         offset: first + step,
@@ -59,7 +62,9 @@ export function messagesOf(topic: string, response: DecodedFetchResponse): Store
         group,
         producerTimestamp,
         headers,
-      });
+      };
+      const timer = headers.length === 0 ? undefined : firedTimerOf(headers);
+      stored.push(timer === undefined ? message : { ...message, timer });
     }
   }
   if (row !== messageStarts.length)

@@ -1,5 +1,11 @@
 import { Buffer } from 'node:buffer';
-import { encodeMessage, varintSize, WireWriter } from '@seriatim/protocol';
+import {
+  encodeMessage,
+  messageSize,
+  varintSize,
+  WireWriter,
+  writeOrderedProduceRequest,
+} from '@seriatim/protocol';
 import type { MessageInput } from '../contracts/message-input.ts';
 
 const NO_BYTES: Buffer = Buffer.alloc(0);
@@ -10,6 +16,8 @@ const TAG_MESSAGES = 0x7a;
 const TAG_GROUP = 0x1a;
 /** More than the bytes of a message's tag and length. */
 const FRAMING_BYTES = 8;
+/** More than the bytes of a TimerChange without its group, name and message. */
+const TIMER_FRAMING_BYTES = 32;
 /** Up to this size, a loop copies faster than a call into the runtime. */
 const LOOP_BYTES_MAX = 256;
 /** Buffers from this size on are used again: new memory costs more than the copy into it. */
@@ -21,6 +29,16 @@ const SPARE_BYTES_MAX = 16 * 1024 * 1024;
 const spare = new Map<number, Buffer[]>();
 let spareBytes = 0;
 
+/** The timer changes of one message. */
+export interface EncodedTimers {
+  /** Fields `timers` of a request. They may stand between its messages. */
+  readonly bytes: Buffer;
+  readonly count: number;
+  /** False if they only cancel. */
+  readonly sets: boolean;
+  readonly timersOnly: boolean;
+}
+
 /**
  * The producer's own copy of the messages of a call, taken before the call returns. The groups are
  * left out of the bytes, because a lane encodes its group only once.
@@ -28,6 +46,8 @@ let spareBytes = 0;
 export class EncodedMessages {
   /** The group of each message. */
   readonly groups: string[];
+  /** By the index of their message. Null if no message has timers. */
+  timers: Map<number, EncodedTimers> | null = null;
   /** Start and end of each message's fields in the writer. */
   readonly #bounds: number[];
   readonly #writer = new MessageWriter(0);
@@ -55,12 +75,16 @@ export class EncodedMessages {
     this.#bounds[2 * index] = writer.length - size;
     this.#bounds[2 * index + 1] = writer.length;
     this.groups[index] = message.group as string;
+    if (message.timers === undefined) return;
+    this.timers ??= new Map();
+    this.timers.set(index, encodeTimers(message));
   }
 
   /** Gives the memory away. Call it when all messages are settled. */
   release(): void {
     keepBuffer(this.#writer.bytes);
     this.#writer.clear();
+    this.timers = null;
   }
 
   /** Bytes of the message at `index`, with its group. */
@@ -92,6 +116,30 @@ export class EncodedMessages {
   #sizeWithoutGroup(index: number): number {
     return (this.#bounds[2 * index + 1] as number) - (this.#bounds[2 * index] as number);
   }
+}
+
+/** At least the bytes that the timers of a message take in a request. */
+export function timerBytes({ group, timers }: MessageInput): number {
+  if (timers === undefined) return 0;
+  let bytes =
+    timers.length * (TIMER_FRAMING_BYTES + (typeof group === 'string' ? Buffer.byteLength(group) : 0));
+  for (const { name, content } of timers)
+    bytes += Buffer.byteLength(name) + (content === undefined ? 0 : messageSize(content, 0));
+  return bytes;
+}
+
+function encodeTimers(message: MessageInput): EncodedTimers {
+  const { group = '', timers: changes = [], timersOnly = false } = message;
+  const timers = changes.map(({ name, afterMs = 0, atMs = 0, content }) => {
+    if (content === undefined) return { group, name, timersOnly, cancel: true };
+    const size = messageSize(content, 0);
+    const field = new WireWriter(size + 2 * FRAMING_BYTES);
+    encodeMessage(field, content, NO_BYTES, size);
+    return { group, name, timersOnly, afterMs, atMs, message: field.take().subarray(1 + varintSize(size)) };
+  });
+  const writer = new WireWriter(timerBytes(message));
+  writeOrderedProduceRequest(writer, { timers });
+  return { bytes: writer.take(), count: timers.length, sets: timers.some((one) => !one.cancel), timersOnly };
 }
 
 /**

@@ -1,7 +1,7 @@
 import type { Receipt } from '../contracts/message.ts';
 import type { MessageInput } from '../contracts/message-input.ts';
 import type { ClientClock } from '../contracts/ports.ts';
-import { EncodedMessages } from './encoded-messages.ts';
+import { EncodedMessages, timerBytes } from './encoded-messages.ts';
 import type { ProducerConfig } from './producer-config.ts';
 import { SendCall, type Waiter } from './send-call.ts';
 import type { SendQueue } from './send-queue.ts';
@@ -39,7 +39,7 @@ export class Gatherer {
     const gathered = this.#open.get(topic) ?? this.#begin(topic, size);
     gathered.messages.add(message, size);
     gathered.waiters.push(waiter);
-    gathered.bytes += size;
+    gathered.bytes += size + timerBytes(message);
     const { lingerMessagesMax, lingerBytesMax } = this.#config;
     if (gathered.waiters.length >= lingerMessagesMax || gathered.bytes >= lingerBytesMax) this.flush(topic);
   }

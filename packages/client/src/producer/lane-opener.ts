@@ -34,7 +34,7 @@ export interface GroupPosition {
   readonly partition: number;
   /**
    * Number of this producer's messages that the group has stored; 0: none. Continue with the next
-   * one. It is 0 again after the group has ended.
+   * one. It is 0 again after the group has ended. `schedule` and `cancelTimer` count as messages.
    */
   readonly lastProducerSequence: number;
   /** The group's last sequence, whoever sent it; 0: none. */

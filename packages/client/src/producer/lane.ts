@@ -47,6 +47,10 @@ export interface Run {
   readonly identity: ProducerIdentity;
   readonly firstSequence: number;
   readonly count: number;
+  /** Number of timer changes in its bytes. */
+  readonly timerChanges: number;
+  /** True if its messages are placeholders. */
+  readonly timersOnly: boolean;
   /**
    * The first of its segments. Some of their calls may have been given up; the run continues until
    * its outcome is known.

@@ -40,13 +40,12 @@ export function needsLifetime(
 }
 
 /**
- * Asks the node that has just answered how many milliseconds the topic keeps a group at least.
+ * Asks the node that has just answered for the settings that say how long a group stays.
  * Resolves with null if the node does not say.
  */
-export async function groupLifetime({ link, topic }: BuiltRequest): Promise<number | null> {
+export async function topicSettings({ link, topic }: BuiltRequest): Promise<TopicInfo | null> {
   const answer = await link.connection.call('ListTopics', {}, ATTEMPT_MILLISECONDS).catch(() => null);
-  const info = answer?.topics.find(({ name }) => name === topic.name);
-  return info === undefined ? null : lifetimeOf(info);
+  return answer?.topics.find(({ name }) => name === topic.name) ?? null;
 }
 
 /**
@@ -54,10 +53,11 @@ export async function groupLifetime({ link, topic }: BuiltRequest): Promise<numb
  * reason why it may not. That reason's `notApplied` describes only the probe: the run stays
  * `unknown`, and so does the outcome that the caller sees.
  */
-export function retryDeadline(run: Run, lifetime: number | null, now: number): number | RunRefusal {
-  if (lifetime === null) {
+export function retryDeadline(run: Run, settings: TopicInfo | null, now: number): number | RunRefusal {
+  if (settings === null) {
     return { code: 'NOT_READY', message: "the node did not give the topic's settings", notApplied: true };
   }
+  const lifetime = lifetimeOf(settings, run);
   // The other half is for the retry's way to the broker, and for clocks that differ.
   const end = run.firstSentAt + lifetime / 2;
   if (now < end) return Math.min(end, now + SETTINGS_MILLISECONDS);
@@ -68,9 +68,10 @@ export function retryDeadline(run: Run, lifetime: number | null, now: number): n
 }
 
 /** A group stays until retention has removed its messages, and until it has been idle for long. */
-function lifetimeOf({ retentionMs, retentionBytes, groupTtlMs }: TopicInfo): number {
+function lifetimeOf({ retentionMs, retentionBytes, groupTtlMs }: TopicInfo, { timersOnly }: Run): number {
   // A node that names no time to live never ends a group.
   if (groupTtlMs === 0) return Number.POSITIVE_INFINITY;
-  const stored = retentionBytes > 0 ? 0 : retentionMs || Number.POSITIVE_INFINITY;
+  // Placeholders store no message that would keep the group.
+  const stored = timersOnly || retentionBytes > 0 ? 0 : retentionMs || Number.POSITIVE_INFINITY;
   return Math.max(stored, Math.min(groupTtlMs, GROUP_IDLE_MILLISECONDS_MIN));
 }

@@ -2,7 +2,7 @@ import { EventEmitter } from 'node:events';
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
 import { accepting, list, options, text } from '../contracts/arguments.ts';
 import { SeriatimError } from '../contracts/error.ts';
-import type { Receipt } from '../contracts/message.ts';
+import type { Receipt, TimerReceipt } from '../contracts/message.ts';
 import type { GroupPosition } from './lane-opener.ts';
 import type { ProducerConfig } from './producer-config.ts';
 import type { ProducerEvents } from './producer-events.ts';
@@ -54,6 +54,21 @@ export class ProducerCore {
       this.#requireOpen(given.topic);
       this.loop.watchCluster();
       this.#intake.take(given, resultOf, { resolve: resolve as (result: unknown) => void, reject });
+    });
+  }
+
+  /** As {@link send}, for one message with a `timerMethod`. */
+  changeTimer(given: SendArguments): Promise<TimerReceipt> {
+    let name = '';
+    const validate: SendArguments['validate'] = (messages) => {
+      name = messages[0]?.timers?.[0]?.name as string;
+      return given.validate?.(messages) ?? null;
+    };
+    return new Promise((resolve, reject) => {
+      this.#requireOpen(given.topic);
+      this.loop.watchCluster();
+      const waiter = { resolve: (receipt: unknown) => resolve({ ...(receipt as Receipt), name }), reject };
+      this.#intake.take({ ...given, validate, gathers: given.options === undefined }, receiptOf, waiter);
     });
   }
 

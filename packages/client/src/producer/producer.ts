@@ -2,7 +2,8 @@ import type { EventEmitter } from 'node:events';
 import type { MessageContent } from '@seriatim/protocol';
 import { ClusterConnection, type ClusterOptions } from '../connection/cluster-connection.ts';
 import type { LegacyContent, LegacyMessage } from '../contracts/legacy.ts';
-import type { OrderedMessage, Receipt } from '../contracts/message.ts';
+import type { OrderedMessage, Receipt, TimerReceipt } from '../contracts/message.ts';
+import type { ScheduledMessage, TimerKey, WithTimers } from '../contracts/timer.ts';
 import type { GroupPosition } from './lane-opener.ts';
 import { type ProducerSettings, producerOptionsOf } from './producer-config.ts';
 import { ProducerCore, receiptOf, receiptsOf, type TimeLimit } from './producer-core.ts';
@@ -11,6 +12,8 @@ import type { SendResult } from './send-call.ts';
 import type { GroupSendOptions, SendOptions } from './send-intake.ts';
 
 export type { GroupSendOptions, SendOptions };
+
+type Sent = OrderedMessage & WithTimers;
 
 /** How to connect to a cluster, or a shared cluster, and the producer's settings. */
 export type ProducerOptions = (ClusterOptions | { readonly cluster: ClusterConnection }) & ProducerSettings;
@@ -48,13 +51,9 @@ export class OrderedProducer {
    * {@link ProducerConfig.lingerMilliseconds}). The messages of a group keep the order of the
    * calls. Throws a {@link SeriatimError}; for an array as {@link sendOrderedMessages} does.
    */
-  send(
-    topic: string,
-    messages: readonly OrderedMessage[],
-    options?: SendOptions,
-  ): Promise<readonly Receipt[]>;
+  send(topic: string, messages: readonly Sent[], options?: SendOptions): Promise<readonly Receipt[]>;
   // The last one, because TypeScript's errors are about the last one.
-  send(topic: string, message: OrderedMessage, options?: GroupSendOptions): Promise<Receipt>;
+  send(topic: string, message: Sent, options?: GroupSendOptions): Promise<Receipt>;
   send(
     topic: string,
     message: OrderedMessage | LegacyMessage | readonly OrderedMessage[],
@@ -80,7 +79,7 @@ export class OrderedProducer {
    */
   sendOrderedMessages(
     topic: string,
-    messages: readonly OrderedMessage[],
+    messages: readonly Sent[],
     options?: SendOptions,
   ): Promise<readonly Receipt[]>;
   sendOrderedMessages(topic: string, messages: unknown, options?: SendOptions): Promise<readonly Receipt[]> {
@@ -102,7 +101,7 @@ export class OrderedProducer {
   sendMessageGroupBatch(
     topic: string,
     messageGroup: string,
-    messages: readonly (MessageContent | LegacyContent)[],
+    messages: readonly (MessageContent | LegacyContent | (MessageContent & WithTimers))[],
     options: GroupSendOptions = {},
   ): Promise<readonly Receipt[]> {
     return this.#core.send({ topic, messages, options, shared: { group: messageGroup } }, receiptsOf);
@@ -115,9 +114,22 @@ export class OrderedProducer {
    * and gives the results of all. It throws only if nothing was sent: for example because a message
    * is too large, or the producer is full or closed.
    */
-  sendSettled(topic: string, messages: readonly OrderedMessage[], options?: SendOptions): Promise<SendResult>;
+  sendSettled(topic: string, messages: readonly Sent[], options?: SendOptions): Promise<SendResult>;
   sendSettled(topic: string, messages: unknown, options?: SendOptions): Promise<SendResult> {
     return this.#core.send({ topic, messages, options }, (result) => result);
+  }
+
+  /**
+   * Sets or replaces a timer, and stores no message now. The call keeps its order among this
+   * producer's sends to the group, and fails as they do.
+   */
+  schedule(topic: string, timer: ScheduledMessage, options?: GroupSendOptions): Promise<TimerReceipt> {
+    return this.#core.changeTimer({ topic, messages: [timer], options, timerMethod: 'schedule' });
+  }
+
+  /** As {@link schedule}, but cancels a timer. It also succeeds if no such timer is pending. */
+  cancelTimer(topic: string, timer: TimerKey, options?: GroupSendOptions): Promise<TimerReceipt> {
+    return this.#core.changeTimer({ topic, messages: [timer], options, timerMethod: 'cancelTimer' });
   }
 
   /**

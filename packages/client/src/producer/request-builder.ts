@@ -1,7 +1,7 @@
 import type { Buffer } from 'node:buffer';
 import { writeOrderedProduceRequest } from '@seriatim/protocol';
 import type { NodeLink } from '../connection/node-link.ts';
-import type { EncodedMessages, MessageWriter } from './encoded-messages.ts';
+import type { EncodedMessages, EncodedTimers, MessageWriter } from './encoded-messages.ts';
 import type { Lane, LaneQueue, ProducerIdentity, Run, Segment, TopicLanes } from './lane.ts';
 import { needsProbe, PROBE_SEQUENCE } from './late-retry.ts';
 import type { ProducerConfig } from './producer-config.ts';
@@ -26,6 +26,16 @@ export interface BuiltRequest {
 
 const expectedOf = ({ probing, expected }: Run): number => (probing ? PROBE_SEQUENCE : expected);
 
+/**
+ * Tells whether a message may join a run, by its timers and those of the run's first message. The
+ * broker refuses a run as a whole, so the message must bring no new reason for a refusal: an old
+ * cluster refuses any change, and a full group refuses new timers.
+ */
+function mayJoin(first: EncodedTimers | undefined, next: EncodedTimers | undefined): boolean {
+  if (next === undefined) return first?.timersOnly !== true;
+  return first?.timersOnly === next.timersOnly && (first.sets || !next.sets);
+}
+
 /** Combines runs of many lanes into one request of about `requestBytesTarget` bytes. */
 export class RequestBuilder {
   readonly #config: ProducerConfig;
@@ -33,6 +43,7 @@ export class RequestBuilder {
   readonly #now: number;
   readonly #runs: Run[] = [];
   #messages = 0;
+  #timerChanges = 0;
   /** The target size, or less if one of its runs demands that. */
   #bytesMax: number;
   #attemptMilliseconds: number;
@@ -73,6 +84,8 @@ export class RequestBuilder {
     if (run.bytes !== null) {
       const bytesMax = Math.min(this.#bytesMax, run.requestBytesMax);
       if (this.#writer.length + run.bytes.length > bytesMax && !this.empty) return false;
+      if (!this.#fitsChanges(run.timerChanges) && !this.empty) return false;
+      this.#timerChanges += run.timerChanges;
       this.#bytesMax = bytesMax;
       this.#writer.raw(run.bytes);
       this.#messages += run.count;
@@ -98,11 +111,21 @@ export class RequestBuilder {
   }
 
   /**
-   * Tells whether the lane's next call fits, if it expects a sequence. Such a call can't be split.
+   * Tells whether the lane's next call fits, if it expects a sequence. Such a call can't be split,
+   * and neither can the timers of the next message.
    */
   #fitsWhole({ first }: Lane): boolean {
-    if (first === null || first.call.order.expectedSequence === undefined) return true;
-    return this.#writer.length + first.call.order.bytes <= this.#bytesMax;
+    if (first === null) return true;
+    const { expectedSequence, messages, bytes } = first.call.order;
+    if (expectedSequence === undefined)
+      return this.#fitsChanges(messages?.timers?.get(first.head)?.count ?? 0);
+    let changes = 0;
+    for (const { count } of messages?.timers?.values() ?? []) changes += count;
+    return this.#writer.length + bytes <= this.#bytesMax && this.#fitsChanges(changes);
+  }
+
+  #fitsChanges(count: number): boolean {
+    return this.#timerChanges + count <= this.#config.requestMessagesMax;
   }
 
   /** Makes a run of the lane's waiting messages, of which there is at least one. */
@@ -112,9 +135,11 @@ export class RequestBuilder {
     let last: Segment | null = null;
     let count = 0;
     const expectation = lane.first?.call.order.expectedSequence;
+    const firstTimers = lane.first?.call.order.messages?.timers?.get(lane.first.head);
+    const changesBefore = this.#timerChanges;
     while (lane.first !== null && !lane.first.call.held) {
       if (count > 0 && (expectation ?? lane.first.call.order.expectedSequence) !== undefined) break;
-      const taken = this.#encode(lane, lane.first, count === 0);
+      const taken = this.#encode(lane, lane.first, count === 0, firstTimers);
       if (taken === 0) break;
       const whole = taken === lane.first.count;
       const segment = lane.take(taken);
@@ -137,6 +162,8 @@ export class RequestBuilder {
       safeUntil: Number.NEGATIVE_INFINITY,
       givenUp: null,
       count,
+      timerChanges: this.#timerChanges - changesBefore,
+      timersOnly: firstTimers?.timersOnly === true,
       first,
       start,
       end: this.#writer.length,
@@ -156,7 +183,7 @@ export class RequestBuilder {
    * Encodes messages of a segment until the request is full, but at least one if `force` is set.
    * Returns their number.
    */
-  #encode(lane: Lane, segment: Segment, force: boolean): number {
+  #encode(lane: Lane, segment: Segment, force: boolean, firstTimers: EncodedTimers | undefined): number {
     const { order } = segment.call;
     const messages = order.messages as EncodedMessages;
     const whole = order.expectedSequence !== undefined;
@@ -167,9 +194,17 @@ export class RequestBuilder {
     while (taken < segment.count) {
       const must = whole || (force && taken === 0);
       if (this.full && !must) break;
-      const size = messages.size(index, encodedGroup);
+      const timers = messages.timers?.get(index);
+      if (timers !== firstTimers && !must) {
+        if (!mayJoin(firstTimers, timers) || !this.#fitsChanges(timers?.count ?? 0)) break;
+      }
+      const size = messages.size(index, encodedGroup) + (timers?.bytes.length ?? 0);
       if (writer.length + size > this.#bytesMax && writer.length > 0 && !must) break;
       messages.copy(index, encodedGroup, writer);
+      if (timers !== undefined) {
+        writer.raw(timers.bytes);
+        this.#timerChanges += timers.count;
+      }
       this.#messages++;
       if (++taken < segment.count) index = segment.call.next(index);
     }

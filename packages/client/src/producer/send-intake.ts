@@ -27,7 +27,7 @@ import {
   unreadable,
 } from '../contracts/message-input.ts';
 import type { ClientClock } from '../contracts/ports.ts';
-import { EncodedMessages } from './encoded-messages.ts';
+import { EncodedMessages, timerBytes } from './encoded-messages.ts';
 import type { Gatherer } from './gatherer.ts';
 import type { ProducerConfig } from './producer-config.ts';
 import { SendCall, SendResult, type Waiter } from './send-call.ts';
@@ -90,7 +90,7 @@ export const optionalTimeout: (value: unknown, field: string) => number | undefi
   orDigits(milliseconds(Number.NEGATIVE_INFINITY)),
 );
 
-/** The exact size of each message without its group, and their sum. */
+/** The exact size of each message without its group, and their sum with all timers. */
 interface Sizes {
   readonly each: readonly number[];
   readonly total: number;
@@ -137,7 +137,7 @@ export class SendIntake {
       if (objection instanceof SeriatimError) throw objection;
       if (given.gathers === true && objection === null) {
         const end = trace === null ? waiter : ending(waiter, trace, resultOf);
-        this.#gatherer.add(topic, messages[0] as MessageInput, sizes.total, end);
+        this.#gatherer.add(topic, messages[0] as MessageInput, sizes.each[0] as number, end);
         return;
       }
       const encoded = new EncodedMessages(messages.length, sizes.total);
@@ -193,6 +193,7 @@ export class SendIntake {
       const size = messageSize(message, 0);
       each[index] = size;
       total += size;
+      if (message.timers !== undefined) total += timerBytes(message);
       if (size + groupBytesMax + GROUP_FRAMING_BYTES <= limit) continue;
       const value = size + encodeGroupField(message.group as string).length;
       if (value <= limit) continue;
@@ -216,6 +217,10 @@ export class SendIntake {
     const groupBytes = encodeGroupField(group).length;
     let bytes = ENVELOPE_BYTES + topic.length;
     for (const size of sizes.each) bytes += 1 + varintSize(size + groupBytes) + size + groupBytes;
+    for (const message of messages) bytes += timerBytes(message);
+    const changes = messages.reduce((sum, { timers }) => sum + (timers?.length ?? 0), 0);
+    if (changes > requestMessagesMax)
+      throw refuse(`${changes} changes of timers do not fit into one request of ${requestMessagesMax}`);
     // A target above the brokers' default limit shows that they have a higher one.
     const { requestBytesMax } = DEFAULT_LIMITS;
     const limit = requestBytesTarget > requestBytesMax ? GRPC_MESSAGE_BYTES_MAX : requestBytesMax;

@@ -6,6 +6,7 @@ import {
   type OrderedProduceResponse,
   type PartitionError,
   RefusalError,
+  type TopicInfo,
 } from '@seriatim/protocol';
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
 import { UnreachableError } from '../contracts/error.ts';
@@ -18,6 +19,9 @@ import { countLosses, FUTILE_ATTEMPTS_MAX } from './request-exchange.ts';
 
 /** Refusals that concern the caller, not a message. */
 const ACCESS_CODES: ReadonlySet<string> = new Set(['UNAUTHENTICATED', 'PERMISSION_DENIED']);
+
+/** Replaces the refusal of a node whose release does not know the field `timers`. */
+const NO_TIMERS = { code: 'UNSUPPORTED', message: 'timers need feature level 8; upgrade the cluster' };
 
 const NO_REASON: RunRefusal = {
   code: 'INTERNAL',
@@ -42,18 +46,18 @@ export class Settlement {
     this.#idempotent = idempotent;
   }
 
-  /** `lifetime`: the result of `groupLifetime`, if a probe needs it. */
+  /** `settings`: the result of `topicSettings`, if a probe needs it. */
   settle(
     request: BuiltRequest,
     answer: OrderedProduceResponse | RefusalError,
-    lifetime: number | null,
+    settings: TopicInfo | null,
   ): void {
     if (answer instanceof RefusalError) this.#failed(request, answer);
-    else this.#answered(request, answer, lifetime);
+    else this.#answered(request, answer, settings);
     for (const { lane } of request.runs) this.#lanes.ready(lane);
   }
 
-  #answered(request: BuiltRequest, response: OrderedProduceResponse, lifetime: number | null): void {
+  #answered(request: BuiltRequest, response: OrderedProduceResponse, settings: TopicInfo | null): void {
     const { topic, queues, runs } = request;
     const { view } = this.#cluster;
     for (const { partition, leader } of response.partitionResponses) {
@@ -76,7 +80,7 @@ export class Settlement {
           view.learnLeader(topic.name, error.partition, error.leaderAddress);
           if (error.leaderAddress === '') void this.#cluster.refresh();
         }
-        if (run.probing && error?.code === 'SEQUENCE_CONFLICT') this.#missing(request, run, lifetime);
+        if (run.probing && error?.code === 'SEQUENCE_CONFLICT') this.#missing(request, run, settings);
         else this.#refused(request, run, error ?? NO_REASON);
       }
       first += run.count;
@@ -86,7 +90,9 @@ export class Settlement {
   /** Handles a request that was refused as a whole, or got no answer. */
   #failed(request: BuiltRequest, error: RefusalError): void {
     const { topic, link, queues, runs } = request;
-    const { code, message, reached } = error;
+    const { reached } = error;
+    const lacksTimers = error.code === 'INVALID_REQUEST' && error.message.includes('unknown field');
+    const { code, message } = lacksTimers && runs.some((run) => run.timerChanges > 0) ? NO_TIMERS : error;
     const refusal = { code, message, reached, notApplied: error.outcome === 'not-applied' };
     if (error instanceof UnreachableError) {
       for (const { partition } of queues) {
@@ -108,7 +114,7 @@ export class Settlement {
   }
 
   /** Handles a probe's answer that the group does not have the run. */
-  #missing(request: BuiltRequest, run: Run, lifetime: number | null): void {
+  #missing(request: BuiltRequest, run: Run, settings: TopicInfo | null): void {
     // The partition has answered, so its lanes need no pause.
     for (const queue of request.queues) queue.succeeded();
     if (!isAwaited(run)) {
@@ -116,7 +122,7 @@ export class Settlement {
       dropRun(run, this.#cluster.clock.now());
       return;
     }
-    const verdict = retryDeadline(run, lifetime, this.#cluster.clock.now());
+    const verdict = retryDeadline(run, settings, this.#cluster.clock.now());
     if (typeof verdict === 'number') run.safeUntil = verdict;
     else this.#refused(request, run, verdict);
   }

@@ -1,6 +1,13 @@
-import { DEFAULT_LIMITS, encodeGroupField, messageSize } from '@seriatim/protocol';
+import {
+  DEFAULT_LIMITS,
+  encodeGroupField,
+  messageSize,
+  TIMER_HEADERS_MAX,
+  TIMER_MESSAGE_BYTES_MAX,
+} from '@seriatim/protocol';
 import { headersProblem, isContent, type MessageInput } from '../contracts/message-input.ts';
 import { type SendOutcome, type SendStart, type TypedChannel, tracingChannel } from '../contracts/tracing.ts';
+import { timerBytes } from './encoded-messages.ts';
 
 /** A producer calls {@link traceSend} only if this channel has subscribers. */
 export const sendChannel: TypedChannel<'seriatim:send:start'> = tracingChannel('seriatim:send:start');
@@ -30,7 +37,7 @@ export function traceSend(
   let bytesLeft = oneRequest ? undefined : Number.POSITIVE_INFINITY;
   const start: SendStart = {
     topic,
-    messages: messages.map((message) => ({
+    messages: messages.map(({ timers, timersOnly, ...message }) => ({
       ...message,
       headers: message.headers?.map((one) => ({ ...one })),
     })),
@@ -38,7 +45,7 @@ export function traceSend(
       const before = extended[index];
       if (before === undefined) return;
       bytesLeft ??= bytesLeftInRequest(extended);
-      const after = withHeaders(before, headers);
+      const after = before.timersOnly ? withTimerHeaders(before, headers) : withHeaders(before, headers);
       if (after === null) return;
       const size = sizeOf(after);
       const added = size - sizeOf(before);
@@ -65,6 +72,18 @@ function withHeaders(message: MessageInput, given: Readonly<Record<string, strin
   return isValid ? { ...message, headers } : null;
 }
 
+/** A placeholder must stay empty, so its timer's message gets the headers. */
+function withTimerHeaders(
+  message: MessageInput,
+  given: Readonly<Record<string, string>>,
+): MessageInput | null {
+  const timer = message.timers?.[0];
+  const content = timer?.content && withHeaders({ ...timer.content, group: undefined }, given);
+  if (!content?.headers || content.headers.length > TIMER_HEADERS_MAX) return null;
+  if (timer === undefined || messageSize(content, 0) > TIMER_MESSAGE_BYTES_MAX) return null;
+  return { ...message, timers: [{ ...timer, content }] };
+}
+
 function sizeOf(message: MessageInput): number {
   return messageSize(
     message,
@@ -73,6 +92,6 @@ function sizeOf(message: MessageInput): number {
 }
 
 function bytesLeftInRequest(messages: readonly MessageInput[]): number {
-  const bytes = messages.reduce((sum, message) => sum + sizeOf(message) + FRAMING_BYTES, ENVELOPE_BYTES);
-  return DEFAULT_LIMITS.requestBytesMax - bytes;
+  const bytes = messages.reduce((sum, one) => sum + sizeOf(one) + timerBytes(one) + FRAMING_BYTES, 0);
+  return DEFAULT_LIMITS.requestBytesMax - ENVELOPE_BYTES - bytes;
 }

@@ -102,10 +102,11 @@ export class TypedConsumer<Value> {
 
 function withValue<Value>(message: ConsumedMessage, value: Value): TypedMessage<Value> {
   const { topic, partition, offset, group, sequence, routeEpoch, attempt } = message;
-  const { timestamp, key, producerTimestamp, headers } = message;
+  const { timestamp, key, producerTimestamp, headers, timer } = message;
   return {
     ...{ topic, partition, offset, group, sequence, routeEpoch, life: routeEpoch, attempt },
     ...{ timestamp, key, value, producerTimestamp, headers },
+    ...(timer && { timer }),
     get token() {
       return message.token;
     },
@@ -119,6 +120,7 @@ function withValue<Value>(message: ConsumedMessage, value: Value): TypedMessage<
     ackAndWait: () => message.ackAndWait(),
     nack: (options) => message.nack(options),
     reject: (reason) => message.reject(reason),
+    postpone: (delay, reason) => message.postpone(delay, reason),
     extend: (duration) => message.extend(duration),
   };
 }

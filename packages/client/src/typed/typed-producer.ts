@@ -1,9 +1,10 @@
 import type { EventEmitter } from 'node:events';
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
 import { SeriatimError } from '../contracts/error.ts';
-import type { OrderedMessage, Receipt } from '../contracts/message.ts';
+import type { OrderedMessage, Receipt, TimerReceipt } from '../contracts/message.ts';
 import type { MessageInput } from '../contracts/message-input.ts';
 import { reasonOf } from '../contracts/reason.ts';
+import type { ScheduledMessage, TimerKey, WithTimers } from '../contracts/timer.ts';
 import type { GroupPosition } from '../producer/lane-opener.ts';
 import { type ProducerSettings, producerConfigOf } from '../producer/producer-config.ts';
 import { ProducerCore, receiptOf, receiptsOf, type TimeLimit } from '../producer/producer-core.ts';
@@ -11,6 +12,7 @@ import type { ProducerEvents } from '../producer/producer-events.ts';
 import {
   type GroupSendOptions,
   type Objection,
+  type SendArguments,
   type SendOptions,
   ValidatorError,
 } from '../producer/send-intake.ts';
@@ -19,10 +21,15 @@ import type { SchemaIssue, SchemaResult, StandardSchema } from './standard-schem
 
 const JSON_HINT = ' (values travel as JSON, so the schema must accept a Date as a string, for example)';
 
+/** A value as JSON, the index of its message, and the text that names its timer in an error. */
+type Part = Pick<MessageInput, 'value'> & { readonly index: number; readonly place: string };
+
 /** A message to send to a typed topic. */
 export interface TypedOrderedMessage<Value> extends Omit<OrderedMessage, 'value'> {
   readonly value: Value;
 }
+
+type Sent<Value> = TypedOrderedMessage<Value> & WithTimers<Value>;
 
 /** An {@link OrderedProducer} for one topic that sends only values that fit a schema. */
 export class TypedProducer<Value> {
@@ -52,28 +59,25 @@ export class TypedProducer<Value> {
    * that error. The timeout includes the validation. Calls of the same groups that were made before
    * the error arrives fail with EARLIER_FAILED.
    */
-  send(messages: readonly TypedOrderedMessage<Value>[], options?: SendOptions): Promise<readonly Receipt[]>;
-  send(message: TypedOrderedMessage<Value>, options?: GroupSendOptions): Promise<Receipt>;
+  send(messages: readonly Sent<Value>[], options?: SendOptions): Promise<readonly Receipt[]>;
+  send(message: Sent<Value>, options?: GroupSendOptions): Promise<Receipt>;
   send(
     given: TypedOrderedMessage<Value> | readonly TypedOrderedMessage<Value>[],
     options?: GroupSendOptions,
   ): Promise<Receipt | readonly Receipt[]> {
     const isList = Array.isArray(given);
-    const values: unknown[] = [];
-    return this.#core.send<Receipt | readonly Receipt[]>(
-      {
-        topic: this.#topic,
-        messages: isList ? given : [given],
-        options,
-        gathers: !isList && options === undefined,
-        convert: (value) => {
-          values.push(value);
-          return jsonOf(value);
-        },
-        validate: (messages) => this.#validate(messages, values),
-      },
-      isList ? receiptsOf : receiptOf,
-    );
+    const call = this.#arguments(isList ? given : [given], options, !isList && options === undefined);
+    return this.#core.send<Receipt | readonly Receipt[]>(call, isList ? receiptsOf : receiptOf);
+  }
+
+  /** See {@link OrderedProducer.schedule}. It checks the value as {@link send} does. */
+  schedule(timer: ScheduledMessage<Value>, options?: GroupSendOptions): Promise<TimerReceipt> {
+    return this.#core.changeTimer({ ...this.#arguments([timer], options), timerMethod: 'schedule' });
+  }
+
+  /** See {@link OrderedProducer.cancelTimer}. */
+  cancelTimer(timer: TimerKey, options?: GroupSendOptions): Promise<TimerReceipt> {
+    return this.#core.changeTimer({ ...this.#arguments([timer], options), timerMethod: 'cancelTimer' });
   }
 
   /** See {@link OrderedProducer.positions}. */
@@ -101,17 +105,35 @@ export class TypedProducer<Value> {
     return this.close();
   }
 
+  #arguments(messages: unknown, options: unknown, gathers = false): SendArguments {
+    const values: unknown[] = [];
+    const convert = (value: unknown): string => {
+      values.push(value);
+      return jsonOf(value);
+    };
+    const validate: SendArguments['validate'] = (read) => this.#validate(read, values);
+    return { topic: this.#topic, messages, options, gathers, convert, validate };
+  }
+
   /**
    * Validates what consumers will see: the values as they are read back from JSON. For example, a
    * Date arrives as a string. The result is a promise only if the schema is asynchronous.
    */
   #validate(messages: readonly MessageInput[], values: readonly unknown[]): Objection | Promise<Objection> {
-    const objections = messages.map(({ value }, index) =>
+    // In the order of `values`: each message, and then its timers.
+    const parts: Part[] = [];
+    messages.forEach(({ value, timers = [], timersOnly }, index) => {
+      if (!timersOnly) parts.push({ value, index, place: '' });
+      for (const { name, content } of timers)
+        if (content) parts.push({ value: content.value, index, place: timersOnly ? '' : `timers.${name}: ` });
+    });
+    const objections = parts.map((part, at) =>
       withResult(
-        () => readValue(this.#schema, value),
-        ({ issues }) => (issues === undefined ? null : this.#misfit(values[index], index, issues)),
+        () => readValue(this.#schema, part.value),
+        ({ issues }) => (issues === undefined ? null : this.#misfit(values[at], part, issues)),
         (cause) => {
-          const message = `message ${index}: the schema threw: ${reasonOf(cause)}; nothing was sent`;
+          const { index, place } = part;
+          const message = `message ${index}: ${place}the schema threw: ${reasonOf(cause)}; nothing was sent`;
           return new ValidatorError('INVALID_MESSAGE', message, { details: { index }, cause });
         },
       ),
@@ -123,9 +145,10 @@ export class TypedProducer<Value> {
   }
 
   /** Makes the error for a value whose JSON does not fit. It says so if the value itself fits. */
-  #misfit(value: unknown, index: number, issues: readonly SchemaIssue[]): Objection | Promise<Objection> {
+  #misfit(value: unknown, part: Part, issues: readonly SchemaIssue[]): Objection | Promise<Objection> {
+    const { index, place } = part;
     const refusal = (hint: string): SeriatimError => {
-      const message = `message ${index}: ${describeIssues(issues)}${hint}; nothing was sent`;
+      const message = `message ${index}: ${place}${describeIssues(issues)}${hint}; nothing was sent`;
       return new SeriatimError('INVALID_MESSAGE', message, { details: { index, issues } });
     };
     return withResult(

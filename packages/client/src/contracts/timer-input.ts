@@ -1,0 +1,104 @@
+/** Checks a caller's timers. The broker would refuse a whole request for one wrong timer. */
+import { Buffer } from 'node:buffer';
+import { randomUUID } from 'node:crypto';
+import { isDate } from 'node:util/types';
+import {
+  GROUP_TIMER_BYTES_MAX,
+  GROUP_TIMERS_MAX,
+  type MessageContent,
+  messageSize,
+  TIMER_AT_MIN,
+  TIMER_HEADERS_MAX,
+  TIMER_MESSAGE_BYTES_MAX,
+  TIMER_MILLISECONDS_MAX,
+  TIMER_NAME_BYTES_MAX,
+} from '@seriatim/protocol';
+import { accepting, fromDuration, invalidArgument, object } from './arguments.ts';
+import { SeriatimError, type SeriatimErrorCode } from './error.ts';
+
+/** A checked change of a timer. Without `content`, it cancels the timer. */
+export interface TimerInput {
+  readonly name: string;
+  readonly afterMs?: number;
+  readonly atMs?: number;
+  readonly content?: MessageContent;
+}
+
+type Given = Readonly<Record<string, unknown>>;
+type ContentReader = (timer: Given) => MessageContent;
+
+const FIELDS = ['after', 'at', 'value', 'key', 'headers', 'producerTimestamp'];
+const DAYS = `${TIMER_MILLISECONDS_MAX / 86_400_000} days`;
+const isWithin = (value: unknown, least: number, most: number): boolean =>
+  typeof value === 'number' && value >= least && value <= most;
+const byName = accepting<Given>(
+  'a plain object with a timer or null for each name',
+  (value) =>
+    Object.prototype.toString.call(value) === '[object Object]' && !(Symbol.iterator in Object(value)),
+);
+const timerName = accepting<string>(
+  `a well-formed text of 1 to ${TIMER_NAME_BYTES_MAX} bytes`,
+  (name) =>
+    typeof name === 'string' &&
+    name.isWellFormed() &&
+    isWithin(Buffer.byteLength(name), 1, TIMER_NAME_BYTES_MAX),
+);
+const delay = accepting<number>(`0 ms to ${DAYS}`, (value) => isWithin(value, 0, TIMER_MILLISECONDS_MAX));
+const dueTime = accepting<number>(
+  `a valid Date or milliseconds (not seconds) since 1970, from September 2001 to ${DAYS} ahead`,
+  (value) => isWithin(value, TIMER_AT_MIN, Date.now() + TIMER_MILLISECONDS_MAX),
+);
+
+/** Reads the field `timers` of a message. Undefined: it changes none. */
+export function readTimers(given: unknown, contentOf: ContentReader): TimerInput[] | undefined {
+  const timers = Object.entries(byName(given, 'timers')).map(([name, timer]) => {
+    const field = `timers.${timerName(name, 'timers')}`;
+    if (timer === undefined) throw invalidArgument(field, 'it is undefined; give a timer, or null to cancel');
+    if (timer === null) return { name };
+    const fields = object(timer, field);
+    try {
+      return readTimer(name, only(fields, FIELDS), contentOf);
+    } catch (error) {
+      if (!(error instanceof SeriatimError)) throw error;
+      const details = { ...error.details, timer: name };
+      throw new SeriatimError(error.code, `${field}: ${error.message}`, { details });
+    }
+  });
+  const sizes = timers.flatMap(({ name, content }: TimerInput) =>
+    content ? Buffer.byteLength(name) + messageSize(content, 0) : [],
+  );
+  const bytes = sizes.reduce((sum, size) => sum + size, 0);
+  checkLimit('TOO_MANY_TIMERS', sizes.length, 'timers', GROUP_TIMERS_MAX);
+  checkLimit('TOO_MANY_TIMERS', timers.length - sizes.length, 'timers to cancel', GROUP_TIMERS_MAX);
+  checkLimit('TOO_MANY_TIMERS', bytes, 'bytes of timers', GROUP_TIMER_BYTES_MAX);
+  return timers.length === 0 ? undefined : timers;
+}
+
+/** Reads the argument of `schedule`, or without `contentOf` that of `cancelTimer`. */
+export function readSoleTimer(given: Given, contentOf?: ContentReader): TimerInput {
+  const { name = contentOf && randomUUID() } = given;
+  if (contentOf === undefined) return { name: timerName(name, 'name') };
+  return readTimer(timerName(name, 'name'), only(given, ['group', 'name', ...FIELDS]), contentOf);
+}
+
+function readTimer(name: string, timer: Given, contentOf: ContentReader): TimerInput {
+  const { after, at, key, value, headers, producerTimestamp } = timer;
+  if ((after === undefined) === (at === undefined))
+    throw invalidArgument('after', 'a timer needs exactly one of "after" and "at"');
+  const content = contentOf({ key, value, headers, producerTimestamp });
+  checkLimit('INVALID_MESSAGE', content.headers?.length ?? 0, 'headers in a timer', TIMER_HEADERS_MAX);
+  checkLimit('MESSAGE_TOO_LARGE', messageSize(content, 0), 'bytes in a timer', TIMER_MESSAGE_BYTES_MAX);
+  if (at !== undefined) return { name, content, atMs: Math.ceil(dueTime(isDate(at) ? +at : at, 'at')) };
+  return { name, content, afterMs: Math.ceil(delay(fromDuration(after, 'after'), 'after')) };
+}
+
+function only(timer: Given, known: readonly string[]): Given {
+  const unknown = Object.keys(timer).find((field) => !known.includes(field));
+  if (unknown === undefined) return timer;
+  throw invalidArgument(unknown, `a timer has no such field; there are ${known.join(', ')}`);
+}
+
+function checkLimit(code: SeriatimErrorCode, value: number, unit: string, limit: number): void {
+  if (value <= limit) return;
+  throw new SeriatimError(code, `${value} ${unit} (limit ${limit})`, { details: { value, limit } });
+}
