@@ -1822,9 +1822,9 @@ export interface ConsumeResponse {
   readonly refusedRows: readonly number[];
   /**
    * LEASE_LOST (the token is no longer valid: another may have the group), SETTLEMENT_OUT_OF_ORDER
-   * (NACK or REJECT not of the head, or a sequence that was not delivered with this lease),
+   * (NACK, REJECT or POSTPONE not of the head, or a sequence that did not come with this lease),
    * NOT_LEADER (outcome unknown: resume at the leader), OVERLOADED (too many rows without an
-   * answer: send it again), INVALID_REQUEST.
+   * answer: send it again), UNSUPPORTED (POSTPONE below feature level 8), INVALID_REQUEST.
    */
   readonly refusedCodes: readonly string[];
   readonly events: readonly ConsumeEvent[];
