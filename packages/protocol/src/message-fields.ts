@@ -8,7 +8,7 @@ import { lengthTag, varintSize, WireReader, WireWriter } from './wire.ts';
  */
 export type Fields<T> = {
   readonly [Name in keyof T]?:
-    | (T[Name] extends readonly (infer Item)[]
+    | (NonNullable<T[Name]> extends readonly (infer Item)[]
         ? Item extends number
           ? ArrayLike<number>
           : readonly Fields<Item>[]

@@ -7,9 +7,14 @@
  * lengths in their shortest form, lengths inside the message, and UTF-8 text. It allocates memory
  * per request, not per message.
  */
-import { Buffer, isUtf8 } from 'node:buffer';
-import { type ErrorCode, RefusalError } from './errors.ts';
+import { type Buffer, isUtf8 } from 'node:buffer';
+import type { TimerChange } from './generated/api.ts';
 import { DEFAULT_LIMITS, type ProduceLimits } from './limits.ts';
+import { walkTimer } from './timer-walker.ts';
+import { TIMER_HEADERS_MAX } from './timers.ts';
+import { WalkCursor } from './walk-cursor.ts';
+
+export { type WalkDetails, WalkError } from './walk-cursor.ts';
 
 /**
  * Positions of the messages in a request, in columns: one row per message, in the request's order.
@@ -45,42 +50,14 @@ export interface WalkedOrderedProduce extends WalkedMessages {
   readonly runSequences: readonly number[];
   /** Empty, or one value per run: the group sequence that its first message must get; 0: any. */
   readonly runExpectedSequences: readonly number[];
+  /** Left out if there are none. The router checks that they fit the messages. */
+  readonly timers?: readonly TimerChange[] | undefined;
 }
 
 /** A checked ProduceRequest. No message has a group. */
 export interface WalkedProduce extends WalkedMessages {
   readonly topic: string;
   readonly partition: number;
-}
-
-/**
- * Details of a {@link WalkError}: the message, the value and the limit. The error's text has them
- * too.
- */
-export interface WalkDetails {
-  /**
-   * Index of the message in the request, from 0; undefined if the error is outside of the messages.
-   */
-  readonly messageIndex?: number | undefined;
-  readonly value?: number | undefined;
-  readonly limit?: number | undefined;
-}
-
-/** The error for an invalid produce request. Nothing of the request was applied. */
-export class WalkError extends RefusalError {
-  readonly messageIndex: number | undefined;
-  readonly value: number | undefined;
-  readonly limit: number | undefined;
-
-  constructor(code: ErrorCode, what: string, details: WalkDetails = {}) {
-    const where = details.messageIndex === undefined ? 'request' : `message ${details.messageIndex}`;
-    const value = details.value === undefined ? '' : `: ${details.value}`;
-    const limit = details.limit === undefined ? '' : ` (limit ${details.limit})`;
-    super(code, `${where}: ${what}${value}${limit}; nothing of the request was applied`);
-    this.messageIndex = details.messageIndex;
-    this.value = details.value;
-    this.limit = details.limit;
-  }
 }
 
 // Tag bytes: field number << 3 | wire type (0 varint, 2 length-delimited).
@@ -91,7 +68,7 @@ const TAG_FIELD_5 = 0x2a;
 const TAG_TIMESTAMP = 0x20;
 const TAG_MESSAGES = 0x7a;
 
-const ORDERED_PRODUCE_FIELDS: readonly number[] = [1, 2, 3, 4, 5, 6, 15];
+const ORDERED_PRODUCE_FIELDS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 15];
 const PRODUCE_FIELDS: readonly number[] = [1, 2, 15];
 const MESSAGE_FIELDS: readonly number[] = [1, 2, 3, 4, 5];
 const HEADER_FIELDS: readonly number[] = [1, 2];
@@ -100,7 +77,6 @@ const UINT32_MAX = 0xffff_ffff;
 /** Number of values in a row: start, end, group start, group end. */
 const COLUMNS = 4;
 const ROWS_AT_FIRST = 1024;
-const NOTHING: Buffer = Buffer.alloc(0);
 
 /**
  * Checks one request after another. It is synchronous and not re-entrant, so a node needs only one.
@@ -128,6 +104,7 @@ export class MessageWalker {
     const runSequences: number[] = [];
     const runExpectedSequences: number[] = [];
     let topic = '';
+    let timers: TimerChange[] | undefined;
     let producerId = 0;
     let producerEpoch = 0;
     let seen = 0;
@@ -155,6 +132,9 @@ export class MessageWalker {
       } else if (tag === 0x32 || tag === 0x30) {
         const name = 'run_expected_sequences';
         at.repeated(tag === 0x32, name, Number.MAX_SAFE_INTEGER, countMax, runExpectedSequences);
+      } else if (tag === 0x3a) {
+        timers ??= [];
+        timers.push(this.#timer(bytes, timers.length));
       } else throw at.unexpected(start, ORDERED_PRODUCE_FIELDS);
     }
     // Field by field: spreading objects costs more than walking a small request.
@@ -172,6 +152,7 @@ export class MessageWalker {
       runLengths,
       runSequences,
       runExpectedSequences,
+      timers,
     };
     this.#checkRuns(walked);
     return walked;
@@ -209,6 +190,7 @@ export class MessageWalker {
     this.#at.bytes = bytes;
     this.#at.position = 0;
     this.#at.messageIndex = -1;
+    this.#at.timerIndex = -1;
     this.#count = 0;
     this.#groupWanted = groupWanted;
     const limit = this.#limits.requestBytesMax;
@@ -266,6 +248,17 @@ export class MessageWalker {
     at.position = position;
   }
 
+  #timer(bytes: Buffer, index: number): TimerChange {
+    const at = this.#at;
+    const limit = this.#limits.requestMessagesMax;
+    if (index === limit)
+      throw at.fail('too many timer changes, at least', limit + 1, limit, 'BATCH_TOO_LARGE');
+    at.timerIndex = index;
+    const change = walkTimer(at, (from, end) => this.#message(bytes, from, from, end));
+    at.timerIndex = -1;
+    return change;
+  }
+
   #message(bytes: Buffer, start: number, from: number, end: number): void {
     const at = this.#at;
     let position = from;
@@ -296,6 +289,12 @@ export class MessageWalker {
       } else if (tag === TAG_FIELD_1) seen = at.once(seen, 1, 'key');
       else this.#header(bytes, position, fieldEnd, ++headers);
       position = fieldEnd;
+    }
+    if (at.timerIndex >= 0) {
+      if ((seen & 4) !== 0)
+        throw at.fail("the message must have no message_group; it gets the timer's group");
+      if (headers > TIMER_HEADERS_MAX) throw at.fail('too many headers', headers, TIMER_HEADERS_MAX);
+      return;
     }
     if (this.#groupWanted) this.#checkGroup(bytes, groupStart, groupEnd);
     else if (groupEnd > groupStart) {
@@ -425,139 +424,4 @@ function sameGroup(walked: WalkedMessages, one: number, other: number): boolean 
     if (buffer[first + index] !== buffer[second + index]) return false;
   }
   return true;
-}
-
-/** A position in a request's bytes and the strict reading of protobuf's primitives at it. */
-class WalkCursor {
-  bytes: Buffer = NOTHING;
-  position = 0;
-  /** Index of the message that is being read; -1 while the request's own fields are read. */
-  messageIndex = -1;
-
-  /**
-   * An error at the current position. Without `code` it is INVALID_MESSAGE inside a message, and
-   * otherwise INVALID_REQUEST.
-   */
-  fail(what: string, value?: number, limit?: number, code?: ErrorCode): WalkError {
-    const inside = this.messageIndex >= 0;
-    return new WalkError(code ?? (inside ? 'INVALID_MESSAGE' : 'INVALID_REQUEST'), what, {
-      messageIndex: inside ? this.messageIndex : undefined,
-      value,
-      limit,
-    });
-  }
-
-  /** The error for bytes that end in the middle of a field. */
-  cut(): WalkError {
-    return this.fail('stops in the middle, after this many bytes', this.bytes.length);
-  }
-
-  /** Marks a singular field as seen. Throws if it was seen before. */
-  once(seen: number, bit: number, name: string): number {
-    if ((seen & bit) !== 0) throw this.fail(`field ${name} is given twice`);
-    return seen | bit;
-  }
-
-  /** The error for an unexpected tag byte at `at`. `known` lists the fields that exist here. */
-  unexpected(at: number, known: readonly number[]): WalkError {
-    const tag = this.varint(at);
-    const field = Math.floor(tag / 8);
-    if (!known.includes(field)) return this.fail('unknown field', field);
-    if (this.position > at + 1) return this.fail('a tag is not in its shortest form; field', field);
-    return this.fail(`wire type ${tag & 7} is wrong for field`, field);
-  }
-
-  /**
-   * Reads the length at `from`, and moves `position` after it. The caller checks whether the
-   * content is complete.
-   */
-  length(from: number): number {
-    const first = this.bytes[from] as number;
-    if (first < 0x80) {
-      this.position = from + 1;
-      return first;
-    }
-    const value = this.varint(from);
-    if (this.bytes[this.position - 1] === 0) throw this.fail('a length is not in its shortest form', value);
-    return value;
-  }
-
-  /**
-   * Reads the varint at `from`, and moves `position` after it. Values above 2^53 are not exact, but
-   * stay above 2^53.
-   */
-  varint(from: number): number {
-    const { bytes } = this;
-    let value = 0;
-    let scale = 1;
-    for (let position = from; position < from + 10; position++) {
-      if (position >= bytes.length) throw this.cut();
-      const byte = bytes[position] as number;
-      value += (byte & 0x7f) * scale;
-      if (byte < 0x80) {
-        this.position = position + 1;
-        return value;
-      }
-      scale *= 128;
-    }
-    throw this.fail('a number is longer than 10 bytes');
-  }
-
-  /** Reads the varint at `position`. Throws if it is above `limit`. */
-  number(name: string, limit: number): number {
-    const value = this.varint(this.position);
-    if (value > limit) throw this.fail(`${name} is too large`, value, limit);
-    return value;
-  }
-
-  /**
-   * Skips the 64-bit varint at `from`, which must end before `end`. Gives the position after it.
-   */
-  skipInt64(from: number, end: number, name: string): number {
-    for (let position = from; position < from + 10; position++) {
-      if (position >= end) throw this.fail(`field ${name} runs over the end of its message`);
-      const byte = this.bytes[position] as number;
-      if (byte >= 0x80) continue;
-      if (position === from + 9 && byte > 1) break;
-      return position + 1;
-    }
-    throw this.fail(`field ${name} has more than 64 bits`);
-  }
-
-  /** Reads a string field of the request itself at `position`, after its tag. */
-  string(name: string): string {
-    const length = this.length(this.position);
-    const end = this.position + length;
-    if (end > this.bytes.length) throw this.cut();
-    const content = this.bytes.subarray(this.position, end);
-    if (!isUtf8(content)) throw this.fail(`field ${name} is not UTF-8`);
-    this.position = end;
-    return content.toString('utf8');
-  }
-
-  /**
-   * Reads values of a repeated number at `position`, after the tag: a packed array if `packed`,
-   * otherwise a single value.
-   */
-  repeated(packed: boolean, name: string, limit: number, countMax: number, into: number[]): void {
-    let end = this.position + 1; // a single value: the loop runs once
-    if (packed) {
-      const length = this.length(this.position);
-      end = this.position + length;
-      if (end > this.bytes.length) throw this.cut();
-    }
-    while (this.position < end) {
-      if (into.length === countMax) {
-        throw this.fail(
-          `${name} has more values than a request may have messages`,
-          undefined,
-          countMax,
-          'BATCH_TOO_LARGE',
-        );
-      }
-      into.push(this.number(name, limit));
-      if (!packed) return;
-    }
-    if (this.position > end) throw this.fail(`${name} runs over its length`);
-  }
 }

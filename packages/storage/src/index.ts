@@ -35,6 +35,6 @@ export {
   GroupTable,
   type GroupTableOptions,
 } from './tables/group-table.ts';
-export type { KeySnapshot } from './tables/key-slab.ts';
+export { KEY_BYTES_MAX, KeySlab, type KeySnapshot } from './tables/key-slab.ts';
 export { KeyTable } from './tables/key-table.ts';
 export { Column, PagedMap, SharedPages } from './tables/shared-pages.ts';

@@ -4,7 +4,7 @@ import type { MethodDefinition } from '@grpc/grpc-js';
 import { type Methods, REQUEST_TYPES, type SmallCalls } from '@seriatim/protocol';
 import type { Caller } from '../access/caller.ts';
 import type { BackupAnswers } from '../backup/service.ts';
-import { RELAY_LEVEL } from '../meta/model.ts';
+import { RELAY_LEVEL, TIMERS_LEVEL } from '../meta/model.ts';
 import { serveLeader } from '../partition-calls/leader-call.ts';
 import { VERSION } from '../runtime/version.ts';
 import { DESCRIBE_HANDLERS } from './admin/describe.ts';
@@ -15,6 +15,7 @@ import { listRepairs, REPAIR_HANDLERS } from './admin/repairs.ts';
 import { previewRetention, RETENTION_PREVIEW } from './admin/retention-preview.ts';
 import { listRoutes } from './admin/routes.ts';
 import { SUBSCRIPTION_HANDLERS } from './admin/subscriptions.ts';
+import { TIMER_HANDLERS } from './admin/timers.ts';
 import { TOPIC_HANDLERS } from './admin/topics.ts';
 import type { ApiContext, Handlers } from './context.ts';
 import { serveFetch } from './fetch/group-fetch.ts';
@@ -25,6 +26,13 @@ import { openWriter } from './produce/open-writer.ts';
 const EVENTS_DEFAULT = 100;
 /** First epoch of a producer id. */
 const FIRST_EPOCH = 1;
+/** Request types that a node lists only from a feature level on. */
+const REQUEST_LEVELS: Readonly<Record<number, number>> = {
+  [REQUEST_TYPES.RELAY]: RELAY_LEVEL,
+  [REQUEST_TYPES.WORK]: RELAY_LEVEL,
+  [REQUEST_TYPES.LIST_TIMERS]: TIMERS_LEVEL,
+  [REQUEST_TYPES.CANCEL_TIMER]: TIMERS_LEVEL,
+};
 /** What one step of a stream may take. */
 export const STEP_MILLISECONDS = 30_000;
 
@@ -87,11 +95,12 @@ const HANDLERS: Handlers<Exclude<keyof SmallCalls, keyof BackupAnswers | 'GetOve
   ...TOPIC_HANDLERS,
   ...DESCRIBE_HANDLERS,
   ...MOVE_HANDLERS,
+  ...TIMER_HANDLERS,
   GetCapabilities: async ({ limits: all, state: { featureLevel } }) => {
     const { messageBytesMax, requestBytesMax, requestMessagesMax, groupBytesMax } = all;
     const limits = { messageBytesMax, requestBytesMax, requestMessagesMax, groupBytesMax };
     const requestTypes = Object.values(REQUEST_TYPES).filter(
-      (type) => featureLevel >= RELAY_LEVEL || (type !== REQUEST_TYPES.RELAY && type !== REQUEST_TYPES.WORK),
+      (type) => featureLevel >= (REQUEST_LEVELS[type] ?? 0),
     );
     return { requestTypes, version: VERSION, featureLevel, ...limits };
   },

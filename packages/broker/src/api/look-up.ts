@@ -2,6 +2,7 @@
 import type { NodeId } from '@seriatim/multiraft';
 import { type ErrorCode, type ProduceLimits, RefusalError } from '@seriatim/protocol';
 import type { MetaView, PartitionView, TopicView } from '../contracts/cluster.ts';
+import { TIMERS_LEVEL } from '../meta/model.ts';
 
 /**
  * This node's copy of the meta state does not have what a request names. The copy may be behind, so
@@ -101,6 +102,16 @@ export function requireProducer(state: MetaView, producerId: number): void {
   throw new AbsentError(
     'INVALID_REQUEST',
     `producer_id ${producerId} was never given out; InitProducer and OpenWriter give one; nothing was applied`,
+  );
+}
+
+/** Throws UNSUPPORTED until the upgrade is finished, and NOT_READY while a new cluster forms. */
+export function requireTimers({ featureLevel }: MetaView): void {
+  if (featureLevel >= TIMERS_LEVEL) return;
+  if (featureLevel === 0) throw new RefusalError('NOT_READY', 'timers work when every node has started once');
+  throw new AbsentError(
+    'UNSUPPORTED',
+    `timers need feature level ${TIMERS_LEVEL}, and the cluster has ${featureLevel}; upgrade all nodes, then run: seriatim cluster upgrade --finish`,
   );
 }
 

@@ -3,7 +3,7 @@
  * the same way in a process and in a simulation.
  */
 import { META_SHARD, type NodeId, type ShardId } from '@seriatim/multiraft';
-import type { ErrorCode, Route, TopicSettings } from '@seriatim/protocol';
+import type { ErrorCode, Route, TimerChange, TopicSettings } from '@seriatim/protocol';
 import type { ReplicaId } from '@seriatim/raft';
 
 /** Assigned by the meta shard and never reused. */
@@ -39,11 +39,20 @@ export interface AppendBatch {
    * for producers with an id.
    */
   readonly expectedSequence?: readonly number[] | undefined;
-  /** CRC-32 of the run's bytes in `body`. */
+  /** CRC-32 of the run's bytes in `body`, and of its timer changes. */
   readonly checksum: number[];
   /** End of the run in `body`. The run starts where the previous one ends. */
   readonly bodyEnd: number[];
   readonly body: Uint8Array;
+  /** Missing if no run changes timers. Since feature level 8. */
+  readonly timers?: readonly (RunTimers | null)[] | undefined;
+}
+
+/** What one run of a batch does to the timers of its group. */
+export interface RunTimers {
+  /** The run's messages are placeholders. They count for their producer, but are not stored. */
+  readonly timersOnly: boolean;
+  readonly changes: readonly Omit<TimerChange, 'group' | 'timersOnly'>[];
 }
 
 export const RUN_STORED = 0;

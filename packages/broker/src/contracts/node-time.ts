@@ -11,6 +11,8 @@ export interface NodeTime extends Clock {
   readonly canStamp: boolean;
   /** See {@link timeAgo}. */
   ago(milliseconds: number): number;
+  /** The time that most clocks have reached, milliseconds since 1970. Null: no majority agrees. */
+  majorityTime(): number | null;
 }
 
 /** How a node's clock is doing. All times are milliseconds. */
@@ -31,6 +33,19 @@ export interface ClockHealth {
  */
 export function timeAgo(clock: Clock | NodeTime, milliseconds: number): number {
   return 'ago' in clock ? clock.ago(milliseconds) : clock.wallTime() - milliseconds;
+}
+
+/** The time by which timers fire: both this node and a majority have reached it. Null: none. */
+export function agreedTime(clock: Clock | NodeTime): number | null {
+  const time = 'majorityTime' in clock ? clock.majorityTime() : clock.wallTime();
+  return time === null ? null : Math.min(time, clock.wallTime());
+}
+
+/** The time from which a new timer counts. It errs towards later, but not by a wrong clock. */
+export function timerStart(clock: Clock | NodeTime): number | null {
+  const own = clock.wallTime();
+  const time = 'majorityTime' in clock ? clock.majorityTime() : own;
+  return time === null || own > time + SKEW_MILLISECONDS_MAX ? time : Math.max(time, own);
 }
 
 /** True if only a wrong clock can have made this stamp. */

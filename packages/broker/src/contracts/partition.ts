@@ -4,6 +4,7 @@ import type { AppendAnswer, AppendBatch, Offset, TopicId, WriterOpening, WriterP
 import type { PartitionDispatch } from './consume.ts';
 import type { FoundGroups, GroupPage } from './sleep.ts';
 import type { PartitionAdministration, SubscriptionId } from './subscription.ts';
+import type { PartitionTimers, TimerFigures } from './timers.ts';
 
 /** A partition's replica on this node. */
 export interface Partition {
@@ -65,6 +66,8 @@ export interface Partition {
    * replica does not lead.
    */
   previewRetention(change: RetentionChange): Promise<RetentionPreview>;
+  readonly timers: PartitionTimers;
+  timerFigures(): TimerFigures;
 }
 
 /** The topic's limits after a change; 0: none. */

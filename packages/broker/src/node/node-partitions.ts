@@ -45,6 +45,7 @@ interface Context extends IndexOptions, Pick<ControlContext, 'clock' | 'state' |
   readonly disk: PartitionStorage;
   readonly clockTrusted: () => boolean;
   readonly retentionMs: number;
+  readonly timersPerSecondMax: number;
   readonly removeRoutes: MetaService['removeRoutes'];
   // NodeServices describes the next two.
   readonly partitionOf: (topic: TopicId, group: string) => Promise<number>;
@@ -71,6 +72,8 @@ export class NodePartitions implements LocalPartitions {
   /** Each is used once. */
   readonly #recovered: Map<ShardId, RecoveredShard>;
   readonly #open = new Map<ShardId, OpenPartition>();
+  /** When the timers that all partitions have fired are within `timersPerSecondMax` again. */
+  #pacedUntil = 0;
 
   constructor(context: Context) {
     this.#context = context;
@@ -106,6 +109,11 @@ export class NodePartitions implements LocalPartitions {
       partition,
       clock,
       clockTrusted,
+      paceTimers: (count) => {
+        this.#pacedUntil =
+          Math.max(this.#pacedUntil, clock.now()) + (1_000 * count) / this.#context.timersPerSecondMax;
+        return this.#pacedUntil;
+      },
       diskHasRoom: () => disk.hasRoom(shard),
       majorityHasRoom: () => disk.majorityHasRoom(shard),
       topic: wanted.topic.id,

@@ -62,6 +62,7 @@ export function openServices(foundation: Foundation): Services {
     ...foundation,
     deadLetters,
     retentionMs: config.retentionCheckMilliseconds,
+    timersPerSecondMax: config.timersPerSecondMax,
     removeRoutes: (...removal) => meta.removeRoutes(...removal),
     partitionOf: async (topic, group) => (await placeOfGroup(ports, topic, group))?.partition ?? -1,
     askOtherReplicas: (shard, names, applied) => askOtherReplicas(ports, { shard, names, applied }),

@@ -6,8 +6,9 @@
  * of each run, and then the body. The fields of a run are:
  * - v start of the group's name within the run, v length of the name
  * - v route epoch, v number of messages, v producer sequence
- * - v expected sequence (only in version 2)
+ * - v expected sequence (since version 2)
  * - u32 CRC-32, v length of the run in the body
+ * - its timer changes, see {@link RUN_TIMERS} (since version 3)
  *
  * An answer has u8 version and u8 type. A refusal (type 1) continues with u8 "not applied", text
  * code and text description. A receipt (type 0) continues with v time stamp and these lists, each
@@ -16,7 +17,7 @@
  * - errors: v run, text code, text description; in version 2 also v current sequence + 1 (0: none)
  * - runs that another partition stores (only in version 2): v run, v partition
  *
- * A node uses version 2 only when it needs those fields, so older nodes understand everything else.
+ * A node uses the lowest version that has the needed fields, so older nodes understand the rest.
  */
 import { ByteReader, ByteWriter, DecodeError } from '@seriatim/bytes';
 import type { ShardId } from '@seriatim/multiraft';
@@ -27,22 +28,44 @@ import {
   type AppendRefusal,
   RUN_UNKNOWN,
   type RunError,
+  type RunTimers,
   type StoredElsewhere,
 } from '../contracts/cluster.ts';
-import { type Field, flag, list, readVersion, record, text, varint } from '../peer/codec.ts';
+import {
+  bytes as bytesField,
+  type Field,
+  flag,
+  list,
+  nullable,
+  readVersion,
+  record,
+  text,
+  varint,
+} from '../peer/codec.ts';
 
 const VERSION = 1;
 const VERSION_WITH_EXPECTATIONS = 2;
+const VERSION_WITH_TIMERS = 3;
 const RECEIPT = 0;
 const REFUSAL = 1;
 /** More runs cannot fit into a request. The limit stops a corrupt count from filling memory. */
 const RUNS_MAX = 1_000_000;
 
+export const RUN_TIMERS: Field<RunTimers | null> = nullable(
+  record({
+    timersOnly: flag,
+    changes: list(
+      record({ name: text, cancel: flag, afterMs: varint, atMs: varint, message: nullable(bytesField) }),
+    ),
+  }),
+);
+
 /** Encodes a request in parts. The last part is the batch's own body, not a copy. */
 export function encodeAppendBatch(batch: AppendBatch): readonly Uint8Array[] {
   const writer = new ByteWriter(64 + batch.runs * 24);
-  const { expectedSequence } = batch;
-  writer.u8(expectedSequence === undefined ? VERSION : VERSION_WITH_EXPECTATIONS);
+  const { expectedSequence, timers } = batch;
+  const version = timers ? VERSION_WITH_TIMERS : expectedSequence ? VERSION_WITH_EXPECTATIONS : VERSION;
+  writer.u8(version);
   writer.varint(batch.shard);
   writer.varint(batch.producerId);
   writer.varint(batch.producerEpoch);
@@ -57,9 +80,10 @@ export function encodeAppendBatch(batch: AppendBatch): readonly Uint8Array[] {
     writer.varint(batch.routeEpoch[run] as number);
     writer.varint(batch.count[run] as number);
     writer.varint(batch.producerSequence[run] as number);
-    if (expectedSequence !== undefined) writer.varint(expectedSequence[run] ?? 0);
+    if (version > VERSION) writer.varint(expectedSequence?.[run] ?? 0);
     writer.u32(batch.checksum[run] as number);
     writer.varint(end - start);
+    if (timers) RUN_TIMERS.write(writer, timers[run] ?? null);
     start = end;
   }
   return [writer.view(), batch.body];
@@ -68,7 +92,9 @@ export function encodeAppendBatch(batch: AppendBatch): readonly Uint8Array[] {
 /** Decodes a batch. Its body is a view of `bytes`. Throws a DecodeError for malformed bytes. */
 export function decodeAppendBatch(bytes: Uint8Array): AppendBatch {
   const reader = new ByteReader(bytes);
-  const expecting = readVersion(reader, VERSION_WITH_EXPECTATIONS) === VERSION_WITH_EXPECTATIONS;
+  const version = readVersion(reader, VERSION_WITH_TIMERS);
+  const expecting = version > VERSION;
+  const timers: (RunTimers | null)[] | null = version === VERSION_WITH_TIMERS ? [] : null;
   const shard = reader.varint() as ShardId;
   const producerId = reader.varint();
   const producerEpoch = reader.varint();
@@ -94,6 +120,7 @@ export function decodeAppendBatch(bytes: Uint8Array): AppendBatch {
     if (expecting) expectedSequence.push(reader.varint());
     columns.checksum.push(reader.u32());
     start += reader.varint();
+    timers?.push(RUN_TIMERS.read(reader));
     if (nameEnd > start) throw new DecodeError(`the group name of run ${run} is not inside the run`);
     columns.groupStart.push(nameStart);
     columns.groupEnd.push(nameEnd);
@@ -102,6 +129,7 @@ export function decodeAppendBatch(bytes: Uint8Array): AppendBatch {
   if (reader.remaining !== start)
     throw new DecodeError(`the body has ${reader.remaining} bytes, but its runs have ${start}`);
   const batch = { shard, producerId, producerEpoch, runs, ...columns, body: reader.view(start) };
+  if (timers !== null) return { ...batch, expectedSequence, timers };
   return expecting ? { ...batch, expectedSequence } : batch;
 }
 

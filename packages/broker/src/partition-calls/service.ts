@@ -4,6 +4,7 @@ import { APPEND } from './partition-appender.ts';
 import { readRange } from './read-range.ts';
 import { FIND_GROUPS, LIST_GROUPS } from './sleeping-groups.ts';
 import { GROUP_STATUS, PARTITION_STATUS } from './status.ts';
+import { CANCEL_TIMER, LIST_TIMERS } from './timers.ts';
 
 /** Answers the calls that other nodes make for their producers and readers. */
 export function servePartitionCalls(ports: CallPorts): void {
@@ -14,4 +15,6 @@ export function servePartitionCalls(ports: CallPorts): void {
   serveLeader(ports, OPEN_WRITER);
   serveLeader(ports, FIND_GROUPS);
   serveLeader(ports, LIST_GROUPS);
+  serveLeader(ports, LIST_TIMERS);
+  serveLeader(ports, CANCEL_TIMER);
 }

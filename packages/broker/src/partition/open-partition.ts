@@ -22,15 +22,18 @@ import type {
 } from '../contracts/partition.ts';
 import type { FoundGroups, GroupPage } from '../contracts/sleep.ts';
 import type { SubscriptionId } from '../contracts/subscription.ts';
+import type { TimerFigures } from '../contracts/timers.ts';
 import { GroupAdministration } from './admin/group-administration.ts';
 import { RetentionCheck } from './admin/retention/retention-check.ts';
 import { SubscriptionMeter } from './admin/subscription-meter.ts';
+import { TimerAdministration } from './admin/timer-administration.ts';
 import { GroupExpiry } from './append/group-expiry.ts';
 import { GroupSleep } from './append/group-sleep.ts';
 import { IdleGroups } from './append/idle-groups.ts';
 import { PartitionLeader } from './append/partition-leader.ts';
 import { notLeading } from './append/proposed.ts';
 import { RouteRemover } from './append/route-remover.ts';
+import { TimerFiring } from './append/timer-firing.ts';
 import { UnusedRoutes } from './append/unused-routes.ts';
 import { WriterOpener } from './append/writer-opener.ts';
 import { defaultSubscriptionLimits, type SubscriptionLimits } from './dispatch/limits.ts';
@@ -78,6 +81,8 @@ class LocalPartition implements OpenPartition {
   readonly partition: number;
   readonly state: PartitionState;
   readonly administration: GroupAdministration;
+  readonly timers: TimerAdministration;
+  readonly #firing: TimerFiring;
   readonly #subscriptions: PartitionSubscriptions;
   readonly #clock: Clock;
   readonly #config: PartitionConfig;
@@ -132,7 +137,8 @@ class LocalPartition implements OpenPartition {
       figuresOf: (dispatcher) => meter.figures(dispatcher),
       keptFor: (subscription) => this.#retention.keptFor(subscription),
     });
-    const inUse = (group: number): boolean => subscriptions.uses(group);
+    const inUse = (group: number): boolean =>
+      subscriptions.uses(group) || state.timers.has(group) || leader.timers.isChanging(group);
     const goesBack = (): boolean => this.administration.goesBack;
     this.#leader = leader;
     this.#subscriptions = subscriptions;
@@ -151,6 +157,12 @@ class LocalPartition implements OpenPartition {
       idleGroups: this.#idleGroups,
     });
     this.administration = new GroupAdministration({ ...context, leader, sleep, subscriptions });
+    this.#firing = new TimerFiring({ ...context, leader });
+    this.timers = new TimerAdministration({
+      state,
+      leader,
+      confirm: (by) => this.confirmedHighWatermark(by),
+    });
     this.#retention = new RetentionCheck({ ...context, source, subscriptions, goesBack });
     this.#listen(source);
   }
@@ -162,6 +174,7 @@ class LocalPartition implements OpenPartition {
         this.#subscriptions.advanced();
         this.#idleGroups.check();
       },
+      timersChanged: () => this.#firing.check(),
       sealed: () => this.#waiters.wakeAll(),
       repositioned: (subscription) => this.#subscriptions.repositioned(subscription as SubscriptionId),
       forgotten: (groups) => this.#subscriptions.forgotten(groups),
@@ -172,6 +185,7 @@ class LocalPartition implements OpenPartition {
         this.#leadership = leadership;
         this.#leader.onLeadership(leadership);
         this.#subscriptions.onLeadership(leadership);
+        this.#firing.check();
         this.#idleGroups.check();
       },
     });
@@ -283,6 +297,10 @@ class LocalPartition implements OpenPartition {
     return hasBegun ? Math.max(0, count + this.groupCount() - this.#routes.count()) : 0;
   }
 
+  timerFigures(): TimerFigures {
+    return this.#firing.figures();
+  }
+
   previewRetention(change: RetentionChange): Promise<RetentionPreview> {
     return this.#retention.preview(change);
   }
@@ -291,6 +309,7 @@ class LocalPartition implements OpenPartition {
     this.#closed = true;
     this.#cancelRetention();
     this.#expiry.stop();
+    this.#firing.stop();
     this.#idleGroups.stop();
     this.#remover.stop();
     this.#sleeping.close();

@@ -28,6 +28,8 @@ export const CALL_KINDS = {
   relay: 63,
   findGroups: 64,
   listGroups: 65,
+  listTimers: 66,
+  cancelTimer: 67,
 } as const;
 
 /** One kind of call, and how its request and its answer travel. */

@@ -181,6 +181,7 @@ export class RaftCluster {
       catchUp: async () => {},
       deadLetters: { write: async () => ({ type: 'retry' }) },
       retentionMs: 60_000,
+      timersPerSecondMax: 20_000,
     });
     const ports = { node: id, clock, leaders, partitions, calls };
     serveAdministration(ports);

@@ -54,6 +54,7 @@ export const ALONE = {
     throw new RefusalError('NOT_READY', 'other partitions can not be asked here');
   },
   onCleanup: () => {},
+  paceTimers: () => 0,
 } satisfies Partial<NodeServices>;
 
 /** A partition on a shard that a test drives by hand. */

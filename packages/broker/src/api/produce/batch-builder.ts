@@ -1,7 +1,8 @@
 /** Builds one {@link AppendBatch} per partition out of a request's runs. */
-import { crc32 } from '@seriatim/bytes';
+import { ByteWriter, crc32 } from '@seriatim/bytes';
 import type { WalkedMessages } from '@seriatim/protocol';
-import type { AppendBatch, PartitionView } from '../../contracts/cluster.ts';
+import type { AppendBatch, PartitionView, RunTimers } from '../../contracts/cluster.ts';
+import { RUN_TIMERS } from '../../partition-calls/append-codec.ts';
 import type { RequestRuns } from './request-runs.ts';
 
 /** A batch for one partition. `runs` maps its rows to the runs of the request. */
@@ -87,8 +88,26 @@ function buildBatch(
     batch.checksum.push(crc32(new Uint8Array(buffer, byteOffset + runStart, length - runStart)));
     batch.bodyEnd.push(length);
   }
-  if (runs.expectedSequence.length === 0) return batch;
-  return { ...batch, expectedSequence: list.map((run) => runs.expectedSequence[run] ?? 0) };
+  const full =
+    runs.timers === undefined
+      ? batch
+      : withTimers(
+          batch,
+          list.map((run) => runs.timers?.[run] ?? null),
+        );
+  if (runs.expectedSequence.length === 0) return full;
+  return { ...full, expectedSequence: list.map((run) => runs.expectedSequence[run] ?? 0) };
+}
+
+/** The checksums cover the changes, so a run with other changes never counts as a retry. */
+function withTimers(batch: AppendBatch, timers: readonly (RunTimers | null)[]): AppendBatch {
+  const writer = new ByteWriter(256);
+  const checksum = batch.checksum.map((ofBody, run) => {
+    writer.reset();
+    if (timers[run]) RUN_TIMERS.write(writer, timers[run]);
+    return writer.length === 0 ? ofBody : crc32(writer.view(), ofBody);
+  });
+  return { ...batch, checksum, timers };
 }
 
 /**

@@ -100,13 +100,15 @@ export class ProduceAnswer {
       for (let at = first; at < end; at++) {
         const message = order[at] ?? 0;
         this.#statuses[message] = status === RUN_STORED ? MESSAGE_STATUS_STORED : MESSAGE_STATUS_DUPLICATE;
+        // Placeholders have no offset and no sequence.
+        if (sequence === 0) continue;
         this.#offsets[message] = offset + at - first;
         this.#sequences[message] = sequence + at - first;
       }
       this.#successful += end - first;
       if (elsewhere.some((other) => other.run === row)) return;
       messages += end - first;
-      baseOffset = Math.min(baseOffset, offset);
+      if (sequence > 0) baseOffset = Math.min(baseOffset, offset);
     });
     for (const error of receipt.errors) {
       const run = planned.runs[error.run];
@@ -116,6 +118,7 @@ export class ProduceAnswer {
       this.#fail(run, partition, code, message, notApplied, leader, currentSequence);
     }
     if (messages === 0) return;
+    if (baseOffset === Number.POSITIVE_INFINITY) baseOffset = 0;
     this.#responses.push({ partition, messages, baseOffset, timestampMs: receipt.timestamp, leader });
   }
 

@@ -11,10 +11,18 @@ import { type AppendReceipt, RUN_REFUSED, RUN_STORED, type TopicView } from '../
 import { appendToLeader } from '../../partition-calls/partition-appender.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
 import type { ApiContext } from '../context.ts';
-import { leaderAddress, readyTopic, requirePartition, requireProducer, withoutRoute } from '../look-up.ts';
+import {
+  leaderAddress,
+  readyTopic,
+  requirePartition,
+  requireProducer,
+  requireTimers,
+  withoutRoute,
+} from '../look-up.ts';
 import { type PlannedBatch, planBatches } from './batch-builder.ts';
 import { ProduceAnswer } from './produce-answer.ts';
 import { type RequestRuns, RunBuilder, routeAgain, UNROUTED } from './request-runs.ts';
+import { timersOfRuns } from './request-timers.ts';
 
 /** Runs that are copied into batches without a break: a few milliseconds of work. */
 const RUNS_AT_ONCE = 4_096;
@@ -51,11 +59,16 @@ export class ProduceHandler {
    */
   async orderedProduce(bytes: Buffer, deadline: number, admit: AdmitProduce): Promise<Buffer> {
     const walked = this.#walker.orderedProduce(bytes);
-    admit(walked.topic, walked.count);
+    admit(walked.topic, Math.max(walked.count, walked.timers?.length ?? 0));
     requireProducer(this.#context.state, walked.producerId);
+    if (walked.timers !== undefined) requireTimers(this.#context.state);
     const topic = readyTopic(this.#context.state, walked.topic);
     this.#count(walked.count, bytes.length);
-    const runs = this.#runs.build(walked, topic);
+    const plain = this.#runs.build(walked, topic);
+    const runs =
+      walked.timers === undefined
+        ? plain
+        : { ...plain, timers: timersOfRuns(walked, plain, this.#context.clock.wallTime()) };
     const answer = new ProduceAnswer(walked.count, runs, (node) => leaderAddress(this.#context.state, node));
     const routed: number[] = [];
     const unrouted: number[] = [];

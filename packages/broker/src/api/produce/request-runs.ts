@@ -4,7 +4,7 @@
  * looked up once per request.
  */
 import { RefusalError, type WalkedOrderedProduce } from '@seriatim/protocol';
-import type { MetaView, TopicView } from '../../contracts/cluster.ts';
+import type { MetaView, RunTimers, TopicView } from '../../contracts/cluster.ts';
 import type { ApiContext } from '../context.ts';
 
 /** No route is known. */
@@ -26,6 +26,8 @@ export interface RequestRuns {
   readonly partition: number[];
   /** The epoch of the group's route. */
   readonly routeEpoch: number[];
+  /** Missing if the request changes no timers. */
+  readonly timers?: readonly (RunTimers | null)[];
 }
 
 /**

@@ -141,6 +141,10 @@ export class NodeClock implements NodeTime {
     return Math.max(0, this.#gaps.before(this.wallTime(), age));
   }
 
+  majorityTime(): number | null {
+    return this.#agreed === null ? null : Math.round(this.#agreed + this.now());
+  }
+
   health(): ClockHealth {
     const { milliseconds, at } = this.#jump;
     const isDisputed = this.#agreed === null && !agree(this.#spread, 0);

@@ -71,6 +71,8 @@ export interface Settings {
   readonly catchUpBytesPerSecondMax: number;
   /** Time between two looks at what retention may remove. */
   readonly retentionCheckMilliseconds: number;
+  /** Timers that all partitions fire together while this node leads them. Others are late. */
+  readonly timersPerSecondMax: number;
   /**
    * Free space on the disk of the data directory. Below `produceBytesMin` messages are refused;
    * below `runBytesMin` the node copies no more messages.
@@ -155,6 +157,7 @@ export const settingsSchema: z.ZodType<Settings> = z.strictObject({
   entryCacheBytesMax: whole(MEBIBYTE, 65_536 * MEBIBYTE).default(128 * MEBIBYTE),
   catchUpBytesPerSecondMax: whole(MEBIBYTE, 65_536 * MEBIBYTE).default(32 * MEBIBYTE),
   retentionCheckMilliseconds: whole(100, 86_400_000).default(10_000),
+  timersPerSecondMax: whole(100, 10_000_000).default(20_000),
   freeSpace: z
     .strictObject({
       produceBytesMin: whole(0, Number.MAX_SAFE_INTEGER).default(512 * MEBIBYTE),

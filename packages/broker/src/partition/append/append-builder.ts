@@ -1,6 +1,7 @@
 /** Writes append commands; the layout is in command.ts. */
 import { ByteWriter } from '@seriatim/bytes';
 import { COMMAND_APPEND, COMMAND_VERSION } from '../state/command.ts';
+import { type Timer, writeTimers } from '../state/timers/timer-list.ts';
 
 /**
  * Builds one log entry. Call {@link begin}, add producers, groups, runs and bodies, then call
@@ -10,6 +11,7 @@ export class AppendBuilder {
   readonly #producers = new ByteWriter(256);
   readonly #names = new ByteWriter(1024);
   readonly #rows = new ByteWriter(4096);
+  readonly #timers = new ByteWriter(64);
   readonly #head = new ByteWriter(64);
   #producerCount = 0;
   #nameCount = 0;
@@ -32,6 +34,7 @@ export class AppendBuilder {
     this.#producers.reset();
     this.#names.reset();
     this.#rows.reset();
+    this.#timers.reset();
     this.#head.reset();
     this.#producerCount = 0;
     this.#nameCount = 0;
@@ -85,6 +88,11 @@ export class AppendBuilder {
     this.#records += count;
   }
 
+  /** Adds the timer changes of the next run. */
+  timers(placeholders: number, changes: readonly Timer[]): void {
+    writeTimers(this.#timers.varint(this.#runs).varint(placeholders), changes);
+  }
+
   /** Adds the bytes of one or more runs. {@link finish} copies them. */
   body(bytes: Uint8Array): void {
     this.#bodies.push(bytes);
@@ -102,6 +110,7 @@ export class AppendBuilder {
     head.varint(this.#nameCount);
     head.raw(this.#names.view());
     head.varint(this.#runs);
+    if (this.#timers.length > 0) this.#rows.raw(this.#timers.view());
     const bodyStart = 6 + head.length + this.#rows.length;
     // Don't use Node's shared pool: caches may keep the entry for long, and it would keep a whole
     // pool slab in memory.

@@ -1,10 +1,11 @@
-import type { AppendBatch, OldRoute } from '../../contracts/cluster.ts';
+import type { AppendBatch, OldRoute, RunTimers } from '../../contracts/cluster.ts';
 import { nameKey } from '../state/former-groups.ts';
 import type { PartitionState } from '../state/partition-state.ts';
 import { WriterFences } from '../state/writer-fences.ts';
 import { AppendBuilder } from './append-builder.ts';
 import type { PendingBatch } from './pending-batch.ts';
 import { PendingRuns } from './pending-runs.ts';
+import type { PendingTimers } from './pending-timers.ts';
 import { RunChecker, VERDICT_DUPLICATE, VERDICT_TAKE } from './run-checker.ts';
 
 /**
@@ -45,6 +46,7 @@ export class EntryPlanner {
   readonly #state: PartitionState;
   readonly #pending = new PendingRuns();
   readonly #fences = new WriterFences();
+  readonly #timers: PendingTimers;
   readonly #checker: RunChecker;
   readonly #builder = new AppendBuilder();
   #generation = 0;
@@ -62,7 +64,8 @@ export class EntryPlanner {
 
   readonly #forgotten: OldRoute[] = [];
 
-  constructor(state: PartitionState) {
+  constructor(state: PartitionState, timers: PendingTimers) {
+    this.#timers = timers;
     this.#state = state;
     this.#checker = new RunChecker(state, this.#pending, this.#fences);
   }
@@ -154,6 +157,7 @@ export class EntryPlanner {
   drop(): void {
     this.#generation++;
     this.#pending.clear();
+    this.#timers.rollBack(0);
     this.#fences.clear();
     this.#checker.closing.clear();
     this.#checker.closingNames.clear();
@@ -194,6 +198,7 @@ export class EntryPlanner {
   /** Undoes everything since {@link begin}. */
   rollBack(): void {
     this.#pending.rollBack(this.#mark);
+    this.#timers.rollBack(this.#mark);
     this.#pending.dropNames(this.#names);
     this.#nextOffset = this.#firstOffset;
     this.#nextGroup = this.#firstGroup;
@@ -203,6 +208,7 @@ export class EntryPlanner {
   applied(entry: PlannedEntry): void {
     if (!this.isCurrent(entry)) return;
     this.#pending.release(entry.mark);
+    this.#timers.release(entry.mark);
     this.#pending.dropNames(entry.names);
     if (entry.fence !== null) this.#fences.release(entry.fence.producerId, entry.fence.epoch);
   }
@@ -227,22 +233,27 @@ export class EntryPlanner {
     let taken = 0;
     for (let run = 0; run < batch.runs; run++) {
       const end = batch.bodyEnd[run] as number;
-      const verdict = checker.check(batch, run, this.#nextGroup);
+      const timers = batch.timers?.[run] ?? null;
+      const timersOnly = timers?.timersOnly === true;
+      let verdict = checker.check(batch, run, this.#nextGroup);
+      if (verdict === VERDICT_TAKE && timers !== null)
+        verdict = this.#takeTimers(timers, batch.count[run] as number);
+      if (verdict !== VERDICT_TAKE || timersOnly) {
+        if (start > taken) this.#builder.body(batch.body.subarray(taken, start));
+        taken = end;
+      }
       if (verdict === VERDICT_TAKE) {
         if (place === 0 && batch.producerId !== 0) {
           place = this.#builder.producer(batch.producerId, batch.producerEpoch);
         }
-        this.#take(pending, run, place, end - start);
+        this.#take(pending, run, place, timersOnly ? 0 : end - start);
+      } else if (verdict === VERDICT_DUPLICATE) {
+        if (timersOnly) pending.duplicate(0, 0, checker.inFlight, -1);
+        else pending.duplicate(checker.offset, checker.sequence, checker.inFlight, checker.partition);
+        pending.timestamp = checker.timestamp;
       } else {
-        if (start > taken) this.#builder.body(batch.body.subarray(taken, start));
-        taken = end;
-        if (verdict === VERDICT_DUPLICATE) {
-          pending.duplicate(checker.offset, checker.sequence, checker.inFlight, checker.partition);
-          pending.timestamp = checker.timestamp;
-        } else {
-          if (checker.isForgotten) this.#noteForgotten(batch, run);
-          pending.refuse(checker.code, checker.message, checker.currentSequence ?? undefined);
-        }
+        if (checker.isForgotten) this.#noteForgotten(batch, run);
+        pending.refuse(checker.code, checker.message, checker.currentSequence ?? undefined);
       }
       start = end;
     }
@@ -255,11 +266,21 @@ export class EntryPlanner {
     this.#forgotten.push({ name, epoch: routeEpoch[run] as number });
   }
 
+  /** Adds the timer changes of a run that the checker has accepted. Returns the final verdict. */
+  #takeTimers({ changes, timersOnly }: RunTimers, count: number): number {
+    const added = this.#timers.add(this.#pending.next, this.#checker.group, changes);
+    if (!Array.isArray(added)) return this.#checker.refuse(added.code, added.message);
+    this.#builder.timers(timersOnly ? count : 0, added);
+    return VERDICT_TAKE;
+  }
+
+  /** A run with 0 `bodyBytes` consists of placeholders. */
   #take(pending: PendingBatch, run: number, place: number, bodyBytes: number): void {
     const batch = pending.batch;
     const checker = this.#checker;
     const group = checker.group;
-    const count = batch.count[run] as number;
+    const sent = batch.count[run] as number;
+    const count = bodyBytes === 0 ? 0 : sent;
     const checksum = batch.checksum[run] as number;
     const offset = this.#nextOffset;
     this.#nextOffset = offset + count;
@@ -272,7 +293,8 @@ export class EntryPlanner {
     const routeEpoch = batch.routeEpoch[run] as number;
     const sequence = batch.producerSequence[run] as number;
     const first = checker.lastSequence + 1;
-    pending.store(offset, first);
+    if (count === 0) pending.store(0, 0);
+    else pending.store(offset, first);
     this.#builder.run(group, place, count, routeEpoch, first, sequence, checksum, bodyBytes);
     this.#pending.push(
       group,
@@ -281,7 +303,7 @@ export class EntryPlanner {
       batch.producerId,
       batch.producerEpoch,
       sequence,
-      count,
+      sent,
       checksum,
       offset,
       this.#timestamp,

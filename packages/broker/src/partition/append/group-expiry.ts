@@ -8,7 +8,13 @@ import { DEFAULT_TOPIC_SETTINGS, GROUP_IDLE_MILLISECONDS_MIN, RefusalError } fro
 import type { OldRoute } from '../../contracts/cluster.ts';
 import type { GroupRoute } from '../../contracts/move.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
-import { COMMAND_END, COMMAND_FORGET, encodeForget, type GroupEnd } from '../state/command.ts';
+import {
+  COMMAND_DROP_TIMERS,
+  COMMAND_END,
+  COMMAND_FORGET,
+  encodeForget,
+  type GroupEnd,
+} from '../state/command.ts';
 import type { PartitionContext } from '../state/partition-context.ts';
 import { ANSWER_MILLISECONDS, askRemainders } from './ask-remainders.ts';
 import { FutureStamps } from './future-stamps.ts';
@@ -25,7 +31,7 @@ const LOOK_MILLISECONDS_MAX = 10_000;
 /** Exactness of the time that groups may stay when the topic is nearly full. */
 const IDLE_STEPS = 64;
 
-type Shared = 'clock' | 'clockTrusted' | 'hasSafeguards' | 'onCleanup' | 'settings' | 'state';
+type Shared = 'clock' | 'clockTrusted' | 'hasSafeguards' | 'onCleanup' | 'settings' | 'shard' | 'state';
 type Routing = 'catchUp' | 'movesOf' | 'routeCount' | 'routeEpochOf';
 
 /** What expiry needs of its partition. */
@@ -34,7 +40,7 @@ export interface GroupExpiryOptions extends Pick<PartitionContext, Shared | Rout
   readonly remover: RouteRemover;
   readonly idleGroups: Pick<IdleGroups, 'check' | 'round'>;
   readonly unusedRoutes: Pick<UnusedRoutes, 'search'>;
-  /** True while a consumer or an operator works on a group. */
+  /** True while a consumer or an operator works on a group, or while it has timers. */
   readonly inUse: (group: number) => boolean;
 }
 
@@ -84,6 +90,7 @@ export class GroupExpiry {
     if (!leader.leads) return;
     // Routes that wait for their removal would be found again.
     if (this.#options.remover.isIdle) await this.#options.unusedRoutes.search();
+    await this.#dropMovedTimers();
     const unused: number[] = [];
     const idle = await this.#idleLimit();
     const isUnused = this.#unused(idle);
@@ -101,6 +108,18 @@ export class GroupExpiry {
     }
     await this.#options.idleGroups.round();
     onCleanup(clock.now() - began);
+  }
+
+  /** Frees the timers of groups whose move is over. The next round repeats what gets lost. */
+  async #dropMovedTimers(): Promise<void> {
+    const { shard, state } = this.#options;
+    const left = state.former.numbers().filter((group) => state.timers.has(group));
+    while (left.length > 0) {
+      const ends = left.splice(-GROUPS_AT_ONCE).map((group) => ({ group, ...state.records.status(group) }));
+      if (!(await this.#knowsRoutes(ends.map(({ group }) => group))) || this.#stopped) return;
+      const moved = ends.filter(({ group }) => state.former.has(group) && this.#hasMoved(group));
+      if (moved.length > 0) shard.propose(encodeForget(moved, COMMAND_DROP_TIMERS), () => {});
+    }
   }
 
   /** The part of the groups that should end, because the topic is nearly full. */

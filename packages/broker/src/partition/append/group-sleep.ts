@@ -40,6 +40,8 @@ export class GroupSleep {
   constructor(options: GroupSleepOptions) {
     this.#options = options;
     options.state.listen({
+      // The group's writers may have changed without a new offset.
+      timersChanged: (group) => void this.woken.delete(group),
       forgotten: (groups) => {
         for (const group of groups) this.woken.delete(group);
       },

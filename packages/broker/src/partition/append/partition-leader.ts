@@ -13,6 +13,7 @@ import {
   OUTCOME_VOID,
   PendingBatch,
 } from './pending-batch.ts';
+import { PendingTimers } from './pending-timers.ts';
 
 const SWEEP_SLACK_MILLISECONDS = 1;
 const SWEEP_DELAY_MILLISECONDS_MAX = 60_000;
@@ -44,6 +45,7 @@ interface Flight {
  * - for a refusal that stores nothing: a confirmation that this replica still led
  */
 export class PartitionLeader {
+  readonly timers: PendingTimers;
   readonly #shard: Pick<Shard, 'propose' | 'read'>;
   readonly #clock: Clock;
   readonly #config: PartitionConfig;
@@ -81,7 +83,8 @@ export class PartitionLeader {
     this.#config = options.config;
     this.#diskHasRoom = options.diskHasRoom;
     this.#onOldRoutes = options.onOldRoutes;
-    this.#planner = new EntryPlanner(options.state);
+    this.timers = new PendingTimers(options);
+    this.#planner = new EntryPlanner(options.state, this.timers);
     options.state.listen({ freed: (from) => this.#planner.freed(from) });
   }
 
@@ -105,6 +108,18 @@ export class PartitionLeader {
   }
 
   append(batch: AppendBatch, deadline: number): Promise<AppendAnswer> {
+    return this.#accept(batch, deadline, false);
+  }
+
+  /**
+   * Proposes a batch before it returns, or refuses it. So nothing comes between the batch and what
+   * the caller has seen in {@link timers}.
+   */
+  appendNow(batch: AppendBatch, deadline: number): Promise<AppendAnswer> {
+    return this.leads ? this.#accept(batch, deadline, true) : Promise.resolve(notLeader());
+  }
+
+  #accept(batch: AppendBatch, deadline: number, atOnce: boolean): Promise<AppendAnswer> {
     if (this.#closed)
       return Promise.resolve(appendRefusal('SHUTTING_DOWN', 'this node has closed the partition'));
     if (!this.#leadership.leads) return Promise.resolve(notLeader());
@@ -131,12 +146,21 @@ export class PartitionLeader {
       });
       this.#unanswered.add(pending);
       this.#unansweredBytes += pending.charge;
-      this.#queue.push(pending);
-      this.#queueBytes += batch.body.length;
+      if (atOnce) this.#queue.unshift(pending);
+      else this.#queue.push(pending);
+      this.#queueBytes += pending.bytes;
       this.#sweepBy(this.#leadership.confirmed ? deadline : Math.min(deadline, confirmBy));
-      if (this.#queueBytes >= this.#config.entryBytesMax) this.#flush();
+      if (atOnce) this.#proposeOrRefuse(pending);
+      else if (this.#queueBytes >= this.#config.entryBytesMax) this.#flush();
       else this.#scheduleFlush();
     });
+  }
+
+  #proposeOrRefuse(first: PendingBatch): void {
+    if (!this.#blocked) this.#proposeNext();
+    if (this.#queue[0] !== first) return;
+    this.#removeFront(1);
+    first.answer(appendRefusal('OVERLOADED', 'too much is not committed yet in this partition; try again'));
   }
 
   /**
@@ -277,7 +301,7 @@ export class PartitionLeader {
     const planned: PendingBatch[] = [];
     let bytes = 0;
     for (const pending of this.#queue) {
-      bytes += pending.batch.body.length;
+      bytes += pending.bytes;
       if (planned.length > 0 && bytes > this.#config.entryBytesMax) break;
       planned.push(pending);
       if (!pending.answered) this.#planner.plan(pending);
@@ -286,7 +310,7 @@ export class PartitionLeader {
   }
 
   #removeFront(count: number): void {
-    for (const pending of this.#queue.splice(0, count)) this.#queueBytes -= pending.batch.body.length;
+    for (const pending of this.#queue.splice(0, count)) this.#queueBytes -= pending.bytes;
   }
 
   /**

@@ -10,6 +10,7 @@ import {
   type RunError,
   type StoredElsewhere,
 } from '../../contracts/cluster.ts';
+import { timerBytes } from '../state/timers/timer-list.ts';
 
 /**
  * Status of a duplicate whose original is not committed yet. It is replaced before the answer is
@@ -42,6 +43,8 @@ export class PendingBatch {
   readonly deadline: number;
   /** Until when it waits for a new leader to be confirmed. Monotonic milliseconds. */
   readonly confirmBy: number;
+  /** About what it adds to an entry. */
+  readonly bytes: number;
   readonly charge: number;
   answered = false;
   /** True once the batch is part of a proposal. Until it is answered, its outcome is unknown. */
@@ -70,7 +73,9 @@ export class PendingBatch {
     this.batch = batch;
     this.deadline = deadline;
     this.confirmBy = confirmBy;
-    this.charge = BATCH_BYTES + RUN_BYTES * batch.runs + batch.body.length;
+    const ofTimers = batch.timers?.reduce((sum, run) => sum + timerBytes(run?.changes ?? []), 0) ?? 0;
+    this.bytes = batch.body.length + ofTimers;
+    this.charge = BATCH_BYTES + RUN_BYTES * batch.runs + this.bytes;
     this.#answer = answer;
   }
 

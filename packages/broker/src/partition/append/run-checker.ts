@@ -81,7 +81,7 @@ export class RunChecker {
     if (start === end) {
       this.group = NO_GROUP;
       if (batch.producerId === 0) return VERDICT_TAKE;
-      return this.#refuse(
+      return this.refuse(
         'INVALID_REQUEST',
         `producer ${batch.producerId} sent messages without group: only messages with a group can be idempotent, send them with producer 0`,
       );
@@ -139,7 +139,7 @@ export class RunChecker {
     const next = this.lastSequence + 1;
     if (expected === 0 || expected === next) return VERDICT_TAKE;
     const message = `the group's last sequence is ${this.lastSequence}, the run expects ${expected - 1}: read what came between and decide again`;
-    this.#refuse('SEQUENCE_CONFLICT', message);
+    this.refuse('SEQUENCE_CONFLICT', message);
     this.currentSequence = this.lastSequence;
     return VERDICT_REFUSE;
   }
@@ -210,7 +210,7 @@ export class RunChecker {
     const expected = first + count;
     if (sequence === expected) return VERDICT_TAKE;
     if (sequence > expected) {
-      return this.#refuse(
+      return this.refuse(
         'SEQUENCE_GAP',
         `producer ${batch.producerId} sent sequence ${sequence}, expected ${expected}: send the missing messages first`,
       );
@@ -221,7 +221,7 @@ export class RunChecker {
       batch.count[run] === count &&
       batch.checksum[run] === checksum;
     if (same) return VERDICT_DUPLICATE;
-    return this.#refuse(
+    return this.refuse(
       'WRITER_UNKNOWN',
       `producer ${batch.producerId} sent sequence ${sequence} (${batch.count[run]} messages), which does not exactly repeat its last run here, sequence ${first} (${count} messages): ` +
         'the messages may have been stored before, and are not stored now',
@@ -236,7 +236,7 @@ export class RunChecker {
     const producer = batch.producerId;
     const sequence = batch.producerSequence[run] as number;
     if (producer === 0 || (sequence === 1 && producer > displaced)) return VERDICT_TAKE;
-    return this.#refuse(
+    return this.refuse(
       'WRITER_UNKNOWN',
       `producer ${producer} (epoch ${batch.producerEpoch}) is not known to the group and sent sequence ${sequence}: a new writer begins at 1` +
         (displaced > 0 ? `, and writers up to producer ${displaced} were displaced by later ones` : '') +
@@ -245,20 +245,20 @@ export class RunChecker {
   }
 
   #stale(routeEpoch: number, why: string): number {
-    return this.#refuse(
+    return this.refuse(
       'STALE_ROUTE',
       `the route's epoch ${routeEpoch} is not valid: ${why}; look the route up again`,
     );
   }
 
   #fenced(batch: AppendBatch, epoch: number): number {
-    return this.#refuse(
+    return this.refuse(
       'PRODUCER_FENCED',
       `producer ${batch.producerId} has epoch ${epoch} here, the request's is ${batch.producerEpoch}: another instance took over`,
     );
   }
 
-  #refuse(code: ErrorCode, message: string): number {
+  refuse(code: ErrorCode, message: string): number {
     this.code = code;
     this.message = message;
     this.currentSequence = null;

@@ -53,6 +53,8 @@ export class RunCursor implements RecordRun {
   /** Goes to the next run; false: there is none. */
   next(): boolean {
     const header = this.#header;
+    // A run without messages only changes timers.
+    while (this.#run < header.runs && header.count[this.#run] === 0) this.#run++;
     const run = this.#run++;
     if (run >= header.runs) return false;
     const group = header.group[run] as number;

@@ -2,9 +2,16 @@
 import { ByteReader } from '@seriatim/bytes';
 import { COMMAND_APPEND, commandKind } from './command.ts';
 import { mustHold } from './shard-fault.ts';
+import { readTimers, type Timer } from './timers/timer-list.ts';
 
 /** The group number of a run without a message group (plain Produce). */
 export const NO_GROUP = -1;
+
+interface LoggedChanges {
+  /** Messages that count for the run's producer, but are not stored. */
+  readonly placeholders: number;
+  readonly changes: readonly Timer[];
+}
 
 /**
  * Holds one parsed header. {@link read} fills the arrays, and the next read overwrites them. Items
@@ -16,6 +23,8 @@ export class AppendHeader {
   baseOffset = 0;
   records = 0;
   bodyStart = 0;
+  /** Where the timer changes begin. They end at the body. */
+  timersStart = 0;
   runs = 0;
   /** Group number, or {@link NO_GROUP}. */
   group: number[] = [];
@@ -56,7 +65,19 @@ export class AppendHeader {
     this.records = reader.varint();
     this.#readTables(reader);
     this.#readRuns(reader, data.length);
-    mustHold(reader.remaining === 0, 'append command: the header has bytes after its last run');
+    this.timersStart = reader.position;
+  }
+
+  /** Parses the timer changes of the command that was read last, by run. Null: it has none. */
+  timerChanges(data: Uint8Array): ReadonlyMap<number, LoggedChanges> | null {
+    if (this.timersStart === this.bodyStart) return null;
+    const found = new Map<number, LoggedChanges>();
+    for (const reader = new ByteReader(data, this.timersStart, this.bodyStart); !reader.done; ) {
+      const run = reader.varint();
+      mustHold(run < this.runs && this.group[run] !== NO_GROUP, 'append command: timers have no group');
+      found.set(run, { placeholders: reader.varint(), changes: readTimers(reader) });
+    }
+    return found;
   }
 
   #readTables(reader: ByteReader): void {

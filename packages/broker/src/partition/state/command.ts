@@ -16,6 +16,7 @@
  * | 7 to 10 | see subscription-command.ts |
  * | 11 end | as forget; since feature level 8 |
  * | 12 to 14 | see sleep-command.ts |
+ * | 15 dropTimers | as forget; since feature level 8 |
  *
  * After an openWriter command, the log has no append of this producer with a lower epoch. A forget
  * command removes a group only if its epoch and last sequence are still the same, and no
@@ -34,6 +35,8 @@
  *   - with a group: v route epoch, v first sequence
  *   - with a producer: v producer's first sequence
  *   - u32 CRC-32, v body bytes
+ * - since feature level 8, up to the body, for each run that changes timers: v run, v placeholders,
+ *   the changes (timer-list.ts). A run with placeholders has 0 records.
  * - the body: field-15 messages, run after run
  *
  * The runs of an entry are in the order of their offsets. The first run starts at the base offset.
@@ -72,6 +75,8 @@ export interface RemoveBefore {
 export const COMMAND_FORGET = 4;
 /** Kind: groups end, also those that only their past would keep. */
 export const COMMAND_END = 11;
+/** Kind: groups whose move is over lose the copy of their timers. */
+export const COMMAND_DROP_TIMERS = 15;
 
 /** A group as it stood when its end was proposed: it ends only if nothing came since. */
 export interface GroupEnd {

@@ -30,6 +30,9 @@ export const defaultPartitionConfig = {
   waitersMax: 100_000,
   /** Sleep commands in one table of the index. A restart reads up to this many from the log. */
   indexTableCommandsMax: 256,
+  /** Pending timers, and the bytes of their names and messages. Beyond: TOO_MANY_TIMERS. */
+  timersMax: 1_000_000,
+  timerBytesMax: 268_435_456,
   /** Milliseconds between two retention checks. */
   retentionIntervalMilliseconds: 10_000,
 } as const;

@@ -13,7 +13,9 @@ const SLEEPING_NUMBER_MAX = 1_000_000_000;
 /** The groups of an end command that can still end. `byPast`: see SubscriptionsState.needed. */
 export function ending(state: PartitionState, ends: readonly GroupEnd[], byPast: boolean): number[] {
   const isNeeded = state.subscriptions.needed(byPast);
-  const due = ends.filter((end) => isUnchanged(state, end) && !isNeeded(end.group));
+  const due = ends.filter(
+    (end) => isUnchanged(state, end) && !isNeeded(end.group) && !state.timers.has(end.group),
+  );
   return [...new Set(due.map(({ group }) => group))];
 }
 

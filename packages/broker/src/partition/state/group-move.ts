@@ -9,15 +9,18 @@
  * - 6 install: v route epoch, v fences, each (v producer, v epoch); v groups, each (v group number,
  *   bytes name, bytes record)
  *
- * Each command may be applied twice. See GroupRecords.write for the layout of a record.
+ * Each command may be applied twice. See GroupRecords.write for the layout of a record. If the
+ * group has timers, their list follows within the record.
  */
 import { ByteReader, ByteWriter } from '@seriatim/bytes';
 import { RefusalError } from '@seriatim/protocol';
 import type { GroupRoute, SealedGroups } from '../../contracts/move.ts';
 import type { StayStatus } from '../../contracts/partition.ts';
-import { beginCommand } from './command.ts';
+import { beginCommand, type GroupEnd } from './command.ts';
 import { groupAt, nameKey } from './former-groups.ts';
 import type { PartitionState } from './partition-state.ts';
+import { readTimers, writeTimers } from './timers/timer-list.ts';
+import { PHASE_ARRIVED, PHASE_LEFT } from './timers/timer-table.ts';
 
 /** Kind: groups leave, see above. */
 export const COMMAND_SEAL = 5;
@@ -96,6 +99,7 @@ export function applySeal(state: PartitionState, routes: readonly GroupRoute[]):
     if (known >= 0 && records.routeEpoch(known) <= routeEpoch) {
       former.add(known, nameKey(name));
       names.unlist(known);
+      state.timers.set(known, state.timers.of(known), PHASE_LEFT);
     }
     if (groupAt(state, name, routeEpoch) < 0) highest = Math.max(highest, routeEpoch);
   }
@@ -104,10 +108,16 @@ export function applySeal(state: PartitionState, routes: readonly GroupRoute[]):
 
 /**
  * Applies an install command. Leaves out groups whose route epoch is not valid here any more: the
- * command may come late, when they have moved on or ended.
+ * command may come late, when they have moved on or ended. Returns the groups that got timers.
  */
-export function applyInstall(state: PartitionState, { routeEpoch, fences, groups }: Installation): void {
-  const { former, names, records } = state;
+export function applyInstall(state: PartitionState, { routeEpoch, fences, groups }: Installation): number[] {
+  const { former, names, records, timers } = state;
+  const withTimers: number[] = [];
+  const read = (group: number, reader: ByteReader): void => {
+    records.read(group, routeEpoch, reader);
+    timers.set(group, reader.done ? [] : readTimers(reader), PHASE_ARRIVED);
+    if (timers.has(group)) withTimers.push(group);
+  };
   for (const [producerId, epoch] of fences) state.fences.raise(producerId, epoch);
   for (const { group, name, record } of groups) {
     const known = names.find(name, 0, name.length);
@@ -116,11 +126,22 @@ export function applyInstall(state: PartitionState, { routeEpoch, fences, groups
     if (known >= 0) {
       // It arrived before, in a lower epoch that was never used. Its record may be out of date.
       const isUnused = records.lastOffset(known) < 0 && records.routeEpoch(known) < routeEpoch;
-      if (isUnused) records.read(known, routeEpoch, new ByteReader(record));
+      if (isUnused) read(known, new ByteReader(record));
     } else if (routeEpoch > state.highestForgotten) {
       state.addGroup(group, name, 0, name.length);
-      records.read(group, routeEpoch, new ByteReader(record));
+      read(group, new ByteReader(record));
     }
+  }
+  return withTimers;
+}
+
+/** Applies a dropTimers command. */
+export function applyDropTimers(
+  { former, records, timers }: PartitionState,
+  ends: readonly GroupEnd[],
+): void {
+  for (const { group, routeEpoch } of ends) {
+    if (former.has(group) && records.routeEpoch(group) === routeEpoch) timers.take(group);
   }
 }
 
@@ -137,6 +158,7 @@ export function sealedRecords(
     const number = groupAt(state, Buffer.from(group, 'utf8'), routeEpoch);
     const record = new ByteWriter(256);
     if (number >= 0) state.records.write(number, partition, record, isPaused(number));
+    if (state.timers.has(number)) writeTimers(record, state.timers.of(number));
     writer.delimited(record.view());
   }
   return { groups: routes.map(({ group }) => group), records: writer.copy() };

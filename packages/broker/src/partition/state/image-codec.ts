@@ -14,6 +14,7 @@
  * - since version 3: the subscriptions (SubscriptionsState.write); since version 6 their actions
  *   have the names of ended groups
  * - since version 7: the sleeping groups (SleepSummary.write)
+ * - since version 8: the timers (TimerTable.image)
  *
  * Replicas with the same applied index write the same image. So its checksum is the hash of the
  * applied state.
@@ -26,14 +27,16 @@ import { mustHold } from './shard-fault.ts';
 import { SleepSummary } from './sleep-summary.ts';
 import { ENDED_NAMES_SINCE } from './subscription-progress.ts';
 import { SubscriptionsState } from './subscription-state.ts';
+import { type TimerImage, TimerTable } from './timers/timer-table.ts';
 import { WriterFences } from './writer-fences.ts';
 
-const IMAGE_VERSION = 7;
+const IMAGE_VERSION = 8;
 /** The first image version that has the part. In an older image the part is empty. */
 const FENCES_SINCE = 2;
 const SUBSCRIPTIONS_SINCE = 3;
 const FORMER_GROUPS_SINCE = 5;
 const SLEEP_SINCE = 7;
+const TIMERS_SINCE = 8;
 /** Largest chunk that the log store accepts. */
 export const IMAGE_CHUNK_BYTES_MAX: number = 64 * 1024;
 /** A chunk ends at this size, so that one more group with all its writers still fits. */
@@ -64,12 +67,13 @@ export function* writeImage(
   fences: WriterFences,
   subscriptions: SubscriptionsState,
   sleep: SleepSummary,
+  timers: TimerImage | null,
 ): Generator<Uint8Array> {
   const writer = new ByteWriter(IMAGE_CHUNK_BYTES_MAX);
   // The lowest version that can hold the state. Until feature level 8, that is one which a program
   // of level 7 can read.
   const awake = subscriptions.hasEndedNames ? ENDED_NAMES_SINCE : FORMER_GROUPS_SINCE;
-  const version = sleep.hasBegun ? SLEEP_SINCE : awake;
+  const version = timers !== null ? TIMERS_SINCE : sleep.hasBegun ? SLEEP_SINCE : awake;
   writer.u8(version);
   writer.varint(numbers.appliedIndex);
   writer.varint(numbers.nextOffset);
@@ -94,7 +98,9 @@ export function* writeImage(
   for (const _ of records.writeExtras(writer)) if (writer.length >= CUT_BYTES) yield* cut(writer);
   for (const _ of fences.write(writer)) if (writer.length >= CUT_BYTES) yield* cut(writer);
   for (const _ of subscriptions.write(writer, version)) if (writer.length >= CUT_BYTES) yield* cut(writer);
-  if (sleep.hasBegun) for (const _ of sleep.write(writer)) if (writer.length >= CUT_BYTES) yield* cut(writer);
+  if (version >= SLEEP_SINCE)
+    for (const _ of sleep.write(writer)) if (writer.length >= CUT_BYTES) yield* cut(writer);
+  for (const _ of timers?.(writer) ?? []) if (writer.length >= CUT_BYTES) yield* cut(writer);
   yield* cut(writer);
 }
 
@@ -146,6 +152,7 @@ export interface ImageContent {
   readonly fences: WriterFences;
   readonly subscriptions: SubscriptionsState;
   readonly sleep: SleepSummary;
+  readonly timers: TimerTable;
 }
 
 /**
@@ -216,6 +223,8 @@ function* readItems(reader: ChunkReader, names: GroupNames): Generator<void, Ima
       ? new SubscriptionsState()
       : yield* SubscriptionsState.read(reader, version);
   const sleep = version < SLEEP_SINCE ? new SleepSummary() : yield* SleepSummary.read(reader);
+  const timers = new TimerTable(names);
+  if (version >= TIMERS_SINCE) yield* timers.read(reader);
   mustHold(reader.atEnd, 'partition image: unexpected bytes after its end');
-  return { numbers, former, records, fences, subscriptions, sleep };
+  return { numbers, former, records, fences, subscriptions, sleep, timers };
 }

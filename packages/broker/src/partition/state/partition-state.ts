@@ -4,6 +4,7 @@ import type { Entry } from '@seriatim/raft';
 import { AppendHeader } from './append-header.ts';
 import {
   COMMAND_APPEND,
+  COMMAND_DROP_TIMERS,
   COMMAND_END,
   COMMAND_FORGET,
   COMMAND_OPEN_WRITER,
@@ -16,6 +17,7 @@ import {
 import { FormerGroups } from './former-groups.ts';
 import { applyWake, ending, fallingAsleep } from './group-life.ts';
 import {
+  applyDropTimers,
   applyInstall,
   applySeal,
   COMMAND_INSTALL,
@@ -43,6 +45,7 @@ import {
   COMMAND_SESSIONS,
 } from './subscription-command.ts';
 import { SubscriptionsState } from './subscription-state.ts';
+import { TimerTable } from './timers/timer-table.ts';
 import { TrafficMeter } from './traffic-meter.ts';
 import { WriterFences } from './writer-fences.ts';
 
@@ -73,6 +76,8 @@ export interface StateListener {
    */
   restored?(firstIndex: number, nextOffset: number): void;
   leadership?(leadership: Leadership): void;
+  /** A run has changed a group's timers, or a move has brought them. */
+  timersChanged?(group: number): void;
   /** Groups moved away. */
   sealed?(): void;
   /** Retention ended sleeping groups. Numbers from this one on may be free again. */
@@ -96,6 +101,7 @@ export class PartitionState implements StateMachine {
   /** Names of the groups by number. An image replaces this object and {@link records}. */
   names: GroupNames;
   records: GroupRecords;
+  timers: TimerTable;
   sleep: SleepSummary = new SleepSummary();
   /** Groups that moved away. Their names are not found in {@link names}. */
   former: FormerGroups = new FormerGroups();
@@ -119,6 +125,7 @@ export class PartitionState implements StateMachine {
     this.#options = options;
     this.names = new GroupNames(options.seed);
     this.records = new GroupRecords(this.names);
+    this.timers = new TimerTable(this.names);
     this.tail = new MemoryTail(options.tailBytesMax);
   }
 
@@ -220,6 +227,7 @@ export class PartitionState implements StateMachine {
       this.fences.copy(),
       this.subscriptions.copy(),
       this.sleep.copy(),
+      this.timers.image(),
     );
   }
 
@@ -229,13 +237,17 @@ export class PartitionState implements StateMachine {
 
   *restoreInSteps(chunks: Iterable<Uint8Array>): Generator<void, void> {
     const names = new GroupNames(this.#options.seed);
-    const { numbers, former, records, fences, subscriptions, sleep } = yield* readImage(chunks, names);
+    const { numbers, former, records, fences, subscriptions, sleep, timers } = yield* readImage(
+      chunks,
+      names,
+    );
     this.names = names;
     this.former = former;
     this.records = records;
     this.fences = fences;
     this.subscriptions = subscriptions;
     this.sleep = sleep;
+    this.timers = timers;
     this.tail.clear();
     this.#appliedIndex = numbers.appliedIndex;
     this.#nextOffset = numbers.nextOffset;
@@ -263,8 +275,10 @@ export class PartitionState implements StateMachine {
     }
     const header = this.#header;
     header.read(entry.data);
+    if (header.records === 0) return null;
     const groups = new Set<number>();
-    for (let run = 0; run < header.runs; run++) groups.add(header.group[run] as number);
+    for (let run = 0; run < header.runs; run++)
+      if (header.count[run] !== 0) groups.add(header.group[run] as number);
     groups.delete(-1);
     return {
       offset: header.baseOffset,
@@ -325,7 +339,10 @@ export class PartitionState implements StateMachine {
         for (const listener of this.#listeners) listener.sealed?.();
         return;
       case COMMAND_INSTALL:
-        applyInstall(this, decodeInstall(entry.data));
+        for (const group of applyInstall(this, decodeInstall(entry.data))) this.#timersChanged(group);
+        return;
+      case COMMAND_DROP_TIMERS:
+        applyDropTimers(this, decodeForget(entry.data));
         return;
       case COMMAND_POSITION:
       case COMMAND_PROGRESS:
@@ -359,6 +376,7 @@ export class PartitionState implements StateMachine {
       this.addGroup(group, entry.data, start, end);
     }
     const groups: number[] = [];
+    const timers = header.timerChanges(entry.data);
     let offset = base;
     for (let run = 0; run < header.runs; run++) {
       const group = header.group[run] as number;
@@ -369,11 +387,17 @@ export class PartitionState implements StateMachine {
         if (!this.names.has(group)) {
           throw new ShardFault(`entry ${entry.index} names unknown group ${group}`);
         }
-        if (this.records.lastOffset(group) < base) groups.push(group);
-        this.#applyRun(entry.index, group, run, offset);
+        if (count > 0 && this.records.lastOffset(group) < base) groups.push(group);
+        const logged = timers?.get(run);
+        this.#applyRun(entry.index, group, run, offset, logged?.placeholders ?? 0);
+        if (logged !== undefined) {
+          this.timers.change(group, logged.changes);
+          this.#timersChanged(group);
+        }
       }
       offset += count;
     }
+    if (offset === base) return;
     this.#nextOffset = offset;
     this.#lastTimestamp = header.timestamp;
     this.traffic.note(header);
@@ -386,7 +410,11 @@ export class PartitionState implements StateMachine {
     });
   }
 
-  #applyRun(index: number, group: number, run: number, offset: number): void {
+  #timersChanged(group: number): void {
+    for (const listener of this.#listeners) listener.timersChanged?.(group);
+  }
+
+  #applyRun(index: number, group: number, run: number, offset: number, placeholders: number): void {
     const header = this.#header;
     const records = this.records;
     const routeEpoch = header.routeEpoch[run] as number;
@@ -399,7 +427,8 @@ export class PartitionState implements StateMachine {
         `entry ${index}: group ${group} gets epoch ${routeEpoch} sequence ${firstSequence} after ${before}`,
       );
     }
-    records.advance(group, firstSequence + count - 1, offset + count - 1, header.timestamp);
+    const lastOffset = count > 0 ? offset + count - 1 : records.lastOffset(group);
+    records.advance(group, firstSequence + count - 1, lastOffset, header.timestamp);
     const producer = header.producer[run] as number;
     if (producer === 0) return;
     const fence = this.fences.epoch(producer);
@@ -413,7 +442,7 @@ export class PartitionState implements StateMachine {
       producer,
       header.epoch[run] as number,
       header.producerSequence[run] as number,
-      count,
+      count + placeholders,
       header.checksum[run] as number,
       offset,
       firstSequence,

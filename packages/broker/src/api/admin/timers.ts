@@ -1,0 +1,73 @@
+/** The calls that list and cancel timers. */
+import { GROUP_TIMERS_MAX, LISTED_TIMERS_MAX, type PendingTimer, RefusalError } from '@seriatim/protocol';
+import type { TopicView } from '../../contracts/cluster.ts';
+import type { GroupRoute } from '../../contracts/move.ts';
+import { askLeader, type ShardRequest } from '../../partition-calls/leader-call.ts';
+import { placeOfGroup } from '../../partition-calls/sleeping-groups.ts';
+import { CANCEL_TIMER, LIST_TIMERS } from '../../partition-calls/timers.ts';
+import type { ApiContext, Handlers } from '../context.ts';
+import { requirePartition, requireTimers, requireTopic } from '../look-up.ts';
+
+export const TIMER_HANDLERS: Handlers<'ListTimers' | 'CancelTimer'> = {
+  async ListTimers(context, { topic: name, group, limit: wanted }, deadline) {
+    const limit = wanted || GROUP_TIMERS_MAX;
+    if (limit > LISTED_TIMERS_MAX)
+      throw new RefusalError('INVALID_REQUEST', `limit is ${limit}, but can be at most ${LISTED_TIMERS_MAX}`);
+    const topic = await currentTopic(context, name, deadline);
+    const places =
+      group === ''
+        ? topic.partitions.map(({ shard }) => ({ shard, route: null }))
+        : await placesOf(context, topic, group, deadline);
+    const pages = await Promise.all(
+      places.map((place) => askLeader(context, LIST_TIMERS, { ...place, limit }, deadline)),
+    );
+    const timers = pages.flatMap((page) => page.timers).sort((a, b) => a.dueMs - b.dueMs);
+    const total = pages.reduce((sum, page) => sum + page.total, 0);
+    return { timers: timers.slice(0, limit), total, held: Boolean(topic.holdTimers) };
+  },
+  async CancelTimer(context, { topic, group, name }, deadline) {
+    if (group === '' || name === '')
+      throw new RefusalError('INVALID_REQUEST', 'give a group and the name of a timer');
+    const [place] = await placesOf(context, await currentTopic(context, topic, deadline), group, deadline);
+    return place === undefined
+      ? { cancelled: false }
+      : askLeader(context, CANCEL_TIMER, { ...place, name }, deadline);
+  },
+};
+
+/** All timers of a group. Needs feature level 8, and rejects with a RefusalError. */
+export async function groupTimers(
+  context: ApiContext,
+  topic: TopicView,
+  group: string,
+  deadline: number,
+): Promise<readonly PendingTimer[]> {
+  const [place] = await placesOf(context, topic, group, deadline);
+  if (place === undefined) return [];
+  return (await askLeader(context, LIST_TIMERS, { ...place, limit: GROUP_TIMERS_MAX }, deadline)).timers;
+}
+
+/** A node that is behind could miss a route or a partition, and deny that a timer exists. */
+async function currentTopic(
+  { catchUp, state }: ApiContext,
+  name: string,
+  deadline: number,
+): Promise<TopicView> {
+  await catchUp(deadline);
+  requireTimers(state);
+  return requireTopic(state, name);
+}
+
+/** The one place of a group, or none if the group does not exist. */
+async function placesOf(
+  context: ApiContext,
+  topic: TopicView,
+  group: string,
+  deadline: number,
+): Promise<(ShardRequest & { readonly route: GroupRoute })[]> {
+  const place = await placeOfGroup(context, topic.id, group, deadline);
+  if (place === undefined) return [];
+  return [
+    { shard: requirePartition(topic, place.partition).shard, route: { group, routeEpoch: place.routeEpoch } },
+  ];
+}

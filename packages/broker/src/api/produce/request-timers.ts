@@ -1,0 +1,57 @@
+import {
+  TIMER_MILLISECONDS_MAX,
+  type TimerChange,
+  varintSize,
+  WalkError,
+  type WalkedOrderedProduce,
+} from '@seriatim/protocol';
+import type { RunTimers } from '../../contracts/cluster.ts';
+import type { RequestRuns } from './request-runs.ts';
+
+/**
+ * Gives each run of a request the timer changes of its group, or null. `time` is in milliseconds
+ * since 1970. Throws INVALID_TIMER.
+ */
+export function timersOfRuns(
+  walked: WalkedOrderedProduce,
+  runs: RequestRuns,
+  time: number,
+): (RunTimers | null)[] {
+  const { buffer, groupEnds, groupStarts, timers = [] } = walked;
+  const byGroup = new Map<string, { readonly timersOnly: boolean; readonly changes: TimerChange[] }>();
+  for (const change of timers) {
+    const { atMs, group, timersOnly } = change;
+    const known = byGroup.get(group) ?? { timersOnly, changes: [] };
+    if (known.timersOnly !== timersOnly) throw invalid(group, 'has changes with and without timers_only');
+    if (atMs > time + TIMER_MILLISECONDS_MAX)
+      throw invalid(group, `has a timer at ${atMs}, over 3,660 days ahead`);
+    known.changes.push(change);
+    byGroup.set(group, known);
+  }
+  const ofRuns = Array.from({ length: runs.count }, (_, run) => {
+    const first = runs.order[runs.start[run] ?? 0] ?? 0;
+    const group = buffer.toString('utf8', groupStarts[first], groupEnds[first]);
+    const found = byGroup.get(group) ?? null;
+    byGroup.delete(group);
+    if (
+      found?.timersOnly &&
+      runs.order.subarray(runs.start[run], runs.start[run + 1]).some((one) => hasContent(walked, one))
+    ) {
+      throw invalid(group, 'has timers_only, so its messages must have no field but the group');
+    }
+    return found;
+  });
+  for (const group of byGroup.keys())
+    throw invalid(group, 'has a timer change, but no message or placeholder');
+  return ofRuns;
+}
+
+function hasContent({ starts, ends, groupStarts, groupEnds }: WalkedOrderedProduce, at: number): boolean {
+  const asField = (bytes: number): number => 1 + varintSize(bytes) + bytes;
+  return (
+    (ends[at] ?? 0) - (starts[at] ?? 0) > asField(asField((groupEnds[at] ?? 0) - (groupStarts[at] ?? 0)))
+  );
+}
+
+const invalid = (group: string, problem: string): WalkError =>
+  new WalkError('INVALID_TIMER', `group ${JSON.stringify(group.slice(0, 256))} ${problem}`);

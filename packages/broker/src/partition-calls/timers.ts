@@ -1,0 +1,27 @@
+/** Calls PartitionTimers at a partition's leader. Both calls need feature level 8. */
+import type { CancelTimerResponse } from '@seriatim/protocol';
+import type { GroupRoute } from '../contracts/move.ts';
+import type { TimerPage } from '../contracts/timers.ts';
+import { CALL_KINDS } from '../peer/call.ts';
+import { json } from '../peer/codec.ts';
+import { type LeaderCall, replicaOf, type ShardRequest } from './leader-call.ts';
+
+type ListRequest = ShardRequest & { readonly route: GroupRoute | null; readonly limit: number };
+type CancelRequest = ShardRequest & { readonly route: GroupRoute; readonly name: string };
+
+export const LIST_TIMERS: LeaderCall<ListRequest, TimerPage> = {
+  kind: CALL_KINDS.listTimers,
+  request: json('a request for timers'),
+  answer: json('a list of timers'),
+  handle: (ports, { shard, route, limit }, deadline) =>
+    replicaOf(ports, shard).timers.list(route, limit, deadline),
+};
+
+export const CANCEL_TIMER: LeaderCall<CancelRequest, CancelTimerResponse> = {
+  kind: CALL_KINDS.cancelTimer,
+  request: json('a timer to cancel'),
+  answer: json('the result of a cancel'),
+  handle: async (ports, { shard, route, name }, deadline) => ({
+    cancelled: await replicaOf(ports, shard).timers.cancel(route, name, deadline),
+  }),
+};

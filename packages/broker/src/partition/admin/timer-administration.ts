@@ -1,0 +1,72 @@
+import { type PendingTimer, RefusalError } from '@seriatim/protocol';
+import type { GroupRoute } from '../../contracts/move.ts';
+import type { PartitionTimers, TimerPage } from '../../contracts/timers.ts';
+import type { PartitionLeader } from '../append/partition-leader.ts';
+import { timerBatch } from '../append/timer-batch.ts';
+import { groupAt } from '../state/former-groups.ts';
+import type { PartitionState } from '../state/partition-state.ts';
+import { FirstItems } from './first-items.ts';
+
+export interface TimerAdministrationOptions {
+  readonly state: PartitionState;
+  readonly leader: Pick<PartitionLeader, 'appendNow' | 'isClosing' | 'timers'>;
+  /** Resolves when a quorum has confirmed that this replica leads. */
+  readonly confirm: (deadline: number) => Promise<unknown>;
+}
+
+/** See {@link PartitionTimers}. */
+export class TimerAdministration implements PartitionTimers {
+  readonly #options: TimerAdministrationOptions;
+
+  constructor(options: TimerAdministrationOptions) {
+    this.#options = options;
+  }
+
+  async list(route: GroupRoute | null, limit: number, deadline: number): Promise<TimerPage> {
+    const { confirm, state } = this.#options;
+    await confirm(deadline);
+    if (route !== null) {
+      const timers = this.#describe(this.#numberOf(route));
+      return { timers: timers.slice(0, limit), total: timers.length };
+    }
+    const first = new FirstItems<PendingTimer>(limit, (a, b) => a.dueMs - b.dueMs);
+    let groups = 0;
+    for (const group of state.timers.dueGroups(Number.POSITIVE_INFINITY)) {
+      for (const timer of this.#describe(group)) first.add(timer);
+      if (++groups === limit) break;
+    }
+    return { timers: first.take(), total: state.timers.count };
+  }
+
+  async cancel(route: GroupRoute, name: string, deadline: number): Promise<boolean> {
+    const { confirm, leader, state } = this.#options;
+    await confirm(deadline);
+    const group = this.#numberOf(route);
+    const timer = state.timers.of(group).find((one) => one.name === name);
+    if (timer === undefined) return false;
+    if (leader.isClosing(group) || !leader.timers.of(group).some((one) => one.name === name)) {
+      throw new RefusalError('NOT_READY', 'the timer fires, moves or is cancelled at this moment; try again');
+    }
+    const answer = await leader.appendNow(timerBatch(state, new Map([[group, [timer]]]), 'cancel'), deadline);
+    const error = answer.type === 'receipt' ? answer.errors[0] : answer;
+    if (error === undefined) return true;
+    const outcome = answer.type === 'receipt' || answer.notApplied ? 'not-applied' : 'unknown';
+    throw new RefusalError(error.code, error.message, { outcome });
+  }
+
+  /** -1: the group is not in memory, so it has no timers. */
+  #numberOf({ group, routeEpoch }: GroupRoute): number {
+    const { state } = this.#options;
+    const number = groupAt(state, Buffer.from(group, 'utf8'), routeEpoch);
+    if (state.former.has(number)) throw new RefusalError('STALE_ROUTE', 'the group moves; try again');
+    return number;
+  }
+
+  #describe(number: number): PendingTimer[] {
+    const { state } = this.#options;
+    const group = state.nameOf(number + 1);
+    return state.timers
+      .of(number)
+      .map(({ name, due, message }) => ({ group, name, dueMs: due, messageBytes: message.length }));
+  }
+}

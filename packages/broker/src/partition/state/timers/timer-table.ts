@@ -1,0 +1,129 @@
+import { ByteReader, ByteWriter } from '@seriatim/bytes';
+import { KEY_BYTES_MAX, KeySlab, PagedMap } from '@seriatim/storage';
+import type { GroupNames } from '../group-names.ts';
+import { DueTree, NEVER } from './due-tree.ts';
+import { readTimers, type Timer, timerBytes, withChanges, writeTimers } from './timer-list.ts';
+
+/** An append has changed the timers last, so the group's route leads here. */
+const PHASE_ACTIVE = 0;
+/** A move has brought the timers. They must not fire before the move has changed the route. */
+export const PHASE_ARRIVED = 1;
+/** The group has moved away. The timers stay only for a seal that is repeated. */
+export const PHASE_LEFT = 2;
+
+/** Writes a copy of the table into an image, and yields after each group. */
+export type TimerImage = (writer: ByteWriter) => Generator<void>;
+
+/**
+ * The timers of a partition. Each group with timers has one record, in the group's row: u8 phase,
+ * and its list of timers. A change rewrites the record, which the limits of a group keep small.
+ */
+export class TimerTable {
+  /** The pending timers and their bytes, without those that have left. */
+  count = 0;
+  bytes = 0;
+  readonly #names: GroupNames;
+  readonly #small = new KeySlab();
+  readonly #large = new PagedMap<Uint8Array>();
+  readonly #dues = new DueTree();
+  readonly #writer = new ByteWriter(256);
+  #records = 0;
+
+  constructor(names: GroupNames) {
+    this.#names = names;
+  }
+
+  /** Infinity: no timer is pending. */
+  get firstDue(): number {
+    return this.#dues.first;
+  }
+
+  has(group: number): boolean {
+    return this.phaseOf(group) !== undefined;
+  }
+
+  phaseOf(group: number): number | undefined {
+    return this.#record(this.#names.rowOf(group))?.[0];
+  }
+
+  /** A copy of the group's timers. */
+  of(group: number): readonly Timer[] {
+    const record = this.#record(this.#names.rowOf(group));
+    return record === undefined ? [] : readTimers(new ByteReader(Buffer.from(record), 1));
+  }
+
+  /** The groups with a timer that is due by `time`, earliest first. Change nothing meanwhile. */
+  *dueGroups(time: number): Generator<number> {
+    for (const row of this.#dues.rows(time)) yield this.#names.groupIn(row);
+  }
+
+  change(group: number, changes: readonly Timer[]): void {
+    this.#put(group, withChanges(this.take(group), changes), PHASE_ACTIVE);
+  }
+
+  set(group: number, timers: readonly Timer[], phase: number): void {
+    this.take(group);
+    this.#put(group, timers, phase);
+  }
+
+  /** Removes and returns all timers of a group. */
+  take(group: number): readonly Timer[] {
+    const timers = this.of(group);
+    if (timers.length === 0) return timers;
+    const row = this.#names.rowOf(group);
+    this.#count(timers, this.phaseOf(group), -1);
+    this.#dues.set(row, NEVER);
+    if (this.#small.has(row)) this.#small.remove(row);
+    else this.#large.delete(row);
+    return timers;
+  }
+
+  /** Null: the table is empty. The layout is v records, each (v row, the record). */
+  image(): TimerImage | null {
+    if (this.#records === 0) return null;
+    const [small, large, records] = [this.#small.snapshot(), this.#large.copy(), this.#records];
+    return function* (writer) {
+      writer.varint(records);
+      for (let row = 0, left = records; left > 0; row++) {
+        const record = small.has(row) ? small.view(row) : large.get(row);
+        if (record === undefined) continue;
+        writer.varint(row).raw(record);
+        left--;
+        yield;
+      }
+    };
+  }
+
+  /** Reads what {@link image} wrote, and yields after each group. */
+  *read(reader: ByteReader): Generator<void, void> {
+    for (let left = reader.varint(); left > 0; left--) {
+      const [group, phase] = [this.#names.groupIn(reader.varint()), reader.u8()];
+      this.#put(group, readTimers(reader), phase);
+      yield;
+    }
+  }
+
+  #record(row: number): Uint8Array | undefined {
+    return this.#small.has(row) ? this.#small.view(row) : this.#large.get(row);
+  }
+
+  #put(group: number, timers: readonly Timer[], phase: number): void {
+    const first = timers[0];
+    if (first === undefined) return;
+    const row = this.#names.rowOf(group);
+    const writer = this.#writer;
+    writer.reset();
+    writeTimers(writer.u8(phase), timers);
+    if (writer.length <= KEY_BYTES_MAX) this.#small.add(row, writer.bytes, 0, writer.length);
+    else this.#large.set(row, writer.copy());
+    this.#count(timers, phase, 1);
+    if (phase !== PHASE_LEFT) this.#dues.set(row, first.due);
+  }
+
+  #count(timers: readonly Timer[], phase: number | undefined, sign: 1 | -1): void {
+    this.#records += sign;
+    if (phase === PHASE_LEFT) return;
+    this.count += sign * timers.length;
+    this.bytes += sign * timerBytes(timers);
+  }
+}
