@@ -264,3 +264,13 @@ groups:
         annotations:
           summary: Node {{ $labels.instance }} sees a wrong clock. Messages may stay longer than their retention.
           runbook_url: docs/operating/runbooks/nodes.md#18-a-clock-is-wrong
+
+      # A replica that is behind still has timers that have fired, so the lowest value counts. Held
+      # timers count too, so that nobody forgets to release them.
+      - alert: SeriatimTimersOverdue
+        expr: max by (job, topic) (min by (job, topic, partition) (seriatim_timer_overdue_seconds)) > 60
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: A timer of topic {{ $labels.topic }} has been due for {{ $value | humanizeDuration }}.
+          runbook_url: docs/operating/runbooks/topics.md#19-timers-are-overdue

@@ -328,3 +328,27 @@ tests:
             exp_annotations:
               summary: Node 3 sees a wrong clock. Messages may stay longer than their retention.
               runbook_url: docs/operating/runbooks/nodes.md#18-a-clock-is-wrong
+
+  - name: timers that do not fire, but neither a replica that is behind nor a burst
+    interval: 1m
+    input_series:
+      - series: 'seriatim_timer_overdue_seconds{job="seriatim", instance="1", topic="orders", partition="0"}'
+        values: "0+60x10 0"
+      - series: 'seriatim_timer_overdue_seconds{job="seriatim", instance="1", topic="orders", partition="1"}'
+        values: "0x11"
+      - series: 'seriatim_timer_overdue_seconds{job="seriatim", instance="1", topic="behind", partition="0"}'
+        values: "0x11"
+      - series: 'seriatim_timer_overdue_seconds{job="seriatim", instance="2", topic="behind", partition="0"}'
+        values: "0+60x11"
+      - series: 'seriatim_timer_overdue_seconds{job="seriatim", instance="1", topic="burst", partition="0"}'
+        values: "0x4 60 120 180 0x3"
+    alert_rule_test:
+      - { alertname: SeriatimTimersOverdue, eval_time: 6m, exp_alerts: [] }
+      - alertname: SeriatimTimersOverdue
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: seriatim, topic: orders }
+            exp_annotations:
+              summary: A timer of topic orders has been due for 7m 0s.
+              runbook_url: docs/operating/runbooks/topics.md#19-timers-are-overdue
+      - { alertname: SeriatimTimersOverdue, eval_time: 11m, exp_alerts: [] }

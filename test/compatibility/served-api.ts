@@ -38,7 +38,10 @@ subscription list
 subscription describe t s => "parked"
 subscription lag t s => "parked"
 group list t s => "parked"
+produce t --group a --value 1 --after 1d --timer n
+timer list t
 group explain t s a
+timer cancel t a n
 group parked t s
 group causes t s => spoiled
 doctor => park

@@ -127,6 +127,24 @@ describe('the screens of parked groups', () => {
     await shows('asleep, until its next message');
   });
 
+  test('show the timers of a group, and that it is postponed', async () => {
+    onTestFinished(() => page.unrouteAll({ behavior: 'ignoreErrors' }));
+    const dueMs = Date.now() + 86_400_000;
+    let changes: object = { timers: [{ name: '<b>unpaid</b>', dueMs, messageBytes: 9 }] };
+    await page.route('**/api/ExplainGroup', async (call) =>
+      call.fulfill({ json: { ...(await (await call.fetch()).json()), ...changes } }),
+    );
+    await open('group/orders/billing/order-102');
+    await texts('td[data-name=Timer]').toEqual(['<b>unpaid</b>']);
+    await texts('td[data-name=Due]').toEqual([expect.stringContaining('(in ')]);
+    changes = { state: 3, postponed: true, untilMs: dueMs, why: 'the partner is busy', timersUnknown: true };
+    await shows('The timers of this group are unknown');
+    await texts('.card .badge').toContain('postponed');
+    await shows('Postponed until');
+    await shows('the partner is busy');
+    expect(await page.getByText('Failed message').count()).toBe(0);
+  });
+
   test('mark a replaced message and its BOM, and replace it again without the BOM', async () => {
     await open('group/orders/billing/order-100');
     await shows('Failed message');

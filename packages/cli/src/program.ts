@@ -15,6 +15,7 @@ import { addMessageCommands } from './syntax/message-syntax.ts';
 import { addRouteCommands } from './syntax/route-syntax.ts';
 import { addSqsCommand } from './syntax/sqs-syntax.ts';
 import { addSubscriptionCommands } from './syntax/subscription-syntax.ts';
+import { addTimerCommands } from './syntax/timer-syntax.ts';
 import { addTopicCommands } from './syntax/topic-syntax.ts';
 
 const DONE = 0;
@@ -80,6 +81,7 @@ function program(terminal: Terminal, onFailure: () => void): Command {
   addMessageCommands(line);
   addSubscriptionCommands(line);
   addGroupCommands(line);
+  addTimerCommands(line);
   addRepairCommands(line);
   addBackupCommands(line);
   addRouteCommands(line);

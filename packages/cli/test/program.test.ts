@@ -71,6 +71,7 @@ describe('seriatim topic', () => {
         groupTtlMs: 86_400_000,
         cleanupIntervalMs: 1_800_000,
         autoBalance: 0,
+        holdTimers: 0,
       },
     ]);
     expect((await seriatim('topic', 'list')).out).toContain('t\t2\t1\tfor ever');

@@ -1,5 +1,5 @@
 import type { ExplainGroupResponse, Overview } from '@seriatim/protocol';
-import { count } from '@seriatim/protocol/words';
+import { about, count } from '@seriatim/protocol/words';
 import { useState } from 'preact/hooks';
 import { ActionLog } from './action-log.tsx';
 import { call, type Json } from './api.ts';
@@ -9,7 +9,7 @@ import { hasLeader, isPartial } from './coverage.ts';
 import { ActorFields, question, who } from './dialog.tsx';
 import { ParkedGroups, TopicGroups } from './group-lists.tsx';
 import { ago, may } from './live.ts';
-import { Facts, GROUP_STATES, number, onFields, UnknownValue } from './parts.tsx';
+import { Facts, GROUP_STATES, number, onFields, Table, UnknownValue } from './parts.tsx';
 import { askForGroup, ResolveButtons } from './resolutions.tsx';
 import { href, route } from './route.ts';
 import { type Answer, useAnswer } from './use-answer.ts';
@@ -120,7 +120,7 @@ function Group({
       </>
     );
   }
-  const state = GROUP_STATES[found.state];
+  const state = found.postponed ? 'postponed' : GROUP_STATES[found.state];
   const isParked = state === 'parked';
   // A node counts lost messages per subscription. It does not store which groups they were of.
   const lost = overview.subscriptions.find((one) => one.topic === topic && one.name === name)?.lost ?? 0;
@@ -158,10 +158,11 @@ function Group({
             Partition: found.partition,
             'Awake or asleep': <SleepState topic={topic} group={group} />,
             ...since,
+            ...(found.postponed && { 'Postponed until': moment(found.untilMs, overview) }),
           }}
         />
-        <Head of={found} />
-        {found.failures === 0 && found.why && <pre>{visible(found.why)}</pre>}
+        {!found.postponed && <Head of={found} />}
+        {(found.failures === 0 || found.postponed) && found.why && <pre>{visible(found.why)}</pre>}
         <div class="row middle">
           {isParked && (
             <ResolveButtons
@@ -179,8 +180,30 @@ function Group({
           {may('consume', topic) && <a href={href('topics', topic, group)}>Read its messages</a>}
         </div>
       </section>
+      <Timers found={found} overview={overview} />
       {similar}
       <ActionLog {...place} />
+    </>
+  );
+}
+
+const moment = (time: number, { timeMs }: Overview): string =>
+  `${new Date(time).toLocaleString()} (${time > timeMs ? `in ${about(time - timeMs)}` : ago(time)})`;
+
+function Timers({ found: { timers, timersUnknown }, overview }: { found: Explanation; overview: Overview }) {
+  if (timers.length === 0 && !timersUnknown) return null;
+  return (
+    <>
+      <h2>Timers</h2>
+      <Table
+        rows={timers}
+        columns={{
+          Timer: ({ name }) => visibleName(name),
+          Due: ({ dueMs }) => moment(dueMs, overview),
+          Bytes: ({ messageBytes }) => messageBytes,
+        }}
+        empty="The timers of this group are unknown: their partition does not answer."
+      />
     </>
   );
 }

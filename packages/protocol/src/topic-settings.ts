@@ -42,16 +42,23 @@ export const TOPIC_SETTINGS = {
   holdTimers: {
     default: 0,
     option: '--hold-timers <n>',
+    max: 1,
     help: '1: timers do not fire; 0: they fire when they are due',
   },
 } as const;
 
-export type TopicSettings = { readonly [Name in keyof typeof TOPIC_SETTINGS]: number };
+type FirstSettings = { readonly [Name in Exclude<keyof typeof TOPIC_SETTINGS, 'holdTimers'>]: number };
 
-/** Makes an object with all settings; `settingOf` gives the value of each. */
-export function topicSettings(settingOf: (name: keyof TopicSettings) => number): TopicSettings {
+/** A setting that came after the first release is optional, so that older programs compile. */
+export interface TopicSettings extends FirstSettings {
+  readonly holdTimers?: number;
+}
+
+/** Makes an object with all settings; `settingOf` gives each value, or none for the default. */
+export function topicSettings(settingOf: (name: keyof TopicSettings) => number | undefined): TopicSettings {
   const names = Object.keys(TOPIC_SETTINGS) as (keyof TopicSettings)[];
-  return Object.fromEntries(names.map((name) => [name, settingOf(name)])) as TopicSettings;
+  const entries = names.map((name) => [name, settingOf(name) ?? TOPIC_SETTINGS[name].default]);
+  return Object.fromEntries(entries);
 }
 
 /** The settings of a topic that was created without any. */

@@ -29,6 +29,8 @@ export interface RestoreOrder {
   readonly labels: ReadonlyMap<NodeId, Labels>;
   /** Empty: all topics. */
   readonly topics: readonly string[];
+  /** Sets `holdTimers` on all topics. Otherwise each keeps its setting. */
+  readonly holdTimers?: boolean;
 }
 
 /** A meta state and its index. */
@@ -54,7 +56,7 @@ export function restoredMeta(image: Iterable<Uint8Array>, order: RestoreOrder): 
   Object.assign(tables.next, old.next, { producer: old.next.producer + IDS_SKIPPED });
   for (const topic of chosenTopics(old, order.topics)) {
     const { id, name, replicas } = topic;
-    tables.putTopic(placedAgain(tables, topic, order));
+    tables.putTopic(placedAgain(tables, order.holdTimers ? { ...topic, holdTimers: 1 } : topic, order));
     for (const one of old.subscriptions.of(id))
       tables.subscriptions.restore(one, old.subscriptions.actions(one.id));
     if (replicas > nodes.length)

@@ -4,7 +4,7 @@
  * 2. a JSON document with everything but routes, cut into chunks;
  * 3. the chunks of each topic's route table, in the order of the document's topics.
  */
-import { TOPIC_SETTINGS, topicSettings } from '@seriatim/protocol';
+import { topicSettings } from '@seriatim/protocol';
 import type { Index } from '@seriatim/raft';
 import { checkVersion, MetaFormatError, parseJson, toJson } from '../runtime/json.ts';
 import { AccessTable } from './access-table.ts';
@@ -111,7 +111,8 @@ function documentOf(tables: MetaTables, applied: Index) {
     access: tables.access.document(),
     repairs: [...tables.repairs.values()],
     nodes: [...nodes.values()],
-    topics: [...topics.values()],
+    // Without held timers, the image equals that of a node from before this setting.
+    topics: [...topics.values()].map((topic) => ({ ...topic, holdTimers: topic.holdTimers || undefined })),
     sleepMarks: marks.length === 0 ? undefined : Object.fromEntries(marks),
     operations: [...operations.values()],
     writers: [...writers].map(([name, writer]) => ({ name, ...writer })),
@@ -137,8 +138,8 @@ function readDocument(document: Document): MetaTables {
   for (const node of document.nodes) tables.nodes.set(node.id, node);
   for (const topic of document.topics) {
     // The image may be from before a setting was added.
-    const settings = topicSettings((name) => topic[name] ?? TOPIC_SETTINGS[name].default);
-    tables.putTopic({ ...topic, ...settings });
+    const settings = topicSettings((name) => topic[name]);
+    tables.putTopic({ ...topic, holdTimers: 0, ...settings });
   }
   for (const operation of document.operations) tables.operations.set(operation.id, operation);
   for (const { name, ...writer } of document.writers) tables.writers.set(name, writer);

@@ -17,6 +17,7 @@ import { readPartition } from '../backup/partition-reading.ts';
 import { EPOCHS_SKIPPED, restoredMeta } from '../backup/restored-meta.ts';
 import { firstMetaConfiguration } from '../control/member/formation.ts';
 import { writeImage } from '../meta/image.ts';
+import type { TopicRecord } from '../meta/model.ts';
 import { RealClock } from '../runtime/real-clock.ts';
 import { type NodeConfig, splitAddress } from './config/config.ts';
 
@@ -41,6 +42,7 @@ export async function restoreBackup(
   path: string,
   config: NodeConfig,
   topics: readonly string[],
+  holdTimers: boolean = false,
 ): Promise<RestoredNode> {
   const node = config.nodeId as NodeId;
   const nodes = config.peers.map(({ id }) => id as NodeId).sort((a, b) => a - b);
@@ -51,16 +53,18 @@ export async function restoreBackup(
   const labels = new Map(
     config.peers.map(({ id, address }) => [id as NodeId, { machine: splitAddress(address).host }]),
   );
-  const order = { backup: JSON.stringify(manifest), nodes, labels, topics };
+  const order = { backup: JSON.stringify(manifest), nodes, labels, topics, holdTimers };
   const { tables, index, notes } = restoredMeta(await directory.read(manifest.meta), order);
+  const timerNotes = new Set<string>();
   await createStore(config, async (store) => {
     const meta = { index, term: 1 as Term, configuration: firstMetaConfiguration(nodes) };
     const replica = node as number as ReplicaId;
     await install(store, { shard: META_SHARD, replica, meta }, writeImage(tables, index), []);
-    for (const [shard, { partition }] of tables.owners) {
+    for (const [shard, { topic, partition }] of tables.owners) {
       const replica = partition.replicas.find((placed) => placed.node === node)?.replica;
       if (replica === undefined) continue;
       const { copy, state, pieces } = await readPartition(directory, manifest, shard);
+      if (state.timers.count > 0) timerNotes.add(timerNote(topic));
       const configuration = { voters: partition.founders, outgoing: [], learners: [], learnersNext: [] };
       const meta = { index: copy.index as Index, term: copy.term as Term, configuration };
       await install(store, { shard, replica, meta }, state.image(), pieces);
@@ -75,8 +79,15 @@ export async function restoreBackup(
     clusterId: tables.clusterId,
     timeMs: manifest.timeMs,
     topics: [...tables.topicsByName.keys()],
-    notes,
+    notes: [...notes, ...timerNotes],
   };
+}
+
+function timerNote({ name, holdTimers }: TopicRecord): string {
+  const risk = 'overdue ones fire at once, some for the second time';
+  return holdTimers
+    ? `Topic "${name}" holds its pending timers. When you release them, ${risk}: npx seriatim topic alter ${name} --hold-timers 0`
+    : `Topic "${name}" has pending timers. At the start, ${risk}. To check them first, restore all nodes with --hold-timers, into empty directories.`;
 }
 
 /** Stores a replica as if a leader had sent it an image. */

@@ -26,6 +26,7 @@ interface RestoreOptions extends BackupOptions {
   readonly config?: string;
   readonly processes?: string;
   readonly topic?: readonly string[];
+  readonly holdTimers?: boolean;
 }
 
 const asOf = (timeMs: number): string => `as of ${new Date(timeMs).toISOString()}`;
@@ -97,7 +98,7 @@ export async function restore(terminal: Terminal, options: RestoreOptions): Prom
     onWarning: (warning) => note(terminal, `warning: ${warning}`),
   });
   for (const node of machineNodes(config)) {
-    const restored = await restoreBackup(options.directory, node, options.topic ?? []);
+    const restored = await restoreBackup(options.directory, node, options.topic ?? [], options.holdTimers);
     const { topics, timeMs, clusterId, notes } = restored;
     const done = `Restored ${count(topics.length, 'topic')} ${asOf(timeMs)} for node ${node.nodeId} of cluster ${clusterId}.`;
     if (options.json) await writeJson(terminal, restored);

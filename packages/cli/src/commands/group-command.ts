@@ -51,6 +51,7 @@ type Shown = Omit<GroupExplanation, 'headValue'>;
 /** Characters of a failed message that are shown. */
 const VALUE_SHOWN = 200;
 const REASONS_SHOWN = 3;
+const TIMERS_SHOWN = 5;
 
 const PARKED: Columns<ParkedGroup> = {
   Group: groupCell,
@@ -76,7 +77,7 @@ export async function explainGroup(terminal: Terminal, options: GroupOptions): P
   const head = settled + 1;
   // The broker also gives no value if it can't read the message.
   const noValue = found.headReplaced ? '(empty)' : "(empty, or it can't be read)";
-  const hasFailed = failures > 0 || headValue.length > 0;
+  const hasFailed = failures > 0 || (headValue.length > 0 && !found.postponed);
   await writeFields(terminal, {
     Group: found.group,
     Partition: found.partition,
@@ -91,6 +92,7 @@ export async function explainGroup(terminal: Terminal, options: GroupOptions): P
     Reason: prose(why),
     Failures: failures === 0 ? '' : failures,
     Next: prose(found.next),
+    Timers: prose(found.timersUnknown ? UNKNOWN : timersText(options.topic, found)),
   });
   const commands = commandsFor(options, found);
   // Not with `note`, which would break long commands into lines.
@@ -110,10 +112,19 @@ async function lossText(options: GroupOptions): Promise<string> {
   return `Retention removed ${sumText(lost, 'message', isComplete)} before this subscription settled them. Some of them might be of this group: they count as settled too.`;
 }
 
-function stateText({ state, sinceMs, untilMs }: Shown): string {
+function timersText(topic: string, { group, timers }: Shown): string {
+  const lines = timers
+    .slice(0, TIMERS_SHOWN)
+    .map(({ name, dueMs }) => `${quoted(name)}, due ${fromNow(dueMs)}`);
+  if (timers.length > TIMERS_SHOWN)
+    lines.push(`To see all ${timers.length}: ${commandText('timer list', [topic], { group })}`);
+  return lines.join('\n');
+}
+
+function stateText({ state, postponed, sinceMs, untilMs }: Shown): string {
   const since = sinceMs === 0 ? '' : ` for ${about(Date.now() - sinceMs)}`;
   const until = untilMs === 0 ? '' : `, ends ${fromNow(untilMs)}`;
-  return `${state.replaceAll('-', ' ')}${since}${until}`;
+  return `${postponed ? 'postponed' : state.replaceAll('-', ' ')}${since}${until}`;
 }
 
 function shortened(value: Uint8Array): string {

@@ -1,4 +1,5 @@
 import { OrderedProducer } from '@seriatim/client';
+import { fromNow } from '@seriatim/protocol/words';
 import { dryRun } from '../import/dry-run.ts';
 import { isInput } from '../import/failed-file.ts';
 import { FileImport } from '../import/file-import.ts';
@@ -7,6 +8,7 @@ import { flagOf, TABLE_OPTIONS } from '../input/records.ts';
 import { clusterOf, say } from '../options/clients.ts';
 import { type TopicOptions, UsageError } from '../options/usage.ts';
 import type { Terminal } from '../output/terminal.ts';
+import { commandText, quoted } from '../output/text.ts';
 
 /** Options of `produce`: a file and the field of its records that has the group, or one message. */
 export interface ProduceOptions extends TopicOptions, Partial<Omit<ImportOptions, keyof TopicOptions>> {
@@ -14,6 +16,9 @@ export interface ProduceOptions extends TopicOptions, Partial<Omit<ImportOptions
   readonly group?: string;
   readonly value?: string;
   readonly key?: string;
+  readonly after?: number;
+  readonly at?: number;
+  readonly timer?: string;
 }
 
 const FILE_OPTIONS = ['failed', 'resume', 'dryRun', 'encoding', 'format', ...TABLE_OPTIONS] as const;
@@ -21,6 +26,9 @@ const FILE_OPTIONS = ['failed', 'resume', 'dryRun', 'encoding', 'format', ...TAB
 /** `produce`. Returns true if all messages are stored. */
 export async function produce(terminal: Terminal, options: ProduceOptions): Promise<boolean> {
   const { file, groupField, group, value } = options;
+  const isLater = (options.after ?? options.at) !== undefined;
+  if (!isLater && options.timer !== undefined) throw new UsageError('--timer needs --after or --at');
+  if (isLater && file !== undefined) throw new UsageError('--after and --at work only without --file');
   if (file !== undefined && groupField !== undefined && (group ?? value) === undefined) {
     return produceFile(terminal, { ...options, file, groupField });
   }
@@ -37,9 +45,16 @@ async function produceOne(
   terminal: Terminal,
   options: ProduceOptions & { readonly group: string; readonly value: string },
 ): Promise<void> {
-  const { topic, group, value, key, timeout: timeoutMilliseconds } = options;
+  const { topic, group, value, key, after, at, timeout: timeoutMilliseconds } = options;
   const producer = new OrderedProducer({ ...clusterOf(options), timeoutMilliseconds });
   try {
+    const time = at === undefined ? after !== undefined && { after: `${after}ms` } : { at };
+    if (time) {
+      const { name } = await producer.schedule(topic, { group, value, key, name: options.timer, ...time });
+      const due = fromNow(at ?? Date.now() + (after ?? 0));
+      const text = `timer ${quoted(name)} set, due ${due}. To cancel it: ${commandText('timer cancel', [topic, group, name])}`;
+      return await say(terminal, options, { group, name }, text);
+    }
     const receipt = await producer.send(topic, { group, value, key });
     const { partition, offset, sequence } = receipt;
     const text = `stored as message ${sequence} of ${group}, in partition ${partition}`;

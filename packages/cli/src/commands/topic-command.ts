@@ -8,6 +8,7 @@ import { type Columns, prose, writeLines, writeSummary, writeTable } from '../ou
 import { type ConfirmOptions, confirm, note, type Terminal, write, writeJson } from '../output/terminal.ts';
 import { isSilent, noneText, noteSilent, reading, unknownField } from './outage.ts';
 import { confirmRemoval, storedText } from './removal-notice.ts';
+import { heldText } from './timer-command.ts';
 
 const TOPICS: Columns<TopicInfo> = {
   Topic: ({ name }) => name,
@@ -60,6 +61,7 @@ export async function alterTopic(
   const altered = await withAdmin(options, (admin, call) => admin.alterTopic(name, changes, call));
   if (options.json) await writeJson(terminal, altered);
   else await writeTable(terminal, [altered], TOPICS);
+  if (altered.holdTimers) note(terminal, heldText(name));
 }
 
 /** `topic list` */
@@ -86,6 +88,7 @@ export function describeTopic(terminal: Terminal, options: TopicOptions): Promis
     if (topic !== null) {
       await writeTable(terminal, [topic], TOPICS);
       await writeLines(terminal, ['', groupsText(topic, partitions)]);
+      if (topic.holdTimers) await writeLines(terminal, [heldText(topic.name)]);
     }
     await write(terminal.stdout, '\n');
     await writeTable(terminal, partitions, PARTITIONS);

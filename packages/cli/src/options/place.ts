@@ -20,10 +20,15 @@ export function placeOf(text: string): SubscriptionStart {
   if (/^\d{1,16}$/.test(text)) return { offset: wholeNumber(0)(text) };
   const age = readTimeOption(text);
   if (age !== undefined) return { time: Date.now() - age };
+  return { time: dateOf(text, PLACES) };
+}
+
+/** Parses an {@link ISO_TIME} into milliseconds since 1970. `expected` is for the error. */
+export function dateOf(text: string, expected: string): number {
   const day = ISO_TIME.exec(text)?.[1];
   const time = day !== undefined && isDay(day) ? Date.parse(text) : Number.NaN;
-  if (Number.isNaN(time) || time < 0) throw new InvalidArgumentError(`${text} is not ${PLACES}.`);
-  return { time };
+  if (Number.isNaN(time) || time < 0) throw new InvalidArgumentError(`${text} is not ${expected}.`);
+  return time;
 }
 
 /**

@@ -24,6 +24,7 @@ export function addBackupCommands({ root, leaf, run }: CommandLine): void {
       ...earlier,
       name,
     ])
+    .option('--hold-timers', 'no timer fires until `topic alter TOPIC --hold-timers 0`')
     .option(...JSON_OPTION)
     .action(run(commands, 'restore'));
 }

@@ -1,12 +1,14 @@
 /** The commands that send and receive messages, with their arguments and options. */
 import { InvalidArgumentError, Option, type OptionValues } from 'commander';
 import { HEADER_LINES_MAX } from '../input/parser.ts';
-import { PLACES, placeOf } from '../options/place.ts';
-import { duration, UsageError, wholeNumber } from '../options/usage.ts';
+import { dateOf, PLACES, placeOf } from '../options/place.ts';
+import { age, duration, UsageError, wholeNumber } from '../options/usage.ts';
 import type { CommandLine } from './command-line.ts';
 
 /** With the longest topic name, the name of the import's producer stays within its 256 bytes. */
 const IMPORT_NAME_BYTES_MAX = 100;
+
+const DATE = 'a date and time such as 2030-01-31T12:00:00Z';
 
 const LINES = `
 Each line has partition, offset, group, sequence, timestamp, key and value, and
@@ -21,6 +23,10 @@ export function addMessageCommands(line: CommandLine): void {
     .option('--group <group>', 'message group of the message')
     .option('--value <text>', 'content of the message')
     .option('--key <text>', 'key of the message')
+    .optionsGroup('To send the message later, with a timer:')
+    .option('--after <time>', 'after this time, such as 15m or 7d', delay)
+    .addOption(new Option('--at <date>', DATE).argParser((text) => dateOf(text, DATE)).conflicts('after'))
+    .option('--timer <name>', "replaces the group's timer of this name; default: a random name")
     .optionsGroup('For a file:')
     .option('--file <file>', 'NDJSON, JSON, CSV or TSV, also with gzip; - is standard input')
     .option('--group-field <name>', 'the field or column that has the message group, such as customer.id')
@@ -68,6 +74,11 @@ export function addMessageCommands(line: CommandLine): void {
     .option('--max <n>', 'stop after this many messages', wholeNumber(1))
     .action(run(() => import('../commands/consume-command.ts'), 'consume', subscriptionOf));
   addBench(line);
+}
+
+function delay(text: string): number {
+  if (!/^\d+$/.test(text)) return age(text);
+  throw new InvalidArgumentError(`Add a unit: ${text}ms, ${text}s, ${text}m, ${text}h or ${text}d.`);
 }
 
 function importName(text: string): string {

@@ -76,6 +76,9 @@ export const EXPLAINED = {
   untilMs: 0,
   why: 'it is held',
   headReplaced: false,
+  postponed: false,
+  timers: [],
+  timersUnknown: false,
   next: 'Its holder settles what it has.',
 };
 export const PARKED = {

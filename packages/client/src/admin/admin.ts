@@ -4,6 +4,7 @@ import {
   type DescribeTopicResponse,
   type DescribeTrafficResponse,
   type GetCapabilitiesResponse,
+  type ListTimersResponse,
   MOVED_GROUPS_MAX,
   type OperationInfo,
   protoName,
@@ -16,10 +17,12 @@ import {
 } from '@seriatim/protocol';
 import {
   beginNow,
+  CALL_OPTIONS,
   ClusterClient,
   type CreateOptions,
   callOptions,
   createOptions,
+  optionsReader,
   present,
   tellHint,
 } from '../connection/cluster-client.ts';
@@ -66,6 +69,14 @@ export interface RouteFilter {
   readonly awakeOnly?: boolean | undefined;
 }
 
+/** Which timers to list. */
+export interface TimerListOptions extends CallOptions {
+  /** Default: all groups. */
+  readonly group?: string | undefined;
+  /** Up to 1,000. Default: 256, the most that a group can have. */
+  readonly limit?: number | undefined;
+}
+
 const amount = optional(rounded(uint64()));
 /** Other brokers write "no limit" as -1. */
 const retention: typeof amount = (value, field) => amount(value === -1 ? 0 : value, field);
@@ -77,6 +88,7 @@ const SETTINGS: Checks<Partial<TopicSettings>> = {
   groupTtlMs: amount,
   cleanupIntervalMs: amount,
   autoBalance: optional(uint64()),
+  holdTimers: optional(uint64()),
 };
 /** A described topic has an `id`, and may be passed back. */
 const NEW_TOPIC = fields<Omit<NewTopic, keyof LegacyRetentionOption>>(
@@ -94,6 +106,11 @@ const ROUTE_FILTER = fields<RouteFilter>({
   partition: optional(partitionNumber),
   prefix: optional(nameText),
   awakeOnly: optional(flag),
+});
+const timerListOptions = optionsReader<TimerListOptions>({
+  ...CALL_OPTIONS,
+  group: optional(nameText),
+  limit: optional(uint32()),
 });
 
 /**
@@ -241,6 +258,32 @@ export class Admin extends ClusterClient {
     const unpin = partition === null;
     const place = { partition: unpin ? 0 : partitionNumber(partition, 'partition'), unpin };
     await this.call('PinGroup', { ...groupIn(topic, group), ...place }, callOptions(options));
+  }
+
+  /** Gives the pending timers, the earliest first. Throws UNKNOWN_TOPIC or UNSUPPORTED. */
+  async listTimers(topic: string, options: TimerListOptions = {}): Promise<ListTimersResponse> {
+    const { group = '', limit = 0, ...call } = timerListOptions(options);
+    return this.call('ListTimers', { ...groupIn(topic, group), limit }, call);
+  }
+
+  /**
+   * Cancels a timer, and says whether it was pending. It has no order with a producer's sends.
+   * Throws NOT_COMMITTED, outcome unknown, if an answer was lost and the retry finds no timer.
+   */
+  async cancelTimer(topic: string, group: string, name: string, options: CallOptions = {}): Promise<boolean> {
+    const request = { ...groupIn(topic, group), name: nameText(name, 'name') };
+    const call = callOptions(options);
+    const { cancelled, earlierUnknown } = await this.cluster.retrying(
+      'CancelTimer',
+      call,
+      async (attempt) => ({
+        ...(await attempt.connection.call('CancelTimer', request, attempt.timeoutMilliseconds, call.signal)),
+        earlierUnknown: attempt.earlierUnknown,
+      }),
+    );
+    if (cancelled || !earlierUnknown) return cancelled;
+    const message = `timer "${name}" is not pending now, but an answer was lost: this call may have cancelled it, or it may have fired`;
+    throw new SeriatimError('NOT_COMMITTED', message, { outcome: 'unknown', details: { topic, group } });
   }
 
   /**

@@ -49,6 +49,7 @@ const CALLS = {
     move: ['Admin', 'moveGroups'],
     pin: ['Admin', 'pinGroup'],
   },
+  timers: { list: ['Admin', 'listTimers'], cancel: ['Admin', 'cancelTimer'] },
   /** A repair resolves the parked groups of one cause. */
   repairs: {
     create: ['RepairDesk', 'start'],

@@ -40,6 +40,7 @@ const topicSettings = () => ({
   groupTtlMs: 1e9,
   cleanupIntervalMs: 1e6,
   autoBalance: 0,
+  holdTimers: 0,
 });
 const subscriptionSettings = () => ({
   maxDeliveries: 3,
@@ -139,6 +140,8 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
         return { topic, group: 'g', key, value, options: groupOptions() };
       },
       sendMessageGroupBatch: () => ({ topic, group: 'g', messages: [content()], options: groupOptions() }),
+      schedule: () => ({ topic, timer: { ...message(), name: 'n', at: Date.now() + 1e9 }, options: call() }),
+      cancelTimer: () => ({ topic, timer: { group: 'g', name: 'n' }, options: groupOptions() }),
       resumeGroup: now(() => ({ topic, group: 'g' })),
       whenRoom: none,
       flush: none,
@@ -171,6 +174,8 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
       send: () => ({ message: { ...message(), value: { value: 1 } }, options: groupOptions() }),
       'send of a list': () => ({ messages: [{ ...message(), value: { value: 1 } }], options: call() }),
       positions: () => ({ groups: ['g'], options: limit() }),
+      schedule: () => ({ timer: { ...message(), value: { value: 1 }, after: 1e9 }, options: call() }),
+      cancelTimer: () => ({ timer: { group: 'g', name: 'n' }, options: call() }),
       resumeGroup: now(() => ({ group: 'g' })),
       flush: none,
       ...CLOSING,
@@ -208,6 +213,8 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
       moveGroups: () => ({ topic, groups: ['g'], toPartition: 0, options: call() }),
       describeTraffic: () => ({ topic, topGroups: 5, options: call() }),
       pinGroup: () => ({ topic, group: 'g', partition: 0, options: call() }),
+      listTimers: () => ({ topic, options: { ...call(), group: 'g', limit: 1 } }),
+      cancelTimer: () => ({ topic, group: 'g', name: 'n', options: call() }),
       listOperations: onlyOptions,
       describeCluster: onlyOptions,
       capabilities: onlyOptions,

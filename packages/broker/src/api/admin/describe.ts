@@ -67,6 +67,7 @@ export function topicInfo(topic: TopicView): TopicInfo {
     id: topic.id,
     partitions: topic.partitions.length,
     replicas: topic.replicas,
+    holdTimers: 0,
     ...topicSettings((name) => topic[name]),
   };
 }

@@ -15,6 +15,7 @@ import {
   PARTITIONS_MAX,
   REPLICAS_DEFAULT,
   type Stamp,
+  TIMERS_LEVEL,
 } from '../../meta/model.ts';
 import type { ControlContext } from '../context.ts';
 
@@ -64,7 +65,7 @@ export class MetaAdmin {
       name,
       partitions,
       replicas,
-      ...settings,
+      ...this.#storable(name, settings),
       ...this.#placing(),
     } as const;
     const { topic } = await this.#context.submitChecked(command, deadline).catch((error: unknown) => {
@@ -89,12 +90,13 @@ export class MetaAdmin {
     { partitions = 0, ...changes }: Partial<TopicSettings & { readonly partitions: number }>,
     deadline: number,
   ): Promise<TopicView> {
-    const settings = Object.fromEntries(
+    const wanted = Object.fromEntries(
       Object.entries(changes).map(([key, value]) => {
         checkWhole('INVALID_REQUEST', key, value, 0);
         return [key, value || TOPIC_SETTINGS[key as keyof TopicSettings].default];
       }),
     );
+    const settings = this.#storable(name, wanted);
     const { state, submitChecked, waits } = this.#context;
     if (partitions !== 0) {
       checkPartitions(name, partitions);
@@ -138,6 +140,18 @@ export class MetaAdmin {
    */
   async openWriter(request: WriterRequest, deadline: number): Promise<OpenedWriter> {
     return this.#context.submitChecked({ type: 'openWriter', ...request }, deadline);
+  }
+
+  /** Checks `holdTimers`, and leaves it out while a node may not know it. */
+  #storable<T extends Partial<TopicSettings>>(name: string, settings: T): Omit<T, 'holdTimers'> {
+    const { holdTimers = 0, ...others } = settings;
+    const { featureLevel } = this.#context.state;
+    if (holdTimers > 1) throw new RefusalError('INVALID_REQUEST', `holdTimers is ${holdTimers}; use 0 or 1`);
+    // A restored topic can hold its timers before the new cluster has a level.
+    if (featureLevel >= TIMERS_LEVEL || this.#context.state.topic(name)?.holdTimers) return settings;
+    if (holdTimers === 0) return others;
+    const message = `the cluster is at feature level ${featureLevel}, timers need ${TIMERS_LEVEL}: upgrade every node, then finish the upgrade`;
+    throw new RefusalError(featureLevel === 0 ? 'NOT_READY' : 'UNSUPPORTED', message);
   }
 
   /** What a command that places replicas has besides them. */

@@ -63,6 +63,7 @@ export class NodeMetrics {
     const pulled = [
       ...routingMetrics(sources),
       ...shardMetrics(sources),
+      ...timerMetrics(sources),
       ...trafficMetrics(sources),
       ...accessMetrics(sources.security, clock),
       ...timeMetrics(sources),
@@ -192,6 +193,23 @@ function shardMetrics(sources: MetricSources): PulledMetric[] {
       'Times this process was paused since its start.',
       () => host.pauses().count,
     ),
+  ];
+}
+
+function timerMetrics(sources: MetricSources): PulledMetric[] {
+  const of = (figure: 'pending' | 'bytes' | 'fired' | 'overdueMilliseconds', unit = 1): Series =>
+    by(['shard', 'topic', 'partition'], () =>
+      [...sources.partitions.all()].map((one) => [
+        shardLabels(sources, one.shard),
+        one.timerFigures()[figure] / unit,
+      ]),
+    );
+  const overdue = of('overdueMilliseconds', 1_000);
+  return [
+    gauge('seriatim_pending_timers', 'Timers of a partition that have not fired yet.', of('pending')),
+    gauge('seriatim_pending_timer_bytes', 'Bytes of the pending timers of a partition.', of('bytes')),
+    counter('seriatim_fired_timers_total', 'Timers fired while this node led the partition.', of('fired')),
+    gauge('seriatim_timer_overdue_seconds', 'How long the earliest timer has been due.', overdue),
   ];
 }
 

@@ -1,0 +1,49 @@
+import { Admin, type PendingTimer, type TimerListOptions } from '@seriatim/client';
+import { count, fromNow } from '@seriatim/protocol/words';
+import { say, withAdmin } from '../options/clients.ts';
+import type { TopicOptions } from '../options/usage.ts';
+import { type Columns, writeTable } from '../output/table.ts';
+import { note, type Terminal, writeJson } from '../output/terminal.ts';
+import { commandText, quoted } from '../output/text.ts';
+import { reading } from './outage.ts';
+
+const TIMERS: Columns<PendingTimer> = {
+  Group: ({ group }) => group,
+  Timer: ({ name }) => name,
+  Due: ({ dueMs }) => new Date(dueMs).toISOString(),
+  'From now': ({ dueMs }) => fromNow(dueMs),
+  Bytes: ({ messageBytes }) => messageBytes,
+};
+
+/** `timer list` */
+export async function listTimers(
+  terminal: Terminal,
+  options: TopicOptions & TimerListOptions,
+): Promise<void> {
+  const { topic, group, limit } = options;
+  const found = await reading(Admin, terminal, options, (admin, call) =>
+    admin.listTimers(topic, { ...call, group, limit }),
+  );
+  if (options.json) return writeJson(terminal, found);
+  const { timers, total, held } = found;
+  await writeTable(terminal, timers, TIMERS, 'No timer is pending.');
+  if (total > timers.length)
+    note(terminal, `Shown: ${timers.length} of ${count(total, 'timer')}. See --limit and --group.`);
+  if (held) note(terminal, heldText(topic));
+}
+
+/** `timer cancel`. Resolves with true if the timer was pending. */
+export async function cancelTimer(
+  terminal: Terminal,
+  options: TopicOptions & Pick<PendingTimer, 'group' | 'name'>,
+): Promise<boolean> {
+  const { topic, group, name } = options;
+  const cancelled = await withAdmin(options, (admin, call) => admin.cancelTimer(topic, group, name, call));
+  const result = cancelled ? 'cancelled' : 'is not pending: it has fired, was cancelled, or was never set';
+  const text = `timer ${quoted(name)} of ${quoted(group)} ${result}`;
+  await say(terminal, options, { group, name, cancelled }, text);
+  return cancelled;
+}
+
+export const heldText = (topic: string): string =>
+  `Topic ${topic} holds its timers. To let them fire: ${commandText('topic alter', [topic], { 'hold-timers': '0' })}`;

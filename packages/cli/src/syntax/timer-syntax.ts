@@ -1,0 +1,17 @@
+/** The commands `timer …`, with their arguments and options. */
+import { wholeNumber } from '../options/usage.ts';
+import type { CommandLine } from './command-line.ts';
+
+const commands = () => import('../commands/timer-command.ts');
+
+/** Adds the commands to the program. */
+export function addTimerCommands({ root, leaf, run }: CommandLine): void {
+  const parent = root.command('timer').description('List and cancel timers.');
+  leaf(parent, 'list <topic>', 'List the pending timers, the earliest first.')
+    .option('--group <group>', 'only this message group')
+    .option('--limit <n>', 'number of timers to show, up to 1,000 (default: 256)', wholeNumber(1, 1_000))
+    .action(run(commands, 'listTimers'));
+  leaf(parent, 'cancel <topic> <group> <name>', 'Cancel a timer (if none: exit code 1).').action(
+    run(commands, 'cancelTimer'),
+  );
+}
