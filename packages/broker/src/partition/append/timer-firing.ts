@@ -76,7 +76,7 @@ export class TimerFiring {
         wait = Math.min(wait, firstDue - time);
         this.#awaited = firstDue;
       }
-      if (wait > 0 && this.#hasWork) await this.#waiters.wait(clock, wait);
+      if (wait > 0 && this.#phase === 'running') await this.#waiters.wait(clock, wait);
       this.#awaited = 0;
     }
     if (this.#phase === 'running') this.#phase = 'idle';
@@ -113,9 +113,9 @@ export class TimerFiring {
       timerBatch(state, slice, 'fire'),
       clock.now() + ANSWER_MILLISECONDS,
     );
-    if (answer.type === 'refusal' || answer.errors.length > 0) return RETRY_MILLISECONDS;
-    this.#fired += count;
-    return next - clock.now();
+    const isStored = answer.type === 'receipt' && answer.errors.length === 0;
+    if (isStored) this.#fired += count;
+    return Math.max(next - clock.now(), isStored ? 0 : RETRY_MILLISECONDS);
   }
 
   /** An unfinished move may install the group again, which it can't do after a message. */
