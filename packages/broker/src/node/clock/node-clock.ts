@@ -142,6 +142,7 @@ export class NodeClock implements NodeTime {
   }
 
   majorityTime(): number | null {
+    this.#compare();
     return this.#agreed === null ? null : Math.round(this.#agreed + this.now());
   }
 
