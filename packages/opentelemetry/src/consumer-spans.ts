@@ -38,7 +38,7 @@ export function processEnded({ start, failed, error }: TracingEvents['seriatim:p
 
 /** Starts the span of a settlement. */
 export function settleStarted(start: SettleStart): void {
-  running.set(start, startSpan(start, start.kind, SpanKind.CLIENT));
+  running.set(start, startSpan(start, start.postponed ? 'postpone' : start.kind, SpanKind.CLIENT));
 }
 
 /** Ends the span of a settlement. */

@@ -15,6 +15,7 @@ const OPERATION_TYPES = {
   ack: 'settle',
   nack: 'settle',
   reject: 'settle',
+  postpone: 'settle',
 } as const;
 
 /** What a span or a measurement is about. */

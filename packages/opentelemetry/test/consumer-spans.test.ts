@@ -1,5 +1,5 @@
 import { trace } from '@opentelemetry/api';
-import { RejectMessage } from '@seriatim/client';
+import { Postpone, RejectMessage } from '@seriatim/client';
 import { expect, it } from 'vitest';
 import { take } from '../../client/test/consumer/consumer-setup.ts';
 import { contextOf } from '../src/index.ts';
@@ -53,6 +53,23 @@ it('shows each attempt with its error and its settlement', async () => {
   expect(errorsOf(spans())).toEqual([undefined, 'TypeError', undefined, 'RejectMessage', undefined]);
   expect(await counts('messaging.process.duration')).toEqual({ TypeError: 1, RejectMessage: 1 });
   expect(await counts('messaging.client.consumed.messages')).toEqual({ ok: 2 });
+});
+
+it('shows a postponement without an error', async () => {
+  const { send, work, spans } = setUpTelemetry();
+  await send('1');
+  let calls = 0;
+  await work(() => {
+    if (++calls === 1) throw new Postpone(50);
+  });
+  expect(spans().map(({ name }) => name)).toEqual([
+    'send t',
+    'process t',
+    'postpone t',
+    'process t',
+    'ack t',
+  ]);
+  expect(errorsOf(spans()).filter(Boolean)).toEqual([]);
 });
 
 it.each(['ack', 'reject'] as const)('shows one settlement if the handler calls %s itself', async (kind) => {

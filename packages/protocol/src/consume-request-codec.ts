@@ -4,8 +4,8 @@ import {
   type ConsumeRequest,
   SETTLEMENT_KIND_EXTEND,
   SETTLEMENT_KIND_NACK,
+  SETTLEMENT_KIND_POSTPONE,
   SETTLEMENT_KIND_REJECT,
-  SETTLEMENT_KIND_RELEASE,
 } from './generated/api.ts';
 import { readConsumeRequest, writeConsumeRequest } from './generated/codecs.ts';
 import {
@@ -20,6 +20,10 @@ import {
 import { encode, type Fields } from './message-fields.ts';
 import { strictDecoder } from './strict-decode.ts';
 import { WireReader } from './wire.ts';
+
+/** True for the kinds of settlement that take one entry of `settle_reasons`. */
+export const hasSettleReason = (kind: number): boolean =>
+  kind === SETTLEMENT_KIND_NACK || kind === SETTLEMENT_KIND_REJECT || kind === SETTLEMENT_KIND_POSTPONE;
 
 /** The bytes of a ConsumeRequest. */
 export const encodeConsumeRequest = (request: Fields<ConsumeRequest>): Buffer =>
@@ -72,17 +76,21 @@ function checkSettlements(request: ConsumeRequest): void {
   for (let row = 0; row < settleKinds.length; row++) {
     const kind = settleKinds[row] as number;
     const milliseconds = settleMilliseconds[row] as number;
-    atMost('settle_kinds', kind, SETTLEMENT_KIND_RELEASE);
-    if (kind === SETTLEMENT_KIND_NACK || kind === SETTLEMENT_KIND_REJECT) reasons++;
+    atMost('settle_kinds', kind, SETTLEMENT_KIND_POSTPONE);
+    if (hasSettleReason(kind)) reasons++;
+    if (kind === SETTLEMENT_KIND_POSTPONE && milliseconds === 0)
+      throw new RangeError('delay of a POSTPONE is 0, the minimum is 1');
     if (milliseconds === 0 || (kind === SETTLEMENT_KIND_NACK && milliseconds === NACK_BACKOFF)) continue;
     if (kind === SETTLEMENT_KIND_NACK) atMost('delay of a NACK', milliseconds, NACK_DELAY_MILLISECONDS_MAX);
+    else if (kind === SETTLEMENT_KIND_POSTPONE)
+      atMost('delay of a POSTPONE', milliseconds, NACK_DELAY_MILLISECONDS_MAX);
     else if (kind === SETTLEMENT_KIND_EXTEND)
       atMost('length of an EXTEND', milliseconds, LEASE_MILLISECONDS_MAX);
     else atMost('settle_milliseconds of another settlement', milliseconds, 0);
   }
   if (settleReasons.length !== reasons)
     throw new RangeError(
-      `${settleReasons.length} settle_reasons for ${reasons} NACK and REJECT rows; there must be one for each`,
+      `${settleReasons.length} settle_reasons for ${reasons} NACK, REJECT and POSTPONE rows; there must be one for each`,
     );
 }
 

@@ -184,7 +184,10 @@ describe('consume request codec', () => {
       'credit_messages is 1000001, the limit is 1000000',
     );
     expect(refused({ creditBytes: 268_435_457 })).toContain('credit_bytes');
-    expect(refused({ ...oneRow(6, 0) })).toContain('settle_kinds');
+    for (const delay of [1, 86_400_000]) expect(refused(oneRow(6, delay, ['']))).toBe('accepted');
+    for (const delay of [0, 86_400_001, NACK_BACKOFF])
+      expect(refused(oneRow(6, delay, ['']))).toContain('delay of a POSTPONE');
+    expect(refused({ ...oneRow(7, 0) })).toContain('settle_kinds');
     expect(refused({ ...oneRow(1, 86_400_001, ['']) })).toContain('delay of a NACK');
     expect(refused({ ...oneRow(3, 3_600_001) })).toContain('length of an EXTEND');
     expect(refused({ ...oneRow(0, 1) })).toContain('another settlement');

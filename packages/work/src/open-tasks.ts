@@ -6,6 +6,7 @@ import {
   RefusalError,
   TASK_OUTCOME_DONE,
   TASK_OUTCOME_FAILED,
+  TASK_OUTCOME_POSTPONED,
   type TaskResult,
   WireWriter,
   writeTask,
@@ -81,7 +82,7 @@ export class OpenTasks {
   }
 
   /** Applies a result. The result of a lost task settles nothing. Throws INVALID_REQUEST. */
-  settle({ task: id, outcome, reason, doneMessages }: TaskResult): void {
+  settle({ task: id, outcome, reason, doneMessages, postponeMs }: TaskResult): void {
     const task = this.#sent.get(id);
     if (task === undefined) throw invalidResult(`task ${id} was not sent, or has a result already`);
     if (outcome !== TASK_OUTCOME_DONE) {
@@ -92,7 +93,8 @@ export class OpenTasks {
           `done_messages is ${doneMessages}, but task ${id} has ${messages.length} messages`,
         );
       messages[doneMessages - 1]?.ack();
-      task.first.splitTask(task.last);
+      if (outcome === TASK_OUTCOME_POSTPONED) failed.postpone(postponeMs, reason);
+      else task.first.splitTask(task.last);
       if (!failed.settled && outcome === TASK_OUTCOME_FAILED) failed.nack({ reason });
       else if (!failed.settled) failed.reject(reason);
     }

@@ -1,10 +1,11 @@
 import type { Buffer } from 'node:buffer';
 import {
+  NACK_DELAY_MILLISECONDS_MAX,
   readWorkRequest,
   strictDecoder,
   TASK_MESSAGES_MAX,
   TASK_OUTCOME_DONE,
-  TASK_OUTCOME_REJECTED,
+  TASK_OUTCOME_POSTPONED,
   TOPIC_NAME,
   WireReader,
   type WorkRequest,
@@ -28,7 +29,10 @@ export const decodeWorkRequest: (bytes: Buffer) => WorkRequest = strictDecoder('
     if (open.worker !== '' && !TOPIC_NAME.test(open.worker))
       throw new RangeError('open.worker is not up to 128 of [A-Za-z0-9._-]');
   }
-  for (const { outcome } of results) within('outcome', outcome, TASK_OUTCOME_DONE, TASK_OUTCOME_REJECTED);
+  for (const { outcome, postponeMs } of results) {
+    within('outcome', outcome, TASK_OUTCOME_DONE, TASK_OUTCOME_POSTPONED);
+    if (outcome === TASK_OUTCOME_POSTPONED) within('postpone_ms', postponeMs, 1, NACK_DELAY_MILLISECONDS_MAX);
+  }
   return request;
 });
 

@@ -126,7 +126,8 @@ export interface PinnedStart {
 export interface PartitionLagStatus extends Omit<PartitionLag, 'partition' | 'code'> {
   readonly top: readonly Omit<GroupLag, 'partition'>[];
 }
-export interface GroupExplanation extends Omit<ExplainGroupResponse, 'group' | 'partition' | 'headValue'> {
+export interface GroupExplanation
+  extends Omit<ExplainGroupResponse, 'group' | 'partition' | 'headValue' | 'timers' | 'timersUnknown'> {
   /** The head, without tag and length, if it has failed; otherwise empty. */
   readonly headMessage: Uint8Array;
 }

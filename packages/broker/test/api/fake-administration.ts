@@ -105,6 +105,7 @@ export class FakeAdministration implements PartitionAdministration {
     untilMs: 99,
     headMessage: new Uint8Array(0),
     headReplaced: false,
+    postponed: false,
     why: '',
     next: 'Its holder settles what it has.',
   };

@@ -111,6 +111,7 @@ export interface RefusedEvent {
   readonly partition: number;
   readonly group: string;
   readonly sequence: number;
+  /** A postponement has the kind `nack`. */
   readonly kind: 'ack' | 'nack' | 'reject' | 'extend' | 'begin' | 'release';
   /**
    * LEASE_LOST, SETTLEMENT_OUT_OF_ORDER or INVALID_REQUEST. After LEASE_LOST the settlement may

@@ -164,6 +164,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
    * - If the handler returns, the message is acknowledged.
    * - If it throws, the message failed, and is delivered again after the subscription's back-off.
    * - If it throws a {@link RejectMessage}, the message is not tried again.
+   * - If it throws a {@link Postpone}, the group waits, and no failure is counted.
    *
    * The consumer extends the lease while the handler runs. If the lease is lost anyway, the
    * message's signal aborts. A handler that blocks the event loop keeps its lease for two thirds

@@ -1,6 +1,7 @@
 import { AsyncResource } from 'node:async_hooks';
 import type { ConsumedMessage } from '../contracts/consumed-message.ts';
 import type { ClientClock } from '../contracts/ports.ts';
+import { isPostpone } from '../contracts/postpone.ts';
 import { isError, reasonOf } from '../contracts/reason.ts';
 import { type ProcessStart, tracingChannel } from '../contracts/tracing.ts';
 import type { FailedEvent } from './consumer-events.ts';
@@ -259,7 +260,8 @@ export class HandlerPool {
     };
     const succeed = (): void => processEndChannel.publish({ start, failed: false, error: undefined });
     const fail = (error: unknown): never => {
-      processEndChannel.publish({ start, failed: true, error });
+      if (isPostpone(error)) succeed();
+      else processEndChannel.publish({ start, failed: true, error });
       throw error;
     };
     processChannel.publish(start);
@@ -282,6 +284,10 @@ export class HandlerPool {
     this.#measure(lane, task);
     const { ackTo } = (lane.run as DeliveredRun).lease;
     const message = task.find((one) => one.sequence > ackTo) ?? lastOf(task);
+    if (isPostpone(error)) {
+      if (!message.settled) message.postpone(error.delayMilliseconds, error);
+      return;
+    }
     const { topic, partition, group, sequence, attempt } = message;
     this.#onFailed({ topic, partition, group, sequence, attempt, error });
     task[0].splitTask(lastOf(task));

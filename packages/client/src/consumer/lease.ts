@@ -5,7 +5,7 @@ import type { DeliveredRun } from './delivery.ts';
 
 /** A settlement that ends its lease. */
 export interface Failure {
-  /** SETTLEMENT_KIND_NACK, SETTLEMENT_KIND_REJECT or SETTLEMENT_KIND_RELEASE. */
+  /** The SettlementKind NACK, REJECT, POSTPONE or RELEASE. */
   readonly kind: number;
   readonly sequence: number;
   /** As in `settle_milliseconds` of a ConsumeRequest. */

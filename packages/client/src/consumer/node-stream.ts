@@ -12,6 +12,8 @@ import {
   SETTLEMENT_KIND_ACK,
   SETTLEMENT_KIND_BEGIN,
   SETTLEMENT_KIND_EXTEND,
+  SETTLEMENT_KIND_NACK,
+  SETTLEMENT_KIND_POSTPONE,
 } from '@seriatim/protocol';
 import type { BrokerConnection, ClientClock, ConsumeCall, ConsumeListener } from '../contracts/ports.ts';
 import type { ConsumerConfig } from './consumer-config.ts';
@@ -73,6 +75,8 @@ export class NodeStream implements LeaseStream, ConsumeListener {
   readonly #onExpired = (lease: Lease): void => this.#options.listener.expired(lease);
   #over = false;
   #leaving = false;
+  /** False for a node of an earlier release, which would end the stream at a POSTPONE row. */
+  #knowsPostpone = false;
   #cancelTimer: (() => void) | null = null;
   #soon = false;
   /** When the last response came, in monotonic milliseconds. */
@@ -100,7 +104,8 @@ export class NodeStream implements LeaseStream, ConsumeListener {
 
   failed(lease: Lease, failure: Failure): void {
     this.#options.leases.failing.add(lease);
-    this.#ledger.failed(lease, failure);
+    const isUnknown = failure.kind === SETTLEMENT_KIND_POSTPONE && !this.#knowsPostpone;
+    this.#ledger.failed(lease, isUnknown ? { ...failure, kind: SETTLEMENT_KIND_NACK } : failure);
     this.#schedule();
   }
 
@@ -189,6 +194,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
   #tell(event: ConsumeEvent): void {
     const { partition, tokenEpoch, tokenCounter } = event;
     const { account } = this.#options;
+    if (event.fillsTasks) this.#knowsPostpone = true;
     if (event.takesTurns) account.takesTurns = true;
     if (event.kind === CONSUME_EVENT_KIND_ATTACHED) account.attached(event.fillsTasks);
     if (event.kind !== CONSUME_EVENT_KIND_BEGUN) this.#options.owner.event(this, event);
@@ -243,6 +249,10 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     // loss was reported.
     const gone = lease.stream !== this && (kind === SETTLEMENT_KIND_ACK || !settles(kind));
     if (gone || code === 'NOT_LEADER') return;
+    if (code === 'UNSUPPORTED' && kind === SETTLEMENT_KIND_POSTPONE && lease.stream === this) {
+      this.failed(lease, { kind: SETTLEMENT_KIND_NACK, sequence, milliseconds, reason });
+      return;
+    }
     if (code !== 'OVERLOADED') {
       this.#options.listener.refused(sent, code);
       return;

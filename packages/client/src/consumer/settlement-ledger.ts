@@ -1,9 +1,11 @@
 import {
   type DecodedConsumeResponse,
+  hasSettleReason,
   SETTLEMENT_KIND_ACK,
   SETTLEMENT_KIND_BEGIN,
   SETTLEMENT_KIND_EXTEND,
   SETTLEMENT_KIND_NACK,
+  SETTLEMENT_KIND_POSTPONE,
   SETTLEMENT_KIND_REJECT,
   SETTLEMENT_KIND_RELEASE,
 } from '@seriatim/protocol';
@@ -180,13 +182,14 @@ export class SettlementLedger {
     columns.settleSequences.push(row.sequence);
     columns.settleMilliseconds.push(row.milliseconds);
     columns.settleGroupMessages.push(lease.groupMessages);
-    if (isFailure(kind)) columns.settleReasons.push(row.reason);
+    if (hasSettleReason(kind)) columns.settleReasons.push(row.reason);
   }
 }
 
 const KIND_NAMES: Readonly<Record<number, RefusedEvent['kind']>> = {
   [SETTLEMENT_KIND_ACK]: 'ack',
   [SETTLEMENT_KIND_NACK]: 'nack',
+  [SETTLEMENT_KIND_POSTPONE]: 'nack',
   [SETTLEMENT_KIND_REJECT]: 'reject',
   [SETTLEMENT_KIND_EXTEND]: 'extend',
   [SETTLEMENT_KIND_BEGIN]: 'begin',
@@ -200,14 +203,10 @@ export function kindName(kind: number): RefusedEvent['kind'] {
 
 /** True for rows that settle a message. */
 export function settles(kind: number): boolean {
-  return kind === SETTLEMENT_KIND_ACK || isFailure(kind);
+  return kind === SETTLEMENT_KIND_ACK || hasSettleReason(kind);
 }
 
 /** True for rows that end their lease. An acknowledgement ends it only if nothing is left. */
 export function endsLease(kind: number): boolean {
-  return kind === SETTLEMENT_KIND_RELEASE || isFailure(kind);
-}
-
-function isFailure(kind: number): boolean {
-  return kind === SETTLEMENT_KIND_NACK || kind === SETTLEMENT_KIND_REJECT;
+  return kind === SETTLEMENT_KIND_RELEASE || hasSettleReason(kind);
 }

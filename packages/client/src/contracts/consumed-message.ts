@@ -68,6 +68,12 @@ export interface ConsumedMessage extends StoredMessage {
    */
   reject(reason?: unknown): boolean;
   /**
+   * As {@link nack} with a delay from 1 ms to 24 hours, but it counts no failure: `attempt` does
+   * not rise, and the group is never parked for it. A cluster below feature level 8 can't postpone.
+   * The consumer then sends a `nack` with this delay, which counts as a failure.
+   */
+  postpone(delay: Duration, reason?: unknown): boolean;
+  /**
    * Keeps the lease for at least this time from now: up to 1 hour, or 0 for the subscription's
    * lease time. Default: 0. Returns false if the lease is lost. Throws INVALID_ARGUMENT.
    */

@@ -16,7 +16,7 @@ export interface TracingEvents {
   'seriatim:receive': ConsumeStep;
   /** `Consumer.run` is about to call its handler. */
   'seriatim:process:start': ProcessStart;
-  /** The handler has ended. If it `failed`, `error` is what it threw. */
+  /** The handler has ended. If it `failed`, `error` is what it threw. Postponing is no failure. */
   'seriatim:process:end': { readonly start: ProcessStart; readonly failed: boolean; readonly error: unknown };
   /** The application, or `Consumer.run`, settled a message. */
   'seriatim:settle:start': SettleStart;
@@ -58,6 +58,8 @@ export interface ProcessStart extends ConsumeStep {
 /** A settlement. */
 export interface SettleStart extends ConsumeStep {
   readonly kind: 'ack' | 'nack' | 'reject';
+  /** True if the message was postponed. `kind` is then `nack`. */
+  readonly postponed?: boolean;
 }
 
 /** Gives the channel of one of the {@link TracingEvents}. */

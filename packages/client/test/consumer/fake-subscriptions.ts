@@ -8,13 +8,13 @@ import {
   decodeConsumeRequest,
   encodeGroupField,
   encodeMessage,
+  hasSettleReason,
   messageSize,
   NACK_BACKOFF,
   RefusalError,
   SETTLEMENT_KIND_ACK,
   SETTLEMENT_KIND_EXTEND,
   SETTLEMENT_KIND_NACK,
-  SETTLEMENT_KIND_REJECT,
   SETTLEMENT_KIND_RELEASE,
   WireWriter,
 } from '@seriatim/protocol';
@@ -43,6 +43,8 @@ export class FakeSubscriptions {
   readonly #topic: string;
   readonly #partitions: PartitionState[];
   readonly streams: FakeStream[] = [];
+  /** False: the nodes have an earlier release. */
+  fillsTasks = false;
   /** In the order of their arrival. */
   readonly opens: { readonly address: string; readonly open: ConsumeOpen }[] = [];
   readonly rows: SeenRow[] = [];
@@ -244,7 +246,8 @@ export class FakeSubscriptions {
     }
     for (const [partition] of this.#partitions.entries()) {
       const leads = this.#broker.addresses[this.partition(partition).leader] === address;
-      if (leads) stream.tell({ ...EVENT, kind: CONSUME_EVENT_KIND_ATTACHED, partition });
+      if (leads)
+        stream.tell({ ...EVENT, kind: CONSUME_EVENT_KIND_ATTACHED, partition, fillsTasks: this.fillsTasks });
     }
   }
 
@@ -259,7 +262,7 @@ export class FakeSubscriptions {
       const counter = request.settleTokenCounters[index] ?? 0;
       const sequence = request.settleSequences[index] ?? 0;
       const milliseconds = request.settleMilliseconds[index] ?? 0;
-      const fails = kind === SETTLEMENT_KIND_NACK || kind === SETTLEMENT_KIND_REJECT;
+      const fails = hasSettleReason(kind);
       const reason = fails ? (request.settleReasons[reasons++] ?? '') : '';
       const states = [...this.#state(partition).groups.values()];
       const state = states.find(({ lease }) => lease?.epoch === epoch && lease.counter === counter);

@@ -1,5 +1,10 @@
 import { Buffer } from 'node:buffer';
-import { REQUEST_TYPES, TASK_OUTCOME_FAILED, TASK_OUTCOME_REJECTED } from '@seriatim/protocol';
+import {
+  REQUEST_TYPES,
+  TASK_OUTCOME_FAILED,
+  TASK_OUTCOME_POSTPONED,
+  TASK_OUTCOME_REJECTED,
+} from '@seriatim/protocol';
 import { describe, expect, it, vi } from 'vitest';
 import { NAMES, type SimulatedWorker, withWorkScene } from './simulated-worker.ts';
 
@@ -54,6 +59,26 @@ describe('a worker', () => {
         expect(after).toBeGreaterThan(before as number);
       },
     ));
+
+  it('can postpone a task or its rest, and the delay outlasts the leader', () =>
+    withWorkScene({ partitions: 1 }, async ({ worker, send, until, sleep, follower, leader, simulation }) => {
+      await send(['a1', 'a2', 'a3']);
+      const one = worker(follower(), { messagesPerTask: 3 });
+      await until(() => one.tasks.length === 1);
+      one.answer(one.tasks[0], { outcome: TASK_OUTCOME_POSTPONED, postponeMs: 1 });
+      await until(() => one.tasks.length === 2);
+      one.answer(one.tasks[1], { outcome: TASK_OUTCOME_POSTPONED, postponeMs: 20_000, doneMessages: 1 });
+      await sleep(10_000);
+      simulation.world.kill(leader() as never);
+      await sleep(9_900);
+      expect(one.tasks).toHaveLength(2);
+      await sleep(1_000);
+      expect(one.tasks.map(({ values, attempt }) => `${values}#${attempt}`)).toEqual([
+        'a1,a2,a3#1',
+        'a1,a2,a3#1',
+        'a2,a3#1',
+      ]);
+    }));
 
   it('can fail or reject a message in the middle of a task, and the node prints nothing', () =>
     withWorkScene({}, async ({ worker, send, until, sleep, cluster }) => {
@@ -147,7 +172,8 @@ describe('the node', () => {
       await send(['a1']);
       const mistakes: Record<string, (one: SimulatedWorker) => void> = {
         'outcome is 0': (one) => one.answer(one.tasks[0], { outcome: 0 }),
-        'outcome is 4': (one) => one.answer(one.tasks[0], { outcome: 4 }),
+        'outcome is 5': (one) => one.answer(one.tasks[0], { outcome: 5 }),
+        'postpone_ms is 0': (one) => one.answer(one.tasks[0], { outcome: 4 }),
         'task 2 was not sent': (one) => one.answer(one.tasks[0], { task: 2 }),
         'done_messages is 1': (one) => one.answer(one.tasks[0], { outcome: 2, doneMessages: 1 }),
         'no other, needs open': (one) => one.send({ open: NAMES }),

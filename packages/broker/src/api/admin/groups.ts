@@ -5,6 +5,7 @@ import {
   type ListParkedGroupsRequest,
   type ListParkedGroupsResponse,
   type ParkedGroup,
+  type PendingTimer,
   RefusalError,
 } from '@seriatim/protocol';
 import { byGroupName, causeOf, selects } from '../../contracts/causes.ts';
@@ -18,16 +19,19 @@ import {
   type SubscriptionView,
 } from '../../contracts/subscription.ts';
 import { actorOf } from '../../contracts/subscription-check.ts';
-import { SAFEGUARDS_LEVEL } from '../../meta/model.ts';
+import { SAFEGUARDS_LEVEL, TIMERS_LEVEL } from '../../meta/model.ts';
 import { placeOfGroup } from '../../partition-calls/sleeping-groups.ts';
+import { before } from '../../runtime/deadline.ts';
 import type { ApiContext, Handlers } from '../context.ts';
-import { AbsentError, requireGroupName } from '../look-up.ts';
+import { AbsentError, requireGroupName, requireTopic } from '../look-up.ts';
 import { requireSubscription, resolutionOf } from './subscription-requests.ts';
+import { groupTimers } from './timers.ts';
 
 /** Weight of a refusal that decides the whole answer, whatever the other partitions said. */
 const OF_ALL = 2;
 /** Bytes of a failed message's value that an explanation has. */
 const HEAD_BYTES_SHOWN = 1_024;
+const TIMERS_WAIT_MILLISECONDS_MAX = 1_000;
 
 type Named = Pick<ExplainGroupRequest, 'topic' | 'name' | 'group'>;
 
@@ -50,14 +54,18 @@ export const GROUP_HANDLERS: Handlers<GroupCall> = {
   async ExplainGroup(context, request, deadline) {
     const { subscription, partition } = await placeOf(context, request, deadline);
     const { shard, partition: number } = partition;
-    // Nodes before feature level 4 send no `headMessage`, and before level 8 no `headReplaced`.
+    const asked = timersOf(context, request, deadline).catch(() => null);
+    // Nodes before feature level 4 send no `headMessage`, and before level 8 neither flag.
     const {
       headMessage = new Uint8Array(0),
       headReplaced = false,
+      postponed = false,
       ...explanation
     } = await context.administration.at(shard).explain(subscription.id, request.group, deadline);
     const headValue = beginningOf(headMessage);
-    return { ...explanation, headValue, headReplaced, group: request.group, partition: number };
+    const timers = await asked;
+    const waits = { postponed, timers: timers ?? [], timersUnknown: timers === null };
+    return { ...explanation, headValue, headReplaced, ...waits, group: request.group, partition: number };
   },
 
   async ResolveGroup(context, request, deadline) {
@@ -69,6 +77,19 @@ export const GROUP_HANDLERS: Handlers<GroupCall> = {
     return { settledMessages: result.settled, waitingMessages: result.waiting };
   },
 };
+
+/** After a move, the timers are in another partition. Its absence must not use up the deadline. */
+async function timersOf(
+  context: ApiContext,
+  named: Named,
+  deadline: number,
+): Promise<readonly PendingTimer[]> {
+  const { clock, state } = context;
+  if (state.featureLevel < TIMERS_LEVEL) return [];
+  const until = clock.now() + Math.min(TIMERS_WAIT_MILLISECONDS_MAX, (deadline - clock.now()) / 2);
+  const asked = groupTimers(context, requireTopic(state, named.topic), named.group, until);
+  return before(clock, until, asked, () => new RefusalError('DEADLINE', 'the timers did not come in time'));
+}
 
 /** Pages of parked groups, partition after partition. With a limit, one page sorted by name. */
 export async function* parkedGroups(

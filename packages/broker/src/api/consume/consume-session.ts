@@ -7,13 +7,14 @@ import {
   type ConsumeRequest,
   decodeConsumeRequest,
   type ErrorCode,
+  hasSettleReason,
   RefusalError,
-  SETTLEMENT_KIND_NACK,
-  SETTLEMENT_KIND_REJECT,
+  SETTLEMENT_KIND_POSTPONE,
   TOPIC_NAME,
 } from '@seriatim/protocol';
 import type { PartitionView, TopicId, TopicView } from '../../contracts/cluster.ts';
 import type { ConsumerEvent, ConsumerIdentity, Delivery, ResumedLease } from '../../contracts/consume.ts';
+import { TIMERS_LEVEL } from '../../meta/model.ts';
 import { requireSubscription } from '../admin/subscription-requests.ts';
 import type { ApiContext } from '../context.ts';
 import { AbsentError, leaderAddress } from '../look-up.ts';
@@ -293,11 +294,14 @@ export class ConsumeSession implements ConsumerStream {
     for (let row = 0; row < kinds.length; row++) {
       const kind = kinds[row] as number;
       const partition = request.settlePartitions[row] as number;
-      const hasReason = kind === SETTLEMENT_KIND_NACK || kind === SETTLEMENT_KIND_REJECT;
-      const reason = hasReason ? (request.settleReasons[reasons++] ?? '') : null;
+      const reason = hasSettleReason(kind) ? (request.settleReasons[reasons++] ?? '') : null;
       const consumer = this.#consumers.get(partition);
       if (consumer === undefined || !consumer.isAttached) {
         this.#responses.answers.refuseNext('NOT_LEADER');
+        continue;
+      }
+      if (kind === SETTLEMENT_KIND_POSTPONE && this.#context.state.featureLevel < TIMERS_LEVEL) {
+        this.#responses.answers.refuseNext('UNSUPPORTED');
         continue;
       }
       consumer.add(

@@ -14,7 +14,7 @@ import {
 import { count } from '@seriatim/protocol/words';
 import type { GroupExplanation } from '../../contracts/subscription.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
-import { FLAG_REPLACED, type Row } from '../state/subscription-rows.ts';
+import { FLAG_POSTPONED, FLAG_REPLACED, type Row } from '../state/subscription-rows.ts';
 import { isHeadGone, standingOf, stateOf } from './group-standing.ts';
 
 /** A failed head, and which messages retention removed with it; empty: it is stored. */
@@ -23,6 +23,8 @@ interface FailedHead {
   readonly removed: string;
 }
 const NO_HEAD: FailedHead = { message: new Uint8Array(0), removed: '' };
+const NEXT_IF_POSTPONED =
+  'A consumer postponed it. After the delay it continues with its first waiting message.';
 
 /** See PartitionAdministration.explain. */
 export async function explain(dispatcher: SubscriptionDispatcher, key: number): Promise<GroupExplanation> {
@@ -35,7 +37,10 @@ export async function explain(dispatcher: SubscriptionDispatcher, key: number): 
   const head = row.failures === 0 ? NO_HEAD : await headOf(dispatcher, key, row);
   const state = stateOf(dispatcher, key, row);
   const group = dispatcher.groups.active.get(key);
-  const detail = dispatcher.applied.rows.details.get(key) ?? dispatcher.progress.rows.details.get(key);
+  const postponed = state === GROUP_STATE_DELAYED && (row.flags & FLAG_POSTPONED) !== 0;
+  const next = postponed ? NEXT_IF_POSTPONED : nextOf(dispatcher, state);
+  const { rows } = postponed ? dispatcher.progress : dispatcher.applied;
+  const detail = rows.details.get(key) ?? dispatcher.progress.rows.details.get(key);
   const lease = state === GROUP_STATE_HELD ? (group?.lease ?? null) : null;
   const blocked =
     state === GROUP_STATE_PARKED || state === GROUP_STATE_PAUSED || state === GROUP_STATE_DEAD_LETTERING;
@@ -54,7 +59,8 @@ export async function explain(dispatcher: SubscriptionDispatcher, key: number): 
     why: detail?.reason ?? '',
     headMessage: head.message,
     headReplaced: (row.flags & FLAG_REPLACED) !== 0 && head.removed === '',
-    next: head.removed === '' ? nextOf(dispatcher, state) : nextAfterRemoval(dispatcher, state, head.removed),
+    postponed,
+    next: head.removed === '' ? next : nextAfterRemoval(dispatcher, state, head.removed),
   };
 }
 

@@ -1,10 +1,5 @@
 import type { Clock } from '@seriatim/multiraft';
-import {
-  type ErrorCode,
-  type RefusalError,
-  SETTLEMENT_KIND_NACK,
-  SETTLEMENT_KIND_REJECT,
-} from '@seriatim/protocol';
+import { type ErrorCode, hasSettleReason, type RefusalError } from '@seriatim/protocol';
 import type {
   Attachment,
   ConsumerIdentity,
@@ -97,10 +92,7 @@ export class ConsumerAttachment extends LeaseHolder implements Attachment {
       settlement.sequence = columns.sequences[at] as number;
       settlement.milliseconds = columns.milliseconds[at] as number;
       settlement.groupMessages = columns.groupMessages?.[at] ?? 0;
-      settlement.reason =
-        kind === SETTLEMENT_KIND_NACK || kind === SETTLEMENT_KIND_REJECT
-          ? (columns.reasons[reasonAt++] ?? '')
-          : '';
+      settlement.reason = hasSettleReason(kind) ? (columns.reasons[reasonAt++] ?? '') : '';
       this.#take(settlement);
     }
     this.dispatcher.handled(this);

@@ -2,6 +2,7 @@ import type { LeaseLossReason } from '../../contracts/consume.ts';
 import {
   FLAG_BEHIND,
   FLAG_PAUSED,
+  FLAG_POSTPONED,
   FLAG_REWOUND,
   FLAG_SUSPECT,
   FLAGS_BLOCKING,
@@ -328,10 +329,15 @@ export class GroupQueues {
       lease.suspect = 'given';
       lease.holder.suspects.add(lease);
     }
-    if ((flags & FLAG_REWOUND) === 0) return;
-    // FLAG_REWOUND stops leases from being resumed. The new holder must be able to resume. Until
+    if ((flags & (FLAG_REWOUND | FLAG_POSTPONED)) === 0) return;
+    // These flags stop leases from being resumed. The new holder must be able to resume. Until
     // this change is replicated, a new leader refuses to resume it, and delivers the group again.
-    progress.rows.setFlags(progress.rowOf(key), flags & ~FLAG_REWOUND);
+    const row = progress.rowOf(key);
+    progress.rows.setFlags(row, flags & ~(FLAG_REWOUND | FLAG_POSTPONED));
+    if ((flags & FLAG_POSTPONED) !== 0) {
+      progress.rows.setFailures(row, progress.rows.failures(row), 0);
+      progress.rows.details.delete(key);
+    }
     progress.touch(key);
   }
 

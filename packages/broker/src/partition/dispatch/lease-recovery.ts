@@ -1,6 +1,13 @@
 import type { ConsumerEvent, LeaseLossReason, ResumedLease } from '../../contracts/consume.ts';
+import { SKEW_MILLISECONDS_MAX, timeAgo } from '../../contracts/node-time.ts';
 import { groupAt } from '../state/former-groups.ts';
-import { FLAG_BEHIND, FLAG_PARKED, FLAG_REWOUND, FLAGS_BLOCKING } from '../state/subscription-rows.ts';
+import {
+  FLAG_BEHIND,
+  FLAG_PARKED,
+  FLAG_POSTPONED,
+  FLAG_REWOUND,
+  FLAGS_BLOCKING,
+} from '../state/subscription-rows.ts';
 import type { ActiveGroup } from './active-group.ts';
 import { NO_RUN } from './collections/run-pool.ts';
 import type { DispatchContext } from './dispatch-context.ts';
@@ -204,7 +211,13 @@ export class LeaseRecovery {
     const { rows } = progress;
     if ((rows.flags(row) & FLAG_BEHIND) === 0) return;
     const end = (rows.delayedAt.get(key) ?? clock.now()) + rows.delay(row);
-    if ((rows.flags(row) & FLAGS_BLOCKING) === 0 && end > clock.now()) groups.delays.set(key, end);
+    if ((rows.flags(row) & FLAG_POSTPONED) !== 0) {
+      // After a restart, `end` is a whole delay away. The stored time might show an earlier end.
+      const since = rows.details.get(key)?.time ?? Number.POSITIVE_INFINITY;
+      const left = since + SKEW_MILLISECONDS_MAX - timeAgo(clock, rows.delay(row));
+      const first = Math.min(end, clock.now() + left);
+      if (first > clock.now()) groups.delays.set(key, first);
+    } else if ((rows.flags(row) & FLAGS_BLOCKING) === 0 && end > clock.now()) groups.delays.set(key, end);
     this.#heldBack.add(key);
   }
 
@@ -258,6 +271,8 @@ export class LeaseRecovery {
     if ((flags & FLAG_PARKED) !== 0) return 'GROUP_PARKED';
     if ((flags & FLAGS_BLOCKING) !== 0) return 'LEASE_EXPIRED';
     if (groups.delays.get(key) === undefined) return null;
+    // Postponing does not raise the attempt, so the attempt can't show that the delay was over.
+    if ((flags & FLAG_POSTPONED) !== 0) return 'LEASE_EXPIRED';
     if (named.headAttempt <= rows.tries(rows.find(key))) return 'LEASE_EXPIRED';
     // The consumer got this head after its last failure, so the delay was over.
     groups.delays.cancel(key);

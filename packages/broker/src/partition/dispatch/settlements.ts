@@ -5,10 +5,16 @@ import {
   SETTLEMENT_KIND_BEGIN,
   SETTLEMENT_KIND_EXTEND,
   SETTLEMENT_KIND_NACK,
+  SETTLEMENT_KIND_POSTPONE,
   SETTLEMENT_KIND_REJECT,
   SETTLEMENT_KIND_RELEASE,
 } from '@seriatim/protocol';
-import { FLAG_DEAD_LETTERING, FLAG_PARKED, FLAG_SUSPECT } from '../state/subscription-rows.ts';
+import {
+  FLAG_DEAD_LETTERING,
+  FLAG_PARKED,
+  FLAG_POSTPONED,
+  FLAG_SUSPECT,
+} from '../state/subscription-rows.ts';
 import type { ActiveGroup } from './active-group.ts';
 import type { DispatchContext } from './dispatch-context.ts';
 import type { GroupPositions } from './group-positions.ts';
@@ -68,7 +74,8 @@ export class Settlements {
         return this.#ack(lease, settlement.sequence);
       case SETTLEMENT_KIND_NACK:
       case SETTLEMENT_KIND_REJECT:
-        return this.#failHead(lease.group, settlement);
+      case SETTLEMENT_KIND_POSTPONE:
+        return this.#stopAtHead(lease.group, settlement);
       case SETTLEMENT_KIND_EXTEND:
         groups.renew(lease, settlement.milliseconds);
         return null;
@@ -182,13 +189,29 @@ export class Settlements {
     return null;
   }
 
-  #failHead(group: ActiveGroup, settlement: Settlement): SettlementResult {
+  #stopAtHead(group: ActiveGroup, settlement: Settlement): SettlementResult {
     if (!group.located) return 'later';
     const head = group.inFlightMessages === 0 ? -1 : this.#options.pool.sequence[group.inFlight.first];
     if (settlement.sequence !== head) return 'SETTLEMENT_OUT_OF_ORDER';
+    if (settlement.kind === SETTLEMENT_KIND_POSTPONE) return this.#postpone(group, settlement);
     const delay =
       settlement.milliseconds === NACK_BACKOFF ? this.#backoff(group.key) : settlement.milliseconds;
     this.#fail(group, settlement.reason, delay, settlement.kind === SETTLEMENT_KIND_REJECT);
+    return null;
+  }
+
+  /** Ends the lease and delays the group. Its holder has survived the head, so it is no suspect. */
+  #postpone(group: ActiveGroup, { milliseconds, reason }: Settlement): null {
+    const { groups, progress, clock, limits } = this.#options;
+    const { rows } = progress;
+    const { key } = group;
+    groups.leaveToIndex(group);
+    const row = progress.rowOf(key);
+    rows.setFlags(row, (rows.flags(row) & ~FLAG_SUSPECT) | FLAG_POSTPONED);
+    rows.setFailures(row, rows.failures(row), milliseconds);
+    rows.details.set(key, { reason: cutText(reason, limits.reasonBytesMax), time: clock.wallTime() });
+    progress.touch(key);
+    groups.delays.set(key, clock.now() + milliseconds);
     return null;
   }
 

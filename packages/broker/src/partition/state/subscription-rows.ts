@@ -19,9 +19,11 @@ export const FLAG_REWOUND = 32;
  * it is the cause.
  */
 export const FLAG_SUSPECT = 64;
+/** A consumer postponed the head, and no consumer got it since. Needs feature level 8. */
+export const FLAG_POSTPONED = 128;
 
 /** Flags that belong to the head. They are cleared when the head is settled. */
-export const FLAGS_OF_HEAD: number = FLAG_REPLACED | FLAG_SUSPECT;
+export const FLAGS_OF_HEAD: number = FLAG_REPLACED | FLAG_SUSPECT | FLAG_POSTPONED;
 
 /** Flags of a group that no consumer gets. */
 export const FLAGS_BLOCKING: number = FLAG_PARKED | FLAG_PAUSED | FLAG_DEAD_LETTERING;
@@ -40,8 +42,8 @@ export interface Row {
   /** Failures of the head. */
   readonly failures: number;
   /**
-   * Milliseconds that the group waits after its last failure; 0: it does not. This is no point in
-   * time, because clocks differ.
+   * Milliseconds that the group waits after its last failure or postponement; 0: it does not. This
+   * is no point in time, because clocks differ.
    */
   readonly delay: number;
   /** Producer's sequence of the group's last dead letter; 0: none was written. */
@@ -100,8 +102,8 @@ export class SubscriptionRows {
   replacements: PagedMap<Uint8Array> = new PagedMap();
   /**
    * When this replica applied a group's delay, by key, monotonic milliseconds. This is not part of
-   * the replicated state. After a restart it is unknown, and the group waits for the whole delay
-   * again.
+   * the replicated state. After a restart it is unknown, and a failed group waits for the whole
+   * delay again.
    */
   delayedAt: PagedMap<number> = new PagedMap();
   #pages = new SharedPages((page: Float64Array) => page.slice());

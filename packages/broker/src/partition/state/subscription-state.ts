@@ -25,6 +25,7 @@ import {
   FLAG_BEHIND,
   FLAG_DEAD_LETTERING,
   FLAG_PARKED,
+  FLAG_POSTPONED,
   FLAG_REPLACED,
   FLAGS_BLOCKING,
   FLAGS_FAILED,
@@ -296,12 +297,16 @@ function applyRow(
     rows.setFailures(row, 0, 0);
     rows.setDeadLetters(row, 0);
   }
+  // Two postponements can give equal rows, so each such row of the dispatcher starts the delay.
+  const isPostponed = byItself && (flags & FLAG_POSTPONED) !== 0;
   if (rows.delay(row) === 0) rows.delayedAt.delete(key);
-  else if (!sameHead || rows.failures(row) !== failuresBefore) rows.delayedAt.set(key, now);
+  else if (isPostponed || !sameHead || rows.failures(row) !== failuresBefore) rows.delayedAt.set(key, now);
   const failedAt =
     (flagsBefore & ~flags & FLAG_DEAD_LETTERING) !== 0 ? rows.details.get(key)?.time : undefined;
   if (Math.abs(head.time - (failedAt ?? head.time)) > LATE_MILLISECONDS) subscription.continuedAt = head.time;
-  if (reason === '' && (flags & FLAGS_BLOCKING) === 0) {
+  if (isPostponed) {
+    rows.details.set(key, { reason, time: head.time });
+  } else if (reason === '' && (flags & FLAGS_BLOCKING) === 0) {
     rows.details.delete(key);
   } else {
     // Keep the reason and its time if only the position has changed, or if the group had failed

@@ -8,6 +8,7 @@ import {
   type ConsumeRequest,
   encodeConsumeRequest,
   RefusalError,
+  SETTLEMENT_KIND_POSTPONE,
 } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
 import type { FakeCluster } from '../fakes.ts';
@@ -69,6 +70,19 @@ describe("a consumer's stream", () => {
     cluster.lead(1, 1);
     await pass(400);
     expect(events().map(({ partition }) => partition)).toEqual([0, 2, 1]);
+  });
+
+  it('refuses a POSTPONE row below feature level 8, and stays open', async () => {
+    const { responses, wire, send, open } = setUp();
+    await open();
+    send({
+      ...ack([[0, 1, 1]]),
+      settleKinds: [SETTLEMENT_KIND_POSTPONE],
+      settleMilliseconds: [5],
+      settleReasons: [''],
+    });
+    await turn();
+    expect([responses.at(-1)?.refusedCodes, wire.ended]).toEqual([['UNSUPPORTED'], []]);
   });
 
   it('answers a ping with an empty response, unless the connection is full', async () => {

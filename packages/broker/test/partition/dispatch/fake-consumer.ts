@@ -9,6 +9,7 @@ import {
   SETTLEMENT_KIND_BEGIN,
   SETTLEMENT_KIND_EXTEND,
   SETTLEMENT_KIND_NACK,
+  SETTLEMENT_KIND_POSTPONE,
   SETTLEMENT_KIND_REJECT,
   SETTLEMENT_KIND_RELEASE,
 } from '@seriatim/protocol';
@@ -154,6 +155,10 @@ export class FakeConsumer implements ConsumerSink {
   reject(message: Delivered, reason = 'bad'): number {
     this.open = this.open.filter((other) => other.counter !== message.counter);
     return this.#settle(SETTLEMENT_KIND_REJECT, message, 0, reason);
+  }
+  postpone(message: Delivered, milliseconds: number, reason = ''): number {
+    this.open = this.open.filter((other) => other.counter !== message.counter);
+    return this.#settle(SETTLEMENT_KIND_POSTPONE, message, milliseconds, reason);
   }
   /** Gives the group back. */
   release(message: Delivered): number {

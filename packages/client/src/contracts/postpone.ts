@@ -1,0 +1,30 @@
+import { NACK_DELAY_MILLISECONDS_MAX } from '@seriatim/protocol';
+import { type Duration, fromDuration, wholeNumber } from './arguments.ts';
+import { isError, reasonOf } from './reason.ts';
+
+/** All copies of this package share the symbol, but each has its own class. */
+const BRAND = Symbol.for('seriatim.Postpone');
+
+/**
+ * A handler throws this to get its message again later, as with {@link ConsumedMessage.postpone}.
+ * In a task, it applies to the first message that is not acknowledged. It counts no failure, unless
+ * the cluster's feature level is below 8: there it acts as `nack` with this delay.
+ */
+export class Postpone extends Error {
+  /** How long the group waits. */
+  declare readonly delayMilliseconds: number;
+
+  /** Throws INVALID_ARGUMENT unless `delay` is from 1 ms to 24 hours. `reason` is for people. */
+  constructor(delay: Duration, reason: unknown = '', options: { readonly cause?: unknown } = {}) {
+    super(reasonOf(reason), options);
+    this.name = 'Postpone';
+    Object.defineProperty(this, 'delayMilliseconds', { value: postponeDelay(delay), enumerable: true });
+    Object.defineProperty(this, BRAND, { value: true });
+  }
+}
+
+export const isPostpone = (error: unknown): error is Postpone => isError(error) && BRAND in error;
+
+/** Checks the delay of a postponement, and returns its milliseconds. */
+export const postponeDelay = (delay: unknown): number =>
+  wholeNumber(1, NACK_DELAY_MILLISECONDS_MAX)(fromDuration(delay, 'delay'), 'delay');

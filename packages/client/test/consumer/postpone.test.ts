@@ -1,0 +1,50 @@
+import { SETTLEMENT_KIND_NACK, SETTLEMENT_KIND_POSTPONE } from '@seriatim/protocol';
+import { expect, it, vi } from 'vitest';
+import { fakeMessage } from '../../src/consumer/fake-message.ts';
+import { isPostpone, Postpone } from '../../src/contracts/postpone.ts';
+import { setUp } from './consumer-setup.ts';
+
+it.each([0, -1, 1.5, Number.NaN, 86_400_001, '25h', '30', undefined])('refuses the delay %s', (delay) => {
+  const refusal = expect.objectContaining({
+    code: 'INVALID_ARGUMENT',
+    message: expect.stringContaining('delay'),
+  });
+  const message = fakeMessage({ group: 'a', value: '' });
+  expect(() => new Postpone(delay as never)).toThrow(refusal);
+  expect(() => message.postpone(delay as never)).toThrow(refusal);
+  expect(message.settled).toBe(false);
+});
+
+it('recognises a subclass and the class of a second copy, but not the name alone', async () => {
+  vi.resetModules();
+  const copy = await import('../../src/contracts/postpone.ts');
+  expect(copy.Postpone).not.toBe(Postpone);
+  class Throttled extends Postpone {}
+  const thrown = [
+    new copy.Postpone(1),
+    new Throttled('24h'),
+    Object.assign(new Error(), { name: 'Postpone' }),
+    null,
+  ];
+  expect(thrown.map(isPostpone)).toEqual([true, true, false, false]);
+});
+
+it.each([
+  ['of an earlier release', false, [SETTLEMENT_KIND_NACK]],
+  ['below feature level 8', true, [SETTLEMENT_KIND_POSTPONE, SETTLEMENT_KIND_NACK]],
+])('sends a NACK with the delay to a node %s', async (_node, fillsTasks, kinds) => {
+  const { clock, subscriptions, consumer, publish } = setUp(1);
+  subscriptions.fillsTasks = fillsTasks;
+  subscriptions.refuse = ({ kind }) => (kind === SETTLEMENT_KIND_POSTPONE ? 'UNSUPPORTED' : '');
+  publish(1, 1);
+  const member = consumer();
+  const handler = vi.fn().mockRejectedValueOnce(new Postpone('5s', '429'));
+  const running = member.run(handler);
+  await clock.pass(4_900);
+  expect(subscriptions.rows).toMatchObject(
+    kinds.map((kind) => ({ kind, milliseconds: 5_000, reason: '429' })),
+  );
+  await clock.pass(500);
+  expect(handler).toHaveBeenCalledTimes(2);
+  await clock.until(Promise.all([member.close(), running]));
+});
