@@ -75,15 +75,18 @@ const (
 	RequestType_REQUEST_TYPE_LIST_REPAIRS           RequestType = 45
 	RequestType_REQUEST_TYPE_FIND_OFFSET            RequestType = 46
 	RequestType_REQUEST_TYPE_PREVIEW_RETENTION      RequestType = 47
-	RequestType_REQUEST_TYPE_LIST_NODES             RequestType = 50
-	RequestType_REQUEST_TYPE_ADD_NODE               RequestType = 51
-	RequestType_REQUEST_TYPE_DRAIN_NODE             RequestType = 52
-	RequestType_REQUEST_TYPE_REMOVE_NODE            RequestType = 53
-	RequestType_REQUEST_TYPE_FINISH_UPGRADE         RequestType = 54
-	RequestType_REQUEST_TYPE_RECOVER_CLUSTER        RequestType = 55
-	RequestType_REQUEST_TYPE_TAKE_CUT               RequestType = 60
-	RequestType_REQUEST_TYPE_READ_SHARD_LOG         RequestType = 61
-	RequestType_REQUEST_TYPE_READ_SHARD_IMAGE       RequestType = 62
+	// A node lists these two from feature level 8 on. It then accepts timers and postponing too.
+	RequestType_REQUEST_TYPE_LIST_TIMERS      RequestType = 48
+	RequestType_REQUEST_TYPE_CANCEL_TIMER     RequestType = 49
+	RequestType_REQUEST_TYPE_LIST_NODES       RequestType = 50
+	RequestType_REQUEST_TYPE_ADD_NODE         RequestType = 51
+	RequestType_REQUEST_TYPE_DRAIN_NODE       RequestType = 52
+	RequestType_REQUEST_TYPE_REMOVE_NODE      RequestType = 53
+	RequestType_REQUEST_TYPE_FINISH_UPGRADE   RequestType = 54
+	RequestType_REQUEST_TYPE_RECOVER_CLUSTER  RequestType = 55
+	RequestType_REQUEST_TYPE_TAKE_CUT         RequestType = 60
+	RequestType_REQUEST_TYPE_READ_SHARD_LOG   RequestType = 61
+	RequestType_REQUEST_TYPE_READ_SHARD_IMAGE RequestType = 62
 )
 
 // Enum value maps for RequestType.
@@ -137,6 +140,8 @@ var (
 		45: "REQUEST_TYPE_LIST_REPAIRS",
 		46: "REQUEST_TYPE_FIND_OFFSET",
 		47: "REQUEST_TYPE_PREVIEW_RETENTION",
+		48: "REQUEST_TYPE_LIST_TIMERS",
+		49: "REQUEST_TYPE_CANCEL_TIMER",
 		50: "REQUEST_TYPE_LIST_NODES",
 		51: "REQUEST_TYPE_ADD_NODE",
 		52: "REQUEST_TYPE_DRAIN_NODE",
@@ -196,6 +201,8 @@ var (
 		"REQUEST_TYPE_LIST_REPAIRS":              45,
 		"REQUEST_TYPE_FIND_OFFSET":               46,
 		"REQUEST_TYPE_PREVIEW_RETENTION":         47,
+		"REQUEST_TYPE_LIST_TIMERS":               48,
+		"REQUEST_TYPE_CANCEL_TIMER":              49,
 		"REQUEST_TYPE_LIST_NODES":                50,
 		"REQUEST_TYPE_ADD_NODE":                  51,
 		"REQUEST_TYPE_DRAIN_NODE":                52,
@@ -962,7 +969,9 @@ type CreateTopicRequest struct {
 	CleanupIntervalMs uint64 `protobuf:"varint,8,opt,name=cleanup_interval_ms,json=cleanupIntervalMs,proto3" json:"cleanup_interval_ms,omitempty"`
 	// 1: hot groups move by themselves, and new groups go to the partitions with the least traffic.
 	// So all partitions get about the same load. 0: groups stay where they are.
-	AutoBalance   uint64 `protobuf:"varint,9,opt,name=auto_balance,json=autoBalance,proto3" json:"auto_balance,omitempty"`
+	AutoBalance uint64 `protobuf:"varint,9,opt,name=auto_balance,json=autoBalance,proto3" json:"auto_balance,omitempty"`
+	// 1: timers do not fire. They can still be set and cancelled. 0: they fire when they are due.
+	HoldTimers    uint64 `protobuf:"varint,10,opt,name=hold_timers,json=holdTimers,proto3" json:"hold_timers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1060,6 +1069,13 @@ func (x *CreateTopicRequest) GetAutoBalance() uint64 {
 	return 0
 }
 
+func (x *CreateTopicRequest) GetHoldTimers() uint64 {
+	if x != nil {
+		return x.HoldTimers
+	}
+	return 0
+}
+
 type CreateTopicResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Topic *TopicInfo             `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
@@ -1132,7 +1148,9 @@ type TopicInfo struct {
 	// Milliseconds between two searches for such groups.
 	CleanupIntervalMs uint64 `protobuf:"varint,9,opt,name=cleanup_interval_ms,json=cleanupIntervalMs,proto3" json:"cleanup_interval_ms,omitempty"`
 	// 1: groups move by themselves to balance the load.
-	AutoBalance   uint64 `protobuf:"varint,10,opt,name=auto_balance,json=autoBalance,proto3" json:"auto_balance,omitempty"`
+	AutoBalance uint64 `protobuf:"varint,10,opt,name=auto_balance,json=autoBalance,proto3" json:"auto_balance,omitempty"`
+	// 1: timers do not fire.
+	HoldTimers    uint64 `protobuf:"varint,11,opt,name=hold_timers,json=holdTimers,proto3" json:"hold_timers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1233,6 +1251,13 @@ func (x *TopicInfo) GetCleanupIntervalMs() uint64 {
 func (x *TopicInfo) GetAutoBalance() uint64 {
 	if x != nil {
 		return x.AutoBalance
+	}
+	return 0
+}
+
+func (x *TopicInfo) GetHoldTimers() uint64 {
+	if x != nil {
+		return x.HoldTimers
 	}
 	return 0
 }
@@ -1995,6 +2020,10 @@ type OrderedProduceRequest struct {
 	// `PartitionError.current_sequence` gives the group's last sequence. A retry of a stored run
 	// still counts as a duplicate.
 	RunExpectedSequences []uint64 `protobuf:"varint,6,rep,packed,name=run_expected_sequences,json=runExpectedSequences,proto3" json:"run_expected_sequences,omitempty"`
+	// Up to `request_messages_max` changes. A group's changes apply in this order, in one commit with
+	// all its messages in this request. A retry repeats them unchanged. Below feature level 8, the
+	// request is refused with UNSUPPORTED.
+	Timers []*TimerChange `protobuf:"bytes,7,rep,name=timers,proto3" json:"timers,omitempty"`
 	// 1 to `request_messages_max`, each with a message group; the order within a group is kept.
 	Messages      []*Message `protobuf:"bytes,15,rep,name=messages,proto3" json:"messages,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2073,11 +2102,358 @@ func (x *OrderedProduceRequest) GetRunExpectedSequences() []uint64 {
 	return nil
 }
 
+func (x *OrderedProduceRequest) GetTimers() []*TimerChange {
+	if x != nil {
+		return x.Timers
+	}
+	return nil
+}
+
 func (x *OrderedProduceRequest) GetMessages() []*Message {
 	if x != nil {
 		return x.Messages
 	}
 	return nil
+}
+
+// Sets, replaces or cancels a named timer of a group. When a timer is due, the broker appends its
+// message to the group, once. It adds two headers at the end: `seriatim-timer` with the name, and
+// `seriatim-timer-due` with the due time in decimal milliseconds since 1970-01-01 UTC.
+//
+// A group has at most 256 timers with 128 KiB. A partition has at most 1,000,000 with 256 MiB. A
+// change beyond that is refused with TOO_MANY_TIMERS, together with the group's messages and other
+// changes in the request. A wrong change makes the whole request fail with INVALID_TIMER.
+type TimerChange struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The request must have a message of this group.
+	Group string `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
+	// 1 to 128 bytes of UTF-8.
+	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// The timer is due this many milliseconds after the leader has accepted it; at most 3,660 days.
+	AfterMs uint64 `protobuf:"varint,3,opt,name=after_ms,json=afterMs,proto3" json:"after_ms,omitempty"`
+	// In place of `after_ms`: the due time, milliseconds since 1970-01-01 UTC, at most 3,660 days
+	// ahead. A timer in the past fires at once. A value below 10^12 looks like seconds, and is
+	// refused.
+	AtMs uint64 `protobuf:"varint,4,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
+	// Removes the timer, if there is one. The change then has no time and no message.
+	Cancel bool `protobuf:"varint,5,opt,name=cancel,proto3" json:"cancel,omitempty"`
+	// The group's messages in this request are only placeholders, and are not stored. They must have
+	// no field but the group, and all changes of the group must agree on this. A placeholder counts
+	// in the producer's sequence, and gets a status with offset 0 and sequence 0.
+	TimersOnly bool `protobuf:"varint,6,opt,name=timers_only,json=timersOnly,proto3" json:"timers_only,omitempty"`
+	// The timer's message, without `message_group`. It has at most 16 KiB (MESSAGE_TOO_LARGE) and 62
+	// headers.
+	Message       *Message `protobuf:"bytes,15,opt,name=message,proto3" json:"message,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TimerChange) Reset() {
+	*x = TimerChange{}
+	mi := &file_seriatim_v1_broker_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TimerChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TimerChange) ProtoMessage() {}
+
+func (x *TimerChange) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_broker_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TimerChange.ProtoReflect.Descriptor instead.
+func (*TimerChange) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *TimerChange) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *TimerChange) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *TimerChange) GetAfterMs() uint64 {
+	if x != nil {
+		return x.AfterMs
+	}
+	return 0
+}
+
+func (x *TimerChange) GetAtMs() uint64 {
+	if x != nil {
+		return x.AtMs
+	}
+	return 0
+}
+
+func (x *TimerChange) GetCancel() bool {
+	if x != nil {
+		return x.Cancel
+	}
+	return false
+}
+
+func (x *TimerChange) GetTimersOnly() bool {
+	if x != nil {
+		return x.TimersOnly
+	}
+	return false
+}
+
+func (x *TimerChange) GetMessage() *Message {
+	if x != nil {
+		return x.Message
+	}
+	return nil
+}
+
+type ListTimersRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Topic string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	// Empty: all groups.
+	Group string `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
+	// Maximum number of timers in the answer, up to 1,000; 0: 256, the limit of a group.
+	Limit         uint32 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListTimersRequest) Reset() {
+	*x = ListTimersRequest{}
+	mi := &file_seriatim_v1_broker_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListTimersRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListTimersRequest) ProtoMessage() {}
+
+func (x *ListTimersRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_broker_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListTimersRequest.ProtoReflect.Descriptor instead.
+func (*ListTimersRequest) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *ListTimersRequest) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *ListTimersRequest) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *ListTimersRequest) GetLimit() uint32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+type ListTimersResponse struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Timers []*PendingTimer        `protobuf:"bytes,1,rep,name=timers,proto3" json:"timers,omitempty"`
+	// The number of all pending timers of the group or the topic.
+	Total uint64 `protobuf:"varint,2,opt,name=total,proto3" json:"total,omitempty"`
+	// The topic has the setting `hold_timers`, so none of them fires.
+	Held          bool `protobuf:"varint,3,opt,name=held,proto3" json:"held,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListTimersResponse) Reset() {
+	*x = ListTimersResponse{}
+	mi := &file_seriatim_v1_broker_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListTimersResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListTimersResponse) ProtoMessage() {}
+
+func (x *ListTimersResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_broker_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListTimersResponse.ProtoReflect.Descriptor instead.
+func (*ListTimersResponse) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *ListTimersResponse) GetTimers() []*PendingTimer {
+	if x != nil {
+		return x.Timers
+	}
+	return nil
+}
+
+func (x *ListTimersResponse) GetTotal() uint64 {
+	if x != nil {
+		return x.Total
+	}
+	return 0
+}
+
+func (x *ListTimersResponse) GetHeld() bool {
+	if x != nil {
+		return x.Held
+	}
+	return false
+}
+
+type CancelTimerRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Topic         string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	Group         string                 `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
+	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CancelTimerRequest) Reset() {
+	*x = CancelTimerRequest{}
+	mi := &file_seriatim_v1_broker_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CancelTimerRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CancelTimerRequest) ProtoMessage() {}
+
+func (x *CancelTimerRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_broker_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CancelTimerRequest.ProtoReflect.Descriptor instead.
+func (*CancelTimerRequest) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *CancelTimerRequest) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *CancelTimerRequest) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *CancelTimerRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+type CancelTimerResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// False: the group had no such timer. It may have fired, or an earlier call cancelled it.
+	Cancelled     bool `protobuf:"varint,1,opt,name=cancelled,proto3" json:"cancelled,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CancelTimerResponse) Reset() {
+	*x = CancelTimerResponse{}
+	mi := &file_seriatim_v1_broker_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CancelTimerResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CancelTimerResponse) ProtoMessage() {}
+
+func (x *CancelTimerResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_broker_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CancelTimerResponse.ProtoReflect.Descriptor instead.
+func (*CancelTimerResponse) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *CancelTimerResponse) GetCancelled() bool {
+	if x != nil {
+		return x.Cancelled
+	}
+	return false
 }
 
 // `statuses`, `partitions`, `offsets` and `sequences` are packed and parallel: one value per
@@ -2105,7 +2481,7 @@ type OrderedProduceResponse struct {
 
 func (x *OrderedProduceResponse) Reset() {
 	*x = OrderedProduceResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[25]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2117,7 +2493,7 @@ func (x *OrderedProduceResponse) String() string {
 func (*OrderedProduceResponse) ProtoMessage() {}
 
 func (x *OrderedProduceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[25]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2130,7 +2506,7 @@ func (x *OrderedProduceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderedProduceResponse.ProtoReflect.Descriptor instead.
 func (*OrderedProduceResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{25}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *OrderedProduceResponse) GetPartitionResponses() []*PartitionResponse {
@@ -2203,7 +2579,7 @@ type OrderedProduceCall struct {
 
 func (x *OrderedProduceCall) Reset() {
 	*x = OrderedProduceCall{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[26]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2215,7 +2591,7 @@ func (x *OrderedProduceCall) String() string {
 func (*OrderedProduceCall) ProtoMessage() {}
 
 func (x *OrderedProduceCall) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[26]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2228,7 +2604,7 @@ func (x *OrderedProduceCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderedProduceCall.ProtoReflect.Descriptor instead.
 func (*OrderedProduceCall) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{26}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *OrderedProduceCall) GetCall() uint64 {
@@ -2265,7 +2641,7 @@ type OrderedProduceReply struct {
 
 func (x *OrderedProduceReply) Reset() {
 	*x = OrderedProduceReply{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[27]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2277,7 +2653,7 @@ func (x *OrderedProduceReply) String() string {
 func (*OrderedProduceReply) ProtoMessage() {}
 
 func (x *OrderedProduceReply) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[27]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2290,7 +2666,7 @@ func (x *OrderedProduceReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderedProduceReply.ProtoReflect.Descriptor instead.
 func (*OrderedProduceReply) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{27}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *OrderedProduceReply) GetCall() uint64 {
@@ -2334,7 +2710,7 @@ type CallError struct {
 
 func (x *CallError) Reset() {
 	*x = CallError{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[28]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2346,7 +2722,7 @@ func (x *CallError) String() string {
 func (*CallError) ProtoMessage() {}
 
 func (x *CallError) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[28]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2359,7 +2735,7 @@ func (x *CallError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallError.ProtoReflect.Descriptor instead.
 func (*CallError) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{28}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *CallError) GetCode() string {
@@ -2421,7 +2797,7 @@ type PartitionResponse struct {
 
 func (x *PartitionResponse) Reset() {
 	*x = PartitionResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[29]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2433,7 +2809,7 @@ func (x *PartitionResponse) String() string {
 func (*PartitionResponse) ProtoMessage() {}
 
 func (x *PartitionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[29]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2446,7 +2822,7 @@ func (x *PartitionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionResponse.ProtoReflect.Descriptor instead.
 func (*PartitionResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{29}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *PartitionResponse) GetPartition() uint32 {
@@ -2508,7 +2884,7 @@ type PartitionError struct {
 
 func (x *PartitionError) Reset() {
 	*x = PartitionError{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[30]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2520,7 +2896,7 @@ func (x *PartitionError) String() string {
 func (*PartitionError) ProtoMessage() {}
 
 func (x *PartitionError) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[30]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2533,7 +2909,7 @@ func (x *PartitionError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionError.ProtoReflect.Descriptor instead.
 func (*PartitionError) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{30}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *PartitionError) GetPartition() uint32 {
@@ -2598,7 +2974,7 @@ type ProduceRequest struct {
 
 func (x *ProduceRequest) Reset() {
 	*x = ProduceRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[31]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2610,7 +2986,7 @@ func (x *ProduceRequest) String() string {
 func (*ProduceRequest) ProtoMessage() {}
 
 func (x *ProduceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[31]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2623,7 +2999,7 @@ func (x *ProduceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProduceRequest.ProtoReflect.Descriptor instead.
 func (*ProduceRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{31}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ProduceRequest) GetTopic() string {
@@ -2662,7 +3038,7 @@ type ProduceResponse struct {
 
 func (x *ProduceResponse) Reset() {
 	*x = ProduceResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[32]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2674,7 +3050,7 @@ func (x *ProduceResponse) String() string {
 func (*ProduceResponse) ProtoMessage() {}
 
 func (x *ProduceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[32]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2687,7 +3063,7 @@ func (x *ProduceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProduceResponse.ProtoReflect.Descriptor instead.
 func (*ProduceResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{32}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ProduceResponse) GetPartition() uint32 {
@@ -2746,7 +3122,7 @@ type FetchRequest struct {
 
 func (x *FetchRequest) Reset() {
 	*x = FetchRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[33]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2758,7 +3134,7 @@ func (x *FetchRequest) String() string {
 func (*FetchRequest) ProtoMessage() {}
 
 func (x *FetchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[33]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2771,7 +3147,7 @@ func (x *FetchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchRequest.ProtoReflect.Descriptor instead.
 func (*FetchRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{33}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *FetchRequest) GetTopic() string {
@@ -2872,7 +3248,7 @@ type FetchResponse struct {
 
 func (x *FetchResponse) Reset() {
 	*x = FetchResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[34]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2884,7 +3260,7 @@ func (x *FetchResponse) String() string {
 func (*FetchResponse) ProtoMessage() {}
 
 func (x *FetchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[34]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2897,7 +3273,7 @@ func (x *FetchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchResponse.ProtoReflect.Descriptor instead.
 func (*FetchResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{34}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *FetchResponse) GetPartition() uint32 {
@@ -2981,7 +3357,7 @@ type GetRouteRequest struct {
 
 func (x *GetRouteRequest) Reset() {
 	*x = GetRouteRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[35]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2993,7 +3369,7 @@ func (x *GetRouteRequest) String() string {
 func (*GetRouteRequest) ProtoMessage() {}
 
 func (x *GetRouteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[35]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3006,7 +3382,7 @@ func (x *GetRouteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRouteRequest.ProtoReflect.Descriptor instead.
 func (*GetRouteRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{35}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *GetRouteRequest) GetTopic() string {
@@ -3032,7 +3408,7 @@ type GetRouteResponse struct {
 
 func (x *GetRouteResponse) Reset() {
 	*x = GetRouteResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[36]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3044,7 +3420,7 @@ func (x *GetRouteResponse) String() string {
 func (*GetRouteResponse) ProtoMessage() {}
 
 func (x *GetRouteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[36]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3057,7 +3433,7 @@ func (x *GetRouteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRouteResponse.ProtoReflect.Descriptor instead.
 func (*GetRouteResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{36}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *GetRouteResponse) GetRoute() *Route {
@@ -3093,7 +3469,7 @@ type Route struct {
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[37]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3105,7 +3481,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[37]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3118,7 +3494,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{37}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Route) GetTopic() string {
@@ -3207,7 +3583,7 @@ type ListRoutesRequest struct {
 
 func (x *ListRoutesRequest) Reset() {
 	*x = ListRoutesRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[38]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3219,7 +3595,7 @@ func (x *ListRoutesRequest) String() string {
 func (*ListRoutesRequest) ProtoMessage() {}
 
 func (x *ListRoutesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[38]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3232,7 +3608,7 @@ func (x *ListRoutesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRoutesRequest.ProtoReflect.Descriptor instead.
 func (*ListRoutesRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{38}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ListRoutesRequest) GetTopic() string {
@@ -3282,7 +3658,7 @@ type MoveGroupsRequest struct {
 
 func (x *MoveGroupsRequest) Reset() {
 	*x = MoveGroupsRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[39]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3294,7 +3670,7 @@ func (x *MoveGroupsRequest) String() string {
 func (*MoveGroupsRequest) ProtoMessage() {}
 
 func (x *MoveGroupsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[39]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3307,7 +3683,7 @@ func (x *MoveGroupsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveGroupsRequest.ProtoReflect.Descriptor instead.
 func (*MoveGroupsRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{39}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *MoveGroupsRequest) GetTopic() string {
@@ -3344,7 +3720,7 @@ type PinGroupRequest struct {
 
 func (x *PinGroupRequest) Reset() {
 	*x = PinGroupRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[40]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3356,7 +3732,7 @@ func (x *PinGroupRequest) String() string {
 func (*PinGroupRequest) ProtoMessage() {}
 
 func (x *PinGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[40]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3369,7 +3745,7 @@ func (x *PinGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PinGroupRequest.ProtoReflect.Descriptor instead.
 func (*PinGroupRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{40}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *PinGroupRequest) GetTopic() string {
@@ -3408,7 +3784,7 @@ type PinGroupResponse struct {
 
 func (x *PinGroupResponse) Reset() {
 	*x = PinGroupResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[41]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3420,7 +3796,7 @@ func (x *PinGroupResponse) String() string {
 func (*PinGroupResponse) ProtoMessage() {}
 
 func (x *PinGroupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[41]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3433,7 +3809,7 @@ func (x *PinGroupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PinGroupResponse.ProtoReflect.Descriptor instead.
 func (*PinGroupResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{41}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{46}
 }
 
 type MoveGroupsResponse struct {
@@ -3447,7 +3823,7 @@ type MoveGroupsResponse struct {
 
 func (x *MoveGroupsResponse) Reset() {
 	*x = MoveGroupsResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[42]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3459,7 +3835,7 @@ func (x *MoveGroupsResponse) String() string {
 func (*MoveGroupsResponse) ProtoMessage() {}
 
 func (x *MoveGroupsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[42]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3472,7 +3848,7 @@ func (x *MoveGroupsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveGroupsResponse.ProtoReflect.Descriptor instead.
 func (*MoveGroupsResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{42}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *MoveGroupsResponse) GetMovedGroups() uint32 {
@@ -3493,7 +3869,7 @@ type DescribeTrafficRequest struct {
 
 func (x *DescribeTrafficRequest) Reset() {
 	*x = DescribeTrafficRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[43]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3505,7 +3881,7 @@ func (x *DescribeTrafficRequest) String() string {
 func (*DescribeTrafficRequest) ProtoMessage() {}
 
 func (x *DescribeTrafficRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[43]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3518,7 +3894,7 @@ func (x *DescribeTrafficRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeTrafficRequest.ProtoReflect.Descriptor instead.
 func (*DescribeTrafficRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{43}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *DescribeTrafficRequest) GetTopic() string {
@@ -3550,7 +3926,7 @@ type DescribeTrafficResponse struct {
 
 func (x *DescribeTrafficResponse) Reset() {
 	*x = DescribeTrafficResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[44]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3562,7 +3938,7 @@ func (x *DescribeTrafficResponse) String() string {
 func (*DescribeTrafficResponse) ProtoMessage() {}
 
 func (x *DescribeTrafficResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[44]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3575,7 +3951,7 @@ func (x *DescribeTrafficResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeTrafficResponse.ProtoReflect.Descriptor instead.
 func (*DescribeTrafficResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{44}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *DescribeTrafficResponse) GetPartitions() []*PartitionTraffic {
@@ -3616,7 +3992,7 @@ type PartitionTraffic struct {
 
 func (x *PartitionTraffic) Reset() {
 	*x = PartitionTraffic{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[45]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3628,7 +4004,7 @@ func (x *PartitionTraffic) String() string {
 func (*PartitionTraffic) ProtoMessage() {}
 
 func (x *PartitionTraffic) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[45]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3641,7 +4017,7 @@ func (x *PartitionTraffic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionTraffic.ProtoReflect.Descriptor instead.
 func (*PartitionTraffic) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{45}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *PartitionTraffic) GetPartition() uint32 {
@@ -3691,7 +4067,7 @@ type GroupTraffic struct {
 
 func (x *GroupTraffic) Reset() {
 	*x = GroupTraffic{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[46]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3703,7 +4079,7 @@ func (x *GroupTraffic) String() string {
 func (*GroupTraffic) ProtoMessage() {}
 
 func (x *GroupTraffic) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[46]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3716,7 +4092,7 @@ func (x *GroupTraffic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupTraffic.ProtoReflect.Descriptor instead.
 func (*GroupTraffic) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{46}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *GroupTraffic) GetGroup() string {
@@ -3758,7 +4134,7 @@ type PlannedMove struct {
 
 func (x *PlannedMove) Reset() {
 	*x = PlannedMove{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[47]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3770,7 +4146,7 @@ func (x *PlannedMove) String() string {
 func (*PlannedMove) ProtoMessage() {}
 
 func (x *PlannedMove) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[47]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3783,7 +4159,7 @@ func (x *PlannedMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlannedMove.ProtoReflect.Descriptor instead.
 func (*PlannedMove) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{47}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *PlannedMove) GetGroup() string {
@@ -3815,7 +4191,7 @@ type ListOperationsRequest struct {
 
 func (x *ListOperationsRequest) Reset() {
 	*x = ListOperationsRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[48]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3827,7 +4203,7 @@ func (x *ListOperationsRequest) String() string {
 func (*ListOperationsRequest) ProtoMessage() {}
 
 func (x *ListOperationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[48]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3840,7 +4216,7 @@ func (x *ListOperationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOperationsRequest.ProtoReflect.Descriptor instead.
 func (*ListOperationsRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{48}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{53}
 }
 
 type ListOperationsResponse struct {
@@ -3853,7 +4229,7 @@ type ListOperationsResponse struct {
 
 func (x *ListOperationsResponse) Reset() {
 	*x = ListOperationsResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[49]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3865,7 +4241,7 @@ func (x *ListOperationsResponse) String() string {
 func (*ListOperationsResponse) ProtoMessage() {}
 
 func (x *ListOperationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[49]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3878,7 +4254,7 @@ func (x *ListOperationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOperationsResponse.ProtoReflect.Descriptor instead.
 func (*ListOperationsResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{49}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ListOperationsResponse) GetOperations() []*OperationInfo {
@@ -3910,7 +4286,7 @@ type OperationInfo struct {
 
 func (x *OperationInfo) Reset() {
 	*x = OperationInfo{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[50]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3922,7 +4298,7 @@ func (x *OperationInfo) String() string {
 func (*OperationInfo) ProtoMessage() {}
 
 func (x *OperationInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[50]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3935,7 +4311,7 @@ func (x *OperationInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OperationInfo.ProtoReflect.Descriptor instead.
 func (*OperationInfo) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{50}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *OperationInfo) GetId() uint64 {
@@ -4004,7 +4380,7 @@ type ListRoutesResponse struct {
 
 func (x *ListRoutesResponse) Reset() {
 	*x = ListRoutesResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[51]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4016,7 +4392,7 @@ func (x *ListRoutesResponse) String() string {
 func (*ListRoutesResponse) ProtoMessage() {}
 
 func (x *ListRoutesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[51]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4029,7 +4405,7 @@ func (x *ListRoutesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRoutesResponse.ProtoReflect.Descriptor instead.
 func (*ListRoutesResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{51}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ListRoutesResponse) GetRoutes() []*Route {
@@ -4090,7 +4466,7 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\vReplicaInfo\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x16\n" +
 	"\x06behind\x18\x02 \x01(\x04R\x06behind\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\"\xc4\x02\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\"\xe5\x02\n" +
 	"\x12CreateTopicRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1e\n" +
 	"\n" +
@@ -4104,10 +4480,13 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\fgroup_ttl_ms\x18\a \x01(\x04R\n" +
 	"groupTtlMs\x12.\n" +
 	"\x13cleanup_interval_ms\x18\b \x01(\x04R\x11cleanupIntervalMs\x12!\n" +
-	"\fauto_balance\x18\t \x01(\x04R\vautoBalance\"W\n" +
+	"\fauto_balance\x18\t \x01(\x04R\vautoBalance\x12\x1f\n" +
+	"\vhold_timers\x18\n" +
+	" \x01(\x04R\n" +
+	"holdTimers\"W\n" +
 	"\x13CreateTopicResponse\x12,\n" +
 	"\x05topic\x18\x01 \x01(\v2\x16.seriatim.v1.TopicInfoR\x05topic\x12\x12\n" +
-	"\x04hint\x18\x02 \x01(\tR\x04hint\"\xcb\x02\n" +
+	"\x04hint\x18\x02 \x01(\tR\x04hint\"\xec\x02\n" +
 	"\tTopicInfo\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x04R\x02id\x12\x1e\n" +
@@ -4123,7 +4502,9 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"groupTtlMs\x12.\n" +
 	"\x13cleanup_interval_ms\x18\t \x01(\x04R\x11cleanupIntervalMs\x12!\n" +
 	"\fauto_balance\x18\n" +
-	" \x01(\x04R\vautoBalance\"\x13\n" +
+	" \x01(\x04R\vautoBalance\x12\x1f\n" +
+	"\vhold_timers\x18\v \x01(\x04R\n" +
+	"holdTimers\"\x13\n" +
 	"\x11ListTopicsRequest\"D\n" +
 	"\x12ListTopicsResponse\x12.\n" +
 	"\x06topics\x18\x01 \x03(\v2\x16.seriatim.v1.TopicInfoR\x06topics\"*\n" +
@@ -4172,7 +4553,7 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"partitions\x126\n" +
 	"\x17last_producer_sequences\x18\x05 \x03(\x04R\x15lastProducerSequences\x120\n" +
 	"\x14last_group_sequences\x18\x06 \x03(\x04R\x12lastGroupSequences\x12\x16\n" +
-	"\x06opened\x18\a \x01(\bR\x06opened\"\xa3\x02\n" +
+	"\x06opened\x18\a \x01(\bR\x06opened\"\xd5\x02\n" +
 	"\x15OrderedProduceRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1f\n" +
 	"\vproducer_id\x18\x02 \x01(\x04R\n" +
@@ -4182,7 +4563,31 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"runLengths\x12#\n" +
 	"\rrun_sequences\x18\x05 \x03(\x04R\frunSequences\x124\n" +
 	"\x16run_expected_sequences\x18\x06 \x03(\x04R\x14runExpectedSequences\x120\n" +
-	"\bmessages\x18\x0f \x03(\v2\x14.seriatim.v1.MessageR\bmessages\"\x99\x03\n" +
+	"\x06timers\x18\a \x03(\v2\x18.seriatim.v1.TimerChangeR\x06timers\x120\n" +
+	"\bmessages\x18\x0f \x03(\v2\x14.seriatim.v1.MessageR\bmessages\"\xd0\x01\n" +
+	"\vTimerChange\x12\x14\n" +
+	"\x05group\x18\x01 \x01(\tR\x05group\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x19\n" +
+	"\bafter_ms\x18\x03 \x01(\x04R\aafterMs\x12\x13\n" +
+	"\x05at_ms\x18\x04 \x01(\x04R\x04atMs\x12\x16\n" +
+	"\x06cancel\x18\x05 \x01(\bR\x06cancel\x12\x1f\n" +
+	"\vtimers_only\x18\x06 \x01(\bR\n" +
+	"timersOnly\x12.\n" +
+	"\amessage\x18\x0f \x01(\v2\x14.seriatim.v1.MessageR\amessage\"U\n" +
+	"\x11ListTimersRequest\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x14\n" +
+	"\x05group\x18\x02 \x01(\tR\x05group\x12\x14\n" +
+	"\x05limit\x18\x03 \x01(\rR\x05limit\"q\n" +
+	"\x12ListTimersResponse\x121\n" +
+	"\x06timers\x18\x01 \x03(\v2\x19.seriatim.v1.PendingTimerR\x06timers\x12\x14\n" +
+	"\x05total\x18\x02 \x01(\x04R\x05total\x12\x12\n" +
+	"\x04held\x18\x03 \x01(\bR\x04held\"T\n" +
+	"\x12CancelTimerRequest\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x14\n" +
+	"\x05group\x18\x02 \x01(\tR\x05group\x12\x12\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\"3\n" +
+	"\x13CancelTimerResponse\x12\x1c\n" +
+	"\tcancelled\x18\x01 \x01(\bR\tcancelled\"\x99\x03\n" +
 	"\x16OrderedProduceResponse\x12O\n" +
 	"\x13partition_responses\x18\x01 \x03(\v2\x1e.seriatim.v1.PartitionResponseR\x12partitionResponses\x12F\n" +
 	"\x10partition_errors\x18\x02 \x03(\v2\x1b.seriatim.v1.PartitionErrorR\x0fpartitionErrors\x12%\n" +
@@ -4340,7 +4745,7 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x05total\x18\a \x01(\x04R\x05total\x12\x1b\n" +
 	"\twaits_for\x18\b \x03(\tR\bwaitsFor\"@\n" +
 	"\x12ListRoutesResponse\x12*\n" +
-	"\x06routes\x18\x01 \x03(\v2\x12.seriatim.v1.RouteR\x06routes*\xc9\x0e\n" +
+	"\x06routes\x18\x01 \x03(\v2\x12.seriatim.v1.RouteR\x06routes*\x86\x0f\n" +
 	"\vRequestType\x12\x1c\n" +
 	"\x18REQUEST_TYPE_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14REQUEST_TYPE_PRODUCE\x10\x01\x12\x16\n" +
@@ -4390,7 +4795,9 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x1bREQUEST_TYPE_CONTROL_REPAIR\x10,\x12\x1d\n" +
 	"\x19REQUEST_TYPE_LIST_REPAIRS\x10-\x12\x1c\n" +
 	"\x18REQUEST_TYPE_FIND_OFFSET\x10.\x12\"\n" +
-	"\x1eREQUEST_TYPE_PREVIEW_RETENTION\x10/\x12\x1b\n" +
+	"\x1eREQUEST_TYPE_PREVIEW_RETENTION\x10/\x12\x1c\n" +
+	"\x18REQUEST_TYPE_LIST_TIMERS\x100\x12\x1d\n" +
+	"\x19REQUEST_TYPE_CANCEL_TIMER\x101\x12\x1b\n" +
 	"\x17REQUEST_TYPE_LIST_NODES\x102\x12\x19\n" +
 	"\x15REQUEST_TYPE_ADD_NODE\x103\x12\x1b\n" +
 	"\x17REQUEST_TYPE_DRAIN_NODE\x104\x12\x1c\n" +
@@ -4408,7 +4815,7 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\tFetchFrom\x12\x15\n" +
 	"\x11FETCH_FROM_OFFSET\x10\x00\x12\x17\n" +
 	"\x13FETCH_FROM_EARLIEST\x10\x01\x12\x15\n" +
-	"\x11FETCH_FROM_LATEST\x10\x022\xaf\f\n" +
+	"\x11FETCH_FROM_LATEST\x10\x022\xd0\r\n" +
 	"\x06Broker\x12\\\n" +
 	"\x0fGetCapabilities\x12#.seriatim.v1.GetCapabilitiesRequest\x1a$.seriatim.v1.GetCapabilitiesResponse\x12\\\n" +
 	"\x0fDescribeCluster\x12#.seriatim.v1.DescribeClusterRequest\x1a$.seriatim.v1.DescribeClusterResponse\x12P\n" +
@@ -4433,7 +4840,10 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"MoveGroups\x12\x1e.seriatim.v1.MoveGroupsRequest\x1a\x1f.seriatim.v1.MoveGroupsResponse\x12G\n" +
 	"\bPinGroup\x12\x1c.seriatim.v1.PinGroupRequest\x1a\x1d.seriatim.v1.PinGroupResponse\x12\\\n" +
 	"\x0fDescribeTraffic\x12#.seriatim.v1.DescribeTrafficRequest\x1a$.seriatim.v1.DescribeTrafficResponse\x12Y\n" +
-	"\x0eListOperations\x12\".seriatim.v1.ListOperationsRequest\x1a#.seriatim.v1.ListOperationsResponseB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3"
+	"\x0eListOperations\x12\".seriatim.v1.ListOperationsRequest\x1a#.seriatim.v1.ListOperationsResponse\x12M\n" +
+	"\n" +
+	"ListTimers\x12\x1e.seriatim.v1.ListTimersRequest\x1a\x1f.seriatim.v1.ListTimersResponse\x12P\n" +
+	"\vCancelTimer\x12\x1f.seriatim.v1.CancelTimerRequest\x1a .seriatim.v1.CancelTimerResponseB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3"
 
 var (
 	file_seriatim_v1_broker_proto_rawDescOnce sync.Once
@@ -4448,7 +4858,7 @@ func file_seriatim_v1_broker_proto_rawDescGZIP() []byte {
 }
 
 var file_seriatim_v1_broker_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_seriatim_v1_broker_proto_msgTypes = make([]protoimpl.MessageInfo, 52)
+var file_seriatim_v1_broker_proto_msgTypes = make([]protoimpl.MessageInfo, 57)
 var file_seriatim_v1_broker_proto_goTypes = []any{
 	(RequestType)(0),                // 0: seriatim.v1.RequestType
 	(MessageStatus)(0),              // 1: seriatim.v1.MessageStatus
@@ -4478,34 +4888,40 @@ var file_seriatim_v1_broker_proto_goTypes = []any{
 	(*OpenWriterRequest)(nil),       // 25: seriatim.v1.OpenWriterRequest
 	(*OpenWriterResponse)(nil),      // 26: seriatim.v1.OpenWriterResponse
 	(*OrderedProduceRequest)(nil),   // 27: seriatim.v1.OrderedProduceRequest
-	(*OrderedProduceResponse)(nil),  // 28: seriatim.v1.OrderedProduceResponse
-	(*OrderedProduceCall)(nil),      // 29: seriatim.v1.OrderedProduceCall
-	(*OrderedProduceReply)(nil),     // 30: seriatim.v1.OrderedProduceReply
-	(*CallError)(nil),               // 31: seriatim.v1.CallError
-	(*PartitionResponse)(nil),       // 32: seriatim.v1.PartitionResponse
-	(*PartitionError)(nil),          // 33: seriatim.v1.PartitionError
-	(*ProduceRequest)(nil),          // 34: seriatim.v1.ProduceRequest
-	(*ProduceResponse)(nil),         // 35: seriatim.v1.ProduceResponse
-	(*FetchRequest)(nil),            // 36: seriatim.v1.FetchRequest
-	(*FetchResponse)(nil),           // 37: seriatim.v1.FetchResponse
-	(*GetRouteRequest)(nil),         // 38: seriatim.v1.GetRouteRequest
-	(*GetRouteResponse)(nil),        // 39: seriatim.v1.GetRouteResponse
-	(*Route)(nil),                   // 40: seriatim.v1.Route
-	(*ListRoutesRequest)(nil),       // 41: seriatim.v1.ListRoutesRequest
-	(*MoveGroupsRequest)(nil),       // 42: seriatim.v1.MoveGroupsRequest
-	(*PinGroupRequest)(nil),         // 43: seriatim.v1.PinGroupRequest
-	(*PinGroupResponse)(nil),        // 44: seriatim.v1.PinGroupResponse
-	(*MoveGroupsResponse)(nil),      // 45: seriatim.v1.MoveGroupsResponse
-	(*DescribeTrafficRequest)(nil),  // 46: seriatim.v1.DescribeTrafficRequest
-	(*DescribeTrafficResponse)(nil), // 47: seriatim.v1.DescribeTrafficResponse
-	(*PartitionTraffic)(nil),        // 48: seriatim.v1.PartitionTraffic
-	(*GroupTraffic)(nil),            // 49: seriatim.v1.GroupTraffic
-	(*PlannedMove)(nil),             // 50: seriatim.v1.PlannedMove
-	(*ListOperationsRequest)(nil),   // 51: seriatim.v1.ListOperationsRequest
-	(*ListOperationsResponse)(nil),  // 52: seriatim.v1.ListOperationsResponse
-	(*OperationInfo)(nil),           // 53: seriatim.v1.OperationInfo
-	(*ListRoutesResponse)(nil),      // 54: seriatim.v1.ListRoutesResponse
-	(*Message)(nil),                 // 55: seriatim.v1.Message
+	(*TimerChange)(nil),             // 28: seriatim.v1.TimerChange
+	(*ListTimersRequest)(nil),       // 29: seriatim.v1.ListTimersRequest
+	(*ListTimersResponse)(nil),      // 30: seriatim.v1.ListTimersResponse
+	(*CancelTimerRequest)(nil),      // 31: seriatim.v1.CancelTimerRequest
+	(*CancelTimerResponse)(nil),     // 32: seriatim.v1.CancelTimerResponse
+	(*OrderedProduceResponse)(nil),  // 33: seriatim.v1.OrderedProduceResponse
+	(*OrderedProduceCall)(nil),      // 34: seriatim.v1.OrderedProduceCall
+	(*OrderedProduceReply)(nil),     // 35: seriatim.v1.OrderedProduceReply
+	(*CallError)(nil),               // 36: seriatim.v1.CallError
+	(*PartitionResponse)(nil),       // 37: seriatim.v1.PartitionResponse
+	(*PartitionError)(nil),          // 38: seriatim.v1.PartitionError
+	(*ProduceRequest)(nil),          // 39: seriatim.v1.ProduceRequest
+	(*ProduceResponse)(nil),         // 40: seriatim.v1.ProduceResponse
+	(*FetchRequest)(nil),            // 41: seriatim.v1.FetchRequest
+	(*FetchResponse)(nil),           // 42: seriatim.v1.FetchResponse
+	(*GetRouteRequest)(nil),         // 43: seriatim.v1.GetRouteRequest
+	(*GetRouteResponse)(nil),        // 44: seriatim.v1.GetRouteResponse
+	(*Route)(nil),                   // 45: seriatim.v1.Route
+	(*ListRoutesRequest)(nil),       // 46: seriatim.v1.ListRoutesRequest
+	(*MoveGroupsRequest)(nil),       // 47: seriatim.v1.MoveGroupsRequest
+	(*PinGroupRequest)(nil),         // 48: seriatim.v1.PinGroupRequest
+	(*PinGroupResponse)(nil),        // 49: seriatim.v1.PinGroupResponse
+	(*MoveGroupsResponse)(nil),      // 50: seriatim.v1.MoveGroupsResponse
+	(*DescribeTrafficRequest)(nil),  // 51: seriatim.v1.DescribeTrafficRequest
+	(*DescribeTrafficResponse)(nil), // 52: seriatim.v1.DescribeTrafficResponse
+	(*PartitionTraffic)(nil),        // 53: seriatim.v1.PartitionTraffic
+	(*GroupTraffic)(nil),            // 54: seriatim.v1.GroupTraffic
+	(*PlannedMove)(nil),             // 55: seriatim.v1.PlannedMove
+	(*ListOperationsRequest)(nil),   // 56: seriatim.v1.ListOperationsRequest
+	(*ListOperationsResponse)(nil),  // 57: seriatim.v1.ListOperationsResponse
+	(*OperationInfo)(nil),           // 58: seriatim.v1.OperationInfo
+	(*ListRoutesResponse)(nil),      // 59: seriatim.v1.ListRoutesResponse
+	(*Message)(nil),                 // 60: seriatim.v1.Message
+	(*PendingTimer)(nil),            // 61: seriatim.v1.PendingTimer
 }
 var file_seriatim_v1_broker_proto_depIdxs = []int32{
 	7,  // 0: seriatim.v1.DescribeClusterResponse.nodes:type_name -> seriatim.v1.NodeInfo
@@ -4518,66 +4934,73 @@ var file_seriatim_v1_broker_proto_depIdxs = []int32{
 	9,  // 7: seriatim.v1.DescribeTopicResponse.partitions:type_name -> seriatim.v1.PartitionInfo
 	18, // 8: seriatim.v1.AlterTopicRequest.settings:type_name -> seriatim.v1.TopicSetting
 	13, // 9: seriatim.v1.AlterTopicResponse.topic:type_name -> seriatim.v1.TopicInfo
-	33, // 10: seriatim.v1.OpenWriterResponse.partition_errors:type_name -> seriatim.v1.PartitionError
-	55, // 11: seriatim.v1.OrderedProduceRequest.messages:type_name -> seriatim.v1.Message
-	32, // 12: seriatim.v1.OrderedProduceResponse.partition_responses:type_name -> seriatim.v1.PartitionResponse
-	33, // 13: seriatim.v1.OrderedProduceResponse.partition_errors:type_name -> seriatim.v1.PartitionError
-	1,  // 14: seriatim.v1.OrderedProduceResponse.statuses:type_name -> seriatim.v1.MessageStatus
-	27, // 15: seriatim.v1.OrderedProduceCall.request:type_name -> seriatim.v1.OrderedProduceRequest
-	28, // 16: seriatim.v1.OrderedProduceReply.response:type_name -> seriatim.v1.OrderedProduceResponse
-	31, // 17: seriatim.v1.OrderedProduceReply.error:type_name -> seriatim.v1.CallError
-	55, // 18: seriatim.v1.ProduceRequest.messages:type_name -> seriatim.v1.Message
-	2,  // 19: seriatim.v1.FetchRequest.from:type_name -> seriatim.v1.FetchFrom
-	55, // 20: seriatim.v1.FetchResponse.messages:type_name -> seriatim.v1.Message
-	40, // 21: seriatim.v1.GetRouteResponse.route:type_name -> seriatim.v1.Route
-	48, // 22: seriatim.v1.DescribeTrafficResponse.partitions:type_name -> seriatim.v1.PartitionTraffic
-	49, // 23: seriatim.v1.DescribeTrafficResponse.groups:type_name -> seriatim.v1.GroupTraffic
-	50, // 24: seriatim.v1.DescribeTrafficResponse.moves:type_name -> seriatim.v1.PlannedMove
-	53, // 25: seriatim.v1.ListOperationsResponse.operations:type_name -> seriatim.v1.OperationInfo
-	40, // 26: seriatim.v1.ListRoutesResponse.routes:type_name -> seriatim.v1.Route
-	3,  // 27: seriatim.v1.Broker.GetCapabilities:input_type -> seriatim.v1.GetCapabilitiesRequest
-	5,  // 28: seriatim.v1.Broker.DescribeCluster:input_type -> seriatim.v1.DescribeClusterRequest
-	11, // 29: seriatim.v1.Broker.CreateTopic:input_type -> seriatim.v1.CreateTopicRequest
-	14, // 30: seriatim.v1.Broker.ListTopics:input_type -> seriatim.v1.ListTopicsRequest
-	16, // 31: seriatim.v1.Broker.DescribeTopic:input_type -> seriatim.v1.DescribeTopicRequest
-	19, // 32: seriatim.v1.Broker.AlterTopic:input_type -> seriatim.v1.AlterTopicRequest
-	21, // 33: seriatim.v1.Broker.DeleteTopic:input_type -> seriatim.v1.DeleteTopicRequest
-	23, // 34: seriatim.v1.Broker.InitProducer:input_type -> seriatim.v1.InitProducerRequest
-	25, // 35: seriatim.v1.Broker.OpenWriter:input_type -> seriatim.v1.OpenWriterRequest
-	27, // 36: seriatim.v1.Broker.OrderedProduce:input_type -> seriatim.v1.OrderedProduceRequest
-	29, // 37: seriatim.v1.Broker.OrderedProduceStream:input_type -> seriatim.v1.OrderedProduceCall
-	34, // 38: seriatim.v1.Broker.Produce:input_type -> seriatim.v1.ProduceRequest
-	36, // 39: seriatim.v1.Broker.Fetch:input_type -> seriatim.v1.FetchRequest
-	38, // 40: seriatim.v1.Broker.GetRoute:input_type -> seriatim.v1.GetRouteRequest
-	41, // 41: seriatim.v1.Broker.ListRoutes:input_type -> seriatim.v1.ListRoutesRequest
-	42, // 42: seriatim.v1.Broker.MoveGroups:input_type -> seriatim.v1.MoveGroupsRequest
-	43, // 43: seriatim.v1.Broker.PinGroup:input_type -> seriatim.v1.PinGroupRequest
-	46, // 44: seriatim.v1.Broker.DescribeTraffic:input_type -> seriatim.v1.DescribeTrafficRequest
-	51, // 45: seriatim.v1.Broker.ListOperations:input_type -> seriatim.v1.ListOperationsRequest
-	4,  // 46: seriatim.v1.Broker.GetCapabilities:output_type -> seriatim.v1.GetCapabilitiesResponse
-	6,  // 47: seriatim.v1.Broker.DescribeCluster:output_type -> seriatim.v1.DescribeClusterResponse
-	12, // 48: seriatim.v1.Broker.CreateTopic:output_type -> seriatim.v1.CreateTopicResponse
-	15, // 49: seriatim.v1.Broker.ListTopics:output_type -> seriatim.v1.ListTopicsResponse
-	17, // 50: seriatim.v1.Broker.DescribeTopic:output_type -> seriatim.v1.DescribeTopicResponse
-	20, // 51: seriatim.v1.Broker.AlterTopic:output_type -> seriatim.v1.AlterTopicResponse
-	22, // 52: seriatim.v1.Broker.DeleteTopic:output_type -> seriatim.v1.DeleteTopicResponse
-	24, // 53: seriatim.v1.Broker.InitProducer:output_type -> seriatim.v1.InitProducerResponse
-	26, // 54: seriatim.v1.Broker.OpenWriter:output_type -> seriatim.v1.OpenWriterResponse
-	28, // 55: seriatim.v1.Broker.OrderedProduce:output_type -> seriatim.v1.OrderedProduceResponse
-	30, // 56: seriatim.v1.Broker.OrderedProduceStream:output_type -> seriatim.v1.OrderedProduceReply
-	35, // 57: seriatim.v1.Broker.Produce:output_type -> seriatim.v1.ProduceResponse
-	37, // 58: seriatim.v1.Broker.Fetch:output_type -> seriatim.v1.FetchResponse
-	39, // 59: seriatim.v1.Broker.GetRoute:output_type -> seriatim.v1.GetRouteResponse
-	54, // 60: seriatim.v1.Broker.ListRoutes:output_type -> seriatim.v1.ListRoutesResponse
-	45, // 61: seriatim.v1.Broker.MoveGroups:output_type -> seriatim.v1.MoveGroupsResponse
-	44, // 62: seriatim.v1.Broker.PinGroup:output_type -> seriatim.v1.PinGroupResponse
-	47, // 63: seriatim.v1.Broker.DescribeTraffic:output_type -> seriatim.v1.DescribeTrafficResponse
-	52, // 64: seriatim.v1.Broker.ListOperations:output_type -> seriatim.v1.ListOperationsResponse
-	46, // [46:65] is the sub-list for method output_type
-	27, // [27:46] is the sub-list for method input_type
-	27, // [27:27] is the sub-list for extension type_name
-	27, // [27:27] is the sub-list for extension extendee
-	0,  // [0:27] is the sub-list for field type_name
+	38, // 10: seriatim.v1.OpenWriterResponse.partition_errors:type_name -> seriatim.v1.PartitionError
+	28, // 11: seriatim.v1.OrderedProduceRequest.timers:type_name -> seriatim.v1.TimerChange
+	60, // 12: seriatim.v1.OrderedProduceRequest.messages:type_name -> seriatim.v1.Message
+	60, // 13: seriatim.v1.TimerChange.message:type_name -> seriatim.v1.Message
+	61, // 14: seriatim.v1.ListTimersResponse.timers:type_name -> seriatim.v1.PendingTimer
+	37, // 15: seriatim.v1.OrderedProduceResponse.partition_responses:type_name -> seriatim.v1.PartitionResponse
+	38, // 16: seriatim.v1.OrderedProduceResponse.partition_errors:type_name -> seriatim.v1.PartitionError
+	1,  // 17: seriatim.v1.OrderedProduceResponse.statuses:type_name -> seriatim.v1.MessageStatus
+	27, // 18: seriatim.v1.OrderedProduceCall.request:type_name -> seriatim.v1.OrderedProduceRequest
+	33, // 19: seriatim.v1.OrderedProduceReply.response:type_name -> seriatim.v1.OrderedProduceResponse
+	36, // 20: seriatim.v1.OrderedProduceReply.error:type_name -> seriatim.v1.CallError
+	60, // 21: seriatim.v1.ProduceRequest.messages:type_name -> seriatim.v1.Message
+	2,  // 22: seriatim.v1.FetchRequest.from:type_name -> seriatim.v1.FetchFrom
+	60, // 23: seriatim.v1.FetchResponse.messages:type_name -> seriatim.v1.Message
+	45, // 24: seriatim.v1.GetRouteResponse.route:type_name -> seriatim.v1.Route
+	53, // 25: seriatim.v1.DescribeTrafficResponse.partitions:type_name -> seriatim.v1.PartitionTraffic
+	54, // 26: seriatim.v1.DescribeTrafficResponse.groups:type_name -> seriatim.v1.GroupTraffic
+	55, // 27: seriatim.v1.DescribeTrafficResponse.moves:type_name -> seriatim.v1.PlannedMove
+	58, // 28: seriatim.v1.ListOperationsResponse.operations:type_name -> seriatim.v1.OperationInfo
+	45, // 29: seriatim.v1.ListRoutesResponse.routes:type_name -> seriatim.v1.Route
+	3,  // 30: seriatim.v1.Broker.GetCapabilities:input_type -> seriatim.v1.GetCapabilitiesRequest
+	5,  // 31: seriatim.v1.Broker.DescribeCluster:input_type -> seriatim.v1.DescribeClusterRequest
+	11, // 32: seriatim.v1.Broker.CreateTopic:input_type -> seriatim.v1.CreateTopicRequest
+	14, // 33: seriatim.v1.Broker.ListTopics:input_type -> seriatim.v1.ListTopicsRequest
+	16, // 34: seriatim.v1.Broker.DescribeTopic:input_type -> seriatim.v1.DescribeTopicRequest
+	19, // 35: seriatim.v1.Broker.AlterTopic:input_type -> seriatim.v1.AlterTopicRequest
+	21, // 36: seriatim.v1.Broker.DeleteTopic:input_type -> seriatim.v1.DeleteTopicRequest
+	23, // 37: seriatim.v1.Broker.InitProducer:input_type -> seriatim.v1.InitProducerRequest
+	25, // 38: seriatim.v1.Broker.OpenWriter:input_type -> seriatim.v1.OpenWriterRequest
+	27, // 39: seriatim.v1.Broker.OrderedProduce:input_type -> seriatim.v1.OrderedProduceRequest
+	34, // 40: seriatim.v1.Broker.OrderedProduceStream:input_type -> seriatim.v1.OrderedProduceCall
+	39, // 41: seriatim.v1.Broker.Produce:input_type -> seriatim.v1.ProduceRequest
+	41, // 42: seriatim.v1.Broker.Fetch:input_type -> seriatim.v1.FetchRequest
+	43, // 43: seriatim.v1.Broker.GetRoute:input_type -> seriatim.v1.GetRouteRequest
+	46, // 44: seriatim.v1.Broker.ListRoutes:input_type -> seriatim.v1.ListRoutesRequest
+	47, // 45: seriatim.v1.Broker.MoveGroups:input_type -> seriatim.v1.MoveGroupsRequest
+	48, // 46: seriatim.v1.Broker.PinGroup:input_type -> seriatim.v1.PinGroupRequest
+	51, // 47: seriatim.v1.Broker.DescribeTraffic:input_type -> seriatim.v1.DescribeTrafficRequest
+	56, // 48: seriatim.v1.Broker.ListOperations:input_type -> seriatim.v1.ListOperationsRequest
+	29, // 49: seriatim.v1.Broker.ListTimers:input_type -> seriatim.v1.ListTimersRequest
+	31, // 50: seriatim.v1.Broker.CancelTimer:input_type -> seriatim.v1.CancelTimerRequest
+	4,  // 51: seriatim.v1.Broker.GetCapabilities:output_type -> seriatim.v1.GetCapabilitiesResponse
+	6,  // 52: seriatim.v1.Broker.DescribeCluster:output_type -> seriatim.v1.DescribeClusterResponse
+	12, // 53: seriatim.v1.Broker.CreateTopic:output_type -> seriatim.v1.CreateTopicResponse
+	15, // 54: seriatim.v1.Broker.ListTopics:output_type -> seriatim.v1.ListTopicsResponse
+	17, // 55: seriatim.v1.Broker.DescribeTopic:output_type -> seriatim.v1.DescribeTopicResponse
+	20, // 56: seriatim.v1.Broker.AlterTopic:output_type -> seriatim.v1.AlterTopicResponse
+	22, // 57: seriatim.v1.Broker.DeleteTopic:output_type -> seriatim.v1.DeleteTopicResponse
+	24, // 58: seriatim.v1.Broker.InitProducer:output_type -> seriatim.v1.InitProducerResponse
+	26, // 59: seriatim.v1.Broker.OpenWriter:output_type -> seriatim.v1.OpenWriterResponse
+	33, // 60: seriatim.v1.Broker.OrderedProduce:output_type -> seriatim.v1.OrderedProduceResponse
+	35, // 61: seriatim.v1.Broker.OrderedProduceStream:output_type -> seriatim.v1.OrderedProduceReply
+	40, // 62: seriatim.v1.Broker.Produce:output_type -> seriatim.v1.ProduceResponse
+	42, // 63: seriatim.v1.Broker.Fetch:output_type -> seriatim.v1.FetchResponse
+	44, // 64: seriatim.v1.Broker.GetRoute:output_type -> seriatim.v1.GetRouteResponse
+	59, // 65: seriatim.v1.Broker.ListRoutes:output_type -> seriatim.v1.ListRoutesResponse
+	50, // 66: seriatim.v1.Broker.MoveGroups:output_type -> seriatim.v1.MoveGroupsResponse
+	49, // 67: seriatim.v1.Broker.PinGroup:output_type -> seriatim.v1.PinGroupResponse
+	52, // 68: seriatim.v1.Broker.DescribeTraffic:output_type -> seriatim.v1.DescribeTrafficResponse
+	57, // 69: seriatim.v1.Broker.ListOperations:output_type -> seriatim.v1.ListOperationsResponse
+	30, // 70: seriatim.v1.Broker.ListTimers:output_type -> seriatim.v1.ListTimersResponse
+	32, // 71: seriatim.v1.Broker.CancelTimer:output_type -> seriatim.v1.CancelTimerResponse
+	51, // [51:72] is the sub-list for method output_type
+	30, // [30:51] is the sub-list for method input_type
+	30, // [30:30] is the sub-list for extension type_name
+	30, // [30:30] is the sub-list for extension extendee
+	0,  // [0:30] is the sub-list for field type_name
 }
 
 func init() { file_seriatim_v1_broker_proto_init() }
@@ -4592,7 +5015,7 @@ func file_seriatim_v1_broker_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_seriatim_v1_broker_proto_rawDesc), len(file_seriatim_v1_broker_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   52,
+			NumMessages:   57,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -37,6 +37,8 @@ const (
 	Broker_PinGroup_FullMethodName             = "/seriatim.v1.Broker/PinGroup"
 	Broker_DescribeTraffic_FullMethodName      = "/seriatim.v1.Broker/DescribeTraffic"
 	Broker_ListOperations_FullMethodName       = "/seriatim.v1.Broker/ListOperations"
+	Broker_ListTimers_FullMethodName           = "/seriatim.v1.Broker/ListTimers"
+	Broker_CancelTimer_FullMethodName          = "/seriatim.v1.Broker/CancelTimer"
 )
 
 // BrokerClient is the client API for Broker service.
@@ -150,6 +152,15 @@ type BrokerClient interface {
 	// Operations that concern several partitions or nodes: those that run, and the last ones that
 	// ended.
 	ListOperations(ctx context.Context, in *ListOperationsRequest, opts ...grpc.CallOption) (*ListOperationsResponse, error)
+	// The pending timers of a topic or of one group, the earliest first. A group that does not exist
+	// has none. A topic's list may lack the groups that move at this moment. NOT_FOUND:
+	// UNKNOWN_TOPIC. UNAVAILABLE: NO_LEADER, NOT_LEADER, STALE_ROUTE (the group moves).
+	// UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
+	ListTimers(ctx context.Context, in *ListTimersRequest, opts ...grpc.CallOption) (*ListTimersResponse, error)
+	// Cancels one timer, and says whether it was pending. This call is for operators: it has no order
+	// with the sends of a producer, as a TimerChange has. Errors as ListTimers, and also DISK_FULL,
+	// OVERLOADED, and NOT_COMMITTED with outcome unknown.
+	CancelTimer(ctx context.Context, in *CancelTimerRequest, opts ...grpc.CallOption) (*CancelTimerResponse, error)
 }
 
 type brokerClient struct {
@@ -371,6 +382,26 @@ func (c *brokerClient) ListOperations(ctx context.Context, in *ListOperationsReq
 	return out, nil
 }
 
+func (c *brokerClient) ListTimers(ctx context.Context, in *ListTimersRequest, opts ...grpc.CallOption) (*ListTimersResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListTimersResponse)
+	err := c.cc.Invoke(ctx, Broker_ListTimers_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *brokerClient) CancelTimer(ctx context.Context, in *CancelTimerRequest, opts ...grpc.CallOption) (*CancelTimerResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(CancelTimerResponse)
+	err := c.cc.Invoke(ctx, Broker_CancelTimer_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // BrokerServer is the server API for Broker service.
 // All implementations must embed UnimplementedBrokerServer
 // for forward compatibility.
@@ -482,6 +513,15 @@ type BrokerServer interface {
 	// Operations that concern several partitions or nodes: those that run, and the last ones that
 	// ended.
 	ListOperations(context.Context, *ListOperationsRequest) (*ListOperationsResponse, error)
+	// The pending timers of a topic or of one group, the earliest first. A group that does not exist
+	// has none. A topic's list may lack the groups that move at this moment. NOT_FOUND:
+	// UNKNOWN_TOPIC. UNAVAILABLE: NO_LEADER, NOT_LEADER, STALE_ROUTE (the group moves).
+	// UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
+	ListTimers(context.Context, *ListTimersRequest) (*ListTimersResponse, error)
+	// Cancels one timer, and says whether it was pending. This call is for operators: it has no order
+	// with the sends of a producer, as a TimerChange has. Errors as ListTimers, and also DISK_FULL,
+	// OVERLOADED, and NOT_COMMITTED with outcome unknown.
+	CancelTimer(context.Context, *CancelTimerRequest) (*CancelTimerResponse, error)
 	mustEmbedUnimplementedBrokerServer()
 }
 
@@ -548,6 +588,12 @@ func (UnimplementedBrokerServer) DescribeTraffic(context.Context, *DescribeTraff
 }
 func (UnimplementedBrokerServer) ListOperations(context.Context, *ListOperationsRequest) (*ListOperationsResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ListOperations not implemented")
+}
+func (UnimplementedBrokerServer) ListTimers(context.Context, *ListTimersRequest) (*ListTimersResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ListTimers not implemented")
+}
+func (UnimplementedBrokerServer) CancelTimer(context.Context, *CancelTimerRequest) (*CancelTimerResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method CancelTimer not implemented")
 }
 func (UnimplementedBrokerServer) mustEmbedUnimplementedBrokerServer() {}
 func (UnimplementedBrokerServer) testEmbeddedByValue()                {}
@@ -887,6 +933,42 @@ func _Broker_ListOperations_Handler(srv interface{}, ctx context.Context, dec fu
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Broker_ListTimers_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListTimersRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(BrokerServer).ListTimers(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Broker_ListTimers_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(BrokerServer).ListTimers(ctx, req.(*ListTimersRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Broker_CancelTimer_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(CancelTimerRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(BrokerServer).CancelTimer(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Broker_CancelTimer_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(BrokerServer).CancelTimer(ctx, req.(*CancelTimerRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Broker_ServiceDesc is the grpc.ServiceDesc for Broker service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -957,6 +1039,14 @@ var Broker_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ListOperations",
 			Handler:    _Broker_ListOperations_Handler,
+		},
+		{
+			MethodName: "ListTimers",
+			Handler:    _Broker_ListTimers_Handler,
+		},
+		{
+			MethodName: "CancelTimer",
+			Handler:    _Broker_CancelTimer_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

@@ -170,6 +170,77 @@ func (x *Header) GetValue() []byte {
 	return nil
 }
 
+// A timer that has not fired yet.
+type PendingTimer struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Group string                 `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
+	Name  string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// Milliseconds since 1970-01-01 UTC.
+	DueMs uint64 `protobuf:"varint,3,opt,name=due_ms,json=dueMs,proto3" json:"due_ms,omitempty"`
+	// The size of its encoded Message.
+	MessageBytes  uint32 `protobuf:"varint,4,opt,name=message_bytes,json=messageBytes,proto3" json:"message_bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PendingTimer) Reset() {
+	*x = PendingTimer{}
+	mi := &file_seriatim_v1_message_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PendingTimer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PendingTimer) ProtoMessage() {}
+
+func (x *PendingTimer) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_message_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PendingTimer.ProtoReflect.Descriptor instead.
+func (*PendingTimer) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_message_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *PendingTimer) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *PendingTimer) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *PendingTimer) GetDueMs() uint64 {
+	if x != nil {
+		return x.DueMs
+	}
+	return 0
+}
+
+func (x *PendingTimer) GetMessageBytes() uint32 {
+	if x != nil {
+		return x.MessageBytes
+	}
+	return 0
+}
+
 var File_seriatim_v1_message_proto protoreflect.FileDescriptor
 
 const file_seriatim_v1_message_proto_rawDesc = "" +
@@ -183,7 +254,12 @@ const file_seriatim_v1_message_proto_rawDesc = "" +
 	"\aheaders\x18\x05 \x03(\v2\x13.seriatim.v1.HeaderR\aheaders\"2\n" +
 	"\x06Header\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\fR\x05valueB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3"
+	"\x05value\x18\x02 \x01(\fR\x05value\"t\n" +
+	"\fPendingTimer\x12\x14\n" +
+	"\x05group\x18\x01 \x01(\tR\x05group\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x15\n" +
+	"\x06due_ms\x18\x03 \x01(\x04R\x05dueMs\x12#\n" +
+	"\rmessage_bytes\x18\x04 \x01(\rR\fmessageBytesB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3"
 
 var (
 	file_seriatim_v1_message_proto_rawDescOnce sync.Once
@@ -197,10 +273,11 @@ func file_seriatim_v1_message_proto_rawDescGZIP() []byte {
 	return file_seriatim_v1_message_proto_rawDescData
 }
 
-var file_seriatim_v1_message_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
+var file_seriatim_v1_message_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
 var file_seriatim_v1_message_proto_goTypes = []any{
-	(*Message)(nil), // 0: seriatim.v1.Message
-	(*Header)(nil),  // 1: seriatim.v1.Header
+	(*Message)(nil),      // 0: seriatim.v1.Message
+	(*Header)(nil),       // 1: seriatim.v1.Header
+	(*PendingTimer)(nil), // 2: seriatim.v1.PendingTimer
 }
 var file_seriatim_v1_message_proto_depIdxs = []int32{
 	1, // 0: seriatim.v1.Message.headers:type_name -> seriatim.v1.Header
@@ -222,7 +299,7 @@ func file_seriatim_v1_message_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_seriatim_v1_message_proto_rawDesc), len(file_seriatim_v1_message_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   2,
+			NumMessages:   3,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -39,6 +39,10 @@ const (
 	// The consumer gives the group back. The lease ends, nothing counts as a failure, and other
 	// consumers get the unsettled messages at once.
 	SettlementKind_SETTLEMENT_KIND_RELEASE SettlementKind = 5
+	// As NACK with a delay, but it counts no failure, and the head is no longer a suspect. Send it
+	// only after an ATTACHED event with `fills_tasks`. Below feature level 8, the node refuses the
+	// row with UNSUPPORTED, and the lease continues.
+	SettlementKind_SETTLEMENT_KIND_POSTPONE SettlementKind = 6
 )
 
 // Enum value maps for SettlementKind.
@@ -50,14 +54,16 @@ var (
 		3: "SETTLEMENT_KIND_EXTEND",
 		4: "SETTLEMENT_KIND_BEGIN",
 		5: "SETTLEMENT_KIND_RELEASE",
+		6: "SETTLEMENT_KIND_POSTPONE",
 	}
 	SettlementKind_value = map[string]int32{
-		"SETTLEMENT_KIND_ACK":     0,
-		"SETTLEMENT_KIND_NACK":    1,
-		"SETTLEMENT_KIND_REJECT":  2,
-		"SETTLEMENT_KIND_EXTEND":  3,
-		"SETTLEMENT_KIND_BEGIN":   4,
-		"SETTLEMENT_KIND_RELEASE": 5,
+		"SETTLEMENT_KIND_ACK":      0,
+		"SETTLEMENT_KIND_NACK":     1,
+		"SETTLEMENT_KIND_REJECT":   2,
+		"SETTLEMENT_KIND_EXTEND":   3,
+		"SETTLEMENT_KIND_BEGIN":    4,
+		"SETTLEMENT_KIND_RELEASE":  5,
+		"SETTLEMENT_KIND_POSTPONE": 6,
 	}
 )
 
@@ -277,7 +283,7 @@ const (
 	GroupState_GROUP_STATE_READY GroupState = 1
 	// A consumer has it.
 	GroupState_GROUP_STATE_HELD GroupState = 2
-	// Waits after a failure.
+	// Waits after a failure, or because a consumer postponed it.
 	GroupState_GROUP_STATE_DELAYED GroupState = 3
 	// Waits for an operator.
 	GroupState_GROUP_STATE_PARKED GroupState = 4
@@ -427,9 +433,10 @@ type ConsumeRequest struct {
 	SettleSequences []uint64 `protobuf:"varint,8,rep,packed,name=settle_sequences,json=settleSequences,proto3" json:"settle_sequences,omitempty"`
 	// NACK: milliseconds until the next delivery, 0 to 86,400,000; 4294967295: the subscription's
 	// back-off. EXTEND: the lease lasts at least this many milliseconds from now, up to 3,600,000; 0:
-	// the subscription's lease time. Otherwise 0.
+	// the subscription's lease time. POSTPONE: the delay, 1 to 86,400,000. Otherwise 0.
 	SettleMilliseconds []uint32 `protobuf:"varint,9,rep,packed,name=settle_milliseconds,json=settleMilliseconds,proto3" json:"settle_milliseconds,omitempty"`
-	// The reason of each NACK and REJECT row, in order, for people. Reasons over 1,024 bytes are cut.
+	// The reason of each NACK, REJECT and POSTPONE row, in order, for people. Reasons over 1,024
+	// bytes are cut.
 	SettleReasons []string `protobuf:"bytes,10,rep,name=settle_reasons,json=settleReasons,proto3" json:"settle_reasons,omitempty"`
 	// The consumer leaves. The broker makes its settlements durable, frees its leases on this node at
 	// once, and ends the stream.
@@ -866,9 +873,9 @@ type ConsumeResponse struct {
 	// when `settled_rows` reaches it.
 	RefusedRows []uint64 `protobuf:"varint,12,rep,packed,name=refused_rows,json=refusedRows,proto3" json:"refused_rows,omitempty"`
 	// LEASE_LOST (the token is no longer valid: another may have the group), SETTLEMENT_OUT_OF_ORDER
-	// (NACK or REJECT not of the head, or a sequence that was not delivered with this lease),
+	// (NACK, REJECT or POSTPONE not of the head, or a sequence that did not come with this lease),
 	// NOT_LEADER (outcome unknown: resume at the leader), OVERLOADED (too many rows without an
-	// answer: send it again), INVALID_REQUEST.
+	// answer: send it again), UNSUPPORTED (POSTPONE below feature level 8), INVALID_REQUEST.
 	RefusedCodes []string        `protobuf:"bytes,13,rep,name=refused_codes,json=refusedCodes,proto3" json:"refused_codes,omitempty"`
 	Events       []*ConsumeEvent `protobuf:"bytes,14,rep,name=events,proto3" json:"events,omitempty"`
 	// As their producers sent them, byte for byte (or as an operator replaced them).
@@ -1069,7 +1076,7 @@ type ConsumeEvent struct {
 	TakesTurns bool `protobuf:"varint,12,opt,name=takes_turns,json=takesTurns,proto3" json:"takes_turns,omitempty"`
 	// Id of the node at `leader_address`; 0: not known. Several nodes might advertise one address.
 	LeaderNode uint32 `protobuf:"varint,13,opt,name=leader_node,json=leaderNode,proto3" json:"leader_node,omitempty"`
-	// ATTACHED: the node knows `task_messages`.
+	// ATTACHED: the node knows `task_messages` and SETTLEMENT_KIND_POSTPONE.
 	FillsTasks    bool `protobuf:"varint,14,opt,name=fills_tasks,json=fillsTasks,proto3" json:"fills_tasks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2876,7 +2883,7 @@ type ExplainGroupResponse struct {
 	// When HELD, DELAYED or WAITING_FOR_HOLDER ends by itself, milliseconds since 1970-01-01 UTC;
 	// otherwise 0.
 	UntilMs uint64 `protobuf:"varint,13,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"`
-	// Reason of the last failure, or of the pause.
+	// Reason of the last failure, of the postponement, or of the pause.
 	Why string `protobuf:"bytes,14,opt,name=why,proto3" json:"why,omitempty"`
 	// What happens next, a sentence for people.
 	Next string `protobuf:"bytes,15,opt,name=next,proto3" json:"next,omitempty"`
@@ -2884,7 +2891,13 @@ type ExplainGroupResponse struct {
 	HeadValue []byte `protobuf:"bytes,16,opt,name=head_value,json=headValue,proto3" json:"head_value,omitempty"`
 	// An operator has replaced the head, so `head_value` is the value of the replacement. Always
 	// false if the answering node or the partition's leader has a release before feature level 8.
-	HeadReplaced  bool `protobuf:"varint,17,opt,name=head_replaced,json=headReplaced,proto3" json:"head_replaced,omitempty"`
+	HeadReplaced bool `protobuf:"varint,17,opt,name=head_replaced,json=headReplaced,proto3" json:"head_replaced,omitempty"`
+	// Only for DELAYED: a consumer postponed the group, and `why` is its reason.
+	Postponed bool `protobuf:"varint,18,opt,name=postponed,proto3" json:"postponed,omitempty"`
+	// The group's timers, the earliest first.
+	Timers []*PendingTimer `protobuf:"bytes,19,rep,name=timers,proto3" json:"timers,omitempty"`
+	// The partition that has the group's timers did not answer, so `timers` is empty.
+	TimersUnknown bool `protobuf:"varint,20,opt,name=timers_unknown,json=timersUnknown,proto3" json:"timers_unknown,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3034,6 +3047,27 @@ func (x *ExplainGroupResponse) GetHeadValue() []byte {
 func (x *ExplainGroupResponse) GetHeadReplaced() bool {
 	if x != nil {
 		return x.HeadReplaced
+	}
+	return false
+}
+
+func (x *ExplainGroupResponse) GetPostponed() bool {
+	if x != nil {
+		return x.Postponed
+	}
+	return false
+}
+
+func (x *ExplainGroupResponse) GetTimers() []*PendingTimer {
+	if x != nil {
+		return x.Timers
+	}
+	return nil
+}
+
+func (x *ExplainGroupResponse) GetTimersUnknown() bool {
+	if x != nil {
+		return x.TimersUnknown
 	}
 	return false
 }
@@ -3887,7 +3921,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x13ExplainGroupRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
-	"\x05group\x18\x03 \x01(\tR\x05group\"\xb7\x04\n" +
+	"\x05group\x18\x03 \x01(\tR\x05group\"\xaf\x05\n" +
 	"\x14ExplainGroupResponse\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\rR\tpartition\x12\x1f\n" +
@@ -3909,7 +3943,10 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x04next\x18\x0f \x01(\tR\x04next\x12\x1d\n" +
 	"\n" +
 	"head_value\x18\x10 \x01(\fR\theadValue\x12#\n" +
-	"\rhead_replaced\x18\x11 \x01(\bR\fheadReplaced\"\x9d\x01\n" +
+	"\rhead_replaced\x18\x11 \x01(\bR\fheadReplaced\x12\x1c\n" +
+	"\tpostponed\x18\x12 \x01(\bR\tpostponed\x121\n" +
+	"\x06timers\x18\x13 \x03(\v2\x19.seriatim.v1.PendingTimerR\x06timers\x12%\n" +
+	"\x0etimers_unknown\x18\x14 \x01(\bR\rtimersUnknown\"\x9d\x01\n" +
 	"\x17ListParkedGroupsRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -3959,14 +3996,15 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x05group\x18\x03 \x01(\tR\x05group\x12\x1a\n" +
 	"\bsequence\x18\x04 \x01(\x04R\bsequence\x12\x10\n" +
 	"\x03who\x18\x05 \x01(\tR\x03who\x12\x10\n" +
-	"\x03why\x18\x06 \x01(\tR\x03why*\xb3\x01\n" +
+	"\x03why\x18\x06 \x01(\tR\x03why*\xd1\x01\n" +
 	"\x0eSettlementKind\x12\x17\n" +
 	"\x13SETTLEMENT_KIND_ACK\x10\x00\x12\x18\n" +
 	"\x14SETTLEMENT_KIND_NACK\x10\x01\x12\x1a\n" +
 	"\x16SETTLEMENT_KIND_REJECT\x10\x02\x12\x1a\n" +
 	"\x16SETTLEMENT_KIND_EXTEND\x10\x03\x12\x19\n" +
 	"\x15SETTLEMENT_KIND_BEGIN\x10\x04\x12\x1b\n" +
-	"\x17SETTLEMENT_KIND_RELEASE\x10\x05*\xa1\x02\n" +
+	"\x17SETTLEMENT_KIND_RELEASE\x10\x05\x12\x1c\n" +
+	"\x18SETTLEMENT_KIND_POSTPONE\x10\x06*\xa1\x02\n" +
 	"\x10ConsumeEventKind\x12\"\n" +
 	"\x1eCONSUME_EVENT_KIND_UNSPECIFIED\x10\x00\x12\x1b\n" +
 	"\x17CONSUME_EVENT_KIND_HELD\x10\x01\x12!\n" +
@@ -4076,6 +4114,7 @@ var file_seriatim_v1_subscription_proto_goTypes = []any{
 	(*ListSubscriptionActionsResponse)(nil), // 40: seriatim.v1.ListSubscriptionActionsResponse
 	(*SubscriptionAction)(nil),              // 41: seriatim.v1.SubscriptionAction
 	(*Message)(nil),                         // 42: seriatim.v1.Message
+	(*PendingTimer)(nil),                    // 43: seriatim.v1.PendingTimer
 }
 var file_seriatim_v1_subscription_proto_depIdxs = []int32{
 	7,  // 0: seriatim.v1.ConsumeRequest.open:type_name -> seriatim.v1.ConsumeOpen
@@ -4098,43 +4137,44 @@ var file_seriatim_v1_subscription_proto_depIdxs = []int32{
 	2,  // 17: seriatim.v1.ResetSubscriptionRequest.start:type_name -> seriatim.v1.SubscriptionStart
 	25, // 18: seriatim.v1.ResetSubscriptionResponse.partitions:type_name -> seriatim.v1.PartitionReset
 	4,  // 19: seriatim.v1.ExplainGroupResponse.state:type_name -> seriatim.v1.GroupState
-	36, // 20: seriatim.v1.ListParkedGroupsResponse.groups:type_name -> seriatim.v1.ParkedGroup
-	5,  // 21: seriatim.v1.ResolveGroupRequest.resolution:type_name -> seriatim.v1.GroupResolution
-	42, // 22: seriatim.v1.ResolveGroupRequest.replacement:type_name -> seriatim.v1.Message
-	41, // 23: seriatim.v1.ListSubscriptionActionsResponse.actions:type_name -> seriatim.v1.SubscriptionAction
-	6,  // 24: seriatim.v1.Subscriptions.Consume:input_type -> seriatim.v1.ConsumeRequest
-	10, // 25: seriatim.v1.Subscriptions.CreateSubscription:input_type -> seriatim.v1.CreateSubscriptionRequest
-	12, // 26: seriatim.v1.Subscriptions.AlterSubscription:input_type -> seriatim.v1.AlterSubscriptionRequest
-	15, // 27: seriatim.v1.Subscriptions.ListSubscriptions:input_type -> seriatim.v1.ListSubscriptionsRequest
-	17, // 28: seriatim.v1.Subscriptions.DescribeSubscription:input_type -> seriatim.v1.DescribeSubscriptionRequest
-	21, // 29: seriatim.v1.Subscriptions.DeleteSubscription:input_type -> seriatim.v1.DeleteSubscriptionRequest
-	23, // 30: seriatim.v1.Subscriptions.ResetSubscription:input_type -> seriatim.v1.ResetSubscriptionRequest
-	26, // 31: seriatim.v1.Subscriptions.PauseSubscription:input_type -> seriatim.v1.PauseSubscriptionRequest
-	28, // 32: seriatim.v1.Subscriptions.ResumeSubscription:input_type -> seriatim.v1.ResumeSubscriptionRequest
-	30, // 33: seriatim.v1.Subscriptions.RewindGroup:input_type -> seriatim.v1.RewindGroupRequest
-	32, // 34: seriatim.v1.Subscriptions.ExplainGroup:input_type -> seriatim.v1.ExplainGroupRequest
-	34, // 35: seriatim.v1.Subscriptions.ListParkedGroups:input_type -> seriatim.v1.ListParkedGroupsRequest
-	37, // 36: seriatim.v1.Subscriptions.ResolveGroup:input_type -> seriatim.v1.ResolveGroupRequest
-	39, // 37: seriatim.v1.Subscriptions.ListSubscriptionActions:input_type -> seriatim.v1.ListSubscriptionActionsRequest
-	8,  // 38: seriatim.v1.Subscriptions.Consume:output_type -> seriatim.v1.ConsumeResponse
-	11, // 39: seriatim.v1.Subscriptions.CreateSubscription:output_type -> seriatim.v1.CreateSubscriptionResponse
-	13, // 40: seriatim.v1.Subscriptions.AlterSubscription:output_type -> seriatim.v1.AlterSubscriptionResponse
-	16, // 41: seriatim.v1.Subscriptions.ListSubscriptions:output_type -> seriatim.v1.ListSubscriptionsResponse
-	18, // 42: seriatim.v1.Subscriptions.DescribeSubscription:output_type -> seriatim.v1.DescribeSubscriptionResponse
-	22, // 43: seriatim.v1.Subscriptions.DeleteSubscription:output_type -> seriatim.v1.DeleteSubscriptionResponse
-	24, // 44: seriatim.v1.Subscriptions.ResetSubscription:output_type -> seriatim.v1.ResetSubscriptionResponse
-	27, // 45: seriatim.v1.Subscriptions.PauseSubscription:output_type -> seriatim.v1.PauseSubscriptionResponse
-	29, // 46: seriatim.v1.Subscriptions.ResumeSubscription:output_type -> seriatim.v1.ResumeSubscriptionResponse
-	31, // 47: seriatim.v1.Subscriptions.RewindGroup:output_type -> seriatim.v1.RewindGroupResponse
-	33, // 48: seriatim.v1.Subscriptions.ExplainGroup:output_type -> seriatim.v1.ExplainGroupResponse
-	35, // 49: seriatim.v1.Subscriptions.ListParkedGroups:output_type -> seriatim.v1.ListParkedGroupsResponse
-	38, // 50: seriatim.v1.Subscriptions.ResolveGroup:output_type -> seriatim.v1.ResolveGroupResponse
-	40, // 51: seriatim.v1.Subscriptions.ListSubscriptionActions:output_type -> seriatim.v1.ListSubscriptionActionsResponse
-	38, // [38:52] is the sub-list for method output_type
-	24, // [24:38] is the sub-list for method input_type
-	24, // [24:24] is the sub-list for extension type_name
-	24, // [24:24] is the sub-list for extension extendee
-	0,  // [0:24] is the sub-list for field type_name
+	43, // 20: seriatim.v1.ExplainGroupResponse.timers:type_name -> seriatim.v1.PendingTimer
+	36, // 21: seriatim.v1.ListParkedGroupsResponse.groups:type_name -> seriatim.v1.ParkedGroup
+	5,  // 22: seriatim.v1.ResolveGroupRequest.resolution:type_name -> seriatim.v1.GroupResolution
+	42, // 23: seriatim.v1.ResolveGroupRequest.replacement:type_name -> seriatim.v1.Message
+	41, // 24: seriatim.v1.ListSubscriptionActionsResponse.actions:type_name -> seriatim.v1.SubscriptionAction
+	6,  // 25: seriatim.v1.Subscriptions.Consume:input_type -> seriatim.v1.ConsumeRequest
+	10, // 26: seriatim.v1.Subscriptions.CreateSubscription:input_type -> seriatim.v1.CreateSubscriptionRequest
+	12, // 27: seriatim.v1.Subscriptions.AlterSubscription:input_type -> seriatim.v1.AlterSubscriptionRequest
+	15, // 28: seriatim.v1.Subscriptions.ListSubscriptions:input_type -> seriatim.v1.ListSubscriptionsRequest
+	17, // 29: seriatim.v1.Subscriptions.DescribeSubscription:input_type -> seriatim.v1.DescribeSubscriptionRequest
+	21, // 30: seriatim.v1.Subscriptions.DeleteSubscription:input_type -> seriatim.v1.DeleteSubscriptionRequest
+	23, // 31: seriatim.v1.Subscriptions.ResetSubscription:input_type -> seriatim.v1.ResetSubscriptionRequest
+	26, // 32: seriatim.v1.Subscriptions.PauseSubscription:input_type -> seriatim.v1.PauseSubscriptionRequest
+	28, // 33: seriatim.v1.Subscriptions.ResumeSubscription:input_type -> seriatim.v1.ResumeSubscriptionRequest
+	30, // 34: seriatim.v1.Subscriptions.RewindGroup:input_type -> seriatim.v1.RewindGroupRequest
+	32, // 35: seriatim.v1.Subscriptions.ExplainGroup:input_type -> seriatim.v1.ExplainGroupRequest
+	34, // 36: seriatim.v1.Subscriptions.ListParkedGroups:input_type -> seriatim.v1.ListParkedGroupsRequest
+	37, // 37: seriatim.v1.Subscriptions.ResolveGroup:input_type -> seriatim.v1.ResolveGroupRequest
+	39, // 38: seriatim.v1.Subscriptions.ListSubscriptionActions:input_type -> seriatim.v1.ListSubscriptionActionsRequest
+	8,  // 39: seriatim.v1.Subscriptions.Consume:output_type -> seriatim.v1.ConsumeResponse
+	11, // 40: seriatim.v1.Subscriptions.CreateSubscription:output_type -> seriatim.v1.CreateSubscriptionResponse
+	13, // 41: seriatim.v1.Subscriptions.AlterSubscription:output_type -> seriatim.v1.AlterSubscriptionResponse
+	16, // 42: seriatim.v1.Subscriptions.ListSubscriptions:output_type -> seriatim.v1.ListSubscriptionsResponse
+	18, // 43: seriatim.v1.Subscriptions.DescribeSubscription:output_type -> seriatim.v1.DescribeSubscriptionResponse
+	22, // 44: seriatim.v1.Subscriptions.DeleteSubscription:output_type -> seriatim.v1.DeleteSubscriptionResponse
+	24, // 45: seriatim.v1.Subscriptions.ResetSubscription:output_type -> seriatim.v1.ResetSubscriptionResponse
+	27, // 46: seriatim.v1.Subscriptions.PauseSubscription:output_type -> seriatim.v1.PauseSubscriptionResponse
+	29, // 47: seriatim.v1.Subscriptions.ResumeSubscription:output_type -> seriatim.v1.ResumeSubscriptionResponse
+	31, // 48: seriatim.v1.Subscriptions.RewindGroup:output_type -> seriatim.v1.RewindGroupResponse
+	33, // 49: seriatim.v1.Subscriptions.ExplainGroup:output_type -> seriatim.v1.ExplainGroupResponse
+	35, // 50: seriatim.v1.Subscriptions.ListParkedGroups:output_type -> seriatim.v1.ListParkedGroupsResponse
+	38, // 51: seriatim.v1.Subscriptions.ResolveGroup:output_type -> seriatim.v1.ResolveGroupResponse
+	40, // 52: seriatim.v1.Subscriptions.ListSubscriptionActions:output_type -> seriatim.v1.ListSubscriptionActionsResponse
+	39, // [39:53] is the sub-list for method output_type
+	25, // [25:39] is the sub-list for method input_type
+	25, // [25:25] is the sub-list for extension type_name
+	25, // [25:25] is the sub-list for extension extendee
+	0,  // [0:25] is the sub-list for field type_name
 }
 
 func init() { file_seriatim_v1_subscription_proto_init() }

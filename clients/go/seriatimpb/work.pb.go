@@ -32,6 +32,9 @@ const (
 	TaskOutcome_TASK_OUTCOME_FAILED TaskOutcome = 2
 	// The message can never be handled. The subscription's poison policy applies at once.
 	TaskOutcome_TASK_OUTCOME_REJECTED TaskOutcome = 3
+	// The message comes again after `postpone_ms`, and no failure is counted. The later messages of
+	// its group wait. Below feature level 8 the delay is the same, but it counts as a failure.
+	TaskOutcome_TASK_OUTCOME_POSTPONED TaskOutcome = 4
 )
 
 // Enum value maps for TaskOutcome.
@@ -41,12 +44,14 @@ var (
 		1: "TASK_OUTCOME_DONE",
 		2: "TASK_OUTCOME_FAILED",
 		3: "TASK_OUTCOME_REJECTED",
+		4: "TASK_OUTCOME_POSTPONED",
 	}
 	TaskOutcome_value = map[string]int32{
 		"TASK_OUTCOME_UNSPECIFIED": 0,
 		"TASK_OUTCOME_DONE":        1,
 		"TASK_OUTCOME_FAILED":      2,
 		"TASK_OUTCOME_REJECTED":    3,
+		"TASK_OUTCOME_POSTPONED":   4,
 	}
 )
 
@@ -499,13 +504,15 @@ type TaskResult struct {
 	// The id of a task that has no result yet. Any other id ends the stream with INVALID_REQUEST.
 	Task    uint64      `protobuf:"varint,1,opt,name=task,proto3" json:"task,omitempty"`
 	Outcome TaskOutcome `protobuf:"varint,2,opt,name=outcome,proto3,enum=seriatim.v1.TaskOutcome" json:"outcome,omitempty"`
-	// FAILED, REJECTED: why, for people. A reason over 1,024 bytes is cut.
+	// All but DONE: why, for people. A reason over 1,024 bytes is cut.
 	Reason string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
-	// FAILED, REJECTED: this many messages at the start of the task are done. The outcome is about
+	// All but DONE: this many messages at the start of the task are done. The outcome is about
 	// the next message, so the number must be below the number of the task's messages. With 0, a task
 	// of several messages counts no failure, and its messages come again one by one. A task that
-	// reaches `task_timeout_ms` does the same.
-	DoneMessages  uint32 `protobuf:"varint,4,opt,name=done_messages,json=doneMessages,proto3" json:"done_messages,omitempty"`
+	// reaches `task_timeout_ms` does the same. POSTPONED with 0 postpones the whole task.
+	DoneMessages uint32 `protobuf:"varint,4,opt,name=done_messages,json=doneMessages,proto3" json:"done_messages,omitempty"`
+	// POSTPONED: how long the group waits, 1 to 86,400,000 milliseconds.
+	PostponeMs    uint32 `protobuf:"varint,5,opt,name=postpone_ms,json=postponeMs,proto3" json:"postpone_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -568,6 +575,13 @@ func (x *TaskResult) GetDoneMessages() uint32 {
 	return 0
 }
 
+func (x *TaskResult) GetPostponeMs() uint32 {
+	if x != nil {
+		return x.PostponeMs
+	}
+	return 0
+}
+
 var File_seriatim_v1_work_proto protoreflect.FileDescriptor
 
 const file_seriatim_v1_work_proto_rawDesc = "" +
@@ -607,18 +621,21 @@ const file_seriatim_v1_work_proto_rawDesc = "" +
 	"\vroute_epoch\x18\x02 \x01(\x04R\n" +
 	"routeEpoch\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\x12\x18\n" +
-	"\acounter\x18\x04 \x01(\x04R\acounter\"\x91\x01\n" +
+	"\acounter\x18\x04 \x01(\x04R\acounter\"\xb2\x01\n" +
 	"\n" +
 	"TaskResult\x12\x12\n" +
 	"\x04task\x18\x01 \x01(\x04R\x04task\x122\n" +
 	"\aoutcome\x18\x02 \x01(\x0e2\x18.seriatim.v1.TaskOutcomeR\aoutcome\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12#\n" +
-	"\rdone_messages\x18\x04 \x01(\rR\fdoneMessages*v\n" +
+	"\rdone_messages\x18\x04 \x01(\rR\fdoneMessages\x12\x1f\n" +
+	"\vpostpone_ms\x18\x05 \x01(\rR\n" +
+	"postponeMs*\x92\x01\n" +
 	"\vTaskOutcome\x12\x1c\n" +
 	"\x18TASK_OUTCOME_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11TASK_OUTCOME_DONE\x10\x01\x12\x17\n" +
 	"\x13TASK_OUTCOME_FAILED\x10\x02\x12\x19\n" +
-	"\x15TASK_OUTCOME_REJECTED\x10\x032J\n" +
+	"\x15TASK_OUTCOME_REJECTED\x10\x03\x12\x1a\n" +
+	"\x16TASK_OUTCOME_POSTPONED\x10\x042J\n" +
 	"\aWorkers\x12?\n" +
 	"\x04Work\x12\x18.seriatim.v1.WorkRequest\x1a\x19.seriatim.v1.WorkResponse(\x010\x01B\x18Z\x16seriatim/v1;seriatimv1b\x06proto3"
 

@@ -76,6 +76,9 @@ class _RequestTypeEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._En
     REQUEST_TYPE_LIST_REPAIRS: _RequestType.ValueType  # 45
     REQUEST_TYPE_FIND_OFFSET: _RequestType.ValueType  # 46
     REQUEST_TYPE_PREVIEW_RETENTION: _RequestType.ValueType  # 47
+    REQUEST_TYPE_LIST_TIMERS: _RequestType.ValueType  # 48
+    """A node lists these two from feature level 8 on. It then accepts timers and postponing too."""
+    REQUEST_TYPE_CANCEL_TIMER: _RequestType.ValueType  # 49
     REQUEST_TYPE_LIST_NODES: _RequestType.ValueType  # 50
     REQUEST_TYPE_ADD_NODE: _RequestType.ValueType  # 51
     REQUEST_TYPE_DRAIN_NODE: _RequestType.ValueType  # 52
@@ -141,6 +144,9 @@ REQUEST_TYPE_CONTROL_REPAIR: RequestType.ValueType  # 44
 REQUEST_TYPE_LIST_REPAIRS: RequestType.ValueType  # 45
 REQUEST_TYPE_FIND_OFFSET: RequestType.ValueType  # 46
 REQUEST_TYPE_PREVIEW_RETENTION: RequestType.ValueType  # 47
+REQUEST_TYPE_LIST_TIMERS: RequestType.ValueType  # 48
+"""A node lists these two from feature level 8 on. It then accepts timers and postponing too."""
+REQUEST_TYPE_CANCEL_TIMER: RequestType.ValueType  # 49
 REQUEST_TYPE_LIST_NODES: RequestType.ValueType  # 50
 REQUEST_TYPE_ADD_NODE: RequestType.ValueType  # 51
 REQUEST_TYPE_DRAIN_NODE: RequestType.ValueType  # 52
@@ -465,6 +471,7 @@ class CreateTopicRequest(google.protobuf.message.Message):
     GROUP_TTL_MS_FIELD_NUMBER: builtins.int
     CLEANUP_INTERVAL_MS_FIELD_NUMBER: builtins.int
     AUTO_BALANCE_FIELD_NUMBER: builtins.int
+    HOLD_TIMERS_FIELD_NUMBER: builtins.int
     name: builtins.str
     """1 to 128 of [A-Za-z0-9._-]: INVALID_TOPIC_NAME."""
     partitions: builtins.int
@@ -497,6 +504,8 @@ class CreateTopicRequest(google.protobuf.message.Message):
     """1: hot groups move by themselves, and new groups go to the partitions with the least traffic.
     So all partitions get about the same load. 0: groups stay where they are.
     """
+    hold_timers: builtins.int
+    """1: timers do not fire. They can still be set and cancelled. 0: they fire when they are due."""
     def __init__(
         self,
         *,
@@ -509,8 +518,9 @@ class CreateTopicRequest(google.protobuf.message.Message):
         group_ttl_ms: builtins.int = ...,
         cleanup_interval_ms: builtins.int = ...,
         auto_balance: builtins.int = ...,
+        hold_timers: builtins.int = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["auto_balance", b"auto_balance", "cleanup_interval_ms", b"cleanup_interval_ms", "group_ttl_ms", b"group_ttl_ms", "groups_max", b"groups_max", "name", b"name", "partitions", b"partitions", "replicas", b"replicas", "retention_bytes", b"retention_bytes", "retention_ms", b"retention_ms"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["auto_balance", b"auto_balance", "cleanup_interval_ms", b"cleanup_interval_ms", "group_ttl_ms", b"group_ttl_ms", "groups_max", b"groups_max", "hold_timers", b"hold_timers", "name", b"name", "partitions", b"partitions", "replicas", b"replicas", "retention_bytes", b"retention_bytes", "retention_ms", b"retention_ms"]) -> None: ...
 
 global___CreateTopicRequest = CreateTopicRequest
 
@@ -551,6 +561,7 @@ class TopicInfo(google.protobuf.message.Message):
     GROUP_TTL_MS_FIELD_NUMBER: builtins.int
     CLEANUP_INTERVAL_MS_FIELD_NUMBER: builtins.int
     AUTO_BALANCE_FIELD_NUMBER: builtins.int
+    HOLD_TIMERS_FIELD_NUMBER: builtins.int
     name: builtins.str
     id: builtins.int
     """The id is never reused, even if the name is."""
@@ -568,6 +579,8 @@ class TopicInfo(google.protobuf.message.Message):
     """Milliseconds between two searches for such groups."""
     auto_balance: builtins.int
     """1: groups move by themselves to balance the load."""
+    hold_timers: builtins.int
+    """1: timers do not fire."""
     def __init__(
         self,
         *,
@@ -581,8 +594,9 @@ class TopicInfo(google.protobuf.message.Message):
         group_ttl_ms: builtins.int = ...,
         cleanup_interval_ms: builtins.int = ...,
         auto_balance: builtins.int = ...,
+        hold_timers: builtins.int = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["auto_balance", b"auto_balance", "cleanup_interval_ms", b"cleanup_interval_ms", "group_ttl_ms", b"group_ttl_ms", "groups_max", b"groups_max", "id", b"id", "name", b"name", "partitions", b"partitions", "replicas", b"replicas", "retention_bytes", b"retention_bytes", "retention_ms", b"retention_ms"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["auto_balance", b"auto_balance", "cleanup_interval_ms", b"cleanup_interval_ms", "group_ttl_ms", b"group_ttl_ms", "groups_max", b"groups_max", "hold_timers", b"hold_timers", "id", b"id", "name", b"name", "partitions", b"partitions", "replicas", b"replicas", "retention_bytes", b"retention_bytes", "retention_ms", b"retention_ms"]) -> None: ...
 
 global___TopicInfo = TopicInfo
 
@@ -912,6 +926,7 @@ class OrderedProduceRequest(google.protobuf.message.Message):
     RUN_LENGTHS_FIELD_NUMBER: builtins.int
     RUN_SEQUENCES_FIELD_NUMBER: builtins.int
     RUN_EXPECTED_SEQUENCES_FIELD_NUMBER: builtins.int
+    TIMERS_FIELD_NUMBER: builtins.int
     MESSAGES_FIELD_NUMBER: builtins.int
     topic: builtins.str
     producer_id: builtins.int
@@ -942,6 +957,13 @@ class OrderedProduceRequest(google.protobuf.message.Message):
         """
 
     @property
+    def timers(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___TimerChange]:
+        """Up to `request_messages_max` changes. A group's changes apply in this order, in one commit with
+        all its messages in this request. A retry repeats them unchanged. Below feature level 8, the
+        request is refused with UNSUPPORTED.
+        """
+
+    @property
     def messages(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[seriatim.v1.message_pb2.Message]:
         """1 to `request_messages_max`, each with a message group; the order within a group is kept."""
 
@@ -954,11 +976,156 @@ class OrderedProduceRequest(google.protobuf.message.Message):
         run_lengths: collections.abc.Iterable[builtins.int] | None = ...,
         run_sequences: collections.abc.Iterable[builtins.int] | None = ...,
         run_expected_sequences: collections.abc.Iterable[builtins.int] | None = ...,
+        timers: collections.abc.Iterable[global___TimerChange] | None = ...,
         messages: collections.abc.Iterable[seriatim.v1.message_pb2.Message] | None = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["messages", b"messages", "producer_epoch", b"producer_epoch", "producer_id", b"producer_id", "run_expected_sequences", b"run_expected_sequences", "run_lengths", b"run_lengths", "run_sequences", b"run_sequences", "topic", b"topic"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["messages", b"messages", "producer_epoch", b"producer_epoch", "producer_id", b"producer_id", "run_expected_sequences", b"run_expected_sequences", "run_lengths", b"run_lengths", "run_sequences", b"run_sequences", "timers", b"timers", "topic", b"topic"]) -> None: ...
 
 global___OrderedProduceRequest = OrderedProduceRequest
+
+@typing.final
+class TimerChange(google.protobuf.message.Message):
+    """Sets, replaces or cancels a named timer of a group. When a timer is due, the broker appends its
+    message to the group, once. It adds two headers at the end: `seriatim-timer` with the name, and
+    `seriatim-timer-due` with the due time in decimal milliseconds since 1970-01-01 UTC.
+
+    A group has at most 256 timers with 128 KiB. A partition has at most 1,000,000 with 256 MiB. A
+    change beyond that is refused with TOO_MANY_TIMERS, together with the group's messages and other
+    changes in the request. A wrong change makes the whole request fail with INVALID_TIMER.
+    """
+
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    GROUP_FIELD_NUMBER: builtins.int
+    NAME_FIELD_NUMBER: builtins.int
+    AFTER_MS_FIELD_NUMBER: builtins.int
+    AT_MS_FIELD_NUMBER: builtins.int
+    CANCEL_FIELD_NUMBER: builtins.int
+    TIMERS_ONLY_FIELD_NUMBER: builtins.int
+    MESSAGE_FIELD_NUMBER: builtins.int
+    group: builtins.str
+    """The request must have a message of this group."""
+    name: builtins.str
+    """1 to 128 bytes of UTF-8."""
+    after_ms: builtins.int
+    """The timer is due this many milliseconds after the leader has accepted it; at most 3,660 days."""
+    at_ms: builtins.int
+    """In place of `after_ms`: the due time, milliseconds since 1970-01-01 UTC, at most 3,660 days
+    ahead. A timer in the past fires at once. A value below 10^12 looks like seconds, and is
+    refused.
+    """
+    cancel: builtins.bool
+    """Removes the timer, if there is one. The change then has no time and no message."""
+    timers_only: builtins.bool
+    """The group's messages in this request are only placeholders, and are not stored. They must have
+    no field but the group, and all changes of the group must agree on this. A placeholder counts
+    in the producer's sequence, and gets a status with offset 0 and sequence 0.
+    """
+    @property
+    def message(self) -> seriatim.v1.message_pb2.Message:
+        """The timer's message, without `message_group`. It has at most 16 KiB (MESSAGE_TOO_LARGE) and 62
+        headers.
+        """
+
+    def __init__(
+        self,
+        *,
+        group: builtins.str = ...,
+        name: builtins.str = ...,
+        after_ms: builtins.int = ...,
+        at_ms: builtins.int = ...,
+        cancel: builtins.bool = ...,
+        timers_only: builtins.bool = ...,
+        message: seriatim.v1.message_pb2.Message | None = ...,
+    ) -> None: ...
+    def HasField(self, field_name: typing.Literal["message", b"message"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing.Literal["after_ms", b"after_ms", "at_ms", b"at_ms", "cancel", b"cancel", "group", b"group", "message", b"message", "name", b"name", "timers_only", b"timers_only"]) -> None: ...
+
+global___TimerChange = TimerChange
+
+@typing.final
+class ListTimersRequest(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    TOPIC_FIELD_NUMBER: builtins.int
+    GROUP_FIELD_NUMBER: builtins.int
+    LIMIT_FIELD_NUMBER: builtins.int
+    topic: builtins.str
+    group: builtins.str
+    """Empty: all groups."""
+    limit: builtins.int
+    """Maximum number of timers in the answer, up to 1,000; 0: 256, the limit of a group."""
+    def __init__(
+        self,
+        *,
+        topic: builtins.str = ...,
+        group: builtins.str = ...,
+        limit: builtins.int = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["group", b"group", "limit", b"limit", "topic", b"topic"]) -> None: ...
+
+global___ListTimersRequest = ListTimersRequest
+
+@typing.final
+class ListTimersResponse(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    TIMERS_FIELD_NUMBER: builtins.int
+    TOTAL_FIELD_NUMBER: builtins.int
+    HELD_FIELD_NUMBER: builtins.int
+    total: builtins.int
+    """The number of all pending timers of the group or the topic."""
+    held: builtins.bool
+    """The topic has the setting `hold_timers`, so none of them fires."""
+    @property
+    def timers(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[seriatim.v1.message_pb2.PendingTimer]: ...
+    def __init__(
+        self,
+        *,
+        timers: collections.abc.Iterable[seriatim.v1.message_pb2.PendingTimer] | None = ...,
+        total: builtins.int = ...,
+        held: builtins.bool = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["held", b"held", "timers", b"timers", "total", b"total"]) -> None: ...
+
+global___ListTimersResponse = ListTimersResponse
+
+@typing.final
+class CancelTimerRequest(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    TOPIC_FIELD_NUMBER: builtins.int
+    GROUP_FIELD_NUMBER: builtins.int
+    NAME_FIELD_NUMBER: builtins.int
+    topic: builtins.str
+    group: builtins.str
+    name: builtins.str
+    def __init__(
+        self,
+        *,
+        topic: builtins.str = ...,
+        group: builtins.str = ...,
+        name: builtins.str = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["group", b"group", "name", b"name", "topic", b"topic"]) -> None: ...
+
+global___CancelTimerRequest = CancelTimerRequest
+
+@typing.final
+class CancelTimerResponse(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    CANCELLED_FIELD_NUMBER: builtins.int
+    cancelled: builtins.bool
+    """False: the group had no such timer. It may have fired, or an earlier call cancelled it."""
+    def __init__(
+        self,
+        *,
+        cancelled: builtins.bool = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["cancelled", b"cancelled"]) -> None: ...
+
+global___CancelTimerResponse = CancelTimerResponse
 
 @typing.final
 class OrderedProduceResponse(google.protobuf.message.Message):

@@ -127,6 +127,16 @@ class BrokerStub(object):
                 request_serializer=seriatim_dot_v1_dot_broker__pb2.ListOperationsRequest.SerializeToString,
                 response_deserializer=seriatim_dot_v1_dot_broker__pb2.ListOperationsResponse.FromString,
                 )
+        self.ListTimers = channel.unary_unary(
+                '/seriatim.v1.Broker/ListTimers',
+                request_serializer=seriatim_dot_v1_dot_broker__pb2.ListTimersRequest.SerializeToString,
+                response_deserializer=seriatim_dot_v1_dot_broker__pb2.ListTimersResponse.FromString,
+                )
+        self.CancelTimer = channel.unary_unary(
+                '/seriatim.v1.Broker/CancelTimer',
+                request_serializer=seriatim_dot_v1_dot_broker__pb2.CancelTimerRequest.SerializeToString,
+                response_deserializer=seriatim_dot_v1_dot_broker__pb2.CancelTimerResponse.FromString,
+                )
 
 
 class BrokerServicer(object):
@@ -333,6 +343,25 @@ class BrokerServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def ListTimers(self, request, context):
+        """The pending timers of a topic or of one group, the earliest first. A group that does not exist
+        has none. A topic's list may lack the groups that move at this moment. NOT_FOUND:
+        UNKNOWN_TOPIC. UNAVAILABLE: NO_LEADER, NOT_LEADER, STALE_ROUTE (the group moves).
+        UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def CancelTimer(self, request, context):
+        """Cancels one timer, and says whether it was pending. This call is for operators: it has no order
+        with the sends of a producer, as a TimerChange has. Errors as ListTimers, and also DISK_FULL,
+        OVERLOADED, and NOT_COMMITTED with outcome unknown.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_BrokerServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -430,6 +459,16 @@ def add_BrokerServicer_to_server(servicer, server):
                     servicer.ListOperations,
                     request_deserializer=seriatim_dot_v1_dot_broker__pb2.ListOperationsRequest.FromString,
                     response_serializer=seriatim_dot_v1_dot_broker__pb2.ListOperationsResponse.SerializeToString,
+            ),
+            'ListTimers': grpc.unary_unary_rpc_method_handler(
+                    servicer.ListTimers,
+                    request_deserializer=seriatim_dot_v1_dot_broker__pb2.ListTimersRequest.FromString,
+                    response_serializer=seriatim_dot_v1_dot_broker__pb2.ListTimersResponse.SerializeToString,
+            ),
+            'CancelTimer': grpc.unary_unary_rpc_method_handler(
+                    servicer.CancelTimer,
+                    request_deserializer=seriatim_dot_v1_dot_broker__pb2.CancelTimerRequest.FromString,
+                    response_serializer=seriatim_dot_v1_dot_broker__pb2.CancelTimerResponse.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -779,5 +818,39 @@ class Broker(object):
         return grpc.experimental.unary_unary(request, target, '/seriatim.v1.Broker/ListOperations',
             seriatim_dot_v1_dot_broker__pb2.ListOperationsRequest.SerializeToString,
             seriatim_dot_v1_dot_broker__pb2.ListOperationsResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def ListTimers(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/seriatim.v1.Broker/ListTimers',
+            seriatim_dot_v1_dot_broker__pb2.ListTimersRequest.SerializeToString,
+            seriatim_dot_v1_dot_broker__pb2.ListTimersResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def CancelTimer(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/seriatim.v1.Broker/CancelTimer',
+            seriatim_dot_v1_dot_broker__pb2.CancelTimerRequest.SerializeToString,
+            seriatim_dot_v1_dot_broker__pb2.CancelTimerResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)

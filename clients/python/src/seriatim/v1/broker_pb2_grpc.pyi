@@ -220,6 +220,25 @@ class BrokerStub:
     ended.
     """
 
+    ListTimers: grpc.UnaryUnaryMultiCallable[
+        seriatim.v1.broker_pb2.ListTimersRequest,
+        seriatim.v1.broker_pb2.ListTimersResponse,
+    ]
+    """The pending timers of a topic or of one group, the earliest first. A group that does not exist
+    has none. A topic's list may lack the groups that move at this moment. NOT_FOUND:
+    UNKNOWN_TOPIC. UNAVAILABLE: NO_LEADER, NOT_LEADER, STALE_ROUTE (the group moves).
+    UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
+    """
+
+    CancelTimer: grpc.UnaryUnaryMultiCallable[
+        seriatim.v1.broker_pb2.CancelTimerRequest,
+        seriatim.v1.broker_pb2.CancelTimerResponse,
+    ]
+    """Cancels one timer, and says whether it was pending. This call is for operators: it has no order
+    with the sends of a producer, as a TimerChange has. Errors as ListTimers, and also DISK_FULL,
+    OVERLOADED, and NOT_COMMITTED with outcome unknown.
+    """
+
 class BrokerAsyncStub:
     """The broker's public API. Any node answers any call. If another node leads the partition, the
     request is forwarded once.
@@ -420,6 +439,25 @@ class BrokerAsyncStub:
     ]
     """Operations that concern several partitions or nodes: those that run, and the last ones that
     ended.
+    """
+
+    ListTimers: grpc.aio.UnaryUnaryMultiCallable[
+        seriatim.v1.broker_pb2.ListTimersRequest,
+        seriatim.v1.broker_pb2.ListTimersResponse,
+    ]
+    """The pending timers of a topic or of one group, the earliest first. A group that does not exist
+    has none. A topic's list may lack the groups that move at this moment. NOT_FOUND:
+    UNKNOWN_TOPIC. UNAVAILABLE: NO_LEADER, NOT_LEADER, STALE_ROUTE (the group moves).
+    UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
+    """
+
+    CancelTimer: grpc.aio.UnaryUnaryMultiCallable[
+        seriatim.v1.broker_pb2.CancelTimerRequest,
+        seriatim.v1.broker_pb2.CancelTimerResponse,
+    ]
+    """Cancels one timer, and says whether it was pending. This call is for operators: it has no order
+    with the sends of a producer, as a TimerChange has. Errors as ListTimers, and also DISK_FULL,
+    OVERLOADED, and NOT_COMMITTED with outcome unknown.
     """
 
 class BrokerServicer(metaclass=abc.ABCMeta):
@@ -660,6 +698,29 @@ class BrokerServicer(metaclass=abc.ABCMeta):
     ) -> typing.Union[seriatim.v1.broker_pb2.ListOperationsResponse, collections.abc.Awaitable[seriatim.v1.broker_pb2.ListOperationsResponse]]:
         """Operations that concern several partitions or nodes: those that run, and the last ones that
         ended.
+        """
+
+    @abc.abstractmethod
+    def ListTimers(
+        self,
+        request: seriatim.v1.broker_pb2.ListTimersRequest,
+        context: _ServicerContext,
+    ) -> typing.Union[seriatim.v1.broker_pb2.ListTimersResponse, collections.abc.Awaitable[seriatim.v1.broker_pb2.ListTimersResponse]]:
+        """The pending timers of a topic or of one group, the earliest first. A group that does not exist
+        has none. A topic's list may lack the groups that move at this moment. NOT_FOUND:
+        UNKNOWN_TOPIC. UNAVAILABLE: NO_LEADER, NOT_LEADER, STALE_ROUTE (the group moves).
+        UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
+        """
+
+    @abc.abstractmethod
+    def CancelTimer(
+        self,
+        request: seriatim.v1.broker_pb2.CancelTimerRequest,
+        context: _ServicerContext,
+    ) -> typing.Union[seriatim.v1.broker_pb2.CancelTimerResponse, collections.abc.Awaitable[seriatim.v1.broker_pb2.CancelTimerResponse]]:
+        """Cancels one timer, and says whether it was pending. This call is for operators: it has no order
+        with the sends of a producer, as a TimerChange has. Errors as ListTimers, and also DISK_FULL,
+        OVERLOADED, and NOT_COMMITTED with outcome unknown.
         """
 
 def add_BrokerServicer_to_server(servicer: BrokerServicer, server: typing.Union[grpc.Server, grpc.aio.Server]) -> None: ...

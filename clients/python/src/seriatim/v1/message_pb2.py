@@ -14,7 +14,7 @@ _sym_db = _symbol_database.Default()
 
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x19seriatim/v1/message.proto\x12\x0bseriatim.v1\"\x81\x01\n\x07Message\x12\x0b\n\x03key\x18\x01 \x01(\x0c\x12\r\n\x05value\x18\x02 \x01(\x0c\x12\x15\n\rmessage_group\x18\x03 \x01(\t\x12\x1d\n\x15producer_timestamp_ms\x18\x04 \x01(\x03\x12$\n\x07headers\x18\x05 \x03(\x0b\x32\x13.seriatim.v1.Header\"%\n\x06Header\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\x0c\x42\x18Z\x16seriatim/v1;seriatimv1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x19seriatim/v1/message.proto\x12\x0bseriatim.v1\"\x81\x01\n\x07Message\x12\x0b\n\x03key\x18\x01 \x01(\x0c\x12\r\n\x05value\x18\x02 \x01(\x0c\x12\x15\n\rmessage_group\x18\x03 \x01(\t\x12\x1d\n\x15producer_timestamp_ms\x18\x04 \x01(\x03\x12$\n\x07headers\x18\x05 \x03(\x0b\x32\x13.seriatim.v1.Header\"%\n\x06Header\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\x0c\"R\n\x0cPendingTimer\x12\r\n\x05group\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\x12\x0e\n\x06\x64ue_ms\x18\x03 \x01(\x04\x12\x15\n\rmessage_bytes\x18\x04 \x01(\rB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -26,4 +26,6 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   _globals['_MESSAGE']._serialized_end=172
   _globals['_HEADER']._serialized_start=174
   _globals['_HEADER']._serialized_end=211
+  _globals['_PENDINGTIMER']._serialized_start=213
+  _globals['_PENDINGTIMER']._serialized_end=295
 # @@protoc_insertion_point(module_scope)

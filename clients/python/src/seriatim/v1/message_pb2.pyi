@@ -86,3 +86,31 @@ class Header(google.protobuf.message.Message):
     def ClearField(self, field_name: typing.Literal["name", b"name", "value", b"value"]) -> None: ...
 
 global___Header = Header
+
+@typing.final
+class PendingTimer(google.protobuf.message.Message):
+    """A timer that has not fired yet."""
+
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    GROUP_FIELD_NUMBER: builtins.int
+    NAME_FIELD_NUMBER: builtins.int
+    DUE_MS_FIELD_NUMBER: builtins.int
+    MESSAGE_BYTES_FIELD_NUMBER: builtins.int
+    group: builtins.str
+    name: builtins.str
+    due_ms: builtins.int
+    """Milliseconds since 1970-01-01 UTC."""
+    message_bytes: builtins.int
+    """The size of its encoded Message."""
+    def __init__(
+        self,
+        *,
+        group: builtins.str = ...,
+        name: builtins.str = ...,
+        due_ms: builtins.int = ...,
+        message_bytes: builtins.int = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["due_ms", b"due_ms", "group", b"group", "message_bytes", b"message_bytes", "name", b"name"]) -> None: ...
+
+global___PendingTimer = PendingTimer

@@ -46,6 +46,11 @@ class _SettlementKindEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper.
     """The consumer gives the group back. The lease ends, nothing counts as a failure, and other
     consumers get the unsettled messages at once.
     """
+    SETTLEMENT_KIND_POSTPONE: _SettlementKind.ValueType  # 6
+    """As NACK with a delay, but it counts no failure, and the head is no longer a suspect. Send it
+    only after an ATTACHED event with `fills_tasks`. Below feature level 8, the node refuses the
+    row with UNSUPPORTED, and the lease continues.
+    """
 
 class SettlementKind(_SettlementKind, metaclass=_SettlementKindEnumTypeWrapper): ...
 
@@ -68,6 +73,11 @@ Only a consumer that set `announces` sends this.
 SETTLEMENT_KIND_RELEASE: SettlementKind.ValueType  # 5
 """The consumer gives the group back. The lease ends, nothing counts as a failure, and other
 consumers get the unsettled messages at once.
+"""
+SETTLEMENT_KIND_POSTPONE: SettlementKind.ValueType  # 6
+"""As NACK with a delay, but it counts no failure, and the head is no longer a suspect. Send it
+only after an ATTACHED event with `fills_tasks`. Below feature level 8, the node refuses the
+row with UNSUPPORTED, and the lease continues.
 """
 global___SettlementKind = SettlementKind
 
@@ -182,7 +192,7 @@ class _GroupStateEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._Enu
     GROUP_STATE_HELD: _GroupState.ValueType  # 2
     """A consumer has it."""
     GROUP_STATE_DELAYED: _GroupState.ValueType  # 3
-    """Waits after a failure."""
+    """Waits after a failure, or because a consumer postponed it."""
     GROUP_STATE_PARKED: _GroupState.ValueType  # 4
     """Waits for an operator."""
     GROUP_STATE_PAUSED: _GroupState.ValueType  # 5
@@ -208,7 +218,7 @@ GROUP_STATE_READY: GroupState.ValueType  # 1
 GROUP_STATE_HELD: GroupState.ValueType  # 2
 """A consumer has it."""
 GROUP_STATE_DELAYED: GroupState.ValueType  # 3
-"""Waits after a failure."""
+"""Waits after a failure, or because a consumer postponed it."""
 GROUP_STATE_PARKED: GroupState.ValueType  # 4
 """Waits for an operator."""
 GROUP_STATE_PAUSED: GroupState.ValueType  # 5
@@ -343,12 +353,14 @@ class ConsumeRequest(google.protobuf.message.Message):
     def settle_milliseconds(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
         """NACK: milliseconds until the next delivery, 0 to 86,400,000; 4294967295: the subscription's
         back-off. EXTEND: the lease lasts at least this many milliseconds from now, up to 3,600,000; 0:
-        the subscription's lease time. Otherwise 0.
+        the subscription's lease time. POSTPONE: the delay, 1 to 86,400,000. Otherwise 0.
         """
 
     @property
     def settle_reasons(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.str]:
-        """The reason of each NACK and REJECT row, in order, for people. Reasons over 1,024 bytes are cut."""
+        """The reason of each NACK, REJECT and POSTPONE row, in order, for people. Reasons over 1,024
+        bytes are cut.
+        """
 
     @property
     def settle_group_messages(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
@@ -592,9 +604,9 @@ class ConsumeResponse(google.protobuf.message.Message):
     @property
     def refused_codes(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.str]:
         """LEASE_LOST (the token is no longer valid: another may have the group), SETTLEMENT_OUT_OF_ORDER
-        (NACK or REJECT not of the head, or a sequence that was not delivered with this lease),
+        (NACK, REJECT or POSTPONE not of the head, or a sequence that did not come with this lease),
         NOT_LEADER (outcome unknown: resume at the leader), OVERLOADED (too many rows without an
-        answer: send it again), INVALID_REQUEST.
+        answer: send it again), UNSUPPORTED (POSTPONE below feature level 8), INVALID_REQUEST.
         """
 
     @property
@@ -682,7 +694,7 @@ class ConsumeEvent(google.protobuf.message.Message):
     leader_node: builtins.int
     """Id of the node at `leader_address`; 0: not known. Several nodes might advertise one address."""
     fills_tasks: builtins.bool
-    """ATTACHED: the node knows `task_messages`."""
+    """ATTACHED: the node knows `task_messages` and SETTLEMENT_KIND_POSTPONE."""
     def __init__(
         self,
         *,
@@ -1359,6 +1371,9 @@ class ExplainGroupResponse(google.protobuf.message.Message):
     NEXT_FIELD_NUMBER: builtins.int
     HEAD_VALUE_FIELD_NUMBER: builtins.int
     HEAD_REPLACED_FIELD_NUMBER: builtins.int
+    POSTPONED_FIELD_NUMBER: builtins.int
+    TIMERS_FIELD_NUMBER: builtins.int
+    TIMERS_UNKNOWN_FIELD_NUMBER: builtins.int
     group: builtins.str
     partition: builtins.int
     route_epoch: builtins.int
@@ -1382,7 +1397,7 @@ class ExplainGroupResponse(google.protobuf.message.Message):
     otherwise 0.
     """
     why: builtins.str
-    """Reason of the last failure, or of the pause."""
+    """Reason of the last failure, of the postponement, or of the pause."""
     next: builtins.str
     """What happens next, a sentence for people."""
     head_value: builtins.bytes
@@ -1391,6 +1406,14 @@ class ExplainGroupResponse(google.protobuf.message.Message):
     """An operator has replaced the head, so `head_value` is the value of the replacement. Always
     false if the answering node or the partition's leader has a release before feature level 8.
     """
+    postponed: builtins.bool
+    """Only for DELAYED: a consumer postponed the group, and `why` is its reason."""
+    timers_unknown: builtins.bool
+    """The partition that has the group's timers did not answer, so `timers` is empty."""
+    @property
+    def timers(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[seriatim.v1.message_pb2.PendingTimer]:
+        """The group's timers, the earliest first."""
+
     def __init__(
         self,
         *,
@@ -1411,8 +1434,11 @@ class ExplainGroupResponse(google.protobuf.message.Message):
         next: builtins.str = ...,
         head_value: builtins.bytes = ...,
         head_replaced: builtins.bool = ...,
+        postponed: builtins.bool = ...,
+        timers: collections.abc.Iterable[seriatim.v1.message_pb2.PendingTimer] | None = ...,
+        timers_unknown: builtins.bool = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["consumer", b"consumer", "delivered_sequence", b"delivered_sequence", "failures", b"failures", "group", b"group", "head_replaced", b"head_replaced", "head_value", b"head_value", "last_sequence", b"last_sequence", "next", b"next", "partition", b"partition", "route_epoch", b"route_epoch", "settled_sequence", b"settled_sequence", "since_ms", b"since_ms", "state", b"state", "token_counter", b"token_counter", "token_epoch", b"token_epoch", "until_ms", b"until_ms", "why", b"why"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["consumer", b"consumer", "delivered_sequence", b"delivered_sequence", "failures", b"failures", "group", b"group", "head_replaced", b"head_replaced", "head_value", b"head_value", "last_sequence", b"last_sequence", "next", b"next", "partition", b"partition", "postponed", b"postponed", "route_epoch", b"route_epoch", "settled_sequence", b"settled_sequence", "since_ms", b"since_ms", "state", b"state", "timers", b"timers", "timers_unknown", b"timers_unknown", "token_counter", b"token_counter", "token_epoch", b"token_epoch", "until_ms", b"until_ms", "why", b"why"]) -> None: ...
 
 global___ExplainGroupResponse = ExplainGroupResponse
 

@@ -36,6 +36,10 @@ class _TaskOutcomeEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._En
     """
     TASK_OUTCOME_REJECTED: _TaskOutcome.ValueType  # 3
     """The message can never be handled. The subscription's poison policy applies at once."""
+    TASK_OUTCOME_POSTPONED: _TaskOutcome.ValueType  # 4
+    """The message comes again after `postpone_ms`, and no failure is counted. The later messages of
+    its group wait. Below feature level 8 the delay is the same, but it counts as a failure.
+    """
 
 class TaskOutcome(_TaskOutcome, metaclass=_TaskOutcomeEnumTypeWrapper): ...
 
@@ -49,6 +53,10 @@ wait.
 """
 TASK_OUTCOME_REJECTED: TaskOutcome.ValueType  # 3
 """The message can never be handled. The subscription's poison policy applies at once."""
+TASK_OUTCOME_POSTPONED: TaskOutcome.ValueType  # 4
+"""The message comes again after `postpone_ms`, and no failure is counted. The later messages of
+its group wait. Below feature level 8 the delay is the same, but it counts as a failure.
+"""
 global___TaskOutcome = TaskOutcome
 
 @typing.final
@@ -254,17 +262,20 @@ class TaskResult(google.protobuf.message.Message):
     OUTCOME_FIELD_NUMBER: builtins.int
     REASON_FIELD_NUMBER: builtins.int
     DONE_MESSAGES_FIELD_NUMBER: builtins.int
+    POSTPONE_MS_FIELD_NUMBER: builtins.int
     task: builtins.int
     """The id of a task that has no result yet. Any other id ends the stream with INVALID_REQUEST."""
     outcome: global___TaskOutcome.ValueType
     reason: builtins.str
-    """FAILED, REJECTED: why, for people. A reason over 1,024 bytes is cut."""
+    """All but DONE: why, for people. A reason over 1,024 bytes is cut."""
     done_messages: builtins.int
-    """FAILED, REJECTED: this many messages at the start of the task are done. The outcome is about
+    """All but DONE: this many messages at the start of the task are done. The outcome is about
     the next message, so the number must be below the number of the task's messages. With 0, a task
     of several messages counts no failure, and its messages come again one by one. A task that
-    reaches `task_timeout_ms` does the same.
+    reaches `task_timeout_ms` does the same. POSTPONED with 0 postpones the whole task.
     """
+    postpone_ms: builtins.int
+    """POSTPONED: how long the group waits, 1 to 86,400,000 milliseconds."""
     def __init__(
         self,
         *,
@@ -272,7 +283,8 @@ class TaskResult(google.protobuf.message.Message):
         outcome: global___TaskOutcome.ValueType = ...,
         reason: builtins.str = ...,
         done_messages: builtins.int = ...,
+        postpone_ms: builtins.int = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["done_messages", b"done_messages", "outcome", b"outcome", "reason", b"reason", "task", b"task"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["done_messages", b"done_messages", "outcome", b"outcome", "postpone_ms", b"postpone_ms", "reason", b"reason", "task", b"task"]) -> None: ...
 
 global___TaskResult = TaskResult
