@@ -17,6 +17,17 @@ export interface Send {
   readonly expectedSequence?: number;
   readonly headers?: Readonly<Record<string, string>>;
   readonly traceparent?: string;
+  /** Each name comes once. A send without values has exactly one change. */
+  readonly timers?: readonly TimerChange[];
+}
+
+export interface TimerChange {
+  readonly name: string;
+  readonly cancel?: true;
+  readonly afterMs?: number;
+  readonly atMs?: number;
+  readonly value?: string;
+  readonly headers?: Readonly<Record<string, string>>;
 }
 
 export interface Work {
@@ -31,7 +42,8 @@ export interface Work {
 export interface Finish {
   readonly op: 'finish';
   readonly task: number;
-  readonly outcome: 'done' | 'fail' | 'reject';
+  readonly outcome: 'done' | 'fail' | 'reject' | 'postpone';
+  readonly postponeMs?: number;
   readonly reason?: string;
   readonly doneMessages?: number;
 }
@@ -81,6 +93,7 @@ export const EVENT = z.discriminatedUnion('event', [
           sequence: count,
           headers: z.record(z.string(), z.string()).nullish(),
           traceparent: z.string().nullish(),
+          timer: z.object({ name: z.string(), dueMs: count }).nullish(),
         }),
       )
       .min(1),

@@ -13,6 +13,7 @@ export interface DrivenClient {
 interface Message {
   readonly value: Uint8Array;
   readonly sequence: number;
+  readonly timer?: { readonly name: string; readonly due: number } | undefined;
   readonly headers: readonly { readonly name: string; readonly value: Uint8Array }[];
 }
 
@@ -37,6 +38,7 @@ export function awaitFinish(
       sequence: message.sequence,
       headers,
       traceparent: headers['traceparent'],
+      timer: message.timer && { name: message.timer.name, dueMs: message.timer.due },
     };
   });
   write({ event: 'task', task, ...facts, messages });

@@ -1,15 +1,22 @@
 /** The conformance driver of the TypeScript SDK. */
-import { Cluster, type ConsumedMessage, RejectMessage } from 'seriatim';
-import type { Send, Work } from './driver-protocol.ts';
+import { Cluster, type ConsumedMessage, Postpone, RejectMessage } from 'seriatim';
+import type { Send, TimerChange, Work } from './driver-protocol.ts';
 import { awaitFinish, serveDriver } from './serve-driver.ts';
+
+const listed = (headers: Send['headers'] = {}) =>
+  Object.entries(headers).map(([name, value]) => ({ name, value }));
+
+const timerOf = ({ cancel, afterMs, atMs, value = '', headers }: TimerChange) =>
+  cancel ? null : { after: afterMs, at: atMs, value, headers: listed(headers) };
 
 async function handle(messages: readonly ConsumedMessage[]): Promise<void> {
   const [{ group, attempt, token, signal }] = messages as [ConsumedMessage];
   const { generation, routeEpoch, epoch, counter } = token;
   const facts = { group, attempt, token: [generation, routeEpoch, epoch, counter] as const };
-  const { outcome, reason, doneMessages = 0 } = await awaitFinish(facts, messages, signal);
+  const { outcome, reason, doneMessages = 0, postponeMs = 0 } = await awaitFinish(facts, messages, signal);
   if (outcome === 'done') return;
   messages[doneMessages - 1]?.ack();
+  if (outcome === 'postpone') throw new Postpone(postponeMs, reason);
   throw outcome === 'reject' ? new RejectMessage(reason ?? '') : new Error(reason);
 }
 
@@ -19,10 +26,23 @@ await serveDriver(({ endpoints, token, caFile, sendTimeoutMs = 30_000 }) => {
   const producer = cluster.producer({ timeoutMilliseconds: sendTimeoutMs });
   let stopping = new AbortController();
 
+  const changeTimer = async (topic: string, group: string, change: TimerChange) => {
+    const [key, timer] = [{ group, name: change.name }, timerOf(change)];
+    return [
+      await (timer ? producer.schedule(topic, { ...key, ...timer }) : producer.cancelTimer(topic, key)),
+    ];
+  };
+
   const send = ({ topic, group, values, expectedSequence, traceparent, ...command }: Send) => {
+    const { timers: changes = [] } = command;
+    if (values.length === 0 && changes[0]) return changeTimer(topic, group, changes[0]);
     const named = { ...command.headers, ...(traceparent === undefined ? {} : { traceparent }) };
-    const headers = Object.entries(named).map(([name, value]) => ({ name, value }));
-    const messages = values.map((value) => ({ value, headers }));
+    const timers = Object.fromEntries(changes.map((change) => [change.name, timerOf(change)]));
+    const messages = values.map((value, at) => ({
+      value,
+      headers: listed(named),
+      ...(at === 0 && { timers }),
+    }));
     return producer.sendMessageGroupBatch(topic, group, messages, { expectedSequence });
   };
 

@@ -59,7 +59,7 @@ export class Sender {
     for (const { group, values } of this.#sent) for (const value of values) history.sent(group, idOf(value));
     for (const sent of this.#sent) {
       const answer = await this.answer(sent);
-      if (answer.ok)
+      if (answer.ok && sent.values.length > 0)
         expectEqual(`the number of receipts of ${nameOf(sent)}`, answer.receipts?.length, sent.values.length);
       for (const [at, id] of sent.values.map(idOf).entries()) {
         const receipt = answer.ok ? answer.receipts?.[at] : undefined;

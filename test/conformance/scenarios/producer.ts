@@ -1,11 +1,12 @@
 import type { Send } from '../driver-protocol.ts';
+import type { Wire } from '../runner/network.ts';
 import type { PlainScenario } from '../runner/scenario.ts';
 import { Sender } from '../runner/sender.ts';
 import { expectEqual, expectError, type Trial } from '../runner/trial.ts';
 import { HEADERS, LARGE_BYTES, MESSAGE_BYTES_MAX, numbered, TRACEPARENT } from './samples.ts';
 
 const SHORT_TIMEOUT_MILLISECONDS = 2_000;
-const FIRST_ATTEMPT_MILLISECONDS = 10_000;
+export const FIRST_ATTEMPT_MILLISECONDS = 10_000;
 const EARLIER_FAILED = 'EARLIER_FAILED (not-applied)';
 const CONFLICT = 'SEQUENCE_CONFLICT (not-applied)';
 
@@ -23,13 +24,13 @@ export const PRODUCER_SCENARIOS: readonly PlainScenario[] = [
   { name: 'producer/close', play: close },
 ];
 
-async function begin(trial: Trial, partitions = 1): Promise<Sender> {
+export async function begin(trial: Trial, partitions = 1): Promise<Sender> {
   const [driver] = await Promise.all([trial.driver(), trial.createTopic(partitions)]);
   return new Sender(trial, driver);
 }
 
 /** A value whose answer waits, on whichever connection the driver sends it. */
-function heldValue(trial: Trial, name = 'held') {
+export function heldValue(trial: Trial, name = 'held'): { value: string; wire: Wire } {
   const value = `${name}-in-${trial.topic}`;
   const wire = trial.watch(value);
   wire.holdAnswers();

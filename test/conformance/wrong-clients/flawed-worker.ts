@@ -8,7 +8,12 @@ import { dial } from './services.ts';
 
 const SILENCE_MILLISECONDS = 5_000;
 const RETRY_MILLISECONDS = 100;
-const OUTCOMES = { done: 'TASK_OUTCOME_DONE', fail: 'TASK_OUTCOME_FAILED', reject: 'TASK_OUTCOME_REJECTED' };
+const OUTCOMES = {
+  done: 'TASK_OUTCOME_DONE',
+  fail: 'TASK_OUTCOME_FAILED',
+  reject: 'TASK_OUTCOME_REJECTED',
+  postpone: 'TASK_OUTCOME_POSTPONED',
+};
 
 interface Task extends TaskFields {
   readonly messages: readonly { readonly value: Uint8Array; readonly headers: readonly Header[] }[];
@@ -89,8 +94,8 @@ async function handle(
   const facts = { group, attempt, token: [generation, routeEpoch, epoch, counter] as const };
   const content = messages.map((message, at) => ({ ...message, sequence: sequences[at] ?? 0 }));
   try {
-    const { outcome, reason, doneMessages } = await awaitFinish(facts, content, lost);
-    return { outcome: OUTCOMES[outcome], reason, doneMessages };
+    const { outcome, reason, doneMessages, postponeMs } = await awaitFinish(facts, content, lost);
+    return { outcome: OUTCOMES[outcome], reason, doneMessages, postponeMs };
   } catch {
     return { outcome: OUTCOMES.fail };
   }
