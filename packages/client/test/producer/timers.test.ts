@@ -1,0 +1,144 @@
+import { Buffer } from 'node:buffer';
+import { RefusalError } from '@seriatim/protocol';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { fakeMessage } from '../../src/index.ts';
+import { failure, setUp } from './producer-setup.ts';
+
+const timer = { after: '1m', value: 'v' };
+const plain = { group: 'g', value: 'v' };
+const many = <T>(count: number, one: T) =>
+  Object.fromEntries(Array.from({ length: count }, (_, at) => [`n${at}`, one]));
+const WRONG = 'INVALID_ARGUMENT';
+
+it.each<[string, unknown, string, string]>([
+  ['both times', { a: { ...timer, at: new Date() } }, WRONG, 'exactly one'],
+  ['no time', { a: { value: 'v' } }, WRONG, 'exactly one'],
+  ['no value', { a: { after: 1 } }, WRONG, 'timers.a: value'],
+  ['a misspelt field', { a: { ...timer, header: [] } }, WRONG, 'timers.a: header'],
+  ['an invalid date', { a: { value: 'v', at: new Date('soon') } }, WRONG, 'valid Date'],
+  ['seconds', { a: { value: 'v', at: 1.8e9 } }, WRONG, 'not seconds'],
+  ['microseconds', { a: { value: 'v', at: 1.8e15 } }, WRONG, 'days ahead'],
+  ['no unit', { a: { ...timer, after: '15' } }, WRONG, 'unit'],
+  ['a negative time', { a: { ...timer, after: -1 } }, WRONG, '0 ms to'],
+  ['too long a time', { a: { ...timer, after: '3661d' } }, WRONG, '3660 days'],
+  ['undefined', { a: undefined }, WRONG, 'null to cancel'],
+  ['a Map', new Map([['a', timer]]), WRONG, 'plain object'],
+  ['an array', [timer], WRONG, 'plain object'],
+  ['null for all', null, WRONG, 'plain object'],
+  ['an empty name', { '': null }, WRONG, '1 to 128'],
+  ['a long name', { ['é'.repeat(65)]: null }, WRONG, '1 to 128'],
+  ['half a surrogate pair', { '\ud83d': null }, WRONG, 'well-formed'],
+  ['a large value', { a: { ...timer, value: 'v'.repeat(16_382) } }, 'MESSAGE_TOO_LARGE', '16385'],
+  [
+    '63 headers',
+    { a: { ...timer, headers: Array(63).fill({ name: 'h', value: '' }) } },
+    'INVALID_MESSAGE',
+    '62',
+  ],
+  ['257 names', many(257, timer), 'TOO_MANY_TIMERS', '257'],
+  ['257 cancels', many(257, null), 'TOO_MANY_TIMERS', '257'],
+  ['too many bytes', many(9, { ...timer, value: 'v'.repeat(16_000) }), 'TOO_MANY_TIMERS', 'bytes'],
+])('refuses timers with %s, and fails only later calls of the group', async (_name, timers, code, text) => {
+  const { clock, producer } = setUp();
+  const calls = [
+    producer.send('t', plain),
+    failure(producer.send('t', { ...plain, timers: timers as never })),
+    failure(producer.send('t', plain)),
+    producer.send('t', { ...plain, group: 'other' }),
+  ];
+  expect(await clock.until(Promise.all(calls))).toMatchObject([
+    { sequence: 1 },
+    { code, outcome: 'not-applied', message: expect.stringContaining(text) },
+    { code: 'EARLIER_FAILED' },
+    { sequence: 1 },
+  ]);
+});
+
+it.each([
+  ['schedule', { ...timer, id: 'a' }],
+  ['schedule', { ...timer, name: 17 }],
+  ['cancelTimer', {}],
+] as const)('refuses %s of %j in the order of its group', async (method, fields) => {
+  const { clock, producer } = setUp();
+  const calls = [producer[method]('t', { group: 'g', ...fields } as never), producer.send('t', plain)];
+  expect(await clock.until(Promise.all(calls.map(failure)))).toMatchObject([
+    { code: WRONG },
+    { code: 'EARLIER_FAILED' },
+  ]);
+});
+
+it('warns about a time on the message itself, but not about a forwarded message', async () => {
+  const { clock, producer } = setUp();
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  await clock.until(producer.send('t', fakeMessage({ ...plain, timer: { name: 'a', due: 1 } })));
+  expect(warn).not.toHaveBeenCalled();
+  await clock.until(producer.send('t', { ...plain, ...{ after: 1, at: 1, timer } }));
+  expect(warn).toHaveBeenCalledTimes(3);
+});
+
+it.each([
+  ['INVALID_REQUEST', 'unknown field: 7'],
+  ['UNSUPPORTED', 'the feature level is 7'],
+] as const)('fails only the send with timers if a node answers %s', async (code, text) => {
+  const { clock, producer, transport } = setUp();
+  transport.beforeProduce = (_address, bytes) => {
+    if (bytes.includes('unpaid')) throw new RefusalError(code, text);
+  };
+  const calls = [
+    producer.send('t', plain),
+    failure(producer.send('t', { ...plain, timers: { unpaid: null } })),
+    failure(producer.schedule('t', { group: 'other', name: 'unpaid', ...timer })),
+  ];
+  const refused = { code: 'UNSUPPORTED', outcome: 'not-applied' };
+  expect(await clock.until(Promise.all(calls))).toMatchObject([{ sequence: 1 }, refused, refused]);
+});
+
+it('batches sends, but keeps placeholders and the first timer apart', async () => {
+  const { clock, producer, broker } = setUp();
+  const send = () => producer.send('t', plain);
+  const set = () => producer.send('t', { ...plain, timers: { a: timer } });
+  const schedule = () => producer.schedule('t', { group: 'g', ...timer });
+  await clock.until(Promise.all([send(), set(), send(), set(), schedule(), schedule(), send()]));
+  expect(broker.requests.map(({ walked }) => walked.count)).toEqual([1, 3, 2, 1]);
+});
+
+it.each([
+  [{ requestMessagesMax: 7 }, 'abcd'],
+  [{ requestMessagesMax: 7 }, 'aaaa'],
+  [{ requestBytesTarget: 7_000 }, 'aaaa'],
+])('counts timers for %j with the groups %s', async (limit, groups) => {
+  const { clock, producer, broker } = setUp(limit);
+  const timers = many(3, { ...timer, value: Buffer.alloc(1_000) });
+  const sent = producer.send(
+    't',
+    [...groups].map((group) => ({ ...plain, group, timers })),
+  );
+  expect(producer.pendingBytes).toBeGreaterThan(12_000);
+  await clock.until(sent);
+  expect(broker.requests.map(({ walked }) => walked.count)).toEqual([2, 2]);
+});
+
+it('does not repeat a placeholder after its group may have ended, even without retention', async () => {
+  const { clock, producer, broker, transport } = setUp({ partitions: 1, quiet: true });
+  Object.assign(broker.topic('t').info, { retentionMs: 0, groupTtlMs: 6_000 });
+  transport.fate = () => 'request lost';
+  const calls = [failure(producer.schedule('t', { group: 'a', ...timer })), producer.send('t', plain)];
+  await clock.pass(10_000);
+  transport.fate = () => 'ok';
+  expect(await clock.until(Promise.all(calls))).toMatchObject([
+    { code: 'WRITER_UNKNOWN', outcome: 'unknown' },
+    { sequence: 1 },
+  ]);
+});
+
+it('reads the timer of a message from the last headers with those names', () => {
+  const pair = (name: string, due: string) => [
+    { name: 'seriatim-timer', value: name },
+    { name: 'seriatim-timer-due', value: due },
+  ];
+  const headers = [...pair('old', '1'), ...pair('007', '2'), { name: 'other', value: '' }];
+  expect(fakeMessage({ ...plain, headers }).timer).toEqual({ name: '007', due: 2 });
+  expect(fakeMessage({ ...plain, headers: pair('a', 'soon') }).timer).toBeUndefined();
+  expect(fakeMessage(plain).timer).toBeUndefined();
+});
