@@ -7,6 +7,7 @@ import { BackupDirectory } from '../../packages/broker/src/backup/backup-directo
 import { readPartition } from '../../packages/broker/src/backup/partition-reading.ts';
 import { MetaState } from '../../packages/broker/src/meta/state.ts';
 import { ProcessCluster } from '../support/process-cluster.ts';
+import { watchRepeats } from '../support/repeats.ts';
 import { messagesOf, newCluster, sourceOf } from '../support/restored-cluster.ts';
 import { unsettled, untilSettled } from '../support/subscriptions.ts';
 import { TopicLoad } from '../support/topic-load.ts';
@@ -106,7 +107,10 @@ it('ends the move after a restore, and keeps each group dense and in order', asy
   await producer.close();
   const handled: Pick<StoredMessage, 'group' | 'sequence'>[] = [];
   const consumer = cluster.consumer({ topic: TOPIC, subscription: 'all' });
-  const running = consumer.run((message) => void handled.push(message));
+  const isRepeat = watchRepeats(consumer);
+  const running = consumer.run((message) => {
+    if (!isRepeat(message)) handled.push(message);
+  });
   await untilSettled(endpoints, TOPIC, 'all', 60_000).finally(() => consumer.stop());
   await running;
   await consumer.close();

@@ -24,6 +24,7 @@ import { BackupDirectory, type PartitionCopy } from '../../packages/broker/src/b
 import { until } from '../../scripts/lib/node-process.mjs';
 import { seriatim } from '../support/command.ts';
 import { ProcessCluster } from '../support/process-cluster.ts';
+import { watchRepeats } from '../support/repeats.ts';
 import { checksums, messagesOf, newCluster, sourceOf } from '../support/restored-cluster.ts';
 import { TestSecurity } from '../support/test-security.ts';
 
@@ -47,21 +48,41 @@ async function send(cluster: Cluster, topic: string, waves: number): Promise<voi
   await producer.close();
 }
 
-/** Handles `count` messages of the topic `orders`, and rejects those of the group `g0`. */
-async function consume(cluster: Cluster, subscription: string, count: number): Promise<ConsumedMessage[]> {
+/**
+ * Handles the topic `orders`, and rejects the messages of the group `g0`. Expects `count` different
+ * messages. The leaders say when the work is done, because a rejection that is on its way during a
+ * change of leader is lost, and its message comes again.
+ */
+async function consume(
+  cluster: Cluster,
+  subscription: 'parks' | 'skips',
+  count: number,
+): Promise<ConsumedMessage[]> {
+  const subscriptions = new SubscriptionAdmin({ cluster });
   const consumer = cluster.consumer({ topic: 'orders', subscription });
   consumer.events.on('failed', () => {});
   const handled: ConsumedMessage[] = [];
-  await consumer.run((message) => {
-    if (handled.push(message) === count) consumer.stop();
+  const isRepeat = watchRepeats(consumer);
+  let deliveries = 0;
+  const running = consumer.run((message) => {
+    deliveries++;
+    if (!isRepeat(message)) handled.push(message);
     if (message.group === 'g0') throw new RejectMessage('poison');
   });
-  await consumer.close();
+  const done = until(`the end of ${subscription}`, 60_000, async () => {
+    // A leader also counts settlements that are not durable yet.
+    const flushed = deliveries;
+    await consumer.flush();
+    const { partitions, groups } = await subscriptions.describe('orders', subscription);
+    if (deliveries > flushed) return false;
+    expect(groups).toMatchObject(subscription === 'parks' ? [{ group: 'g0', state: 'parked' }] : []);
+    const unsettled = partitions.reduce((sum, partition) => sum + partition.unsettled, 0);
+    return partitions.every(({ code }) => code === '') && unsettled === (groups[0]?.unsettled ?? 0);
+  });
+  await Promise.all([running, done.finally(() => consumer.stop())]);
+  expect(handled.length).toBe(count);
   return handled;
 }
-
-const untilLetters = (cluster: Cluster, count: number) =>
-  until('the dead letters', 20_000, async () => (await messagesOf(cluster, 'letters')).length === count);
 
 async function create(): Promise<{ readonly transferredBytes: number }> {
   vi.stubEnv('SERIATIM_TOKEN', security.admin.token).stubEnv(
@@ -133,7 +154,7 @@ beforeAll(async () => {
   await admin.moveGroups('orders', GROUPS.slice(10), 1);
   await consume(cluster, 'parks', 19 * 20 + 1);
   await consume(cluster, 'skips', 20 * 20);
-  await untilLetters(cluster, 20);
+  expect(await messagesOf(cluster, 'letters')).toHaveLength(20);
   // The logs get configurations, which name replicas that a restored cluster does not have.
   await origin.kill(origin.node(3));
   origin.node(3).wipe();
@@ -243,7 +264,7 @@ it('restores equal topics and subscriptions on four other nodes, one of them for
   expect(await checksums(cluster)).toEqual(await checksums(origin.cluster));
   expect(await admin.listTopics()).toEqual(await origin.admin.listTopics());
   const subscriptions = new SubscriptionAdmin({ cluster });
-  expect(await subscriptions.list()).toEqual(await new SubscriptionAdmin(origin).list());
+  expect(await subscriptions.list()).toEqual(await new SubscriptionAdmin({ cluster: origin.cluster }).list());
   expect(await subscriptions.explainGroup('orders', 'parks', 'g0')).toMatchObject({ state: 'parked' });
   expect(await new AccessAdmin({ cluster }).list()).toMatchObject([{ name: 'shop' }]);
   expect(await admin.capabilities()).toEqual(await origin.admin.capabilities());
@@ -270,7 +291,7 @@ it('restores one topic with its dead letters, and tells two restores of it apart
     const [first] = await consume(cluster, 'skips', 20 * (1 + waves));
     expect(first?.token.generation).toBeGreaterThan(generation);
     generation = first?.token.generation ?? 0;
-    await untilLetters(cluster, 21 + waves);
+    expect(await messagesOf(cluster, 'letters')).toHaveLength(21 + waves);
     const creating = createBackup(sourceOf(cluster), again);
     await (waves === 1 ? creating : expect(creating).rejects.toThrow('was recovered or restored'));
     await nodes[0]?.kill();

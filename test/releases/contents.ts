@@ -18,7 +18,7 @@ export async function contentsOf(cluster: Cluster, level: number): Promise<Conte
     const { name } = topic;
     const partitions = await whenAllAnswer(
       () => admin.describeTopic(name),
-      ({ leader }) => leader !== 0,
+      ({ leader, silent }) => leader !== 0 && !silent,
     );
     contents[name] = line(topic, 'id', 'partitions', 'retentionMs', 'retentionBytes');
     contents[`${name} partitions`] = lines(partitions, 'lowWatermark', 'highWatermark', 'groups');

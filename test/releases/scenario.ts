@@ -10,6 +10,7 @@ import {
   SubscriptionAdmin,
 } from '@seriatim/client';
 import { until } from '../../scripts/lib/node-process.mjs';
+import { watchRepeats } from '../support/repeats.ts';
 
 /** The state of one topic is in images. That of the other one is only in the logs. */
 const TOPICS = ['imaged', 'logged'] as const;
@@ -138,8 +139,9 @@ async function consume(
 ): Promise<ConsumedMessage[]> {
   const handled: ConsumedMessage[] = [];
   const consumer = cluster.consumer({ topic, subscription });
+  const isRepeat = watchRepeats(consumer);
   const running = consumer.run(async (message) => {
-    handled.push(message);
+    if (!isRepeat(message)) handled.push(message);
     handler(message);
   });
   try {
