@@ -1,11 +1,11 @@
 /** Workers are replaced while messages arrive. The full form is in rolling-deploy.proof.ts. */
-import { afterAll, beforeAll, expect, it } from 'vitest';
-import { ProcessCluster } from '../support/process-cluster.ts';
+import { afterAll, beforeAll, expect, it, onTestFailed } from 'vitest';
+import { ProcessCluster, STEADY_LEADERS } from '../support/process-cluster.ts';
 import { RollingDeploy } from '../support/rolling-deploy.ts';
 
 let cluster: ProcessCluster;
 beforeAll(async () => {
-  cluster = await ProcessCluster.start();
+  cluster = await ProcessCluster.start({ settings: STEADY_LEADERS });
 });
 afterAll(() => cluster?.destroy());
 
@@ -18,7 +18,9 @@ it('replaces workers, some of them slow, without handling a message twice', asyn
     messagesMin: 200,
     groups: 60,
   };
-  const report = await new RollingDeploy(cluster, options).run();
+  const deploy = new RollingDeploy(cluster, options);
+  onTestFailed(() => console.error(deploy.disturbances));
+  const report = await deploy.run();
   expect(report.stored).toBeGreaterThan(200);
   expect(report.handled).toBe(report.stored);
   expect(report).toMatchObject({ handledTwice: 0, outOfOrder: 0, failuresCounted: 0, uncleanEnds: [] });

@@ -9,7 +9,7 @@ import { until } from '../../scripts/lib/node-process.mjs';
 import { syntheticChanges } from '../support/change-history.ts';
 import { type CommandResult, seriatim } from '../support/command.ts';
 import { freePortRange } from '../support/free-ports.ts';
-import { ProcessCluster } from '../support/process-cluster.ts';
+import { ProcessCluster, STEADY_LEADERS } from '../support/process-cluster.ts';
 import { repository } from '../support/source-files.ts';
 
 const changes = syntheticChanges(2_000, 300);
@@ -23,8 +23,18 @@ async function json(...args: readonly string[]): Promise<Record<string, unknown>
   return JSON.parse(stdout) as Record<string, unknown>;
 }
 
+/** Runs `subscription lag` until all leaders answer. The figures leave out the other partitions. */
+async function wholeLag(...args: readonly string[]): Promise<Record<string, unknown>> {
+  let lag: Record<string, unknown> = {};
+  await until('an answer of all leaders', 30_000, async () => {
+    lag = await json('subscription', 'lag', ...args);
+    return lag['unknown'] === undefined;
+  });
+  return lag;
+}
+
 beforeAll(async () => {
-  cluster = await ProcessCluster.start();
+  cluster = await ProcessCluster.start({ settings: STEADY_LEADERS });
   expect((await run('topic', 'create', 'changes', '--partitions', '8', '--replicas', '3')).code).toBe(0);
 });
 
@@ -265,12 +275,13 @@ describe('seriatim subscription', () => {
     expect(await json('subscription', 'list', 'changes')).toMatchObject({
       subscriptions: [{ name: 'audit' }],
     });
-    expect(await json('subscription', 'lag', 'changes', 'audit', '--top', '2')).toMatchObject({
+    expect(await wholeLag('changes', 'audit', '--top', '2')).toMatchObject({
       unsettled: 2_000,
       groups: [{ state: 'ready' }, { state: 'ready' }],
     });
 
-    const consumed = await run('consume', 'changes', '--subscription', 'audit', '--until-idle', '1s');
+    // A new leader can hold messages back for 2 s, while it waits for leases to be resumed.
+    const consumed = await run('consume', 'changes', '--subscription', 'audit', '--until-idle', '3s');
     expect(consumed.stdout.trimEnd().split('\n')).toHaveLength(2_000);
     expect(await json('subscription', 'describe', 'changes', 'audit')).toMatchObject({ groups: [] });
 
@@ -278,7 +289,7 @@ describe('seriatim subscription', () => {
     const dry = await json('subscription', 'reset', ...place, '--dry-run');
     expect(dry).toMatchObject({ generation: 1, dryRun: true });
     expect(await json('subscription', 'reset', ...place)).toMatchObject({ generation: 2, dryRun: false });
-    expect(await json('subscription', 'lag', 'changes', 'audit')).toMatchObject({ unsettled: 2_000 });
+    expect(await wholeLag('changes', 'audit')).toMatchObject({ unsettled: 2_000 });
 
     expect(await json('subscription', 'pause', 'changes', 'audit')).toMatchObject({ paused: true });
     const idle = await run('consume', 'changes', '--subscription', 'audit', '--until-idle', '500ms');

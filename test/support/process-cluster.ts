@@ -7,6 +7,12 @@ import { clientEndpoints, localNodes, type NodePorts } from '../../scripts/lib/l
 import { type NodeProcess, until } from '../../scripts/lib/node-process.mjs';
 import { freePorts } from './free-ports.ts';
 
+/**
+ * Settings for a test that counts deliveries or attempts exactly. By default, the leaders of a
+ * topic move after 3 s of light load. A move can repeat a message, or leave a failure uncounted.
+ */
+export const STEADY_LEADERS = { spreadLeaders: true } as const;
+
 /** What differs from three nodes with default settings. */
 export interface ProcessClusterOptions {
   readonly nodes?: number;
@@ -166,11 +172,14 @@ export class ProcessCluster {
     return stored;
   }
 
-  /** The node that leads the meta shard now. */
+  /** The node that leads the meta shard now. Waits during an election. */
   async metaLeader(): Promise<NodeProcess> {
-    const { meta } = await this.admin.describeCluster();
-    if (meta === null || meta.leader === 0) throw new Error('the meta shard has no leader');
-    return this.node(meta.leader);
+    let leader = 0;
+    await until('the election of a meta leader', 30_000, async () => {
+      leader = (await this.admin.describeCluster()).meta?.leader ?? 0;
+      return leader !== 0;
+    });
+    return this.node(leader);
   }
 
   /** Asks a node's HTTP port. */
