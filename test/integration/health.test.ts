@@ -2,11 +2,12 @@
 import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { OrderedProducer } from '@seriatim/client';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFailed } from 'vitest';
 import { BulkWire } from '../support/bulk-wire.ts';
 import { ProcessCluster } from '../support/process-cluster.ts';
 
-const PATIENCE = { timeout: 60_000, interval: 10 };
+/** The limit only detects a hang. On a busy machine, the slow wire needs several times as long. */
+const PATIENCE = { timeout: 120_000, interval: 10 };
 let cluster: ProcessCluster;
 let wire: BulkWire;
 
@@ -40,6 +41,7 @@ it.each(['old', 'empty'])('a node with an %s disk is ready only when it has what
   await producer.close();
   wire.pieceBytes = 32 * 1024;
   cluster.launch(node);
+  onTestFailed(() => console.error(cluster.nodes.map((one) => one.logTail()).join('\n\n')));
   await expect.poll(() => probe(3, '/readyz'), PATIENCE).toBe(200);
   const { partitions } = await cluster.admin.describeTopic('orders');
   const replica = partitions[0]?.replicaStates.find((one) => one.node === 3);

@@ -51,6 +51,7 @@ it('consumes everything through a balancer whose node freezes, and then is kille
   await nodes.kill(nodes.node(2));
   await round();
 
+  // Node 1 gets its leaders back about now, and a new leader can hold messages back for 2 s.
   const consumed = await seriatim(
     endpoints,
     'consume',
@@ -58,7 +59,7 @@ it('consumes everything through a balancer whose node freezes, and then is kille
     '--subscription',
     'command',
     '--until-idle',
-    '500ms',
+    '3s',
   );
   expect(consumed.code, consumed.stderr).toBe(0);
   expect(consumed.stdout.trim().split('\n')).toHaveLength(GROUPS.length * sent.length);

@@ -41,9 +41,14 @@ export class Program {
     });
   }
 
-  /** The lines on stderr, without those in which a worker says that it is connected. */
+  /**
+   * The lines on stderr, without those in which a worker says that it is connected. On a busy
+   * machine, its first line can say that it is still connecting. That one is left out too.
+   */
   get complaints(): string[] {
-    return this.stderr.split('\n').filter((line) => line !== '' && !line.includes(': connected to '));
+    const lines = this.stderr.split('\n');
+    if (lines[0]?.includes(': no connection to ') && lines[1]?.includes(': connected to ')) lines.shift();
+    return lines.filter((line) => line !== '' && !line.includes(': connected to '));
   }
 
   signal(signal: NodeJS.Signals): void {

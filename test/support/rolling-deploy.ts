@@ -89,7 +89,12 @@ export class RollingDeploy {
     await until('enough messages', 60_000, () => this.#stored.length > messagesMin);
     this.#producing = false;
     await producing;
-    await until('everything is handled', 20_000, () => this.#handled().length >= this.#stored.length);
+    // On a busy machine the workers fall behind, so the limit is for a standstill.
+    for (let count = 0; count < this.#stored.length; count = this.#handled().length) {
+      await pause(200);
+      const what = `progress after ${count} of ${this.#stored.length} messages`;
+      await until(what, 20_000, () => this.#handled().length > count);
+    }
     await Promise.all(fresh.map((worker) => this.#stop(worker)));
   }
 
