@@ -20,8 +20,11 @@ import type { Scene } from './scene.ts';
 const NODE = 1 as NodeId;
 const BLOCK = Buffer.alloc(64 * 1024);
 
-/** A scene's directory, and the messages that its newest backup must have. */
-const backups = new WeakMap<Scene, { readonly path: string; messages: readonly Stored[] | null }>();
+/** A scene's directory, and the messages and timers that its newest backup must have. */
+const backups = new WeakMap<
+  Scene,
+  { readonly path: string; messages: readonly Stored[] | null; timers?: string[] }
+>();
 
 /** Brings the scene's backup up to date, and verifies it. */
 export async function backUp(scene: Scene): Promise<void> {
@@ -32,6 +35,7 @@ export async function backUp(scene: Scene): Promise<void> {
   };
   backups.set(scene, backup);
   const stored = [ORDERS, DEAD_LETTERS].flatMap((topic) => scene.ledger.all(topic));
+  const timers = scene.timers.owed();
   let thaw = scheduler.freeze();
   const source: BackupSource = (name, request) => {
     thaw();
@@ -46,6 +50,7 @@ export async function backUp(scene: Scene): Promise<void> {
   try {
     await createBackup(source, join(backup.path, 'backup'));
     backup.messages = stored.filter((message) => !isRemoved(message));
+    backup.timers = scene.timers.owed().filter((value) => timers.includes(value));
     for (const { name, problems, messages } of (await verifyBackup(join(backup.path, 'backup'))).topics) {
       const needed = backup.messages.filter(({ topic }) => topic === name).length;
       if (problems.length > 0 || messages < needed)
@@ -62,7 +67,7 @@ export async function backUp(scene: Scene): Promise<void> {
  */
 export async function restore(scene: Scene): Promise<boolean> {
   const { world } = scene;
-  const { path, messages = null } = backups.get(scene) ?? {};
+  const { path, messages = null, timers = [] } = backups.get(scene) ?? {};
   if (path === undefined || messages === null) return false;
   world.scheduler.onEvent(() => {});
   for (const node of [...world.processes.keys(), NODE]) world.erase(node);
@@ -88,7 +93,12 @@ export async function restore(scene: Scene): Promise<boolean> {
       if (read?.value !== message.value || read.sequence !== message.sequence)
         return `${nameOf(message)} is lost`;
     }
-    return undefined;
+    const values: unknown[] = [];
+    for (const replica of node.partitions.all() as Iterable<OpenPartition>) {
+      for (let at = replica.state.lowWatermark; timers.length > 0 && at < replica.highWatermark; at++)
+        values.push((await readMessages(replica, at))[0]?.value);
+    }
+    return timers.find((value) => !values.includes(value) && !scene.timers.isTimeLost)?.concat(' is lost');
   });
   world.kill(NODE);
   return true;

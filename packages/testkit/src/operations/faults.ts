@@ -59,6 +59,7 @@ export const FAULTS: Readonly<Record<string, Action>> = {
     alone(scene, 'clock', async () => {
       world.note(`the clock of node ${node} is wrong by ${error} ms`);
       world.setClockError(node, error);
+      scene.timers.isTimeLost = scene.founders.length === 1;
       await scene.sleep(random.chance(0.1) ? 70_000 : random.exponential(4_000));
       world.note(`the clock of node ${node} is right`);
       world.setClockError(node, 0);

@@ -7,6 +7,8 @@ import type { Knowledge, Period } from './knowledge.ts';
 
 export const ORDERS = 'orders';
 export const DEAD_LETTERS = 'dead';
+/** The value of a timer's message begins with this word, and not with a number. */
+export const TIMEOUT = 'timeout';
 
 /** A message that a partition has committed. */
 export interface Stored extends Omit<StoredMessage, 'headers'> {
@@ -48,6 +50,7 @@ export class Ledger {
   readonly changes: Change[] = [];
   onChange: (change: Change, node: NodeId) => void = () => {};
   onStored: (message: Stored) => void = () => {};
+  onFired: (message: Stored) => void = () => {};
   /** Called for messages that went by their age. */
   onExpired: (message: Stored) => void = () => {};
   readonly #world: SimulatedCluster;
@@ -133,7 +136,8 @@ export class Ledger {
     const beginsAgain = message.sequence === 1 && earlier.every(isRemoved);
     if (!beginsAgain && message.sequence !== (last?.sequence ?? 0) + 1)
       this.#fail(`order: ${nameOf(message)} is stored after sequence ${last?.sequence}`);
-    if (message.topic === ORDERS && numberOf(message) <= (last === undefined ? 0 : numberOf(last)))
+    if (message.topic === ORDERS && message.value.startsWith(TIMEOUT)) this.onFired(message);
+    else if (message.topic === ORDERS && earlier.some((one) => numberOf(message) <= numberOf(one)))
       this.#fail(`stored once: ${nameOf(message)} is stored twice, or after a later message`);
     this.onStored(message);
     this.#groups.set(key, [...earlier, message]);

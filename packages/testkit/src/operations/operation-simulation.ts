@@ -17,8 +17,9 @@ import { Clients, SUBSCRIPTION, unlessRefused } from './clients.ts';
 import { FAULTS } from './faults.ts';
 import { DEAD_LETTERS, nameOf, ORDERS } from './ledger.ts';
 import { Scene } from './scene.ts';
+import { TIMER_STEPS } from './timer-steps.ts';
 
-const TABLE: Readonly<Record<string, Action>> = { ...ACTIONS, ...FAULTS };
+const TABLE: Readonly<Record<string, Action>> = { ...ACTIONS, ...TIMER_STEPS, ...FAULTS };
 const STEPS = 40;
 /** Mean pause between two steps. */
 const STEP_MILLISECONDS = 150;
@@ -46,32 +47,28 @@ export async function simulateOperations(
   const random = new Random(`operations ${seed}`);
   const scene = new Scene(random, random.pick([1, 3]));
   const { scheduler, faults, events } = scene.world;
-  const counts: Record<string, number> = {};
-  const count = (name: string, more = 1): void => {
-    counts[name] = (counts[name] ?? 0) + more;
-  };
   const run = async (): Promise<void> => {
     await form(scene);
-    await takeSteps(scene, actions ?? drawActions(random), count);
+    await takeSteps(scene, actions ?? drawActions(random), actions ? [] : Object.values(TIMER_STEPS));
     await settle(scene);
     await expire(scene);
-    if (faults.length === 0 && random.chance(0.25) && (await checkRestore(scene))) count('restore');
+    if (faults.length === 0 && random.chance(0.25) && (await checkRestore(scene))) scene.count('restore');
   };
   await scheduler
     .finish(run(), RUN_MILLISECONDS_MAX)
     .catch((error: Error) => faults.push(error.message))
     .finally(() => removeBackup(scene));
-  count('messages', scene.ledger.all(ORDERS).length);
-  count('letters', scene.ledger.all(DEAD_LETTERS).length);
-  for (const change of scene.ledger.changes) if (change === 'sleep' || change === 'wake') count(change);
-  count('virtualSeconds', Math.round(scene.now / 1_000));
-  return { violations: faults, events, trace: scheduler.trace, counts };
+  scene.count('messages', scene.ledger.all(ORDERS).length);
+  scene.count('letters', scene.ledger.all(DEAD_LETTERS).length);
+  for (const change of scene.ledger.changes) if (change === 'sleep' || change === 'wake') scene.count(change);
+  scene.count('virtualSeconds', Math.round(scene.now / 1_000));
+  return { violations: faults, events, trace: scheduler.trace, counts: scene.counts };
 }
 
 /** With a few actions at a time, each meets the others more often than with all of them. */
 function drawActions(random: Random): string[] {
   const part = random.pick([0.2, 0.4]);
-  const actions = Object.keys(ACTIONS).filter(() => random.chance(part));
+  const actions = Object.keys({ ...ACTIONS, ...TIMER_STEPS }).filter(() => random.chance(part));
   const faults = Object.keys(FAULTS).filter(() => random.chance(part / 2));
   return ['send', 'poison', ...actions, ...actions, ...faults];
 }
@@ -99,20 +96,20 @@ async function form(scene: Scene): Promise<void> {
   for (let left = 1 + random.below(2); left > 0; left--) scene.addConsumer();
 }
 
-async function takeSteps(
-  scene: Scene,
-  names: readonly string[],
-  count: (name: string) => void,
-): Promise<void> {
+/** Each of the `extras` runs once, just before a random step and on its group. */
+async function takeSteps(scene: Scene, names: readonly string[], extras: readonly Action[]): Promise<void> {
   const { random, world } = scene;
+  const places = extras.map(() => random.below(STEPS));
   for (let step = 0; step < STEPS && world.faults.length === 0; step++) {
     const [name, group] = [random.pick(names), random.pick(scene.groups)];
     const action = TABLE[name];
     if (action === undefined) throw new Error(`"${name}" is none of ${Object.keys(TABLE).join(', ')}`);
+    for (const [at, extra] of extras.entries()) if (places[at] === step) extra(scene, group);
+    scene.hasHadFault ||= name in FAULTS;
     world.note(`> ${name} ${group}`);
     try {
       await action(scene, group);
-      count(name);
+      scene.count(name);
     } catch (error) {
       unlessRefused(error);
       world.note(`${name} is refused: ${error}`);
@@ -128,8 +125,10 @@ async function takeSteps(
 
 /** Lets every group go on, until the subscription is done with each message. */
 async function settle(scene: Scene): Promise<void> {
-  const { ledger, checker, clients, groups } = scene;
+  const { ledger, checker, clients, timers } = scene;
+  const groups = new Set([...scene.groups, ...timers.calls.map(({ group }) => group)]);
   scene.world.note('> settle');
+  if (timers.calls.length > 0) await scene.until('timer lost', () => timers.owed()[0]);
   for (const group of groups) await checkActionList(scene, group).catch(unlessRefused);
   scene.handlersFail = false;
   await scene.until('no loss', async () => {
@@ -155,6 +154,10 @@ async function expire(scene: Scene): Promise<void> {
       await retain(scene, topic, 500);
       await clients.admin.alterTopic(topic, QUICK_EXPIRY);
     }
+    // A timer that was set by a wrong clock may be due in a year.
+    if (scene.timers.isTimeLost && scene.timers.calls.length > 0)
+      for (const { group, name } of (await clients.cluster.admin.timers.list(ORDERS)).timers)
+        await clients.cluster.admin.timers.cancel(ORDERS, group, name);
     return undefined;
   });
   await scene.until('left over', () => [...scene.world.nodes.values()].flatMap(leftovers)[0]);
@@ -170,6 +173,7 @@ function leftovers({ node, state, partitions }: ServingNode): string[] {
   for (const { topic, partition, state: replica } of partitions.all() as Iterable<OpenPartition>) {
     const place = `${state.topicById(topic)?.name}/${partition}`;
     found.push([replica.nextOffset - replica.lowWatermark, `messages in ${place}`]);
+    found.push([replica.timers.count, `timers in ${place}`]);
     found.push([replica.names.size, `group records in ${place}`]);
     found.push([replica.sleep.count, `sleeping groups in ${place}`]);
     for (const { rows, floor } of replica.subscriptions.all()) {

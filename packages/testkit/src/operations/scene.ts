@@ -6,6 +6,7 @@ import { Clients, unlessRefused } from './clients.ts';
 import { type Command, DeliveryChecker } from './delivery-checker.ts';
 import { Knowledge, type Period } from './knowledge.ts';
 import { Ledger, ORDERS, type Stored } from './ledger.ts';
+import { TimerChecker } from './timer-checker.ts';
 
 /** Idle nodes cost most of a run, so they tick and beat less often than by default. */
 const TUNING = {
@@ -19,6 +20,7 @@ const WAIT_MILLISECONDS = 120_000;
 const PROMPT_MILLISECONDS = 500;
 /** An attempt without an answer can take effect for this long. */
 const LATE_MILLISECONDS = 10_000;
+const POSTPONE_MILLISECONDS = 200;
 
 /** A cluster with its clients and checkers: what the actions of one run work on. */
 export class Scene {
@@ -27,6 +29,8 @@ export class Scene {
   readonly knowledge: Knowledge;
   readonly ledger: Ledger;
   readonly checker: DeliveryChecker;
+  readonly timers: TimerChecker;
+  readonly counts: Record<string, number> = {};
   readonly founders: readonly NodeId[];
   /** The only node whose clock may be wrong. */
   readonly badClock: NodeId;
@@ -45,6 +49,8 @@ export class Scene {
   /** False: handlers succeed with every message. */
   handlersFail = true;
   stopSupervising: () => void = () => {};
+  hasHadFault = false;
+  readonly #postponed = new Map<Stored, { readonly at: number; readonly attempt: number }>();
   #sent = 0;
 
   constructor(random: Random, nodes: number) {
@@ -53,6 +59,7 @@ export class Scene {
     this.knowledge = new Knowledge(this.world.scheduler);
     this.ledger = new Ledger(this.world, this.knowledge);
     this.checker = new DeliveryChecker(this.ledger, this.knowledge, this.world.faults);
+    this.timers = new TimerChecker(this.ledger, this.world.faults);
     this.founders = Array.from({ length: nodes }, (_, at) => (at + 1) as NodeId);
     this.badClock = random.pick(this.founders);
     this.groups = ['a', 'b', 'c', 'd'].slice(0, 1 + random.below(4));
@@ -65,6 +72,14 @@ export class Scene {
 
   sleep(milliseconds: number): Promise<void> {
     return this.world.scheduler.sleep(milliseconds);
+  }
+
+  count(name: string, more = 1): void {
+    this.counts[name] = (this.counts[name] ?? 0) + more;
+  }
+
+  nextValue(kind: string): string {
+    return `${++this.#sent} ${kind}`.padEnd(600);
   }
 
   start(node: NodeId, peers: readonly number[] = this.founders): void {
@@ -128,7 +143,7 @@ export class Scene {
 
   /** Sends messages to a group, and holds their receipts against the ledger. */
   async send(group: string, kinds: readonly ('sound' | 'flaky' | 'poison')[]): Promise<void> {
-    const messages = kinds.map((kind) => ({ group, value: `${++this.#sent} ${kind}`.padEnd(600) }));
+    const messages = kinds.map((kind) => ({ group, value: this.nextValue(kind) }));
     const { producer } = this.clients;
     producer.resumeGroup(ORDERS, group);
     for (const [at, { partition, offset, sequence }] of (await producer.send(ORDERS, messages)).entries()) {
@@ -152,7 +167,17 @@ export class Scene {
     this.world.note(`delivered ${group} #${sequence}, token ${Object.values(token).join('/')}`);
     const stored = this.checker.delivered(message);
     const at = this.now;
-    if (this.handlersFail && value.includes('poison')) message.reject('poison');
+    const postponed = this.#postponed.get(stored);
+    // A fault can lose a postponement, and an operator can end it.
+    const isKept =
+      postponed &&
+      !this.hasHadFault &&
+      this.checker.commands.every(({ until }) => until < stored.stampedAfter);
+    if (isKept && (at < postponed.at + POSTPONE_MILLISECONDS || attempt > postponed.attempt))
+      this.world.faults.push(`postponed: ${group} #${sequence} comes early, or has counted a failure`);
+    if (value.includes('busy') && postponed === undefined) {
+      if (message.postpone(POSTPONE_MILLISECONDS)) this.#postponed.set(stored, { at, attempt });
+    } else if (this.handlersFail && value.includes('poison')) message.reject('poison');
     else if (this.handlersFail && value.includes('flaky') && attempt < 3) message.nack({ reason: 'flaky' });
     else {
       this.checker.acknowledged(stored, token);

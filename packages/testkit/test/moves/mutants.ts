@@ -84,7 +84,7 @@ export const moveMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'broker/src/partition/state/group-move.ts',
-        find: 'if (isUnused) records.read(known, routeEpoch, new ByteReader(record));',
+        find: 'if (isUnused) read(known, new ByteReader(record));',
         replace: 'if (isUnused) records.beginEpoch(known, routeEpoch);',
       },
     ],

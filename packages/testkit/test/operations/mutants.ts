@@ -346,4 +346,73 @@ export const mutants: readonly OperationMutant[] = [
       '',
     ),
   },
+  {
+    name: 'a timer fires behind a cancel that is in flight',
+    rule: 'timer cancelled',
+    actions: 'payOrder',
+    seed: 1,
+    edits: edit(
+      'broker/src/partition/append/timer-firing.ts',
+      'leader.timers.of(group)',
+      'state.timers.of(group)',
+    ),
+  },
+  {
+    name: "a leader fires timers by its machine's clock",
+    rule: 'timer early',
+    actions: 'leaveTimer,clockJump',
+    seed: 1,
+    edits: [
+      ...edit(
+        'broker/src/node/clock/node-clock.ts',
+        'majorityTime(): number | null {',
+        'shown() { return this.#machine.wallTime(); } majorityTime() {',
+      ),
+      ...edit(
+        'broker/src/partition/append/timer-firing.ts',
+        'null : agreedTime(clock)',
+        'null : clock.shown()',
+      ),
+    ],
+  },
+  {
+    name: 'a move leaves timers behind',
+    rule: 'timer lost',
+    actions: 'leaveTimer,move',
+    seed: 1,
+    edits: edit(
+      'broker/src/partition/state/group-move.ts',
+      'if (state.timers.has(number)) writeTimers',
+      'if (false) writeTimers',
+    ),
+  },
+  {
+    name: "a partition's image has no timers",
+    rule: '(?:timer lost|restore)',
+    actions: 'leaveTimer,powerCut,backup',
+    seed: 1,
+    edits: edit('broker/src/partition/state/partition-state.ts', 'this.timers.image(),', 'null,'),
+  },
+  {
+    name: "firing removes only the first of a group's due timers",
+    rule: 'timer twice',
+    actions: 'leaveTimer,kill',
+    seed: 1,
+    edits: edit(
+      'broker/src/partition/append/timer-batch.ts',
+      '({ name, cancel: true,',
+      '({ name: timers[0].name, cancel: true,',
+    ),
+  },
+  {
+    name: 'postponing counts a failure',
+    rule: 'postponed',
+    actions: 'leaveTimer',
+    seed: 1,
+    edits: edit(
+      'broker/src/partition/dispatch/settlements.ts',
+      'rows.setFailures(row, rows.failures(row), milliseconds);',
+      'rows.setFailures(row, rows.failures(row) + 1, milliseconds);',
+    ),
+  },
 ];

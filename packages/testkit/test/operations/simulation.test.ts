@@ -7,6 +7,13 @@ test('all features together break no rule, and leave nothing', async () => {
   expect(counts['messages']).toBeGreaterThan(0);
 });
 
+test('some payments come before their timeout, and some after it', async () => {
+  const { violations, counts } = await simulateOperations(1, ['payOrder']);
+  expect(violations).toEqual([]);
+  expect(counts['cancelFirst']).toBeGreaterThan(0);
+  expect(counts['timeoutFirst']).toBeGreaterThan(0);
+});
+
 test('a seed takes the same course each time, also with backups on real files', async () => {
   const run = () => simulateOperations(5, ['send', 'backup', 'kill', 'move']);
   const [first, second] = [await run(), await run()];
