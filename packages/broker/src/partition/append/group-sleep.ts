@@ -42,6 +42,7 @@ export class GroupSleep {
     options.state.listen({
       // The group's writers may have changed without a new offset.
       timersChanged: (group) => void this.woken.delete(group),
+      restored: () => this.woken.clear(),
       forgotten: (groups) => {
         for (const group of groups) this.woken.delete(group);
       },
