@@ -90,9 +90,9 @@ describe('MessageWalker', () => {
   const wrong: readonly (readonly [string, Buffer, string, RegExp, number?])[] = [
     [
       'an unknown field of the request',
-      bytesOf(good, Buffer.from([0x38, 1])),
+      bytesOf(good, Buffer.from([0x40, 1])),
       'INVALID_REQUEST',
-      /unknown field: 7/,
+      /unknown field: 8/,
     ],
     [
       'expected sequences that are not as many as the runs',

@@ -42,7 +42,7 @@ describe('calls between nodes', () => {
   });
 
   test.each([
-    [1, '03', 'INVALID_REQUEST', 'request of another node: version 3 is not known here'],
+    [1, '04', 'INVALID_REQUEST', 'request of another node: version 4 is not known here'],
     [1, '0105', 'INVALID_REQUEST', 'request of another node: bytes end early: 1 needed at byte 2 of 2'],
     [3, '6e756c6c', 'INVALID_REQUEST', 'question of the meta leader must be an object'],
     [4, '02', 'INVALID_REQUEST', 'request of another node: version 2 is not known here'],
@@ -60,6 +60,8 @@ describe('calls between nodes', () => {
     [60, '31', 'INVALID_REQUEST', 'question for a cut must be an object'],
     [61, '31', 'INVALID_REQUEST', 'question for a backup must be an object'],
     [62, '31', 'INVALID_REQUEST', 'question for a backup must be an object'],
+    [66, '31', 'INVALID_REQUEST', 'a request for timers must be an object'],
+    [67, '31', 'INVALID_REQUEST', 'a timer to cancel must be an object'],
   ])('of kind %i with the bytes "%s" are refused with %s', async (kind, digits, code, message) => {
     const network = new FakeNetwork();
     const calls = network.callsOf(PEER);

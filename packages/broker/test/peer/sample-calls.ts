@@ -16,6 +16,7 @@ import { APPEND } from '../../src/partition-calls/partition-appender.ts';
 import { readRange } from '../../src/partition-calls/read-range.ts';
 import { FIND_GROUPS, LIST_GROUPS } from '../../src/partition-calls/sleeping-groups.ts';
 import { GROUP_STATUS, PARTITION_STATUS } from '../../src/partition-calls/status.ts';
+import { CANCEL_TIMER, LIST_TIMERS } from '../../src/partition-calls/timers.ts';
 import type { PeerCall } from '../../src/peer/call.ts';
 import { RELAY } from '../../src/peer/relay-link.ts';
 import { RealClock } from '../../src/runtime/real-clock.ts';
@@ -100,6 +101,25 @@ export const SAMPLE_CALLS = {
       [
         { ...batch, expectedSequence: [0, 6] },
         hex(`02058407010204010101030007000000050401020104060800000005${BODY}`),
+      ],
+      [
+        {
+          ...batch,
+          expectedSequence: [0, 9],
+          timers: [
+            null,
+            {
+              timersOnly: true,
+              changes: [
+                { name: 'ü', cancel: false, afterMs: 300, atMs: 0, message: hex('120176') },
+                { name: 't', cancel: true, afterMs: 0, atMs: 0, message: null },
+              ],
+            },
+          ],
+        },
+        hex(
+          `030584070102040101010300070000000500040102010409080000000501010202c3bc00ac02000103120176017401000000${BODY}`,
+        ),
       ],
     ],
     [
@@ -246,5 +266,18 @@ export const SAMPLE_CALLS = {
     LIST_GROUPS,
     [[{ shard, applied: 9, from: 1000, prefix: 'a' }, hex('010509e8070161')]],
     [[{ next: 2000, groups: [{ ...sleeper, group: 'ab' }] }, hex('01d00f0101ac020780d095ffbc31026162')]],
+  ),
+  66: samples(
+    LIST_TIMERS,
+    [
+      json('{"shard":5,"route":null,"limit":9}'),
+      json('{"shard":5,"route":{"group":"a","routeEpoch":2},"limit":9}'),
+    ],
+    [json('{"timers":[{"group":"a","name":"t","dueMs":1700000000000,"messageBytes":3}],"total":4}')],
+  ),
+  67: samples(
+    CANCEL_TIMER,
+    [json('{"shard":5,"route":{"group":"a","routeEpoch":2},"name":"t"}')],
+    [json('{"cancelled":true}')],
   ),
 };

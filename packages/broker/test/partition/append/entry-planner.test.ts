@@ -1,12 +1,21 @@
 import { expect, it } from 'vitest';
+import { ManualClock } from '../../../../testkit/test/support/manual-clock.ts';
 import { EntryPlanner } from '../../../src/partition/append/entry-planner.ts';
 import { PendingBatch } from '../../../src/partition/append/pending-batch.ts';
+import { PendingTimers } from '../../../src/partition/append/pending-timers.ts';
 import { AppendHeader } from '../../../src/partition/state/append-header.ts';
+import { defaultPartitionConfig } from '../../../src/partition/state/config.ts';
 import { PartitionState } from '../../../src/partition/state/partition-state.ts';
 import { batch } from '../batches.ts';
 
+function emptyPlanner(): EntryPlanner {
+  const state = new PartitionState({ tailBytesMax: 1_000 });
+  const timers = new PendingTimers({ state, clock: new ManualClock(), config: defaultPartitionConfig });
+  return new EntryPlanner(state, timers);
+}
+
 it('gives a number once, although two commands in flight have closed its last group', () => {
-  const planner = new EntryPlanner(new PartitionState({ tailBytesMax: 1_000 }));
+  const planner = emptyPlanner();
   planner.start();
   /** Plans an entry that adds a group, and returns the group's number. */
   const add = (group: string): number | undefined => {
@@ -27,7 +36,7 @@ it('gives a number once, although two commands in flight have closed its last gr
 });
 
 it('refuses an epoch below a fence that an install in flight brings along', () => {
-  const planner = new EntryPlanner(new PartitionState({ tailBytesMax: 1_000 }));
+  const planner = emptyPlanner();
   planner.start();
   planner.change({ closing: [], closingNames: [], arriving: [], fences: [[3, 20]] });
   const stored = [19, 20].map((epoch) => {

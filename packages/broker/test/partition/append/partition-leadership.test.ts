@@ -135,6 +135,7 @@ describe('a partition leader whose leadership is in doubt', () => {
         new WriterFences(),
         new SubscriptionsState(),
         new SleepSummary(),
+        null,
       ),
     ]);
     setup.shard.leadConfirmed();

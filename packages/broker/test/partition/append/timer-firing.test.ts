@@ -245,6 +245,12 @@ describe('the pace', () => {
     expect((await stored(setup))[0]).toBe('a!t');
   });
 
+  test('pauses for 10 ms only after a slice that was not full', async () => {
+    const setup = await leading();
+    await commit(setup, [...manyGroups(129, set('t', 50)), { changes: [set('t', 51)] }]);
+    expect(await firedAfter(setup, 50, 9, 1)).toEqual([129, 129, 130]);
+  });
+
   test('ends a slice at 128 KiB', async () => {
     const setup = await paced();
     await commit(setup, manyGroups(20, set('t', 50, 'x'.repeat(16_380))));
