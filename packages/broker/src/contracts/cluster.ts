@@ -52,6 +52,8 @@ export interface AppendBatch {
 export interface RunTimers {
   /** The run's messages are placeholders. They count for their producer, but are not stored. */
   readonly timersOnly: boolean;
+  /** The partition's leader made the run, so busy producers must not keep it out. */
+  readonly byLeader?: true;
   readonly changes: readonly Omit<TimerChange, 'group' | 'timersOnly'>[];
 }
 

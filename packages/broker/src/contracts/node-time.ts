@@ -41,11 +41,11 @@ export function agreedTime(clock: Clock | NodeTime): number | null {
   return time === null ? null : Math.min(time, clock.wallTime());
 }
 
-/** The time from which a new timer counts. It errs towards later, but not by a wrong clock. */
+/** The time from which a new timer counts. It errs towards later. Null: clocks disagree. */
 export function timerStart(clock: Clock | NodeTime): number | null {
   const own = clock.wallTime();
   const time = 'majorityTime' in clock ? clock.majorityTime() : own;
-  return time === null || own > time + SKEW_MILLISECONDS_MAX ? time : Math.max(time, own);
+  return time === null || own > time + SKEW_MILLISECONDS_MAX ? null : Math.max(time, own);
 }
 
 /** True if only a wrong clock can have made this stamp. */

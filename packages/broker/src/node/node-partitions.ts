@@ -9,7 +9,7 @@ import type { FoundGroups } from '../contracts/sleep.ts';
 import type { ControlContext } from '../control/context.ts';
 import type { LocalReplica } from '../control/member/placement-watcher.ts';
 import type { MetaService } from '../control/service.ts';
-import { SAFEGUARDS_LEVEL, SLEEP_LEVEL } from '../meta/model.ts';
+import { SAFEGUARDS_LEVEL, SLEEP_LEVEL, TIMERS_LEVEL } from '../meta/model.ts';
 import {
   defaultPartitionConfig,
   type OpenPartition,
@@ -109,6 +109,8 @@ export class NodePartitions implements LocalPartitions {
       partition,
       clock,
       clockTrusted,
+      holdsTimers: () =>
+        state.featureLevel < TIMERS_LEVEL || Boolean(state.topicById(wanted.topic.id)?.holdTimers),
       paceTimers: (count) => {
         this.#pacedUntil =
           Math.max(this.#pacedUntil, clock.now()) + (1_000 * count) / this.#context.timersPerSecondMax;

@@ -51,7 +51,7 @@ const REFUSAL = 1;
 /** More runs cannot fit into a request. The limit stops a corrupt count from filling memory. */
 const RUNS_MAX = 1_000_000;
 
-export const RUN_TIMERS: Field<RunTimers | null> = nullable(
+export const RUN_TIMERS: Field<Omit<RunTimers, 'byLeader'> | null> = nullable(
   record({
     timersOnly: flag,
     changes: list(

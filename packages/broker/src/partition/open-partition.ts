@@ -158,11 +158,8 @@ class LocalPartition implements OpenPartition {
     });
     this.administration = new GroupAdministration({ ...context, leader, sleep, subscriptions });
     this.#firing = new TimerFiring({ ...context, leader });
-    this.timers = new TimerAdministration({
-      state,
-      leader,
-      confirm: (by) => this.confirmedHighWatermark(by),
-    });
+    const confirm = (deadline: number): Promise<Offset> => this.confirmedHighWatermark(deadline);
+    this.timers = new TimerAdministration({ clock, state, leader, confirm });
     this.#retention = new RetentionCheck({ ...context, source, subscriptions, goesBack });
     this.#listen(source);
   }

@@ -54,6 +54,7 @@ export const ALONE = {
     throw new RefusalError('NOT_READY', 'other partitions can not be asked here');
   },
   onCleanup: () => {},
+  holdsTimers: () => false,
   paceTimers: () => 0,
 } satisfies Partial<NodeServices>;
 
@@ -87,6 +88,7 @@ export async function setUp(
     clock,
     source,
     settings: () => holder.settings,
+    holdsTimers: () => Boolean(holder.settings.holdTimers),
     removeRoutes: async (routes) => {
       if (holder.routesFail !== null) throw holder.routesFail;
       holder.removedRoutes.push(...routes);

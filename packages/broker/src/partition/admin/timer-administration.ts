@@ -1,14 +1,15 @@
 import { type PendingTimer, RefusalError } from '@seriatim/protocol';
 import type { GroupRoute } from '../../contracts/move.ts';
 import type { PartitionTimers, TimerPage } from '../../contracts/timers.ts';
+import { timeSlices } from '../../runtime/time-slices.ts';
 import type { PartitionLeader } from '../append/partition-leader.ts';
 import { timerBatch } from '../append/timer-batch.ts';
 import { groupAt } from '../state/former-groups.ts';
-import type { PartitionState } from '../state/partition-state.ts';
+import type { PartitionContext } from '../state/partition-context.ts';
+import { NEVER } from '../state/timers/due-tree.ts';
 import { FirstItems } from './first-items.ts';
 
-export interface TimerAdministrationOptions {
-  readonly state: PartitionState;
+export interface TimerAdministrationOptions extends Pick<PartitionContext, 'clock' | 'state'> {
   readonly leader: Pick<PartitionLeader, 'appendNow' | 'isClosing' | 'timers'>;
   /** Resolves when a quorum has confirmed that this replica leads. */
   readonly confirm: (deadline: number) => Promise<unknown>;
@@ -23,17 +24,19 @@ export class TimerAdministration implements PartitionTimers {
   }
 
   async list(route: GroupRoute | null, limit: number, deadline: number): Promise<TimerPage> {
-    const { confirm, state } = this.#options;
+    const { clock, confirm, state } = this.#options;
     await confirm(deadline);
     if (route !== null) {
       const timers = this.#describe(this.#numberOf(route));
       return { timers: timers.slice(0, limit), total: timers.length };
     }
     const first = new FirstItems<PendingTimer>(limit, (a, b) => a.dueMs - b.dueMs);
-    let groups = 0;
-    for (const group of state.timers.dueGroups(Number.POSITIVE_INFINITY)) {
-      for (const timer of this.#describe(group)) first.add(timer);
-      if (++groups === limit) break;
+    const groups: number[] = [];
+    for (const group of state.timers.dueGroups(NEVER)) if (groups.push(group) === limit) break;
+    const slices = timeSlices(clock, 'records');
+    for (const group of groups) {
+      if (slices.over) await slices.next();
+      if (state.timers.has(group)) for (const timer of this.#describe(group)) first.add(timer);
     }
     return { timers: first.take(), total: state.timers.count };
   }

@@ -170,6 +170,7 @@ export class EntryPlanner {
     this.#firstOffset = this.#nextOffset;
     this.#firstGroup = this.#nextGroup;
     this.#names = [];
+    this.#timers.begin();
     this.#builder.begin(timestamp, this.#nextOffset);
   }
 
@@ -267,10 +268,10 @@ export class EntryPlanner {
   }
 
   /** Adds the timer changes of a run that the checker has accepted. Returns the final verdict. */
-  #takeTimers({ changes, timersOnly }: RunTimers, count: number): number {
-    const added = this.#timers.add(this.#pending.next, this.#checker.group, changes);
+  #takeTimers(timers: RunTimers, count: number): number {
+    const added = this.#timers.add(this.#pending.next, this.#checker.group, timers);
     if (!Array.isArray(added)) return this.#checker.refuse(added.code, added.message);
-    this.#builder.timers(timersOnly ? count : 0, added);
+    this.#builder.timers(timers.timersOnly ? count : 0, added);
     return VERDICT_TAKE;
   }
 

@@ -133,7 +133,7 @@ export class PartitionLeader {
       return Promise.resolve(appendRefusal('DISK_FULL', message));
     }
     const bytesMax = this.#config.unansweredBytesMax;
-    if (this.#unansweredBytes + batch.body.length > bytesMax && this.#unansweredBytes > 0) {
+    if (this.#unansweredBytes + batch.body.length > bytesMax && this.#unansweredBytes > 0 && !atOnce) {
       const message = `${this.#unansweredBytes} bytes wait for this partition, the limit is ${bytesMax}; send later`;
       return Promise.resolve(appendRefusal('OVERLOADED', message));
     }
@@ -157,7 +157,7 @@ export class PartitionLeader {
   }
 
   #proposeOrRefuse(first: PendingBatch): void {
-    if (!this.#blocked) this.#proposeNext();
+    this.#proposeNext();
     if (this.#queue[0] !== first) return;
     this.#removeFront(1);
     first.answer(appendRefusal('OVERLOADED', 'too much is not committed yet in this partition; try again'));
@@ -339,6 +339,7 @@ export class PartitionLeader {
       // The next settled entry unblocks the leader. The timer is for the case that only other
       // commands are uncommitted.
       this.#blocked = true;
+      this.#cancelRetry();
       this.#cancelRetry = this.#clock.after(this.#config.proposeRetryMilliseconds, () => this.#unblock());
       return;
     }

@@ -4,6 +4,15 @@ import { timerStart } from '../../contracts/node-time.ts';
 import type { PartitionContext } from '../state/partition-context.ts';
 import { type Timer, timerBytes, withChanges } from '../state/timers/timer-list.ts';
 
+/** The weight of the timer lists that runs in flight rewrite. More would block the event loops. */
+const WEIGHT_MAX = 32_768;
+/** A list up to this weight costs about as much as its run, and does not count. */
+const LIGHT_WEIGHT = 4;
+const TOO_HEAVY = { code: 'OVERLOADED', message: 'too many groups with many timers change now' } as const;
+const NO_TIME = {
+  code: 'NOT_READY',
+  message: "no timer can start while the nodes' clocks disagree",
+} as const;
 const NO_MESSAGE = new Uint8Array(0);
 
 /** One run in flight that changes timers. */
@@ -13,6 +22,7 @@ interface Flight {
   readonly group: number;
   /** All timers of the group after the run. */
   readonly timers: readonly Timer[];
+  readonly weight: number;
   readonly addedCount: number;
   readonly addedBytes: number;
 }
@@ -25,6 +35,8 @@ export class PendingTimers {
   readonly #options: Pick<PartitionContext, 'clock' | 'config' | 'state'>;
   readonly #flights: Flight[] = [];
   readonly #newest = new Map<number, Flight>();
+  #start: number | null = null;
+  #weight = 0;
   #addedCount = 0;
   #addedBytes = 0;
 
@@ -40,31 +52,34 @@ export class PendingTimers {
     return this.#newest.get(group)?.timers ?? this.#options.state.timers.of(group);
   }
 
+  /** Call it before each entry. The timers of one entry count from the same time. */
+  begin(): void {
+    this.#start = null;
+  }
+
   /** Notes the changes of a run, and returns them as the log stores them. Or it refuses them. */
-  add(run: number, group: number, wanted: RunTimers['changes']): Timer[] | Omit<RunError, 'run'> {
-    const start = wanted.some(({ cancel, atMs }) => !cancel && atMs === 0)
-      ? timerStart(this.#options.clock)
-      : 0;
-    if (start === null) {
-      return {
-        code: 'NOT_READY',
-        message: 'no majority of the nodes agrees on the time, so no timer can start',
-      };
+  add(run: number, group: number, { changes: wanted, byLeader }: RunTimers): Timer[] | Omit<RunError, 'run'> {
+    const weight = Math.max(0, this.#options.state.timers.weightOf(group) - LIGHT_WEIGHT);
+    if (weight > 0 && this.#weight >= WEIGHT_MAX && !byLeader) return TOO_HEAVY;
+    if (wanted.some(({ cancel, atMs }) => !cancel && atMs === 0)) {
+      this.#start ??= timerStart(this.#options.clock);
+      if (this.#start === null) return NO_TIME;
     }
     const changes = wanted.map(({ name, cancel, atMs, afterMs, message }) => ({
       name,
-      due: cancel ? 0 : atMs || start + afterMs,
+      due: cancel ? 0 : atMs || (this.#start ?? 0) + afterMs,
       message: message ?? NO_MESSAGE,
     }));
     const before = this.of(group);
     const timers = withChanges(before, changes);
     const addedBytes = timerBytes(timers) - timerBytes(before);
-    const flight = { run, group, timers, addedCount: timers.length - before.length, addedBytes };
+    const flight = { run, group, timers, weight, addedCount: timers.length - before.length, addedBytes };
     const excess = this.#excess(flight);
     if (excess !== null)
       return { code: 'TOO_MANY_TIMERS', message: `${excess}; cancel timers, or wait until some have fired` };
     this.#flights.push(flight);
     this.#newest.set(group, flight);
+    this.#weight += flight.weight;
     this.#addedCount += flight.addedCount;
     this.#addedBytes += addedBytes;
     return changes;
@@ -88,6 +103,7 @@ export class PendingTimers {
   #forget(flights: readonly Flight[]): void {
     for (const flight of flights) {
       if (this.#newest.get(flight.group) === flight) this.#newest.delete(flight.group);
+      this.#weight -= flight.weight;
       this.#addedCount -= flight.addedCount;
       this.#addedBytes -= flight.addedBytes;
     }

@@ -12,7 +12,7 @@ import type { AppendBatch } from '../../contracts/cluster.ts';
 import type { PartitionState } from '../state/partition-state.ts';
 import type { Timer } from '../state/timers/timer-list.ts';
 
-/** Builds the batch that removes these timers of these groups. `fire` also stores their messages. */
+/** Builds the batch that removes these timers. `fire` also stores their messages. */
 export function timerBatch(
   state: PartitionState,
   groups: ReadonlyMap<number, readonly Timer[]>,
@@ -35,7 +35,7 @@ export function timerBatch(
       nameEnd ||= body.length - size + field.length;
     }
     const changes = timers.map(({ name }) => ({ name, cancel: true, afterMs: 0, atMs: 0, message: null }));
-    return { group, start, end: body.length, nameEnd, changes, timersOnly: action === 'cancel' };
+    return { group, start, end: body.length, nameEnd, changes };
   });
   return {
     // The batch never leaves its partition.
@@ -51,6 +51,6 @@ export function timerBatch(
     checksum: runs.map(({ start, end }) => crc32(body.view(start, end))),
     bodyEnd: runs.map(({ end }) => end),
     body: body.view(),
-    timers: runs,
+    timers: runs.map(({ changes }) => ({ changes, timersOnly: action === 'cancel', byLeader: true })),
   };
 }

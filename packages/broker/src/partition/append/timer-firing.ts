@@ -3,14 +3,14 @@ import { agreedTime } from '../../contracts/node-time.ts';
 import type { TimerFigures } from '../../contracts/timers.ts';
 import { Waiters } from '../../runtime/deadline.ts';
 import type { PartitionContext } from '../state/partition-context.ts';
-import { type Timer, timerBytes } from '../state/timers/timer-list.ts';
+import type { Timer } from '../state/timers/timer-list.ts';
 import { PHASE_ARRIVED } from '../state/timers/timer-table.ts';
 import type { PartitionLeader } from './partition-leader.ts';
 import { timerBatch } from './timer-batch.ts';
 
-/** An entry takes no further group when it has this many timers, or this many of their bytes. */
+/** An entry takes no further group when it has this many timers, or lists of this weight. */
 const SLICE_TIMERS = 128;
-const SLICE_BYTES = 128 * 1024;
+const SLICE_WEIGHT = 256;
 /** The pause after an entry that was not full. Timers that become due meanwhile share one entry. */
 const GATHER_MILLISECONDS = 10;
 const RETRY_MILLISECONDS = 100;
@@ -19,7 +19,10 @@ const LOOK_MILLISECONDS = 1_000;
 const ANSWER_MILLISECONDS = 5_000;
 
 export interface TimerFiringOptions
-  extends Pick<PartitionContext, 'catchUp' | 'clock' | 'paceTimers' | 'routeEpochOf' | 'settings' | 'state'> {
+  extends Pick<
+    PartitionContext,
+    'catchUp' | 'clock' | 'holdsTimers' | 'paceTimers' | 'routeEpochOf' | 'state'
+  > {
   readonly leader: Pick<PartitionLeader, 'appendNow' | 'isClosing' | 'leads' | 'timers'>;
 }
 
@@ -62,12 +65,12 @@ export class TimerFiring {
   }
 
   async #run(): Promise<void> {
-    const { clock, settings, state } = this.#options;
+    const { clock, holdsTimers, state } = this.#options;
     this.#phase = 'running';
     // The caller may be applying an entry, and nothing must be proposed in the middle of that.
     await Promise.resolve();
     while (this.#hasWork) {
-      const time = settings().holdTimers ? null : agreedTime(clock);
+      const time = holdsTimers() ? null : agreedTime(clock);
       const { firstDue } = state.timers;
       let wait = LOOK_MILLISECONDS;
       if (time !== null && firstDue <= time)
@@ -98,13 +101,14 @@ export class TimerFiring {
   async #fire(time: number): Promise<number> {
     const { clock, leader, paceTimers, state } = this.#options;
     const slice = new Map<number, readonly Timer[]>();
-    let [count, bytes, isFull] = [0, 0, false];
+    let [count, weight, isFull] = [0, 0, false];
     for (const group of state.timers.dueGroups(time)) {
       const due = this.#mayFire(group) ? leader.timers.of(group).filter((timer) => timer.due <= time) : [];
-      if (due.length > 0) slice.set(group, due);
+      if (due.length === 0) continue;
+      slice.set(group, due);
       count += due.length;
-      bytes += timerBytes(due);
-      isFull = count >= SLICE_TIMERS || bytes >= SLICE_BYTES;
+      weight += state.timers.weightOf(group);
+      isFull = count >= SLICE_TIMERS || weight >= SLICE_WEIGHT;
       if (isFull) break;
     }
     if (count === 0) return GATHER_MILLISECONDS;

@@ -47,6 +47,8 @@ export interface NodeServices {
   readonly onCleanup: (milliseconds: number) => void;
   /** False while no majority of the nodes agrees on the time. Nothing ends by age then. */
   readonly clockTrusted: () => boolean;
+  /** True while no timer may fire: an operator holds them, or nobody could cancel them. */
+  readonly holdsTimers: () => boolean;
   /** Counts timers that fire now. Returns the monotonic time from which the next ones may fire. */
   readonly paceTimers: (count: number) => number;
   /** False while this node's disk is too full. Appends are then refused with DISK_FULL. */

@@ -68,3 +68,10 @@ test.each([200, -200])('a small difference of %i ms makes timers later', async (
   await cluster.pass(2_000);
   expect(errors(cluster).slice(0, 2)).toEqual([Math.min(error, 0), Math.max(error, 0)]);
 });
+
+test('no timer starts in the past while a single node doubts a jump back', async () => {
+  const cluster = await new ClockCluster(1).start();
+  (cluster.nodes[0] as ClockNode).wallError = -DAY;
+  await cluster.pass(2_000);
+  expect(errors(cluster)).toEqual([-DAY, null]);
+});

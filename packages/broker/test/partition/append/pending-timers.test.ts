@@ -147,3 +147,23 @@ describe('placeholders', () => {
     expect([...setup.partition.state.traffic.groups(setup.clock.wall).keys()]).toEqual([1]);
   });
 });
+
+test('bounds the long lists that are rewritten at once, but lets short ones and firing pass', async () => {
+  const setup = await leading();
+  const changes = Array.from({ length: 256 }, (_, at) => set(`${at}`, at === 0 ? 500 : 50_000));
+  const groups = Array.from({ length: 140 }, (_, at) => `g${at}`);
+  await commit(
+    setup,
+    groups.map((group) => ({ group, changes })),
+  );
+  await commit(setup, [{ group: 'short', changes: [set('t', 50_000)] }]);
+  const runs = [...groups, 'short'].map((group) => ({ group, changes: [cancel('none')] }));
+  const answer = propose(setup, runs);
+  const entries = setup.shard.log.length;
+  setup.clock.advance(500);
+  await expect.poll(() => setup.shard.log.length).toBe(entries + 1);
+  const { errors, status } = receipt(await done(setup, answer));
+  expect(new Set(errors.map(({ code }) => code))).toEqual(new Set(['OVERLOADED']));
+  expect([status[120], status[140]]).toEqual([RUN_STORED, RUN_STORED]);
+  expect(codeOf(await done(setup, propose(setup, runs.slice(120))))).toBe('stored');
+});

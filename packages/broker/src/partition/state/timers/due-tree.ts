@@ -21,7 +21,7 @@ export class DueTree {
     }
   }
 
-  /** Yields the rows with a time up to `until`, the earliest first. Change nothing meanwhile. */
+  /** Yields the rows with a time up to `until`, earliest first. Call nothing else meanwhile. */
   *rows(until: number): Generator<number> {
     const half = this.#nodes.length >> 1;
     const taken = new Map<number, number>();

@@ -38,12 +38,19 @@ export class TimerTable {
     return this.#dues.first;
   }
 
+  /** Also true for timers that have left. */
   has(group: number): boolean {
     return this.phaseOf(group) !== undefined;
   }
 
   phaseOf(group: number): number | undefined {
     return this.#record(this.#names.rowOf(group))?.[0];
+  }
+
+  /** The work of rewriting a group's record: 1 for each timer, and 1 for each 512 bytes. */
+  weightOf(group: number): number {
+    const record = this.#record(this.#names.rowOf(group));
+    return record === undefined ? 0 : new ByteReader(record, 1).varint() + (record.length >> 9);
   }
 
   /** A copy of the group's timers. */
