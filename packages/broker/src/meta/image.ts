@@ -112,9 +112,10 @@ function documentOf(tables: MetaTables, applied: Index) {
     repairs: [...tables.repairs.values()],
     nodes: [...nodes.values()],
     // Without held timers, the image equals that of a node from before this setting.
-    topics: [...topics.values()].map(({ holdTimers, ...rest }) =>
-      holdTimers ? { ...rest, holdTimers } : rest,
-    ),
+    topics: [...topics.values()].map(({ holdTimers, ...rest }) => ({
+      ...rest,
+      holdTimers: holdTimers || undefined,
+    })),
     sleepMarks: marks.length === 0 ? undefined : Object.fromEntries(marks),
     operations: [...operations.values()],
     writers: [...writers].map(([name, writer]) => ({ name, ...writer })),

@@ -160,8 +160,8 @@ test('bounds the long lists that are rewritten at once, but lets short ones and 
   const runs = [...groups, 'short'].map((group) => ({ group, changes: [cancel('none')] }));
   const answer = propose(setup, runs);
   const entries = setup.shard.log.length;
-  setup.clock.advance(500);
-  await expect.poll(() => setup.shard.log.length).toBe(entries + 1);
+  await tick(setup, 500, false);
+  expect(setup.shard.log.length).toBe(entries + 1);
   const { errors, status } = receipt(await done(setup, answer));
   expect(new Set(errors.map(({ code }) => code))).toEqual(new Set(['OVERLOADED']));
   expect([status[120], status[140]]).toEqual([RUN_STORED, RUN_STORED]);
