@@ -268,7 +268,8 @@ export class Admin extends ClusterClient {
 
   /**
    * Cancels a timer, and says whether it was pending. It has no order with a producer's sends.
-   * Throws NOT_COMMITTED, outcome unknown, if an answer was lost and the retry finds no timer.
+   * Throws NOT_COMMITTED, outcome unknown, if an answer was lost and the retry finds no timer. That
+   * retry also cancels a timer that was set again meanwhile.
    */
   async cancelTimer(topic: string, group: string, name: string, options: CallOptions = {}): Promise<boolean> {
     const request = { ...groupIn(topic, group), name: nameText(name, 'name') };

@@ -113,13 +113,13 @@ function readMessage(given: unknown, { shared, convert }: MessageOverrides): Mes
     expectedSequence,
     delay,
   } = message;
-  const { timers, timer, after, at } = message;
+  const { timers, timer = null, after, at } = message;
   // Other fields are no mistake: a consumed message has many, and a search for them would be slow.
   if (expectedSequence !== undefined) warnOnce('expectedSequence', 'pass it in the options of the call');
   if (delay !== undefined) warnOnce('delay', TIMER_ADVICE);
   if (after !== undefined) warnOnce('after', TIMER_ADVICE);
   if (at !== undefined) warnOnce('at', TIMER_ADVICE);
-  if (timer !== undefined && !('due' in Object(timer))) warnOnce('timer', TIMER_ADVICE);
+  if (timer !== null && !('due' in Object(timer))) warnOnce('timer', TIMER_ADVICE);
   const input = {
     group: (shared === undefined ? groupOf(message) : shared.group) as string | undefined,
     key: key === undefined || isContent(key) ? key : content(key, 'key'),
@@ -130,7 +130,7 @@ function readMessage(given: unknown, { shared, convert }: MessageOverrides): Mes
         : Math.trunc(+time(fromDigits(producerTimestamp), 'producerTimestamp')),
     headers: headers === undefined ? headers : readHeaders(headers),
   };
-  if (timers === undefined) return input;
+  if (timers === undefined || timers === null) return input;
   if (shared !== undefined && shared.group === undefined)
     throw invalidArgument('timers', 'a timer belongs to a group, and this call names none');
   return { ...input, timers: readTimers(timers, contentReader(convert)) };

@@ -29,11 +29,15 @@ const expectedOf = ({ probing, expected }: Run): number => (probing ? PROBE_SEQU
 /**
  * Tells whether a message may join a run, by its timers and those of the run's first message. The
  * broker refuses a run as a whole, so the message must bring no new reason for a refusal: an old
- * cluster refuses any change, and a full group refuses new timers.
+ * cluster refuses any change, and a full group refuses new timers. One call may fail as a whole.
  */
-function mayJoin(first: EncodedTimers | undefined, next: EncodedTimers | undefined): boolean {
+function mayJoin(
+  first: EncodedTimers | undefined,
+  next: EncodedTimers | undefined,
+  isSameCall: boolean,
+): boolean {
   if (next === undefined) return first?.timersOnly !== true;
-  return first?.timersOnly === next.timersOnly && (first.sets || !next.sets);
+  return first?.timersOnly === next.timersOnly && (!next.sets || (first.sets && isSameCall));
 }
 
 /** Combines runs of many lanes into one request of about `requestBytesTarget` bytes. */
@@ -196,7 +200,7 @@ export class RequestBuilder {
       if (this.full && !must) break;
       const timers = messages.timers?.get(index);
       if (timers !== firstTimers && !must) {
-        if (!mayJoin(firstTimers, timers) || !this.#fitsChanges(timers?.count ?? 0)) break;
+        if (!mayJoin(firstTimers, timers, force) || !this.#fitsChanges(timers?.count ?? 0)) break;
       }
       const size = messages.size(index, encodedGroup) + (timers?.bytes.length ?? 0);
       if (writer.length + size > this.#bytesMax && writer.length > 0 && !must) break;

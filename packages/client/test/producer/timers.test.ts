@@ -24,7 +24,7 @@ it.each<[string, unknown, string, string]>([
   ['undefined', { a: undefined }, WRONG, 'null to cancel'],
   ['a Map', new Map([['a', timer]]), WRONG, 'plain object'],
   ['an array', [timer], WRONG, 'plain object'],
-  ['null for all', null, WRONG, 'plain object'],
+  ['a number for all', 3, WRONG, 'plain object'],
   ['an empty name', { '': null }, WRONG, '1 to 128'],
   ['a long name', { ['é'.repeat(65)]: null }, WRONG, '1 to 128'],
   ['half a surrogate pair', { '\ud83d': null }, WRONG, 'well-formed'],
@@ -94,13 +94,13 @@ it.each([
   expect(await clock.until(Promise.all(calls))).toMatchObject([{ sequence: 1 }, refused, refused]);
 });
 
-it('batches sends, but keeps placeholders and the first timer apart', async () => {
+it('batches sends, but keeps placeholders and each call that sets timers apart', async () => {
   const { clock, producer, broker } = setUp();
   const send = () => producer.send('t', plain);
   const set = () => producer.send('t', { ...plain, timers: { a: timer } });
   const schedule = () => producer.schedule('t', { group: 'g', ...timer });
   await clock.until(Promise.all([send(), set(), send(), set(), schedule(), schedule(), send()]));
-  expect(broker.requests.map(({ walked }) => walked.count)).toEqual([1, 3, 2, 1]);
+  expect(broker.requests.map(({ walked }) => walked.count)).toEqual([1, 2, 1, 1, 1, 1]);
 });
 
 it.each([

@@ -37,6 +37,8 @@ export class PendingTimers {
   readonly #newest = new Map<number, Flight>();
   #start: number | null = null;
   #weight = 0;
+  /** Runs of this entry that a limit has refused. They have cost as much as accepted ones. */
+  #refusedWeight = 0;
   #addedCount = 0;
   #addedBytes = 0;
 
@@ -55,12 +57,13 @@ export class PendingTimers {
   /** Call it before each entry. The timers of one entry count from the same time. */
   begin(): void {
     this.#start = null;
+    this.#refusedWeight = 0;
   }
 
   /** Notes the changes of a run, and returns them as the log stores them. Or it refuses them. */
   add(run: number, group: number, { changes: wanted, byLeader }: RunTimers): Timer[] | Omit<RunError, 'run'> {
     const weight = Math.max(0, this.#options.state.timers.weightOf(group) - LIGHT_WEIGHT);
-    if (weight > 0 && this.#weight >= WEIGHT_MAX && !byLeader) return TOO_HEAVY;
+    if (weight > 0 && this.#weight + this.#refusedWeight >= WEIGHT_MAX && !byLeader) return TOO_HEAVY;
     if (wanted.some(({ cancel, atMs }) => !cancel && atMs === 0)) {
       this.#start ??= timerStart(this.#options.clock);
       if (this.#start === null) return NO_TIME;
@@ -75,8 +78,10 @@ export class PendingTimers {
     const addedBytes = timerBytes(timers) - timerBytes(before);
     const flight = { run, group, timers, weight, addedCount: timers.length - before.length, addedBytes };
     const excess = this.#excess(flight);
-    if (excess !== null)
+    if (excess !== null) {
+      this.#refusedWeight += weight;
       return { code: 'TOO_MANY_TIMERS', message: `${excess}; cancel timers, or wait until some have fired` };
+    }
     this.#flights.push(flight);
     this.#newest.set(group, flight);
     this.#weight += flight.weight;

@@ -167,3 +167,15 @@ test('bounds the long lists that are rewritten at once, but lets short ones and 
   expect([status[120], status[140]]).toEqual([RUN_STORED, RUN_STORED]);
   expect(codeOf(await done(setup, propose(setup, runs.slice(120))))).toBe('stored');
 });
+
+test('counts the long lists of refused runs too', async () => {
+  const setup = await leading();
+  const runs = (count: number, prefix: string) =>
+    Array.from({ length: 140 }, (_, group) => ({
+      group: `g${group}`,
+      changes: Array.from({ length: count }, (_, at) => set(`${prefix}${at}`, 50_000)),
+    }));
+  await commit(setup, runs(256, ''));
+  const { errors } = receipt(await done(setup, propose(setup, runs(1, 'more'))));
+  expect([errors[0]?.code, errors[139]?.code]).toEqual(['TOO_MANY_TIMERS', 'OVERLOADED']);
+});
