@@ -32,6 +32,7 @@ export {
   openPartition,
   type RecordSource,
 } from './partition/index.ts';
+export { FLAG_POSTPONED } from './partition/state/subscription-rows.ts';
 export { callPeer } from './peer/call.ts';
 export { defaultPeerCallLimits, FramedPeerCalls } from './peer/peer-calls.ts';
 export { openLog } from './runtime/log.ts';

@@ -36,6 +36,8 @@ export interface MemoryNode extends Pick<broker.OpenNode, 'api' | 'caller'> {
   delivered(): number;
   /** The dispatchers of all subscriptions in all partitions. */
   dispatchers(): broker.SubscriptionDispatcher[];
+  /** When the first timer of a group is due, on the virtual clock. Infinity: none can fire. */
+  nextDue(): number;
 }
 
 /** Starts a node on these files. When `killed` aborts, none of its timers fires any more. */
@@ -62,13 +64,16 @@ export async function startMemoryNode(
   // Nobody runs this list: without timers, a node does nothing and holds no resources.
   const stops = new broker.StopList(() => {});
   const machine = { storage, links: NO_LINKS, random, token: () => `${random()}` };
-  const { api, caller, meta, partitions } = await broker.openNode(options, stops, machine);
+  const { api, caller, meta, partitions, state } = await broker.openNode(options, stops, machine);
   while (!meta.ready) await new Promise<void>((resolve) => clock.after(1, resolve));
+  const dueIn = (one: broker.Partition): number =>
+    state.topicById(one.topic)?.holdTimers ? Infinity : (one as broker.OpenPartition).state.timers.firstDue;
   return {
     api,
     caller,
     killed,
     delivered: () => api.consumed.delivered,
+    nextDue: () => Math.min(...[...partitions.all()].map(dueIn)) - time.wallTime() + time.now(),
     dispatchers: () => [...partitions.all()].flatMap(dispatchersOf),
   };
 }
@@ -81,7 +86,7 @@ function nodeOptions(time: VirtualClock, killed: AbortSignal): broker.NodeOption
     now: () => time.now(),
     wallTime: () => time.wallTime(),
     after: (milliseconds, run) =>
-      time.after(milliseconds, whileAlive(run), milliseconds <= COLLECTING_MILLISECONDS_MAX),
+      time.after(milliseconds, whileAlive(run), milliseconds <= COLLECTING_MILLISECONDS_MAX && 'weakly'),
     soon: (run) => time.soon(whileAlive(run)),
   };
   const environment = {

@@ -6,11 +6,13 @@ import { SeriatimError } from '@seriatim/client';
 import { invalid } from './faults.ts';
 import type { MemoryNode } from './memory-node.ts';
 import type { VirtualClock } from './virtual-clock.ts';
-import { groupName, waitingGroup } from './waiting-group.ts';
+import { delaysOf, groupName, waitingGroup } from './waiting-group.ts';
 
 /** A timer may be late by this fraction of the time since the last delivery. */
 const LATE_FRACTION = 0.05;
-/** But it is never later than this fraction of a lease, so that consumers can extend in time. */
+/** Replaces it before a group's timer or a postponement, because those can recur many times. */
+const RECURRING_FRACTION = 30;
+/** A timer is never later than this fraction of a lease, so that consumers can extend in time. */
 const LEASE_FRACTION = 0.1;
 /** `drain` lets time pass in such steps while no retry is planned, in milliseconds. */
 const STEP_MILLISECONDS = 250;
@@ -38,6 +40,8 @@ export class Pacer {
     this.#node = node;
     this.#handlerMillisecondsMax = handlerMillisecondsMax;
     clock.isSlowed = () => this.#isWorking();
+    // Otherwise a handler that always asks for a short wait would keep the clock running for ever.
+    clock.weakLimit = () => Math.min(this.#nextDue(), this.#nextEnd('postponed'));
   }
 
   /** See {@link TestBroker.advance}. */
@@ -45,15 +49,18 @@ export class Pacer {
     const clock = this.#clock;
     await this.#awaitHandlers();
     const end = clock.now() + milliseconds;
-    for (let deliveredAt = clock.now(); clock.now() < end; ) {
+    // The node fires at a limited rate, so the last due timers can take a little longer.
+    const isFiring = () => this.#nextDue() <= end && clock.now() < end + STUCK_MILLISECONDS_MAX;
+    for (let deliveredAt = clock.now(); clock.now() < end || isFiring(); ) {
       const delivered = this.#node()?.delivered();
       // The node ticks many times a second. Without growing steps, a week would take minutes.
       const step = Math.min(
-        (clock.now() - deliveredAt) * LATE_FRACTION,
+        (clock.now() - (end - milliseconds)) * LATE_FRACTION,
+        (clock.now() - deliveredAt) * (clock.weakLimit() <= end ? RECURRING_FRACTION : LATE_FRACTION),
         this.#shortestLease() * LEASE_FRACTION,
       );
-      const latest = Math.min(clock.now() + Math.floor(step), this.#nextRetry());
-      clock.jumpTo(Math.min(end, Math.max(clock.nextTime, latest)));
+      const latest = Math.min(clock.now() + Math.floor(step), this.#nextRetry(), this.#nextDue());
+      clock.jumpTo(Math.min(Math.max(end, clock.now() + 1), Math.max(clock.nextTime, latest)));
       await this.#awaitHandlers();
       if (this.#node()?.delivered() !== delivered) deliveredAt = clock.now();
     }
@@ -69,23 +76,26 @@ export class Pacer {
     // The test may have released a handler that hung.
     this.#seen = new WeakMap();
     const now = () => ({ virtual: clock.now(), real: performance.now() });
+    const unsettled = () => this.#served().map(({ totals }) => totals.unsettled);
     for (let moved = now(); ; ) {
-      await this.#awaitHandlers();
+      await this.advance(0);
       for (const dispatcher of this.#dispatchers()) {
         const [late] = this.#leases([dispatcher]);
         if (late !== undefined) throw this.#tooSlow(dispatcher, late);
       }
-      const delivered = this.#node()?.delivered();
+      const before = unsettled();
       const waiting = await waitingGroup(this.#served());
       if (waiting === undefined) return;
-      const untilRetry = this.#nextRetry() - clock.now();
+      const untilRetry = this.#nextEnd('failed') - clock.now();
+      if (Number.isFinite(untilRetry) && this.#nextDue() <= clock.now() + untilRetry)
+        throw invalid(`drain: a timer would fire while ${waiting} waits; use advance to let that time pass`);
       if (Number.isFinite(untilRetry)) await this.advance(Math.max(1, untilRetry));
       else if (clock.now() - moved.virtual < STUCK_MILLISECONDS_MAX) await this.advance(STEP_MILLISECONDS);
       // A consumer may be busy without a lease, for example after its acknowledgement.
       else if (performance.now() - moved.real < this.#handlerMillisecondsMax) await sleep(1);
       else
         throw new SeriatimError('DEADLINE', `drain: no consumer takes ${waiting}; has the consumer stopped?`);
-      if (Number.isFinite(untilRetry) || this.#node()?.delivered() !== delivered) moved = now();
+      if (Number.isFinite(untilRetry) || `${unsettled()}` !== `${before}`) moved = now();
     }
   }
 
@@ -128,9 +138,18 @@ export class Pacer {
     return all.filter((dispatcher) => served.has(idOf(dispatcher)));
   }
 
-  /** When the next back-off ends. Infinity: no group waits for one. */
+  /** When the next back-off or postponement ends. Infinity: no group waits for one. */
   #nextRetry(): number {
     return Math.min(...this.#served().map(({ groups }) => groups.delays.nextTime));
+  }
+
+  #nextEnd(cause: 'failed' | 'postponed'): number {
+    const delays = this.#served().flatMap((dispatcher) => delaysOf(dispatcher, cause));
+    return delays.reduce((first, [, end]) => Math.min(first, end), Number.POSITIVE_INFINITY);
+  }
+
+  #nextDue(): number {
+    return this.#node()?.nextDue() ?? Number.POSITIVE_INFINITY;
   }
 
   #tooSlow(dispatcher: SubscriptionDispatcher, { group }: Lease): SeriatimError {

@@ -107,7 +107,7 @@ export class TestBroker {
     return this.#cluster;
   }
 
-  /** The broker's time, in milliseconds since 1970. It starts at the real time. */
+  /** The broker's time, in milliseconds since 1970. It starts at the real time. Use it for `at`. */
   get now(): number {
     return this.#clock.wallTime();
   }
@@ -115,15 +115,17 @@ export class TestBroker {
   /**
    * Lets time pass: milliseconds, or a text such as `500ms`, `30s`, `5m`, `24h` or `7d`. It waits
    * for the handlers that run before and meanwhile. So `advance(0)` handles what is ready now.
+   * Each timer fires at its due time.
    */
   async advance(time: Duration): Promise<void> {
     await this.#pacer.advance(readTimeOption(`${TIME(time, 'time')}`) as number);
   }
 
   /**
-   * Lets time pass until each message is handled, or its group is parked or paused. It ignores
-   * subscriptions without a consumer. Throws INVALID_ARGUMENT if there is no consumer at all, and
-   * DEADLINE if a handler hangs or a consumer takes no messages.
+   * Lets time pass until each message is handled, or its group is parked, paused or postponed. It
+   * ignores subscriptions without a consumer, and timers that are not due. Throws INVALID_ARGUMENT
+   * if there is no consumer at all, or if a timer would fire before a retry. Throws DEADLINE
+   * if a handler hangs or a consumer takes no messages.
    */
   async drain(): Promise<void> {
     await this.#restarted;

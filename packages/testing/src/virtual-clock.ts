@@ -6,6 +6,7 @@ const BUSY_TURNS_MAX = 200;
 
 interface Timer {
   readonly at: number;
+  readonly isWeak: boolean;
   readonly run: () => void;
 }
 
@@ -16,6 +17,8 @@ interface Timer {
 export class VirtualClock {
   /** While this returns true, time that passes by itself is no faster than real time. */
   isSlowed: () => boolean = () => false;
+  /** A timer that holds the clock `weakly` does not take it to this time. */
+  weakLimit: () => number = () => Number.POSITIVE_INFINITY;
   readonly #startedAt = Date.now();
   #now = 0;
   #end = Number.POSITIVE_INFINITY;
@@ -47,11 +50,12 @@ export class VirtualClock {
    * Runs `run` after so many milliseconds. With `holds`, time passes by itself until then. The
    * returned function cancels the timer.
    */
-  after(milliseconds: number, run: () => void, holds: boolean): () => void {
-    const release = holds ? this.hold() : () => {};
+  after(milliseconds: number, run: () => void, holds: boolean | 'weakly'): () => void {
+    const release = holds === true ? this.hold() : () => {};
     const timer = {
       // Whole milliseconds, so that rounding errors can't make a timer fire too early.
       at: this.#now + Math.max(0, Math.ceil(milliseconds)),
+      isWeak: holds === 'weakly',
       run: (): void => {
         release();
         run();
@@ -116,7 +120,8 @@ export class VirtualClock {
   #step(hasWaited = false): void {
     this.#isRunning = false;
     const timer = this.#timers[0];
-    const isDue = timer !== undefined && timer.at <= (this.#holds > 0 ? this.#end : this.#now);
+    const isHeld = this.#holds > 0 || this.#timers.some(({ at, isWeak }) => isWeak && at < this.weakLimit());
+    const isDue = timer !== undefined && timer.at <= (isHeld ? this.#end : this.#now);
     if (!isDue || (this.#ready > 0 && ++this.#busyTurns <= BUSY_TURNS_MAX)) {
       if (this.#ready > 0) this.#wake();
       else for (const resolve of this.#waiters.splice(0)) resolve();

@@ -1,4 +1,9 @@
-import { explainGroup, type SubscriptionDispatcher, subscriptionLag } from '@seriatim/broker/internal';
+import {
+  explainGroup,
+  FLAG_POSTPONED,
+  type SubscriptionDispatcher,
+  subscriptionLag,
+} from '@seriatim/broker/internal';
 import {
   GROUP_STATE_DRAINED,
   GROUP_STATE_MOVING,
@@ -11,7 +16,7 @@ const RESTING: readonly number[] = [GROUP_STATE_DRAINED, GROUP_STATE_PARKED, GRO
 /** A dispatcher's key for the messages without a group. */
 const NO_GROUP = 0;
 
-/** Names a group whose messages a consumer can still get without an operator, if there is one. */
+/** Names a group with messages that is not postponed and needs no operator, if there is one. */
 export async function waitingGroup(
   dispatchers: readonly SubscriptionDispatcher[],
 ): Promise<string | undefined> {
@@ -21,14 +26,26 @@ export async function waitingGroup(
     // Each parked or paused group has a row. Ask for one group more than there are rows. Then the
     // result includes a waiting group, if there is one.
     const { top } = await subscriptionLag(dispatcher, dispatcher.progress.rows.count + 1);
-    for (const { group, state } of top) groups.push({ name: groupName(dispatcher, group), state });
-    groups.push({ name: groupName(dispatcher, ''), state: (await explainGroup(dispatcher, NO_GROUP)).state });
+    const ungrouped = { group: '', state: (await explainGroup(dispatcher, NO_GROUP)).state };
+    const postponed = new Set(delaysOf(dispatcher, 'postponed').map(([key]) => dispatcher.state.nameOf(key)));
+    for (const { group, state } of [...top, ungrouped])
+      groups.push({
+        name: groupName(dispatcher, group),
+        state: postponed.has(group) ? GROUP_STATE_PAUSED : state,
+      });
   }
   // A group that has moved waits for its earlier partition, so that one decides.
   const resting = new Set(groups.filter(({ state }) => RESTING.includes(state)).map(({ name }) => name));
   const waits = ({ name, state }: (typeof groups)[number]): boolean =>
     state === GROUP_STATE_MOVING ? !resting.has(name) : !RESTING.includes(state);
   return groups.find(waits)?.name;
+}
+
+/** The keys of the groups that are delayed for this cause, each with the end of its delay. */
+export function delaysOf(one: SubscriptionDispatcher, cause: 'failed' | 'postponed'): [number, number][] {
+  const { rows } = one.progress;
+  const causeOf = (key: number) => (rows.flags(rows.find(key)) & FLAG_POSTPONED ? 'postponed' : 'failed');
+  return [...one.groups.delays.ends].filter(([key]) => causeOf(key) === cause);
 }
 
 /** Names a group for people. */

@@ -12,6 +12,11 @@ export class DelayHeap {
     return this.#times[0] ?? Number.POSITIVE_INFINITY;
   }
 
+  /** The end of each delay, by the group's key. */
+  get ends(): ReadonlyMap<number, number> {
+    return this.#waits;
+  }
+
   /** When the group's delay ends, or undefined if the group is not delayed. */
   get(key: number): number | undefined {
     return this.#waits.get(key);
