@@ -1,6 +1,6 @@
 /**
  * Order processing: each order is a message group, so its events are handled in the order they
- * happened, while orders go in parallel.
+ * happened, while orders go in parallel. A timer ends each order that is not paid in time.
  *
  *   npm start -- --no-demo     (in another terminal)
  *   node examples/orders.mjs
@@ -13,6 +13,7 @@ const endpoints = (process.env['SERIATIM_ENDPOINTS'] ?? '127.0.0.1:7101,127.0.0.
 const topic = `orders-${Date.now()}`;
 const orders = 200;
 const steps = ['created', 'paid', 'packed', 'shipped', 'delivered'];
+const abandoned = 20;
 
 const cluster = new Cluster({ endpoints });
 await cluster.admin.topics.create({ name: topic, partitions: 8, replicas: 3 });
@@ -22,12 +23,18 @@ const producer = cluster.producer();
 const started = performance.now();
 /** @type {Promise<unknown>[]} */
 const sent = [];
-for (const step of steps) {
-  for (let order = 0; order < orders; order++) {
-    const value = JSON.stringify({ order, step });
-    sent.push(producer.sendSingleOrderedMessage(topic, `order-${order}`, undefined, value));
-  }
+/** @param {string} group @param {string} value @param {import('seriatim').Timers} [timers] */
+const send = (group, value, timers) => sent.push(producer.send(topic, { group, value, timers }));
+for (let order = 0; order < orders; order++) {
+  const group = `order-${order}`;
+  send(group, 'created', { unpaid: { after: '15m', value: 'expired' } });
+  // The payment and the cancel are stored together, so `expired` can never follow `paid`.
+  send(group, 'paid', { unpaid: null });
+  for (const step of steps.slice(2)) send(group, step);
 }
+// Nobody pays these orders. Their timeout is short, so that you need not wait.
+for (let order = 0; order < abandoned; order++)
+  send(`abandoned-${order}`, 'created', { unpaid: { after: '1s', value: 'expired' } });
 await Promise.all(sent);
 const seconds = (performance.now() - started) / 1000;
 await producer.close();
@@ -37,18 +44,25 @@ await producer.close();
  */
 const progress = new Map();
 let wrong = 0;
-for await (const message of cluster.reader().read({ topic, untilEnd: true })) {
-  const { step } = JSON.parse(message.value.toString());
+let expired = 0;
+let unread = sent.length + abandoned;
+for await (const message of cluster.reader().read({ topic })) {
+  const step = message.value.toString();
   const expected = progress.get(message.group) ?? 0;
-  if (steps[expected] !== step) {
+  if (message.timer?.name === 'unpaid' && steps[expected] === 'paid') expired++;
+  else if (steps[expected] !== step) {
     wrong++;
     console.error(`${message.group}: ${step} came where ${steps[expected]} was expected`);
   }
   progress.set(message.group, expected + 1);
+  if (--unread === 0) break;
 }
+const { total } = await cluster.admin.timers.list(topic);
 cluster.close();
 
 const delivered = [...progress.values()].filter((done) => done === steps.length).length;
-console.log(`${sent.length} events of ${orders} orders stored in ${seconds.toFixed(2)} s`);
-console.log(`${delivered} orders delivered, ${wrong} events out of order`);
-if (wrong > 0 || delivered !== orders) process.exitCode = 1;
+console.log(`${sent.length} events of ${orders + abandoned} orders stored in ${seconds.toFixed(2)} s`);
+console.log(
+  `${delivered} orders delivered, ${expired} expired, ${wrong} events out of order, ${total} timers left`,
+);
+if (wrong > 0 || delivered !== orders || expired !== abandoned || total > 0) process.exitCode = 1;

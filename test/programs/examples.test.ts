@@ -21,8 +21,10 @@ async function run(example: string): Promise<string> {
 }
 
 describe('the example of', () => {
-  it('orders finds every event in its order', async () => {
-    expect(await run('orders')).toMatch(/200 orders delivered, 0 events out of order/);
+  it('orders finds every event in its order, and only unpaid orders expire', async () => {
+    expect(await run('orders')).toMatch(
+      /200 orders delivered, 20 expired, 0 events out of order, 0 timers left/,
+    );
   });
   it('transfers finds every balance to follow from the one before', async () => {
     expect(await run('transfers')).toMatch(/0 balances wrong; the accounts hold 50000 together/);

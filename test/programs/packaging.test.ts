@@ -268,17 +268,17 @@ describe('all packages in one project', () => {
     }
   });
 
-  it('passes the tests that the README and the guide of the test broker show', async () => {
+  it('passes the tests that the README and the guides show', async () => {
     const tools = [`zod@${dependencies.zod}`, `vitest@${devDependencies.vitest}`];
     await run('npm', ['install', ...tools, '--no-audit', '--no-fund', '--prefer-offline'], project);
-    const pages = ['README.md', 'docs/guides/testing.md'].map((page) =>
+    const pages = ['README.md', 'docs/guides/testing.md', 'docs/guides/timers.md'].map((page) =>
       readFileSync(join(repository, page), 'utf8'),
     );
     const tests = pages.join('').matchAll(/^```ts\n(import \{ TestBroker \}.*?)^```$/gms);
     for (const [index, [, code = '']] of [...tests].entries())
       writeFileSync(join(project, `page-${index}.test.ts`), code);
     const report = await run(tool('vitest', project), ['run', '--reporter', 'json'], project);
-    expect(JSON.parse(report)).toMatchObject({ numPassedTests: 2, success: true });
+    expect(JSON.parse(report)).toMatchObject({ numPassedTests: 3, success: true });
   });
 
   /** Starts an installed command, uses its node and its console, and stops it. */
