@@ -23,8 +23,14 @@ export const PROTOCOL_TARGETS: readonly Target[] = [
   walked('ordered-walker', 'OrderedProduceRequest', (bytes) => walker.orderedProduce(bytes), [
     { topic: 't', messages: [message] },
     {
+      topic: 't',
+      messages: [message],
+      timers: [{ group: 'aü', name: 'n', afterMs: 5, message: { value: Buffer.of(1) } }],
+    },
+    {
       ...filledMessage('OrderedProduceRequest'),
       runLengths: [2],
+      timers: [{ group: 'aü', name: 'n', cancel: true }],
       messages: [message, { messageGroup: 'aü' }],
     },
   ]),
@@ -81,6 +87,13 @@ function walked(
         strictEqual(read?.messageGroup, group.toString());
         return read;
       });
+      if ('timers' in fields) {
+        const changes = (fields.timers ?? []) as readonly protocol.TimerChange[];
+        fields.timers = changes.map((one) => ({
+          ...one,
+          message: one.message && referenceDecode('Message', one.message),
+        }));
+      }
       deepStrictEqual({ ...fields, messages }, referenceDecode(type, bytes));
     },
   });

@@ -69,9 +69,9 @@ export function smallMethod<Request, Response>(
       return refusal as Request;
     }
   };
-  // An older node refuses a switch that it does not know, even if the switch is off.
+  // An older node refuses a field that it does not know, even if the field is false or 0.
   const requestSerialize = (request: Request): Buffer => {
-    const fields = Object.entries(request as object).filter(([, value]) => value !== false);
+    const fields = Object.entries(request as object).filter(([, value]) => value !== false && value !== 0);
     return loaded.requestSerialize(Object.fromEntries(fields) as Request);
   };
   return { ...loaded, requestSerialize, requestDeserialize };

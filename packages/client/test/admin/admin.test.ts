@@ -1,5 +1,5 @@
 import type { SmallCalls } from '@seriatim/protocol';
-import { RefusalError } from '@seriatim/protocol';
+import { brokerService, RefusalError } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
 import { Admin } from '../../src/admin/admin.ts';
 import { Cluster } from '../../src/cluster.ts';
@@ -147,4 +147,9 @@ describe('Admin', () => {
     expect(() => new Admin({ endpoints: [] })).toThrow(/endpoints: none/);
     expect(() => new Admin({ endpoints: ['nonsense'] })).toThrow(/"nonsense" is not host:port/);
   });
+});
+
+it('sends holdTimers only if it is set, because a released node refuses the field', () => {
+  const sent = (holdTimers: number) => brokerService.CreateTopic.requestSerialize({ holdTimers } as never);
+  expect([sent(0), sent(1)].map((bytes) => bytes.toString('hex'))).toEqual(['', '5001']);
 });

@@ -83,6 +83,7 @@ const SETTLING = {
   ackAndWait: none,
   nack: now(() => ({ options: { delay: 10, reason: 'failed' } })),
   reject: now(() => ({ reason: 'failed' })),
+  postpone: now(() => ({ delay: 1_000, reason: 'busy' })),
   extend: now(() => ({ milliseconds: 1_000 })),
 };
 
