@@ -68,7 +68,7 @@ export interface ConsumedMessage extends StoredMessage {
    */
   reject(reason?: unknown): boolean;
   /**
-   * As {@link nack} with a delay from 1 ms to 24 hours, but it counts no failure: `attempt` does
+   * As {@link nack} with a delay of up to 24 hours, but it counts no failure: `attempt` does
    * not rise, and the group is never parked for it. A cluster below feature level 8 can't postpone.
    * The consumer then sends a `nack` with this delay, which counts as a failure.
    */

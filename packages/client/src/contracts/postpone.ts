@@ -1,5 +1,5 @@
 import { NACK_DELAY_MILLISECONDS_MAX } from '@seriatim/protocol';
-import { type Duration, fromDuration, wholeNumber } from './arguments.ts';
+import { accepting, type Duration, fromDuration } from './arguments.ts';
 import { isError, reasonOf } from './reason.ts';
 
 /** All copies of this package share the symbol, but each has its own class. */
@@ -14,7 +14,7 @@ export class Postpone extends Error {
   /** How long the group waits. */
   declare readonly delayMilliseconds: number;
 
-  /** Throws INVALID_ARGUMENT unless `delay` is from 1 ms to 24 hours. `reason` is for people. */
+  /** Throws INVALID_ARGUMENT unless `delay` is a time up to 24 hours. `reason` is for people. */
   constructor(delay: Duration, reason: unknown = '', options: { readonly cause?: unknown } = {}) {
     super(reasonOf(reason), options);
     this.name = 'Postpone';
@@ -25,6 +25,11 @@ export class Postpone extends Error {
 
 export const isPostpone = (error: unknown): error is Postpone => isError(error) && BRAND in error;
 
-/** Checks the delay of a postponement, and returns its milliseconds. */
+const checkDelay = accepting<number>(
+  'a time to postpone by, at most 24 hours',
+  (value) => typeof value === 'number' && value <= NACK_DELAY_MILLISECONDS_MAX,
+);
+
+/** Returns whole milliseconds, from 1. A computed delay may be a fraction, or already over. */
 export const postponeDelay = (delay: unknown): number =>
-  wholeNumber(1, NACK_DELAY_MILLISECONDS_MAX)(fromDuration(delay, 'delay'), 'delay');
+  Math.max(1, Math.ceil(checkDelay(fromDuration(delay, 'delay'), 'delay')));

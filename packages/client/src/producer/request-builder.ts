@@ -191,6 +191,8 @@ export class RequestBuilder {
     const { order } = segment.call;
     const messages = order.messages as EncodedMessages;
     const whole = order.expectedSequence !== undefined;
+    // An order with waiters combines single messages of many calls.
+    const isOneCall = force && order.waiters === undefined;
     const writer = this.#writer;
     const { encodedGroup } = lane;
     let index = segment.head;
@@ -200,7 +202,7 @@ export class RequestBuilder {
       if (this.full && !must) break;
       const timers = messages.timers?.get(index);
       if (timers !== firstTimers && !must) {
-        if (!mayJoin(firstTimers, timers, force) || !this.#fitsChanges(timers?.count ?? 0)) break;
+        if (!mayJoin(firstTimers, timers, isOneCall) || !this.#fitsChanges(timers?.count ?? 0)) break;
       }
       const size = messages.size(index, encodedGroup) + (timers?.bytes.length ?? 0);
       if (writer.length + size > this.#bytesMax && writer.length > 0 && !must) break;

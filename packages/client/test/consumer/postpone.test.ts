@@ -4,7 +4,11 @@ import { fakeMessage } from '../../src/consumer/fake-message.ts';
 import { isPostpone, Postpone } from '../../src/contracts/postpone.ts';
 import { setUp } from './consumer-setup.ts';
 
-it.each([0, -1, 1.5, Number.NaN, 86_400_001, '25h', '30', undefined])('refuses the delay %s', (delay) => {
+it('rounds a computed delay up, to at least 1 ms', () => {
+  expect([0, -5, 1.5].map((delay) => new Postpone(delay).delayMilliseconds)).toEqual([1, 1, 2]);
+});
+
+it.each([Number.NaN, 86_400_001, '25h', '30', undefined])('refuses the delay %s', (delay) => {
   const refusal = expect.objectContaining({
     code: 'INVALID_ARGUMENT',
     message: expect.stringContaining('delay'),
