@@ -223,9 +223,7 @@ func (e *Error) Error() string        { return fmt.Sprintf("%s (%s): %s", e.Code
 func (e *Error) Is(target error) bool { return target == e.Code }
 func (e *Error) Unwrap() error        { return e.cause }
 func (e *Error) retryable() bool      { return slices.Contains(retryableCodes, string(e.Code)) }
-func (e *Error) badInput() bool {
-	return status.Code(e) == codes.InvalidArgument || e.Code == "UNSUPPORTED"
-}
+func (e *Error) badInput() bool       { return status.Code(e) == codes.InvalidArgument }
 func (e Error) with(o Outcome) *Error { e.Outcome = o; return &e }
 
 var retryableCodes = strings.Fields(`TOPIC_NOT_READY NOT_LEADER NO_LEADER NO_META_LEADER

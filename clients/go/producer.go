@@ -11,7 +11,6 @@ import (
 	"unicode/utf8"
 
 	wire "google.golang.org/protobuf/encoding/protowire"
-	"google.golang.org/protobuf/proto"
 	pb "seriatim.invalid/seriatim/seriatimpb"
 )
 
@@ -83,34 +82,22 @@ func (p *Producer) Send(topic string, messages []Message, options ...SendOption)
 	for _, option := range options {
 		option(f)
 	}
-	if len(messages) == 0 || !validName(topic) || f.expected >= neverSequence || f.timersOnly && f.timers == nil {
-		return nil, refusal("INVALID_ARGUMENT", "a send needs a topic, something to send, and a sequence below 2^53 - 2")
+	if len(messages) == 0 || !validName(topic) || f.expected >= neverSequence {
+		return nil, refusal("INVALID_ARGUMENT", "a send needs a topic, messages, and a sequence below 2^53 - 2")
 	}
-	encoded, bytes := make([]entry, len(messages)), 0
-	f.ownRun = f.expected != 0 || f.timers != nil
+	encoded, bytes := make([][]byte, len(messages)), 0
 	for at, m := range messages {
-		if !validName(m.Group) {
-			return nil, refusal("INVALID_GROUP", "the group %.300q is not 1 to 256 bytes of UTF-8", m.Group)
-		} else if encoded[at].bytes, err = m.encode(int(p.limits.MessageBytesMax)); err != nil {
+		if encoded[at], err = m.encode(int(p.limits.MessageBytesMax)); err != nil {
 			return nil, err
-		} else if f.ownRun && m.Group != messages[0].Group {
-			return nil, refusal("INVALID_ARGUMENT", "with an expected sequence or timers, send to only one group")
+		} else if f.expected != 0 && m.Group != messages[0].Group {
+			return nil, refusal("INVALID_ARGUMENT", "with an expected sequence, send to only one group")
 		}
-		encoded[at].future, encoded[at].index, encoded[at].size = f, at, len(encoded[at].bytes)
-		bytes += encoded[at].size
-	}
-	for _, timer := range f.timers {
-		change, err := timer.encode(messages[0].Group, f.timersOnly, int(p.limits.MessageBytesMax))
-		if err != nil {
-			return nil, err
-		}
-		head, size := &encoded[0], proto.Size(change)+framingBytes
-		head.timers, head.size, bytes = append(head.timers, change), head.size+size, bytes+size
+		bytes += len(encoded[at])
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	needed := bytes + len(messages)*overheadBytes
-	fits := max(len(messages), len(f.timers)) <= int(p.limits.RequestMessagesMax) && bytes <= int(p.limits.RequestBytesMax)
+	fits := len(messages) <= int(p.limits.RequestMessagesMax) && bytes <= int(p.limits.RequestBytesMax)
 	halted := slices.IndexFunc(messages, func(m Message) bool { return p.halted[groupKey{topic, m.Group}] != nil })
 	overtakes := func(m Message) bool { g := p.groups[groupKey{topic, m.Group}]; return g != nil && g.unreported > 0 }
 	switch {
@@ -120,7 +107,7 @@ func (p *Producer) Send(topic string, messages []Message, options ...SendOption)
 		return nil, earlierFailed(p.halted[groupKey{topic, messages[halted].Group}])
 	case slices.ContainsFunc(messages, overtakes):
 		return nil, refusal(ErrEarlierFailed, "an earlier send has failed in this group, and is not done yet")
-	case needed > p.config.BufferBytesMax || f.ownRun && !fits:
+	case needed > p.config.BufferBytesMax || f.expected != 0 && !fits:
 		return nil, refusal("BATCH_TOO_LARGE", "split this send of %d messages and %d bytes", len(messages), bytes)
 	case p.bufferBytes+len(p.halted)*overheadBytes+needed > p.config.BufferBytesMax:
 		return nil, refusal(ErrBufferFull, "the buffer of %d bytes is full", p.config.BufferBytesMax)
@@ -137,7 +124,7 @@ func (p *Producer) Send(topic string, messages []Message, options ...SendOption)
 			g = &group{groupKey: groupKey{topic, m.Group}}
 			p.groups[g.groupKey] = g
 		}
-		g.queue = append(g.queue, encoded[at])
+		g.queue = append(g.queue, entry{encoded[at], f, at})
 		if g.phase == idle {
 			p.schedule(g)
 		}
@@ -194,9 +181,6 @@ func (p *Producer) Close() {
 // Future is the result of one send.
 type Future struct {
 	expected         uint64 // The sequence that the first message must get. 0: any.
-	timers           []Timer
-	timersOnly       bool // Its one message is a placeholder.
-	ownRun           bool // The broker accepts or refuses it whole, so it shares its run with no other send.
 	deadline         time.Time
 	receipts         []Receipt
 	failed           []*group     // For each message that has failed.
@@ -237,7 +221,9 @@ func (m *Message) encode(bytesMax int) ([]byte, error) {
 			return nil, refusal("INVALID_MESSAGE", "give at most 64 headers, named by 1 to 256 bytes of UTF-8")
 		}
 	}
-	if len(b) > bytesMax {
+	if !validName(m.Group) {
+		return nil, refusal("INVALID_GROUP", "the group %.300q is not 1 to 256 bytes of UTF-8", m.Group)
+	} else if len(b) > bytesMax {
 		return nil, refusal("MESSAGE_TOO_LARGE", "a message has %d bytes, the limit is %d", len(b), bytesMax)
 	}
 	return b, nil

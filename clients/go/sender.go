@@ -36,7 +36,6 @@ type run struct {
 	length, bytes int
 	timeouts      int // Each makes the deadline of the next attempt longer.
 	expected      uint64
-	timersOnly    bool
 	runsMax       int // After a refused request, this limit helps to find the bad run. 0: none.
 	began         time.Time
 	unknown       bool // An attempt might have stored it.
@@ -47,8 +46,6 @@ type entry struct {
 	bytes  []byte
 	future *Future // Nil after the message has got its result.
 	index  int
-	timers []*pb.TimerChange // The first message of a send has its changes.
-	size   int               // Of the bytes and the timers.
 }
 
 // resolve gives a queued message its result. The last result of a send ends its future.
@@ -86,7 +83,7 @@ func (p *Producer) schedule(groups ...*group) {
 
 func (p *Producer) remove(g *group, from, to int) {
 	for _, e := range g.queue[from:to] {
-		p.bufferBytes -= e.size + overheadBytes
+		p.bufferBytes -= len(e.bytes) + overheadBytes
 	}
 	if g.queue = slices.Delete(g.queue, from, to); from == 0 {
 		g.run = run{}
@@ -186,16 +183,16 @@ func (p *Producer) takeGroups() (taken []*group, bytes int) {
 	return taken, bytes
 }
 
-// formRun takes one send with an expected sequence or timers, or as many other messages as fit.
+// formRun takes one send with an expected sequence, or as many other messages as fit.
 func (g *group) formRun(messagesMax, bytesMax int) {
 	for at, e := range g.queue {
-		head, bytes := g.queue[0].future, g.bytes+e.size+framingBytes
-		fits := !head.ownRun && !e.future.ownRun && at < messagesMax && bytes <= bytesMax
-		inseparable := at == 0 || head.ownRun && e.future == head
+		head, bytes := g.queue[0].future, g.bytes+len(e.bytes)+framingBytes
+		fits := head.expected == 0 && e.future.expected == 0 && at < messagesMax && bytes <= bytesMax
+		inseparable := at == 0 || head.expected != 0 && e.future == head
 		if !fits && !inseparable {
 			break
 		}
-		g.length, g.bytes, g.expected, g.timersOnly = at+1, bytes, head.expected, head.timersOnly
+		g.length, g.bytes, g.expected = at+1, bytes, head.expected
 	}
 }
 
@@ -205,7 +202,7 @@ func newRequest(groups []*group, bytes int) *request {
 	for _, g := range groups {
 		g.phase, g.began = flying, cmp.Or(g.began, time.Now())
 		r.RunLengths, r.RunSequences = append(r.RunLengths, uint32(g.length)), append(r.RunSequences, g.stored+1)
-		r.RunExpectedSequences, r.Timers = append(r.RunExpectedSequences, g.expected), append(r.Timers, g.queue[0].timers...)
+		r.RunExpectedSequences = append(r.RunExpectedSequences, g.expected)
 		for _, e := range g.queue[:g.length] {
 			field = appendField(field, 15, e.bytes)
 		}
@@ -261,8 +258,7 @@ func (r *request) disarmLateRuns(ctx context.Context, broker pb.BrokerClient) er
 		}
 	}
 	for at, g := range r.groups {
-		ageMs := uint64(time.Since(g.began).Milliseconds()) // Retention keeps no placeholder.
-		if atRisk(g) && ageMs >= idleMs/2 && (g.timersOnly || ageMs >= keptMs/2) {
+		if atRisk(g) && uint64(time.Since(g.began).Milliseconds()) >= max(idleMs, keptMs)/2 {
 			r.RunExpectedSequences[at] = neverSequence
 		}
 	}

@@ -41,20 +41,6 @@ type rejection struct{ error }
 // Reject marks a handler's error as permanent: the subscription's poison policy applies at once.
 func Reject(reason error) error { return rejection{cmp.Or(reason, errors.New("rejected"))} }
 
-type postponement struct {
-	error
-	delay time.Duration
-}
-
-// Postpone gives an error for a handler to return. The message comes again after the delay, which
-// is at most a day. Its group waits, and no failure counts.
-func Postpone(delay time.Duration, reason string) error {
-	if delay < 0 || delay > 24*time.Hour {
-		return refusal("INVALID_ARGUMENT", "postpone for 0 to 24 hours, not for %v", delay)
-	}
-	return postponement{errors.New(reason), max(delay, time.Millisecond)}
-}
-
 type worker struct {
 	WorkerConfig
 	handler  Handler
@@ -137,9 +123,7 @@ func (w *worker) handle(ctx context.Context, t *pb.Task, send func(*pb.WorkReque
 			reason = fmt.Sprintf("panic: %v\n%s", value, debug.Stack())
 		}
 		if result.Outcome != pb.TaskOutcome_TASK_OUTCOME_DONE {
-			if result.PostponeMs == 0 {
-				w.client.log.Warn("seriatim: a task failed", "topic", w.Topic, "group", t.Group, "error", reason)
-			}
+			w.client.log.Warn("seriatim: a task failed", "topic", w.Topic, "group", t.Group, "error", reason)
 			result.Reason = strings.ToValidUTF8(fmt.Sprintf("%.1024s", reason), "?")
 			result.DoneMessages = uint32(max(0, min(task.Done, len(t.Messages)-1)))
 		}
@@ -171,8 +155,6 @@ func (w *worker) handle(ctx context.Context, t *pb.Task, send func(*pb.WorkReque
 			result.Outcome = pb.TaskOutcome_TASK_OUTCOME_DONE
 		} else if errors.As(err, &rejection{}) { // The error's methods can panic too.
 			result.Outcome = pb.TaskOutcome_TASK_OUTCOME_REJECTED
-		} else if later, ok := errors.AsType[postponement](err); ok {
-			result.Outcome, result.PostponeMs = pb.TaskOutcome_TASK_OUTCOME_POSTPONED, uint32(later.delay.Milliseconds())
 		}
 	}
 }

@@ -54,8 +54,6 @@ func TestAHandlersEndBecomesTheResult(t *testing.T) {
 		{done, 0, "DONE 0 "},
 		{func() error { return errors.New("bad \xff") }, 1, "FAILED 1 bad ?"},
 		{func() error { return fmt.Errorf("a: %w", Reject(errors.New("b"))) }, 3, "REJECTED 2 a: b"},
-		{func() error { return fmt.Errorf("a: %w", Postpone(0, "b")) }, 1, "POSTPONED 1 a: b"},
-		{func() error { return Postpone(25*time.Hour, "") }, 0, "FAILED 0 INVALID_ARGUMENT"},
 		{func() error { panic("oh") }, -1, "FAILED 0 panic: oh"},
 		{func() error { return (*fs.PathError)(nil) }, 0, "FAILED 0 panic: "},
 		{func() error { runtime.Goexit(); return nil }, 0, "FAILED 0 the task was lost"},
@@ -68,7 +66,6 @@ func TestAHandlersEndBecomesTheResult(t *testing.T) {
 		call.Done = c.done
 		call.end <- c.end
 		r := s.result()
-		equal(t, r.PostponeMs == 1, r.Outcome == pb.TaskOutcome_TASK_OUTCOME_POSTPONED)
 		got := fmt.Sprintf("%d %v %d %s", r.Task, r.Outcome, r.DoneMessages, r.Reason)
 		if !strings.HasPrefix(got, fmt.Sprintf("%d TASK_OUTCOME_%s", id+1, c.want)) {
 			t.Fatalf("got %q, want %q", got, c.want)

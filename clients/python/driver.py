@@ -8,10 +8,9 @@ import sys
 import threading
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future
-from datetime import UTC, datetime
 from typing import Any
 
-from seriatim import Client, Postpone, Producer, Reject, SeriatimError, Task, Timer, Worker
+from seriatim import Client, Producer, Reject, SeriatimError, Task, Worker
 
 Command = dict[str, Any]
 ASYNCIO = "--asyncio" in sys.argv[1:]
@@ -35,12 +34,6 @@ def answer(command: Command, result: Callable[[], Any]) -> None:
 
 def in_thread(command: Command, call: Callable[[], object]) -> None:
     threading.Thread(target=answer, args=(command, call), daemon=True).start()
-
-
-def timer_of(change: Command) -> Timer | None:
-    after = change["afterMs"] / 1000 if "afterMs" in change else None
-    at = datetime.fromtimestamp(change["atMs"] / 1000, UTC) if "atMs" in change else None
-    return None if change.get("cancel") else Timer(change["value"], after=after, at=at, headers=change.get("headers"))
 
 
 class Driver:
@@ -96,7 +89,6 @@ class Driver:
                     *command["values"],
                     headers=headers,
                     expected_sequence=command.get("expectedSequence"),
-                    timers={change["name"]: timer_of(change) for change in command.get("timers", [])},
                 )
             except SeriatimError as error:
                 future = Future()
@@ -128,7 +120,6 @@ class Driver:
         messages = [
             {"value": one.value.decode(), "sequence": one.sequence, "headers": one.headers}
             | {name: text for name, text in one.headers.items() if name == "traceparent"}
-            | {"timer": one.timer and {"name": one.timer.name, "dueMs": round(one.timer.due.timestamp() * 1000)}}
             for one in task.messages
         ]
         fields = {"group": task.group, "attempt": task.attempt, "token": task.token}
@@ -140,8 +131,6 @@ class Driver:
             raise
         command = finish.result()
         task.done_messages = command.get("doneMessages", 0)
-        if command["outcome"] == "postpone":
-            raise Postpone(command["postponeMs"] / 1000, command.get("reason", ""))
         if command["outcome"] != "done":
             raise (Reject if command["outcome"] == "reject" else RuntimeError)(command.get("reason", ""))
 

@@ -3,13 +3,12 @@ import pickle
 import sys
 import threading
 import time
-from datetime import UTC, datetime, timedelta
 
 import grpc
 import pytest
 from conftest import WAIT, Node, refuse
 
-from seriatim import Client, Producer, SeriatimError, Timer, _client, _groups, _producer
+from seriatim import Client, Producer, SeriatimError, _client, _groups, _producer
 
 
 def lose(context):
@@ -167,18 +166,8 @@ def test_a_bad_message_fails_no_earlier_send_and_no_other_group(node, client):
         ("g", [bytes(1 << 20)], {}, "MESSAGE_TOO_LARGE"),
         ("g", [bytes(1 << 19)] * 8, {}, "BATCH_TOO_LARGE"),
         ("g", [bytes(5000)], {}, "BUFFER_FULL"),
-        ("g", [], {"timers": {"x": Timer(bytes(5000), after=1)}}, "BUFFER_FULL"),
-        ("g", [], {"timers": {"x": Timer(bytes(16 << 10), after=1)}}, "MESSAGE_TOO_LARGE"),
-        ("g", [], {"timers": {"x": None}, "key": "k"}, "INVALID_ARGUMENT"),
-        ("g", ["a"], {"timers": {"é" * 65: None}}, "INVALID_TIMER"),
-        ("g", ["a"], {"timers": {"x": Timer("v")}}, "INVALID_TIMER"),
-        ("g", ["a"], {"timers": {"x": Timer("v", after="15m")}}, "INVALID_TIMER"),
-        ("g", ["a"], {"timers": {"x": Timer("v", after=timedelta(days=3661))}}, "INVALID_TIMER"),
-        ("g", ["a"], {"timers": {"x": Timer("v", after=1, at=datetime.now(UTC))}}, "INVALID_TIMER"),
-        ("g", ["a"], {"timers": {"x": Timer("v", at=datetime.now())}}, "INVALID_TIMER"),
-        ("g", ["a"], {"timers": {"x": Timer("v", at=datetime(9000, 1, 1, tzinfo=UTC))}}, "INVALID_TIMER"),
     ],
-    ids=range(20),
+    ids=range(10),
 )
 def test_refuses_at_the_call_and_does_not_halt(node, client, group, values, options, code):
     producer = Producer(client, buffer_bytes_max=4000)
@@ -309,47 +298,6 @@ def test_a_conflict_after_a_lost_attempt_is_certain_if_the_group_has_passed(node
     node.before.append(lose)
     assert failure(producer.submit("t", "g", "b", expected_sequence=expected)) == ("SEQUENCE_CONFLICT", outcome)
     assert producer.send("t", "g", "c")[0].sequence == 2
-
-
-def test_a_send_with_timers_has_its_own_run_and_a_retry_repeats_it(node, client):
-    producer = Producer(client)
-    node.after += [id, lose]
-    with producer._lock:
-        producer.submit("t", "g", "a")
-        producer.submit("t", "g", "b", timers={"x": Timer("late", after=0.0001), "y": None})
-        placeholder = producer.submit("t", "g", timers={"x": None})
-        producer.submit("t", "g", "c")
-    producer.close()
-    assert placeholder.result() == []
-    assert node.requests.pop(1) == node.requests[1]
-    assert [list(request.run_sequences) for request in node.requests] == [[1], [2], [3], [4]]
-    changes = [[(one.after_ms, one.cancel, one.timers_only) for one in request.timers] for request in node.requests]
-    assert changes == [[], [(1, False, False), (0, True, False)], [(0, True, True)], []]
-
-
-def test_schedule_gives_the_name_that_cancels_its_timer(node, client):
-    producer, at = Producer(client), datetime.fromtimestamp(1e9, UTC) + timedelta(microseconds=1)
-    producer.cancel_timer("t", "g", producer.schedule("t", "g", Timer("", at=at)))
-    [first], [second] = (request.timers for request in node.requests)
-    assert (first.at_ms, first.HasField("message"), second.name, second.cancel) == (10**12 + 1, True, first.name, True)
-
-
-@pytest.mark.parametrize("code", ["INVALID_TIMER", "INVALID_REQUEST", "UNSUPPORTED"])
-def test_a_refused_request_with_timers_fails_no_other_group(node, client, code):
-    producer = Producer(client)
-    node.before.append(lambda context: refuse(context, code))
-    with producer._lock:
-        producer.submit("t", "g", timers={"x": None})
-        other = producer.submit("t", "h", "a")
-    assert other.result(WAIT)[0].sequence == 1
-    assert len(node.requests[0].messages) == 2
-
-
-def test_the_retry_of_a_placeholder_is_late_even_without_retention(node, client):
-    producer, node.topic.group_ttl_ms = Producer(client), 1
-    node.before += [lose, id, lose]
-    producer.send("t", "g", "a", timers={"x": None})
-    assert failure(producer.submit("t", "h", timers={"x": None})) == ("WRITER_UNKNOWN", "unknown")
 
 
 def test_none_is_no_key(node, client):

@@ -24,29 +24,10 @@ type command struct {
 	Op, Token, CAFile, Topic, Subscription   string
 	Group, Traceparent, Outcome, Reason      string
 	Endpoints, Values                        []string
-	SendTimeoutMs, TaskTimeoutMs, PostponeMs int64
+	SendTimeoutMs, TaskTimeoutMs             int64
 	Partitions, Concurrency, MessagesPerTask uint32
 	ExpectedSequence                         *uint64
 	Headers                                  map[string]string
-	Timers                                   []timer
-}
-
-type timer struct {
-	Name, Value   string
-	AfterMs, AtMs int64
-	Cancel        bool
-	Headers       map[string]string
-}
-
-func (t timer) option() seriatim.SendOption {
-	if t.Cancel {
-		return seriatim.CancelTimer(t.Name)
-	}
-	set := seriatim.Timer{Name: t.Name, After: time.Duration(t.AfterMs) * time.Millisecond, Value: []byte(t.Value), Headers: t.Headers}
-	if t.AtMs != 0 {
-		set.At = time.UnixMilli(t.AtMs)
-	}
-	return seriatim.SetTimer(set)
 }
 
 type object = map[string]any
@@ -151,16 +132,7 @@ func (d *driver) send(c command) {
 	if c.ExpectedSequence != nil {
 		options = append(options, seriatim.ExpectSequence(*c.ExpectedSequence))
 	}
-	for _, t := range c.Timers {
-		options = append(options, t.option())
-	}
-	var future *seriatim.Future
-	var err error
-	if messages == nil {
-		future, err = d.producer.SendTimers(c.Topic, c.Group, options...)
-	} else {
-		future, err = d.producer.Send(c.Topic, messages, options...)
-	}
+	future, err := d.producer.Send(c.Topic, messages, options...)
 	// Results that were known before this call must come before the line "queued".
 	group := [2]string{c.Topic, c.Group}
 	d.answerSends(group)
@@ -205,9 +177,6 @@ func (d *driver) handle(ctx context.Context, task *seriatim.Task) error {
 		if traceparent, ok := m.Headers["traceparent"]; ok {
 			message["traceparent"] = traceparent
 		}
-		if name, due, ok := m.Timer(); ok {
-			message["timer"] = object{"name": name, "dueMs": due.UnixMilli()}
-		}
 		messages = append(messages, message)
 	}
 	finish := make(chan command, 1)
@@ -230,8 +199,6 @@ func (d *driver) handle(ctx context.Context, task *seriatim.Task) error {
 		switch c.Outcome {
 		case "done":
 			return nil
-		case "postpone":
-			return seriatim.Postpone(time.Duration(c.PostponeMs)*time.Millisecond, c.Reason)
 		case "reject":
 			return seriatim.Reject(errors.New(c.Reason))
 		}

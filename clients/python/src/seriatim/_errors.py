@@ -1,7 +1,5 @@
 import logging
-import math
 from dataclasses import dataclass
-from datetime import timedelta
 from typing import Any, Literal
 
 log = logging.getLogger("seriatim")
@@ -30,21 +28,6 @@ class SeriatimError(Exception):
 
 class Reject(Exception):
     """A handler raises this if no further attempt can help. The poison policy applies at once."""
-
-
-class Postpone(Exception):
-    """A handler raises this to get the message again after `delay` seconds. No failure counts."""
-
-    def __init__(self, delay: float | timedelta, reason: str = ""):
-        super().__init__(delay, reason)
-        self.delay_ms, self.reason = max(1, milliseconds(delay, 86_400, "INVALID_ARGUMENT")), reason
-
-
-def milliseconds(delay: object, seconds_max: int, code: str) -> int:
-    seconds = delay.total_seconds() if isinstance(delay, timedelta) else delay
-    if not (isinstance(seconds, int | float) and 0 <= seconds <= seconds_max):
-        raise SeriatimError(code, f"a delay is a timedelta or a number of 0 to {seconds_max:,} seconds, not {delay!r}")
-    return math.ceil(round(seconds * 1000, 3))
 
 
 def error_of(call: Any, endpoint: str) -> SeriatimError:

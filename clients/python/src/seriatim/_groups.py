@@ -13,8 +13,7 @@ from .v1.broker_pb2 import GetCapabilitiesResponse
 GROUPS_MAX = 100_000
 REQUEST_BYTES_TARGET, REQUEST_GROUPS_MAX = 1 << 20, 2048
 # A node refuses a whole request with these codes, although one message might be the cause.
-_ABOUT_ONE_MESSAGE = {"INVALID_MESSAGE", "INVALID_GROUP", "MESSAGE_TOO_LARGE", "BATCH_TOO_LARGE", "INVALID_TIMER"}
-_ABOUT_ONE_MESSAGE |= {"INVALID_REQUEST", "UNSUPPORTED"}  # From a node that has no timers yet.
+_ABOUT_ONE_MESSAGE = ("INVALID_MESSAGE", "INVALID_GROUP", "MESSAGE_TOO_LARGE", "BATCH_TOO_LARGE")
 
 
 @dataclass(eq=False, slots=True)
@@ -106,7 +105,7 @@ class Groups:
                 group.sequence += len(result)
                 receipts = iter(result)
                 for send in group.sends[: group.run]:
-                    self._report(send, [] if send.timers_only else [next(receipts) for _ in send.messages])
+                    self._report(send, [next(receipts) for _ in send.messages])
                 self._remove(group, 0, group.run)
             else:
                 group.unknown_since = group.unknown_since or (sent_at if result.unknown else None)
@@ -170,7 +169,7 @@ class Groups:
     def _remove(self, group: Group, start: int, end: int) -> None:
         for send in group.sends[start:end]:
             self._free_bytes += send.memory
-            send.messages, send.timers = [], []  # `Group.failed` can keep the send for long.
+            send.messages = []  # `Group.failed` can keep the send for long.
         del group.sends[start:end]
         if start == 0:
             group.run = group.failures = group.timeouts = 0
@@ -185,10 +184,10 @@ class Groups:
 
 
 def _run_length(sends: list[Send], space: int, count: int) -> int:
-    """The number of sends that fit, at least 1. One with a condition or timers stays alone."""
+    """The number of sends that fit, at least 1. A send with an expected sequence stays alone."""
     for at, send in enumerate(sends):
         space, count = space - send.size, count - len(send.messages)
-        if at and (space < 0 or count < 0 or sends[0].own_run or send.own_run):
+        if at and (space < 0 or count < 0 or (sends[0].expected, send.expected) != (None, None)):
             return at
     return len(sends)
 

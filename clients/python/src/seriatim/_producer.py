@@ -3,7 +3,6 @@ import atexit
 import math
 import threading
 import time
-import uuid
 from collections.abc import Sequence
 from concurrent.futures import Future
 from itertools import accumulate, pairwise
@@ -12,7 +11,7 @@ from typing import Unpack
 from ._client import ATTEMPT_SECONDS_MIN, Client, Connection, close_without_deadlock, start_thread
 from ._errors import SeriatimError, log, require
 from ._groups import Group, Groups
-from ._send import SEQUENCE_MAX, Awaited, Options, Receipt, Receipts, Result, Send, Timer, Value
+from ._send import SEQUENCE_MAX, Awaited, Options, Receipt, Receipts, Result, Send, Value
 from .v1 import broker_pb2 as api
 from .v1.broker_pb2_grpc import BrokerStub
 
@@ -50,16 +49,6 @@ class Producer:
         future: Awaited = asyncio.get_running_loop().create_future()
         self._add(topic, group, Send(group, values, options, future))
         return future
-
-    def schedule(self, topic: str, group: str, timer: Timer, *, name: str | None = None) -> str:
-        """Sets a timer, and stores no message now. Returns its name, which is random by default."""
-        name = uuid.uuid4().hex if name is None else name
-        self.send(topic, group, timers={name: timer})
-        return name
-
-    def cancel_timer(self, topic: str, group: str, name: str) -> None:
-        """Removes the timer, if the group has it, and stores no message."""
-        self.send(topic, group, timers={name: None})
 
     def resume_group(self, topic: str, group: str) -> None:
         """Lets a halted group take sends again."""
@@ -154,7 +143,6 @@ class Producer:
         for group, is_late in zip(batch, late, strict=True):
             group.identity, expected = identity, group.sends[0].expected
             request.messages.extend(run := [one for send in group.sends[: group.run] for one in send.messages])
-            request.timers.extend(group.sends[0].timers)
             request.run_lengths.append(len(run))
             request.run_sequences.append(group.sequence)
             # The highest sequence stores nothing, but gets the receipt of a stored run.
@@ -164,15 +152,13 @@ class Producer:
 
 def _late_retries(node: Connection, batch: list[Group], timeout: float) -> list[bool]:
     """A group that has ended would store the retry of a run with sequence 1 again."""
-    firsts, idle_ms, kept_ms = [group.unknown_since if group.sequence == 1 else None for group in batch], 0, 0.0
+    firsts, life_ms = [group.unknown_since if group.sequence == 1 else None for group in batch], 0.0
     topics = node.broker.ListTopics(api.ListTopicsRequest(), timeout, node.metadata).topics if any(firsts) else ()
     for topic in topics:
         if topic.name == batch[0].key[0]:
             kept_ms = 0 if topic.retention_bytes else topic.retention_ms or math.inf
-            idle_ms = min(topic.group_ttl_ms, GROUP_LIFE_MS_MIN)
-    # Retention keeps no placeholder.
-    lives_ms = [idle_ms if group.sends[0].timers_only else max(idle_ms, kept_ms) for group in batch]
-    return [at is not None and time.monotonic() - at >= ms / 2000 for at, ms in zip(firsts, lives_ms, strict=True)]
+            life_ms = max(min(topic.group_ttl_ms, GROUP_LIFE_MS_MIN), kept_ms)
+    return [at is not None and time.monotonic() - at >= life_ms / 2000 for at in firsts]
 
 
 def _results(response: api.OrderedProduceResponse, lengths: Sequence[int], late: list[bool]) -> list[Result]:

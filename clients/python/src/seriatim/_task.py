@@ -5,17 +5,10 @@ import threading
 from collections.abc import Awaitable, Callable
 from concurrent.futures import Future
 from dataclasses import dataclass, field
-from datetime import UTC, datetime
 from logging import DEBUG, ERROR
-from typing import NamedTuple
 
-from ._errors import Postpone, Reject, log
+from ._errors import Reject, log
 from .v1 import work_pb2 as api
-
-
-class FiredTimer(NamedTuple):
-    name: str
-    due: datetime
 
 
 @dataclass(frozen=True)
@@ -26,13 +19,6 @@ class Message:
     headers: dict[str, str] = field(default_factory=dict)
     offset: int = 0
     timestamp_ms: int = 0  # The broker's time, since 1970-01-01 UTC.
-
-    @property
-    def timer(self) -> FiredTimer | None:
-        """The timer that has sent this message, if one has."""
-        name, due = self.headers.get("seriatim-timer"), self.headers.get("seriatim-timer-due", "")
-        valid = due.isdecimal() and len(due) <= 14
-        return FiredTimer(name, datetime.fromtimestamp(int(due) / 1000, UTC)) if name and valid else None
 
 
 @dataclass(eq=False)
@@ -93,15 +79,11 @@ class Job:
         result, task = self.result, self.task
         result.outcome = api.TASK_OUTCOME_DONE if error is None else api.TASK_OUTCOME_FAILED
         if error is not None:
-            expected = task.cancelled.is_set() or isinstance(error, Postpone)
-            log.log(DEBUG if expected else ERROR, "group %r failed", task.group, exc_info=error)
+            log.log(DEBUG if task.cancelled.is_set() else ERROR, "group %r failed", task.group, exc_info=error)
             if isinstance(error, Reject):
                 result.outcome = api.TASK_OUTCOME_REJECTED
             with contextlib.suppress(Exception):  # The application's values must not lose the result.
-                if isinstance(error, Postpone):
-                    result.postpone_ms, result.outcome = error.delay_ms, api.TASK_OUTCOME_POSTPONED
-                reason = str(error.reason) if isinstance(error, Postpone) else repr(error)
-                result.reason = reason[:1024].encode(errors="replace").decode()
+                result.reason = repr(error)[:1024].encode(errors="replace").decode()
                 result.done_messages = max(0, min(task.done_messages, self._length - 1))
         self._on_end(self)
 

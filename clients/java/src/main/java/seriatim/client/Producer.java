@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static seriatim.client.SeriatimException.require;
 import java.util.*;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Stream;
 import seriatim.proto.v1.*;
 
 /** Sends messages in batches. The order of the calls is the order in each group. */
@@ -19,35 +18,13 @@ public final class Producer implements AutoCloseable {
 
   /** Stores messages of one group once, all or none. Throws if the producer itself refuses. */
   public CompletableFuture<List<Receipt>> send(String topic, String group, Message... messages) {
-    return send(topic, group, List.of(), messages);
-  }
-
-  /** Changes the group's timers in one commit with the messages, of which there can be none. */
-  public CompletableFuture<List<Receipt>> send(String topic, String group, List<TimerUpdate> timers,
-      Message... messages) {
-    return queue(topic, group, 0, timers, messages);
+    return queue(topic, group, 0, messages);
   }
 
   /** Sends only if the group has this many messages. Fails with SEQUENCE_CONFLICT otherwise. */
   public CompletableFuture<List<Receipt>> send(String topic, String group, long expectedSequence, Message... messages) {
-    return send(topic, group, expectedSequence, List.of(), messages);
-  }
-
-  /** Sends and changes timers only if the group has this many messages. */
-  public CompletableFuture<List<Receipt>> send(String topic, String group, long expectedSequence,
-      List<TimerUpdate> timers, Message... messages) {
     require(expectedSequence >= 0 && expectedSequence < Sender.PROBE - 1, "INVALID_ARGUMENT", "bad expected sequence");
-    return queue(topic, group, expectedSequence + 1, timers, messages);
-  }
-
-  /** Sets a timer, and stores no message now. */
-  public CompletableFuture<?> schedule(String topic, String group, TimerUpdate timer) {
-    return send(topic, group, List.of(timer));
-  }
-
-  /** Removes the timer, if the group has it, and stores no message. */
-  public CompletableFuture<?> cancelTimer(String topic, String group, String name) {
-    return send(topic, group, List.of(TimerUpdate.cancel(name)));
+    return queue(topic, group, expectedSequence + 1, messages);
   }
 
   /** Lets a group take sends again after a failure has halted it. */
@@ -56,38 +33,32 @@ public final class Producer implements AutoCloseable {
   /** Refuses new sends, and waits for the pending ones, at most for the send timeout. */
   @Override public void close() { queues.close().join(); }
 
-  private CompletableFuture<List<Receipt>> queue(String topic, String group, long expected, List<TimerUpdate> timers,
-      Message[] messages) {
+  private CompletableFuture<List<Receipt>> queue(String topic, String group, long expected, Message[] messages) {
     require(isName(topic, 128), "INVALID_TOPIC_NAME", "a topic's name has 1 to 128 characters");
     require(isName(group, limits.getGroupBytesMax()), "INVALID_GROUP", "the group is empty, too long or not UTF-8");
-    require(messages.length + timers.size() > 0, "INVALID_ARGUMENT", "a send needs at least one message or timer");
-    boolean only = messages.length == 0;
-    var encoded = (only ? Stream.of(Message.of("")) : Stream.of(messages))
-        .map(message -> encode(group, message, limits.getMessageBytesMax())).toList();
-    var changes = timers.stream().map(t -> t.wire.toBuilder().setGroup(group).setTimersOnly(only).build()).toList();
+    require(messages.length > 0, "INVALID_ARGUMENT", "a send needs at least one message");
+    var encoded = Arrays.stream(messages).map(message -> encode(group, message)).toList();
     // The extra bytes cover the tag and length of each message, and the numbers of the run.
     long bytes = 32 + encoded.stream().mapToLong(message -> message.getSerializedSize() + 6).sum();
-    for (TimerChange change : changes) bytes += change.getSerializedSize() + 6;
-    int count = Math.max(encoded.size(), changes.size());
-    require(queues.fits(bytes, count, Long.MAX_VALUE), "BATCH_TOO_LARGE", "a send must fit into %d bytes"
+    require(queues.fits(bytes, messages.length, Long.MAX_VALUE), "BATCH_TOO_LARGE", "a send must fit into %d bytes"
         + " and %d messages", limits.getRequestBytesMax(), limits.getRequestMessagesMax());
-    var send = new SendQueues.Send(encoded, changes, bytes, expected, Connections.nowMs(), new CompletableFuture<>());
+    var send = new SendQueues.Send(encoded, bytes, expected, Connections.nowMs(), new CompletableFuture<>());
     queues.add(new SendQueues.Key(topic, group), send);
     return send.future();
   }
 
-  static seriatim.proto.v1.Message encode(String group, Message message, int bytesMax) {
+  private seriatim.proto.v1.Message encode(String group, Message message) {
     require(message.headers().size() <= 64 && message.headers().stream().allMatch(h -> isName(h.getName(), 256)),
         "INVALID_MESSAGE", "a message has at most 64 headers, with names of 1 to 256 bytes");
     var wire = seriatim.proto.v1.Message.newBuilder().setMessageGroup(group).setKey(message.key())
         .setValue(message.value()).addAllHeaders(message.headers()).build();
-    require(wire.getSerializedSize() <= bytesMax, "MESSAGE_TOO_LARGE",
-        "the message has %d bytes, the limit is %d", wire.getSerializedSize(), bytesMax);
+    require(wire.getSerializedSize() <= limits.getMessageBytesMax(), "MESSAGE_TOO_LARGE",
+        "the message has %d bytes, the limit is %d", wire.getSerializedSize(), limits.getMessageBytesMax());
     return wire;
   }
 
   /** Refuses a lone surrogate, which would become "?" and so merge two groups. */
-  static boolean isName(String text, int bytesMax) {
+  private static boolean isName(String text, int bytesMax) {
     byte[] bytes = text.getBytes(UTF_8);
     return bytes.length > 0 && bytes.length <= bytesMax && new String(bytes, UTF_8).equals(text);
   }

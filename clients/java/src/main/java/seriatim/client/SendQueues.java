@@ -17,17 +17,12 @@ final class SendQueues {
   /** What counts for the objects of a message, for a halted group, and for a request's frame. */
   private static final long OVERHEAD_BYTES = 256;
   private static final long TICK_NANOS = 25_000_000;
-  private static final String ABOUT_ONE_RUN = "INVALID_(MESSAGE|GROUP|REQUEST|TIMER)|.*_TOO_LARGE|UNSUPPORTED";
 
   record Key(String topic, String group) {}
 
   /** The expected sequence has the form of the wire, where 0 means any. */
-  record Send(List<seriatim.proto.v1.Message> messages, List<TimerChange> timers, long bytes, long expected,
-      long startMs, CompletableFuture<List<Receipt>> future) {
-    boolean needsOwnRun() { return expected > 0 || !timers.isEmpty(); }
-
-    boolean isPlaceholder() { return !timers.isEmpty() && timers.get(0).getTimersOnly(); }
-  }
+  record Send(List<seriatim.proto.v1.Message> messages, long bytes, long expected, long startMs,
+      CompletableFuture<List<Receipt>> future) {}
 
   static final class Group {
     final Key key;
@@ -143,7 +138,7 @@ final class SendQueues {
     var run = new Run();
     for (Send send = group.waiting.peek(); send != null; send = group.waiting.peek()) {
       boolean fits = fits(run.bytes + send.bytes, run.count + send.messages.size(), REQUEST_BYTES_TARGET);
-      if (run.count > 0 && (!fits || send.needsOwnRun() || run.sends.get(0).needsOwnRun())) break;
+      if (run.count > 0 && (!fits || send.expected > 0 || run.sends.get(0).expected > 0)) break;
       run.sends.add(group.waiting.remove());
       run.count += send.messages.size();
       run.bytes += send.bytes;
@@ -159,7 +154,7 @@ final class SendQueues {
 
   synchronized void stored(Run run, OrderedProduceResponse answer, int first) {
     for (Send send : unanswered(run)) {
-      var receipts = new Receipt[send.isPlaceholder() ? 0 : send.messages.size()];
+      var receipts = new Receipt[send.messages.size()];
       for (int i = 0; i < receipts.length; i++, first++) {
         receipts[i] = new Receipt(answer.getPartitions(first), answer.getOffsets(first), answer.getSequences(first));
       }
@@ -174,7 +169,7 @@ final class SendQueues {
     var error = tooLate ? new SeriatimException("WRITER_UNKNOWN", "it is too late to retry", true, null) : answer;
     boolean forgotten = error.code.equals("WRITER_UNKNOWN") || error.code.equals("SEQUENCE_GAP");
     boolean conflict = error.code.equals("SEQUENCE_CONFLICT");
-    boolean shared = runs.size() > 1 && error.code.matches(ABOUT_ONE_RUN);
+    boolean shared = runs.size() > 1 && error.code.matches("INVALID_(MESSAGE|GROUP|REQUEST)|.*_TOO_LARGE");
     for (Run run : runs) {
       Group group = run.group;
       if (group.run != run) continue; // It has timed out while it waited for a producer id.

@@ -30,13 +30,13 @@ record Sender(Connections connections, SendQueues queues) {
     var request = OrderedProduceRequest.newBuilder().setTopic(runs.get(0).group.key.topic()).setProducerEpoch(1);
     // A group that has ended would store the retry of its first run again.
     var risky = runs.stream().filter(run -> run.unknown && run.sequence == 1).toList();
-    var topic = risky.isEmpty() ? null : broker.listTopics(ListTopicsRequest.getDefaultInstance()).getTopicsList()
-        .stream().filter(each -> each.getName().equals(request.getTopic())).findAny().orElse(null);
-    risky.forEach(run -> run.late = Connections.nowMs() - run.formedMs >= shortestLifeMs(topic, run) / 2);
+    long lifeMs = risky.isEmpty() ? 0 : broker.listTopics(ListTopicsRequest.getDefaultInstance()).getTopicsList()
+        .stream().filter(topic -> topic.getName().equals(request.getTopic())).mapToLong(Sender::shortestLifeMs).sum();
+    risky.forEach(run -> run.late = Connections.nowMs() - run.formedMs >= lifeMs / 2);
     for (Run run : runs) {
       request.addRunLengths(run.count).addRunSequences(run.sequence);
       request.addRunExpectedSequences(run.late ? PROBE : run.sends.get(0).expected());
-      run.sends.forEach(send -> request.addAllMessages(send.messages()).addAllTimers(send.timers()));
+      run.sends.forEach(send -> request.addAllMessages(send.messages()));
     }
     return request;
   }
@@ -57,10 +57,8 @@ record Sender(Connections connections, SendQueues queues) {
     }
   }
 
-  private static long shortestLifeMs(TopicInfo topic, Run run) {
-    if (topic == null) return 0;
-    boolean kept = topic.getRetentionBytes() == 0 && !run.sends.get(0).isPlaceholder();
+  private static long shortestLifeMs(TopicInfo topic) {
     long storedMs = topic.getRetentionMs() == 0 ? Long.MAX_VALUE : topic.getRetentionMs();
-    return Math.max(kept ? storedMs : 0, Math.min(topic.getGroupTtlMs(), GROUP_IDLE_MS_MIN));
+    return Math.max(topic.getRetentionBytes() == 0 ? storedMs : 0, Math.min(topic.getGroupTtlMs(), GROUP_IDLE_MS_MIN));
   }
 }

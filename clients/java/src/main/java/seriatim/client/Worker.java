@@ -109,10 +109,7 @@ public final class Worker implements AutoCloseable {
       if (cause instanceof RejectException) result.setOutcome(TASK_OUTCOME_REJECTED);
       result.setDoneMessages(Math.min(task.doneMessages, task.messages().size() - 1));
       result.setReason("%.1024s".formatted(thrown)); // The node keeps no more.
-      if (cause instanceof PostponeException later) {
-        result.setOutcome(TASK_OUTCOME_POSTPONED).setPostponeMs(later.delayMs);
-        result.setReason("%.1024s".formatted(later.getMessage()));
-      } else if (!task.cancelled) LOG.log(WARNING, "A task of the group " + task.group() + " has failed", thrown);
+      if (!task.cancelled) LOG.log(WARNING, "A task of the group " + task.group() + " has failed", thrown);
     } finally {
       synchronized (lock) {
         task.thread = null;

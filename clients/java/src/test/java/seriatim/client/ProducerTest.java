@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.*;
 import static seriatim.client.FakeNode.failure;
 
 import java.io.IOException;
-import java.time.*;
+import java.time.Duration;
 import java.util.*;
 import java.util.concurrent.*;
 import java.util.logging.*;
@@ -186,58 +186,7 @@ class ProducerTest {
   }
 
   @Test
-  void givesASendWithTimersItsOwnRunAndRepeatsIt() throws Exception {
-    node.topic = node.topic.toBuilder().setGroupTtlMs(600_000).build();
-    send("1");
-    var first = node.nextProduce();
-    send("2");
-    var scheduled = producer.schedule("t", "g", TimerUpdate.after("x", Duration.ofNanos(1), Message.of("late")));
-    send("3");
-    first.store();
-    node.nextProduce().store();
-    var lost = node.nextProduce();
-    assertEquals(List.of(""), lost.values());
-    assertTrue(lost.request().getTimers(0).getTimersOnly());
-    assertEquals(1, lost.request().getTimers(0).getAfterMs());
-    lost.loseAnswer();
-    var retry = node.nextProduce();
-    assertEquals(lost.request(), retry.request());
-    retry.store();
-    assertEquals(List.of(), scheduled.get());
-    assertEquals(List.of(4L), node.nextProduce().request().getRunSequencesList());
-  }
-
-  @Test
-  void knowsThatTheGroupOfAPlaceholderCanEndWithoutRetention() throws Exception {
-    node.topic = node.topic.toBuilder().setGroupTtlMs(1).build();
-    producer.cancelTimer("t", "g", "x");
-    node.nextProduce().loseAnswer();
-    assertEquals(List.of(Sender.PROBE), node.nextProduce().request().getRunExpectedSequencesList());
-  }
-
-  @Test
-  void refusesBadTimersAndDelays() {
-    var message = Message.of("");
-    assertEquals("INVALID_TIMER", refusal(() -> TimerUpdate.cancel("x".repeat(129))));
-    assertEquals("INVALID_TIMER", refusal(() -> TimerUpdate.after("x", Duration.ofNanos(-1), message)));
-    assertEquals("INVALID_TIMER", refusal(() -> TimerUpdate.after("x", Duration.ofDays(3_661), message)));
-    assertEquals("INVALID_TIMER", refusal(() -> TimerUpdate.at("x", Instant.EPOCH, message)));
-    assertEquals("INVALID_TIMER", refusal(() -> TimerUpdate.at("x", Instant.MAX, message)));
-    var large = Message.of(new byte[16 << 10]);
-    assertEquals("MESSAGE_TOO_LARGE", refusal(() -> TimerUpdate.after("x", Duration.ZERO, large)));
-    assertEquals("INVALID_ARGUMENT", refusal(() -> new PostponeException(Duration.ofHours(25), "")));
-  }
-
-  @Test
-  void failsOnlyTheGroupThatTheNodeRefuses() throws Exception { refuseOneOfTwoGroups("INVALID_MESSAGE"); }
-
-  @Test
-  void failsOnlyTheGroupWithAnInvalidTimer() throws Exception { refuseOneOfTwoGroups("INVALID_TIMER"); }
-
-  @Test
-  void failsOnlyTheGroupThatNeedsANewerNode() throws Exception { refuseOneOfTwoGroups("UNSUPPORTED"); }
-
-  private void refuseOneOfTwoGroups(String code) throws Exception {
+  void failsOnlyTheGroupThatTheNodeRefuses() throws Exception {
     // While all requests are in flight, the next two groups have to share one.
     var blockers = new ArrayList<FakeNode.Produce>();
     for (int i = 0; i < 4; i++) {
@@ -250,13 +199,13 @@ class ProducerTest {
     var shared = node.nextProduce();
     assertEquals(List.of("bad", "good"), shared.values());
     blockers.subList(1, 4).forEach(FakeNode.Produce::store);
-    shared.refuse(code);
+    shared.refuse("INVALID_MESSAGE");
     for (int i = 0; i < 2; i++) {
       var alone = node.nextProduce();
-      if (alone.values().contains("bad")) alone.refuse(code);
+      if (alone.values().contains("bad")) alone.refuse("INVALID_MESSAGE");
       else alone.store();
     }
-    assertEquals(code + " NOT_APPLIED", failure(bad));
+    assertEquals("INVALID_MESSAGE NOT_APPLIED", failure(bad));
     assertEquals(1, good.get().size());
   }
 

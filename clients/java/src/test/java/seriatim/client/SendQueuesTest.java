@@ -98,8 +98,7 @@ class SendQueuesTest {
 
   private CompletableFuture<List<Receipt>> send(String group, long expected, CompletableFuture<List<Receipt>> future) {
     var messages = List.of(seriatim.proto.v1.Message.newBuilder().setMessageGroup(group).build());
-    queues.add(new SendQueues.Key("t", group),
-        new SendQueues.Send(messages, List.of(), 1, expected, Connections.nowMs(), future));
+    queues.add(new SendQueues.Key("t", group), new SendQueues.Send(messages, 1, expected, Connections.nowMs(), future));
     return future;
   }
 }

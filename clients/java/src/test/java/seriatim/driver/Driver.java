@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.gson.Gson;
 import io.grpc.TlsChannelCredentials;
 import java.io.*;
-import java.time.*;
+import java.time.Duration;
 import java.util.*;
 import java.util.concurrent.*;
 import java.util.concurrent.atomic.AtomicLong;
@@ -23,16 +23,7 @@ public final class Driver {
   record Command(long id, String op, String[] endpoints, String token, String caFile, Long sendTimeoutMs,
       String topic, int partitions, String subscription, String group, List<String> values, Long expectedSequence,
       Map<String, String> headers, String traceparent, int concurrency, int messagesPerTask, Long taskTimeoutMs,
-      long task, String outcome, String reason, int doneMessages, long postponeMs, List<Change> timers) {}
-
-  record Change(String name, boolean cancel, Long afterMs, long atMs, String value, Map<String, String> headers) {
-    TimerUpdate update() {
-      if (cancel) return TimerUpdate.cancel(name);
-      Message message = message(value, Objects.requireNonNullElse(headers, Map.of()));
-      if (afterMs != null) return TimerUpdate.after(name, Duration.ofMillis(afterMs), message);
-      return TimerUpdate.at(name, Instant.ofEpochMilli(atMs), message);
-    }
-  }
+      long task, String outcome, String reason, int doneMessages) {}
 
   private final PrintStream out = new PrintStream(new FileOutputStream(FileDescriptor.out), false, UTF_8);
   private final ExecutorService blockingCalls = Executors.newCachedThreadPool();
@@ -114,16 +105,13 @@ public final class Driver {
   private CompletableFuture<List<Receipt>> send(Command command) {
     var headers = new LinkedHashMap<>(Objects.requireNonNullElse(command.headers, Map.of()));
     if (command.traceparent != null) headers.put("traceparent", command.traceparent);
-    var messages = command.values.stream().map(value -> message(value, headers)).toArray(Message[]::new);
-    var timers = command.timers == null ? List.<TimerUpdate>of() : command.timers.stream().map(Change::update).toList();
-    if (command.expectedSequence == null) return producer.send(command.topic, command.group, timers, messages);
-    return producer.send(command.topic, command.group, command.expectedSequence, timers, messages);
-  }
-
-  private static Message message(String value, Map<String, String> headers) {
-    Message message = Message.of(value);
-    for (var header : headers.entrySet()) message = message.withHeader(header.getKey(), header.getValue());
-    return message;
+    var messages = command.values.stream().map(value -> {
+      Message message = Message.of(value);
+      for (var header : headers.entrySet()) message = message.withHeader(header.getKey(), header.getValue());
+      return message;
+    }).toArray(Message[]::new);
+    if (command.expectedSequence == null) return producer.send(command.topic, command.group, messages);
+    return producer.send(command.topic, command.group, command.expectedSequence, messages);
   }
 
   private CompletableFuture<Void> work(Command command) {
@@ -146,8 +134,6 @@ public final class Driver {
       Command command = finish.get();
       task.markDone(command.doneMessages);
       if (command.outcome.equals("reject")) throw new RejectException(command.reason);
-      var delay = Duration.ofMillis(command.postponeMs);
-      if (command.outcome.equals("postpone")) throw new PostponeException(delay, command.reason);
       if (command.outcome.equals("fail")) throw new IllegalStateException(command.reason);
     } catch (InterruptedException cancelled) {
       write(Map.of("event", "cancelled", "task", id));
@@ -164,7 +150,6 @@ public final class Driver {
     var fields = new HashMap<String, Object>(
         Map.of("value", message.text(), "sequence", task.receipt(index).sequence(), "headers", headers));
     message.header("traceparent").ifPresent(value -> fields.put("traceparent", value));
-    message.timer().ifPresent(t -> fields.put("timer", Map.of("name", t.name(), "dueMs", t.due().toEpochMilli())));
     return fields;
   }
 
