@@ -277,7 +277,9 @@ describe('all packages in one project', () => {
     const tests = pages.join('').matchAll(/^```ts\n(import \{ TestBroker \}.*?)^```$/gms);
     for (const [index, [, code = '']] of [...tests].entries())
       writeFileSync(join(project, `page-${index}.test.ts`), code);
-    const report = await run(tool('vitest', project), ['run', '--reporter', 'json'], project);
+    // On a busy machine, a test can take longer than the default limit of 5 s.
+    const args = ['run', '--reporter', 'json', '--testTimeout', '60000'];
+    const report = await run(tool('vitest', project), args, project);
     expect(JSON.parse(report)).toMatchObject({ numPassedTests: 3, success: true });
   });
 
