@@ -31,6 +31,7 @@ afterAll(() => rmSync(directory, { recursive: true }));
 async function start() {
   const supervisor = spawn(process.execPath, command, { stdio: ['ignore', 'pipe', 'ignore'] });
   // The nodes inherit the pipe, so it closes only when all of them have ended.
+  supervisor.stdout.resume();
   const allEnded = once(supervisor, 'close');
   onTestFinished(async () => {
     supervisor.kill();

@@ -15,7 +15,7 @@ import {
   writeProduceRequest,
 } from '../src/generated/codecs.ts';
 import { decodeMessage, encodeGroupField, encodeMessage, messageSize } from '../src/message-codec.ts';
-import { MessageWalker } from '../src/message-walker.ts';
+import { MessageWalker } from '../src/walker/message-walker.ts';
 import { WireReader, WireWriter } from '../src/wire.ts';
 import { bytesOf, decodeRequest, decodeResponse, encodeRequest, encodeResponse } from './request-bytes.ts';
 

@@ -2,7 +2,7 @@ import { Buffer } from 'node:buffer';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { DEFAULT_LIMITS } from '../src/limits.ts';
-import { MessageWalker, WalkError } from '../src/message-walker.ts';
+import { MessageWalker, WalkError } from '../src/walker/message-walker.ts';
 import { bytesOf, decodeRequest, encodeRequest, field } from './request-bytes.ts';
 
 const walker = new MessageWalker();

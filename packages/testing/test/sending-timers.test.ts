@@ -109,8 +109,7 @@ it('checks timers by the schema, and shows them on typed messages', async () => 
   const topic = broker.cluster.topic('t', { schema });
   await topic.createSubscription('s');
   const producer = topic.producer();
-  // @ts-expect-error The value is no number.
-  const wrong = producer.send({ group, value: 1, timers: { a: later('x') } });
+  const wrong = producer.send({ group, value: 1, timers: { a: later('x' as never) } });
   await expect(wrong).rejects.toThrow(/message 0: timers.a: .*no number/);
   await expect(producer.schedule({ group, ...later('x' as never) })).rejects.toThrow('no number');
   const untyped: OrderedMessage = { group, value: '' };

@@ -13,7 +13,7 @@ import type { GroupSendOptions, SendOptions } from './send-intake.ts';
 
 export type { GroupSendOptions, SendOptions };
 
-type Sent = OrderedMessage & WithTimers;
+type Sent = OrderedMessage | (OrderedMessage & WithTimers);
 
 /** How to connect to a cluster, or a shared cluster, and the producer's settings. */
 export type ProducerOptions = (ClusterOptions | { readonly cluster: ClusterConnection }) & ProducerSettings;

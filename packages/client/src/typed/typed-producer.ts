@@ -29,7 +29,7 @@ export interface TypedOrderedMessage<Value> extends Omit<OrderedMessage, 'value'
   readonly value: Value;
 }
 
-type Sent<Value> = TypedOrderedMessage<Value> & WithTimers<Value>;
+type Sent<Value> = TypedOrderedMessage<Value> | (TypedOrderedMessage<Value> & WithTimers<Value>);
 
 /** An {@link OrderedProducer} for one topic that sends only values that fit a schema. */
 export class TypedProducer<Value> {

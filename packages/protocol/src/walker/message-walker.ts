@@ -8,10 +8,10 @@
  * per request, not per message.
  */
 import { type Buffer, isUtf8 } from 'node:buffer';
-import type { TimerChange } from './generated/api.ts';
-import { DEFAULT_LIMITS, type ProduceLimits } from './limits.ts';
+import type { TimerChange } from '../generated/api.ts';
+import { DEFAULT_LIMITS, type ProduceLimits } from '../limits.ts';
+import { TIMER_HEADERS_MAX } from '../timers.ts';
 import { walkTimer } from './timer-walker.ts';
-import { TIMER_HEADERS_MAX } from './timers.ts';
 import { WalkCursor } from './walk-cursor.ts';
 
 export { type WalkDetails, WalkError } from './walk-cursor.ts';

@@ -1,5 +1,5 @@
 import { Buffer, isUtf8 } from 'node:buffer';
-import { type ErrorCode, RefusalError } from './errors.ts';
+import { type ErrorCode, RefusalError } from '../errors.ts';
 
 /**
  * Details of a {@link WalkError}: the message, the value and the limit. The error's text has them

@@ -1,12 +1,12 @@
 /** Strict validator of the timer changes in a produce request. */
 import { Buffer } from 'node:buffer';
-import type { TimerChange } from './generated/api.ts';
+import type { TimerChange } from '../generated/api.ts';
 import {
   TIMER_AT_MIN,
   TIMER_MESSAGE_BYTES_MAX,
   TIMER_MILLISECONDS_MAX,
   TIMER_NAME_BYTES_MAX,
-} from './timers.ts';
+} from '../timers.ts';
 import type { WalkCursor } from './walk-cursor.ts';
 
 const FIELDS: readonly number[] = [1, 2, 3, 4, 5, 6, 15];
