@@ -35,7 +35,8 @@ const { proxy = false } = values;
 const scenarios = values.timers ? [...SCENARIOS, ...TIMER_SCENARIOS] : SCENARIOS;
 const only = values.only?.flatMap((words) => words.split(','));
 const unknown = only?.find((word) => !scenarios.some((scenario) => isNamed(scenario, word)));
-if (unknown !== undefined) refuse(`No scenario or family is called "${unknown}".`);
+if (unknown !== undefined)
+  refuse(`No scenario or family is called "${unknown}". Those of timers need --timers.`);
 const patienceSeconds = Number(values.patience);
 if (!Number.isInteger(patienceSeconds) || patienceSeconds < 1)
   refuse('--patience needs a whole number above 0.');

@@ -19,11 +19,13 @@ export interface RaceResult {
   /** How many orders have each list of messages, such as `created expired paid`. */
   readonly histories: Readonly<Record<string, number>>;
   readonly problems: readonly string[];
+  /** Payments that were sent within 50 ms of their timeouts. */
+  readonly raced: number;
   readonly kills: number;
   readonly moved: number;
 }
 
-/** Runs until `orders` payments were sent within 50 ms of their timeouts. */
+/** Runs until `orders` payments have raced. A slow machine ends at twice that many orders. */
 export async function race(nodes: ProcessCluster, orders: number): Promise<RaceResult> {
   const { admin } = nodes.cluster;
   await admin.topics.create({ name: TOPIC, partitions: PARTITIONS });
@@ -32,6 +34,7 @@ export async function race(nodes: ProcessCluster, orders: number): Promise<RaceR
   const dues: number[] = [];
   const waiting = new Set<string>();
   let [raced, kills, moved] = [0, 0, 0];
+  let hasFailed = false;
   const order = async (): Promise<void> => {
     const number = dues.length;
     const group = `${number}`;
@@ -47,14 +50,14 @@ export async function race(nodes: ProcessCluster, orders: number): Promise<RaceR
   };
   const repeat = async (pauseMax: number, step: () => Promise<void>): Promise<void> => {
     do await sleep(randomInt(pauseMax)).then(step);
-    while (raced < orders);
+    while (raced < orders && dues.length < 2 * orders && !hasFailed);
   };
   await Promise.all([
     ...Array.from({ length: ORDERS_AT_ONCE }, () => repeat(TIMEOUT_MILLISECONDS, order)),
     repeat(8_000, async () => {
       await nodes.kill(await nodes.leaderOf(TOPIC, randomInt(PARTITIONS)));
       kills++;
-      await nodes.startAll();
+      if (!hasFailed) await nodes.startAll();
     }),
     repeat(300, async () => {
       // The groups that have waited longest are due during their move.
@@ -65,7 +68,10 @@ export async function race(nodes: ProcessCluster, orders: number): Promise<RaceR
       );
       moved += groups.length;
     }),
-  ]);
+  ]).catch((error: unknown) => {
+    hasFailed = true;
+    throw error;
+  });
   await until('the end of the moves', PATIENCE_MILLISECONDS, async () =>
     (await nodes.admin.listOperations()).every(({ endedMs }) => endedMs > 0),
   );
@@ -74,7 +80,7 @@ export async function race(nodes: ProcessCluster, orders: number): Promise<RaceR
     PATIENCE_MILLISECONDS,
     async () => (await admin.timers.list(TOPIC)).total === 0,
   );
-  return { ...(await check(nodes, dues)), kills, moved };
+  return { ...(await check(nodes, dues)), raced, kills, moved };
 }
 
 const pay = (bank: OrderedProducer, group: string): Promise<unknown> =>

@@ -10,13 +10,13 @@ import { delaysOf, groupName, waitingGroup } from './waiting-group.ts';
 
 /** A timer may be late by this fraction of the time since the last delivery. */
 const LATE_FRACTION = 0.05;
-/** Replaces it before a group's timer or a postponement, because those can recur many times. */
-const RECURRING_FRACTION = 30;
+/** Steps grow by this factor before a group's timer or a postponement, which can recur often. */
+const RECURRING_FACTOR = 30;
 /** A timer is never later than this fraction of a lease, so that consumers can extend in time. */
 const LEASE_FRACTION = 0.1;
 /** `drain` lets time pass in such steps while no retry is planned, in milliseconds. */
 const STEP_MILLISECONDS = 250;
-/** `drain` lets at most this much time pass without a delivery or a retry, in milliseconds. */
+/** `drain` lets at most this much time pass without a settlement or a retry, in milliseconds. */
 const STUCK_MILLISECONDS_MAX = 10_000;
 
 type Lease = NonNullable<ReturnType<SubscriptionDispatcher['groups']['leases']['get']>>;
@@ -56,7 +56,7 @@ export class Pacer {
       // The node ticks many times a second. Without growing steps, a week would take minutes.
       const step = Math.min(
         (clock.now() - (end - milliseconds)) * LATE_FRACTION,
-        (clock.now() - deliveredAt) * (clock.weakLimit() <= end ? RECURRING_FRACTION : LATE_FRACTION),
+        (clock.now() - deliveredAt) * (clock.weakLimit() <= end ? RECURRING_FACTOR : LATE_FRACTION),
         this.#shortestLease() * LEASE_FRACTION,
       );
       const latest = Math.min(clock.now() + Math.floor(step), this.#nextRetry(), this.#nextDue());
@@ -95,7 +95,8 @@ export class Pacer {
       else if (performance.now() - moved.real < this.#handlerMillisecondsMax) await sleep(1);
       else
         throw new SeriatimError('DEADLINE', `drain: no consumer takes ${waiting}; has the consumer stopped?`);
-      if (Number.isFinite(untilRetry) || `${unsettled()}` !== `${before}`) moved = now();
+      if (Number.isFinite(untilRetry) || unsettled().some((count, at) => count < (before[at] ?? 0)))
+        moved = now();
     }
   }
 

@@ -120,7 +120,8 @@ export class VirtualClock {
   #step(hasWaited = false): void {
     this.#isRunning = false;
     const timer = this.#timers[0];
-    const isHeld = this.#holds > 0 || this.#timers.some(({ at, isWeak }) => isWeak && at < this.weakLimit());
+    const weak = this.#timers.find(({ isWeak }) => isWeak);
+    const isHeld = this.#holds > 0 || (weak !== undefined && weak.at < this.weakLimit());
     const isDue = timer !== undefined && timer.at <= (isHeld ? this.#end : this.#now);
     if (!isDue || (this.#ready > 0 && ++this.#busyTurns <= BUSY_TURNS_MAX)) {
       if (this.#ready > 0) this.#wake();

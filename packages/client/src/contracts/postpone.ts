@@ -11,7 +11,7 @@ const BRAND = Symbol.for('seriatim.Postpone');
  * the cluster's feature level is below 8: there it acts as `nack` with this delay.
  */
 export class Postpone extends Error {
-  /** How long the group waits. */
+  /** How long the group waits: the delay rounded up, or 1 second for a delay of 0 or less. */
   declare readonly delayMilliseconds: number;
 
   /** Throws INVALID_ARGUMENT unless `delay` is a time up to 24 hours. `reason` is for people. */
@@ -25,11 +25,15 @@ export class Postpone extends Error {
 
 export const isPostpone = (error: unknown): error is Postpone => isError(error) && BRAND in error;
 
+/** Replaces a delay that is over. A missing `Retry-After` gives 0, and must not cause a flood. */
+const OVER_MILLISECONDS = 1_000;
 const checkDelay = accepting<number>(
   'a time to postpone by, at most 24 hours',
-  (value) => typeof value === 'number' && value <= NACK_DELAY_MILLISECONDS_MAX,
+  (value) => typeof value === 'number' && Number.isFinite(value) && value <= NACK_DELAY_MILLISECONDS_MAX,
 );
 
 /** Returns whole milliseconds, from 1. A computed delay may be a fraction, or already over. */
-export const postponeDelay = (delay: unknown): number =>
-  Math.max(1, Math.ceil(checkDelay(fromDuration(delay, 'delay'), 'delay')));
+export function postponeDelay(delay: unknown): number {
+  const milliseconds = checkDelay(fromDuration(delay, 'delay'), 'delay');
+  return milliseconds > 0 ? Math.ceil(milliseconds) : OVER_MILLISECONDS;
+}

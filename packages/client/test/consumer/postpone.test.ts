@@ -4,8 +4,8 @@ import { fakeMessage } from '../../src/consumer/fake-message.ts';
 import { isPostpone, Postpone } from '../../src/contracts/postpone.ts';
 import { setUp } from './consumer-setup.ts';
 
-it('rounds a computed delay up, to at least 1 ms', () => {
-  expect([0, -5, 1.5].map((delay) => new Postpone(delay).delayMilliseconds)).toEqual([1, 1, 2]);
+it('rounds a computed delay up, and waits a second if it is over', () => {
+  expect([0, -5, 1.5].map((delay) => new Postpone(delay).delayMilliseconds)).toEqual([1_000, 1_000, 2]);
 });
 
 it.each([Number.NaN, 86_400_001, '25h', '30', undefined])('refuses the delay %s', (delay) => {
