@@ -13,8 +13,9 @@ const LONG_UNIT = [
   'packages/testkit/test/**/{deploy,fairness}-simulation.test.ts',
 ];
 
-/** These fake the global timers. In a shared process, code of an earlier file would use them. */
+/** These fake the global timers or a module. In a shared process, other files would use them. */
 const FAKE_TIMERS = [
+  'packages/broker/test/api/admin/groups.test.ts',
   'packages/broker/test/api/produce/produce.test.ts',
   'packages/cli/test/commands/idle-watch.test.ts',
   'packages/cli/test/output/table.test.ts',

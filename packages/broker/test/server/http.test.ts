@@ -53,6 +53,7 @@ function metrics(): NodeMetrics {
   const standings = () => [{ subscription: 6, unsettled: 40, lost: 0, parked: 2 }];
   const partition = {
     shard,
+    timerFigures: () => ({ pending: 3, bytes: 30, fired: 1, overdueMilliseconds: 1_500 }),
     appendedBytes: 500,
     highWatermark: 90,
     lowWatermark: 10,
@@ -165,6 +166,7 @@ describe('the HTTP port', () => {
       'seriatim_appended_messages_total 2',
       'seriatim_peer_up{node="2"} 1',
       'seriatim_pauses_total 2',
+      'seriatim_timer_overdue_seconds{shard="5",topic="orders",partition="3"} 1.5',
     ];
     for (const line of lines) expect(text.split('\n')).toContain(line);
     expect(text).toMatch(/^process_cpu_user_seconds_total /m);
