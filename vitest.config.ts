@@ -13,7 +13,7 @@ const LONG_UNIT = [
   'packages/testkit/test/**/{deploy,fairness}-simulation.test.ts',
 ];
 
-/** These fake the global timers or a module. In a shared process, other files would use them. */
+/** These fake the global timers, or need fresh modules. So they share no process. */
 const FAKE_TIMERS = [
   'packages/broker/test/api/admin/groups.test.ts',
   'packages/broker/test/api/produce/produce.test.ts',
@@ -21,6 +21,8 @@ const FAKE_TIMERS = [
   'packages/cli/test/output/table.test.ts',
   'packages/client/test/connection/consume-call.test.ts',
   'packages/client/test/connection/produce-stream.test.ts',
+  'packages/client/test/consumer/postpone.test.ts',
+  'packages/client/test/producer/timers.test.ts',
   'packages/testing/test/test-broker.test.ts',
 ];
 
