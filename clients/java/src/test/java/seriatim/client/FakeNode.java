@@ -17,7 +17,7 @@ import seriatim.proto.v1.*;
 final class FakeNode extends BrokerGrpc.BrokerImplBase implements AutoCloseable {
   final Queue<Metadata> headers = new ConcurrentLinkedQueue<>();
   volatile TopicInfo topic = TopicInfo.newBuilder().setName("t").build();
-  private final BlockingQueue<Produce> produces = new LinkedBlockingQueue<>();
+  final BlockingQueue<Produce> produces = new LinkedBlockingQueue<>();
   private final BlockingQueue<Work> streams = new LinkedBlockingQueue<>();
   private final AtomicLong producerIds = new AtomicLong();
   private final Server server;

@@ -224,13 +224,15 @@ class ProducerTest {
     for (int round = 0; round < 6; round++) {
       var sends = new ArrayList<CompletableFuture<?>>();
       for (int i = 0; i < 10_000; i++) sends.add(producer.send("t", round + "-" + i, Message.of("")));
-      for (int stored = 0; stored < sends.size(); ) {
-        var request = node.nextProduce();
+      // A slow answer makes the producer repeat a request, so a count of messages ends early.
+      var all = CompletableFuture.allOf(sends.toArray(CompletableFuture<?>[]::new));
+      while (!all.isDone()) {
+        var request = node.produces.poll(10, java.util.concurrent.TimeUnit.MILLISECONDS);
+        if (request == null) continue;
         if (firstId == 0) firstId = request.request().getProducerId();
-        stored += request.request().getMessagesCount();
         request.store();
       }
-      sends.forEach(CompletableFuture::join);
+      all.join();
     }
     producer.send("t", "0-0", Message.of(""));
     var again = node.nextProduce().request();
