@@ -187,7 +187,7 @@ it('installs the client without the broker, to be imported and type-checked', SL
   const source = `
     import { Admin, Cluster, OrderedProducer, Reader, SeriatimError, type Receipt } from '@seriatim/client';
     const cluster = new Cluster({ endpoints: ['127.0.0.1:1'] });
-    const producer = new OrderedProducer({ cluster, timeoutMilliseconds: 200 });
+    const producer = new OrderedProducer({ cluster, timeoutMilliseconds: 5_000 });
     const sent: Promise<Receipt> = producer.send('topic', { group: 'group', value: 'value' });
     try {
       await sent;
