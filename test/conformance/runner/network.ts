@@ -119,10 +119,13 @@ export class Network {
 
 async function trickle([client, node]: Connection, bytes: Buffer): Promise<void> {
   node.pause();
+  // All waits count from the start, so that late timers on a busy machine don't add up.
+  const start = performance.now();
   for (let at = 0; at < bytes.length; at += SLOW.bytes) {
     const part = bytes.subarray(at, at + SLOW.bytes);
     client.write(part);
-    await sleep((SLOW.milliseconds * part.length) / SLOW.bytes);
+    const left = start + (SLOW.milliseconds * (at + part.length)) / SLOW.bytes - performance.now();
+    if (left > 0) await sleep(left);
   }
   if (client.destroyed) node.destroy();
   else node.resume();
