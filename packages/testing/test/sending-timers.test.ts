@@ -102,6 +102,8 @@ it('refuses timers in a send to a partition', async () => {
   await expect(broker.cluster.partitionProducer().send('t', 0, [message])).rejects.toThrow(
     'belongs to a group',
   );
+  const empty = { ...message, group: undefined, timers: {} };
+  await broker.cluster.partitionProducer().send('t', 0, [empty]);
 });
 
 it('checks timers by the schema, and shows them on typed messages', async () => {

@@ -11,7 +11,7 @@ import { accepting, fromDigits, invalidArgument, list, object, text } from './ar
 import { SeriatimError } from './error.ts';
 import { groupOf, oldTimestampOf } from './legacy.ts';
 import { reasonOf } from './reason.ts';
-import { readSoleTimer, readTimers, type TimerInput } from './timer-input.ts';
+import { isMeantAsTimers, readSoleTimer, readTimers, type TimerInput } from './timer-input.ts';
 
 /** A message whose content has the right types. Its group is not checked yet. */
 export interface MessageInput extends MessageContent {
@@ -131,9 +131,14 @@ function readMessage(given: unknown, { shared, convert }: MessageOverrides): Mes
     headers: headers === undefined ? headers : readHeaders(headers),
   };
   if (timers === undefined || timers === null) return input;
-  if (shared !== undefined && shared.group === undefined)
+  if (!isMeantAsTimers(timers)) {
+    warnOnce('timers', 'to change timers, give { after, value }, { at, value } or null for each name');
+    return input;
+  }
+  const changes = readTimers(timers, contentReader(convert));
+  if (changes !== undefined && shared !== undefined && shared.group === undefined)
     throw invalidArgument('timers', 'a timer belongs to a group, and this call names none');
-  return { ...input, timers: readTimers(timers, contentReader(convert)) };
+  return { ...input, timers: changes };
 }
 
 function readPlaceholder(given: unknown, { timerMethod, convert }: MessageOverrides): MessageInput {

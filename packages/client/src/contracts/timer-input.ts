@@ -1,7 +1,7 @@
 /** Checks a caller's timers. The broker would refuse a whole request for one wrong timer. */
 import { Buffer } from 'node:buffer';
 import { randomUUID } from 'node:crypto';
-import { isDate } from 'node:util/types';
+import { isDate, isMap } from 'node:util/types';
 import {
   GROUP_TIMER_BYTES_MAX,
   GROUP_TIMERS_MAX,
@@ -31,11 +31,9 @@ const FIELDS = ['after', 'at', 'value', 'key', 'headers', 'producerTimestamp'];
 const DAYS = `${TIMER_MILLISECONDS_MAX / 86_400_000} days`;
 const isWithin = (value: unknown, least: number, most: number): boolean =>
   typeof value === 'number' && value >= least && value <= most;
-const byName = accepting<Given>(
-  'a plain object with a timer or null for each name',
-  (value) =>
-    Object.prototype.toString.call(value) === '[object Object]' && !(Symbol.iterator in Object(value)),
-);
+const isPlain = (value: unknown): value is Given =>
+  Object.prototype.toString.call(value) === '[object Object]' && !(Symbol.iterator in Object(value));
+const byName = accepting<Given>('a plain object with a timer or null for each name', isPlain);
 const timerName = accepting<string>(
   `a well-formed text of 1 to ${TIMER_NAME_BYTES_MAX} bytes`,
   (name) =>
@@ -48,6 +46,16 @@ const dueTime = accepting<number>(
   `a valid Date or milliseconds (not seconds) since 1970, from September 2001 to ${DAYS} ahead`,
   (value) => isWithin(value, TIMER_AT_MIN, Date.now() + TIMER_MILLISECONDS_MAX),
 );
+
+/** Tells timers, also wrong ones, from an application's own field with the same name. */
+export function isMeantAsTimers(given: unknown): boolean {
+  const hasTime = (one: Given): boolean => 'after' in one || 'at' in one;
+  const isTimer = (one: unknown): boolean => isPlain(one) && (hasTime(one) || 'value' in one);
+  if (!isPlain(given)) return (Array.isArray(given) || isMap(given)) && [...given.values()].some(isTimer);
+  const entries = Object.values(given);
+  const lacksName = hasTime(given) && 'value' in given;
+  return lacksName || entries.some(isTimer) || entries.every((one) => one === null);
+}
 
 /** Reads the field `timers` of a message. Undefined: it changes none. */
 export function readTimers(given: unknown, contentOf: ContentReader): TimerInput[] | undefined {

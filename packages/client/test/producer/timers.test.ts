@@ -21,10 +21,10 @@ it.each<[string, unknown, string, string]>([
   ['no unit', { a: { ...timer, after: '15' } }, WRONG, 'unit'],
   ['a negative time', { a: { ...timer, after: -1 } }, WRONG, '0 ms to'],
   ['too long a time', { a: { ...timer, after: '3661d' } }, WRONG, '3660 days'],
-  ['undefined', { a: undefined }, WRONG, 'null to cancel'],
+  ['undefined', { a: undefined, b: timer }, WRONG, 'null to cancel'],
   ['a Map', new Map([['a', timer]]), WRONG, 'plain object'],
   ['an array', [timer], WRONG, 'plain object'],
-  ['a number for all', 3, WRONG, 'plain object'],
+  ['no name', timer, WRONG, 'timers.after'],
   ['an empty name', { '': null }, WRONG, '1 to 128'],
   ['a long name', { ['é'.repeat(65)]: null }, WRONG, '1 to 128'],
   ['half a surrogate pair', { '\ud83d': null }, WRONG, 'well-formed'],
@@ -65,6 +65,23 @@ it.each([
     { code: WRONG },
     { code: 'EARLIER_FAILED' },
   ]);
+});
+
+it("ignores an application's own field timers, with one warning", async () => {
+  const { clock, producer, transport } = setUp();
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  const send = (timers: unknown) => clock.until(producer.send('t', { ...plain, timers: timers as never }));
+  const requests: string[] = [];
+  transport.beforeProduce = (_address, bytes) => void requests.push(`${bytes}`);
+  for (const timers of [null, {}]) await send(timers);
+  expect(warn).not.toHaveBeenCalled();
+  for (const own of [3, false, 'text', [], [null], new Date(), Buffer.of(1), { ms: 1 }, undefined])
+    for (const timers of [own, [own], new Map([['own', own]]), { own }, { own, unset: null }])
+      await send(timers);
+  await send({ value: 3 });
+  expect(requests.join()).not.toMatch(/own|unset/);
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('"timers"'), 'SeriatimWarning']]);
 });
 
 it('warns about a time on the message itself, but not about a forwarded message', async () => {
