@@ -42,6 +42,10 @@ export class Pacer {
     clock.isSlowed = () => this.#isWorking();
     // Otherwise a handler that always asks for a short wait would keep the clock running for ever.
     clock.weakLimit = () => Math.min(this.#nextDue(), this.#nextEnd('postponed'));
+    // The node collects settlements on a weak timer, and `ackAndWait` needs their answer.
+    clock.onWeakLimit = () => {
+      for (const { progress } of this.#dispatchers()) progress.flush();
+    };
   }
 
   /** See {@link TestBroker.advance}. */
@@ -87,16 +91,19 @@ export class Pacer {
       const waiting = await waitingGroup(this.#served());
       if (waiting === undefined) return;
       const untilRetry = this.#nextEnd('failed') - clock.now();
-      if (Number.isFinite(untilRetry) && this.#nextDue() <= clock.now() + untilRetry)
-        throw invalid(`drain: a timer would fire while ${waiting} waits; use advance to let that time pass`);
-      if (Number.isFinite(untilRetry)) await this.advance(Math.max(1, untilRetry));
-      else if (clock.now() - moved.virtual < STUCK_MILLISECONDS_MAX) await this.advance(STEP_MILLISECONDS);
+      const isRetry = Number.isFinite(untilRetry);
+      const step = isRetry ? Math.max(1, untilRetry) : STEP_MILLISECONDS;
+      const isStuck = !isRetry && clock.now() - moved.virtual >= STUCK_MILLISECONDS_MAX;
+      const isTimerNear = !isRetry && this.#nextDue() <= clock.now() + STUCK_MILLISECONDS_MAX;
       // A consumer may be busy without a lease, for example after its acknowledgement.
-      else if (performance.now() - moved.real < this.#handlerMillisecondsMax) await sleep(1);
-      else
+      const mayBeBusy = performance.now() - moved.real < this.#handlerMillisecondsMax;
+      if (mayBeBusy && (isStuck || isTimerNear)) await sleep(1);
+      else if (isStuck)
         throw new SeriatimError('DEADLINE', `drain: no consumer takes ${waiting}; has the consumer stopped?`);
-      if (Number.isFinite(untilRetry) || unsettled().some((count, at) => count < (before[at] ?? 0)))
-        moved = now();
+      else if (this.#nextDue() <= clock.now() + step)
+        throw invalid(`drain: a timer would fire while ${waiting} waits; use advance to let that time pass`);
+      else await this.advance(step);
+      if (isRetry || unsettled().some((count, at) => count < (before[at] ?? 0))) moved = now();
     }
   }
 

@@ -124,7 +124,7 @@ export class TestBroker {
   /**
    * Lets time pass until each message is handled, or its group is parked, paused or postponed. It
    * ignores subscriptions without a consumer, and timers that are not due. Throws INVALID_ARGUMENT
-   * if there is no consumer at all, or if a timer would fire before a retry. Throws DEADLINE
+   * if there is no consumer at all, or if a timer would fire while a group waits. Throws DEADLINE
    * if a handler hangs or a consumer takes no messages.
    */
   async drain(): Promise<void> {

@@ -19,6 +19,8 @@ export class VirtualClock {
   isSlowed: () => boolean = () => false;
   /** A timer that holds the clock `weakly` does not take it to this time. */
   weakLimit: () => number = () => Number.POSITIVE_INFINITY;
+  /** Called while the limit keeps such a timer from firing. */
+  onWeakLimit: () => void = () => {};
   readonly #startedAt = Date.now();
   #now = 0;
   #end = Number.POSITIVE_INFINITY;
@@ -123,6 +125,7 @@ export class VirtualClock {
     const weak = this.#timers.find(({ isWeak }) => isWeak);
     const isHeld = this.#holds > 0 || (weak !== undefined && weak.at < this.weakLimit());
     const isDue = timer !== undefined && timer.at <= (isHeld ? this.#end : this.#now);
+    if (!isHeld && weak !== undefined) this.onWeakLimit();
     if (!isDue || (this.#ready > 0 && ++this.#busyTurns <= BUSY_TURNS_MAX)) {
       if (this.#ready > 0) this.#wake();
       else for (const resolve of this.#waiters.splice(0)) resolve();

@@ -105,7 +105,40 @@ describe('advance', () => {
   });
 });
 
+it.each([3, 4, 5, 6, 7, 8, 9, 10, 11, 12])('answers ackAndWait %i ms before a timer', async (left) => {
+  let answer: boolean | undefined;
+  const { broker, handled, send, schedule } = await setUp(async (message) => {
+    await schedule(left, 'b');
+    answer = await message.ackAndWait();
+  });
+  await broker.advance('1s');
+  await send();
+  await expect.poll(() => answer).toBe(true);
+  expect(handled).toEqual(['created']);
+});
+
 describe('drain', () => {
+  it.each(['1s', '10100ms'])('leaves a timer in %s while a consumer is busy', async (after) => {
+    const { broker, admin, send, schedule } = await setUp();
+    await admin.subscriptions.create({ topic: 't', name: 'busy' });
+    const consumer = broker.cluster.consumer({ topic: 't', subscription: 'busy' });
+    await Promise.all([...[...'abcd'].map(send), schedule(after)]);
+    void consumer.run(async (message) => void (message.ack() && (await sleep(100))), { concurrency: 1 });
+    await broker.drain();
+    expect(await admin.timers.list('t')).toMatchObject({ total: 1 });
+  });
+
+  it('throws before a timer would fire while no consumer takes a message', async () => {
+    const { broker, admin, send, schedule } = await setUp(() => {}, { handlerWait: '200ms' });
+    await admin.subscriptions.create({ topic: 't', name: 'stopped' });
+    const consumer = broker.cluster.consumer({ topic: 't', subscription: 'stopped' });
+    await send();
+    for await (const message of consumer) if (message.ack()) consumer.stop();
+    await Promise.all([send('b'), schedule('5s')]);
+    await expect(broker.drain()).rejects.toThrow('a timer would fire while group "b"');
+    expect(await admin.timers.list('t')).toMatchObject({ total: 1 });
+  });
+
   it('handles due timers, and leaves the others', async () => {
     const { broker, admin, handled, schedule } = await setUp();
     for (const after of [0, 0, '1s']) await schedule(after);
