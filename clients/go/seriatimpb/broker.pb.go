@@ -76,14 +76,17 @@ const (
 	RequestType_REQUEST_TYPE_FIND_OFFSET            RequestType = 46
 	RequestType_REQUEST_TYPE_PREVIEW_RETENTION      RequestType = 47
 	// A node lists these two from feature level 8 on. It then accepts timers and postponing too.
-	RequestType_REQUEST_TYPE_LIST_TIMERS      RequestType = 48
-	RequestType_REQUEST_TYPE_CANCEL_TIMER     RequestType = 49
-	RequestType_REQUEST_TYPE_LIST_NODES       RequestType = 50
-	RequestType_REQUEST_TYPE_ADD_NODE         RequestType = 51
-	RequestType_REQUEST_TYPE_DRAIN_NODE       RequestType = 52
-	RequestType_REQUEST_TYPE_REMOVE_NODE      RequestType = 53
-	RequestType_REQUEST_TYPE_FINISH_UPGRADE   RequestType = 54
-	RequestType_REQUEST_TYPE_RECOVER_CLUSTER  RequestType = 55
+	RequestType_REQUEST_TYPE_LIST_TIMERS     RequestType = 48
+	RequestType_REQUEST_TYPE_CANCEL_TIMER    RequestType = 49
+	RequestType_REQUEST_TYPE_LIST_NODES      RequestType = 50
+	RequestType_REQUEST_TYPE_ADD_NODE        RequestType = 51
+	RequestType_REQUEST_TYPE_DRAIN_NODE      RequestType = 52
+	RequestType_REQUEST_TYPE_REMOVE_NODE     RequestType = 53
+	RequestType_REQUEST_TYPE_FINISH_UPGRADE  RequestType = 54
+	RequestType_REQUEST_TYPE_RECOVER_CLUSTER RequestType = 55
+	// A node lists these two from feature level 8 on. It then accepts subscriptions with steps too.
+	RequestType_REQUEST_TYPE_GET_STATE        RequestType = 56
+	RequestType_REQUEST_TYPE_SET_STATE        RequestType = 57
 	RequestType_REQUEST_TYPE_TAKE_CUT         RequestType = 60
 	RequestType_REQUEST_TYPE_READ_SHARD_LOG   RequestType = 61
 	RequestType_REQUEST_TYPE_READ_SHARD_IMAGE RequestType = 62
@@ -148,6 +151,8 @@ var (
 		53: "REQUEST_TYPE_REMOVE_NODE",
 		54: "REQUEST_TYPE_FINISH_UPGRADE",
 		55: "REQUEST_TYPE_RECOVER_CLUSTER",
+		56: "REQUEST_TYPE_GET_STATE",
+		57: "REQUEST_TYPE_SET_STATE",
 		60: "REQUEST_TYPE_TAKE_CUT",
 		61: "REQUEST_TYPE_READ_SHARD_LOG",
 		62: "REQUEST_TYPE_READ_SHARD_IMAGE",
@@ -209,6 +214,8 @@ var (
 		"REQUEST_TYPE_REMOVE_NODE":               53,
 		"REQUEST_TYPE_FINISH_UPGRADE":            54,
 		"REQUEST_TYPE_RECOVER_CLUSTER":           55,
+		"REQUEST_TYPE_GET_STATE":                 56,
+		"REQUEST_TYPE_SET_STATE":                 57,
 		"REQUEST_TYPE_TAKE_CUT":                  60,
 		"REQUEST_TYPE_READ_SHARD_LOG":            61,
 		"REQUEST_TYPE_READ_SHARD_IMAGE":          62,
@@ -4745,7 +4752,7 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x05total\x18\a \x01(\x04R\x05total\x12\x1b\n" +
 	"\twaits_for\x18\b \x03(\tR\bwaitsFor\"@\n" +
 	"\x12ListRoutesResponse\x12*\n" +
-	"\x06routes\x18\x01 \x03(\v2\x12.seriatim.v1.RouteR\x06routes*\x86\x0f\n" +
+	"\x06routes\x18\x01 \x03(\v2\x12.seriatim.v1.RouteR\x06routes*\xbe\x0f\n" +
 	"\vRequestType\x12\x1c\n" +
 	"\x18REQUEST_TYPE_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14REQUEST_TYPE_PRODUCE\x10\x01\x12\x16\n" +
@@ -4803,7 +4810,9 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x17REQUEST_TYPE_DRAIN_NODE\x104\x12\x1c\n" +
 	"\x18REQUEST_TYPE_REMOVE_NODE\x105\x12\x1f\n" +
 	"\x1bREQUEST_TYPE_FINISH_UPGRADE\x106\x12 \n" +
-	"\x1cREQUEST_TYPE_RECOVER_CLUSTER\x107\x12\x19\n" +
+	"\x1cREQUEST_TYPE_RECOVER_CLUSTER\x107\x12\x1a\n" +
+	"\x16REQUEST_TYPE_GET_STATE\x108\x12\x1a\n" +
+	"\x16REQUEST_TYPE_SET_STATE\x109\x12\x19\n" +
 	"\x15REQUEST_TYPE_TAKE_CUT\x10<\x12\x1f\n" +
 	"\x1bREQUEST_TYPE_READ_SHARD_LOG\x10=\x12!\n" +
 	"\x1dREQUEST_TYPE_READ_SHARD_IMAGE\x10>*\x84\x01\n" +

@@ -466,7 +466,9 @@ type ConsumeRequest struct {
 	TaskMessages uint32 `protobuf:"varint,17,opt,name=task_messages,json=taskMessages,proto3" json:"task_messages,omitempty"`
 	// Asks for a response, which may be empty. A proxy that answers HTTP/2 pings itself might keep a
 	// stream open after its node has failed. Set it only if GetCapabilities lists REQUEST_TYPE_RELAY.
-	Ping          bool `protobuf:"varint,18,opt,name=ping,proto3" json:"ping,omitempty"`
+	Ping bool `protobuf:"varint,18,opt,name=ping,proto3" json:"ping,omitempty"`
+	// On a stream with `steps`: one for each ACK row, in order.
+	Steps         []*Step `protobuf:"bytes,19,rep,name=steps,proto3" json:"steps,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -627,6 +629,13 @@ func (x *ConsumeRequest) GetPing() bool {
 	return false
 }
 
+func (x *ConsumeRequest) GetSteps() []*Step {
+	if x != nil {
+		return x.Steps
+	}
+	return nil
+}
+
 // Opens a stream. The `resume_*` arrays are parallel: they name the leases that this consumer wants
 // to keep after a broken stream or a leader change. The broker answers each lease with HELD or
 // LEASE_LOST. For 2 seconds it gives these groups to nobody else.
@@ -681,8 +690,11 @@ type ConsumeOpen struct {
 	// expects their leaders on other nodes. If this node leads one, it keeps waiting for those
 	// leases. Set it only if GetCapabilities lists REQUEST_TYPE_RELAY.
 	UnlistedPartitions []uint32 `protobuf:"varint,18,rep,packed,name=unlisted_partitions,json=unlistedPartitions,proto3" json:"unlisted_partitions,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// The consumer sends a Step with each ACK. If the subscription's setting `steps` differs, the
+	// stream ends with INVALID_SUBSCRIPTION.
+	Steps         bool `protobuf:"varint,19,opt,name=steps,proto3" json:"steps,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ConsumeOpen) Reset() {
@@ -841,6 +853,13 @@ func (x *ConsumeOpen) GetUnlistedPartitions() []uint32 {
 	return nil
 }
 
+func (x *ConsumeOpen) GetSteps() bool {
+	if x != nil {
+		return x.Steps
+	}
+	return false
+}
+
 // A response to the consumer: messages of one partition, answers to settlements, and events. Each
 // part may be absent. Adjacent messages of one group form a run. The `run_*` arrays are packed and
 // parallel, one value per run. Offsets and sequences in a run have no gaps.
@@ -888,7 +907,13 @@ type ConsumeResponse struct {
 	Generation uint64 `protobuf:"varint,17,opt,name=generation,proto3" json:"generation,omitempty"`
 	// The first so many runs are of quiet groups: they have at most 4 unsettled messages, and have
 	// had no lease since they were last empty.
-	QuietRuns     uint32 `protobuf:"varint,18,opt,name=quiet_runs,json=quietRuns,proto3" json:"quiet_runs,omitempty"`
+	QuietRuns uint32 `protobuf:"varint,18,opt,name=quiet_runs,json=quietRuns,proto3" json:"quiet_runs,omitempty"`
+	// On a stream with `steps`: the indexes of the runs whose group had no message in flight,
+	// ascending. The first run of each new lease is among them.
+	StateRuns []uint32 `protobuf:"varint,19,rep,packed,name=state_runs,json=stateRuns,proto3" json:"state_runs,omitempty"`
+	// For each of these runs, the encoded StoredState before its first message. States do not count
+	// for `credit_bytes`.
+	States        [][]byte `protobuf:"bytes,20,rep,name=states,proto3" json:"states,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1049,6 +1074,20 @@ func (x *ConsumeResponse) GetQuietRuns() uint32 {
 	return 0
 }
 
+func (x *ConsumeResponse) GetStateRuns() []uint32 {
+	if x != nil {
+		return x.StateRuns
+	}
+	return nil
+}
+
+func (x *ConsumeResponse) GetStates() [][]byte {
+	if x != nil {
+		return x.States
+	}
+	return nil
+}
+
 type ConsumeEvent struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Kind  ConsumeEventKind       `protobuf:"varint,1,opt,name=kind,proto3,enum=seriatim.v1.ConsumeEventKind" json:"kind,omitempty"`
@@ -1077,7 +1116,10 @@ type ConsumeEvent struct {
 	// Id of the node at `leader_address`; 0: not known. Several nodes might advertise one address.
 	LeaderNode uint32 `protobuf:"varint,13,opt,name=leader_node,json=leaderNode,proto3" json:"leader_node,omitempty"`
 	// ATTACHED: the node knows `task_messages` and SETTLEMENT_KIND_POSTPONE.
-	FillsTasks    bool `protobuf:"varint,14,opt,name=fills_tasks,json=fillsTasks,proto3" json:"fills_tasks,omitempty"`
+	FillsTasks bool `protobuf:"varint,14,opt,name=fills_tasks,json=fillsTasks,proto3" json:"fills_tasks,omitempty"`
+	// LEASE_LOST: set if the node has refused the effects of a step, and says why. That counts as a
+	// failure of the step's first message.
+	StepProblem   string `protobuf:"bytes,15,opt,name=step_problem,json=stepProblem,proto3" json:"step_problem,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1210,6 +1252,13 @@ func (x *ConsumeEvent) GetFillsTasks() bool {
 	return false
 }
 
+func (x *ConsumeEvent) GetStepProblem() string {
+	if x != nil {
+		return x.StepProblem
+	}
+	return ""
+}
+
 type CreateSubscriptionRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Topic string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
@@ -1234,7 +1283,13 @@ type CreateSubscriptionRequest struct {
 	// 0: 1,000.
 	BackoffMs uint32 `protobuf:"varint,11,opt,name=backoff_ms,json=backoffMs,proto3" json:"backoff_ms,omitempty"`
 	// Longest back-off, milliseconds, at least `backoff_ms`, up to 86,400,000; 0: 30,000.
-	BackoffMaxMs  uint32 `protobuf:"varint,12,opt,name=backoff_max_ms,json=backoffMaxMs,proto3" json:"backoff_max_ms,omitempty"`
+	BackoffMaxMs uint32 `protobuf:"varint,12,opt,name=backoff_max_ms,json=backoffMaxMs,proto3" json:"backoff_max_ms,omitempty"`
+	// Handlers keep state, emit messages and set timers in one commit with the acknowledgement, see
+	// Effects. It implies `retain_unread`, and can't be changed. Needs feature level 8.
+	Steps bool `protobuf:"varint,13,opt,name=steps,proto3" json:"steps,omitempty"`
+	// Only with `steps`: up to 64 existing topics that handlers can emit to. The creator and each
+	// consumer need the right to produce to them. A topic can't be deleted while it is named here.
+	EmitsTo       []string `protobuf:"bytes,14,rep,name=emits_to,json=emitsTo,proto3" json:"emits_to,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1353,6 +1408,20 @@ func (x *CreateSubscriptionRequest) GetBackoffMaxMs() uint32 {
 	return 0
 }
 
+func (x *CreateSubscriptionRequest) GetSteps() bool {
+	if x != nil {
+		return x.Steps
+	}
+	return false
+}
+
+func (x *CreateSubscriptionRequest) GetEmitsTo() []string {
+	if x != nil {
+		return x.EmitsTo
+	}
+	return nil
+}
+
 type CreateSubscriptionResponse struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	Subscription *SubscriptionInfo      `protobuf:"bytes,1,opt,name=subscription,proto3" json:"subscription,omitempty"`
@@ -1411,8 +1480,9 @@ type AlterSubscriptionRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Topic and name of the subscription, and the new values. 0 means the default.
 	Subscription *CreateSubscriptionRequest `protobuf:"bytes,1,opt,name=subscription,proto3" json:"subscription,omitempty"`
-	// The settings to change, by the names of their fields, such as `lease_ms`. All but the start can
-	// be changed. The others stay as they are, but the policy PARK removes the dead-letter topic.
+	// The settings to change, by the names of their fields, such as `lease_ms`. All but the start and
+	// `steps` can be changed. The others stay as they are, but the policy PARK removes the
+	// dead-letter topic.
 	Changed []string `protobuf:"bytes,2,rep,name=changed,proto3" json:"changed,omitempty"`
 	// Who asks and why, each up to 256 bytes. The broker stores them with the action.
 	Who           string `protobuf:"bytes,3,opt,name=who,proto3" json:"who,omitempty"`
@@ -1545,7 +1615,9 @@ type SubscriptionInfo struct {
 	// The whole subscription is paused.
 	Paused bool `protobuf:"varint,15,opt,name=paused,proto3" json:"paused,omitempty"`
 	// False while the subscription is being created, reset or deleted.
-	Ready         bool `protobuf:"varint,16,opt,name=ready,proto3" json:"ready,omitempty"`
+	Ready         bool     `protobuf:"varint,16,opt,name=ready,proto3" json:"ready,omitempty"`
+	Steps         bool     `protobuf:"varint,17,opt,name=steps,proto3" json:"steps,omitempty"`
+	EmitsTo       []string `protobuf:"bytes,18,rep,name=emits_to,json=emitsTo,proto3" json:"emits_to,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1690,6 +1762,20 @@ func (x *SubscriptionInfo) GetReady() bool {
 		return x.Ready
 	}
 	return false
+}
+
+func (x *SubscriptionInfo) GetSteps() bool {
+	if x != nil {
+		return x.Steps
+	}
+	return false
+}
+
+func (x *SubscriptionInfo) GetEmitsTo() []string {
+	if x != nil {
+		return x.EmitsTo
+	}
+	return nil
 }
 
 type ListSubscriptionsRequest struct {
@@ -1935,6 +2021,8 @@ type PartitionLag struct {
 	Code string `protobuf:"bytes,11,opt,name=code,proto3" json:"code,omitempty"`
 	// Names of the consumers, sorted; several may have the same.
 	ConsumerNames []string `protobuf:"bytes,12,rep,name=consumer_names,json=consumerNames,proto3" json:"consumer_names,omitempty"`
+	// Committed emits and timer changes that are not known to be stored at their targets.
+	Unsent        uint64 `protobuf:"varint,13,opt,name=unsent,proto3" json:"unsent,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2051,6 +2139,13 @@ func (x *PartitionLag) GetConsumerNames() []string {
 		return x.ConsumerNames
 	}
 	return nil
+}
+
+func (x *PartitionLag) GetUnsent() uint64 {
+	if x != nil {
+		return x.Unsent
+	}
+	return 0
 }
 
 type GroupLag struct {
@@ -2220,8 +2315,10 @@ type ResetSubscriptionRequest struct {
 	// Only answer what a reset would do; change nothing.
 	DryRun bool `protobuf:"varint,6,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
 	// Who asks and why, each up to 256 bytes. The broker stores them with the action.
-	Who           string `protobuf:"bytes,7,opt,name=who,proto3" json:"who,omitempty"`
-	Why           string `protobuf:"bytes,8,opt,name=why,proto3" json:"why,omitempty"`
+	Who string `protobuf:"bytes,7,opt,name=who,proto3" json:"who,omitempty"`
+	Why string `protobuf:"bytes,8,opt,name=why,proto3" json:"why,omitempty"`
+	// Messages that are handled again also emit again.
+	State         StateChoice `protobuf:"varint,9,opt,name=state,proto3,enum=seriatim.v1.StateChoice" json:"state,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2310,6 +2407,13 @@ func (x *ResetSubscriptionRequest) GetWhy() string {
 		return x.Why
 	}
 	return ""
+}
+
+func (x *ResetSubscriptionRequest) GetState() StateChoice {
+	if x != nil {
+		return x.State
+	}
+	return StateChoice_STATE_CHOICE_UNSPECIFIED
 }
 
 type ResetSubscriptionResponse struct {
@@ -2677,9 +2781,11 @@ type RewindGroupRequest struct {
 	Name  string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	Group string                 `protobuf:"bytes,3,opt,name=group,proto3" json:"group,omitempty"`
 	// A sequence of the group's current route epoch, from 1, up to the head.
-	Sequence      uint64 `protobuf:"varint,4,opt,name=sequence,proto3" json:"sequence,omitempty"`
-	Who           string `protobuf:"bytes,5,opt,name=who,proto3" json:"who,omitempty"`
-	Why           string `protobuf:"bytes,6,opt,name=why,proto3" json:"why,omitempty"`
+	Sequence uint64 `protobuf:"varint,4,opt,name=sequence,proto3" json:"sequence,omitempty"`
+	Who      string `protobuf:"bytes,5,opt,name=who,proto3" json:"who,omitempty"`
+	Why      string `protobuf:"bytes,6,opt,name=why,proto3" json:"why,omitempty"`
+	// Messages that are handled again also emit again.
+	State         StateChoice `protobuf:"varint,7,opt,name=state,proto3,enum=seriatim.v1.StateChoice" json:"state,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2754,6 +2860,13 @@ func (x *RewindGroupRequest) GetWhy() string {
 		return x.Why
 	}
 	return ""
+}
+
+func (x *RewindGroupRequest) GetState() StateChoice {
+	if x != nil {
+		return x.State
+	}
+	return StateChoice_STATE_CHOICE_UNSPECIFIED
 }
 
 type RewindGroupResponse struct {
@@ -2898,6 +3011,8 @@ type ExplainGroupResponse struct {
 	Timers []*PendingTimer `protobuf:"bytes,19,rep,name=timers,proto3" json:"timers,omitempty"`
 	// The partition that has the group's timers did not answer, so `timers` is empty.
 	TimersUnknown bool `protobuf:"varint,20,opt,name=timers_unknown,json=timersUnknown,proto3" json:"timers_unknown,omitempty"`
+	// Only for a subscription with `steps`.
+	Steps         *GroupSteps `protobuf:"bytes,21,opt,name=steps,proto3" json:"steps,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3070,6 +3185,13 @@ func (x *ExplainGroupResponse) GetTimersUnknown() bool {
 		return x.TimersUnknown
 	}
 	return false
+}
+
+func (x *ExplainGroupResponse) GetSteps() *GroupSteps {
+	if x != nil {
+		return x.Steps
+	}
+	return nil
 }
 
 type ListParkedGroupsRequest struct {
@@ -3607,7 +3729,7 @@ type SubscriptionAction struct {
 	TimeMs uint64 `protobuf:"varint,1,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
 	// create, alter, reset, pause, resume, rewind, park, dead-letter, resolve-retry, resolve-skip,
 	// resolve-replace, resolve-discard, repair-started, repair-paused, repair-continued,
-	// repair-cancelled.
+	// repair-cancelled, set-state.
 	Action string `protobuf:"bytes,2,opt,name=action,proto3" json:"action,omitempty"`
 	// Empty: the whole subscription.
 	Group string `protobuf:"bytes,3,opt,name=group,proto3" json:"group,omitempty"`
@@ -3696,7 +3818,7 @@ var File_seriatim_v1_subscription_proto protoreflect.FileDescriptor
 
 const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\n" +
-	"\x1eseriatim/v1/subscription.proto\x12\vseriatim.v1\x1a\x19seriatim/v1/message.proto\"\x83\x06\n" +
+	"\x1eseriatim/v1/subscription.proto\x12\vseriatim.v1\x1a\x19seriatim/v1/message.proto\x1a\x16seriatim/v1/step.proto\"\xac\x06\n" +
 	"\x0eConsumeRequest\x12,\n" +
 	"\x04open\x18\x01 \x01(\v2\x18.seriatim.v1.ConsumeOpenR\x04open\x12'\n" +
 	"\x0fcredit_messages\x18\x02 \x01(\rR\x0ecreditMessages\x12!\n" +
@@ -3717,7 +3839,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\vseeks_quiet\x18\x10 \x01(\bR\n" +
 	"seeksQuiet\x12#\n" +
 	"\rtask_messages\x18\x11 \x01(\rR\ftaskMessages\x12\x12\n" +
-	"\x04ping\x18\x12 \x01(\bR\x04ping\"\xdc\x05\n" +
+	"\x04ping\x18\x12 \x01(\bR\x04ping\x12'\n" +
+	"\x05steps\x18\x13 \x03(\v2\x11.seriatim.v1.StepR\x05steps\"\xf2\x05\n" +
 	"\vConsumeOpen\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\"\n" +
 	"\fsubscription\x18\x02 \x01(\tR\fsubscription\x12\x1a\n" +
@@ -3738,7 +3861,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"exactBytes\x12,\n" +
 	"\x12group_messages_max\x18\x10 \x01(\rR\x10groupMessagesMax\x12\x12\n" +
 	"\x04node\x18\x11 \x01(\rR\x04node\x12/\n" +
-	"\x13unlisted_partitions\x18\x12 \x03(\rR\x12unlistedPartitions\"\xbf\x05\n" +
+	"\x13unlisted_partitions\x18\x12 \x03(\rR\x12unlistedPartitions\x12\x14\n" +
+	"\x05steps\x18\x13 \x01(\bR\x05steps\"\xf6\x05\n" +
 	"\x0fConsumeResponse\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x1f\n" +
 	"\vrun_lengths\x18\x02 \x03(\rR\n" +
@@ -3764,7 +3888,10 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"generation\x18\x11 \x01(\x04R\n" +
 	"generation\x12\x1d\n" +
 	"\n" +
-	"quiet_runs\x18\x12 \x01(\rR\tquietRuns\"\xeb\x03\n" +
+	"quiet_runs\x18\x12 \x01(\rR\tquietRuns\x12\x1d\n" +
+	"\n" +
+	"state_runs\x18\x13 \x03(\rR\tstateRuns\x12\x16\n" +
+	"\x06states\x18\x14 \x03(\fR\x06states\"\x8e\x04\n" +
 	"\fConsumeEvent\x121\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1d.seriatim.v1.ConsumeEventKindR\x04kind\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\rR\tpartition\x12\x14\n" +
@@ -3785,7 +3912,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\vleader_node\x18\r \x01(\rR\n" +
 	"leaderNode\x12\x1f\n" +
 	"\vfills_tasks\x18\x0e \x01(\bR\n" +
-	"fillsTasks\"\xda\x03\n" +
+	"fillsTasks\x12!\n" +
+	"\fstep_problem\x18\x0f \x01(\tR\vstepProblem\"\x8b\x04\n" +
 	"\x19CreateSubscriptionRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x124\n" +
@@ -3800,7 +3928,9 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	" \x01(\bR\fretainUnread\x12\x1d\n" +
 	"\n" +
 	"backoff_ms\x18\v \x01(\rR\tbackoffMs\x12$\n" +
-	"\x0ebackoff_max_ms\x18\f \x01(\rR\fbackoffMaxMs\"s\n" +
+	"\x0ebackoff_max_ms\x18\f \x01(\rR\fbackoffMaxMs\x12\x14\n" +
+	"\x05steps\x18\r \x01(\bR\x05steps\x12\x19\n" +
+	"\bemits_to\x18\x0e \x03(\tR\aemitsTo\"s\n" +
 	"\x1aCreateSubscriptionResponse\x12A\n" +
 	"\fsubscription\x18\x01 \x01(\v2\x1d.seriatim.v1.SubscriptionInfoR\fsubscription\x12\x12\n" +
 	"\x04hint\x18\x02 \x01(\tR\x04hint\"\xa4\x01\n" +
@@ -3810,7 +3940,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x03who\x18\x03 \x01(\tR\x03who\x12\x10\n" +
 	"\x03why\x18\x04 \x01(\tR\x03why\"^\n" +
 	"\x19AlterSubscriptionResponse\x12A\n" +
-	"\fsubscription\x18\x01 \x01(\v2\x1d.seriatim.v1.SubscriptionInfoR\fsubscription\"\xaf\x04\n" +
+	"\fsubscription\x18\x01 \x01(\v2\x1d.seriatim.v1.SubscriptionInfoR\fsubscription\"\xe0\x04\n" +
 	"\x10SubscriptionInfo\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x0e\n" +
@@ -3831,7 +3961,9 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"backoff_ms\x18\r \x01(\rR\tbackoffMs\x12$\n" +
 	"\x0ebackoff_max_ms\x18\x0e \x01(\rR\fbackoffMaxMs\x12\x16\n" +
 	"\x06paused\x18\x0f \x01(\bR\x06paused\x12\x14\n" +
-	"\x05ready\x18\x10 \x01(\bR\x05ready\"0\n" +
+	"\x05ready\x18\x10 \x01(\bR\x05ready\x12\x14\n" +
+	"\x05steps\x18\x11 \x01(\bR\x05steps\x12\x19\n" +
+	"\bemits_to\x18\x12 \x03(\tR\aemitsTo\"0\n" +
 	"\x18ListSubscriptionsRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\"`\n" +
 	"\x19ListSubscriptionsResponse\x12C\n" +
@@ -3847,7 +3979,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\n" +
 	"partitions\x18\x02 \x03(\v2\x19.seriatim.v1.PartitionLagR\n" +
 	"partitions\x12-\n" +
-	"\x06groups\x18\x03 \x03(\v2\x15.seriatim.v1.GroupLagR\x06groups\"\x8f\x03\n" +
+	"\x06groups\x18\x03 \x03(\v2\x15.seriatim.v1.GroupLagR\x06groups\"\xa7\x03\n" +
 	"\fPartitionLag\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x1c\n" +
 	"\tunsettled\x18\x02 \x01(\x04R\tunsettled\x12\x14\n" +
@@ -3862,7 +3994,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x04lost\x18\n" +
 	" \x01(\x04R\x04lost\x12\x12\n" +
 	"\x04code\x18\v \x01(\tR\x04code\x12%\n" +
-	"\x0econsumer_names\x18\f \x03(\tR\rconsumerNames\"\x8b\x01\n" +
+	"\x0econsumer_names\x18\f \x03(\tR\rconsumerNames\x12\x16\n" +
+	"\x06unsent\x18\r \x01(\x04R\x06unsent\"\x8b\x01\n" +
 	"\bGroupLag\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\rR\tpartition\x12\x1c\n" +
@@ -3871,7 +4004,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x19DeleteSubscriptionRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\"\x1c\n" +
-	"\x1aDeleteSubscriptionResponse\"\xfe\x01\n" +
+	"\x1aDeleteSubscriptionResponse\"\xae\x02\n" +
 	"\x18ResetSubscriptionRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x124\n" +
@@ -3880,7 +4013,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\rstart_time_ms\x18\x05 \x01(\x04R\vstartTimeMs\x12\x17\n" +
 	"\adry_run\x18\x06 \x01(\bR\x06dryRun\x12\x10\n" +
 	"\x03who\x18\a \x01(\tR\x03who\x12\x10\n" +
-	"\x03why\x18\b \x01(\tR\x03why\"x\n" +
+	"\x03why\x18\b \x01(\tR\x03why\x12.\n" +
+	"\x05state\x18\t \x01(\x0e2\x18.seriatim.v1.StateChoiceR\x05state\"x\n" +
 	"\x19ResetSubscriptionResponse\x12\x1e\n" +
 	"\n" +
 	"generation\x18\x01 \x01(\rR\n" +
@@ -3908,20 +4042,21 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x05group\x18\x03 \x01(\tR\x05group\x12\x10\n" +
 	"\x03who\x18\x04 \x01(\tR\x03who\x12\x10\n" +
 	"\x03why\x18\x05 \x01(\tR\x03why\"\x1c\n" +
-	"\x1aResumeSubscriptionResponse\"\x94\x01\n" +
+	"\x1aResumeSubscriptionResponse\"\xc4\x01\n" +
 	"\x12RewindGroupRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
 	"\x05group\x18\x03 \x01(\tR\x05group\x12\x1a\n" +
 	"\bsequence\x18\x04 \x01(\x04R\bsequence\x12\x10\n" +
 	"\x03who\x18\x05 \x01(\tR\x03who\x12\x10\n" +
-	"\x03why\x18\x06 \x01(\tR\x03why\"B\n" +
+	"\x03why\x18\x06 \x01(\tR\x03why\x12.\n" +
+	"\x05state\x18\a \x01(\x0e2\x18.seriatim.v1.StateChoiceR\x05state\"B\n" +
 	"\x13RewindGroupResponse\x12+\n" +
 	"\x11repeated_messages\x18\x01 \x01(\x04R\x10repeatedMessages\"U\n" +
 	"\x13ExplainGroupRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
-	"\x05group\x18\x03 \x01(\tR\x05group\"\xaf\x05\n" +
+	"\x05group\x18\x03 \x01(\tR\x05group\"\xde\x05\n" +
 	"\x14ExplainGroupResponse\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\rR\tpartition\x12\x1f\n" +
@@ -3946,7 +4081,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\rhead_replaced\x18\x11 \x01(\bR\fheadReplaced\x12\x1c\n" +
 	"\tpostponed\x18\x12 \x01(\bR\tpostponed\x121\n" +
 	"\x06timers\x18\x13 \x03(\v2\x19.seriatim.v1.PendingTimerR\x06timers\x12%\n" +
-	"\x0etimers_unknown\x18\x14 \x01(\bR\rtimersUnknown\"\x9d\x01\n" +
+	"\x0etimers_unknown\x18\x14 \x01(\bR\rtimersUnknown\x12-\n" +
+	"\x05steps\x18\x15 \x01(\v2\x17.seriatim.v1.GroupStepsR\x05steps\"\x9d\x01\n" +
 	"\x17ListParkedGroupsRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -4038,8 +4174,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x16GROUP_RESOLUTION_RETRY\x10\x01\x12\x19\n" +
 	"\x15GROUP_RESOLUTION_SKIP\x10\x02\x12\x1c\n" +
 	"\x18GROUP_RESOLUTION_REPLACE\x10\x03\x12\x1c\n" +
-	"\x18GROUP_RESOLUTION_DISCARD\x10\x042\xe0\n" +
-	"\n" +
+	"\x18GROUP_RESOLUTION_DISCARD\x10\x042\xf2\v\n" +
 	"\rSubscriptions\x12H\n" +
 	"\aConsume\x12\x1b.seriatim.v1.ConsumeRequest\x1a\x1c.seriatim.v1.ConsumeResponse(\x010\x01\x12e\n" +
 	"\x12CreateSubscription\x12&.seriatim.v1.CreateSubscriptionRequest\x1a'.seriatim.v1.CreateSubscriptionResponse\x12b\n" +
@@ -4054,7 +4189,9 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\fExplainGroup\x12 .seriatim.v1.ExplainGroupRequest\x1a!.seriatim.v1.ExplainGroupResponse\x12a\n" +
 	"\x10ListParkedGroups\x12$.seriatim.v1.ListParkedGroupsRequest\x1a%.seriatim.v1.ListParkedGroupsResponse0\x01\x12S\n" +
 	"\fResolveGroup\x12 .seriatim.v1.ResolveGroupRequest\x1a!.seriatim.v1.ResolveGroupResponse\x12t\n" +
-	"\x17ListSubscriptionActions\x12+.seriatim.v1.ListSubscriptionActionsRequest\x1a,.seriatim.v1.ListSubscriptionActionsResponseB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3"
+	"\x17ListSubscriptionActions\x12+.seriatim.v1.ListSubscriptionActionsRequest\x1a,.seriatim.v1.ListSubscriptionActionsResponse\x12G\n" +
+	"\bGetState\x12\x1c.seriatim.v1.GetStateRequest\x1a\x1d.seriatim.v1.GetStateResponse\x12G\n" +
+	"\bSetState\x12\x1c.seriatim.v1.SetStateRequest\x1a\x1d.seriatim.v1.SetStateResponseB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3"
 
 var (
 	file_seriatim_v1_subscription_proto_rawDescOnce sync.Once
@@ -4113,68 +4250,83 @@ var file_seriatim_v1_subscription_proto_goTypes = []any{
 	(*ListSubscriptionActionsRequest)(nil),  // 39: seriatim.v1.ListSubscriptionActionsRequest
 	(*ListSubscriptionActionsResponse)(nil), // 40: seriatim.v1.ListSubscriptionActionsResponse
 	(*SubscriptionAction)(nil),              // 41: seriatim.v1.SubscriptionAction
-	(*Message)(nil),                         // 42: seriatim.v1.Message
-	(*PendingTimer)(nil),                    // 43: seriatim.v1.PendingTimer
+	(*Step)(nil),                            // 42: seriatim.v1.Step
+	(*Message)(nil),                         // 43: seriatim.v1.Message
+	(StateChoice)(0),                        // 44: seriatim.v1.StateChoice
+	(*PendingTimer)(nil),                    // 45: seriatim.v1.PendingTimer
+	(*GroupSteps)(nil),                      // 46: seriatim.v1.GroupSteps
+	(*GetStateRequest)(nil),                 // 47: seriatim.v1.GetStateRequest
+	(*SetStateRequest)(nil),                 // 48: seriatim.v1.SetStateRequest
+	(*GetStateResponse)(nil),                // 49: seriatim.v1.GetStateResponse
+	(*SetStateResponse)(nil),                // 50: seriatim.v1.SetStateResponse
 }
 var file_seriatim_v1_subscription_proto_depIdxs = []int32{
 	7,  // 0: seriatim.v1.ConsumeRequest.open:type_name -> seriatim.v1.ConsumeOpen
 	0,  // 1: seriatim.v1.ConsumeRequest.settle_kinds:type_name -> seriatim.v1.SettlementKind
-	9,  // 2: seriatim.v1.ConsumeResponse.events:type_name -> seriatim.v1.ConsumeEvent
-	42, // 3: seriatim.v1.ConsumeResponse.messages:type_name -> seriatim.v1.Message
-	1,  // 4: seriatim.v1.ConsumeEvent.kind:type_name -> seriatim.v1.ConsumeEventKind
-	2,  // 5: seriatim.v1.CreateSubscriptionRequest.start:type_name -> seriatim.v1.SubscriptionStart
-	3,  // 6: seriatim.v1.CreateSubscriptionRequest.poison_policy:type_name -> seriatim.v1.PoisonPolicy
-	14, // 7: seriatim.v1.CreateSubscriptionResponse.subscription:type_name -> seriatim.v1.SubscriptionInfo
-	10, // 8: seriatim.v1.AlterSubscriptionRequest.subscription:type_name -> seriatim.v1.CreateSubscriptionRequest
-	14, // 9: seriatim.v1.AlterSubscriptionResponse.subscription:type_name -> seriatim.v1.SubscriptionInfo
-	2,  // 10: seriatim.v1.SubscriptionInfo.start:type_name -> seriatim.v1.SubscriptionStart
-	3,  // 11: seriatim.v1.SubscriptionInfo.poison_policy:type_name -> seriatim.v1.PoisonPolicy
-	14, // 12: seriatim.v1.ListSubscriptionsResponse.subscriptions:type_name -> seriatim.v1.SubscriptionInfo
-	14, // 13: seriatim.v1.DescribeSubscriptionResponse.subscription:type_name -> seriatim.v1.SubscriptionInfo
-	19, // 14: seriatim.v1.DescribeSubscriptionResponse.partitions:type_name -> seriatim.v1.PartitionLag
-	20, // 15: seriatim.v1.DescribeSubscriptionResponse.groups:type_name -> seriatim.v1.GroupLag
-	4,  // 16: seriatim.v1.GroupLag.state:type_name -> seriatim.v1.GroupState
-	2,  // 17: seriatim.v1.ResetSubscriptionRequest.start:type_name -> seriatim.v1.SubscriptionStart
-	25, // 18: seriatim.v1.ResetSubscriptionResponse.partitions:type_name -> seriatim.v1.PartitionReset
-	4,  // 19: seriatim.v1.ExplainGroupResponse.state:type_name -> seriatim.v1.GroupState
-	43, // 20: seriatim.v1.ExplainGroupResponse.timers:type_name -> seriatim.v1.PendingTimer
-	36, // 21: seriatim.v1.ListParkedGroupsResponse.groups:type_name -> seriatim.v1.ParkedGroup
-	5,  // 22: seriatim.v1.ResolveGroupRequest.resolution:type_name -> seriatim.v1.GroupResolution
-	42, // 23: seriatim.v1.ResolveGroupRequest.replacement:type_name -> seriatim.v1.Message
-	41, // 24: seriatim.v1.ListSubscriptionActionsResponse.actions:type_name -> seriatim.v1.SubscriptionAction
-	6,  // 25: seriatim.v1.Subscriptions.Consume:input_type -> seriatim.v1.ConsumeRequest
-	10, // 26: seriatim.v1.Subscriptions.CreateSubscription:input_type -> seriatim.v1.CreateSubscriptionRequest
-	12, // 27: seriatim.v1.Subscriptions.AlterSubscription:input_type -> seriatim.v1.AlterSubscriptionRequest
-	15, // 28: seriatim.v1.Subscriptions.ListSubscriptions:input_type -> seriatim.v1.ListSubscriptionsRequest
-	17, // 29: seriatim.v1.Subscriptions.DescribeSubscription:input_type -> seriatim.v1.DescribeSubscriptionRequest
-	21, // 30: seriatim.v1.Subscriptions.DeleteSubscription:input_type -> seriatim.v1.DeleteSubscriptionRequest
-	23, // 31: seriatim.v1.Subscriptions.ResetSubscription:input_type -> seriatim.v1.ResetSubscriptionRequest
-	26, // 32: seriatim.v1.Subscriptions.PauseSubscription:input_type -> seriatim.v1.PauseSubscriptionRequest
-	28, // 33: seriatim.v1.Subscriptions.ResumeSubscription:input_type -> seriatim.v1.ResumeSubscriptionRequest
-	30, // 34: seriatim.v1.Subscriptions.RewindGroup:input_type -> seriatim.v1.RewindGroupRequest
-	32, // 35: seriatim.v1.Subscriptions.ExplainGroup:input_type -> seriatim.v1.ExplainGroupRequest
-	34, // 36: seriatim.v1.Subscriptions.ListParkedGroups:input_type -> seriatim.v1.ListParkedGroupsRequest
-	37, // 37: seriatim.v1.Subscriptions.ResolveGroup:input_type -> seriatim.v1.ResolveGroupRequest
-	39, // 38: seriatim.v1.Subscriptions.ListSubscriptionActions:input_type -> seriatim.v1.ListSubscriptionActionsRequest
-	8,  // 39: seriatim.v1.Subscriptions.Consume:output_type -> seriatim.v1.ConsumeResponse
-	11, // 40: seriatim.v1.Subscriptions.CreateSubscription:output_type -> seriatim.v1.CreateSubscriptionResponse
-	13, // 41: seriatim.v1.Subscriptions.AlterSubscription:output_type -> seriatim.v1.AlterSubscriptionResponse
-	16, // 42: seriatim.v1.Subscriptions.ListSubscriptions:output_type -> seriatim.v1.ListSubscriptionsResponse
-	18, // 43: seriatim.v1.Subscriptions.DescribeSubscription:output_type -> seriatim.v1.DescribeSubscriptionResponse
-	22, // 44: seriatim.v1.Subscriptions.DeleteSubscription:output_type -> seriatim.v1.DeleteSubscriptionResponse
-	24, // 45: seriatim.v1.Subscriptions.ResetSubscription:output_type -> seriatim.v1.ResetSubscriptionResponse
-	27, // 46: seriatim.v1.Subscriptions.PauseSubscription:output_type -> seriatim.v1.PauseSubscriptionResponse
-	29, // 47: seriatim.v1.Subscriptions.ResumeSubscription:output_type -> seriatim.v1.ResumeSubscriptionResponse
-	31, // 48: seriatim.v1.Subscriptions.RewindGroup:output_type -> seriatim.v1.RewindGroupResponse
-	33, // 49: seriatim.v1.Subscriptions.ExplainGroup:output_type -> seriatim.v1.ExplainGroupResponse
-	35, // 50: seriatim.v1.Subscriptions.ListParkedGroups:output_type -> seriatim.v1.ListParkedGroupsResponse
-	38, // 51: seriatim.v1.Subscriptions.ResolveGroup:output_type -> seriatim.v1.ResolveGroupResponse
-	40, // 52: seriatim.v1.Subscriptions.ListSubscriptionActions:output_type -> seriatim.v1.ListSubscriptionActionsResponse
-	39, // [39:53] is the sub-list for method output_type
-	25, // [25:39] is the sub-list for method input_type
-	25, // [25:25] is the sub-list for extension type_name
-	25, // [25:25] is the sub-list for extension extendee
-	0,  // [0:25] is the sub-list for field type_name
+	42, // 2: seriatim.v1.ConsumeRequest.steps:type_name -> seriatim.v1.Step
+	9,  // 3: seriatim.v1.ConsumeResponse.events:type_name -> seriatim.v1.ConsumeEvent
+	43, // 4: seriatim.v1.ConsumeResponse.messages:type_name -> seriatim.v1.Message
+	1,  // 5: seriatim.v1.ConsumeEvent.kind:type_name -> seriatim.v1.ConsumeEventKind
+	2,  // 6: seriatim.v1.CreateSubscriptionRequest.start:type_name -> seriatim.v1.SubscriptionStart
+	3,  // 7: seriatim.v1.CreateSubscriptionRequest.poison_policy:type_name -> seriatim.v1.PoisonPolicy
+	14, // 8: seriatim.v1.CreateSubscriptionResponse.subscription:type_name -> seriatim.v1.SubscriptionInfo
+	10, // 9: seriatim.v1.AlterSubscriptionRequest.subscription:type_name -> seriatim.v1.CreateSubscriptionRequest
+	14, // 10: seriatim.v1.AlterSubscriptionResponse.subscription:type_name -> seriatim.v1.SubscriptionInfo
+	2,  // 11: seriatim.v1.SubscriptionInfo.start:type_name -> seriatim.v1.SubscriptionStart
+	3,  // 12: seriatim.v1.SubscriptionInfo.poison_policy:type_name -> seriatim.v1.PoisonPolicy
+	14, // 13: seriatim.v1.ListSubscriptionsResponse.subscriptions:type_name -> seriatim.v1.SubscriptionInfo
+	14, // 14: seriatim.v1.DescribeSubscriptionResponse.subscription:type_name -> seriatim.v1.SubscriptionInfo
+	19, // 15: seriatim.v1.DescribeSubscriptionResponse.partitions:type_name -> seriatim.v1.PartitionLag
+	20, // 16: seriatim.v1.DescribeSubscriptionResponse.groups:type_name -> seriatim.v1.GroupLag
+	4,  // 17: seriatim.v1.GroupLag.state:type_name -> seriatim.v1.GroupState
+	2,  // 18: seriatim.v1.ResetSubscriptionRequest.start:type_name -> seriatim.v1.SubscriptionStart
+	44, // 19: seriatim.v1.ResetSubscriptionRequest.state:type_name -> seriatim.v1.StateChoice
+	25, // 20: seriatim.v1.ResetSubscriptionResponse.partitions:type_name -> seriatim.v1.PartitionReset
+	44, // 21: seriatim.v1.RewindGroupRequest.state:type_name -> seriatim.v1.StateChoice
+	4,  // 22: seriatim.v1.ExplainGroupResponse.state:type_name -> seriatim.v1.GroupState
+	45, // 23: seriatim.v1.ExplainGroupResponse.timers:type_name -> seriatim.v1.PendingTimer
+	46, // 24: seriatim.v1.ExplainGroupResponse.steps:type_name -> seriatim.v1.GroupSteps
+	36, // 25: seriatim.v1.ListParkedGroupsResponse.groups:type_name -> seriatim.v1.ParkedGroup
+	5,  // 26: seriatim.v1.ResolveGroupRequest.resolution:type_name -> seriatim.v1.GroupResolution
+	43, // 27: seriatim.v1.ResolveGroupRequest.replacement:type_name -> seriatim.v1.Message
+	41, // 28: seriatim.v1.ListSubscriptionActionsResponse.actions:type_name -> seriatim.v1.SubscriptionAction
+	6,  // 29: seriatim.v1.Subscriptions.Consume:input_type -> seriatim.v1.ConsumeRequest
+	10, // 30: seriatim.v1.Subscriptions.CreateSubscription:input_type -> seriatim.v1.CreateSubscriptionRequest
+	12, // 31: seriatim.v1.Subscriptions.AlterSubscription:input_type -> seriatim.v1.AlterSubscriptionRequest
+	15, // 32: seriatim.v1.Subscriptions.ListSubscriptions:input_type -> seriatim.v1.ListSubscriptionsRequest
+	17, // 33: seriatim.v1.Subscriptions.DescribeSubscription:input_type -> seriatim.v1.DescribeSubscriptionRequest
+	21, // 34: seriatim.v1.Subscriptions.DeleteSubscription:input_type -> seriatim.v1.DeleteSubscriptionRequest
+	23, // 35: seriatim.v1.Subscriptions.ResetSubscription:input_type -> seriatim.v1.ResetSubscriptionRequest
+	26, // 36: seriatim.v1.Subscriptions.PauseSubscription:input_type -> seriatim.v1.PauseSubscriptionRequest
+	28, // 37: seriatim.v1.Subscriptions.ResumeSubscription:input_type -> seriatim.v1.ResumeSubscriptionRequest
+	30, // 38: seriatim.v1.Subscriptions.RewindGroup:input_type -> seriatim.v1.RewindGroupRequest
+	32, // 39: seriatim.v1.Subscriptions.ExplainGroup:input_type -> seriatim.v1.ExplainGroupRequest
+	34, // 40: seriatim.v1.Subscriptions.ListParkedGroups:input_type -> seriatim.v1.ListParkedGroupsRequest
+	37, // 41: seriatim.v1.Subscriptions.ResolveGroup:input_type -> seriatim.v1.ResolveGroupRequest
+	39, // 42: seriatim.v1.Subscriptions.ListSubscriptionActions:input_type -> seriatim.v1.ListSubscriptionActionsRequest
+	47, // 43: seriatim.v1.Subscriptions.GetState:input_type -> seriatim.v1.GetStateRequest
+	48, // 44: seriatim.v1.Subscriptions.SetState:input_type -> seriatim.v1.SetStateRequest
+	8,  // 45: seriatim.v1.Subscriptions.Consume:output_type -> seriatim.v1.ConsumeResponse
+	11, // 46: seriatim.v1.Subscriptions.CreateSubscription:output_type -> seriatim.v1.CreateSubscriptionResponse
+	13, // 47: seriatim.v1.Subscriptions.AlterSubscription:output_type -> seriatim.v1.AlterSubscriptionResponse
+	16, // 48: seriatim.v1.Subscriptions.ListSubscriptions:output_type -> seriatim.v1.ListSubscriptionsResponse
+	18, // 49: seriatim.v1.Subscriptions.DescribeSubscription:output_type -> seriatim.v1.DescribeSubscriptionResponse
+	22, // 50: seriatim.v1.Subscriptions.DeleteSubscription:output_type -> seriatim.v1.DeleteSubscriptionResponse
+	24, // 51: seriatim.v1.Subscriptions.ResetSubscription:output_type -> seriatim.v1.ResetSubscriptionResponse
+	27, // 52: seriatim.v1.Subscriptions.PauseSubscription:output_type -> seriatim.v1.PauseSubscriptionResponse
+	29, // 53: seriatim.v1.Subscriptions.ResumeSubscription:output_type -> seriatim.v1.ResumeSubscriptionResponse
+	31, // 54: seriatim.v1.Subscriptions.RewindGroup:output_type -> seriatim.v1.RewindGroupResponse
+	33, // 55: seriatim.v1.Subscriptions.ExplainGroup:output_type -> seriatim.v1.ExplainGroupResponse
+	35, // 56: seriatim.v1.Subscriptions.ListParkedGroups:output_type -> seriatim.v1.ListParkedGroupsResponse
+	38, // 57: seriatim.v1.Subscriptions.ResolveGroup:output_type -> seriatim.v1.ResolveGroupResponse
+	40, // 58: seriatim.v1.Subscriptions.ListSubscriptionActions:output_type -> seriatim.v1.ListSubscriptionActionsResponse
+	49, // 59: seriatim.v1.Subscriptions.GetState:output_type -> seriatim.v1.GetStateResponse
+	50, // 60: seriatim.v1.Subscriptions.SetState:output_type -> seriatim.v1.SetStateResponse
+	45, // [45:61] is the sub-list for method output_type
+	29, // [29:45] is the sub-list for method input_type
+	29, // [29:29] is the sub-list for extension type_name
+	29, // [29:29] is the sub-list for extension extendee
+	0,  // [0:29] is the sub-list for field type_name
 }
 
 func init() { file_seriatim_v1_subscription_proto_init() }
@@ -4183,6 +4335,7 @@ func file_seriatim_v1_subscription_proto_init() {
 		return
 	}
 	file_seriatim_v1_message_proto_init()
+	file_seriatim_v1_step_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

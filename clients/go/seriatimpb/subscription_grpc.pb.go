@@ -32,6 +32,8 @@ const (
 	Subscriptions_ListParkedGroups_FullMethodName        = "/seriatim.v1.Subscriptions/ListParkedGroups"
 	Subscriptions_ResolveGroup_FullMethodName            = "/seriatim.v1.Subscriptions/ResolveGroup"
 	Subscriptions_ListSubscriptionActions_FullMethodName = "/seriatim.v1.Subscriptions/ListSubscriptionActions"
+	Subscriptions_GetState_FullMethodName                = "/seriatim.v1.Subscriptions/GetState"
+	Subscriptions_SetState_FullMethodName                = "/seriatim.v1.Subscriptions/SetState"
 )
 
 // SubscriptionsClient is the client API for Subscriptions service.
@@ -116,6 +118,13 @@ type SubscriptionsClient interface {
 	// Lists who did what to a subscription and its groups, and why; newest first. The broker keeps
 	// the newest 1,000 actions of each partition, and of the whole subscription.
 	ListSubscriptionActions(ctx context.Context, in *ListSubscriptionActionsRequest, opts ...grpc.CallOption) (*ListSubscriptionActionsResponse, error)
+	// Gives the committed state of a group in a subscription with `steps`. An unknown group has none.
+	// INVALID_ARGUMENT: INVALID_SUBSCRIPTION (it has no steps), INVALID_GROUP. Also RECORDS_DAMAGED,
+	// and the retryable errors of ExplainGroup.
+	GetState(ctx context.Context, in *GetStateRequest, opts ...grpc.CallOption) (*GetStateResponse, error)
+	// Corrects the state of a parked group, and records that as an action. The group stays parked.
+	// Errors as GetState and ResolveGroup.
+	SetState(ctx context.Context, in *SetStateRequest, opts ...grpc.CallOption) (*SetStateResponse, error)
 }
 
 type subscriptionsClient struct {
@@ -278,6 +287,26 @@ func (c *subscriptionsClient) ListSubscriptionActions(ctx context.Context, in *L
 	return out, nil
 }
 
+func (c *subscriptionsClient) GetState(ctx context.Context, in *GetStateRequest, opts ...grpc.CallOption) (*GetStateResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(GetStateResponse)
+	err := c.cc.Invoke(ctx, Subscriptions_GetState_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *subscriptionsClient) SetState(ctx context.Context, in *SetStateRequest, opts ...grpc.CallOption) (*SetStateResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(SetStateResponse)
+	err := c.cc.Invoke(ctx, Subscriptions_SetState_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // SubscriptionsServer is the server API for Subscriptions service.
 // All implementations must embed UnimplementedSubscriptionsServer
 // for forward compatibility.
@@ -360,6 +389,13 @@ type SubscriptionsServer interface {
 	// Lists who did what to a subscription and its groups, and why; newest first. The broker keeps
 	// the newest 1,000 actions of each partition, and of the whole subscription.
 	ListSubscriptionActions(context.Context, *ListSubscriptionActionsRequest) (*ListSubscriptionActionsResponse, error)
+	// Gives the committed state of a group in a subscription with `steps`. An unknown group has none.
+	// INVALID_ARGUMENT: INVALID_SUBSCRIPTION (it has no steps), INVALID_GROUP. Also RECORDS_DAMAGED,
+	// and the retryable errors of ExplainGroup.
+	GetState(context.Context, *GetStateRequest) (*GetStateResponse, error)
+	// Corrects the state of a parked group, and records that as an action. The group stays parked.
+	// Errors as GetState and ResolveGroup.
+	SetState(context.Context, *SetStateRequest) (*SetStateResponse, error)
 	mustEmbedUnimplementedSubscriptionsServer()
 }
 
@@ -411,6 +447,12 @@ func (UnimplementedSubscriptionsServer) ResolveGroup(context.Context, *ResolveGr
 }
 func (UnimplementedSubscriptionsServer) ListSubscriptionActions(context.Context, *ListSubscriptionActionsRequest) (*ListSubscriptionActionsResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ListSubscriptionActions not implemented")
+}
+func (UnimplementedSubscriptionsServer) GetState(context.Context, *GetStateRequest) (*GetStateResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method GetState not implemented")
+}
+func (UnimplementedSubscriptionsServer) SetState(context.Context, *SetStateRequest) (*SetStateResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method SetState not implemented")
 }
 func (UnimplementedSubscriptionsServer) mustEmbedUnimplementedSubscriptionsServer() {}
 func (UnimplementedSubscriptionsServer) testEmbeddedByValue()                       {}
@@ -667,6 +709,42 @@ func _Subscriptions_ListSubscriptionActions_Handler(srv interface{}, ctx context
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Subscriptions_GetState_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(GetStateRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SubscriptionsServer).GetState(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Subscriptions_GetState_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SubscriptionsServer).GetState(ctx, req.(*GetStateRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Subscriptions_SetState_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SetStateRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SubscriptionsServer).SetState(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Subscriptions_SetState_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SubscriptionsServer).SetState(ctx, req.(*SetStateRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Subscriptions_ServiceDesc is the grpc.ServiceDesc for Subscriptions service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -721,6 +799,14 @@ var Subscriptions_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ListSubscriptionActions",
 			Handler:    _Subscriptions_ListSubscriptionActions_Handler,
+		},
+		{
+			MethodName: "GetState",
+			Handler:    _Subscriptions_GetState_Handler,
+		},
+		{
+			MethodName: "SetState",
+			Handler:    _Subscriptions_SetState_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

@@ -330,8 +330,10 @@ type Task struct {
 	TimestampsMs []int64  `protobuf:"varint,6,rep,packed,name=timestamps_ms,json=timestampsMs,proto3" json:"timestamps_ms,omitempty"`
 	Partition    uint32   `protobuf:"varint,7,opt,name=partition,proto3" json:"partition,omitempty"`
 	// 1 for the first delivery; higher after failures. A task with a higher attempt has one message.
-	Attempt       uint32        `protobuf:"varint,8,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	Token         *FencingToken `protobuf:"bytes,9,opt,name=token,proto3" json:"token,omitempty"`
+	Attempt uint32        `protobuf:"varint,8,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	Token   *FencingToken `protobuf:"bytes,9,opt,name=token,proto3" json:"token,omitempty"`
+	// Only for a subscription with `steps`: the group's state before these messages; empty: none.
+	State         []byte `protobuf:"bytes,10,opt,name=state,proto3" json:"state,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -429,6 +431,13 @@ func (x *Task) GetToken() *FencingToken {
 	return nil
 }
 
+func (x *Task) GetState() []byte {
+	if x != nil {
+		return x.State
+	}
+	return nil
+}
+
 // Tells a newer lease of a group from an older one. Compare the fields in their order. Another
 // system should refuse a write if it has seen a higher token for the group.
 type FencingToken struct {
@@ -512,7 +521,10 @@ type TaskResult struct {
 	// reaches `task_timeout_ms` does the same. POSTPONED with 0 postpones the whole task.
 	DoneMessages uint32 `protobuf:"varint,4,opt,name=done_messages,json=doneMessages,proto3" json:"done_messages,omitempty"`
 	// POSTPONED: how long the group waits, 1 to 86,400,000 milliseconds.
-	PostponeMs    uint32 `protobuf:"varint,5,opt,name=postpone_ms,json=postponeMs,proto3" json:"postpone_ms,omitempty"`
+	PostponeMs uint32 `protobuf:"varint,5,opt,name=postpone_ms,json=postponeMs,proto3" json:"postpone_ms,omitempty"`
+	// Only for a subscription with `steps`. They take effect only with DONE. Such a task is one step,
+	// so `done_messages` counts as 0.
+	Effects       *Effects `protobuf:"bytes,6,opt,name=effects,proto3" json:"effects,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -582,11 +594,18 @@ func (x *TaskResult) GetPostponeMs() uint32 {
 	return 0
 }
 
+func (x *TaskResult) GetEffects() *Effects {
+	if x != nil {
+		return x.Effects
+	}
+	return nil
+}
+
 var File_seriatim_v1_work_proto protoreflect.FileDescriptor
 
 const file_seriatim_v1_work_proto_rawDesc = "" +
 	"\n" +
-	"\x16seriatim/v1/work.proto\x12\vseriatim.v1\x1a\x19seriatim/v1/message.proto\"\x7f\n" +
+	"\x16seriatim/v1/work.proto\x12\vseriatim.v1\x1a\x19seriatim/v1/message.proto\x1a\x16seriatim/v1/step.proto\"\x7f\n" +
 	"\vWorkRequest\x12)\n" +
 	"\x04open\x18\x01 \x01(\v2\x15.seriatim.v1.WorkOpenR\x04open\x121\n" +
 	"\aresults\x18\x02 \x03(\v2\x17.seriatim.v1.TaskResultR\aresults\x12\x12\n" +
@@ -603,7 +622,7 @@ const file_seriatim_v1_work_proto_rawDesc = "" +
 	"\x05tasks\x18\x01 \x03(\v2\x11.seriatim.v1.TaskR\x05tasks\x12\x1d\n" +
 	"\n" +
 	"lost_tasks\x18\x02 \x03(\x04R\tlostTasks\x12\"\n" +
-	"\rextra_wait_ms\x18\x03 \x01(\rR\vextraWaitMs\"\xa4\x02\n" +
+	"\rextra_wait_ms\x18\x03 \x01(\rR\vextraWaitMs\"\xba\x02\n" +
 	"\x04Task\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x120\n" +
@@ -613,7 +632,9 @@ const file_seriatim_v1_work_proto_rawDesc = "" +
 	"\rtimestamps_ms\x18\x06 \x03(\x03R\ftimestampsMs\x12\x1c\n" +
 	"\tpartition\x18\a \x01(\rR\tpartition\x12\x18\n" +
 	"\aattempt\x18\b \x01(\rR\aattempt\x12/\n" +
-	"\x05token\x18\t \x01(\v2\x19.seriatim.v1.FencingTokenR\x05token\"\x7f\n" +
+	"\x05token\x18\t \x01(\v2\x19.seriatim.v1.FencingTokenR\x05token\x12\x14\n" +
+	"\x05state\x18\n" +
+	" \x01(\fR\x05state\"\x7f\n" +
 	"\fFencingToken\x12\x1e\n" +
 	"\n" +
 	"generation\x18\x01 \x01(\x04R\n" +
@@ -621,7 +642,7 @@ const file_seriatim_v1_work_proto_rawDesc = "" +
 	"\vroute_epoch\x18\x02 \x01(\x04R\n" +
 	"routeEpoch\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\x12\x18\n" +
-	"\acounter\x18\x04 \x01(\x04R\acounter\"\xb2\x01\n" +
+	"\acounter\x18\x04 \x01(\x04R\acounter\"\xe2\x01\n" +
 	"\n" +
 	"TaskResult\x12\x12\n" +
 	"\x04task\x18\x01 \x01(\x04R\x04task\x122\n" +
@@ -629,7 +650,8 @@ const file_seriatim_v1_work_proto_rawDesc = "" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12#\n" +
 	"\rdone_messages\x18\x04 \x01(\rR\fdoneMessages\x12\x1f\n" +
 	"\vpostpone_ms\x18\x05 \x01(\rR\n" +
-	"postponeMs*\x92\x01\n" +
+	"postponeMs\x12.\n" +
+	"\aeffects\x18\x06 \x01(\v2\x14.seriatim.v1.EffectsR\aeffects*\x92\x01\n" +
 	"\vTaskOutcome\x12\x1c\n" +
 	"\x18TASK_OUTCOME_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11TASK_OUTCOME_DONE\x10\x01\x12\x17\n" +
@@ -662,6 +684,7 @@ var file_seriatim_v1_work_proto_goTypes = []any{
 	(*FencingToken)(nil), // 5: seriatim.v1.FencingToken
 	(*TaskResult)(nil),   // 6: seriatim.v1.TaskResult
 	(*Message)(nil),      // 7: seriatim.v1.Message
+	(*Effects)(nil),      // 8: seriatim.v1.Effects
 }
 var file_seriatim_v1_work_proto_depIdxs = []int32{
 	2, // 0: seriatim.v1.WorkRequest.open:type_name -> seriatim.v1.WorkOpen
@@ -670,13 +693,14 @@ var file_seriatim_v1_work_proto_depIdxs = []int32{
 	7, // 3: seriatim.v1.Task.messages:type_name -> seriatim.v1.Message
 	5, // 4: seriatim.v1.Task.token:type_name -> seriatim.v1.FencingToken
 	0, // 5: seriatim.v1.TaskResult.outcome:type_name -> seriatim.v1.TaskOutcome
-	1, // 6: seriatim.v1.Workers.Work:input_type -> seriatim.v1.WorkRequest
-	3, // 7: seriatim.v1.Workers.Work:output_type -> seriatim.v1.WorkResponse
-	7, // [7:8] is the sub-list for method output_type
-	6, // [6:7] is the sub-list for method input_type
-	6, // [6:6] is the sub-list for extension type_name
-	6, // [6:6] is the sub-list for extension extendee
-	0, // [0:6] is the sub-list for field type_name
+	8, // 6: seriatim.v1.TaskResult.effects:type_name -> seriatim.v1.Effects
+	1, // 7: seriatim.v1.Workers.Work:input_type -> seriatim.v1.WorkRequest
+	3, // 8: seriatim.v1.Workers.Work:output_type -> seriatim.v1.WorkResponse
+	8, // [8:9] is the sub-list for method output_type
+	7, // [7:8] is the sub-list for method input_type
+	7, // [7:7] is the sub-list for extension type_name
+	7, // [7:7] is the sub-list for extension extendee
+	0, // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_seriatim_v1_work_proto_init() }
@@ -685,6 +709,7 @@ func file_seriatim_v1_work_proto_init() {
 		return
 	}
 	file_seriatim_v1_message_proto_init()
+	file_seriatim_v1_step_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

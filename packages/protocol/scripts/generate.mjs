@@ -27,13 +27,18 @@ const READ_BY_HAND = new Set([
   'OrderedProduceRequest',
   'ProduceRequest',
   'OrderedProduceCall',
-  'TimerChange',
 ]);
+/** Messages whose Message stays bytes. */
+const WITH_RAW_MESSAGE = new Set(['TimerChange', 'Emit']);
 /** Fields that a request got after its release. Programs that leave them out must still compile. */
 const OPTIONAL = new Set([
   'ListRoutesRequest.awakeOnly',
   'CreateTopicRequest.holdTimers',
   'OrderedProduceRequest.timers',
+  'CreateSubscriptionRequest.steps',
+  'CreateSubscriptionRequest.emitsTo',
+  'ResetSubscriptionRequest.state',
+  'RewindGroupRequest.state',
 ]);
 
 const root = new protobuf.Root();
@@ -54,7 +59,7 @@ const services = definitions.filter((one) => one instanceof protobuf.Service);
 const enums = definitions.filter((one) => one instanceof protobuf.Enum);
 const messages = definitions.filter((one) => one instanceof protobuf.Type);
 
-/** Requests and responses that gRPC passes on as bytes. */
+/** Requests and responses that gRPC passes on as bytes, and a group's state. */
 const hot = new Set(
   services.flatMap(({ methodsArray }) =>
     methodsArray.flatMap(({ name, resolvedRequestType, resolvedResponseType }) => [
@@ -62,17 +67,17 @@ const hot = new Set(
       ...(BYTES.has(name) || BYTES_ANSWERED.has(name) ? [resolvedResponseType] : []),
     ]),
   ),
-);
+).add(root.lookupType('StoredState'));
 
 /**
  * What the codecs do with a field. `stored`: messages, which travel as they lie on disk. `frame`: a
- * hot message inside another one, or a timer's message; it stays bytes.
+ * hot message inside another one, or the message of a timer or an emit; it stays bytes.
  * @param {protobuf.Field} field
  */
 function kindOf({ parent, resolvedType, type, repeated }) {
   if (resolvedType instanceof protobuf.Type) {
     if (repeated && resolvedType.name === 'Message') return 'stored';
-    return hot.has(resolvedType) || parent?.name === 'TimerChange' ? 'frame' : 'message';
+    return hot.has(resolvedType) || WITH_RAW_MESSAGE.has(parent?.name ?? '') ? 'frame' : 'message';
   }
   if (type === 'bool') return 'boolean';
   return type === 'string' || type === 'bytes' ? type : 'number';
@@ -226,6 +231,8 @@ function writing(field) {
         : `writer.stringField(${id}, ${from} ?? '');`;
     case 'message':
       return `${repeated ? `${each}` : `if (${from})`} messageField(writer, ${id}, ${repeated ? 'one' : from}, write${type});`;
+    case 'bytes':
+      return `${repeated ? each : `if (${from}?.length)`} bytesField(writer, ${id}, ${repeated ? 'one' : from});`;
     case 'frame':
       return `if (${from}) bytesField(writer, ${id}, ${from});`;
     default:
@@ -276,7 +283,7 @@ function variable(field) {
   if (kind === 'stored') return 'const messageStarts: number[] = [];\n  const messageEnds: number[] = [];';
   const type = typeOf(field);
   if (repeated) return `const ${name}: ${type.replace('readonly ', '')} = [];`;
-  return `let ${name}: ${type} = ${{ number: '0', boolean: 'false', string: "''" }[kind] ?? 'null'};`;
+  return `let ${name}: ${type} = ${{ number: '0', boolean: 'false', string: "''", bytes: 'NO_BYTES' }[kind] ?? 'null'};`;
 }
 
 /**
@@ -363,6 +370,7 @@ import type {
 } from './api.ts';
 
 const NONE: readonly number[] = [];
+const NO_BYTES = new Uint8Array(0);
 `,
   ...hotMessages().flatMap(codec),
 ].join('\n');

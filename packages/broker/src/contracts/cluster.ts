@@ -46,6 +46,19 @@ export interface AppendBatch {
   readonly body: Uint8Array;
   /** Missing if no run changes timers. Since feature level 8. */
   readonly timers?: readonly (RunTimers | null)[] | undefined;
+  /** Only for runs from an outbox, which have no producer. Since feature level 8. */
+  readonly forwarded?: ForwardedRuns | undefined;
+}
+
+/**
+ * The positions of each run's first and last message in their outbox. If the group has a mark of
+ * this source at or above `first`, the run gets SEQUENCE_CONFLICT with the mark as the sequence.
+ */
+export interface ForwardedRuns {
+  /** See `sourceName`. */
+  readonly source: string;
+  readonly first: readonly number[];
+  readonly last: readonly number[];
 }
 
 /** What one run of a batch does to the timers of its group. */

@@ -8,6 +8,7 @@ import type { ErrorCode, RefusalError } from '@seriatim/protocol';
 import type { TopicId } from './cluster.ts';
 import type { KeptMessages, SubscriptionFigures } from './repair.ts';
 import type { SubscriptionId } from './subscription.ts';
+import type { CheckedStep, StepFigures } from './steps.ts';
 
 /**
  * Runs of one partition for one consumer, one row per run. The offsets and sequences of a run have
@@ -29,6 +30,9 @@ export interface Delivery {
   readonly suspectRuns: number[];
   /** The first so many runs are of quiet groups. */
   readonly quietRuns: number;
+  /** As in ConsumeResponse; empty without steps. */
+  readonly stateRuns: number[];
+  readonly states: Uint8Array[];
   readonly generation: number;
   readonly tokenEpoch: number;
   readonly leaseMilliseconds: number;
@@ -57,6 +61,8 @@ export interface SettlementColumns {
   readonly groupMessages?: number[];
   /** One for each NACK and REJECT, in order. */
   readonly reasons: readonly string[];
+  /** With steps: one for each ACK, in order. */
+  readonly steps?: readonly CheckedStep[];
 }
 
 /** Why a consumer lost a lease. */
@@ -79,7 +85,7 @@ export interface Lease {
 /** An event that a consumer receives besides its deliveries. */
 export type ConsumerEvent =
   | ({ readonly type: 'held' } & Lease)
-  | ({ readonly type: 'lease-lost'; readonly reason: LeaseLossReason } & Lease)
+  | ({ readonly type: 'lease-lost'; readonly reason: LeaseLossReason; readonly stepProblem?: string } & Lease)
   /** The partition has recorded that the consumer begins to handle a suspect. */
   | ({ readonly type: 'begun' } & Lease)
   /**
@@ -213,6 +219,8 @@ export interface SubscriptionStanding {
   readonly lost: number;
   /** Groups that wait for an operator. */
   readonly parked: number;
+  /** Absent for a subscription without steps. */
+  readonly steps?: StepFigures | undefined;
   /** Absent if retention keeps nothing for an operator. */
   readonly kept?: KeptMessages | undefined;
 }

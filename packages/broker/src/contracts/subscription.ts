@@ -15,6 +15,7 @@ import type { Offset, TopicId } from './cluster.ts';
 import type { PartitionMoves } from './move.ts';
 import type { GroupResult, PartitionPlan, PlannedGroup } from './repair.ts';
 import type { PartitionTraffic } from './traffic.ts';
+import type { PartitionSteps } from './steps.ts';
 
 /** Assigned by the meta shard and never reused. */
 export type SubscriptionId = number & { readonly brand: 'SubscriptionId' };
@@ -30,6 +31,8 @@ export interface StartPosition {
   readonly offset: number;
   /** Used only with TIME; milliseconds since 1970. */
   readonly time: number;
+  /** Only for a reset of a subscription with steps: all groups lose their state. */
+  readonly clearsState?: boolean;
 }
 
 /**
@@ -47,6 +50,9 @@ export interface SubscriptionSettings {
   readonly retainUnread: boolean;
   readonly backoffMilliseconds: number;
   readonly backoffMaxMilliseconds: number;
+  /** Missing: false. With steps, `retainUnread` is always true. */
+  readonly steps?: boolean;
+  readonly emitsTo?: readonly TopicId[];
 }
 
 /** Settings that get another value. The start stays: only a reset changes it. */
@@ -127,7 +133,7 @@ export interface PartitionLagStatus extends Omit<PartitionLag, 'partition' | 'co
   readonly top: readonly Omit<GroupLag, 'partition'>[];
 }
 export interface GroupExplanation
-  extends Omit<ExplainGroupResponse, 'group' | 'partition' | 'headValue' | 'timers' | 'timersUnknown'> {
+  extends Omit<ExplainGroupResponse, 'group' | 'partition' | 'headValue' | 'timers' | 'timersUnknown' | 'steps'> {
   /** The head, without tag and length, if it has failed; otherwise empty. */
   readonly headMessage: Uint8Array;
 }
@@ -146,7 +152,9 @@ export type Resolution = Actor &
 /** What an operator does to one group, as a command in the partition's log. */
 export type GroupAction =
   | (Actor & { readonly type: 'pause' | 'resume' })
-  | (Actor & { readonly type: 'rewind'; readonly sequence: number })
+  | (Actor & { readonly type: 'rewind'; readonly sequence: number; readonly clearsState?: boolean })
+  /** `stored` is an encoded StoredState. The group must be parked, and stays parked. */
+  | (Actor & { readonly type: 'set-state'; readonly stored: Uint8Array; readonly headSequence: number })
   | (Resolution & { readonly headSequence: number });
 
 export interface GroupActionResult {
@@ -169,7 +177,7 @@ export interface ActionRecord extends Actor {
  * term. It rejects with a RefusalError: NOT_LEADER, UNKNOWN_SUBSCRIPTION, UNKNOWN_GROUP, DEADLINE,
  * or another code that the API names for the call. Deadlines are monotonic milliseconds.
  */
-export interface PartitionAdministration extends PartitionMoves {
+export interface PartitionAdministration extends PartitionMoves, PartitionSteps {
   /**
    * What the partition receives, with up to `groupsMax` groups. Rejects with NOT_READY until it has
    * been measured for {@link SETTLED_MILLISECONDS}.

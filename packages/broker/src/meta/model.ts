@@ -45,6 +45,8 @@ export const TOGETHER_LEVEL = 8;
 export const SLEEP_LEVEL = 8;
 /** Timers, and the settlement that postpones a group. */
 export const TIMERS_LEVEL = 8;
+/** Subscriptions with steps. */
+export const STEPS_LEVEL = 8;
 /** Most partitions of one topic. */
 export const PARTITIONS_MAX = 1024;
 /** Partitions of a topic for which none are asked. */

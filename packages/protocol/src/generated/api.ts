@@ -302,10 +302,21 @@ export interface SubscriptionsService extends ServiceDefinition {
    * the newest 1,000 actions of each partition, and of the whole subscription.
    */
   readonly ListSubscriptionActions: MethodDefinition<ListSubscriptionActionsRequest, ListSubscriptionActionsResponse>;
+  /**
+   * Gives the committed state of a group in a subscription with `steps`. An unknown group has none.
+   * INVALID_ARGUMENT: INVALID_SUBSCRIPTION (it has no steps), INVALID_GROUP. Also RECORDS_DAMAGED,
+   * and the retryable errors of ExplainGroup.
+   */
+  readonly GetState: MethodDefinition<GetStateRequest, GetStateResponse>;
+  /**
+   * Corrects the state of a parked group, and records that as an action. The group stays parked.
+   * Errors as GetState and ResolveGroup.
+   */
+  readonly SetState: MethodDefinition<SetStateRequest, SetStateResponse>;
 }
 
 /** Any RPC of Subscriptions. */
-export type SubscriptionsMethod = 'Consume' | 'CreateSubscription' | 'AlterSubscription' | 'ListSubscriptions' | 'DescribeSubscription' | 'DeleteSubscription' | 'ResetSubscription' | 'PauseSubscription' | 'ResumeSubscription' | 'RewindGroup' | 'ExplainGroup' | 'ListParkedGroups' | 'ResolveGroup' | 'ListSubscriptionActions';
+export type SubscriptionsMethod = 'Consume' | 'CreateSubscription' | 'AlterSubscription' | 'ListSubscriptions' | 'DescribeSubscription' | 'DeleteSubscription' | 'ResetSubscription' | 'PauseSubscription' | 'ResumeSubscription' | 'RewindGroup' | 'ExplainGroup' | 'ListParkedGroups' | 'ResolveGroup' | 'ListSubscriptionActions' | 'GetState' | 'SetState';
 
 /** For clients, and for `server.addService`. */
 export const subscriptionsService: SubscriptionsService = {
@@ -323,6 +334,8 @@ export const subscriptionsService: SubscriptionsService = {
   ListParkedGroups: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'ListParkedGroups'),
   ResolveGroup: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'ResolveGroup'),
   ListSubscriptionActions: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'ListSubscriptionActions'),
+  GetState: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'GetState'),
+  SetState: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'SetState'),
 };
 
 /** Fully qualified name of the service, as health checks ask for it. */
@@ -591,6 +604,8 @@ export interface SmallCalls {
   readonly ExplainGroup: [ExplainGroupRequest, ExplainGroupResponse];
   readonly ResolveGroup: [ResolveGroupRequest, ResolveGroupResponse];
   readonly ListSubscriptionActions: [ListSubscriptionActionsRequest, ListSubscriptionActionsResponse];
+  readonly GetState: [GetStateRequest, GetStateResponse];
+  readonly SetState: [SetStateRequest, SetStateResponse];
   readonly CreateIdentity: [CreateIdentityRequest, CreateIdentityResponse];
   readonly ListIdentities: [ListIdentitiesRequest, ListIdentitiesResponse];
   readonly RevokeIdentity: [RevokeIdentityRequest, RevokeIdentityResponse];
@@ -673,6 +688,8 @@ export const REQUEST_TYPES = {
   REMOVE_NODE: 53,
   FINISH_UPGRADE: 54,
   RECOVER_CLUSTER: 55,
+  GET_STATE: 56,
+  SET_STATE: 57,
   TAKE_CUT: 60,
   READ_SHARD_LOG: 61,
   READ_SHARD_IMAGE: 62,
@@ -815,6 +832,12 @@ export const GROUP_RESOLUTION_SKIP = 2;
 export const GROUP_RESOLUTION_REPLACE = 3;
 /** Settle all messages of the group that are stored now. */
 export const GROUP_RESOLUTION_DISCARD = 4;
+
+// StateChoice
+
+export const STATE_CHOICE_UNSPECIFIED = 0;
+export const STATE_CHOICE_KEEP = 1;
+export const STATE_CHOICE_CLEAR = 2;
 
 // TaskOutcome
 
@@ -1703,6 +1726,8 @@ export interface ConsumeRequest {
    * stream open after its node has failed. Set it only if GetCapabilities lists REQUEST_TYPE_RELAY.
    */
   readonly ping: boolean;
+  /** On a stream with `steps`: one for each ACK row, in order. */
+  readonly steps: readonly Step[];
 }
 
 /**
@@ -1778,6 +1803,11 @@ export interface ConsumeOpen {
    * leases. Set it only if GetCapabilities lists REQUEST_TYPE_RELAY.
    */
   readonly unlistedPartitions: readonly number[];
+  /**
+   * The consumer sends a Step with each ACK. If the subscription's setting `steps` differs, the
+   * stream ends with INVALID_SUBSCRIPTION.
+   */
+  readonly steps: boolean;
 }
 
 /**
@@ -1843,6 +1873,16 @@ export interface ConsumeResponse {
    * had no lease since they were last empty.
    */
   readonly quietRuns: number;
+  /**
+   * On a stream with `steps`: the indexes of the runs whose group had no message in flight,
+   * ascending. The first run of each new lease is among them.
+   */
+  readonly stateRuns: readonly number[];
+  /**
+   * For each of these runs, the encoded StoredState before its first message. States do not count
+   * for `credit_bytes`.
+   */
+  readonly states: readonly Uint8Array[];
 }
 
 export interface ConsumeEvent {
@@ -1883,6 +1923,11 @@ export interface ConsumeEvent {
   readonly leaderNode: number;
   /** ATTACHED: the node knows `task_messages` and SETTLEMENT_KIND_POSTPONE. */
   readonly fillsTasks: boolean;
+  /**
+   * LEASE_LOST: set if the node has refused the effects of a step, and says why. That counts as a
+   * failure of the step's first message.
+   */
+  readonly stepProblem: string;
 }
 
 export interface CreateSubscriptionRequest {
@@ -1913,6 +1958,16 @@ export interface CreateSubscriptionRequest {
   readonly backoffMs: number;
   /** Longest back-off, milliseconds, at least `backoff_ms`, up to 86,400,000; 0: 30,000. */
   readonly backoffMaxMs: number;
+  /**
+   * Handlers keep state, emit messages and set timers in one commit with the acknowledgement, see
+   * Effects. It implies `retain_unread`, and can't be changed. Needs feature level 8.
+   */
+  readonly steps?: boolean;
+  /**
+   * Only with `steps`: up to 64 existing topics that handlers can emit to. The creator and each
+   * consumer need the right to produce to them. A topic can't be deleted while it is named here.
+   */
+  readonly emitsTo?: readonly string[];
 }
 
 export interface CreateSubscriptionResponse {
@@ -1928,8 +1983,9 @@ export interface AlterSubscriptionRequest {
   /** Topic and name of the subscription, and the new values. 0 means the default. */
   readonly subscription: CreateSubscriptionRequest | null;
   /**
-   * The settings to change, by the names of their fields, such as `lease_ms`. All but the start can
-   * be changed. The others stay as they are, but the policy PARK removes the dead-letter topic.
+   * The settings to change, by the names of their fields, such as `lease_ms`. All but the start and
+   * `steps` can be changed. The others stay as they are, but the policy PARK removes the
+   * dead-letter topic.
    */
   readonly changed: readonly string[];
   /** Who asks and why, each up to 256 bytes. The broker stores them with the action. */
@@ -1963,6 +2019,8 @@ export interface SubscriptionInfo {
   readonly paused: boolean;
   /** False while the subscription is being created, reset or deleted. */
   readonly ready: boolean;
+  readonly steps: boolean;
+  readonly emitsTo: readonly string[];
 }
 
 export interface ListSubscriptionsRequest {
@@ -2016,6 +2074,8 @@ export interface PartitionLag {
   readonly code: string;
   /** Names of the consumers, sorted; several may have the same. */
   readonly consumerNames: readonly string[];
+  /** Committed emits and timer changes that are not known to be stored at their targets. */
+  readonly unsent: number;
 }
 
 export interface GroupLag {
@@ -2044,6 +2104,8 @@ export interface ResetSubscriptionRequest {
   /** Who asks and why, each up to 256 bytes. The broker stores them with the action. */
   readonly who: string;
   readonly why: string;
+  /** Messages that are handled again also emit again. */
+  readonly state?: number;
 }
 
 export interface ResetSubscriptionResponse {
@@ -2094,6 +2156,8 @@ export interface RewindGroupRequest {
   readonly sequence: number;
   readonly who: string;
   readonly why: string;
+  /** Messages that are handled again also emit again. */
+  readonly state?: number;
 }
 
 export interface RewindGroupResponse {
@@ -2149,6 +2213,8 @@ export interface ExplainGroupResponse {
   readonly timers: readonly PendingTimer[];
   /** The partition that has the group's timers did not answer, so `timers` is empty. */
   readonly timersUnknown: boolean;
+  /** Only for a subscription with `steps`. */
+  readonly steps: GroupSteps | null;
 }
 
 export interface ListParkedGroupsRequest {
@@ -2239,7 +2305,7 @@ export interface SubscriptionAction {
   /**
    * create, alter, reset, pause, resume, rewind, park, dead-letter, resolve-retry, resolve-skip,
    * resolve-replace, resolve-discard, repair-started, repair-paused, repair-continued,
-   * repair-cancelled.
+   * repair-cancelled, set-state.
    */
   readonly action: string;
   /** Empty: the whole subscription. */
@@ -2250,6 +2316,115 @@ export interface SubscriptionAction {
   readonly who: string;
   readonly why: string;
 }
+
+/**
+ * What a handler of a subscription with `steps` does besides acknowledging. The broker records all
+ * of it in one commit with the acknowledgement, or none of it. Invalid effects count as a failure
+ * of the message. Messages without a group have no state and no timers.
+ */
+export interface Effects {
+  /** The group's new state, up to 64 KiB. Empty: the state stays as it is. */
+  readonly state: Uint8Array;
+  /** Removes the group's state. `state` must be empty then. */
+  readonly clearsState: boolean;
+  /**
+   * The broker stores each of these messages once. Messages from one group to one target group keep
+   * their order. A step has at most 1,024 emits and timer changes, with 2 MiB.
+   */
+  readonly emits: readonly Emit[];
+  /**
+   * Changes of the own group's timers; `group` and `timers_only` are ignored. The handlers of a
+   * group can have 32 pending timers, each with a message of up to 2 KiB.
+   */
+  readonly timers: readonly TimerChange[];
+}
+
+export interface Emit {
+  /** One of the subscription's `emits_to`. */
+  readonly topic: string;
+  /** It must have a `message_group`. */
+  readonly message: Buffer | null;
+}
+
+/**
+ * Belongs to one ACK row of a Consume stream. If the step does not begin at the group's head, or
+ * began with another state than the broker has, the lease ends and no failure is counted.
+ */
+export interface Step {
+  /** The first message that this step has handled. The row has the last one. */
+  readonly firstSequence: number;
+  /** CRC-32 (as in gzip) of the encoded StoredState that the step began with. */
+  readonly checksum: number;
+  /** Here `state` is an encoded StoredState, and `clears_state` stands for an empty one. */
+  readonly effects: Effects | null;
+}
+
+/**
+ * What the broker keeps for one group in a subscription with `steps`.
+ *
+ * A timer can fire before the step that cancels it is committed. So a consumer gives the message of
+ * each timer the header `seriatim-step` with the value `SUBSCRIPTION:SEQUENCE`, and lists the timer
+ * here. If such a message of its subscription is not listed, it acknowledges the message unseen.
+ */
+export interface StoredState {
+  /** The application's state; empty: none. */
+  readonly state: Uint8Array;
+  /** The pending timers that handlers have set, and for each the last sequence of that step. */
+  readonly timerNames: readonly string[];
+  readonly timerSequences: readonly number[];
+}
+
+/** Committed emits or timer changes that their target has not confirmed yet. */
+export interface UnsentMessages {
+  /** The target. */
+  readonly topic: string;
+  readonly group: string;
+  readonly messages: number;
+  /** Stable name of the error of the last attempt; empty: none has failed. */
+  readonly code: string;
+}
+
+/** The part of an explanation that only a subscription with `steps` has. */
+export interface GroupSteps {
+  /** The committed state; empty: none. */
+  readonly state: Uint8Array;
+  /** Stable name of the error if the state could not be read. */
+  readonly stateCode: string;
+  /** What this group has sent, by target; at most 100 targets. */
+  readonly unsent: readonly UnsentMessages[];
+  /**
+   * Set while the subscription delivers nothing in this partition, because too many messages are
+   * unsent: the target that has waited longest.
+   */
+  readonly blockedBy: UnsentMessages | null;
+}
+
+export interface GetStateRequest {
+  readonly topic: string;
+  /** The subscription. */
+  readonly name: string;
+  readonly group: string;
+}
+
+export interface GetStateResponse {
+  /** Empty: the group has none. */
+  readonly state: Uint8Array;
+}
+
+export interface SetStateRequest {
+  readonly topic: string;
+  /** The subscription. */
+  readonly name: string;
+  readonly group: string;
+  /** Up to 64 KiB; empty: none. */
+  readonly state: Uint8Array;
+  /** As in ResolveGroupRequest. */
+  readonly headSequence: number;
+  readonly who: string;
+  readonly why: string;
+}
+
+export type SetStateResponse = Record<never, never>;
 
 /** What an identity may use on each node; 0: no limit. Rates allow a burst of one second. */
 export interface IdentityLimits {
@@ -2786,6 +2961,8 @@ export interface Task {
    */
   readonly attempt: number;
   readonly token: FencingToken | null;
+  /** Only for a subscription with `steps`: the group's state before these messages; empty: none. */
+  readonly state: Uint8Array;
 }
 
 /**
@@ -2814,4 +2991,9 @@ export interface TaskResult {
   readonly doneMessages: number;
   /** POSTPONED: how long the group waits, 1 to 86,400,000 milliseconds. */
   readonly postponeMs: number;
+  /**
+   * Only for a subscription with `steps`. They take effect only with DONE. Such a task is one step,
+   * so `done_messages` counts as 0.
+   */
+  readonly effects: Effects | null;
 }

@@ -21,6 +21,10 @@ import type {
   ConsumeOpen,
   ConsumeResponse,
   ConsumeEvent,
+  Effects,
+  Emit,
+  Step,
+  StoredState,
   WorkRequest,
   WorkOpen,
   WorkResponse,
@@ -30,6 +34,7 @@ import type {
 } from './api.ts';
 
 const NONE: readonly number[] = [];
+const NO_BYTES = new Uint8Array(0);
 
 /** Appends the fields of OrderedProduceRequest, except its messages. */
 export function writeOrderedProduceRequest(writer: WireWriter, from: Fields<OrderedProduceRequest>): void {
@@ -51,6 +56,31 @@ function writeTimerChange(writer: WireWriter, from: Fields<TimerChange>): void {
   writer.varintField(5, from.cancel ? 1 : 0);
   writer.varintField(6, from.timersOnly ? 1 : 0);
   if (from.message) bytesField(writer, 15, from.message);
+}
+
+/** Reads TimerChange. Throws a RangeError where the bytes are none. */
+function readTimerChange(reader: WireReader): TimerChange {
+  let group: string = '';
+  let name: string = '';
+  let afterMs: number = 0;
+  let atMs: number = 0;
+  let cancel: boolean = false;
+  let timersOnly: boolean = false;
+  let message: Buffer | null = null;
+  while (!reader.done) {
+    const tag = reader.varint();
+    switch (tag) {
+      case 10: group = reader.string(); break;
+      case 18: name = reader.string(); break;
+      case 24: afterMs = reader.varint(); break;
+      case 32: atMs = reader.varint(); break;
+      case 40: cancel = reader.varint() !== 0; break;
+      case 48: timersOnly = reader.varint() !== 0; break;
+      case 122: message = reader.delimited(); break;
+      default: reader.skip(tag & 7);
+    }
+  }
+  return { group, name, afterMs, atMs, cancel, timersOnly, message };
 }
 
 /** Appends the fields of OrderedProduceResponse. */
@@ -347,6 +377,7 @@ export function writeConsumeRequest(writer: WireWriter, from: Fields<ConsumeRequ
   writer.varintField(16, from.seeksQuiet ? 1 : 0);
   writer.varintField(17, from.taskMessages ?? 0);
   writer.varintField(18, from.ping ? 1 : 0);
+  if (from.steps?.length) for (const one of from.steps) messageField(writer, 19, one, writeStep);
 }
 
 /** Reads ConsumeRequest. Throws a RangeError where the bytes are none. */
@@ -369,6 +400,7 @@ export function readConsumeRequest(reader: WireReader): ConsumeRequest {
   let seeksQuiet: boolean = false;
   let taskMessages: number = 0;
   let ping: boolean = false;
+  const steps: Step[] = [];
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -390,10 +422,11 @@ export function readConsumeRequest(reader: WireReader): ConsumeRequest {
       case 128: seeksQuiet = reader.varint() !== 0; break;
       case 136: taskMessages = reader.varint(); break;
       case 144: ping = reader.varint() !== 0; break;
+      case 154: steps.push(readStep(innerReader(reader))); break;
       default: reader.skip(tag & 7);
     }
   }
-  return { open, creditMessages, creditBytes, settleKinds, settlePartitions, settleTokenEpochs, settleTokenCounters, settleSequences, settleMilliseconds, settleReasons, leave, withdrawMessages, groupMessages, reservedMessages, settleGroupMessages, seeksQuiet, taskMessages, ping };
+  return { open, creditMessages, creditBytes, settleKinds, settlePartitions, settleTokenEpochs, settleTokenCounters, settleSequences, settleMilliseconds, settleReasons, leave, withdrawMessages, groupMessages, reservedMessages, settleGroupMessages, seeksQuiet, taskMessages, ping, steps };
 }
 
 /** Appends the fields of ConsumeOpen. */
@@ -416,6 +449,7 @@ function writeConsumeOpen(writer: WireWriter, from: Fields<ConsumeOpen>): void {
   writer.varintField(16, from.groupMessagesMax ?? 0);
   writer.varintField(17, from.node ?? 0);
   writer.packedField(18, from.unlistedPartitions ?? NONE);
+  writer.varintField(19, from.steps ? 1 : 0);
 }
 
 /** Reads ConsumeOpen. Throws a RangeError where the bytes are none. */
@@ -438,6 +472,7 @@ function readConsumeOpen(reader: WireReader): ConsumeOpen {
   let groupMessagesMax: number = 0;
   let node: number = 0;
   const unlistedPartitions: number[] = [];
+  let steps: boolean = false;
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -459,10 +494,11 @@ function readConsumeOpen(reader: WireReader): ConsumeOpen {
       case 128: groupMessagesMax = reader.varint(); break;
       case 136: node = reader.varint(); break;
       case 146: case 144: reader.repeated(tag & 7, unlistedPartitions); break;
+      case 152: steps = reader.varint() !== 0; break;
       default: reader.skip(tag & 7);
     }
   }
-  return { topic, subscription, consumer, session, resumeGroups, resumePartitions, resumeRouteEpochs, resumeTokenEpochs, resumeTokenCounters, resumeSequences, resumeHeadOffsets, resumeHeadAttempts, resumeSettledSequences, announces, exactBytes, groupMessagesMax, node, unlistedPartitions };
+  return { topic, subscription, consumer, session, resumeGroups, resumePartitions, resumeRouteEpochs, resumeTokenEpochs, resumeTokenCounters, resumeSequences, resumeHeadOffsets, resumeHeadAttempts, resumeSettledSequences, announces, exactBytes, groupMessagesMax, node, unlistedPartitions, steps };
 }
 
 /** Appends the fields of ConsumeResponse, except its messages. */
@@ -484,6 +520,8 @@ export function writeConsumeResponse(writer: WireWriter, from: Fields<ConsumeRes
   writer.packedField(16, from.suspectRuns ?? NONE);
   writer.varintField(17, from.generation ?? 0);
   writer.varintField(18, from.quietRuns ?? 0);
+  writer.packedField(19, from.stateRuns ?? NONE);
+  if (from.states?.length) for (const one of from.states) bytesField(writer, 20, one);
 }
 
 /** {@link ConsumeResponse} as read. */
@@ -508,6 +546,8 @@ export function readConsumeResponse(reader: WireReader): DecodedConsumeResponse 
   const suspectRuns: number[] = [];
   let generation: number = 0;
   let quietRuns: number = 0;
+  const stateRuns: number[] = [];
+  const states: Uint8Array[] = [];
   const messageStarts: number[] = [];
   const messageEnds: number[] = [];
   while (!reader.done) {
@@ -537,10 +577,12 @@ export function readConsumeResponse(reader: WireReader): DecodedConsumeResponse 
       case 130: case 128: reader.repeated(tag & 7, suspectRuns); break;
       case 136: generation = reader.varint(); break;
       case 144: quietRuns = reader.varint(); break;
+      case 154: case 152: reader.repeated(tag & 7, stateRuns); break;
+      case 162: states.push(reader.delimited()); break;
       default: reader.skip(tag & 7);
     }
   }
-  return { partition, runLengths, runOffsets, runSequences, runRouteEpochs, runTimestampsMs, runAttempts, runTokenCounters, tokenEpoch, leaseMilliseconds, settledRows, refusedRows, refusedCodes, events, suspectRuns, generation, quietRuns, bytes: reader.bytes, messageStarts, messageEnds };
+  return { partition, runLengths, runOffsets, runSequences, runRouteEpochs, runTimestampsMs, runAttempts, runTokenCounters, tokenEpoch, leaseMilliseconds, settledRows, refusedRows, refusedCodes, events, suspectRuns, generation, quietRuns, stateRuns, states, bytes: reader.bytes, messageStarts, messageEnds };
 }
 
 /** The bytes of ConsumeResponse. `messages` holds its messages as they are stored: tag, length, bytes. */
@@ -565,6 +607,7 @@ function writeConsumeEvent(writer: WireWriter, from: Fields<ConsumeEvent>): void
   writer.varintField(12, from.takesTurns ? 1 : 0);
   writer.varintField(13, from.leaderNode ?? 0);
   writer.varintField(14, from.fillsTasks ? 1 : 0);
+  writer.stringField(15, from.stepProblem ?? '');
 }
 
 /** Reads ConsumeEvent. Throws a RangeError where the bytes are none. */
@@ -583,6 +626,7 @@ function readConsumeEvent(reader: WireReader): ConsumeEvent {
   let takesTurns: boolean = false;
   let leaderNode: number = 0;
   let fillsTasks: boolean = false;
+  let stepProblem: string = '';
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -600,10 +644,107 @@ function readConsumeEvent(reader: WireReader): ConsumeEvent {
       case 96: takesTurns = reader.varint() !== 0; break;
       case 104: leaderNode = reader.varint(); break;
       case 112: fillsTasks = reader.varint() !== 0; break;
+      case 122: stepProblem = reader.string(); break;
       default: reader.skip(tag & 7);
     }
   }
-  return { kind, partition, group, routeEpoch, tokenEpoch, tokenCounter, firstSequence, lastSequence, leaderAddress, code, awaitsResume, takesTurns, leaderNode, fillsTasks };
+  return { kind, partition, group, routeEpoch, tokenEpoch, tokenCounter, firstSequence, lastSequence, leaderAddress, code, awaitsResume, takesTurns, leaderNode, fillsTasks, stepProblem };
+}
+
+/** Appends the fields of Effects. */
+function writeEffects(writer: WireWriter, from: Fields<Effects>): void {
+  if (from.state?.length) bytesField(writer, 1, from.state);
+  writer.varintField(2, from.clearsState ? 1 : 0);
+  if (from.emits?.length) for (const one of from.emits) messageField(writer, 3, one, writeEmit);
+  if (from.timers?.length) for (const one of from.timers) messageField(writer, 4, one, writeTimerChange);
+}
+
+/** Reads Effects. Throws a RangeError where the bytes are none. */
+function readEffects(reader: WireReader): Effects {
+  let state: Uint8Array = NO_BYTES;
+  let clearsState: boolean = false;
+  const emits: Emit[] = [];
+  const timers: TimerChange[] = [];
+  while (!reader.done) {
+    const tag = reader.varint();
+    switch (tag) {
+      case 10: state = reader.delimited(); break;
+      case 16: clearsState = reader.varint() !== 0; break;
+      case 26: emits.push(readEmit(innerReader(reader))); break;
+      case 34: timers.push(readTimerChange(innerReader(reader))); break;
+      default: reader.skip(tag & 7);
+    }
+  }
+  return { state, clearsState, emits, timers };
+}
+
+/** Appends the fields of Emit. */
+function writeEmit(writer: WireWriter, from: Fields<Emit>): void {
+  writer.stringField(1, from.topic ?? '');
+  if (from.message) bytesField(writer, 15, from.message);
+}
+
+/** Reads Emit. Throws a RangeError where the bytes are none. */
+function readEmit(reader: WireReader): Emit {
+  let topic: string = '';
+  let message: Buffer | null = null;
+  while (!reader.done) {
+    const tag = reader.varint();
+    switch (tag) {
+      case 10: topic = reader.string(); break;
+      case 122: message = reader.delimited(); break;
+      default: reader.skip(tag & 7);
+    }
+  }
+  return { topic, message };
+}
+
+/** Appends the fields of Step. */
+function writeStep(writer: WireWriter, from: Fields<Step>): void {
+  writer.varintField(1, from.firstSequence ?? 0);
+  writer.varintField(2, from.checksum ?? 0);
+  if (from.effects) messageField(writer, 3, from.effects, writeEffects);
+}
+
+/** Reads Step. Throws a RangeError where the bytes are none. */
+function readStep(reader: WireReader): Step {
+  let firstSequence: number = 0;
+  let checksum: number = 0;
+  let effects: Effects | null = null;
+  while (!reader.done) {
+    const tag = reader.varint();
+    switch (tag) {
+      case 8: firstSequence = reader.varint(); break;
+      case 16: checksum = reader.varint(); break;
+      case 26: effects = readEffects(innerReader(reader)); break;
+      default: reader.skip(tag & 7);
+    }
+  }
+  return { firstSequence, checksum, effects };
+}
+
+/** Appends the fields of StoredState. */
+export function writeStoredState(writer: WireWriter, from: Fields<StoredState>): void {
+  if (from.state?.length) bytesField(writer, 1, from.state);
+  if (from.timerNames?.length) for (const one of from.timerNames) stringItem(writer, 2, one);
+  writer.packedField(3, from.timerSequences ?? NONE);
+}
+
+/** Reads StoredState. Throws a RangeError where the bytes are none. */
+export function readStoredState(reader: WireReader): StoredState {
+  let state: Uint8Array = NO_BYTES;
+  const timerNames: string[] = [];
+  const timerSequences: number[] = [];
+  while (!reader.done) {
+    const tag = reader.varint();
+    switch (tag) {
+      case 10: state = reader.delimited(); break;
+      case 18: timerNames.push(reader.string()); break;
+      case 26: case 24: reader.repeated(tag & 7, timerSequences); break;
+      default: reader.skip(tag & 7);
+    }
+  }
+  return { state, timerNames, timerSequences };
 }
 
 /** Appends the fields of WorkRequest. */
@@ -706,6 +847,7 @@ export function writeTask(writer: WireWriter, from: Fields<Task>): void {
   writer.varintField(7, from.partition ?? 0);
   writer.varintField(8, from.attempt ?? 0);
   if (from.token) messageField(writer, 9, from.token, writeFencingToken);
+  if (from.state?.length) bytesField(writer, 10, from.state);
 }
 
 /** {@link Task} as read. */
@@ -721,6 +863,7 @@ export function readTask(reader: WireReader): DecodedTask {
   let partition: number = 0;
   let attempt: number = 0;
   let token: FencingToken | null = null;
+  let state: Uint8Array = NO_BYTES;
   const messageStarts: number[] = [];
   const messageEnds: number[] = [];
   while (!reader.done) {
@@ -741,10 +884,11 @@ export function readTask(reader: WireReader): DecodedTask {
       case 56: partition = reader.varint(); break;
       case 64: attempt = reader.varint(); break;
       case 74: token = readFencingToken(innerReader(reader)); break;
+      case 82: state = reader.delimited(); break;
       default: reader.skip(tag & 7);
     }
   }
-  return { id, group, sequences, offsets, timestampsMs, partition, attempt, token, bytes: reader.bytes, messageStarts, messageEnds };
+  return { id, group, sequences, offsets, timestampsMs, partition, attempt, token, state, bytes: reader.bytes, messageStarts, messageEnds };
 }
 
 /** Appends the fields of FencingToken. */
@@ -781,6 +925,7 @@ function writeTaskResult(writer: WireWriter, from: Fields<TaskResult>): void {
   writer.stringField(3, from.reason ?? '');
   writer.varintField(4, from.doneMessages ?? 0);
   writer.varintField(5, from.postponeMs ?? 0);
+  if (from.effects) messageField(writer, 6, from.effects, writeEffects);
 }
 
 /** Reads TaskResult. Throws a RangeError where the bytes are none. */
@@ -790,6 +935,7 @@ function readTaskResult(reader: WireReader): TaskResult {
   let reason: string = '';
   let doneMessages: number = 0;
   let postponeMs: number = 0;
+  let effects: Effects | null = null;
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -798,8 +944,9 @@ function readTaskResult(reader: WireReader): TaskResult {
       case 26: reason = reader.string(); break;
       case 32: doneMessages = reader.varint(); break;
       case 40: postponeMs = reader.varint(); break;
+      case 50: effects = readEffects(innerReader(reader)); break;
       default: reader.skip(tag & 7);
     }
   }
-  return { task, outcome, reason, doneMessages, postponeMs };
+  return { task, outcome, reason, doneMessages, postponeMs, effects };
 }

@@ -85,6 +85,9 @@ class _RequestTypeEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._En
     REQUEST_TYPE_REMOVE_NODE: _RequestType.ValueType  # 53
     REQUEST_TYPE_FINISH_UPGRADE: _RequestType.ValueType  # 54
     REQUEST_TYPE_RECOVER_CLUSTER: _RequestType.ValueType  # 55
+    REQUEST_TYPE_GET_STATE: _RequestType.ValueType  # 56
+    """A node lists these two from feature level 8 on. It then accepts subscriptions with steps too."""
+    REQUEST_TYPE_SET_STATE: _RequestType.ValueType  # 57
     REQUEST_TYPE_TAKE_CUT: _RequestType.ValueType  # 60
     REQUEST_TYPE_READ_SHARD_LOG: _RequestType.ValueType  # 61
     REQUEST_TYPE_READ_SHARD_IMAGE: _RequestType.ValueType  # 62
@@ -153,6 +156,9 @@ REQUEST_TYPE_DRAIN_NODE: RequestType.ValueType  # 52
 REQUEST_TYPE_REMOVE_NODE: RequestType.ValueType  # 53
 REQUEST_TYPE_FINISH_UPGRADE: RequestType.ValueType  # 54
 REQUEST_TYPE_RECOVER_CLUSTER: RequestType.ValueType  # 55
+REQUEST_TYPE_GET_STATE: RequestType.ValueType  # 56
+"""A node lists these two from feature level 8 on. It then accepts subscriptions with steps too."""
+REQUEST_TYPE_SET_STATE: RequestType.ValueType  # 57
 REQUEST_TYPE_TAKE_CUT: RequestType.ValueType  # 60
 REQUEST_TYPE_READ_SHARD_LOG: RequestType.ValueType  # 61
 REQUEST_TYPE_READ_SHARD_IMAGE: RequestType.ValueType  # 62

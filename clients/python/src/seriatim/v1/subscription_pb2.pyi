@@ -10,6 +10,7 @@ import google.protobuf.internal.containers
 import google.protobuf.internal.enum_type_wrapper
 import google.protobuf.message
 import seriatim.v1.message_pb2
+import seriatim.v1.step_pb2
 import sys
 import typing
 
@@ -292,6 +293,7 @@ class ConsumeRequest(google.protobuf.message.Message):
     SEEKS_QUIET_FIELD_NUMBER: builtins.int
     TASK_MESSAGES_FIELD_NUMBER: builtins.int
     PING_FIELD_NUMBER: builtins.int
+    STEPS_FIELD_NUMBER: builtins.int
     credit_messages: builtins.int
     """How many more messages the broker may send; 0: none. The unused credit is at most 1,000,000."""
     credit_bytes: builtins.int
@@ -368,6 +370,10 @@ class ConsumeRequest(google.protobuf.message.Message):
         left out for all rows.
         """
 
+    @property
+    def steps(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[seriatim.v1.step_pb2.Step]:
+        """On a stream with `steps`: one for each ACK row, in order."""
+
     def __init__(
         self,
         *,
@@ -389,9 +395,10 @@ class ConsumeRequest(google.protobuf.message.Message):
         seeks_quiet: builtins.bool = ...,
         task_messages: builtins.int = ...,
         ping: builtins.bool = ...,
+        steps: collections.abc.Iterable[seriatim.v1.step_pb2.Step] | None = ...,
     ) -> None: ...
     def HasField(self, field_name: typing.Literal["open", b"open"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing.Literal["credit_bytes", b"credit_bytes", "credit_messages", b"credit_messages", "group_messages", b"group_messages", "leave", b"leave", "open", b"open", "ping", b"ping", "reserved_messages", b"reserved_messages", "seeks_quiet", b"seeks_quiet", "settle_group_messages", b"settle_group_messages", "settle_kinds", b"settle_kinds", "settle_milliseconds", b"settle_milliseconds", "settle_partitions", b"settle_partitions", "settle_reasons", b"settle_reasons", "settle_sequences", b"settle_sequences", "settle_token_counters", b"settle_token_counters", "settle_token_epochs", b"settle_token_epochs", "task_messages", b"task_messages", "withdraw_messages", b"withdraw_messages"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["credit_bytes", b"credit_bytes", "credit_messages", b"credit_messages", "group_messages", b"group_messages", "leave", b"leave", "open", b"open", "ping", b"ping", "reserved_messages", b"reserved_messages", "seeks_quiet", b"seeks_quiet", "settle_group_messages", b"settle_group_messages", "settle_kinds", b"settle_kinds", "settle_milliseconds", b"settle_milliseconds", "settle_partitions", b"settle_partitions", "settle_reasons", b"settle_reasons", "settle_sequences", b"settle_sequences", "settle_token_counters", b"settle_token_counters", "settle_token_epochs", b"settle_token_epochs", "steps", b"steps", "task_messages", b"task_messages", "withdraw_messages", b"withdraw_messages"]) -> None: ...
 
 global___ConsumeRequest = ConsumeRequest
 
@@ -429,6 +436,7 @@ class ConsumeOpen(google.protobuf.message.Message):
     GROUP_MESSAGES_MAX_FIELD_NUMBER: builtins.int
     NODE_FIELD_NUMBER: builtins.int
     UNLISTED_PARTITIONS_FIELD_NUMBER: builtins.int
+    STEPS_FIELD_NUMBER: builtins.int
     topic: builtins.str
     subscription: builtins.str
     consumer: builtins.str
@@ -455,6 +463,10 @@ class ConsumeOpen(google.protobuf.message.Message):
     the receiving node relays the stream, so a consumer needs only one address. Set it only if
     GetCapabilities lists REQUEST_TYPE_RELAY. The stream ends with UNAVAILABLE: PEER_UNREACHABLE if
     the relay can't reach the node, or loses it.
+    """
+    steps: builtins.bool
+    """The consumer sends a Step with each ACK. If the subscription's setting `steps` differs, the
+    stream ends with INVALID_SUBSCRIPTION.
     """
     @property
     def resume_groups(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.str]: ...
@@ -515,8 +527,9 @@ class ConsumeOpen(google.protobuf.message.Message):
         group_messages_max: builtins.int = ...,
         node: builtins.int = ...,
         unlisted_partitions: collections.abc.Iterable[builtins.int] | None = ...,
+        steps: builtins.bool = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["announces", b"announces", "consumer", b"consumer", "exact_bytes", b"exact_bytes", "group_messages_max", b"group_messages_max", "node", b"node", "resume_groups", b"resume_groups", "resume_head_attempts", b"resume_head_attempts", "resume_head_offsets", b"resume_head_offsets", "resume_partitions", b"resume_partitions", "resume_route_epochs", b"resume_route_epochs", "resume_sequences", b"resume_sequences", "resume_settled_sequences", b"resume_settled_sequences", "resume_token_counters", b"resume_token_counters", "resume_token_epochs", b"resume_token_epochs", "session", b"session", "subscription", b"subscription", "topic", b"topic", "unlisted_partitions", b"unlisted_partitions"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["announces", b"announces", "consumer", b"consumer", "exact_bytes", b"exact_bytes", "group_messages_max", b"group_messages_max", "node", b"node", "resume_groups", b"resume_groups", "resume_head_attempts", b"resume_head_attempts", "resume_head_offsets", b"resume_head_offsets", "resume_partitions", b"resume_partitions", "resume_route_epochs", b"resume_route_epochs", "resume_sequences", b"resume_sequences", "resume_settled_sequences", b"resume_settled_sequences", "resume_token_counters", b"resume_token_counters", "resume_token_epochs", b"resume_token_epochs", "session", b"session", "steps", b"steps", "subscription", b"subscription", "topic", b"topic", "unlisted_partitions", b"unlisted_partitions"]) -> None: ...
 
 global___ConsumeOpen = ConsumeOpen
 
@@ -547,6 +560,8 @@ class ConsumeResponse(google.protobuf.message.Message):
     SUSPECT_RUNS_FIELD_NUMBER: builtins.int
     GENERATION_FIELD_NUMBER: builtins.int
     QUIET_RUNS_FIELD_NUMBER: builtins.int
+    STATE_RUNS_FIELD_NUMBER: builtins.int
+    STATES_FIELD_NUMBER: builtins.int
     partition: builtins.int
     token_epoch: builtins.int
     lease_milliseconds: builtins.int
@@ -621,6 +636,18 @@ class ConsumeResponse(google.protobuf.message.Message):
         earlier consumer had when it died or hung.
         """
 
+    @property
+    def state_runs(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
+        """On a stream with `steps`: the indexes of the runs whose group had no message in flight,
+        ascending. The first run of each new lease is among them.
+        """
+
+    @property
+    def states(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.bytes]:
+        """For each of these runs, the encoded StoredState before its first message. States do not count
+        for `credit_bytes`.
+        """
+
     def __init__(
         self,
         *,
@@ -642,8 +669,10 @@ class ConsumeResponse(google.protobuf.message.Message):
         suspect_runs: collections.abc.Iterable[builtins.int] | None = ...,
         generation: builtins.int = ...,
         quiet_runs: builtins.int = ...,
+        state_runs: collections.abc.Iterable[builtins.int] | None = ...,
+        states: collections.abc.Iterable[builtins.bytes] | None = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["events", b"events", "generation", b"generation", "lease_milliseconds", b"lease_milliseconds", "messages", b"messages", "partition", b"partition", "quiet_runs", b"quiet_runs", "refused_codes", b"refused_codes", "refused_rows", b"refused_rows", "run_attempts", b"run_attempts", "run_lengths", b"run_lengths", "run_offsets", b"run_offsets", "run_route_epochs", b"run_route_epochs", "run_sequences", b"run_sequences", "run_timestamps_ms", b"run_timestamps_ms", "run_token_counters", b"run_token_counters", "settled_rows", b"settled_rows", "suspect_runs", b"suspect_runs", "token_epoch", b"token_epoch"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["events", b"events", "generation", b"generation", "lease_milliseconds", b"lease_milliseconds", "messages", b"messages", "partition", b"partition", "quiet_runs", b"quiet_runs", "refused_codes", b"refused_codes", "refused_rows", b"refused_rows", "run_attempts", b"run_attempts", "run_lengths", b"run_lengths", "run_offsets", b"run_offsets", "run_route_epochs", b"run_route_epochs", "run_sequences", b"run_sequences", "run_timestamps_ms", b"run_timestamps_ms", "run_token_counters", b"run_token_counters", "settled_rows", b"settled_rows", "state_runs", b"state_runs", "states", b"states", "suspect_runs", b"suspect_runs", "token_epoch", b"token_epoch"]) -> None: ...
 
 global___ConsumeResponse = ConsumeResponse
 
@@ -665,6 +694,7 @@ class ConsumeEvent(google.protobuf.message.Message):
     TAKES_TURNS_FIELD_NUMBER: builtins.int
     LEADER_NODE_FIELD_NUMBER: builtins.int
     FILLS_TASKS_FIELD_NUMBER: builtins.int
+    STEP_PROBLEM_FIELD_NUMBER: builtins.int
     kind: global___ConsumeEventKind.ValueType
     partition: builtins.int
     """Set for all kinds except DRAINING."""
@@ -695,6 +725,10 @@ class ConsumeEvent(google.protobuf.message.Message):
     """Id of the node at `leader_address`; 0: not known. Several nodes might advertise one address."""
     fills_tasks: builtins.bool
     """ATTACHED: the node knows `task_messages` and SETTLEMENT_KIND_POSTPONE."""
+    step_problem: builtins.str
+    """LEASE_LOST: set if the node has refused the effects of a step, and says why. That counts as a
+    failure of the step's first message.
+    """
     def __init__(
         self,
         *,
@@ -712,8 +746,9 @@ class ConsumeEvent(google.protobuf.message.Message):
         takes_turns: builtins.bool = ...,
         leader_node: builtins.int = ...,
         fills_tasks: builtins.bool = ...,
+        step_problem: builtins.str = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["awaits_resume", b"awaits_resume", "code", b"code", "fills_tasks", b"fills_tasks", "first_sequence", b"first_sequence", "group", b"group", "kind", b"kind", "last_sequence", b"last_sequence", "leader_address", b"leader_address", "leader_node", b"leader_node", "partition", b"partition", "route_epoch", b"route_epoch", "takes_turns", b"takes_turns", "token_counter", b"token_counter", "token_epoch", b"token_epoch"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["awaits_resume", b"awaits_resume", "code", b"code", "fills_tasks", b"fills_tasks", "first_sequence", b"first_sequence", "group", b"group", "kind", b"kind", "last_sequence", b"last_sequence", "leader_address", b"leader_address", "leader_node", b"leader_node", "partition", b"partition", "route_epoch", b"route_epoch", "step_problem", b"step_problem", "takes_turns", b"takes_turns", "token_counter", b"token_counter", "token_epoch", b"token_epoch"]) -> None: ...
 
 global___ConsumeEvent = ConsumeEvent
 
@@ -733,6 +768,8 @@ class CreateSubscriptionRequest(google.protobuf.message.Message):
     RETAIN_UNREAD_FIELD_NUMBER: builtins.int
     BACKOFF_MS_FIELD_NUMBER: builtins.int
     BACKOFF_MAX_MS_FIELD_NUMBER: builtins.int
+    STEPS_FIELD_NUMBER: builtins.int
+    EMITS_TO_FIELD_NUMBER: builtins.int
     topic: builtins.str
     name: builtins.str
     """1 to 128 of [A-Za-z0-9._-]."""
@@ -758,6 +795,16 @@ class CreateSubscriptionRequest(google.protobuf.message.Message):
     """
     backoff_max_ms: builtins.int
     """Longest back-off, milliseconds, at least `backoff_ms`, up to 86,400,000; 0: 30,000."""
+    steps: builtins.bool
+    """Handlers keep state, emit messages and set timers in one commit with the acknowledgement, see
+    Effects. It implies `retain_unread`, and can't be changed. Needs feature level 8.
+    """
+    @property
+    def emits_to(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.str]:
+        """Only with `steps`: up to 64 existing topics that handlers can emit to. The creator and each
+        consumer need the right to produce to them. A topic can't be deleted while it is named here.
+        """
+
     def __init__(
         self,
         *,
@@ -773,8 +820,10 @@ class CreateSubscriptionRequest(google.protobuf.message.Message):
         retain_unread: builtins.bool = ...,
         backoff_ms: builtins.int = ...,
         backoff_max_ms: builtins.int = ...,
+        steps: builtins.bool = ...,
+        emits_to: collections.abc.Iterable[builtins.str] | None = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["backoff_max_ms", b"backoff_max_ms", "backoff_ms", b"backoff_ms", "dead_letter_topic", b"dead_letter_topic", "lease_ms", b"lease_ms", "max_deliveries", b"max_deliveries", "name", b"name", "poison_policy", b"poison_policy", "retain_unread", b"retain_unread", "start", b"start", "start_offset", b"start_offset", "start_time_ms", b"start_time_ms", "topic", b"topic"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["backoff_max_ms", b"backoff_max_ms", "backoff_ms", b"backoff_ms", "dead_letter_topic", b"dead_letter_topic", "emits_to", b"emits_to", "lease_ms", b"lease_ms", "max_deliveries", b"max_deliveries", "name", b"name", "poison_policy", b"poison_policy", "retain_unread", b"retain_unread", "start", b"start", "start_offset", b"start_offset", "start_time_ms", b"start_time_ms", "steps", b"steps", "topic", b"topic"]) -> None: ...
 
 global___CreateSubscriptionRequest = CreateSubscriptionRequest
 
@@ -818,8 +867,9 @@ class AlterSubscriptionRequest(google.protobuf.message.Message):
 
     @property
     def changed(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.str]:
-        """The settings to change, by the names of their fields, such as `lease_ms`. All but the start can
-        be changed. The others stay as they are, but the policy PARK removes the dead-letter topic.
+        """The settings to change, by the names of their fields, such as `lease_ms`. All but the start and
+        `steps` can be changed. The others stay as they are, but the policy PARK removes the
+        dead-letter topic.
         """
 
     def __init__(
@@ -872,6 +922,8 @@ class SubscriptionInfo(google.protobuf.message.Message):
     BACKOFF_MAX_MS_FIELD_NUMBER: builtins.int
     PAUSED_FIELD_NUMBER: builtins.int
     READY_FIELD_NUMBER: builtins.int
+    STEPS_FIELD_NUMBER: builtins.int
+    EMITS_TO_FIELD_NUMBER: builtins.int
     topic: builtins.str
     name: builtins.str
     id: builtins.int
@@ -893,6 +945,9 @@ class SubscriptionInfo(google.protobuf.message.Message):
     """The whole subscription is paused."""
     ready: builtins.bool
     """False while the subscription is being created, reset or deleted."""
+    steps: builtins.bool
+    @property
+    def emits_to(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.str]: ...
     def __init__(
         self,
         *,
@@ -912,8 +967,10 @@ class SubscriptionInfo(google.protobuf.message.Message):
         backoff_max_ms: builtins.int = ...,
         paused: builtins.bool = ...,
         ready: builtins.bool = ...,
+        steps: builtins.bool = ...,
+        emits_to: collections.abc.Iterable[builtins.str] | None = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["backoff_max_ms", b"backoff_max_ms", "backoff_ms", b"backoff_ms", "dead_letter_topic", b"dead_letter_topic", "generation", b"generation", "id", b"id", "lease_ms", b"lease_ms", "max_deliveries", b"max_deliveries", "name", b"name", "paused", b"paused", "poison_policy", b"poison_policy", "ready", b"ready", "retain_unread", b"retain_unread", "start", b"start", "start_offset", b"start_offset", "start_time_ms", b"start_time_ms", "topic", b"topic"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["backoff_max_ms", b"backoff_max_ms", "backoff_ms", b"backoff_ms", "dead_letter_topic", b"dead_letter_topic", "emits_to", b"emits_to", "generation", b"generation", "id", b"id", "lease_ms", b"lease_ms", "max_deliveries", b"max_deliveries", "name", b"name", "paused", b"paused", "poison_policy", b"poison_policy", "ready", b"ready", "retain_unread", b"retain_unread", "start", b"start", "start_offset", b"start_offset", "start_time_ms", b"start_time_ms", "steps", b"steps", "topic", b"topic"]) -> None: ...
 
 global___SubscriptionInfo = SubscriptionInfo
 
@@ -1022,6 +1079,7 @@ class PartitionLag(google.protobuf.message.Message):
     LOST_FIELD_NUMBER: builtins.int
     CODE_FIELD_NUMBER: builtins.int
     CONSUMER_NAMES_FIELD_NUMBER: builtins.int
+    UNSENT_FIELD_NUMBER: builtins.int
     partition: builtins.int
     unsettled: builtins.int
     """Stored messages that are not settled."""
@@ -1039,6 +1097,8 @@ class PartitionLag(google.protobuf.message.Message):
     """Messages that retention removed before they were settled; counted since the last reset."""
     code: builtins.str
     """Stable name of the error if the partition's leader could not be asked. The numbers are then 0."""
+    unsent: builtins.int
+    """Committed emits and timer changes that are not known to be stored at their targets."""
     @property
     def consumer_names(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.str]:
         """Names of the consumers, sorted; several may have the same."""
@@ -1058,8 +1118,9 @@ class PartitionLag(google.protobuf.message.Message):
         lost: builtins.int = ...,
         code: builtins.str = ...,
         consumer_names: collections.abc.Iterable[builtins.str] | None = ...,
+        unsent: builtins.int = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["code", b"code", "consumer_names", b"consumer_names", "consumers", b"consumers", "floor", b"floor", "groups_behind", b"groups_behind", "groups_held", b"groups_held", "groups_parked", b"groups_parked", "high_watermark", b"high_watermark", "lost", b"lost", "oldest_unsettled_ms", b"oldest_unsettled_ms", "partition", b"partition", "unsettled", b"unsettled"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["code", b"code", "consumer_names", b"consumer_names", "consumers", b"consumers", "floor", b"floor", "groups_behind", b"groups_behind", "groups_held", b"groups_held", "groups_parked", b"groups_parked", "high_watermark", b"high_watermark", "lost", b"lost", "oldest_unsettled_ms", b"oldest_unsettled_ms", "partition", b"partition", "unsent", b"unsent", "unsettled", b"unsettled"]) -> None: ...
 
 global___PartitionLag = PartitionLag
 
@@ -1128,6 +1189,7 @@ class ResetSubscriptionRequest(google.protobuf.message.Message):
     DRY_RUN_FIELD_NUMBER: builtins.int
     WHO_FIELD_NUMBER: builtins.int
     WHY_FIELD_NUMBER: builtins.int
+    STATE_FIELD_NUMBER: builtins.int
     topic: builtins.str
     name: builtins.str
     start: global___SubscriptionStart.ValueType
@@ -1138,6 +1200,8 @@ class ResetSubscriptionRequest(google.protobuf.message.Message):
     who: builtins.str
     """Who asks and why, each up to 256 bytes. The broker stores them with the action."""
     why: builtins.str
+    state: seriatim.v1.step_pb2.StateChoice.ValueType
+    """Messages that are handled again also emit again."""
     def __init__(
         self,
         *,
@@ -1149,8 +1213,9 @@ class ResetSubscriptionRequest(google.protobuf.message.Message):
         dry_run: builtins.bool = ...,
         who: builtins.str = ...,
         why: builtins.str = ...,
+        state: seriatim.v1.step_pb2.StateChoice.ValueType = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["dry_run", b"dry_run", "name", b"name", "start", b"start", "start_offset", b"start_offset", "start_time_ms", b"start_time_ms", "topic", b"topic", "who", b"who", "why", b"why"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["dry_run", b"dry_run", "name", b"name", "start", b"start", "start_offset", b"start_offset", "start_time_ms", b"start_time_ms", "state", b"state", "topic", b"topic", "who", b"who", "why", b"why"]) -> None: ...
 
 global___ResetSubscriptionRequest = ResetSubscriptionRequest
 
@@ -1292,6 +1357,7 @@ class RewindGroupRequest(google.protobuf.message.Message):
     SEQUENCE_FIELD_NUMBER: builtins.int
     WHO_FIELD_NUMBER: builtins.int
     WHY_FIELD_NUMBER: builtins.int
+    STATE_FIELD_NUMBER: builtins.int
     topic: builtins.str
     name: builtins.str
     group: builtins.str
@@ -1299,6 +1365,8 @@ class RewindGroupRequest(google.protobuf.message.Message):
     """A sequence of the group's current route epoch, from 1, up to the head."""
     who: builtins.str
     why: builtins.str
+    state: seriatim.v1.step_pb2.StateChoice.ValueType
+    """Messages that are handled again also emit again."""
     def __init__(
         self,
         *,
@@ -1308,8 +1376,9 @@ class RewindGroupRequest(google.protobuf.message.Message):
         sequence: builtins.int = ...,
         who: builtins.str = ...,
         why: builtins.str = ...,
+        state: seriatim.v1.step_pb2.StateChoice.ValueType = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["group", b"group", "name", b"name", "sequence", b"sequence", "topic", b"topic", "who", b"who", "why", b"why"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["group", b"group", "name", b"name", "sequence", b"sequence", "state", b"state", "topic", b"topic", "who", b"who", "why", b"why"]) -> None: ...
 
 global___RewindGroupRequest = RewindGroupRequest
 
@@ -1374,6 +1443,7 @@ class ExplainGroupResponse(google.protobuf.message.Message):
     POSTPONED_FIELD_NUMBER: builtins.int
     TIMERS_FIELD_NUMBER: builtins.int
     TIMERS_UNKNOWN_FIELD_NUMBER: builtins.int
+    STEPS_FIELD_NUMBER: builtins.int
     group: builtins.str
     partition: builtins.int
     route_epoch: builtins.int
@@ -1414,6 +1484,10 @@ class ExplainGroupResponse(google.protobuf.message.Message):
     def timers(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[seriatim.v1.message_pb2.PendingTimer]:
         """The group's timers, the earliest first."""
 
+    @property
+    def steps(self) -> seriatim.v1.step_pb2.GroupSteps:
+        """Only for a subscription with `steps`."""
+
     def __init__(
         self,
         *,
@@ -1437,8 +1511,10 @@ class ExplainGroupResponse(google.protobuf.message.Message):
         postponed: builtins.bool = ...,
         timers: collections.abc.Iterable[seriatim.v1.message_pb2.PendingTimer] | None = ...,
         timers_unknown: builtins.bool = ...,
+        steps: seriatim.v1.step_pb2.GroupSteps | None = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["consumer", b"consumer", "delivered_sequence", b"delivered_sequence", "failures", b"failures", "group", b"group", "head_replaced", b"head_replaced", "head_value", b"head_value", "last_sequence", b"last_sequence", "next", b"next", "partition", b"partition", "postponed", b"postponed", "route_epoch", b"route_epoch", "settled_sequence", b"settled_sequence", "since_ms", b"since_ms", "state", b"state", "timers", b"timers", "timers_unknown", b"timers_unknown", "token_counter", b"token_counter", "token_epoch", b"token_epoch", "until_ms", b"until_ms", "why", b"why"]) -> None: ...
+    def HasField(self, field_name: typing.Literal["steps", b"steps"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing.Literal["consumer", b"consumer", "delivered_sequence", b"delivered_sequence", "failures", b"failures", "group", b"group", "head_replaced", b"head_replaced", "head_value", b"head_value", "last_sequence", b"last_sequence", "next", b"next", "partition", b"partition", "postponed", b"postponed", "route_epoch", b"route_epoch", "settled_sequence", b"settled_sequence", "since_ms", b"since_ms", "state", b"state", "steps", b"steps", "timers", b"timers", "timers_unknown", b"timers_unknown", "token_counter", b"token_counter", "token_epoch", b"token_epoch", "until_ms", b"until_ms", "why", b"why"]) -> None: ...
 
 global___ExplainGroupResponse = ExplainGroupResponse
 
@@ -1667,7 +1743,7 @@ class SubscriptionAction(google.protobuf.message.Message):
     action: builtins.str
     """create, alter, reset, pause, resume, rewind, park, dead-letter, resolve-retry, resolve-skip,
     resolve-replace, resolve-discard, repair-started, repair-paused, repair-continued,
-    repair-cancelled.
+    repair-cancelled, set-state.
     """
     group: builtins.str
     """Empty: the whole subscription."""

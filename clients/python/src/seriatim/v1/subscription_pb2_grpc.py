@@ -2,6 +2,7 @@
 """Client and server classes corresponding to protobuf-defined services."""
 import grpc
 
+from seriatim.v1 import step_pb2 as seriatim_dot_v1_dot_step__pb2
 from seriatim.v1 import subscription_pb2 as seriatim_dot_v1_dot_subscription__pb2
 
 
@@ -103,6 +104,16 @@ class SubscriptionsStub(object):
                 '/seriatim.v1.Subscriptions/ListSubscriptionActions',
                 request_serializer=seriatim_dot_v1_dot_subscription__pb2.ListSubscriptionActionsRequest.SerializeToString,
                 response_deserializer=seriatim_dot_v1_dot_subscription__pb2.ListSubscriptionActionsResponse.FromString,
+                )
+        self.GetState = channel.unary_unary(
+                '/seriatim.v1.Subscriptions/GetState',
+                request_serializer=seriatim_dot_v1_dot_step__pb2.GetStateRequest.SerializeToString,
+                response_deserializer=seriatim_dot_v1_dot_step__pb2.GetStateResponse.FromString,
+                )
+        self.SetState = channel.unary_unary(
+                '/seriatim.v1.Subscriptions/SetState',
+                request_serializer=seriatim_dot_v1_dot_step__pb2.SetStateRequest.SerializeToString,
+                response_deserializer=seriatim_dot_v1_dot_step__pb2.SetStateResponse.FromString,
                 )
 
 
@@ -256,6 +267,23 @@ class SubscriptionsServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def GetState(self, request, context):
+        """Gives the committed state of a group in a subscription with `steps`. An unknown group has none.
+        INVALID_ARGUMENT: INVALID_SUBSCRIPTION (it has no steps), INVALID_GROUP. Also RECORDS_DAMAGED,
+        and the retryable errors of ExplainGroup.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def SetState(self, request, context):
+        """Corrects the state of a parked group, and records that as an action. The group stays parked.
+        Errors as GetState and ResolveGroup.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_SubscriptionsServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -328,6 +356,16 @@ def add_SubscriptionsServicer_to_server(servicer, server):
                     servicer.ListSubscriptionActions,
                     request_deserializer=seriatim_dot_v1_dot_subscription__pb2.ListSubscriptionActionsRequest.FromString,
                     response_serializer=seriatim_dot_v1_dot_subscription__pb2.ListSubscriptionActionsResponse.SerializeToString,
+            ),
+            'GetState': grpc.unary_unary_rpc_method_handler(
+                    servicer.GetState,
+                    request_deserializer=seriatim_dot_v1_dot_step__pb2.GetStateRequest.FromString,
+                    response_serializer=seriatim_dot_v1_dot_step__pb2.GetStateResponse.SerializeToString,
+            ),
+            'SetState': grpc.unary_unary_rpc_method_handler(
+                    servicer.SetState,
+                    request_deserializer=seriatim_dot_v1_dot_step__pb2.SetStateRequest.FromString,
+                    response_serializer=seriatim_dot_v1_dot_step__pb2.SetStateResponse.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -594,5 +632,39 @@ class Subscriptions(object):
         return grpc.experimental.unary_unary(request, target, '/seriatim.v1.Subscriptions/ListSubscriptionActions',
             seriatim_dot_v1_dot_subscription__pb2.ListSubscriptionActionsRequest.SerializeToString,
             seriatim_dot_v1_dot_subscription__pb2.ListSubscriptionActionsResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def GetState(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/seriatim.v1.Subscriptions/GetState',
+            seriatim_dot_v1_dot_step__pb2.GetStateRequest.SerializeToString,
+            seriatim_dot_v1_dot_step__pb2.GetStateResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def SetState(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/seriatim.v1.Subscriptions/SetState',
+            seriatim_dot_v1_dot_step__pb2.SetStateRequest.SerializeToString,
+            seriatim_dot_v1_dot_step__pb2.SetStateResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)

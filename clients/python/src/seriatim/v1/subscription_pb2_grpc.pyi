@@ -7,6 +7,7 @@ import abc
 import collections.abc
 import grpc
 import grpc.aio
+import seriatim.v1.step_pb2
 import seriatim.v1.subscription_pb2
 import typing
 
@@ -167,6 +168,23 @@ class SubscriptionsStub:
     the newest 1,000 actions of each partition, and of the whole subscription.
     """
 
+    GetState: grpc.UnaryUnaryMultiCallable[
+        seriatim.v1.step_pb2.GetStateRequest,
+        seriatim.v1.step_pb2.GetStateResponse,
+    ]
+    """Gives the committed state of a group in a subscription with `steps`. An unknown group has none.
+    INVALID_ARGUMENT: INVALID_SUBSCRIPTION (it has no steps), INVALID_GROUP. Also RECORDS_DAMAGED,
+    and the retryable errors of ExplainGroup.
+    """
+
+    SetState: grpc.UnaryUnaryMultiCallable[
+        seriatim.v1.step_pb2.SetStateRequest,
+        seriatim.v1.step_pb2.SetStateResponse,
+    ]
+    """Corrects the state of a parked group, and records that as an action. The group stays parked.
+    Errors as GetState and ResolveGroup.
+    """
+
 class SubscriptionsAsyncStub:
     """Lets consumers take messages in order, group by group. It has the same port as Broker, and the
     same rules for errors, trailers and numbers (see the service Broker).
@@ -314,6 +332,23 @@ class SubscriptionsAsyncStub:
     ]
     """Lists who did what to a subscription and its groups, and why; newest first. The broker keeps
     the newest 1,000 actions of each partition, and of the whole subscription.
+    """
+
+    GetState: grpc.aio.UnaryUnaryMultiCallable[
+        seriatim.v1.step_pb2.GetStateRequest,
+        seriatim.v1.step_pb2.GetStateResponse,
+    ]
+    """Gives the committed state of a group in a subscription with `steps`. An unknown group has none.
+    INVALID_ARGUMENT: INVALID_SUBSCRIPTION (it has no steps), INVALID_GROUP. Also RECORDS_DAMAGED,
+    and the retryable errors of ExplainGroup.
+    """
+
+    SetState: grpc.aio.UnaryUnaryMultiCallable[
+        seriatim.v1.step_pb2.SetStateRequest,
+        seriatim.v1.step_pb2.SetStateResponse,
+    ]
+    """Corrects the state of a parked group, and records that as an action. The group stays parked.
+    Errors as GetState and ResolveGroup.
     """
 
 class SubscriptionsServicer(metaclass=abc.ABCMeta):
@@ -491,6 +526,27 @@ class SubscriptionsServicer(metaclass=abc.ABCMeta):
     ) -> typing.Union[seriatim.v1.subscription_pb2.ListSubscriptionActionsResponse, collections.abc.Awaitable[seriatim.v1.subscription_pb2.ListSubscriptionActionsResponse]]:
         """Lists who did what to a subscription and its groups, and why; newest first. The broker keeps
         the newest 1,000 actions of each partition, and of the whole subscription.
+        """
+
+    @abc.abstractmethod
+    def GetState(
+        self,
+        request: seriatim.v1.step_pb2.GetStateRequest,
+        context: _ServicerContext,
+    ) -> typing.Union[seriatim.v1.step_pb2.GetStateResponse, collections.abc.Awaitable[seriatim.v1.step_pb2.GetStateResponse]]:
+        """Gives the committed state of a group in a subscription with `steps`. An unknown group has none.
+        INVALID_ARGUMENT: INVALID_SUBSCRIPTION (it has no steps), INVALID_GROUP. Also RECORDS_DAMAGED,
+        and the retryable errors of ExplainGroup.
+        """
+
+    @abc.abstractmethod
+    def SetState(
+        self,
+        request: seriatim.v1.step_pb2.SetStateRequest,
+        context: _ServicerContext,
+    ) -> typing.Union[seriatim.v1.step_pb2.SetStateResponse, collections.abc.Awaitable[seriatim.v1.step_pb2.SetStateResponse]]:
+        """Corrects the state of a parked group, and records that as an action. The group stays parked.
+        Errors as GetState and ResolveGroup.
         """
 
 def add_SubscriptionsServicer_to_server(servicer: SubscriptionsServicer, server: typing.Union[grpc.Server, grpc.aio.Server]) -> None: ...

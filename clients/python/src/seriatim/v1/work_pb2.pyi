@@ -10,6 +10,7 @@ import google.protobuf.internal.containers
 import google.protobuf.internal.enum_type_wrapper
 import google.protobuf.message
 import seriatim.v1.message_pb2
+import seriatim.v1.step_pb2
 import sys
 import typing
 
@@ -183,6 +184,7 @@ class Task(google.protobuf.message.Message):
     PARTITION_FIELD_NUMBER: builtins.int
     ATTEMPT_FIELD_NUMBER: builtins.int
     TOKEN_FIELD_NUMBER: builtins.int
+    STATE_FIELD_NUMBER: builtins.int
     id: builtins.int
     """Unique on this stream, from 1."""
     group: builtins.str
@@ -190,6 +192,8 @@ class Task(google.protobuf.message.Message):
     partition: builtins.int
     attempt: builtins.int
     """1 for the first delivery; higher after failures. A task with a higher attempt has one message."""
+    state: builtins.bytes
+    """Only for a subscription with `steps`: the group's state before these messages; empty: none."""
     @property
     def messages(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[seriatim.v1.message_pb2.Message]:
         """At least one, in order, as their producers sent them. A task is below 4 MiB, unless its only
@@ -220,9 +224,10 @@ class Task(google.protobuf.message.Message):
         partition: builtins.int = ...,
         attempt: builtins.int = ...,
         token: global___FencingToken | None = ...,
+        state: builtins.bytes = ...,
     ) -> None: ...
     def HasField(self, field_name: typing.Literal["token", b"token"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing.Literal["attempt", b"attempt", "group", b"group", "id", b"id", "messages", b"messages", "offsets", b"offsets", "partition", b"partition", "sequences", b"sequences", "timestamps_ms", b"timestamps_ms", "token", b"token"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["attempt", b"attempt", "group", b"group", "id", b"id", "messages", b"messages", "offsets", b"offsets", "partition", b"partition", "sequences", b"sequences", "state", b"state", "timestamps_ms", b"timestamps_ms", "token", b"token"]) -> None: ...
 
 global___Task = Task
 
@@ -263,6 +268,7 @@ class TaskResult(google.protobuf.message.Message):
     REASON_FIELD_NUMBER: builtins.int
     DONE_MESSAGES_FIELD_NUMBER: builtins.int
     POSTPONE_MS_FIELD_NUMBER: builtins.int
+    EFFECTS_FIELD_NUMBER: builtins.int
     task: builtins.int
     """The id of a task that has no result yet. Any other id ends the stream with INVALID_REQUEST."""
     outcome: global___TaskOutcome.ValueType
@@ -276,6 +282,12 @@ class TaskResult(google.protobuf.message.Message):
     """
     postpone_ms: builtins.int
     """POSTPONED: how long the group waits, 1 to 86,400,000 milliseconds."""
+    @property
+    def effects(self) -> seriatim.v1.step_pb2.Effects:
+        """Only for a subscription with `steps`. They take effect only with DONE. Such a task is one step,
+        so `done_messages` counts as 0.
+        """
+
     def __init__(
         self,
         *,
@@ -284,7 +296,9 @@ class TaskResult(google.protobuf.message.Message):
         reason: builtins.str = ...,
         done_messages: builtins.int = ...,
         postpone_ms: builtins.int = ...,
+        effects: seriatim.v1.step_pb2.Effects | None = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["done_messages", b"done_messages", "outcome", b"outcome", "postpone_ms", b"postpone_ms", "reason", b"reason", "task", b"task"]) -> None: ...
+    def HasField(self, field_name: typing.Literal["effects", b"effects"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing.Literal["done_messages", b"done_messages", "effects", b"effects", "outcome", b"outcome", "postpone_ms", b"postpone_ms", "reason", b"reason", "task", b"task"]) -> None: ...
 
 global___TaskResult = TaskResult

@@ -1,0 +1,90 @@
+/** What the API and partitions need of each other for steps. See docs/internals/steps.md. */
+import type { ErrorCode, UnsentMessages } from '@seriatim/protocol';
+import type { TopicId } from './cluster.ts';
+
+/** An emit, or the timer changes of one step. */
+export interface Send {
+  readonly topic: TopicId;
+  /** Empty for timer changes, until the dispatcher fills in the step's group. */
+  readonly group: string;
+  readonly isTimers: boolean;
+  /** A Message without tag and length, or timer changes as nodes send them to each other. */
+  readonly bytes: Uint8Array;
+}
+
+/** A Step of the API after its validation. */
+export interface CheckedStep {
+  readonly firstSequence: number;
+  readonly checksum: number;
+  /** The new encoded StoredState; null: unchanged. */
+  readonly stored: Uint8Array | null;
+  readonly sends: readonly Send[];
+  /** Why the effects are invalid; empty: they are valid. */
+  readonly problem: string;
+}
+
+/** Sends of one kind to one target group, in the order of their positions in the outbox. */
+export interface EmitRun {
+  readonly group: string;
+  readonly isTimers: boolean;
+  readonly sends: readonly { readonly position: number; readonly bytes: Uint8Array }[];
+  /** Called once: with the position up to which the target has all sends, or with an error. */
+  readonly done: (result: number | ErrorCode) => void;
+}
+
+/** Runs of one outbox source to different groups of one topic. */
+export interface EmitBatch {
+  readonly source: string;
+  readonly topic: TopicId;
+  readonly runs: readonly EmitRun[];
+  /** Rejects with NOT_LEADER unless the sender still leads its partition. */
+  readonly confirm: () => Promise<void>;
+}
+
+/** The newest state that a partition has of a group that has moved. */
+export interface StayState {
+  readonly generation: number;
+  readonly routeEpoch: number;
+  readonly stored: Uint8Array;
+}
+
+export type UnsentToGroup = Omit<UnsentMessages, 'topic'> & { readonly topic: TopicId };
+
+/** See GroupSteps in the API. */
+export interface GroupOutbox {
+  readonly unsent: readonly UnsentToGroup[];
+  readonly blockedBy: UnsentToGroup | null;
+}
+
+/** One subscription in one partition, for the metrics page. */
+export interface StepFigures {
+  readonly states: number;
+  readonly stateBytes: number;
+  readonly unsent: number;
+  /** True while nothing is delivered, because the outbox is full. */
+  readonly isBlocked: boolean;
+}
+
+/** The part of PartitionAdministration for steps. Since feature level 8. */
+export interface PartitionSteps {
+  /**
+   * A group's committed, encoded StoredState. Ask the partition of the group's route. Rejects with
+   * STALE_ROUTE if the group has left, and with NOT_READY or RECORDS_DAMAGED if a read fails.
+   */
+  storedState(
+    subscription: number,
+    group: string,
+    deadline: number,
+  ): Promise<{ readonly stored: Uint8Array }>;
+  /** What the stays of a group in this partition have, except the stay `exceptEpoch`. */
+  stayState(
+    subscription: number,
+    group: string,
+    exceptEpoch: number,
+    deadline: number,
+  ): Promise<StayState | null>;
+  /** Ask the partition that explains the group. */
+  groupOutbox(subscription: number, group: string, deadline: number): Promise<GroupOutbox>;
+  /** The position up to which the subscription's outbox will never send anything again. */
+  forwardedTo(subscription: number, deadline: number): Promise<number>;
+}
