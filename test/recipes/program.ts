@@ -51,6 +51,10 @@ export class Program {
     return lines.filter((line) => line !== '' && !line.includes(': connected to '));
   }
 
+  get pid(): number | undefined {
+    return this.#child.pid;
+  }
+
   signal(signal: NodeJS.Signals): void {
     this.#child.kill(signal);
   }

@@ -19,7 +19,10 @@ export interface Server {
   stop(): Promise<void>;
 }
 
-export function startPostgres(): Promise<Server> {
+/** By default, the server does not flush its files. */
+export function startPostgres(
+  settings: Readonly<Record<string, string>> = { fsync: 'off' },
+): Promise<Server> {
   return start('ready to accept connections', 'SIGQUIT', (directory, port) => {
     const versions = existsSync(DEBIAN_POSTGRES) ? readdirSync(DEBIAN_POSTGRES) : [];
     const debian = versions.map((version) => join(DEBIAN_POSTGRES, version, 'bin'));
@@ -31,7 +34,12 @@ export function startPostgres(): Promise<Server> {
     const options = { cwd: data, env: { ...process.env, LC_ALL: 'C' }, ...(isRoot ? NOBODY : {}) };
     const setup = ['-D', data, '-U', 'postgres', '-A', 'trust', '-E', 'UTF8', '--no-sync'];
     execFileSync(join(dirname(path), 'initdb'), setup, { ...options, stdio: 'pipe' });
-    const program = new Program(path, ['-D', data, '-h', '127.0.0.1', '-p', port, '-k', '', '-F'], options);
+    const flags = Object.entries(settings).map(([name, value]) => `--${name}=${value}`);
+    const program = new Program(
+      path,
+      ['-D', data, '-h', '127.0.0.1', '-p', port, '-k', '', ...flags],
+      options,
+    );
     return { program, url: `postgres://postgres@127.0.0.1:${port}/postgres` };
   });
 }
