@@ -47,6 +47,7 @@ export {
   type ActorOptions,
   type ParkedGroupsOptions,
   type ResolveOptions,
+  type RewindOptions,
   /** @deprecated Use `cluster.admin.subscriptions`. */
   SubscriptionAdmin,
   type SubscriptionDescription,

@@ -4,8 +4,8 @@
 export interface Setting {
   /**
    * The option of `seriatim … create` and `alter`. With `<time>` it takes values such as `30m`,
-   * with `<n>` a number, with `<size>` bytes, with `<policy>` a word, with `<topic>` a name, and
-   * without any it is a switch.
+   * with `<n>` a number, with `<size>` bytes, with `<policy>` a word, with `<topic>` a name, with
+   * `<topics>` a list of names, and without any it is a switch.
    */
   readonly option: string;
   readonly help: string;
@@ -48,18 +48,23 @@ export function readTimeOption(text: string): number | undefined {
 export function alterHint<Name extends string>(
   what: string,
   settings: Readonly<Record<Name, Setting>>,
-  wanted: Readonly<Record<NoInfer<Name>, unknown>>,
-  found: Readonly<Record<NoInfer<Name>, unknown>>,
+  wanted: Readonly<Partial<Record<NoInfer<Name>, unknown>>>,
+  found: Readonly<Partial<Record<NoInfer<Name>, unknown>>>,
 ): string {
   const names = Object.keys(settings) as Name[];
   const options = names
-    .filter((name) => Boolean(wanted[name]) && wanted[name] !== found[name])
+    .filter(
+      (name) => Boolean(comparable(wanted[name])) && comparable(wanted[name]) !== comparable(found[name]),
+    )
     .map((name) => ` ${optionWith(settings[name], wanted[name])}`);
   if (options.length === 0) return '';
   const [kind = '', ...place] = what.split(' ');
   const command = `npx seriatim ${kind} alter ${place.join(' ')}${options.join('')}`;
   return `${what} exists and stays as it is. To change it: ${command}`;
 }
+
+const comparable = (value: unknown): unknown =>
+  Array.isArray(value) ? [...new Set(value)].sort().join() : value;
 
 function optionWith({ option, words }: Setting, value: unknown): string {
   const [flag = '', argument] = option.split(' ');

@@ -44,6 +44,10 @@ export const SUBSCRIPTION_SETTINGS = {
     option: '--backoff-max <time>',
     help: 'longest pause after a failure (default: 30s)',
   },
+  emitsTo: {
+    option: '--emits-to <topics>',
+    help: 'with steps: the topics that handlers can emit to, separated by commas',
+  },
 } as const;
 
 /**

@@ -34,10 +34,11 @@ const onNamedTopic =
 const nothing = (): Need[] => [];
 const clusterAdmin = (): Need[] => need('*', 'admin');
 
-/** The broker writes to the dead-letter topic for the caller. */
+/** The broker writes to the dead-letter topic and to the targets of emits for the caller. */
 function subscriptionAdmin(request: CreateSubscriptionRequest | null): Need[] {
-  const { topic = '', deadLetterTopic = '' } = request ?? {};
-  return [...need(topic, 'admin'), ...(deadLetterTopic === '' ? [] : need(deadLetterTopic, 'produce'))];
+  const { topic = '', deadLetterTopic = '', emitsTo = [] } = request ?? {};
+  const targets = deadLetterTopic === '' ? emitsTo : [deadLetterTopic, ...emitsTo];
+  return [...need(topic, 'admin'), ...targets.flatMap((target) => need(target, 'produce'))];
 }
 
 /** The rule of each call. A call without a rule does not compile. */
@@ -83,6 +84,8 @@ export const CALL_RULES: { readonly [Name in MethodName]: CallRule<RequestOf<Nam
   ExplainGroup: call(onTopic('consume', 'resolve')),
   ListParkedGroups: call(onTopic('consume', 'resolve')),
   ResolveGroup: action(onTopic('resolve')),
+  GetState: call(onTopic('consume', 'resolve')),
+  SetState: action(onTopic('resolve')),
   ListSubscriptionActions: call(onTopic('consume', 'resolve')),
 
   GetOverview: call(({ topic }) => (topic === '' ? [] : need(topic, 'consume', 'resolve'))),

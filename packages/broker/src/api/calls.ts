@@ -4,7 +4,7 @@ import type { MethodDefinition } from '@grpc/grpc-js';
 import { type Methods, REQUEST_TYPES, type SmallCalls } from '@seriatim/protocol';
 import type { Caller } from '../access/caller.ts';
 import type { BackupAnswers } from '../backup/service.ts';
-import { RELAY_LEVEL, TIMERS_LEVEL } from '../meta/model.ts';
+import { RELAY_LEVEL, STEPS_LEVEL, TIMERS_LEVEL } from '../meta/model.ts';
 import { serveLeader } from '../partition-calls/leader-call.ts';
 import { VERSION } from '../runtime/version.ts';
 import { DESCRIBE_HANDLERS } from './admin/describe.ts';
@@ -32,6 +32,8 @@ const REQUEST_LEVELS: Readonly<Record<number, number>> = {
   [REQUEST_TYPES.WORK]: RELAY_LEVEL,
   [REQUEST_TYPES.LIST_TIMERS]: TIMERS_LEVEL,
   [REQUEST_TYPES.CANCEL_TIMER]: TIMERS_LEVEL,
+  [REQUEST_TYPES.GET_STATE]: STEPS_LEVEL,
+  [REQUEST_TYPES.SET_STATE]: STEPS_LEVEL,
 };
 /** What one step of a stream may take. */
 export const STEP_MILLISECONDS = 30_000;

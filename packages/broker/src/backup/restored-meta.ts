@@ -92,7 +92,7 @@ export function restoredMeta(image: Iterable<Uint8Array>, order: RestoreOrder): 
   return { tables, index: (applied + IDS_SKIPPED) as Index, notes };
 }
 
-/** The named topics and their dead-letter topics, in the order of the backup. */
+/** The named topics with their dead-letter topics and emit targets, in the order of the backup. */
 function chosenTopics(old: MetaTables, names: readonly string[]): readonly TopicRecord[] {
   const all = [...old.topics.values()];
   if (names.length === 0) return all;
@@ -104,8 +104,10 @@ function chosenTopics(old: MetaTables, names: readonly string[]): readonly Topic
   }
   const chosen = new Set(all.filter(({ name }) => names.includes(name)).map(({ id }) => id));
   for (const id of chosen) {
-    for (const { deadLetterTopic } of old.subscriptions.of(id))
+    for (const { deadLetterTopic, emitsTo = [] } of old.subscriptions.of(id)) {
       if (deadLetterTopic !== null) chosen.add(deadLetterTopic);
+      for (const target of emitsTo) chosen.add(target);
+    }
   }
   return all.filter(({ id }) => chosen.has(id));
 }

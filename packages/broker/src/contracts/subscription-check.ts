@@ -3,6 +3,7 @@
  * share these checks, so that both give the same answer.
  */
 import {
+  EMIT_TOPICS_MAX,
   POISON_POLICY_PARK,
   POISON_POLICY_SKIP,
   RefusalError,
@@ -33,6 +34,7 @@ export function subscriptionFault(name: string, settings: SubscriptionSettings):
     settingFault('lease in milliseconds', leaseMilliseconds, leaseMs) ??
     settingFault('back-off in milliseconds', backoffMilliseconds, backoffMs) ??
     settingFault('longest back-off in milliseconds', backoffMaxMilliseconds, longest) ??
+    rangeFault('number of topics to emit to', settings.emitsTo?.length ?? 0, 0, EMIT_TOPICS_MAX) ??
     policyFault(settings)
   );
 }

@@ -32,6 +32,8 @@ function optionOf({ option, help, description, words, min = 0, max }: Setting, t
   const made = new Option(option, description ?? help);
   if (words !== undefined) return made.choices(words);
   if (option.endsWith('<time>')) return made.argParser((text) => timeOf(made, text, terminal));
+  if (option.endsWith('<topics>'))
+    return made.argParser((text, earlier: string[] = []) => [...earlier, ...(text.match(/[^,\s]+/g) ?? [])]);
   if (option.endsWith('<size>')) return made.argParser(byteCount);
   return option.endsWith('<n>') ? made.argParser(wholeNumber(min, max)) : made;
 }

@@ -34,6 +34,8 @@ const CALLS = {
     pause: ['SubscriptionAdmin', 'pause'],
     resume: ['SubscriptionAdmin', 'resume'],
     listActions: ['SubscriptionAdmin', 'actions'],
+    state: ['SubscriptionAdmin', 'state'],
+    setState: ['SubscriptionAdmin', 'setState'],
   },
   /** The groups of one subscription. */
   groups: {

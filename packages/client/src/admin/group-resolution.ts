@@ -24,7 +24,8 @@ export type GroupResolution =
 /** In the order of their numbers in the API, from 1. */
 const RESOLUTIONS = ['retry', 'skip', 'replace', 'discard'] as const;
 
-const content: Check<Uint8Array> = (value, field) => Buffer.from(bytesOf(textOrBytes(value, field)));
+/** Checks text or bytes, and copies them as bytes. */
+export const content: Check<Uint8Array> = (value, field) => Buffer.from(bytesOf(textOrBytes(value, field)));
 const TYPE = word(choice(...RESOLUTIONS));
 const REPLACEMENT = nested<Extract<GroupResolution, { type: 'replace' }>>({
   type: choice('replace'),

@@ -1,9 +1,13 @@
-import type {
-  ExplainGroupRequest,
-  ParkedGroup,
-  PartitionLag,
-  PartitionReset,
-  SubscriptionAction,
+import { Buffer } from 'node:buffer';
+import {
+  type ExplainGroupRequest,
+  type ParkedGroup,
+  type PartitionLag,
+  type PartitionReset,
+  REQUEST_TYPES,
+  STATE_CHOICE_CLEAR,
+  STATE_CHOICE_KEEP,
+  type SubscriptionAction,
 } from '@seriatim/protocol';
 import {
   beginNow,
@@ -17,11 +21,11 @@ import {
   tellHint,
 } from '../connection/cluster-client.ts';
 import type { CallOptions } from '../connection/cluster-connection.ts';
-import { type Check, type Checks, flag, invalidArgument, optional } from '../contracts/arguments.ts';
+import { type Check, type Checks, choice, flag, invalidArgument, optional } from '../contracts/arguments.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import { type LegacyRouteEpoch, withLife } from '../contracts/legacy.ts';
 import { nameText, remark, uint32, uint64 } from '../contracts/request-checks.ts';
-import { type GroupResolution, RESOLUTION, resolutionFields } from './group-resolution.ts';
+import { content, type GroupResolution, RESOLUTION, resolutionFields } from './group-resolution.ts';
 import {
   alterRequest,
   createRequest,
@@ -44,6 +48,12 @@ import {
 export interface ActorOptions extends CallOptions {
   readonly who?: string | undefined;
   readonly why?: string | undefined;
+}
+
+/** Options of a rewind or a reset. Messages that are handled again also emit again. */
+export interface RewindOptions extends ActorOptions {
+  /** What happens to the state. A subscription with steps requires it, except for a dry run. */
+  readonly state?: 'keep' | 'clear' | undefined;
 }
 
 /** The settings and the lag of a subscription. */
@@ -92,6 +102,7 @@ export interface ParkedGroupsOptions extends Omit<CallOptions, 'signal'> {
 /** Default number of groups in a description. */
 const TOP_GROUPS = 10;
 const ACTIONS_DEFAULT = 100;
+const STATE_CHOICES = { keep: STATE_CHOICE_KEEP, clear: STATE_CHOICE_CLEAR, unspecified: 0 };
 
 /** The options of the method with this name. They are its argument at `Place`. */
 type OptionsOf<Name extends keyof SubscriptionAdmin, Place extends number> = NonNullable<
@@ -107,7 +118,9 @@ const count = optional(uint32());
 const ACTOR: Checks<ActorOptions> = { ...CALL_OPTIONS, who: optional(remark), why: optional(remark) };
 export const actorOptions: (given: unknown) => ActorOptions = optionsReader<ActorOptions>(ACTOR);
 const describeOptions = optionsReader<OptionsOf<'describe', 2>>({ ...CALL_OPTIONS, topGroups: count });
-const resetOptions = optionsReader<OptionsOf<'reset', 3>>({ ...ACTOR, dryRun: optional(flag) });
+const REWIND: Checks<RewindOptions> = { ...ACTOR, state: optional(choice('keep', 'clear')) };
+const rewindOptions = optionsReader<RewindOptions>(REWIND);
+const resetOptions = optionsReader<OptionsOf<'reset', 3>>({ ...REWIND, dryRun: optional(flag) });
 const pauseOptions = optionsReader<OptionsOf<'pause' | 'resume', 2>>({ ...ACTOR, group: optional(oneGroup) });
 const resolveOptions = optionsReader<ResolveOptions>({
   ...ACTOR,
@@ -137,14 +150,29 @@ export class SubscriptionAdmin extends ClusterClient {
    * Creates a subscription. Resolves when every partition has stored its start, so the subscription
    * gets all later messages. A program may do it at each start: a subscription that exists stays as
    * it is, see {@link CreateOptions.onHint}. Throws INVALID_SUBSCRIPTION, or SUBSCRIPTION_EXISTS if
-   * it was created with another start.
+   * it was created with another start or another `steps`. Steps throw UNSUPPORTED before feature
+   * level 8.
    */
   async create(subscription: NewSubscription, options: CreateOptions = {}): Promise<Subscription> {
     const request = createRequest(NEW_SUBSCRIPTION(subscription, 'subscription'));
     const call = createOptions(options);
+    const needsSteps = request.steps || Boolean(request.emitsTo?.length);
+    if (needsSteps) await this.#requireSteps(call);
     const answer = await this.call('CreateSubscription', request, call);
+    if (needsSteps && !answer.subscription?.steps) {
+      const message = `a node of an earlier release has created "${request.name}" without steps; delete it, and upgrade the cluster`;
+      throw new SeriatimError('UNSUPPORTED', message, { outcome: 'unknown' });
+    }
     tellHint(answer.hint, call);
     return subscriptionOf(present(answer.subscription, request.name));
+  }
+
+  /** A node of an earlier release ignores `steps`. A cluster that still forms has no level yet. */
+  async #requireSteps(call: CallOptions): Promise<void> {
+    const { featureLevel, requestTypes } = await this.call('GetCapabilities', {}, call);
+    if (featureLevel === 0 || requestTypes.includes(REQUEST_TYPES.GET_STATE)) return;
+    const message = `steps need feature level 8, and the cluster has ${featureLevel}; upgrade all nodes, then run: seriatim cluster upgrade --finish`;
+    throw new SeriatimError('UNSUPPORTED', message);
   }
 
   /**
@@ -212,10 +240,11 @@ export class SubscriptionAdmin extends ClusterClient {
     topic: string,
     name: string,
     start: SubscriptionStart,
-    options: ActorOptions & { readonly dryRun?: boolean | undefined } = {},
+    options: RewindOptions & { readonly dryRun?: boolean | undefined } = {},
   ): Promise<SubscriptionReset> {
-    const { dryRun = false, who = '', why = '', ...call } = resetOptions(options);
-    const request = { ...placeOf(topic, name), ...startFields(START(start, 'start')), dryRun, who, why };
+    const { dryRun = false, state = 'unspecified', who = '', why = '', ...call } = resetOptions(options);
+    const place = { ...placeOf(topic, name), ...startFields(START(start, 'start')) };
+    const request = { ...place, state: STATE_CHOICES[state], dryRun, who, why };
     return dryRun
       ? this.call('ResetSubscription', request, call)
       : this.once('ResetSubscription', request, call);
@@ -257,12 +286,40 @@ export class SubscriptionAdmin extends ClusterClient {
     name: string,
     group: string,
     sequence: number,
-    options: ActorOptions = {},
+    options: RewindOptions = {},
   ): Promise<number> {
-    const { who = '', why = '', ...call } = actorOptions(options);
+    const { state = 'unspecified', who = '', why = '', ...call } = rewindOptions(options);
     const head = uint64('SEQUENCE_OUT_OF_RANGE')(sequence, 'sequence');
-    const request = { ...groupIn(topic, name, group), sequence: head, who, why };
+    const request = { ...groupIn(topic, name, group), sequence: head, state: STATE_CHOICES[state], who, why };
     return (await this.once('RewindGroup', request, call)).repeatedMessages;
+  }
+
+  /** A group's committed state, if it has one. Throws INVALID_SUBSCRIPTION without steps. */
+  async state(
+    topic: string,
+    name: string,
+    group: string,
+    options: CallOptions = {},
+  ): Promise<Buffer | undefined> {
+    const { state } = await this.call('GetState', groupIn(topic, name, group), callOptions(options));
+    return state.length === 0 ? undefined : Buffer.from(state);
+  }
+
+  /**
+   * Corrects the state of a parked group, which stays parked. `value` has up to 64 KiB; `null`
+   * removes the state. Throws UNKNOWN_GROUP, GROUP_NOT_PARKED or HEAD_CHANGED. It does not retry
+   * after an attempt with unknown outcome.
+   */
+  async setState(
+    topic: string,
+    name: string,
+    group: string,
+    value: string | Uint8Array | null,
+    options: ResolveOptions = {},
+  ): Promise<void> {
+    const { who = '', why = '', headSequence = 0, ...call } = resolveOptions(options);
+    const state = content(value === null ? '' : value, 'value');
+    await this.once('SetState', { ...groupIn(topic, name, group), state, headSequence, who, why }, call);
   }
 
   /** Explains the state of one group, and what happens next. Throws UNKNOWN_GROUP. */

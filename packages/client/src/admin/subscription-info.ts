@@ -20,6 +20,7 @@ import {
   type Durations,
   fields,
   flag,
+  list,
   optional,
   shortName,
   withLongNames,
@@ -90,10 +91,20 @@ export interface NewSubscription
   readonly backoffMilliseconds?: number | undefined;
   /** The longest back-off, 1 to 86,400,000. Default: 30,000. */
   readonly backoffMaxMilliseconds?: number | undefined;
+  /**
+   * Handlers keep state, emit messages and set timers in one commit with the acknowledgement. It
+   * implies `retainUnread`, and can't be changed. Default: false.
+   */
+  readonly steps?: boolean | undefined;
+  /** With `steps`: up to 64 existing topics that handlers can emit to. Default: none. */
+  readonly emitsTo?: readonly string[] | undefined;
 }
 
 /** Settings of a subscription to change. Only a reset changes its start. */
-export type SubscriptionChanges = Omit<NewSubscription, 'topic' | 'name' | 'start' | keyof LegacyLeaseOption>;
+export type SubscriptionChanges = Omit<
+  NewSubscription,
+  'topic' | 'name' | 'start' | 'steps' | keyof LegacyLeaseOption
+>;
 
 /** An existing subscription. */
 export interface Subscription extends LegacyLease {
@@ -115,6 +126,9 @@ export interface Subscription extends LegacyLease {
   readonly paused: boolean;
   /** False while the subscription is being created, reset or deleted. */
   readonly ready: boolean;
+  /** Only a subscription with steps has this field and `emitsTo`. */
+  readonly steps?: boolean;
+  readonly emitsTo?: readonly string[];
 }
 
 /** A group that lags. */
@@ -155,6 +169,7 @@ const SETTINGS: Checks<SubscriptionChanges> = {
   retainUnread: optional(flag),
   backoffMilliseconds: duration,
   backoffMaxMilliseconds: duration,
+  emitsTo: optional(list(nameText)),
 };
 const CHANGES = fields<SubscriptionChanges>(SETTINGS);
 
@@ -162,7 +177,7 @@ const CHANGES = fields<SubscriptionChanges>(SETTINGS);
 export const NEW_SUBSCRIPTION: Check<NewSubscription> = fields<
   Omit<NewSubscription, keyof LegacyLeaseOption>
 >(
-  { topic: nameText, name: nameText, start: optional(START), ...SETTINGS },
+  { topic: nameText, name: nameText, start: optional(START), steps: optional(flag), ...SETTINGS },
   ['id', 'generation', 'paused', 'ready'],
   { leaseMilliseconds: 'holdMilliseconds' },
 );
@@ -191,6 +206,8 @@ export function createRequest(subscription: NewSubscription): CreateSubscription
     retainUnread: subscription.retainUnread ?? false,
     backoffMs: subscription.backoffMilliseconds ?? 0,
     backoffMaxMs: subscription.backoffMaxMilliseconds ?? 0,
+    steps: subscription.steps ?? false,
+    emitsTo: [...(subscription.emitsTo ?? [])],
   };
 }
 
@@ -227,6 +244,7 @@ export function subscriptionOf(info: SubscriptionInfo): Subscription {
     backoffMaxMilliseconds: info.backoffMaxMs,
     paused,
     ready,
+    ...(info.steps ? { steps: true, emitsTo: info.emitsTo ?? [] } : {}),
   };
   return withHold(subscription);
 }

@@ -2,11 +2,14 @@ import type { ShardId } from '@seriatim/multiraft';
 import {
   decodeMessage,
   type ExplainGroupRequest,
+  encodeStoredState,
   type ListParkedGroupsRequest,
   type ListParkedGroupsResponse,
   type ParkedGroup,
   type PendingTimer,
   RefusalError,
+  STATE_BYTES_MAX,
+  toRefusal,
 } from '@seriatim/protocol';
 import { byGroupName, causeOf, selects } from '../../contracts/causes.ts';
 import type { PartitionView } from '../../contracts/cluster.ts';
@@ -24,7 +27,8 @@ import { placeOfGroup } from '../../partition-calls/sleeping-groups.ts';
 import { before } from '../../runtime/deadline.ts';
 import type { ApiContext, Handlers } from '../context.ts';
 import { AbsentError, requireGroupName, requireTopic } from '../look-up.ts';
-import { requireSubscription, resolutionOf } from './subscription-requests.ts';
+import { committedState, NO_STATE, withSteps } from './group-state.ts';
+import { requireSubscription, resolutionOf, stateChoiceOf } from './subscription-requests.ts';
 import { groupTimers } from './timers.ts';
 
 /** Weight of a refusal that decides the whole answer, whatever the other partitions said. */
@@ -36,7 +40,7 @@ const TIMERS_WAIT_MILLISECONDS_MAX = 1_000;
 type Named = Pick<ExplainGroupRequest, 'topic' | 'name' | 'group'>;
 
 /** The RPCs that are only about one group. */
-export type GroupCall = 'RewindGroup' | 'ExplainGroup' | 'ResolveGroup';
+export type GroupCall = 'RewindGroup' | 'ExplainGroup' | 'ResolveGroup' | 'GetState' | 'SetState';
 
 /**
  * The leader of the group's partition answers these calls. Messages without a group form one
@@ -46,7 +50,9 @@ export const GROUP_HANDLERS: Handlers<GroupCall> = {
   async RewindGroup(context, request, deadline) {
     const { sequence } = request;
     if (sequence === 0) throw new RefusalError('SEQUENCE_OUT_OF_RANGE', 'sequence is 0; the first one is 1');
-    const action = { type: 'rewind', sequence, ...actorOf(request) } as const;
+    const { subscription } = requireSubscription(context.state, request.topic, request.name);
+    const choice = stateChoiceOf(subscription, request);
+    const action = { type: 'rewind', sequence, ...choice, ...actorOf(request) } as const;
     const { waiting } = await actOnGroup(context, request, action, deadline);
     return { repeatedMessages: waiting };
   },
@@ -65,7 +71,34 @@ export const GROUP_HANDLERS: Handlers<GroupCall> = {
     const headValue = beginningOf(headMessage);
     const timers = await asked;
     const waits = { postponed, timers: timers ?? [], timersUnknown: timers === null };
-    return { ...explanation, headValue, headReplaced, ...waits, group: request.group, partition: number };
+    const place = { group: request.group, partition: number };
+    const answer = { ...explanation, headValue, headReplaced, ...waits, ...place, steps: null };
+    return subscription.steps ? withSteps(context, request, shard, answer, deadline) : answer;
+  },
+
+  async GetState(context, request, deadline) {
+    return { state: (await committedState(context, request, deadline)).state };
+  },
+
+  async SetState(context, request, deadline) {
+    const { group, state } = request;
+    if (state.length > STATE_BYTES_MAX) {
+      const message = `the state has ${state.length} bytes, the limit is ${STATE_BYTES_MAX}`;
+      throw new RefusalError('INVALID_REQUEST', message);
+    }
+    const actor = actorOf(request);
+    const { subscription, partition } = await placeOf(context, request, deadline);
+    const leader = context.administration.at(partition.shard);
+    // The list of timers is kept. Naming the head makes sure that no step changes it meanwhile.
+    const headSequence =
+      request.headSequence || (await leader.explain(subscription.id, group, deadline)).settledSequence + 1;
+    const old = await committedState(context, request, deadline).catch((error: unknown) => {
+      if (toRefusal(error).code === 'RECORDS_DAMAGED') return NO_STATE;
+      throw error;
+    });
+    const stored = encodeStoredState({ ...old, state });
+    await leader.act(subscription.id, group, { type: 'set-state', stored, headSequence, ...actor }, deadline);
+    return {};
   },
 
   async ResolveGroup(context, request, deadline) {

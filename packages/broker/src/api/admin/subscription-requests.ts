@@ -2,6 +2,7 @@
  * Converts requests about subscriptions to the types of the other folders, and definitions to those
  * of the API.
  */
+import { isDeepStrictEqual } from 'node:util';
 import {
   type AlterSubscriptionRequest,
   type CreateSubscriptionRequest,
@@ -19,6 +20,8 @@ import {
   type ProduceLimits,
   RefusalError,
   type ResolveGroupRequest,
+  STATE_CHOICE_CLEAR,
+  STATE_CHOICE_KEEP,
   SUBSCRIPTION_SETTINGS,
   SUBSCRIPTION_START_OFFSET,
   SUBSCRIPTION_START_TIME,
@@ -89,11 +92,33 @@ export function settingsOf(
     poisonPolicy: request.poisonPolicy,
     deadLetterTopic: deadLetterTopic(state, topic, request),
     leaseMilliseconds: request.leaseMs || leaseMs.default,
-    retainUnread: request.retainUnread,
+    retainUnread: request.retainUnread || request.steps === true,
     backoffMilliseconds: backoff,
     // A back-off above the default maximum is also its own maximum.
     backoffMaxMilliseconds: request.backoffMaxMs || Math.max(backoff, backoffMaxMs.default),
+    ...stepSettings(state, request),
   };
+}
+
+/** Without steps both fields are left out, so that commands and images keep their released form. */
+function stepSettings(
+  state: MetaView,
+  { steps, emitsTo = [] }: CreateSubscriptionRequest,
+): Pick<SubscriptionSettings, 'steps' | 'emitsTo'> {
+  if (steps) return { steps, emitsTo: [...new Set(emitsTo)].map((name) => target(state, 'emits_to', name)) };
+  if (emitsTo.length > 0) throw invalid('emits_to needs a subscription that was created with steps');
+  return {};
+}
+
+/** Reads what a rewind or a reset does to the state. A subscription with steps has no default. */
+export function stateChoiceOf(
+  { name, steps }: SubscriptionView,
+  { state, dryRun }: { readonly state?: number | undefined; readonly dryRun?: boolean },
+): Pick<StartPosition, 'clearsState'> {
+  if (!steps || dryRun || state === STATE_CHOICE_KEEP) return {};
+  if (state === STATE_CHOICE_CLEAR) return { clearsState: true };
+  const message = `subscription "${name}" has steps: set the option "state" to keep or clear. Messages that are handled again also emit again`;
+  throw new RefusalError('INVALID_REQUEST', message);
 }
 
 /** The settings that a request changes, with their new values. */
@@ -106,13 +131,15 @@ export function changesOf(
   const names = changed.map(subscriptionSettingNamed);
   const values = Object.fromEntries(names.map((name) => [name, wanted?.[name]]));
   const request = { ...subscriptionInfo(state, subscription), ...values };
+  if (request.steps && !request.retainUnread)
+    throw invalid('a subscription with steps always retains unread messages');
   // Nothing goes to a dead-letter topic when groups are parked.
   if (request.poisonPolicy === POISON_POLICY_PARK && !names.includes('deadLetterTopic')) {
     request.deadLetterTopic = '';
   }
   const { start: _, ...settings } = settingsOf(state, topic, request);
   const isChanged = ([name, value]: [string, unknown]): boolean =>
-    subscription[name as keyof SubscriptionChanges] !== value;
+    !isDeepStrictEqual(subscription[name as keyof SubscriptionChanges], value);
   return Object.fromEntries(Object.entries(settings).filter(isChanged));
 }
 
@@ -125,14 +152,19 @@ function deadLetterTopic(
     throw invalid('the policy SKIP needs a dead_letter_topic');
   }
   if (name === '') return null;
-  const found = state.topic(name);
-  if (found === undefined) {
-    const shown = JSON.stringify(name.slice(0, 300));
-    throw new AbsentError('INVALID_SUBSCRIPTION', `dead_letter_topic ${shown} does not exist`);
-  }
-  if (found.id === topic.id)
+  const id = target(state, 'dead_letter_topic', name);
+  if (id === topic.id)
     throw invalid(`dead_letter_topic is "${name}", the topic itself; it must be another one`);
-  return found.id;
+  return id;
+}
+
+function target(state: MetaView, field: string, name: string): TopicId {
+  const found = state.topic(name);
+  if (found !== undefined) return found.id;
+  throw new AbsentError(
+    'INVALID_SUBSCRIPTION',
+    `${field} ${JSON.stringify(name.slice(0, 300))} does not exist`,
+  );
 }
 
 /** A subscription as clients see it. */
@@ -155,6 +187,8 @@ export function subscriptionInfo(state: MetaView, subscription: SubscriptionView
     backoffMaxMs: subscription.backoffMaxMilliseconds,
     paused: subscription.paused,
     ready: subscription.ready,
+    steps: subscription.steps ?? false,
+    emitsTo: subscription.emitsTo?.flatMap((id) => state.topicById(id)?.name ?? []) ?? [],
   };
 }
 

@@ -23,6 +23,7 @@ import {
   requireSubscription,
   settingsOf,
   startOf,
+  stateChoiceOf,
   subscriptionInfo,
 } from './subscription-requests.ts';
 
@@ -80,7 +81,7 @@ export const SUBSCRIPTION_HANDLERS: Handlers<Exclude<SubscriptionsMethod & keyof
           const lag = await administration.at(shard)[method](subscription.id, topGroups, deadline);
           for (const top of lag.top) groups.push({ ...top, partition });
           const { top: _, ...numbers } = lag;
-          return { ...numbers, partition, code: '' };
+          return { ...NO_LAG, ...numbers, partition, code: '' };
         } catch (error) {
           return { ...NO_LAG, partition, code: toRefusal(error).code };
         }
@@ -103,7 +104,7 @@ export const SUBSCRIPTION_HANDLERS: Handlers<Exclude<SubscriptionsMethod & keyof
   async ResetSubscription(context, request, deadline) {
     const { administration, state, subscriptions } = context;
     const { topic, subscription } = requireSubscription(state, request.topic, request.name);
-    const start = startOf(request);
+    const start = { ...startOf(request), ...stateChoiceOf(subscription, request) };
     // Check this first, so that a dry run refuses what the reset would refuse.
     const actor = actorOf(request);
     const partitions = await Promise.all(
@@ -195,6 +196,7 @@ const NO_LAG: Omit<PartitionLag, 'partition' | 'code'> = {
   consumerNames: [],
   oldestUnsettledMs: 0,
   lost: 0,
+  unsent: 0,
 };
 
 /**

@@ -13,6 +13,7 @@ import { actorOf, startFault, subscriptionFault } from '../../contracts/subscrip
 import type { MetaCommand } from '../../meta/execute.ts';
 import {
   ALTERATIONS_LEVEL,
+  STEPS_LEVEL,
   type Stamp,
   SUBSCRIPTIONS_LEVEL,
   type SubscriptionOperation,
@@ -50,6 +51,7 @@ export class MetaSubscriptionAdmin {
   ): Promise<SubscriptionView> {
     refuseFault(subscriptionFault(name, settings));
     await this.#context.waits.untilEveryNodeKnows('subscriptions', SUBSCRIPTIONS_LEVEL, deadline);
+    if (settings.steps) await this.#context.waits.untilEveryNodeKnows('steps', STEPS_LEVEL, deadline);
     const command: Beginning = { type: 'createSubscription', topic, name, settings, ...this.#stamp() };
     return this.#untilThere(command, name, deadline);
   }

@@ -51,8 +51,8 @@ export function createSubscription(
   if (!tables.topics.has(topic)) return refused('UNKNOWN_TOPIC', `topic ${topic} does not exist`);
   const existing = tables.subscriptions.find(topic, name);
   if (existing !== undefined) return existingAnswer(tables, existing, settings);
-  const letters = deadLetterFault(tables, topic, settings);
-  if (letters !== null) return invalid(`subscription "${name}" can't be created: ${letters}`);
+  const target = targetFault(tables, topic, settings);
+  if (target !== null) return invalid(`subscription "${name}" can't be created: ${target}`);
   if (tables.subscriptions.count(topic) >= SUBSCRIPTIONS_MAX) {
     return refused(
       'OVERLOADED',
@@ -92,7 +92,7 @@ export function alterSubscription(
   if (known === undefined) return unknown(id);
   const altered = { ...known, ...settings };
   if (isDeepStrictEqual(altered, known)) return DONE;
-  const fault = subscriptionFault(known.name, altered) ?? deadLetterFault(tables, known.topic, altered);
+  const fault = subscriptionFault(known.name, altered) ?? targetFault(tables, known.topic, altered);
   if (fault !== null) return invalid(`subscription "${known.name}" can't be changed: ${fault}`);
   // Another topic expects other sequences, so its letters need a producer that it has never seen.
   const goesOn = altered.deadLetterTopic === known.deadLetterTopic;
@@ -184,18 +184,19 @@ export function endSubscriptionOperation(tables: MetaTables, operation: Subscrip
   else tables.subscriptions.put({ ...known, ready: true });
 }
 
-function deadLetterFault(
+function targetFault(
   tables: MetaTables,
   topic: TopicId,
-  { deadLetterTopic: letters }: SubscriptionSettings,
+  { deadLetterTopic: letters, emitsTo = [] }: SubscriptionSettings,
 ): string | null {
+  if (!emitsTo.every((id) => tables.topics.has(id))) return 'a topic that it emits to does not exist';
   if (letters === null || (letters !== topic && tables.topics.has(letters))) return null;
   return 'its dead-letter topic must be another one that exists';
 }
 
 /**
  * The answer if the name is taken: the existing subscription, if it was created with the same
- * start. Refuses while that one is being deleted.
+ * start and the same `steps`. Refuses while that one is being deleted.
  */
 function existingAnswer(
   tables: MetaTables,
@@ -204,6 +205,10 @@ function existingAnswer(
 ): Started | Refused {
   const running = runningOperation(tables, existing.id);
   if (running?.kind === 'deleteSubscription') return notReady(existing);
+  if (Boolean(existing.steps) !== Boolean(settings.steps)) {
+    const message = `subscription "${existing.name}" exists ${existing.steps ? 'with' : 'without'} steps, which can't be changed; choose another name`;
+    return refused('SUBSCRIPTION_EXISTS', message);
+  }
   const { kind, offset } = existing.firstStart;
   const { start } = settings;
   // A time may be relative to now, so it is another one at each start of a program.

@@ -121,6 +121,11 @@ export function deleteTopic(tables: MetaTables, command: { readonly name: string
   if (tables.operationOf('deleteTopic', command.token) !== undefined) return DONE;
   const topic = tables.topicsByName.get(command.name);
   if (topic === undefined) return unknown(command.name);
+  for (const { name, topic: source, emitsTo } of tables.subscriptions.all()) {
+    if (source === topic.id || !emitsTo?.includes(topic.id)) continue;
+    const message = `topic "${topic.name}" can't be deleted: subscription "${name}" of topic "${tables.topics.get(source)?.name}" emits to it; change its --emits-to, or delete it first`;
+    return refused('INVALID_REQUEST', message);
+  }
   tables.dropTopic(topic);
   for (const operation of tables.operations.values()) {
     if (operation.kind === 'deleteTopic' || operation.kind === 'replaceReplicas') continue;

@@ -1,0 +1,81 @@
+/** Reads what a subscription with steps keeps for one group. */
+import type { ShardId } from '@seriatim/multiraft';
+import {
+  decodeStoredState,
+  type ExplainGroupResponse,
+  type GetStateRequest,
+  GROUP_STATE_READY,
+  type StoredState,
+  toRefusal,
+  type UnsentMessages,
+} from '@seriatim/protocol';
+import type { UnsentToGroup } from '../../contracts/steps.ts';
+import { placeOfGroup } from '../../partition-calls/sleeping-groups.ts';
+import type { ApiContext } from '../context.ts';
+import { AbsentError, requireGroupName, requirePartition } from '../look-up.ts';
+import { requireSubscription } from './subscription-requests.ts';
+
+export const NO_STATE: StoredState = decodeStoredState(new Uint8Array(0));
+
+/** A group's committed state. Throws INVALID_SUBSCRIPTION if the subscription has no steps. */
+export async function committedState(
+  context: ApiContext,
+  request: GetStateRequest,
+  deadline: number,
+): Promise<StoredState> {
+  const found = await stateAtRoute(context, request, deadline);
+  if (found.state.length > 0) return found;
+  // This node may lack the group's route, or have one that has ended.
+  await context.catchUp(deadline);
+  return stateAtRoute(context, request, deadline);
+}
+
+async function stateAtRoute(
+  context: ApiContext,
+  request: GetStateRequest,
+  deadline: number,
+): Promise<StoredState> {
+  const { group, name } = request;
+  const { topic, subscription } = requireSubscription(context.state, request.topic, name);
+  if (!subscription.steps)
+    throw new AbsentError(
+      'INVALID_SUBSCRIPTION',
+      `subscription "${name}" has no steps, so it keeps no state`,
+    );
+  requireGroupName(context.limits, group);
+  const route = await placeOfGroup(context, topic.id, group, deadline);
+  if (route === undefined) return NO_STATE;
+  const leader = context.administration.at(requirePartition(topic, route.partition).shard);
+  return decodeStoredState((await leader.storedState(subscription.id, group, deadline)).stored);
+}
+
+/** Adds the state and the unsent messages to the explanation that `shard` gave. */
+export async function withSteps(
+  context: ApiContext,
+  request: GetStateRequest,
+  shard: ShardId,
+  explanation: ExplainGroupResponse,
+  deadline: number,
+): Promise<ExplainGroupResponse> {
+  const { administration, clock, state: meta } = context;
+  const { subscription } = requireSubscription(meta, request.topic, request.name);
+  const [outbox, read] = await Promise.all([
+    administration.at(shard).groupOutbox(subscription.id, request.group, deadline),
+    // A state that can't be read must leave time for the rest of the answer.
+    committedState(context, request, (clock.now() + deadline) / 2).then(
+      ({ state }) => ({ state, stateCode: '' }),
+      (error: unknown) => ({ state: NO_STATE.state, stateCode: toRefusal(error).code }),
+    ),
+  ]);
+  const named = (to: UnsentToGroup): UnsentMessages => ({
+    ...to,
+    topic: meta.topicById(to.topic)?.name ?? '',
+  });
+  const blockedBy = outbox.blockedBy && named(outbox.blockedBy);
+  const steps = { ...read, unsent: outbox.unsent.map(named), blockedBy };
+  if (blockedBy === null) return { ...explanation, steps };
+  const { topic, group, code } = blockedBy;
+  const waits = `The outbox is full, so delivery in this partition waits until group ${JSON.stringify(group)} of topic "${topic}" accepts its messages${code && ` (${code})`}.`;
+  const next = explanation.state === GROUP_STATE_READY ? waits : `${explanation.next} ${waits}`;
+  return { ...explanation, steps, next };
+}
