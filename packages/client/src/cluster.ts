@@ -1,6 +1,6 @@
 import { type ClusterAdmin, clusterAdmin } from './admin/cluster-admin.ts';
 import { ClusterConnection } from './connection/cluster-connection.ts';
-import { Consumer } from './consumer/consumer.ts';
+import { Consumer, type StepConsumer } from './consumer/consumer.ts';
 import type { ConsumerOptions } from './consumer/consumer-config.ts';
 import { options as optionsOf } from './contracts/arguments.ts';
 import { PartitionProducer } from './producer/partition-producer.ts';
@@ -36,7 +36,10 @@ export class Cluster extends ClusterConnection {
     return new Reader({ cluster: this });
   }
 
+  /** Creates a consumer of a subscription with steps. Throws INVALID_ARGUMENT. */
+  consumer(options: ConsumerOptions & { readonly steps: true }): StepConsumer;
   /** Creates a consumer of a subscription. Throws INVALID_ARGUMENT. */
+  consumer(options: ConsumerOptions): Consumer;
   consumer(options: ConsumerOptions): Consumer {
     return new Consumer(this, options);
   }

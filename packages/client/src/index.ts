@@ -70,7 +70,7 @@ export {
   DEFAULT_TIMEOUT_MILLISECONDS,
 } from './connection/cluster-connection.ts';
 export type { SecurityOptions, TlsFiles } from './connection/credentials.ts';
-export { Consumer } from './consumer/consumer.ts';
+export { Consumer, type StepConsumer } from './consumer/consumer.ts';
 export {
   type ConsumerConfig,
   type ConsumerOptions,
@@ -92,6 +92,7 @@ export { type FakeMessage, fakeMessage } from './consumer/fake-message.ts';
 export { type MessageHandler, RejectMessage, type TaskHandler } from './consumer/handler-pool.ts';
 export type { ConsumedBatch } from './consumer/message-iterator.ts';
 export type { ConsumerStatus } from './consumer/status-watch.ts';
+export type { RunsSteps, Step } from './consumer/steps/step.ts';
 export type { Duration } from './contracts/arguments.ts';
 export type { ConsumedMessage, LeaseToken, NackOptions } from './contracts/consumed-message.ts';
 export {
@@ -132,8 +133,9 @@ export type { ReadFrom } from './reader/partition-reader.ts';
 export { Reader, type ReadOptions } from './reader/reader.ts';
 export { type BackoffConfig, DEFAULT_BACKOFF } from './runtime/backoff.ts';
 export type { SchemaIssue, StandardSchema } from './typed/standard-schema.ts';
-export type { TypedConsumer, TypedMessage } from './typed/typed-consumer.ts';
+export type { TypedConsumer, TypedMessage, TypedStepConsumer } from './typed/typed-consumer.ts';
 export type { TypedOrderedMessage, TypedProducer } from './typed/typed-producer.ts';
+export type { TypedStep } from './typed/typed-step.ts';
 export type { TypedStoredMessage, TypedTopic } from './typed/typed-topic.ts';
 
 // For the other packages of this repository. `./internal` has these names too, except `NodeAdmin`.

@@ -3,6 +3,7 @@
 export { describeNodes } from './connection/node-discovery.ts';
 export { embed } from './consumer/consumer.ts';
 export type { DeliveredMessage } from './consumer/delivery.ts';
+export type { OpenStep } from './consumer/steps/open-step.ts';
 export * as argumentChecks from './contracts/arguments.ts';
 export { UnreachableError } from './contracts/error.ts';
 export type {

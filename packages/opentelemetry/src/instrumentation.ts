@@ -3,11 +3,12 @@ import { diag } from '@opentelemetry/api';
 import type { TracingEvents } from '@seriatim/client';
 import { processEnded, processStarted, received, settleEnded, settleStarted } from './consumer-spans.ts';
 import { SCOPE } from './instruments.ts';
-import { sendEnded, sendStarted } from './producer-spans.ts';
+import { emitted, sendEnded, sendStarted } from './producer-spans.ts';
 
 const SUBSCRIBERS = Object.entries({
   'seriatim:send:start': sendStarted,
   'seriatim:send:end': sendEnded,
+  'seriatim:emit': emitted,
   'seriatim:receive': received,
   'seriatim:process:start': processStarted,
   'seriatim:process:end': processEnded,

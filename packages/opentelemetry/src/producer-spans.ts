@@ -42,6 +42,14 @@ export function sendEnded({ start, results }: TracingEvents['seriatim:send:end']
   timed.end(operationDuration, errors.length > 0 ? failureOf(errors[0]) : null);
 }
 
+/** Makes the active span the creation context of a step's message, unless that has one. */
+export function emitted(message: TracingEvents['seriatim:emit']): void {
+  if (linksTo(contextOf(message)).length > 0) return;
+  const headers: Record<string, string> = {};
+  propagation.inject(context.active(), headers);
+  message.addHeaders(headers);
+}
+
 /** The value that all have, if they have the same. */
 function shared<Value>(values: readonly Value[]): Value | undefined {
   return values.every((value) => value === values[0]) ? values[0] : undefined;

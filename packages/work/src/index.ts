@@ -1,2 +1,2 @@
-export type { WorkHost } from './ports.ts';
+export type { Admission, WorkHost } from './ports.ts';
 export { WORK_STREAMS_MAX, WorkStreams } from './work-streams.ts';

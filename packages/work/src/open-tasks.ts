@@ -1,4 +1,4 @@
-import type { ClientClock, DeliveredMessage } from '@seriatim/client/internal';
+import type { ClientClock, DeliveredMessage, OpenStep } from '@seriatim/client/internal';
 import {
   bytesField,
   encodeWorkResponse,
@@ -11,6 +11,7 @@ import {
   WireWriter,
   writeTask,
 } from '@seriatim/protocol';
+import { applyEffects } from './task-effects.ts';
 
 /** The tasks of one turn of the event loop share a response, up to this size. */
 const RESPONSE_BYTES_MAX: number = 256 * 1024;
@@ -25,6 +26,7 @@ interface OpenTask {
   readonly last: DeliveredMessage;
   /** The messages as their producers sent them. Each is a view of a whole delivery. */
   readonly encoded: readonly Buffer[];
+  readonly step: OpenStep | null;
   /** Ends the consumer's handler, which frees its place. */
   readonly resolve: () => void;
   /** Monotonic milliseconds. */
@@ -66,9 +68,9 @@ export class OpenTasks {
   }
 
   /** Sends a task in the next turn. Resolves when its result has come. */
-  add(messages: readonly DeliveredMessage[]): Promise<void> {
+  add(messages: readonly DeliveredMessage[], step: OpenStep | null): Promise<void> {
     const encoded = messages.map((message) => message.encoded);
-    const bytes = encoded.reduce((sum, { length }) => sum + length, 0);
+    const bytes = encoded.reduce((sum, { length }) => sum + length, step?.sharedState.length ?? 0);
     if (this.#unsentBytes + bytes > RESPONSE_BYTES_MAX) this.#send();
     if (this.#unsent.length === 0) this.#clock.soon(() => this.#send());
     this.#count(encoded, 1);
@@ -77,16 +79,18 @@ export class OpenTasks {
     const last = messages.at(-1) ?? first;
     const id = ++this.#lastId;
     return new Promise((resolve) => {
-      this.#unsent.push({ id, messages, first, last, encoded, resolve, sentAt: 0, toldLost: false });
+      this.#unsent.push({ id, messages, first, last, encoded, step, resolve, sentAt: 0, toldLost: false });
     });
   }
 
   /** Applies a result. The result of a lost task settles nothing. Throws INVALID_REQUEST. */
-  settle({ task: id, outcome, reason, doneMessages, postponeMs }: TaskResult): void {
+  settle(result: TaskResult): void {
+    const { task: id, outcome, reason, postponeMs, effects } = result;
     const task = this.#sent.get(id);
     if (task === undefined) throw invalidResult(`task ${id} was not sent, or has a result already`);
     if (outcome !== TASK_OUTCOME_DONE) {
       const { messages } = task;
+      const doneMessages = task.step === null ? result.doneMessages : 0;
       const failed = messages[doneMessages];
       if (failed === undefined)
         throw invalidResult(
@@ -97,6 +101,9 @@ export class OpenTasks {
       else task.first.splitTask(task.last);
       if (!failed.settled && outcome === TASK_OUTCOME_FAILED) failed.nack({ reason });
       else if (!failed.settled) failed.reject(reason);
+    } else if (effects !== null) {
+      const problem = applyEffects(effects, task.step);
+      if (problem !== null) fail(task, `the task's effects are invalid: ${problem}`);
     }
     this.#close(task);
   }
@@ -104,10 +111,9 @@ export class OpenTasks {
   /** Fails the tasks that were sent `timeoutMilliseconds` ago. */
   expire(timeoutMilliseconds: number): void {
     const now = this.#clock.now();
-    for (const { first, last, sentAt } of this.#sent.values()) {
-      if (now - sentAt < timeoutMilliseconds) return;
-      first.splitTask(last);
-      if (!first.settled) first.nack({ reason: `the task had no result within ${timeoutMilliseconds} ms` });
+    for (const task of this.#sent.values()) {
+      if (now - task.sentAt < timeoutMilliseconds) return;
+      fail(task, `the task had no result within ${timeoutMilliseconds} ms`);
     }
   }
 
@@ -175,12 +181,27 @@ export class OpenTasks {
   }
 }
 
-function writeOpenTask(writer: WireWriter, { id, messages, first, encoded }: OpenTask): void {
+function fail({ first, last }: OpenTask, reason: string): void {
+  first.splitTask(last);
+  if (!first.settled) first.nack({ reason });
+}
+
+function writeOpenTask(writer: WireWriter, { id, messages, first, encoded, step }: OpenTask): void {
   const { group, partition, attempt, token } = first;
   const sequences = messages.map(({ sequence }) => sequence);
   const offsets = messages.map(({ offset }) => offset);
   const timestampsMs = messages.map(({ timestamp }) => timestamp);
-  writeTask(writer, { id, group, sequences, offsets, timestampsMs, partition, attempt, token });
+  writeTask(writer, {
+    id,
+    group,
+    sequences,
+    offsets,
+    timestampsMs,
+    partition,
+    attempt,
+    token,
+    state: step?.sharedState,
+  });
   for (const message of encoded) bytesField(writer, MESSAGES_FIELD, message);
 }
 

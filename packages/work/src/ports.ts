@@ -17,10 +17,17 @@ export interface WorkWire {
   end(refusal: unknown): void;
 }
 
+/** What a worker's stream needs to know of its subscription. */
+export interface Admission {
+  readonly steps: boolean;
+  /** Gives the current lease time. */
+  readonly leaseMilliseconds: () => number;
+}
+
 /** The node's API, as one worker may call it. */
 export interface WorkHost {
-  /** Rejects if the worker can't start. The result tells the subscription's current lease time. */
-  admit(open: WorkOpen): Promise<() => number>;
+  /** Rejects if the worker can't start. */
+  admit(open: WorkOpen): Promise<Admission>;
   answer<Name extends keyof SmallCalls>(
     name: Name,
     request: SmallCalls[Name][0],

@@ -1,11 +1,11 @@
 import { Buffer } from 'node:buffer';
 import { Cluster, type Consumer, SeriatimError } from '@seriatim/client';
-import { type ClientClock, type DeliveredMessage, embed } from '@seriatim/client/internal';
+import { type ClientClock, type DeliveredMessage, embed, type OpenStep } from '@seriatim/client/internal';
 import { encodeWorkResponse, isErrorCode, RefusalError, type WorkOpen } from '@seriatim/protocol';
 import { innerConnection } from './inner-connection.ts';
 import { LeaderWatch } from './leader-watch.ts';
 import { OpenTasks } from './open-tasks.ts';
-import type { WorkHost, WorkWire } from './ports.ts';
+import type { Admission, WorkHost, WorkWire } from './ports.ts';
 import type { TaskMemory } from './task-memory.ts';
 import { decodeWorkRequest } from './work-request.ts';
 
@@ -132,18 +132,18 @@ export class WorkSession {
 
   async #serve(open: WorkOpen): Promise<void> {
     this.#state = 'open';
-    const leaseMilliseconds = await this.#options.host.admit(open);
-    if (this.#state === 'open') await this.#consume(open, leaseMilliseconds);
+    const admission = await this.#options.host.admit(open);
+    if (this.#state === 'open') await this.#consume(open, admission);
     this.#end(this.#status);
   }
 
-  #consume(open: WorkOpen, leaseMilliseconds: () => number): Promise<void> {
+  #consume(open: WorkOpen, { steps, leaseMilliseconds }: Admission): Promise<void> {
     const { host, clock, memory } = this.#options;
     const transport = { connect: () => innerConnection(host, clock) };
     const cluster = new Cluster({ endpoints: ['this-node:0'], transport, clock, quiet: true });
     const { topic, subscription, worker } = open;
     const creditBytes = Math.ceil(memory.share / CREDIT_PART);
-    const config = { creditBytes, lingerMilliseconds: LINGER_MILLISECONDS };
+    const config = { steps, creditBytes, lingerMilliseconds: LINGER_MILLISECONDS };
     const consumer = cluster.consumer({ topic, subscription, name: worker || undefined, ...config });
     const leaders = new LeaderWatch(clock, consumer.events);
     consumer.events.on('leaseLost', ({ partition, group }) => {
@@ -156,8 +156,8 @@ export class WorkSession {
     });
     this.#accepted = { open, cluster, consumer, leaders, hold: embed(consumer), leaseMilliseconds };
     this.#look(this.#accepted);
-    const handle = (messages: readonly unknown[]): Promise<void> => {
-      const answered = this.#tasks.add(messages as readonly DeliveredMessage[]);
+    const handle = (messages: readonly unknown[], step: OpenStep | null = null): Promise<void> => {
+      const answered = this.#tasks.add(messages as readonly DeliveredMessage[], step);
       this.#regulate();
       return answered;
     };

@@ -11,6 +11,7 @@ import {
   type Checks,
   type Durations,
   fields,
+  flag,
   milliseconds,
   optional,
   options,
@@ -95,6 +96,8 @@ export interface ConsumerOptions extends Partial<ConsumerConfig>, Durations<keyo
   readonly subscription: string;
   /** The consumer's name, for people: 1 to 128 of [A-Za-z0-9._-]. Default: a random name. */
   readonly name?: string | undefined;
+  /** Handlers get a {@link Step}. It must equal the subscription's `steps`. Default: false. */
+  readonly steps?: boolean | undefined;
 }
 
 /** Options of {@link Consumer.run}. */
@@ -138,16 +141,17 @@ export interface CloseOptions extends Durations<'timeoutMilliseconds'> {
   readonly timeoutMilliseconds?: number | undefined;
 }
 
-const name = accepting<string>(
+export const plainName: Check<string> = accepting(
   '1 to 128 of [A-Za-z0-9._-]',
   (value) => typeof value === 'string' && TOPIC_NAME.test(value),
 );
 
 export const CONSUMER_OPTIONS: Check<ConsumerOptions> = fields<ConsumerOptions>({
   ...CONSUMER_CONFIG_CHECKS,
-  topic: name,
-  subscription: name,
-  name: optional(name),
+  topic: plainName,
+  subscription: plainName,
+  name: optional(plainName),
+  steps: optional(flag),
 });
 
 export const RUN_OPTIONS: Check<EitherOptions> = options<EitherOptions>({

@@ -43,6 +43,7 @@ interface ConsumerIdentity {
   readonly consumer: string;
   readonly session: string;
   readonly groupMessagesMax: number;
+  readonly steps: boolean;
 }
 
 /** What {@link ConsumerStreams} reports to the consumer. */
@@ -243,6 +244,7 @@ export class ConsumerStreams implements StreamOwner {
           const found = await connection.call('DescribeTopic', { name: topic }, attempt.timeoutMilliseconds);
           this.#cluster.view.setPartitions(topic, found.partitions.length);
           this.#relays = await offersRelay(connection);
+          if (this.#identity.steps) await requireSteps(connection);
         });
         break;
       } catch (error) {
@@ -502,6 +504,13 @@ function offersRelay(connection: BrokerConnection): Promise<boolean> {
     ({ requestTypes }) => requestTypes.includes(REQUEST_TYPES.RELAY),
     () => false,
   );
+}
+
+/** A node that does not know steps might take their acknowledgements, and ignore their effects. */
+async function requireSteps(connection: BrokerConnection): Promise<void> {
+  const { requestTypes } = await connection.call('GetCapabilities', {}, FIND_MILLISECONDS);
+  if (requestTypes.includes(REQUEST_TYPES.GET_STATE)) return;
+  throw new SeriatimError('UNSUPPORTED', 'steps need feature level 8: upgrade the cluster');
 }
 
 /** Makes the `open` of a stream's first request, which names the leases to resume. */

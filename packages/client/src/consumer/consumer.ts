@@ -1,7 +1,7 @@
 import { EventEmitter } from 'node:events';
 import { type ConsumeEvent, SETTLEMENT_KIND_ACK } from '@seriatim/protocol';
 import { type ClusterConnection, sharedCluster } from '../connection/cluster-connection.ts';
-import { callback, TIMER_MILLISECONDS_MAX } from '../contracts/arguments.ts';
+import { callback, invalidArgument, TIMER_MILLISECONDS_MAX } from '../contracts/arguments.ts';
 import type { ConsumedMessage } from '../contracts/consumed-message.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import { codeFor, holdLostOf, withLife } from '../contracts/legacy.ts';
@@ -33,6 +33,7 @@ import { BatchIterator, type ConsumedBatch, MessageIterator } from './message-it
 import { Pulse } from './pulse.ts';
 import { endsLease, kindName, type SentRow, settles } from './settlement-ledger.ts';
 import type { ConsumerStatus } from './status-watch.ts';
+import type { RunsSteps } from './steps/step.ts';
 import { SuspectGate } from './suspect-gate.ts';
 
 const DEFAULT_CONCURRENCY = 16;
@@ -56,6 +57,9 @@ export function embed(consumer: Consumer): (isHeld: boolean) => void {
   };
 }
 
+/** A consumer with the option `steps`. It takes messages only with `run`. */
+export type StepConsumer = RunsSteps & Consumer;
+
 /**
  * A member of a subscription. It gets the messages of each group in order. While it holds the lease
  * of a group, no other consumer gets that group. Any number of consumers can share a subscription,
@@ -78,6 +82,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
   readonly #streams: ConsumerStreams;
   readonly #keeper: LeaseKeeper;
   readonly #pulse: Pulse;
+  readonly #hasSteps: boolean;
   #taking = false;
   #watch: HandlerWatch | null = null;
   #pool: HandlerPool | null = null;
@@ -88,7 +93,13 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
   #unclean: SeriatimError | null = null;
 
   constructor(cluster: ClusterConnection, options: ConsumerOptions) {
-    const { topic, subscription, name: given, ...limits } = CONSUMER_OPTIONS(options, 'options');
+    const {
+      topic,
+      subscription,
+      name: given,
+      steps = false,
+      ...limits
+    } = CONSUMER_OPTIONS(options, 'options');
     const config = { ...DEFAULT_CONSUMER_CONFIG, ...limits };
     const { clock } = sharedCluster(cluster, 'cluster');
     const session = randomWord(clock);
@@ -96,6 +107,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
     this.topic = topic;
     this.subscription = subscription;
     this.name = name;
+    this.#hasSteps = steps;
     this.#cluster = cluster;
     this.#reporter = new EventReporter(this.events, clock, name);
     const demand = new Demand(config.creditMessages, config.creditBytes);
@@ -109,6 +121,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
       consumer: name,
       session,
       groupMessagesMax: config.groupMessagesMax,
+      steps,
     };
     this.#streams = new ConsumerStreams(cluster, config, identity, this.#leases, demand, this.#listener());
     this.#keeper = new LeaseKeeper(config, this.#leases, this.#intake);
@@ -124,7 +137,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
    * or {@link close}. Throws a {@link SeriatimError}.
    */
   [Symbol.asyncIterator](): AsyncIterableIterator<ConsumedMessage, undefined> {
-    this.#begin();
+    this.#beginLoop();
     const failure = (): SeriatimError | null => this.#failure;
     return new MessageIterator(this.#intake, failure, () => {
       this.#taking = false;
@@ -136,7 +149,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
    * is faster than single messages.
    */
   batches(): AsyncIterableIterator<ConsumedBatch, undefined> {
-    this.#begin();
+    this.#beginLoop();
     const failure = (): SeriatimError | null => this.#failure;
     return new BatchIterator(this.#intake, failure, () => {
       this.#taking = false;
@@ -176,7 +189,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
    */
   run(handler: MessageHandler, options?: MessageOptions): Promise<void>;
   async run(handler: MessageHandler | TaskHandler, options: RunOptions = {}): Promise<void> {
-    callback()(handler, 'handler');
+    const call = callback<(...given: unknown[]) => void | Promise<void>>()(handler, 'handler');
     const {
       concurrency = DEFAULT_CONCURRENCY,
       messagesPerTask,
@@ -196,11 +209,11 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
       clock: this.#cluster.clock,
       watch: this.#watch,
       suspects: this.#suspects,
-      // The handler gets a copy of the task, because it may change its array.
-      handler:
-        messagesPerTask === undefined
-          ? (task) => (handler as MessageHandler)(task[0])
-          : (task) => (handler as TaskHandler)([...task]),
+      handler: (task, step) => {
+        // The handler gets a copy of the task, because it may change its array.
+        const given = messagesPerTask === undefined ? task[0] : [...task];
+        return step === null ? call(given) : call(given, step);
+      },
       messagesPerTask: messagesPerTask ?? 1,
       concurrency,
       onFailed: (event) => this.#reporter.tell('failed', event),
@@ -296,6 +309,11 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
     this.#pool?.abandon();
   }
 
+  #beginLoop(): void {
+    if (this.#hasSteps) throw invalidArgument('steps', 'a loop has no steps; take the messages with run()');
+    this.#begin();
+  }
+
   #begin(): void {
     if (this.#failure !== null) throw this.#failure;
     if (this.#intake.over) throw new SeriatimError('CLOSED', 'the consumer is closed');
@@ -366,6 +384,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
       lost: (lease, code) => this.#lost(lease, code),
       expired: (lease) => this.#expired(lease),
       refused: (sent, code) => this.#refused(sent, code),
+      stepRefused: (event) => this.#stepRefused(event),
       streamError: (address, error) => {
         this.#reporter.tell('streamError', { topic, address, error });
         streamErrorChannel.publish({ topic, address, error });
@@ -415,6 +434,16 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
     this.#reporter.tell('leaseLost', event);
     this.#reporter.tell('holdLost', holdLostOf(event));
     if (lostChannel.hasSubscribers) lostChannel.publish(event);
+  }
+
+  #stepRefused(event: ConsumeEvent): void {
+    const { partition, group, firstSequence, stepProblem: reason } = event;
+    const lease = this.#leases.find(partition, event.tokenEpoch, event.tokenCounter);
+    const step = lease?.steps?.unanswered(lease.ackedTo).find((one) => one.firstSequence >= firstSequence);
+    const place = { topic: this.topic, partition, group, sequence: step?.firstSequence ?? firstSequence };
+    const error = new SeriatimError('INVALID_MESSAGE', `the broker refused the step: ${reason}`);
+    this.#reporter.tell('failed', { ...place, attempt: step?.attempt ?? 1, error });
+    if (event.code === 'GROUP_PARKED') this.#reporter.tell('parked', { ...place, reason });
   }
 
   #refused({ lease, kind, sequence }: SentRow, code: string): void {

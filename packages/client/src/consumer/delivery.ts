@@ -16,7 +16,7 @@ import {
   varintSize,
   WireReader,
 } from '@seriatim/protocol';
-import type { Duration } from '../contracts/arguments.ts';
+import { type Duration, invalidArgument } from '../contracts/arguments.ts';
 import type { ConsumedMessage, LeaseToken, NackOptions } from '../contracts/consumed-message.ts';
 import { postponeDelay } from '../contracts/postpone.ts';
 import { detailedReasonOf, reasonOf } from '../contracts/reason.ts';
@@ -47,6 +47,8 @@ export class DeliveredRun {
   readonly quiet: boolean;
   /** The next run of the same lease. */
   next: DeliveredRun | null = null;
+  /** The StoredState that the broker sent with it, until its first message is taken. */
+  stored: Uint8Array | null = null;
   /** Its place among the runs of the response. */
   readonly #index: number;
   readonly #account: CreditAccount;
@@ -133,6 +135,10 @@ export class DeliveredRun {
     }
     const message = new DeliveredMessage(this, this.#next++);
     this.lease.taken = message.sequence;
+    if (this.stored !== null && this.lease.steps !== null) {
+      this.lease.steps.stored = this.stored;
+      this.stored = null;
+    }
     if (this.#next === this.length) this.#release();
     else this.begin();
     return message;
@@ -252,6 +258,12 @@ export class DeliveredMessage implements ConsumedMessage {
   }
 
   ack(): boolean {
+    if (this.#run.lease.steps === null) return this.handled();
+    throw invalidArgument('ack', 'with steps, a handler acknowledges its messages by returning');
+  }
+
+  /** Acknowledges it after its handler has returned. Not for applications. */
+  handled(): boolean {
     return settleChannel.hasSubscribers ? this.#tracedAck() : this.#run.lease.ack(this.sequence);
   }
 

@@ -9,6 +9,7 @@ import type { DeliveredMessage, DeliveredRun, Delivery } from './delivery.ts';
 import { type HandlerPace, smoothed, WAITING_MILLISECONDS_MAX } from './demand.ts';
 import type { HandlerWatch } from './handler-watch.ts';
 import type { Intake } from './intake.ts';
+import { OpenStep } from './steps/open-step.ts';
 import type { SuspectGate } from './suspect-gate.ts';
 import { fillTask, type Task } from './task.ts';
 
@@ -48,6 +49,8 @@ const CAREFUL_STEPS = 10;
  */
 const TRIP_MILLISECONDS = 1;
 const TRIP_MILLISECONDS_PER_TASK = 0.1;
+/** Smaller steps are limited only by the number of unsettled messages. */
+const COUNTED_STEP_BYTES_MIN = 2_048;
 
 const processChannel = tracingChannel('seriatim:process:start');
 const processEndChannel = tracingChannel('seriatim:process:end');
@@ -68,6 +71,8 @@ interface Lane {
   milliseconds: number;
   /** True while a handler works on it. */
   busy: boolean;
+  /** Of its current handler; null without steps. */
+  step: OpenStep | null;
 }
 
 export interface HandlerPoolOptions {
@@ -75,7 +80,7 @@ export interface HandlerPoolOptions {
   readonly clock: ClientClock;
   readonly watch: HandlerWatch;
   readonly suspects: SuspectGate;
-  readonly handler: (task: Task) => void | Promise<void>;
+  readonly handler: (task: Task, step: OpenStep | null) => void | Promise<void>;
   readonly messagesPerTask: number;
   readonly concurrency: number;
   /** Told what a handler throws. */
@@ -157,7 +162,16 @@ export class HandlerPool {
         if (known.busy) run.begin();
         continue;
       }
-      const lane = { key, runs: [run], run: null, turnAt: 0, begunAt: 0, milliseconds: -1, busy: false };
+      const lane = {
+        key,
+        runs: [run],
+        run: null,
+        turnAt: 0,
+        begunAt: 0,
+        milliseconds: -1,
+        busy: false,
+        step: null,
+      };
       this.#lanes.set(key, lane);
       if (delivery.suspect) this.#first.unshift(lane);
       else (delivery.first === true ? this.#first : this.#ready).push(lane);
@@ -210,7 +224,7 @@ export class HandlerPool {
       this.#pace.began(lane.run?.quiet === true);
       let working: Promise<void> | null;
       try {
-        working = processChannel.hasSubscribers ? this.#tracedCall(taken) : this.#call(taken);
+        working = this.#start(lane, taken);
       } catch (error) {
         this.#failed(lane, taken, error);
         continue;
@@ -241,14 +255,23 @@ export class HandlerPool {
   }
 
   /** Returns null if the handler has already ended. */
-  #call(task: Task): Promise<void> | null {
-    const result = this.#handler(task);
+  #start(lane: Lane, task: Task): Promise<void> | null {
+    const { steps } = (lane.run as DeliveredRun).lease;
+    if (steps !== null) {
+      lane.step = new OpenStep(steps.stored, task[0], lastOf(task).sequence);
+      if (lane.step.isStale) return null;
+    }
+    return processChannel.hasSubscribers ? this.#tracedCall(task, lane.step) : this.#call(task, lane.step);
+  }
+
+  #call(task: Task, step: OpenStep | null): Promise<void> | null {
+    const result = this.#handler(task, step);
     return isPromise(result) ? Promise.resolve(result) : null;
   }
 
   /** As `#call`, but it tells tracing tools, and runs in the context that one chose. */
-  #tracedCall(task: Task): Promise<void> | null {
-    const handle = (): Promise<void> | null => this.#call(task);
+  #tracedCall(task: Task, step: OpenStep | null): Promise<void> | null {
+    const handle = (): Promise<void> | null => this.#call(task, step);
     let inContext = handle;
     const start: ProcessStart = {
       subscription: task[0].subscription,
@@ -277,10 +300,19 @@ export class HandlerPool {
 
   #handled(lane: Lane, task: Task): void {
     this.#measure(lane, task);
-    lastOf(task).ack();
+    const last = lastOf(task);
+    const step = lane.step?.finish();
+    if (step !== undefined && !last.settled) {
+      const { lease } = lane.run as DeliveredRun;
+      lease.steps?.add(step);
+      if (step.bytes >= COUNTED_STEP_BYTES_MIN)
+        lease.watch(last.sequence, this.#intake.countStep(step.bytes));
+    }
+    last.handled();
   }
 
   #failed(lane: Lane, task: Task, error: unknown): void {
+    lane.step?.end();
     this.#measure(lane, task);
     const { ackTo } = (lane.run as DeliveredRun).lease;
     const message = task.find((one) => one.sequence > ackTo) ?? lastOf(task);
@@ -377,7 +409,7 @@ function dropAll(runs: DeliveredRun[], now: number): void {
 const lastOf = (task: Task): DeliveredMessage => task[task.length - 1] as DeliveredMessage;
 
 /** Accepts any thenable, such as a promise of a library or of another realm. */
-function isPromise(result: void | Promise<void>): result is Promise<void> {
+export function isPromise(result: unknown): result is Promise<void> {
   return typeof (result as Promise<void> | null | undefined)?.then === 'function';
 }
 

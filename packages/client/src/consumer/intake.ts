@@ -3,6 +3,9 @@ import type { Delivery } from './delivery.ts';
 import type { Demand } from './demand.ts';
 import type { Pulse } from './pulse.ts';
 
+/** No handler starts while steps with this many bytes wait for the broker's answer. */
+const STEP_BACKLOG_BYTES_MAX: number = 32 * 1024 * 1024;
+
 /**
  * The queue of messages that arrived and were not taken, in order of arrival. The granted credit
  * limits its size. Only one loop or handler pool may take from it at a time.
@@ -22,6 +25,7 @@ export class Intake {
   readonly #first: Delivery[] = [];
   #wakers: (() => void)[] = [];
   #over = false;
+  #stepBytes = 0;
   #takenAt: number;
 
   constructor(clock: ClientClock, demand: Demand, pulse: Pulse) {
@@ -53,7 +57,16 @@ export class Intake {
 
   /** True if the application may get a message now. {@link wakeUp} is called when it may again. */
   get open(): boolean {
-    return !this.#over && !this.isHeld && !this.#pulse.stalled;
+    return !this.#over && !this.isHeld && !this.#pulse.stalled && this.#stepBytes < STEP_BACKLOG_BYTES_MAX;
+  }
+
+  /** Counts the bytes of a step until the returned function is called. */
+  countStep(bytes: number): () => void {
+    this.#stepBytes += bytes;
+    return () => {
+      if (this.#stepBytes >= STEP_BACKLOG_BYTES_MAX) this.#clock.soon(() => this.wakeUp());
+      this.#stepBytes -= bytes;
+    };
   }
 
   put(delivery: Delivery): void {

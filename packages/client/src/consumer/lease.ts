@@ -2,6 +2,7 @@ import { setMaxListeners } from 'node:events';
 import { SETTLEMENT_KIND_RELEASE } from '@seriatim/protocol';
 import { SeriatimError, type SeriatimErrorCode } from '../contracts/error.ts';
 import type { DeliveredRun } from './delivery.ts';
+import type { LeaseSteps } from './steps/lease-steps.ts';
 
 /** A settlement that ends its lease. */
 export interface Failure {
@@ -90,6 +91,8 @@ export class Lease {
   failure: Failure | null = null;
   /** True after the broker has accepted `failure`. */
   failureDurable = false;
+  /** Null in a subscription without steps. */
+  steps: LeaseSteps | null = null;
   /** Set while a suspect of this lease has its turn. */
   trial: Trial | null = null;
   /** Last sequence that the application took. */

@@ -22,6 +22,7 @@ import { bytesOf, DeliveredRun, type Delivery, groupAt } from './delivery.ts';
 import { type Failure, Lease, type LeaseStream } from './lease.ts';
 import type { LeaseRegistry } from './lease-registry.ts';
 import { endsLease, type SentRow, SettlementLedger, settles } from './settlement-ledger.ts';
+import { LeaseSteps } from './steps/lease-steps.ts';
 
 /** With this many collected settlements, the stream sends them without lingering. */
 const LINGER_ROWS_MAX = 1_024;
@@ -41,6 +42,8 @@ export interface DeliveryListener {
   expired(lease: Lease): void;
   /** The broker refused a settlement. */
   refused(sent: SentRow, code: string): void;
+  /** The broker refused the effects of a step. */
+  stepRefused(event: ConsumeEvent): void;
 }
 
 /** What a stream tells the part that opened it. */
@@ -73,6 +76,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
   readonly #ledger: SettlementLedger;
   readonly #call: ConsumeCall;
   readonly #onExpired = (lease: Lease): void => this.#options.listener.expired(lease);
+  readonly #hasSteps: boolean;
   #over = false;
   #leaving = false;
   /** False for a node of an earlier release, which would end the stream at a POSTPONE row. */
@@ -89,6 +93,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
   constructor(options: NodeStreamOptions, open: ConsumeOpen) {
     this.address = options.address;
     this.#options = options;
+    this.#hasSteps = open.steps;
     this.#heardAt = options.clock.now();
     this.#ledger = new SettlementLedger(this, options.config.unansweredRowsMax);
     options.account.reset();
@@ -175,6 +180,8 @@ export class NodeStream implements LeaseStream, ConsumeListener {
    * broker sent them.
    */
   #take(response: DecodedConsumeResponse): void {
+    // The answer to a refused step ends its lease, which knows the attempt.
+    for (const event of response.events) if (event.stepProblem) this.#options.listener.stepRefused(event);
     this.#ledger.answered(
       response,
       (sent) => this.#durable(sent),
@@ -305,6 +312,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
       row += length;
     }
     if (row !== messages) throw new RangeError(`${messages} messages, but the runs have ${row}`);
+    if (this.#hasSteps) giveStates(response, runs);
     return runs;
   }
 
@@ -358,4 +366,15 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     this.#soon = false;
     this.#options.account.onDue = () => {};
   }
+}
+
+function giveStates({ stateRuns, states }: DecodedConsumeResponse, runs: readonly DeliveredRun[]): void {
+  let next = 0;
+  runs.forEach((run, index) => {
+    const { lease } = run;
+    if (stateRuns[next] === index) run.stored = states[next++] ?? null;
+    // The consumer forgets a lease when all is answered, but more messages might be on their way.
+    if (lease.steps === null && run.stored === null && lease.group !== '') lease.release();
+    lease.steps ??= new LeaseSteps();
+  });
 }

@@ -11,9 +11,12 @@ import {
 } from '@seriatim/protocol';
 import type { RefusedEvent } from './consumer-events.ts';
 import type { Failure, Lease, LeaseStream } from './lease.ts';
+import type { FinishedStep } from './steps/lease-steps.ts';
 
 /** Maximum number of rows in one request. */
 const REQUEST_ROWS_MAX = 8_192;
+/** A request whose steps have this many bytes takes no further row. */
+const REQUEST_STEP_BYTES_MAX: number = 1024 * 1024;
 
 /** A row that was sent and not answered. */
 export interface SentRow {
@@ -34,6 +37,8 @@ class SettleColumns {
   readonly settleMilliseconds: number[] = [];
   readonly settleReasons: string[] = [];
   readonly settleGroupMessages: number[] = [];
+  readonly steps: FinishedStep[] = [];
+  stepBytes = 0;
 }
 
 /**
@@ -101,8 +106,7 @@ export class SettlementLedger {
    */
   take(now: number): SettleColumns {
     const columns = new SettleColumns();
-    const hasSpace = (): boolean =>
-      columns.settleKinds.length < REQUEST_ROWS_MAX && this.unanswered < this.#unansweredRowsMax;
+    const hasSpace = (): boolean => this.#hasSpace(columns);
     for (const [lease, milliseconds] of this.#extensions) {
       if (!hasSpace()) return columns;
       this.#extensions.delete(lease);
@@ -114,7 +118,7 @@ export class SettlementLedger {
     for (; done < this.#failures.length && hasSpace(); done++) {
       const { lease, failure } = this.#failures[done] as { lease: Lease; failure: Failure };
       if (lease.stream !== this.#stream) continue;
-      this.#acknowledge(columns, lease);
+      if (!this.#acknowledge(columns, lease)) break;
       this.#add(columns, { lease, ...failure });
     }
     this.#failures.splice(0, done);
@@ -123,7 +127,7 @@ export class SettlementLedger {
       const lease = this.#dirty[done] as Lease;
       if (lease.stream !== this.#stream) continue;
       lease.renewed(now);
-      this.#acknowledge(columns, lease);
+      if (!this.#acknowledge(columns, lease)) break;
     }
     if (done === this.#dirty.length) this.#dirty = [];
     else this.#dirty.splice(0, done);
@@ -164,11 +168,28 @@ export class SettlementLedger {
     }
   }
 
-  #acknowledge(columns: SettleColumns, lease: Lease): void {
+  #hasSpace({ settleKinds, stepBytes }: SettleColumns): boolean {
+    const isFull = settleKinds.length >= REQUEST_ROWS_MAX || stepBytes >= REQUEST_STEP_BYTES_MAX;
+    return !isFull && this.unanswered < this.#unansweredRowsMax;
+  }
+
+  /** Returns false if steps are left for the next request. */
+  #acknowledge(columns: SettleColumns, lease: Lease): boolean {
+    if (lease.steps !== null) {
+      for (const step of lease.steps.unanswered(lease.ackedTo)) {
+        if (step.lastSequence <= lease.ackSent) continue;
+        if (!this.#hasSpace(columns)) return false;
+        columns.steps.push(step);
+        columns.stepBytes += step.bytes;
+        this.#addAck(columns, lease, step.lastSequence);
+      }
+    } else if (lease.ackTo > lease.ackSent) this.#addAck(columns, lease, lease.ackTo);
     lease.dirty = false;
-    if (lease.ackTo <= lease.ackSent) return;
-    lease.ackSent = lease.ackTo;
-    const sequence = lease.ackTo;
+    return true;
+  }
+
+  #addAck(columns: SettleColumns, lease: Lease, sequence: number): void {
+    lease.ackSent = sequence;
     this.#add(columns, { lease, kind: SETTLEMENT_KIND_ACK, sequence, milliseconds: 0, reason: '' });
   }
 

@@ -7,7 +7,7 @@
 import { Buffer } from 'node:buffer';
 import { isUint8Array } from 'node:util/types';
 import { DEFAULT_LIMITS, type MessageContent } from '@seriatim/protocol';
-import { accepting, fromDigits, invalidArgument, list, object, text } from './arguments.ts';
+import { accepting, type Check, fromDigits, invalidArgument, list, object, text } from './arguments.ts';
 import { SeriatimError } from './error.ts';
 import { groupOf, oldTimestampOf } from './legacy.ts';
 import { reasonOf } from './reason.ts';
@@ -39,7 +39,10 @@ const TIMER_ADVICE = 'to send a message later, use schedule() or the field "time
 const warnedFields = new Set<string>();
 const array = accepting<readonly unknown[]>('an array', Array.isArray);
 const content = accepting<string | Uint8Array>(CONTENT, isContent);
-const valueContent = accepting<string | Uint8Array>(`${CONTENT}; use JSON.stringify for objects`, isContent);
+export const valueContent: Check<string | Uint8Array> = accepting(
+  `${CONTENT}; use JSON.stringify for objects`,
+  isContent,
+);
 const time = accepting<number | Date>(
   'a time in milliseconds',
   (given) => (typeof given === 'number' || given instanceof Date) && Number.isSafeInteger(Math.trunc(+given)),
@@ -102,7 +105,7 @@ function isAttached(bytes: Uint8Array): boolean {
   }
 }
 
-function readMessage(given: unknown, { shared, convert }: MessageOverrides): MessageInput {
+export function readMessage(given: unknown, { shared, convert }: MessageOverrides): MessageInput {
   // Right arguments skip the general checks, which cost as much as encoding a small message.
   const message = isRecord(given) ? given : object(given, 'message');
   const {
@@ -148,7 +151,7 @@ function readPlaceholder(given: unknown, { timerMethod, convert }: MessageOverri
   return { group: group as string | undefined, value: '', timers: [timer], timersOnly: true };
 }
 
-function contentReader(convert: MessageOverrides['convert']): (timer: unknown) => MessageInput {
+export function contentReader(convert: MessageOverrides['convert']): (timer: unknown) => MessageInput {
   return (timer) => readMessage(timer, { convert });
 }
 
@@ -169,4 +172,14 @@ function messageError(error: unknown, index: number): SeriatimError {
   const { code, message, details, cause } = unreadable(error, 'message');
   const problem = `message ${index}: ${message}; nothing was sent`;
   return new SeriatimError(code, problem, { details: { ...details, index }, cause });
+}
+
+/** Says what is wrong with the name of a group; null if it is valid. */
+export function groupProblem(group: string | undefined, bytesMax: number): string | null {
+  if (typeof group !== 'string' || group === '') return 'is empty or no string';
+  // A UTF-16 code unit takes at most three bytes, so most names need no counting.
+  const bytes = group.length * 3 > bytesMax ? Buffer.byteLength(group) : 0;
+  if (bytes > bytesMax) return `has ${bytes} bytes (limit ${bytesMax})`;
+  // UTF-8 replaces half a surrogate pair. Two different names could then become the same group.
+  return group.isWellFormed() ? null : 'is not well-formed Unicode';
 }

@@ -13,7 +13,7 @@ import {
   TIMER_MILLISECONDS_MAX,
   TIMER_NAME_BYTES_MAX,
 } from '@seriatim/protocol';
-import { accepting, fromDuration, invalidArgument, object } from './arguments.ts';
+import { accepting, type Check, fromDuration, invalidArgument, object } from './arguments.ts';
 import { SeriatimError, type SeriatimErrorCode } from './error.ts';
 
 /** A checked change of a timer. Without `content`, it cancels the timer. */
@@ -34,7 +34,7 @@ const isWithin = (value: unknown, least: number, most: number): boolean =>
 const isPlain = (value: unknown): value is Given =>
   Object.prototype.toString.call(value) === '[object Object]' && !(Symbol.iterator in Object(value));
 const byName = accepting<Given>('a plain object with a timer or null for each name', isPlain);
-const timerName = accepting<string>(
+export const timerName: Check<string> = accepting(
   `a well-formed text of 1 to ${TIMER_NAME_BYTES_MAX} bytes`,
   (name) =>
     typeof name === 'string' &&
@@ -89,6 +89,11 @@ export function readSoleTimer(given: Given, contentOf?: ContentReader): TimerInp
   return readTimer(timerName(name, 'name'), only(given, ['group', 'name', ...FIELDS]), contentOf);
 }
 
+/** Reads the arguments of a step's `setTimer`. */
+export function readNamedTimer(name: unknown, timer: unknown, contentOf: ContentReader): TimerInput {
+  return readTimer(timerName(name, 'name'), only(object(timer, 'timer'), FIELDS), contentOf);
+}
+
 function readTimer(name: string, timer: Given, contentOf: ContentReader): TimerInput {
   const { after, at, key, value, headers, producerTimestamp } = timer;
   if ((after === undefined) === (at === undefined))
@@ -106,7 +111,7 @@ function only(timer: Given, known: readonly string[]): Given {
   throw invalidArgument(unknown, `a timer has no such field; there are ${known.join(', ')}`);
 }
 
-function checkLimit(code: SeriatimErrorCode, value: number, unit: string, limit: number): void {
+export function checkLimit(code: SeriatimErrorCode, value: number, unit: string, limit: number): void {
   if (value <= limit) return;
   throw new SeriatimError(code, `${value} ${unit} (limit ${limit})`, { details: { value, limit } });
 }

@@ -18,6 +18,10 @@ export interface TracingEvents {
   'seriatim:process:start': ProcessStart;
   /** The handler has ended. If it `failed`, `error` is what it threw. Postponing is no failure. */
   'seriatim:process:end': { readonly start: ProcessStart; readonly failed: boolean; readonly error: unknown };
+  /** A step emits a message or sets a timer. See {@link SendStart.addHeaders}. */
+  'seriatim:emit': Pick<MessageContent, 'headers'> & {
+    addHeaders(headers: Readonly<Record<string, string>>): void;
+  };
   /** The application, or `Consumer.run`, settled a message. */
   'seriatim:settle:start': SettleStart;
   /** `confirmed`: the broker has stored the settlement. Otherwise the outcome is unknown. */

@@ -1,4 +1,3 @@
-import { Buffer } from 'node:buffer';
 import {
   DEFAULT_LIMITS,
   encodeGroupField,
@@ -21,6 +20,7 @@ import { SeriatimError, toSeriatimError } from '../contracts/error.ts';
 import { groupOf } from '../contracts/legacy.ts';
 import type { Receipt } from '../contracts/message.ts';
 import {
+  groupProblem,
   type MessageInput,
   type MessageOverrides,
   readMessages,
@@ -304,14 +304,4 @@ function attempt<Value>(read: () => Value): Value | undefined {
   } catch {
     return undefined;
   }
-}
-
-/** Says what is wrong with the name of a group; null if it is valid. */
-function groupProblem(group: string | undefined, bytesMax: number): string | null {
-  if (typeof group !== 'string' || group === '') return 'is empty or no string';
-  // A UTF-16 code unit takes at most three bytes, so most names need no counting.
-  const bytes = group.length * 3 > bytesMax ? Buffer.byteLength(group) : 0;
-  if (bytes > bytesMax) return `has ${bytes} bytes (limit ${bytesMax})`;
-  // UTF-8 replaces half a surrogate pair. Two different names could then become the same group.
-  return group.isWellFormed() ? null : 'is not well-formed Unicode';
 }

@@ -75,12 +75,12 @@ function hidesContent(value: object): boolean {
 }
 
 /** Describes issues for people: `the value does not fit the schema: items.0.price: Required`. */
-export function describeIssues(issues: readonly SchemaIssue[]): string {
+export function describeIssues(issues: readonly SchemaIssue[], subject = 'the value'): string {
   // Some libraries have their own array classes, whose methods behave differently.
   const texts = [...issues].slice(0, ISSUES_MAX).map(({ path = [], message }) => {
     const keys = [...path].map((step) => String(typeof step === 'object' ? step.key : step));
     return keys.length === 0 ? message : `${keys.join('.')}: ${message}`;
   });
   if (issues.length > ISSUES_MAX) texts.push(`and ${issues.length - ISSUES_MAX} more`);
-  return `the value does not fit the schema: ${texts.join('; ')}`;
+  return `${subject} does not fit the schema: ${texts.join('; ')}`;
 }

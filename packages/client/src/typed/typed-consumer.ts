@@ -7,19 +7,30 @@ import {
   type TaskOptions,
 } from '../consumer/consumer-config.ts';
 import type { ConsumerEvents } from '../consumer/consumer-events.ts';
-import { RejectMessage } from '../consumer/handler-pool.ts';
+import { isPromise, RejectMessage, type TaskHandler } from '../consumer/handler-pool.ts';
 import type { ConsumerStatus } from '../consumer/status-watch.ts';
+import type { OpenStep } from '../consumer/steps/open-step.ts';
+import type { RunsSteps } from '../consumer/steps/step.ts';
 import { callback } from '../contracts/arguments.ts';
 import type { ConsumedMessage } from '../contracts/consumed-message.ts';
 import { describeIssues, readValue } from './json-value.ts';
-import type { StandardSchema } from './standard-schema.ts';
+import type { SchemaResult, StandardSchema } from './standard-schema.ts';
+import { JsonStep, type TypedStep } from './typed-step.ts';
 
 /** A consumed message whose value fits the schema of its topic. */
 export interface TypedMessage<Value> extends Omit<ConsumedMessage, 'value'> {
   readonly value: Value;
 }
 
+type Result = SchemaResult<unknown>;
 type TypedTask<Value> = [TypedMessage<Value>, ...TypedMessage<Value>[]];
+
+/** A typed consumer with steps. It rejects a message if the stored state does not fit its schema. */
+export type TypedStepConsumer<Input, Output = Input, StateInput = unknown, State = StateInput> = RunsSteps<
+  TypedMessage<Output>,
+  TypedStep<Input, StateInput, State>
+> &
+  TypedConsumer<Output>;
 
 /** A {@link Consumer} whose handler gets only values that fit a schema. */
 export class TypedConsumer<Value> {
@@ -27,9 +38,11 @@ export class TypedConsumer<Value> {
   readonly events: EventEmitter<ConsumerEvents>;
   readonly #consumer: Consumer;
   readonly #schema: StandardSchema<unknown, Value>;
+  readonly #stateSchema: StandardSchema;
 
   /** Use {@link TypedTopic.consumer} to create one. */
-  constructor(consumer: Consumer, schema: StandardSchema<unknown, Value>) {
+  constructor(consumer: Consumer, schema: StandardSchema<unknown, Value>, stateSchema: StandardSchema) {
+    this.#stateSchema = stateSchema;
     this.events = consumer.events;
     this.#consumer = consumer;
     this.#schema = schema;
@@ -55,11 +68,15 @@ export class TypedConsumer<Value> {
    */
   run(handler: (message: TypedMessage<Value>) => unknown, options?: MessageOptions): Promise<void>;
   async run(handler: (given: never) => unknown, options?: RunOptions): Promise<void> {
-    const call = callback<(given: unknown) => unknown>()(handler, 'handler');
+    const call = callback<(given: unknown, step?: JsonStep) => unknown>()(handler, 'handler');
     const { messagesPerTask, ...others } = RUN_OPTIONS(options, 'options');
     const handle = messagesPerTask === undefined ? ([first]: TypedMessage<Value>[]) => call(first) : call;
     const taskOptions = { ...others, messagesPerTask: messagesPerTask ?? 1 };
-    return this.#consumer.run((messages) => this.#handle(messages, handle), taskOptions);
+    const handleStep = (task: unknown[], step: JsonStep): unknown =>
+      call(messagesPerTask ? task : task[0], step);
+    const either = (messages: ConsumedMessage[], step?: OpenStep): unknown =>
+      step === undefined ? this.#handle(messages, handle) : this.#step(messages, step, handleStep);
+    return this.#consumer.run(either as TaskHandler, taskOptions);
   }
 
   /** See {@link Consumer.close}. */
@@ -77,6 +94,29 @@ export class TypedConsumer<Value> {
     return this.close();
   }
 
+  /**
+   * A step can't end early. So a value that does not fit fails the whole task, whose messages then
+   * come one by one. Synchronous schemas and handlers cost no promise.
+   */
+  #step(
+    messages: ConsumedMessage[],
+    step: OpenStep,
+    handler: (task: unknown[], step: JsonStep) => unknown,
+  ): unknown {
+    const stored = step.sharedState;
+    const results = messages.map(({ value }) => read(this.#schema, value));
+    results.push(stored.length === 0 ? { value: undefined } : read(this.#stateSchema, stored));
+    const run = (all: Result[]): unknown => {
+      if (messages[0]?.settled) return undefined;
+      const state = accepted(all.pop() as Result, 'the stored state');
+      const task = messages.map((message, at) => withValue(message, accepted(all[at] as Result)));
+      const typed = new JsonStep(step, this.#schema, this.#stateSchema, state);
+      const result = handler(task, typed);
+      return isPromise(result) ? Promise.resolve(result).then(() => typed.end()) : typed.end();
+    };
+    return results.some(isPromise) ? Promise.all(results).then(run) : run(results as Result[]);
+  }
+
   async #handle(
     messages: ConsumedMessage[],
     handler: (task: TypedMessage<Value>[]) => unknown,
@@ -85,9 +125,7 @@ export class TypedConsumer<Value> {
     let failure: { readonly error: unknown } | null = null;
     try {
       for (const message of messages) {
-        const result = await readValue(this.#schema, message.value);
-        if (result.issues !== undefined) throw new RejectMessage(describeIssues(result.issues));
-        task.push(withValue(message, result.value));
+        task.push(withValue(message, accepted(await readValue(this.#schema, message.value))));
       }
     } catch (error) {
       failure = { error };
@@ -98,6 +136,20 @@ export class TypedConsumer<Value> {
     // After the acknowledgement, the error hits the message that caused it.
     if (failure !== null && last?.ack() !== false) throw failure.error;
   }
+}
+
+/** Never throws, because nobody would then wait for the promises of other values. */
+function read(schema: StandardSchema, json: Uint8Array): Result | Promise<Result> {
+  try {
+    return readValue(schema, json);
+  } catch (error) {
+    return Promise.reject(error);
+  }
+}
+
+function accepted<Value>(result: SchemaResult<Value>, subject?: string): Value {
+  if (result.issues !== undefined) throw new RejectMessage(describeIssues(result.issues, subject));
+  return result.value;
 }
 
 function withValue<Value>(message: ConsumedMessage, value: Value): TypedMessage<Value> {

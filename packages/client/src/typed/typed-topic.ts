@@ -1,12 +1,12 @@
-import { TOPIC_NAME, type TopicInfo } from '@seriatim/protocol';
+import type { TopicInfo } from '@seriatim/protocol';
 import { Admin, type NewTopic, type TopicChanges } from '../admin/admin.ts';
 import { SubscriptionAdmin } from '../admin/subscription-admin.ts';
 import type { NewSubscription, Subscription } from '../admin/subscription-info.ts';
 import { beginNow } from '../connection/cluster-client.ts';
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
 import type { Consumer } from '../consumer/consumer.ts';
-import type { ConsumerOptions } from '../consumer/consumer-config.ts';
-import { accepting, invalidArgument, object } from '../contracts/arguments.ts';
+import { type ConsumerOptions, plainName } from '../consumer/consumer-config.ts';
+import { invalidArgument, object } from '../contracts/arguments.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import type { StoredMessage } from '../contracts/record.ts';
 import { textOrBytes } from '../contracts/request-checks.ts';
@@ -14,8 +14,9 @@ import type { ProducerSettings } from '../producer/producer-config.ts';
 import { Reader, type ReadOptions } from '../reader/reader.ts';
 import { describeIssues, readValue } from './json-value.ts';
 import type { StandardSchema } from './standard-schema.ts';
-import { TypedConsumer } from './typed-consumer.ts';
+import { TypedConsumer, type TypedStepConsumer } from './typed-consumer.ts';
 import { TypedProducer } from './typed-producer.ts';
+import { fitting, topicSchemas } from './typed-step.ts';
 
 /** A stored message whose value fits the schema of its topic. */
 export interface TypedStoredMessage<Value> extends Omit<StoredMessage, 'value'> {
@@ -25,10 +26,7 @@ export interface TypedStoredMessage<Value> extends Omit<StoredMessage, 'value'> 
 /** What a topic uses of its `Cluster`. */
 type Cluster = ClusterConnection & { consumer(options: ConsumerOptions): Consumer };
 
-const TOPIC = accepting<string>(
-  '1 to 128 of [A-Za-z0-9._-]',
-  (value) => typeof value === 'string' && TOPIC_NAME.test(value),
-);
+const ANY_JSON: StandardSchema = { '~standard': { version: 1, validate: (value) => ({ value }) } };
 
 /**
  * A topic whose values are JSON and fit a schema. Producers send the schema's input; consumers and
@@ -41,11 +39,9 @@ export class TypedTopic<Input, Output = Input> {
 
   /** Use `cluster.topic()` to create one. */
   constructor(cluster: Cluster, name: string, schema: StandardSchema<Input, Output>) {
-    this.name = TOPIC(name, 'topic');
-    if (schema?.['~standard']?.version !== 1 || typeof schema['~standard'].validate !== 'function') {
-      const problem = 'it does not implement Standard Schema; use zod (3.24 or newer), valibot or arktype';
-      throw invalidArgument('schema', problem);
-    }
+    this.name = plainName(name, 'topic');
+    checkSchema(schema, 'schema');
+    topicSchemas.set(this, schema);
     this.#cluster = cluster;
     this.#schema = schema;
   }
@@ -73,10 +69,41 @@ export class TypedTopic<Input, Output = Input> {
     return new TypedProducer(this.#cluster, config ?? {}, this.name, this.#schema);
   }
 
+  /** Creates a consumer with steps. `state` is the schema of a group's state. Default: any JSON. */
+  consumer<StateInput = unknown, State = StateInput>(
+    options: Omit<ConsumerOptions, 'topic'> &
+      ({ readonly state: StandardSchema<StateInput, State> } | { readonly steps: true }),
+  ): TypedStepConsumer<Input, Output, StateInput, State>;
   /** Creates a consumer of a subscription. Close it before the cluster. */
-  consumer(options: Omit<ConsumerOptions, 'topic'>): TypedConsumer<Output> {
+  consumer(options: Omit<ConsumerOptions, 'topic'>): TypedConsumer<Output>;
+  consumer(options: Omit<ConsumerOptions, 'topic'> & { state?: StandardSchema }): TypedConsumer<Output> {
     object(options, 'options');
-    return new TypedConsumer(this.#cluster.consumer({ ...options, topic: this.name }), this.#schema);
+    const { state = ANY_JSON, steps = state !== ANY_JSON, ...others } = options;
+    checkSchema(state, 'state');
+    if (!steps && state !== ANY_JSON) throw invalidArgument('steps', 'the option "state" needs steps');
+    return new TypedConsumer(
+      this.#cluster.consumer({ ...others, steps, topic: this.name }),
+      this.#schema,
+      state,
+    );
+  }
+
+  /**
+   * Gives the committed state of a group in a subscription with steps; undefined: it has none.
+   * Throws INVALID_MESSAGE if the state is not JSON, or does not fit `schema`.
+   */
+  async state<State = unknown>(
+    subscription: string,
+    group: string,
+    schema: StandardSchema<unknown, State> = ANY_JSON as StandardSchema<unknown, State>,
+  ): Promise<State | undefined> {
+    checkSchema(schema, 'schema');
+    const stored = await new SubscriptionAdmin({ cluster: this.#cluster }).state(
+      this.name,
+      subscription,
+      group,
+    );
+    return stored && fitting(await readValue(schema, stored), `the state of group "${group}"`);
   }
 
   /**
@@ -109,5 +136,12 @@ export class TypedTopic<Input, Output = Input> {
     const message = `message ${sequence} of group "${group}" in topic ${this.name}: ${describeIssues(issues)}`;
     const details = { topic: this.name, group, sequence, partition, offset, issues };
     throw new SeriatimError('INVALID_MESSAGE', message, { details });
+  }
+}
+
+function checkSchema(schema: StandardSchema, field: string): void {
+  if (schema?.['~standard']?.version !== 1 || typeof schema['~standard'].validate !== 'function') {
+    const problem = 'it does not implement Standard Schema; use zod (3.24 or newer), valibot or arktype';
+    throw invalidArgument(field, problem);
   }
 }

@@ -1,4 +1,5 @@
 import { RefusalError, type WorkOpen } from '@seriatim/protocol';
+import type { Admission } from '@seriatim/work';
 import { RELAY_LEVEL } from '../../meta/model.ts';
 import { requireSubscription } from '../admin/subscription-requests.ts';
 import type { ApiContext } from '../context.ts';
@@ -7,8 +8,8 @@ import { AbsentError, confirmAbsence } from '../look-up.ts';
 /** How long a worker waits to learn whether its subscription exists. */
 const CATCH_UP_MILLISECONDS = 4_000;
 
-/** Rejects if a worker can't start now. The result tells the subscription's current lease time. */
-export async function admitWorker(context: ApiContext, open: WorkOpen): Promise<() => number> {
+/** Rejects if a worker can't start now. */
+export async function admitWorker(context: ApiContext, open: WorkOpen): Promise<Admission> {
   const { state, clock, catchUp } = context;
   if (state.featureLevel < RELAY_LEVEL) {
     const message = `Work needs feature level ${RELAY_LEVEL}, but the cluster has ${state.featureLevel}; finish the upgrade`;
@@ -21,5 +22,6 @@ export async function admitWorker(context: ApiContext, open: WorkOpen): Promise<
     throw new AbsentError('SUBSCRIPTION_NOT_READY', `subscription "${subscription.name}" is being changed`);
   };
   const found = await confirmAbsence(find, () => catchUp(clock.now() + CATCH_UP_MILLISECONDS));
-  return () => (state.subscriptionById(found.id) ?? found).leaseMilliseconds;
+  const leaseMilliseconds = (): number => (state.subscriptionById(found.id) ?? found).leaseMilliseconds;
+  return { steps: found.steps, leaseMilliseconds };
 }

@@ -1,0 +1,201 @@
+import { Buffer } from 'node:buffer';
+import { crc32 } from 'node:zlib';
+import {
+  DEFAULT_LIMITS,
+  decodeStoredState,
+  type Emit,
+  encodeGroupField,
+  encodeStoredState,
+  STATE_BYTES_MAX,
+  STEP_BYTES_MAX,
+  STEP_HEADER,
+  STEP_SENDS_MAX,
+  STEP_TIMER_BYTES_MAX,
+  STEP_TIMERS_MAX,
+  TIMER_HEADERS_MAX,
+  type TimerChange,
+} from '@seriatim/protocol';
+import { invalidArgument } from '../../contracts/arguments.ts';
+import { SeriatimError } from '../../contracts/error.ts';
+import {
+  contentReader,
+  groupProblem,
+  type MessageOverrides,
+  readMessage,
+  valueContent,
+} from '../../contracts/message-input.ts';
+import { checkLimit, readNamedTimer, type TimerInput, timerName } from '../../contracts/timer-input.ts';
+import { plainName } from '../consumer-config.ts';
+import type { DeliveredMessage } from '../delivery.ts';
+import { type FinishedStep, NO_STATE } from './lease-steps.ts';
+import type { Step } from './step.ts';
+import { encoded, settingStep, traced, unmarked } from './step-message.ts';
+
+/** More than an emit or a timer change needs in a request besides its message. */
+const FRAMING_BYTES = 160;
+const NO_GROUP = new Uint8Array(0);
+
+/** Collects the effects of a handler that runs. */
+export class OpenStep implements Step {
+  /** True for the message of a timer that was cancelled or replaced. No handler may get it. */
+  readonly isStale: boolean = false;
+  readonly #first: DeliveredMessage;
+  readonly #lastSequence: number;
+  readonly #checksum: number;
+  #state: Uint8Array;
+  /** The handler's copy of the state. */
+  #copy: Buffer | undefined;
+  #timerNames: readonly string[];
+  #timerSequences: readonly number[];
+  /** True if the StoredState has changed. */
+  #hasChanged = false;
+  readonly #emits: Emit[] = [];
+  #timers: readonly TimerChange[] = [];
+  /** Of the messages of all emits and timers. */
+  #bytes = 0;
+  #hasEnded = false;
+
+  /** `stored` is the encoded StoredState before the message `first`. */
+  constructor(stored: Uint8Array, first: DeliveredMessage, lastSequence: number) {
+    const { state, timerNames, timerSequences } = decodeStoredState(stored);
+    this.#first = first;
+    this.#lastSequence = lastSequence;
+    this.#checksum = stored.length === 0 ? 0 : crc32(stored);
+    this.#state = state;
+    this.#timerNames = timerNames;
+    this.#timerSequences = timerSequences;
+    const setBy = settingStep(first);
+    if (setBy === null) return;
+    const name = first.timer?.name ?? '';
+    this.isStale = timerSequences[timerNames.indexOf(name)] !== setBy;
+    if (!this.isStale) this.#unlist(name);
+  }
+
+  get state(): Buffer | undefined {
+    this.checkOpen();
+    if (this.#state.length > 0) this.#copy ??= Buffer.from(this.#state);
+    return this.#copy;
+  }
+
+  /** The state without a copy; empty: none. */
+  get sharedState(): Uint8Array {
+    return this.#state;
+  }
+
+  set(state: string | Uint8Array): void {
+    this.#checkGroup();
+    const bytes = Buffer.from(valueContent(state, 'state'));
+    if (bytes.length === 0) throw invalidArgument('state', 'it is empty; clear() removes the state');
+    checkLimit('MESSAGE_TOO_LARGE', bytes.length, 'bytes of state', STATE_BYTES_MAX);
+    this.#replace(bytes);
+  }
+
+  clear(): void {
+    this.checkOpen();
+    if (this.#state.length > 0) this.#replace(NO_STATE);
+  }
+
+  emit(topic: string, message: unknown, overrides: MessageOverrides = {}): void {
+    this.checkOpen();
+    const { groupBytesMax, messageBytesMax, headersMax } = DEFAULT_LIMITS;
+    const input = readMessage(message, overrides);
+    if (input.timers) throw invalidArgument('timers', "an emit can't change timers; use setTimer()");
+    const problem = groupProblem(input.group, groupBytesMax);
+    if (problem !== null) throw new SeriatimError('INVALID_GROUP', `the group of an emit ${problem}`);
+    const group = encodeGroupField(input.group as string);
+    const room = Math.min(messageBytesMax, STEP_BYTES_MAX - this.#bytes) - group.length;
+    this.emitEncoded(topic, encoded(traced(unmarked(input), room, headersMax), group));
+  }
+
+  /** Keeps `message` without a copy. The leader checks its content. */
+  emitEncoded(topic: string, message: Buffer): void {
+    plainName(topic, 'topic');
+    this.#reserve(1, message.length);
+    this.#emits.push({ topic, message });
+  }
+
+  setTimer(name: string, timer: unknown, { convert }: MessageOverrides = {}): void {
+    this.#checkGroup();
+    const input = readNamedTimer(name, timer, contentReader(convert));
+    const content = unmarked(input.content ?? { value: '' });
+    const mark = { name: STEP_HEADER, value: `${this.#first.subscription}:${this.#lastSequence}` };
+    const marked = { ...content, headers: [...(content.headers ?? []), mark] };
+    checkLimit('INVALID_MESSAGE', marked.headers.length - 1, 'headers in a timer', TIMER_HEADERS_MAX - 1);
+    const message = encoded(traced(marked, STEP_TIMER_BYTES_MAX, TIMER_HEADERS_MAX), NO_GROUP);
+    checkLimit('MESSAGE_TOO_LARGE', message.length, "bytes in a step's timer", STEP_TIMER_BYTES_MAX);
+    if (!this.#timerNames.includes(name))
+      checkLimit('TOO_MANY_TIMERS', this.#timerNames.length + 1, 'pending timers', STEP_TIMERS_MAX);
+    this.#changeTimer(input, message);
+    this.#timerNames = [...this.#timerNames, name];
+    this.#timerSequences = [...this.#timerSequences, this.#lastSequence];
+    this.#hasChanged = true;
+  }
+
+  cancelTimer(name: string): void {
+    this.#checkGroup();
+    this.#changeTimer({ name: timerName(name, 'name') }, null);
+  }
+
+  checkOpen(): void {
+    if (!this.#hasEnded) return;
+    const { sequence, group } = this.#first;
+    const problem = `the step of message ${sequence} of group "${group}" has ended with its handler`;
+    throw new SeriatimError('CLOSED', `${problem}; await all work before the handler returns`);
+  }
+
+  /** Refuses all further use by the handler. */
+  end(): void {
+    this.#hasEnded = true;
+  }
+
+  finish(): FinishedStep {
+    this.end();
+    const stored = { state: this.#state, timerNames: this.#timerNames, timerSequences: this.#timerSequences };
+    const state = this.#hasChanged ? encodeStoredState(stored) : NO_STATE;
+    const clearsState = this.#hasChanged && state.length === 0;
+    return {
+      firstSequence: this.#first.sequence,
+      lastSequence: this.#lastSequence,
+      attempt: this.#first.attempt,
+      checksum: this.#checksum,
+      effects: { state, clearsState, emits: this.#emits, timers: this.#timers },
+      bytes: state.length + this.#bytes + FRAMING_BYTES * (1 + this.#emits.length + this.#timers.length),
+    };
+  }
+
+  #checkGroup(): void {
+    this.checkOpen();
+    if (this.#first.group === '')
+      throw new SeriatimError('INVALID_GROUP', 'a message without a group has no state and no timers');
+  }
+
+  #replace(state: Uint8Array): void {
+    this.#state = state;
+    this.#copy = undefined;
+    this.#hasChanged = true;
+  }
+
+  #reserve(sends: number, bytes: number): void {
+    const count = this.#emits.length + this.#timers.length + sends;
+    checkLimit('INVALID_ARGUMENT', count, 'emits and timer changes in one step', STEP_SENDS_MAX);
+    checkLimit('MESSAGE_TOO_LARGE', this.#bytes + bytes, 'bytes of messages in one step', STEP_BYTES_MAX);
+    this.#bytes += bytes;
+  }
+
+  /** Only the last change of each name is sent. */
+  #changeTimer({ name, afterMs = 0, atMs = 0 }: TimerInput, message: Buffer | null): void {
+    const earlier = this.#timers.find((one) => one.name === name);
+    this.#reserve(earlier ? 0 : 1, (message?.length ?? 0) - (earlier?.message?.length ?? 0));
+    const change = { group: '', name, afterMs, atMs, cancel: message === null, timersOnly: false, message };
+    this.#timers = [...this.#timers.filter((one) => one !== earlier), change];
+    this.#unlist(name);
+  }
+
+  #unlist(name: string): void {
+    const at = this.#timerNames.indexOf(name);
+    if (at < 0) return;
+    this.#timerNames = this.#timerNames.toSpliced(at, 1);
+    this.#timerSequences = this.#timerSequences.toSpliced(at, 1);
+    this.#hasChanged = true;
+  }
+}

@@ -1,0 +1,60 @@
+/** The messages that steps send, and the header that marks their timers. */
+import type { Buffer } from 'node:buffer';
+import {
+  encodeMessage,
+  type MessageContent,
+  messageSize,
+  STEP_HEADER,
+  TIMER_HEADER,
+  WireWriter,
+} from '@seriatim/protocol';
+import { headersProblem, isContent } from '../../contracts/message-input.ts';
+import { tracingChannel } from '../../contracts/tracing.ts';
+import type { DeliveredMessage } from '../delivery.ts';
+
+const emitChannel = tracingChannel('seriatim:emit');
+
+/**
+ * The sequence of the step that set this message's timer; null if no step of its subscription did.
+ * A step puts its header last, and the broker adds two. In any other place, the header is a copy.
+ */
+export function settingStep(message: DeliveredMessage): number | null {
+  const { headers, subscription } = message;
+  const mark = headers.at(-3);
+  if (mark?.name !== STEP_HEADER || headers.at(-2)?.name !== TIMER_HEADER || !message.timer) return null;
+  const [, name, sequence] = /^(.+):(\d+)$/.exec(mark.value.toString()) ?? [];
+  return name === subscription ? Number(sequence) : null;
+}
+
+/** With the copied headers of a timer, a new message would look like a stale timer. */
+export function unmarked(content: MessageContent): MessageContent {
+  const headers = content.headers?.filter(({ name }) => name !== STEP_HEADER);
+  return headers === undefined ? content : { ...content, headers };
+}
+
+/** Lets tracing tools put headers before those of the message, within the limits. */
+export function traced(content: MessageContent, bytesMax: number, headersMax: number): MessageContent {
+  if (!emitChannel.hasSubscribers) return content;
+  let result = content;
+  emitChannel.publish({
+    headers: content.headers?.map((one) => ({ ...one })) ?? [],
+    addHeaders(given) {
+      const own = result.headers ?? [];
+      const added = Object.entries(given)
+        .filter(([name, value]) => isContent(value) && !own.some((header) => header.name === name))
+        .map(([name, value]) => ({ name, value }));
+      const longer = { ...result, headers: [...added, ...own] };
+      const fits = longer.headers.length <= headersMax && messageSize(longer, 0) <= bytesMax;
+      if (fits && headersProblem(longer.headers) === null) result = longer;
+    },
+  });
+  return result;
+}
+
+/** A Message without the tag and length before it. */
+export function encoded(content: MessageContent, groupField: Uint8Array): Buffer {
+  const size = messageSize(content, groupField.length);
+  const writer = new WireWriter(size + 16);
+  encodeMessage(writer, content, groupField, size);
+  return writer.bytes.subarray(writer.length - size, writer.length);
+}

@@ -1,0 +1,45 @@
+/** What applications see of steps. */
+import type { Buffer } from 'node:buffer';
+import type { ConsumedMessage } from '../../contracts/consumed-message.ts';
+import type { OrderedMessage } from '../../contracts/message.ts';
+import type { Timer } from '../../contracts/timer.ts';
+import type { MessageOptions, TaskOptions } from '../consumer-config.ts';
+
+/**
+ * The effects of one run of a handler. If the handler returns, the broker records them in one
+ * commit with the acknowledgement. If it throws or loses its lease, none takes effect.
+ *
+ * Each method copies its arguments. It throws a {@link SeriatimError} and changes nothing if they
+ * are invalid or exceed a limit, or if the handler has ended.
+ */
+export interface Step {
+  /** A copy of the group's state, with this step's changes. Undefined: the group has none. */
+  readonly state: Buffer | undefined;
+  /** Replaces the group's state with 1 byte to 64 KiB. */
+  set(state: string | Uint8Array): void;
+  /** Removes the group's state. Its timers stay. */
+  clear(): void;
+  /**
+   * Sends a message to a topic that the subscription names in `emitsTo`. A step can have 1,024
+   * emits and timer changes, with 2 MiB together.
+   */
+  emit(topic: string, message: OrderedMessage): void;
+  /** Sets or replaces a timer of this group. A group can have 32, each with up to 2 KiB. */
+  setTimer(name: string, timer: Timer): void;
+  /** Cancels a timer. If a step has set it, the handler never gets it, even if it has fired. */
+  cancelTimer(name: string): void;
+}
+
+/** The `run` of a consumer with steps. See {@link Consumer.run}. */
+export interface RunsSteps<Message = ConsumedMessage, Effects = Step> {
+  /** Each task is one step. The message of a timer that a step has set comes alone. */
+  run<Handler extends (messages: [Message, ...Message[]], step: Effects) => unknown>(
+    handler: Handler,
+    options: TaskOptions,
+  ): Promise<void>;
+  /** Each message is one step. The handler acknowledges it by returning; `ack()` throws. */
+  run<Handler extends (message: Message, step: Effects) => unknown>(
+    handler: Handler,
+    options?: MessageOptions,
+  ): Promise<void>;
+}

@@ -1,0 +1,37 @@
+import type { OpenStep } from '@seriatim/client/internal';
+import { decodeMessage, type Effects, STEP_HEADER } from '@seriatim/protocol';
+
+/**
+ * Passes a worker's effects to the step of its task. Returns why they are invalid, or null. With a
+ * reason, the step might have some of the effects, so the task must fail.
+ */
+export function applyEffects(effects: Effects, step: OpenStep | null): string | null {
+  const { state, clearsState, emits, timers } = effects;
+  if (!clearsState && state.length + emits.length + timers.length === 0) return null;
+  if (step === null) return 'the subscription has no steps';
+  if (clearsState && state.length > 0) return 'state and clears_state are both set';
+  try {
+    if (clearsState) step.clear();
+    if (state.length > 0) step.set(state);
+    for (const { topic, message } of emits) {
+      if (message === null) return 'an emit has no message';
+      // `emit` removes that header.
+      if (message.includes(STEP_HEADER)) step.emit(topic, decodeMessage(message, 0, message.length));
+      else step.emitEncoded(topic, message);
+    }
+    for (const { name, cancel, afterMs, atMs, message } of timers) {
+      if (cancel && (message !== null || afterMs + atMs > 0)) return 'a cancel has a time or a message';
+      if (cancel) step.cancelTimer(name);
+      else if (message === null) return 'a timer has no message';
+      else {
+        const { group, ...content } = decodeMessage(message, 0, message.length);
+        if (group !== '') return "a timer's message has a message_group";
+        const time = atMs === 0 ? { after: afterMs } : { at: atMs, after: afterMs || undefined };
+        step.setTimer(name, { ...content, ...time });
+      }
+    }
+    return null;
+  } catch (error) {
+    return (error as Error).message;
+  }
+}
