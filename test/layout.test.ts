@@ -18,6 +18,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'control partition',
     'partition/admin',
     'partition/dispatch',
+    'partition/steps',
     'partition/append',
     'partition/sleep',
     'partition/read',

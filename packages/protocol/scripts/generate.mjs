@@ -23,11 +23,7 @@ const BYTES_ANSWERED = new Set(['Fetch']);
 /** The same for requests and responses. */
 const BYTES = new Set(['OrderedProduce', 'OrderedProduceStream', 'Produce', 'Consume', 'Work']);
 /** Produce requests, which the strict walker reads, and the frame around them. */
-const READ_BY_HAND = new Set([
-  'OrderedProduceRequest',
-  'ProduceRequest',
-  'OrderedProduceCall',
-]);
+const READ_BY_HAND = new Set(['OrderedProduceRequest', 'ProduceRequest', 'OrderedProduceCall']);
 /** Messages whose Message stays bytes. */
 const WITH_RAW_MESSAGE = new Set(['TimerChange', 'Emit']);
 /** Fields that a request got after its release. Programs that leave them out must still compile. */

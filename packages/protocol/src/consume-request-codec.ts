@@ -2,6 +2,7 @@ import type { Buffer } from 'node:buffer';
 import {
   type ConsumeOpen,
   type ConsumeRequest,
+  SETTLEMENT_KIND_ACK,
   SETTLEMENT_KIND_EXTEND,
   SETTLEMENT_KIND_NACK,
   SETTLEMENT_KIND_POSTPONE,
@@ -72,6 +73,10 @@ function checkSettlements(request: ConsumeRequest): void {
     settleMilliseconds,
   ]);
   if (request.settleGroupMessages.length > 0) parallel('settle', settleKinds, [request.settleGroupMessages]);
+  if (request.steps.length > 0)
+    parallel('steps and the ACK rows of settle', request.steps, [
+      settleKinds.filter((kind) => kind === SETTLEMENT_KIND_ACK),
+    ]);
   let reasons = 0;
   for (let row = 0; row < settleKinds.length; row++) {
     const kind = settleKinds[row] as number;

@@ -11,7 +11,7 @@ export type Fields<T> = {
     | (NonNullable<T[Name]> extends readonly (infer Item)[]
         ? Item extends number
           ? ArrayLike<number>
-          : readonly Fields<Item>[]
+          : readonly (Item extends Uint8Array ? Item : Fields<Item>)[]
         : Inner<T[Name]>)
     | undefined;
 };

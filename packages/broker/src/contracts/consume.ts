@@ -7,8 +7,8 @@
 import type { ErrorCode, RefusalError } from '@seriatim/protocol';
 import type { TopicId } from './cluster.ts';
 import type { KeptMessages, SubscriptionFigures } from './repair.ts';
-import type { SubscriptionId } from './subscription.ts';
 import type { CheckedStep, StepFigures } from './steps.ts';
+import type { SubscriptionId } from './subscription.ts';
 
 /**
  * Runs of one partition for one consumer, one row per run. The offsets and sequences of a run have

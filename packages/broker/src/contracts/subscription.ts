@@ -14,8 +14,8 @@ import type {
 import type { Offset, TopicId } from './cluster.ts';
 import type { PartitionMoves } from './move.ts';
 import type { GroupResult, PartitionPlan, PlannedGroup } from './repair.ts';
-import type { PartitionTraffic } from './traffic.ts';
 import type { PartitionSteps } from './steps.ts';
+import type { PartitionTraffic } from './traffic.ts';
 
 /** Assigned by the meta shard and never reused. */
 export type SubscriptionId = number & { readonly brand: 'SubscriptionId' };
@@ -133,7 +133,10 @@ export interface PartitionLagStatus extends Omit<PartitionLag, 'partition' | 'co
   readonly top: readonly Omit<GroupLag, 'partition'>[];
 }
 export interface GroupExplanation
-  extends Omit<ExplainGroupResponse, 'group' | 'partition' | 'headValue' | 'timers' | 'timersUnknown' | 'steps'> {
+  extends Omit<
+    ExplainGroupResponse,
+    'group' | 'partition' | 'headValue' | 'timers' | 'timersUnknown' | 'steps'
+  > {
   /** The head, without tag and length, if it has failed; otherwise empty. */
   readonly headMessage: Uint8Array;
 }

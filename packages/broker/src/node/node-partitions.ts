@@ -6,6 +6,7 @@ import type { DeadLetterWriter } from '../contracts/consume.ts';
 import type { PartitionMoves } from '../contracts/move.ts';
 import type { LocalPartitions, Partition } from '../contracts/partition.ts';
 import type { FoundGroups } from '../contracts/sleep.ts';
+import type { EmitBatch, PartitionSteps } from '../contracts/steps.ts';
 import type { ControlContext } from '../control/context.ts';
 import type { LocalReplica } from '../control/member/placement-watcher.ts';
 import type { MetaService } from '../control/service.ts';
@@ -18,6 +19,9 @@ import {
   type RecordSource,
   shardPrefix,
 } from '../partition/index.ts';
+
+/** Above all positions of an outbox. */
+const POSITION_MAX = 2 ** 52;
 
 /** What partitions need of the node's disk. */
 export interface PartitionStorage {
@@ -55,7 +59,8 @@ interface Context extends IndexOptions, Pick<ControlContext, 'clock' | 'state' |
     applied: number,
   ) => Promise<FoundGroups>;
   /** Asks another partition, wherever its leader is. */
-  readonly movesAt: (shard: ShardId) => PartitionMoves;
+  readonly movesAt: (shard: ShardId) => PartitionMoves & PartitionSteps;
+  readonly emit: (batch: EmitBatch) => void;
   readonly deadLetters: DeadLetterWriter;
 }
 
@@ -121,6 +126,12 @@ export class NodePartitions implements LocalPartitions {
       topic: wanted.topic.id,
       definitions: state,
       deadLetters,
+      emit: this.#context.emit,
+      forwardedTo: async (source, subscription, deadline) => {
+        if (state.shardOwner(source) === undefined) await catchUp(deadline);
+        if (state.shardOwner(source) === undefined) return POSITION_MAX;
+        return this.#context.movesAt(source).forwardedTo(subscription, deadline);
+      },
       catchUp,
       source: disk.sourceOf(shard),
       config: this.#config,
@@ -161,7 +172,7 @@ export class NodePartitions implements LocalPartitions {
     this.#open.set(shard, opened);
   }
 
-  #movesOf(topic: TopicId, partition: number): PartitionMoves {
+  #movesOf(topic: TopicId, partition: number): PartitionMoves & PartitionSteps {
     const { movesAt, state } = this.#context;
     const shard = state.topicById(topic)?.partitions[partition]?.shard;
     if (shard !== undefined) return movesAt(shard);

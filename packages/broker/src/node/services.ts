@@ -8,6 +8,7 @@ import { Quota } from '../access/quota.ts';
 import { Api } from '../api/api.ts';
 import type { ApiContext } from '../api/context.ts';
 import { DeadLetterProducer } from '../api/produce/dead-letters.ts';
+import { writeEmits } from '../api/produce/emits.ts';
 import { type BackupPorts, serveBackups } from '../backup/service.ts';
 import { MetaService, type MetaServiceOptions } from '../control/service.ts';
 import { LeaderAdministration, serveAdministration } from '../partition-calls/administration.ts';
@@ -61,6 +62,7 @@ export function openServices(foundation: Foundation): Services {
   const partitions: NodePartitions = new NodePartitions({
     ...foundation,
     deadLetters,
+    emit: (batch) => void writeEmits(context, batch),
     retentionMs: config.retentionCheckMilliseconds,
     timersPerSecondMax: config.timersPerSecondMax,
     removeRoutes: (...removal) => meta.removeRoutes(...removal),

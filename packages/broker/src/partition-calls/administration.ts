@@ -35,10 +35,14 @@ const METHOD_NUMBERS: Readonly<Record<Method, number>> = {
   stays: 17,
   discardStay: 18,
   parkedByName: 19,
+  storedState: 20,
+  stayState: 21,
+  groupOutbox: 22,
+  forwardedTo: 23,
 };
 const METHODS = Object.keys(METHOD_NUMBERS) as Method[];
 /** Names of fields that are bytes. */
-const BYTES: readonly string[] = ['replacement', 'records', 'headMessage'];
+const BYTES: readonly string[] = ['replacement', 'records', 'headMessage', 'stored'];
 
 /** A method of {@link PartitionAdministration}, and its arguments without the deadline. */
 interface MethodCall extends ShardRequest {

@@ -10,6 +10,8 @@
  * - u32 CRC-32, v length of the run in the body
  * - its timer changes, see {@link RUN_TIMERS} (since version 3)
  *
+ * In version 4, {@link FORWARDED} follows the runs.
+ *
  * An answer has u8 version and u8 type. A refusal (type 1) continues with u8 "not applied", text
  * code and text description. A receipt (type 0) continues with v time stamp and these lists, each
  * of which starts with its length as a varint:
@@ -26,6 +28,7 @@ import {
   type AppendAnswer,
   type AppendBatch,
   type AppendRefusal,
+  type ForwardedRuns,
   RUN_UNKNOWN,
   type RunError,
   type RunTimers,
@@ -46,6 +49,7 @@ import {
 const VERSION = 1;
 const VERSION_WITH_EXPECTATIONS = 2;
 const VERSION_WITH_TIMERS = 3;
+const VERSION_FORWARDED = 4;
 const RECEIPT = 0;
 const REFUSAL = 1;
 /** More runs cannot fit into a request. The limit stops a corrupt count from filling memory. */
@@ -60,11 +64,14 @@ export const RUN_TIMERS: Field<Omit<RunTimers, 'byLeader'> | null> = nullable(
   }),
 );
 
+const FORWARDED = record<ForwardedRuns>({ source: text, first: list(varint), last: list(varint) });
+
 /** Encodes a request in parts. The last part is the batch's own body, not a copy. */
 export function encodeAppendBatch(batch: AppendBatch): readonly Uint8Array[] {
   const writer = new ByteWriter(64 + batch.runs * 24);
-  const { expectedSequence, timers } = batch;
-  const version = timers ? VERSION_WITH_TIMERS : expectedSequence ? VERSION_WITH_EXPECTATIONS : VERSION;
+  const { expectedSequence, forwarded, timers } = batch;
+  const ofClient = timers ? VERSION_WITH_TIMERS : expectedSequence ? VERSION_WITH_EXPECTATIONS : VERSION;
+  const version = forwarded ? VERSION_FORWARDED : ofClient;
   writer.u8(version);
   writer.varint(batch.shard);
   writer.varint(batch.producerId);
@@ -83,18 +90,19 @@ export function encodeAppendBatch(batch: AppendBatch): readonly Uint8Array[] {
     if (version > VERSION) writer.varint(expectedSequence?.[run] ?? 0);
     writer.u32(batch.checksum[run] as number);
     writer.varint(end - start);
-    if (timers) RUN_TIMERS.write(writer, timers[run] ?? null);
+    if (version >= VERSION_WITH_TIMERS) RUN_TIMERS.write(writer, timers?.[run] ?? null);
     start = end;
   }
+  if (forwarded) FORWARDED.write(writer, forwarded);
   return [writer.view(), batch.body];
 }
 
 /** Decodes a batch. Its body is a view of `bytes`. Throws a DecodeError for malformed bytes. */
 export function decodeAppendBatch(bytes: Uint8Array): AppendBatch {
   const reader = new ByteReader(bytes);
-  const version = readVersion(reader, VERSION_WITH_TIMERS);
+  const version = readVersion(reader, VERSION_FORWARDED);
   const expecting = version > VERSION;
-  const timers: (RunTimers | null)[] | null = version === VERSION_WITH_TIMERS ? [] : null;
+  const timers: (RunTimers | null)[] | null = version >= VERSION_WITH_TIMERS ? [] : null;
   const shard = reader.varint() as ShardId;
   const producerId = reader.varint();
   const producerEpoch = reader.varint();
@@ -126,10 +134,11 @@ export function decodeAppendBatch(bytes: Uint8Array): AppendBatch {
     columns.groupEnd.push(nameEnd);
     columns.bodyEnd.push(start);
   }
+  const forwarded = version === VERSION_FORWARDED ? FORWARDED.read(reader) : undefined;
   if (reader.remaining !== start)
     throw new DecodeError(`the body has ${reader.remaining} bytes, but its runs have ${start}`);
   const batch = { shard, producerId, producerEpoch, runs, ...columns, body: reader.view(start) };
-  if (timers !== null) return { ...batch, expectedSequence, timers };
+  if (timers !== null) return { ...batch, expectedSequence, timers, forwarded };
   return expecting ? { ...batch, expectedSequence } : batch;
 }
 

@@ -49,6 +49,10 @@ import { stayOf } from './state/group-move.ts';
 import type { NodeServices, PartitionContext } from './state/partition-context.ts';
 import { PartitionState } from './state/partition-state.ts';
 import type { SleepRecord } from './state/sleep-command.ts';
+import { Outboxes } from './steps/outboxes.ts';
+import { StateCarrier } from './steps/state-carrier.ts';
+import { StepCleaner } from './steps/step-cleaner.ts';
+import { StepEntries } from './steps/step-entries.ts';
 
 /** What a partition's replica is made of. */
 export interface PartitionOptions extends NodeServices {
@@ -97,6 +101,8 @@ class LocalPartition implements OpenPartition {
   readonly #remover: RouteRemover;
   readonly #routes: NodeServices['routes'];
   readonly #retention: RetentionCheck;
+  readonly #outboxes: Outboxes;
+  readonly #cleaner: StepCleaner;
   #shard: Shard | null = null;
   #leadership: Leadership | null = null;
   #cancelRetention: () => void = () => {};
@@ -119,12 +125,29 @@ class LocalPartition implements OpenPartition {
       read: (done) => this.shard.read(done),
       leadsForSure: () => this.shard.leadsForSure(),
     };
-    const context = { ...options, state, shard, limits, log: this.#log };
+    const entries = new StepEntries(source);
+    const outboxes = new Outboxes({
+      ...options,
+      state,
+      shard,
+      entries,
+      confirm: () => this.#subscriptions.confirm(),
+    });
+    const context = {
+      ...options,
+      state,
+      shard,
+      shardId: options.shard,
+      limits,
+      log: this.#log,
+      entries,
+      outboxes,
+    };
 
     const remover = new RouteRemover(context);
     const onOldRoutes = (routes: readonly OldRoute[]): void => void remover.remove(routes);
     const leader = new PartitionLeader({ ...context, onOldRoutes });
-    const sleeping = new SleepingGroups({ ...context, shardId: options.shard });
+    const sleeping = new SleepingGroups(context);
     const sleep = new GroupSleep({ ...context, leader, sleeping, onWoken: () => this.#idleGroups.check() });
     const unusedRoutes = new UnusedRoutes({ ...context, leader, onOldRoutes });
     // A first message by such a route may be in the log behind the producer's fence.
@@ -138,7 +161,10 @@ class LocalPartition implements OpenPartition {
       keptFor: (subscription) => this.#retention.keptFor(subscription),
     });
     const inUse = (group: number): boolean =>
-      subscriptions.uses(group) || state.timers.has(group) || leader.timers.isChanging(group);
+      subscriptions.uses(group) ||
+      state.timers.has(group) ||
+      leader.timers.isChanging(group) ||
+      state.steps.keeps(group);
     const goesBack = (): boolean => this.administration.goesBack;
     this.#leader = leader;
     this.#subscriptions = subscriptions;
@@ -160,7 +186,15 @@ class LocalPartition implements OpenPartition {
     this.#firing = new TimerFiring({ ...context, leader });
     const confirm = (deadline: number): Promise<Offset> => this.confirmedHighWatermark(deadline);
     this.timers = new TimerAdministration({ clock, state, leader, confirm });
-    this.#retention = new RetentionCheck({ ...context, source, subscriptions, goesBack });
+    this.#retention = new RetentionCheck({
+      ...context,
+      source,
+      subscriptions,
+      goesBack,
+      carrier: new StateCarrier(context),
+    });
+    this.#outboxes = outboxes;
+    this.#cleaner = new StepCleaner({ ...context, inUse: (group) => subscriptions.uses(group) });
     this.#listen(source);
   }
 
@@ -172,6 +206,7 @@ class LocalPartition implements OpenPartition {
         this.#idleGroups.check();
       },
       timersChanged: () => this.#firing.check(),
+      forwarded: () => this.#subscriptions.wakeSteps(),
       sealed: () => this.#waiters.wakeAll(),
       repositioned: (subscription) => this.#subscriptions.repositioned(subscription as SubscriptionId),
       forgotten: (groups) => this.#subscriptions.forgotten(groups),
@@ -307,6 +342,7 @@ class LocalPartition implements OpenPartition {
     this.#cancelRetention();
     this.#expiry.stop();
     this.#firing.stop();
+    this.#outboxes.close();
     this.#idleGroups.stop();
     this.#remover.stop();
     this.#sleeping.close();
@@ -320,6 +356,8 @@ class LocalPartition implements OpenPartition {
     if (this.#closed) return;
     this.#cancelRetention = this.#clock.after(this.#config.retentionIntervalMilliseconds, () => {
       void this.#retention.run();
+      if (this.#subscriptions.leads) void this.#cleaner.round();
+      this.#subscriptions.wakeSteps();
       this.#sleeping.prepare();
       this.#scheduleRetention();
     });

@@ -29,5 +29,7 @@ export function encodeStoredState(stored: StoredState): Buffer {
 /** The state is a view of `bytes`. Throws a RangeError for invalid bytes. */
 export const decodeStoredState = (bytes: Uint8Array): StoredState =>
   readStoredState(
-    new WireReader(Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)),
+    new WireReader(
+      Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length),
+    ),
   );

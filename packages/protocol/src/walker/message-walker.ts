@@ -11,7 +11,7 @@ import { type Buffer, isUtf8 } from 'node:buffer';
 import type { TimerChange } from '../generated/api.ts';
 import { DEFAULT_LIMITS, type ProduceLimits } from '../limits.ts';
 import { TIMER_HEADERS_MAX } from '../timers.ts';
-import { walkTimer } from './timer-walker.ts';
+import { checkTimerValues, walkTimer } from './timer-walker.ts';
 import { WalkCursor } from './walk-cursor.ts';
 
 export { type WalkDetails, WalkError } from './walk-cursor.ts';
@@ -184,6 +184,26 @@ export class MessageWalker {
       } else throw at.unexpected(start, PRODUCE_FIELDS);
     }
     return { ...this.#finish(bytes), topic, partition };
+  }
+
+  /** Checks one Message without tag and length, and returns its group. Throws a WalkError. */
+  groupOf(message: Buffer): string {
+    this.#begin(message, true);
+    this.#at.messageIndex = 0;
+    const limit = this.#limits.messageBytesMax;
+    if (message.length > limit)
+      throw this.#at.fail('too many bytes', message.length, limit, 'MESSAGE_TOO_LARGE');
+    this.#message(message, 0, 0, message.length);
+    return message.toString('utf8', this.#rows[2], this.#rows[3]);
+  }
+
+  /** Checks a timer change that is already decoded. Throws a WalkError. */
+  checkTimer(change: TimerChange): void {
+    const { message } = change;
+    if (message !== null) this.#begin(message, false);
+    this.#at.timerIndex = 0;
+    checkTimerValues(this.#at, change);
+    if (message !== null) this.#message(message, 0, 0, message.length);
   }
 
   #begin(bytes: Buffer, groupWanted: boolean): void {

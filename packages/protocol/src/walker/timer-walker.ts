@@ -43,7 +43,7 @@ export function walkTimer(at: WalkCursor, checkMessage: (from: number, end: numb
     seen = at.once(seen, 1 << (tag >> 3), `${tag >> 3}`);
   }
   if (at.position > end) throw at.fail('a field runs over the end of its timer');
-  checkValues(at, change);
+  checkTimerValues(at, change);
   return change;
 }
 
@@ -53,7 +53,10 @@ function endOfField(at: WalkCursor, endMax: number): number {
   return at.position + length;
 }
 
-function checkValues(at: WalkCursor, { name, afterMs, atMs, cancel, message }: TimerChange): void {
+export function checkTimerValues(
+  at: WalkCursor,
+  { name, afterMs, atMs, cancel, message }: TimerChange,
+): void {
   const nameBytes = Buffer.byteLength(name);
   const bytes = message?.length ?? 0;
   if (nameBytes === 0) throw at.fail('the name is empty; it needs 1 byte or more');

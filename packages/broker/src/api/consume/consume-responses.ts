@@ -64,6 +64,8 @@ export class ConsumeResponses {
       runTokenCounters: delivery.runTokenCounters,
       suspectRuns: delivery.suspectRuns,
       quietRuns: delivery.quietRuns,
+      stateRuns: delivery.stateRuns,
+      states: delivery.states,
       generation: delivery.generation + generationOffset,
       tokenEpoch: delivery.tokenEpoch,
       leaseMilliseconds: delivery.leaseMilliseconds,
@@ -129,9 +131,9 @@ export function consumeEvent(
       return { kind: CONSUME_EVENT_KIND_HELD, partition, group, routeEpoch, tokenEpoch, tokenCounter };
     }
     case 'lease-lost': {
-      const { group, routeEpoch, tokenEpoch, tokenCounter, reason } = event;
+      const { group, routeEpoch, tokenEpoch, tokenCounter, reason, stepProblem = '' } = event;
       const kind = CONSUME_EVENT_KIND_LEASE_LOST;
-      return { kind, partition, group, routeEpoch, tokenEpoch, tokenCounter, code: reason };
+      return { kind, partition, group, routeEpoch, tokenEpoch, tokenCounter, code: reason, stepProblem };
     }
     case 'begun': {
       const { group, routeEpoch, tokenEpoch, tokenCounter } = event;

@@ -9,6 +9,7 @@ import {
   type ErrorCode,
   hasSettleReason,
   RefusalError,
+  SETTLEMENT_KIND_ACK,
   SETTLEMENT_KIND_POSTPONE,
   TOPIC_NAME,
 } from '@seriatim/protocol';
@@ -22,6 +23,7 @@ import { ConsumeCredit } from './consume-credit.ts';
 import { leasesToResume } from './consume-open.ts';
 import { ConsumeResponses, type ConsumeWire, consumeEvent, type LeaderHint } from './consume-responses.ts';
 import { type ConsumerStream, PartitionConsumer } from './partition-consumer.ts';
+import { StepChecker } from './step-checker.ts';
 
 /**
  * How often a stream looks for new partitions on this node, and checks that its subscription still
@@ -58,6 +60,8 @@ export class ConsumeSession implements ConsumerStream {
   readonly #responses: ConsumeResponses;
   readonly #consumers = new Map<number, PartitionConsumer>();
   #opened: { readonly identity: ConsumerIdentity; readonly topic: TopicId } | null = null;
+  /** Null for a subscription without steps. */
+  #steps: StepChecker | null = null;
   /** Partitions of the topic that the consumer knows, or was told of by this stream. */
   #knownPartitions = 0;
   #leases = new Map<number, ResumedLease[]>();
@@ -202,6 +206,13 @@ export class ConsumeSession implements ConsumerStream {
       const message = `subscription "${subscription.name}" is being changed; try again`;
       throw new RefusalError('SUBSCRIPTION_NOT_READY', message);
     }
+    if (open.steps !== Boolean(subscription.steps)) {
+      const advice = open.steps
+        ? 'has no steps; create one with steps'
+        : 'has steps, so its consumers need the option "steps"';
+      throw new RefusalError('INVALID_SUBSCRIPTION', `subscription "${subscription.name}" ${advice}`);
+    }
+    if (open.steps) this.#steps = new StepChecker(this.#context, subscription.id);
     checkName('consumer', open.consumer, TOPIC_NAME, '1 to 128 of [A-Za-z0-9._-]');
     checkName('session', open.session, /^[A-Za-z0-9-]{8,64}$/, '8 to 64 of [A-Za-z0-9-]');
     const { consumer, session, announces, exactBytes, groupMessagesMax } = open;
@@ -290,11 +301,15 @@ export class ConsumeSession implements ConsumerStream {
     const { settleKinds: kinds } = request;
     if (kinds.length === 0) return;
     this.#counters.settlements += kinds.length;
+    if (this.#steps === null && request.steps.length > 0)
+      throw new RefusalError('INVALID_REQUEST', 'ConsumeRequest: the stream was opened without steps');
     let reasons = 0;
+    let steps = 0;
     for (let row = 0; row < kinds.length; row++) {
       const kind = kinds[row] as number;
       const partition = request.settlePartitions[row] as number;
       const reason = hasSettleReason(kind) ? (request.settleReasons[reasons++] ?? '') : null;
+      const step = kind === SETTLEMENT_KIND_ACK ? this.#steps?.check(request.steps[steps++]) : undefined;
       const consumer = this.#consumers.get(partition);
       if (consumer === undefined || !consumer.isAttached) {
         this.#responses.answers.refuseNext('NOT_LEADER');
@@ -313,6 +328,7 @@ export class ConsumeSession implements ConsumerStream {
         request.settleMilliseconds[row] as number,
         request.settleGroupMessages[row] ?? 0,
         reason,
+        step,
       );
     }
     for (const consumer of this.#consumers.values()) consumer.flush();

@@ -11,6 +11,7 @@ import type {
   SettlementColumns,
 } from '../../contracts/consume.ts';
 import type { Partition } from '../../contracts/partition.ts';
+import type { CheckedStep } from '../../contracts/steps.ts';
 import type { ConsumeCredit, CreditTaker } from './consume-credit.ts';
 
 /** The stream of a {@link PartitionConsumer}, which hears what happens at the partition. */
@@ -49,6 +50,7 @@ export class PartitionConsumer implements ConsumerSink, CreditTaker {
     milliseconds: [] as number[],
     groupMessages: [] as number[],
     reasons: [] as string[],
+    steps: [] as CheckedStep[],
   } satisfies SettlementColumns;
   /**
    * Leases to resume here, from the stream's first request; null if the stream was opened before
@@ -140,6 +142,7 @@ export class PartitionConsumer implements ConsumerSink, CreditTaker {
     milliseconds: number,
     groupMessages: number,
     reason: string | null,
+    step: CheckedStep | undefined,
   ): void {
     const rows = this.#rows;
     rows.rows++;
@@ -151,6 +154,7 @@ export class PartitionConsumer implements ConsumerSink, CreditTaker {
     rows.milliseconds.push(milliseconds);
     rows.groupMessages.push(groupMessages);
     if (reason !== null) rows.reasons.push(reason);
+    if (step !== undefined) rows.steps.push(step);
   }
 
   /** Hands the gathered rows to the partition. */
@@ -168,6 +172,7 @@ export class PartitionConsumer implements ConsumerSink, CreditTaker {
       rows.milliseconds,
       rows.groupMessages,
       rows.reasons,
+      rows.steps,
     ]) {
       column.length = 0;
     }

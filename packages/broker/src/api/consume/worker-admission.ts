@@ -23,5 +23,5 @@ export async function admitWorker(context: ApiContext, open: WorkOpen): Promise<
   };
   const found = await confirmAbsence(find, () => catchUp(clock.now() + CATCH_UP_MILLISECONDS));
   const leaseMilliseconds = (): number => (state.subscriptionById(found.id) ?? found).leaseMilliseconds;
-  return { steps: found.steps, leaseMilliseconds };
+  return { steps: found.steps === true, leaseMilliseconds };
 }

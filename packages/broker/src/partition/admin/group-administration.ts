@@ -14,6 +14,7 @@ import type {
   SubscriptionGeneration,
 } from '../../contracts/move.ts';
 import type { GroupResult, PartitionPlan, PlannedGroup } from '../../contracts/repair.ts';
+import type { GroupOutbox, StayState } from '../../contracts/steps.ts';
 import {
   type ActionRecord,
   type Actor,
@@ -50,6 +51,8 @@ import {
 } from '../state/group-move.ts';
 import { encodePosition } from '../state/subscription-command.ts';
 import { FLAG_PARKED, FLAG_PAUSED } from '../state/subscription-rows.ts';
+import { committedState, type MovedStatesOptions, stayState } from '../steps/moved-states.ts';
+import type { Outboxes } from '../steps/outboxes.ts';
 import { FirstItems } from './first-items.ts';
 import { explain } from './group-explanation.ts';
 import { GroupOperator } from './group-operator.ts';
@@ -66,7 +69,9 @@ const QUICK_RECORDS_MAX = 4_096;
 /** What administration needs. */
 export interface GroupAdministrationOptions
   extends Pick<SubscriptionsContext, 'limits' | 'log' | 'partition' | 'shard' | 'sleep'>,
-    LaterStaysOptions {
+    LaterStaysOptions,
+    MovedStatesOptions {
+  readonly outboxes: Outboxes;
   readonly subscriptions: PartitionSubscriptions;
   readonly leader: Pick<PartitionLeader, 'changeGroups'>;
 }
@@ -112,7 +117,7 @@ export class GroupAdministration implements PartitionAdministration {
       const time = clock.wallTime();
       // What lies before the start counts as done.
       const position = { type, time, subscription, generation, operation, floor, done: floor };
-      const command = encodePosition(position);
+      const command = encodePosition({ ...position, clearsState: step.start.clearsState });
       await proposed((settle) => this.#options.shard.propose(command, settle));
       const after = state.subscriptions.get(subscription);
       return pinned(after?.generation ?? generation, after?.start ?? floor);
@@ -280,7 +285,7 @@ export class GroupAdministration implements PartitionAdministration {
     deadline: number,
   ): Promise<readonly Remainder[]> {
     return this.#by(deadline, async () => {
-      const { clock, state, subscriptions } = this.#options;
+      const { clock, outboxes, state, subscriptions } = this.#options;
       const inUse = (group: number): boolean => subscriptions.uses(group);
       const dispatcher = subscription === null ? undefined : subscriptions.dispatcher(subscription.id);
       // A pause or a rewind that is not committed yet must hold the group back too.
@@ -288,7 +293,7 @@ export class GroupAdministration implements PartitionAdministration {
         dispatcher !== undefined &&
         this.#operator.isActing(dispatcher, groupAt(state, Buffer.from(group, 'utf8'), routeEpoch) + 1);
       return groups.map((route) =>
-        isActedOn(route) ? 'unsettled' : remainderOf({ clock, state, inUse }, subscription, route),
+        isActedOn(route) ? 'unsettled' : remainderOf({ clock, state, inUse, outboxes }, subscription, route),
       );
     });
   }
@@ -307,6 +312,32 @@ export class GroupAdministration implements PartitionAdministration {
     return this.#by(deadline, () =>
       this.#operator.discardStay(this.#dispatcher(id), generation, route, actor),
     );
+  }
+
+  storedState(subscription: SubscriptionId, name: string, deadline: number): Promise<{ stored: Uint8Array }> {
+    return this.#by(deadline, async () => {
+      const { state } = this.#options;
+      const group = groupNumbers(state, name).at(-1) ?? -1;
+      if (state.former.has(group)) throw new RefusalError('STALE_ROUTE', 'the group moves; try again');
+      return { stored: await committedState(this.#options, subscription, group, deadline) };
+    });
+  }
+
+  stayState(
+    subscription: number,
+    group: string,
+    exceptEpoch: number,
+    deadline: number,
+  ): Promise<StayState | null> {
+    return this.#by(deadline, () => stayState(this.#options, subscription, group, exceptEpoch));
+  }
+
+  groupOutbox(subscription: number, group: string, deadline: number): Promise<GroupOutbox> {
+    return this.#by(deadline, async () => this.#options.outboxes.describe(subscription, group));
+  }
+
+  forwardedTo(subscription: number, deadline: number): Promise<number> {
+    return this.#by(deadline, async () => this.#options.state.steps.forwardedTo(subscription));
   }
 
   traffic(groupsMax: number, deadline: number): Promise<PartitionTraffic> {

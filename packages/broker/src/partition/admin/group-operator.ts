@@ -6,6 +6,7 @@ import type { SubscriptionsContext } from '../dispatch/dispatch-context.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import type { Head } from '../read/log-reader.ts';
 import { groupAt } from '../state/former-groups.ts';
+import { NO_STATE } from '../state/steps/step-command.ts';
 import { ACTION_NAMES, encodeAction } from '../state/subscription-command.ts';
 import {
   FLAG_PAUSED,
@@ -200,6 +201,9 @@ export class GroupOperator {
     const { applied, progress } = dispatcher;
     const { id: subscription, generation } = applied;
     progress.flushAll();
+    // The action's row would settle these steps without their effects.
+    if (progress.effects.hasUnproposed(key))
+      throw new RefusalError('OVERLOADED', "the group's last steps are not stored yet; try again");
     const { floor, done, lost } = progress.totalsTold;
     // After the other resolutions, the group counts its removed messages when it reads on.
     const removed = action.type === 'discard' ? Math.min(outcome.settled, removedOf(operation, before)) : 0;
@@ -218,7 +222,10 @@ export class GroupOperator {
     const about = { time, subscription, generation, headBefore: before.settled + 1 };
     const command = encodeAction({ ...about, action: number, who, why, replacement }, totals, rows, key);
     const { shard } = this.#options;
-    const committed = proposed((settle) => shard.propose(command, settle));
+    const stored = type === 'set-state' ? action.stored : type === 'rewind' && action.clearsState && NO_STATE;
+    const committed = proposed((settle) =>
+      stored ? progress.effects.proposeAction(command, key, stored, settle) : shard.propose(command, settle),
+    );
     // Raft accepted the command. Update the leader's memory now, because later commands follow this
     // one in the log.
     if (!failed && reason === '') progress.rows.details.delete(key);

@@ -45,7 +45,7 @@ export interface Operation {
   ungrouped: Ungrouped | null;
 }
 
-/** Retry, skip, replace or discard. */
+/** An action on a parked group: retry, skip, replace, discard or set-state. */
 export function isResolution(action: GroupAction): boolean {
   return action.type !== 'pause' && action.type !== 'resume' && action.type !== 'rewind';
 }
@@ -97,7 +97,7 @@ export function outcomeOf(operation: Operation, before: Row): Outcome {
 }
 
 /**
- * Retry, skip, replace or discard. The group must be parked, and its head must be the one that the
+ * See {@link isResolution}. The group must be parked, and its head must be the one that the
  * operator saw.
  */
 function resolution(
@@ -108,7 +108,7 @@ function resolution(
   if ((before.flags & FLAG_PARKED) === 0) {
     throw new RefusalError(
       'GROUP_NOT_PARKED',
-      'only a parked group can be resolved, and this one is not parked',
+      `only a parked group can ${action.type === 'set-state' ? 'get another state' : 'be resolved'}, and this one is not parked`,
     );
   }
   const head = operation.seen?.head ?? null;
@@ -123,6 +123,8 @@ function resolution(
   const isGone = isHeadGone(operation.key, before, head, operation.dispatcher.state.lowWatermark);
   const retried = { row: { ...before, ...again, flags }, settled: 0, reopened: 0 };
   switch (action.type) {
+    case 'set-state':
+      return { ...retried, row: before };
     case 'retry':
       return retried;
     case 'replace':

@@ -6,16 +6,18 @@ import type { PartitionContext } from '../state/partition-context.ts';
 import type { PartitionState } from '../state/partition-state.ts';
 import type { SubscriptionProgress } from '../state/subscription-progress.ts';
 import { FLAG_BEHIND, FLAGS_BLOCKING } from '../state/subscription-rows.ts';
+import type { Outboxes } from '../steps/outboxes.ts';
 
 /** What the answer depends on. */
 export interface RemainderOptions extends Pick<PartitionContext, 'clock' | 'state'> {
   /** True while a consumer or an operator works on a group. */
   readonly inUse: (group: number) => boolean;
+  readonly outboxes: Pick<Outboxes, 'hasUnsent'>;
 }
 
 /** Says what is left here of a group that moved away. See {@link PartitionMoves.remainders}. */
 export function remainderOf(
-  { clock, state, inUse }: RemainderOptions,
+  { clock, state, inUse, outboxes }: RemainderOptions,
   subscription: Parameters<PartitionMoves['remainders']>[0],
   { group: name, routeEpoch }: GroupRoute,
 ): Remainder {
@@ -25,6 +27,9 @@ export function remainderOf(
     return hasWaited(clock, state.subscriptions.get(id), group, waitedSince) ? 'unsettled' : 'settled';
   }
   if (group < 0) return 'nothing';
+  // The group must not end while its state is here, and its later emits must not overtake these.
+  if (subscription === null ? state.steps.keeps(group) : outboxes.hasUnsent(subscription.id, group))
+    return 'unsettled';
   const last = state.records.lastOffset(group);
   if (last < state.lowWatermark && !inUse(group)) return 'nothing';
   const progress = subscription === null ? undefined : state.subscriptions.get(subscription.id);

@@ -12,6 +12,8 @@ export class AppendBuilder {
   readonly #names = new ByteWriter(1024);
   readonly #rows = new ByteWriter(4096);
   readonly #timers = new ByteWriter(64);
+  readonly #marks = new ByteWriter(64);
+  #source = '';
   readonly #head = new ByteWriter(64);
   #producerCount = 0;
   #nameCount = 0;
@@ -35,6 +37,8 @@ export class AppendBuilder {
     this.#names.reset();
     this.#rows.reset();
     this.#timers.reset();
+    this.#marks.reset();
+    this.#source = '';
     this.#head.reset();
     this.#producerCount = 0;
     this.#nameCount = 0;
@@ -93,6 +97,14 @@ export class AppendBuilder {
     writeTimers(this.#timers.varint(this.#runs).varint(placeholders), changes);
   }
 
+  /** Adds the mark that the next run gives its group. */
+  mark(source: string, position: number): void {
+    if (source === this.#source) this.#marks.varint(this.#runs * 2);
+    else this.#marks.varint(this.#runs * 2 + 1).string(source);
+    this.#marks.varint(position);
+    this.#source = source;
+  }
+
   /** Adds the bytes of one or more runs. {@link finish} copies them. */
   body(bytes: Uint8Array): void {
     this.#bodies.push(bytes);
@@ -111,6 +123,7 @@ export class AppendBuilder {
     head.raw(this.#names.view());
     head.varint(this.#runs);
     if (this.#timers.length > 0) this.#rows.raw(this.#timers.view());
+    if (this.#marks.length > 0) this.#rows.varint(this.#runs).raw(this.#marks.view());
     const bodyStart = 6 + head.length + this.#rows.length;
     // Don't use Node's shared pool: caches may keep the entry for long, and it would keep a whole
     // pool slab in memory.

@@ -159,6 +159,7 @@ export class EntryPlanner {
     this.#pending.clear();
     this.#timers.rollBack(0);
     this.#fences.clear();
+    this.#checker.sources.clear();
     this.#checker.closing.clear();
     this.#checker.closingNames.clear();
     this.#arriving.clear();
@@ -237,6 +238,8 @@ export class EntryPlanner {
       const timers = batch.timers?.[run] ?? null;
       const timersOnly = timers?.timersOnly === true;
       let verdict = checker.check(batch, run, this.#nextGroup);
+      if (verdict === VERDICT_TAKE && batch.forwarded !== undefined)
+        verdict = checker.checkMark(batch.forwarded, run);
       if (verdict === VERDICT_TAKE && timers !== null)
         verdict = this.#takeTimers(timers, batch.count[run] as number);
       if (verdict !== VERDICT_TAKE || timersOnly) {
@@ -292,7 +295,9 @@ export class EntryPlanner {
     }
     if (checker.isNew) this.#declare(pending, run);
     const routeEpoch = batch.routeEpoch[run] as number;
-    const sequence = batch.producerSequence[run] as number;
+    const { forwarded } = batch;
+    const sequence = (forwarded?.last ?? batch.producerSequence)[run] as number;
+    if (forwarded !== undefined) this.#builder.mark(forwarded.source, sequence);
     const first = checker.lastSequence + 1;
     if (count === 0) pending.store(0, 0);
     else pending.store(offset, first);
@@ -301,7 +306,7 @@ export class EntryPlanner {
       group,
       routeEpoch,
       checker.lastSequence + count,
-      batch.producerId,
+      forwarded === undefined ? batch.producerId : checker.writerOf(forwarded.source),
       batch.producerEpoch,
       sequence,
       sent,

@@ -40,7 +40,7 @@ export interface GroupExpiryOptions extends Pick<PartitionContext, Shared | Rout
   readonly remover: RouteRemover;
   readonly idleGroups: Pick<IdleGroups, 'check' | 'round'>;
   readonly unusedRoutes: Pick<UnusedRoutes, 'search'>;
-  /** True while a consumer or an operator works on a group, or while it has timers. */
+  /** True while a consumer or an operator works on a group, or timers or steps keep it. */
   readonly inUse: (group: number) => boolean;
 }
 

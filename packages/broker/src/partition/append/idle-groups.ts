@@ -34,7 +34,7 @@ export interface IdleGroupsOptions extends Pick<PartitionContext, Shared | Routi
   readonly leader: Pick<PartitionLeader, 'isClosing' | 'leads'>;
   readonly sleep: GroupSleep;
   readonly remover: Pick<RouteRemover, 'remove'>;
-  /** True while a consumer or an operator works on a group, or while it has timers. */
+  /** True while a consumer or an operator works on a group, or timers or steps keep it. */
   readonly inUse: GroupTest;
 }
 

@@ -1,5 +1,5 @@
 import type { ErrorCode } from '@seriatim/protocol';
-import type { AppendBatch } from '../../contracts/cluster.ts';
+import type { AppendBatch, ForwardedRuns } from '../../contracts/cluster.ts';
 import { NO_GROUP } from '../state/append-header.ts';
 import { nameKey } from '../state/former-groups.ts';
 import type { PartitionState } from '../state/partition-state.ts';
@@ -60,6 +60,8 @@ export class RunChecker {
   readonly closingNames: Map<string, number> = new Map();
   /** The run's route may belong to a group that ended or sleeps here. It must be removed. */
   isForgotten = false;
+  /** See {@link writerOf}. */
+  readonly sources: Map<string, number> = new Map();
   readonly #state: PartitionState;
   readonly #pending: PendingRuns;
   readonly #fences: WriterFences;
@@ -108,6 +110,22 @@ export class RunChecker {
     if (batch.producerId === 0) return VERDICT_TAKE;
     const verdict = this.#checkWriter(batch, run, newest, routeEpoch);
     return verdict === VERDICT_TAKE ? this.#checkExpectation(batch, run) : verdict;
+  }
+
+  /** Checks a run from an outbox against its group's mark, after {@link check} has accepted it. */
+  checkMark({ source, first }: ForwardedRuns, run: number): number {
+    const id = this.#pending.ofProducer(this.#pending.newest(this.group), this.writerOf(source));
+    const mark = id >= 0 ? this.#pending.sequence(id) : this.#state.steps.marks.of(source, this.group);
+    if ((first[run] as number) > mark) return VERDICT_TAKE;
+    this.refuse('SEQUENCE_CONFLICT', 'already stored');
+    this.currentSequence = mark;
+    return VERDICT_REFUSE;
+  }
+
+  /** A source's runs in flight have this negative producer id, and their mark as the sequence. */
+  writerOf(source: string): number {
+    if (!this.sources.has(source)) this.sources.set(source, -1 - this.sources.size);
+    return this.sources.get(source) as number;
   }
 
   #checkNew(batch: AppendBatch, run: number, routeEpoch: number, nextGroup: number): number {

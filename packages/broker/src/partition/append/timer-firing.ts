@@ -45,6 +45,7 @@ export class TimerFiring {
 
   /** Call it when timers or the leadership have changed. */
   check(): void {
+    if (!this.#options.leader.leads) this.#knowsSettings = false;
     if (this.#phase === 'idle' && this.#hasWork) void this.#run();
     else if (this.#options.state.timers.firstDue < this.#awaited) this.#waiters.wake();
   }
@@ -85,7 +86,7 @@ export class TimerFiring {
     if (this.#phase === 'running') this.#phase = 'idle';
   }
 
-  /** A node that has just started may not know yet that an operator holds the timers. */
+  /** A new leader may not know yet that an operator holds the timers. */
   async #catchUp(): Promise<number> {
     try {
       await this.#options.catchUp(this.#options.clock.now() + ANSWER_MILLISECONDS);

@@ -1,5 +1,5 @@
 import type { Clock } from '@seriatim/multiraft';
-import { type ErrorCode, hasSettleReason, type RefusalError } from '@seriatim/protocol';
+import { type ErrorCode, hasSettleReason, type RefusalError, SETTLEMENT_KIND_ACK } from '@seriatim/protocol';
 import type {
   Attachment,
   ConsumerIdentity,
@@ -39,6 +39,7 @@ export class ConsumerAttachment extends LeaseHolder implements Attachment {
     milliseconds: 0,
     groupMessages: 0,
     reason: '',
+    step: undefined,
   };
   #deferred: Settlement[] = [];
   /**
@@ -83,6 +84,7 @@ export class ConsumerAttachment extends LeaseHolder implements Attachment {
     this.stalled = false;
     const settlement = this.#settlement;
     let reasonAt = 0;
+    let stepAt = 0;
     for (let at = 0; at < columns.rows; at++) {
       const kind = columns.kinds[at] as number;
       settlement.number = columns.numbers[at] as number;
@@ -93,8 +95,11 @@ export class ConsumerAttachment extends LeaseHolder implements Attachment {
       settlement.milliseconds = columns.milliseconds[at] as number;
       settlement.groupMessages = columns.groupMessages?.[at] ?? 0;
       settlement.reason = hasSettleReason(kind) ? (columns.reasons[reasonAt++] ?? '') : '';
+      settlement.step =
+        kind === SETTLEMENT_KIND_ACK && columns.steps?.length ? columns.steps[stepAt++] : undefined;
       this.#take(settlement);
     }
+    settlement.step = undefined;
     this.dispatcher.handled(this);
   }
 

@@ -85,6 +85,13 @@ export class DeliveryBuilder {
     this.bytesLeft -= end - start;
   }
 
+  /** Adds the state of the next run's group. */
+  addState(stored: Uint8Array): void {
+    this.#draft.stateRuns.push(this.#draft.runLengths.length);
+    this.#draft.states.push(stored);
+    this.bytesLeft -= stored.length;
+  }
+
   /** Marks all runs that were added so far as runs of quiet groups. */
   markQuiet(): void {
     this.#draft.quietRuns = this.#draft.runLengths.length;
@@ -114,6 +121,8 @@ function emptyDelivery(): Draft {
     runTokenCounters: [],
     suspectRuns: [],
     quietRuns: 0,
+    stateRuns: [],
+    states: [],
     generation: 0,
     tokenEpoch: 0,
     leaseMilliseconds: 0,

@@ -4,6 +4,7 @@ import type { LogReader } from '../read/log-reader.ts';
 import type { SleepingGroups } from '../sleep/sleeping-groups.ts';
 import type { PartitionContext } from '../state/partition-context.ts';
 import type { SubscriptionProgress } from '../state/subscription-progress.ts';
+import type { StepEntries } from '../steps/step-entries.ts';
 import type { OffsetWindow } from './collections/offset-window.ts';
 import type { RunPool } from './collections/run-pool.ts';
 import type { SubscriptionLimits } from './limits.ts';
@@ -12,9 +13,11 @@ import type { SubscriptionLimits } from './limits.ts';
 export interface SubscriptionsContext
   extends Pick<
     PartitionContext,
-    'clock' | 'deadLetters' | 'movesOf' | 'partition' | 'shard' | 'state' | 'topic'
+    'clock' | 'deadLetters' | 'movesOf' | 'partition' | 'partitionCount' | 'shard' | 'state' | 'topic'
   > {
+  readonly shardId: number;
   readonly log: LogReader;
+  readonly entries: StepEntries;
   readonly limits: SubscriptionLimits;
   readonly sleeping: Pick<SleepingGroups, 'byNumbers'>;
   readonly sleep: Pick<GroupSleep, 'isAwake' | 'wake' | 'whileAwake'>;
@@ -29,7 +32,7 @@ export interface DispatchContext extends SubscriptionsContext {
   readonly nextCounter: () => number;
   /** The subscription's definition. After a deletion it returns the last known definition. */
   readonly settings: () => SubscriptionView;
-  /** False while the subscription is paused or is being changed. Nothing is delivered then. */
+  /** False while the subscription is paused, is being changed, or can't store more steps. */
   readonly delivers: () => boolean;
   /** Adds to the count of records that were examined in the search for messages to deliver. */
   readonly countRead: (records: number) => void;

@@ -183,7 +183,11 @@ export class GroupQueues {
     group.queued = false;
   }
 
-  tellLost({ group, holder, counter: tokenCounter }: Lease, reason: LeaseLossReason): void {
+  tellLost(
+    { group, holder, counter: tokenCounter }: Lease,
+    reason: LeaseLossReason,
+    stepProblem?: string,
+  ): void {
     const { state, tokenEpoch } = this.#options;
     const { key, routeEpoch } = group;
     holder.event({
@@ -193,6 +197,7 @@ export class GroupQueues {
       tokenEpoch,
       tokenCounter,
       reason,
+      ...(stepProblem && { stepProblem }),
     });
   }
 

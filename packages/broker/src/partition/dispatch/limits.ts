@@ -55,6 +55,11 @@ export const defaultSubscriptionLimits = {
    * collected, at most one per group, until a command has been applied.
    */
   progressInFlightMax: 4,
+  /**
+   * Bytes of effects that are not proposed yet. At this limit all are proposed. If Raft refuses
+   * them, further steps lose their leases, and nothing is delivered.
+   */
+  effectBytesMax: 2_097_152,
   /** Settlements of one consumer that wait for an answer. More are refused with OVERLOADED. */
   unansweredRowsMax: 65_536,
   /** How long holders can resume their leases after a leader change or a broken stream. */

@@ -14,13 +14,15 @@ import { notLeading } from '../append/proposed.ts';
 import type { PartitionContext } from '../state/partition-context.ts';
 import { encodePosition } from '../state/subscription-command.ts';
 import { hasWork } from '../state/subscription-state.ts';
+import type { Outboxes } from '../steps/outboxes.ts';
 import type { ConsumerAttachment } from './consumer-attachment.ts';
 import type { SubscriptionsContext } from './dispatch-context.ts';
 import { SubscriptionDispatcher } from './subscription-dispatcher.ts';
 
 export interface PartitionSubscriptionsOptions
   extends SubscriptionsContext,
-    Pick<PartitionContext, 'definitions'> {
+    Pick<PartitionContext, 'definitions' | 'diskHasRoom'> {
+  readonly outboxes: Outboxes;
   readonly figuresOf: (dispatcher: SubscriptionDispatcher) => Promise<SubscriptionFigures>;
   /** The messages that retention keeps because the subscription waits for an operator. */
   readonly keptFor: (subscription: number) => KeptMessages | undefined;
@@ -54,7 +56,8 @@ export class PartitionSubscriptions implements PartitionDispatch {
     if (!this.#leads) return;
     for (const [id, dispatcher] of this.#dispatchers) {
       const { parked } = dispatcher.progress.rows;
-      yield { subscription: id, ...dispatcher.totals, parked, kept: this.#options.keptFor(id) };
+      const steps = dispatcher.settings().steps ? this.#options.outboxes.figures(id) : undefined;
+      yield { subscription: id, ...dispatcher.totals, parked, steps, kept: this.#options.keptFor(id) };
     }
   }
 
@@ -141,6 +144,7 @@ export class PartitionSubscriptions implements PartitionDispatch {
     for (const { id } of this.#options.state.subscriptions.all()) {
       const dispatcher = this.#dispatchers.get(id);
       if (dispatcher === undefined || dispatcher.recovery.open) return true;
+      if (this.#options.outboxes.hasUnsent(id, group)) return true;
       const { applied, groups, progress } = dispatcher;
       const row = progress.rows.find(key);
       const isKnown = groups.active.has(key) || groups.delays.get(key) !== undefined;
@@ -169,6 +173,11 @@ export class PartitionSubscriptions implements PartitionDispatch {
   /** Call it when new records can be read. */
   advanced(): void {
     for (const dispatcher of this.#dispatchers.values()) dispatcher.wake();
+  }
+
+  /** Call it when an outbox or the disk might have space again. */
+  wakeSteps(): void {
+    for (const dispatcher of this.#dispatchers.values()) if (dispatcher.settings().steps) dispatcher.wake();
   }
 
   /** Replaces or ends the dispatcher after a command created, reset or deleted a subscription. */
@@ -217,7 +226,7 @@ export class PartitionSubscriptions implements PartitionDispatch {
   }
 
   #open(id: SubscriptionId): SubscriptionDispatcher | undefined {
-    const { state, definitions } = this.#options;
+    const { state, definitions, diskHasRoom, outboxes } = this.#options;
     const applied = state.subscriptions.get(id);
     const view = definitions.subscriptionById(id);
     if (!this.#leads || applied === undefined || view === undefined) return undefined;
@@ -233,6 +242,7 @@ export class PartitionSubscriptions implements PartitionDispatch {
       },
       delivers: () => {
         const now = definitions.subscriptionById(id);
+        if (view.steps && (outboxes.isFull(id) || !diskHasRoom())) return false;
         return now?.ready === true && !now.paused && now.generation === applied.generation;
       },
       countRead: (records) => {

@@ -9,6 +9,7 @@ import {
   SETTLEMENT_KIND_REJECT,
   SETTLEMENT_KIND_RELEASE,
 } from '@seriatim/protocol';
+import type { CheckedStep } from '../../contracts/steps.ts';
 import {
   FLAG_DEAD_LETTERING,
   FLAG_PARKED,
@@ -38,6 +39,8 @@ export interface Settlement {
   milliseconds: number;
   groupMessages: number;
   reason: string;
+  /** Only for an ACK of a subscription with steps. */
+  step: CheckedStep | undefined;
 }
 
 /**
@@ -71,7 +74,7 @@ export class Settlements {
     if (settlement.groupMessages > 0) lease.group.turnMessages = settlement.groupMessages;
     switch (settlement.kind) {
       case SETTLEMENT_KIND_ACK:
-        return this.#ack(lease, settlement.sequence);
+        return this.#ack(lease, settlement);
       case SETTLEMENT_KIND_NACK:
       case SETTLEMENT_KIND_REJECT:
       case SETTLEMENT_KIND_POSTPONE:
@@ -137,6 +140,17 @@ export class Settlements {
     groups.wake(key);
   }
 
+  /** Parks a group whatever the poison policy says, because its head is not to blame. */
+  park(group: ActiveGroup, reason: string): void {
+    const { clock, groups, progress } = this.#options;
+    const { key, lease } = group;
+    if (lease !== null) groups.tellLost(lease, 'GROUP_PARKED');
+    groups.leaveToIndex(group);
+    progress.rows.setFlags(progress.rowOf(key), progress.rows.flagsOf(key) | FLAG_PARKED);
+    progress.rows.details.set(key, { reason, time: clock.wallTime() });
+    progress.touch(key);
+  }
+
   /**
    * Frees a group that its holder gave back. Normally the group goes ahead of other waiting groups,
    * and keeps the length of its turn. It loses both if its head is a suspect, or if the group is
@@ -170,13 +184,14 @@ export class Settlements {
     return null;
   }
 
-  #ack(lease: Lease, sequence: number): SettlementResult {
+  #ack(lease: Lease, { sequence, step }: Settlement): SettlementResult {
     const { clock, groups, positions } = this.#options;
     const { group } = lease;
     // Already settled: the ACK was repeated after a resume, or a later ACK arrived first.
     if (group.settled >= 0 && sequence <= group.settled) return null;
     if (!group.located) return 'later';
     if (sequence > group.lastFound) return 'SETTLEMENT_OUT_OF_ORDER';
+    if (step !== undefined && !this.#takeStep(lease, step)) return 'LEASE_LOST';
     positions.settleTo(group, sequence);
     if (group.inFlightMessages === 0) {
       groups.free(group);
@@ -187,6 +202,33 @@ export class Settlements {
       groups.offer(group);
     }
     return null;
+  }
+
+  /** Accepts the effects of a step. Otherwise ends the lease, and returns false. */
+  #takeStep(lease: Lease, { firstSequence, checksum, stored, sends, problem }: CheckedStep): boolean {
+    const { groups, pool, progress } = this.#options;
+    const { group } = lease;
+    const { key } = group;
+    // The holder's step before this one might have been refused or lost.
+    const beginsAtHead = firstSequence === pool.sequence[group.inFlight.first];
+    // Or another consumer has handled that message too, with another result.
+    const knowsState = checksum === progress.effects.checksumOf(key);
+    if (!progress.takesEffects) progress.flushAll();
+    if (!beginsAtHead || !knowsState || !progress.takesEffects) {
+      groups.tellLost(lease, 'LEASE_EXPIRED');
+      this.#release(group);
+      return false;
+    }
+    const needsGroup = key === 0 && (Boolean(stored?.length) || sends.some(({ isTimers }) => isTimers));
+    if (problem === '' && !needsGroup) {
+      progress.effects.add(key, stored, sends);
+      return true;
+    }
+    const reason = `invalid step: ${problem || 'messages without a group have no state and no timers'}`;
+    groups.tellLost(lease, 'LEASE_EXPIRED', reason);
+    groups.releaseLease(group);
+    this.#fail(group, reason, this.#backoff(key), false);
+    return false;
   }
 
   #stopAtHead(group: ActiveGroup, settlement: Settlement): SettlementResult {

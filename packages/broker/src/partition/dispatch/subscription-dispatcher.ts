@@ -29,6 +29,7 @@ import { LeaseRecovery, lostLease } from './lease-recovery.ts';
 import { RecordScan } from './record-scan.ts';
 import { SessionRegister } from './session-register.ts';
 import { Settlements } from './settlements.ts';
+import { StateLoader } from './steps/state-loader.ts';
 import { admitLater, noteInHand } from './suspects.ts';
 import { Turns } from './turns.ts';
 import { UncommittedProgress } from './uncommitted-progress.ts';
@@ -101,6 +102,8 @@ export class SubscriptionDispatcher {
   readonly #positions: GroupPositions;
   readonly #scan: RecordScan;
   readonly #turns: Turns;
+  /** Null for a subscription without steps. */
+  readonly #states: StateLoader | null;
   readonly #sessions: SessionRegister;
   #consumers: ConsumerAttachment[] = [];
   /** Consumers that left and wait until their settlements are durable. */
@@ -122,7 +125,11 @@ export class SubscriptionDispatcher {
     // If the floor is below the low watermark, the scan first counts the removed records.
     this.window = new OffsetWindow(options.applied.floor);
     const context = { ...options, pool: this.pool, window: this.window };
-    const progress = new UncommittedProgress({ ...context, onApplied: () => this.letters.writeNext() });
+    const onApplied = (): void => {
+      this.letters.writeNext();
+      if (this.#states !== null) this.wake();
+    };
+    const progress = new UncommittedProgress({ ...context, onApplied });
     const positions = new GroupPositions({ ...context, progress });
     const heldBack = (group: ActiveGroup) =>
       this.recovery.holdsBack(group) || this.earlier.holdsBack(group.key);
@@ -143,8 +150,11 @@ export class SubscriptionDispatcher {
     const kept = new KeptRuns({ ...shared, onFree: wake });
     this.kept = kept;
     this.#scan = new RecordScan({ ...shared, kept, intake: new GroupIntake(shared), onRead: wake, onLost });
-    this.#turns = new Turns(shared);
     this.settlements = new Settlements({ ...shared, onDeadLetter: (key) => this.letters.add(key) });
+    this.#states = options.settings().steps
+      ? new StateLoader({ ...shared, settlements: this.settlements, wake })
+      : null;
+    this.#turns = new Turns({ ...shared, states: this.#states });
     this.#sessions = new SessionRegister(context);
     this.recovery = new LeaseRecovery({
       ...shared,
@@ -174,7 +184,8 @@ export class SubscriptionDispatcher {
    */
   get totals(): { readonly unsettled: number; readonly lost: number } {
     const { lowWatermark, nextOffset } = this.state;
-    const { done, lost } = this.progress;
+    // A step counts when its state can be read, and its emits count as unsent.
+    const { done, lost } = this.#states === null ? this.progress : this.applied;
     const uncounted = Math.max(0, lowWatermark - done);
     return { unsettled: Math.max(0, nextOffset - done - uncounted), lost: lost + uncounted };
   }
@@ -254,6 +265,7 @@ export class SubscriptionDispatcher {
     this.kept.end();
     this.recovery.end();
     this.earlier.end();
+    this.#states?.end();
     this.progress.end();
     this.#sessions.end();
     this.letters.end();
@@ -299,7 +311,7 @@ export class SubscriptionDispatcher {
   #pump(): void {
     const { shard, delivers } = this.#context;
     if (this.#ended) return;
-    if (this.#consumers.length > 0 && delivers()) {
+    if (this.#consumers.length > 0 && delivers() && this.progress.takesEffects) {
       if (!shard.leadsForSure()) this.#confirm();
       else this.#work();
     } else {
@@ -332,6 +344,7 @@ export class SubscriptionDispatcher {
       if (!scanned && !read && !delivered && !this.#scan.canReadGroups && !this.#shrinkReadAhead()) break;
     }
     if (rounds === ROUNDS_MAX) this.wake();
+    this.#states?.load();
     this.#retryDeferred();
   }
 
@@ -351,7 +364,7 @@ export class SubscriptionDispatcher {
     for (const group of groups.active.values()) {
       const isHeld = group.lease !== null;
       const waits = this.recovery.waitsUntil(group.key) > 0 || this.earlier.waits(group.key);
-      if (isHeld || waits) groups.dropReadAhead(group);
+      if (isHeld || waits || this.#states?.isDelayed(group.key)) groups.dropReadAhead(group);
       if (isHeld) groups.readOn(group);
     }
     return groups.readAheadBytes < before;

@@ -4,6 +4,7 @@ import type { DispatchContext } from './dispatch-context.ts';
 import type { GroupQueues } from './group-queues.ts';
 import type { Lease } from './lease.ts';
 import type { LeaseHolder } from './lease-holder.ts';
+import type { StateLoader } from './steps/state-loader.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
 
 /** A newly leased group gets at most 1/16 of a consumer's credit, but at least one message. */
@@ -21,6 +22,8 @@ export interface TurnsOptions
   extends Pick<DispatchContext, 'applied' | 'limits' | 'pool' | 'settings' | 'tokenEpoch'> {
   readonly groups: GroupQueues;
   readonly progress: UncommittedProgress;
+  /** Null for a subscription without steps. */
+  readonly states: Pick<StateLoader, 'stateOf'> | null;
 }
 
 /** Delivers to each consumer with credit: ready groups, and more of the groups that it holds. */
@@ -117,6 +120,10 @@ export class Turns {
   #lease(key: number, consumer: LeaseHolder, most: number): boolean {
     const group = this.#groups.active.get(key);
     if (group === undefined || group.lease !== null || !group.queued) return false;
+    if (this.#stateFor(group) === undefined) {
+      group.queued = false;
+      return false;
+    }
     this.#take(this.#groups.grantLease(group, consumer), most);
     return true;
   }
@@ -143,6 +150,8 @@ export class Turns {
     const { group } = lease;
     const { pool } = this.#options;
     const builder = this.#builder;
+    const stored = this.#stateFor(group);
+    if (stored === undefined) return;
     const portion = builder.wholeTasks(most);
     // The last task of a delivery can exceed the credit.
     const loan = Math.max(0, portion - builder.messagesLeft);
@@ -153,12 +162,19 @@ export class Turns {
       if (wanted <= 0) break;
       const run = group.readAhead.first;
       const attempts = this.#attempts(group, pool.sequence[run] as number);
+      if (stored !== null && group.inFlightMessages === 0) builder.addState(stored);
       this.#groups.putInFlight(group, builder.fitting(pool, run, wanted));
       builder.add(pool, run, lease, attempts);
       pool.forgetBytes(run);
     }
     builder.messagesLeft -= loan;
     this.#groups.offer(group);
+  }
+
+  /** Null: the group's next run needs no state. Undefined: the group must wait for its state. */
+  #stateFor({ key, inFlightMessages }: ActiveGroup): Uint8Array | null | undefined {
+    const { states } = this.#options;
+    return states === null || inFlightMessages > 0 ? null : states.stateOf(key);
   }
 
   #attempts(group: ActiveGroup, sequence: number): number {

@@ -2,12 +2,14 @@ import type { Fate } from '@seriatim/multiraft';
 import { encodeProgress, type Totals } from '../state/subscription-command.ts';
 import { FLAG_DEAD_LETTERING, type Row, type SubscriptionRows } from '../state/subscription-rows.ts';
 import type { DispatchContext } from './dispatch-context.ts';
+import { UncommittedEffects, type UncommittedEffectsOptions } from './steps/uncommitted-effects.ts';
 
 /** Milliseconds before a command that Raft refused is proposed again. */
 const RETRY_MILLISECONDS = 5;
 
 export interface UncommittedProgressOptions
-  extends Pick<DispatchContext, 'applied' | 'clock' | 'limits' | 'shard' | 'state' | 'window'> {
+  extends UncommittedEffectsOptions,
+    Pick<DispatchContext, 'limits' | 'window'> {
   /** Called after each command that was applied. */
   readonly onApplied: () => void;
 }
@@ -34,6 +36,7 @@ interface Answer {
  */
 export class UncommittedProgress {
   readonly rows: SubscriptionRows;
+  readonly effects: UncommittedEffects;
   done: number;
   lost: number;
   readonly #options: UncommittedProgressOptions;
@@ -62,6 +65,7 @@ export class UncommittedProgress {
   constructor(options: UncommittedProgressOptions) {
     this.#options = options;
     const { applied } = options;
+    this.effects = new UncommittedEffects(options);
     this.rows = applied.rows.copy();
     this.rows.sweep(applied.floor);
     this.done = applied.done;
@@ -77,6 +81,10 @@ export class UncommittedProgress {
   /** The totals in the last proposed command. All rows that they count have been proposed too. */
   get totalsTold(): Totals {
     return this.#totalsTold;
+  }
+
+  get takesEffects(): boolean {
+    return this.effects.unproposedBytes < this.#options.limits.effectBytesMax;
   }
 
   /** Returns the number of a group's row. Adds a row of zeros if the group has none. */
@@ -154,7 +162,11 @@ export class UncommittedProgress {
 
   /** Proposes the collected changes, up to the limit of commands in flight. */
   flush(): void {
-    if (!this.#ended && this.#wait !== 'retry') this.#flush(this.#options.limits.progressInFlightMax);
+    const { progressInFlightMax } = this.#options.limits;
+    // Effects are split into many small commands. Consumers get no answer before the last one.
+    const isAll = this.effects.unproposedBytes > 0 && this.#flights.length < progressInFlightMax;
+    if (!this.#ended && this.#wait !== 'retry')
+      this.#flush(isAll ? Number.POSITIVE_INFINITY : progressInFlightMax);
   }
 
   /**
@@ -179,7 +191,7 @@ export class UncommittedProgress {
     const keys = this.#keysToTell(window.floor);
     let told = 0;
     while (this.#flights.length < inFlightMax) {
-      const some = keys.slice(told, told + progressRowsMax);
+      const some = this.effects.fitting(keys.slice(told, told + progressRowsMax));
       told += some.length;
       // Only the last command has the new floor and totals, because they count all changed rows.
       const isLast = told === keys.length;
@@ -202,11 +214,11 @@ export class UncommittedProgress {
 
   /** Returns false if Raft refused the command. */
   #propose(keys: readonly number[], totals: Totals, isLast: boolean): boolean {
-    const { clock, shard, applied } = this.#options;
+    const { clock, applied } = this.#options;
     const header = { time: clock.wallTime(), subscription: applied.id, generation: applied.generation };
     const flight: Answer[] = [];
     const data = encodeProgress(header, totals, this.rows, keys);
-    const result = shard.propose(data, (fate) => this.#settled(flight, fate));
+    const result = this.effects.propose(data, keys, (fate) => this.#settled(flight, fate));
     if (result.type === 'refused') {
       if (result.reason !== 'notLeader') this.#flushAfter(RETRY_MILLISECONDS, 'retry');
       return false;
@@ -234,14 +246,15 @@ export class UncommittedProgress {
 
   /**
    * Selects the changed rows to propose. It leaves out a row whose state follows from the floor
-   * alone. Such a row is still proposed if the replicas must clear an earlier version of it.
+   * alone. Such a row is still proposed if the replicas must clear an earlier version of it. A
+   * row with effects is always proposed, because the command with the floor might get lost.
    */
   #keysToTell(floor: number): number[] {
     const keys: number[] = [];
     for (const key of this.#dirty) {
       const row = this.rows.find(key);
-      if (row < 0 || (this.rows.saysNothing(row, floor) && !this.#told.has(key))) continue;
-      keys.push(key);
+      const isCovered = row < 0 || (this.rows.saysNothing(row, floor) && !this.#told.has(key));
+      if (!isCovered || this.effects.hasUnproposed(key)) keys.push(key);
     }
     return keys;
   }

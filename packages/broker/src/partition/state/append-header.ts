@@ -2,6 +2,7 @@
 import { ByteReader } from '@seriatim/bytes';
 import { COMMAND_APPEND, commandKind } from './command.ts';
 import { mustHold } from './shard-fault.ts';
+import type { ForwardMarks } from './steps/forward-marks.ts';
 import { readTimers, type Timer } from './timers/timer-list.ts';
 
 /** The group number of a run without a message group (plain Produce). */
@@ -23,7 +24,7 @@ export class AppendHeader {
   baseOffset = 0;
   records = 0;
   bodyStart = 0;
-  /** Where the timer changes begin. They end at the body. */
+  /** Where the timer changes and marks begin. They end at the body. */
   timersStart = 0;
   runs = 0;
   /** Group number, or {@link NO_GROUP}. */
@@ -68,14 +69,24 @@ export class AppendHeader {
     this.timersStart = reader.position;
   }
 
-  /** Parses the timer changes of the command that was read last, by run. Null: it has none. */
-  timerChanges(data: Uint8Array): ReadonlyMap<number, LoggedChanges> | null {
+  /**
+   * Parses the timer changes of the command that was read last, by run; null: it has none. If
+   * `marks` is given, also raises the marks of the runs that come from an outbox.
+   */
+  timerChanges(data: Uint8Array, marks?: ForwardMarks): ReadonlyMap<number, LoggedChanges> | null {
     if (this.timersStart === this.bodyStart) return null;
     const found = new Map<number, LoggedChanges>();
-    for (const reader = new ByteReader(data, this.timersStart, this.bodyStart); !reader.done; ) {
+    const reader = new ByteReader(data, this.timersStart, this.bodyStart);
+    while (!reader.done) {
       const run = reader.varint();
+      if (run === this.runs) break;
       mustHold(run < this.runs && this.group[run] !== NO_GROUP, 'append command: timers have no group');
       found.set(run, { placeholders: reader.varint(), changes: readTimers(reader) });
+    }
+    for (let source = ''; marks !== undefined && !reader.done; ) {
+      const packed = reader.varint();
+      if (packed % 2 === 1) source = reader.string();
+      marks.raise(source, this.group[packed >>> 1] as number, reader.varint());
     }
     return found;
   }

@@ -17,6 +17,7 @@
  * | 11 end | as forget; since feature level 8 |
  * | 12 to 14 | see sleep-command.ts |
  * | 15 dropTimers | as forget; since feature level 8 |
+ * | 16 to 20 | see steps/step-command.ts |
  *
  * After an openWriter command, the log has no append of this producer with a lower epoch. A forget
  * command removes a group only if its epoch and last sequence are still the same, and no
@@ -35,8 +36,10 @@
  *   - with a group: v route epoch, v first sequence
  *   - with a producer: v producer's first sequence
  *   - u32 CRC-32, v body bytes
- * - since feature level 8, up to the body, for each run that changes timers: v run, v placeholders,
- *   the changes (timer-list.ts). A run with placeholders has 0 records.
+ * - since feature level 8, for each run that changes timers: v run, v placeholders, the changes
+ *   (timer-list.ts). A run with placeholders has 0 records.
+ * - if runs come from an outbox: v runs again. Then for each such run, up to the body: v run · 2,
+ *   plus 1 if a text with another source follows; v position of its last message.
  * - the body: field-15 messages, run after run
  *
  * The runs of an entry are in the order of their offsets. The first run starts at the base offset.

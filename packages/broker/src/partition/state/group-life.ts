@@ -14,7 +14,11 @@ const SLEEPING_NUMBER_MAX = 1_000_000_000;
 export function ending(state: PartitionState, ends: readonly GroupEnd[], byPast: boolean): number[] {
   const isNeeded = state.subscriptions.needed(byPast);
   const due = ends.filter(
-    (end) => isUnchanged(state, end) && !isNeeded(end.group) && !state.timers.has(end.group),
+    (end) =>
+      isUnchanged(state, end) &&
+      !isNeeded(end.group) &&
+      !state.timers.has(end.group) &&
+      !state.steps.keeps(end.group),
   );
   return [...new Set(due.map(({ group }) => group))];
 }

@@ -10,7 +10,7 @@
  *   bytes name, bytes record)
  *
  * Each command may be applied twice. See GroupRecords.write for the layout of a record. If the
- * group has timers, their list follows within the record.
+ * group has timers or marks, the list of timers and then the marks follow within the record.
  */
 import { ByteReader, ByteWriter } from '@seriatim/bytes';
 import { RefusalError } from '@seriatim/protocol';
@@ -116,6 +116,7 @@ export function applyInstall(state: PartitionState, { routeEpoch, fences, groups
   const read = (group: number, reader: ByteReader): void => {
     records.read(group, routeEpoch, reader);
     timers.set(group, reader.done ? [] : readTimers(reader), PHASE_ARRIVED);
+    state.steps.marks.readGroup(group, reader);
     if (timers.has(group)) withTimers.push(group);
   };
   for (const [producerId, epoch] of fences) state.fences.raise(producerId, epoch);
@@ -158,7 +159,9 @@ export function sealedRecords(
     const number = groupAt(state, Buffer.from(group, 'utf8'), routeEpoch);
     const record = new ByteWriter(256);
     if (number >= 0) state.records.write(number, partition, record, isPaused(number));
-    if (state.timers.has(number)) writeTimers(record, state.timers.of(number));
+    if (state.timers.has(number) || state.steps.marks.has(number))
+      writeTimers(record, state.timers.of(number));
+    state.steps.marks.writeGroup(number, record);
     writer.delimited(record.view());
   }
   return { groups: routes.map(({ group }) => group), records: writer.copy() };

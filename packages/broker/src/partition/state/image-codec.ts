@@ -15,6 +15,7 @@
  *   have the names of ended groups
  * - since version 7: the sleeping groups (SleepSummary.write)
  * - since version 8: the timers (TimerTable.image)
+ * - since version 9: states, outboxes and marks (StepsState.image)
  *
  * Replicas with the same applied index write the same image. So its checksum is the hash of the
  * applied state.
@@ -25,18 +26,20 @@ import type { GroupNames, NamesSnapshot } from './group-names.ts';
 import { GroupRecords } from './group-records.ts';
 import { mustHold } from './shard-fault.ts';
 import { SleepSummary } from './sleep-summary.ts';
+import { StepsState } from './steps/steps-state.ts';
 import { ENDED_NAMES_SINCE } from './subscription-progress.ts';
 import { SubscriptionsState } from './subscription-state.ts';
 import { type TimerImage, TimerTable } from './timers/timer-table.ts';
 import { WriterFences } from './writer-fences.ts';
 
-const IMAGE_VERSION = 8;
+const IMAGE_VERSION = 9;
 /** The first image version that has the part. In an older image the part is empty. */
 const FENCES_SINCE = 2;
 const SUBSCRIPTIONS_SINCE = 3;
 const FORMER_GROUPS_SINCE = 5;
 const SLEEP_SINCE = 7;
 const TIMERS_SINCE = 8;
+const STEPS_SINCE = 9;
 /** Largest chunk that the log store accepts. */
 export const IMAGE_CHUNK_BYTES_MAX: number = 64 * 1024;
 /** A chunk ends at this size, so that one more group with all its writers still fits. */
@@ -68,12 +71,14 @@ export function* writeImage(
   subscriptions: SubscriptionsState,
   sleep: SleepSummary,
   timers: TimerImage | null,
+  steps: ReturnType<StepsState['image']>,
 ): Generator<Uint8Array> {
   const writer = new ByteWriter(IMAGE_CHUNK_BYTES_MAX);
   // The lowest version that can hold the state. Until feature level 8, that is one which a program
   // of level 7 can read.
   const awake = subscriptions.hasEndedNames ? ENDED_NAMES_SINCE : FORMER_GROUPS_SINCE;
-  const version = timers !== null ? TIMERS_SINCE : sleep.hasBegun ? SLEEP_SINCE : awake;
+  const withoutSteps = timers !== null ? TIMERS_SINCE : sleep.hasBegun ? SLEEP_SINCE : awake;
+  const version = steps === null ? withoutSteps : STEPS_SINCE;
   writer.u8(version);
   writer.varint(numbers.appliedIndex);
   writer.varint(numbers.nextOffset);
@@ -101,6 +106,8 @@ export function* writeImage(
   if (version >= SLEEP_SINCE)
     for (const _ of sleep.write(writer)) if (writer.length >= CUT_BYTES) yield* cut(writer);
   for (const _ of timers?.(writer) ?? []) if (writer.length >= CUT_BYTES) yield* cut(writer);
+  if (steps !== null && timers === null) writer.varint(0);
+  for (const _ of steps?.(writer) ?? []) if (writer.length >= CUT_BYTES) yield* cut(writer);
   yield* cut(writer);
 }
 
@@ -153,6 +160,7 @@ export interface ImageContent {
   readonly subscriptions: SubscriptionsState;
   readonly sleep: SleepSummary;
   readonly timers: TimerTable;
+  readonly steps: StepsState;
 }
 
 /**
@@ -225,6 +233,8 @@ function* readItems(reader: ChunkReader, names: GroupNames): Generator<void, Ima
   const sleep = version < SLEEP_SINCE ? new SleepSummary() : yield* SleepSummary.read(reader);
   const timers = new TimerTable(names);
   if (version >= TIMERS_SINCE) yield* timers.read(reader);
+  const steps = new StepsState({ former, names, records });
+  if (version >= STEPS_SINCE) yield* steps.read(reader);
   mustHold(reader.atEnd, 'partition image: unexpected bytes after its end');
-  return { numbers, former, records, fences, subscriptions, sleep, timers };
+  return { numbers, former, records, fences, subscriptions, sleep, timers, steps };
 }

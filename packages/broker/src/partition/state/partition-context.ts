@@ -1,10 +1,11 @@
-import type { Clock, Shard } from '@seriatim/multiraft';
+import type { Clock, Shard, ShardId } from '@seriatim/multiraft';
 import type { TopicSettings } from '@seriatim/protocol';
 import type { IndexStore } from '@seriatim/storage';
 import type { OldRoute, TopicId } from '../../contracts/cluster.ts';
 import type { DeadLetterWriter } from '../../contracts/consume.ts';
 import type { PartitionMoves } from '../../contracts/move.ts';
 import type { FoundGroups } from '../../contracts/sleep.ts';
+import type { EmitBatch, PartitionSteps } from '../../contracts/steps.ts';
 import type { SubscriptionDefinitions } from '../../contracts/subscription.ts';
 import type { PartitionConfig } from './config.ts';
 import type { PartitionState } from './partition-state.ts';
@@ -20,6 +21,10 @@ export interface NodeServices {
   readonly settings: () => TopicSettings;
   readonly definitions: SubscriptionDefinitions;
   readonly deadLetters: DeadLetterWriter;
+  /** Makes one attempt to store sends of this partition's outboxes. */
+  readonly emit: (batch: EmitBatch) => void;
+  /** Calls PartitionSteps.forwardedTo. A partition that is deleted is done with all positions. */
+  readonly forwardedTo: (shard: ShardId, subscription: number, deadline: number) => Promise<number>;
   /** The routes that lead to this partition. */
   readonly routes: PartitionRoutes;
   /** Groups of the topic that have a route. */
@@ -40,14 +45,14 @@ export interface NodeServices {
   /** Calls Partition.findGroups at any other replica of this partition. */
   readonly askOtherReplicas: (names: readonly Uint8Array[], applied: number) => Promise<FoundGroups>;
   /** The leader of any partition of the topic, for groups that move. */
-  readonly movesOf: (partition: number) => PartitionMoves;
+  readonly movesOf: (partition: number) => PartitionMoves & PartitionSteps;
   /** True when all nodes know COMMAND_END and the calls about a group's later stays. */
   readonly hasSafeguards: () => boolean;
   /** Called after each search for unused groups with its duration in milliseconds. */
   readonly onCleanup: (milliseconds: number) => void;
   /** False while no majority of the nodes agrees on the time. Nothing ends by age then. */
   readonly clockTrusted: () => boolean;
-  /** True while no timer may fire: an operator holds them, or nobody could cancel them. */
+  /** True while no timer may fire: an operator holds them, or the feature level is too low. */
   readonly holdsTimers: () => boolean;
   /** Counts timers that fire now. Returns the monotonic time from which the next ones may fire. */
   readonly paceTimers: (count: number) => number;

@@ -39,10 +39,20 @@ import {
 } from './sleep-command.ts';
 import { SleepSummary } from './sleep-summary.ts';
 import {
+  COMMAND_CARRY_STATES,
+  COMMAND_DROP_STATES,
+  COMMAND_FORWARDED,
+  COMMAND_RELEASE_MARKS,
+  COMMAND_STEPS,
+  decodeSteps,
+} from './steps/step-command.ts';
+import { StepsState } from './steps/steps-state.ts';
+import {
   COMMAND_GROUP_ACTION,
   COMMAND_POSITION,
   COMMAND_PROGRESS,
   COMMAND_SESSIONS,
+  decodePosition,
 } from './subscription-command.ts';
 import { SubscriptionsState } from './subscription-state.ts';
 import { TimerTable } from './timers/timer-table.ts';
@@ -78,6 +88,10 @@ export interface StateListener {
   leadership?(leadership: Leadership): void;
   /** A run has changed a group's timers, or a move has brought them. */
   timersChanged?(group: number): void;
+  /** An entry has brought states or sends. */
+  stepped?(entry: Entry): void;
+  /** An outbox has become shorter. */
+  forwarded?(): void;
   /** Groups moved away. */
   sealed?(): void;
   /** Retention ended sleeping groups. Numbers from this one on may be free again. */
@@ -102,6 +116,7 @@ export class PartitionState implements StateMachine {
   names: GroupNames;
   records: GroupRecords;
   timers: TimerTable;
+  steps: StepsState = new StepsState(this);
   sleep: SleepSummary = new SleepSummary();
   /** Groups that moved away. Their names are not found in {@link names}. */
   former: FormerGroups = new FormerGroups();
@@ -228,6 +243,7 @@ export class PartitionState implements StateMachine {
       this.subscriptions.copy(),
       this.sleep.copy(),
       this.timers.image(),
+      this.steps.image(),
     );
   }
 
@@ -237,7 +253,7 @@ export class PartitionState implements StateMachine {
 
   *restoreInSteps(chunks: Iterable<Uint8Array>): Generator<void, void> {
     const names = new GroupNames(this.#options.seed);
-    const { numbers, former, records, fences, subscriptions, sleep, timers } = yield* readImage(
+    const { numbers, former, records, fences, subscriptions, sleep, timers, steps } = yield* readImage(
       chunks,
       names,
     );
@@ -248,6 +264,7 @@ export class PartitionState implements StateMachine {
     this.subscriptions = subscriptions;
     this.sleep = sleep;
     this.timers = timers;
+    this.steps = steps;
     this.tail.clear();
     this.#appliedIndex = numbers.appliedIndex;
     this.#nextOffset = numbers.nextOffset;
@@ -350,6 +367,16 @@ export class PartitionState implements StateMachine {
       case COMMAND_SESSIONS:
         this.#applySubscription(kind, entry.data);
         return;
+      case COMMAND_STEPS:
+        this.#applySteps(entry);
+        return;
+      case COMMAND_CARRY_STATES:
+      case COMMAND_DROP_STATES:
+      case COMMAND_FORWARDED:
+      case COMMAND_RELEASE_MARKS:
+        this.steps.applyUpkeep(kind, entry);
+        if (kind === COMMAND_FORWARDED) for (const listener of this.#listeners) listener.forwarded?.();
+        return;
       default:
         throw new ShardFault(
           `command kind ${kind} at index ${entry.index} is not known here; upgrade this node`,
@@ -376,7 +403,7 @@ export class PartitionState implements StateMachine {
       this.addGroup(group, entry.data, start, end);
     }
     const groups: number[] = [];
-    const timers = header.timerChanges(entry.data);
+    const timers = header.timerChanges(entry.data, this.steps.marks);
     let offset = base;
     for (let run = 0; run < header.runs; run++) {
       const group = header.group[run] as number;
@@ -471,11 +498,21 @@ export class PartitionState implements StateMachine {
     for (const listener of this.#listeners) listener.forgotten?.(groups);
   }
 
+  #applySteps(entry: Entry): void {
+    const command = decodeSteps(entry.data);
+    if (this.subscriptions.get(command.subscription)?.generation !== command.generation) return;
+    this.#applySubscription(commandKind(command.inner), command.inner);
+    this.steps.applyEffects(entry, command);
+    for (const listener of this.#listeners) listener.stepped?.(entry);
+  }
+
   #applySubscription(kind: number, data: Uint8Array): void {
     const repositioned = this.subscriptions.apply(kind, data, this.#options.now?.() ?? 0, (group) =>
       this.names.has(group),
     );
     if (repositioned === 0) return;
+    const { type, clearsState } = decodePosition(data);
+    if (type === 'drop' || clearsState) this.steps.tables.delete(repositioned);
     for (const listener of this.#listeners) listener.repositioned?.(repositioned);
   }
 

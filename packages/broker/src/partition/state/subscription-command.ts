@@ -2,7 +2,7 @@
  * Commands 7 to 10 of a partition's log: the progress of subscriptions. `v` is a varint. `text` and
  * `bytes` are a length v and that many bytes. The layout after version and kind:
  * - 7 position: v time, u8 pin (0) or drop (1), v subscription, v generation, v operation, v floor,
- *   v done
+ *   v done; since feature level 8, u8 1 follows if a reset clears the states
  * - 8 progress: v time, v subscription, v generation, *standing*
  * - 9 group action: v time, v subscription, v generation, u8 action, v head before, text who, text
  *   why, bytes replacement, *standing* of one row
@@ -42,6 +42,7 @@ export const ACTION_NAMES = [
   'resolve-skip',
   'resolve-discard',
   'resolve-replace',
+  'set-state',
 ] as const;
 
 export interface Position {
@@ -52,6 +53,7 @@ export interface Position {
   readonly operation: number;
   readonly floor: number;
   readonly done: number;
+  readonly clearsState?: boolean | undefined;
 }
 
 /** Totals of a whole subscription. */
@@ -96,6 +98,7 @@ export function encodePosition(position: Position): Uint8Array {
   writer.varint(position.operation);
   writer.varint(position.floor);
   writer.varint(position.done);
+  if (position.clearsState) writer.u8(1);
   return writer.copy();
 }
 
@@ -112,6 +115,7 @@ export function decodePosition(data: Uint8Array): Position {
     operation: reader.varint(),
     floor: reader.varint(),
     done: reader.varint(),
+    clearsState: !reader.done,
   };
 }
 

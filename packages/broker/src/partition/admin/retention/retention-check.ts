@@ -13,6 +13,7 @@ import type { PartitionContext } from '../../state/partition-context.ts';
 import type { SubscriptionProgress } from '../../state/subscription-progress.ts';
 import { FLAG_BEHIND } from '../../state/subscription-rows.ts';
 import type { SubscriptionsState } from '../../state/subscription-state.ts';
+import type { StateCarrier } from '../../steps/state-carrier.ts';
 import { positionPreview } from '../position-preview.ts';
 import {
   decideRetention,
@@ -35,6 +36,7 @@ type Shared = 'catchUp' | 'clock' | 'clockTrusted' | 'majorityHasRoom' | 'settin
 export interface RetentionCheckOptions extends Pick<PartitionContext, Shared>, WaitingGroupsOptions {
   readonly source: Pick<RecordSource, 'segments'>;
   readonly subscriptions: PartitionSubscriptions;
+  readonly carrier: StateCarrier;
   /** True while a rewind or a new start is pending. It needs older records. */
   readonly goesBack: () => boolean;
 }
@@ -121,12 +123,14 @@ export class RetentionCheck {
 
   /** Decides and proposes in one step, so that no group is parked or paused in between. */
   #apply(isCurrent: boolean): void {
-    const { clock, clockTrusted, goesBack, settings, shard } = this.#options;
+    const { carrier, clock, clockTrusted, goesBack, settings, shard, source } = this.#options;
     const timestamp = clock.wallTime();
     const limits = settings();
     const since = this.#graceStart(limits);
     const waiting = this.#staying().map((one) => this.#waitingOf(one).firstOffset(since));
-    const cut = this.#cut(limits, isCurrent && clockTrusted() ? this.#ageTime() : null, waiting);
+    const due = this.#cut(limits, isCurrent && clockTrusted() ? this.#ageTime() : null, waiting);
+    const cut = { ...due, firstIndex: carrier.firstKept(source.segments(), due.firstIndex) };
+    if (cut.firstIndex < due.firstIndex) void carrier.carry(source.segments(), due.firstIndex);
     if (goesBack() || !this.#removes(cut)) return;
     const result = shard.propose(encodeRemoveBefore({ timestamp, ...cut }), () => {
       this.#phase = 'idle';

@@ -1,0 +1,103 @@
+import { ByteWriter } from '@seriatim/bytes';
+import {
+  decodeStoredState,
+  type Effects,
+  type Emit,
+  MessageWalker,
+  RefusalError,
+  STATE_BYTES_MAX,
+  STEP_BYTES_MAX,
+  STEP_SENDS_MAX,
+  STEP_TIMER_BYTES_MAX,
+  STEP_TIMERS_MAX,
+  type Step,
+  TIMER_MILLISECONDS_MAX,
+  TIMER_NAME_BYTES_MAX,
+  type TimerChange,
+} from '@seriatim/protocol';
+import type { CheckedStep, Send } from '../../contracts/steps.ts';
+import type { SubscriptionId, SubscriptionView } from '../../contracts/subscription.ts';
+import { RUN_TIMERS } from '../../partition-calls/append-codec.ts';
+import type { ApiContext } from '../context.ts';
+
+/** The most that a StoredState needs besides the application's state. */
+const TIMER_LIST_BYTES_MAX = STEP_TIMERS_MAX * (TIMER_NAME_BYTES_MAX + 16);
+
+type Context = Pick<ApiContext, 'clock' | 'limits' | 'state'>;
+
+/** Validates the steps of one stream. A committed send must be one that its target can store. */
+export class StepChecker {
+  readonly #context: Context;
+  readonly #subscription: SubscriptionId;
+  readonly #walker: MessageWalker;
+
+  constructor(context: Context, subscription: SubscriptionId) {
+    this.#context = context;
+    this.#subscription = subscription;
+    this.#walker = new MessageWalker(context.limits);
+  }
+
+  /** Throws if the step is missing, or if the subscription is deleted. */
+  check(step: Step | undefined): CheckedStep {
+    const view = this.#context.state.subscriptionById(this.#subscription);
+    if (view === undefined) throw new RefusalError('UNKNOWN_SUBSCRIPTION', 'the subscription was deleted');
+    if (step === undefined)
+      throw new RefusalError('INVALID_REQUEST', 'ConsumeRequest: an ACK row has no step');
+    const { firstSequence, checksum, effects } = step;
+    try {
+      const sends = effects === null ? [] : this.#sends(view, effects);
+      return { firstSequence, checksum, stored: effects && storedOf(effects), sends, problem: '' };
+    } catch (error) {
+      if (!(error instanceof RangeError || error instanceof RefusalError)) throw error;
+      return { firstSequence, checksum, stored: null, sends: [], problem: error.message };
+    }
+  }
+
+  #sends(view: SubscriptionView, { emits, timers }: Effects): Send[] {
+    let bytes = 0;
+    for (const { message } of emits) bytes += message?.length ?? 0;
+    for (const { message } of timers) bytes += message?.length ?? 0;
+    atMost(emits.length + timers.length, 'emits and timer changes', STEP_SENDS_MAX);
+    atMost(bytes, 'bytes of messages', STEP_BYTES_MAX);
+    const sends = emits.map((emit) => this.#emit(view, emit));
+    if (timers.length > 0)
+      sends.push({ topic: view.topic, group: '', isTimers: true, bytes: this.#timers(timers) });
+    return sends;
+  }
+
+  #emit({ emitsTo = [] }: SubscriptionView, { topic: name, message }: Emit): Send {
+    const topic = emitsTo.find((id) => this.#context.state.topicById(id)?.name === name);
+    if (topic === undefined)
+      throw new RangeError(
+        `topic ${JSON.stringify(name.slice(0, 150))} is not in the subscription's emitsTo`,
+      );
+    if (message === null) throw new RangeError('an emit has no message');
+    return { topic, group: this.#walker.groupOf(message), isTimers: false, bytes: message };
+  }
+
+  #timers(changes: readonly TimerChange[]): Uint8Array {
+    for (const change of changes) {
+      atMost(change.message?.length ?? 0, 'bytes in the message of a timer', STEP_TIMER_BYTES_MAX);
+      const wait = Math.max(change.afterMs, change.atMs - this.#context.clock.wallTime());
+      atMost(wait, 'milliseconds until a timer', TIMER_MILLISECONDS_MAX);
+      this.#walker.checkTimer(change);
+    }
+    const writer = new ByteWriter(256);
+    RUN_TIMERS.write(writer, { timersOnly: true, changes });
+    return writer.view();
+  }
+}
+
+function storedOf({ state: stored, clearsState }: Effects): Uint8Array | null {
+  if (stored.length === 0) return clearsState ? stored : null;
+  if (clearsState) throw new RangeError('it both sets and clears the state');
+  const { state, timerNames } = decodeStoredState(stored);
+  atMost(state.length, 'bytes of state', STATE_BYTES_MAX);
+  atMost(timerNames.length, 'pending timers', STEP_TIMERS_MAX);
+  atMost(stored.length - state.length, 'bytes in the list of timers', TIMER_LIST_BYTES_MAX);
+  return stored;
+}
+
+function atMost(value: number, unit: string, limit: number): void {
+  if (value > limit) throw new RangeError(`${value} ${unit}, the limit is ${limit}`);
+}

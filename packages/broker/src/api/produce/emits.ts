@@ -1,0 +1,141 @@
+/** Appends the runs of an outbox at the leaders of their target groups. */
+import { Buffer } from 'node:buffer';
+import { ByteReader, crc32 } from '@seriatim/bytes';
+import type { ShardId } from '@seriatim/multiraft';
+import { bytesField, encodeGroupField, RefusalError, WireWriter } from '@seriatim/protocol';
+import type { AppendBatch, RunTimers } from '../../contracts/cluster.ts';
+import type { EmitBatch, EmitRun } from '../../contracts/steps.ts';
+import { RUN_TIMERS } from '../../partition-calls/append-codec.ts';
+import { appendToLeader } from '../../partition-calls/partition-appender.ts';
+import type { ApiContext } from '../context.ts';
+import { readyTopic, withoutRoute } from '../look-up.ts';
+
+const ATTEMPT_MILLISECONDS = 5_000;
+
+interface RoutedRun {
+  readonly run: EmitRun;
+  readonly name: Buffer;
+  readonly routeEpoch: number;
+}
+
+/** Makes one attempt, and calls `done` of each run. Groups with a route wait for no other group. */
+export async function writeEmits(context: ApiContext, batch: EmitBatch): Promise<void> {
+  const { assigner, catchUp, clock, state } = context;
+  const deadline = clock.now() + ATTEMPT_MILLISECONDS;
+  let left = batch.runs;
+  try {
+    if (state.topicById(batch.topic) === undefined) await catchUp(deadline);
+    const name = state.topicById(batch.topic)?.name;
+    if (name === undefined) {
+      // An operator has deleted the topic with all its messages.
+      for (const run of left) run.done(lastOf(run));
+      return;
+    }
+    left = appendRouted(context, batch, left, deadline);
+    if (left.length === 0) return;
+    const names = left.map(({ group }) => Buffer.from(group, 'utf8'));
+    await assigner.assign(readyTopic(state, name).id, names, deadline);
+    left = appendRouted(context, batch, left, deadline);
+    if (left.length > 0) fail(left, withoutRoute(state, readyTopic(state, name)));
+  } catch (error) {
+    fail(left, error);
+  }
+}
+
+/** Starts the appends of the runs that have a route, and returns the others. */
+function appendRouted(
+  context: ApiContext,
+  batch: EmitBatch,
+  runs: readonly EmitRun[],
+  deadline: number,
+): EmitRun[] {
+  const { router, state } = context;
+  const { topic } = batch;
+  const partitions = state.topicById(topic)?.partitions ?? [];
+  const byShard = new Map<ShardId, RoutedRun[]>();
+  const unrouted: EmitRun[] = [];
+  for (const run of runs) {
+    const name = Buffer.from(run.group, 'utf8');
+    const row = router.routeOf(topic, name, 0, name.length);
+    const shard = row < 0 ? undefined : partitions[state.routePartition(topic, row)]?.shard;
+    if (shard === undefined) {
+      unrouted.push(run);
+      continue;
+    }
+    if (!byShard.has(shard)) byShard.set(shard, []);
+    byShard.get(shard)?.push({ run, name, routeEpoch: state.routeEpoch(topic, row) });
+  }
+  // Confirm after the look-ups. A former leader could otherwise find a route that is newer than the
+  // group's mark, in a partition without the floor that replaced this mark.
+  for (const [shard, routed] of byShard) {
+    const some = routed.map(({ run }) => run);
+    batch.confirm().then(
+      () => append(context, buildBatch(shard, batch.source, routed), some, deadline),
+      (error: unknown) => fail(some, error),
+    );
+  }
+  return unrouted;
+}
+
+async function append(
+  context: ApiContext,
+  batch: AppendBatch,
+  runs: readonly EmitRun[],
+  deadline: number,
+): Promise<void> {
+  const { answer } = await appendToLeader(context, batch, deadline);
+  if (answer.type === 'refusal') {
+    for (const run of runs) run.done(answer.code);
+    return;
+  }
+  const errors = new Map(answer.errors.map((error) => [error.run, error.currentSequence ?? error.code]));
+  for (const [at, run] of runs.entries()) run.done(errors.get(at) ?? lastOf(run));
+}
+
+function buildBatch(shard: ShardId, source: string, routed: readonly RoutedRun[]): AppendBatch {
+  const body = new WireWriter(256 * routed.length);
+  const places = routed.map(({ run, name }) => {
+    const start = body.length;
+    if (run.isTimers) bytesField(body, 15, encodeGroupField(run.group));
+    else for (const { bytes } of run.sends) bytesField(body, 15, bytes);
+    // The leader only compares the bytes of the name, so their first occurrence will do.
+    const nameStart = body.bytes.indexOf(name, start);
+    return {
+      nameStart,
+      nameEnd: nameStart + name.length,
+      end: body.length,
+      checksum: crc32(body.view(start)),
+    };
+  });
+  return {
+    shard,
+    producerId: 0,
+    producerEpoch: 0,
+    runs: routed.length,
+    groupStart: places.map(({ nameStart }) => nameStart),
+    groupEnd: places.map(({ nameEnd }) => nameEnd),
+    routeEpoch: routed.map(({ routeEpoch }) => routeEpoch),
+    count: routed.map(({ run }) => (run.isTimers ? 1 : run.sends.length)),
+    producerSequence: routed.map(() => 0),
+    checksum: places.map(({ checksum }) => checksum),
+    bodyEnd: places.map(({ end }) => end),
+    body: body.view(),
+    timers: routed.map(({ run }) => (run.isTimers ? timersOf(run) : null)),
+    forwarded: {
+      source,
+      first: routed.map(({ run }) => run.sends[0]?.position ?? 0),
+      last: routed.map(({ run }) => lastOf(run)),
+    },
+  };
+}
+
+const lastOf = ({ sends }: EmitRun): number => sends.at(-1)?.position ?? 0;
+
+const timersOf = ({ sends }: EmitRun): RunTimers => ({
+  timersOnly: true,
+  changes: sends.flatMap(({ bytes }) => RUN_TIMERS.read(new ByteReader(bytes))?.changes ?? []),
+});
+
+function fail(runs: readonly EmitRun[], error: unknown): void {
+  for (const run of runs) run.done(error instanceof RefusalError ? error.code : 'INTERNAL');
+}

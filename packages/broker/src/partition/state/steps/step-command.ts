@@ -1,0 +1,108 @@
+/**
+ * Commands 16 to 20 of a partition's log; since feature level 8. `v` is a varint. `text` and
+ * `bytes` are a length v and that many bytes. The layout after version and kind:
+ * - 16 steps: v subscription, v generation, bytes of a progress or group action command, *values*,
+ *   text source, v sends, each (v key, v topic, text group, u8 timers, bytes)
+ * - 17 carryStates and 18 dropStates: v subscription, *values*
+ * - 19 forwarded: v subscription, v position
+ * - 20 releaseMarks: up to the end, each (text source, v position)
+ *
+ * *values* is: v values, each (v group number, v index of the value that it replaces, bytes).
+ */
+import { Buffer } from 'node:buffer';
+import { ByteReader, type ByteWriter } from '@seriatim/bytes';
+import type { TopicId } from '../../../contracts/cluster.ts';
+import type { Send } from '../../../contracts/steps.ts';
+import { beginCommand } from '../command.ts';
+
+/** Kind: a subscription's progress with its effects. */
+export const COMMAND_STEPS = 16;
+/** Kind: copies of states, so that retention can remove their old entries. */
+export const COMMAND_CARRY_STATES = 17;
+/** Kind: stays of moved groups lose states that nobody needs. */
+export const COMMAND_DROP_STATES = 18;
+/** Kind: the targets have stored an outbox up to a position. */
+export const COMMAND_FORWARDED = 19;
+/** Kind: sources will not send again up to a position, so groups lose these marks. */
+export const COMMAND_RELEASE_MARKS = 20;
+
+/** A command takes no further group at this size, because reading one state reads all of it. */
+export const COMMAND_BYTES: number = 64 * 1024;
+export const NO_STATE: Uint8Array = new Uint8Array(0);
+
+export interface StateValue {
+  readonly group: number;
+  /** Commands 17 and 18 skip the group unless its state is still in this entry. 0 in command 16. */
+  readonly replaces: number;
+  readonly stored: Uint8Array;
+}
+
+/** A send and the key of the group whose step made it. */
+export interface GroupSend extends Send {
+  readonly key: number;
+}
+
+export interface StepsCommand {
+  readonly subscription: number;
+  readonly generation: number;
+  readonly inner: Uint8Array;
+  readonly values: readonly StateValue[];
+  readonly source: string;
+}
+
+export function encodeSteps(command: StepsCommand, sends: readonly GroupSend[], bytes: number): Uint8Array {
+  const writer = beginCommand(COMMAND_STEPS, 128 + command.inner.length + bytes);
+  writer.varint(command.subscription).varint(command.generation).delimited(command.inner);
+  writeValues(writer, command.values).string(command.source).varint(sends.length);
+  for (const { key, topic, group, isTimers, bytes: content } of sends)
+    writer.varint(key).varint(topic).string(group).u8(Number(isTimers)).delimited(content);
+  return writer.copy();
+}
+
+/** All bytes are views of `data`. The reader `rest` is at the first send. */
+export function decodeSteps(data: Uint8Array): StepsCommand & { sends: number; rest: ByteReader } {
+  const rest = new ByteReader(Buffer.from(data.buffer, data.byteOffset, data.length), 2);
+  return {
+    subscription: rest.varint(),
+    generation: rest.varint(),
+    inner: rest.delimited(),
+    values: readValues(rest),
+    source: rest.string(),
+    sends: rest.count(),
+    rest,
+  };
+}
+
+export const readSend = (reader: ByteReader): GroupSend => ({
+  key: reader.varint(),
+  topic: reader.varint() as TopicId,
+  group: reader.string(),
+  isTimers: reader.u8() === 1,
+  bytes: reader.delimited(),
+});
+
+/** Encodes command 17 or 18. */
+export const encodeValues = (kind: number, subscription: number, values: readonly StateValue[]): Uint8Array =>
+  writeValues(beginCommand(kind, COMMAND_BYTES).varint(subscription), values).copy();
+
+export const encodeForwarded = (subscription: number, position: number): Uint8Array =>
+  beginCommand(COMMAND_FORWARDED).varint(subscription).varint(position).copy();
+
+export function encodeReleaseMarks(floors: ReadonlyMap<string, number>): Uint8Array {
+  const writer = beginCommand(COMMAND_RELEASE_MARKS);
+  for (const [source, position] of floors) writer.string(source).varint(position);
+  return writer.copy();
+}
+
+export function readValues(reader: ByteReader): StateValue[] {
+  const values: StateValue[] = [];
+  for (let left = reader.count(); left > 0; left--)
+    values.push({ group: reader.varint(), replaces: reader.varint(), stored: reader.delimited() });
+  return values;
+}
+
+function writeValues(writer: ByteWriter, values: readonly StateValue[]): ByteWriter {
+  writer.varint(values.length);
+  for (const { group, replaces, stored } of values) writer.varint(group).varint(replaces).delimited(stored);
+  return writer;
+}

@@ -1,0 +1,152 @@
+import { ByteReader, ByteWriter, crc32 } from '@seriatim/bytes';
+import type { Entry } from '@seriatim/raft';
+import type { GroupTables } from '../former-groups.ts';
+import { ForwardMarks } from './forward-marks.ts';
+import { type StatePointer, StateTable } from './state-table.ts';
+import {
+  COMMAND_CARRY_STATES,
+  COMMAND_FORWARDED,
+  COMMAND_RELEASE_MARKS,
+  type decodeSteps,
+  readValues,
+} from './step-command.ts';
+
+/** A steps command whose sends are not known to be stored at their targets. */
+export interface OutboxEntry {
+  readonly index: number;
+  /** The position of its last send. A partition numbers all its sends from 1. */
+  readonly last: number;
+  readonly sends: number;
+  readonly bytes: number;
+}
+
+/** The entries in the order of the log, and their sums. */
+interface Outbox {
+  readonly entries: OutboxEntry[];
+  sends: number;
+  bytes: number;
+}
+
+/** What a partition replicates for steps. The states and the sends themselves stay in the log. */
+export class StepsState {
+  /** Both by subscription. An outbox outlives its subscription, and goes when it is empty. */
+  readonly tables: Map<number, StateTable> = new Map();
+  readonly outboxes: Map<number, Outbox> = new Map();
+  readonly marks: ForwardMarks = new ForwardMarks();
+  readonly #groups: GroupTables;
+  #lastPosition = 0;
+
+  constructor(groups: GroupTables) {
+    this.#groups = groups;
+  }
+
+  pointer(subscription: number, group: number): StatePointer | undefined {
+    return this.tables.get(subscription)?.get(this.#groups.names.rowOf(group));
+  }
+
+  /** True if the group has a state or a mark. It must then neither sleep nor end. */
+  keeps(group: number): boolean {
+    for (const table of this.tables.values()) if (table.has(this.#groups.names.rowOf(group))) return true;
+    return this.marks.has(group);
+  }
+
+  /** See PartitionSteps.forwardedTo. */
+  forwardedTo(subscription: number): number {
+    const first = this.outboxes.get(subscription)?.entries[0];
+    return first === undefined ? this.#lastPosition : first.last - first.sends;
+  }
+
+  /** Applies the effects of a steps command of the current generation. */
+  applyEffects({ data, index }: Entry, command: ReturnType<typeof decodeSteps>): void {
+    const { former, names, records } = this.#groups;
+    const { subscription, generation, sends } = command;
+    const table = this.#table(subscription);
+    for (const { group, stored } of command.values) {
+      const { length, byteOffset } = stored;
+      const row = names.rowOf(group);
+      const hasPointer = length > 0 || former.has(group) || records.stays(group).length > 0;
+      const start = byteOffset - data.byteOffset;
+      if (hasPointer && row >= 0)
+        table.set(row, { index, start, length, checksum: crc32(stored), generation });
+      else table.delete(row);
+    }
+    this.#lastPosition += sends;
+    if (sends > 0) this.#push(subscription, { index, last: this.#lastPosition, sends, bytes: data.length });
+  }
+
+  /** Applies one of the commands 17 to 20. */
+  applyUpkeep(kind: number, { data, index }: Entry): void {
+    const reader = new ByteReader(data, 2);
+    if (kind === COMMAND_RELEASE_MARKS) {
+      while (!reader.done) this.marks.release(reader.string(), reader.varint());
+    } else if (kind === COMMAND_FORWARDED) {
+      this.#forwarded(reader.varint(), reader.varint());
+    } else {
+      const table = this.tables.get(reader.varint());
+      for (const { group, replaces, stored } of readValues(reader)) {
+        const row = this.#groups.names.rowOf(group);
+        const before = table?.get(row);
+        if (before?.index !== replaces) continue;
+        const start = stored.byteOffset - data.byteOffset;
+        if (kind === COMMAND_CARRY_STATES) table?.set(row, { ...before, index, start });
+        else table?.delete(row);
+      }
+    }
+  }
+
+  /**
+   * Returns what writes a copy into an image; null: there is nothing to write. The layout is: v
+   * last position, the marks, the outbox entries (each v subscription and its four fields), v 0,
+   * the tables (each v subscription and the table), v 0.
+   */
+  image(): ((writer: ByteWriter) => Generator<void>) | null {
+    if (this.#lastPosition + this.tables.size === 0 && this.marks.isEmpty) return null;
+    const head = new ByteWriter(1024).varint(this.#lastPosition);
+    this.marks.write(head);
+    for (const [id, { entries }] of this.outboxes) {
+      for (const { index, last, sends, bytes } of entries)
+        head.varint(id).varint(index).varint(last).varint(sends).varint(bytes);
+    }
+    const tables = [...this.tables].map(([id, table]) => [id, table.copy()] as const);
+    return function* (writer) {
+      writer.raw(head.view()).varint(0);
+      for (const [id, table] of tables) yield* table.write(writer.varint(id));
+      writer.varint(0);
+    };
+  }
+
+  /** Reads what {@link image} wrote, in parts. */
+  *read(reader: ByteReader): Generator<void> {
+    const next = (): number => reader.varint();
+    this.#lastPosition = next();
+    this.marks.read(reader);
+    for (let id = next(); id > 0; id = next())
+      this.#push(id, { index: next(), last: next(), sends: next(), bytes: next() });
+    for (let id = next(); id > 0; id = next()) yield* this.#table(id).read(reader);
+  }
+
+  #table(subscription: number): StateTable {
+    const table = this.tables.get(subscription) ?? new StateTable();
+    this.tables.set(subscription, table);
+    return table;
+  }
+
+  #push(subscription: number, entry: OutboxEntry): void {
+    const outbox = this.outboxes.get(subscription) ?? { entries: [], sends: 0, bytes: 0 };
+    this.outboxes.set(subscription, outbox);
+    outbox.entries.push(entry);
+    outbox.sends += entry.sends;
+    outbox.bytes += entry.bytes;
+  }
+
+  #forwarded(subscription: number, position: number): void {
+    const outbox = this.outboxes.get(subscription);
+    if (outbox === undefined) return;
+    const done = outbox.entries.findLastIndex(({ last }) => last <= position) + 1;
+    for (const { sends, bytes } of outbox.entries.splice(0, done)) {
+      outbox.sends -= sends;
+      outbox.bytes -= bytes;
+    }
+    if (outbox.sends === 0) this.outboxes.delete(subscription);
+  }
+}
