@@ -352,3 +352,24 @@ tests:
               summary: A timer of topic orders has been due for 7m 0s.
               runbook_url: docs/operating/runbooks/topics.md#19-timers-are-overdue
       - { alertname: SeriatimTimersOverdue, eval_time: 11m, exp_alerts: [] }
+
+  - name: an outbox that stays full while its leader changes, but not a burst
+    interval: 1m
+    input_series:
+      - series: 'seriatim_outbox_blocked{job="seriatim", instance="1", topic="accounts", subscription="ledger"}'
+        values: "1x2 0x5"
+      - series: 'seriatim_outbox_blocked{job="seriatim", instance="2", topic="accounts", subscription="ledger"}'
+        values: "0x2 1x3 0 0"
+      - series: 'seriatim_outbox_blocked{job="seriatim", instance="1", topic="accounts", subscription="burst"}'
+        values: "0x3 1x2 0 0"
+    alert_rule_test:
+      - alertname: SeriatimOutboxBlocked
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: seriatim, topic: accounts, subscription: ledger }
+            exp_annotations:
+              summary: >-
+                Subscription ledger of topic accounts can't send its emits.
+                Partitions that deliver nothing: 1.
+              runbook_url: docs/operating/runbooks/topics.md#20-an-outbox-is-blocked
+      - { alertname: SeriatimOutboxBlocked, eval_time: 8m, exp_alerts: [] }

@@ -1,16 +1,16 @@
-import type { ExplainGroupResponse, Overview } from '@seriatim/protocol';
+import type { ExplainGroupResponse, GroupSteps, Overview } from '@seriatim/protocol';
 import { about, count } from '@seriatim/protocol/words';
 import { useState } from 'preact/hooks';
 import { ActionLog } from './action-log.tsx';
 import { call, type Json } from './api.ts';
-import { visible, visibleName } from './bytes.ts';
+import { decoded, indented, visible, visibleName } from './bytes.ts';
 import { Head } from './cause-row.tsx';
 import { hasLeader, isPartial } from './coverage.ts';
 import { ActorFields, question, who } from './dialog.tsx';
 import { ParkedGroups, TopicGroups } from './group-lists.tsx';
 import { ago, may } from './live.ts';
 import { Facts, GROUP_STATES, number, onFields, Table, UnknownValue } from './parts.tsx';
-import { askForGroup, ResolveButtons } from './resolutions.tsx';
+import { askForGroup, askForState, ResolveButtons } from './resolutions.tsx';
 import { href, route } from './route.ts';
 import { type Answer, useAnswer } from './use-answer.ts';
 
@@ -172,6 +172,11 @@ function Group({
               ask={(resolution) => askForGroup(place, found, resolution)}
             />
           )}
+          {isParked && found.steps && may('resolve', topic) && (
+            <button type="button" class="risky" onClick={() => askForState(place, found)}>
+              Correct its state …
+            </button>
+          )}
           {!isParked && found.settledSequence > 0 && may('admin', topic) && (
             <button type="button" onClick={() => askToRewind(place, found)}>
               Rewind: deliver again …
@@ -180,6 +185,7 @@ function Group({
           {may('consume', topic) && <a href={href('topics', topic, group)}>Read its messages</a>}
         </div>
       </section>
+      {found.steps && <Steps {...found.steps} />}
       <Timers found={found} overview={overview} />
       {similar}
       <ActionLog {...place} />
@@ -207,6 +213,24 @@ function Timers({ found: { timers, timersUnknown }, overview }: { found: Explana
     </>
   );
 }
+
+const Steps = ({ state, stateCode, unsent }: Json<GroupSteps>) => (
+  <>
+    <h2>Stored state</h2>
+    <pre>{stateCode ? `(it can't be read: ${stateCode})` : indented(decoded(state)) || '(none)'}</pre>
+    <h2>Unsent messages</h2>
+    <Table
+      rows={unsent}
+      columns={{
+        'To topic': ({ topic }) => topic,
+        'To group': ({ group }) => visibleName(group),
+        Messages: ({ messages }) => messages,
+        'Last error': ({ code }) => code,
+      }}
+      empty="No message of this group waits to be sent."
+    />
+  </>
+);
 
 function SleepState({ topic, group }: Omit<Place, 'name'>) {
   const request = { topic, group };
@@ -244,7 +268,7 @@ function Strip({
   );
 }
 
-function askToRewind(place: Place, { settledSequence }: Explanation): void {
+function askToRewind(place: Place, { settledSequence, steps }: Explanation): void {
   question.value = {
     title: `Rewind group ${visibleName(place.group)}`,
     button: 'Rewind the group',
@@ -263,6 +287,16 @@ function askToRewind(place: Place, { settledSequence }: Explanation): void {
             defaultValue={String(settledSequence)}
           />
         </label>
+        {steps && (
+          <label>
+            The handlers also emit again. What happens to the group's state?
+            <select name="state" required>
+              <option value="">Choose …</option>
+              <option value="1">Keep it</option>
+              <option value="2">Clear it</option>
+            </select>
+          </label>
+        )}
         <ActorFields />
       </>
     ),
@@ -270,6 +304,7 @@ function askToRewind(place: Place, { settledSequence }: Explanation): void {
       const { repeatedMessages } = await call('RewindGroup', {
         ...place,
         sequence: Number(field('sequence')),
+        ...(steps && { state: Number(field('state')) }),
         who: who(),
         why: field('why'),
       });

@@ -168,6 +168,29 @@ export function askForGroup(
   };
 }
 
+export function askForState(
+  place: { topic: string; name: string },
+  { group, settledSequence, steps }: Json<ExplainGroupResponse>,
+): void {
+  question.value = {
+    title: `Correct the state of group ${visibleName(group)}`,
+    button: 'Set the state',
+    isDangerous: true,
+    body: (
+      <>
+        <p>The next handler gets this state. The group stays parked until you let it continue.</p>
+        <ValueField label="New state" text={textOf(steps?.state ?? '') ?? ''} />
+        <ActorFields />
+      </>
+    ),
+    act: async (field) => {
+      const change = { state: toBase64(field('value')), headSequence: settledSequence + 1 };
+      await call('SetState', { ...place, group, ...change, who: who(), why: field('why') });
+      return 'The state is set. The group is still parked.';
+    },
+  };
+}
+
 const requestOf = ({ number, verb }: Resolution, field: (name: string) => string) => ({
   resolution: number,
   replacement: verb === 'Replace' ? { value: toBase64(field('value')) } : null,

@@ -42,7 +42,9 @@ export class QueueCatalog {
   /** The names of all queues, sorted. */
   async list(): Promise<string[]> {
     const all = await this.#subscriptions.list();
-    const queues = all.filter(({ topic, name }) => name === SUBSCRIPTION && QUEUE_NAME.test(topic));
+    const queues = all.filter(
+      ({ topic, name, steps }) => name === SUBSCRIPTION && !steps && QUEUE_NAME.test(topic),
+    );
     return queues.map(({ topic }) => topic).sort();
   }
 
@@ -149,7 +151,10 @@ export class QueueCatalog {
 
   async #subscriptionsOf(topic: string): Promise<string[]> {
     try {
-      return (await this.#subscriptions.list(topic)).map(({ name }) => name);
+      const all = await this.#subscriptions.list(topic);
+      if (!all.some(({ name, steps }) => name === SUBSCRIPTION && steps)) return all.map(({ name }) => name);
+      const message = `topic ${topic} can't be a queue, because its subscription "${SUBSCRIPTION}" has steps`;
+      throw new SqsError('UnsupportedOperation', message);
     } catch (error) {
       if (isMissing(error)) return [];
       throw error;

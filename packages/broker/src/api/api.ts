@@ -201,7 +201,7 @@ function summaryOf(request: object): string {
     return typeof value === 'string' && /[\s="]/.test(value) ? JSON.stringify(value) : String(value || '');
   };
   return Object.entries(request)
-    .filter(([field]) => !CONFIDENTIAL.has(field))
+    .filter(([field, value]) => !CONFIDENTIAL.has(field) && !(value instanceof Uint8Array))
     .sort(([, a], [, b]) => Number(Array.isArray(a)) - Number(Array.isArray(b)))
     .map(([field, value]) => `${field}=${text(value)}`)
     .filter((pair) => !pair.endsWith('='))

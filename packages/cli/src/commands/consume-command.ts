@@ -1,4 +1,4 @@
-import { Cluster, type Consumer, SubscriptionAdmin } from '@seriatim/client';
+import { Cluster, type Consumer, SeriatimError, SubscriptionAdmin } from '@seriatim/client';
 import { withClient } from '../options/clients.ts';
 import type { TopicOptions } from '../options/usage.ts';
 import { lineOf } from '../output/message-line.ts';
@@ -27,6 +27,10 @@ export async function consume(terminal: Terminal, options: ConsumeCommandOptions
     const callOff = terminal.onInterrupt?.(() => consumer.stop());
     try {
       await print(terminal, cluster, consumer, options);
+    } catch (error) {
+      if (!(error instanceof SeriatimError && error.code === 'INVALID_SUBSCRIPTION')) throw error;
+      const message = `subscription "${subscription}" has steps, so only its handlers can consume it; use another subscription to see the messages`;
+      throw new SeriatimError(error.code, message);
     } finally {
       callOff?.();
       await consumer.close();

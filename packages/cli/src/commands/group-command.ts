@@ -1,11 +1,12 @@
-import { Buffer } from 'node:buffer';
+import { Buffer, isUtf8 } from 'node:buffer';
 import {
   type GroupExplanation,
   type GroupResolution,
+  type RewindOptions,
   SeriatimError,
   SubscriptionAdmin,
 } from '@seriatim/client';
-import type { ParkedGroup } from '@seriatim/protocol';
+import type { GroupSteps, ParkedGroup } from '@seriatim/protocol';
 import { about, count, fromNow } from '@seriatim/protocol/words';
 import {
   type ActorCommandOptions,
@@ -16,9 +17,9 @@ import {
 } from '../options/clients.ts';
 import { type TopicOptions, UsageError } from '../options/usage.ts';
 import { sumText, UNKNOWN } from '../output/figures.ts';
-import { type Columns, groupCell, prose, writeFields, writeTable } from '../output/table.ts';
-import { note, type Terminal, writeJson } from '../output/terminal.ts';
-import { commandText, quoted, withoutStack } from '../output/text.ts';
+import { type Cell, type Columns, groupCell, prose, writeFields, writeTable } from '../output/table.ts';
+import { note, type Terminal, write, writeJson } from '../output/terminal.ts';
+import { commandText, quoted, safe, withoutStack } from '../output/text.ts';
 import { reading } from './outage.ts';
 import { type ReplacementOptions, readReplacement } from './replacement.ts';
 import { totalsOf } from './subscription-command.ts';
@@ -46,7 +47,7 @@ export interface ResolveCommandOptions extends GroupsOptions, ReplacementOptions
   readonly head?: number;
 }
 
-type Shown = Omit<GroupExplanation, 'headValue'>;
+type Shown = Omit<GroupExplanation, 'headValue' | 'steps'>;
 
 /** Characters of a failed message that are shown. */
 const VALUE_SHOWN = 200;
@@ -69,10 +70,11 @@ function forScripts<T extends { readonly routeEpoch: number }>({ routeEpoch, ...
 
 /** `group explain` */
 export async function explainGroup(terminal: Terminal, options: GroupOptions): Promise<void> {
-  const { headValue, ...found } = await reading(SubscriptionAdmin, terminal, options, (admin, call) =>
+  const { headValue, steps, ...found } = await reading(SubscriptionAdmin, terminal, options, (admin, call) =>
     admin.explainGroup(options.topic, options.subscription, options.group, call),
   );
-  if (options.json) return writeJson(terminal, forScripts(found));
+  const ofSteps = steps && { steps: { ...steps, state: undefined, ...stateJson(steps.state) } };
+  if (options.json) return writeJson(terminal, { ...forScripts(found), ...ofSteps });
   const { failures, why, consumer, settledSequence: settled, lastSequence: last } = found;
   const head = settled + 1;
   // The broker also gives no value if it can't read the message.
@@ -93,10 +95,54 @@ export async function explainGroup(terminal: Terminal, options: GroupOptions): P
     Failures: failures === 0 ? '' : failures,
     Next: prose(found.next),
     Timers: prose(found.timersUnknown ? UNKNOWN : timersText(options.topic, found)),
+    ...(steps && stepFields(steps)),
   });
   const commands = commandsFor(options, found);
   // Not with `note`, which would break long commands into lines.
   if (commands !== '') terminal.stderr.write(`\n${commands}\n`);
+}
+
+function stepFields({ state, stateCode, unsent }: GroupSteps): Record<string, Cell> {
+  const lines = unsent.map(
+    ({ messages, group, topic, code }) =>
+      `${count(messages, 'message')} to ${quoted(group)} of ${topic}${code && ` (${code})`}`,
+  );
+  return {
+    'Stored state': prose(stateCode === '' ? shortened(state) || 'none' : `${UNKNOWN} (${stateCode})`),
+    Unsent: prose(lines.join('\n')),
+  };
+}
+
+function stateJson(state: Uint8Array): { readonly state: string | null } | { readonly stateBase64: string } {
+  const bytes = Buffer.from(state);
+  return isUtf8(bytes) ? { state: bytes.toString() || null } : { stateBase64: bytes.toString('base64') };
+}
+
+/** `group state`. A file or a pipe gets the exact bytes, so that `set-state` can take them back. */
+export async function showState(terminal: Terminal, options: GroupOptions): Promise<void> {
+  const { topic, subscription, group } = options;
+  const state = await withSubscriptions(options, (admin, call) =>
+    admin.state(topic, subscription, group, call),
+  );
+  if (options.json) return writeJson(terminal, { group, ...stateJson(state ?? Buffer.alloc(0)) });
+  if (state === undefined) return note(terminal, `Group ${quoted(group)} has no state.`);
+  const shown = isUtf8(state) ? safe(state.toString()) : `${state.toString('base64')} (base64)`;
+  await write(terminal.stdout, terminal.stdout.isTTY ? `${shown}\n` : state);
+}
+
+/** `group set-state` */
+export async function setState(
+  terminal: Terminal,
+  options: GroupOptions & ResolveCommandOptions & { readonly file?: string; readonly clear?: boolean },
+): Promise<void> {
+  const { topic, subscription, group, file, clear } = options;
+  if ((file === undefined) === (clear === undefined)) throw new UsageError('give either --file or --clear');
+  const state = file === undefined ? null : await readReplacement(terminal, file, options, '--file');
+  const how = { ...actorOf(terminal, options), headSequence: options.head };
+  await withSubscriptions(options, (admin) => admin.setState(topic, subscription, group, state, how));
+  const retry = commandText('group resolve', [topic, subscription, group], { retry: true });
+  const text = `the state is ${clear ? 'removed' : 'set'}, and the group stays parked. To go on: ${retry}`;
+  await say(terminal, options, { group, stateBytes: state?.length ?? 0 }, text);
 }
 
 /** The broker counts lost messages for each subscription, but not for each group. */
@@ -239,11 +285,11 @@ function sharedReasons(groups: readonly ParkedGroup[]): string[] {
 /** `group rewind` */
 export async function rewindGroup(
   terminal: Terminal,
-  options: GroupOptions & { readonly sequence: number },
+  options: GroupOptions & Pick<RewindOptions, 'state'> & { readonly sequence: number },
 ): Promise<void> {
-  const { topic, subscription, group, sequence } = options;
+  const { topic, subscription, group, sequence, state } = options;
   const repeated = await withSubscriptions(options, (admin) =>
-    admin.rewindGroup(topic, subscription, group, sequence, actorOf(terminal, options)),
+    admin.rewindGroup(topic, subscription, group, sequence, { ...actorOf(terminal, options), state }),
   );
   await say(
     terminal,

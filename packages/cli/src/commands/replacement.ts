@@ -1,6 +1,6 @@
 /**
- * Reads the file of `group resolve --replace`. A message can be binary, so bytes are converted only
- * if they are certainly text.
+ * Reads the file of `group resolve --replace` or `group set-state`. It can be binary, so bytes are
+ * converted only if they are certainly text.
  */
 import { Buffer, isUtf8 } from 'node:buffer';
 import { readFile } from 'node:fs/promises';
@@ -25,23 +25,26 @@ const ALPHABETIC = /[^\u0800-\uffff]/g;
 /** Binary data often is valid UTF-16, but then it has hardly any characters of these alphabets. */
 const ALPHABETIC_PART_MIN = 0.25;
 
+const ADVICE_IF_EMPTY = {
+  '--replace': 'Give --skip to leave the message out, or --raw to deliver an empty value.',
+  '--file': 'Give --clear to remove the state.',
+};
+
 /** Gives the new value from a file, or from standard input if `path` is `-`. */
 export async function readReplacement(
   terminal: Terminal,
   path: string,
   { raw, encoding }: ReplacementOptions,
+  option: keyof typeof ADVICE_IF_EMPTY = '--replace',
 ): Promise<Uint8Array> {
   const bytes = await (path === '-' ? buffer(process.stdin) : readFile(path)).catch((error: Error) => {
-    throw new Error(`--replace takes a file, or - for standard input: ${error.message}`);
+    throw new Error(`${option} takes a file, or - for standard input: ${error.message}`);
   });
-  if (raw === true) return bytes;
+  if (raw === true && (bytes.length > 0 || option === '--replace')) return bytes;
   const name = path === '-' ? 'standard input' : path;
   const text = encoding === undefined ? certainText(bytes) : declaredText(name, bytes, encoding);
   const value = text === null ? bytes : Buffer.from(text);
-  if (value.length === 0)
-    throw new Error(
-      `${name} is empty. Give --skip to leave the message out, or --raw to deliver an empty value.`,
-    );
+  if (value.length === 0) throw new Error(`${name} is empty. ${ADVICE_IF_EMPTY[option]}`);
   if (!value.equals(bytes)) {
     const done = bytes.subarray(3).equals(value)
       ? `Dropped the byte order mark of ${name}`

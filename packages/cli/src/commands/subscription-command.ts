@@ -1,6 +1,7 @@
 import {
   type LaggingGroup,
   RepairDesk,
+  type RewindOptions,
   type Subscription,
   SubscriptionAdmin,
   type SubscriptionChanges,
@@ -120,12 +121,16 @@ const RESET: Columns<PartitionReset> = {
 /** `subscription create` */
 export async function createSubscription(
   terminal: Terminal,
-  options: SubscriptionOptions & { readonly from: SubscriptionStart; readonly settings: SubscriptionChanges },
+  options: SubscriptionOptions & {
+    readonly from: SubscriptionStart;
+    readonly settings: SubscriptionChanges;
+    readonly steps?: boolean;
+  },
 ): Promise<void> {
-  const { topic, name, from: start, settings } = options;
+  const { topic, name, from: start, steps, settings } = options;
   const onHint = (hint: string): void => note(terminal, hint);
   const made = await withSubscriptions(options, (admin, call) =>
-    admin.create({ topic, name, start, ...settings }, { ...call, onHint }),
+    admin.create({ topic, name, start, steps, ...settings }, { ...call, onHint }),
   );
   if (options.json) await writeJson(terminal, forScripts(made));
   else await writeTable(terminal, [made], SUBSCRIPTIONS);
@@ -272,11 +277,12 @@ export async function deleteSubscription(terminal: Terminal, options: Subscripti
  */
 export async function resetSubscription(
   terminal: Terminal,
-  options: SubscriptionOptions & { readonly from: SubscriptionStart; readonly dryRun: boolean },
+  options: SubscriptionOptions &
+    Pick<RewindOptions, 'state'> & { readonly from: SubscriptionStart; readonly dryRun: boolean },
 ): Promise<void> {
-  const { topic, name, from, dryRun } = options;
+  const { topic, name, from, dryRun, state } = options;
   const reset = await withSubscriptions(options, (admin) =>
-    admin.reset(topic, name, from, { ...actorOf(terminal, options), dryRun }),
+    admin.reset(topic, name, from, { ...actorOf(terminal, options), dryRun, state }),
   );
   if (options.json) return writeJson(terminal, { ...reset, dryRun });
   await writeTable(terminal, reset.partitions, RESET);
@@ -355,6 +361,7 @@ async function writeSettings(
     'A failing message': prose(poisonText(subscription)),
     'Pause after a failure': `${span(backoffMilliseconds)}, doubles up to ${span(backoffMaxMilliseconds)}`,
     Retention: prose(retainUnread ? 'keeps messages until they are settled' : await retentionText(options)),
+    Steps: prose(subscription.steps ? `yes, emits to ${subscription.emitsTo?.join(', ') || 'no topic'}` : ''),
   });
 }
 
@@ -396,11 +403,13 @@ async function writeLag(
     await writeTable(terminal, groups, GROUPS);
   }
   const { unsettled, groupsParked, lost, consumers, isComplete, knowsConsumers } = totalsOf(partitions);
+  const unsent = partitions.reduce((total, partition) => total + (partition.unsent ?? 0), 0);
   const facts = [
     `${sumText(unsettled, 'message', isComplete)} waiting`,
     `${sumText(groupsParked, 'group', isComplete)} parked`,
     sumText(consumers, 'consumer', knowsConsumers),
     ...(lost > 0 ? [`${sumText(lost, 'message', isComplete)} lost to retention`] : []),
+    ...(unsent > 0 ? [`${sumText(unsent, 'message', isComplete)} unsent`] : []),
   ];
   await writeSummary(terminal, facts.join(', '));
 }

@@ -49,3 +49,7 @@ function timeOf({ long }: Option, text: string, terminal: Terminal): number {
   }
   return milliseconds;
 }
+
+/** `--state` of a rewind or a reset. */
+export const stateOption = (): Option =>
+  new Option('--state <choice>', 'required with steps: what happens to the state').choices(['keep', 'clear']);

@@ -48,7 +48,7 @@ export async function confirm(
  * Writes, and waits if the reader is slower. Throws or rejects with {@link BrokenPipe} if the
  * reader has gone.
  */
-export function write(stream: Writable, text: string): Promise<void> | undefined {
+export function write(stream: Writable, text: string | Uint8Array): Promise<void> | undefined {
   if (stream.destroyed || stream.errored !== null) throw new BrokenPipe();
   if (stream.write(text)) return undefined;
   return new Promise((resolve, reject) => {

@@ -1,5 +1,6 @@
 /** The commands `group …`, `repair …` and `doctor`, with their arguments and options. */
 import { Option } from 'commander';
+import { stateOption } from '../options/setting-options.ts';
 import { UsageError, WHY, wholeNumber } from '../options/usage.ts';
 import type { CommandLine } from './command-line.ts';
 
@@ -35,8 +36,20 @@ export function addGroupCommands({ root, leaf, run }: CommandLine): void {
     'rewind <topic> <subscription> <group> <sequence>',
     'Deliver a group again from a sequence on.',
   )
+    .addOption(stateOption())
     .option(...WHY)
     .action(run(commands, 'rewindGroup', ({ sequence }) => ({ sequence: wholeNumber(1)(sequence) })));
+  leaf(parent, 'state <topic> <subscription> <group>', 'Print the state that steps keep for a group.').action(
+    run(commands, 'showState'),
+  );
+  leaf(parent, 'set-state <topic> <subscription> <group>', 'Correct the state of a parked group.')
+    .option('--file <file>', 'the new state; - is standard input')
+    .option('--clear', 'remove the state')
+    .option('--encoding <name>', 'the file is text in this encoding, such as windows-1252')
+    .addOption(new Option('--raw', "pass the file's bytes as they are").conflicts('encoding'))
+    .option('--head <sequence>', 'only if the failed message has this sequence', wholeNumber(1))
+    .option(...WHY)
+    .action(run(commands, 'setState'));
   leaf(parent, 'resolve <topic> <subscription> [group]', 'Let parked groups continue.')
     .option('--retry', 'deliver the failed message again')
     .option('--all', 'retry all parked groups (needs --retry)')

@@ -3,7 +3,7 @@ import type { SubscriptionChanges } from '@seriatim/client';
 import { SUBSCRIPTION_SETTINGS, type SubscriptionSetting } from '@seriatim/protocol/settings';
 import { type Command, InvalidArgumentError } from 'commander';
 import { PLACES, placeOf } from '../options/place.ts';
-import { addSettings } from '../options/setting-options.ts';
+import { addSettings, stateOption } from '../options/setting-options.ts';
 import { WHY, wholeNumber } from '../options/usage.ts';
 import { YES } from '../output/terminal.ts';
 import type { CommandLine } from './command-line.ts';
@@ -32,6 +32,7 @@ function addDefinitions({ leaf, run, terminal }: CommandLine, subscription: Comm
     'create <topic> <name>',
     'Create a subscription, and wait until each partition has stored its start.',
   ).option('--from <place>', PLACES, placeOf, 'earliest');
+  create.option('--steps', 'handlers keep state and emit messages in one commit with the acknowledgement');
   const settings = addSettings(create, SUBSCRIPTION_SETTINGS, terminal);
   create.action(run(commands, 'createSubscription', () => ({ settings: changesOf(settings()) })));
   const alter = leaf(
@@ -85,6 +86,7 @@ function addPositions({ leaf, run }: CommandLine, subscription: Command): void {
     'Move a subscription to another start; it forgets all its progress.',
   )
     .requiredOption('--from <place>', PLACES, placeOf)
+    .addOption(stateOption())
     .option('--dry-run', 'only show what would be delivered again or skipped', false)
     .option(...WHY)
     .action(run(commands, 'resetSubscription'));

@@ -37,6 +37,26 @@ export function subscriptionMetrics(node: OpenNode): PulledMetric[] {
       'Bytes behind the oldest message that waits for an operator, as a part of the size limit; the highest of the partitions led here.',
       bySubscription(node, ({ kept }) => kept?.sizeRatio ?? 0, Math.max),
     ),
+    gauge(
+      'seriatim_step_states',
+      'Message groups that have a state, in partitions led here.',
+      bySubscription(node, ({ steps }) => steps?.states),
+    ),
+    gauge(
+      'seriatim_step_state_bytes',
+      'Bytes of the states of groups, in partitions led here.',
+      bySubscription(node, ({ steps }) => steps?.stateBytes),
+    ),
+    gauge(
+      'seriatim_outbox_unsent',
+      'Emits and timer changes that their targets have not confirmed, in partitions led here.',
+      bySubscription(node, ({ steps }) => steps?.unsent),
+    ),
+    gauge(
+      'seriatim_outbox_blocked',
+      'Partitions led here in which the subscription delivers nothing, because its outbox is full.',
+      bySubscription(node, ({ steps }) => steps && Number(steps.isBlocked)),
+    ),
     gauge('seriatim_consume_streams', "Consumers' streams that are open.", () => consumed.streams),
     gauge('seriatim_relayed_streams', 'Streams that this node relays to others.', () => relay.streams),
     counter(
@@ -60,14 +80,16 @@ export function subscriptionMetrics(node: OpenNode): PulledMetric[] {
 /** A figure of each subscription, combined over the partitions that this node leads. */
 function bySubscription(
   { partitions, state }: OpenNode,
-  figure: (standing: SubscriptionStanding) => number,
+  figure: (standing: SubscriptionStanding) => number | undefined,
   combine = (a: number, b: number): number => a + b,
 ): Series {
   return by(['topic', 'subscription'], () => {
     const sums = new Map<SubscriptionId, number>();
     for (const partition of partitions.all()) {
       for (const standing of partition.dispatch.standings()) {
-        sums.set(standing.subscription, combine(sums.get(standing.subscription) ?? 0, figure(standing)));
+        const value = figure(standing);
+        if (value === undefined) continue;
+        sums.set(standing.subscription, combine(sums.get(standing.subscription) ?? 0, value));
       }
     }
     return [...sums].flatMap(([id, sum]): Sample[] => {
