@@ -1118,7 +1118,7 @@ type ConsumeEvent struct {
 	// ATTACHED: the node knows `task_messages` and SETTLEMENT_KIND_POSTPONE.
 	FillsTasks bool `protobuf:"varint,14,opt,name=fills_tasks,json=fillsTasks,proto3" json:"fills_tasks,omitempty"`
 	// LEASE_LOST: set if the node has refused the effects of a step, and says why. That counts as a
-	// failure of the step's first message.
+	// failure of the step's first message, which `first_sequence` names.
 	StepProblem   string `protobuf:"bytes,15,opt,name=step_problem,json=stepProblem,proto3" json:"step_problem,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -26,6 +26,7 @@ const NOTHING: ConsumeRequest = {
   seeksQuiet: false,
   taskMessages: 0,
   ping: false,
+  steps: [],
   settleGroupMessages: [],
 };
 
@@ -77,6 +78,7 @@ const anyRequest: fc.Arbitrary<ConsumeRequest> = fc
             announces,
             groupMessagesMax: messages,
             node: messages,
+            steps: leave,
             exactBytes,
             resumeGroups: leases.map(({ group }) => group),
             resumePartitions: leases.map(({ partition }) => partition),
@@ -96,6 +98,18 @@ const anyRequest: fc.Arbitrary<ConsumeRequest> = fc
     seeksQuiet: announces,
     taskMessages: messages % 1025,
     ping: !announces,
+    steps: rows
+      .filter(({ kind }) => leave && kind === 0)
+      .map(({ sequence, partition, reason }) => ({
+        firstSequence: sequence,
+        checksum: partition,
+        effects: {
+          state: Buffer.from(`:${reason}`),
+          clearsState: announces,
+          emits: [{ topic: reason, message: Buffer.from([0x1a, 1, 97]) }],
+          timers: [],
+        },
+      })),
     settleGroupMessages: leave ? [] : rows.map(({ partition }) => partition),
     settleKinds: rows.map(({ kind }) => kind),
     settlePartitions: rows.map(({ partition }) => partition),
@@ -199,7 +213,7 @@ describe('consume request codec', () => {
     expect(refused({ settleKinds: many })).toContain('more than 65536 values');
     expect(refused({ settleKinds: new Array<number>(CONSUME_ROWS_MAX * 10 + 1).fill(0) })).toContain('65536');
     expect(refusal(Buffer.from([0x22, 1, 0x80, 0x10, 5]))).toContain("runs over its field's end");
-    expect(refusal(Buffer.from([0x98, 1, 1]))).toContain('field 19');
+    expect(refusal(Buffer.from([0xa0, 1, 1]))).toContain('field 20');
     expect(refusal(Buffer.from([0x10, 1, 0x10, 1]))).toContain('field creditMessages is given twice');
     expect(refusal(Buffer.from([0x15, 1, 0, 0, 0]))).toContain('field creditMessages');
     expect(refusal(Buffer.from([0x52, 2, 0xff, 0xfe]))).toContain('not UTF-8');

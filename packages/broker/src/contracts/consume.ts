@@ -82,10 +82,20 @@ export interface Lease {
   readonly tokenCounter: number;
 }
 
+/** A step with invalid effects, as in ConsumeEvent. */
+export interface RefusedStep {
+  readonly stepProblem: string;
+  readonly firstSequence: number;
+}
+
 /** An event that a consumer receives besides its deliveries. */
 export type ConsumerEvent =
   | ({ readonly type: 'held' } & Lease)
-  | ({ readonly type: 'lease-lost'; readonly reason: LeaseLossReason; readonly stepProblem?: string } & Lease)
+  | ({
+      readonly type: 'lease-lost';
+      readonly reason: LeaseLossReason;
+      readonly refused?: RefusedStep;
+    } & Lease)
   /** The partition has recorded that the consumer begins to handle a suspect. */
   | ({ readonly type: 'begun' } & Lease)
   /**

@@ -126,23 +126,9 @@ class LocalPartition implements OpenPartition {
       leadsForSure: () => this.shard.leadsForSure(),
     };
     const entries = new StepEntries(source);
-    const outboxes = new Outboxes({
-      ...options,
-      state,
-      shard,
-      entries,
-      confirm: () => this.#subscriptions.confirm(),
-    });
-    const context = {
-      ...options,
-      state,
-      shard,
-      shardId: options.shard,
-      limits,
-      log: this.#log,
-      entries,
-      outboxes,
-    };
+    const shared = { ...options, state, shard, shardId: options.shard, limits, log: this.#log, entries };
+    this.#outboxes = new Outboxes({ ...shared, confirm: () => this.#subscriptions.confirm() });
+    const context = { ...shared, outboxes: this.#outboxes, carrier: new StateCarrier(shared) };
 
     const remover = new RouteRemover(context);
     const onOldRoutes = (routes: readonly OldRoute[]): void => void remover.remove(routes);
@@ -186,14 +172,7 @@ class LocalPartition implements OpenPartition {
     this.#firing = new TimerFiring({ ...context, leader });
     const confirm = (deadline: number): Promise<Offset> => this.confirmedHighWatermark(deadline);
     this.timers = new TimerAdministration({ clock, state, leader, confirm });
-    this.#retention = new RetentionCheck({
-      ...context,
-      source,
-      subscriptions,
-      goesBack,
-      carrier: new StateCarrier(context),
-    });
-    this.#outboxes = outboxes;
+    this.#retention = new RetentionCheck({ ...context, source, subscriptions, goesBack });
     this.#cleaner = new StepCleaner({ ...context, inUse: (group) => subscriptions.uses(group) });
     this.#listen(source);
   }

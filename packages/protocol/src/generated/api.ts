@@ -1925,7 +1925,7 @@ export interface ConsumeEvent {
   readonly fillsTasks: boolean;
   /**
    * LEASE_LOST: set if the node has refused the effects of a step, and says why. That counts as a
-   * failure of the step's first message.
+   * failure of the step's first message, which `first_sequence` names.
    */
   readonly stepProblem: string;
 }

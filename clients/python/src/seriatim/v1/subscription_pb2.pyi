@@ -727,7 +727,7 @@ class ConsumeEvent(google.protobuf.message.Message):
     """ATTACHED: the node knows `task_messages` and SETTLEMENT_KIND_POSTPONE."""
     step_problem: builtins.str
     """LEASE_LOST: set if the node has refused the effects of a step, and says why. That counts as a
-    failure of the step's first message.
+    failure of the step's first message, which `first_sequence` names.
     """
     def __init__(
         self,

@@ -131,9 +131,9 @@ export function consumeEvent(
       return { kind: CONSUME_EVENT_KIND_HELD, partition, group, routeEpoch, tokenEpoch, tokenCounter };
     }
     case 'lease-lost': {
-      const { group, routeEpoch, tokenEpoch, tokenCounter, reason, stepProblem = '' } = event;
+      const { group, routeEpoch, tokenEpoch, tokenCounter, reason, refused } = event;
       const kind = CONSUME_EVENT_KIND_LEASE_LOST;
-      return { kind, partition, group, routeEpoch, tokenEpoch, tokenCounter, code: reason, stepProblem };
+      return { kind, partition, group, routeEpoch, tokenEpoch, tokenCounter, code: reason, ...refused };
     }
     case 'begun': {
       const { group, routeEpoch, tokenEpoch, tokenCounter } = event;

@@ -1,4 +1,4 @@
-import type { LeaseLossReason } from '../../contracts/consume.ts';
+import type { LeaseLossReason, RefusedStep } from '../../contracts/consume.ts';
 import {
   FLAG_BEHIND,
   FLAG_PAUSED,
@@ -186,7 +186,7 @@ export class GroupQueues {
   tellLost(
     { group, holder, counter: tokenCounter }: Lease,
     reason: LeaseLossReason,
-    stepProblem?: string,
+    refused?: RefusedStep,
   ): void {
     const { state, tokenEpoch } = this.#options;
     const { key, routeEpoch } = group;
@@ -197,7 +197,7 @@ export class GroupQueues {
       tokenEpoch,
       tokenCounter,
       reason,
-      ...(stepProblem && { stepProblem }),
+      ...(refused && { refused }),
     });
   }
 

@@ -225,7 +225,7 @@ export class Settlements {
       return true;
     }
     const reason = `invalid step: ${problem || 'messages without a group have no state and no timers'}`;
-    groups.tellLost(lease, 'LEASE_EXPIRED', reason);
+    groups.tellLost(lease, 'LEASE_EXPIRED', { stepProblem: reason, firstSequence });
     groups.releaseLease(group);
     this.#fail(group, reason, this.#backoff(key), false);
     return false;
