@@ -102,7 +102,7 @@ func (c *Client) retry(ctx context.Context, method string, in, out any) error {
 		}
 		if !err.retryable() {
 			return err.with(outcome)
-		} else if !sleep(ctx, backoff(time.Since(began), err)) {
+		} else if !await(ctx, time.After(backoff(time.Since(began), err))) {
 			return contextError(ctx, outcome, "the last attempt failed with "+err.Error())
 		}
 	}
@@ -182,10 +182,10 @@ func backoff(age time.Duration, err *Error) time.Duration {
 	return err.RetryAfter + half + rand.N(half)
 }
 
-// sleep tells whether the context has outlasted the pause.
-func sleep(ctx context.Context, pause time.Duration) bool {
+// await waits for the event, and tells whether the context has outlasted it.
+func await[T any](ctx context.Context, event <-chan T) bool {
 	select {
-	case <-time.After(pause):
+	case <-event:
 	case <-ctx.Done():
 	}
 	return ctx.Err() == nil

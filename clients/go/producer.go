@@ -10,7 +10,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	wire "google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/proto"
 	pb "seriatim.invalid/seriatim/seriatimpb"
 )
 
@@ -76,23 +76,39 @@ func ExpectSequence(n uint64) SendOption {
 	return func(f *Future) { f.expected = min(n, neverSequence) + 1 }
 }
 
+// Timers changes timers in one commit with the messages of a send, which must be of one group.
+func Timers(changes ...*pb.TimerChange) SendOption {
+	return func(f *Future) { f.timers = append(f.timers, changes...) }
+}
+
 // Send copies and queues messages of any groups, and never waits. After an error, none is queued.
-func (p *Producer) Send(topic string, messages []Message, options ...SendOption) (f *Future, err error) {
-	f = &Future{receipts: make([]Receipt, len(messages)), done: make(chan struct{})}
+func (p *Producer) Send(topic string, messages []Message, options ...SendOption) (*Future, error) {
+	f := &Future{receipts: make([]Receipt, len(messages)), done: make(chan struct{})}
 	for _, option := range options {
 		option(f)
 	}
 	if len(messages) == 0 || !validName(topic) || f.expected >= neverSequence {
 		return nil, refusal("INVALID_ARGUMENT", "a send needs a topic, messages, and a sequence below 2^53 - 2")
 	}
-	encoded, bytes := make([][]byte, len(messages)), 0
+	entries, bytes := make([]entry, len(messages)), 0
 	for at, m := range messages {
-		if encoded[at], err = m.encode(int(p.limits.MessageBytesMax)); err != nil {
-			return nil, err
-		} else if f.expected != 0 && m.Group != messages[0].Group {
-			return nil, refusal("INVALID_ARGUMENT", "with an expected sequence, send to only one group")
+		wire := &pb.Message{MessageGroup: m.Group, Key: slices.Clone(m.Key), Value: slices.Clone(m.Value)}
+		for name, value := range m.Headers {
+			wire.Headers = append(wire.Headers, &pb.Header{Name: name, Value: []byte(value)})
 		}
-		bytes += len(encoded[at])
+		entries[at] = entry{wire, f, at, proto.Size(wire)}
+		if err := entries[at].check(int(p.limits.MessageBytesMax)); err != nil {
+			return nil, err
+		} else if f.ownRun() && m.Group != messages[0].Group {
+			return nil, refusal("INVALID_ARGUMENT", "with an expected sequence or timers, send to only one group")
+		}
+		bytes += entries[at].size
+	}
+	for at, change := range f.timers {
+		f.timers[at] = proto.CloneOf(cmp.Or(change, &pb.TimerChange{}))
+		f.timers[at].Group = messages[0].Group
+		size := proto.Size(f.timers[at]) + framingBytes
+		entries[0].size, bytes = entries[0].size+size, bytes+size
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -107,7 +123,7 @@ func (p *Producer) Send(topic string, messages []Message, options ...SendOption)
 		return nil, earlierFailed(p.halted[groupKey{topic, messages[halted].Group}])
 	case slices.ContainsFunc(messages, overtakes):
 		return nil, refusal(ErrEarlierFailed, "an earlier send has failed in this group, and is not done yet")
-	case needed > p.config.BufferBytesMax || f.expected != 0 && !fits:
+	case needed > p.config.BufferBytesMax || f.ownRun() && !fits:
 		return nil, refusal("BATCH_TOO_LARGE", "split this send of %d messages and %d bytes", len(messages), bytes)
 	case p.bufferBytes+len(p.halted)*overheadBytes+needed > p.config.BufferBytesMax:
 		return nil, refusal(ErrBufferFull, "the buffer of %d bytes is full", p.config.BufferBytesMax)
@@ -124,7 +140,7 @@ func (p *Producer) Send(topic string, messages []Message, options ...SendOption)
 			g = &group{groupKey: groupKey{topic, m.Group}}
 			p.groups[g.groupKey] = g
 		}
-		g.queue = append(g.queue, entry{encoded[at], f, at})
+		g.queue = append(g.queue, entries[at])
 		if g.phase == idle {
 			p.schedule(g)
 		}
@@ -181,12 +197,15 @@ func (p *Producer) Close() {
 // Future is the result of one send.
 type Future struct {
 	expected         uint64 // The sequence that the first message must get. 0: any.
+	timers           []*pb.TimerChange
 	deadline         time.Time
 	receipts         []Receipt
 	failed           []*group     // For each message that has failed.
 	results, waiters atomic.Int64 // Messages with a result, and calls of Wait.
 	done             chan struct{}
 }
+
+func (f *Future) ownRun() bool { return f.expected != 0 || f.timers != nil }
 
 // Done gives a channel that is closed when every message has a result.
 func (f *Future) Done() <-chan struct{} { return f.done }
@@ -195,10 +214,7 @@ func (f *Future) Done() <-chan struct{} { return f.done }
 // NotApplied only if no message is stored. If the context ends first, the send goes on.
 func (f *Future) Wait(ctx context.Context) ([]Receipt, error) {
 	f.waiters.Add(1)
-	select {
-	case <-f.done:
-	case <-ctx.Done():
-	}
+	await(ctx, f.done)
 	f.waiters.Add(-1)
 	if int(f.results.Load()) < len(f.receipts) {
 		return nil, contextError(ctx, Unknown, "the context ended, but the send goes on")
@@ -211,29 +227,15 @@ func (f *Future) Wait(ctx context.Context) ([]Receipt, error) {
 	return f.receipts, f.receipts[max(at, 0)].Err
 }
 
-// encode gives the bytes of a seriatim.v1.Message. They are also the producer's copy.
-func (m *Message) encode(bytesMax int) ([]byte, error) {
-	b := make([]byte, 0, len(m.Key)+len(m.Value)+len(m.Group)+12)
-	b = appendField(appendField(appendField(b, 1, m.Key), 2, m.Value), 3, m.Group)
-	for name, value := range m.Headers {
-		b = appendField(b, 5, appendField(appendField(nil, 1, name), 2, value))
-		if !validName(name) || len(m.Headers) > 64 {
-			return nil, refusal("INVALID_MESSAGE", "give at most 64 headers, named by 1 to 256 bytes of UTF-8")
-		}
+func (e *entry) check(bytesMax int) error {
+	if len(e.Headers) > 64 || slices.ContainsFunc(e.Headers, func(h *pb.Header) bool { return !validName(h.Name) }) {
+		return refusal("INVALID_MESSAGE", "give at most 64 headers, named by 1 to 256 bytes of UTF-8")
+	} else if !validName(e.MessageGroup) {
+		return refusal("INVALID_GROUP", "the group %.300q is not 1 to 256 bytes of UTF-8", e.MessageGroup)
+	} else if e.size > bytesMax {
+		return refusal("MESSAGE_TOO_LARGE", "a message has %d bytes, the limit is %d", e.size, bytesMax)
 	}
-	if !validName(m.Group) {
-		return nil, refusal("INVALID_GROUP", "the group %.300q is not 1 to 256 bytes of UTF-8", m.Group)
-	} else if len(b) > bytesMax {
-		return nil, refusal("MESSAGE_TOO_LARGE", "a message has %d bytes, the limit is %d", len(b), bytesMax)
-	}
-	return b, nil
+	return nil
 }
 
 func validName(s string) bool { return s != "" && len(s) <= 256 && utf8.ValidString(s) }
-
-func appendField[T string | []byte](b []byte, field wire.Number, value T) []byte {
-	if len(value) == 0 {
-		return b
-	}
-	return append(wire.AppendVarint(wire.AppendTag(b, field, wire.BytesType), uint64(len(value))), value...)
-}

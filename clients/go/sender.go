@@ -11,7 +11,7 @@ import (
 
 const (
 	requestsInFlightMax, requestBytesTarget = 4, 512 << 10
-	overheadBytes                           = 128       // Of the buffer, for a message or a halted group.
+	overheadBytes                           = 256       // Of the buffer, for a message or a halted group.
 	framingBytes                            = 24        // Of a request, for a message.
 	idleGroupsMax                           = 250_000   // Beyond it, the producer forgets them.
 	neverSequence                           = 1<<53 - 1 // A run that expects it stores nothing.
@@ -34,18 +34,18 @@ type group struct {
 // run describes the start of a group's queue. Its messages do not change between attempts.
 type run struct {
 	length, bytes int
-	timeouts      int // Each makes the deadline of the next attempt longer.
-	expected      uint64
-	runsMax       int // After a refused request, this limit helps to find the bad run. 0: none.
+	timeouts      int     // Each makes the deadline of the next attempt longer.
+	head          *Future // The send of its first message.
+	runsMax       int     // After a refused request, this limit helps to find the bad run. 0: none.
 	began         time.Time
 	unknown       bool // An attempt might have stored it.
 	lastError     *Error
 }
 
 type entry struct {
-	bytes  []byte
-	future *Future // Nil after the message has got its result.
-	index  int
+	*pb.Message
+	future      *Future // Nil after the message has got its result.
+	index, size int     // The size of the first message includes the timers of its send.
 }
 
 // resolve gives a queued message its result. The last result of a send ends its future.
@@ -83,7 +83,7 @@ func (p *Producer) schedule(groups ...*group) {
 
 func (p *Producer) remove(g *group, from, to int) {
 	for _, e := range g.queue[from:to] {
-		p.bufferBytes -= len(e.bytes) + overheadBytes
+		p.bufferBytes -= e.size + overheadBytes
 	}
 	if g.queue = slices.Delete(g.queue, from, to); from == 0 {
 		g.run = run{}
@@ -116,7 +116,7 @@ func earlierFailed(e *Error) *Error { return refusal(ErrEarlierFailed, "an earli
 func (p *Producer) expireSends(ctx context.Context) {
 	expired := func(e entry) bool { return e.future != nil && time.Until(e.future.deadline) <= 0 }
 	for open := true; open; {
-		open = sleep(ctx, max(p.config.SendTimeout/30, 10*time.Millisecond))
+		open = await(ctx, time.After(max(p.config.SendTimeout/30, 10*time.Millisecond)))
 		p.mu.Lock()
 		for _, g := range p.groups {
 			if !open {
@@ -135,6 +135,7 @@ type request struct {
 	pb.OrderedProduceRequest
 	groups   []*group       // While they are flying, only settle changes their runs.
 	failures map[int]*Error // By the index of the message.
+	identity *pb.InitProducerResponse
 	reply    *pb.OrderedProduceResponse
 }
 
@@ -145,11 +146,11 @@ func (p *Producer) sendRequests(ctx context.Context) {
 	for ctx.Err() == nil {
 		if len(p.ready) == 0 {
 			p.wake.Wait()
-		} else if groups, bytes := p.takeGroups(); len(groups) > 0 {
-			r, slowest := newRequest(groups, bytes), slices.MaxFunc(groups, func(a, b *group) int { return a.timeouts - b.timeouts })
+		} else if groups := p.takeGroups(); len(groups) > 0 {
+			r, slowest := newRequest(groups), slices.MaxFunc(groups, func(a, b *group) int { return a.timeouts - b.timeouts })
 			ctx, cancel := context.WithTimeout(ctx, time.Duration(min(3+2*slowest.timeouts, 60))*time.Second)
 			p.mu.Unlock()
-			err := p.client.use(ctx, func(ctx context.Context, l *link) error { return p.attempt(ctx, l, r) })
+			err := p.client.use(ctx, r.attempt)
 			cancel()
 			p.mu.Lock()
 			p.settle(r, err)
@@ -158,10 +159,10 @@ func (p *Producer) sendRequests(ctx context.Context) {
 }
 
 // takeGroups fills one request. Under load it keeps to a lane, since large appends are cheaper.
-func (p *Producer) takeGroups() (taken []*group, bytes int) {
+func (p *Producer) takeGroups() (taken []*group) {
 	first, others := p.ready[0], p.ready[:0]
 	messagesMax, bytesMax := int(p.limits.RequestMessagesMax), min(requestBytesTarget, int(p.limits.RequestBytesMax)-256)
-	messages, full := 0, false
+	messages, bytes, full := 0, 0, false
 	for _, g := range p.ready {
 		g.identity = cmp.Or(g.identity, p.identity)
 		nearby := g.topic == first.topic && (g.lane == first.lane || len(p.ready) <= 1000)
@@ -180,54 +181,44 @@ func (p *Producer) takeGroups() (taken []*group, bytes int) {
 		}
 	}
 	p.ready = others
-	return taken, bytes
+	return taken
 }
 
-// formRun takes one send with an expected sequence, or as many other messages as fit.
+// formRun takes one send with an expected sequence or timers, or as many other messages as fit.
 func (g *group) formRun(messagesMax, bytesMax int) {
 	for at, e := range g.queue {
-		head, bytes := g.queue[0].future, g.bytes+len(e.bytes)+framingBytes
-		fits := head.expected == 0 && e.future.expected == 0 && at < messagesMax && bytes <= bytesMax
-		inseparable := at == 0 || head.expected != 0 && e.future == head
+		head, bytes := g.queue[0].future, g.bytes+e.size+framingBytes
+		fits := !head.ownRun() && !e.future.ownRun() && at < messagesMax && bytes <= bytesMax
+		inseparable := at == 0 || head.ownRun() && e.future == head
 		if !fits && !inseparable {
 			break
 		}
-		g.length, g.bytes, g.expected = at+1, bytes, head.expected
+		g.length, g.bytes, g.head = at+1, bytes, head
 	}
 }
 
-func newRequest(groups []*group, bytes int) *request {
-	r, id, field := &request{groups: groups, failures: map[int]*Error{}}, groups[0].identity, make([]byte, 0, bytes)
+func newRequest(groups []*group) *request {
+	r, id := &request{groups: groups, failures: map[int]*Error{}}, groups[0].identity
 	r.Topic, r.ProducerId, r.ProducerEpoch = groups[0].topic, id.GetProducerId(), id.GetEpoch()
 	for _, g := range groups {
 		g.phase, g.began = flying, cmp.Or(g.began, time.Now())
 		r.RunLengths, r.RunSequences = append(r.RunLengths, uint32(g.length)), append(r.RunSequences, g.stored+1)
-		r.RunExpectedSequences = append(r.RunExpectedSequences, g.expected)
+		r.RunExpectedSequences, r.Timers = append(r.RunExpectedSequences, g.head.expected), append(r.Timers, g.head.timers...)
 		for _, e := range g.queue[:g.length] {
-			field = appendField(field, 15, e.bytes)
+			r.Messages = append(r.Messages, e.Message)
 		}
 	}
-	r.ProtoReflect().SetUnknown(field) // The field `messages`, which is encoded already.
 	return r
 }
 
 // attempt sends a request. If that stores nothing, a partition's error can cause a fail-over too.
-func (p *Producer) attempt(ctx context.Context, l *link, r *request) (err error) {
+func (r *request) attempt(ctx context.Context, l *link) (err error) {
 	broker := pb.NewBrokerClient(l)
 	if r.ProducerId == 0 {
-		identity, err := broker.InitProducer(ctx, &pb.InitProducerRequest{})
-		if err != nil {
-			return err.(*Error).with(NotApplied)
-		}
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		p.identity = cmp.Or(p.identity, identity)
-		return nil
+		r.identity, err = broker.InitProducer(ctx, &pb.InitProducerRequest{})
+		return err
 	} else if err := r.disarmLateRuns(ctx, broker); err != nil {
 		return err
-	}
-	if slices.Max(r.RunExpectedSequences) == 0 {
-		r.RunExpectedSequences = nil
 	}
 	r.reply, err = broker.OrderedProduce(ctx, &r.OrderedProduceRequest)
 	for _, e := range r.reply.GetPartitionErrors() {
@@ -258,7 +249,8 @@ func (r *request) disarmLateRuns(ctx context.Context, broker pb.BrokerClient) er
 		}
 	}
 	for at, g := range r.groups {
-		if atRisk(g) && uint64(time.Since(g.began).Milliseconds()) >= max(idleMs, keptMs)/2 {
+		ageMs := uint64(time.Since(g.began).Milliseconds()) // Retention keeps no placeholder.
+		if atRisk(g) && ageMs >= idleMs/2 && (ageMs >= keptMs/2 || g.head.timers != nil && g.head.timers[0].TimersOnly) {
 			r.RunExpectedSequences[at] = neverSequence
 		}
 	}
@@ -267,6 +259,7 @@ func (r *request) disarmLateRuns(ctx context.Context, broker pb.BrokerClient) er
 
 // settle applies the answer to each group of the request.
 func (p *Producer) settle(r *request, callErr *Error) {
+	p.identity = cmp.Or(p.identity, r.identity)
 	again, pause, next := []*group(nil), time.Duration(0), 0
 	for at, g := range r.groups {
 		err, start := callErr, next
@@ -276,10 +269,10 @@ func (p *Producer) settle(r *request, callErr *Error) {
 		} else if err != nil && err.Code == ErrDeadline {
 			g.timeouts++
 		}
-		if err != nil && err.Code == ErrSequenceConflict && r.RunExpectedSequences != nil && r.RunExpectedSequences[at] == neverSequence {
+		if err != nil && err.Code == ErrSequenceConflict && r.RunExpectedSequences[at] == neverSequence {
 			err = refusal("WRITER_UNKNOWN", "the group might have ended, and forgotten these messages")
 		}
-		g.phase, g.lastError, g.unknown = queued, err, g.unknown || err != nil && err.Outcome == Unknown
+		g.phase, g.lastError, g.unknown = queued, err, g.unknown || err != nil && err.Outcome == Unknown && r.ProducerId != 0
 		switch {
 		case err == nil && r.reply == nil: // The request has only got an identity.
 		case err == nil:
@@ -291,7 +284,7 @@ func (p *Producer) settle(r *request, callErr *Error) {
 		case err.retryable():
 			again, pause = append(again, g), max(pause, backoff(time.Since(g.began), err))
 			continue
-		case err.badInput() && len(r.groups) > 1:
+		case (err.badInput() || err.Code == "INVALID_ARGUMENT" || err.Code == "UNSUPPORTED") && len(r.groups) > 1:
 			g.runsMax = len(r.groups) / 2
 		case len(g.queue) > 0:
 			p.refuse(g, err)
@@ -307,7 +300,7 @@ func (p *Producer) settle(r *request, callErr *Error) {
 // refuse fails the group's sends, unless a new identity can safely repeat its run.
 func (p *Producer) refuse(g *group, err *Error) {
 	conflict, forgotten := err.Code == ErrSequenceConflict, err.Code == "WRITER_UNKNOWN" || err.Code == "SEQUENCE_GAP"
-	if conflict && err.CurrentSequence >= g.expected {
+	if conflict && err.CurrentSequence >= g.head.expected {
 		g.unknown = false // The group has passed the run, and a stored run would get its receipt.
 	}
 	if g.unknown || forgotten {

@@ -41,6 +41,11 @@ type rejection struct{ error }
 // Reject marks a handler's error as permanent: the subscription's poison policy applies at once.
 func Reject(reason error) error { return rejection{cmp.Or(reason, errors.New("rejected"))} }
 
+// Postpone is a handler's error that delays the group, by at most a day, and counts no failure.
+type Postpone time.Duration
+
+func (p Postpone) Error() string { return "postponed for " + time.Duration(p).String() }
+
 type worker struct {
 	WorkerConfig
 	handler  Handler
@@ -69,7 +74,7 @@ func (c *Client) Work(ctx context.Context, config WorkerConfig, handler Handler)
 			return err
 		} else if err != nil {
 			c.log.Warn("seriatim: the worker's stream ended", "topic", w.Topic, "error", err, "cause", context.Cause(stream))
-			sleep(ctx, backoff(time.Second, err))
+			await(ctx, time.After(backoff(time.Second, err)))
 		}
 	}
 	return nil
@@ -123,7 +128,9 @@ func (w *worker) handle(ctx context.Context, t *pb.Task, send func(*pb.WorkReque
 			reason = fmt.Sprintf("panic: %v\n%s", value, debug.Stack())
 		}
 		if result.Outcome != pb.TaskOutcome_TASK_OUTCOME_DONE {
-			w.client.log.Warn("seriatim: a task failed", "topic", w.Topic, "group", t.Group, "error", reason)
+			if result.PostponeMs == 0 {
+				w.client.log.Warn("seriatim: a task failed", "topic", w.Topic, "group", t.Group, "error", reason)
+			}
 			result.Reason = strings.ToValidUTF8(fmt.Sprintf("%.1024s", reason), "?")
 			result.DoneMessages = uint32(max(0, min(task.Done, len(t.Messages)-1)))
 		}
@@ -131,18 +138,12 @@ func (w *worker) handle(ctx context.Context, t *pb.Task, send func(*pb.WorkReque
 	}()
 	// Each partition has its own empty group, but other groups can move. No name has the byte 0xff.
 	key, mine := cmp.Or(t.Group, fmt.Sprint("\xff", t.Partition)), make(chan struct{})
-	for {
-		other, busy := w.running.LoadOrStore(key, mine)
-		if !busy {
-			defer func() { w.running.Delete(key); close(mine) }()
-			break
-		}
-		select {
-		case <-other.(chan struct{}):
-		case <-ctx.Done():
+	for other, busy := w.running.LoadOrStore(key, mine); busy; other, busy = w.running.LoadOrStore(key, mine) {
+		if !await(ctx, other.(chan struct{})) {
 			return
 		}
 	}
+	defer func() { w.running.Delete(key); close(mine) }()
 	select {
 	case w.slots <- struct{}{}:
 		defer func() { <-w.slots }()
@@ -155,6 +156,9 @@ func (w *worker) handle(ctx context.Context, t *pb.Task, send func(*pb.WorkReque
 			result.Outcome = pb.TaskOutcome_TASK_OUTCOME_DONE
 		} else if errors.As(err, &rejection{}) { // The error's methods can panic too.
 			result.Outcome = pb.TaskOutcome_TASK_OUTCOME_REJECTED
+		} else if delay, ok := errors.AsType[Postpone](err); ok {
+			result.Outcome = pb.TaskOutcome_TASK_OUTCOME_POSTPONED
+			result.PostponeMs = uint32(max(1, min(time.Duration(delay), 24*time.Hour).Milliseconds()))
 		}
 	}
 }

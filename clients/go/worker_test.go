@@ -54,6 +54,8 @@ func TestAHandlersEndBecomesTheResult(t *testing.T) {
 		{done, 0, "DONE 0 "},
 		{func() error { return errors.New("bad \xff") }, 1, "FAILED 1 bad ?"},
 		{func() error { return fmt.Errorf("a: %w", Reject(errors.New("b"))) }, 3, "REJECTED 2 a: b"},
+		{func() error { return fmt.Errorf("a: %w", Postpone(0)) }, 1, "POSTPONED 1 a: postponed for 0s"},
+		{func() error { return Postpone(25 * time.Hour) }, 0, "POSTPONED 0 postponed"},
 		{func() error { panic("oh") }, -1, "FAILED 0 panic: oh"},
 		{func() error { return (*fs.PathError)(nil) }, 0, "FAILED 0 panic: "},
 		{func() error { runtime.Goexit(); return nil }, 0, "FAILED 0 the task was lost"},
@@ -66,6 +68,7 @@ func TestAHandlersEndBecomesTheResult(t *testing.T) {
 		call.Done = c.done
 		call.end <- c.end
 		r := s.result()
+		equal(t, r.PostponeMs >= 1 && r.PostponeMs <= 86_400_000, r.Outcome == pb.TaskOutcome_TASK_OUTCOME_POSTPONED)
 		got := fmt.Sprintf("%d %v %d %s", r.Task, r.Outcome, r.DoneMessages, r.Reason)
 		if !strings.HasPrefix(got, fmt.Sprintf("%d TASK_OUTCOME_%s", id+1, c.want)) {
 			t.Fatalf("got %q, want %q", got, c.want)

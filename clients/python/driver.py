@@ -10,7 +10,9 @@ from collections.abc import Callable, Iterator
 from concurrent.futures import Future
 from typing import Any
 
-from seriatim import Client, Producer, Reject, SeriatimError, Task, Worker
+from seriatim import Client, Postpone, Producer, Reject, SeriatimError, Task, Worker
+from seriatim.v1.broker_pb2 import TimerChange
+from seriatim.v1.message_pb2 import Header, Message
 
 Command = dict[str, Any]
 ASYNCIO = "--asyncio" in sys.argv[1:]
@@ -34,6 +36,20 @@ def answer(command: Command, result: Callable[[], Any]) -> None:
 
 def in_thread(command: Command, call: Callable[[], object]) -> None:
     threading.Thread(target=answer, args=(command, call), daemon=True).start()
+
+
+def timer_of(change: Command) -> TimerChange:
+    if change.get("cancel"):
+        return TimerChange(name=change["name"], cancel=True)
+    headers = [Header(name=name, value=text.encode()) for name, text in change.get("headers", {}).items()]
+    message = Message(value=change["value"].encode(), headers=headers)
+    after, at = change.get("afterMs", 0), change.get("atMs", 0)
+    return TimerChange(name=change["name"], after_ms=after, at_ms=at, message=message)
+
+
+def fired_timer(headers: dict[str, str]) -> Command | None:
+    name = headers.get("seriatim-timer")
+    return {"name": name, "dueMs": int(headers["seriatim-timer-due"])} if name else None
 
 
 class Driver:
@@ -89,6 +105,7 @@ class Driver:
                     *command["values"],
                     headers=headers,
                     expected_sequence=command.get("expectedSequence"),
+                    timers=[timer_of(change) for change in command.get("timers", [])],
                 )
             except SeriatimError as error:
                 future = Future()
@@ -120,6 +137,7 @@ class Driver:
         messages = [
             {"value": one.value.decode(), "sequence": one.sequence, "headers": one.headers}
             | {name: text for name, text in one.headers.items() if name == "traceparent"}
+            | {"timer": fired_timer(one.headers)}
             for one in task.messages
         ]
         fields = {"group": task.group, "attempt": task.attempt, "token": task.token}
@@ -131,6 +149,8 @@ class Driver:
             raise
         command = finish.result()
         task.done_messages = command.get("doneMessages", 0)
+        if command["outcome"] == "postpone":
+            raise Postpone(command["postponeMs"] / 1000, command.get("reason", ""))
         if command["outcome"] != "done":
             raise (Reject if command["outcome"] == "reject" else RuntimeError)(command.get("reason", ""))
 

@@ -4,13 +4,12 @@ import { play } from './runner/play.ts';
 import { isNamed } from './runner/scenario.ts';
 import { Testbed } from './runner/testbed.ts';
 import { SCENARIOS } from './scenarios/index.ts';
-import { TIMER_SCENARIOS } from './scenarios/timers.ts';
 
 const LOG_LINES_SHOWN = 8;
 
 function refuse(mistake: string): never {
   console.error(
-    `${mistake}\nUsage: npm run conformance -- [--only NAME[,NAME]] [--proxy] [--timers] [--patience SECONDS] -- COMMAND…`,
+    `${mistake}\nUsage: npm run conformance -- [--only NAME[,NAME]] [--proxy] [--patience SECONDS] -- COMMAND…`,
   );
   console.error(`Scenarios:\n${SCENARIOS.map(({ name }) => `  ${name}`).join('\n')}`);
   process.exit(2);
@@ -21,7 +20,6 @@ function readArguments() {
     const options = {
       only: { type: 'string', multiple: true },
       proxy: { type: 'boolean' },
-      timers: { type: 'boolean' },
       patience: { type: 'string', default: '30' },
     } as const;
     return parseArgs({ options, allowPositionals: true });
@@ -32,11 +30,9 @@ function readArguments() {
 
 const { values, positionals: command } = readArguments();
 const { proxy = false } = values;
-const scenarios = values.timers ? [...SCENARIOS, ...TIMER_SCENARIOS] : SCENARIOS;
 const only = values.only?.flatMap((words) => words.split(','));
-const unknown = only?.find((word) => !scenarios.some((scenario) => isNamed(scenario, word)));
-if (unknown !== undefined)
-  refuse(`No scenario or family is called "${unknown}". Those of timers need --timers.`);
+const unknown = only?.find((word) => !SCENARIOS.some((scenario) => isNamed(scenario, word)));
+if (unknown !== undefined) refuse(`No scenario or family is called "${unknown}".`);
 const patienceSeconds = Number(values.patience);
 if (!Number.isInteger(patienceSeconds) || patienceSeconds < 1)
   refuse('--patience needs a whole number above 0.');
@@ -50,7 +46,7 @@ for (const signal of ['SIGINT', 'SIGTERM']) {
 }
 const counts = { passed: 0, failed: 0 };
 try {
-  await play(testbed, scenarios, [{ name: 'driver', command, proxy, only, patienceSeconds }], (result) => {
+  await play(testbed, SCENARIOS, [{ name: 'driver', command, proxy, only, patienceSeconds }], (result) => {
     const { scenario, seconds, failure, log } = result;
     counts[failure === undefined ? 'passed' : 'failed']++;
     console.log(

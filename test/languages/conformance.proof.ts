@@ -40,11 +40,10 @@ const wrongClient = (flaw: string, only: readonly string[], patienceSeconds: num
   patienceSeconds,
 });
 const FLAW_SCENARIOS = Object.values(FLAWS).map(({ scenario }) => scenario);
-const WORKER_SCENARIOS = SCENARIOS.map(({ name }) => name).filter((name) => name.startsWith('worker/'));
-const ALL = [...SCENARIOS, ...TIMER_SCENARIOS];
-/** Only the SDK has timers and postponing. */
-const scenariosOf = (language: string): string[] =>
-  (language === 'typescript' ? ALL : SCENARIOS).map(({ name }) => name);
+/** The Ruby example leaves out timers and postponing. */
+const WORKER_SCENARIOS = SCENARIOS.filter((one) => !TIMER_SCENARIOS.some(({ name }) => name === one.name))
+  .map(({ name }) => name)
+  .filter((name) => name.startsWith('worker/'));
 
 beforeAll(async () => {
   const candidates = [
@@ -63,18 +62,12 @@ beforeAll(async () => {
   for (const [language, buildDriver] of Object.entries(DRIVERS)) {
     const command = await buildDriver();
     for (const [route, proxy] of Object.entries(ROUTES)) {
-      candidates.push({
-        name: `${language} ${route}`,
-        command,
-        proxy,
-        only: scenariosOf(language),
-        patienceSeconds: PATIENCE_SECONDS,
-      });
+      candidates.push({ name: `${language} ${route}`, command, proxy, patienceSeconds: PATIENCE_SECONDS });
     }
   }
   const testbed = await Testbed.start({ proxy: true });
   try {
-    await play(testbed, ALL, candidates, (result) => results.push(result));
+    await play(testbed, SCENARIOS, candidates, (result) => results.push(result));
     expect(testbed.nodes.unexpectedEnds).toEqual([]);
   } finally {
     await testbed.destroy();
@@ -83,7 +76,10 @@ beforeAll(async () => {
 
 describe.each(Object.keys(DRIVERS))('the %s client', (language) => {
   it.each(Object.keys(ROUTES))('passes all scenarios %s', (route) => {
-    expectPassed(`${language} ${route}`, scenariosOf(language));
+    expectPassed(
+      `${language} ${route}`,
+      SCENARIOS.map(({ name }) => name),
+    );
   });
 });
 

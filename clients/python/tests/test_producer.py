@@ -9,6 +9,9 @@ import pytest
 from conftest import WAIT, Node, refuse
 
 from seriatim import Client, Producer, SeriatimError, _client, _groups, _producer
+from seriatim.v1.broker_pb2 import TimerChange
+
+CANCEL = TimerChange(name="x", cancel=True)
 
 
 def lose(context):
@@ -166,8 +169,9 @@ def test_a_bad_message_fails_no_earlier_send_and_no_other_group(node, client):
         ("g", [bytes(1 << 20)], {}, "MESSAGE_TOO_LARGE"),
         ("g", [bytes(1 << 19)] * 8, {}, "BATCH_TOO_LARGE"),
         ("g", [bytes(5000)], {}, "BUFFER_FULL"),
+        ("g", [], {"timers": [TimerChange(message={"value": bytes(5000)})]}, "BUFFER_FULL"),
     ],
-    ids=range(10),
+    ids=range(11),
 )
 def test_refuses_at_the_call_and_does_not_halt(node, client, group, values, options, code):
     producer = Producer(client, buffer_bytes_max=4000)
@@ -298,6 +302,41 @@ def test_a_conflict_after_a_lost_attempt_is_certain_if_the_group_has_passed(node
     node.before.append(lose)
     assert failure(producer.submit("t", "g", "b", expected_sequence=expected)) == ("SEQUENCE_CONFLICT", outcome)
     assert producer.send("t", "g", "c")[0].sequence == 2
+
+
+def test_a_send_with_timers_has_its_own_run_and_a_retry_repeats_it(node, client):
+    producer = Producer(client)
+    node.after += [id, lose]
+    with producer._lock:
+        producer.submit("t", "g", "a")
+        producer.submit("t", "g", "b", timers=[change := TimerChange(name="y", after_ms=1), CANCEL])
+        change.after_ms = 2
+        placeholder = producer.submit("t", "g", timers=[CANCEL])
+        producer.submit("t", "g", "c")
+    producer.close()
+    assert placeholder.result() == []
+    assert node.requests.pop(1) == node.requests[1]
+    assert [list(request.run_sequences) for request in node.requests] == [[1], [2], [3], [4]]
+    changes = [[(one.after_ms, one.cancel, one.timers_only) for one in request.timers] for request in node.requests]
+    assert changes == [[], [(1, False, False), (0, True, False)], [(0, True, True)], []]
+
+
+@pytest.mark.parametrize("code", ["INVALID_TIMER", "INVALID_REQUEST", "UNSUPPORTED"])
+def test_a_refused_request_with_timers_fails_no_other_group(node, client, code):
+    producer = Producer(client)
+    node.before.append(lambda context: refuse(context, code))
+    with producer._lock:
+        producer.submit("t", "g", timers=[CANCEL])
+        other = producer.submit("t", "h", "a")
+    assert other.result(WAIT)[0].sequence == 1
+    assert len(node.requests[0].messages) == 2
+
+
+def test_the_retry_of_a_placeholder_is_late_even_without_retention(node, client):
+    producer, node.topic.group_ttl_ms = Producer(client), 1
+    node.before += [lose, id, lose]
+    producer.send("t", "g", "a", timers=[CANCEL])
+    assert failure(producer.submit("t", "h", timers=[CANCEL])) == ("WRITER_UNKNOWN", "unknown")
 
 
 def test_none_is_no_key(node, client):

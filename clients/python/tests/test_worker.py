@@ -10,7 +10,7 @@ import grpc
 import pytest
 from conftest import WAIT
 
-from seriatim import Producer, Reject, SeriatimError, Worker, _worker
+from seriatim import Postpone, Producer, Reject, SeriatimError, Worker, _worker
 from seriatim.v1.work_pb2 import TASK_OUTCOME_DONE, TASK_OUTCOME_FAILED, TASK_OUTCOME_REJECTED, WorkResponse
 
 
@@ -64,6 +64,21 @@ def test_reports_how_each_handler_ended(node, client, start):
         (4, TASK_OUTCOME_FAILED, 2),
     ]
     assert "why" in results[1].reason
+
+
+def test_postpones_for_a_millisecond_to_a_day_and_fails_without_a_number(node, client, start):
+    def handle(task):
+        task.done_messages = 1
+        raise Postpone(float(task.group), "busy")
+
+    start(Worker(client, "t", "s", handle).run)
+    stream, results = node.stream(), []
+    for number, seconds in enumerate(["1.5", "0", "86401", "nan"], 1):
+        stream.give(number, seconds, b"a", b"b")
+        results.append(stream.result())
+    assert [one.postpone_ms for one in results] == [1500, 1, 86_400_000, 0]
+    assert "busy" in results[0].reason
+    assert (results[0].done_messages, results[3].outcome) == (1, TASK_OUTCOME_FAILED)
 
 
 def test_answers_heartbeats_while_a_handler_runs_and_cancels_a_lost_task(node, client, start):

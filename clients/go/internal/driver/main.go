@@ -8,6 +8,7 @@ import (
 	"crypto/x509"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"log"
 	"maps"
@@ -24,10 +25,29 @@ type command struct {
 	Op, Token, CAFile, Topic, Subscription   string
 	Group, Traceparent, Outcome, Reason      string
 	Endpoints, Values                        []string
-	SendTimeoutMs, TaskTimeoutMs             int64
+	SendTimeoutMs, TaskTimeoutMs, PostponeMs int64
 	Partitions, Concurrency, MessagesPerTask uint32
 	ExpectedSequence                         *uint64
 	Headers                                  map[string]string
+	Timers                                   []timer
+}
+
+type timer struct {
+	Name, Value   string
+	AfterMs, AtMs uint64
+	Cancel        bool
+	Headers       map[string]string
+}
+
+func (t timer) option(only bool) seriatim.SendOption {
+	change := &seriatimpb.TimerChange{Name: t.Name, AfterMs: t.AfterMs, AtMs: t.AtMs, Cancel: t.Cancel, TimersOnly: only}
+	if !t.Cancel {
+		change.Message = &seriatimpb.Message{Value: []byte(t.Value)}
+		for name, value := range t.Headers {
+			change.Message.Headers = append(change.Message.Headers, &seriatimpb.Header{Name: name, Value: []byte(value)})
+		}
+	}
+	return seriatim.Timers(change)
 }
 
 type object = map[string]any
@@ -132,6 +152,12 @@ func (d *driver) send(c command) {
 	if c.ExpectedSequence != nil {
 		options = append(options, seriatim.ExpectSequence(*c.ExpectedSequence))
 	}
+	for _, t := range c.Timers {
+		options = append(options, t.option(messages == nil))
+	}
+	if messages == nil && len(c.Timers) > 0 {
+		messages = []seriatim.Message{{Group: c.Group}}
+	}
 	future, err := d.producer.Send(c.Topic, messages, options...)
 	// Results that were known before this call must come before the line "queued".
 	group := [2]string{c.Topic, c.Group}
@@ -177,6 +203,9 @@ func (d *driver) handle(ctx context.Context, task *seriatim.Task) error {
 		if traceparent, ok := m.Headers["traceparent"]; ok {
 			message["traceparent"] = traceparent
 		}
+		if name, ok := m.Headers["seriatim-timer"]; ok {
+			message["timer"] = object{"name": name, "dueMs": json.Number(m.Headers["seriatim-timer-due"])}
+		}
 		messages = append(messages, message)
 	}
 	finish := make(chan command, 1)
@@ -199,6 +228,8 @@ func (d *driver) handle(ctx context.Context, task *seriatim.Task) error {
 		switch c.Outcome {
 		case "done":
 			return nil
+		case "postpone":
+			return fmt.Errorf("%s: %w", c.Reason, seriatim.Postpone(time.Duration(c.PostponeMs)*time.Millisecond))
 		case "reject":
 			return seriatim.Reject(errors.New(c.Reason))
 		}

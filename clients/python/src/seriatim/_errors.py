@@ -30,6 +30,14 @@ class Reject(Exception):
     """A handler raises this if no further attempt can help. The poison policy applies at once."""
 
 
+@dataclass(eq=False)
+class Postpone(Exception):
+    """A handler raises this to delay its group, by at most a day. No failure counts."""
+
+    seconds: float
+    reason: str = ""
+
+
 def error_of(call: Any, endpoint: str) -> SeriatimError:
     trailers = dict(call.trailing_metadata() or ())
     text = call.details() if "seriatim-code" in trailers else f"{endpoint}: {call.details()}"

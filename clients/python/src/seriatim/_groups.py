@@ -1,5 +1,6 @@
 import heapq
 import math
+import re
 import time
 from collections import OrderedDict, deque
 from dataclasses import dataclass, field
@@ -13,7 +14,7 @@ from .v1.broker_pb2 import GetCapabilitiesResponse
 GROUPS_MAX = 100_000
 REQUEST_BYTES_TARGET, REQUEST_GROUPS_MAX = 1 << 20, 2048
 # A node refuses a whole request with these codes, although one message might be the cause.
-_ABOUT_ONE_MESSAGE = ("INVALID_MESSAGE", "INVALID_GROUP", "MESSAGE_TOO_LARGE", "BATCH_TOO_LARGE")
+_ABOUT_ONE_MESSAGE = re.compile("INVALID_(MESSAGE|GROUP|REQUEST|TIMER)|.*_TOO_LARGE|UNSUPPORTED")
 
 
 @dataclass(eq=False, slots=True)
@@ -32,6 +33,20 @@ class Group:
     error: SeriatimError | None = None
     failed: list[tuple[Send, SeriatimError]] = field(default_factory=list)  # Until reported.
 
+    def form_run(self, space: int, count: int) -> None:
+        """Takes the sends that fit, at least 1. One with a condition or timers stays alone."""
+        for at, send in enumerate(self.sends):
+            space, count = space - send.size, count - len(send.messages)
+            if at and (space < 0 or count < 0 or self.sends[0].own_run or send.own_run):
+                break
+            self.run = at + 1
+
+    def unreported(self) -> SeriatimError | None:
+        """A send must not pass a failure that the application can't know yet."""
+        while self.failed and self.failed[-1][0].is_reported():
+            self.failed.pop()
+        return self.failed[-1][1] if self.failed else None
+
 
 class Groups:
     """The producer's state. It does no I/O, and the producer's lock guards it."""
@@ -48,7 +63,7 @@ class Groups:
 
     def add(self, key: tuple[str, str], send: Send) -> None:
         group = self._groups.get(key)
-        unreported = _unreported(group) if group else None
+        unreported = group.unreported() if group else None
         if cause := self.halted.get(key, unreported):
             send.report(SeriatimError("EARLIER_FAILED", str(cause)), on_loop=True)
             return
@@ -56,7 +71,7 @@ class Groups:
         if group is None:
             require(len(self.halted) < GROUPS_MAX, "resume the halted groups", "BUFFER_FULL")
             if len(self._groups) >= self._groups_max:
-                self._groups = {key: one for key, one in self._groups.items() if one.scheduled or _unreported(one)}
+                self._groups = {key: one for key, one in self._groups.items() if one.scheduled or one.unreported()}
                 # A forgotten group begins at sequence 1 again, and so needs a new producer id.
                 self.identity, self._groups_max = None, max(GROUPS_MAX, 2 * len(self._groups))
             group = self._groups[key] = Group(key)
@@ -85,7 +100,7 @@ class Groups:
                 # A slow link or a proxy might cause failures, so retries shrink.
                 space = 0 if group.alone else min(space, REQUEST_BYTES_TARGET) >> min(group.failures, 6)
             if group.unknown_since is None:
-                group.run = _run_length(group.sends, space, count)
+                group.form_run(space, count)
             run, first = group.sends[: group.run], batch[0] if batch else group
             size, length = sum(send.size for send in run), sum(len(send.messages) for send in run)
             same = (group.key[0], group.identity) == (first.key[0], first.identity)
@@ -105,7 +120,7 @@ class Groups:
                 group.sequence += len(result)
                 receipts = iter(result)
                 for send in group.sends[: group.run]:
-                    self._report(send, [next(receipts) for _ in send.messages])
+                    self._report(send, [] if send.timers_only else [next(receipts) for _ in send.messages])
                 self._remove(group, 0, group.run)
             else:
                 group.unknown_since = group.unknown_since or (sent_at if result.unknown else None)
@@ -135,7 +150,7 @@ class Groups:
         deadline = next((send.deadline for send in group.sends if send in self.pending), math.inf)
         if certain and group.sends[0] not in self.pending:
             self._remove(group, 0, group.run)  # It timed out in flight, and is not stored.
-        elif error.code in _ABOUT_ONE_MESSAGE and (shared or (certain and group.run > 1)):
+        elif _ABOUT_ONE_MESSAGE.fullmatch(error.code) and (shared or (certain and group.run > 1)):
             group.alone = True
         elif error.code in ("WRITER_UNKNOWN", "SEQUENCE_GAP") and certain:
             self._renew(group)
@@ -169,7 +184,7 @@ class Groups:
     def _remove(self, group: Group, start: int, end: int) -> None:
         for send in group.sends[start:end]:
             self._free_bytes += send.memory
-            send.messages = []  # `Group.failed` can keep the send for long.
+            send.messages, send.timers = [], []  # `Group.failed` can keep the send for long.
         del group.sends[start:end]
         if start == 0:
             group.run = group.failures = group.timeouts = 0
@@ -181,19 +196,3 @@ class Groups:
         if group.identity == self.identity:
             self.identity = None
         group.identity, group.sequence = None, 1
-
-
-def _run_length(sends: list[Send], space: int, count: int) -> int:
-    """The number of sends that fit, at least 1. A send with an expected sequence stays alone."""
-    for at, send in enumerate(sends):
-        space, count = space - send.size, count - len(send.messages)
-        if at and (space < 0 or count < 0 or (sends[0].expected, send.expected) != (None, None)):
-            return at
-    return len(sends)
-
-
-def _unreported(group: Group) -> SeriatimError | None:
-    """A send must not pass a failure that the application can't know yet."""
-    while group.failed and group.failed[-1][0].is_reported():
-        group.failed.pop()
-    return group.failed[-1][1] if group.failed else None

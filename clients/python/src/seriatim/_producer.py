@@ -3,7 +3,7 @@ import atexit
 import math
 import threading
 import time
-from collections.abc import Sequence
+from collections.abc import Iterator
 from concurrent.futures import Future
 from itertools import accumulate, pairwise
 from typing import Unpack
@@ -122,10 +122,9 @@ class Producer:
         timeout, sent = min(ATTEMPT_SECONDS_MIN + max(one.timeouts for one in batch), ATTEMPT_SECONDS_MAX), False
         try:
             with self._client.connect() as node:
-                late = _late_retries(node, batch, timeout)
-                request, sent = self._request(node, batch, late, timeout), True
+                request, sent = self._request(node, batch, timeout), True
                 response = node.broker.OrderedProduce(request, timeout, node.metadata)
-                results = _results(response, request.run_lengths, late)
+                results = list(_results(request, response))
                 if not response.successful_messages and isinstance(results[0], SeriatimError):
                     self._client._leave(node, results[0])
                 return results
@@ -134,15 +133,16 @@ class Producer:
             error.unknown &= sent
             return [error] * len(batch)
 
-    def _request(self, node: Connection, batch: list[Group], late: list[bool], timeout: float) -> Request:
+    def _request(self, node: Connection, batch: list[Group], timeout: float) -> Request:
         if (identity := batch[0].identity) is None:
             fresh = node.broker.InitProducer(api.InitProducerRequest(), timeout, node.metadata)
             with self._lock:
                 identity = self._groups.identity = self._groups.identity or (fresh.producer_id, fresh.epoch)
         request = Request(topic=batch[0].key[0], producer_id=identity[0], producer_epoch=identity[1])
-        for group, is_late in zip(batch, late, strict=True):
+        for group, is_late in zip(batch, _late_retries(node, batch, timeout), strict=True):
             group.identity, expected = identity, group.sends[0].expected
             request.messages.extend(run := [one for send in group.sends[: group.run] for one in send.messages])
+            request.timers.extend(group.sends[0].timers)
             request.run_lengths.append(len(run))
             request.run_sequences.append(group.sequence)
             # The highest sequence stores nothing, but gets the receipt of a stored run.
@@ -150,26 +150,25 @@ class Producer:
         return request
 
 
-def _late_retries(node: Connection, batch: list[Group], timeout: float) -> list[bool]:
+def _late_retries(node: Connection, batch: list[Group], timeout: float) -> Iterator[bool]:
     """A group that has ended would store the retry of a run with sequence 1 again."""
-    firsts, life_ms = [group.unknown_since if group.sequence == 1 else None for group in batch], 0.0
+    firsts = [group.unknown_since if group.sequence == 1 else None for group in batch]
     topics = node.broker.ListTopics(api.ListTopicsRequest(), timeout, node.metadata).topics if any(firsts) else ()
-    for topic in topics:
-        if topic.name == batch[0].key[0]:
-            kept_ms = 0 if topic.retention_bytes else topic.retention_ms or math.inf
-            life_ms = max(min(topic.group_ttl_ms, GROUP_LIFE_MS_MIN), kept_ms)
-    return [at is not None and time.monotonic() - at >= life_ms / 2000 for at in firsts]
+    topic = next((one for one in topics if one.name == batch[0].key[0]), None)
+    idle_ms = min(topic.group_ttl_ms, GROUP_LIFE_MS_MIN) if topic else 0
+    kept_ms = (topic.retention_ms or math.inf) if topic and not topic.retention_bytes else 0
+    for at, group in zip(firsts, batch, strict=True):
+        life_ms = idle_ms if group.sends[0].timers_only else max(idle_ms, kept_ms)  # Retention keeps no placeholder.
+        yield at is not None and time.monotonic() - at >= life_ms / 2000
 
 
-def _results(response: api.OrderedProduceResponse, lengths: Sequence[int], late: list[bool]) -> list[Result]:
+def _results(request: Request, response: api.OrderedProduceResponse) -> Iterator[Result]:
     errors = {at: error for error in response.partition_errors for at in error.message_indexes}
     receipts = list(map(Receipt, response.partitions, response.offsets, response.sequences))
-    results: list[Result] = []
-    for (start, end), is_late in zip(pairwise(accumulate(lengths, initial=0)), late, strict=True):
+    for run, (start, end) in enumerate(pairwise(accumulate(request.run_lengths, initial=0))):
         if (no := errors.get(start)) is None:
-            results.append([receipts[at] for at in range(start, end)])
-        elif is_late and no.code == "SEQUENCE_CONFLICT":
-            results.append(SeriatimError("WRITER_UNKNOWN", "the group might have ended since", True))
+            yield [receipts[at] for at in range(start, end)]
+        elif request.run_expected_sequences[run] == SEQUENCE_MAX and no.code == "SEQUENCE_CONFLICT":
+            yield SeriatimError("WRITER_UNKNOWN", "the group might have ended since", True)
         else:
-            results.append(SeriatimError(no.code, no.message, not no.not_applied, 0, no.current_sequence))
-    return results
+            yield SeriatimError(no.code, no.message, not no.not_applied, 0, no.current_sequence)

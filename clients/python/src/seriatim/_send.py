@@ -5,7 +5,7 @@ from concurrent.futures import Future
 from typing import NamedTuple, TypedDict
 
 from ._errors import SeriatimError, require
-from .v1.broker_pb2 import GetCapabilitiesResponse
+from .v1.broker_pb2 import GetCapabilitiesResponse, OrderedProduceRequest, TimerChange
 from .v1.message_pb2 import Header, Message
 
 SEQUENCE_MAX = 2**53 - 1
@@ -29,6 +29,7 @@ class Options(TypedDict, total=False):
     key: Value | None
     headers: Mapping[str, str] | None
     expected_sequence: int | None  # The number of messages that the group must have before.
+    timers: Sequence[TimerChange] | None  # The producer fills in `group` and `timers_only`.
 
 
 class Send:
@@ -37,8 +38,9 @@ class Send:
     def __init__(self, group: str, values: Sequence[Value], options: Options, future: Future[Receipts] | Awaited):
         headers, expected = options.get("headers") or {}, options.get("expected_sequence")
         require(options.keys() <= Options.__optional_keys__, f"unknown option in {list(options)}")
-        require(values, "a send needs at least one value")
-        valid = expected is None or (type(expected) is int and 0 <= expected < SEQUENCE_MAX)
+        self.timers = list(OrderedProduceRequest(timers=timers).timers) if (timers := options.get("timers")) else []
+        require(values or self.timers, "a send needs at least one value or timer")
+        valid = expected is None or (type(expected) is int and 0 <= expected < SEQUENCE_MAX - 1)
         require(valid, "`expected_sequence` must be a number of messages")
         require(_is_name(group), "a group must be 1 to 256 bytes of UTF-8", "INVALID_GROUP")
         valid = len(headers) <= 64 and all(map(_is_name, headers))
@@ -46,8 +48,11 @@ class Send:
         given = options.get("key")
         key = b"" if given is None else _bytes(given)
         pairs = [Header(name=name, value=_bytes(value)) for name, value in headers.items()]
-        self.messages = [Message(message_group=group, key=key, value=_bytes(v), headers=pairs) for v in values]
-        sizes = [message.ByteSize() for message in self.messages]
+        self.messages = [Message(message_group=group, key=key, value=_bytes(v), headers=pairs) for v in values or [b""]]
+        for change in self.timers:
+            change.group, change.timers_only = group, not values
+        self.timers_only, self.own_run = not values, bool(self.timers) or expected is not None
+        sizes = [part.ByteSize() for part in (*self.messages, *self.timers)]
         self.largest, self.size = max(sizes), sum(sizes) + MESSAGE_FRAME_BYTES * len(sizes)
         self.memory = self.size + MESSAGE_OBJECT_BYTES * len(sizes)
         self.expected, self.future, self.deadline = expected, future, 0.0

@@ -9,15 +9,15 @@ import re
 import signal
 import threading
 import time
-from collections.abc import Callable, Iterator
-from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass
+from collections.abc import Awaitable, Callable, Iterator
+from concurrent.futures import Future, ThreadPoolExecutor
+from dataclasses import dataclass, field
+from logging import DEBUG, ERROR
 
 import grpc
 
 from ._client import Client, Connection, pause_seconds, start_thread
-from ._errors import RETRYABLE, SeriatimError, log, require
-from ._task import Job, Task
+from ._errors import RETRYABLE, Postpone, Reject, SeriatimError, log, require
 from .v1 import work_pb2 as api
 from .v1.work_pb2_grpc import WorkersStub
 
@@ -27,11 +27,96 @@ _SIGNALS: dict[int, "signal._HANDLER"] = {signal.SIGINT: signal.default_int_hand
 _signalled: list["Worker"] = []
 
 
+@dataclass(frozen=True)
+class Message:
+    value: bytes
+    sequence: int  # The position in the group, from 1.
+    key: bytes = b""
+    headers: dict[str, str] = field(default_factory=dict)
+    offset: int = 0
+    timestamp_ms: int = 0  # The broker's time, since 1970-01-01 UTC.
+
+
+@dataclass(eq=False)
+class Task:
+    """The next messages of one group, in order."""
+
+    group: str
+    messages: list[Message]
+    attempt: int = 1
+    token: tuple[int, ...] = ()  # The fencing token. A newer lease compares as higher.
+    partition: int = 0
+    cancelled: threading.Event = field(default_factory=threading.Event)  # The group might be lost.
+    done_messages: int = 0  # If the handler raises, so many messages at the start count as done.
+
+
+class Job:
+    """One call of the handler. If that returns a future or an awaitable, the job waits for it."""
+
+    def __init__(self, task: api.Task, loop: asyncio.AbstractEventLoop | None, on_end: Callable[["Job"], None]):
+        messages = []
+        for one, sequence, *place in zip(task.messages, task.sequences, task.offsets, task.timestamps_ms, strict=True):
+            headers = {pair.name: pair.value.decode(errors="surrogateescape") for pair in one.headers}
+            messages.append(Message(one.value, sequence, one.key, headers, *place))
+        token = (task.token.generation, task.token.route_epoch, task.token.epoch, task.token.counter)
+        self.task = Task(task.group, messages, task.attempt, token, task.partition)
+        self.key = task.group or task.partition  # Messages without a group are one group.
+        self.result = api.TaskResult(task=task.id)  # It has no outcome until the handler has run.
+        self._length, self._loop, self._on_end = len(messages), loop, on_end
+        self._future: asyncio.Future[None] | None = None
+
+    def run(self, handler: Callable[[Task], object]) -> None:
+        try:
+            value = handler(self.task)
+            while isinstance(value, Future):
+                value = value.result()
+            if self._loop and inspect.isawaitable(value):
+                self._loop.call_soon_threadsafe(self._await, value)
+            elif inspect.isawaitable(value) or inspect.isgenerator(value) or inspect.isasyncgen(value):
+                self._on_end(self)
+            else:
+                self._end(None)
+        except BaseException as error:
+            self._end(error)
+
+    def cancel(self) -> None:
+        if not self.task.cancelled.is_set():
+            self.task.cancelled.set()
+            if self._loop and not self._loop.is_closed():
+                self._loop.call_soon_threadsafe(lambda: self._future and self._future.cancel())
+
+    def _await(self, value: Awaitable[object]) -> None:
+        future = self._future = asyncio.ensure_future(_finish(value))
+        future.add_done_callback(lambda f: self._end(asyncio.CancelledError() if f.cancelled() else f.exception()))
+        if self.task.cancelled.is_set():
+            future.cancel()
+
+    def _end(self, error: BaseException | None) -> None:
+        result, task = self.result, self.task
+        result.outcome = api.TASK_OUTCOME_DONE if error is None else api.TASK_OUTCOME_FAILED
+        if error is not None:
+            if isinstance(error, Reject):
+                result.outcome = api.TASK_OUTCOME_REJECTED
+            with contextlib.suppress(Exception):  # The application's values must not lose the result.
+                result.reason = repr(error)[:1024].encode(errors="replace").decode()
+                result.done_messages = max(0, min(task.done_messages, self._length - 1))
+                if isinstance(error, Postpone):
+                    result.postpone_ms = max(1, round(min(error.seconds, 86_400) * 1000))
+                    result.outcome = api.TASK_OUTCOME_POSTPONED
+            expected = task.cancelled.is_set() or result.postpone_ms
+            log.log(DEBUG if expected else ERROR, "group %r failed", task.group, exc_info=error)
+        self._on_end(self)
+
+
+async def _finish(value: object) -> None:
+    while isinstance(value, Future) or inspect.isawaitable(value):
+        value = await (asyncio.wrap_future(value) if isinstance(value, Future) else value)
+
+
 class _Stream:
     def __init__(self, node: Connection, events: "queue.SimpleQueue[_Event]"):
         self.requests: queue.SimpleQueue[api.WorkRequest | None] = queue.SimpleQueue()
         self.jobs: dict[int, Job] = {}  # The tasks that have no result.
-        self.waiting: list[Job] = []  # Not started: older handlers might have their slot or group.
         self.silent_seconds, self.stop_sent, self._events = 0.0, False, events
         self.call = WorkersStub(node.channel).Work(iter(self.requests.get, None), metadata=node.metadata)
         start_thread(self._read)
@@ -152,13 +237,12 @@ class Worker:
                 error = SeriatimError("PEER_UNREACHABLE", f"{node.endpoint} is silent", True)
                 self.client._leave(node, error)
                 raise error
-            for job in stream.waiting[:]:
+            # A job waits while older handlers have its slot or its group.
+            for job in [one for one in stream.jobs.values() if self._running.get(one.key) is not one]:
                 if job.task.cancelled.is_set():
-                    stream.waiting.remove(job)
                     stream.answer(job)
                 elif len(self._running) < self.concurrency and job.key not in self._running:
                     self._running[job.key] = job
-                    stream.waiting.remove(job)
                     start_thread(contextvars.copy_context().run, job.run, self.handler)
         # grpcio hides the content type. So only its text shows the 404 of a proxy without a route.
         if "http2 header with status" not in (stream.call.details() or ""):
@@ -188,8 +272,7 @@ class Worker:
             if not response.tasks and not response.lost_tasks:
                 stream.requests.put(api.WorkRequest())
             for task in response.tasks:
-                stream.jobs[task.id] = job = Job(task, self._loop, self._events.put)
-                stream.waiting.append(job)
+                stream.jobs[task.id] = Job(task, self._loop, self._events.put)
             for lost in stream.jobs.keys() & response.lost_tasks:
                 stream.jobs[lost].cancel()
         return True

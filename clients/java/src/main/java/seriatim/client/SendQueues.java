@@ -5,31 +5,30 @@ import static seriatim.client.Connections.*;
 import java.util.*;
 import java.util.concurrent.*;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 import seriatim.proto.v1.*;
 
 /** The producer's state: for each group, a queue of sends behind at most one run. */
 final class SendQueues {
-  private static final int REQUESTS_IN_FLIGHT_MAX = 4;
   private static final int IDLE_GROUPS_MAX = 50_000;
   /** Below the 1 MiB at which many proxies drop a request. A larger send travels alone. */
   private static final int REQUEST_BYTES_TARGET = 512 << 10;
   /** What counts for the objects of a message, for a halted group, and for a request's frame. */
   private static final long OVERHEAD_BYTES = 256;
-  private static final long TICK_NANOS = 25_000_000;
 
   record Key(String topic, String group) {}
 
   /** The expected sequence has the form of the wire, where 0 means any. */
-  record Send(List<seriatim.proto.v1.Message> messages, long bytes, long expected, long startMs,
-      CompletableFuture<List<Receipt>> future) {}
+  record Send(List<seriatim.proto.v1.Message> messages, List<TimerChange> timers, long bytes, long expected,
+      long startMs, CompletableFuture<List<Receipt>> future) {
+    boolean needsOwnRun() { return expected > 0 || !timers.isEmpty(); }
+  }
 
   static final class Group {
     final Key key;
     final Queue<Send> waiting = new ArrayDeque<>(1);
     Run run;
     long producerId; // 0: the group takes the newest id, and begins at sequence 1.
-    long nextSequence;
+    long nextSequence = 1;
 
     Group(Key key) { this.key = key; }
   }
@@ -40,7 +39,7 @@ final class SendQueues {
     final long formedMs = nowMs();
     Group group;
     int count, failures, timeouts;
-    long bytes, producerId, sequence;
+    long bytes, producerId;
     long dueMs = formedMs; // The time of the next attempt. Long.MAX_VALUE: an attempt is in flight.
     SeriatimException lastError;
     boolean unknown; // An attempt might have stored the run.
@@ -49,9 +48,9 @@ final class SendQueues {
     boolean late; // The attempt only asks for the receipt, because a retry might store twice.
   }
 
-  private final long timeoutMs, bufferBytesMax;
+  private final long bufferBytesMax;
   private final GetCapabilitiesResponse limits;
-  private final Completions completions = new Completions();
+  final Completions completions = new Completions();
   private final AtomicLong bufferBytes = new AtomicLong();
   private final Map<Key, Group> groups = new HashMap<>();
   private final Map<Key, SeriatimException> halted = new HashMap<>();
@@ -59,25 +58,13 @@ final class SendQueues {
   private final Map<Key, List<Send>> failed = new HashMap<>();
   /** The groups with sends or a run, and those of them that a sender can take now. */
   private final Set<Group> active = new LinkedHashSet<>(), ready = new LinkedHashSet<>();
-  private final CompletableFuture<Void> drained = new CompletableFuture<>();
+  final CompletableFuture<Void> drained = new CompletableFuture<>();
   private long newestId; // 0: a new id is needed, because a group would use this one a second time.
   private boolean closed;
 
-  SendQueues(long timeoutMs, long bufferBytesMax, GetCapabilitiesResponse limits, Connections connections) {
-    this.timeoutMs = timeoutMs;
+  SendQueues(long bufferBytesMax, GetCapabilitiesResponse limits) {
     this.bufferBytesMax = bufferBytesMax;
     this.limits = limits;
-    connections.producers.add(this);
-    var sender = new Sender(connections, this);
-    var senders = Completions.daemonPool();
-    for (int i = 0; i < REQUESTS_IN_FLIGHT_MAX; i++) senders.submit(() -> { while (true) sender.attempt(take()); });
-    senders.execute(() -> {
-      while (tick(nowMs())) LockSupport.parkNanos(TICK_NANOS);
-      senders.shutdownNow();
-      completions.pool.shutdown();
-      connections.producers.remove(this);
-      drained.complete(null);
-    });
   }
 
   synchronized void add(Key key, Send send) {
@@ -109,15 +96,12 @@ final class SendQueues {
   }
 
   /** Waits for runs that can share a request. */
-  private synchronized List<Run> take() throws InterruptedException {
+  synchronized List<Run> take() throws InterruptedException {
     while (ready.isEmpty()) wait();
     var runs = new ArrayList<Run>();
     int bytes = 0, count = 0;
     for (Group group : ready) {
-      if (group.producerId == 0) {
-        group.producerId = newestId;
-        group.nextSequence = 1;
-      }
+      if (group.producerId == 0) group.producerId = newestId;
       Group first = runs.isEmpty() ? group : runs.get(0).group;
       if (group.producerId != first.producerId || !group.key.topic.equals(first.key.topic)) continue;
       Run run = group.run == null ? form(group) : group.run;
@@ -125,7 +109,6 @@ final class SendQueues {
       count += run.count;
       if (group != first && (first.run.alone || run.alone || !fits(bytes, count, REQUEST_BYTES_TARGET))) break;
       run.producerId = group.producerId;
-      run.sequence = group.nextSequence;
       run.dueMs = Long.MAX_VALUE;
       runs.add(run);
     }
@@ -138,7 +121,7 @@ final class SendQueues {
     var run = new Run();
     for (Send send = group.waiting.peek(); send != null; send = group.waiting.peek()) {
       boolean fits = fits(run.bytes + send.bytes, run.count + send.messages.size(), REQUEST_BYTES_TARGET);
-      if (run.count > 0 && (!fits || send.expected > 0 || run.sends.get(0).expected > 0)) break;
+      if (run.count > 0 && (!fits || send.needsOwnRun() || run.sends.get(0).needsOwnRun())) break;
       run.sends.add(group.waiting.remove());
       run.count += send.messages.size();
       run.bytes += send.bytes;
@@ -147,19 +130,14 @@ final class SendQueues {
     return group.run = run;
   }
 
-  synchronized void identified(List<Run> runs, long producerId) {
-    if (newestId == 0) newestId = producerId;
+  synchronized void identified(List<Run> runs, InitProducerResponse identity) {
+    if (newestId == 0) newestId = identity.getProducerId();
     runs.forEach(run -> run.dueMs = nowMs());
   }
 
-  synchronized void stored(Run run, OrderedProduceResponse answer, int first) {
-    for (Send send : unanswered(run)) {
-      var receipts = new Receipt[send.messages.size()];
-      for (int i = 0; i < receipts.length; i++, first++) {
-        receipts[i] = new Receipt(answer.getPartitions(first), answer.getOffsets(first), answer.getSequences(first));
-      }
-      complete(send, List.of(receipts), null);
-    }
+  synchronized void stored(Run run, List<Receipt> receipts) {
+    var next = receipts.iterator();
+    for (Send send : unanswered(run)) complete(send, send.messages.stream().map(message -> next.next()).toList(), null);
     run.group.nextSequence += run.count;
     endRun(run.group);
   }
@@ -169,7 +147,8 @@ final class SendQueues {
     var error = tooLate ? new SeriatimException("WRITER_UNKNOWN", "it is too late to retry", true, null) : answer;
     boolean forgotten = error.code.equals("WRITER_UNKNOWN") || error.code.equals("SEQUENCE_GAP");
     boolean conflict = error.code.equals("SEQUENCE_CONFLICT");
-    boolean shared = runs.size() > 1 && error.code.matches("INVALID_(MESSAGE|GROUP|REQUEST)|.*_TOO_LARGE");
+    boolean shared = runs.size() > 1
+        && error.code.matches("INVALID_(MESSAGE|GROUP|REQUEST|TIMER)|.*_TOO_LARGE|UNSUPPORTED");
     for (Run run : runs) {
       Group group = run.group;
       if (group.run != run) continue; // It has timed out while it waited for a producer id.
@@ -184,6 +163,7 @@ final class SendQueues {
       if (forgotten || !again && run.unknown) {
         if (newestId == group.producerId) newestId = 0;
         group.producerId = 0;
+        group.nextSequence = 1;
       }
       if (run.abandoned && (conflict || !run.unknown)) endRun(group);
       else if (!again) {
@@ -195,7 +175,7 @@ final class SendQueues {
   }
 
   /** Starts due retries, and fails sends that have timed out. Gives false at the end. */
-  private synchronized boolean tick(long now) {
+  synchronized boolean tick(long now, long timeoutMs) {
     boolean pending = !completions.tick();
     failed.values().removeIf(SendQueues::allDone);
     for (Group group : List.copyOf(active)) {

@@ -32,7 +32,8 @@ public final class SeriatimClient implements AutoCloseable {
 
   /** Starts a producer with its own limits for a send's time and the pending sends' memory. */
   public Producer producer(Duration sendTimeout, long bufferBytesMax) {
-    return new Producer(connections, millis(sendTimeout), bufferBytesMax);
+    var limits = connections.call(broker -> broker.getCapabilities(GetCapabilitiesRequest.getDefaultInstance()));
+    return new Producer(connections, limits, millis(sendTimeout), bufferBytesMax);
   }
 
   /** Begins a worker for a subscription. */

@@ -6,7 +6,8 @@ import java.util.*;
 public final class Task {
   final seriatim.proto.v1.Task wire;
   private final List<Message> messages;
-  volatile int doneMessages;
+  volatile int doneMessages, postponeMs;
+  volatile String reason;
   volatile boolean cancelled;
   Thread thread; // The handler's thread while it runs. The worker's lock guards it.
 
@@ -33,6 +34,12 @@ public final class Task {
 
   /** Says that the first messages are done. If the handler then throws, the next one fails. */
   public void markDone(int count) { doneMessages = Objects.checkIndex(count, messages.size() + 1); }
+
+  /** Delays the group by at most a day, and counts no failure. Return from the handler next. */
+  public void postpone(java.time.Duration delay, String why) {
+    reason = "%.1024s".formatted(why);
+    postponeMs = delay.toDays() > 0 ? 86_400_000 : (int) Math.max(1, delay.toMillis());
+  }
 
   /** Tells whether the task is lost. The worker then also interrupts the handler's thread. */
   public boolean isCancelled() { return cancelled; }

@@ -22,7 +22,7 @@ public final class Worker implements AutoCloseable {
   private final Set<Object> running = new HashSet<>();
   private final List<Task> waiting = new ArrayList<>();
   private Stream stream;
-  private boolean stopping;
+  private volatile boolean stopping;
   private long stopByMs = Long.MAX_VALUE;
   private int failures;
 
@@ -32,9 +32,10 @@ public final class Worker implements AutoCloseable {
     void handle(Task task) throws Exception;
   }
 
-  private Worker(WorkOpen open, Handler handler) {
+  private Worker(Connections connections, WorkOpen open, Handler handler) {
     this.open = open;
     this.handler = Objects.requireNonNull(handler);
+    new Thread(() -> run(connections), "seriatim-worker").start();
   }
 
   /** Begins a graceful stop, and returns at once. After the limit, it cancels the handlers. */
@@ -59,7 +60,7 @@ public final class Worker implements AutoCloseable {
 
   private void run(Connections connections) {
     try {
-      for (int index = 0; serve(connections, connections.open(index)); ) index++;
+      for (int index = 0; !stopping; index++) serve(connections, connections.open(index));
       ended.complete(null);
     } catch (InterruptedException | RuntimeException | Error error) {
       LOG.log(System.Logger.Level.ERROR, "The worker has ended: " + error);
@@ -68,12 +69,11 @@ public final class Worker implements AutoCloseable {
     pool.shutdown();
   }
 
-  /** Serves one stream, and the pause after it. Tells whether another stream follows. */
-  private boolean serve(Connections connections, ManagedChannel channel) throws InterruptedException {
+  /** Serves one stream, and the pause after it. */
+  private void serve(Connections connections, ManagedChannel channel) throws InterruptedException {
     try {
       new Stream().serve(connections.stub(channel, SILENCE_MS_MAX).getChannel());
       channel.shutdownNow();
-      return false;
     } catch (StatusRuntimeException | SeriatimException thrown) {
       channel.shutdownNow();
       var error = SeriatimException.from(thrown);
@@ -81,7 +81,6 @@ public final class Worker implements AutoCloseable {
       LOG.log(WARNING, "A stream of {0} has ended: {1}", open.getSubscription(), error.getMessage());
       synchronized (lock) {
         if (!stopping) lock.wait(pauseMs(failures++, error));
-        return !stopping;
       }
     }
   }
@@ -89,8 +88,7 @@ public final class Worker implements AutoCloseable {
   private void startWaiting() {
     for (var tasks = waiting.iterator(); tasks.hasNext() && running.size() < Math.max(1, open.getConcurrency()); ) {
       Task task = tasks.next();
-      if (running.contains(task.orderKey())) continue;
-      running.add(task.orderKey());
+      if (!running.add(task.orderKey())) continue;
       tasks.remove();
       pool.execute(() -> handle(task));
     }
@@ -102,15 +100,16 @@ public final class Worker implements AutoCloseable {
       synchronized (lock) { task.thread = Thread.currentThread(); }
       if (task.cancelled) return;
       handler.handle(task);
-      result.setOutcome(TASK_OUTCOME_DONE);
+      if (task.postponeMs == 0) result.setOutcome(TASK_OUTCOME_DONE);
+      else result.setOutcome(TASK_OUTCOME_POSTPONED).setPostponeMs(task.postponeMs).setReason(task.reason);
     } catch (Throwable thrown) {
       Throwable cause = thrown;
       while (cause instanceof CompletionException || cause instanceof ExecutionException) cause = cause.getCause();
       if (cause instanceof RejectException) result.setOutcome(TASK_OUTCOME_REJECTED);
-      result.setDoneMessages(Math.min(task.doneMessages, task.messages().size() - 1));
       result.setReason("%.1024s".formatted(thrown)); // The node keeps no more.
       if (!task.cancelled) LOG.log(WARNING, "A task of the group " + task.group() + " has failed", thrown);
     } finally {
+      result.setDoneMessages(Math.min(task.doneMessages, task.messages().size() - 1));
       synchronized (lock) {
         task.thread = null;
         running.remove(task.orderKey());
@@ -196,10 +195,6 @@ public final class Worker implements AutoCloseable {
     public Builder taskTimeout(Duration time) { open.setTaskTimeoutMs(SeriatimClient.millis(time)); return this; }
 
     /** Starts the worker. Its thread keeps the JVM alive, unless the caller is a daemon thread. */
-    public Worker start(Handler handler) {
-      var worker = new Worker(open.build(), handler);
-      new Thread(() -> worker.run(connections), "seriatim-worker").start();
-      return worker;
-    }
+    public Worker start(Handler handler) { return new Worker(connections, open.build(), handler); }
   }
 }

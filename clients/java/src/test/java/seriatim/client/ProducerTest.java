@@ -186,7 +186,53 @@ class ProducerTest {
   }
 
   @Test
-  void failsOnlyTheGroupThatTheNodeRefuses() throws Exception {
+  void givesASendWithTimersItsOwnRunAndRepeatsIt() throws Exception {
+    node.topic = node.topic.toBuilder().setGroupTtlMs(600_000).build();
+    send("1");
+    var first = node.nextProduce();
+    send("2");
+    var scheduled = schedule("x");
+    send("3");
+    first.store();
+    node.nextProduce().store();
+    var lost = node.nextProduce();
+    assertEquals(List.of(""), lost.values());
+    assertTrue(lost.request().getTimers(0).getTimersOnly());
+    assertEquals("g", lost.request().getTimers(0).getGroup());
+    lost.loseAnswer();
+    var retry = node.nextProduce();
+    assertEquals(lost.request(), retry.request());
+    retry.store();
+    assertEquals(1, scheduled.get().size());
+    assertEquals(List.of(4L), node.nextProduce().request().getRunSequencesList());
+  }
+
+  @Test
+  void knowsThatTheGroupOfAPlaceholderCanEndWithoutRetention() throws Exception {
+    node.topic = node.topic.toBuilder().setGroupTtlMs(1).build();
+    schedule("x");
+    node.nextProduce().loseAnswer();
+    assertEquals(List.of(Producer.PROBE), node.nextProduce().request().getRunExpectedSequencesList());
+  }
+
+  @Test
+  void refusesATimerNameWithALoneSurrogate() { assertEquals("INVALID_TIMER", refusal(() -> schedule("\ud800"))); }
+
+  private CompletableFuture<List<Receipt>> schedule(String name) {
+    var change = seriatim.proto.v1.TimerChange.newBuilder().setName(name).setAfterMs(1).setTimersOnly(true).build();
+    return producer.send("t", "g", OptionalLong.empty(), List.of(change), Message.of(""));
+  }
+
+  @Test
+  void failsOnlyTheGroupThatTheNodeRefuses() throws Exception { refuseOneOfTwoGroups("INVALID_MESSAGE"); }
+
+  @Test
+  void failsOnlyTheGroupWithAnInvalidTimer() throws Exception { refuseOneOfTwoGroups("INVALID_TIMER"); }
+
+  @Test
+  void failsOnlyTheGroupThatNeedsANewerNode() throws Exception { refuseOneOfTwoGroups("UNSUPPORTED"); }
+
+  private void refuseOneOfTwoGroups(String code) throws Exception {
     // While all requests are in flight, the next two groups have to share one.
     var blockers = new ArrayList<FakeNode.Produce>();
     for (int i = 0; i < 4; i++) {
@@ -199,13 +245,13 @@ class ProducerTest {
     var shared = node.nextProduce();
     assertEquals(List.of("bad", "good"), shared.values());
     blockers.subList(1, 4).forEach(FakeNode.Produce::store);
-    shared.refuse("INVALID_MESSAGE");
+    shared.refuse(code);
     for (int i = 0; i < 2; i++) {
       var alone = node.nextProduce();
-      if (alone.values().contains("bad")) alone.refuse("INVALID_MESSAGE");
+      if (alone.values().contains("bad")) alone.refuse(code);
       else alone.store();
     }
-    assertEquals("INVALID_MESSAGE NOT_APPLIED", failure(bad));
+    assertEquals(code + " NOT_APPLIED", failure(bad));
     assertEquals(1, good.get().size());
   }
 

@@ -93,12 +93,13 @@ class SendQueuesTest {
   private void connect(String... endpoints) {
     connections = new Connections(List.of(endpoints), InsecureChannelCredentials.create(), "");
     var limits = GetCapabilitiesResponse.newBuilder().setRequestBytesMax(4_000_000).setRequestMessagesMax(1_000);
-    queues = new SendQueues(50_000, Long.MAX_VALUE, limits.build(), connections);
+    queues = new Producer(connections, limits.build(), 50_000, Long.MAX_VALUE).queues;
   }
 
   private CompletableFuture<List<Receipt>> send(String group, long expected, CompletableFuture<List<Receipt>> future) {
     var messages = List.of(seriatim.proto.v1.Message.newBuilder().setMessageGroup(group).build());
-    queues.add(new SendQueues.Key("t", group), new SendQueues.Send(messages, 1, expected, Connections.nowMs(), future));
+    queues.add(new SendQueues.Key("t", group),
+        new SendQueues.Send(messages, List.of(), 1, expected, Connections.nowMs(), future));
     return future;
   }
 }

@@ -51,6 +51,24 @@ class WorkerTest {
   }
 
   @Test
+  void postponesForAMillisecondToADay() throws Exception {
+    client.worker("t", "s").start(task -> {
+      task.markDone(1);
+      task.postpone(Duration.ofMillis(Long.parseLong(task.group())), "busy");
+    });
+    var work = node.nextStream();
+    long[] asked = {-5, 1_500, 1L << 32}, sent = {1, 1_500, 86_400_000};
+    for (int i = 0; i < asked.length; i++) {
+      work.give(i + 1, Long.toString(asked[i]), 3);
+      var result = work.next().getResults(0);
+      assertEquals(TASK_OUTCOME_POSTPONED, result.getOutcome());
+      assertEquals(sent[i], result.getPostponeMs());
+      assertEquals("busy", result.getReason());
+      assertEquals(1, result.getDoneMessages());
+    }
+  }
+
+  @Test
   void interruptsALostTaskAndStillAnswersIt() throws Exception {
     client.worker("t", "s").start(this::waitForFinish);
     var work = node.nextStream();

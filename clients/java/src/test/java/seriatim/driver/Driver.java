@@ -13,6 +13,7 @@ import java.util.stream.IntStream;
 import seriatim.client.*;
 import seriatim.proto.v1.CreateSubscriptionRequest;
 import seriatim.proto.v1.CreateTopicRequest;
+import seriatim.proto.v1.TimerChange;
 
 /** Lets the conformance run use the client's public API, with one JSON object on each line. */
 public final class Driver {
@@ -23,7 +24,17 @@ public final class Driver {
   record Command(long id, String op, String[] endpoints, String token, String caFile, Long sendTimeoutMs,
       String topic, int partitions, String subscription, String group, List<String> values, Long expectedSequence,
       Map<String, String> headers, String traceparent, int concurrency, int messagesPerTask, Long taskTimeoutMs,
-      long task, String outcome, String reason, int doneMessages) {}
+      long task, String outcome, String reason, int doneMessages, long postponeMs, List<Change> timers) {}
+
+  record Change(String name, boolean cancel, long afterMs, long atMs, String value, Map<String, String> headers) {
+    TimerChange wire(boolean only) {
+      var change = TimerChange.newBuilder().setName(name).setCancel(cancel).setTimersOnly(only);
+      if (cancel) return change.build();
+      Message message = message(value, Objects.requireNonNullElse(headers, Map.of()));
+      change.getMessageBuilder().setValue(message.value()).addAllHeaders(message.headers());
+      return change.setAfterMs(afterMs).setAtMs(atMs).build();
+    }
+  }
 
   private final PrintStream out = new PrintStream(new FileOutputStream(FileDescriptor.out), false, UTF_8);
   private final ExecutorService blockingCalls = Executors.newCachedThreadPool();
@@ -105,13 +116,23 @@ public final class Driver {
   private CompletableFuture<List<Receipt>> send(Command command) {
     var headers = new LinkedHashMap<>(Objects.requireNonNullElse(command.headers, Map.of()));
     if (command.traceparent != null) headers.put("traceparent", command.traceparent);
-    var messages = command.values.stream().map(value -> {
-      Message message = Message.of(value);
-      for (var header : headers.entrySet()) message = message.withHeader(header.getKey(), header.getValue());
-      return message;
-    }).toArray(Message[]::new);
+    var messages = command.values.stream().map(value -> message(value, headers)).toArray(Message[]::new);
+    if (command.timers != null) {
+      boolean only = messages.length == 0;
+      var timers = command.timers.stream().map(change -> change.wire(only)).toList();
+      Long expected = command.expectedSequence;
+      var condition = expected == null ? OptionalLong.empty() : OptionalLong.of(expected);
+      if (only) return producer.send(command.topic, command.group, condition, timers, Message.of(""));
+      return producer.send(command.topic, command.group, condition, timers, messages);
+    }
     if (command.expectedSequence == null) return producer.send(command.topic, command.group, messages);
     return producer.send(command.topic, command.group, command.expectedSequence, messages);
+  }
+
+  private static Message message(String value, Map<String, String> headers) {
+    Message message = Message.of(value);
+    for (var header : headers.entrySet()) message = message.withHeader(header.getKey(), header.getValue());
+    return message;
   }
 
   private CompletableFuture<Void> work(Command command) {
@@ -134,6 +155,8 @@ public final class Driver {
       Command command = finish.get();
       task.markDone(command.doneMessages);
       if (command.outcome.equals("reject")) throw new RejectException(command.reason);
+      var delay = Duration.ofMillis(command.postponeMs);
+      if (command.outcome.equals("postpone")) task.postpone(delay, command.reason);
       if (command.outcome.equals("fail")) throw new IllegalStateException(command.reason);
     } catch (InterruptedException cancelled) {
       write(Map.of("event", "cancelled", "task", id));
@@ -150,6 +173,8 @@ public final class Driver {
     var fields = new HashMap<String, Object>(
         Map.of("value", message.text(), "sequence", task.receipt(index).sequence(), "headers", headers));
     message.header("traceparent").ifPresent(value -> fields.put("traceparent", value));
+    String due = headers.get("seriatim-timer-due");
+    if (due != null) fields.put("timer", Map.of("name", headers.get("seriatim-timer"), "dueMs", Long.valueOf(due)));
     return fields;
   }
 
