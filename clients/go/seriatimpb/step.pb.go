@@ -414,7 +414,8 @@ type GroupSteps struct {
 	// What this group has sent, by target; at most 100 targets.
 	Unsent []*UnsentMessages `protobuf:"bytes,3,rep,name=unsent,proto3" json:"unsent,omitempty"`
 	// Set while the subscription delivers nothing in this partition, because too many messages are
-	// unsent: the target that has waited longest.
+	// unsent: the target that has waited longest. If its group is empty, the cause lies in this
+	// partition, for example DISK_FULL.
 	BlockedBy     *UnsentMessages `protobuf:"bytes,4,opt,name=blocked_by,json=blockedBy,proto3" json:"blocked_by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -106,7 +106,7 @@ const anyRequest: fc.Arbitrary<ConsumeRequest> = fc
         effects: {
           state: Buffer.from(`:${reason}`),
           clearsState: announces,
-          emits: [{ topic: reason, message: Buffer.from([0x1a, 1, 97]) }],
+          emits: [{ topic: reason, message: Buffer.from([0x0a, 1, 1, 0x12, 1, 2, 0x1a, 1, 97, 0x20, 3]) }],
           timers: [],
         },
       })),

@@ -61,7 +61,7 @@ export interface StepFigures {
   readonly states: number;
   readonly stateBytes: number;
   readonly unsent: number;
-  /** True while nothing is delivered, because the outbox is full. */
+  /** True while nothing is delivered, because the outbox or the disk is full. */
   readonly isBlocked: boolean;
 }
 

@@ -32,7 +32,8 @@ export interface PartitionStorage {
   readonly remove: (shard: ShardId) => Promise<void>;
   /** False: appends are refused until there is more room on the disks. */
   readonly hasRoom: (shard: ShardId) => boolean;
-  /** See PartitionOptions. */
+  // NodeServices describes the next two.
+  readonly hasReserve: () => boolean;
   readonly majorityHasRoom: (shard: ShardId) => boolean;
 }
 
@@ -122,6 +123,7 @@ export class NodePartitions implements LocalPartitions {
         return this.#pacedUntil;
       },
       diskHasRoom: () => disk.hasRoom(shard),
+      diskHasReserve: disk.hasReserve,
       majorityHasRoom: () => disk.majorityHasRoom(shard),
       topic: wanted.topic.id,
       definitions: state,

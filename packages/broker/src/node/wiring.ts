@@ -118,6 +118,7 @@ export async function openNode(options: NodeOptions, stops: StopList, machine: M
       sourceOf: (shard) => segmentSource(store.segments, shard),
       remove: (shard) => store.remove(shard),
       hasRoom: (shard) => disks.hasRoom(shard),
+      hasReserve: () => disks.hasReserve(),
       majorityHasRoom: (shard) => disks.majorityHasRoom(shard),
     },
   });

@@ -127,7 +127,8 @@ class LocalPartition implements OpenPartition {
     };
     const entries = new StepEntries(source);
     const shared = { ...options, state, shard, shardId: options.shard, limits, log: this.#log, entries };
-    this.#outboxes = new Outboxes({ ...shared, confirm: () => this.#subscriptions.confirm() });
+    const onTick = (): void => this.#subscriptions.wakeSteps();
+    this.#outboxes = new Outboxes({ ...shared, onTick, confirm: () => this.#subscriptions.confirm() });
     const context = { ...shared, outboxes: this.#outboxes, carrier: new StateCarrier(shared) };
 
     const remover = new RouteRemover(context);

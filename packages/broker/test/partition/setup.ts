@@ -56,6 +56,7 @@ export const ALONE = {
   onCleanup: () => {},
   holdsTimers: () => false,
   paceTimers: () => 0,
+  diskHasReserve: () => true,
 } satisfies Partial<NodeServices>;
 
 /** A partition on a shard that a test drives by hand. */

@@ -2394,7 +2394,8 @@ export interface GroupSteps {
   readonly unsent: readonly UnsentMessages[];
   /**
    * Set while the subscription delivers nothing in this partition, because too many messages are
-   * unsent: the target that has waited longest.
+   * unsent: the target that has waited longest. If its group is empty, the cause lies in this
+   * partition, for example DISK_FULL.
    */
   readonly blockedBy: UnsentMessages | null;
 }

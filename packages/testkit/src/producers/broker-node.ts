@@ -111,6 +111,7 @@ export async function startBrokerNode(options: BrokerNodeOptions): Promise<Broke
       sourceOf: (shard) => logSource(logs, shard, () => services.partitions.get(shard)),
       remove: missing,
       hasRoom: () => true,
+      hasReserve: () => true,
       majorityHasRoom: () => true,
     },
   });

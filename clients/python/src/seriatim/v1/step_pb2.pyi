@@ -216,7 +216,8 @@ class GroupSteps(google.protobuf.message.Message):
     @property
     def blocked_by(self) -> global___UnsentMessages:
         """Set while the subscription delivers nothing in this partition, because too many messages are
-        unsent: the target that has waited longest.
+        unsent: the target that has waited longest. If its group is empty, the cause lies in this
+        partition, for example DISK_FULL.
         """
 
     def __init__(

@@ -75,7 +75,10 @@ export async function withSteps(
   const steps = { ...read, unsent: outbox.unsent.map(named), blockedBy };
   if (blockedBy === null) return { ...explanation, steps };
   const { topic, group, code } = blockedBy;
-  const waits = `The outbox is full, so delivery in this partition waits until group ${JSON.stringify(group)} of topic "${topic}" accepts its messages${code && ` (${code})`}.`;
+  const waits =
+    group === ''
+      ? `Delivery in this partition waits, because it can't store steps or read its outbox${code && ` (${code})`}.`
+      : `The outbox is full, so delivery in this partition waits until group ${JSON.stringify(group)} of topic "${topic}" accepts its messages${code && ` (${code})`}.`;
   const next = explanation.state === GROUP_STATE_READY ? waits : `${explanation.next} ${waits}`;
   return { ...explanation, steps, next };
 }

@@ -88,7 +88,12 @@ async function append(
     for (const run of runs) run.done(answer.code);
     return;
   }
-  const errors = new Map(answer.errors.map((error) => [error.run, error.currentSequence ?? error.code]));
+  const errors = new Map(
+    answer.errors.map(({ run, code, currentSequence: mark = 0 }) => [
+      run,
+      code === 'SEQUENCE_CONFLICT' ? mark : code,
+    ]),
+  );
   for (const [at, run] of runs.entries()) run.done(errors.get(at) ?? lastOf(run));
 }
 

@@ -75,6 +75,10 @@ export class FullDiskWatch {
     return this.#options.store.status() === 'ok' && !this.#short.has(shard);
   }
 
+  hasReserve(): boolean {
+    return this.#options.store.status() !== 'stop';
+  }
+
   /**
    * False if so many replicas of a partition that is led here lack room that the others are no
    * majority. A node that is down counts as one with room, because it may be back soon.

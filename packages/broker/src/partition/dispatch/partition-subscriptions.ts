@@ -21,7 +21,7 @@ import { SubscriptionDispatcher } from './subscription-dispatcher.ts';
 
 export interface PartitionSubscriptionsOptions
   extends SubscriptionsContext,
-    Pick<PartitionContext, 'definitions' | 'diskHasRoom'> {
+    Pick<PartitionContext, 'definitions'> {
   readonly outboxes: Outboxes;
   readonly figuresOf: (dispatcher: SubscriptionDispatcher) => Promise<SubscriptionFigures>;
   /** The messages that retention keeps because the subscription waits for an operator. */
@@ -193,10 +193,11 @@ export class PartitionSubscriptions implements PartitionDispatch {
       dispatcher.groups.releaseLease(lease.group);
     }
     const consumers = dispatcher.end();
-    // Consumers that are not active yet are told to attach again.
-    const active = consumers.filter(({ phase }) => phase === 'active');
+    // Consumers that are not active yet are told to attach again. So are consumers with steps: their
+    // last effects are void, and must not be confirmed.
+    const active = consumers.filter(({ phase }) => phase === 'active' && !dispatcher.settings().steps);
     for (const consumer of active) consumer.answered(consumer.lastNumber, consumer.handledCount);
-    this.#dismiss(consumers.filter(({ phase }) => phase !== 'active'));
+    this.#dismiss(consumers.filter((consumer) => !active.includes(consumer)));
     this.#dispatchers.delete(id);
     const next = this.#open(id);
     if (next === undefined) this.#dismiss(active);
@@ -226,7 +227,7 @@ export class PartitionSubscriptions implements PartitionDispatch {
   }
 
   #open(id: SubscriptionId): SubscriptionDispatcher | undefined {
-    const { state, definitions, diskHasRoom, outboxes } = this.#options;
+    const { state, definitions, outboxes } = this.#options;
     const applied = state.subscriptions.get(id);
     const view = definitions.subscriptionById(id);
     if (!this.#leads || applied === undefined || view === undefined) return undefined;
@@ -242,7 +243,7 @@ export class PartitionSubscriptions implements PartitionDispatch {
       },
       delivers: () => {
         const now = definitions.subscriptionById(id);
-        if (view.steps && (outboxes.isFull(id) || !diskHasRoom())) return false;
+        if (view.steps && outboxes.isBlocked(id)) return false;
         return now?.ready === true && !now.paused && now.generation === applied.generation;
       },
       countRead: (records) => {

@@ -2,7 +2,6 @@
 import { ByteReader } from '@seriatim/bytes';
 import { COMMAND_APPEND, commandKind } from './command.ts';
 import { mustHold } from './shard-fault.ts';
-import type { ForwardMarks } from './steps/forward-marks.ts';
 import { readTimers, type Timer } from './timers/timer-list.ts';
 
 /** The group number of a run without a message group (plain Produce). */
@@ -70,10 +69,13 @@ export class AppendHeader {
   }
 
   /**
-   * Parses the timer changes of the command that was read last, by run; null: it has none. If
-   * `marks` is given, also raises the marks of the runs that come from an outbox.
+   * Parses the timer changes of the command that was read last, by run; null: it has none. Calls
+   * `onMark` for each run that comes from an outbox.
    */
-  timerChanges(data: Uint8Array, marks?: ForwardMarks): ReadonlyMap<number, LoggedChanges> | null {
+  timerChanges(
+    data: Uint8Array,
+    onMark?: (source: string, group: number, position: number) => void,
+  ): ReadonlyMap<number, LoggedChanges> | null {
     if (this.timersStart === this.bodyStart) return null;
     const found = new Map<number, LoggedChanges>();
     const reader = new ByteReader(data, this.timersStart, this.bodyStart);
@@ -83,10 +85,10 @@ export class AppendHeader {
       mustHold(run < this.runs && this.group[run] !== NO_GROUP, 'append command: timers have no group');
       found.set(run, { placeholders: reader.varint(), changes: readTimers(reader) });
     }
-    for (let source = ''; marks !== undefined && !reader.done; ) {
+    for (let source = ''; onMark !== undefined && !reader.done; ) {
       const packed = reader.varint();
       if (packed % 2 === 1) source = reader.string();
-      marks.raise(source, this.group[packed >>> 1] as number, reader.varint());
+      onMark(source, this.group[packed >>> 1] as number, reader.varint());
     }
     return found;
   }

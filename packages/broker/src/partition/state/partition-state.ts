@@ -403,7 +403,7 @@ export class PartitionState implements StateMachine {
       this.addGroup(group, entry.data, start, end);
     }
     const groups: number[] = [];
-    const timers = header.timerChanges(entry.data, this.steps.marks);
+    const timers = header.timerChanges(entry.data, (...mark) => this.steps.marks.raise(...mark));
     let offset = base;
     for (let run = 0; run < header.runs; run++) {
       const group = header.group[run] as number;

@@ -16,12 +16,19 @@ const GATHER_MILLISECONDS = 5;
 const TICK_MILLISECONDS = 50;
 /** Failed lanes that one tick tries again. */
 const RETRIED_LANES_MAX = 1_024;
+/** An outbox keeps confirmed entries behind an open one. It can have this many times the bytes. */
+const LENGTH_TIMES = 32;
 const LISTED_TARGETS_MAX = 100;
 
 export interface ForwarderOptions
-  extends Pick<PartitionContext, 'clock' | 'config' | 'emit' | 'shard' | 'state' | 'topic'> {
+  extends Pick<
+    PartitionContext,
+    'clock' | 'config' | 'diskHasReserve' | 'emit' | 'shard' | 'state' | 'topic'
+  > {
   readonly entries: StepEntries;
   readonly confirm: EmitBatch['confirm'];
+  /** Called regularly, because the outbox might not be full any more. */
+  readonly onTick: () => void;
 }
 
 /** An outbox entry in memory. `left` counts its sends that no target has confirmed. */
@@ -60,7 +67,9 @@ export class Forwarder {
   /** How many sends of each source group are in the lanes. */
   readonly #counts = new Map<number, number>();
   readonly #loaded: Loaded[] = [];
-  #loadedBytes = 0;
+  /** The sends in the lanes, and the bytes of their entries. */
+  #openSends = 0;
+  #openBytes = 0;
   /** The positions up to which the outbox is loaded, and confirmed by the targets. */
   #loadedTo = 0;
   #confirmedTo = 0;
@@ -84,6 +93,15 @@ export class Forwarder {
 
   end(): void {
     this.#ended = true;
+  }
+
+  get isFull(): boolean {
+    const { config, state } = this.#options;
+    const allBytes = state.steps.outboxes.get(this.#subscription)?.bytes ?? 0;
+    return (
+      Math.max(this.#openSends, this.#outbox.length) >= config.outboxSendsMax ||
+      Math.max(this.#openBytes, allBytes / LENGTH_TIMES) >= config.outboxBytesMax
+    );
   }
 
   /** True unless the targets are known to have all sends of the group with this key. */
@@ -122,7 +140,7 @@ export class Forwarder {
     const { config, entries } = this.#options;
     const from = this.#outbox.findLastIndex(({ last }) => last <= this.#loadedTo) + 1;
     for (const entry of this.#outbox.slice(from)) {
-      if (this.#ended || this.#loadedBytes >= config.outboxBytesMax) break;
+      if (this.#ended || this.#openBytes >= config.outboxBytesMax) break;
       const data = entries.cached(entry.index) ?? (await entries.read(entry.index).catch(asRefusal));
       this.#readCode = data instanceof RefusalError ? data.code : '';
       if (data instanceof RefusalError) break;
@@ -136,7 +154,8 @@ export class Forwarder {
     const { source, rest } = decodeSteps(data);
     const entry = { index, last, sends, bytes: size, source, left: sends };
     this.#loaded.push(entry);
-    this.#loadedBytes += size;
+    this.#openSends += sends;
+    this.#openBytes += size;
     this.#loadedTo = last;
     for (let position = last - sends + 1; position <= last; position++) {
       const { key, topic, group, isTimers, bytes } = readSend(rest);
@@ -192,9 +211,10 @@ export class Forwarder {
       const count = (this.#counts.get(key) ?? 0) - 1;
       if (count > 0) this.#counts.set(key, count);
       else this.#counts.delete(key);
-      entry.left--;
+      if (--entry.left === 0) this.#openBytes -= entry.bytes;
       done++;
     }
+    this.#openSends -= done;
     if (done === lane.sends.length) {
       this.#lanes.delete(lane.id);
       return;
@@ -207,10 +227,8 @@ export class Forwarder {
   #tick(): void {
     const { shard, state } = this.#options;
     const open = this.#loaded.findIndex(({ left }) => left > 0);
-    for (const { bytes, last } of this.#loaded.splice(0, open < 0 ? this.#loaded.length : open)) {
-      this.#loadedBytes -= bytes;
-      this.#confirmedTo = last;
-    }
+    this.#confirmedTo =
+      this.#loaded.splice(0, open < 0 ? this.#loaded.length : open).at(-1)?.last ?? this.#confirmedTo;
     if (this.#confirmedTo > state.steps.forwardedTo(this.#subscription) && !this.#running.has('commit')) {
       const command = encodeForwarded(this.#subscription, this.#confirmedTo);
       const result = shard.propose(command, () => void this.#running.delete('commit'));
@@ -219,6 +237,7 @@ export class Forwarder {
     this.#ready.push(...this.#failed.splice(0, RETRIED_LANES_MAX));
     this.#send();
     this.check();
+    this.#options.onTick();
   }
 
   /** Starts a timer, unless it already runs. */

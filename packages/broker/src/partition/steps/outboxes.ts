@@ -25,10 +25,9 @@ export class Outboxes {
     this.#lead(0);
   }
 
-  isFull(subscription: number): boolean {
-    const { config, state } = this.#options;
-    const outbox = state.steps.outboxes.get(subscription);
-    return (outbox?.sends ?? 0) >= config.outboxSendsMax || (outbox?.bytes ?? 0) >= config.outboxBytesMax;
+  /** True while the subscription must deliver nothing, because its outbox or the disk is full. */
+  isBlocked(subscription: number): boolean {
+    return this.#forwarders.get(subscription)?.isFull === true || !this.#options.diskHasReserve();
   }
 
   /** True if a target might lack a send of the group. Only the leader can ask. */
@@ -40,15 +39,20 @@ export class Outboxes {
   describe(subscription: number, name: string): GroupOutbox {
     const forwarder = this.#forwarders.get(subscription);
     const keys = groupNumbers(this.#options.state, name).map((group) => group + 1);
-    const blockedBy = this.isFull(subscription) ? forwarder?.oldestTarget() : null;
-    return { unsent: forwarder?.unsentOf(keys) ?? [], blockedBy: blockedBy ?? null };
+    const disk = { topic: this.#options.topic, group: '', messages: 0, code: 'DISK_FULL' };
+    const blockedBy = forwarder?.isFull
+      ? forwarder.oldestTarget()
+      : this.isBlocked(subscription)
+        ? disk
+        : null;
+    return { unsent: forwarder?.unsentOf(keys) ?? [], blockedBy };
   }
 
   figures(subscription: number): StepFigures {
     const { outboxes, tables } = this.#options.state.steps;
     const { count: states = 0, bytes: stateBytes = 0 } = tables.get(subscription) ?? {};
     const unsent = outboxes.get(subscription)?.sends ?? 0;
-    return { states, stateBytes, unsent, isBlocked: this.isFull(subscription) };
+    return { states, stateBytes, unsent, isBlocked: this.isBlocked(subscription) };
   }
 
   #lead(term: number): void {

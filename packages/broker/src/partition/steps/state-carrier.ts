@@ -14,10 +14,8 @@ import { asRefusal, type StepEntries } from './step-entries.ts';
 const GAIN_MIN = 2;
 /** More than a state takes in a segment besides its own bytes. */
 const VALUE_BYTES = 32;
-/** On a nearly full disk, one round copies at most this many bytes. */
-const FULL_DISK_BYTES_MAX = 8 * 1024 * 1024;
 
-export interface StateCarrierOptions extends Pick<PartitionContext, 'diskHasRoom' | 'shard' | 'state'> {
+export interface StateCarrierOptions extends Pick<PartitionContext, 'diskHasReserve' | 'shard' | 'state'> {
   readonly entries: StepEntries;
 }
 
@@ -49,6 +47,7 @@ export class StateCarrier {
     const limit = this.#beforeOutboxes(wanted);
     // The copies go into the newest segment.
     const end = this.#worthwhileEnd(segments.slice(0, -1).filter(({ lastIndex }) => lastIndex < limit));
+    if (end === 0) return;
     this.#isCarrying = true;
     const tables = [...this.#options.state.steps.tables];
     await Promise.all(tables.map(([id, table]) => this.#carryTable(id, table, end).catch(asRefusal)));
@@ -62,7 +61,7 @@ export class StateCarrier {
 
   /** The index after the last of these segments up to which copying pays; 0: there is none. */
   #worthwhileEnd(segments: readonly SegmentView[]): number {
-    const { diskHasRoom, state } = this.#options;
+    const { state } = this.#options;
     const live = segments.map(() => 0);
     for (const table of state.steps.tables.values()) {
       table.eachBefore((segments.at(-1)?.lastIndex ?? 0) + 1, (index, length) => {
@@ -75,7 +74,6 @@ export class StateCarrier {
       copied += live[at] ?? 0;
       // Segments before the first state go without a copy.
       if (copied === 0) continue;
-      if (copied > FULL_DISK_BYTES_MAX && !diskHasRoom()) break;
       freed += bytes;
       if (freed >= GAIN_MIN * copied) end = lastIndex + 1;
     }
@@ -84,7 +82,7 @@ export class StateCarrier {
 
   /** Copies the oldest states first, so that retention can follow. */
   async #carryTable(subscription: number, table: StateTable, end: number): Promise<void> {
-    const { entries, shard, state } = this.#options;
+    const { diskHasReserve, entries, shard, state } = this.#options;
     const rowsByIndex = new Map<number, number[]>();
     table.eachBefore(
       end,
@@ -98,6 +96,7 @@ export class StateCarrier {
       return proposed((settle) => shard.propose(command, settle));
     };
     for (const replaces of Float64Array.from(rowsByIndex.keys()).sort()) {
+      if (!diskHasReserve()) return;
       for (const row of rowsByIndex.get(replaces) ?? []) {
         const pointer = table.get(row);
         // An image or a reset replaces the table.

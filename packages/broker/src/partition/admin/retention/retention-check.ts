@@ -152,7 +152,15 @@ export class RetentionCheck {
     const needed = neededFrom(definitions, state.subscriptions, change?.subscription);
     // A preview must also count the messages that go a few minutes later.
     const young = change === undefined ? this.#youngFrom(segments) : Number.POSITIVE_INFINITY;
-    return decideRetention(segments, limits, wallTime, Math.min(needed, young), waiting);
+    // Otherwise the copies of live states would push out messages that have just arrived.
+    const retentionBytes = limits.retentionBytes && limits.retentionBytes + state.steps.stateBytes;
+    return decideRetention(
+      segments,
+      { ...limits, retentionBytes },
+      wallTime,
+      Math.min(needed, young),
+      waiting,
+    );
   }
 
   /**

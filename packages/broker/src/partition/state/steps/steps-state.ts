@@ -40,6 +40,10 @@ export class StepsState {
     this.#groups = groups;
   }
 
+  get stateBytes(): number {
+    return [...this.tables.values()].reduce((sum, { bytes }) => sum + bytes, 0);
+  }
+
   pointer(subscription: number, group: number): StatePointer | undefined {
     return this.tables.get(subscription)?.get(this.#groups.names.rowOf(group));
   }
