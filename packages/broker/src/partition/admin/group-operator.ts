@@ -222,9 +222,12 @@ export class GroupOperator {
     const about = { time, subscription, generation, headBefore: before.settled + 1 };
     const command = encodeAction({ ...about, action: number, who, why, replacement }, totals, rows, key);
     const { shard } = this.#options;
-    const stored = type === 'set-state' ? action.stored : type === 'rewind' && action.clearsState && NO_STATE;
+    const cleared = type === 'rewind' && action.clearsState ? NO_STATE : null;
+    const stored = type === 'set-state' ? action.stored : cleared;
     const committed = proposed((settle) =>
-      stored ? progress.effects.proposeAction(command, key, stored, settle) : shard.propose(command, settle),
+      stored !== null
+        ? progress.effects.proposeAction(command, key, stored, settle)
+        : shard.propose(command, settle),
     );
     // Raft accepted the command. Update the leader's memory now, because later commands follow this
     // one in the log.

@@ -209,9 +209,9 @@ export class Settlements {
     const { groups, pool, progress } = this.#options;
     const { group } = lease;
     const { key } = group;
-    // The holder's step before this one might have been refused or lost.
+    // False if the holder's previous step was refused or lost.
     const beginsAtHead = firstSequence === pool.sequence[group.inFlight.first];
-    // Or another consumer has handled that message too, with another result.
+    // False if another consumer has committed the previous step, with another result.
     const knowsState = checksum === progress.effects.checksumOf(key);
     if (!progress.takesEffects) progress.flushAll();
     if (!beginsAtHead || !knowsState || !progress.takesEffects) {

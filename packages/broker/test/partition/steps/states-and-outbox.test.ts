@@ -177,18 +177,42 @@ describe('an outbox', () => {
   it('stops deliveries at its limit, and names the target that refuses', async () => {
     const { setup, one, runs, call } = await withSteps({ outboxSendsMax: 2 });
     await produce(setup, 'a1');
-    one.step('A', ['x1', 'y1']);
+    one.step('A', ['x1', 'y1', 'y2']);
     await progress(setup);
     runs[0].done(1);
     runs[1].done('NO_LEADER');
     await produce(setup, 'b1');
-    const target = { topic: 2, group: 'y', messages: 1, code: 'NO_LEADER' };
+    const target = { topic: 2, group: 'y', messages: 2, code: 'NO_LEADER' };
     expect(await call('groupOutbox', 1, 'a')).toEqual({ unsent: [target], blockedBy: target });
     expect(one.open).toEqual([]);
     await pass(setup, 50);
+    // One unsent message is below the limit, although its entry stays in the outbox.
     runs[2].done(2);
     await pass(setup, 50);
     expect(one.contents()).toEqual(['a:1', 'b:1']);
+  });
+
+  it('takes steps on a nearly full disk, until the reserve is used', async () => {
+    let hasReserve = true;
+    const { setup, one, call } = await withSteps({}, { diskHasReserve: () => hasReserve });
+    one.creditMessages = 0;
+    await produce(setup, 'a1 b1');
+    setup.diskHasRoom = false;
+    one.grant(1);
+    await turn(setup);
+    hasReserve = false;
+    one.grant(1);
+    expect((await call('groupOutbox', 1, 'b')).blockedBy.code).toBe('DISK_FULL');
+    expect(one.contents()).toEqual(['a:1']);
+  });
+
+  it('does not confirm a step that a reset has made void', async () => {
+    const { setup, one, runs } = await withSteps();
+    await produce(setup, 'a1');
+    one.step('A', ['x1']);
+    await pin(setup, 1, 2, { kind: 1, offset: 0, time: 0 });
+    await progress(setup);
+    expect([runs, one.answered, one.events.at(-1)]).toEqual([[], 0, { type: 'leadership-ended' }]);
   });
 
   it('is in the image, and outlives its subscription', async () => {
