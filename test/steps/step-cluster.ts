@@ -33,7 +33,7 @@ export class StepCluster {
       steps.#checkProcesses();
       return result;
     } catch (error) {
-      for (const node of steps.nodes.nodes) console.error(`node ${node.id}:\n${node.logTail()}`);
+      for (const node of steps.nodes.nodes) console.error(`node ${node.id}:\n${node.logTail(5)}`);
       for (const { complaints } of steps.workers) console.error(complaints.slice(-5).join('\n'));
       throw error;
     } finally {
@@ -84,7 +84,7 @@ export class StepCluster {
     for (; ; await sleep(POLL_MILLISECONDS)) {
       this.#checkProcesses();
       const answer = await this.nodes.cluster.admin.subscriptions
-        .describe(topic, SUBSCRIPTION, { topGroups: 0 })
+        .get(topic, SUBSCRIPTION, { topGroups: 0 })
         .catch(String);
       if (typeof answer !== 'string' && answer.partitions.every(({ code }) => code === '')) {
         const sum = (field: 'highWatermark' | 'unsettled' | 'unsent'): number =>
