@@ -2,6 +2,7 @@ import type { Buffer } from 'node:buffer';
 import {
   NACK_DELAY_MILLISECONDS_MAX,
   readWorkRequest,
+  STEP_SENDS_MAX,
   strictDecoder,
   TASK_MESSAGES_MAX,
   TASK_OUTCOME_DONE,
@@ -12,15 +13,22 @@ import {
 } from '@seriatim/protocol';
 
 const CONCURRENCY_MAX = 1_024;
+const EFFECT_FIELDS_MAX: number = CONCURRENCY_MAX * (STEP_SENDS_MAX + 4);
+/** The tags of `WorkRequest.results` and `TaskResult.effects`. */
+const EFFECTS_PATH = [0x12, 0x32];
 
 /** Reads a WorkRequest strictly. Throws a RefusalError INVALID_REQUEST that names the field. */
 export const decodeWorkRequest: (bytes: Buffer) => WorkRequest = strictDecoder('WorkRequest', (bytes) => {
   // Count first: 8 MiB of empty results would become millions of objects.
-  const fields = new WireReader(bytes);
-  for (let count = 0; !fields.done; count++) {
-    if (count > CONCURRENCY_MAX) throw new RangeError(`it has more than ${CONCURRENCY_MAX} results`);
-    fields.skip(fields.varint() & 7);
-  }
+  if (countFields(bytes, [], CONCURRENCY_MAX + 1) > CONCURRENCY_MAX + 1)
+    throw new RangeError(`it has more than ${CONCURRENCY_MAX} results`);
+  if (bytes.length > EFFECT_FIELDS_MAX)
+    within(
+      'the number of effects',
+      countFields(bytes, EFFECTS_PATH, EFFECT_FIELDS_MAX),
+      0,
+      EFFECT_FIELDS_MAX,
+    );
   const request = readWorkRequest(new WireReader(bytes));
   const { open, results } = request;
   if (open !== null) {
@@ -35,6 +43,18 @@ export const decodeWorkRequest: (bytes: Buffer) => WorkRequest = strictDecoder('
   }
   return request;
 });
+
+/** Counts the fields of the messages that the tags of `path` lead to. It stops above `most`. */
+function countFields(bytes: Buffer, path: readonly number[], most: number, depth = 0): number {
+  let count = 0;
+  for (const fields = new WireReader(bytes); !fields.done && count <= most; ) {
+    const tag = fields.varint();
+    if (tag === path[depth]) count += countFields(fields.delimited(), path, most - count, depth + 1);
+    else fields.skip(tag & 7);
+    if (depth === path.length) count++;
+  }
+  return count;
+}
 
 function within(field: string, value: number, least: number, most: number): void {
   if (value < least || value > most) throw new RangeError(`${field} is ${value}, not ${least} to ${most}`);

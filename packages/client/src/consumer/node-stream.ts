@@ -298,7 +298,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
         leases.attach(lease, this, tokenEpoch, counter);
         lease.subscription = this.#options.subscription;
         lease.generation = response.generation;
-        lease.canSplit = account.taskMessages > 0;
+        lease.canSplit = account.taskMessages > 0 || this.#hasSteps;
         // Only the first message of a lease starts its time; more messages do not renew it.
         lease.leaseMilliseconds = leaseMilliseconds;
         lease.renewed(now);

@@ -50,6 +50,7 @@ function refuseLoss(this: Record<string, unknown>, key: string, value: unknown):
   // `value` is the result of `toJSON`, which a Buffer has.
   const given = this[key];
   if (typeof given === 'object' && given !== null) {
+    if (given === value && Object.getPrototypeOf(given) === Object.prototype) return value;
     if (isCollection(given)) throw new TypeError(`JSON has no ${given.constructor.name}`);
     if (value === null && isDate(given)) throw new TypeError('JSON has no invalid Date');
   }

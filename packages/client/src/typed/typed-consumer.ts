@@ -109,7 +109,7 @@ export class TypedConsumer<Value> {
     const run = (all: Result[]): unknown => {
       if (messages[0]?.settled) return undefined;
       const state = accepted(all.pop() as Result, 'the stored state');
-      const task = messages.map((message, at) => withValue(message, accepted(all[at] as Result)));
+      const task = messages.map((message, at) => stepMessage(message, accepted(all[at] as Result)));
       const typed = new JsonStep(step, this.#schema, this.#stateSchema, state);
       const result = handler(task, typed);
       return isPromise(result) ? Promise.resolve(result).then(() => typed.end()) : typed.end();
@@ -175,4 +175,34 @@ function withValue<Value>(message: ConsumedMessage, value: Value): TypedMessage<
     postpone: (delay, reason) => message.postpone(delay, reason),
     extend: (duration) => message.extend(duration),
   };
+}
+
+const SOURCE = Symbol('source');
+const DELEGATES = {};
+for (const name of [
+  'token',
+  'signal',
+  'settled',
+  'ack',
+  'ackAndWait',
+  'nack',
+  'reject',
+  'postpone',
+  'extend',
+] as const) {
+  Object.defineProperty(DELEGATES, name, {
+    get(this: { readonly [SOURCE]: ConsumedMessage }): unknown {
+      const member = this[SOURCE][name];
+      return typeof member === 'function' ? member.bind(this[SOURCE]) : member;
+    },
+  });
+}
+
+/** As {@link withValue}, but it inherits getters and methods. Own ones cost more than a step. */
+function stepMessage(message: ConsumedMessage, value: unknown): unknown {
+  const { topic, partition, offset, group, sequence, routeEpoch, attempt } = message;
+  const { timestamp, key, producerTimestamp, headers, timer } = message;
+  const place = { topic, partition, offset, group, sequence, routeEpoch, life: routeEpoch, attempt };
+  const content = { timestamp, key, value, producerTimestamp, headers, [SOURCE]: message };
+  return Object.assign(Object.create(DELEGATES), place, content, timer && { timer });
 }

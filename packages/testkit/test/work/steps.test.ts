@@ -1,0 +1,82 @@
+import { Buffer } from 'node:buffer';
+import { type Effects, encodeGroupField, TASK_OUTCOME_DONE, TASK_OUTCOME_FAILED } from '@seriatim/protocol';
+import { expect, it } from 'vitest';
+import { NAMES, withWorkScene } from './simulated-worker.ts';
+
+const STEPS = { steps: true, emitsTo: [NAMES.topic] };
+const NONE: Effects = { state: Buffer.alloc(0), clearsState: false, emits: [], timers: [] };
+const state = Buffer.from('kept');
+/** A Message with the value `x`. */
+const X = Buffer.from('\x12\x01x');
+const EMIT = { topic: NAMES.topic, message: Buffer.concat([X, encodeGroupField('b')]) };
+const TIMER = {
+  group: '',
+  name: 'late',
+  afterMs: 1_000,
+  atMs: 0,
+  cancel: false,
+  timersOnly: false,
+  message: X,
+};
+
+it("a worker's effects set the state, emit, and set a timer", () =>
+  withWorkScene(STEPS, async ({ worker, send, until }) => {
+    await send(['a1', 'a2']);
+    const one = worker(1);
+    one.onTask = (task) =>
+      one.answer(task, {
+        effects: task.id === 1 ? { ...NONE, state, emits: [EMIT], timers: [TIMER] } : NONE,
+      });
+    await until(() => one.tasks.length === 4);
+    expect(one.tasks.map((task) => `${task.group} ${task.values} ${task.state}`).sort()).toEqual([
+      'a a1 ',
+      'a a2 kept',
+      'a x kept',
+      'b x ',
+    ]);
+  }));
+
+it('a failed task has no effects and no done messages', () =>
+  withWorkScene(STEPS, async ({ worker, send, until }) => {
+    await send(['a1', 'a2']);
+    const one = worker(1, { messagesPerTask: 2 });
+    await until(() => one.seen.length === 2);
+    one.answer(one.tasks[0], { outcome: TASK_OUTCOME_FAILED, doneMessages: 1, effects: { ...NONE, state } });
+    await until(() => one.tasks.length === 2);
+    expect([one.tasks[1]?.values, one.tasks[1]?.state.length]).toEqual([['a1'], 0]);
+  }));
+
+it.each<[string, object, Partial<Effects>]>([
+  ['has no steps', {}, { state }],
+  ['both set', STEPS, { state, clearsState: true }],
+  ['65537 bytes', STEPS, { state: Buffer.alloc(65_537) }],
+  ['has no message', STEPS, { state, timers: [{ ...TIMER, message: null }] }],
+  ['elsewhere', STEPS, { emits: [{ ...EMIT, topic: 'elsewhere' }] }],
+])('invalid effects fail the task: %s', (reason, settings, effects) =>
+  withWorkScene({ ...settings, maxDeliveries: 1 }, async ({ worker, send, sleep, cluster }) => {
+    await send(['a1']);
+    const one = worker(1);
+    one.onTask = (task) => one.answer(task, { effects: { ...NONE, ...effects } });
+    await sleep(3_000);
+    const explained = await cluster.admin.groups.get(NAMES.topic, NAMES.subscription, 'a');
+    expect([explained.state, one.status]).toEqual(['parked', null]);
+    expect(JSON.stringify(explained)).toContain(reason);
+  }),
+);
+
+it('a request with too many effects ends the stream', () =>
+  withWorkScene({}, async ({ worker }) => {
+    const one = worker(1);
+    one.send({ results: [{ outcome: TASK_OUTCOME_DONE, effects: { emits: Array(1_052_673).fill({}) } }] });
+    expect(one.message).toContain('the number of effects');
+  }));
+
+it.each([true, false])('a consumer whose option steps is wrongly %s fails', (steps) =>
+  withWorkScene({ steps: !steps }, async ({ cluster }) => {
+    const running = cluster.consumer({ ...NAMES, steps }).run(() => {});
+    await expect(running).rejects.toMatchObject({
+      code: 'INVALID_SUBSCRIPTION',
+      message: expect.stringContaining('steps'),
+    });
+  }),
+);
