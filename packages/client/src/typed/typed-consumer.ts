@@ -25,7 +25,7 @@ export interface TypedMessage<Value> extends Omit<ConsumedMessage, 'value'> {
 type Result = SchemaResult<unknown>;
 type TypedTask<Value> = [TypedMessage<Value>, ...TypedMessage<Value>[]];
 
-/** A typed consumer with steps. It rejects a message if the stored state does not fit its schema. */
+/** A typed consumer with steps. It rejects a message if the stored state does not fit. */
 export type TypedStepConsumer<Input, Output = Input, StateInput = unknown, State = StateInput> = RunsSteps<
   TypedMessage<Output>,
   TypedStep<Input, StateInput, State>
