@@ -16,8 +16,8 @@ import { ask } from './probe.ts';
 import { PATIENCE_MILLISECONDS, StepCluster } from './step-cluster.ts';
 
 const ROUNDS = 3;
-/** The first round assumes this rate. Each later one takes its size from the round before. */
-const FIRST_PER_SECOND = 4_000;
+/** A round takes its size from the rate of the round before, but assumes at least this rate. */
+const PER_SECOND_MIN = 4_000;
 
 export interface RateOptions {
   /** About how long a round takes. */
@@ -69,7 +69,7 @@ class Load {
   readonly #worker: Program;
   readonly #balances = new Map<string, number>();
   #sent = 0;
-  #rate = FIRST_PER_SECOND;
+  #rate = 0;
 
   private constructor(steps: StepCluster, topic: string, groups: number, worker: Program) {
     this.#steps = steps;
@@ -99,7 +99,7 @@ class Load {
 
   /** Returns steps a second. */
   async round(name: string, seconds: number, profile?: string): Promise<number> {
-    const count = Math.ceil(this.#rate * seconds);
+    const count = Math.ceil(Math.max(this.#rate, PER_SECOND_MIN) * seconds);
     await this.#store(count);
     const pids = [this.#worker, ...this.#steps.nodes.nodes].map(({ pid }) => pid);
     if (profile !== undefined) await Promise.all(pids.map((pid) => ask(pid, 'startProfile')));
