@@ -38,6 +38,8 @@ export interface MemoryNode extends Pick<broker.OpenNode, 'api' | 'caller'> {
   dispatchers(): broker.SubscriptionDispatcher[];
   /** When the first timer of a group is due, on the virtual clock. Infinity: none can fire. */
   nextDue(): number;
+  /** The partitions with an outbox. It lists a send until shortly after the target has it. */
+  sending(): broker.OpenPartition[];
 }
 
 /** Starts a node on these files. When `killed` aborts, none of its timers fires any more. */
@@ -74,6 +76,10 @@ export async function startMemoryNode(
     killed,
     delivered: () => api.consumed.delivered,
     nextDue: () => Math.min(...[...partitions.all()].map(dueIn)) - time.wallTime() + time.now(),
+    sending: () =>
+      ([...partitions.all()] as broker.OpenPartition[]).filter(({ state }) =>
+        [...state.steps.outboxes.values()].some(({ sends }) => sends > 0),
+      ),
     dispatchers: () => [...partitions.all()].flatMap(dispatchersOf),
   };
 }

@@ -1,12 +1,12 @@
 // Tests may replace the global timers and clocks with fake ones. These imports stay real.
 import { performance } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { SubscriptionDispatcher } from '@seriatim/broker/internal';
+import type { OpenPartition, SubscriptionDispatcher } from '@seriatim/broker/internal';
 import { SeriatimError } from '@seriatim/client';
 import { invalid } from './faults.ts';
 import type { MemoryNode } from './memory-node.ts';
 import type { VirtualClock } from './virtual-clock.ts';
-import { delaysOf, groupName, waitingGroup } from './waiting-group.ts';
+import { delaysOf, groupName, waitingGroup, waitingSend } from './waiting-group.ts';
 
 /** A timer may be late by this fraction of the time since the last delivery. */
 const LATE_FRACTION = 0.05;
@@ -18,6 +18,8 @@ const LEASE_FRACTION = 0.1;
 const STEP_MILLISECONDS = 250;
 /** `drain` lets at most this much time pass without a settlement or a retry, in milliseconds. */
 const STUCK_MILLISECONDS_MAX = 10_000;
+/** The same for a refused emit. A full topic has room when the targets of earlier emits sleep. */
+const UNSENT_MILLISECONDS_MAX = 60_000;
 
 type Lease = NonNullable<ReturnType<SubscriptionDispatcher['groups']['leases']['get']>>;
 
@@ -68,6 +70,7 @@ export class Pacer {
       await this.#awaitHandlers();
       if (this.#node()?.delivered() !== delivered) deliveredAt = clock.now();
     }
+    await this.#awaitOutboxes();
   }
 
   /** See {@link TestBroker.drain}. */
@@ -88,12 +91,16 @@ export class Pacer {
         if (late !== undefined) throw this.#tooSlow(dispatcher, late);
       }
       const before = unsettled();
-      const waiting = await waitingGroup(this.#served());
+      const unsent = await waitingSend(this.#sending());
+      const waiting = unsent ?? (await waitingGroup(this.#served()));
       if (waiting === undefined) return;
       const untilRetry = this.#nextEnd('failed') - clock.now();
       const isRetry = Number.isFinite(untilRetry);
       const step = isRetry ? Math.max(1, untilRetry) : STEP_MILLISECONDS;
-      const isStuck = !isRetry && clock.now() - moved.virtual >= STUCK_MILLISECONDS_MAX;
+      const waitMax = unsent === undefined ? STUCK_MILLISECONDS_MAX : UNSENT_MILLISECONDS_MAX;
+      const isStuck = !isRetry && clock.now() - moved.virtual >= waitMax;
+      if (isStuck && unsent !== undefined)
+        throw new SeriatimError('DEADLINE', `drain: the target does not take ${unsent}`);
       const isTimerNear = !isRetry && this.#nextDue() <= clock.now() + STUCK_MILLISECONDS_MAX;
       // A consumer may be busy without a lease, for example after its acknowledgement.
       const mayBeBusy = performance.now() - moved.real < this.#handlerMillisecondsMax;
@@ -105,6 +112,22 @@ export class Pacer {
       else await this.advance(step);
       if (isRetry || unsettled().some((count, at) => count < (before[at] ?? 0))) moved = now();
     }
+  }
+
+  /** Lets the outboxes empty. It stops before a timer or a retry, and gives up on refused sends. */
+  async #awaitOutboxes(): Promise<void> {
+    const clock = this.#clock;
+    for (let end = clock.now() + STEP_MILLISECONDS; this.#sending().length > 0; ) {
+      if (clock.nextTime >= Math.min(end, this.#nextDue(), this.#nextRetry())) return;
+      const delivered = this.#node()?.delivered();
+      clock.jumpTo(clock.nextTime);
+      await this.#awaitHandlers();
+      if (this.#node()?.delivered() !== delivered) end = clock.now() + STEP_MILLISECONDS;
+    }
+  }
+
+  #sending(): OpenPartition[] {
+    return this.#node()?.sending() ?? [];
   }
 
   async #awaitHandlers(): Promise<void> {

@@ -115,7 +115,7 @@ export class TestBroker {
   /**
    * Lets time pass: milliseconds, or a text such as `500ms`, `30s`, `5m`, `24h` or `7d`. It waits
    * for the handlers that run before and meanwhile. So `advance(0)` handles what is ready now.
-   * Each timer fires at its due time.
+   * Each timer fires at its due time. It also waits for the emits and timer changes of steps.
    */
   async advance(time: Duration): Promise<void> {
     await this.#pacer.advance(readTimeOption(`${TIME(time, 'time')}`) as number);
@@ -125,7 +125,7 @@ export class TestBroker {
    * Lets time pass until each message is handled, or its group is parked, paused or postponed. It
    * ignores subscriptions without a consumer, and timers that are not due. Throws INVALID_ARGUMENT
    * if there is no consumer at all, or if a timer would fire while a group waits. Throws DEADLINE
-   * if a handler hangs or a consumer takes no messages.
+   * if a handler hangs, a consumer takes no messages, or a target keeps refusing a step's emit.
    */
   async drain(): Promise<void> {
     await this.#restarted;

@@ -1,6 +1,7 @@
 import {
   explainGroup,
   FLAG_POSTPONED,
+  type OpenPartition,
   type SubscriptionDispatcher,
   subscriptionLag,
 } from '@seriatim/broker/internal';
@@ -39,6 +40,20 @@ export async function waitingGroup(
   const waits = ({ name, state }: (typeof groups)[number]): boolean =>
     state === GROUP_STATE_MOVING ? !resting.has(name) : !RESTING.includes(state);
   return groups.find(waits)?.name;
+}
+
+/** Names an emit or a timer change that its target has not stored, if there is one. */
+export async function waitingSend(partitions: readonly OpenPartition[]): Promise<string | undefined> {
+  for (const { administration, state } of partitions) {
+    for (const subscription of state.steps.outboxes.keys()) {
+      for (let row = 0; row < state.records.end; row++) {
+        const key = state.names.groupIn(row) + 1;
+        const [to] = (await administration.groupOutbox(subscription, state.nameOf(key), Infinity)).unsent;
+        if (to !== undefined) return `a step's send to group "${to.group}"${to.code && ` (${to.code})`}`;
+      }
+    }
+  }
+  return undefined;
 }
 
 /** The keys of the groups that are delayed for this cause, each with the end of its delay. */
