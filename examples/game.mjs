@@ -1,87 +1,80 @@
 /**
- * Game state: each game of noughts and crosses is a message group. Many games are played at once;
- * whoever watches a game sees its moves in the order they were made, and so the same board and the
- * same winner as the players.
+ * Game state: each game of noughts and crosses is a message group, and its board is the group's
+ * state. A referee applies each move in a step, and emits the result when the game is over. Many
+ * games are played at once. See docs/guides/steps.md.
  *
  *   npm start -- --no-demo     (in another terminal)
  *   node examples/game.mjs
  */
 import { Cluster } from 'seriatim';
+import { z } from 'zod';
 
 const endpoints = (process.env['SERIATIM_ENDPOINTS'] ?? '127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103').split(
   ',',
 );
-const topic = `games-${Date.now()}`;
 const games = 100;
 const lines = ['012', '345', '678', '036', '147', '258', '048', '246'];
 
-class Board {
-  /** @type {string[]} */
-  cells = Array.from({ length: 9 }, () => ' ');
-  moves = 0;
+const Move = z.object({ player: z.enum(['X', 'O']), cell: z.number() });
+const Board = z.string().length(9);
+const emptyBoard = '.........';
 
-  /**
-   * Makes a move; false when it is against the rules. @param {string} player @param {number} cell
-   */
-  play(player, cell) {
-    if (this.winner !== null || player !== 'XO'[this.moves % 2] || this.cells[cell] !== ' ') return false;
-    this.cells[cell] = player;
-    this.moves++;
-    return true;
-  }
+/** @param {string} board */
+const freeCells = (board) => [...board].flatMap((mark, cell) => (mark === '.' ? [cell] : []));
+/** @param {string} board */
+const nextPlayer = (board) => (freeCells(board).length % 2 === 1 ? 'X' : 'O');
+/** @param {string} board @param {number} cell */
+const play = (board, cell) => board.slice(0, cell) + nextPlayer(board) + board.slice(cell + 1);
 
-  get winner() {
-    for (const line of lines) {
-      const [a, b, c] = [...line].map((cell) => this.cells[Number(cell)]);
-      if (a !== ' ' && a === b && b === c) return a ?? null;
-    }
-    return null;
-  }
-
-  get over() {
-    return this.winner !== null || this.moves === 9;
-  }
+/** The winner, or null while the game goes on. @param {string} board */
+function winnerOf(board) {
+  for (const player of 'XO')
+    if (lines.some((line) => [...line].every((cell) => board[Number(cell)] === player))) return player;
+  return board.includes('.') ? null : 'nobody';
 }
 
 const cluster = new Cluster({ endpoints });
-await cluster.admin.topics.create({ name: topic, partitions: 8, replicas: 3 });
-const producer = cluster.producer();
+const moves = cluster.topic(`games-${Date.now()}`, { schema: Move });
+const results = cluster.topic(`${moves.name}-results`, { schema: z.string() });
+await moves.create({ partitions: 8, replicas: 3 });
+await results.create({ partitions: 1, replicas: 3 });
+await moves.createSubscription('referee', { steps: true, emitsTo: [results.name] });
 
-/**
- * Two players take turns; each waits until the other's move is stored, as players do. @param
- * {number} game
- */
-async function playGame(game) {
-  const board = new Board();
-  while (!board.over) {
-    const free = board.cells.flatMap((cell, index) => (cell === ' ' ? [index] : []));
+const referee = moves.consumer({ subscription: 'referee', state: Board });
+void referee.run(({ group, value: { player, cell } }, step) => {
+  const before = step.state ?? emptyBoard;
+  if (winnerOf(before) !== null || player !== nextPlayer(before) || before[cell] !== '.')
+    return step.emit(results, { group, value: 'foul' });
+  const board = play(before, cell);
+  step.set(board);
+  const winner = winnerOf(board);
+  if (winner !== null) step.emit(results, { group, value: winner });
+});
+
+const producer = moves.producer();
+/** Two players take turns. Each waits until the other's move is stored. @param {string} group */
+async function playGame(group) {
+  let board = emptyBoard;
+  while (winnerOf(board) === null) {
+    const free = freeCells(board);
     const cell = free[Math.floor(Math.random() * free.length)] ?? 0;
-    const player = board.moves % 2 === 0 ? 'X' : 'O';
-    await producer.sendSingleOrderedMessage(topic, `game-${game}`, player, String(cell));
-    board.play(player, cell);
+    await producer.send({ group, value: { player: nextPlayer(board), cell } });
+    board = play(board, cell);
   }
-  return board;
+  return { group, board };
 }
-const played = await Promise.all(Array.from({ length: games }, (_, game) => playGame(game)));
+const played = await Promise.all(Array.from({ length: games }, (_, game) => playGame(`game-${game}`)));
 await producer.close();
 
-const watched = Array.from({ length: games }, () => new Board());
-let wrong = 0;
-for await (const message of cluster.reader().read({ topic, untilEnd: true })) {
-  const board = watched[Number(message.group.slice('game-'.length))];
-  if (!board?.play(message.key.toString(), Number(message.value.toString()))) {
-    wrong++;
-    console.error(`${message.group}, move ${message.sequence}: against the rules`);
-  }
-}
+/** @type {string[]} */
+const announced = [];
+for await (const { value } of results.read()) if (announced.push(value) === games) break;
+let same = 0;
+for (const { group, board } of played) if ((await moves.state('referee', group)) === board) same++;
+await referee.close();
 cluster.close();
 
-const same = watched.filter((board, game) => board.cells.join() === played[game]?.cells.join()).length;
-const wins = ['X', 'O'].map(
-  (player) => `${player} won ${watched.filter(({ winner }) => winner === player).length}`,
-);
-console.log(
-  `${games} games, ${watched.reduce((sum, { moves }) => sum + moves, 0)} moves: ${wins.join(', ')}`,
-);
-console.log(`${same} of ${games} boards are the players' own, ${wrong} moves out of order`);
-if (wrong > 0 || same !== games) process.exitCode = 1;
+const count = (/** @type {string} */ result) => announced.filter((one) => one === result).length;
+console.log(`${games} games: X won ${count('X')}, O won ${count('O')}`);
+console.log(`${same} of ${games} boards are the players' own, ${count('foul')} moves out of order`);
+if (count('foul') > 0 || same !== games) process.exitCode = 1;

@@ -1,0 +1,79 @@
+/** The programs of docs/guides/steps.md, saved and run as the page says. */
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { Program } from '../recipes/program.ts';
+import { ProcessCluster } from '../support/process-cluster.ts';
+import { repository } from '../support/source-files.ts';
+
+const page = readFileSync(join(repository, 'docs/guides/steps.md'), 'utf8');
+
+function save(text: string, endpoints: readonly string[] = []) {
+  const project = mkdtempSync(join(tmpdir(), 'seriatim-steps-guide-'));
+  onTestFinished(() => rmSync(project, { recursive: true }));
+  mkdirSync(join(project, 'node_modules'));
+  symlinkSync(repository, join(project, 'node_modules/seriatim'));
+  symlinkSync(join(repository, 'node_modules/zod'), join(project, 'node_modules/zod'));
+  for (const [, name = '', code = ''] of text.matchAll(/^```js\n\/\/ (\S+)\n(.*?)^```$/gms))
+    writeFileSync(join(project, name), code);
+  const start = (name: string): Program => {
+    const program = Program.node(join(project, name), { SERIATIM_ENDPOINTS: endpoints.join() });
+    onTestFinished(() => program.signal('SIGKILL'));
+    return program;
+  };
+  const run = async (name: string): Promise<string> => {
+    const program = start(name);
+    expect(await program.ended, program.stdout + program.stderr).toBe(0);
+    return program.stdout;
+  };
+  return { start, run };
+}
+
+it('passes its own test', async () => {
+  expect(await save(page).run('ledger.test.mjs')).toContain('pass 1');
+});
+
+it('prints what the page says, and stays exact with a longer list and crashes', async () => {
+  const cluster = await ProcessCluster.start();
+  onTestFinished(() => cluster.destroy());
+  const plain = save(page, cluster.endpoints);
+  await plain.run('feed.mjs');
+  const first = plain.start('worker.mjs');
+  expect(await plain.run('report.mjs')).toBe('ann 700\nbob 300\np1 paid\n');
+  await first.end('SIGKILL');
+
+  // Each 20th payment is never confirmed. The worker says when it has handled 300 messages.
+  const ids = Array.from({ length: 600 }, (_, index) => `q${index}`);
+  const more = ids
+    .flatMap((id, index) => [
+      { type: 'pay', id, to: 'bob', cents: 1 },
+      ...(index % 20 === 0 ? [] : [{ type: 'confirm', id }]),
+    ])
+    .map((value) => ({ group: 'ann', value }));
+  const slowly = `run(async (message, step) => {
+    globalThis.runs = (globalThis.runs ?? 0) + 1;
+    if (runs === 300) console.log('busy');
+    await new Promise((resolve) => setTimeout(resolve, 1));
+    book(message, step);
+  })`;
+  const { start, run } = save(
+    page
+      .replace('\n];', `...${JSON.stringify(more)}];`)
+      .replace("after: '15m'", "after: '1s'")
+      .replace('run(book)', slowly),
+    cluster.endpoints,
+  );
+  await run('feed.mjs');
+  for (const killsNodes of [false, true]) {
+    const worker = start('worker.mjs');
+    await worker.printed('busy');
+    await Promise.all([worker.end('SIGKILL'), killsNodes && cluster.killAll()]);
+  }
+  await cluster.startAll();
+  start('worker.mjs');
+  await run('feed.mjs');
+  const receipts = ids.map((id, index) => `${id} ${index % 20 === 0 ? 'expired' : 'paid'}`);
+  const lines = (await run('report.mjs')).trim().split('\n');
+  expect(lines.sort()).toEqual(['ann 130', 'bob 870', 'p1 paid', ...receipts].sort());
+});
