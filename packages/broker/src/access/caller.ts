@@ -86,6 +86,17 @@ export class Caller {
   produce(action: string, messages: number, bytes: number): void {
     this.#check(action, 'messagesPerSecond');
     this.#check(action, 'bytesPerSecond');
+    this.produced(messages, bytes);
+  }
+
+  /** True while {@link produce} would throw. */
+  get producesTooFast(): boolean {
+    const { messagesPerSecond, bytesPerSecond } = this.#quota.spent;
+    return messagesPerSecond.waitMilliseconds + bytesPerSecond.waitMilliseconds > 0;
+  }
+
+  /** Counts messages that are accepted whatever the limits say. */
+  produced(messages: number, bytes: number): void {
     this.#quota.spent.messagesPerSecond.spend(messages);
     this.#quota.spent.bytesPerSecond.spend(bytes);
   }

@@ -57,7 +57,7 @@ export class Api {
     servePartitionCalls(context);
     this.relay = new ConsumeRelay(context, (caller, wire) => {
       const admit = (topic: string): void => this.#check('Consume', caller, { topic });
-      return new ConsumeSession(context, wire, this.consumed, admit);
+      return new ConsumeSession(context, wire, this.consumed, caller, admit);
     });
   }
 

@@ -42,6 +42,19 @@ it('puts the replicas of a partition on different machines', () => {
   expect(machines.map((row) => row.sort().join(''))).toEqual(Array(8).fill('123'));
 });
 
+it('restores the topics that a chosen topic emits to, and their targets too', () => {
+  const old = withTopic();
+  for (const command of [
+    ...['receipts', 'mails', 'other'].map((name) => topicCommand(name, 1, 3)),
+    createCommand(1 as TopicId, 'a', 'a', { steps: true, emitsTo: [2] as TopicId[] }),
+    createCommand(2 as TopicId, 'b', 'b', { steps: true, emitsTo: [1, 3] as TopicId[] }),
+  ])
+    executeCommand(old, command, 1 as Index);
+  const order = { backup: 'a', nodes: ids(3), labels: new Map(), topics: ['orders'] };
+  const { tables } = restoredMeta(writeImage(old, 50 as Index), order);
+  expect([...tables.topicsByName.keys()]).toEqual(['orders', 'receipts', 'mails']);
+});
+
 it('pauses the repairs that ran, and says so', () => {
   const old = withTopic();
   for (const [id, state] of ['running', 'cancelled'].entries())

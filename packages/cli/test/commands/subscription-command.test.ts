@@ -101,6 +101,8 @@ describe('seriatim subscription', () => {
         retainUnread: false,
         backoffMs: 0,
         backoffMaxMs: 0,
+        steps: false,
+        emitsTo: [],
       },
       {
         ...PLACE,
@@ -113,6 +115,8 @@ describe('seriatim subscription', () => {
         retainUnread: true,
         backoffMs: 5,
         backoffMaxMs: 2_000,
+        steps: false,
+        emitsTo: [],
       },
     ]);
   });
@@ -128,7 +132,16 @@ describe('seriatim subscription', () => {
     const { code, json } = await seriatim('subscription', 'reset', 't', 's', '--from', from, '--json');
     expect(code).toBe(0);
     expect(json).toEqual([{ generation: 2, partitions: [RESET], dryRun: false }]);
-    const request = { ...PLACE, startOffset: 0, startTimeMs: 0, ...start, dryRun: false, who: 'me', why: '' };
+    const request = {
+      ...PLACE,
+      state: 0,
+      startOffset: 0,
+      startTimeMs: 0,
+      ...start,
+      dryRun: false,
+      who: 'me',
+      why: '',
+    };
     expect(broker.asked).toEqual([{ name: 'ResetSubscription', request }]);
   });
 
@@ -371,7 +384,7 @@ describe('seriatim group', () => {
     expect(err).toBe('4 messages will be delivered again\n');
     const { json } = await seriatim('group', 'rewind', 't', 's', 'g', '3', '--json');
     expect(json).toEqual([{ group: 'g', sequence: 3, repeated: 4 }]);
-    expect(requests()[0]).toEqual({ ...WHOLE, group: 'g', sequence: 3, why: 'again' });
+    expect(requests()[0]).toEqual({ ...WHOLE, group: 'g', sequence: 3, state: 0, why: 'again' });
   });
 
   it.each([

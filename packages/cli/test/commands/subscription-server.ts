@@ -44,6 +44,7 @@ export const LAG = {
   consumerNames: ['c1', 'c2'],
   oldestUnsettledMs: 900,
   lost: 6,
+  unsent: 0,
   code: '',
 };
 export const UNASKED = {
@@ -58,6 +59,7 @@ export const UNASKED = {
   consumerNames: [],
   oldestUnsettledMs: 0,
   lost: 0,
+  unsent: 0,
   code: 'NO_LEADER',
 };
 export const EXPLAINED = {

@@ -78,6 +78,8 @@ describe('SubscriptionAdmin', () => {
     expect(asked[0]?.request).toEqual({
       topic: 't',
       name: 's',
+      steps: false,
+      emitsTo: [],
       start: 2,
       startOffset: 9,
       startTimeMs: 0,
@@ -119,7 +121,15 @@ describe('SubscriptionAdmin', () => {
   ] as const)('sends the start %j', async (start, fields) => {
     const { clock, asked, admin } = setUp({ ResetSubscription: () => ({ generation: 3, partitions: [] }) });
     await clock.until(admin.reset('t', 's', start, { dryRun: true, who: 'me' }));
-    expect(asked[0]?.request).toEqual({ topic: 't', name: 's', ...fields, dryRun: true, who: 'me', why: '' });
+    expect(asked[0]?.request).toEqual({
+      topic: 't',
+      name: 's',
+      ...fields,
+      state: 0,
+      dryRun: true,
+      who: 'me',
+      why: '',
+    });
   });
 
   it('repeats what may be repeated, and not what could be done twice', async () => {

@@ -330,3 +330,32 @@ describe('closing', () => {
     expect(cluster.closed).toBe(false);
   });
 });
+
+describe('steps', () => {
+  it.each([
+    ['creates nothing', 7, 0],
+    ['notices the missing setting', 0, 1],
+  ])('%s at a released node with feature level %i', async (_what, featureLevel, creations) => {
+    const { clock, admin, requests } = setUp({
+      GetCapabilities: () => ({ featureLevel, requestTypes: [] }) as never,
+      CreateSubscription: () => ({ subscription: INFO, hint: '' }),
+    });
+    const refusal = await clock.until(failure(admin.create({ topic: 't', name: 's', steps: true })));
+    expect(refusal).toMatchObject({ code: 'UNSUPPORTED' });
+    expect(requests('CreateSubscription')).toHaveLength(creations);
+  });
+
+  it('reads a state through a move and a fail-over', async () => {
+    const { clock, admin, world } = setUp({ GetState: () => ({ state: Buffer.from('7') }) });
+    const refusals = [new RefusalError('STALE_ROUTE', ''), new RefusalError('NOT_LEADER', '')];
+    world.after = () => {
+      if (refusals.length > 0) throw refusals.pop();
+    };
+    expect(await clock.until(admin.state('t', 's', 'g'))).toEqual(Buffer.from('7'));
+  });
+
+  it('does not take a missing value for the removal of the state', async () => {
+    const refusal = await failure(setUp().admin.setState('t', 's', 'g', undefined as never));
+    expect(refusal).toMatchObject({ code: 'INVALID_ARGUMENT' });
+  });
+});

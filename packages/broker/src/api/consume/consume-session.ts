@@ -13,6 +13,7 @@ import {
   SETTLEMENT_KIND_POSTPONE,
   TOPIC_NAME,
 } from '@seriatim/protocol';
+import type { Caller } from '../../access/caller.ts';
 import type { PartitionView, TopicId, TopicView } from '../../contracts/cluster.ts';
 import type { ConsumerEvent, ConsumerIdentity, Delivery, ResumedLease } from '../../contracts/consume.ts';
 import { TIMERS_LEVEL } from '../../meta/model.ts';
@@ -55,6 +56,7 @@ export class ConsumeSession implements ConsumerStream {
   readonly credit: ConsumeCredit;
   readonly #context: ApiContext;
   readonly #counters: ConsumeCounters;
+  readonly #caller: Caller;
   /** Throws if the caller may not consume the topic. */
   readonly #admit: (topic: string) => void;
   readonly #responses: ConsumeResponses;
@@ -62,6 +64,8 @@ export class ConsumeSession implements ConsumerStream {
   #opened: { readonly identity: ConsumerIdentity; readonly topic: TopicId } | null = null;
   /** Null for a subscription without steps. */
   #steps: StepChecker | null = null;
+  /** The caller has used up its produce quota, so a stream with steps gets no deliveries. */
+  #isThrottled = false;
   /** Partitions of the topic that the consumer knows, or was told of by this stream. */
   #knownPartitions = 0;
   #leases = new Map<number, ResumedLease[]>();
@@ -74,8 +78,10 @@ export class ConsumeSession implements ConsumerStream {
     context: ApiContext,
     wire: ConsumeWire,
     counters: ConsumeCounters,
+    caller: Caller,
     admit: (topic: string) => void,
   ) {
+    this.#caller = caller;
     this.#admit = admit;
     this.#context = context;
     this.credit = new ConsumeCredit(context.clock);
@@ -87,7 +93,7 @@ export class ConsumeSession implements ConsumerStream {
   }
 
   get writable(): boolean {
-    return !this.#responses.full && !this.#over;
+    return !this.#responses.full && !this.#over && !this.#isThrottled;
   }
 
   /** Handles one request. An invalid one ends the stream. */
@@ -212,7 +218,7 @@ export class ConsumeSession implements ConsumerStream {
         : 'has steps, so its consumers need the option "steps"';
       throw new RefusalError('INVALID_SUBSCRIPTION', `subscription "${subscription.name}" ${advice}`);
     }
-    if (open.steps) this.#steps = new StepChecker(this.#context, subscription.id);
+    if (open.steps) this.#steps = new StepChecker(this.#context, subscription.id, this.#caller);
     checkName('consumer', open.consumer, TOPIC_NAME, '1 to 128 of [A-Za-z0-9._-]');
     checkName('session', open.session, /^[A-Za-z0-9-]{8,64}$/, '8 to 64 of [A-Za-z0-9-]');
     const { consumer, session, announces, exactBytes, groupMessagesMax } = open;
@@ -245,18 +251,23 @@ export class ConsumeSession implements ConsumerStream {
   }
 
   /**
-   * Attaches to what this node leads; ends the stream when the subscription is gone. `open` is
-   * given if the consumer has named its leases just now.
+   * Attaches to what this node leads; ends the stream when the subscription or a right is gone.
+   * `open` is given if the consumer has named its leases just now.
    */
   #look(open?: ConsumeOpen): void {
     if (this.#opened === null || this.#over || this.#leaving) return;
     const { identity } = this.#opened;
     const subscription = this.#context.state.subscriptionById(identity.subscription);
     const topic = subscription === undefined ? undefined : this.#context.state.topicById(subscription.topic);
-    if (topic === undefined) {
-      this.#end(new RefusalError('UNKNOWN_SUBSCRIPTION', 'the subscription was deleted'));
+    try {
+      if (subscription === undefined || topic === undefined)
+        throw new RefusalError('UNKNOWN_SUBSCRIPTION', 'the subscription was deleted');
+      this.#steps?.requireRights(subscription);
+    } catch (refusal) {
+      this.#end(refusal);
       return;
     }
+    this.#throttle();
     const unlisted = new Set(open?.unlistedPartitions);
     for (const { shard, partition } of topic.partitions) {
       const local = this.#context.partitions.get(shard);
@@ -278,6 +289,12 @@ export class ConsumeSession implements ConsumerStream {
     this.#tellNewPartitions(topic);
     this.#cancelLook();
     this.#cancelLook = this.#context.clock.after(LOOK_MILLISECONDS, () => this.#look());
+  }
+
+  #throttle(): void {
+    const wasThrottled = this.#isThrottled;
+    this.#isThrottled = this.#steps !== null && this.#caller.producesTooFast;
+    if (wasThrottled && !this.#isThrottled) this.credit.offer();
   }
 
   /** Tells the consumer who leads new partitions of the topic. It may have no stream there. */
@@ -332,6 +349,7 @@ export class ConsumeSession implements ConsumerStream {
       );
     }
     for (const consumer of this.#consumers.values()) consumer.flush();
+    this.#throttle();
     this.#responses.tellSoon();
   }
 

@@ -15,6 +15,7 @@ import {
   TIMER_NAME_BYTES_MAX,
   type TimerChange,
 } from '@seriatim/protocol';
+import type { Caller } from '../../access/caller.ts';
 import type { CheckedStep, Send } from '../../contracts/steps.ts';
 import type { SubscriptionId, SubscriptionView } from '../../contracts/subscription.ts';
 import { RUN_TIMERS } from '../../partition-calls/append-codec.ts';
@@ -30,19 +31,34 @@ export class StepChecker {
   readonly #context: Context;
   readonly #subscription: SubscriptionId;
   readonly #walker: MessageWalker;
+  readonly #caller: Caller;
+  /** The grants of an identity never change, so each list is checked once. */
+  #allowedTargets: SubscriptionView['emitsTo'];
 
-  constructor(context: Context, subscription: SubscriptionId) {
+  constructor(context: Context, subscription: SubscriptionId, caller: Caller) {
+    this.#caller = caller;
     this.#context = context;
     this.#subscription = subscription;
     this.#walker = new MessageWalker(context.limits);
   }
 
-  /** Throws if the step is missing, or if the subscription is deleted. */
+  /** Throws PERMISSION_DENIED unless the caller may produce to all targets of the subscription. */
+  requireRights({ emitsTo }: SubscriptionView): void {
+    if (emitsTo === this.#allowedTargets) return;
+    for (const id of emitsTo ?? []) {
+      const topic = this.#context.state.topicById(id)?.name;
+      if (topic !== undefined) this.#caller.require('Consume', { rights: ['produce'], topic });
+    }
+    this.#allowedTargets = emitsTo;
+  }
+
+  /** Throws if the step or a right is missing, or if the subscription is deleted. */
   check(step: Step | undefined): CheckedStep {
     const view = this.#context.state.subscriptionById(this.#subscription);
     if (view === undefined) throw new RefusalError('UNKNOWN_SUBSCRIPTION', 'the subscription was deleted');
     if (step === undefined)
       throw new RefusalError('INVALID_REQUEST', 'ConsumeRequest: an ACK row has no step');
+    this.requireRights(view);
     const { firstSequence, checksum, effects } = step;
     try {
       const sends = effects === null ? [] : this.#sends(view, effects);
@@ -62,6 +78,7 @@ export class StepChecker {
     const sends = emits.map((emit) => this.#emit(view, emit));
     if (timers.length > 0)
       sends.push({ topic: view.topic, group: '', isTimers: true, bytes: this.#timers(timers) });
+    this.#caller.produced(emits.length + timers.length, bytes);
     return sends;
   }
 

@@ -1,0 +1,109 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { QueueCatalog } from '../../packages/sqs/src/queue-catalog.ts';
+import { seriatim } from '../support/command.ts';
+import { ProcessCluster } from '../support/process-cluster.ts';
+import { parkWithState } from './parked-state.ts';
+
+let nodes: ProcessCluster;
+beforeAll(async () => {
+  nodes = await ProcessCluster.start();
+});
+afterAll(() => nodes?.destroy());
+
+async function run(line: string, ...more: string[]): Promise<string> {
+  const { stdout, stderr } = await seriatim(nodes.endpoints, ...line.split(' '), ...more);
+  return stdout + stderr;
+}
+
+test('the targets can change, and a topic stays while another one emits to it', async () => {
+  const { topics, subscriptions } = nodes.cluster.admin;
+  for (const name of ['in', 'out']) await topics.create({ name, partitions: 1 });
+  await run('subscription create in s --steps --emits-to in,out');
+  const place = { topic: 'in', name: 's' };
+  const hints: string[] = [];
+  for (const emitsTo of [[], ['out', 'in'], ['out']]) {
+    const found = await subscriptions.create(
+      { ...place, steps: true, emitsTo },
+      { onHint: (hint) => hints.push(hint) },
+    );
+    expect(found).toMatchObject({ steps: true, retainUnread: true, emitsTo: ['in', 'out'] });
+  }
+  expect(hints).toEqual([expect.stringMatching(/alter in s --emits-to out$/)]);
+  await expect(subscriptions.create(place)).rejects.toThrow('exists with steps');
+  await expect(subscriptions.create({ topic: 'in', name: 'plain', emitsTo: ['out'] })).rejects.toThrow(
+    'with steps',
+  );
+  await expect(subscriptions.alter('in', 's', { retainUnread: false })).rejects.toThrow('always retains');
+  await expect(subscriptions.alter('in', 's', { emitsTo: ['absent'] })).rejects.toThrow('does not exist');
+  await expect(topics.delete('out')).rejects.toThrow('subscription "s" of topic "in" emits to it');
+  expect(await run('subscription alter in s --emits-to=')).toContain('emits to no topic');
+  await topics.delete('out');
+  await subscriptions.alter('in', 's', { emitsTo: ['in'] });
+  await topics.delete('in');
+});
+
+test('an operator sees and corrects the state, and the audit log leaves it out', async () => {
+  await parkWithState(nodes.cluster, 'accounts');
+  const { subscriptions, audit } = nodes.cluster.admin;
+  const directory = mkdtempSync(join(tmpdir(), 'seriatim-state-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const file = join(directory, 'state');
+  writeFileSync(file, '');
+  expect(await run('group set-state accounts ledger a --raw --file', file)).toContain('Give --clear');
+  expect(await run('group explain accounts ledger a')).toMatch(/Stored state.*first/i);
+  const metrics = () =>
+    Promise.all(
+      nodes.ports.map(async ({ http }) => (await fetch(`http://127.0.0.1:${http}/metrics`)).text()),
+    );
+  await expect
+    .poll(async () => (await metrics()).join(), { timeout: 30_000 })
+    .toContain('seriatim_step_states{topic="accounts",subscription="ledger"} 1');
+  writeFileSync(file, 'größer');
+  expect(await run('group set-state accounts ledger a --head 1 --file', file)).toContain('HEAD_CHANGED');
+  expect(await run('group set-state accounts ledger a --why typo --file', file)).toContain('stays parked');
+  expect(await run('group state accounts ledger a')).toBe('größer');
+  expect(JSON.parse(await run('group explain accounts ledger a --json'))).toMatchObject({
+    state: 'parked',
+    steps: { state: 'größer' },
+  });
+  expect((await subscriptions.listActions('accounts', 'ledger'))[0]).toMatchObject({
+    action: 'set-state',
+    why: 'typo',
+  });
+  await expect
+    .poll(async () => JSON.stringify(await audit.list()), { timeout: 30_000 })
+    .toContain('why=typo');
+  expect(JSON.stringify(await audit.list())).not.toContain('state=');
+  await run('group set-state accounts ledger a --clear');
+  expect(await subscriptions.state('accounts', 'ledger', 'a')).toBeUndefined();
+});
+
+test.each([
+  ['rewind', 'group rewind rewind ledger a 1'],
+  ['reset', 'subscription reset reset ledger --from earliest'],
+])('a %s must say whether the state is kept', async (topic, command) => {
+  await parkWithState(nodes.cluster, topic);
+  const { subscriptions, groups } = nodes.cluster.admin;
+  await groups.resolve(topic, 'ledger', 'a', { type: 'skip' });
+  await expect(subscriptions.setState(topic, 'ledger', 'a', 'x')).rejects.toMatchObject({
+    code: 'GROUP_NOT_PARKED',
+  });
+  await subscriptions.reset(topic, 'ledger', 'earliest', { dryRun: true });
+  expect(await run(command)).toContain('keep or clear');
+  expect(await run(`${command} --state keep`)).toContain('delivered again');
+  expect(await subscriptions.state(topic, 'ledger', 'a')).toEqual(Buffer.from('first'));
+  expect(await run(`${command} --state clear`)).toContain('delivered again');
+  expect(await subscriptions.state(topic, 'ledger', 'a')).toBeUndefined();
+});
+
+test('the command consume and the SQS endpoint refuse a subscription with steps', async () => {
+  await nodes.cluster.admin.topics.create({ name: 'q.fifo', partitions: 1 });
+  await nodes.cluster.admin.subscriptions.create({ topic: 'q.fifo', name: 'sqs', steps: true });
+  expect(await run('consume q.fifo sqs')).toContain('only its handlers');
+  await expect(new QueueCatalog(nodes.cluster).get('q.fifo')).rejects.toMatchObject({
+    type: 'UnsupportedOperation',
+  });
+});
