@@ -172,4 +172,5 @@ export const EVENT = {
   lastSequence: 0,
   leaderAddress: '',
   code: '',
+  stepProblem: '',
 };
