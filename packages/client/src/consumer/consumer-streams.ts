@@ -508,8 +508,9 @@ function offersRelay(connection: BrokerConnection): Promise<boolean> {
 
 /** A node that does not know steps might take their acknowledgements, and ignore their effects. */
 async function requireSteps(connection: BrokerConnection): Promise<void> {
-  const { requestTypes } = await connection.call('GetCapabilities', {}, FIND_MILLISECONDS);
+  const { requestTypes, featureLevel } = await connection.call('GetCapabilities', {}, FIND_MILLISECONDS);
   if (requestTypes.includes(REQUEST_TYPES.GET_STATE)) return;
+  if (featureLevel === 0) throw new SeriatimError('NOT_READY', 'the cluster is starting; try again');
   throw new SeriatimError('UNSUPPORTED', 'steps need feature level 8: upgrade the cluster');
 }
 
