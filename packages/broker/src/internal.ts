@@ -1,6 +1,8 @@
 // For simulations and the test broker: the parts of a node that run without gRPC, disk and process.
 
+export { BackupDirectory } from './backup/backup-directory.ts';
 export { createBackup } from './backup/create.ts';
+export { readPartition } from './backup/partition-reading.ts';
 export type { BackupSource } from './backup/shard-copier.ts';
 export { verifyBackup } from './backup/verify.ts';
 export type { LeaderDirectory, Offset, TopicId, TopicView } from './contracts/cluster.ts';

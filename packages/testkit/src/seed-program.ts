@@ -1,4 +1,6 @@
 /** What the programs in bin/ share: their flags, and the loop over seeds. */
+import { parseArgs } from 'node:util';
+import type { simulateOperations } from './operations/operation-simulation.ts';
 import type { BrokersResult } from './producers/simulated-brokers.ts';
 
 /** Options for `parseArgs`. `--first` ends the program at the first seed that fails. */
@@ -41,6 +43,22 @@ export async function runSeeds(
   process.exitCode = failed === 0 ? 0 : 1;
   const { user, system } = process.cpuUsage(started);
   return { seeds, failed, counts, cpu: `${((user + system) / 1e6).toFixed(1)} s of CPU` };
+}
+
+/** The whole program of a simulation that takes `--actions`. */
+export async function runActionSeeds(script: string, simulate: typeof simulateOperations): Promise<void> {
+  const { values } = parseArgs({ options: { ...SEED_FLAGS, actions: { type: 'string' } } });
+  const actions = values.actions === undefined ? '' : ` --actions ${values.actions}`;
+  const { seeds, failed, counts } = await runSeeds(values, async (seed) => {
+    const { counts, events, violations } = await simulate(seed, values.actions?.split(','));
+    return {
+      counts,
+      details: events.join('\n'),
+      failure: violations.length === 0 ? null : `: ${violations[0]}`,
+      replay: `npm run ${script} -- --seed ${seed} --count 1${actions} --verbose`,
+    };
+  });
+  console.log(JSON.stringify({ seeds, failed, ...counts }));
 }
 
 /** The outcome of a simulation of producers or consumers. */

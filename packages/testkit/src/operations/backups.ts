@@ -3,10 +3,12 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import {
+  BackupDirectory,
   type BackupSource,
   createBackup,
   loadConfig,
   type OpenPartition,
+  readPartition,
   restoreBackup,
   verifyBackup,
 } from '@seriatim/broker/internal';
@@ -70,17 +72,7 @@ export async function restore(scene: Scene): Promise<boolean> {
   const { path, messages = null, timers = [] } = backups.get(scene) ?? {};
   if (path === undefined || messages === null) return false;
   world.scheduler.onEvent(() => {});
-  for (const node of [...world.processes.keys(), NODE]) world.erase(node);
-  const thaw = world.scheduler.freeze();
-  const flags = [
-    `--node-id=${NODE}`,
-    `--data-directory=${path}/data`,
-    `--peers=${NODE}=${peerAddressOf(NODE)}`,
-  ];
-  await restoreBackup(join(path, 'backup'), loadConfig({ arguments: flags, environment: {} }), []).finally(
-    thaw,
-  );
-  copyFiles(path, 'data', world.disk(NODE));
+  await restoreDisk(scene, path);
   // The node keeps expired messages until they are compared.
   world.start(NODE, [NODE], ['--retention-check-milliseconds=600000']);
   await scene.until('restore', async () => {
@@ -102,6 +94,35 @@ export async function restore(scene: Scene): Promise<boolean> {
   });
   world.kill(NODE);
   return true;
+}
+
+/** Like {@link restore}, but the ledger goes back to the backup, and follows the new node. */
+export async function rollBack(scene: Scene): Promise<void> {
+  const { path = '' } = backups.get(scene) ?? {};
+  const thaw = scene.world.scheduler.freeze();
+  const directory = new BackupDirectory(join(path, 'backup'));
+  const manifest = await directory.manifest();
+  const states = new Map<number, OpenPartition['state']>();
+  for (const { shard } of manifest.partitions)
+    states.set(shard, (await readPartition(directory, manifest, shard)).state);
+  scene.ledger.rollBack(states);
+  thaw();
+  await restoreDisk(scene, path);
+  scene.start(NODE, [NODE]);
+}
+
+async function restoreDisk({ world }: Scene, path: string): Promise<void> {
+  for (const node of [...world.processes.keys(), NODE]) world.erase(node);
+  const thaw = world.scheduler.freeze();
+  const flags = [
+    `--node-id=${NODE}`,
+    `--data-directory=${path}/data`,
+    `--peers=${NODE}=${peerAddressOf(NODE)}`,
+  ];
+  await restoreBackup(join(path, 'backup'), loadConfig({ arguments: flags, environment: {} }), []).finally(
+    thaw,
+  );
+  copyFiles(path, 'data', world.disk(NODE));
 }
 
 export function removeBackup(scene: Scene): void {

@@ -9,14 +9,14 @@ import {
   SubscriptionAdmin,
 } from '@seriatim/client';
 import type { SimulatedCluster } from '../nodes/simulated-cluster.ts';
-import { clientPorts } from '../producers/cut-transport.ts';
+import { type CutTransport, clientPorts } from '../producers/cut-transport.ts';
 import type { Random } from '../simulation/random.ts';
 import { SimulatedProcess } from '../simulation/simulated-process.ts';
 import { ORDERS } from './ledger.ts';
 
 export const SUBSCRIPTION = 'work';
 
-const REPORTED_EVENTS = [
+export const REPORTED_EVENTS = [
   'connected',
   'partial',
   'disconnected',
@@ -29,6 +29,7 @@ const REPORTED_EVENTS = [
 /** A process with the SDK's clients. */
 export class Clients {
   readonly process: SimulatedProcess;
+  readonly transport: CutTransport;
   readonly cluster: Cluster;
   readonly producer: OrderedProducer;
   readonly admin: Admin;
@@ -40,7 +41,9 @@ export class Clients {
   constructor(world: SimulatedCluster, random: Random) {
     this.#world = world;
     this.process = new SimulatedProcess(world.scheduler, 0, 1);
-    const cluster = new Cluster({ ...clientPorts(world, [1, 2, 3, 4], random, this.process), quiet: true });
+    const ports = clientPorts(world, [1, 2, 3, 4], random, this.process);
+    this.transport = ports.transport;
+    const cluster = new Cluster({ ...ports, quiet: true });
     this.cluster = cluster;
     this.producer = new OrderedProducer({ cluster });
     this.admin = new Admin({ cluster });

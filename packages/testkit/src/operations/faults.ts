@@ -37,6 +37,7 @@ export const FAULTS: Readonly<Record<string, Action>> = {
     const { network, processes } = scene.world;
     const [node, milliseconds] = [anyNode(scene), duration(scene)];
     scene.knowledge.trouble(milliseconds);
+    if (processes.size > 1) scene.count('splits');
     for (const other of processes.keys()) {
       network.cut(node, other);
       network.cut(other, node);
@@ -86,6 +87,7 @@ export const FAULTS: Readonly<Record<string, Action>> = {
     scene.active.add('wiped');
     scene.kill(node, duration(scene));
     scene.world.erase(node);
+    scene.count('nodesWiped');
   },
   addNode: (scene) => addNode(scene),
   removeNode: async (scene) => {
@@ -93,6 +95,7 @@ export const FAULTS: Readonly<Record<string, Action>> = {
     await addNode(scene);
     scene.active.add('removed');
     await scene.clients.nodes.removeNode(anyNode(scene));
+    scene.count('nodesReplaced');
   },
 };
 
@@ -107,6 +110,7 @@ function killAfter(scene: Scene, wanted: Change): void {
   scene.ledger.onChange = (change, node) => {
     if (change !== wanted) return;
     scene.ledger.onChange = () => {};
+    scene.count('killsAfterCommit');
     scene.kill(node, duration(scene));
   };
 }

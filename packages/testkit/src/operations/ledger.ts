@@ -24,7 +24,7 @@ export interface Stored extends Omit<StoredMessage, 'headers'> {
 }
 
 /** What the first replica that applied an entry did. */
-export type Change = 'message' | 'letter' | 'removal' | 'groupEnd' | 'sleep' | 'wake';
+export type Change = 'message' | 'letter' | 'removal' | 'groupEnd' | 'sleep' | 'wake' | 'carry';
 
 /** The retention settings of a topic, and when they may have been in force. */
 export interface Retention extends Period, Pick<TopicSettings, 'retentionMs' | 'retentionBytes'> {
@@ -58,6 +58,7 @@ export class Ledger {
   readonly #logs = new Map<string, Log>();
   readonly #known = new WeakMap<OpenPartition, { readonly topic: string; readonly log: Log }>();
   readonly #groups = new Map<string, Stored[]>();
+  readonly #stateIndexes = new Map<string, number>();
 
   constructor(world: SimulatedCluster, knowledge: Knowledge) {
     this.#world = world;
@@ -81,6 +82,20 @@ export class Ledger {
     return [...this.#groups.values()].flat().filter((message) => message.topic === topic);
   }
 
+  /** Forgets what the shards did after they had these states. */
+  rollBack(states: ReadonlyMap<number | undefined, OpenPartition['state']>): void {
+    for (const [key, log] of this.#logs) {
+      const [topic = '', partition] = key.split('/');
+      const views = [...this.#world.nodes.values()].map(({ state }) => state.topic(topic));
+      const [shard] = views.flatMap((view) => view?.partitions[Number(partition)]?.shard ?? []);
+      const { appliedIndex = 0, nextOffset = 0, lowWatermark = 0 } = states.get(shard) ?? {};
+      Object.assign(log, { appliedIndex, nextOffset, lowWatermark });
+      log.messages.length = nextOffset;
+    }
+    const stays = ({ topic, partition, offset }: Stored): unknown => this.at(topic, partition, offset);
+    for (const [key, messages] of this.#groups) this.#groups.set(key, messages.filter(stays));
+  }
+
   #follow(node: ServingNode, replica: OpenPartition): void {
     const known = this.#known.get(replica) ?? this.#meet(node, replica);
     const { appliedIndex, nextOffset, lowWatermark, names, sleep } = replica.state;
@@ -92,6 +107,13 @@ export class Ledger {
     if (names.size + sleep.count < log.groups + log.asleep) changes.push('groupEnd');
     if (sleep.count > log.asleep) changes.push('sleep');
     if (sleep.count < log.asleep && names.size > log.groups) changes.push('wake');
+    for (const table of replica.state.steps.tables.values()) {
+      table.eachBefore(appliedIndex + 1, (index, length, row) => {
+        const value = `${replica.partition} ${row} ${table.get(row)?.checksum} ${table.get(row)?.generation}`;
+        if (length > 0 && index > (this.#stateIndexes.get(value) ?? index)) changes.push('carry');
+        this.#stateIndexes.set(value, index);
+      });
+    }
     this.changes.push(...changes);
     const removedFrom = log.lowWatermark;
     Object.assign(log, { appliedIndex, nextOffset, lowWatermark, groups: names.size, asleep: sleep.count });

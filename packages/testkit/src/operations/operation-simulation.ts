@@ -73,7 +73,8 @@ function drawActions(random: Random): string[] {
   return ['send', 'poison', ...actions, ...actions, ...faults];
 }
 
-async function form(scene: Scene): Promise<void> {
+/** Starts the nodes, and creates the topics. */
+export async function formCluster(scene: Scene): Promise<void> {
   const { random, clients } = scene;
   for (const node of scene.founders) scene.start(node);
   scene.supervise();
@@ -86,6 +87,11 @@ async function form(scene: Scene): Promise<void> {
   ] as const)
     await clients.admin.createTopic({ name, partitions, ...(random.chance(0.5) ? QUICK_EXPIRY : {}) });
   for (const topic of [ORDERS, DEAD_LETTERS]) await retain(scene, topic, 3_600_000);
+}
+
+async function form(scene: Scene): Promise<void> {
+  const { random, clients } = scene;
+  await formCluster(scene);
   const policy = random.chance(0.3) ? SKIP_POLICY : {};
   await clients.subscriptions.create({
     topic: ORDERS,

@@ -1,7 +1,7 @@
 /** Faults that arise where features meet, put into the broker on purpose. */
 import type { Edit, Mutant } from '../mutants/mutants.ts';
 
-interface OperationMutant extends Mutant {
+export interface OperationMutant extends Mutant {
   /** The rule that it breaks, as a regular expression. */
   readonly rule: string;
   /** The simulation draws only from these, so that a few seeds are enough. */
@@ -10,7 +10,9 @@ interface OperationMutant extends Mutant {
   readonly seed: number;
 }
 
-const edit = (file: string, find: string, replace: string): readonly Edit[] => [{ file, find, replace }];
+export const edit = (file: string, find: string, replace: string): readonly Edit[] => [
+  { file, find, replace },
+];
 
 /** A send or a look-up can be the first to meet a sleeping group that was lost. */
 const ORDER_OR_FOUND = '(?:order|found)';

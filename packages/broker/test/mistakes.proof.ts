@@ -1,0 +1,5 @@
+import { testMistakes } from '../../testkit/test/mutants/mistakes.ts';
+import * as library from './mistakes/library.ts';
+import { stepMistakes } from './mistakes/steps.ts';
+
+testMistakes('broker', library, stepMistakes);

@@ -1,0 +1,10 @@
+/** What the checks use of the broker. A mutant is a bundle of this file. */
+export {
+  consumer,
+  nextLeader,
+  pass,
+  produce,
+  progress,
+  subscribed,
+  turn,
+} from '../partition/dispatch/subscribed.ts';

@@ -1,0 +1,111 @@
+import type { Period } from '../operations/knowledge.ts';
+import { nameOf, type Stored } from '../operations/ledger.ts';
+
+/** `hash` covers each earlier run with its nonce. `timer`: the sequence that set the timer. */
+export type Account = { cents: number; hash: string; timer?: number | undefined };
+
+/** A message to an account. The `id` of a credit or a timeout is the hash of its run. */
+export type Entry = { id: string; cents: number } & (
+  | { type: 'transfer'; to: string; timer: number | 'cancel' | 'leave' }
+  | { type: 'credit' }
+  | { type: 'timeout'; timer: number }
+);
+
+/** One call of the handler. The last read of an account counts as a run without a message. */
+export interface Run {
+  readonly at: number;
+  readonly generation: number;
+  readonly message?: Stored | undefined;
+  readonly before?: Account | undefined;
+  readonly after?: Account;
+}
+
+/** A call of an operator. Unless it is confirmed, it may or may not have taken effect. */
+export interface Intervention extends Period {
+  readonly type: 'skip' | 'setState' | 'rewind' | 'reset';
+  /** A reset has none. */
+  readonly head?: Stored;
+  readonly state: Account | 'keep' | 'clear';
+  isConfirmed: boolean;
+}
+
+export const entryOf = ({ value }: Pick<Stored, 'value'>): Entry => JSON.parse(value);
+
+/**
+ * Replays one account's committed runs against its messages, and throws if they break a rule.
+ * Returns the cents that operators have created, with other states and with repeated credits.
+ */
+export function checkAccount(
+  messages: readonly Stored[],
+  runs: readonly Run[],
+  calls: readonly Intervention[],
+): number {
+  const place = (message?: Stored): number => (message ? messages.indexOf(message) : messages.length);
+  const owed = new Set(calls.filter(({ type, isConfirmed }) => isConfirmed && type !== 'skip'));
+  let [created, next] = [0, 0];
+  for (const [at, run] of runs.entries()) {
+    const { message, before } = run;
+    const last = runs[at - 1] ?? { at: 0, generation: 0 };
+    const name = message ? nameOf(message) : `the end of ${messages[0]?.group}`;
+    const isReset = run.generation > last.generation;
+    const between = calls.filter(
+      ({ type, from, until }) => from <= run.at && until >= last.at && (isReset || type !== 'reset'),
+    );
+    const gives = ({ state }: Intervention): boolean =>
+      state !== 'keep' && same(before, state === 'clear' ? undefined : state);
+    if (!same(before, last.after) && !between.some(gives))
+      throw new Error(`state: ${name} has ${JSON.stringify(before)} after ${JSON.stringify(last.after)}`);
+    const isPassed = (one: Stored): boolean => {
+      const entry = entryOf(one);
+      if (entry.type === 'timeout') return entry.timer !== before?.timer;
+      return between.some(({ type, head }) => type === 'skip' && head === one);
+    };
+    const follows = (start: number): boolean =>
+      start <= place(message) && messages.slice(start, place(message)).every(isPassed);
+    // Retention may have removed messages that were handled before.
+    const isGone = (one: Stored): boolean =>
+      one.removedAt <= run.at && runs.slice(0, at).some((old) => place(old.message) >= place(one));
+    const leadsHere = ({ type, head }: Intervention): boolean =>
+      (type === 'reset' || type === 'rewind') &&
+      place(message) >= (head ? place(head) : 0) &&
+      messages.slice(head ? place(head) : 0, place(message)).every((one) => isGone(one) || isPassed(one));
+    if (!follows(next) && !between.some(leadsHere))
+      throw new Error(
+        `${place(message) < next ? 'twice' : 'no loss'}: ${name} follows #${last.message?.sequence}`,
+      );
+    for (const call of between) {
+      // A later call can hide what an earlier one did.
+      const later = between.filter(({ until }) => until >= call.from);
+      if ((call.state === 'keep' || later.some(gives)) && (call.type === 'setState' || later.some(leadsHere)))
+        owed.delete(call);
+    }
+    const entry = message && entryOf(message);
+    if (entry?.type === 'timeout' && entry.timer !== before?.timer)
+      throw new Error(`timer cancelled: ${name} is seen`);
+    if (entry?.type === 'credit' && runs.findIndex((one) => one.message === message) < at)
+      created += entry.cents;
+    created += (before?.cents ?? 0) - (last.after?.cents ?? 0);
+    next = place(message) + 1;
+  }
+  for (const { type, from } of owed)
+    throw new Error(`operator: the ${type} at ${from} has no effect on ${messages[0]?.group}`);
+  return created;
+}
+
+/** Throws unless the committed runs of each account have sent just these credits and timeouts. */
+export function checkEmits(group: string, messages: readonly Stored[], accounts: readonly Run[][]): void {
+  const entries = messages.map(entryOf).filter(({ type }) => type !== 'transfer');
+  const strange = entries.find(({ id }) => !accounts.flat().some(({ after }) => after?.hash === id));
+  if (strange)
+    throw new Error(`one run: ${group} has a ${strange.type} of the uncommitted run ${strange.id}`);
+  for (const runs of accounts) {
+    const sent = runs.flatMap(({ message, after }) => {
+      const entry = message && entryOf(message);
+      return entry?.type === 'transfer' && entry.to === group ? [after?.hash] : [];
+    });
+    const stored = entries.flatMap(({ type, id }) => (type === 'credit' && sent.includes(id) ? [id] : []));
+    if (!same(sent, stored)) throw new Error(`emits: ${group} has the credits ${stored}, and not ${sent}`);
+  }
+}
+
+const same = (one: unknown, other: unknown): boolean => JSON.stringify(one) === JSON.stringify(other);

@@ -1,0 +1,18 @@
+import { expect, test } from 'vitest';
+import { simulateSteps } from '../../src/steps/step-simulation.ts';
+
+test.each([
+  ['rewindKeep,rewindClear,setState,skip', 'rewindKeep,rewindClear,setState,skip'],
+  ['move,retention,idle', 'movedBack,removal,sleep'],
+])('the accounts stay right with %s', async (actions, expected) => {
+  const { violations, counts } = await simulateSteps(1, actions.split(','));
+  expect(violations).toEqual([]);
+  expect(Object.keys(counts)).toEqual(expect.arrayContaining(expected.split(',')));
+});
+
+test('a restored node continues the accounts, and a seed takes the same course each time', async () => {
+  const run = () => simulateSteps(5, ['backup', 'killLeader', 'move', 'breakStream']);
+  const [first, second] = [await run(), await run()];
+  expect(first).toMatchObject({ violations: [], counts: { restore: 1 } });
+  expect(second.events).toEqual(first.events);
+});
