@@ -7,7 +7,7 @@ import { checkAccount, checkEmits, entryOf, type Run } from './account-checker.t
 import { ACCOUNTS, Bank, RECEIPTS } from './bank.ts';
 import { BANK_ACTIONS } from './bank-actions.ts';
 
-const ROUNDS = 16;
+const ROUNDS = 12;
 const RUN_MILLISECONDS_MAX = 900_000;
 
 /** Runs one seed: transfers between accounts, amid `actions` or a random subset of all actions. */

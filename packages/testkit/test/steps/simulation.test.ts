@@ -3,7 +3,8 @@ import { simulateSteps } from '../../src/steps/step-simulation.ts';
 
 test.each([
   ['rewindKeep,rewindClear,setState,skip', 'rewindKeep,rewindClear,setState,skip'],
-  ['move,retention,idle', 'movedBack,removal,sleep'],
+  ['move', 'moved,movedBack'],
+  ['move,retention,idle', 'removal,carry,sleep,wake'],
 ])('the accounts stay right with %s', async (actions, expected) => {
   const { violations, counts } = await simulateSteps(1, actions.split(','));
   expect(violations).toEqual([]);
