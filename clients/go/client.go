@@ -24,7 +24,7 @@ import (
 	pb "seriatim.invalid/seriatim/seriatimpb"
 )
 
-const defaultTimeout, silenceMax, responseBytesMax = 30 * time.Second, 5 * time.Second, 256 << 20
+const defaultTimeout, silenceMax, responseBytesMax, effectsBytesMax = 30 * time.Second, 5 * time.Second, 256 << 20, 4 << 20
 
 // Config says how to reach a cluster.
 type Config struct {
@@ -42,8 +42,7 @@ type Client struct {
 	ctx     context.Context // Ends at Close.
 	cancel  context.CancelFunc
 	cluster atomic.Pointer[string]
-	mu      sync.Mutex
-	turn    int // Counts the fail-overs, and so selects the endpoint.
+	mu      sync.Mutex // Guards the link, and the order of the endpoints: the first one is in use.
 	link    *link
 }
 
@@ -124,7 +123,7 @@ func (c *Client) use(ctx context.Context, attempt func(context.Context, *link) e
 	if failed && c.ctx.Err() != nil {
 		return errClosed.with(failure.Outcome)
 	} else if failed && failure.retryable() && failure.RetryAfter == 0 && c.link == l {
-		c.link, c.turn = nil, c.turn+1
+		c.link, c.config.Endpoints = nil, append(c.config.Endpoints[1:], c.config.Endpoints[0])
 		go func() { l.users.Wait(); l.forget(); l.Close() }()
 	}
 	return failure
@@ -136,7 +135,7 @@ func (c *Client) acquire() (*link, error) {
 	if c.ctx.Err() != nil {
 		return nil, errClosed
 	} else if c.link == nil {
-		security, endpoint := insecure.NewCredentials(), c.config.Endpoints[c.turn%len(c.config.Endpoints)]
+		security, endpoint := insecure.NewCredentials(), c.config.Endpoints[0]
 		if c.config.TLS != nil {
 			security = credentials.NewTLS(c.config.TLS)
 		}

@@ -97,8 +97,12 @@ func (p *Producer) Send(topic string, messages []Message, options ...SendOption)
 			wire.Headers = append(wire.Headers, &pb.Header{Name: name, Value: []byte(value)})
 		}
 		entries[at] = entry{wire, f, at, proto.Size(wire)}
-		if err := entries[at].check(int(p.limits.MessageBytesMax)); err != nil {
-			return nil, err
+		if len(m.Headers) > 64 || slices.ContainsFunc(wire.Headers, func(h *pb.Header) bool { return !validName(h.Name) }) {
+			return nil, refusal("INVALID_MESSAGE", "give at most 64 headers, named by 1 to 256 bytes of UTF-8")
+		} else if !validName(m.Group) {
+			return nil, refusal("INVALID_GROUP", "the group %.300q is not 1 to 256 bytes of UTF-8", m.Group)
+		} else if size := entries[at].size; size > int(p.limits.MessageBytesMax) {
+			return nil, refusal("MESSAGE_TOO_LARGE", "a message has %d bytes, the limit is %d", size, p.limits.MessageBytesMax)
 		} else if f.ownRun() && m.Group != messages[0].Group {
 			return nil, refusal("INVALID_ARGUMENT", "with an expected sequence or timers, send to only one group")
 		}
@@ -225,17 +229,6 @@ func (f *Future) Wait(ctx context.Context) ([]Receipt, error) {
 		return f.receipts, f.receipts[at].Err.(*Error).with(Unknown)
 	}
 	return f.receipts, f.receipts[max(at, 0)].Err
-}
-
-func (e *entry) check(bytesMax int) error {
-	if len(e.Headers) > 64 || slices.ContainsFunc(e.Headers, func(h *pb.Header) bool { return !validName(h.Name) }) {
-		return refusal("INVALID_MESSAGE", "give at most 64 headers, named by 1 to 256 bytes of UTF-8")
-	} else if !validName(e.MessageGroup) {
-		return refusal("INVALID_GROUP", "the group %.300q is not 1 to 256 bytes of UTF-8", e.MessageGroup)
-	} else if e.size > bytesMax {
-		return refusal("MESSAGE_TOO_LARGE", "a message has %d bytes, the limit is %d", e.size, bytesMax)
-	}
-	return nil
 }
 
 func validName(s string) bool { return s != "" && len(s) <= 256 && utf8.ValidString(s) }

@@ -241,16 +241,13 @@ func (r *request) disarmLateRuns(ctx context.Context, broker pb.BrokerClient) er
 		return nil
 	}
 	list, err := broker.ListTopics(ctx, &pb.ListTopicsRequest{})
-	var idleMs, keptMs uint64 // A group lives for at least the longer time.
-	if at := slices.IndexFunc(list.GetTopics(), func(t *pb.TopicInfo) bool { return t.Name == r.Topic }); at >= 0 {
-		idleMs = min(600_000, list.Topics[at].GroupTtlMs)
-		if list.Topics[at].RetentionBytes == 0 {
-			keptMs = cmp.Or(list.Topics[at].RetentionMs, 1<<63)
-		}
-	}
 	for at, g := range r.groups {
-		ageMs := uint64(time.Since(g.began).Milliseconds()) // Retention keeps no placeholder.
-		if atRisk(g) && ageMs >= idleMs/2 && (ageMs >= keptMs/2 || g.head.timers != nil && g.head.timers[0].TimersOnly) {
+		ageMs := uint64(time.Since(g.began).Milliseconds())
+		hasGroup := func(t *pb.TopicInfo) bool { // A group lives for at least the longer of two times.
+			kept := t.RetentionBytes == 0 && (g.head.timers == nil || !g.head.timers[0].TimersOnly) // No placeholder is kept.
+			return t.Name == r.Topic && (ageMs < min(600_000, t.GroupTtlMs)/2 || kept && ageMs < cmp.Or(t.RetentionMs, 1<<63)/2)
+		}
+		if atRisk(g) && !slices.ContainsFunc(list.GetTopics(), hasGroup) {
 			r.RunExpectedSequences[at] = neverSequence
 		}
 	}

@@ -7,10 +7,12 @@ import (
 	"fmt"
 	"io"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"google.golang.org/protobuf/proto"
 	pb "seriatim.invalid/seriatim/seriatimpb"
 )
 
@@ -30,10 +32,12 @@ type Task struct {
 	Group              string
 	Messages           []Message
 	Partition          uint32
-	Sequences, Offsets []uint64  // For each message: its position in the group, and in the partition.
-	Attempt            uint32    // 1 for the first delivery, and higher after failures.
-	Token              [4]uint64 // The fencing token. A newer lease has a higher one, by slices.Compare.
-	Done               int       // Count the finished messages here. An error is then about the next one.
+	Sequences, Offsets []uint64    // Each message's position in the group, and in the partition.
+	Attempt            uint32      // 1 for the first delivery, and higher after failures.
+	Token              [4]uint64   // The fencing token. A newer lease is higher, by slices.Compare.
+	Done               int         // Count the finished messages here. An error is about the next one.
+	State              []byte      // With steps: the group's state before this task. Empty: none.
+	Effects            *pb.Effects // With steps: fill it. It takes effect if the handler returns nil.
 }
 
 type rejection struct{ error }
@@ -127,13 +131,11 @@ func (w *worker) handle(ctx context.Context, t *pb.Task, send func(*pb.WorkReque
 		if value := recover(); value != nil {
 			reason = fmt.Sprintf("panic: %v\n%s", value, debug.Stack())
 		}
-		if result.Outcome != pb.TaskOutcome_TASK_OUTCOME_DONE {
-			if result.PostponeMs == 0 {
-				w.client.log.Warn("seriatim: a task failed", "topic", w.Topic, "group", t.Group, "error", reason)
-			}
-			result.Reason = strings.ToValidUTF8(fmt.Sprintf("%.1024s", reason), "?")
-			result.DoneMessages = uint32(max(0, min(task.Done, len(t.Messages)-1)))
+		if result.Outcome != pb.TaskOutcome_TASK_OUTCOME_DONE && result.PostponeMs == 0 {
+			w.client.log.Warn("seriatim: a task failed", "topic", w.Topic, "group", t.Group, "error", reason)
 		}
+		result.Reason = strings.ToValidUTF8(fmt.Sprintf("%.1024s", reason), "?")
+		result.DoneMessages = uint32(max(0, min(task.Done, len(t.Messages)-1)))
 		send(&pb.WorkRequest{Results: []*pb.TaskResult{result}})
 	}()
 	// Each partition has its own empty group, but other groups can move. No name has the byte 0xff.
@@ -150,10 +152,10 @@ func (w *worker) handle(ctx context.Context, t *pb.Task, send func(*pb.WorkReque
 	case <-ctx.Done():
 	}
 	if ctx.Err() == nil {
-		err := w.handler(ctx, task)
+		err := cmp.Or(w.handler(ctx, task), task.checkEffects())
 		reason = fmt.Sprint(err)
 		if err == nil {
-			result.Outcome = pb.TaskOutcome_TASK_OUTCOME_DONE
+			result.Outcome, result.Effects, reason = pb.TaskOutcome_TASK_OUTCOME_DONE, task.Effects, ""
 		} else if errors.As(err, &rejection{}) { // The error's methods can panic too.
 			result.Outcome = pb.TaskOutcome_TASK_OUTCOME_REJECTED
 		} else if delay, ok := errors.AsType[Postpone](err); ok {
@@ -163,10 +165,20 @@ func (w *worker) handle(ctx context.Context, t *pb.Task, send func(*pb.WorkReque
 	}
 }
 
+// checkEffects refuses what would end the stream. The node checks the rest.
+func (t *Task) checkEffects() error {
+	wire, err := proto.Marshal(t.Effects)
+	timers, far := t.Effects.GetTimers(), func(c *pb.TimerChange) bool { return c.GetAfterMs()|c.GetAtMs() >= 1<<53 }
+	if len(wire) > effectsBytesMax || len(t.Effects.GetEmits())+len(timers) > 1024 || slices.ContainsFunc(timers, far) {
+		return errors.New("the effects exceed 2 MiB or 1,024 emits and timers, or a time is out of range")
+	}
+	return err
+}
+
 func newTask(t *pb.Task) *Task {
 	token := [4]uint64{t.Token.GetGeneration(), t.Token.GetRouteEpoch(), t.Token.GetEpoch(), t.Token.GetCounter()}
 	task := &Task{Group: t.Group, Partition: t.Partition, Sequences: t.Sequences, Offsets: t.Offsets,
-		Attempt: t.Attempt, Token: token}
+		Attempt: t.Attempt, Token: token, State: t.State, Effects: &pb.Effects{}}
 	for at, m := range t.Messages {
 		task.Messages = append(task.Messages, Message{m.MessageGroup, m.Key, m.Value, map[string]string{}})
 		for _, header := range m.Headers {

@@ -76,6 +76,25 @@ func TestAHandlersEndBecomesTheResult(t *testing.T) {
 	}
 }
 
+func TestOnlyEffectsThatANodeCanReadAreSent(t *testing.T) {
+	w, s := startWorker(startNode(t), WorkerConfig{})
+	for id, effects := range []*pb.Effects{
+		{State: []byte("valid")},
+		{State: make([]byte, 9<<20)},
+		{Emits: make([]*pb.Emit, 1025)},
+		{Emits: []*pb.Emit{{Topic: "\xff"}}},
+		{Timers: []*pb.TimerChange{nil, {AfterMs: 1 << 53}}},
+	} {
+		s.give(uint64(id+1), "a", "1")
+		call := receive(t, w.calls)
+		call.Effects = effects
+		call.end <- done
+		r := s.result()
+		equal(t, r.Outcome == pb.TaskOutcome_TASK_OUTCOME_FAILED, id > 0)
+		equal(t, r.Effects == nil, id > 0)
+	}
+}
+
 func TestALostTaskIsCancelledAndItsGroupWaitsForItsHandler(t *testing.T) {
 	w, s := startWorker(startNode(t), WorkerConfig{Concurrency: 3})
 	s.give(1, "a", "first")

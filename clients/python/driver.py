@@ -140,7 +140,7 @@ class Driver:
             | {"timer": fired_timer(one.headers)}
             for one in task.messages
         ]
-        fields = {"group": task.group, "attempt": task.attempt, "token": task.token}
+        fields = {"group": task.group, "attempt": task.attempt, "token": task.token, "state": task.state.decode()}
         write(event="task", task=number, messages=messages, **fields)
         try:
             yield finish
@@ -149,6 +149,12 @@ class Driver:
             raise
         command = finish.result()
         task.done_messages = command.get("doneMessages", 0)
+        if "state" in command:
+            task.effects.state, task.effects.clears_state = command["state"].encode(), not command["state"]
+        for emit in command.get("emits", []):
+            message = Message(message_group=emit["group"], value=emit["value"].encode())
+            task.effects.emits.add(topic=emit["topic"], message=message)
+        task.effects.timers.extend(map(timer_of, command.get("timers", [])))
         if command["outcome"] == "postpone":
             raise Postpone(command["postponeMs"] / 1000, command.get("reason", ""))
         if command["outcome"] != "done":

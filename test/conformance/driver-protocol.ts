@@ -37,6 +37,7 @@ export interface Work {
   readonly concurrency: number;
   readonly messagesPerTask: number;
   readonly taskTimeoutMs?: number;
+  readonly steps?: true;
 }
 
 export interface Finish {
@@ -46,6 +47,10 @@ export interface Finish {
   readonly postponeMs?: number;
   readonly reason?: string;
   readonly doneMessages?: number;
+  /** The handler records these effects first, whatever its outcome. An empty state clears it. */
+  readonly state?: string;
+  readonly emits?: readonly { readonly topic: string; readonly group: string; readonly value: string }[];
+  readonly timers?: readonly TimerChange[];
 }
 
 /** A command that gets an id and an answer. */
@@ -85,6 +90,7 @@ export const EVENT = z.discriminatedUnion('event', [
     task: count,
     group: z.string(),
     attempt: count,
+    state: z.string().nullish(),
     token: z.tuple([count, count, count, count]).readonly(),
     messages: z
       .array(

@@ -25,7 +25,7 @@ const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
 
 /** Reports a task, and waits until the runner finishes it. Throws if `signal` aborts before. */
 export function awaitFinish(
-  facts: Pick<Task, 'group' | 'attempt' | 'token'>,
+  facts: Pick<Task, 'group' | 'attempt' | 'token' | 'state'>,
   content: readonly Message[],
   signal: AbortSignal,
 ): Promise<Finish> {

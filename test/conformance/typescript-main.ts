@@ -1,6 +1,6 @@
 /** The conformance driver of the TypeScript SDK. */
-import { Cluster, type ConsumedMessage, Postpone, RejectMessage } from 'seriatim';
-import type { Send, TimerChange, Work } from './driver-protocol.ts';
+import { Cluster, type ConsumedMessage, Postpone, RejectMessage, type Step } from 'seriatim';
+import type { Finish, Send, TimerChange, Work } from './driver-protocol.ts';
 import { awaitFinish, serveDriver } from './serve-driver.ts';
 
 const listed = (headers: Send['headers'] = {}) =>
@@ -9,11 +9,24 @@ const listed = (headers: Send['headers'] = {}) =>
 const timerOf = ({ cancel, afterMs, atMs, value = '', headers }: TimerChange) =>
   cancel ? null : { after: afterMs, at: atMs, value, headers: listed(headers) };
 
-async function handle(messages: readonly ConsumedMessage[]): Promise<void> {
+function fill(step: Step, { state, emits = [], timers = [] }: Finish): void {
+  if (state === '') step.clear();
+  else if (state !== undefined) step.set(state);
+  for (const { topic, ...message } of emits) step.emit(topic, message);
+  for (const change of timers) {
+    const timer = timerOf(change);
+    if (timer) step.setTimer(change.name, timer);
+    else step.cancelTimer(change.name);
+  }
+}
+
+async function handle(messages: readonly ConsumedMessage[], step?: Step): Promise<void> {
   const [{ group, attempt, token, signal }] = messages as [ConsumedMessage];
   const { generation, routeEpoch, epoch, counter } = token;
   const facts = { group, attempt, token: [generation, routeEpoch, epoch, counter] as const };
-  const { outcome, reason, doneMessages = 0, postponeMs = 0 } = await awaitFinish(facts, messages, signal);
+  const finish = await awaitFinish({ ...facts, state: step?.state?.toString() }, messages, signal);
+  const { outcome, reason, doneMessages = 0, postponeMs = 0 } = finish;
+  if (step) fill(step, finish);
   if (outcome === 'done') return;
   messages[doneMessages - 1]?.ack();
   if (outcome === 'postpone') throw new Postpone(postponeMs, reason);
@@ -46,10 +59,12 @@ await serveDriver(({ endpoints, token, caFile, sendTimeoutMs = 30_000 }) => {
     return producer.sendMessageGroupBatch(topic, group, messages, { expectedSequence });
   };
 
-  const work = ({ topic, subscription, concurrency, messagesPerTask, taskTimeoutMs }: Work) => {
+  const work = ({ topic, subscription, concurrency, messagesPerTask, taskTimeoutMs, steps }: Work) => {
     stopping = new AbortController();
-    const options = { concurrency, messagesPerTask, handlerTimeoutMilliseconds: taskTimeoutMs };
-    return cluster.consumer({ topic, subscription }).run(handle, { ...options, signal: stopping.signal });
+    const { signal } = stopping;
+    const options = { concurrency, messagesPerTask, handlerTimeoutMilliseconds: taskTimeoutMs, signal };
+    if (steps) return cluster.consumer({ topic, subscription, steps }).run(handle, options);
+    return cluster.consumer({ topic, subscription }).run((messages) => handle(messages), options);
   };
 
   return {

@@ -12,6 +12,7 @@ import { play, type Result } from '../conformance/runner/play.ts';
 import { Testbed } from '../conformance/runner/testbed.ts';
 import type { Candidate } from '../conformance/runner/trial.ts';
 import { SCENARIOS } from '../conformance/scenarios/index.ts';
+import { STEP_SCENARIOS } from '../conformance/scenarios/steps.ts';
 import { TIMER_SCENARIOS } from '../conformance/scenarios/timers.ts';
 import { FLAWS, type Flaw } from '../conformance/wrong-clients/flaws.ts';
 import { findProgram } from '../support/tools.ts';
@@ -40,8 +41,9 @@ const wrongClient = (flaw: string, only: readonly string[], patienceSeconds: num
   patienceSeconds,
 });
 const FLAW_SCENARIOS = Object.values(FLAWS).map(({ scenario }) => scenario);
-/** The Ruby example leaves out timers and postponing. */
-const WORKER_SCENARIOS = SCENARIOS.filter((one) => !TIMER_SCENARIOS.some(({ name }) => name === one.name))
+/** The Ruby example leaves out timers, postponing and steps. */
+const LEFT_OUT = [...TIMER_SCENARIOS, ...STEP_SCENARIOS];
+const WORKER_SCENARIOS = SCENARIOS.filter((one) => !LEFT_OUT.some(({ name }) => name === one.name))
   .map(({ name }) => name)
   .filter((name) => name.startsWith('worker/'));
 

@@ -11,6 +11,7 @@ import pytest
 from conftest import WAIT
 
 from seriatim import Postpone, Producer, Reject, SeriatimError, Worker, _worker
+from seriatim.v1.step_pb2 import Effects
 from seriatim.v1.work_pb2 import TASK_OUTCOME_DONE, TASK_OUTCOME_FAILED, TASK_OUTCOME_REJECTED, WorkResponse
 
 
@@ -79,6 +80,25 @@ def test_postpones_for_a_millisecond_to_a_day_and_fails_without_a_number(node, c
     assert [one.postpone_ms for one in results] == [1500, 1, 86_400_000, 0]
     assert "busy" in results[0].reason
     assert (results[0].done_messages, results[3].outcome) == (1, TASK_OUTCOME_FAILED)
+
+
+@pytest.mark.parametrize("is_async", [False, True])
+def test_sends_only_effects_that_a_node_can_read(node, client, start, is_async):
+    wrong = [Effects(state=bytes(9 << 20)), Effects(emits=[{}] * 1025), Effects(timers=[{"at_ms": 2**53}]), "text"]
+    effects = [Effects(state=b"valid"), *wrong]
+
+    def handle(task):
+        task.effects = effects[int(task.group)]
+        return asyncio.sleep(0) if is_async else None
+
+    worker = Worker(client, "t", "s", handle)
+    start(lambda: asyncio.run(worker.run_async()) if is_async else worker.run())
+    stream = node.stream()
+    for at in range(len(effects)):
+        stream.give(at + 1, str(at), b"a")
+        result = stream.result()
+        expected = (TASK_OUTCOME_FAILED, Effects()) if at else (TASK_OUTCOME_DONE, effects[0])
+        assert (result.outcome, result.effects) == expected
 
 
 def test_answers_heartbeats_while_a_handler_runs_and_cancels_a_lost_task(node, client, start):

@@ -6,10 +6,12 @@ import { expectError, expectOk, type Trial } from './trial.ts';
 
 export const SUBSCRIPTION = 'conformance';
 
-type Result = Omit<Finish, 'op' | 'task'>;
+export type Result = Omit<Finish, 'op' | 'task'>;
 
 /** A handler in the driver. */
-export interface Handler extends Task {
+export interface Handler extends Omit<Task, 'state'> {
+  /** The group's state in a subscription with steps; empty: none. */
+  readonly groupState: string;
   state: 'running' | 'finished' | 'cancelled';
 }
 
@@ -83,7 +85,8 @@ export class Handlers {
       if (!worker.mayEnd) this.#trial.fail(`the worker ended by itself ${how}`);
     };
     driver.onHandlerEvent = (event) => {
-      if (event.event === 'task') this.#begin({ ...event, state: 'running' }, work);
+      if (event.event === 'task')
+        this.#begin({ ...event, groupState: event.state ?? '', state: 'running' }, work);
       else for (const handler of this.running) if (handler.task === event.task) handler.state = 'cancelled';
     };
   }

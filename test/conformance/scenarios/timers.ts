@@ -1,4 +1,5 @@
 /** No scenario depends on when a timer fires: each is overdue, or at least an hour ahead. */
+import type { TimerChange } from '../driver-protocol.ts';
 import { DONE, Handlers } from '../runner/handlers.ts';
 import type { PlainScenario } from '../runner/scenario.ts';
 import { expectEqual, expectError, type Trial } from '../runner/trial.ts';
@@ -17,10 +18,10 @@ export const TIMER_SCENARIOS: readonly PlainScenario[] = [
   { name: 'worker/postpone', play: postpone },
 ];
 
-const inDays = (name: string, days: number) => ({ name, value: '', afterMs: days * DAY });
+export const inDays = (name: string, days: number): TimerChange => ({ name, value: '', afterMs: days * DAY });
 
 /** The name of each pending timer, and the days until it is due. */
-async function pending({ cluster, topic }: Trial, group: string): Promise<string[]> {
+export async function pending({ cluster, topic }: Trial, group: string): Promise<string[]> {
   const { timers } = await cluster.admin.timers.list(topic, { group });
   return timers.map(({ name, dueMs }) => `${name} ${Math.round((dueMs - Date.now()) / DAY)}`);
 }

@@ -30,7 +30,11 @@ type command struct {
 	ExpectedSequence                         *uint64
 	Headers                                  map[string]string
 	Timers                                   []timer
+	State                                    *string
+	Emits                                    []emit
 }
+
+type emit struct{ Topic, Group, Value string }
 
 type timer struct {
 	Name, Value   string
@@ -39,7 +43,7 @@ type timer struct {
 	Headers       map[string]string
 }
 
-func (t timer) option(only bool) seriatim.SendOption {
+func (t timer) change(only bool) *seriatimpb.TimerChange {
 	change := &seriatimpb.TimerChange{Name: t.Name, AfterMs: t.AfterMs, AtMs: t.AtMs, Cancel: t.Cancel, TimersOnly: only}
 	if !t.Cancel {
 		change.Message = &seriatimpb.Message{Value: []byte(t.Value)}
@@ -47,7 +51,20 @@ func (t timer) option(only bool) seriatim.SendOption {
 			change.Message.Headers = append(change.Message.Headers, &seriatimpb.Header{Name: name, Value: []byte(value)})
 		}
 	}
-	return seriatim.Timers(change)
+	return change
+}
+
+func (c command) fill(effects *seriatimpb.Effects) {
+	if c.State != nil {
+		effects.State, effects.ClearsState = []byte(*c.State), *c.State == ""
+	}
+	for _, e := range c.Emits {
+		message := &seriatimpb.Message{MessageGroup: e.Group, Value: []byte(e.Value)}
+		effects.Emits = append(effects.Emits, &seriatimpb.Emit{Topic: e.Topic, Message: message})
+	}
+	for _, t := range c.Timers {
+		effects.Timers = append(effects.Timers, t.change(false))
+	}
 }
 
 type object = map[string]any
@@ -153,7 +170,7 @@ func (d *driver) send(c command) {
 		options = append(options, seriatim.ExpectSequence(*c.ExpectedSequence))
 	}
 	for _, t := range c.Timers {
-		options = append(options, t.option(messages == nil))
+		options = append(options, seriatim.Timers(t.change(messages == nil)))
 	}
 	if messages == nil && len(c.Timers) > 0 {
 		messages = []seriatim.Message{{Group: c.Group}}
@@ -215,7 +232,7 @@ func (d *driver) handle(ctx context.Context, task *seriatim.Task) error {
 	d.handlers[id] = finish
 	d.mu.Unlock()
 	d.write(object{
-		"event": "task", "task": id, "group": task.Group,
+		"event": "task", "task": id, "group": task.Group, "state": string(task.State),
 		"attempt": task.Attempt, "token": task.Token, "messages": messages,
 	})
 	select {
@@ -225,6 +242,7 @@ func (d *driver) handle(ctx context.Context, task *seriatim.Task) error {
 		return ctx.Err()
 	case c := <-finish:
 		task.Done = c.DoneMessages
+		c.fill(task.Effects)
 		switch c.Outcome {
 		case "done":
 			return nil

@@ -2,8 +2,8 @@
 
 from ._client import Client
 from ._errors import Postpone, Reject, SeriatimError
+from ._groups import Receipt
 from ._producer import Producer
-from ._send import Receipt
 from ._worker import Message, Task, Worker
 
 __all__ = ["Client", "Message", "Postpone", "Producer", "Receipt", "Reject", "SeriatimError", "Task", "Worker"]

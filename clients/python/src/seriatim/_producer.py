@@ -10,8 +10,7 @@ from typing import Unpack
 
 from ._client import ATTEMPT_SECONDS_MIN, Client, Connection, close_without_deadlock, start_thread
 from ._errors import SeriatimError, log, require
-from ._groups import Group, Groups
-from ._send import SEQUENCE_MAX, Awaited, Options, Receipt, Receipts, Result, Send, Value
+from ._groups import SEQUENCE_MAX, Awaited, Group, Groups, Options, Receipt, Receipts, Result, Send, Value
 from .v1 import broker_pb2 as api
 from .v1.broker_pb2_grpc import BrokerStub
 

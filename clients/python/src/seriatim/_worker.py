@@ -18,7 +18,7 @@ import grpc
 
 from ._client import Client, Connection, pause_seconds, start_thread
 from ._errors import RETRYABLE, Postpone, Reject, SeriatimError, log, require
-from .v1 import work_pb2 as api
+from .v1 import step_pb2, work_pb2 as api
 from .v1.work_pb2_grpc import WorkersStub
 
 SILENCE_SECONDS_MAX, TICK_SECONDS = 5, 0.1
@@ -48,6 +48,8 @@ class Task:
     partition: int = 0
     cancelled: threading.Event = field(default_factory=threading.Event)  # The group might be lost.
     done_messages: int = 0  # If the handler raises, so many messages at the start count as done.
+    state: bytes = b""  # With steps: the group's state before this task. Empty: none.
+    effects: step_pb2.Effects = field(default_factory=step_pb2.Effects)  # With steps: fill it.
 
 
 class Job:
@@ -59,7 +61,7 @@ class Job:
             headers = {pair.name: pair.value.decode(errors="surrogateescape") for pair in one.headers}
             messages.append(Message(one.value, sequence, one.key, headers, *place))
         token = (task.token.generation, task.token.route_epoch, task.token.epoch, task.token.counter)
-        self.task = Task(task.group, messages, task.attempt, token, task.partition)
+        self.task = Task(task.group, messages, task.attempt, token, task.partition, state=task.state)
         self.key = task.group or task.partition  # Messages without a group are one group.
         self.result = api.TaskResult(task=task.id)  # It has no outcome until the handler has run.
         self._length, self._loop, self._on_end = len(messages), loop, on_end
@@ -75,6 +77,7 @@ class Job:
             elif inspect.isawaitable(value) or inspect.isgenerator(value) or inspect.isasyncgen(value):
                 self._on_end(self)
             else:
+                self._add_effects(self.task.effects)
                 self._end(None)
         except BaseException as error:
             self._end(error)
@@ -86,17 +89,28 @@ class Job:
                 self._loop.call_soon_threadsafe(lambda: self._future and self._future.cancel())
 
     def _await(self, value: Awaitable[object]) -> None:
-        future = self._future = asyncio.ensure_future(_finish(value))
+        future = self._future = asyncio.ensure_future(self._finish(value))
         future.add_done_callback(lambda f: self._end(asyncio.CancelledError() if f.cancelled() else f.exception()))
         if self.task.cancelled.is_set():
             future.cancel()
 
+    async def _finish(self, value: object) -> None:
+        while isinstance(value, Future) or inspect.isawaitable(value):
+            value = await (asyncio.wrap_future(value) if isinstance(value, Future) else value)
+        self._add_effects(self.task.effects)
+
+    def _add_effects(self, effects: step_pb2.Effects) -> None:
+        """Refuses what would end the stream. The node checks the rest."""
+        fits = effects.ByteSize() <= 4 << 20 and len(effects.emits) + len(effects.timers) <= 1024
+        require(fits, "the effects exceed 2 MiB, or 1,024 emits and timers")
+        require(all(max(one.after_ms, one.at_ms) < 2**53 for one in effects.timers), "a timer's time is out of range")
+        self.result.effects.CopyFrom(effects)
+
     def _end(self, error: BaseException | None) -> None:
         result, task = self.result, self.task
-        result.outcome = api.TASK_OUTCOME_DONE if error is None else api.TASK_OUTCOME_FAILED
+        result.outcome = api.TASK_OUTCOME_DONE
         if error is not None:
-            if isinstance(error, Reject):
-                result.outcome = api.TASK_OUTCOME_REJECTED
+            result.outcome = api.TASK_OUTCOME_REJECTED if isinstance(error, Reject) else api.TASK_OUTCOME_FAILED
             with contextlib.suppress(Exception):  # The application's values must not lose the result.
                 result.reason = repr(error)[:1024].encode(errors="replace").decode()
                 result.done_messages = max(0, min(task.done_messages, self._length - 1))
@@ -106,11 +120,6 @@ class Job:
             expected = task.cancelled.is_set() or result.postpone_ms
             log.log(DEBUG if expected else ERROR, "group %r failed", task.group, exc_info=error)
         self._on_end(self)
-
-
-async def _finish(value: object) -> None:
-    while isinstance(value, Future) or inspect.isawaitable(value):
-        value = await (asyncio.wrap_future(value) if isinstance(value, Future) else value)
 
 
 class _Stream:

@@ -1,5 +1,6 @@
 package seriatim.client;
 
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import java.util.*;
 import java.util.concurrent.*;
 
@@ -36,10 +37,6 @@ final class Completions {
   }
 
   static ExecutorService daemonPool() {
-    return Executors.newCachedThreadPool(body -> {
-      var thread = new Thread(body, "seriatim");
-      thread.setDaemon(true);
-      return thread;
-    });
+    return Executors.newCachedThreadPool(new ThreadFactoryBuilder().setNameFormat("seriatim").setDaemon(true).build());
   }
 }

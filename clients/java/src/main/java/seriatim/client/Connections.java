@@ -45,14 +45,8 @@ final class Connections {
   }
 
   synchronized ManagedChannel shared() {
-    if (shared == null || closed) shared = open(++sharedIndex);
+    if (shared == null || shared.isShutdown()) shared = open(++sharedIndex);
     return shared;
-  }
-
-  /** Gives up a connection. Its calls can finish. */
-  synchronized void leave(ManagedChannel used) {
-    used.shutdown();
-    if (used == shared) shared = null;
   }
 
   synchronized void close() {
@@ -79,7 +73,7 @@ final class Connections {
       return call.apply(stub(used, Math.min(limitMs, ATTEMPT_STEP_MS * (timeouts + 1))));
     } catch (RuntimeException thrown) {
       var error = SeriatimException.from(thrown);
-      if (error.isRetryable() && error.retryAfterMs == 0) leave(used);
+      if (error.isRetryable() && error.retryAfterMs == 0) used.shutdown(); // Its calls can finish.
       throw error;
     }
   }

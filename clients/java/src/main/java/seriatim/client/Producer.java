@@ -17,11 +17,9 @@ public final class Producer implements AutoCloseable {
   private static final int REQUESTS_IN_FLIGHT_MAX = 4;
   private static final long TICK_NANOS = 25_000_000;
 
-  private final GetCapabilitiesResponse limits;
   final SendQueues queues;
 
   Producer(Connections connections, GetCapabilitiesResponse limits, long timeoutMs, long bufferBytesMax) {
-    this.limits = limits;
     queues = new SendQueues(bufferBytesMax, limits);
     connections.producers.add(queues);
     var senders = Completions.daemonPool();
@@ -51,7 +49,7 @@ public final class Producer implements AutoCloseable {
     long expected = expectedSequence.orElse(-1) + 1;
     require(expectedSequence.isEmpty() || expected > 0 && expected < PROBE, "INVALID_ARGUMENT", "bad expectedSequence");
     require(isName(topic, 128), "INVALID_TOPIC_NAME", "a topic's name has 1 to 128 characters");
-    require(isName(group, limits.getGroupBytesMax()), "INVALID_GROUP", "the group is empty, too long or not UTF-8");
+    require(isName(group, queues.limits.getGroupBytesMax()), "INVALID_GROUP", "a group is 1 to 256 bytes of UTF-8");
     require(messages.length > 0, "INVALID_ARGUMENT", "a send needs at least one message");
     var encoded = Arrays.stream(messages).map(message -> encode(group, message)).toList();
     require(timers.stream().allMatch(t -> isName(t.getName(), 128)), "INVALID_TIMER", "a name is 1 to 128 UTF-8 bytes");
@@ -60,7 +58,7 @@ public final class Producer implements AutoCloseable {
     long bytes = 32 + encoded.stream().mapToLong(message -> message.getSerializedSize() + 6).sum();
     for (TimerChange change : changes) bytes += change.getSerializedSize() + 6;
     require(queues.fits(bytes, messages.length, Long.MAX_VALUE), "BATCH_TOO_LARGE", "a send must fit into %d bytes"
-        + " and %d messages", limits.getRequestBytesMax(), limits.getRequestMessagesMax());
+        + " and %d messages", queues.limits.getRequestBytesMax(), queues.limits.getRequestMessagesMax());
     var send = new SendQueues.Send(encoded, changes, bytes, expected, Connections.nowMs(), new CompletableFuture<>());
     queues.add(new SendQueues.Key(topic, group), send);
     return send.future();
@@ -77,8 +75,8 @@ public final class Producer implements AutoCloseable {
         "INVALID_MESSAGE", "a message has at most 64 headers, with names of 1 to 256 bytes");
     var wire = seriatim.proto.v1.Message.newBuilder().setMessageGroup(group).setKey(message.key())
         .setValue(message.value()).addAllHeaders(message.headers()).build();
-    require(wire.getSerializedSize() <= limits.getMessageBytesMax(), "MESSAGE_TOO_LARGE",
-        "the message has %d bytes, the limit is %d", wire.getSerializedSize(), limits.getMessageBytesMax());
+    require(wire.getSerializedSize() <= queues.limits.getMessageBytesMax(), "MESSAGE_TOO_LARGE",
+        "the message has %d bytes, the limit is %d", wire.getSerializedSize(), queues.limits.getMessageBytesMax());
     return wire;
   }
 
@@ -97,7 +95,7 @@ public final class Producer implements AutoCloseable {
       var used = connections.shared();
       connections.attempt(used, timeouts, Connections.TIMEOUT_MS, broker -> {
         if (id == 0) queues.identified(runs, broker.initProducer(InitProducerRequest.getDefaultInstance()));
-        else if (report(runs, broker.orderedProduce(request(broker, runs)))) connections.leave(used);
+        else if (report(runs, broker.orderedProduce(request(broker, runs)))) used.shutdown();
         return null;
       });
     } catch (RuntimeException thrown) {
@@ -139,7 +137,7 @@ public final class Producer implements AutoCloseable {
 
   private static long lifeMsMin(TopicInfo topic, Run run) {
     boolean kept = topic.getRetentionBytes() == 0
-        && run.sends.get(0).timers().stream().noneMatch(TimerChange::getTimersOnly); // No placeholder is stored.;
+        && run.sends.get(0).timers().stream().noneMatch(TimerChange::getTimersOnly); // No placeholder is stored.
     long storedMs = topic.getRetentionMs() == 0 ? Long.MAX_VALUE : topic.getRetentionMs();
     return Math.max(kept ? storedMs : 0, Math.min(topic.getGroupTtlMs(), GROUP_IDLE_MS_MIN));
   }

@@ -48,10 +48,9 @@ final class SendQueues {
     boolean late; // The attempt only asks for the receipt, because a retry might store twice.
   }
 
-  private final long bufferBytesMax;
-  private final GetCapabilitiesResponse limits;
+  final GetCapabilitiesResponse limits;
   final Completions completions = new Completions();
-  private final AtomicLong bufferBytes = new AtomicLong();
+  private final AtomicLong freeBytes = new AtomicLong();
   private final Map<Key, Group> groups = new HashMap<>();
   private final Map<Key, SeriatimException> halted = new HashMap<>();
   /** Until all futures of these sends are done, their callers can't know of the group's failure. */
@@ -63,27 +62,27 @@ final class SendQueues {
   private boolean closed;
 
   SendQueues(long bufferBytesMax, GetCapabilitiesResponse limits) {
-    this.bufferBytesMax = bufferBytesMax;
+    freeBytes.set(bufferBytesMax);
     this.limits = limits;
   }
 
   synchronized void add(Key key, Send send) {
     SeriatimException.require(!closed, "CLOSED", "the producer is closed");
     long bytes = send.bytes + OVERHEAD_BYTES * send.messages.size();
-    SeriatimException.require(bufferBytes.get() + OVERHEAD_BYTES * halted.size() + bytes <= bufferBytesMax,
+    SeriatimException.require(OVERHEAD_BYTES * halted.size() + bytes <= freeBytes.get(),
         "BUFFER_FULL", "the buffer is full: wait for earlier sends, or raise bufferBytesMax");
     if (halted.containsKey(key) || !allDone(failed.getOrDefault(key, List.of()))) {
       send.future.completeExceptionally(earlierFailed(halted.get(key))); // The caller knows at once.
       return;
     }
-    bufferBytes.addAndGet(bytes);
+    freeBytes.addAndGet(-bytes);
     if (groups.size() - active.size() > IDLE_GROUPS_MAX) {
       groups.values().retainAll(active);
       newestId = 0;
     }
     Group group = groups.computeIfAbsent(key, Group::new);
     group.waiting.add(send);
-    if (group.run == null) advance(group);
+    if (group.run == null && active.add(group)) advance(group);
   }
 
   synchronized void resume(Key key) { halted.remove(key); }
@@ -187,7 +186,7 @@ final class SendQueues {
       boolean unknown = run != null && (run.unknown || run.dueMs == Long.MAX_VALUE && run.producerId != 0);
       var cause = run == null ? null : run.lastError;
       failAll(group, new SeriatimException("DEADLINE", "no result in " + timeoutMs + " ms", false, cause), unknown);
-      if (unknown && !run.abandoned) bufferBytes.addAndGet(run.bytes);
+      if (unknown && !run.abandoned) freeBytes.addAndGet(-run.bytes);
       if (unknown) run.abandoned = true;
       else endRun(group);
     }
@@ -208,24 +207,21 @@ final class SendQueues {
 
   private void complete(Send send, List<Receipt> receipts, SeriatimException error) {
     completions.add(send.future, () -> {
-      bufferBytes.addAndGet(-send.bytes - OVERHEAD_BYTES * send.messages.size());
+      freeBytes.addAndGet(send.bytes + OVERHEAD_BYTES * send.messages.size());
       if (error == null) send.future.complete(receipts);
       else send.future.completeExceptionally(error);
     });
   }
 
   private void endRun(Group group) {
-    if (group.run != null && group.run.abandoned) bufferBytes.addAndGet(-group.run.bytes);
+    if (group.run != null && group.run.abandoned) freeBytes.addAndGet(group.run.bytes);
     group.run = null;
     if (!group.waiting.isEmpty()) advance(group);
     else if (active.remove(group)) ready.remove(group);
   }
 
-  /** Offers a group with nothing in flight to the senders. */
-  private void advance(Group group) {
-    active.add(group);
-    if (ready.add(group)) notify();
-  }
+  /** Offers an active group with nothing in flight to the senders. */
+  private void advance(Group group) { if (ready.add(group)) notify(); }
 
   private static boolean allDone(List<Send> sends) { return sends.stream().allMatch(send -> send.future.isDone()); }
 

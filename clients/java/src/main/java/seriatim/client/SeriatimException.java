@@ -27,17 +27,18 @@ public final class SeriatimException extends RuntimeException {
   public static SeriatimException from(Throwable error) {
     if (error instanceof SeriatimException own) return own;
     Status status = Status.fromThrowable(error);
-    boolean fromGrpc = trailer(error, "content-type").orElse("").startsWith("application/grpc");
-    var code = trailer(error, "seriatim-code").orElse(switch (status.getCode()) {
+    Metadata trailers = Objects.requireNonNullElse(Status.trailersFromThrowable(error), new Metadata());
+    boolean fromGrpc = Objects.toString(trailers.get(Connections.key("content-type"))).startsWith("application/grpc");
+    var code = Objects.toString(trailers.get(Connections.key("seriatim-code")), switch (status.getCode()) {
       case DEADLINE_EXCEEDED -> "DEADLINE";
       case UNAUTHENTICATED, PERMISSION_DENIED -> status.getCode().name();
       case UNIMPLEMENTED -> fromGrpc ? "UNSUPPORTED" : "PEER_UNREACHABLE"; // Or a proxy's 404.
       default -> "PEER_UNREACHABLE";
     });
-    boolean unknown = !trailer(error, "seriatim-outcome").orElse("").equals("not-applied");
+    boolean unknown = !"not-applied".equals(trailers.get(Connections.key("seriatim-outcome")));
     String text = status.getDescription() + (status.getCause() == null ? "" : ": " + status.getCause());
     var result = new SeriatimException(code, text, unknown, error);
-    result.retryAfterMs = trailer(error, "seriatim-retry-after-ms").map(Long::valueOf).orElse(0L);
+    result.retryAfterMs = Long.valueOf(Objects.toString(trailers.get(Connections.key("seriatim-retry-after-ms")), "0"));
     return result;
   }
 
@@ -60,9 +61,5 @@ public final class SeriatimException extends RuntimeException {
 
   static void require(boolean condition, String code, String format, Object... values) {
     if (!condition) throw new SeriatimException(code, format.formatted(values), false, null);
-  }
-
-  private static Optional<String> trailer(Throwable error, String name) {
-    return Optional.ofNullable(Status.trailersFromThrowable(error)).map(all -> all.get(Connections.key(name)));
   }
 }

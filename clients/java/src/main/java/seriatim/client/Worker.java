@@ -20,7 +20,6 @@ public final class Worker implements AutoCloseable {
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
   /** The order keys of the running tasks. It includes the handlers of ended streams. */
   private final Set<Object> running = new HashSet<>();
-  private final List<Task> waiting = new ArrayList<>();
   private Stream stream;
   private volatile boolean stopping;
   private long stopByMs = Long.MAX_VALUE;
@@ -85,7 +84,7 @@ public final class Worker implements AutoCloseable {
     }
   }
 
-  private void startWaiting() {
+  private void start(List<Task> waiting) {
     for (var tasks = waiting.iterator(); tasks.hasNext() && running.size() < Math.max(1, open.getConcurrency()); ) {
       Task task = tasks.next();
       if (!running.add(task.orderKey())) continue;
@@ -100,7 +99,7 @@ public final class Worker implements AutoCloseable {
       synchronized (lock) { task.thread = Thread.currentThread(); }
       if (task.cancelled) return;
       handler.handle(task);
-      if (task.postponeMs == 0) result.setOutcome(TASK_OUTCOME_DONE);
+      if (task.postponeMs == 0) result.setEffects(task.checkedEffects()).setOutcome(TASK_OUTCOME_DONE);
       else result.setOutcome(TASK_OUTCOME_POSTPONED).setPostponeMs(task.postponeMs).setReason(task.reason);
     } catch (Throwable thrown) {
       Throwable cause = thrown;
@@ -114,7 +113,7 @@ public final class Worker implements AutoCloseable {
         task.thread = null;
         running.remove(task.orderKey());
         if (stream != null) stream.answer(task, result);
-        startWaiting();
+        if (stream != null) start(stream.waiting);
       }
     }
   }
@@ -123,6 +122,7 @@ public final class Worker implements AutoCloseable {
   private final class Stream extends ClientCall.Listener<WorkResponse> {
     private ClientCall<WorkRequest, WorkResponse> call;
     private final Map<Long, Task> unanswered = new HashMap<>();
+    private final List<Task> waiting = new ArrayList<>();
     private long silentAtMs = nowMs() + SILENCE_MS_MAX;
     private StatusRuntimeException end;
 
@@ -137,7 +137,6 @@ public final class Worker implements AutoCloseable {
         stream = this;
         for (long left; end == null && (left = Math.min(silentAtMs, stopByMs) - nowMs()) > 0; ) lock.wait(left);
         stream = null;
-        waiting.clear();
         unanswered.values().forEach(Task::cancel);
         SeriatimException.require(end != null, "DEADLINE", stopping ? "the stop timed out" : "the node is silent");
         if (!stopping || !end.getStatus().isOk()) throw end;
@@ -162,7 +161,7 @@ public final class Worker implements AutoCloseable {
           task.cancel();
           if (waiting.remove(task)) answer(task, TaskResult.newBuilder().setOutcome(TASK_OUTCOME_FAILED));
         });
-        startWaiting();
+        start(waiting);
         call.request(1);
       }
     }

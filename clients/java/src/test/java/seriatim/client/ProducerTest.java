@@ -129,7 +129,7 @@ class ProducerTest {
   void keepsTheConnectionThatHasReplacedTheOneOfAFailedRequest() throws Exception {
     send("1");
     var request = node.nextProduce();
-    client.connections.leave(client.connections.shared());
+    client.connections.shared().shutdown();
     var replacement = client.connections.shared();
     request.loseLeader();
     node.nextProduce();

@@ -69,6 +69,25 @@ class WorkerTest {
   }
 
   @Test
+  void sendsOnlyEffectsThatANodeCanRead() throws Exception {
+    client.worker("t", "s").start(task -> {
+      var effects = task.effects().setClearsState(true);
+      if (task.group().equals("large")) effects.setState(Message.of(new byte[9 << 20]).value());
+      if (task.group().equals("negative")) effects.addTimersBuilder().setAfterMs(-1);
+      if (task.group().equals("surrogate")) effects.addEmitsBuilder().getMessageBuilder().setMessageGroup("\ud800");
+      while (task.group().equals("many") && effects.getEmitsCount() <= 1_024) effects.addEmitsBuilder();
+    });
+    var work = node.nextStream();
+    String[] groups = {"valid", "large", "negative", "surrogate", "many"};
+    for (int i = 0; i < groups.length; i++) {
+      work.give(i + 1, groups[i], 1);
+      var result = work.next().getResults(0);
+      assertEquals(i == 0 ? TASK_OUTCOME_DONE : TASK_OUTCOME_FAILED, result.getOutcome(), groups[i]);
+      assertEquals(i == 0, result.hasEffects());
+    }
+  }
+
+  @Test
   void interruptsALostTaskAndStillAnswersIt() throws Exception {
     client.worker("t", "s").start(this::waitForFinish);
     var work = node.nextStream();

@@ -13,6 +13,7 @@ import java.util.stream.IntStream;
 import seriatim.client.*;
 import seriatim.proto.v1.CreateSubscriptionRequest;
 import seriatim.proto.v1.CreateTopicRequest;
+import seriatim.proto.v1.Effects;
 import seriatim.proto.v1.TimerChange;
 
 /** Lets the conformance run use the client's public API, with one JSON object on each line. */
@@ -24,7 +25,19 @@ public final class Driver {
   record Command(long id, String op, String[] endpoints, String token, String caFile, Long sendTimeoutMs,
       String topic, int partitions, String subscription, String group, List<String> values, Long expectedSequence,
       Map<String, String> headers, String traceparent, int concurrency, int messagesPerTask, Long taskTimeoutMs,
-      long task, String outcome, String reason, int doneMessages, long postponeMs, List<Change> timers) {}
+      long task, String outcome, String reason, int doneMessages, long postponeMs, List<Change> timers,
+      String state, List<Emit> emits) {
+    void fill(Effects.Builder effects) {
+      if (state != null) effects.setState(Message.of(state).value()).setClearsState(state.isEmpty());
+      if (timers != null) timers.forEach(change -> effects.addTimers(change.wire(false)));
+      for (Emit emit : Objects.requireNonNullElse(emits, List.<Emit>of())) {
+        effects.addEmitsBuilder().setTopic(emit.topic).getMessageBuilder()
+            .setMessageGroup(emit.group).setValue(Message.of(emit.value).value());
+      }
+    }
+  }
+
+  record Emit(String topic, String group, String value) {}
 
   record Change(String name, boolean cancel, long afterMs, long atMs, String value, Map<String, String> headers) {
     TimerChange wire(boolean only) {
@@ -149,11 +162,13 @@ public final class Driver {
     finishes.put(id, finish);
     var token = task.token();
     write(Map.of("event", "task", "task", id, "group", task.group(), "attempt", task.attempt(),
+        "state", task.state().toStringUtf8(),
         "token", List.of(token.getGeneration(), token.getRouteEpoch(), token.getEpoch(), token.getCounter()),
         "messages", IntStream.range(0, task.messages().size()).mapToObj(index -> describe(task, index)).toList()));
     try {
       Command command = finish.get();
       task.markDone(command.doneMessages);
+      command.fill(task.effects());
       if (command.outcome.equals("reject")) throw new RejectException(command.reason);
       var delay = Duration.ofMillis(command.postponeMs);
       if (command.outcome.equals("postpone")) task.postpone(delay, command.reason);
