@@ -270,12 +270,13 @@ func (x *Step) GetEffects() *Effects {
 //
 // A timer can fire before the step that cancels it is committed. So a consumer gives the message of
 // each timer the header `seriatim-step` with the value `SUBSCRIPTION:SEQUENCE`, and lists the timer
-// here. If such a message of its subscription is not listed, it acknowledges the message unseen.
+// here. SEQUENCE is the step's last one. Such a message of its subscription is live if SEQUENCE is
+// at least the listed sequence. Otherwise, or if it is not listed, it is acknowledged unseen.
 type StoredState struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The application's state; empty: none.
 	State []byte `protobuf:"bytes,1,opt,name=state,proto3" json:"state,omitempty"`
-	// The pending timers that handlers have set, and for each the last sequence of that step.
+	// The pending timers that handlers have set, and for each the first sequence of that step.
 	TimerNames     []string `protobuf:"bytes,2,rep,name=timer_names,json=timerNames,proto3" json:"timer_names,omitempty"`
 	TimerSequences []uint64 `protobuf:"varint,3,rep,packed,name=timer_sequences,json=timerSequences,proto3" json:"timer_sequences,omitempty"`
 	unknownFields  protoimpl.UnknownFields

@@ -20,6 +20,8 @@ const STEP_MILLISECONDS = 250;
 const STUCK_MILLISECONDS_MAX = 10_000;
 /** The same for a refused emit. A full topic has room when the targets of earlier emits sleep. */
 const UNSENT_MILLISECONDS_MAX = 60_000;
+/** Emits may keep the clock running for this long without a pause. */
+const EMITTING_MILLISECONDS_MAX = 10_000;
 
 type Lease = NonNullable<ReturnType<SubscriptionDispatcher['groups']['leases']['get']>>;
 
@@ -70,7 +72,7 @@ export class Pacer {
       await this.#awaitHandlers();
       if (this.#node()?.delivered() !== delivered) deliveredAt = clock.now();
     }
-    await this.#awaitOutboxes();
+    await this.#limitEmits(this.#awaitOutboxes());
   }
 
   /** See {@link TestBroker.drain}. */
@@ -131,7 +133,17 @@ export class Pacer {
   }
 
   async #awaitHandlers(): Promise<void> {
-    for (await this.#clock.still(); this.#isWorking(); await this.#clock.still()) await sleep(1);
+    const still = () => this.#limitEmits(this.#clock.still());
+    for (await still(); this.#isWorking(); await still()) await sleep(1);
+  }
+
+  #limitEmits(wait: Promise<void>, before = this.#node()?.delivered()): Promise<void> {
+    const problem = `handlers still emit after ${EMITTING_MILLISECONDS_MAX} ms; is there an endless cycle?`;
+    return new Promise((resolve, reject) => {
+      const isEmitting = () => this.#sending().length > 0 && this.#node()?.delivered() !== before;
+      const check = () => isEmitting() && reject(new SeriatimError('DEADLINE', problem));
+      void wait.then(resolve, reject).then(this.#clock.after(EMITTING_MILLISECONDS_MAX, check, false));
+    });
   }
 
   /** True if a handler may be working. If none makes progress in time, all count as hanging. */

@@ -116,6 +116,7 @@ export class TestBroker {
    * Lets time pass: milliseconds, or a text such as `500ms`, `30s`, `5m`, `24h` or `7d`. It waits
    * for the handlers that run before and meanwhile. So `advance(0)` handles what is ready now.
    * Each timer fires at its due time. It also waits for the emits and timer changes of steps.
+   * Throws DEADLINE if these continue for 10 virtual seconds without a pause.
    */
   async advance(time: Duration): Promise<void> {
     await this.#pacer.advance(readTimeOption(`${TIME(time, 'time')}`) as number);

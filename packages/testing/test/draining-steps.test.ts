@@ -80,3 +80,29 @@ it('names an emit that its target refuses, and sends it when there is room', asy
   await broker.drain();
   expect(await values('b')).toEqual(['sent']);
 });
+
+it('gives up on an endless cycle of emits', async () => {
+  const { broker, producer, consumer } = await setUp();
+  void consumer('a').run(({ value }, step) => step.emit('a', { group, value }));
+  await producer.send('a', { group, value: 'again' });
+  await expect(broker.advance(0)).rejects.toMatchObject({
+    code: 'DEADLINE',
+    message: expect.stringContaining('cycle'),
+  });
+});
+
+it('shows the committed state in a typed topic after drain', async () => {
+  const { broker, producer, consumer } = await setUp();
+  const validate = (value: unknown) =>
+    typeof value === 'number' ? { value: 2 * value } : { issues: [{ message: 'no number' }] };
+  const doubled = { '~standard': { version: 1, vendor: 'test', validate } } as const;
+  const topic = broker.cluster.topic('a', { schema: doubled });
+  void consumer('a').run(({ value }, step) => step.set(value));
+  for (const value of ['4', 'true', 'no-json']) await producer.send('a', { group: value, value });
+  await broker.drain();
+  expect(await topic.state('s', '4')).toBe(4);
+  expect(await topic.state('s', '4', doubled)).toBe(8);
+  expect(await topic.state('s', 'unknown', doubled)).toBeUndefined();
+  await expect(topic.state('s', 'true', doubled)).rejects.toMatchObject({ code: 'INVALID_MESSAGE' });
+  await expect(topic.state('s', 'no-json')).rejects.toMatchObject({ code: 'INVALID_MESSAGE' });
+});

@@ -36,7 +36,7 @@ interface OpenTask {
 
 /** The tasks of one worker that have no result. Each is a running handler of the consumer. */
 export class OpenTasks {
-  /** Bytes of the deliveries that they keep in memory. */
+  /** Bytes of the deliveries that they keep in memory, and of steps without an answer. */
   bytes = 0;
   #all: { bytes: number };
   readonly #clock: ClientClock;
@@ -142,6 +142,11 @@ export class OpenTasks {
     for (const task of this.#sent.values()) if (task.first.settled) this.#close(task);
   }
 
+  countBytes(change: number): void {
+    this.bytes += change;
+    this.#all.bytes += change;
+  }
+
   /** Takes this stream's bytes out of the node's total. Later changes leave that total alone. */
   dispose(): void {
     this.#all.bytes -= this.bytes;
@@ -158,9 +163,7 @@ export class OpenTasks {
     for (const { buffer } of messages) {
       const before = this.#uses.get(buffer) ?? 0;
       const uses = before + change;
-      const bytes = before === 0 || uses === 0 ? change * buffer.byteLength : 0;
-      this.bytes += bytes;
-      this.#all.bytes += bytes;
+      if (before === 0 || uses === 0) this.countBytes(change * buffer.byteLength);
       if (uses === 0) this.#uses.delete(buffer);
       else this.#uses.set(buffer, uses);
     }

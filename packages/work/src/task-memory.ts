@@ -1,7 +1,7 @@
 const STREAM_BYTES_MAX: number = 32 * 1024 * 1024;
 const NODE_BYTES_MAX: number = 256 * 1024 * 1024;
 
-/** The memory that the open tasks of all streams of a node keep. */
+/** The memory that the open tasks and unanswered steps of all streams of a node keep. */
 export class TaskMemory {
   bytes = 0;
   readonly #streams: { readonly size: number };

@@ -154,7 +154,13 @@ export class WorkSession {
           outcome: 'unknown',
         });
     });
-    this.#accepted = { open, cluster, consumer, leaders, hold: embed(consumer), leaseMilliseconds };
+    const hold = embed(consumer, (change) => {
+      this.#tasks.countBytes(change);
+      // An answer is still being applied, so no handler may start yet.
+      if (change < 0) clock.soon(() => this.#regulate());
+      else this.#regulate();
+    });
+    this.#accepted = { open, cluster, consumer, leaders, hold, leaseMilliseconds };
     this.#look(this.#accepted);
     const handle = (messages: readonly unknown[], step: OpenStep | null = null): Promise<void> => {
       const answered = this.#tasks.add(messages as readonly DeliveredMessage[], step);

@@ -89,10 +89,18 @@ export class Caller {
     this.produced(messages, bytes);
   }
 
-  /** True while {@link produce} would throw. */
-  get producesTooFast(): boolean {
+  /** See {@link Quota.stepsPaidAt}. */
+  get stepsPaidAt(): number {
+    return this.#quota.stepsPaidAt;
+  }
+
+  /** Counts the sends of a step. Returns when they are paid for. */
+  stepped(messages: number, bytes: number, now: number): number {
+    this.produced(messages, bytes);
     const { messagesPerSecond, bytesPerSecond } = this.#quota.spent;
-    return messagesPerSecond.waitMilliseconds + bytesPerSecond.waitMilliseconds > 0;
+    const wait = Math.max(messagesPerSecond.waitMilliseconds, bytesPerSecond.waitMilliseconds);
+    this.#quota.stepsPaidAt = now + wait;
+    return now + wait;
   }
 
   /** Counts messages that are accepted whatever the limits say. */

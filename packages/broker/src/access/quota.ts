@@ -15,6 +15,8 @@ export class Quota {
   readonly held: Record<Held, number> = { connections: 0, streams: 0, requestsInFlight: 0 };
   readonly spent: Readonly<Record<Spent, TokenBucket>>;
   readonly fetched: TokenBucket;
+  /** When the sends of its last step are paid for; monotonic milliseconds. */
+  stepsPaidAt = 0;
   readonly #identity: Identity;
 
   constructor(clock: Clock, identity: Identity) {

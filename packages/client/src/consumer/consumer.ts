@@ -45,10 +45,11 @@ const parts = new WeakMap<Consumer, { readonly intake: Intake; readonly reporter
  * Prepares a consumer to run inside a node, for a remote worker. It then writes nothing to stderr.
  * The returned function holds its handlers back, or lets them start again.
  */
-export function embed(consumer: Consumer): (isHeld: boolean) => void {
+export function embed(consumer: Consumer, onStepBytes?: Intake['onStepBytes']): (isHeld: boolean) => void {
   const { intake, reporter } = parts.get(consumer) as NonNullable<ReturnType<typeof parts.get>>;
   reporter.isQuiet = true;
   intake.isRemote = true;
+  intake.onStepBytes = onStepBytes;
   return (isHeld) => {
     if (intake.isHeld === isHeld) return;
     intake.isHeld = isHeld;
@@ -443,6 +444,8 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
     const place = { topic: this.topic, partition, group, sequence: step?.firstSequence ?? firstSequence };
     const error = new SeriatimError('INVALID_MESSAGE', `the broker refused the step: ${reason}`);
     this.#reporter.tell('failed', { ...place, attempt: step?.attempt ?? 1, error });
+    // The broker ignores a failure behind this step, so that one has parked nothing.
+    if (lease) this.#leases.failing.delete(lease);
     if (event.code === 'GROUP_PARKED') this.#reporter.tell('parked', { ...place, reason });
   }
 

@@ -17,6 +17,8 @@ export class Intake {
   isRemote = false;
   /** While true, the application gets no message, and asks for none. */
   isHeld = false;
+  /** Gets each change of the bytes that {@link countStep} counts. */
+  onStepBytes: ((change: number) => void) | undefined;
   readonly #clock: ClientClock;
   readonly #pulse: Pulse;
   #queue: Delivery[] = [];
@@ -63,9 +65,11 @@ export class Intake {
   /** Counts the bytes of a step until the returned function is called. */
   countStep(bytes: number): () => void {
     this.#stepBytes += bytes;
+    this.onStepBytes?.(bytes);
     return () => {
       if (this.#stepBytes >= STEP_BACKLOG_BYTES_MAX) this.#clock.soon(() => this.wakeUp());
       this.#stepBytes -= bytes;
+      this.onStepBytes?.(-bytes);
     };
   }
 

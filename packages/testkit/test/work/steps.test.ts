@@ -80,3 +80,31 @@ it.each([true, false])('a consumer whose option steps is wrongly %s fails', (ste
     });
   }),
 );
+
+it.each([false, true])('counts a finished step until its answer; the worker crashes: %s', (crashes) =>
+  withWorkScene(STEPS, async ({ worker, send, until, sleep, node }) => {
+    await send(['a1', 'b1']);
+    const { memory } = node(1).workers;
+    const one = worker(1, { concurrency: 2 });
+    await until(() => one.tasks.length === 2);
+    one.answer(one.tasks[0], { effects: { ...NONE, state: Buffer.alloc(60_000) } });
+    if (!crashes) one.answer(one.tasks[1]);
+    await sleep(1);
+    expect(memory.bytes).toBeGreaterThan(60_000);
+    if (crashes) one.stream.gone();
+    await sleep(2_000);
+    expect(memory.bytes).toBe(0);
+  }),
+);
+
+it('tells the consumer when a refused step parks its group', () =>
+  withWorkScene({ ...STEPS, maxDeliveries: 2 }, async ({ cluster, send, sleep }) => {
+    await send(['a1']);
+    const consumer = cluster.consumer({ ...NAMES, steps: true });
+    const told: string[] = [];
+    for (const name of ['failed', 'parked'] as const) consumer.events.on(name, () => told.push(name));
+    void consumer.run((_, step) => step.emit('elsewhere', { group: 'b', value: 'x' }));
+    await sleep(5_000);
+    await consumer.close();
+    expect(told).toEqual(['failed', 'failed', 'parked']);
+  }));

@@ -140,7 +140,8 @@ class StoredState(google.protobuf.message.Message):
 
     A timer can fire before the step that cancels it is committed. So a consumer gives the message of
     each timer the header `seriatim-step` with the value `SUBSCRIPTION:SEQUENCE`, and lists the timer
-    here. If such a message of its subscription is not listed, it acknowledges the message unseen.
+    here. SEQUENCE is the step's last one. Such a message of its subscription is live if SEQUENCE is
+    at least the listed sequence. Otherwise, or if it is not listed, it is acknowledged unseen.
     """
 
     DESCRIPTOR: google.protobuf.descriptor.Descriptor
@@ -152,7 +153,7 @@ class StoredState(google.protobuf.message.Message):
     """The application's state; empty: none."""
     @property
     def timer_names(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.str]:
-        """The pending timers that handlers have set, and for each the last sequence of that step."""
+        """The pending timers that handlers have set, and for each the first sequence of that step."""
 
     @property
     def timer_sequences(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]: ...

@@ -64,7 +64,7 @@ export class ConsumeSession implements ConsumerStream {
   #opened: { readonly identity: ConsumerIdentity; readonly topic: TopicId } | null = null;
   /** Null for a subscription without steps. */
   #steps: StepChecker | null = null;
-  /** The caller has used up its produce quota, so a stream with steps gets no deliveries. */
+  /** The stream's steps have exceeded the caller's produce quota, so it gets no deliveries. */
   #isThrottled = false;
   /** Partitions of the topic that the consumer knows, or was told of by this stream. */
   #knownPartitions = 0;
@@ -293,7 +293,7 @@ export class ConsumeSession implements ConsumerStream {
 
   #throttle(): void {
     const wasThrottled = this.#isThrottled;
-    this.#isThrottled = this.#steps !== null && this.#caller.producesTooFast;
+    this.#isThrottled = this.#steps !== null && this.#context.clock.now() < this.#steps.paidAt;
     if (wasThrottled && !this.#isThrottled) this.credit.offer();
   }
 

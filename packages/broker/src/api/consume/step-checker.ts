@@ -28,6 +28,8 @@ type Context = Pick<ApiContext, 'clock' | 'limits' | 'state'>;
 
 /** Validates the steps of one stream. A committed send must be one that its target can store. */
 export class StepChecker {
+  /** When this stream's sends are paid for. It inherits the debt of earlier streams. */
+  paidAt: number;
   readonly #context: Context;
   readonly #subscription: SubscriptionId;
   readonly #walker: MessageWalker;
@@ -36,6 +38,7 @@ export class StepChecker {
   #allowedTargets: SubscriptionView['emitsTo'];
 
   constructor(context: Context, subscription: SubscriptionId, caller: Caller) {
+    this.paidAt = caller.stepsPaidAt;
     this.#caller = caller;
     this.#context = context;
     this.#subscription = subscription;
@@ -78,7 +81,8 @@ export class StepChecker {
     const sends = emits.map((emit) => this.#emit(view, emit));
     if (timers.length > 0)
       sends.push({ topic: view.topic, group: '', isTimers: true, bytes: this.#timers(timers) });
-    this.#caller.produced(emits.length + timers.length, bytes);
+    if (sends.length > 0)
+      this.paidAt = this.#caller.stepped(emits.length + timers.length, bytes, this.#context.clock.now());
     return sends;
   }
 

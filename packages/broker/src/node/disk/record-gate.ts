@@ -1,7 +1,7 @@
 import { type Clock, type Intake, META_SHARD, type Shard, type ShardId } from '@seriatim/multiraft';
 import type { AppendRequest, Entry } from '@seriatim/raft';
 import { COMMAND_APPEND } from '../../partition/state/command.ts';
-import { COMMAND_STEPS } from '../../partition/state/steps/step-command.ts';
+import { COMMAND_CARRY_STATES, COMMAND_STEPS } from '../../partition/state/steps/step-command.ts';
 
 /** After it has dropped records, a replica ignores all appends for this long. */
 const PAUSE_MILLISECONDS = 500;
@@ -47,4 +47,5 @@ export class RecordGate implements Intake {
 
 /** The second byte of a command is its kind. */
 const hasRecords = ({ type, data }: Entry): boolean =>
-  type === 'command' && (data[1] === COMMAND_APPEND || data[1] === COMMAND_STEPS);
+  type === 'command' &&
+  (data[1] === COMMAND_APPEND || data[1] === COMMAND_STEPS || data[1] === COMMAND_CARRY_STATES);

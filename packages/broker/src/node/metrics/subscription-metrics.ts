@@ -54,7 +54,7 @@ export function subscriptionMetrics(node: OpenNode): PulledMetric[] {
     ),
     gauge(
       'seriatim_outbox_blocked',
-      'Partitions led here in which the subscription delivers nothing, because its outbox is full.',
+      'Partitions led here in which the subscription delivers nothing, because its outbox or the disk is full.',
       bySubscription(node, ({ steps }) => steps && Number(steps.isBlocked)),
     ),
     gauge('seriatim_consume_streams', "Consumers' streams that are open.", () => consumed.streams),

@@ -225,9 +225,10 @@ export class Settlements {
       return true;
     }
     const reason = `invalid step: ${problem || 'messages without a group have no state and no timers'}`;
-    groups.tellLost(lease, 'LEASE_EXPIRED', { stepProblem: reason, firstSequence });
     groups.releaseLease(group);
     this.#fail(group, reason, this.#backoff(key), false);
+    const code = (progress.rows.flagsOf(key) & FLAG_PARKED) === 0 ? 'LEASE_EXPIRED' : 'GROUP_PARKED';
+    groups.tellLost(lease, code, { stepProblem: reason, firstSequence });
     return false;
   }
 

@@ -40,12 +40,14 @@ async function open(changes: Partial<Identity>, subscription = EMITTING) {
   const ended: unknown[] = [];
   const wire = { write: () => true, end: (refusal: unknown) => ended.push(refusal) };
   const { context, api } = cluster.client;
-  const session = new ConsumeSession({ ...context, clock }, wire, api.consumed, caller, () => {});
+  const connect = () => new ConsumeSession({ ...context, clock }, wire, api.consumed, caller, () => {});
+  const session = connect();
   const send = (request: Partial<ConsumeRequest>) =>
     session.take(encodeConsumeRequest({ ...NOTHING, ...request }));
   send({ open: { ...OPEN, steps: true }, creditMessages: 10, creditBytes: 1_000 });
   await turn();
-  return { clock, cluster, ended, send, attachment: cluster.partitions[0]?.dispatch.attachments[0] };
+  const attachment = cluster.partitions[0]?.dispatch.attachments[0];
+  return { caller, clock, cluster, connect, ended, send, attachment };
 }
 
 it('refuses a step at once if its target was added after the stream opened', async () => {
@@ -71,3 +73,26 @@ it.each<Partial<IdentityLimits>>([{ messagesPerSecond: 2 }, { bytesPerSecond: 6 
     expect(attachment).toMatchObject({ granted: granted + 1, sink: { writable: true } });
   },
 );
+
+const SLOW = { limits: { ...NO_LIMITS, messagesPerSecond: 2 } };
+
+it('does not wait for what a producer of the same identity spends later', async () => {
+  const { caller, clock, send, attachment } = await open(SLOW);
+  send(ACK);
+  await clock.advance(499);
+  caller.produced(100, 0);
+  await clock.advance(1);
+  expect(attachment?.sink.writable).toBe(true);
+  send({ ...ACK, steps: [{ firstSequence: 1, checksum: 0, effects: { ...effects, emits: [] } }] });
+  expect(attachment?.sink.writable).toBe(true);
+});
+
+it.each(['steps', 'a producer'])('a new stream waits only for the debt of steps: %s', async (spender) => {
+  const { caller, connect, send } = await open(SLOW);
+  if (spender === 'steps') send(ACK);
+  else caller.produce('Produce', 100, 0);
+  const next = connect();
+  next.take(encodeConsumeRequest({ ...NOTHING, open: { ...OPEN, steps: true } }));
+  await turn();
+  expect(next.writable).toBe(spender !== 'steps');
+});

@@ -67,7 +67,8 @@ export class OpenStep implements Step {
     const setBy = settingStep(first);
     if (setBy === null) return;
     const name = first.timer?.name ?? '';
-    this.isStale = timerSequences[timerNames.indexOf(name)] !== setBy;
+    // A replay can form other tasks, but both steps contain the message that has set the timer.
+    this.isStale = setBy < (timerSequences[timerNames.indexOf(name)] ?? Number.POSITIVE_INFINITY);
     if (!this.isStale) this.#unlist(name);
   }
 
@@ -123,11 +124,15 @@ export class OpenStep implements Step {
     checkLimit('INVALID_MESSAGE', marked.headers.length - 1, 'headers in a timer', TIMER_HEADERS_MAX - 1);
     const message = encoded(traced(marked, STEP_TIMER_BYTES_MAX, TIMER_HEADERS_MAX), NO_GROUP);
     checkLimit('MESSAGE_TOO_LARGE', message.length, "bytes in a step's timer", STEP_TIMER_BYTES_MAX);
-    if (!this.#timerNames.includes(name))
-      checkLimit('TOO_MANY_TIMERS', this.#timerNames.length + 1, 'pending timers', STEP_TIMERS_MAX);
+    if (this.#timerNames.length >= STEP_TIMERS_MAX && !this.#timerNames.includes(name)) {
+      const details = { value: this.#timerNames.length + 1, limit: STEP_TIMERS_MAX };
+      const names = this.#timerNames.map((one) => JSON.stringify(one)).join(', ');
+      const text = `${details.value} pending timers (limit ${details.limit}); cancelTimer() frees a name`;
+      throw new SeriatimError('TOO_MANY_TIMERS', `${text}: ${names}`, { details });
+    }
     this.#changeTimer(input, message);
     this.#timerNames = [...this.#timerNames, name];
-    this.#timerSequences = [...this.#timerSequences, this.#lastSequence];
+    this.#timerSequences = [...this.#timerSequences, this.#first.sequence];
     this.#hasChanged = true;
   }
 

@@ -112,6 +112,7 @@ it.each<[string, number, (step: Step, index: number) => void]>([
   ['1025 emits', 1024, (step) => step.emit('t', { group: 'h', value: '' })],
   ['bytes of messages', 2, (step) => step.emit('t', LARGE)],
   ['33 pending timers', 32, (step, index) => step.setTimer(`${index}`, TIMER)],
+  ['cancelTimer() frees a name: "0", "1", "2"', 32, (step, index) => step.setTimer(`${index}`, TIMER)],
   ["bytes in a step's timer", 0, (step) => step.setTimer('a', { after: 1, value: Buffer.alloc(2048) })],
 ])('refuses at the call: %s', async (text, allowed, call) => {
   const { consumer, deliver, rows } = setUpSteps();
@@ -143,7 +144,7 @@ it('makes one step of a task, and sends the last change of each timer', async ()
   await deliver(stored('x'), ['a', 'b']);
   expect(rows()).toEqual(['ack 2']);
   expect(steps()).toMatchObject([
-    { firstSequence: 1, effects: { state: stored('', { a: 2 }), timers: [{ name: 'a', afterMs: 1000 }] } },
+    { firstSequence: 1, effects: { state: stored('', { a: 1 }), timers: [{ name: 'a', afterMs: 1000 }] } },
   ]);
   expect(steps().flatMap(sentBy)).toEqual([{ group: '', value: 'late', headers: ['seriatim-step=s:2'] }]);
 });
@@ -172,6 +173,34 @@ it('reports the problem of a refused step as a failure', async () => {
   await deliver(stored(), ['a', 'b']);
   say({ events: [{ ...LOST, firstSequence: 2, stepProblem: 'no such target' }] });
   expect(failures).toEqual(['2: the broker refused the step: no such target']);
+});
+
+it('reports a parked group once if a failure follows the refused step', async () => {
+  const { consumer, deliver, say } = setUpSteps();
+  const one = consumer();
+  const parked: number[] = [];
+  one.events.on('parked', ({ sequence }) => parked.push(sequence));
+  void one.run((message) => message.sequence === 2 && message.nack());
+  await deliver(stored(), ['a', 'b']);
+  say({ events: [{ ...LOST, code: 'GROUP_PARKED', firstSequence: 1, stepProblem: 'no such target' }] });
+  expect(parked).toEqual([1]);
+});
+
+it.each([
+  [1, 's:3'],
+  [3, 's:2'],
+])('a replay with %i messages per task accepts the timer %s', async (messagesPerTask, mark) => {
+  const { consumer, deliver } = setUpSteps();
+  const seen: number[] = [];
+  void consumer().run(
+    (messages, step) => {
+      seen.push(...messages.map(({ sequence }) => sequence));
+      if (messages.some(({ sequence }) => sequence === 2)) step.setTimer('a', TIMER);
+    },
+    { messagesPerTask },
+  );
+  await deliver(stored(), ['a', 'b', 'c', fired('a', mark)]);
+  expect(seen).toEqual([1, 2, 3, 4]);
 });
 
 it('refuses loops', () => {
