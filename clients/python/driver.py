@@ -11,8 +11,7 @@ from concurrent.futures import Future
 from typing import Any
 
 from seriatim import Client, Postpone, Producer, Reject, SeriatimError, Task, Worker
-from seriatim.v1.broker_pb2 import TimerChange
-from seriatim.v1.message_pb2 import Header, Message
+from seriatim.v1.message_pb2 import Header, Message, TimerChange
 
 Command = dict[str, Any]
 ASYNCIO = "--asyncio" in sys.argv[1:]

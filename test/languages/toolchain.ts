@@ -6,8 +6,8 @@ import { repository } from '../support/source-files.ts';
 import { missingTool } from '../support/tools.ts';
 
 const BUILD_MILLISECONDS_MAX = 240_000;
-const PROTO = ['message.proto', 'broker.proto', 'step.proto', 'subscription.proto', 'access.proto'].map(
-  (file) => join('seriatim', 'v1', file),
+const PROTO = ['message.proto', 'broker.proto', 'subscription.proto', 'access.proto'].map((file) =>
+  join('seriatim', 'v1', file),
 );
 
 /** Debian's packages, each with a file that shows that it is installed. */

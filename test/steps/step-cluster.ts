@@ -99,7 +99,7 @@ export class StepCluster {
     }
   }
 
-  /** Waits until all is settled and sent. It asks twice, as partitions answer at different times. */
+  /** Waits until all is settled and sent. It asks twice, as partitions answer one by one. */
   async drained(topic: string): Promise<void> {
     let before: number | undefined;
     await this.progress(topic, ({ stored, unsettled, unsent }) => {

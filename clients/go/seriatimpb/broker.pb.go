@@ -2123,117 +2123,6 @@ func (x *OrderedProduceRequest) GetMessages() []*Message {
 	return nil
 }
 
-// Sets, replaces or cancels a named timer of a group. When a timer is due, the broker appends its
-// message to the group, once. It adds two headers at the end: `seriatim-timer` with the name, and
-// `seriatim-timer-due` with the due time in decimal milliseconds since 1970-01-01 UTC.
-//
-// A group has at most 256 timers with 128 KiB. A partition has at most 1,000,000 with 256 MiB. A
-// change beyond that is refused with TOO_MANY_TIMERS, together with the group's messages and other
-// changes in the request. A wrong change makes the whole request fail with INVALID_TIMER.
-type TimerChange struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// The request must have a message of this group.
-	Group string `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
-	// 1 to 128 bytes of UTF-8.
-	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	// The timer is due this many milliseconds after the leader has accepted it; at most 3,660 days.
-	AfterMs uint64 `protobuf:"varint,3,opt,name=after_ms,json=afterMs,proto3" json:"after_ms,omitempty"`
-	// In place of `after_ms`: the due time, milliseconds since 1970-01-01 UTC, at most 3,660 days
-	// ahead. A timer in the past fires at once. A value below 10^12 looks like seconds, and is
-	// refused.
-	AtMs uint64 `protobuf:"varint,4,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
-	// Removes the timer, if there is one. The change then has no time and no message.
-	Cancel bool `protobuf:"varint,5,opt,name=cancel,proto3" json:"cancel,omitempty"`
-	// The group's messages in this request are only placeholders, and are not stored. They must have
-	// no field but the group, and all changes of the group must agree on this. A placeholder counts
-	// in the producer's sequence, and gets a status with offset 0 and sequence 0.
-	TimersOnly bool `protobuf:"varint,6,opt,name=timers_only,json=timersOnly,proto3" json:"timers_only,omitempty"`
-	// The timer's message, without `message_group`. It has at most 16 KiB (MESSAGE_TOO_LARGE) and 62
-	// headers.
-	Message       *Message `protobuf:"bytes,15,opt,name=message,proto3" json:"message,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *TimerChange) Reset() {
-	*x = TimerChange{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[25]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *TimerChange) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*TimerChange) ProtoMessage() {}
-
-func (x *TimerChange) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[25]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use TimerChange.ProtoReflect.Descriptor instead.
-func (*TimerChange) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{25}
-}
-
-func (x *TimerChange) GetGroup() string {
-	if x != nil {
-		return x.Group
-	}
-	return ""
-}
-
-func (x *TimerChange) GetName() string {
-	if x != nil {
-		return x.Name
-	}
-	return ""
-}
-
-func (x *TimerChange) GetAfterMs() uint64 {
-	if x != nil {
-		return x.AfterMs
-	}
-	return 0
-}
-
-func (x *TimerChange) GetAtMs() uint64 {
-	if x != nil {
-		return x.AtMs
-	}
-	return 0
-}
-
-func (x *TimerChange) GetCancel() bool {
-	if x != nil {
-		return x.Cancel
-	}
-	return false
-}
-
-func (x *TimerChange) GetTimersOnly() bool {
-	if x != nil {
-		return x.TimersOnly
-	}
-	return false
-}
-
-func (x *TimerChange) GetMessage() *Message {
-	if x != nil {
-		return x.Message
-	}
-	return nil
-}
-
 type ListTimersRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Topic string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
@@ -2247,7 +2136,7 @@ type ListTimersRequest struct {
 
 func (x *ListTimersRequest) Reset() {
 	*x = ListTimersRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[26]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2259,7 +2148,7 @@ func (x *ListTimersRequest) String() string {
 func (*ListTimersRequest) ProtoMessage() {}
 
 func (x *ListTimersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[26]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2272,7 +2161,7 @@ func (x *ListTimersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTimersRequest.ProtoReflect.Descriptor instead.
 func (*ListTimersRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{26}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ListTimersRequest) GetTopic() string {
@@ -2309,7 +2198,7 @@ type ListTimersResponse struct {
 
 func (x *ListTimersResponse) Reset() {
 	*x = ListTimersResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[27]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2321,7 +2210,7 @@ func (x *ListTimersResponse) String() string {
 func (*ListTimersResponse) ProtoMessage() {}
 
 func (x *ListTimersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[27]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2334,7 +2223,7 @@ func (x *ListTimersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTimersResponse.ProtoReflect.Descriptor instead.
 func (*ListTimersResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{27}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ListTimersResponse) GetTimers() []*PendingTimer {
@@ -2369,7 +2258,7 @@ type CancelTimerRequest struct {
 
 func (x *CancelTimerRequest) Reset() {
 	*x = CancelTimerRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[28]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2381,7 +2270,7 @@ func (x *CancelTimerRequest) String() string {
 func (*CancelTimerRequest) ProtoMessage() {}
 
 func (x *CancelTimerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[28]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2394,7 +2283,7 @@ func (x *CancelTimerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelTimerRequest.ProtoReflect.Descriptor instead.
 func (*CancelTimerRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{28}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *CancelTimerRequest) GetTopic() string {
@@ -2428,7 +2317,7 @@ type CancelTimerResponse struct {
 
 func (x *CancelTimerResponse) Reset() {
 	*x = CancelTimerResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[29]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2440,7 +2329,7 @@ func (x *CancelTimerResponse) String() string {
 func (*CancelTimerResponse) ProtoMessage() {}
 
 func (x *CancelTimerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[29]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2453,7 +2342,7 @@ func (x *CancelTimerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelTimerResponse.ProtoReflect.Descriptor instead.
 func (*CancelTimerResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{29}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *CancelTimerResponse) GetCancelled() bool {
@@ -2488,7 +2377,7 @@ type OrderedProduceResponse struct {
 
 func (x *OrderedProduceResponse) Reset() {
 	*x = OrderedProduceResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[30]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2500,7 +2389,7 @@ func (x *OrderedProduceResponse) String() string {
 func (*OrderedProduceResponse) ProtoMessage() {}
 
 func (x *OrderedProduceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[30]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2513,7 +2402,7 @@ func (x *OrderedProduceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderedProduceResponse.ProtoReflect.Descriptor instead.
 func (*OrderedProduceResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{30}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *OrderedProduceResponse) GetPartitionResponses() []*PartitionResponse {
@@ -2586,7 +2475,7 @@ type OrderedProduceCall struct {
 
 func (x *OrderedProduceCall) Reset() {
 	*x = OrderedProduceCall{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[31]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2598,7 +2487,7 @@ func (x *OrderedProduceCall) String() string {
 func (*OrderedProduceCall) ProtoMessage() {}
 
 func (x *OrderedProduceCall) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[31]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2611,7 +2500,7 @@ func (x *OrderedProduceCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderedProduceCall.ProtoReflect.Descriptor instead.
 func (*OrderedProduceCall) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{31}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *OrderedProduceCall) GetCall() uint64 {
@@ -2648,7 +2537,7 @@ type OrderedProduceReply struct {
 
 func (x *OrderedProduceReply) Reset() {
 	*x = OrderedProduceReply{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[32]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2660,7 +2549,7 @@ func (x *OrderedProduceReply) String() string {
 func (*OrderedProduceReply) ProtoMessage() {}
 
 func (x *OrderedProduceReply) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[32]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2673,7 +2562,7 @@ func (x *OrderedProduceReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderedProduceReply.ProtoReflect.Descriptor instead.
 func (*OrderedProduceReply) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{32}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *OrderedProduceReply) GetCall() uint64 {
@@ -2717,7 +2606,7 @@ type CallError struct {
 
 func (x *CallError) Reset() {
 	*x = CallError{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[33]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2729,7 +2618,7 @@ func (x *CallError) String() string {
 func (*CallError) ProtoMessage() {}
 
 func (x *CallError) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[33]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2742,7 +2631,7 @@ func (x *CallError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallError.ProtoReflect.Descriptor instead.
 func (*CallError) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{33}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *CallError) GetCode() string {
@@ -2804,7 +2693,7 @@ type PartitionResponse struct {
 
 func (x *PartitionResponse) Reset() {
 	*x = PartitionResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[34]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2816,7 +2705,7 @@ func (x *PartitionResponse) String() string {
 func (*PartitionResponse) ProtoMessage() {}
 
 func (x *PartitionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[34]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2829,7 +2718,7 @@ func (x *PartitionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionResponse.ProtoReflect.Descriptor instead.
 func (*PartitionResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{34}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *PartitionResponse) GetPartition() uint32 {
@@ -2891,7 +2780,7 @@ type PartitionError struct {
 
 func (x *PartitionError) Reset() {
 	*x = PartitionError{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[35]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2903,7 +2792,7 @@ func (x *PartitionError) String() string {
 func (*PartitionError) ProtoMessage() {}
 
 func (x *PartitionError) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[35]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2916,7 +2805,7 @@ func (x *PartitionError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionError.ProtoReflect.Descriptor instead.
 func (*PartitionError) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{35}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *PartitionError) GetPartition() uint32 {
@@ -2981,7 +2870,7 @@ type ProduceRequest struct {
 
 func (x *ProduceRequest) Reset() {
 	*x = ProduceRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[36]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2993,7 +2882,7 @@ func (x *ProduceRequest) String() string {
 func (*ProduceRequest) ProtoMessage() {}
 
 func (x *ProduceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[36]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3006,7 +2895,7 @@ func (x *ProduceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProduceRequest.ProtoReflect.Descriptor instead.
 func (*ProduceRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{36}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ProduceRequest) GetTopic() string {
@@ -3045,7 +2934,7 @@ type ProduceResponse struct {
 
 func (x *ProduceResponse) Reset() {
 	*x = ProduceResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[37]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3057,7 +2946,7 @@ func (x *ProduceResponse) String() string {
 func (*ProduceResponse) ProtoMessage() {}
 
 func (x *ProduceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[37]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3070,7 +2959,7 @@ func (x *ProduceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProduceResponse.ProtoReflect.Descriptor instead.
 func (*ProduceResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{37}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ProduceResponse) GetPartition() uint32 {
@@ -3129,7 +3018,7 @@ type FetchRequest struct {
 
 func (x *FetchRequest) Reset() {
 	*x = FetchRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[38]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3141,7 +3030,7 @@ func (x *FetchRequest) String() string {
 func (*FetchRequest) ProtoMessage() {}
 
 func (x *FetchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[38]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3154,7 +3043,7 @@ func (x *FetchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchRequest.ProtoReflect.Descriptor instead.
 func (*FetchRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{38}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *FetchRequest) GetTopic() string {
@@ -3255,7 +3144,7 @@ type FetchResponse struct {
 
 func (x *FetchResponse) Reset() {
 	*x = FetchResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[39]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3267,7 +3156,7 @@ func (x *FetchResponse) String() string {
 func (*FetchResponse) ProtoMessage() {}
 
 func (x *FetchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[39]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3280,7 +3169,7 @@ func (x *FetchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchResponse.ProtoReflect.Descriptor instead.
 func (*FetchResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{39}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *FetchResponse) GetPartition() uint32 {
@@ -3364,7 +3253,7 @@ type GetRouteRequest struct {
 
 func (x *GetRouteRequest) Reset() {
 	*x = GetRouteRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[40]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3376,7 +3265,7 @@ func (x *GetRouteRequest) String() string {
 func (*GetRouteRequest) ProtoMessage() {}
 
 func (x *GetRouteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[40]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3389,7 +3278,7 @@ func (x *GetRouteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRouteRequest.ProtoReflect.Descriptor instead.
 func (*GetRouteRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{40}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *GetRouteRequest) GetTopic() string {
@@ -3415,7 +3304,7 @@ type GetRouteResponse struct {
 
 func (x *GetRouteResponse) Reset() {
 	*x = GetRouteResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[41]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3427,7 +3316,7 @@ func (x *GetRouteResponse) String() string {
 func (*GetRouteResponse) ProtoMessage() {}
 
 func (x *GetRouteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[41]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3440,7 +3329,7 @@ func (x *GetRouteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRouteResponse.ProtoReflect.Descriptor instead.
 func (*GetRouteResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{41}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *GetRouteResponse) GetRoute() *Route {
@@ -3476,7 +3365,7 @@ type Route struct {
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[42]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3488,7 +3377,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[42]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3501,7 +3390,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{42}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Route) GetTopic() string {
@@ -3590,7 +3479,7 @@ type ListRoutesRequest struct {
 
 func (x *ListRoutesRequest) Reset() {
 	*x = ListRoutesRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[43]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3602,7 +3491,7 @@ func (x *ListRoutesRequest) String() string {
 func (*ListRoutesRequest) ProtoMessage() {}
 
 func (x *ListRoutesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[43]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3615,7 +3504,7 @@ func (x *ListRoutesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRoutesRequest.ProtoReflect.Descriptor instead.
 func (*ListRoutesRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{43}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ListRoutesRequest) GetTopic() string {
@@ -3665,7 +3554,7 @@ type MoveGroupsRequest struct {
 
 func (x *MoveGroupsRequest) Reset() {
 	*x = MoveGroupsRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[44]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3677,7 +3566,7 @@ func (x *MoveGroupsRequest) String() string {
 func (*MoveGroupsRequest) ProtoMessage() {}
 
 func (x *MoveGroupsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[44]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3690,7 +3579,7 @@ func (x *MoveGroupsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveGroupsRequest.ProtoReflect.Descriptor instead.
 func (*MoveGroupsRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{44}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *MoveGroupsRequest) GetTopic() string {
@@ -3727,7 +3616,7 @@ type PinGroupRequest struct {
 
 func (x *PinGroupRequest) Reset() {
 	*x = PinGroupRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[45]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3739,7 +3628,7 @@ func (x *PinGroupRequest) String() string {
 func (*PinGroupRequest) ProtoMessage() {}
 
 func (x *PinGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[45]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3752,7 +3641,7 @@ func (x *PinGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PinGroupRequest.ProtoReflect.Descriptor instead.
 func (*PinGroupRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{45}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *PinGroupRequest) GetTopic() string {
@@ -3791,7 +3680,7 @@ type PinGroupResponse struct {
 
 func (x *PinGroupResponse) Reset() {
 	*x = PinGroupResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[46]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3803,7 +3692,7 @@ func (x *PinGroupResponse) String() string {
 func (*PinGroupResponse) ProtoMessage() {}
 
 func (x *PinGroupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[46]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3816,7 +3705,7 @@ func (x *PinGroupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PinGroupResponse.ProtoReflect.Descriptor instead.
 func (*PinGroupResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{46}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{45}
 }
 
 type MoveGroupsResponse struct {
@@ -3830,7 +3719,7 @@ type MoveGroupsResponse struct {
 
 func (x *MoveGroupsResponse) Reset() {
 	*x = MoveGroupsResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[47]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3842,7 +3731,7 @@ func (x *MoveGroupsResponse) String() string {
 func (*MoveGroupsResponse) ProtoMessage() {}
 
 func (x *MoveGroupsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[47]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3855,7 +3744,7 @@ func (x *MoveGroupsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveGroupsResponse.ProtoReflect.Descriptor instead.
 func (*MoveGroupsResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{47}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *MoveGroupsResponse) GetMovedGroups() uint32 {
@@ -3876,7 +3765,7 @@ type DescribeTrafficRequest struct {
 
 func (x *DescribeTrafficRequest) Reset() {
 	*x = DescribeTrafficRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[48]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3888,7 +3777,7 @@ func (x *DescribeTrafficRequest) String() string {
 func (*DescribeTrafficRequest) ProtoMessage() {}
 
 func (x *DescribeTrafficRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[48]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3901,7 +3790,7 @@ func (x *DescribeTrafficRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeTrafficRequest.ProtoReflect.Descriptor instead.
 func (*DescribeTrafficRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{48}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *DescribeTrafficRequest) GetTopic() string {
@@ -3933,7 +3822,7 @@ type DescribeTrafficResponse struct {
 
 func (x *DescribeTrafficResponse) Reset() {
 	*x = DescribeTrafficResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[49]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3945,7 +3834,7 @@ func (x *DescribeTrafficResponse) String() string {
 func (*DescribeTrafficResponse) ProtoMessage() {}
 
 func (x *DescribeTrafficResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[49]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3958,7 +3847,7 @@ func (x *DescribeTrafficResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeTrafficResponse.ProtoReflect.Descriptor instead.
 func (*DescribeTrafficResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{49}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *DescribeTrafficResponse) GetPartitions() []*PartitionTraffic {
@@ -3999,7 +3888,7 @@ type PartitionTraffic struct {
 
 func (x *PartitionTraffic) Reset() {
 	*x = PartitionTraffic{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[50]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4011,7 +3900,7 @@ func (x *PartitionTraffic) String() string {
 func (*PartitionTraffic) ProtoMessage() {}
 
 func (x *PartitionTraffic) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[50]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4024,7 +3913,7 @@ func (x *PartitionTraffic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionTraffic.ProtoReflect.Descriptor instead.
 func (*PartitionTraffic) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{50}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *PartitionTraffic) GetPartition() uint32 {
@@ -4074,7 +3963,7 @@ type GroupTraffic struct {
 
 func (x *GroupTraffic) Reset() {
 	*x = GroupTraffic{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[51]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4086,7 +3975,7 @@ func (x *GroupTraffic) String() string {
 func (*GroupTraffic) ProtoMessage() {}
 
 func (x *GroupTraffic) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[51]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4099,7 +3988,7 @@ func (x *GroupTraffic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupTraffic.ProtoReflect.Descriptor instead.
 func (*GroupTraffic) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{51}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *GroupTraffic) GetGroup() string {
@@ -4141,7 +4030,7 @@ type PlannedMove struct {
 
 func (x *PlannedMove) Reset() {
 	*x = PlannedMove{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[52]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4153,7 +4042,7 @@ func (x *PlannedMove) String() string {
 func (*PlannedMove) ProtoMessage() {}
 
 func (x *PlannedMove) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[52]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4166,7 +4055,7 @@ func (x *PlannedMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlannedMove.ProtoReflect.Descriptor instead.
 func (*PlannedMove) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{52}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *PlannedMove) GetGroup() string {
@@ -4198,7 +4087,7 @@ type ListOperationsRequest struct {
 
 func (x *ListOperationsRequest) Reset() {
 	*x = ListOperationsRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[53]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4210,7 +4099,7 @@ func (x *ListOperationsRequest) String() string {
 func (*ListOperationsRequest) ProtoMessage() {}
 
 func (x *ListOperationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[53]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4223,7 +4112,7 @@ func (x *ListOperationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOperationsRequest.ProtoReflect.Descriptor instead.
 func (*ListOperationsRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{53}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{52}
 }
 
 type ListOperationsResponse struct {
@@ -4236,7 +4125,7 @@ type ListOperationsResponse struct {
 
 func (x *ListOperationsResponse) Reset() {
 	*x = ListOperationsResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[54]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4248,7 +4137,7 @@ func (x *ListOperationsResponse) String() string {
 func (*ListOperationsResponse) ProtoMessage() {}
 
 func (x *ListOperationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[54]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4261,7 +4150,7 @@ func (x *ListOperationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOperationsResponse.ProtoReflect.Descriptor instead.
 func (*ListOperationsResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{54}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ListOperationsResponse) GetOperations() []*OperationInfo {
@@ -4293,7 +4182,7 @@ type OperationInfo struct {
 
 func (x *OperationInfo) Reset() {
 	*x = OperationInfo{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[55]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4305,7 +4194,7 @@ func (x *OperationInfo) String() string {
 func (*OperationInfo) ProtoMessage() {}
 
 func (x *OperationInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[55]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4318,7 +4207,7 @@ func (x *OperationInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OperationInfo.ProtoReflect.Descriptor instead.
 func (*OperationInfo) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{55}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *OperationInfo) GetId() uint64 {
@@ -4387,7 +4276,7 @@ type ListRoutesResponse struct {
 
 func (x *ListRoutesResponse) Reset() {
 	*x = ListRoutesResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[56]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4399,7 +4288,7 @@ func (x *ListRoutesResponse) String() string {
 func (*ListRoutesResponse) ProtoMessage() {}
 
 func (x *ListRoutesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[56]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4412,7 +4301,7 @@ func (x *ListRoutesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRoutesResponse.ProtoReflect.Descriptor instead.
 func (*ListRoutesResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{56}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ListRoutesResponse) GetRoutes() []*Route {
@@ -4571,16 +4460,7 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\rrun_sequences\x18\x05 \x03(\x04R\frunSequences\x124\n" +
 	"\x16run_expected_sequences\x18\x06 \x03(\x04R\x14runExpectedSequences\x120\n" +
 	"\x06timers\x18\a \x03(\v2\x18.seriatim.v1.TimerChangeR\x06timers\x120\n" +
-	"\bmessages\x18\x0f \x03(\v2\x14.seriatim.v1.MessageR\bmessages\"\xd0\x01\n" +
-	"\vTimerChange\x12\x14\n" +
-	"\x05group\x18\x01 \x01(\tR\x05group\x12\x12\n" +
-	"\x04name\x18\x02 \x01(\tR\x04name\x12\x19\n" +
-	"\bafter_ms\x18\x03 \x01(\x04R\aafterMs\x12\x13\n" +
-	"\x05at_ms\x18\x04 \x01(\x04R\x04atMs\x12\x16\n" +
-	"\x06cancel\x18\x05 \x01(\bR\x06cancel\x12\x1f\n" +
-	"\vtimers_only\x18\x06 \x01(\bR\n" +
-	"timersOnly\x12.\n" +
-	"\amessage\x18\x0f \x01(\v2\x14.seriatim.v1.MessageR\amessage\"U\n" +
+	"\bmessages\x18\x0f \x03(\v2\x14.seriatim.v1.MessageR\bmessages\"U\n" +
 	"\x11ListTimersRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x12\x14\n" +
@@ -4867,7 +4747,7 @@ func file_seriatim_v1_broker_proto_rawDescGZIP() []byte {
 }
 
 var file_seriatim_v1_broker_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_seriatim_v1_broker_proto_msgTypes = make([]protoimpl.MessageInfo, 57)
+var file_seriatim_v1_broker_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
 var file_seriatim_v1_broker_proto_goTypes = []any{
 	(RequestType)(0),                // 0: seriatim.v1.RequestType
 	(MessageStatus)(0),              // 1: seriatim.v1.MessageStatus
@@ -4897,38 +4777,38 @@ var file_seriatim_v1_broker_proto_goTypes = []any{
 	(*OpenWriterRequest)(nil),       // 25: seriatim.v1.OpenWriterRequest
 	(*OpenWriterResponse)(nil),      // 26: seriatim.v1.OpenWriterResponse
 	(*OrderedProduceRequest)(nil),   // 27: seriatim.v1.OrderedProduceRequest
-	(*TimerChange)(nil),             // 28: seriatim.v1.TimerChange
-	(*ListTimersRequest)(nil),       // 29: seriatim.v1.ListTimersRequest
-	(*ListTimersResponse)(nil),      // 30: seriatim.v1.ListTimersResponse
-	(*CancelTimerRequest)(nil),      // 31: seriatim.v1.CancelTimerRequest
-	(*CancelTimerResponse)(nil),     // 32: seriatim.v1.CancelTimerResponse
-	(*OrderedProduceResponse)(nil),  // 33: seriatim.v1.OrderedProduceResponse
-	(*OrderedProduceCall)(nil),      // 34: seriatim.v1.OrderedProduceCall
-	(*OrderedProduceReply)(nil),     // 35: seriatim.v1.OrderedProduceReply
-	(*CallError)(nil),               // 36: seriatim.v1.CallError
-	(*PartitionResponse)(nil),       // 37: seriatim.v1.PartitionResponse
-	(*PartitionError)(nil),          // 38: seriatim.v1.PartitionError
-	(*ProduceRequest)(nil),          // 39: seriatim.v1.ProduceRequest
-	(*ProduceResponse)(nil),         // 40: seriatim.v1.ProduceResponse
-	(*FetchRequest)(nil),            // 41: seriatim.v1.FetchRequest
-	(*FetchResponse)(nil),           // 42: seriatim.v1.FetchResponse
-	(*GetRouteRequest)(nil),         // 43: seriatim.v1.GetRouteRequest
-	(*GetRouteResponse)(nil),        // 44: seriatim.v1.GetRouteResponse
-	(*Route)(nil),                   // 45: seriatim.v1.Route
-	(*ListRoutesRequest)(nil),       // 46: seriatim.v1.ListRoutesRequest
-	(*MoveGroupsRequest)(nil),       // 47: seriatim.v1.MoveGroupsRequest
-	(*PinGroupRequest)(nil),         // 48: seriatim.v1.PinGroupRequest
-	(*PinGroupResponse)(nil),        // 49: seriatim.v1.PinGroupResponse
-	(*MoveGroupsResponse)(nil),      // 50: seriatim.v1.MoveGroupsResponse
-	(*DescribeTrafficRequest)(nil),  // 51: seriatim.v1.DescribeTrafficRequest
-	(*DescribeTrafficResponse)(nil), // 52: seriatim.v1.DescribeTrafficResponse
-	(*PartitionTraffic)(nil),        // 53: seriatim.v1.PartitionTraffic
-	(*GroupTraffic)(nil),            // 54: seriatim.v1.GroupTraffic
-	(*PlannedMove)(nil),             // 55: seriatim.v1.PlannedMove
-	(*ListOperationsRequest)(nil),   // 56: seriatim.v1.ListOperationsRequest
-	(*ListOperationsResponse)(nil),  // 57: seriatim.v1.ListOperationsResponse
-	(*OperationInfo)(nil),           // 58: seriatim.v1.OperationInfo
-	(*ListRoutesResponse)(nil),      // 59: seriatim.v1.ListRoutesResponse
+	(*ListTimersRequest)(nil),       // 28: seriatim.v1.ListTimersRequest
+	(*ListTimersResponse)(nil),      // 29: seriatim.v1.ListTimersResponse
+	(*CancelTimerRequest)(nil),      // 30: seriatim.v1.CancelTimerRequest
+	(*CancelTimerResponse)(nil),     // 31: seriatim.v1.CancelTimerResponse
+	(*OrderedProduceResponse)(nil),  // 32: seriatim.v1.OrderedProduceResponse
+	(*OrderedProduceCall)(nil),      // 33: seriatim.v1.OrderedProduceCall
+	(*OrderedProduceReply)(nil),     // 34: seriatim.v1.OrderedProduceReply
+	(*CallError)(nil),               // 35: seriatim.v1.CallError
+	(*PartitionResponse)(nil),       // 36: seriatim.v1.PartitionResponse
+	(*PartitionError)(nil),          // 37: seriatim.v1.PartitionError
+	(*ProduceRequest)(nil),          // 38: seriatim.v1.ProduceRequest
+	(*ProduceResponse)(nil),         // 39: seriatim.v1.ProduceResponse
+	(*FetchRequest)(nil),            // 40: seriatim.v1.FetchRequest
+	(*FetchResponse)(nil),           // 41: seriatim.v1.FetchResponse
+	(*GetRouteRequest)(nil),         // 42: seriatim.v1.GetRouteRequest
+	(*GetRouteResponse)(nil),        // 43: seriatim.v1.GetRouteResponse
+	(*Route)(nil),                   // 44: seriatim.v1.Route
+	(*ListRoutesRequest)(nil),       // 45: seriatim.v1.ListRoutesRequest
+	(*MoveGroupsRequest)(nil),       // 46: seriatim.v1.MoveGroupsRequest
+	(*PinGroupRequest)(nil),         // 47: seriatim.v1.PinGroupRequest
+	(*PinGroupResponse)(nil),        // 48: seriatim.v1.PinGroupResponse
+	(*MoveGroupsResponse)(nil),      // 49: seriatim.v1.MoveGroupsResponse
+	(*DescribeTrafficRequest)(nil),  // 50: seriatim.v1.DescribeTrafficRequest
+	(*DescribeTrafficResponse)(nil), // 51: seriatim.v1.DescribeTrafficResponse
+	(*PartitionTraffic)(nil),        // 52: seriatim.v1.PartitionTraffic
+	(*GroupTraffic)(nil),            // 53: seriatim.v1.GroupTraffic
+	(*PlannedMove)(nil),             // 54: seriatim.v1.PlannedMove
+	(*ListOperationsRequest)(nil),   // 55: seriatim.v1.ListOperationsRequest
+	(*ListOperationsResponse)(nil),  // 56: seriatim.v1.ListOperationsResponse
+	(*OperationInfo)(nil),           // 57: seriatim.v1.OperationInfo
+	(*ListRoutesResponse)(nil),      // 58: seriatim.v1.ListRoutesResponse
+	(*TimerChange)(nil),             // 59: seriatim.v1.TimerChange
 	(*Message)(nil),                 // 60: seriatim.v1.Message
 	(*PendingTimer)(nil),            // 61: seriatim.v1.PendingTimer
 }
@@ -4943,73 +4823,72 @@ var file_seriatim_v1_broker_proto_depIdxs = []int32{
 	9,  // 7: seriatim.v1.DescribeTopicResponse.partitions:type_name -> seriatim.v1.PartitionInfo
 	18, // 8: seriatim.v1.AlterTopicRequest.settings:type_name -> seriatim.v1.TopicSetting
 	13, // 9: seriatim.v1.AlterTopicResponse.topic:type_name -> seriatim.v1.TopicInfo
-	38, // 10: seriatim.v1.OpenWriterResponse.partition_errors:type_name -> seriatim.v1.PartitionError
-	28, // 11: seriatim.v1.OrderedProduceRequest.timers:type_name -> seriatim.v1.TimerChange
+	37, // 10: seriatim.v1.OpenWriterResponse.partition_errors:type_name -> seriatim.v1.PartitionError
+	59, // 11: seriatim.v1.OrderedProduceRequest.timers:type_name -> seriatim.v1.TimerChange
 	60, // 12: seriatim.v1.OrderedProduceRequest.messages:type_name -> seriatim.v1.Message
-	60, // 13: seriatim.v1.TimerChange.message:type_name -> seriatim.v1.Message
-	61, // 14: seriatim.v1.ListTimersResponse.timers:type_name -> seriatim.v1.PendingTimer
-	37, // 15: seriatim.v1.OrderedProduceResponse.partition_responses:type_name -> seriatim.v1.PartitionResponse
-	38, // 16: seriatim.v1.OrderedProduceResponse.partition_errors:type_name -> seriatim.v1.PartitionError
-	1,  // 17: seriatim.v1.OrderedProduceResponse.statuses:type_name -> seriatim.v1.MessageStatus
-	27, // 18: seriatim.v1.OrderedProduceCall.request:type_name -> seriatim.v1.OrderedProduceRequest
-	33, // 19: seriatim.v1.OrderedProduceReply.response:type_name -> seriatim.v1.OrderedProduceResponse
-	36, // 20: seriatim.v1.OrderedProduceReply.error:type_name -> seriatim.v1.CallError
-	60, // 21: seriatim.v1.ProduceRequest.messages:type_name -> seriatim.v1.Message
-	2,  // 22: seriatim.v1.FetchRequest.from:type_name -> seriatim.v1.FetchFrom
-	60, // 23: seriatim.v1.FetchResponse.messages:type_name -> seriatim.v1.Message
-	45, // 24: seriatim.v1.GetRouteResponse.route:type_name -> seriatim.v1.Route
-	53, // 25: seriatim.v1.DescribeTrafficResponse.partitions:type_name -> seriatim.v1.PartitionTraffic
-	54, // 26: seriatim.v1.DescribeTrafficResponse.groups:type_name -> seriatim.v1.GroupTraffic
-	55, // 27: seriatim.v1.DescribeTrafficResponse.moves:type_name -> seriatim.v1.PlannedMove
-	58, // 28: seriatim.v1.ListOperationsResponse.operations:type_name -> seriatim.v1.OperationInfo
-	45, // 29: seriatim.v1.ListRoutesResponse.routes:type_name -> seriatim.v1.Route
-	3,  // 30: seriatim.v1.Broker.GetCapabilities:input_type -> seriatim.v1.GetCapabilitiesRequest
-	5,  // 31: seriatim.v1.Broker.DescribeCluster:input_type -> seriatim.v1.DescribeClusterRequest
-	11, // 32: seriatim.v1.Broker.CreateTopic:input_type -> seriatim.v1.CreateTopicRequest
-	14, // 33: seriatim.v1.Broker.ListTopics:input_type -> seriatim.v1.ListTopicsRequest
-	16, // 34: seriatim.v1.Broker.DescribeTopic:input_type -> seriatim.v1.DescribeTopicRequest
-	19, // 35: seriatim.v1.Broker.AlterTopic:input_type -> seriatim.v1.AlterTopicRequest
-	21, // 36: seriatim.v1.Broker.DeleteTopic:input_type -> seriatim.v1.DeleteTopicRequest
-	23, // 37: seriatim.v1.Broker.InitProducer:input_type -> seriatim.v1.InitProducerRequest
-	25, // 38: seriatim.v1.Broker.OpenWriter:input_type -> seriatim.v1.OpenWriterRequest
-	27, // 39: seriatim.v1.Broker.OrderedProduce:input_type -> seriatim.v1.OrderedProduceRequest
-	34, // 40: seriatim.v1.Broker.OrderedProduceStream:input_type -> seriatim.v1.OrderedProduceCall
-	39, // 41: seriatim.v1.Broker.Produce:input_type -> seriatim.v1.ProduceRequest
-	41, // 42: seriatim.v1.Broker.Fetch:input_type -> seriatim.v1.FetchRequest
-	43, // 43: seriatim.v1.Broker.GetRoute:input_type -> seriatim.v1.GetRouteRequest
-	46, // 44: seriatim.v1.Broker.ListRoutes:input_type -> seriatim.v1.ListRoutesRequest
-	47, // 45: seriatim.v1.Broker.MoveGroups:input_type -> seriatim.v1.MoveGroupsRequest
-	48, // 46: seriatim.v1.Broker.PinGroup:input_type -> seriatim.v1.PinGroupRequest
-	51, // 47: seriatim.v1.Broker.DescribeTraffic:input_type -> seriatim.v1.DescribeTrafficRequest
-	56, // 48: seriatim.v1.Broker.ListOperations:input_type -> seriatim.v1.ListOperationsRequest
-	29, // 49: seriatim.v1.Broker.ListTimers:input_type -> seriatim.v1.ListTimersRequest
-	31, // 50: seriatim.v1.Broker.CancelTimer:input_type -> seriatim.v1.CancelTimerRequest
-	4,  // 51: seriatim.v1.Broker.GetCapabilities:output_type -> seriatim.v1.GetCapabilitiesResponse
-	6,  // 52: seriatim.v1.Broker.DescribeCluster:output_type -> seriatim.v1.DescribeClusterResponse
-	12, // 53: seriatim.v1.Broker.CreateTopic:output_type -> seriatim.v1.CreateTopicResponse
-	15, // 54: seriatim.v1.Broker.ListTopics:output_type -> seriatim.v1.ListTopicsResponse
-	17, // 55: seriatim.v1.Broker.DescribeTopic:output_type -> seriatim.v1.DescribeTopicResponse
-	20, // 56: seriatim.v1.Broker.AlterTopic:output_type -> seriatim.v1.AlterTopicResponse
-	22, // 57: seriatim.v1.Broker.DeleteTopic:output_type -> seriatim.v1.DeleteTopicResponse
-	24, // 58: seriatim.v1.Broker.InitProducer:output_type -> seriatim.v1.InitProducerResponse
-	26, // 59: seriatim.v1.Broker.OpenWriter:output_type -> seriatim.v1.OpenWriterResponse
-	33, // 60: seriatim.v1.Broker.OrderedProduce:output_type -> seriatim.v1.OrderedProduceResponse
-	35, // 61: seriatim.v1.Broker.OrderedProduceStream:output_type -> seriatim.v1.OrderedProduceReply
-	40, // 62: seriatim.v1.Broker.Produce:output_type -> seriatim.v1.ProduceResponse
-	42, // 63: seriatim.v1.Broker.Fetch:output_type -> seriatim.v1.FetchResponse
-	44, // 64: seriatim.v1.Broker.GetRoute:output_type -> seriatim.v1.GetRouteResponse
-	59, // 65: seriatim.v1.Broker.ListRoutes:output_type -> seriatim.v1.ListRoutesResponse
-	50, // 66: seriatim.v1.Broker.MoveGroups:output_type -> seriatim.v1.MoveGroupsResponse
-	49, // 67: seriatim.v1.Broker.PinGroup:output_type -> seriatim.v1.PinGroupResponse
-	52, // 68: seriatim.v1.Broker.DescribeTraffic:output_type -> seriatim.v1.DescribeTrafficResponse
-	57, // 69: seriatim.v1.Broker.ListOperations:output_type -> seriatim.v1.ListOperationsResponse
-	30, // 70: seriatim.v1.Broker.ListTimers:output_type -> seriatim.v1.ListTimersResponse
-	32, // 71: seriatim.v1.Broker.CancelTimer:output_type -> seriatim.v1.CancelTimerResponse
-	51, // [51:72] is the sub-list for method output_type
-	30, // [30:51] is the sub-list for method input_type
-	30, // [30:30] is the sub-list for extension type_name
-	30, // [30:30] is the sub-list for extension extendee
-	0,  // [0:30] is the sub-list for field type_name
+	61, // 13: seriatim.v1.ListTimersResponse.timers:type_name -> seriatim.v1.PendingTimer
+	36, // 14: seriatim.v1.OrderedProduceResponse.partition_responses:type_name -> seriatim.v1.PartitionResponse
+	37, // 15: seriatim.v1.OrderedProduceResponse.partition_errors:type_name -> seriatim.v1.PartitionError
+	1,  // 16: seriatim.v1.OrderedProduceResponse.statuses:type_name -> seriatim.v1.MessageStatus
+	27, // 17: seriatim.v1.OrderedProduceCall.request:type_name -> seriatim.v1.OrderedProduceRequest
+	32, // 18: seriatim.v1.OrderedProduceReply.response:type_name -> seriatim.v1.OrderedProduceResponse
+	35, // 19: seriatim.v1.OrderedProduceReply.error:type_name -> seriatim.v1.CallError
+	60, // 20: seriatim.v1.ProduceRequest.messages:type_name -> seriatim.v1.Message
+	2,  // 21: seriatim.v1.FetchRequest.from:type_name -> seriatim.v1.FetchFrom
+	60, // 22: seriatim.v1.FetchResponse.messages:type_name -> seriatim.v1.Message
+	44, // 23: seriatim.v1.GetRouteResponse.route:type_name -> seriatim.v1.Route
+	52, // 24: seriatim.v1.DescribeTrafficResponse.partitions:type_name -> seriatim.v1.PartitionTraffic
+	53, // 25: seriatim.v1.DescribeTrafficResponse.groups:type_name -> seriatim.v1.GroupTraffic
+	54, // 26: seriatim.v1.DescribeTrafficResponse.moves:type_name -> seriatim.v1.PlannedMove
+	57, // 27: seriatim.v1.ListOperationsResponse.operations:type_name -> seriatim.v1.OperationInfo
+	44, // 28: seriatim.v1.ListRoutesResponse.routes:type_name -> seriatim.v1.Route
+	3,  // 29: seriatim.v1.Broker.GetCapabilities:input_type -> seriatim.v1.GetCapabilitiesRequest
+	5,  // 30: seriatim.v1.Broker.DescribeCluster:input_type -> seriatim.v1.DescribeClusterRequest
+	11, // 31: seriatim.v1.Broker.CreateTopic:input_type -> seriatim.v1.CreateTopicRequest
+	14, // 32: seriatim.v1.Broker.ListTopics:input_type -> seriatim.v1.ListTopicsRequest
+	16, // 33: seriatim.v1.Broker.DescribeTopic:input_type -> seriatim.v1.DescribeTopicRequest
+	19, // 34: seriatim.v1.Broker.AlterTopic:input_type -> seriatim.v1.AlterTopicRequest
+	21, // 35: seriatim.v1.Broker.DeleteTopic:input_type -> seriatim.v1.DeleteTopicRequest
+	23, // 36: seriatim.v1.Broker.InitProducer:input_type -> seriatim.v1.InitProducerRequest
+	25, // 37: seriatim.v1.Broker.OpenWriter:input_type -> seriatim.v1.OpenWriterRequest
+	27, // 38: seriatim.v1.Broker.OrderedProduce:input_type -> seriatim.v1.OrderedProduceRequest
+	33, // 39: seriatim.v1.Broker.OrderedProduceStream:input_type -> seriatim.v1.OrderedProduceCall
+	38, // 40: seriatim.v1.Broker.Produce:input_type -> seriatim.v1.ProduceRequest
+	40, // 41: seriatim.v1.Broker.Fetch:input_type -> seriatim.v1.FetchRequest
+	42, // 42: seriatim.v1.Broker.GetRoute:input_type -> seriatim.v1.GetRouteRequest
+	45, // 43: seriatim.v1.Broker.ListRoutes:input_type -> seriatim.v1.ListRoutesRequest
+	46, // 44: seriatim.v1.Broker.MoveGroups:input_type -> seriatim.v1.MoveGroupsRequest
+	47, // 45: seriatim.v1.Broker.PinGroup:input_type -> seriatim.v1.PinGroupRequest
+	50, // 46: seriatim.v1.Broker.DescribeTraffic:input_type -> seriatim.v1.DescribeTrafficRequest
+	55, // 47: seriatim.v1.Broker.ListOperations:input_type -> seriatim.v1.ListOperationsRequest
+	28, // 48: seriatim.v1.Broker.ListTimers:input_type -> seriatim.v1.ListTimersRequest
+	30, // 49: seriatim.v1.Broker.CancelTimer:input_type -> seriatim.v1.CancelTimerRequest
+	4,  // 50: seriatim.v1.Broker.GetCapabilities:output_type -> seriatim.v1.GetCapabilitiesResponse
+	6,  // 51: seriatim.v1.Broker.DescribeCluster:output_type -> seriatim.v1.DescribeClusterResponse
+	12, // 52: seriatim.v1.Broker.CreateTopic:output_type -> seriatim.v1.CreateTopicResponse
+	15, // 53: seriatim.v1.Broker.ListTopics:output_type -> seriatim.v1.ListTopicsResponse
+	17, // 54: seriatim.v1.Broker.DescribeTopic:output_type -> seriatim.v1.DescribeTopicResponse
+	20, // 55: seriatim.v1.Broker.AlterTopic:output_type -> seriatim.v1.AlterTopicResponse
+	22, // 56: seriatim.v1.Broker.DeleteTopic:output_type -> seriatim.v1.DeleteTopicResponse
+	24, // 57: seriatim.v1.Broker.InitProducer:output_type -> seriatim.v1.InitProducerResponse
+	26, // 58: seriatim.v1.Broker.OpenWriter:output_type -> seriatim.v1.OpenWriterResponse
+	32, // 59: seriatim.v1.Broker.OrderedProduce:output_type -> seriatim.v1.OrderedProduceResponse
+	34, // 60: seriatim.v1.Broker.OrderedProduceStream:output_type -> seriatim.v1.OrderedProduceReply
+	39, // 61: seriatim.v1.Broker.Produce:output_type -> seriatim.v1.ProduceResponse
+	41, // 62: seriatim.v1.Broker.Fetch:output_type -> seriatim.v1.FetchResponse
+	43, // 63: seriatim.v1.Broker.GetRoute:output_type -> seriatim.v1.GetRouteResponse
+	58, // 64: seriatim.v1.Broker.ListRoutes:output_type -> seriatim.v1.ListRoutesResponse
+	49, // 65: seriatim.v1.Broker.MoveGroups:output_type -> seriatim.v1.MoveGroupsResponse
+	48, // 66: seriatim.v1.Broker.PinGroup:output_type -> seriatim.v1.PinGroupResponse
+	51, // 67: seriatim.v1.Broker.DescribeTraffic:output_type -> seriatim.v1.DescribeTrafficResponse
+	56, // 68: seriatim.v1.Broker.ListOperations:output_type -> seriatim.v1.ListOperationsResponse
+	29, // 69: seriatim.v1.Broker.ListTimers:output_type -> seriatim.v1.ListTimersResponse
+	31, // 70: seriatim.v1.Broker.CancelTimer:output_type -> seriatim.v1.CancelTimerResponse
+	50, // [50:71] is the sub-list for method output_type
+	29, // [29:50] is the sub-list for method input_type
+	29, // [29:29] is the sub-list for extension type_name
+	29, // [29:29] is the sub-list for extension extendee
+	0,  // [0:29] is the sub-list for field type_name
 }
 
 func init() { file_seriatim_v1_broker_proto_init() }
@@ -5024,7 +4903,7 @@ func file_seriatim_v1_broker_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_seriatim_v1_broker_proto_rawDesc), len(file_seriatim_v1_broker_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   57,
+			NumMessages:   56,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -88,6 +88,7 @@ type BrokerClient interface {
 	AlterTopic(ctx context.Context, in *AlterTopicRequest, opts ...grpc.CallOption) (*AlterTopicResponse, error)
 	// Deletes a topic with its messages and routes; its name may be used again. NOT_FOUND:
 	// UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED with outcome unknown.
+	// INVALID_ARGUMENT: INVALID_REQUEST (a subscription of another topic has it in `emits_to`).
 	DeleteTopic(ctx context.Context, in *DeleteTopicRequest, opts ...grpc.CallOption) (*DeleteTopicResponse, error)
 	// Gives a new producer id. An idempotent producer needs one: see OrderedProduceRequest.
 	// UNAVAILABLE: NO_META_LEADER, NOT_COMMITTED. A repeated call only uses up another id.
@@ -449,6 +450,7 @@ type BrokerServer interface {
 	AlterTopic(context.Context, *AlterTopicRequest) (*AlterTopicResponse, error)
 	// Deletes a topic with its messages and routes; its name may be used again. NOT_FOUND:
 	// UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED with outcome unknown.
+	// INVALID_ARGUMENT: INVALID_REQUEST (a subscription of another topic has it in `emits_to`).
 	DeleteTopic(context.Context, *DeleteTopicRequest) (*DeleteTopicResponse, error)
 	// Gives a new producer id. An idempotent producer needs one: see OrderedProduceRequest.
 	// UNAVAILABLE: NO_META_LEADER, NOT_COMMITTED. A repeated call only uses up another id.

@@ -241,6 +241,248 @@ func (x *PendingTimer) GetMessageBytes() uint32 {
 	return 0
 }
 
+// Sets, replaces or cancels a named timer of a group. When a timer is due, the broker appends its
+// message to the group, once. It adds two headers at the end: `seriatim-timer` with the name, and
+// `seriatim-timer-due` with the due time in decimal milliseconds since 1970-01-01 UTC.
+//
+// A group has at most 256 timers with 128 KiB. A partition has at most 1,000,000 with 256 MiB. A
+// change beyond that is refused with TOO_MANY_TIMERS, together with the group's messages and other
+// changes in the request. A wrong change makes the whole request fail with INVALID_TIMER.
+type TimerChange struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The request must have a message of this group.
+	Group string `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
+	// 1 to 128 bytes of UTF-8.
+	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// The timer is due this many milliseconds after the leader has accepted it; at most 3,660 days.
+	AfterMs uint64 `protobuf:"varint,3,opt,name=after_ms,json=afterMs,proto3" json:"after_ms,omitempty"`
+	// In place of `after_ms`: the due time, milliseconds since 1970-01-01 UTC, at most 3,660 days
+	// ahead. A timer in the past fires at once. A value below 10^12 looks like seconds, and is
+	// refused.
+	AtMs uint64 `protobuf:"varint,4,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
+	// Removes the timer, if there is one. The change then has no time and no message.
+	Cancel bool `protobuf:"varint,5,opt,name=cancel,proto3" json:"cancel,omitempty"`
+	// The group's messages in this request are only placeholders, and are not stored. They must have
+	// no field but the group, and all changes of the group must agree on this. A placeholder counts
+	// in the producer's sequence, and gets a status with offset 0 and sequence 0.
+	TimersOnly bool `protobuf:"varint,6,opt,name=timers_only,json=timersOnly,proto3" json:"timers_only,omitempty"`
+	// The timer's message, without `message_group`. It has at most 16 KiB (MESSAGE_TOO_LARGE) and 62
+	// headers.
+	Message       *Message `protobuf:"bytes,15,opt,name=message,proto3" json:"message,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TimerChange) Reset() {
+	*x = TimerChange{}
+	mi := &file_seriatim_v1_message_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TimerChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TimerChange) ProtoMessage() {}
+
+func (x *TimerChange) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_message_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TimerChange.ProtoReflect.Descriptor instead.
+func (*TimerChange) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_message_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *TimerChange) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *TimerChange) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *TimerChange) GetAfterMs() uint64 {
+	if x != nil {
+		return x.AfterMs
+	}
+	return 0
+}
+
+func (x *TimerChange) GetAtMs() uint64 {
+	if x != nil {
+		return x.AtMs
+	}
+	return 0
+}
+
+func (x *TimerChange) GetCancel() bool {
+	if x != nil {
+		return x.Cancel
+	}
+	return false
+}
+
+func (x *TimerChange) GetTimersOnly() bool {
+	if x != nil {
+		return x.TimersOnly
+	}
+	return false
+}
+
+func (x *TimerChange) GetMessage() *Message {
+	if x != nil {
+		return x.Message
+	}
+	return nil
+}
+
+// What a handler of a subscription with `steps` does besides acknowledging. The broker records all
+// of it in one commit with the acknowledgement, or none of it. Invalid effects count as a failure
+// of the message. Messages without a group have no state and no timers.
+type Effects struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The group's new state, up to 64 KiB. Empty: the state stays as it is.
+	State []byte `protobuf:"bytes,1,opt,name=state,proto3" json:"state,omitempty"`
+	// Removes the group's state. `state` must be empty then.
+	ClearsState bool `protobuf:"varint,2,opt,name=clears_state,json=clearsState,proto3" json:"clears_state,omitempty"`
+	// The broker stores each of these messages once. Messages from one group to one target group keep
+	// their order. A step has at most 1,024 emits and timer changes, with 2 MiB.
+	Emits []*Emit `protobuf:"bytes,3,rep,name=emits,proto3" json:"emits,omitempty"`
+	// Changes of the own group's timers; `group` and `timers_only` are ignored. The handlers of a
+	// group can have 32 pending timers, each with a message of up to 2 KiB.
+	Timers        []*TimerChange `protobuf:"bytes,4,rep,name=timers,proto3" json:"timers,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Effects) Reset() {
+	*x = Effects{}
+	mi := &file_seriatim_v1_message_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Effects) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Effects) ProtoMessage() {}
+
+func (x *Effects) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_message_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Effects.ProtoReflect.Descriptor instead.
+func (*Effects) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_message_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *Effects) GetState() []byte {
+	if x != nil {
+		return x.State
+	}
+	return nil
+}
+
+func (x *Effects) GetClearsState() bool {
+	if x != nil {
+		return x.ClearsState
+	}
+	return false
+}
+
+func (x *Effects) GetEmits() []*Emit {
+	if x != nil {
+		return x.Emits
+	}
+	return nil
+}
+
+func (x *Effects) GetTimers() []*TimerChange {
+	if x != nil {
+		return x.Timers
+	}
+	return nil
+}
+
+type Emit struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// One of the subscription's `emits_to`.
+	Topic string `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	// It must have a `message_group`.
+	Message       *Message `protobuf:"bytes,15,opt,name=message,proto3" json:"message,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Emit) Reset() {
+	*x = Emit{}
+	mi := &file_seriatim_v1_message_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Emit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Emit) ProtoMessage() {}
+
+func (x *Emit) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_message_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Emit.ProtoReflect.Descriptor instead.
+func (*Emit) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_message_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *Emit) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *Emit) GetMessage() *Message {
+	if x != nil {
+		return x.Message
+	}
+	return nil
+}
+
 var File_seriatim_v1_message_proto protoreflect.FileDescriptor
 
 const file_seriatim_v1_message_proto_rawDesc = "" +
@@ -259,7 +501,24 @@ const file_seriatim_v1_message_proto_rawDesc = "" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x15\n" +
 	"\x06due_ms\x18\x03 \x01(\x04R\x05dueMs\x12#\n" +
-	"\rmessage_bytes\x18\x04 \x01(\rR\fmessageBytesB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3"
+	"\rmessage_bytes\x18\x04 \x01(\rR\fmessageBytes\"\xd0\x01\n" +
+	"\vTimerChange\x12\x14\n" +
+	"\x05group\x18\x01 \x01(\tR\x05group\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x19\n" +
+	"\bafter_ms\x18\x03 \x01(\x04R\aafterMs\x12\x13\n" +
+	"\x05at_ms\x18\x04 \x01(\x04R\x04atMs\x12\x16\n" +
+	"\x06cancel\x18\x05 \x01(\bR\x06cancel\x12\x1f\n" +
+	"\vtimers_only\x18\x06 \x01(\bR\n" +
+	"timersOnly\x12.\n" +
+	"\amessage\x18\x0f \x01(\v2\x14.seriatim.v1.MessageR\amessage\"\x9d\x01\n" +
+	"\aEffects\x12\x14\n" +
+	"\x05state\x18\x01 \x01(\fR\x05state\x12!\n" +
+	"\fclears_state\x18\x02 \x01(\bR\vclearsState\x12'\n" +
+	"\x05emits\x18\x03 \x03(\v2\x11.seriatim.v1.EmitR\x05emits\x120\n" +
+	"\x06timers\x18\x04 \x03(\v2\x18.seriatim.v1.TimerChangeR\x06timers\"L\n" +
+	"\x04Emit\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\tR\x05topic\x12.\n" +
+	"\amessage\x18\x0f \x01(\v2\x14.seriatim.v1.MessageR\amessageB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3"
 
 var (
 	file_seriatim_v1_message_proto_rawDescOnce sync.Once
@@ -273,19 +532,26 @@ func file_seriatim_v1_message_proto_rawDescGZIP() []byte {
 	return file_seriatim_v1_message_proto_rawDescData
 }
 
-var file_seriatim_v1_message_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
+var file_seriatim_v1_message_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
 var file_seriatim_v1_message_proto_goTypes = []any{
 	(*Message)(nil),      // 0: seriatim.v1.Message
 	(*Header)(nil),       // 1: seriatim.v1.Header
 	(*PendingTimer)(nil), // 2: seriatim.v1.PendingTimer
+	(*TimerChange)(nil),  // 3: seriatim.v1.TimerChange
+	(*Effects)(nil),      // 4: seriatim.v1.Effects
+	(*Emit)(nil),         // 5: seriatim.v1.Emit
 }
 var file_seriatim_v1_message_proto_depIdxs = []int32{
 	1, // 0: seriatim.v1.Message.headers:type_name -> seriatim.v1.Header
-	1, // [1:1] is the sub-list for method output_type
-	1, // [1:1] is the sub-list for method input_type
-	1, // [1:1] is the sub-list for extension type_name
-	1, // [1:1] is the sub-list for extension extendee
-	0, // [0:1] is the sub-list for field type_name
+	0, // 1: seriatim.v1.TimerChange.message:type_name -> seriatim.v1.Message
+	5, // 2: seriatim.v1.Effects.emits:type_name -> seriatim.v1.Emit
+	3, // 3: seriatim.v1.Effects.timers:type_name -> seriatim.v1.TimerChange
+	0, // 4: seriatim.v1.Emit.message:type_name -> seriatim.v1.Message
+	5, // [5:5] is the sub-list for method output_type
+	5, // [5:5] is the sub-list for method input_type
+	5, // [5:5] is the sub-list for extension type_name
+	5, // [5:5] is the sub-list for extension extendee
+	0, // [0:5] is the sub-list for field type_name
 }
 
 func init() { file_seriatim_v1_message_proto_init() }
@@ -299,7 +565,7 @@ func file_seriatim_v1_message_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_seriatim_v1_message_proto_rawDesc), len(file_seriatim_v1_message_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   3,
+			NumMessages:   6,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

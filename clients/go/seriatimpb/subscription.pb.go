@@ -411,6 +411,56 @@ func (GroupResolution) EnumDescriptor() ([]byte, []int) {
 	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{5}
 }
 
+// What a rewind or a reset does to the state. A subscription with `steps` needs KEEP or CLEAR.
+type StateChoice int32
+
+const (
+	StateChoice_STATE_CHOICE_UNSPECIFIED StateChoice = 0
+	StateChoice_STATE_CHOICE_KEEP        StateChoice = 1
+	StateChoice_STATE_CHOICE_CLEAR       StateChoice = 2
+)
+
+// Enum value maps for StateChoice.
+var (
+	StateChoice_name = map[int32]string{
+		0: "STATE_CHOICE_UNSPECIFIED",
+		1: "STATE_CHOICE_KEEP",
+		2: "STATE_CHOICE_CLEAR",
+	}
+	StateChoice_value = map[string]int32{
+		"STATE_CHOICE_UNSPECIFIED": 0,
+		"STATE_CHOICE_KEEP":        1,
+		"STATE_CHOICE_CLEAR":       2,
+	}
+)
+
+func (x StateChoice) Enum() *StateChoice {
+	p := new(StateChoice)
+	*p = x
+	return p
+}
+
+func (x StateChoice) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (StateChoice) Descriptor() protoreflect.EnumDescriptor {
+	return file_seriatim_v1_subscription_proto_enumTypes[6].Descriptor()
+}
+
+func (StateChoice) Type() protoreflect.EnumType {
+	return &file_seriatim_v1_subscription_proto_enumTypes[6]
+}
+
+func (x StateChoice) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use StateChoice.Descriptor instead.
+func (StateChoice) EnumDescriptor() ([]byte, []int) {
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{6}
+}
+
 // A request from the consumer. Only the first request of a stream has `open`. The `settle_*` arrays
 // are packed and parallel: one row per settlement. The broker handles the rows in order, and
 // numbers them from 1 over the whole stream. A request with more than 65,536 rows or leases is
@@ -3814,11 +3864,583 @@ func (x *SubscriptionAction) GetWhy() string {
 	return ""
 }
 
+// Belongs to one ACK row of a Consume stream. If the step does not begin at the group's head, or
+// began with another state than the broker has, the lease ends and no failure is counted.
+type Step struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The first message that this step has handled. The row has the last one.
+	FirstSequence uint64 `protobuf:"varint,1,opt,name=first_sequence,json=firstSequence,proto3" json:"first_sequence,omitempty"`
+	// CRC-32 (as in gzip) of the encoded StoredState that the step began with.
+	Checksum uint32 `protobuf:"varint,2,opt,name=checksum,proto3" json:"checksum,omitempty"`
+	// Here `state` is an encoded StoredState, and `clears_state` stands for an empty one.
+	Effects       *Effects `protobuf:"bytes,3,opt,name=effects,proto3" json:"effects,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Step) Reset() {
+	*x = Step{}
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[36]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Step) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Step) ProtoMessage() {}
+
+func (x *Step) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[36]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Step.ProtoReflect.Descriptor instead.
+func (*Step) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{36}
+}
+
+func (x *Step) GetFirstSequence() uint64 {
+	if x != nil {
+		return x.FirstSequence
+	}
+	return 0
+}
+
+func (x *Step) GetChecksum() uint32 {
+	if x != nil {
+		return x.Checksum
+	}
+	return 0
+}
+
+func (x *Step) GetEffects() *Effects {
+	if x != nil {
+		return x.Effects
+	}
+	return nil
+}
+
+// What the broker keeps for one group in a subscription with `steps`.
+//
+// A timer can fire before the step that cancels it is committed. So a consumer gives the message of
+// each timer the header `seriatim-step` with the value `SUBSCRIPTION:SEQUENCE`, and lists the timer
+// here. SEQUENCE is the step's last one. Such a message of its subscription is live if SEQUENCE is
+// at least the listed sequence. Otherwise, or if it is not listed, it is acknowledged unseen.
+type StoredState struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The application's state; empty: none.
+	State []byte `protobuf:"bytes,1,opt,name=state,proto3" json:"state,omitempty"`
+	// At most 256. A timer stays here if its message never completes a step, for example after a
+	// skip. So only timers that are not overdue count for the limit of 32, and a full list drops the
+	// timer that has been due for longest.
+	Timers        []*StoredTimer `protobuf:"bytes,2,rep,name=timers,proto3" json:"timers,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StoredState) Reset() {
+	*x = StoredState{}
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[37]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StoredState) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StoredState) ProtoMessage() {}
+
+func (x *StoredState) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[37]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StoredState.ProtoReflect.Descriptor instead.
+func (*StoredState) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{37}
+}
+
+func (x *StoredState) GetState() []byte {
+	if x != nil {
+		return x.State
+	}
+	return nil
+}
+
+func (x *StoredState) GetTimers() []*StoredTimer {
+	if x != nil {
+		return x.Timers
+	}
+	return nil
+}
+
+type StoredTimer struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// The first sequence of the step that has set it.
+	Sequence uint64 `protobuf:"varint,2,opt,name=sequence,proto3" json:"sequence,omitempty"`
+	// When the consumer expects it to fire, milliseconds since 1970-01-01 UTC.
+	DueMs         uint64 `protobuf:"varint,3,opt,name=due_ms,json=dueMs,proto3" json:"due_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StoredTimer) Reset() {
+	*x = StoredTimer{}
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[38]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StoredTimer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StoredTimer) ProtoMessage() {}
+
+func (x *StoredTimer) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[38]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StoredTimer.ProtoReflect.Descriptor instead.
+func (*StoredTimer) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{38}
+}
+
+func (x *StoredTimer) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *StoredTimer) GetSequence() uint64 {
+	if x != nil {
+		return x.Sequence
+	}
+	return 0
+}
+
+func (x *StoredTimer) GetDueMs() uint64 {
+	if x != nil {
+		return x.DueMs
+	}
+	return 0
+}
+
+// Committed emits or timer changes that their target has not confirmed yet.
+type UnsentMessages struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The target.
+	Topic    string `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	Group    string `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
+	Messages uint64 `protobuf:"varint,3,opt,name=messages,proto3" json:"messages,omitempty"`
+	// Stable name of the error of the last attempt; empty: none has failed.
+	Code          string `protobuf:"bytes,4,opt,name=code,proto3" json:"code,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UnsentMessages) Reset() {
+	*x = UnsentMessages{}
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[39]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UnsentMessages) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UnsentMessages) ProtoMessage() {}
+
+func (x *UnsentMessages) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[39]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UnsentMessages.ProtoReflect.Descriptor instead.
+func (*UnsentMessages) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{39}
+}
+
+func (x *UnsentMessages) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *UnsentMessages) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *UnsentMessages) GetMessages() uint64 {
+	if x != nil {
+		return x.Messages
+	}
+	return 0
+}
+
+func (x *UnsentMessages) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
+// The part of an explanation that only a subscription with `steps` has.
+type GroupSteps struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The committed state; empty: none.
+	State []byte `protobuf:"bytes,1,opt,name=state,proto3" json:"state,omitempty"`
+	// Stable name of the error if the state could not be read.
+	StateCode string `protobuf:"bytes,2,opt,name=state_code,json=stateCode,proto3" json:"state_code,omitempty"`
+	// What this group has sent, by target; at most 100 targets.
+	Unsent []*UnsentMessages `protobuf:"bytes,3,rep,name=unsent,proto3" json:"unsent,omitempty"`
+	// Set while the subscription delivers nothing in this partition, because too many messages are
+	// unsent: the target that has waited longest. If its group is empty, the cause lies in this
+	// partition, for example DISK_FULL.
+	BlockedBy     *UnsentMessages `protobuf:"bytes,4,opt,name=blocked_by,json=blockedBy,proto3" json:"blocked_by,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GroupSteps) Reset() {
+	*x = GroupSteps{}
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[40]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GroupSteps) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GroupSteps) ProtoMessage() {}
+
+func (x *GroupSteps) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[40]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GroupSteps.ProtoReflect.Descriptor instead.
+func (*GroupSteps) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{40}
+}
+
+func (x *GroupSteps) GetState() []byte {
+	if x != nil {
+		return x.State
+	}
+	return nil
+}
+
+func (x *GroupSteps) GetStateCode() string {
+	if x != nil {
+		return x.StateCode
+	}
+	return ""
+}
+
+func (x *GroupSteps) GetUnsent() []*UnsentMessages {
+	if x != nil {
+		return x.Unsent
+	}
+	return nil
+}
+
+func (x *GroupSteps) GetBlockedBy() *UnsentMessages {
+	if x != nil {
+		return x.BlockedBy
+	}
+	return nil
+}
+
+type GetStateRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Topic string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	// The subscription.
+	Name          string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Group         string `protobuf:"bytes,3,opt,name=group,proto3" json:"group,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetStateRequest) Reset() {
+	*x = GetStateRequest{}
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[41]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetStateRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetStateRequest) ProtoMessage() {}
+
+func (x *GetStateRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[41]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetStateRequest.ProtoReflect.Descriptor instead.
+func (*GetStateRequest) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{41}
+}
+
+func (x *GetStateRequest) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *GetStateRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *GetStateRequest) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+type GetStateResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Empty: the group has none.
+	State         []byte `protobuf:"bytes,1,opt,name=state,proto3" json:"state,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetStateResponse) Reset() {
+	*x = GetStateResponse{}
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[42]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetStateResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetStateResponse) ProtoMessage() {}
+
+func (x *GetStateResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[42]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetStateResponse.ProtoReflect.Descriptor instead.
+func (*GetStateResponse) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{42}
+}
+
+func (x *GetStateResponse) GetState() []byte {
+	if x != nil {
+		return x.State
+	}
+	return nil
+}
+
+type SetStateRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Topic string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	// The subscription.
+	Name  string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Group string `protobuf:"bytes,3,opt,name=group,proto3" json:"group,omitempty"`
+	// Up to 64 KiB; empty: none.
+	State []byte `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"`
+	// As in ResolveGroupRequest.
+	HeadSequence  uint64 `protobuf:"varint,5,opt,name=head_sequence,json=headSequence,proto3" json:"head_sequence,omitempty"`
+	Who           string `protobuf:"bytes,6,opt,name=who,proto3" json:"who,omitempty"`
+	Why           string `protobuf:"bytes,7,opt,name=why,proto3" json:"why,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetStateRequest) Reset() {
+	*x = SetStateRequest{}
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[43]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetStateRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetStateRequest) ProtoMessage() {}
+
+func (x *SetStateRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[43]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetStateRequest.ProtoReflect.Descriptor instead.
+func (*SetStateRequest) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{43}
+}
+
+func (x *SetStateRequest) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *SetStateRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *SetStateRequest) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *SetStateRequest) GetState() []byte {
+	if x != nil {
+		return x.State
+	}
+	return nil
+}
+
+func (x *SetStateRequest) GetHeadSequence() uint64 {
+	if x != nil {
+		return x.HeadSequence
+	}
+	return 0
+}
+
+func (x *SetStateRequest) GetWho() string {
+	if x != nil {
+		return x.Who
+	}
+	return ""
+}
+
+func (x *SetStateRequest) GetWhy() string {
+	if x != nil {
+		return x.Why
+	}
+	return ""
+}
+
+type SetStateResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetStateResponse) Reset() {
+	*x = SetStateResponse{}
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[44]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetStateResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetStateResponse) ProtoMessage() {}
+
+func (x *SetStateResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[44]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetStateResponse.ProtoReflect.Descriptor instead.
+func (*SetStateResponse) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{44}
+}
+
 var File_seriatim_v1_subscription_proto protoreflect.FileDescriptor
 
 const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\n" +
-	"\x1eseriatim/v1/subscription.proto\x12\vseriatim.v1\x1a\x19seriatim/v1/message.proto\x1a\x16seriatim/v1/step.proto\"\xac\x06\n" +
+	"\x1eseriatim/v1/subscription.proto\x12\vseriatim.v1\x1a\x19seriatim/v1/message.proto\"\xac\x06\n" +
 	"\x0eConsumeRequest\x12,\n" +
 	"\x04open\x18\x01 \x01(\v2\x18.seriatim.v1.ConsumeOpenR\x04open\x12'\n" +
 	"\x0fcredit_messages\x18\x02 \x01(\rR\x0ecreditMessages\x12!\n" +
@@ -4132,7 +4754,46 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x05group\x18\x03 \x01(\tR\x05group\x12\x1a\n" +
 	"\bsequence\x18\x04 \x01(\x04R\bsequence\x12\x10\n" +
 	"\x03who\x18\x05 \x01(\tR\x03who\x12\x10\n" +
-	"\x03why\x18\x06 \x01(\tR\x03why*\xd1\x01\n" +
+	"\x03why\x18\x06 \x01(\tR\x03why\"y\n" +
+	"\x04Step\x12%\n" +
+	"\x0efirst_sequence\x18\x01 \x01(\x04R\rfirstSequence\x12\x1a\n" +
+	"\bchecksum\x18\x02 \x01(\rR\bchecksum\x12.\n" +
+	"\aeffects\x18\x03 \x01(\v2\x14.seriatim.v1.EffectsR\aeffects\"U\n" +
+	"\vStoredState\x12\x14\n" +
+	"\x05state\x18\x01 \x01(\fR\x05state\x120\n" +
+	"\x06timers\x18\x02 \x03(\v2\x18.seriatim.v1.StoredTimerR\x06timers\"T\n" +
+	"\vStoredTimer\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
+	"\bsequence\x18\x02 \x01(\x04R\bsequence\x12\x15\n" +
+	"\x06due_ms\x18\x03 \x01(\x04R\x05dueMs\"l\n" +
+	"\x0eUnsentMessages\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x14\n" +
+	"\x05group\x18\x02 \x01(\tR\x05group\x12\x1a\n" +
+	"\bmessages\x18\x03 \x01(\x04R\bmessages\x12\x12\n" +
+	"\x04code\x18\x04 \x01(\tR\x04code\"\xb2\x01\n" +
+	"\n" +
+	"GroupSteps\x12\x14\n" +
+	"\x05state\x18\x01 \x01(\fR\x05state\x12\x1d\n" +
+	"\n" +
+	"state_code\x18\x02 \x01(\tR\tstateCode\x123\n" +
+	"\x06unsent\x18\x03 \x03(\v2\x1b.seriatim.v1.UnsentMessagesR\x06unsent\x12:\n" +
+	"\n" +
+	"blocked_by\x18\x04 \x01(\v2\x1b.seriatim.v1.UnsentMessagesR\tblockedBy\"Q\n" +
+	"\x0fGetStateRequest\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
+	"\x05group\x18\x03 \x01(\tR\x05group\"(\n" +
+	"\x10GetStateResponse\x12\x14\n" +
+	"\x05state\x18\x01 \x01(\fR\x05state\"\xb0\x01\n" +
+	"\x0fSetStateRequest\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
+	"\x05group\x18\x03 \x01(\tR\x05group\x12\x14\n" +
+	"\x05state\x18\x04 \x01(\fR\x05state\x12#\n" +
+	"\rhead_sequence\x18\x05 \x01(\x04R\fheadSequence\x12\x10\n" +
+	"\x03who\x18\x06 \x01(\tR\x03who\x12\x10\n" +
+	"\x03why\x18\a \x01(\tR\x03why\"\x12\n" +
+	"\x10SetStateResponse*\xd1\x01\n" +
 	"\x0eSettlementKind\x12\x17\n" +
 	"\x13SETTLEMENT_KIND_ACK\x10\x00\x12\x18\n" +
 	"\x14SETTLEMENT_KIND_NACK\x10\x01\x12\x1a\n" +
@@ -4174,7 +4835,11 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x16GROUP_RESOLUTION_RETRY\x10\x01\x12\x19\n" +
 	"\x15GROUP_RESOLUTION_SKIP\x10\x02\x12\x1c\n" +
 	"\x18GROUP_RESOLUTION_REPLACE\x10\x03\x12\x1c\n" +
-	"\x18GROUP_RESOLUTION_DISCARD\x10\x042\xf2\v\n" +
+	"\x18GROUP_RESOLUTION_DISCARD\x10\x04*Z\n" +
+	"\vStateChoice\x12\x1c\n" +
+	"\x18STATE_CHOICE_UNSPECIFIED\x10\x00\x12\x15\n" +
+	"\x11STATE_CHOICE_KEEP\x10\x01\x12\x16\n" +
+	"\x12STATE_CHOICE_CLEAR\x10\x022\xf2\v\n" +
 	"\rSubscriptions\x12H\n" +
 	"\aConsume\x12\x1b.seriatim.v1.ConsumeRequest\x1a\x1c.seriatim.v1.ConsumeResponse(\x010\x01\x12e\n" +
 	"\x12CreateSubscription\x12&.seriatim.v1.CreateSubscriptionRequest\x1a'.seriatim.v1.CreateSubscriptionResponse\x12b\n" +
@@ -4205,8 +4870,8 @@ func file_seriatim_v1_subscription_proto_rawDescGZIP() []byte {
 	return file_seriatim_v1_subscription_proto_rawDescData
 }
 
-var file_seriatim_v1_subscription_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_seriatim_v1_subscription_proto_msgTypes = make([]protoimpl.MessageInfo, 36)
+var file_seriatim_v1_subscription_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
+var file_seriatim_v1_subscription_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
 var file_seriatim_v1_subscription_proto_goTypes = []any{
 	(SettlementKind)(0),                     // 0: seriatim.v1.SettlementKind
 	(ConsumeEventKind)(0),                   // 1: seriatim.v1.ConsumeEventKind
@@ -4214,119 +4879,127 @@ var file_seriatim_v1_subscription_proto_goTypes = []any{
 	(PoisonPolicy)(0),                       // 3: seriatim.v1.PoisonPolicy
 	(GroupState)(0),                         // 4: seriatim.v1.GroupState
 	(GroupResolution)(0),                    // 5: seriatim.v1.GroupResolution
-	(*ConsumeRequest)(nil),                  // 6: seriatim.v1.ConsumeRequest
-	(*ConsumeOpen)(nil),                     // 7: seriatim.v1.ConsumeOpen
-	(*ConsumeResponse)(nil),                 // 8: seriatim.v1.ConsumeResponse
-	(*ConsumeEvent)(nil),                    // 9: seriatim.v1.ConsumeEvent
-	(*CreateSubscriptionRequest)(nil),       // 10: seriatim.v1.CreateSubscriptionRequest
-	(*CreateSubscriptionResponse)(nil),      // 11: seriatim.v1.CreateSubscriptionResponse
-	(*AlterSubscriptionRequest)(nil),        // 12: seriatim.v1.AlterSubscriptionRequest
-	(*AlterSubscriptionResponse)(nil),       // 13: seriatim.v1.AlterSubscriptionResponse
-	(*SubscriptionInfo)(nil),                // 14: seriatim.v1.SubscriptionInfo
-	(*ListSubscriptionsRequest)(nil),        // 15: seriatim.v1.ListSubscriptionsRequest
-	(*ListSubscriptionsResponse)(nil),       // 16: seriatim.v1.ListSubscriptionsResponse
-	(*DescribeSubscriptionRequest)(nil),     // 17: seriatim.v1.DescribeSubscriptionRequest
-	(*DescribeSubscriptionResponse)(nil),    // 18: seriatim.v1.DescribeSubscriptionResponse
-	(*PartitionLag)(nil),                    // 19: seriatim.v1.PartitionLag
-	(*GroupLag)(nil),                        // 20: seriatim.v1.GroupLag
-	(*DeleteSubscriptionRequest)(nil),       // 21: seriatim.v1.DeleteSubscriptionRequest
-	(*DeleteSubscriptionResponse)(nil),      // 22: seriatim.v1.DeleteSubscriptionResponse
-	(*ResetSubscriptionRequest)(nil),        // 23: seriatim.v1.ResetSubscriptionRequest
-	(*ResetSubscriptionResponse)(nil),       // 24: seriatim.v1.ResetSubscriptionResponse
-	(*PartitionReset)(nil),                  // 25: seriatim.v1.PartitionReset
-	(*PauseSubscriptionRequest)(nil),        // 26: seriatim.v1.PauseSubscriptionRequest
-	(*PauseSubscriptionResponse)(nil),       // 27: seriatim.v1.PauseSubscriptionResponse
-	(*ResumeSubscriptionRequest)(nil),       // 28: seriatim.v1.ResumeSubscriptionRequest
-	(*ResumeSubscriptionResponse)(nil),      // 29: seriatim.v1.ResumeSubscriptionResponse
-	(*RewindGroupRequest)(nil),              // 30: seriatim.v1.RewindGroupRequest
-	(*RewindGroupResponse)(nil),             // 31: seriatim.v1.RewindGroupResponse
-	(*ExplainGroupRequest)(nil),             // 32: seriatim.v1.ExplainGroupRequest
-	(*ExplainGroupResponse)(nil),            // 33: seriatim.v1.ExplainGroupResponse
-	(*ListParkedGroupsRequest)(nil),         // 34: seriatim.v1.ListParkedGroupsRequest
-	(*ListParkedGroupsResponse)(nil),        // 35: seriatim.v1.ListParkedGroupsResponse
-	(*ParkedGroup)(nil),                     // 36: seriatim.v1.ParkedGroup
-	(*ResolveGroupRequest)(nil),             // 37: seriatim.v1.ResolveGroupRequest
-	(*ResolveGroupResponse)(nil),            // 38: seriatim.v1.ResolveGroupResponse
-	(*ListSubscriptionActionsRequest)(nil),  // 39: seriatim.v1.ListSubscriptionActionsRequest
-	(*ListSubscriptionActionsResponse)(nil), // 40: seriatim.v1.ListSubscriptionActionsResponse
-	(*SubscriptionAction)(nil),              // 41: seriatim.v1.SubscriptionAction
-	(*Step)(nil),                            // 42: seriatim.v1.Step
-	(*Message)(nil),                         // 43: seriatim.v1.Message
-	(StateChoice)(0),                        // 44: seriatim.v1.StateChoice
-	(*PendingTimer)(nil),                    // 45: seriatim.v1.PendingTimer
-	(*GroupSteps)(nil),                      // 46: seriatim.v1.GroupSteps
-	(*GetStateRequest)(nil),                 // 47: seriatim.v1.GetStateRequest
-	(*SetStateRequest)(nil),                 // 48: seriatim.v1.SetStateRequest
+	(StateChoice)(0),                        // 6: seriatim.v1.StateChoice
+	(*ConsumeRequest)(nil),                  // 7: seriatim.v1.ConsumeRequest
+	(*ConsumeOpen)(nil),                     // 8: seriatim.v1.ConsumeOpen
+	(*ConsumeResponse)(nil),                 // 9: seriatim.v1.ConsumeResponse
+	(*ConsumeEvent)(nil),                    // 10: seriatim.v1.ConsumeEvent
+	(*CreateSubscriptionRequest)(nil),       // 11: seriatim.v1.CreateSubscriptionRequest
+	(*CreateSubscriptionResponse)(nil),      // 12: seriatim.v1.CreateSubscriptionResponse
+	(*AlterSubscriptionRequest)(nil),        // 13: seriatim.v1.AlterSubscriptionRequest
+	(*AlterSubscriptionResponse)(nil),       // 14: seriatim.v1.AlterSubscriptionResponse
+	(*SubscriptionInfo)(nil),                // 15: seriatim.v1.SubscriptionInfo
+	(*ListSubscriptionsRequest)(nil),        // 16: seriatim.v1.ListSubscriptionsRequest
+	(*ListSubscriptionsResponse)(nil),       // 17: seriatim.v1.ListSubscriptionsResponse
+	(*DescribeSubscriptionRequest)(nil),     // 18: seriatim.v1.DescribeSubscriptionRequest
+	(*DescribeSubscriptionResponse)(nil),    // 19: seriatim.v1.DescribeSubscriptionResponse
+	(*PartitionLag)(nil),                    // 20: seriatim.v1.PartitionLag
+	(*GroupLag)(nil),                        // 21: seriatim.v1.GroupLag
+	(*DeleteSubscriptionRequest)(nil),       // 22: seriatim.v1.DeleteSubscriptionRequest
+	(*DeleteSubscriptionResponse)(nil),      // 23: seriatim.v1.DeleteSubscriptionResponse
+	(*ResetSubscriptionRequest)(nil),        // 24: seriatim.v1.ResetSubscriptionRequest
+	(*ResetSubscriptionResponse)(nil),       // 25: seriatim.v1.ResetSubscriptionResponse
+	(*PartitionReset)(nil),                  // 26: seriatim.v1.PartitionReset
+	(*PauseSubscriptionRequest)(nil),        // 27: seriatim.v1.PauseSubscriptionRequest
+	(*PauseSubscriptionResponse)(nil),       // 28: seriatim.v1.PauseSubscriptionResponse
+	(*ResumeSubscriptionRequest)(nil),       // 29: seriatim.v1.ResumeSubscriptionRequest
+	(*ResumeSubscriptionResponse)(nil),      // 30: seriatim.v1.ResumeSubscriptionResponse
+	(*RewindGroupRequest)(nil),              // 31: seriatim.v1.RewindGroupRequest
+	(*RewindGroupResponse)(nil),             // 32: seriatim.v1.RewindGroupResponse
+	(*ExplainGroupRequest)(nil),             // 33: seriatim.v1.ExplainGroupRequest
+	(*ExplainGroupResponse)(nil),            // 34: seriatim.v1.ExplainGroupResponse
+	(*ListParkedGroupsRequest)(nil),         // 35: seriatim.v1.ListParkedGroupsRequest
+	(*ListParkedGroupsResponse)(nil),        // 36: seriatim.v1.ListParkedGroupsResponse
+	(*ParkedGroup)(nil),                     // 37: seriatim.v1.ParkedGroup
+	(*ResolveGroupRequest)(nil),             // 38: seriatim.v1.ResolveGroupRequest
+	(*ResolveGroupResponse)(nil),            // 39: seriatim.v1.ResolveGroupResponse
+	(*ListSubscriptionActionsRequest)(nil),  // 40: seriatim.v1.ListSubscriptionActionsRequest
+	(*ListSubscriptionActionsResponse)(nil), // 41: seriatim.v1.ListSubscriptionActionsResponse
+	(*SubscriptionAction)(nil),              // 42: seriatim.v1.SubscriptionAction
+	(*Step)(nil),                            // 43: seriatim.v1.Step
+	(*StoredState)(nil),                     // 44: seriatim.v1.StoredState
+	(*StoredTimer)(nil),                     // 45: seriatim.v1.StoredTimer
+	(*UnsentMessages)(nil),                  // 46: seriatim.v1.UnsentMessages
+	(*GroupSteps)(nil),                      // 47: seriatim.v1.GroupSteps
+	(*GetStateRequest)(nil),                 // 48: seriatim.v1.GetStateRequest
 	(*GetStateResponse)(nil),                // 49: seriatim.v1.GetStateResponse
-	(*SetStateResponse)(nil),                // 50: seriatim.v1.SetStateResponse
+	(*SetStateRequest)(nil),                 // 50: seriatim.v1.SetStateRequest
+	(*SetStateResponse)(nil),                // 51: seriatim.v1.SetStateResponse
+	(*Message)(nil),                         // 52: seriatim.v1.Message
+	(*PendingTimer)(nil),                    // 53: seriatim.v1.PendingTimer
+	(*Effects)(nil),                         // 54: seriatim.v1.Effects
 }
 var file_seriatim_v1_subscription_proto_depIdxs = []int32{
-	7,  // 0: seriatim.v1.ConsumeRequest.open:type_name -> seriatim.v1.ConsumeOpen
+	8,  // 0: seriatim.v1.ConsumeRequest.open:type_name -> seriatim.v1.ConsumeOpen
 	0,  // 1: seriatim.v1.ConsumeRequest.settle_kinds:type_name -> seriatim.v1.SettlementKind
-	42, // 2: seriatim.v1.ConsumeRequest.steps:type_name -> seriatim.v1.Step
-	9,  // 3: seriatim.v1.ConsumeResponse.events:type_name -> seriatim.v1.ConsumeEvent
-	43, // 4: seriatim.v1.ConsumeResponse.messages:type_name -> seriatim.v1.Message
+	43, // 2: seriatim.v1.ConsumeRequest.steps:type_name -> seriatim.v1.Step
+	10, // 3: seriatim.v1.ConsumeResponse.events:type_name -> seriatim.v1.ConsumeEvent
+	52, // 4: seriatim.v1.ConsumeResponse.messages:type_name -> seriatim.v1.Message
 	1,  // 5: seriatim.v1.ConsumeEvent.kind:type_name -> seriatim.v1.ConsumeEventKind
 	2,  // 6: seriatim.v1.CreateSubscriptionRequest.start:type_name -> seriatim.v1.SubscriptionStart
 	3,  // 7: seriatim.v1.CreateSubscriptionRequest.poison_policy:type_name -> seriatim.v1.PoisonPolicy
-	14, // 8: seriatim.v1.CreateSubscriptionResponse.subscription:type_name -> seriatim.v1.SubscriptionInfo
-	10, // 9: seriatim.v1.AlterSubscriptionRequest.subscription:type_name -> seriatim.v1.CreateSubscriptionRequest
-	14, // 10: seriatim.v1.AlterSubscriptionResponse.subscription:type_name -> seriatim.v1.SubscriptionInfo
+	15, // 8: seriatim.v1.CreateSubscriptionResponse.subscription:type_name -> seriatim.v1.SubscriptionInfo
+	11, // 9: seriatim.v1.AlterSubscriptionRequest.subscription:type_name -> seriatim.v1.CreateSubscriptionRequest
+	15, // 10: seriatim.v1.AlterSubscriptionResponse.subscription:type_name -> seriatim.v1.SubscriptionInfo
 	2,  // 11: seriatim.v1.SubscriptionInfo.start:type_name -> seriatim.v1.SubscriptionStart
 	3,  // 12: seriatim.v1.SubscriptionInfo.poison_policy:type_name -> seriatim.v1.PoisonPolicy
-	14, // 13: seriatim.v1.ListSubscriptionsResponse.subscriptions:type_name -> seriatim.v1.SubscriptionInfo
-	14, // 14: seriatim.v1.DescribeSubscriptionResponse.subscription:type_name -> seriatim.v1.SubscriptionInfo
-	19, // 15: seriatim.v1.DescribeSubscriptionResponse.partitions:type_name -> seriatim.v1.PartitionLag
-	20, // 16: seriatim.v1.DescribeSubscriptionResponse.groups:type_name -> seriatim.v1.GroupLag
+	15, // 13: seriatim.v1.ListSubscriptionsResponse.subscriptions:type_name -> seriatim.v1.SubscriptionInfo
+	15, // 14: seriatim.v1.DescribeSubscriptionResponse.subscription:type_name -> seriatim.v1.SubscriptionInfo
+	20, // 15: seriatim.v1.DescribeSubscriptionResponse.partitions:type_name -> seriatim.v1.PartitionLag
+	21, // 16: seriatim.v1.DescribeSubscriptionResponse.groups:type_name -> seriatim.v1.GroupLag
 	4,  // 17: seriatim.v1.GroupLag.state:type_name -> seriatim.v1.GroupState
 	2,  // 18: seriatim.v1.ResetSubscriptionRequest.start:type_name -> seriatim.v1.SubscriptionStart
-	44, // 19: seriatim.v1.ResetSubscriptionRequest.state:type_name -> seriatim.v1.StateChoice
-	25, // 20: seriatim.v1.ResetSubscriptionResponse.partitions:type_name -> seriatim.v1.PartitionReset
-	44, // 21: seriatim.v1.RewindGroupRequest.state:type_name -> seriatim.v1.StateChoice
+	6,  // 19: seriatim.v1.ResetSubscriptionRequest.state:type_name -> seriatim.v1.StateChoice
+	26, // 20: seriatim.v1.ResetSubscriptionResponse.partitions:type_name -> seriatim.v1.PartitionReset
+	6,  // 21: seriatim.v1.RewindGroupRequest.state:type_name -> seriatim.v1.StateChoice
 	4,  // 22: seriatim.v1.ExplainGroupResponse.state:type_name -> seriatim.v1.GroupState
-	45, // 23: seriatim.v1.ExplainGroupResponse.timers:type_name -> seriatim.v1.PendingTimer
-	46, // 24: seriatim.v1.ExplainGroupResponse.steps:type_name -> seriatim.v1.GroupSteps
-	36, // 25: seriatim.v1.ListParkedGroupsResponse.groups:type_name -> seriatim.v1.ParkedGroup
+	53, // 23: seriatim.v1.ExplainGroupResponse.timers:type_name -> seriatim.v1.PendingTimer
+	47, // 24: seriatim.v1.ExplainGroupResponse.steps:type_name -> seriatim.v1.GroupSteps
+	37, // 25: seriatim.v1.ListParkedGroupsResponse.groups:type_name -> seriatim.v1.ParkedGroup
 	5,  // 26: seriatim.v1.ResolveGroupRequest.resolution:type_name -> seriatim.v1.GroupResolution
-	43, // 27: seriatim.v1.ResolveGroupRequest.replacement:type_name -> seriatim.v1.Message
-	41, // 28: seriatim.v1.ListSubscriptionActionsResponse.actions:type_name -> seriatim.v1.SubscriptionAction
-	6,  // 29: seriatim.v1.Subscriptions.Consume:input_type -> seriatim.v1.ConsumeRequest
-	10, // 30: seriatim.v1.Subscriptions.CreateSubscription:input_type -> seriatim.v1.CreateSubscriptionRequest
-	12, // 31: seriatim.v1.Subscriptions.AlterSubscription:input_type -> seriatim.v1.AlterSubscriptionRequest
-	15, // 32: seriatim.v1.Subscriptions.ListSubscriptions:input_type -> seriatim.v1.ListSubscriptionsRequest
-	17, // 33: seriatim.v1.Subscriptions.DescribeSubscription:input_type -> seriatim.v1.DescribeSubscriptionRequest
-	21, // 34: seriatim.v1.Subscriptions.DeleteSubscription:input_type -> seriatim.v1.DeleteSubscriptionRequest
-	23, // 35: seriatim.v1.Subscriptions.ResetSubscription:input_type -> seriatim.v1.ResetSubscriptionRequest
-	26, // 36: seriatim.v1.Subscriptions.PauseSubscription:input_type -> seriatim.v1.PauseSubscriptionRequest
-	28, // 37: seriatim.v1.Subscriptions.ResumeSubscription:input_type -> seriatim.v1.ResumeSubscriptionRequest
-	30, // 38: seriatim.v1.Subscriptions.RewindGroup:input_type -> seriatim.v1.RewindGroupRequest
-	32, // 39: seriatim.v1.Subscriptions.ExplainGroup:input_type -> seriatim.v1.ExplainGroupRequest
-	34, // 40: seriatim.v1.Subscriptions.ListParkedGroups:input_type -> seriatim.v1.ListParkedGroupsRequest
-	37, // 41: seriatim.v1.Subscriptions.ResolveGroup:input_type -> seriatim.v1.ResolveGroupRequest
-	39, // 42: seriatim.v1.Subscriptions.ListSubscriptionActions:input_type -> seriatim.v1.ListSubscriptionActionsRequest
-	47, // 43: seriatim.v1.Subscriptions.GetState:input_type -> seriatim.v1.GetStateRequest
-	48, // 44: seriatim.v1.Subscriptions.SetState:input_type -> seriatim.v1.SetStateRequest
-	8,  // 45: seriatim.v1.Subscriptions.Consume:output_type -> seriatim.v1.ConsumeResponse
-	11, // 46: seriatim.v1.Subscriptions.CreateSubscription:output_type -> seriatim.v1.CreateSubscriptionResponse
-	13, // 47: seriatim.v1.Subscriptions.AlterSubscription:output_type -> seriatim.v1.AlterSubscriptionResponse
-	16, // 48: seriatim.v1.Subscriptions.ListSubscriptions:output_type -> seriatim.v1.ListSubscriptionsResponse
-	18, // 49: seriatim.v1.Subscriptions.DescribeSubscription:output_type -> seriatim.v1.DescribeSubscriptionResponse
-	22, // 50: seriatim.v1.Subscriptions.DeleteSubscription:output_type -> seriatim.v1.DeleteSubscriptionResponse
-	24, // 51: seriatim.v1.Subscriptions.ResetSubscription:output_type -> seriatim.v1.ResetSubscriptionResponse
-	27, // 52: seriatim.v1.Subscriptions.PauseSubscription:output_type -> seriatim.v1.PauseSubscriptionResponse
-	29, // 53: seriatim.v1.Subscriptions.ResumeSubscription:output_type -> seriatim.v1.ResumeSubscriptionResponse
-	31, // 54: seriatim.v1.Subscriptions.RewindGroup:output_type -> seriatim.v1.RewindGroupResponse
-	33, // 55: seriatim.v1.Subscriptions.ExplainGroup:output_type -> seriatim.v1.ExplainGroupResponse
-	35, // 56: seriatim.v1.Subscriptions.ListParkedGroups:output_type -> seriatim.v1.ListParkedGroupsResponse
-	38, // 57: seriatim.v1.Subscriptions.ResolveGroup:output_type -> seriatim.v1.ResolveGroupResponse
-	40, // 58: seriatim.v1.Subscriptions.ListSubscriptionActions:output_type -> seriatim.v1.ListSubscriptionActionsResponse
-	49, // 59: seriatim.v1.Subscriptions.GetState:output_type -> seriatim.v1.GetStateResponse
-	50, // 60: seriatim.v1.Subscriptions.SetState:output_type -> seriatim.v1.SetStateResponse
-	45, // [45:61] is the sub-list for method output_type
-	29, // [29:45] is the sub-list for method input_type
-	29, // [29:29] is the sub-list for extension type_name
-	29, // [29:29] is the sub-list for extension extendee
-	0,  // [0:29] is the sub-list for field type_name
+	52, // 27: seriatim.v1.ResolveGroupRequest.replacement:type_name -> seriatim.v1.Message
+	42, // 28: seriatim.v1.ListSubscriptionActionsResponse.actions:type_name -> seriatim.v1.SubscriptionAction
+	54, // 29: seriatim.v1.Step.effects:type_name -> seriatim.v1.Effects
+	45, // 30: seriatim.v1.StoredState.timers:type_name -> seriatim.v1.StoredTimer
+	46, // 31: seriatim.v1.GroupSteps.unsent:type_name -> seriatim.v1.UnsentMessages
+	46, // 32: seriatim.v1.GroupSteps.blocked_by:type_name -> seriatim.v1.UnsentMessages
+	7,  // 33: seriatim.v1.Subscriptions.Consume:input_type -> seriatim.v1.ConsumeRequest
+	11, // 34: seriatim.v1.Subscriptions.CreateSubscription:input_type -> seriatim.v1.CreateSubscriptionRequest
+	13, // 35: seriatim.v1.Subscriptions.AlterSubscription:input_type -> seriatim.v1.AlterSubscriptionRequest
+	16, // 36: seriatim.v1.Subscriptions.ListSubscriptions:input_type -> seriatim.v1.ListSubscriptionsRequest
+	18, // 37: seriatim.v1.Subscriptions.DescribeSubscription:input_type -> seriatim.v1.DescribeSubscriptionRequest
+	22, // 38: seriatim.v1.Subscriptions.DeleteSubscription:input_type -> seriatim.v1.DeleteSubscriptionRequest
+	24, // 39: seriatim.v1.Subscriptions.ResetSubscription:input_type -> seriatim.v1.ResetSubscriptionRequest
+	27, // 40: seriatim.v1.Subscriptions.PauseSubscription:input_type -> seriatim.v1.PauseSubscriptionRequest
+	29, // 41: seriatim.v1.Subscriptions.ResumeSubscription:input_type -> seriatim.v1.ResumeSubscriptionRequest
+	31, // 42: seriatim.v1.Subscriptions.RewindGroup:input_type -> seriatim.v1.RewindGroupRequest
+	33, // 43: seriatim.v1.Subscriptions.ExplainGroup:input_type -> seriatim.v1.ExplainGroupRequest
+	35, // 44: seriatim.v1.Subscriptions.ListParkedGroups:input_type -> seriatim.v1.ListParkedGroupsRequest
+	38, // 45: seriatim.v1.Subscriptions.ResolveGroup:input_type -> seriatim.v1.ResolveGroupRequest
+	40, // 46: seriatim.v1.Subscriptions.ListSubscriptionActions:input_type -> seriatim.v1.ListSubscriptionActionsRequest
+	48, // 47: seriatim.v1.Subscriptions.GetState:input_type -> seriatim.v1.GetStateRequest
+	50, // 48: seriatim.v1.Subscriptions.SetState:input_type -> seriatim.v1.SetStateRequest
+	9,  // 49: seriatim.v1.Subscriptions.Consume:output_type -> seriatim.v1.ConsumeResponse
+	12, // 50: seriatim.v1.Subscriptions.CreateSubscription:output_type -> seriatim.v1.CreateSubscriptionResponse
+	14, // 51: seriatim.v1.Subscriptions.AlterSubscription:output_type -> seriatim.v1.AlterSubscriptionResponse
+	17, // 52: seriatim.v1.Subscriptions.ListSubscriptions:output_type -> seriatim.v1.ListSubscriptionsResponse
+	19, // 53: seriatim.v1.Subscriptions.DescribeSubscription:output_type -> seriatim.v1.DescribeSubscriptionResponse
+	23, // 54: seriatim.v1.Subscriptions.DeleteSubscription:output_type -> seriatim.v1.DeleteSubscriptionResponse
+	25, // 55: seriatim.v1.Subscriptions.ResetSubscription:output_type -> seriatim.v1.ResetSubscriptionResponse
+	28, // 56: seriatim.v1.Subscriptions.PauseSubscription:output_type -> seriatim.v1.PauseSubscriptionResponse
+	30, // 57: seriatim.v1.Subscriptions.ResumeSubscription:output_type -> seriatim.v1.ResumeSubscriptionResponse
+	32, // 58: seriatim.v1.Subscriptions.RewindGroup:output_type -> seriatim.v1.RewindGroupResponse
+	34, // 59: seriatim.v1.Subscriptions.ExplainGroup:output_type -> seriatim.v1.ExplainGroupResponse
+	36, // 60: seriatim.v1.Subscriptions.ListParkedGroups:output_type -> seriatim.v1.ListParkedGroupsResponse
+	39, // 61: seriatim.v1.Subscriptions.ResolveGroup:output_type -> seriatim.v1.ResolveGroupResponse
+	41, // 62: seriatim.v1.Subscriptions.ListSubscriptionActions:output_type -> seriatim.v1.ListSubscriptionActionsResponse
+	49, // 63: seriatim.v1.Subscriptions.GetState:output_type -> seriatim.v1.GetStateResponse
+	51, // 64: seriatim.v1.Subscriptions.SetState:output_type -> seriatim.v1.SetStateResponse
+	49, // [49:65] is the sub-list for method output_type
+	33, // [33:49] is the sub-list for method input_type
+	33, // [33:33] is the sub-list for extension type_name
+	33, // [33:33] is the sub-list for extension extendee
+	0,  // [0:33] is the sub-list for field type_name
 }
 
 func init() { file_seriatim_v1_subscription_proto_init() }
@@ -4335,14 +5008,13 @@ func file_seriatim_v1_subscription_proto_init() {
 		return
 	}
 	file_seriatim_v1_message_proto_init()
-	file_seriatim_v1_step_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_seriatim_v1_subscription_proto_rawDesc), len(file_seriatim_v1_subscription_proto_rawDesc)),
-			NumEnums:      6,
-			NumMessages:   36,
+			NumEnums:      7,
+			NumMessages:   45,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

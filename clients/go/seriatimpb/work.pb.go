@@ -605,7 +605,7 @@ var File_seriatim_v1_work_proto protoreflect.FileDescriptor
 
 const file_seriatim_v1_work_proto_rawDesc = "" +
 	"\n" +
-	"\x16seriatim/v1/work.proto\x12\vseriatim.v1\x1a\x19seriatim/v1/message.proto\x1a\x16seriatim/v1/step.proto\"\x7f\n" +
+	"\x16seriatim/v1/work.proto\x12\vseriatim.v1\x1a\x19seriatim/v1/message.proto\"\x7f\n" +
 	"\vWorkRequest\x12)\n" +
 	"\x04open\x18\x01 \x01(\v2\x15.seriatim.v1.WorkOpenR\x04open\x121\n" +
 	"\aresults\x18\x02 \x03(\v2\x17.seriatim.v1.TaskResultR\aresults\x12\x12\n" +
@@ -709,7 +709,6 @@ func file_seriatim_v1_work_proto_init() {
 		return
 	}
 	file_seriatim_v1_message_proto_init()
-	file_seriatim_v1_step_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

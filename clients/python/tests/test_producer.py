@@ -9,7 +9,7 @@ import pytest
 from conftest import WAIT, Node, refuse
 
 from seriatim import Client, Producer, SeriatimError, _client, _groups, _producer
-from seriatim.v1.broker_pb2 import TimerChange
+from seriatim.v1.message_pb2 import TimerChange
 
 CANCEL = TimerChange(name="x", cancel=True)
 

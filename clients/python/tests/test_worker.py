@@ -11,7 +11,7 @@ import pytest
 from conftest import WAIT
 
 from seriatim import Postpone, Producer, Reject, SeriatimError, Worker, _worker
-from seriatim.v1.step_pb2 import Effects
+from seriatim.v1.message_pb2 import Effects
 from seriatim.v1.work_pb2 import TASK_OUTCOME_DONE, TASK_OUTCOME_FAILED, TASK_OUTCOME_REJECTED, WorkResponse
 
 

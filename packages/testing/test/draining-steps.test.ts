@@ -106,3 +106,24 @@ it('shows the committed state in a typed topic after drain', async () => {
   await expect(topic.state('s', 'true', doubled)).rejects.toMatchObject({ code: 'INVALID_MESSAGE' });
   await expect(topic.state('s', 'no-json')).rejects.toMatchObject({ code: 'INVALID_MESSAGE' });
 });
+
+it('frees the places of timers whose messages no handler got', async () => {
+  const { broker, producer, consumer, values } = await setUp();
+  void consumer('a').run(({ sequence, timer }, step) => {
+    if (timer) return step.emit('b', { group, value: timer.name });
+    for (let at = 0; at < 32; at++) step.setTimer(`${sequence}.${at}`, { after: '1m', value: 'due' });
+  });
+  for (let sequence = 1; sequence <= 10; sequence++) {
+    await producer.send('a', { group, value: 'set' });
+    await broker.drain();
+    for (let at = 0; at < 32 && sequence < 10; at++)
+      await producer.cancelTimer('a', { group, name: `${sequence}.${at}` });
+    await broker.advance('3m');
+  }
+  expect(await values('b')).toEqual(Array.from({ length: 32 }, (_, at) => `10.${at}`));
+});
+
+it('refuses an empty text as a corrected state', async () => {
+  const { subscriptions } = (await setUp()).broker.cluster.admin;
+  await expect(subscriptions.setState('a', 's', group, '')).rejects.toThrow('null removes the state');
+});

@@ -17,8 +17,6 @@ export async function buildDriver(): Promise<readonly string[]> {
     `--grpc_out=${generated}`,
     'seriatim/v1/work.proto',
     'seriatim/v1/message.proto',
-    'seriatim/v1/step.proto',
-    'seriatim/v1/broker.proto',
   ]);
   return [findProgram('ruby'), '-I', generated, RUBY_DRIVER];
 }

@@ -12,8 +12,8 @@ from typing import NamedTuple, TypedDict
 
 from ._client import pause_seconds
 from ._errors import RETRYABLE, SeriatimError, log, require
-from .v1.broker_pb2 import GetCapabilitiesResponse, OrderedProduceRequest, TimerChange
-from .v1.message_pb2 import Header, Message
+from .v1.broker_pb2 import GetCapabilitiesResponse, OrderedProduceRequest
+from .v1.message_pb2 import Header, Message, TimerChange
 
 SEQUENCE_MAX = 2**53 - 1
 # Upper bounds of what a request adds to its messages, and of a message's objects in memory.

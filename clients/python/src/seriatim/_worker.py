@@ -18,7 +18,7 @@ import grpc
 
 from ._client import Client, Connection, pause_seconds, start_thread
 from ._errors import RETRYABLE, Postpone, Reject, SeriatimError, log, require
-from .v1 import step_pb2, work_pb2 as api
+from .v1 import message_pb2, work_pb2 as api
 from .v1.work_pb2_grpc import WorkersStub
 
 SILENCE_SECONDS_MAX, TICK_SECONDS = 5, 0.1
@@ -49,7 +49,7 @@ class Task:
     cancelled: threading.Event = field(default_factory=threading.Event)  # The group might be lost.
     done_messages: int = 0  # If the handler raises, so many messages at the start count as done.
     state: bytes = b""  # With steps: the group's state before this task. Empty: none.
-    effects: step_pb2.Effects = field(default_factory=step_pb2.Effects)  # With steps: fill it.
+    effects: message_pb2.Effects = field(default_factory=message_pb2.Effects)  # With steps: fill it.
 
 
 class Job:
@@ -99,7 +99,7 @@ class Job:
             value = await (asyncio.wrap_future(value) if isinstance(value, Future) else value)
         self._add_effects(self.task.effects)
 
-    def _add_effects(self, effects: step_pb2.Effects) -> None:
+    def _add_effects(self, effects: message_pb2.Effects) -> None:
         """Refuses what would end the stream. The node checks the rest."""
         fits = effects.ByteSize() <= 4 << 20 and len(effects.emits) + len(effects.timers) <= 1024
         require(fits, "the effects exceed 2 MiB, or 1,024 emits and timers")

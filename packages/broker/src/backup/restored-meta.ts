@@ -62,7 +62,7 @@ export function restoredMeta(image: Iterable<Uint8Array>, order: RestoreOrder): 
     if (replicas > nodes.length)
       notes.push(`The replicas of topic "${name}" go from ${replicas} to ${nodes.length}.`);
     if (order.topics.length > 0 && !order.topics.includes(name)) {
-      notes.push(`Topic "${name}" is restored too, because it takes dead letters.`);
+      notes.push(`Topic "${name}" is restored too, because it takes dead letters or emits.`);
     }
   }
   for (const [id, routes] of old.routes) if (tables.topics.has(id)) tables.routes.set(id, routes);

@@ -319,6 +319,7 @@ export class SubscriptionAdmin extends ClusterClient {
   ): Promise<void> {
     const { who = '', why = '', headSequence = 0, ...call } = resolveOptions(options);
     const state = content(value === null ? '' : value, 'value');
+    if (value?.length === 0) throw invalidArgument('value', 'it is empty; null removes the state');
     await this.once('SetState', { ...groupIn(topic, name, group), state, headSequence, who, why }, call);
   }
 

@@ -90,6 +90,7 @@ export interface HandlerPoolOptions {
 /** Runs a handler for tasks: in parallel across groups, one after the other inside a group. */
 export class HandlerPool {
   readonly #intake: Intake;
+  readonly #clock: ClientClock;
   readonly #handler: HandlerPoolOptions['handler'];
   readonly #suspects: SuspectGate;
   readonly #watch: HandlerWatch;
@@ -112,6 +113,7 @@ export class HandlerPool {
     const { intake, clock, watch, suspects, handler, messagesPerTask, concurrency, onFailed } = options;
     this.#suspects = suspects;
     this.#intake = intake;
+    this.#clock = clock;
     this.#onFailed = onFailed;
     this.#handler = handler;
     this.#watch = watch;
@@ -258,7 +260,7 @@ export class HandlerPool {
   #start(lane: Lane, task: Task): Promise<void> | null {
     const { steps } = (lane.run as DeliveredRun).lease;
     if (steps !== null) {
-      lane.step = new OpenStep(steps.stored, task[0], lastOf(task).sequence);
+      lane.step = new OpenStep(steps.stored, task[0], lastOf(task).sequence, this.#clock);
       if (lane.step.isStale) return null;
     }
     return processChannel.hasSubscribers ? this.#tracedCall(task, lane.step) : this.#call(task, lane.step);

@@ -61,6 +61,7 @@ export interface BrokerService extends ServiceDefinition {
   /**
    * Deletes a topic with its messages and routes; its name may be used again. NOT_FOUND:
    * UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED with outcome unknown.
+   * INVALID_ARGUMENT: INVALID_REQUEST (a subscription of another topic has it in `emits_to`).
    */
   readonly DeleteTopic: MethodDefinition<DeleteTopicRequest, DeleteTopicResponse>;
   /**
@@ -1205,45 +1206,6 @@ export interface OrderedProduceRequest {
   readonly timers?: readonly TimerChange[];
 }
 
-/**
- * Sets, replaces or cancels a named timer of a group. When a timer is due, the broker appends its
- * message to the group, once. It adds two headers at the end: `seriatim-timer` with the name, and
- * `seriatim-timer-due` with the due time in decimal milliseconds since 1970-01-01 UTC.
- *
- * A group has at most 256 timers with 128 KiB. A partition has at most 1,000,000 with 256 MiB. A
- * change beyond that is refused with TOO_MANY_TIMERS, together with the group's messages and other
- * changes in the request. A wrong change makes the whole request fail with INVALID_TIMER.
- */
-export interface TimerChange {
-  /** The request must have a message of this group. */
-  readonly group: string;
-  /** 1 to 128 bytes of UTF-8. */
-  readonly name: string;
-  /**
-   * The timer is due this many milliseconds after the leader has accepted it; at most 3,660 days.
-   */
-  readonly afterMs: number;
-  /**
-   * In place of `after_ms`: the due time, milliseconds since 1970-01-01 UTC, at most 3,660 days
-   * ahead. A timer in the past fires at once. A value below 10^12 looks like seconds, and is
-   * refused.
-   */
-  readonly atMs: number;
-  /** Removes the timer, if there is one. The change then has no time and no message. */
-  readonly cancel: boolean;
-  /**
-   * The group's messages in this request are only placeholders, and are not stored. They must have
-   * no field but the group, and all changes of the group must agree on this. A placeholder counts
-   * in the producer's sequence, and gets a status with offset 0 and sequence 0.
-   */
-  readonly timersOnly: boolean;
-  /**
-   * The timer's message, without `message_group`. It has at most 16 KiB (MESSAGE_TOO_LARGE) and 62
-   * headers.
-   */
-  readonly message: Buffer | null;
-}
-
 export interface ListTimersRequest {
   readonly topic: string;
   /** Empty: all groups. */
@@ -1641,6 +1603,74 @@ export interface PendingTimer {
   readonly dueMs: number;
   /** The size of its encoded Message. */
   readonly messageBytes: number;
+}
+
+/**
+ * Sets, replaces or cancels a named timer of a group. When a timer is due, the broker appends its
+ * message to the group, once. It adds two headers at the end: `seriatim-timer` with the name, and
+ * `seriatim-timer-due` with the due time in decimal milliseconds since 1970-01-01 UTC.
+ *
+ * A group has at most 256 timers with 128 KiB. A partition has at most 1,000,000 with 256 MiB. A
+ * change beyond that is refused with TOO_MANY_TIMERS, together with the group's messages and other
+ * changes in the request. A wrong change makes the whole request fail with INVALID_TIMER.
+ */
+export interface TimerChange {
+  /** The request must have a message of this group. */
+  readonly group: string;
+  /** 1 to 128 bytes of UTF-8. */
+  readonly name: string;
+  /**
+   * The timer is due this many milliseconds after the leader has accepted it; at most 3,660 days.
+   */
+  readonly afterMs: number;
+  /**
+   * In place of `after_ms`: the due time, milliseconds since 1970-01-01 UTC, at most 3,660 days
+   * ahead. A timer in the past fires at once. A value below 10^12 looks like seconds, and is
+   * refused.
+   */
+  readonly atMs: number;
+  /** Removes the timer, if there is one. The change then has no time and no message. */
+  readonly cancel: boolean;
+  /**
+   * The group's messages in this request are only placeholders, and are not stored. They must have
+   * no field but the group, and all changes of the group must agree on this. A placeholder counts
+   * in the producer's sequence, and gets a status with offset 0 and sequence 0.
+   */
+  readonly timersOnly: boolean;
+  /**
+   * The timer's message, without `message_group`. It has at most 16 KiB (MESSAGE_TOO_LARGE) and 62
+   * headers.
+   */
+  readonly message: Buffer | null;
+}
+
+/**
+ * What a handler of a subscription with `steps` does besides acknowledging. The broker records all
+ * of it in one commit with the acknowledgement, or none of it. Invalid effects count as a failure
+ * of the message. Messages without a group have no state and no timers.
+ */
+export interface Effects {
+  /** The group's new state, up to 64 KiB. Empty: the state stays as it is. */
+  readonly state: Uint8Array;
+  /** Removes the group's state. `state` must be empty then. */
+  readonly clearsState: boolean;
+  /**
+   * The broker stores each of these messages once. Messages from one group to one target group keep
+   * their order. A step has at most 1,024 emits and timer changes, with 2 MiB.
+   */
+  readonly emits: readonly Emit[];
+  /**
+   * Changes of the own group's timers; `group` and `timers_only` are ignored. The handlers of a
+   * group can have 32 pending timers, each with a message of up to 2 KiB.
+   */
+  readonly timers: readonly TimerChange[];
+}
+
+export interface Emit {
+  /** One of the subscription's `emits_to`. */
+  readonly topic: string;
+  /** It must have a `message_group`. */
+  readonly message: Buffer | null;
 }
 
 /**
@@ -2318,35 +2348,6 @@ export interface SubscriptionAction {
 }
 
 /**
- * What a handler of a subscription with `steps` does besides acknowledging. The broker records all
- * of it in one commit with the acknowledgement, or none of it. Invalid effects count as a failure
- * of the message. Messages without a group have no state and no timers.
- */
-export interface Effects {
-  /** The group's new state, up to 64 KiB. Empty: the state stays as it is. */
-  readonly state: Uint8Array;
-  /** Removes the group's state. `state` must be empty then. */
-  readonly clearsState: boolean;
-  /**
-   * The broker stores each of these messages once. Messages from one group to one target group keep
-   * their order. A step has at most 1,024 emits and timer changes, with 2 MiB.
-   */
-  readonly emits: readonly Emit[];
-  /**
-   * Changes of the own group's timers; `group` and `timers_only` are ignored. The handlers of a
-   * group can have 32 pending timers, each with a message of up to 2 KiB.
-   */
-  readonly timers: readonly TimerChange[];
-}
-
-export interface Emit {
-  /** One of the subscription's `emits_to`. */
-  readonly topic: string;
-  /** It must have a `message_group`. */
-  readonly message: Buffer | null;
-}
-
-/**
  * Belongs to one ACK row of a Consume stream. If the step does not begin at the group's head, or
  * began with another state than the broker has, the lease ends and no failure is counted.
  */
@@ -2364,14 +2365,26 @@ export interface Step {
  *
  * A timer can fire before the step that cancels it is committed. So a consumer gives the message of
  * each timer the header `seriatim-step` with the value `SUBSCRIPTION:SEQUENCE`, and lists the timer
- * here. If such a message of its subscription is not listed, it acknowledges the message unseen.
+ * here. SEQUENCE is the step's last one. Such a message of its subscription is live if SEQUENCE is
+ * at least the listed sequence. Otherwise, or if it is not listed, it is acknowledged unseen.
  */
 export interface StoredState {
   /** The application's state; empty: none. */
   readonly state: Uint8Array;
-  /** The pending timers that handlers have set, and for each the last sequence of that step. */
-  readonly timerNames: readonly string[];
-  readonly timerSequences: readonly number[];
+  /**
+   * At most 256. A timer stays here if its message never completes a step, for example after a
+   * skip. So only timers that are not overdue count for the limit of 32, and a full list drops the
+   * timer that has been due for longest.
+   */
+  readonly timers: readonly StoredTimer[];
+}
+
+export interface StoredTimer {
+  readonly name: string;
+  /** The first sequence of the step that has set it. */
+  readonly sequence: number;
+  /** When the consumer expects it to fire, milliseconds since 1970-01-01 UTC. */
+  readonly dueMs: number;
 }
 
 /** Committed emits or timer changes that their target has not confirmed yet. */

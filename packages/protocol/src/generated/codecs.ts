@@ -7,7 +7,6 @@ import {
 import { WireReader, type WireWriter } from '../wire.ts';
 import type {
   OrderedProduceRequest,
-  TimerChange,
   OrderedProduceResponse,
   OrderedProduceCall,
   OrderedProduceReply,
@@ -17,14 +16,16 @@ import type {
   ProduceRequest,
   ProduceResponse,
   FetchResponse,
+  TimerChange,
+  Effects,
+  Emit,
   ConsumeRequest,
   ConsumeOpen,
   ConsumeResponse,
   ConsumeEvent,
-  Effects,
-  Emit,
   Step,
   StoredState,
+  StoredTimer,
   WorkRequest,
   WorkOpen,
   WorkResponse,
@@ -45,42 +46,6 @@ export function writeOrderedProduceRequest(writer: WireWriter, from: Fields<Orde
   writer.packedField(5, from.runSequences ?? NONE);
   writer.packedField(6, from.runExpectedSequences ?? NONE);
   if (from.timers?.length) for (const one of from.timers) messageField(writer, 7, one, writeTimerChange);
-}
-
-/** Appends the fields of TimerChange. */
-function writeTimerChange(writer: WireWriter, from: Fields<TimerChange>): void {
-  writer.stringField(1, from.group ?? '');
-  writer.stringField(2, from.name ?? '');
-  writer.varintField(3, from.afterMs ?? 0);
-  writer.varintField(4, from.atMs ?? 0);
-  writer.varintField(5, from.cancel ? 1 : 0);
-  writer.varintField(6, from.timersOnly ? 1 : 0);
-  if (from.message) bytesField(writer, 15, from.message);
-}
-
-/** Reads TimerChange. Throws a RangeError where the bytes are none. */
-function readTimerChange(reader: WireReader): TimerChange {
-  let group: string = '';
-  let name: string = '';
-  let afterMs: number = 0;
-  let atMs: number = 0;
-  let cancel: boolean = false;
-  let timersOnly: boolean = false;
-  let message: Buffer | null = null;
-  while (!reader.done) {
-    const tag = reader.varint();
-    switch (tag) {
-      case 10: group = reader.string(); break;
-      case 18: name = reader.string(); break;
-      case 24: afterMs = reader.varint(); break;
-      case 32: atMs = reader.varint(); break;
-      case 40: cancel = reader.varint() !== 0; break;
-      case 48: timersOnly = reader.varint() !== 0; break;
-      case 122: message = reader.delimited(); break;
-      default: reader.skip(tag & 7);
-    }
-  }
-  return { group, name, afterMs, atMs, cancel, timersOnly, message };
 }
 
 /** Appends the fields of OrderedProduceResponse. */
@@ -356,6 +321,90 @@ export const encodeFetchResponse = (from: Fields<FetchResponse>, messages: reado
 
 /** Reads FetchResponse. Throws a RangeError where the bytes are none. */
 export const decodeFetchResponse = (bytes: Buffer): DecodedFetchResponse => readFetchResponse(new WireReader(bytes));
+
+/** Appends the fields of TimerChange. */
+function writeTimerChange(writer: WireWriter, from: Fields<TimerChange>): void {
+  writer.stringField(1, from.group ?? '');
+  writer.stringField(2, from.name ?? '');
+  writer.varintField(3, from.afterMs ?? 0);
+  writer.varintField(4, from.atMs ?? 0);
+  writer.varintField(5, from.cancel ? 1 : 0);
+  writer.varintField(6, from.timersOnly ? 1 : 0);
+  if (from.message) bytesField(writer, 15, from.message);
+}
+
+/** Reads TimerChange. Throws a RangeError where the bytes are none. */
+function readTimerChange(reader: WireReader): TimerChange {
+  let group: string = '';
+  let name: string = '';
+  let afterMs: number = 0;
+  let atMs: number = 0;
+  let cancel: boolean = false;
+  let timersOnly: boolean = false;
+  let message: Buffer | null = null;
+  while (!reader.done) {
+    const tag = reader.varint();
+    switch (tag) {
+      case 10: group = reader.string(); break;
+      case 18: name = reader.string(); break;
+      case 24: afterMs = reader.varint(); break;
+      case 32: atMs = reader.varint(); break;
+      case 40: cancel = reader.varint() !== 0; break;
+      case 48: timersOnly = reader.varint() !== 0; break;
+      case 122: message = reader.delimited(); break;
+      default: reader.skip(tag & 7);
+    }
+  }
+  return { group, name, afterMs, atMs, cancel, timersOnly, message };
+}
+
+/** Appends the fields of Effects. */
+function writeEffects(writer: WireWriter, from: Fields<Effects>): void {
+  if (from.state?.length) bytesField(writer, 1, from.state);
+  writer.varintField(2, from.clearsState ? 1 : 0);
+  if (from.emits?.length) for (const one of from.emits) messageField(writer, 3, one, writeEmit);
+  if (from.timers?.length) for (const one of from.timers) messageField(writer, 4, one, writeTimerChange);
+}
+
+/** Reads Effects. Throws a RangeError where the bytes are none. */
+function readEffects(reader: WireReader): Effects {
+  let state: Uint8Array = NO_BYTES;
+  let clearsState: boolean = false;
+  const emits: Emit[] = [];
+  const timers: TimerChange[] = [];
+  while (!reader.done) {
+    const tag = reader.varint();
+    switch (tag) {
+      case 10: state = reader.delimited(); break;
+      case 16: clearsState = reader.varint() !== 0; break;
+      case 26: emits.push(readEmit(innerReader(reader))); break;
+      case 34: timers.push(readTimerChange(innerReader(reader))); break;
+      default: reader.skip(tag & 7);
+    }
+  }
+  return { state, clearsState, emits, timers };
+}
+
+/** Appends the fields of Emit. */
+function writeEmit(writer: WireWriter, from: Fields<Emit>): void {
+  writer.stringField(1, from.topic ?? '');
+  if (from.message) bytesField(writer, 15, from.message);
+}
+
+/** Reads Emit. Throws a RangeError where the bytes are none. */
+function readEmit(reader: WireReader): Emit {
+  let topic: string = '';
+  let message: Buffer | null = null;
+  while (!reader.done) {
+    const tag = reader.varint();
+    switch (tag) {
+      case 10: topic = reader.string(); break;
+      case 122: message = reader.delimited(); break;
+      default: reader.skip(tag & 7);
+    }
+  }
+  return { topic, message };
+}
 
 /** Appends the fields of ConsumeRequest. */
 export function writeConsumeRequest(writer: WireWriter, from: Fields<ConsumeRequest>): void {
@@ -651,54 +700,6 @@ function readConsumeEvent(reader: WireReader): ConsumeEvent {
   return { kind, partition, group, routeEpoch, tokenEpoch, tokenCounter, firstSequence, lastSequence, leaderAddress, code, awaitsResume, takesTurns, leaderNode, fillsTasks, stepProblem };
 }
 
-/** Appends the fields of Effects. */
-function writeEffects(writer: WireWriter, from: Fields<Effects>): void {
-  if (from.state?.length) bytesField(writer, 1, from.state);
-  writer.varintField(2, from.clearsState ? 1 : 0);
-  if (from.emits?.length) for (const one of from.emits) messageField(writer, 3, one, writeEmit);
-  if (from.timers?.length) for (const one of from.timers) messageField(writer, 4, one, writeTimerChange);
-}
-
-/** Reads Effects. Throws a RangeError where the bytes are none. */
-function readEffects(reader: WireReader): Effects {
-  let state: Uint8Array = NO_BYTES;
-  let clearsState: boolean = false;
-  const emits: Emit[] = [];
-  const timers: TimerChange[] = [];
-  while (!reader.done) {
-    const tag = reader.varint();
-    switch (tag) {
-      case 10: state = reader.delimited(); break;
-      case 16: clearsState = reader.varint() !== 0; break;
-      case 26: emits.push(readEmit(innerReader(reader))); break;
-      case 34: timers.push(readTimerChange(innerReader(reader))); break;
-      default: reader.skip(tag & 7);
-    }
-  }
-  return { state, clearsState, emits, timers };
-}
-
-/** Appends the fields of Emit. */
-function writeEmit(writer: WireWriter, from: Fields<Emit>): void {
-  writer.stringField(1, from.topic ?? '');
-  if (from.message) bytesField(writer, 15, from.message);
-}
-
-/** Reads Emit. Throws a RangeError where the bytes are none. */
-function readEmit(reader: WireReader): Emit {
-  let topic: string = '';
-  let message: Buffer | null = null;
-  while (!reader.done) {
-    const tag = reader.varint();
-    switch (tag) {
-      case 10: topic = reader.string(); break;
-      case 122: message = reader.delimited(); break;
-      default: reader.skip(tag & 7);
-    }
-  }
-  return { topic, message };
-}
-
 /** Appends the fields of Step. */
 function writeStep(writer: WireWriter, from: Fields<Step>): void {
   writer.varintField(1, from.firstSequence ?? 0);
@@ -726,25 +727,46 @@ function readStep(reader: WireReader): Step {
 /** Appends the fields of StoredState. */
 export function writeStoredState(writer: WireWriter, from: Fields<StoredState>): void {
   if (from.state?.length) bytesField(writer, 1, from.state);
-  if (from.timerNames?.length) for (const one of from.timerNames) stringItem(writer, 2, one);
-  writer.packedField(3, from.timerSequences ?? NONE);
+  if (from.timers?.length) for (const one of from.timers) messageField(writer, 2, one, writeStoredTimer);
 }
 
 /** Reads StoredState. Throws a RangeError where the bytes are none. */
 export function readStoredState(reader: WireReader): StoredState {
   let state: Uint8Array = NO_BYTES;
-  const timerNames: string[] = [];
-  const timerSequences: number[] = [];
+  const timers: StoredTimer[] = [];
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
       case 10: state = reader.delimited(); break;
-      case 18: timerNames.push(reader.string()); break;
-      case 26: case 24: reader.repeated(tag & 7, timerSequences); break;
+      case 18: timers.push(readStoredTimer(innerReader(reader))); break;
       default: reader.skip(tag & 7);
     }
   }
-  return { state, timerNames, timerSequences };
+  return { state, timers };
+}
+
+/** Appends the fields of StoredTimer. */
+function writeStoredTimer(writer: WireWriter, from: Fields<StoredTimer>): void {
+  writer.stringField(1, from.name ?? '');
+  writer.varintField(2, from.sequence ?? 0);
+  writer.varintField(3, from.dueMs ?? 0);
+}
+
+/** Reads StoredTimer. Throws a RangeError where the bytes are none. */
+function readStoredTimer(reader: WireReader): StoredTimer {
+  let name: string = '';
+  let sequence: number = 0;
+  let dueMs: number = 0;
+  while (!reader.done) {
+    const tag = reader.varint();
+    switch (tag) {
+      case 10: name = reader.string(); break;
+      case 16: sequence = reader.varint(); break;
+      case 24: dueMs = reader.varint(); break;
+      default: reader.skip(tag & 7);
+    }
+  }
+  return { name, sequence, dueMs };
 }
 
 /** Appends the fields of WorkRequest. */

@@ -1,4 +1,4 @@
-/** What clients and nodes both know about steps. `step.proto` has the rules. */
+/** What clients and nodes both know about steps. `Effects` in the proto files has the rules. */
 import { Buffer } from 'node:buffer';
 import type { StoredState } from '../generated/api.ts';
 import { readStoredState, writeStoredState } from '../generated/codecs.ts';
@@ -12,7 +12,9 @@ export const STEP_SENDS_MAX = 1024;
 export const STEP_BYTES_MAX: number = 2 * 1024 * 1024;
 /** Maximum number of pending timers that the handlers of one group have set. */
 export const STEP_TIMERS_MAX = 32;
-/** Maximum bytes of the encoded Message of such a timer. */
+/** Maximum number of timers in a StoredState, with the overdue ones. */
+export const LIVE_TIMERS_MAX = 256;
+/** Maximum bytes of the encoded Message of a handler's timer. */
 export const STEP_TIMER_BYTES_MAX: number = 2 * 1024;
 /** The header that says which step has set a timer, see {@link StoredState}. */
 export const STEP_HEADER = 'seriatim-step';

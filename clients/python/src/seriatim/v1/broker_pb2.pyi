@@ -963,7 +963,7 @@ class OrderedProduceRequest(google.protobuf.message.Message):
         """
 
     @property
-    def timers(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___TimerChange]:
+    def timers(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[seriatim.v1.message_pb2.TimerChange]:
         """Up to `request_messages_max` changes. A group's changes apply in this order, in one commit with
         all its messages in this request. A retry repeats them unchanged. Below feature level 8, the
         request is refused with UNSUPPORTED.
@@ -982,72 +982,12 @@ class OrderedProduceRequest(google.protobuf.message.Message):
         run_lengths: collections.abc.Iterable[builtins.int] | None = ...,
         run_sequences: collections.abc.Iterable[builtins.int] | None = ...,
         run_expected_sequences: collections.abc.Iterable[builtins.int] | None = ...,
-        timers: collections.abc.Iterable[global___TimerChange] | None = ...,
+        timers: collections.abc.Iterable[seriatim.v1.message_pb2.TimerChange] | None = ...,
         messages: collections.abc.Iterable[seriatim.v1.message_pb2.Message] | None = ...,
     ) -> None: ...
     def ClearField(self, field_name: typing.Literal["messages", b"messages", "producer_epoch", b"producer_epoch", "producer_id", b"producer_id", "run_expected_sequences", b"run_expected_sequences", "run_lengths", b"run_lengths", "run_sequences", b"run_sequences", "timers", b"timers", "topic", b"topic"]) -> None: ...
 
 global___OrderedProduceRequest = OrderedProduceRequest
-
-@typing.final
-class TimerChange(google.protobuf.message.Message):
-    """Sets, replaces or cancels a named timer of a group. When a timer is due, the broker appends its
-    message to the group, once. It adds two headers at the end: `seriatim-timer` with the name, and
-    `seriatim-timer-due` with the due time in decimal milliseconds since 1970-01-01 UTC.
-
-    A group has at most 256 timers with 128 KiB. A partition has at most 1,000,000 with 256 MiB. A
-    change beyond that is refused with TOO_MANY_TIMERS, together with the group's messages and other
-    changes in the request. A wrong change makes the whole request fail with INVALID_TIMER.
-    """
-
-    DESCRIPTOR: google.protobuf.descriptor.Descriptor
-
-    GROUP_FIELD_NUMBER: builtins.int
-    NAME_FIELD_NUMBER: builtins.int
-    AFTER_MS_FIELD_NUMBER: builtins.int
-    AT_MS_FIELD_NUMBER: builtins.int
-    CANCEL_FIELD_NUMBER: builtins.int
-    TIMERS_ONLY_FIELD_NUMBER: builtins.int
-    MESSAGE_FIELD_NUMBER: builtins.int
-    group: builtins.str
-    """The request must have a message of this group."""
-    name: builtins.str
-    """1 to 128 bytes of UTF-8."""
-    after_ms: builtins.int
-    """The timer is due this many milliseconds after the leader has accepted it; at most 3,660 days."""
-    at_ms: builtins.int
-    """In place of `after_ms`: the due time, milliseconds since 1970-01-01 UTC, at most 3,660 days
-    ahead. A timer in the past fires at once. A value below 10^12 looks like seconds, and is
-    refused.
-    """
-    cancel: builtins.bool
-    """Removes the timer, if there is one. The change then has no time and no message."""
-    timers_only: builtins.bool
-    """The group's messages in this request are only placeholders, and are not stored. They must have
-    no field but the group, and all changes of the group must agree on this. A placeholder counts
-    in the producer's sequence, and gets a status with offset 0 and sequence 0.
-    """
-    @property
-    def message(self) -> seriatim.v1.message_pb2.Message:
-        """The timer's message, without `message_group`. It has at most 16 KiB (MESSAGE_TOO_LARGE) and 62
-        headers.
-        """
-
-    def __init__(
-        self,
-        *,
-        group: builtins.str = ...,
-        name: builtins.str = ...,
-        after_ms: builtins.int = ...,
-        at_ms: builtins.int = ...,
-        cancel: builtins.bool = ...,
-        timers_only: builtins.bool = ...,
-        message: seriatim.v1.message_pb2.Message | None = ...,
-    ) -> None: ...
-    def HasField(self, field_name: typing.Literal["message", b"message"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing.Literal["after_ms", b"after_ms", "at_ms", b"at_ms", "cancel", b"cancel", "group", b"group", "message", b"message", "name", b"name", "timers_only", b"timers_only"]) -> None: ...
-
-global___TimerChange = TimerChange
 
 @typing.final
 class ListTimersRequest(google.protobuf.message.Message):

@@ -215,6 +215,7 @@ class BrokerServicer(object):
     def DeleteTopic(self, request, context):
         """Deletes a topic with its messages and routes; its name may be used again. NOT_FOUND:
         UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED with outcome unknown.
+        INVALID_ARGUMENT: INVALID_REQUEST (a subscription of another topic has it in `emits_to`).
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

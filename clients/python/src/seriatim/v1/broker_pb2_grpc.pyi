@@ -95,6 +95,7 @@ class BrokerStub:
     ]
     """Deletes a topic with its messages and routes; its name may be used again. NOT_FOUND:
     UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED with outcome unknown.
+    INVALID_ARGUMENT: INVALID_REQUEST (a subscription of another topic has it in `emits_to`).
     """
 
     InitProducer: grpc.UnaryUnaryMultiCallable[
@@ -316,6 +317,7 @@ class BrokerAsyncStub:
     ]
     """Deletes a topic with its messages and routes; its name may be used again. NOT_FOUND:
     UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED with outcome unknown.
+    INVALID_ARGUMENT: INVALID_REQUEST (a subscription of another topic has it in `emits_to`).
     """
 
     InitProducer: grpc.aio.UnaryUnaryMultiCallable[
@@ -551,6 +553,7 @@ class BrokerServicer(metaclass=abc.ABCMeta):
     ) -> typing.Union[seriatim.v1.broker_pb2.DeleteTopicResponse, collections.abc.Awaitable[seriatim.v1.broker_pb2.DeleteTopicResponse]]:
         """Deletes a topic with its messages and routes; its name may be used again. NOT_FOUND:
         UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED with outcome unknown.
+        INVALID_ARGUMENT: INVALID_REQUEST (a subscription of another topic has it in `emits_to`).
         """
 
     @abc.abstractmethod

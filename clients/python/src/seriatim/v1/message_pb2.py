@@ -14,7 +14,7 @@ _sym_db = _symbol_database.Default()
 
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x19seriatim/v1/message.proto\x12\x0bseriatim.v1\"\x81\x01\n\x07Message\x12\x0b\n\x03key\x18\x01 \x01(\x0c\x12\r\n\x05value\x18\x02 \x01(\x0c\x12\x15\n\rmessage_group\x18\x03 \x01(\t\x12\x1d\n\x15producer_timestamp_ms\x18\x04 \x01(\x03\x12$\n\x07headers\x18\x05 \x03(\x0b\x32\x13.seriatim.v1.Header\"%\n\x06Header\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\x0c\"R\n\x0cPendingTimer\x12\r\n\x05group\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\x12\x0e\n\x06\x64ue_ms\x18\x03 \x01(\x04\x12\x15\n\rmessage_bytes\x18\x04 \x01(\rB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x19seriatim/v1/message.proto\x12\x0bseriatim.v1\"\x81\x01\n\x07Message\x12\x0b\n\x03key\x18\x01 \x01(\x0c\x12\r\n\x05value\x18\x02 \x01(\x0c\x12\x15\n\rmessage_group\x18\x03 \x01(\t\x12\x1d\n\x15producer_timestamp_ms\x18\x04 \x01(\x03\x12$\n\x07headers\x18\x05 \x03(\x0b\x32\x13.seriatim.v1.Header\"%\n\x06Header\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\x0c\"R\n\x0cPendingTimer\x12\r\n\x05group\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\x12\x0e\n\x06\x64ue_ms\x18\x03 \x01(\x04\x12\x15\n\rmessage_bytes\x18\x04 \x01(\r\"\x97\x01\n\x0bTimerChange\x12\r\n\x05group\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\x12\x10\n\x08\x61\x66ter_ms\x18\x03 \x01(\x04\x12\r\n\x05\x61t_ms\x18\x04 \x01(\x04\x12\x0e\n\x06\x63\x61ncel\x18\x05 \x01(\x08\x12\x13\n\x0btimers_only\x18\x06 \x01(\x08\x12%\n\x07message\x18\x0f \x01(\x0b\x32\x14.seriatim.v1.Message\"z\n\x07\x45\x66\x66\x65\x63ts\x12\r\n\x05state\x18\x01 \x01(\x0c\x12\x14\n\x0c\x63lears_state\x18\x02 \x01(\x08\x12 \n\x05\x65mits\x18\x03 \x03(\x0b\x32\x11.seriatim.v1.Emit\x12(\n\x06timers\x18\x04 \x03(\x0b\x32\x18.seriatim.v1.TimerChange\"<\n\x04\x45mit\x12\r\n\x05topic\x18\x01 \x01(\t\x12%\n\x07message\x18\x0f \x01(\x0b\x32\x14.seriatim.v1.MessageB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -28,4 +28,10 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   _globals['_HEADER']._serialized_end=211
   _globals['_PENDINGTIMER']._serialized_start=213
   _globals['_PENDINGTIMER']._serialized_end=295
+  _globals['_TIMERCHANGE']._serialized_start=298
+  _globals['_TIMERCHANGE']._serialized_end=449
+  _globals['_EFFECTS']._serialized_start=451
+  _globals['_EFFECTS']._serialized_end=573
+  _globals['_EMIT']._serialized_start=575
+  _globals['_EMIT']._serialized_end=635
 # @@protoc_insertion_point(module_scope)

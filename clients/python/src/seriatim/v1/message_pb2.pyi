@@ -114,3 +114,127 @@ class PendingTimer(google.protobuf.message.Message):
     def ClearField(self, field_name: typing.Literal["due_ms", b"due_ms", "group", b"group", "message_bytes", b"message_bytes", "name", b"name"]) -> None: ...
 
 global___PendingTimer = PendingTimer
+
+@typing.final
+class TimerChange(google.protobuf.message.Message):
+    """Sets, replaces or cancels a named timer of a group. When a timer is due, the broker appends its
+    message to the group, once. It adds two headers at the end: `seriatim-timer` with the name, and
+    `seriatim-timer-due` with the due time in decimal milliseconds since 1970-01-01 UTC.
+
+    A group has at most 256 timers with 128 KiB. A partition has at most 1,000,000 with 256 MiB. A
+    change beyond that is refused with TOO_MANY_TIMERS, together with the group's messages and other
+    changes in the request. A wrong change makes the whole request fail with INVALID_TIMER.
+    """
+
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    GROUP_FIELD_NUMBER: builtins.int
+    NAME_FIELD_NUMBER: builtins.int
+    AFTER_MS_FIELD_NUMBER: builtins.int
+    AT_MS_FIELD_NUMBER: builtins.int
+    CANCEL_FIELD_NUMBER: builtins.int
+    TIMERS_ONLY_FIELD_NUMBER: builtins.int
+    MESSAGE_FIELD_NUMBER: builtins.int
+    group: builtins.str
+    """The request must have a message of this group."""
+    name: builtins.str
+    """1 to 128 bytes of UTF-8."""
+    after_ms: builtins.int
+    """The timer is due this many milliseconds after the leader has accepted it; at most 3,660 days."""
+    at_ms: builtins.int
+    """In place of `after_ms`: the due time, milliseconds since 1970-01-01 UTC, at most 3,660 days
+    ahead. A timer in the past fires at once. A value below 10^12 looks like seconds, and is
+    refused.
+    """
+    cancel: builtins.bool
+    """Removes the timer, if there is one. The change then has no time and no message."""
+    timers_only: builtins.bool
+    """The group's messages in this request are only placeholders, and are not stored. They must have
+    no field but the group, and all changes of the group must agree on this. A placeholder counts
+    in the producer's sequence, and gets a status with offset 0 and sequence 0.
+    """
+    @property
+    def message(self) -> global___Message:
+        """The timer's message, without `message_group`. It has at most 16 KiB (MESSAGE_TOO_LARGE) and 62
+        headers.
+        """
+
+    def __init__(
+        self,
+        *,
+        group: builtins.str = ...,
+        name: builtins.str = ...,
+        after_ms: builtins.int = ...,
+        at_ms: builtins.int = ...,
+        cancel: builtins.bool = ...,
+        timers_only: builtins.bool = ...,
+        message: global___Message | None = ...,
+    ) -> None: ...
+    def HasField(self, field_name: typing.Literal["message", b"message"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing.Literal["after_ms", b"after_ms", "at_ms", b"at_ms", "cancel", b"cancel", "group", b"group", "message", b"message", "name", b"name", "timers_only", b"timers_only"]) -> None: ...
+
+global___TimerChange = TimerChange
+
+@typing.final
+class Effects(google.protobuf.message.Message):
+    """What a handler of a subscription with `steps` does besides acknowledging. The broker records all
+    of it in one commit with the acknowledgement, or none of it. Invalid effects count as a failure
+    of the message. Messages without a group have no state and no timers.
+    """
+
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    STATE_FIELD_NUMBER: builtins.int
+    CLEARS_STATE_FIELD_NUMBER: builtins.int
+    EMITS_FIELD_NUMBER: builtins.int
+    TIMERS_FIELD_NUMBER: builtins.int
+    state: builtins.bytes
+    """The group's new state, up to 64 KiB. Empty: the state stays as it is."""
+    clears_state: builtins.bool
+    """Removes the group's state. `state` must be empty then."""
+    @property
+    def emits(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___Emit]:
+        """The broker stores each of these messages once. Messages from one group to one target group keep
+        their order. A step has at most 1,024 emits and timer changes, with 2 MiB.
+        """
+
+    @property
+    def timers(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___TimerChange]:
+        """Changes of the own group's timers; `group` and `timers_only` are ignored. The handlers of a
+        group can have 32 pending timers, each with a message of up to 2 KiB.
+        """
+
+    def __init__(
+        self,
+        *,
+        state: builtins.bytes = ...,
+        clears_state: builtins.bool = ...,
+        emits: collections.abc.Iterable[global___Emit] | None = ...,
+        timers: collections.abc.Iterable[global___TimerChange] | None = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["clears_state", b"clears_state", "emits", b"emits", "state", b"state", "timers", b"timers"]) -> None: ...
+
+global___Effects = Effects
+
+@typing.final
+class Emit(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    TOPIC_FIELD_NUMBER: builtins.int
+    MESSAGE_FIELD_NUMBER: builtins.int
+    topic: builtins.str
+    """One of the subscription's `emits_to`."""
+    @property
+    def message(self) -> global___Message:
+        """It must have a `message_group`."""
+
+    def __init__(
+        self,
+        *,
+        topic: builtins.str = ...,
+        message: global___Message | None = ...,
+    ) -> None: ...
+    def HasField(self, field_name: typing.Literal["message", b"message"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing.Literal["message", b"message", "topic", b"topic"]) -> None: ...
+
+global___Emit = Emit

@@ -10,7 +10,6 @@ import google.protobuf.internal.containers
 import google.protobuf.internal.enum_type_wrapper
 import google.protobuf.message
 import seriatim.v1.message_pb2
-import seriatim.v1.step_pb2
 import sys
 import typing
 
@@ -265,6 +264,24 @@ GROUP_RESOLUTION_DISCARD: GroupResolution.ValueType  # 4
 """Settle all messages of the group that are stored now."""
 global___GroupResolution = GroupResolution
 
+class _StateChoice:
+    ValueType = typing.NewType("ValueType", builtins.int)
+    V: typing_extensions.TypeAlias = ValueType
+
+class _StateChoiceEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._EnumTypeWrapper[_StateChoice.ValueType], builtins.type):
+    DESCRIPTOR: google.protobuf.descriptor.EnumDescriptor
+    STATE_CHOICE_UNSPECIFIED: _StateChoice.ValueType  # 0
+    STATE_CHOICE_KEEP: _StateChoice.ValueType  # 1
+    STATE_CHOICE_CLEAR: _StateChoice.ValueType  # 2
+
+class StateChoice(_StateChoice, metaclass=_StateChoiceEnumTypeWrapper):
+    """What a rewind or a reset does to the state. A subscription with `steps` needs KEEP or CLEAR."""
+
+STATE_CHOICE_UNSPECIFIED: StateChoice.ValueType  # 0
+STATE_CHOICE_KEEP: StateChoice.ValueType  # 1
+STATE_CHOICE_CLEAR: StateChoice.ValueType  # 2
+global___StateChoice = StateChoice
+
 @typing.final
 class ConsumeRequest(google.protobuf.message.Message):
     """A request from the consumer. Only the first request of a stream has `open`. The `settle_*` arrays
@@ -371,7 +388,7 @@ class ConsumeRequest(google.protobuf.message.Message):
         """
 
     @property
-    def steps(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[seriatim.v1.step_pb2.Step]:
+    def steps(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___Step]:
         """On a stream with `steps`: one for each ACK row, in order."""
 
     def __init__(
@@ -395,7 +412,7 @@ class ConsumeRequest(google.protobuf.message.Message):
         seeks_quiet: builtins.bool = ...,
         task_messages: builtins.int = ...,
         ping: builtins.bool = ...,
-        steps: collections.abc.Iterable[seriatim.v1.step_pb2.Step] | None = ...,
+        steps: collections.abc.Iterable[global___Step] | None = ...,
     ) -> None: ...
     def HasField(self, field_name: typing.Literal["open", b"open"]) -> builtins.bool: ...
     def ClearField(self, field_name: typing.Literal["credit_bytes", b"credit_bytes", "credit_messages", b"credit_messages", "group_messages", b"group_messages", "leave", b"leave", "open", b"open", "ping", b"ping", "reserved_messages", b"reserved_messages", "seeks_quiet", b"seeks_quiet", "settle_group_messages", b"settle_group_messages", "settle_kinds", b"settle_kinds", "settle_milliseconds", b"settle_milliseconds", "settle_partitions", b"settle_partitions", "settle_reasons", b"settle_reasons", "settle_sequences", b"settle_sequences", "settle_token_counters", b"settle_token_counters", "settle_token_epochs", b"settle_token_epochs", "steps", b"steps", "task_messages", b"task_messages", "withdraw_messages", b"withdraw_messages"]) -> None: ...
@@ -1200,7 +1217,7 @@ class ResetSubscriptionRequest(google.protobuf.message.Message):
     who: builtins.str
     """Who asks and why, each up to 256 bytes. The broker stores them with the action."""
     why: builtins.str
-    state: seriatim.v1.step_pb2.StateChoice.ValueType
+    state: global___StateChoice.ValueType
     """Messages that are handled again also emit again."""
     def __init__(
         self,
@@ -1213,7 +1230,7 @@ class ResetSubscriptionRequest(google.protobuf.message.Message):
         dry_run: builtins.bool = ...,
         who: builtins.str = ...,
         why: builtins.str = ...,
-        state: seriatim.v1.step_pb2.StateChoice.ValueType = ...,
+        state: global___StateChoice.ValueType = ...,
     ) -> None: ...
     def ClearField(self, field_name: typing.Literal["dry_run", b"dry_run", "name", b"name", "start", b"start", "start_offset", b"start_offset", "start_time_ms", b"start_time_ms", "state", b"state", "topic", b"topic", "who", b"who", "why", b"why"]) -> None: ...
 
@@ -1365,7 +1382,7 @@ class RewindGroupRequest(google.protobuf.message.Message):
     """A sequence of the group's current route epoch, from 1, up to the head."""
     who: builtins.str
     why: builtins.str
-    state: seriatim.v1.step_pb2.StateChoice.ValueType
+    state: global___StateChoice.ValueType
     """Messages that are handled again also emit again."""
     def __init__(
         self,
@@ -1376,7 +1393,7 @@ class RewindGroupRequest(google.protobuf.message.Message):
         sequence: builtins.int = ...,
         who: builtins.str = ...,
         why: builtins.str = ...,
-        state: seriatim.v1.step_pb2.StateChoice.ValueType = ...,
+        state: global___StateChoice.ValueType = ...,
     ) -> None: ...
     def ClearField(self, field_name: typing.Literal["group", b"group", "name", b"name", "sequence", b"sequence", "state", b"state", "topic", b"topic", "who", b"who", "why", b"why"]) -> None: ...
 
@@ -1485,7 +1502,7 @@ class ExplainGroupResponse(google.protobuf.message.Message):
         """The group's timers, the earliest first."""
 
     @property
-    def steps(self) -> seriatim.v1.step_pb2.GroupSteps:
+    def steps(self) -> global___GroupSteps:
         """Only for a subscription with `steps`."""
 
     def __init__(
@@ -1511,7 +1528,7 @@ class ExplainGroupResponse(google.protobuf.message.Message):
         postponed: builtins.bool = ...,
         timers: collections.abc.Iterable[seriatim.v1.message_pb2.PendingTimer] | None = ...,
         timers_unknown: builtins.bool = ...,
-        steps: seriatim.v1.step_pb2.GroupSteps | None = ...,
+        steps: global___GroupSteps | None = ...,
     ) -> None: ...
     def HasField(self, field_name: typing.Literal["steps", b"steps"]) -> builtins.bool: ...
     def ClearField(self, field_name: typing.Literal["consumer", b"consumer", "delivered_sequence", b"delivered_sequence", "failures", b"failures", "group", b"group", "head_replaced", b"head_replaced", "head_value", b"head_value", "last_sequence", b"last_sequence", "next", b"next", "partition", b"partition", "postponed", b"postponed", "route_epoch", b"route_epoch", "settled_sequence", b"settled_sequence", "since_ms", b"since_ms", "state", b"state", "steps", b"steps", "timers", b"timers", "timers_unknown", b"timers_unknown", "token_counter", b"token_counter", "token_epoch", b"token_epoch", "until_ms", b"until_ms", "why", b"why"]) -> None: ...
@@ -1765,3 +1782,240 @@ class SubscriptionAction(google.protobuf.message.Message):
     def ClearField(self, field_name: typing.Literal["action", b"action", "group", b"group", "sequence", b"sequence", "time_ms", b"time_ms", "who", b"who", "why", b"why"]) -> None: ...
 
 global___SubscriptionAction = SubscriptionAction
+
+@typing.final
+class Step(google.protobuf.message.Message):
+    """Belongs to one ACK row of a Consume stream. If the step does not begin at the group's head, or
+    began with another state than the broker has, the lease ends and no failure is counted.
+    """
+
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    FIRST_SEQUENCE_FIELD_NUMBER: builtins.int
+    CHECKSUM_FIELD_NUMBER: builtins.int
+    EFFECTS_FIELD_NUMBER: builtins.int
+    first_sequence: builtins.int
+    """The first message that this step has handled. The row has the last one."""
+    checksum: builtins.int
+    """CRC-32 (as in gzip) of the encoded StoredState that the step began with."""
+    @property
+    def effects(self) -> seriatim.v1.message_pb2.Effects:
+        """Here `state` is an encoded StoredState, and `clears_state` stands for an empty one."""
+
+    def __init__(
+        self,
+        *,
+        first_sequence: builtins.int = ...,
+        checksum: builtins.int = ...,
+        effects: seriatim.v1.message_pb2.Effects | None = ...,
+    ) -> None: ...
+    def HasField(self, field_name: typing.Literal["effects", b"effects"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing.Literal["checksum", b"checksum", "effects", b"effects", "first_sequence", b"first_sequence"]) -> None: ...
+
+global___Step = Step
+
+@typing.final
+class StoredState(google.protobuf.message.Message):
+    """What the broker keeps for one group in a subscription with `steps`.
+
+    A timer can fire before the step that cancels it is committed. So a consumer gives the message of
+    each timer the header `seriatim-step` with the value `SUBSCRIPTION:SEQUENCE`, and lists the timer
+    here. SEQUENCE is the step's last one. Such a message of its subscription is live if SEQUENCE is
+    at least the listed sequence. Otherwise, or if it is not listed, it is acknowledged unseen.
+    """
+
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    STATE_FIELD_NUMBER: builtins.int
+    TIMERS_FIELD_NUMBER: builtins.int
+    state: builtins.bytes
+    """The application's state; empty: none."""
+    @property
+    def timers(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___StoredTimer]:
+        """At most 256. A timer stays here if its message never completes a step, for example after a
+        skip. So only timers that are not overdue count for the limit of 32, and a full list drops the
+        timer that has been due for longest.
+        """
+
+    def __init__(
+        self,
+        *,
+        state: builtins.bytes = ...,
+        timers: collections.abc.Iterable[global___StoredTimer] | None = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["state", b"state", "timers", b"timers"]) -> None: ...
+
+global___StoredState = StoredState
+
+@typing.final
+class StoredTimer(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    NAME_FIELD_NUMBER: builtins.int
+    SEQUENCE_FIELD_NUMBER: builtins.int
+    DUE_MS_FIELD_NUMBER: builtins.int
+    name: builtins.str
+    sequence: builtins.int
+    """The first sequence of the step that has set it."""
+    due_ms: builtins.int
+    """When the consumer expects it to fire, milliseconds since 1970-01-01 UTC."""
+    def __init__(
+        self,
+        *,
+        name: builtins.str = ...,
+        sequence: builtins.int = ...,
+        due_ms: builtins.int = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["due_ms", b"due_ms", "name", b"name", "sequence", b"sequence"]) -> None: ...
+
+global___StoredTimer = StoredTimer
+
+@typing.final
+class UnsentMessages(google.protobuf.message.Message):
+    """Committed emits or timer changes that their target has not confirmed yet."""
+
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    TOPIC_FIELD_NUMBER: builtins.int
+    GROUP_FIELD_NUMBER: builtins.int
+    MESSAGES_FIELD_NUMBER: builtins.int
+    CODE_FIELD_NUMBER: builtins.int
+    topic: builtins.str
+    """The target."""
+    group: builtins.str
+    messages: builtins.int
+    code: builtins.str
+    """Stable name of the error of the last attempt; empty: none has failed."""
+    def __init__(
+        self,
+        *,
+        topic: builtins.str = ...,
+        group: builtins.str = ...,
+        messages: builtins.int = ...,
+        code: builtins.str = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["code", b"code", "group", b"group", "messages", b"messages", "topic", b"topic"]) -> None: ...
+
+global___UnsentMessages = UnsentMessages
+
+@typing.final
+class GroupSteps(google.protobuf.message.Message):
+    """The part of an explanation that only a subscription with `steps` has."""
+
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    STATE_FIELD_NUMBER: builtins.int
+    STATE_CODE_FIELD_NUMBER: builtins.int
+    UNSENT_FIELD_NUMBER: builtins.int
+    BLOCKED_BY_FIELD_NUMBER: builtins.int
+    state: builtins.bytes
+    """The committed state; empty: none."""
+    state_code: builtins.str
+    """Stable name of the error if the state could not be read."""
+    @property
+    def unsent(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___UnsentMessages]:
+        """What this group has sent, by target; at most 100 targets."""
+
+    @property
+    def blocked_by(self) -> global___UnsentMessages:
+        """Set while the subscription delivers nothing in this partition, because too many messages are
+        unsent: the target that has waited longest. If its group is empty, the cause lies in this
+        partition, for example DISK_FULL.
+        """
+
+    def __init__(
+        self,
+        *,
+        state: builtins.bytes = ...,
+        state_code: builtins.str = ...,
+        unsent: collections.abc.Iterable[global___UnsentMessages] | None = ...,
+        blocked_by: global___UnsentMessages | None = ...,
+    ) -> None: ...
+    def HasField(self, field_name: typing.Literal["blocked_by", b"blocked_by"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing.Literal["blocked_by", b"blocked_by", "state", b"state", "state_code", b"state_code", "unsent", b"unsent"]) -> None: ...
+
+global___GroupSteps = GroupSteps
+
+@typing.final
+class GetStateRequest(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    TOPIC_FIELD_NUMBER: builtins.int
+    NAME_FIELD_NUMBER: builtins.int
+    GROUP_FIELD_NUMBER: builtins.int
+    topic: builtins.str
+    name: builtins.str
+    """The subscription."""
+    group: builtins.str
+    def __init__(
+        self,
+        *,
+        topic: builtins.str = ...,
+        name: builtins.str = ...,
+        group: builtins.str = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["group", b"group", "name", b"name", "topic", b"topic"]) -> None: ...
+
+global___GetStateRequest = GetStateRequest
+
+@typing.final
+class GetStateResponse(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    STATE_FIELD_NUMBER: builtins.int
+    state: builtins.bytes
+    """Empty: the group has none."""
+    def __init__(
+        self,
+        *,
+        state: builtins.bytes = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["state", b"state"]) -> None: ...
+
+global___GetStateResponse = GetStateResponse
+
+@typing.final
+class SetStateRequest(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    TOPIC_FIELD_NUMBER: builtins.int
+    NAME_FIELD_NUMBER: builtins.int
+    GROUP_FIELD_NUMBER: builtins.int
+    STATE_FIELD_NUMBER: builtins.int
+    HEAD_SEQUENCE_FIELD_NUMBER: builtins.int
+    WHO_FIELD_NUMBER: builtins.int
+    WHY_FIELD_NUMBER: builtins.int
+    topic: builtins.str
+    name: builtins.str
+    """The subscription."""
+    group: builtins.str
+    state: builtins.bytes
+    """Up to 64 KiB; empty: none."""
+    head_sequence: builtins.int
+    """As in ResolveGroupRequest."""
+    who: builtins.str
+    why: builtins.str
+    def __init__(
+        self,
+        *,
+        topic: builtins.str = ...,
+        name: builtins.str = ...,
+        group: builtins.str = ...,
+        state: builtins.bytes = ...,
+        head_sequence: builtins.int = ...,
+        who: builtins.str = ...,
+        why: builtins.str = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["group", b"group", "head_sequence", b"head_sequence", "name", b"name", "state", b"state", "topic", b"topic", "who", b"who", "why", b"why"]) -> None: ...
+
+global___SetStateRequest = SetStateRequest
+
+@typing.final
+class SetStateResponse(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    def __init__(
+        self,
+    ) -> None: ...
+
+global___SetStateResponse = SetStateResponse

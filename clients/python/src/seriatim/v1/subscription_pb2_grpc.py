@@ -2,7 +2,6 @@
 """Client and server classes corresponding to protobuf-defined services."""
 import grpc
 
-from seriatim.v1 import step_pb2 as seriatim_dot_v1_dot_step__pb2
 from seriatim.v1 import subscription_pb2 as seriatim_dot_v1_dot_subscription__pb2
 
 
@@ -107,13 +106,13 @@ class SubscriptionsStub(object):
                 )
         self.GetState = channel.unary_unary(
                 '/seriatim.v1.Subscriptions/GetState',
-                request_serializer=seriatim_dot_v1_dot_step__pb2.GetStateRequest.SerializeToString,
-                response_deserializer=seriatim_dot_v1_dot_step__pb2.GetStateResponse.FromString,
+                request_serializer=seriatim_dot_v1_dot_subscription__pb2.GetStateRequest.SerializeToString,
+                response_deserializer=seriatim_dot_v1_dot_subscription__pb2.GetStateResponse.FromString,
                 )
         self.SetState = channel.unary_unary(
                 '/seriatim.v1.Subscriptions/SetState',
-                request_serializer=seriatim_dot_v1_dot_step__pb2.SetStateRequest.SerializeToString,
-                response_deserializer=seriatim_dot_v1_dot_step__pb2.SetStateResponse.FromString,
+                request_serializer=seriatim_dot_v1_dot_subscription__pb2.SetStateRequest.SerializeToString,
+                response_deserializer=seriatim_dot_v1_dot_subscription__pb2.SetStateResponse.FromString,
                 )
 
 
@@ -359,13 +358,13 @@ def add_SubscriptionsServicer_to_server(servicer, server):
             ),
             'GetState': grpc.unary_unary_rpc_method_handler(
                     servicer.GetState,
-                    request_deserializer=seriatim_dot_v1_dot_step__pb2.GetStateRequest.FromString,
-                    response_serializer=seriatim_dot_v1_dot_step__pb2.GetStateResponse.SerializeToString,
+                    request_deserializer=seriatim_dot_v1_dot_subscription__pb2.GetStateRequest.FromString,
+                    response_serializer=seriatim_dot_v1_dot_subscription__pb2.GetStateResponse.SerializeToString,
             ),
             'SetState': grpc.unary_unary_rpc_method_handler(
                     servicer.SetState,
-                    request_deserializer=seriatim_dot_v1_dot_step__pb2.SetStateRequest.FromString,
-                    response_serializer=seriatim_dot_v1_dot_step__pb2.SetStateResponse.SerializeToString,
+                    request_deserializer=seriatim_dot_v1_dot_subscription__pb2.SetStateRequest.FromString,
+                    response_serializer=seriatim_dot_v1_dot_subscription__pb2.SetStateResponse.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -647,8 +646,8 @@ class Subscriptions(object):
             timeout=None,
             metadata=None):
         return grpc.experimental.unary_unary(request, target, '/seriatim.v1.Subscriptions/GetState',
-            seriatim_dot_v1_dot_step__pb2.GetStateRequest.SerializeToString,
-            seriatim_dot_v1_dot_step__pb2.GetStateResponse.FromString,
+            seriatim_dot_v1_dot_subscription__pb2.GetStateRequest.SerializeToString,
+            seriatim_dot_v1_dot_subscription__pb2.GetStateResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 
@@ -664,7 +663,7 @@ class Subscriptions(object):
             timeout=None,
             metadata=None):
         return grpc.experimental.unary_unary(request, target, '/seriatim.v1.Subscriptions/SetState',
-            seriatim_dot_v1_dot_step__pb2.SetStateRequest.SerializeToString,
-            seriatim_dot_v1_dot_step__pb2.SetStateResponse.FromString,
+            seriatim_dot_v1_dot_subscription__pb2.SetStateRequest.SerializeToString,
+            seriatim_dot_v1_dot_subscription__pb2.SetStateResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)

@@ -7,7 +7,6 @@ import abc
 import collections.abc
 import grpc
 import grpc.aio
-import seriatim.v1.step_pb2
 import seriatim.v1.subscription_pb2
 import typing
 
@@ -169,8 +168,8 @@ class SubscriptionsStub:
     """
 
     GetState: grpc.UnaryUnaryMultiCallable[
-        seriatim.v1.step_pb2.GetStateRequest,
-        seriatim.v1.step_pb2.GetStateResponse,
+        seriatim.v1.subscription_pb2.GetStateRequest,
+        seriatim.v1.subscription_pb2.GetStateResponse,
     ]
     """Gives the committed state of a group in a subscription with `steps`. An unknown group has none.
     INVALID_ARGUMENT: INVALID_SUBSCRIPTION (it has no steps), INVALID_GROUP. Also RECORDS_DAMAGED,
@@ -178,8 +177,8 @@ class SubscriptionsStub:
     """
 
     SetState: grpc.UnaryUnaryMultiCallable[
-        seriatim.v1.step_pb2.SetStateRequest,
-        seriatim.v1.step_pb2.SetStateResponse,
+        seriatim.v1.subscription_pb2.SetStateRequest,
+        seriatim.v1.subscription_pb2.SetStateResponse,
     ]
     """Corrects the state of a parked group, and records that as an action. The group stays parked.
     Errors as GetState and ResolveGroup.
@@ -335,8 +334,8 @@ class SubscriptionsAsyncStub:
     """
 
     GetState: grpc.aio.UnaryUnaryMultiCallable[
-        seriatim.v1.step_pb2.GetStateRequest,
-        seriatim.v1.step_pb2.GetStateResponse,
+        seriatim.v1.subscription_pb2.GetStateRequest,
+        seriatim.v1.subscription_pb2.GetStateResponse,
     ]
     """Gives the committed state of a group in a subscription with `steps`. An unknown group has none.
     INVALID_ARGUMENT: INVALID_SUBSCRIPTION (it has no steps), INVALID_GROUP. Also RECORDS_DAMAGED,
@@ -344,8 +343,8 @@ class SubscriptionsAsyncStub:
     """
 
     SetState: grpc.aio.UnaryUnaryMultiCallable[
-        seriatim.v1.step_pb2.SetStateRequest,
-        seriatim.v1.step_pb2.SetStateResponse,
+        seriatim.v1.subscription_pb2.SetStateRequest,
+        seriatim.v1.subscription_pb2.SetStateResponse,
     ]
     """Corrects the state of a parked group, and records that as an action. The group stays parked.
     Errors as GetState and ResolveGroup.
@@ -531,9 +530,9 @@ class SubscriptionsServicer(metaclass=abc.ABCMeta):
     @abc.abstractmethod
     def GetState(
         self,
-        request: seriatim.v1.step_pb2.GetStateRequest,
+        request: seriatim.v1.subscription_pb2.GetStateRequest,
         context: _ServicerContext,
-    ) -> typing.Union[seriatim.v1.step_pb2.GetStateResponse, collections.abc.Awaitable[seriatim.v1.step_pb2.GetStateResponse]]:
+    ) -> typing.Union[seriatim.v1.subscription_pb2.GetStateResponse, collections.abc.Awaitable[seriatim.v1.subscription_pb2.GetStateResponse]]:
         """Gives the committed state of a group in a subscription with `steps`. An unknown group has none.
         INVALID_ARGUMENT: INVALID_SUBSCRIPTION (it has no steps), INVALID_GROUP. Also RECORDS_DAMAGED,
         and the retryable errors of ExplainGroup.
@@ -542,9 +541,9 @@ class SubscriptionsServicer(metaclass=abc.ABCMeta):
     @abc.abstractmethod
     def SetState(
         self,
-        request: seriatim.v1.step_pb2.SetStateRequest,
+        request: seriatim.v1.subscription_pb2.SetStateRequest,
         context: _ServicerContext,
-    ) -> typing.Union[seriatim.v1.step_pb2.SetStateResponse, collections.abc.Awaitable[seriatim.v1.step_pb2.SetStateResponse]]:
+    ) -> typing.Union[seriatim.v1.subscription_pb2.SetStateResponse, collections.abc.Awaitable[seriatim.v1.subscription_pb2.SetStateResponse]]:
         """Corrects the state of a parked group, and records that as an action. The group stays parked.
         Errors as GetState and ResolveGroup.
         """

@@ -10,7 +10,6 @@ import google.protobuf.internal.containers
 import google.protobuf.internal.enum_type_wrapper
 import google.protobuf.message
 import seriatim.v1.message_pb2
-import seriatim.v1.step_pb2
 import sys
 import typing
 
@@ -283,7 +282,7 @@ class TaskResult(google.protobuf.message.Message):
     postpone_ms: builtins.int
     """POSTPONED: how long the group waits, 1 to 86,400,000 milliseconds."""
     @property
-    def effects(self) -> seriatim.v1.step_pb2.Effects:
+    def effects(self) -> seriatim.v1.message_pb2.Effects:
         """Only for a subscription with `steps`. They take effect only with DONE. Such a task is one step,
         so `done_messages` counts as 0.
         """
@@ -296,7 +295,7 @@ class TaskResult(google.protobuf.message.Message):
         reason: builtins.str = ...,
         done_messages: builtins.int = ...,
         postpone_ms: builtins.int = ...,
-        effects: seriatim.v1.step_pb2.Effects | None = ...,
+        effects: seriatim.v1.message_pb2.Effects | None = ...,
     ) -> None: ...
     def HasField(self, field_name: typing.Literal["effects", b"effects"]) -> builtins.bool: ...
     def ClearField(self, field_name: typing.Literal["done_messages", b"done_messages", "effects", b"effects", "outcome", b"outcome", "postpone_ms", b"postpone_ms", "reason", b"reason", "task", b"task"]) -> None: ...

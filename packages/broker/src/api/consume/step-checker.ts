@@ -3,13 +3,13 @@ import {
   decodeStoredState,
   type Effects,
   type Emit,
+  LIVE_TIMERS_MAX,
   MessageWalker,
   RefusalError,
   STATE_BYTES_MAX,
   STEP_BYTES_MAX,
   STEP_SENDS_MAX,
   STEP_TIMER_BYTES_MAX,
-  STEP_TIMERS_MAX,
   type Step,
   TIMER_MILLISECONDS_MAX,
   TIMER_NAME_BYTES_MAX,
@@ -22,7 +22,7 @@ import { RUN_TIMERS } from '../../partition-calls/append-codec.ts';
 import type { ApiContext } from '../context.ts';
 
 /** The most that a StoredState needs besides the application's state. */
-const TIMER_LIST_BYTES_MAX = STEP_TIMERS_MAX * (TIMER_NAME_BYTES_MAX + 16);
+const TIMER_LIST_BYTES_MAX = LIVE_TIMERS_MAX * (TIMER_NAME_BYTES_MAX + 32);
 
 type Context = Pick<ApiContext, 'clock' | 'limits' | 'state'>;
 
@@ -112,9 +112,9 @@ export class StepChecker {
 function storedOf({ state: stored, clearsState }: Effects): Uint8Array | null {
   if (stored.length === 0) return clearsState ? stored : null;
   if (clearsState) throw new RangeError('it both sets and clears the state');
-  const { state, timerNames } = decodeStoredState(stored);
+  const { state, timers } = decodeStoredState(stored);
   atMost(state.length, 'bytes of state', STATE_BYTES_MAX);
-  atMost(timerNames.length, 'pending timers', STEP_TIMERS_MAX);
+  atMost(timers.length, 'listed timers', LIVE_TIMERS_MAX);
   atMost(stored.length - state.length, 'bytes in the list of timers', TIMER_LIST_BYTES_MAX);
   return stored;
 }

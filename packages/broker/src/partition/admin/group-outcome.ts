@@ -176,6 +176,6 @@ export function waiting(dispatcher: SubscriptionDispatcher, key: number, row: Ro
 export function outOfRange(sequence: number): RefusalError {
   return new RefusalError(
     'SEQUENCE_OUT_OF_RANGE',
-    `sequence ${sequence} is not stored any more, or comes after the group's head`,
+    `sequence ${sequence} is not stored any more, came before the group's last move, or comes after the group's head`,
   );
 }

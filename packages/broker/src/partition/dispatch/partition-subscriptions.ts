@@ -193,8 +193,8 @@ export class PartitionSubscriptions implements PartitionDispatch {
       dispatcher.groups.releaseLease(lease.group);
     }
     const consumers = dispatcher.end();
-    // Consumers that are not active yet are told to attach again. So are consumers with steps: their
-    // last effects are void, and must not be confirmed.
+    // Consumers that are not active yet are told to attach again. So are consumers with steps:
+    // their last effects are void, and must not be confirmed.
     const active = consumers.filter(({ phase }) => phase === 'active' && !dispatcher.settings().steps);
     for (const consumer of active) consumer.answered(consumer.lastNumber, consumer.handledCount);
     this.#dismiss(consumers.filter((consumer) => !active.includes(consumer)));

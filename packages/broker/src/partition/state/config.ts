@@ -33,7 +33,7 @@ export const defaultPartitionConfig = {
   /** Pending timers, and the bytes of their names and messages. Beyond: TOO_MANY_TIMERS. */
   timersMax: 1_000_000,
   timerBytesMax: 268_435_456,
-  /** Unsent emits of a subscription, and the bytes of their entries. Beyond, it delivers nothing. */
+  /** Unsent emits of a subscription, and the bytes of their entries. Beyond, delivery waits. */
   outboxSendsMax: 65_536,
   outboxBytesMax: 33_554_432,
   /** Milliseconds between two retention checks. */

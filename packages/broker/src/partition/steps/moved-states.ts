@@ -39,7 +39,7 @@ export async function committedState(
   if (!mayBeElsewhere(state, subscription, group))
     return entries.state(state.steps.pointer(subscription, group));
   const ask = stayQuestion(options, subscription, group, 0);
-  // The partitions answer at different moments, so one round can miss a value that changes its stay.
+  // The partitions answer at different moments, so one round can miss a value that moves.
   const [first, second] = [await ask(deadline), await ask(deadline)];
   if (byVersion(first, second) === 0) return second?.stored ?? NO_STATE;
   throw new RefusalError('NOT_READY', "the group's state moves to another partition; try again");

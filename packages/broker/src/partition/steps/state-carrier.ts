@@ -28,7 +28,7 @@ export class StateCarrier {
     this.#options = options;
   }
 
-  /** Lowers the first index that retention wants to keep, to a segment before all that is needed. */
+  /** Lowers retention's first index to the start of the oldest segment that steps need. */
   firstKept(segments: readonly SegmentView[], wanted: number): number {
     let first = this.#beforeOutboxes(wanted);
     for (const table of this.#options.state.steps.tables.values()) {
@@ -41,7 +41,7 @@ export class StateCarrier {
       : (segments.findLast(({ lastIndex }) => lastIndex < first)?.lastIndex ?? -1) + 1;
   }
 
-  /** Copies states that lie before `wanted`, if that frees enough. A later call repeats a failure. */
+  /** Copies states that lie before `wanted`, if that frees enough. A later call retries. */
   async carry(segments: readonly SegmentView[], wanted: number): Promise<void> {
     if (this.#isCarrying) return;
     const limit = this.#beforeOutboxes(wanted);

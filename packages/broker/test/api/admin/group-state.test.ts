@@ -5,7 +5,7 @@ import { FakeAdministration, NO_LEADER, PLACE } from '../fake-administration.ts'
 import { FakeCluster } from '../fakes.ts';
 
 const GROUP = { ...PLACE, group: 'a' };
-const OLD = { state: Buffer.from('old'), timerNames: ['unpaid'], timerSequences: [2] };
+const OLD = { state: Buffer.from('old'), timers: [{ name: 'unpaid', sequence: 2, dueMs: 5 }] };
 const CORRECTION = { ...GROUP, state: Buffer.from('new'), headSequence: 0, who: 'me', why: 'wrong' };
 const DAMAGED = new RefusalError('RECORDS_DAMAGED', 'damaged');
 
@@ -45,7 +45,7 @@ it('keeps the timers in a corrected state, unless the old state is damaged', asy
   await call('SetState', { ...CORRECTION, headSequence: 9 });
   await call('SetState', CORRECTION);
   expect(leader.acts.map(({ action }) => action)).toMatchObject([
-    { headSequence: 9, stored: encodeStoredState({ state, timerNames: [], timerSequences: [] }) },
+    { headSequence: 9, stored: encodeStoredState({ state, timers: [] }) },
     { headSequence: 4, stored: encodeStoredState({ ...OLD, state }), who: 'me' },
   ]);
 });

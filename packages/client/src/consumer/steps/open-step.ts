@@ -11,7 +11,7 @@ import {
   STEP_HEADER,
   STEP_SENDS_MAX,
   STEP_TIMER_BYTES_MAX,
-  STEP_TIMERS_MAX,
+  type StoredTimer,
   TIMER_HEADERS_MAX,
   type TimerChange,
 } from '@seriatim/protocol';
@@ -24,10 +24,12 @@ import {
   readMessage,
   valueContent,
 } from '../../contracts/message-input.ts';
+import type { ClientClock } from '../../contracts/ports.ts';
 import { checkLimit, readNamedTimer, type TimerInput, timerName } from '../../contracts/timer-input.ts';
 import { plainName } from '../consumer-config.ts';
 import type { DeliveredMessage } from '../delivery.ts';
 import { type FinishedStep, NO_STATE } from './lease-steps.ts';
+import { withTimer } from './live-timers.ts';
 import type { Step } from './step.ts';
 import { encoded, settingStep, traced, unmarked } from './step-message.ts';
 
@@ -39,14 +41,14 @@ const NO_GROUP = new Uint8Array(0);
 export class OpenStep implements Step {
   /** True for the message of a timer that was cancelled or replaced. No handler may get it. */
   readonly isStale: boolean = false;
+  readonly #clock: ClientClock;
   readonly #first: DeliveredMessage;
   readonly #lastSequence: number;
   readonly #checksum: number;
   #state: Uint8Array;
   /** The handler's copy of the state. */
   #copy: Buffer | undefined;
-  #timerNames: readonly string[];
-  #timerSequences: readonly number[];
+  #live: readonly StoredTimer[];
   /** True if the StoredState has changed. */
   #hasChanged = false;
   readonly #emits: Emit[] = [];
@@ -56,19 +58,19 @@ export class OpenStep implements Step {
   #hasEnded = false;
 
   /** `stored` is the encoded StoredState before the message `first`. */
-  constructor(stored: Uint8Array, first: DeliveredMessage, lastSequence: number) {
-    const { state, timerNames, timerSequences } = decodeStoredState(stored);
+  constructor(stored: Uint8Array, first: DeliveredMessage, lastSequence: number, clock: ClientClock) {
+    const { state, timers } = decodeStoredState(stored);
+    this.#clock = clock;
     this.#first = first;
     this.#lastSequence = lastSequence;
     this.#checksum = stored.length === 0 ? 0 : crc32(stored);
     this.#state = state;
-    this.#timerNames = timerNames;
-    this.#timerSequences = timerSequences;
+    this.#live = timers;
     const setBy = settingStep(first);
     if (setBy === null) return;
     const name = first.timer?.name ?? '';
     // A replay can form other tasks, but both steps contain the message that has set the timer.
-    this.isStale = setBy < (timerSequences[timerNames.indexOf(name)] ?? Number.POSITIVE_INFINITY);
+    this.isStale = setBy < (timers.find((one) => one.name === name)?.sequence ?? Number.POSITIVE_INFINITY);
     if (!this.isStale) this.#unlist(name);
   }
 
@@ -124,15 +126,12 @@ export class OpenStep implements Step {
     checkLimit('INVALID_MESSAGE', marked.headers.length - 1, 'headers in a timer', TIMER_HEADERS_MAX - 1);
     const message = encoded(traced(marked, STEP_TIMER_BYTES_MAX, TIMER_HEADERS_MAX), NO_GROUP);
     checkLimit('MESSAGE_TOO_LARGE', message.length, "bytes in a step's timer", STEP_TIMER_BYTES_MAX);
-    if (this.#timerNames.length >= STEP_TIMERS_MAX && !this.#timerNames.includes(name)) {
-      const details = { value: this.#timerNames.length + 1, limit: STEP_TIMERS_MAX };
-      const names = this.#timerNames.map((one) => JSON.stringify(one)).join(', ');
-      const text = `${details.value} pending timers (limit ${details.limit}); cancelTimer() frees a name`;
-      throw new SeriatimError('TOO_MANY_TIMERS', `${text}: ${names}`, { details });
-    }
+    const { sequence, timestamp } = this.#first;
+    const now = Math.max(Math.ceil(this.#clock.wallTime?.() ?? 0), timestamp);
+    const dueMs = Math.max(input.atMs ?? 0, now + (input.afterMs ?? 0));
+    const live = withTimer(this.#live, { name, sequence, dueMs }, timestamp);
     this.#changeTimer(input, message);
-    this.#timerNames = [...this.#timerNames, name];
-    this.#timerSequences = [...this.#timerSequences, this.#first.sequence];
+    this.#live = live;
     this.#hasChanged = true;
   }
 
@@ -155,7 +154,7 @@ export class OpenStep implements Step {
 
   finish(): FinishedStep {
     this.end();
-    const stored = { state: this.#state, timerNames: this.#timerNames, timerSequences: this.#timerSequences };
+    const stored = { state: this.#state, timers: this.#live };
     const state = this.#hasChanged ? encodeStoredState(stored) : NO_STATE;
     const clearsState = this.#hasChanged && state.length === 0;
     return {
@@ -197,10 +196,8 @@ export class OpenStep implements Step {
   }
 
   #unlist(name: string): void {
-    const at = this.#timerNames.indexOf(name);
-    if (at < 0) return;
-    this.#timerNames = this.#timerNames.toSpliced(at, 1);
-    this.#timerSequences = this.#timerSequences.toSpliced(at, 1);
+    if (!this.#live.some((one) => one.name === name)) return;
+    this.#live = this.#live.filter((one) => one.name !== name);
     this.#hasChanged = true;
   }
 }

@@ -1,6 +1,6 @@
 import type { ByteReader, ByteWriter } from '@seriatim/bytes';
 
-/** Floors that a partition keeps. At this limit it forgets the one that has not risen for longest. */
+/** Floors that a partition keeps. At this limit it forgets the one that was idle longest. */
 const FLOORS_MAX = 4_096;
 
 /**
