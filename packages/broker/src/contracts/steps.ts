@@ -41,6 +41,15 @@ export interface EmitBatch {
   readonly confirm: () => Promise<void>;
 }
 
+export interface StayQuestion {
+  readonly subscription: number;
+  readonly name: string;
+  /** The route epoch of a stay that does not count. */
+  readonly exceptEpoch?: number;
+  /** Refuse with NOT_READY while the group has unsent messages, so that no step overtakes them. */
+  readonly afterSends?: boolean;
+}
+
 /** The newest state that a partition has of a group that has moved. */
 export interface StayState {
   readonly generation: number;
@@ -76,13 +85,7 @@ export interface PartitionSteps {
     group: string,
     deadline: number,
   ): Promise<{ readonly stored: Uint8Array }>;
-  /** What the stays of a group in this partition have, except the stay `exceptEpoch`. */
-  stayState(
-    subscription: number,
-    group: string,
-    exceptEpoch: number,
-    deadline: number,
-  ): Promise<StayState | null>;
+  stayState(question: StayQuestion, deadline: number): Promise<StayState | null>;
   /** Ask the partition that explains the group. */
   groupOutbox(subscription: number, group: string, deadline: number): Promise<GroupOutbox>;
   /** The position up to which the subscription's outbox will never send anything again. */

@@ -14,7 +14,7 @@ import type {
   SubscriptionGeneration,
 } from '../../contracts/move.ts';
 import type { GroupResult, PartitionPlan, PlannedGroup } from '../../contracts/repair.ts';
-import type { GroupOutbox, StayState } from '../../contracts/steps.ts';
+import type { GroupOutbox, StayQuestion, StayState } from '../../contracts/steps.ts';
 import {
   type ActionRecord,
   type Actor,
@@ -319,17 +319,12 @@ export class GroupAdministration implements PartitionAdministration {
       const { state } = this.#options;
       const group = groupNumbers(state, name).at(-1) ?? -1;
       if (state.former.has(group)) throw new RefusalError('STALE_ROUTE', 'the group moves; try again');
-      return { stored: await committedState(this.#options, subscription, group, deadline) };
+      return { stored: await committedState(this.#options, group, { subscription }, deadline) };
     });
   }
 
-  stayState(
-    subscription: number,
-    group: string,
-    exceptEpoch: number,
-    deadline: number,
-  ): Promise<StayState | null> {
-    return this.#by(deadline, () => stayState(this.#options, subscription, group, exceptEpoch));
+  stayState(question: StayQuestion, deadline: number): Promise<StayState | null> {
+    return this.#by(deadline, () => stayState(this.#options, question));
   }
 
   groupOutbox(subscription: number, group: string, deadline: number): Promise<GroupOutbox> {

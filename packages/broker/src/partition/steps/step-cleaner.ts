@@ -8,7 +8,7 @@ import {
   encodeValues,
   NO_STATE,
 } from '../state/steps/step-command.ts';
-import { byVersion, type MovedStatesOptions, stayQuestion } from './moved-states.ts';
+import { askStays, byVersion, type MovedStatesOptions } from './moved-states.ts';
 import { asRefusal } from './step-entries.ts';
 
 /** Stays that one round asks other partitions about. */
@@ -75,12 +75,8 @@ export class StepCleaner {
     const pointer = state.steps.pointer(subscription, group);
     if (pointer === undefined || inUse(group) || (pointer.length > 0 && !state.former.has(group))) return;
     const routeEpoch = state.records.routeEpoch(group);
-    const other = await stayQuestion(
-      this.#options,
-      subscription,
-      group,
-      routeEpoch,
-    )(clock.now() + ANSWER_MILLISECONDS);
+    const ask = askStays(this.#options, group, { subscription, exceptEpoch: routeEpoch }, 'all');
+    const other = await ask(clock.now() + ANSWER_MILLISECONDS);
     const isUnused =
       other === undefined
         ? pointer.length === 0

@@ -215,6 +215,17 @@ describe('an outbox', () => {
     expect([runs, one.answered, one.events.at(-1)]).toEqual([[], 0, { type: 'leadership-ended' }]);
   });
 
+  it('keeps another stay from taking the state while the group has unsent messages', async () => {
+    const { setup, one, runs, call } = await withSteps();
+    await produce(setup, 'a1');
+    one.step('A', ['x1']);
+    await progress(setup);
+    const question = { subscription: 1, name: 'a', afterSends: true };
+    await expect(call('stayState', question)).rejects.toMatchObject({ code: 'NOT_READY' });
+    runs[0].done(1);
+    expect(await call('stayState', question)).toMatchObject({ generation: 1, routeEpoch: 1 });
+  });
+
   it('is in the image, and outlives its subscription', async () => {
     const { setup, one, runs, call } = await withSteps();
     await produce(setup, 'a1');

@@ -105,9 +105,10 @@ export class StateLoader {
     const { applied, clock, groups, positions, progress } = this.#options;
     const group = groups.active.get(key);
     const deadline = clock.now() + ANSWER_MILLISECONDS;
+    const question = { subscription: applied.id, afterSends: true };
     this.#fetches++;
     const stored =
-      group && (await committedState(this.#options, applied.id, key - 1, deadline).catch(asRefusal));
+      group && (await committedState(this.#options, key - 1, question, deadline).catch(asRefusal));
     this.#fetches--;
     const isWanted =
       group !== undefined && groups.active.get(key) === group && progress.effects.checksumOf(key) < 0;
