@@ -15,7 +15,9 @@ import { POSTGRES_SETTINGS } from './postgres-ledger.ts';
 import { ask } from './probe.ts';
 import { PATIENCE_MILLISECONDS, StepCluster } from './step-cluster.ts';
 
-const ROUNDS = 3;
+const ROUNDS = 5;
+/** The nodes need about 200,000 steps until their code is compiled. */
+const WARM_UPS = 4;
 /** A round takes its size from the rate of the round before, but assumes at least this rate. */
 const PER_SECOND_MIN = 4_000;
 
@@ -53,7 +55,8 @@ export function measureHot(options: RateOptions): Promise<void> {
 
 /** Runs the loads alternately, and gives the median rate of each. */
 async function medians(loads: readonly Load[], { seconds, profile }: RateOptions): Promise<number[]> {
-  for (const load of [...loads, ...loads]) await load.round('warm-up', seconds / 2);
+  for (let left = WARM_UPS; left > 0; left--)
+    for (const load of loads) await load.round('warm-up', seconds / 2);
   const rates = loads.map((): number[] => []);
   for (let round = 1; round <= ROUNDS; round++)
     for (const [at, load] of loads.entries()) rates[at]?.push(await load.round(`round ${round}`, seconds));
