@@ -119,7 +119,8 @@ export class Pacer {
   /** Lets the outboxes empty. It stops before a timer or a retry, and gives up on refused sends. */
   async #awaitOutboxes(): Promise<void> {
     const clock = this.#clock;
-    for (let end = clock.now() + STEP_MILLISECONDS; this.#sending().length > 0; ) {
+    const last = clock.now() + EMITTING_MILLISECONDS_MAX;
+    for (let end = clock.now() + STEP_MILLISECONDS; this.#sending().length > 0 && clock.now() <= last; ) {
       if (clock.nextTime >= Math.min(end, this.#nextDue(), this.#nextRetry())) return;
       const delivered = this.#node()?.delivered();
       clock.jumpTo(clock.nextTime);
@@ -142,7 +143,8 @@ export class Pacer {
     return new Promise((resolve, reject) => {
       const isEmitting = () => this.#sending().length > 0 && this.#node()?.delivered() !== before;
       const check = () => isEmitting() && reject(new SeriatimError('DEADLINE', problem));
-      void wait.then(resolve, reject).then(this.#clock.after(EMITTING_MILLISECONDS_MAX, check, false));
+      const cancelCheck = this.#clock.after(EMITTING_MILLISECONDS_MAX, check, false);
+      void wait.then(resolve, reject).then(cancelCheck);
     });
   }
 

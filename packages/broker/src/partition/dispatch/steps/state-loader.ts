@@ -105,7 +105,8 @@ export class StateLoader {
     const { applied, clock, groups, positions, progress } = this.#options;
     const group = groups.active.get(key);
     const deadline = clock.now() + ANSWER_MILLISECONDS;
-    const question = { subscription: applied.id, afterSends: true };
+    // EarlierPartitions has waited for the sends of earlier stays, but not of later ones.
+    const question = { subscription: applied.id, afterSends: this.#options.state.former.has(key - 1) };
     this.#fetches++;
     const stored =
       group && (await committedState(this.#options, key - 1, question, deadline).catch(asRefusal));
