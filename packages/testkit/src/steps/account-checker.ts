@@ -60,11 +60,14 @@ export function checkAccount(
       if (entry.type === 'timeout') return entry.timer !== before?.timer;
       return between.some(({ type, head }) => type === 'skip' && head === one);
     };
-    const follows = (start: number): boolean =>
-      start <= place(message) && messages.slice(start, place(message)).every(isPassed);
     // Retention may have removed messages that were handled before.
     const isGone = (one: Stored): boolean =>
       one.removedAt <= run.at && runs.slice(0, at).some((old) => place(old.message) >= place(one));
+    // Each partition removes by itself, so a reset can find a gap in a group that has moved.
+    const beganAt = runs.find(({ generation }) => generation === run.generation)?.at ?? 0;
+    const isLeftOut = (one: Stored): boolean => isPassed(one) || (isGone(one) && one.removedAt <= beganAt);
+    const follows = (start: number): boolean =>
+      start <= place(message) && messages.slice(start, place(message)).every(isLeftOut);
     const leadsHere = ({ type, head }: Intervention): boolean =>
       (type === 'reset' || type === 'rewind') &&
       place(message) >= (head ? place(head) : 0) &&
