@@ -12,6 +12,10 @@ export interface ActionContext {
   readonly queues: OpenQueues;
   /** Scheme, host and port under which the client has reached the endpoint. */
   readonly origin: string;
+  /** The region for which the client has signed the request. */
+  readonly region: string;
+  /** The HTTP header `X-Amzn-Trace-Id`. */
+  readonly traceHeader: string | undefined;
   /** Aborts when the client has gone. */
   readonly signal: AbortSignal;
 }

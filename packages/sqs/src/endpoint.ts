@@ -40,6 +40,10 @@ export interface SqsEndpointOptions {
   readonly tls?: { readonly certificate: string | Buffer; readonly key: string | Buffer } | undefined;
   /** Allows any `host` and any Host header without `accessKeys` or `tls`. Default: false. */
   readonly insecure?: boolean | undefined;
+  /** What a `RedrivePolicy` does: park the group, or move the message. Default: park. */
+  readonly redrive?: 'park' | 'move' | undefined;
+  /** Gets each line that an operator should read. Default: no log. */
+  readonly log?: ((line: string) => void) | undefined;
   /** Limits that differ from `DEFAULT_SQS_LIMITS`. */
   readonly limits?: Partial<SqsLimits> | undefined;
 }

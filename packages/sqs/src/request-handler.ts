@@ -17,6 +17,7 @@ const SMALL_BODY_BYTES_MAX = 16 * 1024;
 const CHUNK_BYTES_MIN = 4_096;
 /** AWS libraries send one request at a time, but the previous answer may still be closing. */
 const CONNECTION_REQUESTS_MAX = 2;
+const REGION = /\/([\w-]{1,64})\/sqs\/aws4_request/;
 const ACTIONS: ReadonlyMap<string, Action> = new Map(
   Object.entries({ ...QUEUE_ACTIONS, ...MESSAGE_ACTIONS }).map(([name, action]) => [
     `AmazonSQS.${name}`,
@@ -116,7 +117,9 @@ export class RequestHandler {
       if (connection.state === 'unknown') admitted.add(body.length);
       connection.state = 'admitted';
       const origin = `${scheme}://${request.headers.host}`;
-      return await action({ request: parse(body), catalog, queues, origin, signal });
+      const region = REGION.exec(request.headers.authorization ?? '')?.[1] ?? 'us-east-1';
+      const traceHeader = request.headersDistinct['x-amzn-trace-id']?.[0];
+      return await action({ request: parse(body), catalog, queues, origin, region, traceHeader, signal });
     } finally {
       unknown.clear();
       admitted.clear();
