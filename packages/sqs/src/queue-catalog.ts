@@ -25,6 +25,9 @@ export interface QueueDefinition {
   /** Times of the first and the last change of attributes; seconds since 1970, or 0. */
   readonly createdSeconds: number;
   readonly modifiedSeconds: number;
+  /** The last purge, and the last change of `DeduplicationScope`; ms since 1970, or 0. */
+  readonly purgedAt: number;
+  readonly scopeChangedAt: number;
 }
 
 /** Creates, finds and changes queues in the cluster. It keeps no state of its own. */
@@ -70,7 +73,7 @@ export class QueueCatalog {
       if (!isMissing(error)) throw error;
     }
     const [createdSeconds = 0, modifiedSeconds = 0] = [times[0], times.at(-1)];
-    return { name, topicId, attributes, createdSeconds, modifiedSeconds };
+    return { name, topicId, attributes, createdSeconds, modifiedSeconds, purgedAt: 0, scopeChangedAt: 0 };
   }
 
   /**
