@@ -7,7 +7,7 @@ import { type Message, QueueDoesNotExist, QueueNameExists, type SQS } from '@aws
 import { OrderedProducer, SubscriptionAdmin } from '@seriatim/client';
 import { type SqsEndpoint, startSqsEndpoint } from '@seriatim/sqs';
 import { Consumer } from 'sqs-consumer';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { seriatim } from '../support/command.ts';
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { TestSecurity } from '../support/test-security.ts';
@@ -15,6 +15,7 @@ import { EndpointProcess } from './endpoint-process.ts';
 import { bodies, sqsClient, TestQueue } from './sqs-client.ts';
 
 const PATIENCE = { timeout: 60_000 };
+const FIFO = { FifoQueue: 'true' };
 let nodes: ProcessCluster;
 let endpoint: SqsEndpoint;
 let sqs: SQS;
@@ -33,12 +34,15 @@ afterAll(async () => {
 describe('a queue', () => {
   it('is created, found, listed, purged and deleted', async () => {
     const QueueName = 'life-1.fifo';
-    const { QueueUrl = '' } = await sqs.createQueue({ QueueName, Attributes: { VisibilityTimeout: '60' } });
+    const { QueueUrl = '' } = await sqs.createQueue({
+      QueueName,
+      Attributes: { ...FIFO, VisibilityTimeout: '60' },
+    });
     expect(await sqs.createQueue({ QueueName })).toMatchObject({ QueueUrl });
     const different = sqs.createQueue({ QueueName, Attributes: { VisibilityTimeout: '5' } });
     await expect(different).rejects.toBeInstanceOf(QueueNameExists);
     expect(await sqs.getQueueUrl({ QueueName })).toMatchObject({ QueueUrl });
-    const other = await sqs.createQueue({ QueueName: 'life-2.fifo' });
+    const other = await sqs.createQueue({ QueueName: 'life-2.fifo', Attributes: FIFO });
     const { QueueUrls, NextToken } = await sqs.listQueues({ QueueNamePrefix: 'life-', MaxResults: 1 });
     const rest = await sqs.listQueues({ QueueNamePrefix: 'life-', MaxResults: 1, NextToken });
     expect([QueueUrls, rest.QueueUrls, rest.NextToken]).toEqual([[QueueUrl], [other.QueueUrl], undefined]);
@@ -48,11 +52,15 @@ describe('a queue', () => {
     await queue.receive({ MaxNumberOfMessages: 1 });
     await sqs.purgeQueue({ QueueUrl });
     await queue.send('g', 'c');
+    await expect(sqs.purgeQueue({ QueueUrl })).rejects.toMatchObject({ name: 'PurgeQueueInProgress' });
     expect(bodies(await queue.receive())).toEqual(['c']);
 
     await sqs.deleteQueue({ QueueUrl });
     await expect(queue.send('g', 'd')).rejects.toBeInstanceOf(QueueDoesNotExist);
-    await sqs.createQueue({ QueueName });
+    const again = { QueueName, Attributes: FIFO };
+    await expect(sqs.createQueue(again)).rejects.toMatchObject({ name: 'QueueDeletedRecently' });
+    const later = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 61_000);
+    await sqs.createQueue(again).finally(() => later.mockRestore());
     await queue.send('g', 'a');
     expect(bodies(await queue.receive())).toEqual(['a']);
   });
@@ -62,7 +70,7 @@ describe('a queue', () => {
     const Attributes = {
       VisibilityTimeout: '90',
       MessageRetentionPeriod: '600',
-      RedrivePolicy: '{"maxReceiveCount":7}',
+      RedrivePolicy: (await TestQueue.create(sqs)).redrivePolicy(7),
     };
     await sqs.setQueueAttributes({ QueueUrl, Attributes });
     const other = await startSqsEndpoint({ cluster: nodes.cluster, port: 0 });
@@ -76,11 +84,18 @@ describe('a queue', () => {
 
   it.each([
     [{ QueueName: 'standard' }, 'InvalidParameterValue'],
-    [{ Attributes: { DelaySeconds: '5' } }, 'InvalidAttributeValue'],
-    [{ Attributes: { KmsMasterKeyId: 'key' } }, 'InvalidAttributeName'],
-    [{ tags: { team: 'a' } }, 'UnsupportedOperation'],
+    [{ Attributes: {} }, 'InvalidParameterValue'],
+    [{ Attributes: { ...FIFO, DelaySeconds: '901' } }, 'InvalidAttributeValue'],
+    [{ Attributes: { ...FIFO, QueueArn: 'mine' } }, 'InvalidAttributeName'],
+    [{ Attributes: { ...FIFO, Policy: '[]' } }, 'InvalidAttributeValue'],
+    [{ Attributes: { ...FIFO, RedriveAllowPolicy: '{}' } }, 'InvalidAttributeValue'],
+    [{ Attributes: { ...FIFO, RedrivePolicy: '{"maxReceiveCount":3}' } }, 'InvalidParameterValue'],
+    [{ Attributes: { ...FIFO, FifoThroughputLimit: 'perMessageGroupId' } }, 'InvalidAttributeValue'],
+    [{ tags: { '': 'a' } }, 'InvalidParameterValue'],
   ])('is refused with %j', async (fields, name) => {
-    await expect(sqs.createQueue({ QueueName: 'refused.fifo', ...fields })).rejects.toMatchObject({ name });
+    await expect(
+      sqs.createQueue({ QueueName: 'refused.fifo', Attributes: FIFO, ...fields }),
+    ).rejects.toMatchObject({ name });
   });
 
   it('gets the attributes of only one of two callers that create it at once', async () => {
@@ -102,7 +117,7 @@ describe('a queue', () => {
     const producer = new OrderedProducer({ cluster: nodes.cluster });
     await producer.send(QueueName, { group: 'g', value: 'a' });
     await producer.close();
-    await expect(sqs.createQueue({ QueueName })).rejects.toBeInstanceOf(QueueNameExists);
+    await expect(sqs.createQueue({ QueueName, Attributes: FIFO })).rejects.toBeInstanceOf(QueueNameExists);
     await expect(sqs.purgeQueue({ QueueUrl })).rejects.toBeInstanceOf(QueueDoesNotExist);
     await expect(sqs.deleteQueue({ QueueUrl })).rejects.toBeInstanceOf(QueueDoesNotExist);
     expect((await sqs.listQueues({ QueueNamePrefix: 'native' })).QueueUrls).toBeUndefined();

@@ -25,6 +25,12 @@ export class TestQueue {
     return new TestQueue(sqs, QueueUrl);
   }
 
+  /** A `RedrivePolicy` with this queue as its target. */
+  redrivePolicy(maxReceiveCount: number): string {
+    const deadLetterTargetArn = `arn:aws:sqs:eu-west-1:000000000000:${this.name}`;
+    return JSON.stringify({ deadLetterTargetArn, maxReceiveCount });
+  }
+
   /** Sends one batch, and gives the message ids. Each body is its own deduplication id. */
   async send(MessageGroupId: string, ...bodies: readonly string[]): Promise<(string | undefined)[]> {
     const Entries = bodies.map((body, at) => ({

@@ -16,6 +16,8 @@ export interface ActionContext {
   readonly region: string;
   /** The HTTP header `X-Amzn-Trace-Id`. */
   readonly traceHeader: string | undefined;
+  /** The caller's rights. They allow the action on the queue that the request names. */
+  readonly grants: readonly string[];
   /** Aborts when the client has gone. */
   readonly signal: AbortSignal;
 }
@@ -27,4 +29,9 @@ export type Action = (context: ActionContext) => Promise<object>;
 export function queueName(request: Fields): string {
   const url = request.text('QueueUrl');
   return url.slice(url.lastIndexOf('/') + 1);
+}
+
+/** The ARN of a queue, for a client of this region. */
+export function queueArn(region: string, name: string): string {
+  return `arn:aws:sqs:${region}:${ACCOUNT}:${name}`;
 }

@@ -1,7 +1,9 @@
 import type { Cluster } from '@seriatim/client';
 import type { SqsLimits } from './limits.ts';
+import { messageCounts } from './message-counts.ts';
 import { Queue } from './queue.ts';
-import type { QueueCatalog } from './queue-catalog.ts';
+import type { QueueCatalog, QueueDefinition } from './queue-catalog.ts';
+import { ReceiptLog } from './receipt-log.ts';
 import { SqsError, toSqsError } from './sqs-error.ts';
 
 /** How often the endpoint closes what is idle, and reads what other endpoints have changed. */
@@ -15,17 +17,23 @@ export class OpenQueues {
   readonly #cluster: Cluster;
   readonly #catalog: QueueCatalog;
   readonly #limits: SqsLimits;
+  readonly #log: (line: string) => void;
   readonly #queues = new Map<string, Queue>();
   /** The newest read of each queue's definition. Reads of one queue follow each other. */
   readonly #loading = new Map<string, Promise<Queue>>();
   #closing = false;
   #cancelSweep = (): void => {};
 
-  constructor(cluster: Cluster, catalog: QueueCatalog, limits: SqsLimits) {
+  constructor(cluster: Cluster, catalog: QueueCatalog, limits: SqsLimits, log = (_line: string): void => {}) {
+    this.#log = log;
     this.#cluster = cluster;
     this.#catalog = catalog;
     this.#limits = limits;
     this.#sweep();
+  }
+
+  get size(): number {
+    return this.#queues.size;
   }
 
   /** Gives a queue, and asks the cluster only if it is not open. Throws `QueueDoesNotExist`. */
@@ -43,6 +51,22 @@ export class OpenQueues {
     });
     this.#loading.set(name, loading);
     return loading;
+  }
+
+  /** Like {@link reload}, but it opens no queue, and so does not count for `openQueuesMax`. */
+  async reloadIfOpen(name: string): Promise<Queue | undefined> {
+    return this.#queues.has(name) || this.#loading.has(name) ? this.reload(name) : undefined;
+  }
+
+  /** See {@link messageCounts}. It opens no queue. */
+  async counts(definition: QueueDefinition): Promise<Record<string, string>> {
+    let log = this.#queues.get(definition.name)?.receipts;
+    if (log?.phase === 'shared' || log?.phase === 'local') await log.sync();
+    else {
+      log = new ReceiptLog(this.#cluster, definition.topicId, this.#limits.rememberedDeletesMax);
+      await log.read();
+    }
+    return messageCounts(this.#cluster, definition, log.table);
   }
 
   /** Closes a queue, if it is open. */
@@ -80,6 +104,9 @@ export class OpenQueues {
       if (toSqsError(error).type === 'QueueDoesNotExist') void this.evict(name);
       throw error;
     });
+    // The policy may be older than the option `redrive`, or its target was created again.
+    if (this.#queues.has(name)) await this.#catalog.link(name, definition.attributes).catch(() => {});
+    else await this.#catalog.announce(name, definition.attributes);
     const known = this.#queues.get(name);
     if (known?.definition.topicId === definition.topicId) {
       known.definition = definition;
@@ -90,7 +117,7 @@ export class OpenQueues {
     if (this.#queues.size >= this.#limits.openQueuesMax) {
       throw new SqsError('RequestThrottled', `${this.#queues.size} queues are in use (limit openQueuesMax)`);
     }
-    const queue = new Queue(this.#cluster, this.#limits, definition);
+    const queue = new Queue(this.#cluster, this.#limits, definition, this.#log);
     this.#queues.set(name, queue);
     return queue;
   }

@@ -1,25 +1,22 @@
-import { ACCOUNT, type Action, type ActionContext, queueName } from './action.ts';
-import { invalid } from './fields.ts';
-import { attributeChanges } from './queue-attributes.ts';
-import { QUEUE_NAME } from './queue-catalog.ts';
+import { ACCOUNT, type Action, type ActionContext, queueArn, queueName } from './action.ts';
+import { Fields, invalid, required } from './fields.ts';
+import { authorize, sees } from './http/access-keys.ts';
+import { attributeChanges, type QueueAttributes } from './queue-attributes.ts';
+import { QUEUE_NAME, type TagChanges } from './queue-catalog.ts';
+import { redriveOf, withStatement } from './queue-policies.ts';
 import { SqsError } from './sqs-error.ts';
 
 const LISTED_QUEUES_MAX = 1_000;
-/** Attributes of SQS that no queue here has. A client may ask for them, and gets nothing. */
-const NEVER_SET = ['Policy', 'KmsMasterKeyId', 'KmsDataKeyReusePeriodSeconds', 'RedriveAllowPolicy'];
 
 /** The actions on whole queues. */
 export const QUEUE_ACTIONS: Readonly<Record<string, Action>> = {
-  async CreateQueue({ request, catalog, origin }) {
+  async CreateQueue({ request, grants, catalog, origin }) {
     const name = request.text('QueueName');
-    const attributes = attributeChanges(request.object('Attributes'));
+    const attributes = allowedChanges(request, grants);
     if (!QUEUE_NAME.test(name)) {
       throw invalid('QueueName', '1 to 75 of A-Z a-z 0-9 _ - and then ".fifo": there are only FIFO queues');
     }
-    if (request.object('tags').names.length > 0) {
-      throw new SqsError('UnsupportedOperation', 'queues of this endpoint have no tags');
-    }
-    await catalog.create(name, attributes);
+    await catalog.create(name, attributes, tagsOf(request.object('tags')));
     return { QueueUrl: urlOf(origin, name) };
   },
 
@@ -28,31 +25,60 @@ export const QUEUE_ACTIONS: Readonly<Record<string, Action>> = {
     return { QueueUrl: urlOf(origin, name) };
   },
 
-  async ListQueues({ request, catalog, origin }) {
+  async ListQueues({ request, grants, catalog, origin }) {
     const prefix = request.optionalText('QueueNamePrefix') ?? '';
-    const after = request.optionalText('NextToken') ?? '';
-    const count = request.integer('MaxResults', 1, LISTED_QUEUES_MAX) ?? LISTED_QUEUES_MAX;
-    const names = (await catalog.list()).filter((name) => name.startsWith(prefix) && name > after);
-    return {
-      QueueUrls: names.length === 0 ? undefined : names.slice(0, count).map((name) => urlOf(origin, name)),
-      NextToken: names.length > count ? names[count - 1] : undefined,
-    };
+    const names = (await catalog.list()).filter((name) => name.startsWith(prefix));
+    const { urls, NextToken } = pageOf(request, origin, names, grants);
+    return { QueueUrls: urls.length === 0 ? undefined : urls, NextToken };
   },
+
+  async ListDeadLetterSourceQueues({ request, grants, catalog, origin }) {
+    const names = await catalog.sources(await catalog.get(queueName(request)));
+    const { urls, NextToken } = pageOf(request, origin, names, grants);
+    return { queueUrls: urls, NextToken };
+  },
+
+  async ListQueueTags({ request, catalog }) {
+    const { tags } = await catalog.get(queueName(request));
+    return { Tags: tags.size === 0 ? undefined : Object.fromEntries(tags) };
+  },
+
+  async TagQueue({ request, catalog }) {
+    await catalog.tag(await catalog.get(queueName(request)), tagsOf(request.object('Tags')));
+    return {};
+  },
+
+  async UntagQueue({ request, catalog }) {
+    const removals = request.texts('TagKeys').map((key) => [key, null] as const);
+    await catalog.tag(await catalog.get(queueName(request)), removals);
+    return {};
+  },
+
+  async AddPermission(context) {
+    const { request, region } = context;
+    const AWS = request.texts('AWSAccountIds').map((account) => `arn:aws:iam::${account}:root`);
+    const Action = request.texts('Actions').map((action) => `SQS:${action}`);
+    required('AWSAccountIds and Actions', AWS[0] && Action[0]);
+    const Resource = queueArn(region, queueName(request));
+    return setPermission(context, { Effect: 'Allow', Principal: { AWS }, Action, Resource });
+  },
+
+  RemovePermission: (context) => setPermission(context),
 
   GetQueueAttributes: getQueueAttributes,
 
-  async SetQueueAttributes({ request, catalog, queues }) {
+  async SetQueueAttributes({ request, grants, catalog, queues }) {
     const name = queueName(request);
-    const changes = attributeChanges(request.object('Attributes'));
+    const changes = allowedChanges(request, grants);
     await catalog.change(await catalog.get(name), changes);
-    await queues.reload(name);
+    await queues.reloadIfOpen(name);
     return {};
   },
 
   async PurgeQueue({ request, catalog, queues }) {
-    const queue = await queues.reload(queueName(request));
-    await catalog.purge(queue.definition);
-    await queue.closeReceiver();
+    const name = queueName(request);
+    await catalog.purge(await catalog.get(name));
+    await (await queues.reloadIfOpen(name))?.closeReceiver();
     return {};
   },
 
@@ -64,26 +90,56 @@ export const QUEUE_ACTIONS: Readonly<Record<string, Action>> = {
   },
 };
 
-async function getQueueAttributes({ request, catalog, queues }: ActionContext): Promise<object> {
-  const queue = await queues.reload(queueName(request));
-  const { definition } = queue;
+async function getQueueAttributes({ request, catalog, queues, region }: ActionContext): Promise<object> {
+  const queue = await queues.reloadIfOpen(queueName(request));
+  const definition = queue?.definition ?? (await catalog.get(queueName(request)));
   const asked = request.texts('AttributeNames');
   const wants = (name: string): boolean => asked.includes('All') || asked.includes(name);
-  const stored = wants('ApproximateNumberOfMessages') ? await catalog.count(definition) : 0;
+  const wantsCounts = asked.some((name) => name === 'All' || name.startsWith('Approximate'));
   const all: Readonly<Record<string, string>> = {
     ...definition.attributes,
-    ...Object.fromEntries(NEVER_SET.map((name) => [name, ''])),
-    QueueArn: `arn:aws:sqs:us-east-1:${ACCOUNT}:${definition.name}`,
+    QueueArn: queueArn(region, definition.name),
     CreatedTimestamp: String(definition.createdSeconds),
     LastModifiedTimestamp: String(definition.modifiedSeconds),
-    ApproximateNumberOfMessages: String(Math.max(0, stored - queue.inFlightMessages)),
-    ApproximateNumberOfMessagesNotVisible: String(queue.inFlightMessages),
-    ApproximateNumberOfMessagesDelayed: '0',
+    ...(wantsCounts ? await queues.counts(definition) : {}),
   };
   const unknown = asked.find((name) => name !== 'All' && !Object.hasOwn(all, name));
   if (unknown !== undefined) throw new SqsError('InvalidAttributeName', `there is no attribute ${unknown}`);
   const found = Object.entries(all).filter(([name, value]) => wants(name) && value !== '');
   return { Attributes: found.length === 0 ? undefined : Object.fromEntries(found) };
+}
+
+async function setPermission({ request, catalog }: ActionContext, statement?: object): Promise<object> {
+  const queue = await catalog.get(queueName(request));
+  const Policy = withStatement(queue.attributes.Policy, request.text('Label'), statement);
+  await catalog.change(queue, attributeChanges(new Fields({ Policy }, 'the policy')), queue.version);
+  return {};
+}
+
+/** Whoever names a dead-letter queue can send to it, and so needs that right. */
+function allowedChanges(request: Fields, grants: readonly string[]): Partial<QueueAttributes> {
+  const changes = attributeChanges(request.object('Attributes'));
+  const target = redriveOf(changes.RedrivePolicy)?.target;
+  if (target) authorize(grants, 'SendMessage', target);
+  return changes;
+}
+
+function tagsOf(tags: Fields): TagChanges {
+  return tags.names.map((key) => {
+    const value = tags.optionalText(key) ?? '';
+    if (/^.{1,128}$/su.test(key) && /^.{0,256}$/su.test(value)) return [key, value];
+    throw invalid('each tag', 'a key of 1 to 128 characters with a value of at most 256');
+  });
+}
+
+type Page = { readonly urls: string[]; readonly NextToken: string | undefined };
+
+function pageOf(request: Fields, origin: string, names: string[], grants: readonly string[]): Page {
+  const after = request.optionalText('NextToken') ?? '';
+  const count = request.integer('MaxResults', 1, LISTED_QUEUES_MAX) ?? LISTED_QUEUES_MAX;
+  const rest = names.filter((name) => name > after && sees(grants, name));
+  const urls = rest.slice(0, count).map((name) => urlOf(origin, name));
+  return { urls, NextToken: rest.length > count ? rest[count - 1] : undefined };
 }
 
 const urlOf = (origin: string, name: string): string => `${origin}/${ACCOUNT}/${name}`;

@@ -1,6 +1,7 @@
 import type { SubscriptionChanges } from '@seriatim/client';
 import { SUBSCRIPTION_SETTINGS } from '@seriatim/protocol';
 import type { Fields } from './fields.ts';
+import { allowedSources, jsonObject, redriveOf } from './queue-policies.ts';
 import { SqsError } from './sqs-error.ts';
 
 /** The longest visibility timeout of SQS: 12 hours. */
@@ -11,6 +12,9 @@ export const WAIT_SECONDS_MAX = 20;
 export const MESSAGE_BYTES_MAX = 1_048_576;
 /** The highest `maxDeliveries` that a subscription can have. */
 export const DELIVERIES_MAX: number = SUBSCRIPTION_SETTINGS.maxDeliveries.max;
+/** The endpoint stores and returns these attributes, but they have no effect. */
+export const NOT_ENFORCED = ['Policy', 'KmsMasterKeyId', 'SqsManagedSseEnabled'] as const;
+const TEXT_LENGTH_MAX = 8_192;
 
 /** The name of an attribute that a client can set. */
 export type AttributeName =
@@ -24,7 +28,9 @@ export type AttributeName =
   | 'MaximumMessageSize'
   | 'RedrivePolicy'
   | 'DelaySeconds'
-  | 'SqsManagedSseEnabled';
+  | 'RedriveAllowPolicy'
+  | 'KmsDataKeyReusePeriodSeconds'
+  | (typeof NOT_ENFORCED)[number];
 
 /** The attributes of a queue, as texts. An empty one is not set. */
 export type QueueAttributes = Readonly<Record<AttributeName, string>>;
@@ -48,6 +54,12 @@ const range = (initial: number, min: number, max: number): Rule => ({
   allows: (text) => /^\d+$/.test(text) && Number(text) >= min && Number(text) <= max,
 });
 
+const optional = (expected: string, parse: (text: string) => unknown): Rule => ({
+  initial: '',
+  expected: `empty, or ${expected} (at most ${TEXT_LENGTH_MAX} characters)`,
+  allows: (text) => text === '' || (text.length <= TEXT_LENGTH_MAX && parse(text) !== undefined),
+});
+
 const RULES: Readonly<Record<AttributeName, Rule>> = {
   FifoQueue: oneOf('true'),
   ContentBasedDeduplication: oneOf('false', 'true'),
@@ -57,13 +69,13 @@ const RULES: Readonly<Record<AttributeName, Rule>> = {
   ReceiveMessageWaitTimeSeconds: range(0, 0, WAIT_SECONDS_MAX),
   MessageRetentionPeriod: range(345_600, 60, 1_209_600),
   MaximumMessageSize: range(MESSAGE_BYTES_MAX, 1_024, MESSAGE_BYTES_MAX),
-  RedrivePolicy: {
-    initial: '',
-    expected: `empty, or at most 1,024 characters of JSON with a maxReceiveCount from 1 to ${DELIVERIES_MAX}`,
-    allows: (text) => text === '' || (text.length <= 1_024 && maxReceiveCount(text) !== undefined),
-  },
-  DelaySeconds: oneOf('0'),
-  SqsManagedSseEnabled: oneOf('false'),
+  RedrivePolicy: optional(`JSON with a maxReceiveCount from 1 to ${DELIVERIES_MAX}`, redriveOf),
+  RedriveAllowPolicy: optional('JSON with a redrivePermission and up to 10 sourceQueueArns', allowedSources),
+  DelaySeconds: range(0, 0, 900),
+  Policy: optional('a JSON object', jsonObject),
+  SqsManagedSseEnabled: oneOf('false', 'true'),
+  KmsMasterKeyId: optional('the name of a key', String),
+  KmsDataKeyReusePeriodSeconds: { ...range(300, 60, 86_400), initial: '' },
 };
 
 /** The attributes of a queue that was created without any. */
@@ -88,7 +100,7 @@ export function attributeChanges(fields: Fields): Partial<QueueAttributes> {
         `at this endpoint, ${name} must be ${RULES[name].expected}`,
       );
     }
-    changes[name] = text;
+    changes[name] = name === 'RedrivePolicy' ? (redriveOf(text)?.text ?? '') : text;
   }
   return changes;
 }
@@ -100,15 +112,6 @@ export function subscriptionChanges(attributes: Partial<QueueAttributes>): Subsc
   return {
     leaseMilliseconds:
       seconds === undefined ? undefined : Math.min(max, Math.max(min, Number(seconds) * 1000)),
-    maxDeliveries: policy === undefined ? undefined : (maxReceiveCount(policy) ?? DELIVERIES_MAX),
+    maxDeliveries: policy === undefined ? undefined : (redriveOf(policy)?.maxReceiveCount ?? DELIVERIES_MAX),
   };
-}
-
-function maxReceiveCount(policy: string): number | undefined {
-  try {
-    const count = Number(JSON.parse(policy).maxReceiveCount);
-    return Number.isInteger(count) && count >= 1 && count <= DELIVERIES_MAX ? count : undefined;
-  } catch {
-    return undefined;
-  }
 }

@@ -1,10 +1,14 @@
-import { type Cluster, type ClusterAdmin, type GroupSendOptions, SeriatimError } from '@seriatim/client';
+import { type Cluster, type ClusterAdmin, SeriatimError, type StoredMessage } from '@seriatim/client';
+import { invalid } from './fields.ts';
+import { headerText } from './message-format.ts';
 import {
   type AttributeName,
   DEFAULT_ATTRIBUTES,
+  NOT_ENFORCED,
   type QueueAttributes,
   subscriptionChanges,
 } from './queue-attributes.ts';
+import { allowedSources, redriveOf } from './queue-policies.ts';
 import { SqsError } from './sqs-error.ts';
 
 /** A topic is a queue if it has such a name, and this subscription. */
@@ -13,15 +17,39 @@ export const SUBSCRIPTION = 'sqs';
 /**
  * Each message of this topic changes attributes of a queue. Its group is the id of the queue's
  * topic, which is never used twice. So a new queue inherits nothing from a deleted one.
+ * A message whose group is the name of a queue records that the queue was deleted.
  */
 const ATTRIBUTES_TOPIC = 'sqs-attributes';
 const ACTOR = { who: 'SQS endpoint' };
+/** Earlier releases take each field of a value as an attribute, so other facts are in a header. */
+const FACTS_HEADER = 'facts';
+/** For this long, SQS refuses another purge, and the name of a deleted queue. */
+const BLOCKED_MILLISECONDS = 60_000;
+const STORE_MILLISECONDS = 20_000;
+const TAGS_MAX = 50;
+
+/** Keys and values. Null removes a tag. */
+export type TagChanges = readonly (readonly [string, string | null])[];
+
+interface Change {
+  readonly attributes?: Partial<QueueAttributes>;
+  readonly tags?: TagChanges;
+  readonly purged?: true;
+}
+
+interface CatalogOptions {
+  readonly redrive?: 'park' | 'move' | undefined;
+  readonly log?: ((line: string) => void) | undefined;
+}
 
 /** What the cluster stores about a queue. */
 export interface QueueDefinition {
   readonly name: string;
   readonly topicId: number;
   readonly attributes: QueueAttributes;
+  readonly tags: ReadonlyMap<string, string>;
+  /** The sequence of the last stored change, or 0. */
+  readonly version: number;
   /** Times of the first and the last change of attributes; seconds since 1970, or 0. */
   readonly createdSeconds: number;
   readonly modifiedSeconds: number;
@@ -35,8 +63,10 @@ export class QueueCatalog {
   readonly #cluster: Cluster;
   readonly #topics: ClusterAdmin['topics'];
   readonly #subscriptions: ClusterAdmin['subscriptions'];
+  readonly #options: CatalogOptions;
 
-  constructor(cluster: Cluster) {
+  constructor(cluster: Cluster, options: CatalogOptions = {}) {
+    this.#options = options;
     this.#cluster = cluster;
     this.#topics = cluster.admin.topics;
     this.#subscriptions = cluster.admin.subscriptions;
@@ -53,36 +83,78 @@ export class QueueCatalog {
 
   /** Throws `QueueDoesNotExist`. */
   async get(name: string): Promise<QueueDefinition> {
-    const subscriptions = QUEUE_NAME.test(name) ? await this.#subscriptionsOf(name) : [];
-    const isQueue = subscriptions.includes(SUBSCRIPTION);
-    const topic = isQueue ? (await this.#topics.get(name)).topic : null;
+    const topic = (await this.#isQueue(name)) ? (await this.#topics.get(name)).topic : null;
     if (topic === null) throw new SqsError('QueueDoesNotExist', `there is no queue ${name.slice(0, 100)}`);
     return this.#read(name, topic.id);
   }
 
+  async #isQueue(name: string): Promise<boolean> {
+    if (!QUEUE_NAME.test(name)) return false;
+    if ((await this.#subscriptionsOf(name)).includes(SUBSCRIPTION)) return true;
+    // A node that is behind lists too little. For this call, it catches up before it says no.
+    return this.#subscriptions.get(name, SUBSCRIPTION, { topGroups: 0 }).then(
+      () => true,
+      (error: unknown) => (isMissing(error) ? false : Promise.reject(error)),
+    );
+  }
+
   async #read(name: string, topicId: number): Promise<QueueDefinition> {
     const attributes = { ...DEFAULT_ATTRIBUTES };
-    const times: number[] = [];
-    const read = { topic: ATTRIBUTES_TOPIC, partition: 0, group: String(topicId), untilEnd: true };
+    const tags = new Map<string, string>();
+    const last = { version: 0, createdSeconds: 0, modifiedSeconds: 0, purgedAt: 0, scopeChangedAt: 0 };
+    for await (const message of this.#history(topicId)) {
+      const changes: Partial<QueueAttributes> = JSON.parse(message.value.toString());
+      const facts: Change = JSON.parse(headerText(message, FACTS_HEADER) ?? '{}');
+      const scope = attributes.DeduplicationScope;
+      Object.assign(attributes, changes);
+      applyTags(tags, facts.tags ?? []);
+      // Only the record of the creation has all attributes, and it changes no earlier scope.
+      const isCreation = last.version === 0 && changes.FifoQueue !== undefined;
+      if (!isCreation && scope !== attributes.DeduplicationScope) last.scopeChangedAt = message.timestamp;
+      if (facts.purged) last.purgedAt = message.timestamp;
+      if (Object.keys(changes).length > 0) last.modifiedSeconds = Math.floor(message.timestamp / 1000);
+      last.createdSeconds ||= last.modifiedSeconds;
+      last.version = message.sequence;
+    }
+    attributes.RedrivePolicy = redriveOf(attributes.RedrivePolicy)?.text ?? attributes.RedrivePolicy;
+    return { name, topicId, attributes, tags, ...last };
+  }
+
+  /** The stored changes of one group, or of all. The read sees every write that has finished. */
+  async *#history(group?: number | string): AsyncGenerator<StoredMessage> {
+    const read = { topic: ATTRIBUTES_TOPIC, partition: 0, group: group?.toString(), untilEnd: true };
     try {
-      for await (const { value, timestamp } of this.#cluster.reader().read(read)) {
-        Object.assign(attributes, JSON.parse(value.toString()));
-        times.push(Math.floor(timestamp / 1000));
-      }
+      yield* this.#cluster.reader().read(read);
     } catch (error) {
       if (!isMissing(error)) throw error;
     }
-    const [createdSeconds = 0, modifiedSeconds = 0] = [times[0], times.at(-1)];
-    return { name, topicId, attributes, createdSeconds, modifiedSeconds, purgedAt: 0, scopeChangedAt: 0 };
+  }
+
+  /** The names of the queues whose `RedrivePolicy` names this one, sorted. */
+  async sources({ name: target }: QueueDefinition): Promise<string[]> {
+    const ids = new Set<number>();
+    for await (const { group, value } of this.#history()) {
+      const { RedrivePolicy: policy }: Partial<QueueAttributes> = JSON.parse(value.toString());
+      if (redriveOf(policy)?.target === target) ids.add(Number(group));
+      else if (policy !== undefined) ids.delete(Number(group));
+    }
+    const topics = (await this.#topics.list()).filter(({ id }) => ids.has(id));
+    return (await this.list()).filter((name) => topics.some((topic) => topic.name === name));
   }
 
   /**
    * Creates a queue, or finds one with these attributes. The subscription comes last, so a retry
    * finishes what a crash left undone. Throws `QueueNameExists`.
    */
-  async create(name: string, given: Partial<QueueAttributes>): Promise<void> {
+  async create(name: string, given: Partial<QueueAttributes>, tags: TagChanges): Promise<void> {
     const subscriptions = await this.#subscriptionsOf(name);
     if (subscriptions.includes(SUBSCRIPTION)) return requireSame(await this.get(name), given);
+    if (given.FifoQueue === undefined) throw invalid('the attribute FifoQueue', '"true" for a new queue');
+    requireTagRoom(new Map(), tags);
+    await this.#check(name, DEFAULT_ATTRIBUTES, given);
+    for await (const { timestamp } of this.#history(name)) {
+      if (isRecent(timestamp)) throw new SqsError('QueueDeletedRecently', `wait 60 s after deleting ${name}`);
+    }
     const topic = await this.#topics.create({ name }, { onHint: () => {} });
     const { partitions } = await this.#topics.get(name);
     if (subscriptions.length > 0 || partitions.some(({ highWatermark }) => highWatermark > 0)) {
@@ -92,38 +164,94 @@ export class QueueCatalog {
       throw new SqsError('QueueNameExists', message);
     }
     // If several callers create the queue at once, the attributes of the first one count.
-    await this.#store(topic.id, { ...DEFAULT_ATTRIBUTES, ...given }, { expectedSequence: 0 });
+    await this.#store(topic.id, { attributes: { ...DEFAULT_ATTRIBUTES, ...given }, tags }, 0);
     const queue = await this.#read(name, topic.id);
     await this.#retain(name, queue.attributes);
     const subscription = { topic: name, name: SUBSCRIPTION, ...subscriptionChanges(queue.attributes) };
     await this.#subscriptions.create(subscription, { onHint: () => {} });
+    await this.announce(name, queue.attributes);
     requireSame(queue, given);
   }
 
-  /** Changes some attributes, and the settings that follow from them. */
-  async change({ name, topicId }: QueueDefinition, changes: Partial<QueueAttributes>): Promise<void> {
+  /**
+   * Changes some attributes, and the settings that follow from them. With `version`, it throws
+   * `ServiceUnavailable` if the queue has changed since then.
+   */
+  async change(queue: QueueDefinition, changes: Partial<QueueAttributes>, version?: number): Promise<void> {
+    const { name, topicId, attributes } = queue;
+    await this.#check(name, attributes, changes);
     const settings = subscriptionChanges(changes);
     if (Object.values(settings).some((value) => value !== undefined)) {
-      await this.#subscriptions.alter(name, SUBSCRIPTION, settings, ACTOR);
+      // After its dead-letter topic was deleted, a subscription accepts no change unless it parks.
+      const movesTo = await this.#movesTo(name);
+      const ends = changes.RedrivePolicy === '' && movesTo === redriveOf(attributes.RedrivePolicy)?.target;
+      const poisonPolicy = movesTo === '' || ends ? 'park' : undefined;
+      await this.#subscriptions.alter(name, SUBSCRIPTION, { ...settings, poisonPolicy }, ACTOR);
     }
     await this.#retain(name, changes);
-    await this.#store(topicId, changes);
+    const stored = await this.#store(topicId, { attributes: changes }, version);
+    if (!stored) throw new SqsError('ServiceUnavailable', `queue ${name} has just changed; try again`);
+    await this.announce(name, changes);
   }
 
-  /** The number of messages that are not deleted. */
-  async count({ name }: QueueDefinition): Promise<number> {
-    const { partitions } = await this.#subscriptions.get(name, SUBSCRIPTION, { topGroups: 0 });
-    const silent = partitions.find(({ code }) => code !== '');
-    if (silent === undefined) return partitions.reduce((sum, { unsettled }) => sum + unsettled, 0);
-    throw new SqsError('ServiceUnavailable', `partition ${silent.partition} did not answer: ${silent.code}`);
+  async tag(queue: QueueDefinition, tags: TagChanges): Promise<void> {
+    requireTagRoom(queue.tags, tags);
+    await this.#store(queue.topicId, { tags });
+  }
+
+  /** Calls {@link link}, and logs which attributes do less than they do in SQS. */
+  async announce(name: string, attributes: Partial<QueueAttributes>): Promise<void> {
+    const log = (text: string): void => this.#options.log?.(`queue ${name}: ${text}`);
+    const ignored = NOT_ENFORCED.filter((one) => attributes[one] && attributes[one] !== 'false').join(', ');
+    if (ignored) log(`${ignored}: stored, but NOT enforced. Use access keys, and encrypt the nodes' disks.`);
+    if (!attributes.RedrivePolicy) return;
+    await this.link(name, attributes).catch((error: unknown) => log(`can't move messages: ${error}`));
+    const movesTo = await this.#movesTo(name);
+    if (movesTo !== '') log(`a message that fails too often moves to ${movesTo}`);
+    else log('a message that fails too often parks its group, and does not move. See --redrive move.');
+  }
+
+  /** With `redrive: 'move'`, makes the subscription skip to the target of the `RedrivePolicy`. */
+  async link(name: string, attributes: Partial<QueueAttributes>): Promise<void> {
+    const target = this.#options.redrive === 'move' ? redriveOf(attributes.RedrivePolicy)?.target : undefined;
+    if (target === undefined || target === (await this.#movesTo(name))) return;
+    const { name: deadLetterTopic } = await this.get(target);
+    await this.#subscriptions.alter(name, SUBSCRIPTION, { poisonPolicy: 'skip', deadLetterTopic }, ACTOR);
+  }
+
+  /** The dead-letter topic of a queue's subscription; empty if it has none. */
+  async #movesTo(queue: string): Promise<string> {
+    const all = await this.#subscriptions.list(queue);
+    return all.find(({ name }) => name === SUBSCRIPTION)?.deadLetterTopic ?? '';
+  }
+
+  /** Checks the changes that depend on other attributes, or on other queues. */
+  async #check(name: string, before: QueueAttributes, changes: Partial<QueueAttributes>): Promise<void> {
+    const { FifoThroughputLimit: limit, DeduplicationScope: scope } = { ...before, ...changes };
+    const isChanged = limit !== before.FifoThroughputLimit || scope !== before.DeduplicationScope;
+    if (isChanged && limit === 'perMessageGroupId' && scope === 'queue') {
+      throw new SqsError('InvalidAttributeValue', `${limit} needs the DeduplicationScope messageGroup`);
+    }
+    if (!changes.RedrivePolicy || changes.RedrivePolicy === before.RedrivePolicy) return;
+    const target = redriveOf(changes.RedrivePolicy)?.target ?? '';
+    if (target === name || !(await this.#isQueue(target))) {
+      throw invalid('the deadLetterTargetArn of RedrivePolicy', 'the ARN of another queue that exists');
+    }
+    const allowed = allowedSources((await this.get(target)).attributes.RedriveAllowPolicy);
+    if (allowed === 'all' || allowed?.includes(name)) return;
+    throw invalid(`queue ${name}`, `allowed by the RedriveAllowPolicy of ${target}`);
   }
 
   /** Skips all stored messages. Other subscriptions of the topic keep them. */
-  async purge({ name }: QueueDefinition): Promise<void> {
+  async purge({ name, topicId, purgedAt }: QueueDefinition): Promise<void> {
+    if (isRecent(purgedAt)) throw new SqsError('PurgeQueueInProgress', `wait 60 s after purging ${name}`);
     await this.#subscriptions.reset(name, SUBSCRIPTION, 'latest', { ...ACTOR, why: 'PurgeQueue' });
+    await this.#store(topicId, { purged: true });
   }
 
   async delete({ name }: QueueDefinition): Promise<void> {
+    // A cluster with full disks refuses the record, and deleting must still free space.
+    await this.#store(name, {}).catch(() => {});
     await this.#topics.delete(name);
   }
 
@@ -131,22 +259,19 @@ export class QueueCatalog {
     if (seconds !== undefined) await this.#topics.alter(name, { retentionMs: Number(seconds) * 1000 });
   }
 
-  /** Stores nothing if `expectedSequence` is wrong. */
-  async #store(
-    topicId: number,
-    changes: Partial<QueueAttributes>,
-    options: GroupSendOptions = {},
-  ): Promise<void> {
+  /** Returns false, and stores nothing, if `expectedSequence` is wrong. */
+  async #store(group: number | string, change: Change, expectedSequence?: number): Promise<boolean> {
+    const { attributes = {}, ...facts } = change;
+    const headers = [{ name: FACTS_HEADER, value: JSON.stringify(facts) }];
+    const message = { group: String(group), value: JSON.stringify(attributes), headers };
     await this.#topics.create({ name: ATTRIBUTES_TOPIC, partitions: 1 }, { onHint: () => {} });
-    const producer = this.#cluster.producer();
+    const producer = this.#cluster.producer({ timeoutMilliseconds: STORE_MILLISECONDS });
     try {
-      await producer.send(
-        ATTRIBUTES_TOPIC,
-        { group: String(topicId), value: JSON.stringify(changes) },
-        options,
-      );
+      await producer.send(ATTRIBUTES_TOPIC, message, { expectedSequence });
+      return true;
     } catch (error) {
-      if (!(error instanceof SeriatimError && error.code === 'SEQUENCE_CONFLICT')) throw error;
+      if (error instanceof SeriatimError && error.code === 'SEQUENCE_CONFLICT') return false;
+      throw error;
     } finally {
       producer.abort();
     }
@@ -172,6 +297,21 @@ function requireSame(queue: QueueDefinition, given: Partial<QueueAttributes>): v
   }
 }
 
+function applyTags(tags: Map<string, string>, changes: TagChanges): void {
+  for (const [key, value] of changes) {
+    if (value === null) tags.delete(key);
+    else tags.set(key, value);
+  }
+}
+
+function requireTagRoom(before: ReadonlyMap<string, string>, changes: TagChanges): void {
+  const tags = new Map(before);
+  applyTags(tags, changes);
+  if (tags.size > Math.max(TAGS_MAX, before.size)) throw invalid('the number of tags', `at most ${TAGS_MAX}`);
+}
+
+const isRecent = (time: number): boolean => Math.abs(Date.now() - time) < BLOCKED_MILLISECONDS;
+
 function isMissing(error: unknown): boolean {
-  return error instanceof SeriatimError && (error.code === 'UNKNOWN_TOPIC' || error.code === 'UNKNOWN_GROUP');
+  return error instanceof SeriatimError && /^UNKNOWN_(?:TOPIC|GROUP|SUBSCRIPTION)$/.test(error.code);
 }

@@ -17,6 +17,8 @@ const ERRORS = {
   MessageNotInflight: [400, 'AWS.SimpleQueueService.MessageNotInflight'],
   MissingParameter: [400],
   OverLimit: [403],
+  PurgeQueueInProgress: [403, 'AWS.SimpleQueueService.PurgeQueueInProgress'],
+  QueueDeletedRecently: [400, 'AWS.SimpleQueueService.QueueDeletedRecently'],
   QueueDoesNotExist: [400, 'AWS.SimpleQueueService.NonExistentQueue'],
   QueueNameExists: [400, 'QueueAlreadyExists'],
   ReceiptHandleIsInvalid: [404],

@@ -1,0 +1,56 @@
+/** The attributes of a queue that are JSON. */
+import { SUBSCRIPTION_SETTINGS } from '@seriatim/protocol';
+
+const SOURCE_QUEUES_MAX = 10;
+/** Only the name counts, because all regions and accounts have the same queues. */
+const QUEUE_ARN = /^arn:[\w-]+:sqs:[\w-]*:\d*:([\w.-]{1,80})$/;
+
+/** A `RedrivePolicy`. */
+export interface Redrive {
+  /** The dead-letter queue. A stored policy of an earlier release may have none. */
+  readonly target: string | undefined;
+  readonly maxReceiveCount: number;
+  /** The policy as SQS returns it. */
+  readonly text: string;
+}
+
+/** Undefined if the policy is empty, or has no valid count. */
+export function redriveOf(policy = ''): Redrive | undefined {
+  const { deadLetterTargetArn, maxReceiveCount: count } = jsonObject(policy) ?? {};
+  const maxReceiveCount = typeof count === 'string' || typeof count === 'number' ? Number(count) : 0;
+  const { min, max } = SUBSCRIPTION_SETTINGS.maxDeliveries;
+  if (!Number.isInteger(maxReceiveCount) || maxReceiveCount < min || maxReceiveCount > max) return undefined;
+  const text = JSON.stringify({ deadLetterTargetArn, maxReceiveCount });
+  return { target: nameIn(deadLetterTargetArn), maxReceiveCount, text };
+}
+
+/** The queues that a `RedriveAllowPolicy` allows as sources; undefined if it is not valid. */
+export function allowedSources(policy: string): 'all' | string[] | undefined {
+  const { redrivePermission: permission, sourceQueueArns: arns } = jsonObject(policy) ?? {};
+  if (policy === '' || permission === 'allowAll') return 'all';
+  if (permission === 'denyAll') return [];
+  if (permission !== 'byQueue' || !Array.isArray(arns) || arns.length > SOURCE_QUEUES_MAX) return undefined;
+  const names = arns.map(nameIn);
+  return names.every((name) => name !== undefined) ? names : undefined;
+}
+
+/** Replaces the statement of a `Policy` that has this label. Without `statement`, removes it. */
+export function withStatement(policy: string, label: string, statement?: object): string {
+  const { Statement: known = [], ...rest } = jsonObject(policy) ?? {};
+  const Statement = [known].flat().filter((one) => Object(one).Sid !== label);
+  if (statement !== undefined) Statement.push({ Sid: label, ...statement });
+  return Statement.length === 0 ? '' : JSON.stringify({ Version: '2012-10-17', ...rest, Statement });
+}
+
+/** Undefined if the text is not a JSON object. */
+export function jsonObject(text: string): Readonly<Record<string, unknown>> | undefined {
+  try {
+    return text.trimStart().startsWith('{') ? JSON.parse(text) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function nameIn(arn: unknown): string | undefined {
+  return typeof arn === 'string' ? QUEUE_ARN.exec(arn)?.[1] : undefined;
+}
