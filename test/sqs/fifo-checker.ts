@@ -12,8 +12,7 @@ function parse({ Body = '' }: Message): { body: string; group: string; number: n
  * 1. A message comes only after all earlier ones of its group were handled, or with them.
  * 2. A message that was sent twice has one id.
  * 3. A message never comes after a successful delete.
- * 4. Nothing of a group comes while one of its messages is in flight. A crash of the endpoint ends
- *    all flights.
+ * 4. Nothing of a group comes while one of its messages is in flight.
  */
 export class FifoChecker {
   readonly violations: string[] = [];
@@ -24,7 +23,7 @@ export class FifoChecker {
   readonly #lastHandled = new Map<string, number>();
   readonly #ids = new Map<string, string | undefined>();
   readonly #deleted = new Set<string>();
-  readonly #flights = new Map<string, { readonly until: number; readonly life: number }>();
+  readonly #flights = new Map<string, number>();
 
   /** The endpoint gave this id for a body, in a send or in a receive. */
   identify(body: string, id: string | undefined): void {
@@ -32,11 +31,8 @@ export class FifoChecker {
     this.#ids.set(body, id);
   }
 
-  /**
-   * One response. Its messages are in flight at least `until` that time. `life` counts the crashes
-   * of the endpoint before the request.
-   */
-  receive(messages: readonly Message[], until: number, life: number): void {
+  /** One response. Its messages are in flight at least `until` that time. */
+  receive(messages: readonly Message[], until: number): void {
     const last = new Map<string, number>();
     for (const message of messages) {
       const { body, group, number } = parse(message);
@@ -44,15 +40,14 @@ export class FifoChecker {
       if (number > before + 1 || number <= (last.get(group) ?? 0))
         this.violations.push(`${body} is out of order`);
       if (this.#deleted.has(body)) this.violations.push(`${body} came after its delete`);
-      const flight = this.#flights.get(group);
-      if (flight?.life === life && performance.now() < flight.until) {
+      if (performance.now() < (this.#flights.get(group) ?? 0)) {
         this.violations.push(`${body} came while its group was in flight`);
       }
       this.identify(body, message.MessageId);
       last.set(group, number);
       this.received++;
     }
-    for (const group of last.keys()) this.#flights.set(group, { until, life });
+    for (const group of last.keys()) this.#flights.set(group, until);
   }
 
   handle(message: Message): void {

@@ -1,6 +1,6 @@
 /** The unmodified AWS client sends and receives through the endpoint and a real node. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { MessageNotInflight, OverLimit, ReceiptHandleIsInvalid, type SQS } from '@aws-sdk/client-sqs';
+import { OverLimit, type SQS } from '@aws-sdk/client-sqs';
 import { OrderedProducer, SubscriptionAdmin } from '@seriatim/client';
 import { type SqsEndpoint, type SqsLimits, startSqsEndpoint } from '@seriatim/sqs';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -87,14 +87,12 @@ describe('sending', () => {
       Entries: [
         { Id: 'delay', MessageGroupId: 'g', MessageBody: 'a', DelaySeconds: 5 },
         { Id: 'good', MessageGroupId: 'g', MessageBody: 'b' },
-        { Id: 'group', MessageBody: 'c' },
         { Id: 'body', MessageGroupId: 'g', MessageBody: '\0' },
         { Id: 'repeat', MessageGroupId: 'g', MessageBody: 'b' },
       ],
     });
     expect(Failed.map(({ Id, Code }) => `${Id} ${Code}`)).toEqual([
       'delay InvalidParameterValue',
-      'group MissingParameter',
       'body InvalidMessageContents',
     ]);
     expect(Successful.map(({ Id }) => Id)).toEqual(['good', 'repeat']);
@@ -162,8 +160,8 @@ describe('receiving', () => {
     await queue.changeVisibility(a, 1);
     const again = await queue.receive();
     expect(again).toMatchObject([{ Body: 'a', Attributes: { ApproximateReceiveCount: '2' } }]);
-    await expect(queue.delete(a)).rejects.toBeInstanceOf(ReceiptHandleIsInvalid);
-    await expect(queue.changeVisibility(a, 5)).rejects.toBeInstanceOf(MessageNotInflight);
+    await expect(queue.delete(a)).rejects.toMatchObject({ name: 'InvalidParameterValue' });
+    await expect(queue.changeVisibility(a, 5)).rejects.toMatchObject({ name: 'InvalidParameterValue' });
     await queue.delete(again[0]);
     expect(await queue.counts()).toEqual([0, 0]);
   });
@@ -188,13 +186,15 @@ describe('receiving', () => {
   });
 
   it('parks a group after maxReceiveCount failures, until an operator resolves it', async () => {
-    const queue = await TestQueue.create(sqs, { RedrivePolicy: '{"maxReceiveCount":"2"}' });
+    const RedrivePolicy = (await TestQueue.create(sqs)).redrivePolicy(2);
+    const queue = await TestQueue.create(sqs, { RedrivePolicy });
     await queue.send('g', 'poison', 'next');
     for (const _ of [1, 2])
       await queue.changeVisibility((await queue.receive({ MaxNumberOfMessages: 1 }))[0], 0);
     const state = async (): Promise<string> =>
       (await subscriptions.explainGroup(queue.name, 'sqs', 'g')).state;
     await expect.poll(state, PATIENCE).toBe('parked');
+    expect(await queue.counts()).toEqual([0, 0]);
     await subscriptions.resolveGroup(queue.name, 'sqs', 'g', { type: 'skip' });
     expect(bodies(await queue.receive())).toEqual(['next']);
   });
@@ -226,6 +226,68 @@ describe('receiving', () => {
     await producer.close();
     const MessageAttributes = { traceparent: { DataType: 'String', StringValue: 't' } };
     expect(await queue.receive()).toMatchObject([{ Body: 'a', MessageAttributes }]);
+  });
+});
+
+describe('a receipt', () => {
+  it('outlives its endpoint, with its timeout, its count and a delete out of order', async () => {
+    const direct = await TestQueue.create(sqs, { VisibilityTimeout: '900' });
+    const [queue, closing] = await elsewhere(direct);
+    await queue.send('g', 'a', 'b', 'c');
+    const [a, b, c] = await queue.receive();
+    await queue.delete(b);
+    await closing.close({ drainMilliseconds: 0 });
+    expect((await direct.counts())[1]).toBe(2);
+    expect(await direct.receive({ WaitTimeSeconds: 1 })).toEqual([]);
+    await direct.changeVisibility(a, 0);
+    const again = await direct.receive();
+    expect(again).toMatchObject([
+      { Body: 'a', Attributes: { ...a?.Attributes, ApproximateReceiveCount: '2' } },
+    ]);
+    await direct.delete(again[0]);
+    await direct.delete(c);
+    expect(await direct.counts()).toEqual([0, 0]);
+  });
+
+  it('works at two endpoints at once, but not in another queue', async () => {
+    const queue = await TestQueue.create(sqs, { VisibilityTimeout: '900' });
+    const [second] = await elsewhere(queue);
+    await queue.send('g', ...'abcdefghij');
+    const messages = await queue.receive();
+    await second.changeVisibility(messages[0], 600);
+    await expect((await TestQueue.create(sqs)).delete(messages[0])).rejects.toThrow('of this queue');
+    await Promise.all(messages.map((message, at) => (at % 2 === 0 ? queue : second).delete(message)));
+    await expect.poll(() => second.counts(), PATIENCE).toEqual([0, 0]);
+  });
+
+  it('does not block its group after a purge at another endpoint', async () => {
+    const queue = await TestQueue.create(sqs, { VisibilityTimeout: '900' });
+    const [second] = await elsewhere(queue);
+    await queue.send('g', 'a');
+    await queue.receive();
+    await second.sqs.purgeQueue({ QueueUrl: queue.QueueUrl });
+    expect(await queue.counts()).toEqual([0, 0]);
+    await queue.send('g', 'b');
+    expect(bodies(await queue.receive())).toEqual(['b']);
+  });
+});
+
+it('delays the messages of a queue in their order, and counts no failure', async () => {
+  const queue = await TestQueue.create(sqs, { DelaySeconds: '2' });
+  await subscriptions.alter(queue.name, 'sqs', { maxDeliveries: 1 });
+  await queue.send('g', 'a');
+  await sleep(500);
+  await queue.send('g', 'b');
+  for (const body of 'ab') {
+    const [message] = await queue.receive({ MaxNumberOfMessages: 1 });
+    expect(message?.Body).toBe(body);
+    expect(Date.now() - Number(message?.Attributes?.SentTimestamp)).toBeGreaterThanOrEqual(2_000);
+    await queue.delete(message);
+  }
+  const slow = await TestQueue.create(sqs, { DelaySeconds: '900' });
+  await slow.send('g', 'a', 'b');
+  expect(await sqs.getQueueAttributes({ QueueUrl: slow.QueueUrl, AttributeNames: ['All'] })).toMatchObject({
+    Attributes: { ApproximateNumberOfMessages: '0', ApproximateNumberOfMessagesDelayed: '2' },
   });
 });
 

@@ -22,8 +22,6 @@ class Application {
   readonly checker = new FifoChecker();
   readonly figures = { sent: 0, repeatedSends: 0, failures: 0, timeouts: 0, failedRequests: 0 };
   readonly stop = new AbortController();
-  /** Rises before the endpoint is killed, and again when it is dead. */
-  life = 0;
   readonly #queue: TestQueue;
 
   constructor(queue: TestQueue) {
@@ -53,9 +51,9 @@ class Application {
   async work(): Promise<void> {
     while (!this.stop.signal.aborted) {
       try {
-        const [until, life] = [performance.now() + VISIBILITY_SECONDS * 1000, this.life];
+        const until = performance.now() + VISIBILITY_SECONDS * 1000;
         const messages = await this.#queue.receive({ WaitTimeSeconds: 1 });
-        this.checker.receive(messages, life === this.life ? until : 0, life);
+        this.checker.receive(messages, until);
         await sleep(Math.random() * 5);
         await this.#handle(messages);
       } catch {
@@ -131,9 +129,7 @@ it('delivers 20,000 messages of 500 groups by the rules of SQS', { timeout: 600_
   await handled(MESSAGES / 4);
   await nodes.kill(await nodes.leaderOf(queue.name, 0));
   await handled(MESSAGES / 2);
-  application.life++;
   await endpoint.end('SIGKILL');
-  application.life++;
   const sentBeforeCrash = application.figures.sent;
   endpoint = await EndpointProcess.start(nodes.endpoints, args);
   await handled(MESSAGES);

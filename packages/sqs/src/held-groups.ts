@@ -1,9 +1,14 @@
-import { randomUUID } from 'node:crypto';
 import type { ConsumedMessage } from '@seriatim/client';
 import type { ClientClock } from '@seriatim/client/internal';
-import type { Deletes } from './deletes.ts';
-import { invalid } from './fields.ts';
-import { VISIBILITY_SECONDS_MAX } from './queue-attributes.ts';
+import { type ReceiptLog, randomId } from './receipt-log.ts';
+import {
+  type GroupReceipts,
+  isFenced,
+  isInFlight,
+  markDeleted,
+  type Receipt,
+  setVisibility,
+} from './receipts.ts';
 import { SqsError } from './sqs-error.ts';
 
 /** How far each renewal extends a lease. An endpoint that hangs keeps its groups for this time. */
@@ -11,54 +16,57 @@ export const LEASE_MILLISECONDS = 30_000;
 const EXPIRED_REASON = 'the SQS client did not delete the message within its visibility timeout';
 /** What a message costs in memory beside its content. */
 const MESSAGE_OVERHEAD_BYTES = 512;
-/** The message's place, the four numbers of the fencing token, and a random part. */
-const HANDLE = /^(\d+-\d+-\d+)(?:\.\d+){4}\.[\da-f-]{36}$/;
+/** A shorter delay passes in the endpoint's memory. */
+const POSTPONE_MILLISECONDS_MIN = 1_000;
+/** More than a lease has messages. Beyond it, a group forgets its earliest receipts. */
+const GROUP_RECEIPTS_MAX = 50;
+/** The log's scope, the group's key, the message's sequence, and the receipt's id. */
+const HANDLE = /^([\w-]+)\.([\w-]{1,1400})\.(\d+)\.([\w-]{16})$/;
 
-/** A received message that is not deleted, and whose visibility timeout is not over. */
+/** A message that a poll has received. */
 export interface InFlight {
   readonly handle: string;
   readonly message: ConsumedMessage;
-}
-
-interface Flight extends InFlight {
-  readonly group: Group;
-  readonly receivedAt: number;
-  cancelTimeout: () => void;
+  readonly receipt: Receipt;
 }
 
 interface Group {
   readonly key: string;
   /** The messages of one lease that are not acknowledged, in order. */
   readonly messages: ConsumedMessage[];
-  /** Number of messages in flight. They stay in flight if the lease is lost. */
   inFlight: number;
-  /** Places of the messages whose visibility timeout is over, while others are still in flight. */
-  readonly expired: Set<string>;
+  /** True while a receive or a failure is on its way to the log. */
+  isChanging: boolean;
+  cancelTimer: () => void;
 }
 
 export interface HeldGroupsPorts {
-  readonly clock: Pick<ClientClock, 'now' | 'schedule'>;
-  readonly deletes: Deletes;
+  readonly clock: Pick<ClientClock, 'schedule'>;
+  readonly log: Pick<ReceiptLog, 'id' | 'scope' | 'phase' | 'table' | 'change'>;
+  readonly canPostpone: boolean;
+  readonly delaySeconds: () => number;
   /** False if one more failure would park a group that must not be parked. */
   readonly mayFail: (head: ConsumedMessage) => boolean;
-  /** A visibility timeout has ended. */
-  readonly onExpired: () => void;
+  /** A group may have become ready, or memory free. */
+  readonly onAdvanced: () => void;
 }
 
 /**
- * The groups of one queue that this endpoint holds, under the rules of SQS. A group is *ready* if
- * it has messages, and none of them is in flight.
+ * The groups of one queue that this endpoint holds. It settles their messages as the receipts say.
+ * A group is *ready* if a poll can get its first message.
  */
 export class HeldGroups {
   /** Approximate memory of all held messages. */
   bytes = 0;
+  inFlightMessages = 0;
   readonly #ports: HeldGroupsPorts;
   readonly #groups = new Map<string, Group>();
-  /** Longest waiting first. */
-  readonly #ready = new Set<Group>();
+  /** With the time since which each group's first message waits. */
+  readonly #ready = new Map<Group, number>();
   /** Ready groups that are delivered again without counting a failure, possibly for ever. */
   readonly #repeating = new Set<Group>();
-  readonly #flights = new Map<string, Flight>();
+  /** The last acknowledgement of each group, until the broker answers whether it is durable. */
+  readonly #acknowledgements = new Map<string, Promise<boolean>>();
 
   constructor(ports: HeldGroupsPorts) {
     this.#ports = ports;
@@ -69,16 +77,19 @@ export class HeldGroups {
     return this.#ready.size - this.#repeating.size;
   }
 
-  get inFlightMessages(): number {
-    return this.#flights.size;
-  }
-
   /** Adds a message that the broker delivered. */
   add(message: ConsumedMessage): void {
     if (message.settled) return;
     // Messages without a group are one group in each partition.
-    const key = message.group === '' ? String(message.partition) : `/${message.group}`;
-    const group = this.#groups.get(key) ?? { key, messages: [], inFlight: 0, expired: new Set() };
+    const name = message.group === '' ? String(message.partition) : `/${message.group}`;
+    const key = Buffer.from(name).toString('base64url');
+    const group = this.#groups.get(key) ?? {
+      key,
+      messages: [],
+      inFlight: 0,
+      isChanging: false,
+      cancelTimer() {},
+    };
     this.#groups.set(key, group);
     // Each lease has its own signal. A new lease begins at the first unsettled message.
     if (group.messages[0]?.signal !== message.signal) {
@@ -87,152 +98,240 @@ export class HeldGroups {
     }
     group.messages.push(message);
     this.bytes += bytesOf(message);
-    this.#advance(group);
+    if (group.messages.length === 1) this.advance(key);
   }
 
-  /** Puts up to `count` messages in flight, as many of one group as possible. */
-  take(count: number, visibilitySeconds: number): InFlight[] {
-    const flights: InFlight[] = [];
-    for (const group of this.#ready) {
-      this.#advance(group);
-      for (const message of group.messages) {
-        if (flights.length === count) break;
-        if (this.#ports.deletes.isOwed(placeOf(message))) continue;
-        flights.push(this.#begin(group, message, visibilitySeconds));
-      }
-      if (flights.length === count) break;
+  /** Begins to put up to `count` messages in flight, group by group, the oldest first. */
+  take(count: number, visibilitySeconds: number): Promise<InFlight[]>[] {
+    const taken: Promise<InFlight[]>[] = [];
+    let left = count;
+    for (const [group] of [...this.#ready].sort((one, other) => one[1] - other[1])) {
+      if (left <= 0) break;
+      const share = Math.min(left, this.#available(group, this.#ports.log.table.get(group.key)).length);
+      left -= share;
+      this.#count(group, group.inFlight + share);
+      taken.push(this.#change(group, (row) => this.#receive(group, row, share, visibilitySeconds)));
     }
-    return flights;
+    return taken;
+  }
+
+  /** Takes back a receive that reached no client. */
+  undo({ handle }: InFlight): void {
+    const { key, id } = this.#parse(handle);
+    this.#note(key, (row) => {
+      const undone = (one: Receipt): Receipt => ({ ...one, state: 'closed', count: one.count - 1 });
+      row.receipts = row.receipts.map((one) => (one.id === id ? undone(one) : one));
+    });
   }
 
   isInFlight(handle: string): boolean {
-    return this.#flights.has(handle);
+    const { key, id } = this.#parse(handle);
+    return this.#ports.log.table.get(key).receipts.some((one) => one.id === id && isInFlight(one));
   }
 
-  /**
-   * Deletes a message. Resolves when that is durable, or at once if the message waits behind an
-   * open one. Rejects with an {@link SqsError}.
-   */
+  /** Deletes a message, whichever endpoint holds it. Rejects with an {@link SqsError}. */
   async delete(handle: string): Promise<void> {
-    const place = placeIn(handle);
-    const flight = this.#flights.get(handle);
-    if (flight !== undefined) {
-      this.#ports.deletes.remember(place, flight.message.group);
-      this.#end(flight);
-    }
-    const entry = this.#ports.deletes.find(place);
-    if (entry === undefined) {
-      throw new SqsError('ReceiptHandleIsInvalid', 'the receipt handle has expired; the message comes again');
-    }
-    while (entry.state === 'sent') await entry.answered;
-    if (entry.state === 'stored') return;
-    const held = (flight?.group ?? this.#groups.get(`/${entry.group}`))?.messages ?? [];
-    if (held.some((message) => !message.settled && placeOf(message) === place)) return;
-    // The broker may have stored the acknowledgement, but only its answer proves that.
+    const { log } = this.#ports;
+    const { key, sequence, id } = this.#parse(handle);
+    const askedAt = Date.now();
+    await log.change(key, (row) => markDeleted(row, sequence, id, askedAt));
+    if ((await this.#acknowledgements.get(key)) === true || log.phase !== 'local') return;
+    // A local log is not durable. Only a delete behind an open message may rely on it.
+    const upTo = await log.change(key, (row) => row.receipts.filter((one) => one.sequence <= sequence));
+    if (upTo.length === 0 || upTo.some(({ state }) => state !== 'deleted')) return;
     throw new SqsError('ServiceUnavailable', 'the cluster has not confirmed the delete (outcome: unknown)');
   }
 
-  /** Lets the visibility timeout end so many seconds from now. Throws an {@link SqsError}. */
-  changeVisibility(handle: string, seconds: number): void {
-    placeIn(handle);
-    const flight = this.#flights.get(handle);
-    if (flight === undefined) throw new SqsError('MessageNotInflight', 'the message is no longer in flight');
-    const left = VISIBILITY_SECONDS_MAX - Math.floor((this.#ports.clock.now() - flight.receivedAt) / 1000);
-    if (seconds > left)
-      throw invalid('VisibilityTimeout', `at most ${left}, to end 12 hours after the receive`);
-    flight.cancelTimeout();
-    if (seconds === 0) this.#expire(flight);
-    else this.#startTimeout(flight, seconds);
+  /** Lets the visibility timeout end so many seconds from now. Rejects with an {@link SqsError}. */
+  async changeVisibility(handle: string, seconds: number): Promise<void> {
+    const { key, id } = this.#parse(handle);
+    await this.#ports.log.change(key, (row) => setVisibility(row, id, seconds));
   }
 
-  /** Extends all leases, also those of groups that no client has asked for yet. */
+  /** Extends all leases, and confirms that this endpoint has lived to answer its polls. */
   renew(): void {
-    for (const group of this.#groups.values()) {
-      this.#advance(group);
-      group.messages[0]?.extend(LEASE_MILLISECONDS);
+    const { log } = this.#ports;
+    for (const { key, messages } of this.#groups.values()) {
+      this.advance(key);
+      messages[0]?.extend(LEASE_MILLISECONDS);
+      const given = log.table.get(key).receipts.flatMap(({ giver, id }) => (giver === log.id ? [id] : []));
+      if (given.length === 0) continue;
+      this.#note(key, ({ receipts }) => {
+        for (const receipt of receipts) if (given.includes(receipt.id)) receipt.giver = undefined;
+      });
     }
   }
 
   /** Forgets all messages, without blaming any. */
   clear(): void {
-    for (const flight of this.#flights.values()) flight.cancelTimeout();
-    this.#flights.clear();
+    for (const group of this.#groups.values()) group.cancelTimer();
     this.#groups.clear();
     this.#ready.clear();
     this.#repeating.clear();
-  }
-
-  #begin(group: Group, message: ConsumedMessage, visibilitySeconds: number): Flight {
-    const { generation, routeEpoch, epoch, counter } = message.token;
-    const handle = [placeOf(message), generation, routeEpoch, epoch, counter, randomUUID()].join('.');
-    const flight = { handle, message, group, receivedAt: this.#ports.clock.now(), cancelTimeout: () => {} };
-    this.#startTimeout(flight, visibilitySeconds);
-    this.#flights.set(handle, flight);
-    this.#ready.delete(group);
-    this.#repeating.delete(group);
-    group.inFlight++;
-    return flight;
-  }
-
-  #startTimeout(flight: Flight, seconds: number): void {
-    flight.cancelTimeout = this.#ports.clock.schedule(seconds * 1000, () => {
-      this.#expire(flight);
-      this.#ports.onExpired();
-    });
-  }
-
-  #expire(flight: Flight): void {
-    flight.group.expired.add(placeOf(flight.message));
-    this.#end(flight);
-  }
-
-  #end(flight: Flight): void {
-    flight.cancelTimeout();
-    this.#flights.delete(flight.handle);
-    flight.group.inFlight--;
-    this.#advance(flight.group);
+    this.inFlightMessages = 0;
   }
 
   /** Sends the group's pending acknowledgements or its failure, and notes whether it is ready. */
-  #advance(group: Group): void {
-    const { deletes, mayFail } = this.#ports;
-    const { messages } = group;
-    if (messages[0]?.settled === true) this.#drop(group, messages.length);
-    while (messages[0] !== undefined && deletes.isOwed(placeOf(messages[0]))) {
-      deletes.sent(placeOf(messages[0]), messages[0].ackAndWait());
-      this.#drop(group, 1);
+  advance(key: string): void {
+    const { log, clock, canPostpone, mayFail, onAdvanced } = this.#ports;
+    const group = this.#groups.get(key);
+    if (group === undefined || group.isChanging || log.phase === 'closed') return;
+    const row = log.table.get(key);
+    onAdvanced();
+    this.#suspend(group);
+    this.#acknowledge(group, row);
+    const [head] = group.messages;
+    const delay = head === undefined || receiptOf(row, head) !== undefined ? 0 : this.#delayOf(head);
+    if (canPostpone && delay >= POSTPONE_MILLISECONDS_MIN) head?.postpone(delay, 'DelaySeconds of the queue');
+    if (head === undefined || head.settled) {
+      this.#drop(group, group.messages.length);
+      this.#count(group, 0);
+      this.#groups.delete(key);
+      return;
     }
-    if (group.inFlight > 0) return;
-    const [head] = messages;
-    if (head !== undefined && group.expired.has(placeOf(head))) {
-      if (mayFail(head)) {
-        head.nack({ delay: 0, reason: EXPIRED_REASON });
-        this.#drop(group, messages.length);
-      } else this.#repeating.add(group);
-    }
-    group.expired.clear();
-    if (messages.length > 0) this.#ready.add(group);
+    const waits = receiptsFor(row, head)
+      .filter(isInFlight)
+      .map(({ until }) => until - Date.now());
+    this.#count(group, waits.length);
+    if (delay > 0) waits.push(delay);
+    if (waits.length > 0)
+      group.cancelTimer = clock.schedule(Math.max(1, Math.min(...waits)), () => this.advance(key));
+    if (this.#available(group, row).length === 0) return;
+    if (receiptOf(row, head)?.state === 'open') this.#expire(group, head);
+    else if (mayFail(head)) this.#ready.set(group, head.timestamp);
     else {
-      this.#ready.delete(group);
-      this.#repeating.delete(group);
-      this.#groups.delete(group.key);
+      this.#ready.set(group, receiptOf(row, head)?.receivedAt ?? head.timestamp);
+      this.#repeating.add(group);
     }
   }
 
-  #drop(group: Group, count: number): void {
-    for (const message of group.messages.splice(0, count)) this.bytes -= bytesOf(message);
+  /** The messages that a poll can get now. */
+  #available({ messages }: Group, row: GroupReceipts): ConsumedMessage[] {
+    const [head] = messages;
+    if (head === undefined || head.settled || isFenced(row, head.token)) return [];
+    // As in SQS, a head that was given back does not wait for the later messages of its batch.
+    const last = receiptOf(row, head) === undefined ? Number.POSITIVE_INFINITY : head.sequence;
+    if (receiptsFor(row, head).some((one) => one.sequence <= last && isInFlight(one))) return [];
+    const available: ConsumedMessage[] = [];
+    for (const message of messages) {
+      const receipt = receiptOf(row, message);
+      if (receipt === undefined ? this.#delayOf(message) > 0 : isInFlight(receipt)) break;
+      if (receipt?.state !== 'deleted') available.push(message);
+    }
+    return available;
+  }
+
+  #delayOf({ timestamp }: ConsumedMessage): number {
+    const delay = this.#ports.delaySeconds() * 1000;
+    return Math.min(delay, timestamp + delay - Date.now());
+  }
+
+  #receive(group: Group, row: GroupReceipts, count: number, seconds: number): InFlight[] {
+    const { log } = this.#ports;
+    const now = Date.now();
+    const messages = this.#available(group, row).slice(0, count);
+    return messages.map((message) => {
+      const { sequence, timestamp: sentAt, token } = message;
+      const { count: before = 0, firstAt = now } = receiptOf(row, message) ?? {};
+      const times = { sentAt, firstAt, receivedAt: now, until: now + seconds * 1000 };
+      const receipt: Receipt = {
+        id: randomId(),
+        sequence,
+        count: before + 1,
+        ...times,
+        state: 'open',
+        giver: log.id,
+      };
+      const others = receiptsFor(row, message).filter((one) => one.sequence !== sequence);
+      row.receipts = [...others.slice(1 - GROUP_RECEIPTS_MAX), receipt].sort(
+        (a, b) => a.sequence - b.sequence,
+      );
+      row.fence = { token, at: now };
+      return { handle: [log.scope, group.key, sequence, receipt.id].join('.'), message, receipt };
+    });
+  }
+
+  /** Reports the head's failure, once the log shows that no endpoint has extended its timeout. */
+  #expire(group: Group, head: ConsumedMessage): void {
+    const { log, mayFail } = this.#ports;
+    const close = (row: GroupReceipts): boolean => {
+      if (head.settled || isFenced(row, head.token)) return false;
+      const expired = row.receipts.filter((one) => one.state === 'open' && !isInFlight(one));
+      for (const receipt of expired) receipt.state = 'closed';
+      return expired.some(({ sequence, giver = log.id }) => sequence === head.sequence && giver === log.id);
+    };
+    this.#change(group, close, (hasFailed) => {
+      const isDeleted = receiptOf(log.table.get(group.key), head)?.state === 'deleted';
+      if (hasFailed && !isDeleted && mayFail(head)) head.nack({ delay: 0, reason: EXPIRED_REASON });
+    }).catch(() => {});
+  }
+
+  /** Acknowledges the deleted front. Then it removes those receipts, so that a rewind works. */
+  #acknowledge(group: Group, row: GroupReceipts): void {
+    const { key, messages } = group;
+    const open = messages.findIndex((message) => receiptOf(row, message)?.state !== 'deleted');
+    const last = this.#drop(group, open < 0 ? messages.length : open).at(-1);
+    if (last === undefined) return;
+    const ids = row.receipts.filter(({ sequence }) => sequence <= last.sequence).map(({ id }) => id);
+    const remove = (current: GroupReceipts): void => {
+      current.receipts = current.receipts.filter(({ id }) => !ids.includes(id));
+      if (!isFenced(current, last.token)) current.fence = { token: last.token, at: Date.now() };
+    };
+    const answered = last.ackAndWait().then((isDurable) => {
+      if (this.#acknowledgements.get(key) === answered) this.#acknowledgements.delete(key);
+      if (isDurable) this.#note(key, remove);
+      return isDurable;
+    });
+    this.#acknowledgements.set(key, answered);
+  }
+
+  async #change<T>(group: Group, edit: (row: GroupReceipts) => T, after?: (result: T) => void): Promise<T> {
+    this.#suspend(group);
+    group.isChanging = true;
+    const result = await this.#ports.log.change(group.key, edit);
+    after?.(result);
+    group.isChanging = false;
+    this.advance(group.key);
+    return result;
+  }
+
+  /** A change that nobody waits for. It fails only if the log closes, which ends the receiver. */
+  #note(key: string, edit: (row: GroupReceipts) => void): void {
+    this.#ports.log.change(key, edit).catch(() => {});
+  }
+
+  #suspend(group: Group): void {
+    group.cancelTimer();
+    this.#ready.delete(group);
+    this.#repeating.delete(group);
+  }
+
+  #count(group: Group, inFlight: number): void {
+    this.inFlightMessages += inFlight - group.inFlight;
+    group.inFlight = inFlight;
+  }
+
+  #drop(group: Group, count: number): ConsumedMessage[] {
+    const dropped = group.messages.splice(0, count);
+    for (const message of dropped) this.bytes -= bytesOf(message);
+    return dropped;
+  }
+
+  #parse(handle: string): { key: string; sequence: number; id: string } {
+    const [, scope, key = '', sequence, id = ''] = HANDLE.exec(handle) ?? [];
+    if (scope === this.#ports.log.scope) return { key, sequence: Number(sequence), id };
+    throw new SqsError('ReceiptHandleIsInvalid', 'this is not a receipt handle of this queue');
   }
 }
 
-/** The time stamp separates the messages of a topic that was deleted and created again. */
-const placeOf = ({ partition, offset, timestamp }: ConsumedMessage): string =>
-  `${partition}-${offset}-${timestamp}`;
+/** A purge or a reset begins a new generation, in which the earlier receipts do not count. */
+const receiptsFor = ({ receipts, fence }: GroupReceipts, { token }: ConsumedMessage): Receipt[] =>
+  fence?.token.generation === token.generation ? receipts : [];
 
-function placeIn(handle: string): string {
-  const place = HANDLE.exec(handle)?.[1];
-  if (place !== undefined) return place;
-  throw new SqsError('ReceiptHandleIsInvalid', 'this endpoint did not issue this receipt handle');
-}
+const receiptOf = (row: GroupReceipts, message: ConsumedMessage): Receipt | undefined =>
+  receiptsFor(row, message).find(
+    (one) => one.sequence === message.sequence && one.sentAt === message.timestamp,
+  );
 
 function bytesOf({ value, headers }: ConsumedMessage): number {
   return headers.reduce((sum, header) => sum + header.value.length, value.length + MESSAGE_OVERHEAD_BYTES);

@@ -18,7 +18,7 @@ export interface SqsLimits {
   readonly heldBytesMax: number;
   /** Deduplication ids of one queue. Further sends get `RequestThrottled`. Default: 1,000,000. */
   readonly deduplicationIdsMax: number;
-  /** Deletes that one queue remembers. It then forgets the oldest ones. Default: 100,000. */
+  /** Groups with receipts in one queue. It then forgets the oldest idle ones. Default: 100,000. */
   readonly rememberedDeletesMax: number;
 }
 

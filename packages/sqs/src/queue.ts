@@ -1,12 +1,12 @@
-import { type Cluster, SeriatimError } from '@seriatim/client';
+import type { Cluster } from '@seriatim/client';
 import type { Place } from './deduplication-window.ts';
-import { Deletes } from './deletes.ts';
 import type { SqsLimits } from './limits.ts';
 import type { OutgoingMessage } from './message-format.ts';
 import { DELIVERIES_MAX } from './queue-attributes.ts';
 import { type QueueDefinition, SUBSCRIPTION } from './queue-catalog.ts';
+import { QueueWriter, type SendOptions } from './queue-writer.ts';
+import { ReceiptLog } from './receipt-log.ts';
 import { Receiver } from './receiver.ts';
-import { Sender } from './sender.ts';
 import { SqsError } from './sqs-error.ts';
 
 const CONSUMER_CONFIG = {
@@ -19,26 +19,32 @@ const CONSUMER_CONFIG = {
 } as const;
 /** A receiver that no client uses for this long gives its groups back to other consumers. */
 const RECEIVER_IDLE_MILLISECONDS = 5_000;
+/** How long a closing queue waits for its last changes of receipts. */
+const FLUSH_MILLISECONDS = 1_000;
+const LOCAL_WARNING = 'receipts will end with this endpoint; give its token admin:sqs-receipts';
 
 /** A queue in use. It opens its sender and its receiver when they are first needed. */
 export class Queue {
   definition: QueueDefinition;
   /** When a request last named the queue; monotonic milliseconds. */
   usedAt: number;
+  /** It outlives the receiver, because a local log has the only copy of its receipts. */
+  receipts: ReceiptLog | null = null;
   readonly #cluster: Cluster;
   readonly #limits: SqsLimits;
-  /** It outlives the receiver, because a deleted message may come again at any later time. */
-  readonly #deletes: Deletes;
+  readonly #log: (line: string) => void;
+  #opening: Promise<Receiver> | null = null;
   #phase: 'open' | 'draining' | 'closed' = 'open';
-  #sender: Sender | null = null;
+  readonly #writer: QueueWriter;
   #receiver: Receiver | null = null;
   #receivedAt = 0;
 
-  constructor(cluster: Cluster, limits: SqsLimits, definition: QueueDefinition) {
+  constructor(cluster: Cluster, limits: SqsLimits, definition: QueueDefinition, log: (line: string) => void) {
+    this.#log = log;
     this.#cluster = cluster;
     this.#limits = limits;
-    this.#deletes = new Deletes(limits.rememberedDeletesMax);
     this.definition = definition;
+    this.#writer = new QueueWriter(cluster, () => this.definition, limits.deduplicationIdsMax);
     this.usedAt = cluster.clock.now();
   }
 
@@ -47,29 +53,44 @@ export class Queue {
   }
 
   /** Stores messages in their order, and gives the result of each. */
-  async send(messages: readonly OutgoingMessage[]): Promise<PromiseSettledResult<Place>[]> {
-    const attempt = async (): Promise<PromiseSettledResult<Place>[]> => {
-      const sender = this.#currentSender();
-      await sender.opened;
-      return sender.send(messages);
-    };
-    const results = await attempt();
-    // The window recognises those that the first attempt stored.
-    return results.some(needsAnotherProducer) ? attempt() : results;
+  send(messages: readonly OutgoingMessage[], options?: SendOptions): Promise<PromiseSettledResult<Place>[]> {
+    return this.#writer.send(messages, options);
   }
 
   /** Gives the receiver, and keeps it open for a while. */
-  receiver(): Receiver {
+  async receiver(): Promise<Receiver> {
     this.#requireOpen();
-    const { clock } = this.#cluster;
-    this.#receivedAt = clock.now();
+    this.#receivedAt = this.#cluster.clock.now();
+    if (this.receipts?.phase === 'closed') void this.closeReceiver();
     if (this.#receiver !== null && this.#receiver.phase !== 'closed') return this.#receiver;
+    this.#opening ??= this.#openReceiver().finally(() => {
+      this.#opening = null;
+    });
+    return this.#opening;
+  }
+
+  async #openReceiver(): Promise<Receiver> {
+    const { clock, admin } = this.#cluster;
+    if (this.receipts === null || this.receipts.phase === 'closed') {
+      this.receipts = new ReceiptLog(
+        this.#cluster,
+        this.definition.topicId,
+        this.#limits.rememberedDeletesMax,
+      );
+      await this.receipts.open();
+      if (this.receipts.phase === 'local') this.#log(`${this.definition.name}: ${LOCAL_WARNING}`);
+    }
+    // Timers and postponing have the same feature level.
+    const canPostpone = await admin.cluster.supports('LIST_TIMERS');
+    this.#requireOpen();
     const source = { topic: this.definition.name, subscription: SUBSCRIPTION };
     this.#receiver = new Receiver({
       consumer: this.#cluster.consumer({ ...source, ...CONSUMER_CONFIG }),
       clock,
       limits: this.#limits,
-      deletes: this.#deletes,
+      log: this.receipts,
+      canPostpone,
+      delaySeconds: () => Number(this.definition.attributes.DelaySeconds),
       mayFail: ({ attempt }) => attempt < DELIVERIES_MAX || this.definition.attributes.RedrivePolicy !== '',
     });
     this.#receiver.phase = this.#phase;
@@ -84,7 +105,7 @@ export class Queue {
     return this.#receiver === null;
   }
 
-  /** Forgets all messages in flight. The next poll opens a new receiver. */
+  /** Gives all groups back. The next poll opens a new receiver. */
   async closeReceiver(): Promise<void> {
     const receiver = this.#receiver;
     this.#receiver = null;
@@ -97,29 +118,17 @@ export class Queue {
     if (this.#receiver?.phase === 'open') this.#receiver.phase = 'draining';
   }
 
-  close(): Promise<void> {
+  async close(): Promise<void> {
     this.#phase = 'closed';
-    this.#sender?.close();
-    return this.closeReceiver();
-  }
-
-  #currentSender(): Sender {
-    this.#requireOpen();
-    const { name, attributes } = this.definition;
-    const perGroup = attributes.DeduplicationScope === 'messageGroup';
-    if (this.#sender?.perGroup !== perGroup) this.#sender?.close();
-    if (this.#sender === null || this.#sender.spent) {
-      this.#sender = new Sender(this.#cluster, name, perGroup, this.#limits.deduplicationIdsMax);
-    }
-    return this.#sender;
+    this.#writer.close();
+    await this.closeReceiver();
+    const cancel = this.#cluster.clock.schedule(FLUSH_MILLISECONDS, () => this.receipts?.close());
+    if (this.receipts?.phase === 'shared') await this.receipts.sync().catch(() => {});
+    cancel();
+    this.receipts?.close();
   }
 
   #requireOpen(): void {
     if (this.#phase === 'closed') throw new SqsError('ServiceUnavailable', 'the queue was closed; try again');
   }
-}
-
-function needsAnotherProducer(result: PromiseSettledResult<Place>): boolean {
-  if (result.status === 'fulfilled' || !(result.reason instanceof SeriatimError)) return false;
-  return ['PRODUCER_FENCED', 'CLOSED', 'WRITER_UNKNOWN'].includes(result.reason.code);
 }

@@ -1,7 +1,8 @@
 import type { Consumer } from '@seriatim/client';
-import type { ClientClock } from '@seriatim/client/internal';
+import { type ClientClock, trustSuspects } from '@seriatim/client/internal';
 import { HeldGroups, type HeldGroupsPorts, type InFlight, LEASE_MILLISECONDS } from './held-groups.ts';
 import type { SqsLimits } from './limits.ts';
+import type { ReceiptLog } from './receipt-log.ts';
 import { SqsError } from './sqs-error.ts';
 
 /** The receiver takes messages from its consumer until so many groups are ready. */
@@ -12,6 +13,8 @@ const WAIT_MILLISECONDS_MIN = 100;
 const CONNECT_MILLISECONDS = 1_000;
 /** Polls wait this long after an arrival, so that one answer has messages of several partitions. */
 const LINGER_MILLISECONDS = 5;
+/** The same for the first arrival, so that the oldest message of all partitions comes first. */
+const FIRST_LINGER_MILLISECONDS = 100;
 
 /** What a `ReceiveMessage` request asks for. */
 export interface Poll {
@@ -25,10 +28,11 @@ export interface Poll {
 }
 
 interface WaitingPoll extends Poll {
-  readonly answer: (result: InFlight[] | Error) => void;
+  readonly answer: (result: InFlight[] | Promise<InFlight[] | null> | Error) => void;
 }
 
-export interface ReceiverOptions extends Pick<HeldGroupsPorts, 'deletes' | 'mayFail'> {
+export interface ReceiverOptions extends Omit<HeldGroupsPorts, 'onAdvanced'> {
+  readonly log: ReceiptLog;
   readonly consumer: Consumer;
   readonly clock: ClientClock;
   readonly limits: SqsLimits;
@@ -38,12 +42,13 @@ export interface ReceiverOptions extends Pick<HeldGroupsPorts, 'deletes' | 'mayF
 export class Receiver {
   /** `draining`: it takes deletes, but gives no more messages. */
   phase: 'open' | 'draining' | 'closed' = 'open';
+  readonly groups: HeldGroups;
   readonly #options: ReceiverOptions;
-  readonly #groups: HeldGroups;
   /** Longest waiting first. */
   readonly #polls = new Set<WaitingPoll>();
   readonly #attempts = new Map<string, InFlight[]>();
   readonly #connectedAt: number;
+  #linger = FIRST_LINGER_MILLISECONDS;
   #cancelLinger: (() => void) | null = null;
   #cancelRenewal = (): void => {};
   #wakePump = (): void => {};
@@ -52,7 +57,9 @@ export class Receiver {
     const { consumer, clock } = options;
     this.#options = options;
     this.#connectedAt = clock.now() + CONNECT_MILLISECONDS;
-    this.#groups = new HeldGroups({ ...options, onExpired: () => this.#serve() });
+    this.groups = new HeldGroups({ ...options, onAdvanced: () => this.#serveSoon() });
+    options.log.onChange = (key) => this.groups.advance(key);
+    trustSuspects(consumer, options.canPostpone);
     // Without a listener, the consumer would write a line each time a queue is used again.
     consumer.events.on('connected', () => {});
     this.#renew();
@@ -60,20 +67,22 @@ export class Receiver {
   }
 
   get inFlightMessages(): number {
-    return this.#groups.inFlightMessages;
+    return this.groups.inFlightMessages;
   }
 
   get busy(): boolean {
-    return this.#polls.size > 0 || this.inFlightMessages > 0;
+    return this.#polls.size > 0 || (this.#options.log.phase === 'local' && this.inFlightMessages > 0);
   }
 
   /** Resolves with messages as soon as there are some, or with none when the wait is over. */
   async receive(poll: Poll): Promise<InFlight[]> {
     const { clock, limits } = this.#options;
     const earlier = poll.attemptId === undefined ? undefined : this.#attempts.get(poll.attemptId);
-    if (earlier?.every(({ handle }) => this.#groups.isInFlight(handle))) {
-      for (const { handle } of earlier) this.changeVisibility(handle, poll.visibilitySeconds);
-      return earlier;
+    if (earlier?.every(({ handle }) => this.groups.isInFlight(handle))) {
+      const changes = earlier.map(({ handle }) =>
+        this.groups.changeVisibility(handle, poll.visibilitySeconds),
+      );
+      if ((await Promise.allSettled(changes)).every(({ status }) => status === 'fulfilled')) return earlier;
     }
     if (this.inFlightMessages >= limits.inFlightMessagesMax) {
       const message = `${this.inFlightMessages} messages are in flight (limit inFlightMessagesMax); delete some`;
@@ -85,11 +94,20 @@ export class Receiver {
         `${this.#polls.size} polls wait already (limit waitingPollsMax)`,
       );
     }
-    if (poll.signal.aborted) return [];
     const wait = Math.max(poll.waitSeconds * 1000, WAIT_MILLISECONDS_MIN, this.#connectedAt - clock.now());
+    const deadline = clock.now() + wait;
+    while (!poll.signal.aborted && this.phase !== 'closed' && clock.now() < deadline) {
+      const flights = await this.#wait(poll, deadline - clock.now());
+      if (flights !== null) return flights;
+    }
+    return [];
+  }
+
+  /** Gives null if the poll had its turn, but lost its groups before the log had the receipts. */
+  #wait(poll: Poll, milliseconds: number): Promise<InFlight[] | null> {
     return new Promise((resolve, reject) => {
       const giveUp = (): void => waiting.answer([]);
-      const cancel = clock.schedule(wait, giveUp);
+      const cancel = this.#options.clock.schedule(milliseconds, giveUp);
       const waiting: WaitingPoll = {
         ...poll,
         answer: (result) => {
@@ -102,43 +120,29 @@ export class Receiver {
       };
       poll.signal.addEventListener('abort', giveUp);
       this.#polls.add(waiting);
-      this.#serve();
+      if (this.#linger === LINGER_MILLISECONDS) this.#serve();
     });
-  }
-
-  /** See {@link HeldGroups.delete}. */
-  delete(handle: string): Promise<void> {
-    const deleted = this.#groups.delete(handle);
-    // Later, so that all deletes of a batch come before the next poll.
-    this.#serveSoon();
-    return deleted;
-  }
-
-  /** See {@link HeldGroups.changeVisibility}. */
-  changeVisibility(handle: string, seconds: number): void {
-    this.#groups.changeVisibility(handle, seconds);
-    this.#serveSoon();
   }
 
   /** Gives all groups back, which counts as no failure. Waiting polls get `error`, or nothing. */
   close(error?: Error): Promise<void> {
     this.phase = 'closed';
     this.#cancelRenewal();
-    this.#groups.clear();
+    this.groups.renew();
+    this.groups.clear();
     for (const poll of this.#polls) poll.answer(error ?? []);
     this.#wakePump();
     return this.#options.consumer.close();
   }
 
   async #pump(): Promise<void> {
-    const groups = this.#groups;
+    const groups = this.groups;
     const { consumer, limits } = this.#options;
     const isFull = (): boolean =>
       groups.readyGroups >= READY_GROUPS_TARGET || groups.bytes >= limits.heldBytesMax;
     for await (const batch of consumer.batches()) {
       if (this.phase === 'closed') return;
       for (const message of batch) groups.add(message);
-      this.#serveSoon();
       while (isFull() && !this.#isClosed()) {
         await new Promise<void>((resolve) => {
           this.#wakePump = resolve;
@@ -152,7 +156,8 @@ export class Receiver {
   }
 
   #serveSoon(): void {
-    this.#cancelLinger ??= this.#options.clock.schedule(LINGER_MILLISECONDS, () => {
+    this.#cancelLinger ??= this.#options.clock.schedule(this.#linger, () => {
+      this.#linger = LINGER_MILLISECONDS;
       this.#cancelLinger = null;
       this.#serve();
     });
@@ -161,19 +166,26 @@ export class Receiver {
   #serve(): void {
     for (const poll of this.#polls) {
       const space = this.#options.limits.inFlightMessagesMax - this.inFlightMessages;
-      if (this.phase !== 'open' || space === 0) break;
-      const flights = this.#groups.take(Math.min(poll.count, space), poll.visibilitySeconds);
-      if (flights.length === 0) break;
-      if (poll.attemptId !== undefined) this.#attempts.set(poll.attemptId, flights);
-      poll.answer(flights);
+      if (this.phase !== 'open' || space <= 0) break;
+      const taken = this.groups.take(Math.min(poll.count, space), poll.visibilitySeconds);
+      if (taken.length === 0) break;
+      poll.answer(this.#handOver(poll, taken));
     }
     this.#wakePump();
   }
 
+  async #handOver(poll: Poll, taken: readonly Promise<InFlight[]>[]): Promise<InFlight[] | null> {
+    const flights = (await Promise.all(taken)).flat();
+    if (flights.length === 0) return null;
+    if (poll.signal.aborted) for (const flight of flights) this.groups.undo(flight);
+    else if (poll.attemptId !== undefined) this.#attempts.set(poll.attemptId, flights);
+    return flights;
+  }
+
   #renew(): void {
-    this.#groups.renew();
+    this.groups.renew();
     for (const [id, flights] of this.#attempts) {
-      if (!flights.every(({ handle }) => this.#groups.isInFlight(handle))) this.#attempts.delete(id);
+      if (!flights.every(({ handle }) => this.groups.isInFlight(handle))) this.#attempts.delete(id);
     }
     this.#serve();
     this.#cancelRenewal = this.#options.clock.schedule(LEASE_MILLISECONDS / 6, () => this.#renew());

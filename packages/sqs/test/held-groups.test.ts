@@ -1,31 +1,38 @@
-import { type ConsumedMessage, fakeMessage } from '@seriatim/client';
-import { describe, expect, it } from 'vitest';
-import { Deletes } from '../src/deletes.ts';
+import { type Cluster, type ConsumedMessage, fakeMessage } from '@seriatim/client';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { HeldGroups } from '../src/held-groups.ts';
+import { ReceiptLog } from '../src/receipt-log.ts';
+
+beforeEach(() => void vi.useFakeTimers({ toFake: ['Date', 'setTimeout', 'clearTimeout'] }));
+afterEach(() => void vi.useRealTimers());
 
 /** Plays the broker and the clock for the group `g`. Messages are known by their sequences. */
 class Stage {
   /** What the broker was told. */
   readonly told: string[] = [];
-  readonly deletes = new Deletes(100);
+  readonly log = new ReceiptLog({ clock: { soon: queueMicrotask } } as unknown as Cluster, 1, 100);
   readonly groups: HeldGroups;
-  readonly #timers = new Set<{ readonly at: number; readonly task: () => void }>();
   readonly #handles = new Map<number, string>();
   readonly #flushes: (() => void)[] = [];
-  #now = 0;
+  /** The counter in the token of the next lease. */
+  counter = 1;
+  readonly #sentAt = Date.now();
   #lease = new AbortController();
 
-  constructor(mayFail = true) {
+  constructor(mayFail = true, delaySeconds = 0) {
     const schedule = (milliseconds: number, task: () => void): (() => void) => {
-      const timer = { at: this.#now + milliseconds, task };
-      this.#timers.add(timer);
-      return () => this.#timers.delete(timer);
+      const timer = setTimeout(task, milliseconds);
+      return () => clearTimeout(timer);
     };
+    this.log.phase = 'local';
+    this.log.onChange = (key) => this.groups.advance(key);
     this.groups = new HeldGroups({
-      clock: { now: () => this.#now, schedule },
-      deletes: this.deletes,
+      clock: { schedule },
+      log: this.log,
+      canPostpone: false,
+      delaySeconds: () => delaySeconds,
       mayFail: () => mayFail,
-      onExpired: () => {},
+      onAdvanced: () => {},
     });
   }
 
@@ -33,9 +40,15 @@ class Stage {
   deliver(...sequences: readonly number[]): void {
     const lease = new AbortController();
     this.#lease = lease;
+    const token = { generation: 1, routeEpoch: 1, epoch: 1, counter: this.counter++ };
     for (const sequence of sequences) {
-      const message = fakeMessage({ group: 'g', value: 'x', sequence, offset: sequence, timestamp: 1 });
-      const tell = (what: string) => ({ value: () => this.told.push(`${what} ${sequence}`) > 0 });
+      const message = fakeMessage({
+        group: 'g',
+        value: 'x',
+        sequence,
+        offset: sequence,
+        timestamp: this.#sentAt + sequence,
+      });
       const leased: ConsumedMessage = Object.defineProperties(message, {
         signal: { value: lease.signal },
         settled: { get: () => lease.signal.aborted },
@@ -46,7 +59,13 @@ class Stage {
             return !lease.signal.aborted;
           },
         },
-        nack: tell('nack'),
+        token: { value: token },
+        nack: {
+          value: () => {
+            this.told.push(`nack ${sequence}`);
+            lease.abort();
+          },
+        },
       });
       this.groups.add(leased);
     }
@@ -57,8 +76,9 @@ class Stage {
   }
 
   /** Receives with a visibility timeout of 30 s. */
-  take(count = 10): number[] {
-    return this.groups.take(count, 30).map(({ handle, message }) => {
+  async take(count = 10): Promise<number[]> {
+    await this.pass(0);
+    return (await Promise.all(this.groups.take(count, 30))).flat().map(({ handle, message }) => {
       this.#handles.set(message.sequence, handle);
       return message.sequence;
     });
@@ -72,13 +92,13 @@ class Stage {
     return this.groups.delete(this.handle(sequence));
   }
 
-  flush(): void {
+  async flush(): Promise<void> {
+    await this.pass(0);
     for (const resolve of this.#flushes.splice(0)) resolve();
   }
 
-  pass(seconds: number): void {
-    this.#now += seconds * 1000;
-    for (const timer of this.#timers) if (timer.at <= this.#now && this.#timers.delete(timer)) timer.task();
+  async pass(seconds: number): Promise<void> {
+    await vi.advanceTimersByTimeAsync(seconds * 1000);
   }
 }
 
@@ -86,94 +106,127 @@ describe('a delete', () => {
   it('is acknowledged only when nothing before it is open', async () => {
     const stage = new Stage();
     stage.deliver(1, 2, 3);
-    stage.take();
+    await stage.take();
     await stage.delete(2);
     expect(stage.told).toEqual([]);
     void stage.delete(1);
-    expect(stage.told).toEqual(['ack 1', 'ack 2']);
+    await stage.pass(0);
+    expect(stage.told).toEqual(['ack 2']);
   });
 
   it('is answered only after the broker', async () => {
     const stage = new Stage();
     stage.deliver(1);
-    stage.take();
+    await stage.take();
     const deleted = stage.delete(1).then(() => 'deleted');
     expect(await Promise.race([deleted, new Promise((resolve) => setImmediate(resolve, 'waits'))])).toBe(
       'waits',
     );
-    stage.flush();
+    await stage.flush();
     expect(await deleted).toBe('deleted');
   });
 
   it('fails if its lease is lost, and succeeds with the next lease without a repeat', async () => {
     const stage = new Stage();
     stage.deliver(1, 2);
-    stage.take(1);
-    const first = stage.delete(1);
+    await stage.take(1);
+    const first = stage.delete(1).catch((error: unknown) => error);
     stage.loseLease();
-    stage.flush();
-    await expect(first).rejects.toMatchObject({ type: 'ServiceUnavailable' });
+    await stage.flush();
+    expect(await first).toMatchObject({ type: 'ServiceUnavailable' });
     stage.deliver(1, 2);
-    expect(stage.take()).toEqual([2]);
-    stage.flush();
+    expect(await stage.take()).toEqual([2]);
+    await stage.flush();
     await stage.delete(1);
   });
 
   it('does not hide a message that an operator has rewound to', async () => {
     const stage = new Stage();
     stage.deliver(1);
-    stage.take();
+    await stage.take();
     const deleted = stage.delete(1);
-    stage.flush();
+    await stage.flush();
     await deleted;
+    await stage.pass(0);
     stage.deliver(1);
-    expect(stage.take()).toEqual([1]);
+    expect(await stage.take()).toEqual([1]);
   });
 });
 
 describe('a visibility timeout', () => {
-  it('fails only the head, and only when nothing of its group is in flight', () => {
+  it('fails only the head, which comes again without a later message in flight', async () => {
     const stage = new Stage();
     stage.deliver(1, 2, 3);
-    stage.take(2);
-    stage.groups.changeVisibility(stage.handle(2), 60);
-    stage.pass(59);
-    expect([stage.told, stage.take()]).toEqual([[], []]);
-    stage.pass(1);
-    expect([stage.told, stage.take(), stage.groups.bytes]).toEqual([['nack 1'], [], 0]);
+    await stage.take(2);
+    await stage.groups.changeVisibility(stage.handle(2), 60);
+    await stage.pass(29);
+    expect([stage.told, await stage.take()]).toEqual([[], []]);
+    await stage.pass(1);
+    expect([stage.told, await stage.take(), stage.groups.bytes]).toEqual([['nack 1'], [], 0]);
+    stage.deliver(1, 2, 3);
+    expect(await stage.take()).toEqual([1]);
   });
 
-  it('outlasts a lost lease', () => {
+  it('outlasts a lost lease', async () => {
     const stage = new Stage();
     stage.deliver(1);
-    stage.take();
+    await stage.take();
     stage.loseLease();
     stage.deliver(1, 2);
-    expect(stage.take()).toEqual([]);
+    expect(await stage.take()).toEqual([]);
     void stage.delete(1);
-    expect([stage.told, stage.take()]).toEqual([['ack 1'], [2]]);
+    expect([stage.told, await stage.take()]).toEqual([['ack 1'], [2]]);
   });
 
-  it('repeats the message without a failure if that would park the group', () => {
+  it('repeats the message without a failure if that would park the group', async () => {
     const stage = new Stage(false);
     stage.deliver(1);
-    stage.take();
-    stage.pass(30);
-    expect([stage.groups.readyGroups, stage.told, stage.take()]).toEqual([0, [], [1]]);
+    await stage.take();
+    await stage.pass(30);
+    expect([stage.groups.readyGroups, stage.told, await stage.take()]).toEqual([0, [], [1]]);
   });
 
-  it('ends 12 hours after the receive at the latest', () => {
+  it('ends 12 hours after the receive at the latest', async () => {
     const stage = new Stage();
     stage.deliver(1);
-    stage.take();
-    stage.pass(10);
-    expect(() => stage.groups.changeVisibility(stage.handle(1), 43_200)).toThrow('at most 43190');
+    await stage.take();
+    await stage.pass(10);
+    await expect(stage.groups.changeVisibility(stage.handle(1), 43_200)).rejects.toThrow('at most 43190');
   });
 });
 
-it('gives no message of a lost lease', () => {
+it('gives nothing with an older lease than the one that has deleted the message', async () => {
+  const stage = new Stage();
+  stage.deliver(1);
+  await stage.take();
+  void stage.delete(1);
+  await stage.flush();
+  await stage.pass(0);
+  stage.counter = 0;
+  stage.deliver(1);
+  expect(await stage.take()).toEqual([]);
+});
+
+it('counts no failure if another endpoint may have died before it answered the poll', async () => {
+  const stage = new Stage();
+  stage.deliver(1);
+  await stage.take();
+  for (const { row } of stage.log.table.rows.values()) for (const one of row.receipts) one.giver = 'dead';
+  await stage.pass(30);
+  expect([await stage.take(), stage.told]).toEqual([[1], []]);
+});
+
+it('delays each message in memory if the cluster cannot postpone', async () => {
+  const stage = new Stage(true, 10);
+  stage.deliver(1, 5_000);
+  expect(await stage.take()).toEqual([]);
+  await stage.pass(11);
+  expect([await stage.take(), stage.told]).toEqual([[1], []]);
+});
+
+it('gives no message of a lost lease', async () => {
   const stage = new Stage();
   stage.deliver(1);
   stage.loseLease();
-  expect([stage.take(), stage.groups.readyGroups]).toEqual([[], 0]);
+  expect([await stage.take(), stage.groups.readyGroups]).toEqual([[], 0]);
 });

@@ -39,7 +39,13 @@ import { SuspectGate } from './suspect-gate.ts';
 const DEFAULT_CONCURRENCY = 16;
 const DEFAULT_CLOSE_MILLISECONDS = 10_000;
 
-const parts = new WeakMap<Consumer, { readonly intake: Intake; readonly reporter: EventReporter }>();
+const parts = new WeakMap<Consumer, { intake: Intake; reporter: EventReporter; suspects: SuspectGate }>();
+
+/** For a consumer that only passes messages on, so that none of them can cause its crash. */
+export function trustSuspects(consumer: Consumer, canPostpone: boolean): void {
+  const { suspects } = parts.get(consumer) as NonNullable<ReturnType<typeof parts.get>>;
+  suspects.policy = canPostpone ? 'clear' : 'pass';
+}
 
 /**
  * Prepares a consumer to run inside a node, for a remote worker. It then writes nothing to stderr.
@@ -114,8 +120,8 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
     const demand = new Demand(config.creditMessages, config.creditBytes);
     this.#pulse = new Pulse(clock);
     this.#intake = new Intake(clock, demand, this.#pulse);
-    parts.set(this, { intake: this.#intake, reporter: this.#reporter });
     this.#suspects = new SuspectGate(this.#intake);
+    parts.set(this, { intake: this.#intake, reporter: this.#reporter, suspects: this.#suspects });
     const identity = {
       topic,
       subscription,

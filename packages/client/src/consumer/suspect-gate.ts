@@ -15,6 +15,8 @@ const FIRST_TRIAL = 2;
  * tried alone. Everything else flows beside them.
  */
 export class SuspectGate {
+  /** `pass` skips the trial, so a crash counts no failure. `clear` also ends the suspicion. */
+  policy: 'try' | 'pass' | 'clear' = 'try';
   readonly #intake: Intake;
   readonly #first: Delivery[] = [];
   readonly #again: Delivery[] = [];
@@ -35,7 +37,7 @@ export class SuspectGate {
 
   /** Adds messages that arrived. A suspect is one run with one message. */
   add(delivery: Delivery): void {
-    if (!delivery.suspect) {
+    if (!delivery.suspect || this.policy === 'pass') {
       // A new leader may not know of the suspect, and may send later messages of its group. They
       // must not overtake it.
       if (this.#kept.size > 0) for (const { lease } of delivery.runs) this.#give(lease);
@@ -44,6 +46,10 @@ export class SuspectGate {
     }
     const [run] = delivery.runs;
     if (run === undefined) return;
+    if (this.policy === 'clear') {
+      run.take(this.#intake.takenAt)?.postpone(1);
+      return;
+    }
     this.#kept.set(run.lease, delivery);
     (run.attempt <= FIRST_TRIAL ? this.#first : this.#again).push(delivery);
     this.#next();
