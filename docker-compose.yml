@@ -91,6 +91,38 @@ services:
       - .:/app:ro
     command: [node, /app/examples/workers.mjs]
 
+  # The SQS endpoint: `COMPOSE_PROFILES=sqs docker-compose up -d`. It draws an access key, so that
+  # no web page can use it: `docker-compose exec sqs cat keys.json`. See docs/operating/sqs.md.
+  sqs:
+    <<: *node
+    profiles: [sqs]
+    depends_on:
+      seriatim-1: { condition: service_healthy }
+      seriatim-2: { condition: service_healthy }
+      seriatim-3: { condition: service_healthy }
+    environment:
+      SERIATIM_ENDPOINTS: seriatim-1:7101,seriatim-2:7101,seriatim-3:7101
+    command:
+      - sh
+      - -ec
+      - |
+        umask 077
+        test -s keys.json || node -p 'JSON.stringify({ local: crypto.randomUUID() })' > keys.json
+        exec seriatim sqs --host 0.0.0.0 --insecure --access-keys keys.json
+    healthcheck:
+      test:
+        - CMD
+        - node
+        - -e
+        - "fetch('http://127.0.0.1:9324/readyz').then((r) => process.exit(r.ok ? 0 : 1), () => process.exit(1))"
+      interval: 5s
+      timeout: 5s
+      start_period: 10s
+    ports:
+      - "127.0.0.1:9324:9324"
+    volumes:
+      - sqs:/var/lib/seriatim
+
   # `COMPOSE_PROFILES=monitoring docker-compose up -d` starts these two as well: Prometheus with the
   # alerts, and Grafana with a dashboard. docs/operating/monitoring.md says more.
   prometheus:
@@ -123,4 +155,5 @@ volumes:
   data-2:
   data-3:
   secret:
+  sqs:
   prometheus:

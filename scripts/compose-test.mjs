@@ -37,7 +37,7 @@ function composeCommand(env, file) {
   const plugin = spawnSync('docker', ['compose', 'version'], { env, stdio: 'ignore' }).status === 0;
   if (!plugin) needPrograms({ 'docker-compose': 'docker-compose' });
   const [program, ...first] = plugin ? ['docker', 'compose'] : ['docker-compose'];
-  const options = { cwd: root, env };
+  const options = { cwd: root, env: { ...env, COMPOSE_PROFILES: 'sqs' } };
   return async (...args) => {
     const { stdout } = await execute(program ?? '', [...first, '-f', file, '-p', project, ...args], options);
     return stdout;
@@ -141,6 +141,23 @@ async function restartsByItself(compose, env) {
 }
 
 /**
+ * @param {Compose} compose
+ * @param {NodeJS.ProcessEnv} env
+ */
+async function checkSqs(compose, env) {
+  await until(
+    'the health of the SQS endpoint',
+    60_000,
+    async () => (await health(compose, env, 'sqs')) === 'healthy',
+  );
+  const { local } = JSON.parse(await compose('exec', '-T', 'sqs', 'cat', 'keys.json'));
+  const url = 'http://127.0.0.1:9324/metrics';
+  assert.equal((await fetch(url)).status, 403);
+  assert.equal((await fetch(url, { headers: { authorization: `Bearer ${local}` } })).status, 200);
+  console.log('The SQS endpoint is ready, and needs its key.');
+}
+
+/**
  * Checks the credentials of the secured cluster, and returns those of its administrator.
  * @param {Compose} compose
  * @param {NodeJS.ProcessEnv} env
@@ -192,6 +209,7 @@ async function testFile(file, env) {
     await allHealthy(compose, env);
     console.log('Three containers are healthy.');
     if (file !== secureFile) console.log(`In a container: ${await compose('run', '--rm', '-T', 'example')}`);
+    if (file !== secureFile) await checkSqs(compose, env);
     const credentials =
       file === secureFile ? await checkCredentials(compose, env, join(directory, 'authority.pem')) : {};
     const { Cluster } = await import('@seriatim/client');

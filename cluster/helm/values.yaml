@@ -52,3 +52,21 @@ shutdownSeconds: 10
 # Further settings of the nodes, as `env` of a container:
 #   - { name: SERIATIM_LOG_LEVEL, value: debug }
 env: []
+
+# The SQS endpoint, as the Service NAME-sqs. `clientsFrom` says who may reach it.
+# See docs/operating/sqs.md.
+sqs:
+  enabled: false
+  # Endpoints take turns in sending to a queue, so one sends faster than two.
+  replicas: 1
+  # The Secret with authority.pem, token, keys.json, sqs.pem and sqs.key.
+  # Default: NAME-sqs-credentials.
+  credentialsSecret: ""
+  # Further options of `seriatim sqs`, such as --redrive=move.
+  args: []
+  resources:
+    requests:
+      cpu: 250m
+      memory: 1Gi
+    limits:
+      memory: 1Gi

@@ -107,6 +107,17 @@ describe('the Helm chart', () => {
     await expect(plane.run(`${RENDER} --set external.type=Ingress`)).rejects.toThrow('schema');
   });
 
+  it('adds an SQS endpoint that the Services of the nodes do not select', async () => {
+    const file = join(plane.directory, 'sqs.yaml');
+    writeFileSync(file, await plane.run(`${RENDER} --set sqs.enabled=true,sqs.args[0]=--redrive=move`));
+    const apply = 'kubectl apply --dry-run=server --validate=strict --warnings-as-errors -o json -f';
+    const { items } = JSON.parse(await plane.run(apply, file));
+    expect(items.find(({ kind }: { kind: string }) => kind === 'Deployment').spec.template).toMatchObject({
+      metadata: { labels: { 'app.kubernetes.io/name': 'seriatim-sqs' } },
+      spec: { containers: [{ args: ['--redrive=move'] }] },
+    });
+  });
+
   it('forms a secured cluster, and updates it pod by pod within the disruption budget', async () => {
     await plane.run('helm install seriatim cluster/helm');
     for (const pod of await startPods(...NAMES)) await pod.reportReady();

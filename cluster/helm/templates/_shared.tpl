@@ -5,3 +5,7 @@
 {{- define "seriatim.headless" }}{{ .Release.Name }}-nodes{{ end }}
 
 {{- define "seriatim.ports" }}{ client: 7101, peer: 7201, http: 7301 }{{ end }}
+
+{{- define "seriatim.sqsLabels" -}}
+{ app.kubernetes.io/name: seriatim-sqs, app.kubernetes.io/instance: {{ .Release.Name | quote }} }
+{{- end }}

@@ -13,6 +13,12 @@ spec:
             matchLabels: {{ include "seriatim.labels" . }}
     - from: {{ toJson .Values.clientsFrom }}
       ports: [{ port: client }]
+    {{- if (.Values.sqs).enabled }}
+    - from:
+        - podSelector:
+            matchLabels: {{ include "seriatim.sqsLabels" . }}
+      ports: [{ port: client }]
+    {{- end }}
     {{- with .Values.httpFrom }}
     - from: {{ toJson . }}
       ports: [{ port: http }]

@@ -1,11 +1,11 @@
-import type { Receipt } from '@seriatim/client';
+import type { StoredMessage } from '@seriatim/client';
 import { SqsError } from './sqs-error.ts';
 
 /** How long SQS remembers a deduplication id. */
 export const WINDOW_MILLISECONDS = 300_000;
 
 /** Where a message is stored. */
-export type Place = Pick<Receipt, 'partition' | 'offset' | 'sequence'>;
+export type Place = Pick<StoredMessage, 'partition' | 'offset' | 'routeEpoch'>;
 
 interface Entry {
   readonly place: Place | Promise<Place>;
@@ -15,6 +15,8 @@ interface Entry {
 
 /** The deduplication ids of one queue in the last five minutes. */
 export class DeduplicationWindow {
+  /** By partition: the offset up to which the window was restored. */
+  readonly restoredTo: number[] = [];
   /** Oldest first. */
   readonly #entries = new Map<string, Entry>();
   readonly #now: () => number;
@@ -30,7 +32,15 @@ export class DeduplicationWindow {
   /** Adds a message that was stored earlier. It ignores the limit, so that no id is lost. */
   restore(key: string, place: Place, ageMilliseconds: number): void {
     const expiresAt = this.#now() + WINDOW_MILLISECONDS - ageMilliseconds;
-    if (expiresAt > (this.#entries.get(key)?.expiresAt ?? 0)) this.#entries.set(key, { place, expiresAt });
+    const known = this.#entries.get(key)?.expiresAt ?? 0;
+    // It replaces a send of an earlier sender, which can fail although its message is stored.
+    if (known >= expiresAt && known !== Number.POSITIVE_INFINITY) return;
+    this.#entries.delete(key);
+    this.#entries.set(key, { place, expiresAt });
+  }
+
+  has(key: string): boolean {
+    return (this.#entries.get(key)?.expiresAt ?? 0) > this.#now();
   }
 
   /** Throws `RequestThrottled` unless there is space for all of these keys. */
@@ -59,7 +69,7 @@ export class DeduplicationWindow {
       entry.expiresAt = this.#now() + WINDOW_MILLISECONDS;
       return place;
     } catch (error) {
-      this.#entries.delete(key);
+      if (this.#entries.get(key) === entry) this.#entries.delete(key);
       throw error;
     }
   }

@@ -1,17 +1,15 @@
 import { once } from 'node:events';
-import { createServer, type IncomingMessage } from 'node:http';
-import { createServer as createTlsServer } from 'node:https';
+import { createServer } from 'node:http';
+import { createServer as createTlsServer, Server as TlsServer } from 'node:https';
 import { type AddressInfo, isIPv6 } from 'node:net';
 import { type Cluster, SeriatimError } from '@seriatim/client';
+import { type AccessKeys, type GrantsOf, keyTable } from './http/access-keys.ts';
+import { Monitor } from './http/monitor.ts';
+import { LOOPBACK, RequestHandler } from './http/request-handler.ts';
 import { limitsOf, type SqsLimits } from './limits.ts';
 import { OpenQueues } from './open-queues.ts';
 import { QueueCatalog } from './queue-catalog.ts';
-import { RequestHandler } from './request-handler.ts';
-import { checkSignature } from './signature.ts';
-import { SqsError } from './sqs-error.ts';
 
-const LOOPBACK = /^(?:localhost|127(?:\.\d{1,3}){3}|::1|\[::1\])$/i;
-const SECRET_LENGTH_MIN = 16;
 const DEFAULT_DRAIN_MILLISECONDS = 5_000;
 /** After the drain, requests in progress get this long for their answers. */
 const LAST_ANSWERS_MILLISECONDS = 2_000;
@@ -35,7 +33,9 @@ export interface SqsEndpointOptions {
    * Secret access keys by their ids; each has at least 16 characters. Every request must then be
    * signed with one of them. Default: the endpoint accepts any credentials.
    */
-  readonly accessKeys?: Readonly<Record<string, string>> | undefined;
+  readonly accessKeys?: AccessKeys | undefined;
+  /** Needed for access keys with tokens. */
+  readonly grantsOf?: GrantsOf | undefined;
   /** The certificate chain and its key, in PEM. Default: plain HTTP. */
   readonly tls?: { readonly certificate: string | Buffer; readonly key: string | Buffer } | undefined;
   /** Allows any `host` and any Host header without `accessKeys` or `tls`. Default: false. */
@@ -52,6 +52,8 @@ export interface SqsEndpointOptions {
 export interface SqsEndpoint {
   /** What SQS clients take as their `endpoint`. */
   readonly url: string;
+  /** Replaces what is given. Throws if it is not valid, and then keeps the old one. */
+  replace(credentials: Pick<SqsEndpointOptions, 'accessKeys' | 'tls'>): void;
   /**
    * Gives no more messages, and waits up to `drainMilliseconds` (default: 5,000) until clients
    * have deleted those in flight. Then it gives all groups back and stops. May be called again.
@@ -64,10 +66,14 @@ export interface SqsEndpoint {
  * listens. Throws INVALID_ARGUMENT for unsafe or wrong options, or the error of the socket.
  */
 export async function startSqsEndpoint(options: SqsEndpointOptions): Promise<SqsEndpoint> {
-  const { cluster, port, host = '127.0.0.1', tls } = options;
+  const { cluster, port, host = '127.0.0.1', tls, accessKeys, grantsOf, insecure = false } = options;
   const { clock } = cluster;
   const limits = limitsOf(options.limits);
-  const admit = admission(options, host);
+  if (!(LOOPBACK.test(host) || insecure || (accessKeys !== undefined && tls !== undefined))) {
+    const message = `other machines can reach "${host}": give access keys and TLS, or allow it with "insecure"`;
+    throw new SeriatimError('INVALID_ARGUMENT', message);
+  }
+  const keys = accessKeys && keyTable(accessKeys, clock, grantsOf);
   const scheme = tls === undefined ? 'http' : 'https';
   const server =
     tls === undefined
@@ -75,12 +81,14 @@ export async function startSqsEndpoint(options: SqsEndpointOptions): Promise<Sqs
       : createTlsServer({ ...HTTP_TIMEOUTS, handshakeTimeout: 10_000, cert: tls.certificate, key: tls.key });
   server.maxConnections = limits.connectionsMax;
   await once(server.listen(port, host), 'listening');
-  const catalog = new QueueCatalog(cluster);
-  const queues = new OpenQueues(cluster, catalog, limits);
-  const handler = new RequestHandler({ catalog, queues, clock, limits, scheme, admit });
+  const catalog = new QueueCatalog(cluster, options);
+  const queues = new OpenQueues(cluster, catalog, limits, options.log);
+  const monitor = new Monitor(cluster);
+  const handler = new RequestHandler({ catalog, queues, clock, limits, scheme, monitor, insecure }, keys);
   server.on('request', (request, response) => void handler.handle(request, response));
 
   const close = async (drainMilliseconds: number): Promise<void> => {
+    monitor.draining = true;
     await queues.drain(drainMilliseconds);
     handler.closing = true;
     const closed = new Promise((resolve) => server.close(resolve));
@@ -92,38 +100,14 @@ export async function startSqsEndpoint(options: SqsEndpointOptions): Promise<Sqs
   let closing: Promise<void> | null = null;
   return {
     url: `${scheme}://${isIPv6(host) ? `[${host}]` : host}:${(server.address() as AddressInfo).port}`,
+    replace: ({ accessKeys, tls }) => {
+      if (accessKeys !== undefined) handler.keys = keyTable(accessKeys, clock, grantsOf);
+      if (tls && server instanceof TlsServer)
+        server.setSecureContext({ cert: tls.certificate, key: tls.key });
+    },
     close: ({ drainMilliseconds = DEFAULT_DRAIN_MILLISECONDS } = {}) => {
       closing ??= close(drainMilliseconds);
       return closing;
     },
-  };
-}
-
-/** Decides who may use the endpoint. Throws INVALID_ARGUMENT if the options are not safe. */
-function admission(
-  { accessKeys, tls, insecure = false }: SqsEndpointOptions,
-  host: string,
-): (request: IncomingMessage) => (body: Buffer) => void {
-  if (!(LOOPBACK.test(host) || insecure || (accessKeys !== undefined && tls !== undefined))) {
-    const message = `other machines can reach "${host}": give access keys and TLS, or allow it with "insecure"`;
-    throw new SeriatimError('INVALID_ARGUMENT', message);
-  }
-  if (accessKeys !== undefined) {
-    const secrets = new Map(Object.entries(accessKeys));
-    const isStrong = (secret: unknown): boolean =>
-      typeof secret === 'string' && secret.length >= SECRET_LENGTH_MIN;
-    if (secrets.size === 0 || ![...secrets.values()].every(isStrong)) {
-      const message = `access keys: give at least one, and each secret needs ${SECRET_LENGTH_MIN} characters`;
-      throw new SeriatimError('INVALID_ARGUMENT', message);
-    }
-    return (request) => checkSignature(request, secrets, Date.now());
-  }
-  return ({ headers }) => {
-    // A web page can make its own name point to this machine, but it can't change this header.
-    if (insecure || LOOPBACK.test((headers.host ?? '').replace(/:\d+$/, ''))) return () => {};
-    throw new SqsError(
-      'AccessDenied',
-      'without access keys, the Host header must name this machine: localhost',
-    );
   };
 }

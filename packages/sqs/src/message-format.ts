@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import type { OrderedMessage, StoredMessage } from '@seriatim/client';
 import { type Fields, invalid, required } from './fields.ts';
-import { SqsError } from './sqs-error.ts';
+import { SqsError, type SqsErrorType } from './sqs-error.ts';
 
 /** SQS reserves this prefix, so these headers never collide with an attribute. */
 const OWN_PREFIX = 'aws.';
@@ -13,7 +13,7 @@ export const TRACE_HEADER = 'aws.trace-header';
 const TYPES_HEADER = 'aws.types';
 const ATTRIBUTES_MAX = 10;
 const DATA_TYPE = /^(?:String|Number|Binary)(?:\..{1,249})?$/;
-const NAME = /^(?!aws\.|amazon\.)(?=.{1,256}$)[\w-]+(?:\.[\w-]+)*$/i;
+const NAME = /^(?!aws\.|amazon\.)(?=.{1,256}$)[\w\u00c0-\u017f-]+(?:\.[\w\u00c0-\u017f-]+)*$/i;
 const NUMBER = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i;
 const FORBIDDEN_CHARACTER = /[^\t\n\r -\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/u;
 
@@ -34,31 +34,40 @@ export interface OutgoingMessage {
   readonly checksums: Readonly<Record<string, string | undefined>>;
 }
 
-/** Checks a `SendMessage` request, or an entry of a batch. Throws an {@link SqsError}. */
-export function outgoingMessage(fields: Fields, contentBased: boolean, bytesMax: number): OutgoingMessage {
-  const value = textBytes('MessageBody', fields.text('MessageBody'));
+/** Gives the group and the deduplication id of a send. Throws an {@link SqsError}. */
+export function idsOf(fields: Fields, contentBased: boolean): [string, string | undefined] {
   const group = required('MessageGroupId', fields.id('MessageGroupId'));
-  if (fields.integer('DelaySeconds', 0, 900)) throw invalid('DelaySeconds', '0: FIFO messages have no delay');
-  const deduplicationId =
-    fields.id('MessageDeduplicationId') ??
-    (contentBased ? createHash('sha256').update(value).digest('hex') : undefined);
-  if (deduplicationId === undefined) {
-    throw invalid('MessageDeduplicationId', 'given, unless the queue has ContentBasedDeduplication');
-  }
+  const id = fields.id('MessageDeduplicationId');
+  if (id !== undefined || contentBased) return [group, id];
+  throw invalid('MessageDeduplicationId', 'given, unless the queue has ContentBasedDeduplication');
+}
+
+/** Checks a `SendMessage` request, or an entry of a batch. Throws an {@link SqsError}. */
+export function outgoingMessage(
+  fields: Fields,
+  contentBased: boolean,
+  bytesMax: number,
+  traceHeader?: string,
+): OutgoingMessage {
+  const value = textBytes('MessageBody', fields.text('MessageBody'), 'InvalidMessageContents');
+  const [group, id] = idsOf(fields, contentBased);
+  if (fields.integer('DelaySeconds', 0, 900)) throw invalid('DelaySeconds', '0: only a queue has a delay');
+  const deduplicationId = id ?? createHash('sha256').update(value).digest('hex');
   const attributes = readAttributes(fields.object('MessageAttributes'));
   const system = readAttributes(fields.object('MessageSystemAttributes'));
   if (system.some(({ name, type }) => name !== 'AWSTraceHeader' || type !== 'String')) {
     throw invalid('MessageSystemAttributes', 'only AWSTraceHeader, of type String');
   }
   let bytes = value.length;
-  for (const one of attributes) bytes += one.name.length + Buffer.byteLength(one.type) + one.value.length;
+  for (const one of attributes) bytes += Buffer.byteLength(one.name + one.type) + one.value.length;
   if (bytes > bytesMax) throw invalid(`the message of ${bytes} bytes`, `at most ${bytesMax} bytes long`);
   const typed = attributes.filter(({ type }) => type !== 'String');
   const types = String(new URLSearchParams(typed.map(({ name, type }): [string, string] => [name, type])));
+  const trace = system[0]?.value ?? traceHeader;
   const headers = [
     ...attributes.map((one) => ({ name: one.name, value: one.value })),
     ...(types === '' ? [] : [{ name: TYPES_HEADER, value: types }]),
-    ...system.map((one) => ({ name: TRACE_HEADER, value: one.value })),
+    ...(trace ? [{ name: TRACE_HEADER, value: trace }] : []),
     { name: DEDUPLICATION_HEADER, value: deduplicationId },
   ];
   const checksums = {
@@ -129,7 +138,10 @@ function readAttributes(fields: Fields): Attribute[] {
   if (names.length > ATTRIBUTES_MAX) throw invalid('the number of attributes', `at most ${ATTRIBUTES_MAX}`);
   return names.map((name) => {
     if (!NAME.test(name)) {
-      throw invalid('the name of an attribute', '1 to 256 of A-Z a-z 0-9 _ - . without a reserved prefix');
+      throw invalid(
+        'the name of an attribute',
+        '1 to 256 Latin letters or 0-9 _ - . with no reserved prefix',
+      );
     }
     const attribute = fields.object(name);
     const type = attribute.optionalText('DataType') ?? '';
@@ -137,16 +149,18 @@ function readAttributes(fields: Fields): Attribute[] {
       throw invalid(`the DataType of ${name}`, 'String, Number or Binary');
     const field = isBinary(type) ? 'BinaryValue' : 'StringValue';
     const text = attribute.optionalText(field) ?? '';
-    const value = isBinary(type) ? Buffer.from(text, 'base64') : textBytes(name, text);
+    const value = isBinary(type)
+      ? Buffer.from(text, 'base64')
+      : textBytes(name, text, 'InvalidParameterValue');
     if (value.length === 0) throw invalid(`the ${field} of ${name}`, 'given and not empty');
     if (type.startsWith('Number') && !NUMBER.test(text)) throw invalid(`the value of ${name}`, 'a number');
     return { name, type, value };
   });
 }
 
-function textBytes(name: string, text: string): Buffer {
+function textBytes(name: string, text: string, error: SqsErrorType): Buffer {
   if (!FORBIDDEN_CHARACTER.test(text)) return Buffer.from(text);
-  throw new SqsError('InvalidMessageContents', `${name} has a character that SQS does not allow`);
+  throw new SqsError(error, `${name} has a character that SQS does not allow`);
 }
 
 const isBinary = (type: string): boolean => type.startsWith('Binary');

@@ -1,7 +1,16 @@
-import { type Cluster, DEFAULT_PRODUCER_CONFIG, type OrderedProducer, SeriatimError } from '@seriatim/client';
+import {
+  type Cluster,
+  DEFAULT_PRODUCER_CONFIG,
+  type OrderedProducer,
+  type Receipt,
+  SeriatimError,
+  type StoredMessage,
+} from '@seriatim/client';
 import { type ErrorCode, encodeGroupField, messageSize, RefusalError } from '@seriatim/protocol';
 import { DeduplicationWindow, type Place, WINDOW_MILLISECONDS } from './deduplication-window.ts';
 import { DEDUPLICATION_HEADER, headerText, type OutgoingMessage } from './message-format.ts';
+import { movedFrom, QUEUE_HEADER } from './moved-message.ts';
+import type { QueueDefinition } from './queue-catalog.ts';
 import { SqsError } from './sqs-error.ts';
 
 /**
@@ -9,18 +18,19 @@ import { SqsError } from './sqs-error.ts';
  * first attempt, and a partition without a leader does not disturb the other ones.
  */
 const PRODUCER_CONFIG = { timeoutMilliseconds: 3_600_000 } as const;
+/** A fenced endpoint waits at most this long before it takes the queue back. */
+const TURN_MILLISECONDS_MAX = 2_000;
 
 /**
  * Stores the messages of one queue, each deduplication id once. It is a named producer, so it is
- * the only writer of such ids until another sender opens. Then it is `spent`.
+ * the only writer of such ids until another sender opens. Then it is spent.
  */
 export class Sender {
-  /** True if the window may miss a stored message. Only a new sender can go on then. */
-  spent = false;
-  /** True if ids count per group, not per queue. */
-  readonly perGroup: boolean;
-  /** Resolves when the sender can send. If it rejects, the sender is spent. */
+  /** Unless it is active, the window may miss a stored message, and a new sender must go on. */
+  phase: 'active' | 'fenced' | 'closed' = 'active';
+  /** Resolves when the sender can send, or was replaced. If it rejects, the sender is closed. */
   readonly opened: Promise<void>;
+  readonly #definition: QueueDefinition;
   readonly #cluster: Cluster;
   readonly #topic: string;
   readonly #window: DeduplicationWindow;
@@ -28,21 +38,31 @@ export class Sender {
   /** For groups that have forgotten the named producer, and so refuse it for ever. */
   readonly #unnamed: OrderedProducer;
   readonly #refusingGroups = new Set<string>();
+  /** By partition: the route epochs that the last read found, by offset. */
+  readonly #epochs: Promise<Map<number, number> | undefined>[] = [];
+  #openingMilliseconds = 0;
+  #activeAt = 0;
 
-  constructor(cluster: Cluster, topic: string, perGroup: boolean, idsMax: number) {
-    const producerName = `sqs:${topic}`;
+  /** If `previous` was fenced, this sender keeps its window and reads only the newer messages. */
+  constructor(cluster: Cluster, definition: QueueDefinition, idsMax: number, previous?: Sender) {
+    const producerName = `sqs:${definition.name}`;
+    const resumes = previous?.phase === 'fenced' && previous.follows(definition);
     this.#cluster = cluster;
-    this.#topic = topic;
-    this.perGroup = perGroup;
-    this.#window = new DeduplicationWindow(() => cluster.clock.now(), idsMax);
+    this.#topic = definition.name;
+    this.#definition = definition;
+    this.#window = resumes ? previous.#window : new DeduplicationWindow(() => cluster.clock.now(), idsMax);
     this.#named = cluster.producer({ producerName, ...PRODUCER_CONFIG });
     this.#unnamed = cluster.producer(PRODUCER_CONFIG);
-    this.opened = this.#fence(producerName)
-      .then(() => this.#restore())
-      .catch((error: unknown) => {
-        this.close();
-        throw error;
-      });
+    this.opened = this.#open(producerName, resumes ? previous.#pause() : 0);
+  }
+
+  /** False if a purge or a change of scope has made the window wrong. */
+  follows({ purgedAt, scopeChangedAt }: QueueDefinition): boolean {
+    return purgedAt === this.#definition.purgedAt && scopeChangedAt === this.#definition.scopeChangedAt;
+  }
+
+  knows({ message, deduplicationId }: OutgoingMessage): boolean {
+    return this.#window.has(this.#key(message.group, deduplicationId));
   }
 
   /**
@@ -62,29 +82,72 @@ export class Sender {
     return Promise.allSettled(messages.map((message) => this.#sendOne(message)));
   }
 
-  #sendOne({ message, deduplicationId }: OutgoingMessage): Promise<Place> {
+  #sendOne({ message: given, deduplicationId }: OutgoingMessage): Promise<Place> {
+    const origin = { name: QUEUE_HEADER, value: String(this.#definition.topicId) };
+    const message = { ...given, headers: [...(given.headers ?? []), origin] };
     const { group } = message;
     return this.#window.once(this.#key(group, deduplicationId), async () => {
       requireSize(message);
       const producer = this.#refusingGroups.has(group) ? this.#unnamed : this.#named;
-      try {
-        return await producer.send(this.#topic, message);
-      } catch (error) {
+      const receipt = await producer.send(this.#topic, message).catch((error: unknown) => {
         if (!(error instanceof SeriatimError)) throw error;
-        if (error.outcome === 'unknown' || error.code === 'PRODUCER_FENCED') this.close();
+        if (error.outcome === 'unknown' || error.code === 'PRODUCER_FENCED') this.close(error);
         if (error.code === 'WRITER_UNKNOWN') this.#refusingGroups.add(group);
         // In SQS, a refused message does not stop later ones.
         producer.resumeGroup(this.#topic, group);
         throw error;
-      }
+      });
+      this.#activeAt = this.#cluster.clock.now();
+      return this.#placeOf(receipt);
     });
   }
 
+  /** A receipt has no route epoch, so this reads it back. Concurrent sends share a read. */
+  async #placeOf({ partition, offset }: Receipt): Promise<Place> {
+    const reading = Promise.resolve(this.#epochs[partition]).then(async (known) => {
+      if (known?.has(offset)) return known;
+      if (this.phase !== 'active') return undefined;
+      const found = new Map<number, number>();
+      for await (const message of this.#read(partition, offset))
+        found.set(message.offset, message.routeEpoch);
+      return found;
+    });
+    this.#epochs[partition] = reading.catch(() => undefined);
+    const routeEpoch = (await this.#epochs[partition])?.get(offset);
+    if (routeEpoch !== undefined) return { partition, offset, routeEpoch };
+    // The window now forgets a stored message. The next sender finds it, or reports the cause.
+    this.close();
+    throw new SeriatimError('CLOSED', 'the stored message could not be read', { outcome: 'unknown' });
+  }
+
   /** Fails all messages that are on their way. They may be stored. */
-  close(): void {
-    this.spent = true;
+  close(cause?: unknown): void {
+    const isFenced = cause instanceof SeriatimError && cause.code === 'PRODUCER_FENCED';
+    if (this.phase === 'active') this.phase = isFenced ? 'fenced' : 'closed';
     this.#named.abort();
     this.#unnamed.abort();
+  }
+
+  async #open(producerName: string, pause: number): Promise<void> {
+    if (pause > 0) await this.#cluster.sleep(pause);
+    const began = this.#cluster.clock.now();
+    try {
+      await this.#fence(producerName);
+      await this.#restore();
+    } catch (error) {
+      if (this.phase !== 'active') return;
+      this.close(error);
+      if (!(error instanceof SeriatimError && error.code === 'PRODUCER_FENCED')) throw error;
+    }
+    this.#activeAt = this.#cluster.clock.now();
+    this.#openingMilliseconds = this.#activeAt - began;
+  }
+
+  /** Gives the other endpoint time to open and send, so that the two do not only fence. */
+  #pause(): number {
+    const { clock } = this.#cluster;
+    const turn = Math.min(TURN_MILLISECONDS_MAX, 2 * this.#openingMilliseconds) * (0.5 + clock.random() / 2);
+    return this.#activeAt + turn - clock.now();
   }
 
   /**
@@ -111,10 +174,12 @@ export class Sender {
     });
   }
 
-  /** Reads the ids of the last five minutes from the topic. */
+  /** Reads the ids of the last five minutes that the window has not read yet. */
   async #restore(): Promise<void> {
     const cluster = this.#cluster;
     const topic = this.#topic;
+    const { purgedAt, scopeChangedAt } = this.#definition;
+    const { restoredTo } = this.#window;
     const { partitions } = await cluster.admin.topics.get(topic);
     const restoreOne = async (partition: number): Promise<void> => {
       const request = { topic, partition, timeMs: Date.now() - WINDOW_MILLISECONDS };
@@ -123,19 +188,26 @@ export class Sender {
         {},
         ({ connection, timeoutMilliseconds }) => connection.call('FindOffset', request, timeoutMilliseconds),
       );
-      for await (const message of cluster.reader().read({ topic, partition, from, untilEnd: true })) {
-        const { group, offset, sequence, timestamp } = message;
+      for await (const message of this.#read(partition, Math.max(from, restoredTo[partition] ?? 0))) {
+        const { group, offset, routeEpoch, timestamp } = message;
         const id = headerText(message, DEDUPLICATION_HEADER);
-        if (id === undefined) continue;
-        this.#window.restore(this.#key(group, id), { partition, offset, sequence }, Date.now() - timestamp);
+        restoredTo[partition] = offset + 1;
+        if (id === undefined || timestamp <= purgedAt || movedFrom(message) !== undefined) continue;
+        const key = timestamp <= scopeChangedAt ? id : this.#key(group, id);
+        this.#window.restore(key, { partition, offset, routeEpoch }, Date.now() - timestamp);
       }
     };
     await Promise.all(partitions.map(({ partition }) => restoreOne(partition)));
   }
 
-  /** An id has no spaces. */
+  #read(partition: number, from: number): AsyncIterable<StoredMessage> {
+    return this.#cluster.reader().read({ topic: this.#topic, partition, from, untilEnd: true });
+  }
+
+  /** An id has no spaces. One from before a change of scope still counts for all groups. */
   #key(group: string, id: string): string {
-    return this.perGroup ? `${id} ${group}` : id;
+    const perGroup = this.#definition.attributes.DeduplicationScope === 'messageGroup';
+    return perGroup && !this.#window.has(id) ? `${id} ${group}` : id;
   }
 }
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { DeduplicationWindow, type Place } from '../src/deduplication-window.ts';
 
-const at = (offset: number): Place => ({ partition: 0, offset, sequence: offset + 1 });
+const at = (offset: number): Place => ({ partition: 0, offset, routeEpoch: 1 });
 const storing = (offset: number) => async (): Promise<Place> => at(offset);
 
 it('remembers an id for five minutes, and then has space for another', async () => {
@@ -33,4 +33,12 @@ it('gives a concurrent repeat the failure of the first call, and then forgets th
   const calls = [window.once('a', () => Promise.reject(new Error('refused'))), window.once('a', storing(1))];
   expect((await Promise.allSettled(calls)).map(({ status }) => status)).toEqual(['rejected', 'rejected']);
   expect(await window.once('a', storing(2))).toEqual(at(2));
+});
+
+it('keeps a restored id when the send of an earlier sender fails afterwards', async () => {
+  const window = new DeduplicationWindow(() => 0, 10);
+  const failing = window.once('a', () => Promise.reject(new Error('closed')));
+  window.restore('a', at(1), 0);
+  await expect(failing).rejects.toThrow('closed');
+  expect(await window.once('a', storing(2))).toEqual(at(1));
 });

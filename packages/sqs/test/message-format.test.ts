@@ -15,6 +15,7 @@ it.each([
   ['half a surrogate pair', { MessageBody: '\ud800' }, 'InvalidMessageContents'],
   ['a group with a space', { MessageGroupId: 'a b' }, 'InvalidParameterValue'],
   ['a reserved name', attribute('aws.deduplication-id', 'String', 'x'), 'InvalidParameterValue'],
+  ['a control character in an attribute', attribute('a', 'String', '\x07'), 'InvalidParameterValue'],
   ['an unknown type', attribute('a', 'Date', 'x'), 'InvalidParameterValue'],
   ['a number that is none', attribute('a', 'Number', 'x'), 'InvalidParameterValue'],
   ['a binary attribute with a text', attribute('a', 'Binary', 'x'), 'InvalidParameterValue'],

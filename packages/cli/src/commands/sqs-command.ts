@@ -1,12 +1,14 @@
 /** `seriatim sqs`: the SQS endpoint as its own process. */
-import { readFileSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { Admin, Cluster, SeriatimError } from '@seriatim/client';
 import { decodePem } from '@seriatim/protocol';
 import { readTextFile } from '@seriatim/protocol/text';
 import { type SqsEndpointOptions, type SqsLimits, startSqsEndpoint } from '@seriatim/sqs';
 import { callOf, clusterOf, say } from '../options/clients.ts';
 import { type CommonOptions, UsageError } from '../options/usage.ts';
-import type { Terminal } from '../output/terminal.ts';
+import { note, type Terminal } from '../output/terminal.ts';
+
+const RELOAD_MILLISECONDS = 1_000;
 
 /** Options of `seriatim sqs`. */
 export interface SqsOptions extends CommonOptions {
@@ -16,6 +18,7 @@ export interface SqsOptions extends CommonOptions {
   readonly httpsCertificate?: string;
   readonly httpsKey?: string;
   readonly insecure?: boolean;
+  readonly redrive?: 'park' | 'move';
   /** Milliseconds. */
   readonly drain?: number;
   readonly limit?: Partial<SqsLimits>;
@@ -23,11 +26,18 @@ export interface SqsOptions extends CommonOptions {
 
 /** Serves until the user interrupts, and then closes the endpoint in order. */
 export async function runSqsEndpoint(terminal: Terminal, options: SqsOptions): Promise<void> {
-  const { port, host, insecure, limit: limits } = options;
+  const { port, host, insecure, redrive, limit: limits } = options;
+  const log = (line: string): void => note(terminal, line);
   const security = { insecure, accessKeys: accessKeysOf(options), tls: tlsOf(options) };
   const cluster = new Cluster(clusterOf(options));
   try {
-    const endpoint = await startSqsEndpoint({ cluster, port, host, limits, ...security }).catch(asUsageError);
+    const settings = { cluster, port, host, limits, redrive, log, grantsOf: grantsOf.bind(null, options) };
+    const endpoint = await startSqsEndpoint({ ...settings, ...security }).catch(asUsageError);
+    const { accessKeys, httpsCertificate, httpsKey } = options;
+    const watches = [
+      watch([accessKeys], log, () => endpoint.replace({ accessKeys: accessKeysOf(options) })),
+      watch([httpsCertificate, httpsKey], log, () => endpoint.replace({ tls: tlsOf(options) })),
+    ];
     try {
       // Wrong endpoints or credentials should end the command, not fail each request.
       await new Admin({ cluster }).listTopics(callOf(options));
@@ -36,11 +46,47 @@ export async function runSqsEndpoint(terminal: Terminal, options: SqsOptions): P
       await say(terminal, options, { url }, `Ready: SQS clients connect to ${url}. Ctrl-C ends it.`);
       await interrupted;
     } finally {
+      watches.forEach(clearInterval);
       await endpoint.close({ drainMilliseconds: options.drain });
     }
   } finally {
     cluster.close();
   }
+}
+
+/** Calls `load` after each change of the files. It leaves a pipe alone, which reads only once. */
+function watch(
+  given: (string | undefined)[],
+  log: (line: string) => void,
+  load: () => void,
+): NodeJS.Timeout | undefined {
+  if (!given.every((file): file is string => file !== undefined && statSync(file).isFile())) return undefined;
+  let loaded: string | undefined;
+  let complaint = '';
+  const look = (): void => {
+    try {
+      const content = given.map((file) => readFileSync(file, 'hex')).join();
+      if (content === loaded && complaint === '') return;
+      load();
+      if (loaded !== undefined) log(`Loaded ${given.join(' and ')}.`);
+      [loaded, complaint] = [content, ''];
+    } catch (error) {
+      const line = `Keeping the old content of ${given.join(' and ')}: ${(error as Error).message}`;
+      if (line !== complaint) log(line);
+      complaint = line;
+    }
+  };
+  look();
+  return setInterval(look, RELOAD_MILLISECONDS);
+}
+
+/** Connects without the endpoint's own certificate, so that only the token counts. */
+async function grantsOf(options: SqsOptions, token: string): Promise<readonly string[]> {
+  const own = clusterOf(options);
+  const cluster = new Cluster({ ...own, token, tls: own.tls && { authorityFile: options.tlsAuthority } });
+  const caller = await cluster.admin.identities.caller(callOf(options)).finally(() => cluster.close());
+  if (caller.name !== '') return caller.grants;
+  throw new SeriatimError('UNAUTHENTICATED', 'this access key has a token, but the cluster checks no tokens');
 }
 
 function accessKeysOf({ accessKeys: file }: SqsOptions): SqsEndpointOptions['accessKeys'] {

@@ -1,5 +1,5 @@
 /** The command `sqs`, with its options. */
-import { InvalidArgumentError } from 'commander';
+import { InvalidArgumentError, Option } from 'commander';
 import { duration, wholeNumber } from '../options/usage.ts';
 import type { CommandLine } from './command-line.ts';
 
@@ -12,6 +12,9 @@ export function addSqsCommand({ root, leaf, run }: CommandLine): void {
     .option('--https-certificate <file>', 'serve HTTPS with this certificate')
     .option('--https-key <file>', 'its key')
     .option('--insecure', 'listen beyond this machine without access keys or HTTPS')
+    .addOption(
+      new Option('--redrive <mode>', 'what a RedrivePolicy does (default: park)').choices(['park', 'move']),
+    )
     .option('--drain <time>', 'at the end, wait this long for messages in flight (default: 5s)', duration)
     .option('--limit <name=n>', 'change a limit, such as openQueuesMax=500; repeat it', withLimit)
     .action(run(() => import('../commands/sqs-command.ts'), 'runSqsEndpoint'));

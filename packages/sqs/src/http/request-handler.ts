@@ -2,12 +2,15 @@ import { randomUUID } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { ClientClock } from '@seriatim/client/internal';
-import type { Action, ActionContext } from './action.ts';
-import { Fields, invalid } from './fields.ts';
-import type { SqsLimits } from './limits.ts';
-import { MESSAGE_ACTIONS } from './message-actions.ts';
-import { QUEUE_ACTIONS } from './queue-actions.ts';
-import { SqsError, toSqsError } from './sqs-error.ts';
+import { type Action, type ActionContext, queueName } from '../action.ts';
+import { Fields, invalid } from '../fields.ts';
+import type { SqsLimits } from '../limits.ts';
+import { MESSAGE_ACTIONS } from '../message-actions.ts';
+import { QUEUE_ACTIONS } from '../queue-actions.ts';
+import { SqsError, toSqsError } from '../sqs-error.ts';
+import { type AccessKey, allGrants, authorize } from './access-keys.ts';
+import type { Monitor } from './monitor.ts';
+import { checkBearer, checkSignature } from './signature.ts';
 
 /** Longer than the longest poll, and shorter than the time after which boto3 gives up. */
 const ANSWER_MILLISECONDS_MAX = 30_000;
@@ -19,18 +22,23 @@ const CHUNK_BYTES_MIN = 4_096;
 const CONNECTION_REQUESTS_MAX = 2;
 const REGION = /\/([\w-]{1,64})\/sqs\/aws4_request/;
 const ACTIONS: ReadonlyMap<string, Action> = new Map(
-  Object.entries({ ...QUEUE_ACTIONS, ...MESSAGE_ACTIONS }).map(([name, action]) => [
-    `AmazonSQS.${name}`,
-    action,
-  ]),
+  Object.entries({ ...QUEUE_ACTIONS, ...MESSAGE_ACTIONS }),
 );
+/** A library of the Query protocol can show an error only if it is XML. */
+const QUERY_REFUSAL =
+  '<ErrorResponse><Error><Type>Sender</Type><Code>AWS.SimpleQueueService.UnsupportedOperation</Code>' +
+  '<Message>this endpoint speaks only the JSON protocol of SQS; use an AWS library from 2024 or later' +
+  '</Message></Error><RequestId>none</RequestId></ErrorResponse>';
+/** The names of this machine. */
+export const LOOPBACK: RegExp = /^(?:localhost|127(?:\.\d{1,3}){3}|::1|\[::1\])$/i;
 
 export interface RequestHandlerOptions extends Pick<ActionContext, 'catalog' | 'queues'> {
   readonly clock: ClientClock;
   readonly limits: SqsLimits;
   readonly scheme: string;
-  /** Throws if the headers do not allow the request. Returns the same check for its body. */
-  readonly admit: (request: IncomingMessage) => (body: Buffer) => void;
+  readonly monitor: Monitor;
+  /** Allows any Host header without access keys. */
+  readonly insecure: boolean;
 }
 
 interface Connection {
@@ -42,6 +50,8 @@ interface Connection {
 export class RequestHandler {
   /** If true, each response ends its connection. */
   closing = false;
+  /** Undefined: any credentials will do. */
+  keys: ReadonlyMap<string, AccessKey> | undefined;
   readonly #options: RequestHandlerOptions;
   /**
    * Bytes of requests and unread answers. A signature can be checked only after its body, so
@@ -50,7 +60,8 @@ export class RequestHandler {
   readonly #pendingBytes = { admitted: 0, unknown: 0 };
   readonly #connections = new WeakMap<Socket, Connection>();
 
-  constructor(options: RequestHandlerOptions) {
+  constructor(options: RequestHandlerOptions, keys: RequestHandler['keys']) {
+    this.keys = keys;
     this.#options = options;
   }
 
@@ -77,23 +88,58 @@ export class RequestHandler {
         gone.abort();
       });
     });
+    const { clock, monitor } = this.#options;
+    const began = clock.now();
+    const name = actionName(request);
+    let outcome = 'OK';
     try {
-      this.#respond(response, 200, await Promise.race([late, this.#run(request, connection, gone.signal)]));
+      if (name === undefined) return await this.#answerOther(request, response);
+      const result = await Promise.race([late, this.#run(name, request, connection, gone.signal)]);
+      this.#respond(response, 200, JSON.stringify(result));
     } catch (thrown) {
       const { type, code, status, message } = toSqsError(thrown);
+      outcome = type;
       response.setHeader('x-amzn-query-error', `${code};${status < 500 ? 'Sender' : 'Receiver'}`);
-      this.#respond(response, status, { __type: `com.amazonaws.sqs#${type}`, message });
+      this.#respond(response, status, JSON.stringify({ __type: `com.amazonaws.sqs#${type}`, message }));
     } finally {
       cancel();
+      if (name !== undefined)
+        monitor.record(ACTIONS.has(name) ? name : 'other', outcome, clock.now() - began);
     }
   }
 
-  async #run(request: IncomingMessage, connection: Connection, signal: AbortSignal): Promise<object> {
-    const { catalog, queues, limits, scheme, admit } = this.#options;
-    const admitBody = admit(request);
-    const action = actionOf(request);
+  /** Answers what is not the JSON protocol. */
+  async #answerOther({ url, headers }: IncomingMessage, response: ServerResponse): Promise<void> {
+    const { monitor, queues } = this.#options;
+    if (url === '/readyz') await monitor.requireReady();
+    if (url === '/readyz' || url === '/livez') return this.#respond(response, 200, 'ok\n', 'text/plain');
+    if (url !== '/metrics') return this.#respond(response, 400, QUERY_REFUSAL, 'text/xml');
+    if (this.keys === undefined) this.#requireLocal(headers.host);
+    else checkBearer(headers.authorization ?? '', this.keys.values());
+    const gauges = { sqs_open_queues: queues.size, sqs_pending_bytes: this.#pendingBytes.admitted };
+    this.#respond(response, 200, monitor.metrics(gauges), 'text/plain; version=0.0.4');
+  }
+
+  /** A web page can make its own name point to this machine, but it can't change this header. */
+  #requireLocal(host = ''): void {
+    if (this.#options.insecure || LOOPBACK.test(host.replace(/:\d+$/, ''))) return;
+    const message = 'without access keys, the Host header must name this machine: localhost';
+    throw new SqsError('AccessDenied', message);
+  }
+
+  async #run(
+    name: string,
+    request: IncomingMessage,
+    connection: Connection,
+    signal: AbortSignal,
+  ): Promise<object> {
+    const { catalog, queues, limits, scheme } = this.#options;
+    if (this.keys === undefined) this.#requireLocal(request.headers.host);
+    const admitBody = this.keys && checkSignature(request, this.keys, Date.now());
+    const action = ACTIONS.get(name);
+    if (!action) throw new SqsError('UnsupportedOperation', `this endpoint does not offer ${name}`);
     const bytes = Number(request.headers['content-length']);
-    const isSend = String(request.headers['x-amz-target']).includes('SendMessage');
+    const isSend = name.startsWith('SendMessage');
     const { requestBytesMax } = limits;
     const bytesMax = isSend ? requestBytesMax : Math.min(requestBytesMax, SMALL_BODY_BYTES_MAX);
     if (!(bytes <= bytesMax)) {
@@ -112,14 +158,18 @@ export class RequestHandler {
         chunks.push(small === undefined ? chunk : Buffer.concat([small, chunk]));
       }
       const body = Buffer.concat(chunks.splice(0));
-      admitBody(body);
+      const key = admitBody?.(body);
       unknown.clear();
       if (connection.state === 'unknown') admitted.add(body.length);
       connection.state = 'admitted';
       const origin = `${scheme}://${request.headers.host}`;
       const region = REGION.exec(request.headers.authorization ?? '')?.[1] ?? 'us-east-1';
       const traceHeader = request.headersDistinct['x-amzn-trace-id']?.[0];
-      return await action({ request: parse(body), catalog, queues, origin, region, traceHeader, signal });
+      const grants = await (key?.grants ?? allGrants)();
+      const fields = parse(body);
+      if (name === 'CreateQueue' || name === 'GetQueueUrl') authorize(grants, name, fields.text('QueueName'));
+      else if (name !== 'ListQueues') authorize(grants, name, queueName(fields));
+      return await action({ request: fields, grants, catalog, queues, origin, region, traceHeader, signal });
     } finally {
       unknown.clear();
       admitted.clear();
@@ -138,13 +188,18 @@ export class RequestHandler {
     return { add, clear: () => add(-counted) };
   }
 
-  #respond(response: ServerResponse, status: number, body: object): void {
-    const bytes = Buffer.from(JSON.stringify(body));
+  #respond(
+    response: ServerResponse,
+    status: number,
+    body: string,
+    type = 'application/x-amz-json-1.0',
+  ): void {
+    const bytes = Buffer.from(body);
     // Discards what a refused request still sends, so that its client can read the answer.
     response.req.resume();
     if (this.closing) response.setHeader('connection', 'close');
     response.writeHead(status, {
-      'content-type': 'application/x-amz-json-1.0',
+      'content-type': type,
       'content-length': bytes.length,
       'x-amzn-requestid': randomUUID(),
     });
@@ -166,16 +221,8 @@ export class RequestHandler {
 }
 
 /** A web page can't set this header for another origin, so it can't use a local endpoint. */
-function actionOf({ method, headers }: IncomingMessage): Action {
-  const target = headers['x-amz-target'];
-  if (method !== 'POST' || typeof target !== 'string') {
-    const message =
-      'this endpoint speaks only the JSON protocol of SQS; use an AWS library from 2024 or later';
-    throw new SqsError('UnsupportedOperation', message);
-  }
-  const action = ACTIONS.get(target);
-  if (action !== undefined) return action;
-  throw new SqsError('UnsupportedOperation', `this endpoint does not offer ${target}`);
+function actionName({ method, headers }: IncomingMessage): string | undefined {
+  return method === 'POST' ? /^AmazonSQS\.(.*)/.exec(String(headers['x-amz-target']))?.[1] : undefined;
 }
 
 function parse(body: Buffer): Fields {

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { checkSignature } from '../src/signature.ts';
+import { checkSignature } from '../../src/http/signature.ts';
 
-const SECRETS = new Map([['shop', 'a-secret-of-this-test']]);
+const SECRETS = new Map([['shop', { secret: 'a-secret-of-this-test' }]]);
 const SIGNED_AT = Date.parse('2026-12-25T22:00:22Z');
 /** botocore has signed this request, with the body `{}`. */
 const HEADERS = {
