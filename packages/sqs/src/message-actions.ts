@@ -1,4 +1,4 @@
-import { ACCOUNT, type Action, type ActionContext, queueName } from './action.ts';
+import { ACCOUNT, type Action, type ActionContext, queueArn, queueName } from './action.ts';
 import type { Place } from './deduplication-window.ts';
 import { BATCH_ENTRIES_MAX, type Fields, required } from './fields.ts';
 import type { InFlight } from './held-groups.ts';
@@ -8,28 +8,30 @@ import {
   attributeValue,
   DEDUPLICATION_HEADER,
   headerText,
+  idsOf,
   md5,
   messageId,
   type OutgoingMessage,
   outgoingMessage,
   TRACE_HEADER,
 } from './message-format.ts';
+import { firstMessageId, MOVE_PREFIX, movedFrom } from './moved-message.ts';
 import type { Queue } from './queue.ts';
 import { MESSAGE_BYTES_MAX, VISIBILITY_SECONDS_MAX, WAIT_SECONDS_MAX } from './queue-attributes.ts';
 import { SqsError, toSqsError } from './sqs-error.ts';
 
 type Results = readonly PromiseSettledResult<object>[];
 /** Does the same to each entry, and gives their results in the same order. */
-type Operation = (queue: Queue, entries: readonly Fields[]) => Promise<Results>;
+type Operation = (queue: Queue, entries: readonly Fields[], context: ActionContext) => Promise<Results>;
 
-const remove = forEach(async (queue, entry) => queue.receiver().delete(entry.text('ReceiptHandle')));
+const remove = forEach(async (queue, entry) => (await queue.receiver()).delete(entry.text('ReceiptHandle')));
 
 const changeVisibility = forEach(async (queue, entry) => {
   const seconds = required(
     'VisibilityTimeout',
     entry.integer('VisibilityTimeout', 0, VISIBILITY_SECONDS_MAX),
   );
-  queue.receiver().changeVisibility(entry.text('ReceiptHandle'), seconds);
+  await (await queue.receiver()).groups.changeVisibility(entry.text('ReceiptHandle'), seconds);
 });
 
 /** The actions on messages. */
@@ -44,17 +46,19 @@ export const MESSAGE_ACTIONS: Readonly<Record<string, Action>> = {
 };
 
 function single(operation: Operation): Action {
-  return async ({ request, queues }) => {
-    const [result] = await operation(await queues.use(queueName(request)), [request]);
+  return async (context) => {
+    const { request, queues } = context;
+    const [result] = await operation(await queues.use(queueName(request)), [request], context);
     if (result?.status !== 'fulfilled') throw result?.reason;
     return result.value;
   };
 }
 
 function batch(operation: Operation): Action {
-  return async ({ request, queues }) => {
+  return async (context) => {
+    const { request, queues } = context;
     const entries = request.entries();
-    const results = await operation(await queues.use(queueName(request)), entries);
+    const results = await operation(await queues.use(queueName(request)), entries, context);
     const answer = { Successful: [] as object[], Failed: [] as object[] };
     for (const [at, result] of results.entries()) {
       const Id = entries[at]?.text('Id');
@@ -76,11 +80,14 @@ function forEach(task: (queue: Queue, entry: Fields) => Promise<void>): Operatio
   return (queue, entries) => Promise.allSettled(entries.map((entry) => task(queue, entry).then(() => ({}))));
 }
 
-async function send(queue: Queue, entries: readonly Fields[]): Promise<Results> {
-  const { attributes, topicId } = queue.definition;
+async function send(queue: Queue, entries: readonly Fields[], context: ActionContext): Promise<Results> {
+  const { name, attributes, topicId } = queue.definition;
   const contentBased = attributes.ContentBasedDeduplication === 'true';
+  const bytesMax = Number(attributes.MaximumMessageSize);
+  // As in SQS, an entry without its ids fails the whole batch.
+  for (const entry of entries) idsOf(entry, contentBased);
   const checked = await Promise.allSettled(
-    entries.map(async (entry) => outgoingMessage(entry, contentBased, Number(attributes.MaximumMessageSize))),
+    entries.map(async (entry) => outgoingMessage(entry, contentBased, bytesMax, context.traceHeader)),
   );
   const messages = checked.flatMap((one): OutgoingMessage[] =>
     one.status === 'fulfilled' ? [one.value] : [],
@@ -89,7 +96,8 @@ async function send(queue: Queue, entries: readonly Fields[]): Promise<Results> 
   if (bytes > MESSAGE_BYTES_MAX) {
     throw new SqsError('BatchRequestTooLong', `the batch has ${bytes} bytes (limit ${MESSAGE_BYTES_MAX})`);
   }
-  const stored = messages.length === 0 ? [] : await queue.send(messages);
+  const options = { signal: context.signal, reload: () => context.queues.reload(name) };
+  const stored = messages.length === 0 ? [] : await queue.send(messages, options);
   return checked.map((one) => {
     if (one.status === 'rejected') return one;
     const result = stored.shift() as PromiseSettledResult<Place>;
@@ -99,7 +107,7 @@ async function send(queue: Queue, entries: readonly Fields[]): Promise<Results> 
   });
 }
 
-async function receive({ request, queues, signal }: ActionContext): Promise<object> {
+async function receive({ request, queues, region, signal }: ActionContext): Promise<object> {
   const queue = await queues.use(queueName(request));
   const { attributes, topicId } = queue.definition;
   const system = [...request.texts('AttributeNames'), ...request.texts('MessageSystemAttributeNames')];
@@ -114,32 +122,34 @@ async function receive({ request, queues, signal }: ActionContext): Promise<obje
     attemptId: request.id('ReceiveRequestAttemptId'),
     signal,
   };
-  const flights = await queue.receiver().receive(poll);
+  const flights = await (await queue.receiver('poll')).receive(poll);
   if (flights.length === 0) return {};
-  return { Messages: flights.map((flight) => receivedMessage(flight, topicId, system, patterns)) };
+  return { Messages: flights.map((flight) => receivedMessage(flight, topicId, region, system, patterns)) };
 }
 
 function receivedMessage(
-  { handle, message }: InFlight,
+  { handle, message, receipt }: InFlight,
   topicId: number,
+  region: string,
   systemNames: readonly string[],
   patterns: readonly string[],
 ): object {
   const body = message.value.toString();
+  const source = movedFrom(message);
   const system = Object.entries({
     SenderId: ACCOUNT,
     SentTimestamp: String(message.timestamp),
-    ApproximateReceiveCount: String(message.attempt),
-    // The cluster does not store this time. The time of sending is the closest that is stable.
-    ApproximateFirstReceiveTimestamp: String(message.timestamp),
+    ApproximateReceiveCount: String(receipt.count),
+    ApproximateFirstReceiveTimestamp: String(receipt.firstAt),
     SequenceNumber: sequenceNumber(message),
     MessageGroupId: message.group || undefined,
     MessageDeduplicationId: headerText(message, DEDUPLICATION_HEADER),
     AWSTraceHeader: headerText(message, TRACE_HEADER),
+    DeadLetterQueueSourceArn: source && queueArn(region, source),
   }).filter(([name]) => systemNames.includes('All') || systemNames.includes(name));
   const attributes = attributesOf(message).filter(({ name }) => patterns.some((one) => matches(one, name)));
   return {
-    MessageId: messageId(topicId, message),
+    MessageId: firstMessageId(message) ?? messageId(topicId, message),
     ReceiptHandle: handle,
     Body: body,
     MD5OfBody: md5(body),
@@ -150,6 +160,7 @@ function receivedMessage(
 }
 
 function matches(pattern: string, name: string): boolean {
+  if (name.startsWith(MOVE_PREFIX)) return pattern === name;
   if (pattern === 'All' || pattern === '*' || pattern === name) return true;
   return pattern.endsWith('.*') && name.startsWith(pattern.slice(0, -2));
 }
@@ -159,7 +170,11 @@ function objectOf(entries: readonly (readonly [string, unknown])[]): object | un
   return entries.length === 0 ? undefined : Object.fromEntries(entries);
 }
 
-/** All have 20 digits, as in SQS, so that they also sort as texts. */
-function sequenceNumber({ sequence }: Pick<Place, 'sequence'>): string {
-  return `1${String(sequence).padStart(19, '0')}`;
+/**
+ * It rises within a group without a clock, because a move or a new beginning raises the route
+ * epoch. All have 37 digits and begin with 2, so they follow those of AWS as numbers and as texts.
+ */
+function sequenceNumber({ routeEpoch, partition, offset }: Place): string {
+  const digits = (value: number, length: number): string => String(value).padStart(length, '0');
+  return `2${digits(routeEpoch, 16)}${digits(partition, 4)}${digits(offset, 16)}`;
 }
