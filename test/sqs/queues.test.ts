@@ -82,6 +82,20 @@ describe('a queue', () => {
     expect((await nodes.admin.describeTopic(name)).topic?.retentionMs).toBe(600_000);
   });
 
+  it('works with attributes that only an earlier release accepted', async () => {
+    const queue = await TestQueue.create(sqs);
+    const { QueueUrl, name } = queue;
+    const stored = { RedrivePolicy: '{"maxReceiveCount": "3"}', FifoThroughputLimit: 'perMessageGroupId' };
+    const group = String((await nodes.admin.describeTopic(name)).topic?.id);
+    const producer = nodes.cluster.producer();
+    await producer.send('sqs-attributes', { group, value: JSON.stringify(stored) });
+    await producer.close();
+    await sqs.createQueue({ QueueName: name, Attributes: stored });
+    await sqs.setQueueAttributes({ QueueUrl, Attributes: { ...stored, VisibilityTimeout: '90' } });
+    await queue.send('g', 'a');
+    expect(bodies(await queue.receive())).toEqual(['a']);
+  });
+
   it.each([
     [{ QueueName: 'standard' }, 'InvalidParameterValue'],
     [{ Attributes: {} }, 'InvalidParameterValue'],
