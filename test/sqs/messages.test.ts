@@ -260,6 +260,16 @@ describe('a receipt', () => {
     await expect.poll(() => second.counts(), PATIENCE).toEqual([0, 0]);
   });
 
+  it('is acknowledged although no client polls any more', async () => {
+    const direct = await TestQueue.create(sqs, { VisibilityTimeout: '900' });
+    const [queue, closing] = await elsewhere(direct);
+    await queue.send('g', 'a');
+    const [a] = await queue.receive();
+    await closing.close({ drainMilliseconds: 0 });
+    await direct.delete(a);
+    await expect.poll(() => direct.counts(), PATIENCE).toEqual([0, 0]);
+  });
+
   it('does not block its group after a purge at another endpoint', async () => {
     const queue = await TestQueue.create(sqs, { VisibilityTimeout: '900' });
     const [second] = await elsewhere(queue);

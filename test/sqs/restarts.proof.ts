@@ -56,7 +56,7 @@ it('gives no group to two workers, loses nothing, and takes every delete', { tim
         const status = (error as { $metadata?: { httpStatusCode?: number } }).$metadata?.httpStatusCode ?? 0;
         if (status >= 400 && status < 500) return void checker.violations.push(`refused: ${error}`);
         figures.retries++;
-        await sleep(Math.random() * 100);
+        await sleep(Math.random() * 300);
       }
     }
     return undefined;
@@ -65,7 +65,7 @@ it('gives no group to two workers, loses nothing, and takes every delete', { tim
   async function work(): Promise<void> {
     while (!stop.signal.aborted) {
       const messages =
-        (await retrying(() => queue.receive({ WaitTimeSeconds: 1, MaxNumberOfMessages: 5 }))) ?? [];
+        (await retrying(() => queue.receive({ WaitTimeSeconds: 3, MaxNumberOfMessages: 5 }))) ?? [];
       if (messages.length === 0) continue;
       checker.receive(messages, Number.POSITIVE_INFINITY);
       await sleep(HANDLER_SECONDS * 1000);
@@ -81,15 +81,16 @@ it('gives no group to two workers, loses nothing, and takes every delete', { tim
 
   const workers = Array.from({ length: WORKERS }, work);
   for (const [round, signal] of SIGNALS.entries()) {
-    for (let first = 0; first < GROUPS; first += 2) {
+    const sends = Array.from({ length: GROUPS / 2 }, async (_, pair) => {
       const Entries = Array.from({ length: 10 }, (_, at) => {
-        const MessageGroupId = `g${first + Math.floor(at / 5)}`;
+        const MessageGroupId = `g${2 * pair + Math.floor(at / 5)}`;
         const MessageBody = `${MessageGroupId}:${round * 5 + (at % 5) + 1}`;
         return { Id: String(at), MessageGroupId, MessageBody, MessageDeduplicationId: MessageBody };
       });
       await retrying(() => sqs.sendMessageBatch({ QueueUrl: queue.QueueUrl, Entries }));
       figures.sent += Entries.length;
-    }
+    });
+    await Promise.all(sends);
     await expect.poll(() => checker.received, PATIENCE).toBeGreaterThan(figures.sent - GROUPS * 3);
     await endpoints[round % 2]?.end(signal);
     endpoints[round % 2] = await start();

@@ -124,9 +124,14 @@ export class HeldGroups {
     });
   }
 
-  isInFlight(handle: string): boolean {
+  receipt(handle: string): Receipt | undefined {
     const { key, id } = this.#parse(handle);
-    return this.#ports.log.table.get(key).receipts.some((one) => one.id === id && isInFlight(one));
+    return this.#ports.log.table.get(key).receipts.find((one) => one.id === id);
+  }
+
+  isInFlight(handle: string): boolean {
+    const receipt = this.receipt(handle);
+    return receipt !== undefined && isInFlight(receipt);
   }
 
   /** Deletes a message, whichever endpoint holds it. Rejects with an {@link SqsError}. */

@@ -57,10 +57,10 @@ export class Queue {
     return this.#writer.send(messages, options);
   }
 
-  /** Gives the receiver, and keeps it open for a while. */
-  async receiver(): Promise<Receiver> {
+  /** Gives the receiver. Only polls keep one open that holds groups. */
+  async receiver(purpose?: 'poll'): Promise<Receiver> {
     this.#requireOpen();
-    this.#receivedAt = this.#cluster.clock.now();
+    if (purpose === 'poll' || !this.#receiver?.consumer) this.#receivedAt = this.#cluster.clock.now();
     if (this.receipts?.phase === 'closed') void this.closeReceiver();
     if (this.#receiver !== null && this.#receiver.phase !== 'closed') return this.#receiver;
     this.#opening ??= this.#openReceiver().finally(() => {
@@ -85,7 +85,7 @@ export class Queue {
     this.#requireOpen();
     const source = { topic: this.definition.name, subscription: SUBSCRIPTION };
     this.#receiver = new Receiver({
-      consumer: this.#cluster.consumer({ ...source, ...CONSUMER_CONFIG }),
+      newConsumer: () => this.#cluster.consumer({ ...source, ...CONSUMER_CONFIG }),
       clock,
       limits: this.#limits,
       log: this.receipts,

@@ -33,7 +33,7 @@ interface WaitingPoll extends Poll {
 
 export interface ReceiverOptions extends Omit<HeldGroupsPorts, 'onAdvanced'> {
   readonly log: ReceiptLog;
-  readonly consumer: Consumer;
+  readonly newConsumer: () => Consumer;
   readonly clock: ClientClock;
   readonly limits: SqsLimits;
 }
@@ -47,23 +47,19 @@ export class Receiver {
   /** Longest waiting first. */
   readonly #polls = new Set<WaitingPoll>();
   readonly #attempts = new Map<string, InFlight[]>();
-  readonly #connectedAt: number;
+  /** Null until it is needed, so that an endpoint without polls keeps no groups from others. */
+  consumer: Consumer | null = null;
+  #connectedAt = 0;
   #linger = FIRST_LINGER_MILLISECONDS;
   #cancelLinger: (() => void) | null = null;
   #cancelRenewal = (): void => {};
   #wakePump = (): void => {};
 
   constructor(options: ReceiverOptions) {
-    const { consumer, clock } = options;
     this.#options = options;
-    this.#connectedAt = clock.now() + CONNECT_MILLISECONDS;
     this.groups = new HeldGroups({ ...options, onAdvanced: () => this.#serveSoon() });
     options.log.onChange = (key) => this.groups.advance(key);
-    trustSuspects(consumer, options.canPostpone);
-    // Without a listener, the consumer would write a line each time a queue is used again.
-    consumer.events.on('connected', () => {});
     this.#renew();
-    this.#pump().catch((error: Error) => this.close(error));
   }
 
   get inFlightMessages(): number {
@@ -77,6 +73,7 @@ export class Receiver {
   /** Resolves with messages as soon as there are some, or with none when the wait is over. */
   async receive(poll: Poll): Promise<InFlight[]> {
     const { clock, limits } = this.#options;
+    this.#connect();
     const earlier = poll.attemptId === undefined ? undefined : this.#attempts.get(poll.attemptId);
     if (earlier?.every(({ handle }) => this.groups.isInFlight(handle))) {
       const changes = earlier.map(({ handle }) =>
@@ -124,20 +121,40 @@ export class Receiver {
     });
   }
 
+  /** Deletes a message. If no lease holder acknowledges it soon, this receiver connects to do so. */
+  async delete(handle: string): Promise<void> {
+    if (this.#options.log.phase === 'local') this.#connect();
+    await this.groups.delete(handle);
+    if (this.consumer !== null) return;
+    this.#options.clock.schedule(CONNECT_MILLISECONDS, () => {
+      if (this.groups.receipt(handle) !== undefined) this.#connect();
+    });
+  }
+
   /** Gives all groups back, which counts as no failure. Waiting polls get `error`, or nothing. */
-  close(error?: Error): Promise<void> {
+  async close(error?: Error): Promise<void> {
     this.phase = 'closed';
     this.#cancelRenewal();
     this.groups.renew();
     this.groups.clear();
     for (const poll of this.#polls) poll.answer(error ?? []);
     this.#wakePump();
-    return this.#options.consumer.close();
+    await this.consumer?.close();
   }
 
-  async #pump(): Promise<void> {
+  #connect(): void {
+    if (this.consumer !== null || this.phase === 'closed') return;
+    this.consumer = this.#options.newConsumer();
+    this.#connectedAt = this.#options.clock.now() + CONNECT_MILLISECONDS;
+    trustSuspects(this.consumer, this.#options.canPostpone);
+    // Without a listener, the consumer would write a line each time a queue is used again.
+    this.consumer.events.on('connected', () => {});
+    this.#pump(this.consumer).catch((error: Error) => this.close(error));
+  }
+
+  async #pump(consumer: Consumer): Promise<void> {
     const groups = this.groups;
-    const { consumer, limits } = this.#options;
+    const { limits } = this.#options;
     const isFull = (): boolean =>
       groups.readyGroups >= READY_GROUPS_TARGET || groups.bytes >= limits.heldBytesMax;
     for await (const batch of consumer.batches()) {
