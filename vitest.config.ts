@@ -23,6 +23,7 @@ const FAKE_TIMERS = [
   'packages/client/test/connection/produce-stream.test.ts',
   'packages/client/test/consumer/postpone.test.ts',
   'packages/client/test/producer/timers.test.ts',
+  'packages/sqs/test/{held-groups,receipt-log}.test.ts',
   'packages/testing/test/test-broker.test.ts',
 ];
 

@@ -64,6 +64,7 @@ sqs:
   credentialsSecret: ""
   # Further options of `seriatim sqs`, such as --redrive=move.
   args: []
+  # The chart sets heldBytesMax to 32 MiB per queue. 16 full queues take half of this memory.
   resources:
     requests:
       cpu: 250m

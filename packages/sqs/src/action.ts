@@ -8,6 +8,8 @@ export const ACCOUNT = '000000000000';
 /** One request, and what an action needs to answer it. */
 export interface ActionContext {
   readonly request: Fields;
+  /** When the request had arrived in full; milliseconds since 1970. */
+  readonly askedAt: number;
   readonly catalog: QueueCatalog;
   readonly queues: OpenQueues;
   /** Scheme, host and port under which the client has reached the endpoint. */

@@ -20,6 +20,8 @@ const MESSAGE_OVERHEAD_BYTES = 512;
 const POSTPONE_MILLISECONDS_MIN = 1_000;
 /** More than a lease has messages. Beyond it, a group forgets its earliest receipts. */
 const GROUP_RECEIPTS_MAX = 50;
+/** A receive is undone if storing it took more than this part of its visibility timeout. */
+const USED_TIMEOUT_MAX = 0.75;
 /** The log's scope, the group's key, the message's sequence, and the receipt's id. */
 const HANDLE = /^([\w-]+)\.([\w-]{1,1400})\.(\d+)\.([\w-]{16})$/;
 
@@ -61,7 +63,7 @@ export class HeldGroups {
   inFlightMessages = 0;
   readonly #ports: HeldGroupsPorts;
   readonly #groups = new Map<string, Group>();
-  /** With the time since which each group's first message waits. */
+  /** With the time since which each group waits for its turn. */
   readonly #ready = new Map<Group, number>();
   /** Ready groups that are delivered again without counting a failure, possibly for ever. */
   readonly #repeating = new Set<Group>();
@@ -101,24 +103,34 @@ export class HeldGroups {
     if (group.messages.length === 1) this.advance(key);
   }
 
-  /** Begins to put up to `count` messages in flight, group by group, the oldest first. */
-  take(count: number, visibilitySeconds: number): Promise<InFlight[]>[] {
-    const taken: Promise<InFlight[]>[] = [];
+  /** Puts up to `count` messages in flight, longest waiting group first. Null if none is ready. */
+  take(count: number, seconds: number, signal: AbortSignal): Promise<InFlight[]> | null {
+    const { log } = this.#ports;
+    const taken = new Map<Group, Promise<InFlight[]>>();
     let left = count;
     for (const [group] of [...this.#ready].sort((one, other) => one[1] - other[1])) {
       if (left <= 0) break;
-      const share = Math.min(left, this.#available(group, this.#ports.log.table.get(group.key)).length);
+      const share = Math.min(left, this.#available(group, log.table.get(group.key)).length);
       left -= share;
       this.#count(group, group.inFlight + share);
-      taken.push(this.#change(group, (row) => this.#receive(group, row, share, visibilitySeconds)));
+      const stored = log.change(group.key, (row) => this.#receive(group, row, share, seconds));
+      taken.set(group, stored);
     }
-    return taken;
+    if (taken.size === 0) return null;
+    return this.#whileChanging([...taken.keys()], async () => {
+      const flights = (await Promise.all(taken.values())).flat();
+      const earliest = Date.now() - USED_TIMEOUT_MAX * seconds * 1000;
+      const isLate = seconds > 0 && flights.some(({ receipt }) => receipt.receivedAt < earliest);
+      if (!isLate && !signal.aborted) return flights;
+      await Promise.all(flights.map((flight) => this.#undo(flight)));
+      return [];
+    });
   }
 
   /** Takes back a receive that reached no client. */
-  undo({ handle }: InFlight): void {
+  #undo({ handle }: InFlight): Promise<void> {
     const { key, id } = this.#parse(handle);
-    this.#note(key, (row) => {
+    return this.#ports.log.change(key, (row) => {
       const undone = (one: Receipt): Receipt => ({ ...one, state: 'closed', count: one.count - 1 });
       row.receipts = row.receipts.map((one) => (one.id === id ? undone(one) : one));
     });
@@ -135,10 +147,9 @@ export class HeldGroups {
   }
 
   /** Deletes a message, whichever endpoint holds it. Rejects with an {@link SqsError}. */
-  async delete(handle: string): Promise<void> {
+  async delete(handle: string, askedAt: number): Promise<void> {
     const { log } = this.#ports;
     const { key, sequence, id } = this.#parse(handle);
-    const askedAt = Date.now();
     await log.change(key, (row) => markDeleted(row, sequence, id, askedAt));
     if ((await this.#acknowledgements.get(key)) === true || log.phase !== 'local') return;
     // A local log is not durable. Only a delete behind an open message may rely on it.
@@ -148,9 +159,9 @@ export class HeldGroups {
   }
 
   /** Lets the visibility timeout end so many seconds from now. Rejects with an {@link SqsError}. */
-  async changeVisibility(handle: string, seconds: number): Promise<void> {
+  async changeVisibility(handle: string, seconds: number, askedAt: number): Promise<void> {
     const { key, id } = this.#parse(handle);
-    await this.#ports.log.change(key, (row) => setVisibility(row, id, seconds));
+    await this.#ports.log.change(key, (row) => setVisibility(row, id, seconds, askedAt));
   }
 
   /** Extends all leases, and confirms that this endpoint has lived to answer its polls. */
@@ -159,10 +170,10 @@ export class HeldGroups {
     for (const { key, messages } of this.#groups.values()) {
       this.advance(key);
       messages[0]?.extend(LEASE_MILLISECONDS);
-      const given = log.table.get(key).receipts.flatMap(({ giver, id }) => (giver === log.id ? [id] : []));
+      const given = log.table.get(key).receipts.filter((one) => one.pendingIssuer === log.id);
       if (given.length === 0) continue;
-      this.#note(key, ({ receipts }) => {
-        for (const receipt of receipts) if (given.includes(receipt.id)) receipt.giver = undefined;
+      this.#changeInBackground(key, ({ receipts }) => {
+        for (const one of receipts) if (given.some(({ id }) => id === one.id)) one.pendingIssuer = undefined;
       });
     }
   }
@@ -203,10 +214,10 @@ export class HeldGroups {
       group.cancelTimer = clock.schedule(Math.max(1, Math.min(...waits)), () => this.advance(key));
     if (this.#available(group, row).length === 0) return;
     if (receiptOf(row, head)?.state === 'open') this.#expire(group, head);
-    else if (mayFail(head)) this.#ready.set(group, head.timestamp);
     else {
-      this.#ready.set(group, receiptOf(row, head)?.receivedAt ?? head.timestamp);
-      this.#repeating.add(group);
+      // The fence has the time of the group's last turn. So an old backlog starves no other group.
+      this.#ready.set(group, Math.max(head.timestamp, row.fence?.at ?? 0));
+      if (!mayFail(head)) this.#repeating.add(group);
     }
   }
 
@@ -245,12 +256,11 @@ export class HeldGroups {
         count: before + 1,
         ...times,
         state: 'open',
-        giver: log.id,
+        pendingIssuer: log.id,
       };
       const others = receiptsFor(row, message).filter((one) => one.sequence !== sequence);
-      row.receipts = [...others.slice(1 - GROUP_RECEIPTS_MAX), receipt].sort(
-        (a, b) => a.sequence - b.sequence,
-      );
+      row.receipts = [...others.slice(1 - GROUP_RECEIPTS_MAX), receipt];
+      row.receipts.sort((one, other) => one.sequence - other.sequence);
       row.fence = { token, at: now };
       return { handle: [log.scope, group.key, sequence, receipt.id].join('.'), message, receipt };
     });
@@ -263,11 +273,14 @@ export class HeldGroups {
       if (head.settled || isFenced(row, head.token)) return false;
       const expired = row.receipts.filter((one) => one.state === 'open' && !isInFlight(one));
       for (const receipt of expired) receipt.state = 'closed';
-      return expired.some(({ sequence, giver = log.id }) => sequence === head.sequence && giver === log.id);
+      return expired.some(
+        (one) => one.sequence === head.sequence && (one.pendingIssuer ?? log.id) === log.id,
+      );
     };
-    this.#change(group, close, (hasFailed) => {
-      const isDeleted = receiptOf(log.table.get(group.key), head)?.state === 'deleted';
-      if (hasFailed && !isDeleted && mayFail(head)) head.nack({ delay: 0, reason: EXPIRED_REASON });
+    this.#whileChanging([group], async () => {
+      const hasFailed = await log.change(group.key, close);
+      const isClosed = receiptOf(log.table.get(group.key), head)?.state === 'closed';
+      if (hasFailed && isClosed && mayFail(head)) head.nack({ delay: 0, reason: EXPIRED_REASON });
     }).catch(() => {});
   }
 
@@ -284,24 +297,23 @@ export class HeldGroups {
     };
     const answered = last.ackAndWait().then((isDurable) => {
       if (this.#acknowledgements.get(key) === answered) this.#acknowledgements.delete(key);
-      if (isDurable) this.#note(key, remove);
+      if (isDurable) this.#changeInBackground(key, remove);
       return isDurable;
     });
     this.#acknowledgements.set(key, answered);
   }
 
-  async #change<T>(group: Group, edit: (row: GroupReceipts) => T, after?: (result: T) => void): Promise<T> {
-    this.#suspend(group);
-    group.isChanging = true;
-    const result = await this.#ports.log.change(group.key, edit);
-    after?.(result);
-    group.isChanging = false;
-    this.advance(group.key);
+  async #whileChanging<T>(groups: readonly Group[], task: () => Promise<T>): Promise<T> {
+    for (const group of groups) this.#suspend(group);
+    for (const group of groups) group.isChanging = true;
+    const result = await task();
+    for (const group of groups) group.isChanging = false;
+    for (const { key } of groups) this.advance(key);
     return result;
   }
 
-  /** A change that nobody waits for. It fails only if the log closes, which ends the receiver. */
-  #note(key: string, edit: (row: GroupReceipts) => void): void {
+  /** The change fails only if the log closes, which ends the receiver. */
+  #changeInBackground(key: string, edit: (row: GroupReceipts) => void): void {
     this.#ports.log.change(key, edit).catch(() => {});
   }
 

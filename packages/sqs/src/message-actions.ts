@@ -18,20 +18,19 @@ import {
 import { firstMessageId, MOVE_PREFIX, movedFrom } from './moved-message.ts';
 import type { Queue } from './queue.ts';
 import { MESSAGE_BYTES_MAX, VISIBILITY_SECONDS_MAX, WAIT_SECONDS_MAX } from './queue-attributes.ts';
+import type { Receiver } from './receiver.ts';
 import { SqsError, toSqsError } from './sqs-error.ts';
 
 type Results = readonly PromiseSettledResult<object>[];
 /** Does the same to each entry, and gives their results in the same order. */
 type Operation = (queue: Queue, entries: readonly Fields[], context: ActionContext) => Promise<Results>;
 
-const remove = forEach(async (queue, entry) => (await queue.receiver()).delete(entry.text('ReceiptHandle')));
+const remove = forEach((receiver, entry, askedAt) => receiver.delete(entry.text('ReceiptHandle'), askedAt));
 
-const changeVisibility = forEach(async (queue, entry) => {
-  const seconds = required(
-    'VisibilityTimeout',
-    entry.integer('VisibilityTimeout', 0, VISIBILITY_SECONDS_MAX),
-  );
-  await (await queue.receiver()).groups.changeVisibility(entry.text('ReceiptHandle'), seconds);
+const changeVisibility = forEach(({ groups }, entry, askedAt) => {
+  const name = 'VisibilityTimeout';
+  const seconds = required(name, entry.integer(name, 0, VISIBILITY_SECONDS_MAX));
+  return groups.changeVisibility(entry.text('ReceiptHandle'), seconds, askedAt);
 });
 
 /** The actions on messages. */
@@ -76,8 +75,11 @@ function batch(operation: Operation): Action {
   };
 }
 
-function forEach(task: (queue: Queue, entry: Fields) => Promise<void>): Operation {
-  return (queue, entries) => Promise.allSettled(entries.map((entry) => task(queue, entry).then(() => ({}))));
+function forEach(task: (receiver: Receiver, entry: Fields, askedAt: number) => Promise<void>): Operation {
+  return async (queue, entries, { askedAt }) => {
+    const receiver = await queue.receiver();
+    return Promise.allSettled(entries.map(async (one) => task(receiver, one, askedAt).then(() => ({}))));
+  };
 }
 
 async function send(queue: Queue, entries: readonly Fields[], context: ActionContext): Promise<Results> {
@@ -97,7 +99,7 @@ async function send(queue: Queue, entries: readonly Fields[], context: ActionCon
     throw new SqsError('BatchRequestTooLong', `the batch has ${bytes} bytes (limit ${MESSAGE_BYTES_MAX})`);
   }
   const options = { signal: context.signal, reload: () => context.queues.reload(name) };
-  const stored = messages.length === 0 ? [] : await queue.send(messages, options);
+  const stored = messages.length === 0 ? [] : await queue.writer.send(messages, options);
   return checked.map((one) => {
     if (one.status === 'rejected') return one;
     const result = stored.shift() as PromiseSettledResult<Place>;

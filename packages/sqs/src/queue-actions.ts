@@ -78,7 +78,7 @@ export const QUEUE_ACTIONS: Readonly<Record<string, Action>> = {
   async PurgeQueue({ request, catalog, queues }) {
     const name = queueName(request);
     await catalog.purge(await catalog.get(name));
-    await (await queues.reloadIfOpen(name))?.closeReceiver();
+    await (await queues.reloadIfOpen(name).catch(() => undefined))?.closeReceiver();
     return {};
   },
 

@@ -1,4 +1,4 @@
-import { type Cluster, type ClusterAdmin, SeriatimError, type StoredMessage } from '@seriatim/client';
+import type { Cluster, ClusterAdmin, StoredMessage } from '@seriatim/client';
 import { invalid } from './fields.ts';
 import { headerText } from './message-format.ts';
 import {
@@ -9,7 +9,7 @@ import {
   subscriptionChanges,
 } from './queue-attributes.ts';
 import { allowedSources, redriveOf } from './queue-policies.ts';
-import { SqsError } from './sqs-error.ts';
+import { hasCode, SqsError } from './sqs-error.ts';
 
 /** A topic is a queue if it has such a name, and this subscription. */
 export const QUEUE_NAME: RegExp = /^[\w-]{1,75}\.fifo$/;
@@ -246,7 +246,10 @@ export class QueueCatalog {
   async purge({ name, topicId, purgedAt }: QueueDefinition): Promise<void> {
     if (isRecent(purgedAt)) throw new SqsError('PurgeQueueInProgress', `wait 60 s after purging ${name}`);
     await this.#subscriptions.reset(name, SUBSCRIPTION, 'latest', { ...ACTOR, why: 'PurgeQueue' });
-    await this.#store(topicId, { purged: true });
+    // After an error, the client would try again, and so purge newer messages.
+    await this.#store(topicId, { purged: true }).catch((error: unknown) => {
+      this.#options.log?.(`queue ${name}: purged, but its deduplication ids may still count: ${error}`);
+    });
   }
 
   async delete({ name }: QueueDefinition): Promise<void> {
@@ -270,7 +273,7 @@ export class QueueCatalog {
       await producer.send(ATTRIBUTES_TOPIC, message, { expectedSequence });
       return true;
     } catch (error) {
-      if (error instanceof SeriatimError && error.code === 'SEQUENCE_CONFLICT') return false;
+      if (hasCode(error, 'SEQUENCE_CONFLICT')) return false;
       throw error;
     } finally {
       producer.abort();
@@ -313,5 +316,5 @@ function requireTagRoom(before: ReadonlyMap<string, string>, changes: TagChanges
 const isRecent = (time: number): boolean => Math.abs(Date.now() - time) < BLOCKED_MILLISECONDS;
 
 function isMissing(error: unknown): boolean {
-  return error instanceof SeriatimError && /^UNKNOWN_(?:TOPIC|GROUP|SUBSCRIPTION)$/.test(error.code);
+  return hasCode(error, 'UNKNOWN_TOPIC', 'UNKNOWN_GROUP', 'UNKNOWN_SUBSCRIPTION');
 }

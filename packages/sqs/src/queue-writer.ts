@@ -1,14 +1,14 @@
-import { type Cluster, SeriatimError } from '@seriatim/client';
+import type { Cluster } from '@seriatim/client';
 import type { Place } from './deduplication-window.ts';
 import type { OutgoingMessage } from './message-format.ts';
 import type { QueueDefinition } from './queue-catalog.ts';
 import { Sender } from './sender.ts';
-import { SqsError } from './sqs-error.ts';
+import { hasCode, SqsError } from './sqs-error.ts';
 
 /** A send that finds its sender replaced so often gets `ServiceUnavailable`. */
 const ATTEMPTS_MAX = 20;
 
-export interface SendOptions {
+interface SendOptions {
   /** Ends the retries. */
   readonly signal?: AbortSignal;
   /** Brings the queue's definition up to date. */
@@ -70,7 +70,5 @@ export class QueueWriter {
   }
 }
 
-function needsAnotherProducer(result: PromiseSettledResult<Place>): boolean {
-  if (result.status === 'fulfilled' || !(result.reason instanceof SeriatimError)) return false;
-  return ['PRODUCER_FENCED', 'CLOSED', 'WRITER_UNKNOWN'].includes(result.reason.code);
-}
+const needsAnotherProducer = (result: PromiseSettledResult<Place>): boolean =>
+  result.status === 'rejected' && hasCode(result.reason, 'PRODUCER_FENCED', 'CLOSED', 'WRITER_UNKNOWN');

@@ -1,10 +1,8 @@
 import type { Cluster } from '@seriatim/client';
-import type { Place } from './deduplication-window.ts';
 import type { SqsLimits } from './limits.ts';
-import type { OutgoingMessage } from './message-format.ts';
 import { DELIVERIES_MAX } from './queue-attributes.ts';
 import { type QueueDefinition, SUBSCRIPTION } from './queue-catalog.ts';
-import { QueueWriter, type SendOptions } from './queue-writer.ts';
+import { QueueWriter } from './queue-writer.ts';
 import { ReceiptLog } from './receipt-log.ts';
 import { Receiver } from './receiver.ts';
 import { SqsError } from './sqs-error.ts';
@@ -30,12 +28,12 @@ export class Queue {
   usedAt: number;
   /** It outlives the receiver, because a local log has the only copy of its receipts. */
   receipts: ReceiptLog | null = null;
+  readonly writer: QueueWriter;
   readonly #cluster: Cluster;
   readonly #limits: SqsLimits;
   readonly #log: (line: string) => void;
   #opening: Promise<Receiver> | null = null;
   #phase: 'open' | 'draining' | 'closed' = 'open';
-  readonly #writer: QueueWriter;
   #receiver: Receiver | null = null;
   #receivedAt = 0;
 
@@ -44,17 +42,12 @@ export class Queue {
     this.#cluster = cluster;
     this.#limits = limits;
     this.definition = definition;
-    this.#writer = new QueueWriter(cluster, () => this.definition, limits.deduplicationIdsMax);
+    this.writer = new QueueWriter(cluster, () => this.definition, limits.deduplicationIdsMax);
     this.usedAt = cluster.clock.now();
   }
 
   get inFlightMessages(): number {
-    return this.#receiver?.inFlightMessages ?? 0;
-  }
-
-  /** Stores messages in their order, and gives the result of each. */
-  send(messages: readonly OutgoingMessage[], options?: SendOptions): Promise<PromiseSettledResult<Place>[]> {
-    return this.#writer.send(messages, options);
+    return this.#receiver?.groups.inFlightMessages ?? 0;
   }
 
   /** Gives the receiver. Only polls keep one open that holds groups. */
@@ -72,11 +65,8 @@ export class Queue {
   async #openReceiver(): Promise<Receiver> {
     const { clock, admin } = this.#cluster;
     if (this.receipts === null || this.receipts.phase === 'closed') {
-      this.receipts = new ReceiptLog(
-        this.#cluster,
-        this.definition.topicId,
-        this.#limits.rememberedDeletesMax,
-      );
+      const { topicId } = this.definition;
+      this.receipts = new ReceiptLog(this.#cluster, topicId, this.#limits.rememberedDeletesMax);
       await this.receipts.open();
       if (this.receipts.phase === 'local') this.#log(`${this.definition.name}: ${LOCAL_WARNING}`);
     }
@@ -120,7 +110,7 @@ export class Queue {
 
   async close(): Promise<void> {
     this.#phase = 'closed';
-    this.#writer.close();
+    this.writer.close();
     await this.closeReceiver();
     const cancel = this.#cluster.clock.schedule(FLUSH_MILLISECONDS, () => this.receipts?.close());
     if (this.receipts?.phase === 'shared') await this.receipts.sync().catch(() => {});

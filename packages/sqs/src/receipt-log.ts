@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { type Cluster, type OrderedProducer, SeriatimError, type StoredMessage } from '@seriatim/client';
+import type { Cluster, OrderedProducer, StoredMessage } from '@seriatim/client';
 import {
   LAG_MILLISECONDS_MAX,
   RECEIPT_MILLISECONDS,
@@ -7,10 +7,11 @@ import {
   ReceiptTable,
 } from './receipt-table.ts';
 import type { GroupReceipts } from './receipts.ts';
-import { SqsError } from './sqs-error.ts';
+import { hasCode, SqsError } from './sqs-error.ts';
 
 /** Its groups are the ids of the queues' topics, so a new queue inherits nothing. */
 const TOPIC = 'sqs-receipts';
+const APPEND_MILLISECONDS_MAX = 30_000;
 const RECORD_ROWS_MAX = 64;
 const REWRITTEN_ROWS_MAX = 8;
 /** Endpoints that write to one group pause at random, or they could void each other for ever. */
@@ -56,7 +57,10 @@ export class ReceiptLog {
     try {
       const topic = { name: TOPIC, partitions: 1, retentionMs: RECEIPT_MILLISECONDS };
       const { topics } = this.#cluster.admin;
-      await topics.get(TOPIC).catch(() => topics.create(topic, { onHint: () => {} }));
+      await topics.get(TOPIC).catch((error: unknown) => {
+        if (!hasCode(error, 'UNKNOWN_TOPIC')) throw error;
+        return topics.create(topic, { onHint: () => {} });
+      });
       const records = await this.#records(false);
       this.#producer = this.#cluster.producer();
       this.#follow(records).catch((error: unknown) => this.#stop.signal.aborted || this.close(error));
@@ -65,7 +69,7 @@ export class ReceiptLog {
       this.phase = 'shared';
     } catch (error) {
       this.close(error);
-      if (!isOutOfReach(error)) throw error;
+      if (!hasCode(error, 'PERMISSION_DENIED')) throw this.#stop.signal.reason;
       this.phase = 'local';
     }
   }
@@ -75,7 +79,7 @@ export class ReceiptLog {
     try {
       await this.#follow(await this.#records(true));
     } catch (error) {
-      if (!isOutOfReach(error)) throw error;
+      if (!hasCode(error, 'PERMISSION_DENIED', 'UNKNOWN_TOPIC')) throw error;
     }
   }
 
@@ -120,7 +124,8 @@ export class ReceiptLog {
     for (let conflicts = 0; this.#changes.size > 0; ) {
       await new Promise<void>((resolve) => clock.soon(resolve));
       const copy = (key: string): GroupReceipts => structuredClone(this.table.get(key));
-      const rows = new Map(this.table.old.splice(0, REWRITTEN_ROWS_MAX).map((key) => [key, copy(key)]));
+      const rewritten = this.table.keysToRewrite.splice(0, REWRITTEN_ROWS_MAX);
+      const rows = new Map(rewritten.map((key) => [key, copy(key)]));
       const answers = new Map<Change, () => void>();
       for (const change of this.#changes) {
         if (rows.size === RECORD_ROWS_MAX && !rows.has(change.key)) break;
@@ -148,8 +153,10 @@ export class ReceiptLog {
     const applied = new Promise<string[]>((resolve) => {
       this.#awaited = { id: record.id, resolve };
     });
-    await this.#producer?.send(TOPIC, { group: this.#group, value: JSON.stringify(record) });
-    return applied;
+    const cancel = this.#cluster.clock.schedule(APPEND_MILLISECONDS_MAX, () => this.close('timed out'));
+    const sent = this.#producer?.send(TOPIC, { group: this.#group, value: JSON.stringify(record) });
+    const [accepted] = await Promise.all([applied, sent]).finally(cancel);
+    return accepted;
   }
 
   #apply(record: ReceiptRecord, position: ReceiptRecord['seen']): string[] {
@@ -195,6 +202,3 @@ export async function findOffset(
 
 /** 96 random bits as text. */
 export const randomId = (): string => randomBytes(12).toString('base64url');
-
-const isOutOfReach = (error: unknown): boolean =>
-  error instanceof SeriatimError && ['PERMISSION_DENIED', 'UNKNOWN_TOPIC'].includes(error.code);

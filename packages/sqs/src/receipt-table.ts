@@ -32,8 +32,7 @@ export interface ReceiptRecord {
 export class ReceiptTable {
   seen: LogPosition = { offset: -1, timestamp: 0 };
   floor = 0;
-  /** Groups whose rows should be written again. */
-  old: string[] = [];
+  keysToRewrite: string[] = [];
   /** Oldest first. */
   readonly rows: Map<string, { readonly row: GroupReceipts; readonly timestamp: number }> = new Map();
   readonly #writes = new Map<string, LogPosition>();
@@ -67,7 +66,7 @@ export class ReceiptTable {
 
   #sweep(now: number): void {
     this.#sweptAt = now;
-    this.old = [];
+    this.keysToRewrite = [];
     for (const [key, { timestamp }] of this.#writes) {
       if (now - timestamp > LAG_MILLISECONDS_MAX) this.#writes.delete(key);
     }
@@ -79,7 +78,7 @@ export class ReceiptTable {
     for (const [key, { row, timestamp }] of this.rows) {
       if (this.#writes.has(key)) continue;
       if (this.rows.size > this.#rowsMax && !row.receipts.some(isInFlight)) this.rows.delete(key);
-      else if (now - timestamp > REWRITE_MILLISECONDS) this.old.push(key);
+      else if (now - timestamp > REWRITE_MILLISECONDS) this.keysToRewrite.push(key);
     }
     const [oldest] = this.rows.values();
     this.floor = Math.max(this.floor, oldest?.timestamp ?? now);

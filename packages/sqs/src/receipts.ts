@@ -17,7 +17,7 @@ export interface Receipt {
   /** `closed`: the timeout is over, and no failure is left to report. */
   state: 'open' | 'closed' | 'deleted';
   /** The endpoint that gave it, until it is certain that this endpoint lived to answer the poll. */
-  giver?: string | undefined;
+  pendingIssuer?: string | undefined;
 }
 
 /** What all endpoints know about one group. */
@@ -43,28 +43,25 @@ export function isFenced({ fence }: GroupReceipts, token: LeaseToken): boolean {
 }
 
 /** Deletes a message for a request that came at `askedAt`. Throws if that was too late. */
-export function markDeleted(
-  { receipts }: GroupReceipts,
-  sequence: number,
-  id: string,
-  askedAt: number,
-): void {
-  const receipt = receipts.find((one) => one.sequence === sequence);
+export function markDeleted(row: GroupReceipts, sequence: number, id: string, askedAt: number): void {
+  const receipt = row.receipts.find((one) => one.sequence === sequence);
   if (receipt === undefined || receipt.state === 'deleted') return;
   if (receipt.id !== id || receipt.until <= askedAt) throw expiredHandle();
   receipt.state = 'deleted';
 }
 
-/** Lets the visibility timeout end so many seconds from now. Throws if it is over. */
-export function setVisibility({ receipts }: GroupReceipts, id: string, seconds: number): void {
-  const receipt = receipts.find((one) => one.id === id);
+/** Lets the visibility timeout end so many seconds from now. Throws if it was over at `askedAt`. */
+export function setVisibility(row: GroupReceipts, id: string, seconds: number, askedAt: number): void {
+  const receipt = row.receipts.find((one) => one.id === id);
   if (receipt === undefined || receipt.state === 'deleted') throw expiredHandle();
-  if (!isInFlight(receipt)) throw new SqsError('MessageNotInflight', 'the message is no longer in flight');
-  const left = VISIBILITY_SECONDS_MAX - Math.floor((Date.now() - receipt.receivedAt) / 1000);
+  if (receipt.until <= askedAt)
+    throw new SqsError('MessageNotInflight', 'the message is no longer in flight');
+  const left = VISIBILITY_SECONDS_MAX - Math.floor((askedAt - receipt.receivedAt) / 1000);
   if (seconds > left)
     throw invalid('VisibilityTimeout', `at most ${left}, to end 12 hours after the receive`);
+  receipt.state = 'open';
   receipt.until = Date.now() + seconds * 1000;
-  receipt.giver = undefined;
+  receipt.pendingIssuer = undefined;
 }
 
 const expiredHandle = (): SqsError => new SqsError('InvalidParameterValue', 'the receipt handle has expired');

@@ -28,7 +28,7 @@ export interface Poll {
 }
 
 interface WaitingPoll extends Poll {
-  readonly answer: (result: InFlight[] | Promise<InFlight[] | null> | Error) => void;
+  readonly answer: (result: Promise<InFlight[]> | Error | null) => void;
 }
 
 export interface ReceiverOptions extends Omit<HeldGroupsPorts, 'onAdvanced'> {
@@ -62,12 +62,9 @@ export class Receiver {
     this.#renew();
   }
 
-  get inFlightMessages(): number {
-    return this.groups.inFlightMessages;
-  }
-
   get busy(): boolean {
-    return this.#polls.size > 0 || (this.#options.log.phase === 'local' && this.inFlightMessages > 0);
+    const isLocal = this.#options.log.phase === 'local';
+    return this.#polls.size > 0 || (isLocal && this.groups.inFlightMessages > 0);
   }
 
   /** Resolves with messages as soon as there are some, or with none when the wait is over. */
@@ -77,33 +74,35 @@ export class Receiver {
     const earlier = poll.attemptId === undefined ? undefined : this.#attempts.get(poll.attemptId);
     if (earlier?.every(({ handle }) => this.groups.isInFlight(handle))) {
       const changes = earlier.map(({ handle }) =>
-        this.groups.changeVisibility(handle, poll.visibilitySeconds),
+        this.groups.changeVisibility(handle, poll.visibilitySeconds, Date.now()),
       );
-      if ((await Promise.allSettled(changes)).every(({ status }) => status === 'fulfilled')) return earlier;
+      const results = await Promise.allSettled(changes);
+      if (results.every(({ status }) => status === 'fulfilled')) return earlier;
     }
-    if (this.inFlightMessages >= limits.inFlightMessagesMax) {
-      const message = `${this.inFlightMessages} messages are in flight (limit inFlightMessagesMax); delete some`;
-      throw new SqsError('OverLimit', message);
+    if (this.groups.inFlightMessages >= limits.inFlightMessagesMax) {
+      const message = `${this.groups.inFlightMessages} messages are in flight`;
+      throw new SqsError('OverLimit', `${message} (limit inFlightMessagesMax); delete some`);
     }
     if (this.#polls.size >= limits.waitingPollsMax) {
-      throw new SqsError(
-        'RequestThrottled',
-        `${this.#polls.size} polls wait already (limit waitingPollsMax)`,
-      );
+      const message = `${this.#polls.size} polls wait already (limit waitingPollsMax)`;
+      throw new SqsError('RequestThrottled', message);
     }
-    const wait = Math.max(poll.waitSeconds * 1000, WAIT_MILLISECONDS_MIN, this.#connectedAt - clock.now());
-    const deadline = clock.now() + wait;
+    const wait = Math.max(poll.waitSeconds * 1000, WAIT_MILLISECONDS_MIN);
+    const deadline = Math.max(clock.now() + wait, this.#connectedAt);
     while (!poll.signal.aborted && this.phase !== 'closed' && clock.now() < deadline) {
       const flights = await this.#wait(poll, deadline - clock.now());
-      if (flights !== null) return flights;
+      if (flights === null) break;
+      if (flights.length === 0) continue;
+      if (poll.attemptId !== undefined) this.#attempts.set(poll.attemptId, flights);
+      return flights;
     }
     return [];
   }
 
-  /** Gives null if the poll had its turn, but lost its groups before the log had the receipts. */
+  /** Gives null if the wait is over, and no messages if the poll's turn has failed. */
   #wait(poll: Poll, milliseconds: number): Promise<InFlight[] | null> {
     return new Promise((resolve, reject) => {
-      const giveUp = (): void => waiting.answer([]);
+      const giveUp = (): void => waiting.answer(null);
       const cancel = this.#options.clock.schedule(milliseconds, giveUp);
       const waiting: WaitingPoll = {
         ...poll,
@@ -121,10 +120,10 @@ export class Receiver {
     });
   }
 
-  /** Deletes a message. If no lease holder acknowledges it soon, this receiver connects to do so. */
-  async delete(handle: string): Promise<void> {
+  /** Deletes a message. If no lease holder acknowledges it soon, this receiver connects. */
+  async delete(handle: string, askedAt: number): Promise<void> {
     if (this.#options.log.phase === 'local') this.#connect();
-    await this.groups.delete(handle);
+    await this.groups.delete(handle, askedAt);
     if (this.consumer !== null) return;
     this.#options.clock.schedule(CONNECT_MILLISECONDS, () => {
       if (this.groups.receipt(handle) !== undefined) this.#connect();
@@ -137,7 +136,7 @@ export class Receiver {
     this.#cancelRenewal();
     this.groups.renew();
     this.groups.clear();
-    for (const poll of this.#polls) poll.answer(error ?? []);
+    for (const poll of this.#polls) poll.answer(error ?? null);
     this.#wakePump();
     await this.consumer?.close();
   }
@@ -155,21 +154,18 @@ export class Receiver {
   async #pump(consumer: Consumer): Promise<void> {
     const groups = this.groups;
     const { limits } = this.#options;
-    const isFull = (): boolean =>
-      groups.readyGroups >= READY_GROUPS_TARGET || groups.bytes >= limits.heldBytesMax;
+    const mustWait = (): boolean =>
+      this.phase !== 'closed' &&
+      (groups.readyGroups >= READY_GROUPS_TARGET || groups.bytes >= limits.heldBytesMax);
     for await (const batch of consumer.batches()) {
       if (this.phase === 'closed') return;
       for (const message of batch) groups.add(message);
-      while (isFull() && !this.#isClosed()) {
+      while (mustWait()) {
         await new Promise<void>((resolve) => {
           this.#wakePump = resolve;
         });
       }
     }
-  }
-
-  #isClosed(): boolean {
-    return this.phase === 'closed';
   }
 
   #serveSoon(): void {
@@ -182,21 +178,14 @@ export class Receiver {
 
   #serve(): void {
     for (const poll of this.#polls) {
-      const space = this.#options.limits.inFlightMessagesMax - this.inFlightMessages;
+      const space = this.#options.limits.inFlightMessagesMax - this.groups.inFlightMessages;
       if (this.phase !== 'open' || space <= 0) break;
-      const taken = this.groups.take(Math.min(poll.count, space), poll.visibilitySeconds);
-      if (taken.length === 0) break;
-      poll.answer(this.#handOver(poll, taken));
+      const count = Math.min(poll.count, space);
+      const taken = this.groups.take(count, poll.visibilitySeconds, poll.signal);
+      if (taken === null) break;
+      poll.answer(taken);
     }
     this.#wakePump();
-  }
-
-  async #handOver(poll: Poll, taken: readonly Promise<InFlight[]>[]): Promise<InFlight[] | null> {
-    const flights = (await Promise.all(taken)).flat();
-    if (flights.length === 0) return null;
-    if (poll.signal.aborted) for (const flight of flights) this.groups.undo(flight);
-    else if (poll.attemptId !== undefined) this.#attempts.set(poll.attemptId, flights);
-    return flights;
   }
 
   #renew(): void {

@@ -11,7 +11,8 @@ import { DeduplicationWindow, type Place, WINDOW_MILLISECONDS } from './deduplic
 import { DEDUPLICATION_HEADER, headerText, type OutgoingMessage } from './message-format.ts';
 import { movedFrom, QUEUE_HEADER } from './moved-message.ts';
 import type { QueueDefinition } from './queue-catalog.ts';
-import { SqsError } from './sqs-error.ts';
+import { findOffset } from './receipt-log.ts';
+import { hasCode, SqsError } from './sqs-error.ts';
 
 /**
  * The producer keeps trying long after a request has given up. The client's retry then joins the
@@ -122,8 +123,7 @@ export class Sender {
 
   /** Fails all messages that are on their way. They may be stored. */
   close(cause?: unknown): void {
-    const isFenced = cause instanceof SeriatimError && cause.code === 'PRODUCER_FENCED';
-    if (this.phase === 'active') this.phase = isFenced ? 'fenced' : 'closed';
+    if (this.phase === 'active') this.phase = hasCode(cause, 'PRODUCER_FENCED') ? 'fenced' : 'closed';
     this.#named.abort();
     this.#unnamed.abort();
   }
@@ -137,7 +137,7 @@ export class Sender {
     } catch (error) {
       if (this.phase !== 'active') return;
       this.close(error);
-      if (!(error instanceof SeriatimError && error.code === 'PRODUCER_FENCED')) throw error;
+      if (!hasCode(error, 'PRODUCER_FENCED')) throw error;
     }
     this.#activeAt = this.#cluster.clock.now();
     this.#openingMilliseconds = this.#activeAt - began;
@@ -160,14 +160,8 @@ export class Sender {
       identity = { producerId, epoch };
     });
     await this.#named.positions(this.#topic, [], { timeoutMilliseconds: 30_000 });
-    const request = {
-      topic: this.#topic,
-      producerName,
-      ...identity,
-      groups: [],
-      instance: '',
-      previousEpoch: 0,
-    };
+    const writer = { topic: this.#topic, producerName, ...identity };
+    const request = { ...writer, groups: [], instance: '', previousEpoch: 0 };
     await this.#cluster.retrying('OpenWriter', {}, async ({ connection, timeoutMilliseconds }) => {
       const [error] = (await connection.call('OpenWriter', request, timeoutMilliseconds)).partitionErrors;
       if (error !== undefined) throw new RefusalError(error.code as ErrorCode, error.message);
@@ -182,12 +176,7 @@ export class Sender {
     const { restoredTo } = this.#window;
     const { partitions } = await cluster.admin.topics.get(topic);
     const restoreOne = async (partition: number): Promise<void> => {
-      const request = { topic, partition, timeMs: Date.now() - WINDOW_MILLISECONDS };
-      const { offset: from } = await cluster.retrying(
-        'FindOffset',
-        {},
-        ({ connection, timeoutMilliseconds }) => connection.call('FindOffset', request, timeoutMilliseconds),
-      );
+      const from = await findOffset(cluster, { topic, partition, timeMs: Date.now() - WINDOW_MILLISECONDS });
       for await (const message of this.#read(partition, Math.max(from, restoredTo[partition] ?? 0))) {
         const { group, offset, routeEpoch, timestamp } = message;
         const id = headerText(message, DEDUPLICATION_HEADER);
@@ -216,8 +205,6 @@ function requireSize(message: OutgoingMessage['message']): void {
   const { messageBytesMax } = DEFAULT_PRODUCER_CONFIG;
   const bytes = messageSize(message, encodeGroupField(message.group).length);
   if (bytes <= messageBytesMax) return;
-  throw new SeriatimError(
-    'MESSAGE_TOO_LARGE',
-    `${bytes} bytes with its group and ids (limit ${messageBytesMax})`,
-  );
+  const reason = `${bytes} bytes with its group and ids (limit ${messageBytesMax})`;
+  throw new SeriatimError('MESSAGE_TOO_LARGE', reason);
 }

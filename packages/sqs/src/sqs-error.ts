@@ -77,3 +77,7 @@ export function toSqsError(error: unknown): SqsError {
   const type = TRANSLATIONS[error.code] ?? 'ServiceUnavailable';
   return new SqsError(type, `${error.message} (${error.code}, outcome: ${error.outcome})`);
 }
+
+/** True if `error` is an error of the cluster with one of these codes. */
+export const hasCode = (error: unknown, ...codes: readonly SeriatimErrorCode[]): boolean =>
+  error instanceof SeriatimError && codes.includes(error.code);

@@ -6,7 +6,7 @@ import { ReceiptLog } from '../src/receipt-log.ts';
 beforeEach(() => void vi.useFakeTimers({ toFake: ['Date', 'setTimeout', 'clearTimeout'] }));
 afterEach(() => void vi.useRealTimers());
 
-/** Plays the broker and the clock for the group `g`. Messages are known by their sequences. */
+/** Plays the broker and the clock. Messages are known by their sequences. */
 class Stage {
   /** What the broker was told. */
   readonly told: string[] = [];
@@ -16,6 +16,8 @@ class Stage {
   readonly #flushes: (() => void)[] = [];
   /** The counter in the token of the next lease. */
   counter = 1;
+  /** The group of the next lease. */
+  group = 'g';
   readonly #sentAt = Date.now();
   #lease = new AbortController();
 
@@ -43,7 +45,7 @@ class Stage {
     const token = { generation: 1, routeEpoch: 1, epoch: 1, counter: this.counter++ };
     for (const sequence of sequences) {
       const message = fakeMessage({
-        group: 'g',
+        group: this.group,
         value: 'x',
         sequence,
         offset: sequence,
@@ -76,9 +78,9 @@ class Stage {
   }
 
   /** Receives with a visibility timeout of 30 s. */
-  async take(count = 10): Promise<number[]> {
+  async take(count = 10, signal = new AbortController().signal): Promise<number[]> {
     await this.pass(0);
-    return (await Promise.all(this.groups.take(count, 30))).flat().map(({ handle, message }) => {
+    return ((await this.groups.take(count, 30, signal)) ?? []).map(({ handle, message }) => {
       this.#handles.set(message.sequence, handle);
       return message.sequence;
     });
@@ -89,7 +91,7 @@ class Stage {
   }
 
   delete(sequence: number): Promise<void> {
-    return this.groups.delete(this.handle(sequence));
+    return this.groups.delete(this.handle(sequence), Date.now());
   }
 
   async flush(): Promise<void> {
@@ -158,7 +160,7 @@ describe('a visibility timeout', () => {
     const stage = new Stage();
     stage.deliver(1, 2, 3);
     await stage.take(2);
-    await stage.groups.changeVisibility(stage.handle(2), 60);
+    await stage.groups.changeVisibility(stage.handle(2), 60, Date.now());
     await stage.pass(29);
     expect([stage.told, await stage.take()]).toEqual([[], []]);
     await stage.pass(1);
@@ -191,7 +193,9 @@ describe('a visibility timeout', () => {
     stage.deliver(1);
     await stage.take();
     await stage.pass(10);
-    await expect(stage.groups.changeVisibility(stage.handle(1), 43_200)).rejects.toThrow('at most 43190');
+    await expect(stage.groups.changeVisibility(stage.handle(1), 43_200, Date.now())).rejects.toThrow(
+      'at most 43190',
+    );
   });
 });
 
@@ -211,7 +215,8 @@ it('counts no failure if another endpoint may have died before it answered the p
   const stage = new Stage();
   stage.deliver(1);
   await stage.take();
-  for (const { row } of stage.log.table.rows.values()) for (const one of row.receipts) one.giver = 'dead';
+  for (const { row } of stage.log.table.rows.values())
+    for (const one of row.receipts) one.pendingIssuer = 'dead';
   await stage.pass(30);
   expect([await stage.take(), stage.told]).toEqual([[1], []]);
 });
@@ -229,4 +234,41 @@ it('gives no message of a lost lease', async () => {
   stage.deliver(1);
   stage.loseLease();
   expect([await stage.take(), stage.groups.readyGroups]).toEqual([[], 0]);
+});
+
+it.each([
+  ['most of its timeout', 25, new AbortController().signal],
+  ['all of its timeout', 31, new AbortController().signal],
+  ['its client', 0, AbortSignal.abort()],
+  ['its client and its timeout', 31, AbortSignal.abort()],
+])('undoes a receive that has lost %s when it is stored', async (_what, seconds, signal) => {
+  const stage = new Stage();
+  stage.deliver(1);
+  vi.spyOn(stage.log, 'onChange').mockImplementationOnce(() => vi.advanceTimersByTime(seconds * 1000));
+  expect([await stage.take(1, signal), await stage.take(), stage.told]).toEqual([[], [1], []]);
+  expect(stage.groups.receipt(stage.handle(1))?.count).toBe(1);
+});
+
+it('judges a visibility change and a delete by the time of their arrival', async () => {
+  const stage = new Stage();
+  stage.deliver(1, 2);
+  await stage.take();
+  const askedAt = Date.now();
+  vi.advanceTimersByTime(31_000);
+  await stage.groups.changeVisibility(stage.handle(1), 60, askedAt);
+  await expect(stage.delete(2)).rejects.toThrow('expired');
+  await stage.groups.delete(stage.handle(2), askedAt);
+  expect([await stage.take(), stage.told]).toEqual([[], []]);
+});
+
+it('serves the oldest group first, and then a newer group before the old backlog', async () => {
+  const stage = new Stage();
+  stage.deliver(3);
+  stage.group = 'backlog';
+  stage.deliver(1, 2);
+  await stage.pass(1);
+  expect(await stage.take(1)).toEqual([1]);
+  void stage.delete(1);
+  await stage.flush();
+  expect(await stage.take()).toEqual([3, 2]);
 });

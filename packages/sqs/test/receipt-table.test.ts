@@ -45,5 +45,5 @@ it('keeps a row in flight beyond its limit, holds the floor for it, and asks to 
   write(table, 1, 0, 'expired', [receipt(0)]);
   write(table, 2, 1, 'hidden', [receipt(Number.MAX_SAFE_INTEGER)]);
   write(table, 600_000, 2);
-  expect([[...table.rows.keys()], table.floor, table.old]).toEqual([['hidden'], 2, ['hidden']]);
+  expect([[...table.rows.keys()], table.floor, table.keysToRewrite]).toEqual([['hidden'], 2, ['hidden']]);
 });

@@ -165,11 +165,12 @@ export class RequestHandler {
       const origin = `${scheme}://${request.headers.host}`;
       const region = REGION.exec(request.headers.authorization ?? '')?.[1] ?? 'us-east-1';
       const traceHeader = request.headersDistinct['x-amzn-trace-id']?.[0];
+      const context = { askedAt: Date.now(), catalog, queues, origin, region, traceHeader, signal };
       const grants = await (key?.grants ?? allGrants)();
       const fields = parse(body);
       if (name === 'CreateQueue' || name === 'GetQueueUrl') authorize(grants, name, fields.text('QueueName'));
       else if (name !== 'ListQueues') authorize(grants, name, queueName(fields));
-      return await action({ request: fields, grants, catalog, queues, origin, region, traceHeader, signal });
+      return await action({ ...context, request: fields, grants });
     } finally {
       unknown.clear();
       admitted.clear();
