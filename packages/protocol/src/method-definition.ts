@@ -69,12 +69,15 @@ export function smallMethod<Request, Response>(
       return refusal as Request;
     }
   };
-  // An older node refuses a field that it does not know, even if the field is false or 0.
-  const requestSerialize = (request: Request): Buffer => {
-    const fields = Object.entries(request as object).filter(([, value]) => value !== false && value !== 0);
-    return loaded.requestSerialize(Object.fromEntries(fields) as Request);
-  };
+  const requestSerialize = (request: Request): Buffer => loaded.requestSerialize(withoutDefaults(request));
   return { ...loaded, requestSerialize, requestDeserialize };
+}
+
+/** An older node refuses a field that it does not know, even if the field is false or 0. */
+function withoutDefaults<Value>(value: Value): Value {
+  if (Object.prototype.toString.call(value) !== '[object Object]') return value;
+  const fields = Object.entries(value as object).filter(([, one]) => one !== false && one !== 0);
+  return Object.fromEntries(fields.map(([name, one]) => [name, withoutDefaults(one)])) as Value;
 }
 
 /** As {@link smallMethod}, but the responses stay bytes on both sides. */

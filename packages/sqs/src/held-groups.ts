@@ -198,7 +198,8 @@ export class HeldGroups {
     this.#acknowledge(group, row);
     const [head] = group.messages;
     const delay = head === undefined || receiptOf(row, head) !== undefined ? 0 : this.#delayOf(head);
-    if (canPostpone && delay >= POSTPONE_MILLISECONDS_MIN) head?.postpone(delay, 'DelaySeconds of the queue');
+    if (canPostpone && delay >= POSTPONE_MILLISECONDS_MIN)
+      head?.postpone(Math.min(delay, LEASE_MILLISECONDS), 'DelaySeconds of the queue');
     if (head === undefined || head.settled) {
       this.#drop(group, group.messages.length);
       this.#count(group, 0);
