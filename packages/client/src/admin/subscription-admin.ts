@@ -167,7 +167,7 @@ export class SubscriptionAdmin extends ClusterClient {
     return subscriptionOf(present(answer.subscription, request.name));
   }
 
-  /** An earlier release would give an unclear error. A cluster that still forms has no level yet. */
+  /** An earlier release gives an unclear error. A cluster that still forms has no level yet. */
   async #requireSteps(call: CallOptions): Promise<void> {
     const { featureLevel, requestTypes } = await this.call('GetCapabilities', {}, call);
     if (featureLevel === 0 || requestTypes.includes(REQUEST_TYPES.GET_STATE)) return;

@@ -136,6 +136,7 @@ describe('a partition leader whose leadership is in doubt', () => {
         new SubscriptionsState(),
         new SleepSummary(),
         null,
+        null,
       ),
     ]);
     setup.shard.leadConfirmed();

@@ -97,7 +97,7 @@ export function setUpSteps(fake = setUp(1)) {
 export const stored = (state = '', timers: Record<string, number> = {}): Buffer =>
   encodeStoredState({
     state: Buffer.from(state),
-    timers: Object.entries(timers).map(([name, sequence]) => ({ name, sequence, dueMs: 1_000 })),
+    timers: Object.entries(timers).map(([name, sequence]) => ({ name, sequence, dueMs: 1_100 })),
   });
 
 export const stateOf = ({ effects }: Step): string =>
