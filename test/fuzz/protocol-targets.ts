@@ -41,11 +41,27 @@ export const PROTOCOL_TARGETS: readonly Target[] = [
     name: 'consume-request',
     samples: [
       { open: filledMessage('ConsumeOpen') },
-      { ...filledMessage('ConsumeRequest'), open: null, settleKinds: [protocol.SETTLEMENT_KIND_NACK] },
+      {
+        ...filledMessage('ConsumeRequest'),
+        open: null,
+        settleKinds: [protocol.SETTLEMENT_KIND_NACK],
+        steps: [],
+      },
+      {
+        ...filledMessage('ConsumeRequest'),
+        open: null,
+        settleKinds: [protocol.SETTLEMENT_KIND_ACK],
+        settleMilliseconds: [0],
+        settleReasons: [],
+      },
     ].map((fields) => referenceEncode('ConsumeRequest', fields)),
     refusal: RefusalError,
     decode: protocol.decodeConsumeRequest,
-    check: (request, bytes) => deepStrictEqual(request, referenceDecode('ConsumeRequest', bytes)),
+    check: (request, bytes) =>
+      deepStrictEqual(
+        { ...request, steps: request.steps.map(plainStep) },
+        referenceDecode('ConsumeRequest', bytes),
+      ),
   },
   roundTrip('produce-call', RefusalError, protocol.decodeProduceCall, protocol.encodeProduceCall, [
     { call: 300, timeoutMs: 5_000, request: Buffer.from('request') },
@@ -65,6 +81,20 @@ export const PROTOCOL_TARGETS: readonly Target[] = [
   ),
   response('stored-message', 'Message', (bytes) => messageAt(bytes, 0, bytes.length)),
 ];
+
+/** Our decoder keeps the messages of a step as bytes. */
+function plainStep({ effects, ...step }: protocol.Step) {
+  const plain = (one: { message: Buffer | null }) => ({
+    ...one,
+    message: one.message && referenceDecode('Message', one.message),
+  });
+  if (effects === null) return { ...step, effects };
+  const { state, emits, timers } = effects;
+  return {
+    ...step,
+    effects: { ...effects, state: Buffer.from(state), emits: emits.map(plain), timers: timers.map(plain) },
+  };
+}
 
 function walked(
   name: string,

@@ -75,6 +75,7 @@ export class FakeBroker {
       id: ++this.#topicIds,
       partitions,
       replicas,
+      holdTimers: 0,
       ...topicSettings((setting) => TOPIC_SETTINGS[setting].default),
     };
     this.topics.set(name, {
