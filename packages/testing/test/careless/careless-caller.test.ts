@@ -32,6 +32,7 @@ const INTERNAL = [
   'interrupt',
   'giveBack',
   'splitTask',
+  'handled',
 ];
 
 interface Case extends PublicCall {
@@ -81,7 +82,7 @@ describe('a value of a wrong type fails its call alone, and the error names the 
     // `send` takes one message or a list.
     const alsoRight = (path: Path) =>
       one.method === 'send' && /^messages?$/.test(path.join()) ? (['array', 'object', 'bytes'] as const) : [];
-    const takesIds = /^(\w*Admin|RepairDesk|Reader|TypedTopic: (create|read))/.test(one.title);
+    const takesIds = /^(\w*Admin|RepairDesk|Reader|TypedTopic: (create|read|state))/.test(one.title);
     const values = fc.tuple(
       ...paths.map((path) => wrongAt(one.given(scene), path, alsoRight(path), takesIds)),
     );

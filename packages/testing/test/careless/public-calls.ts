@@ -166,6 +166,7 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
       producer: now(() => ({ config: producerConfig() })),
       consumer: now(() => ({ options: consuming() })),
       read: () => ({ options: reading() }),
+      state: refused('INVALID_SUBSCRIPTION', () => ({ name: 's', group: 'g' })),
       parse: () => ({ message: { value: content().value } }),
     },
   },
@@ -238,6 +239,12 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
       pause: () => ({ ...place, options: { ...actor(), group: 'g' } }),
       resume: () => ({ ...place, options: { ...actor(), group: 'g' } }),
       rewindGroup: () => ({ ...group, sequence: 1, options: actor() }),
+      state: refused('INVALID_SUBSCRIPTION', () => ({ ...group, options: call() })),
+      setState: refused('INVALID_SUBSCRIPTION', () => ({
+        ...group,
+        value: content().value,
+        options: actor(),
+      })),
       explainGroup: () => ({ ...group, options: call() }),
       parkedGroups: () => ({ ...place, options: limit() }),
       resolveGroup: refused('GROUP_NOT_PARKED', () => ({
