@@ -27,7 +27,7 @@ describe('the help', () => {
       const stdout = new Sink();
       await run([...words, '--help'], { stdout, stderr: new Sink(), env: {} });
       expect(stdout.text).not.toMatch(/.{81}|default:\s+false/);
-      const names = stdout.text.split('Commands:')[1]?.match(/(?<=^ {2})(?!help)\w+/gm) ?? [];
+      const names = stdout.text.split('Commands:')[1]?.match(/(?<=^ {2})(?!help)\w[\w-]*/gm) ?? [];
       commands.push(...names.map((name) => [...words, name]));
     }
     expect(commands).toContainEqual(['group', 'resolve']);
