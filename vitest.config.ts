@@ -34,7 +34,7 @@ const SMOKE = ['test/smoke/*.test.ts'];
 
 /** These need programs besides Node. `.ci/install-tools` installs them. */
 const NEED_TOOLS = [
-  'test/console/{console,parked}.test.ts',
+  'test/console/{console,parked,steps}.test.ts',
   'test/kubernetes/*.proof.ts',
   'test/languages/*.proof.ts',
   'test/monitoring/*.test.ts',

@@ -135,13 +135,6 @@ it('gives metrics only for a secret, and counts unknown actions together', async
   );
 });
 
-it('is alive but not ready without its cluster', async () => {
-  await expect.poll(() => status('/readyz'), PATIENCE).toBe(200);
-  await nodes.killAll();
-  await expect.poll(() => status('/readyz'), PATIENCE).toBe(503);
-  expect(await status('/livez')).toBe(200);
-});
-
 it('keeps receipts in memory if its token has no rights on sqs-receipts', async () => {
   const allow = ['admin:own*', 'admin:sqs-attributes'];
   const token = await nodes.cluster.admin.identities.create({ name: 'narrow', allow });
@@ -155,4 +148,11 @@ it('keeps receipts in memory if its token has no rights on sqs-receipts', async 
   expect(await queue.counts()).toEqual([0, 1]);
   await queue.delete(message);
   expect(await queue.counts()).toEqual([0, 0]);
+});
+
+it('is alive but not ready without its cluster', async () => {
+  await expect.poll(() => status('/readyz'), PATIENCE).toBe(200);
+  await nodes.killAll();
+  await expect.poll(() => status('/readyz'), PATIENCE).toBe(503);
+  expect(await status('/livez')).toBe(200);
 });

@@ -77,7 +77,8 @@ export class Receiver {
         this.groups.changeVisibility(handle, poll.visibilitySeconds, Date.now()),
       );
       const results = await Promise.allSettled(changes);
-      if (results.every(({ status }) => status === 'fulfilled')) return earlier;
+      const isValid = !poll.visibilitySeconds || earlier.every((one) => this.groups.isInFlight(one.handle));
+      if (isValid && results.every(({ status }) => status === 'fulfilled')) return earlier;
     }
     if (this.groups.inFlightMessages >= limits.inFlightMessagesMax) {
       const message = `${this.groups.inFlightMessages} messages are in flight`;

@@ -64,7 +64,9 @@ export function checkAccount(
     const isGone = (one: Stored): boolean =>
       one.removedAt <= run.at && runs.slice(0, at).some((old) => place(old.message) >= place(one));
     // Each partition removes by itself, so a reset can find a gap in a group that has moved.
-    const beganAt = runs.find(({ generation }) => generation === run.generation)?.at ?? 0;
+    const firstAt = runs.find(({ generation }) => generation === run.generation)?.at ?? 0;
+    const resets = calls.filter(({ type, from }) => type === 'reset' && from <= firstAt);
+    const beganAt = Math.min(firstAt, Math.max(0, ...resets.map(({ until }) => until)));
     const isLeftOut = (one: Stored): boolean => isPassed(one) || (isGone(one) && one.removedAt <= beganAt);
     const follows = (start: number): boolean =>
       start <= place(message) && messages.slice(start, place(message)).every(isLeftOut);
