@@ -187,17 +187,6 @@ groups:
             {{ $value }}.
           runbook_url: docs/operating/runbooks/topics.md#7-a-group-is-parked
 
-      # A burst fills an outbox only for a moment.
-      - alert: SeriatimOutboxBlocked
-        expr: sum by (job, topic, subscription) (seriatim_outbox_blocked) > 0
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            Subscription {{ $labels.subscription }} of topic {{ $labels.topic }} can't send its emits.
-            Partitions that deliver nothing: {{ $value }}.
-          runbook_url: docs/operating/runbooks/topics.md#20-an-outbox-is-blocked
-
       # Retention by age waits for parked and paused groups, so the topic grows. A full disk ends that.
       - alert: SeriatimRetentionWaits
         expr: seriatim:retention_overdue:last_known > 0
@@ -285,3 +274,14 @@ groups:
         annotations:
           summary: A timer of topic {{ $labels.topic }} has been due for {{ $value | humanizeDuration }}.
           runbook_url: docs/operating/runbooks/topics.md#19-timers-are-overdue
+
+      # A burst fills an outbox only for a moment.
+      - alert: SeriatimOutboxBlocked
+        expr: sum by (job, topic, subscription) (seriatim_outbox_blocked) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Subscription {{ $labels.subscription }} of topic {{ $labels.topic }} can't send its emits.
+            Partitions that deliver nothing: {{ $value }}.
+          runbook_url: docs/operating/runbooks/topics.md#20-an-outbox-is-blocked
