@@ -65,8 +65,9 @@ assert message["MD5OfMessageAttributes"] == checksum(attributes)
 handle = {"QueueUrl": queue, "ReceiptHandle": message["ReceiptHandle"]}
 sqs.change_message_visibility(**handle, VisibilityTimeout=600)
 sqs.delete_message(**handle)
-refused(sqs.exceptions.MessageNotInflight, sqs.change_message_visibility, **handle,
-        VisibilityTimeout=1)
+code = refused(sqs.exceptions.ClientError, sqs.change_message_visibility, **handle,
+               VisibilityTimeout=1)
+assert code == "InvalidParameterValue", code
 refused(sqs.exceptions.ReceiptHandleIsInvalid, sqs.delete_message, QueueUrl=queue,
         ReceiptHandle="wrong")
 
