@@ -384,8 +384,8 @@ export const mutants: readonly OperationMutant[] = [
     seed: 1,
     edits: edit(
       'broker/src/partition/state/group-move.ts',
-      'if (state.timers.has(number)) writeTimers',
-      'if (false) writeTimers',
+      'writeTimers(record, state.timers.of(number))',
+      'writeTimers(record, [])',
     ),
   },
   {
