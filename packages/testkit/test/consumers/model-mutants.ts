@@ -198,9 +198,10 @@ export const modelMutants: readonly Mutant[] = [
   {
     name: "an operator's command counts what is not told",
     edits: [
+      { file: 'broker/src/partition/admin/group-operator.ts', find: 'progress.flushAll();', replace: '' },
       {
         file: 'broker/src/partition/admin/group-operator.ts',
-        find: 'progress.flushAll();\n    const { floor, done, lost } = progress.totalsTold;',
+        find: 'const { floor, done, lost } = progress.totalsTold;',
         replace: 'const { done, lost } = progress; const { floor } = progress.totalsTold;',
       },
     ],

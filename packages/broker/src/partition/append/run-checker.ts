@@ -112,22 +112,6 @@ export class RunChecker {
     return verdict === VERDICT_TAKE ? this.#checkExpectation(batch, run) : verdict;
   }
 
-  /** Checks a run from an outbox against its group's mark, after {@link check} has accepted it. */
-  checkMark({ source, first }: ForwardedRuns, run: number): number {
-    const id = this.#pending.ofProducer(this.#pending.newest(this.group), this.writerOf(source));
-    const mark = id >= 0 ? this.#pending.sequence(id) : this.#state.steps.marks.of(source, this.group);
-    if ((first[run] as number) > mark) return VERDICT_TAKE;
-    this.refuse('SEQUENCE_CONFLICT', 'already stored');
-    this.currentSequence = mark;
-    return VERDICT_REFUSE;
-  }
-
-  /** A source's runs in flight have this negative producer id, and their mark as the sequence. */
-  writerOf(source: string): number {
-    if (!this.sources.has(source)) this.sources.set(source, -1 - this.sources.size);
-    return this.sources.get(source) as number;
-  }
-
   #checkNew(batch: AppendBatch, run: number, routeEpoch: number, nextGroup: number): number {
     const { former, highestForgotten, records, sleep } = this.#state;
     const left = former.of(this.nameKey).at(-1);
@@ -274,6 +258,22 @@ export class RunChecker {
       'PRODUCER_FENCED',
       `producer ${batch.producerId} has epoch ${epoch} here, the request's is ${batch.producerEpoch}: another instance took over`,
     );
+  }
+
+  /** Checks a run from an outbox against its group's mark, after {@link check} has accepted it. */
+  checkMark({ source, first }: ForwardedRuns, run: number): number {
+    const id = this.#pending.ofProducer(this.#pending.newest(this.group), this.writerOf(source));
+    const mark = id >= 0 ? this.#pending.sequence(id) : this.#state.steps.marks.of(source, this.group);
+    if ((first[run] as number) > mark) return VERDICT_TAKE;
+    this.refuse('SEQUENCE_CONFLICT', 'already stored');
+    this.currentSequence = mark;
+    return VERDICT_REFUSE;
+  }
+
+  /** A source's runs in flight have this negative producer id, and their mark as the sequence. */
+  writerOf(source: string): number {
+    if (!this.sources.has(source)) this.sources.set(source, -1 - this.sources.size);
+    return this.sources.get(source) as number;
   }
 
   refuse(code: ErrorCode, message: string): number {
