@@ -13,7 +13,7 @@ const LONG_UNIT = [
   'packages/testkit/test/**/{deploy,fairness}-simulation.test.ts',
 ];
 
-/** These fake the global timers, or need fresh modules. So they share no process. */
+/** These fake the global timers, count warnings or need fresh modules. They share no process. */
 const FAKE_TIMERS = [
   'packages/broker/test/api/admin/groups.test.ts',
   'packages/broker/test/api/produce/produce.test.ts',
@@ -24,6 +24,7 @@ const FAKE_TIMERS = [
   'packages/client/test/consumer/postpone.test.ts',
   'packages/client/test/producer/timers.test.ts',
   'packages/sqs/test/{held-groups,receipt-log}.test.ts',
+  'packages/storage/test/files/node-file-system.linux.test.ts',
   'packages/testing/test/test-broker.test.ts',
 ];
 
