@@ -52,6 +52,15 @@ export async function* confirmAbsenceInStream<Response>(
   }
 }
 
+/**
+ * For the `catch` of a look-up before a change. Its lost answer has changed nothing, so the client
+ * may repeat the whole call.
+ */
+export function throwNotApplied(error: unknown): never {
+  if (!(error instanceof RefusalError) || error.outcome !== 'unknown') throw error;
+  throw new RefusalError(error.code, error.message, { leaderAddress: error.leaderAddress, cause: error });
+}
+
 /** Finds a topic by its name. Throws UNKNOWN_TOPIC if there is none. */
 export function requireTopic(state: MetaView, name: string): TopicView {
   const topic = state.topic(name);

@@ -55,6 +55,7 @@ export const ADMINISTRATION: LeaderCall<MethodCall, unknown> = {
   kind: CALL_KINDS.administration,
   request: { encode: encodeCall, decode: decodeCall },
   answer: { encode: (result) => [Uint8Array.of(VERSION), toJson(result)], decode: decodeResult },
+  isAction: ({ method }) => method === 'act' || method === 'discardStay',
   async handle({ partitions }, { shard, method, values }, deadline) {
     const administration = partitions.get(shard)?.administration;
     if (administration === undefined) {

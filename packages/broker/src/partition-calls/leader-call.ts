@@ -7,6 +7,8 @@ import { callPeer, type PeerCall, servePeer } from '../peer/call.ts';
 
 /** How long a caller still waits for an answer after the asked node has stopped leading. */
 const HANDOVER_MILLISECONDS = 100;
+/** The same for an operator's action. Only the asked node can say whether it took effect. */
+const ACTION_HANDOVER_MILLISECONDS = 3_000;
 
 export type CallPorts = Pick<NodeContext, 'node' | 'clock' | 'leaders' | 'partitions' | 'calls'>;
 
@@ -14,8 +16,13 @@ export interface ShardRequest {
   readonly shard: ShardId;
 }
 
+interface RemoteCall<Request, Answer> extends PeerCall<Request, Answer> {
+  /** True for an operator's action, whose result the next leader can't give. */
+  readonly isAction?: (request: Request) => boolean;
+}
+
 /** A call that a shard's leader answers. One handler serves both local and remote callers. */
-export interface LeaderCall<Request, Answer, Ports = CallPorts> extends PeerCall<Request, Answer> {
+export interface LeaderCall<Request, Answer, Ports = CallPorts> extends RemoteCall<Request, Answer> {
   readonly handle: (ports: Ports, request: Request, deadline: number) => Promise<Answer>;
 }
 
@@ -55,26 +62,29 @@ export function replicaOf({ node, partitions }: CallPorts, shard: ShardId): Part
  */
 export function askRemoteLeader<Request extends ShardRequest, Answer>(
   ports: Omit<CallPorts, 'partitions'>,
-  call: PeerCall<Request, Answer>,
+  call: RemoteCall<Request, Answer>,
   request: NoInfer<Request>,
   deadline: number,
 ): Promise<Answer> {
   const leader = ports.leaders.leader(request.shard)?.node;
-  return leader === undefined
-    ? Promise.reject(new RefusalError('NO_LEADER', 'the partition has no leader at the moment'))
-    : untilReplaced(ports, request.shard, leader, callPeer(ports.calls, leader, call, request, deadline));
+  if (leader === undefined)
+    return Promise.reject(new RefusalError('NO_LEADER', 'the partition has no leader at the moment'));
+  const answer = callPeer(ports.calls, leader, call, request, deadline);
+  const milliseconds = call.isAction?.(request) ? ACTION_HANDOVER_MILLISECONDS : HANDOVER_MILLISECONDS;
+  return untilReplaced(ports, request.shard, leader, answer, milliseconds);
 }
 
 /**
  * Waits for the answer of `leader`, which might be frozen. If that node stops leading, it has
- * {@link HANDOVER_MILLISECONDS} more to answer. After that, the promise rejects with NOT_LEADER and
- * an unknown outcome, and the caller can ask the new leader.
+ * `milliseconds` more to answer. After that, the promise rejects with NOT_LEADER and an unknown
+ * outcome, and the caller can ask the new leader.
  */
 function untilReplaced<Answer>(
   { leaders, clock }: Pick<CallPorts, 'leaders' | 'clock'>,
   shard: ShardId,
   leader: NodeId,
   answer: Promise<Answer>,
+  milliseconds: number,
 ): Promise<Answer> {
   return new Promise((resolve, reject) => {
     let cancel: (() => void) | null = null;
@@ -88,7 +98,7 @@ function untilReplaced<Answer>(
     };
     const end = leaders.onChange((changed) => {
       if (changed !== shard || cancel !== null || leads()) return;
-      cancel = clock.after(HANDOVER_MILLISECONDS, lookAgain);
+      cancel = clock.after(milliseconds, lookAgain);
     });
     const over = (): void => {
       end();

@@ -21,6 +21,7 @@ export const CANCEL_TIMER: LeaderCall<CancelRequest, CancelTimerResponse> = {
   kind: CALL_KINDS.cancelTimer,
   request: json('a timer to cancel'),
   answer: json('the result of a cancel'),
+  isAction: () => true,
   handle: async (ports, { shard, route, name }, deadline) => ({
     cancelled: await replicaOf(ports, shard).timers.cancel(route, name, deadline),
   }),

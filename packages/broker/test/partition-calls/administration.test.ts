@@ -153,4 +153,20 @@ describe('calls of a partition’s administration', () => {
     expect(outcome).toMatchObject({ code: 'NOT_LEADER', outcome: 'unknown' });
     expect(asked(3)).toEqual([]);
   });
+
+  test.each([
+    [1_000, { settled: 1 }],
+    [4_000, { code: 'NOT_LEADER', outcome: 'unknown' }],
+  ])('with an action wait longer for a former leader that needs %i ms', async (late, expected) => {
+    leaders.set(SHARD, 2);
+    partition(2).act = () => new Promise((resolve) => clock.after(late, () => resolve({ settled: 1 })));
+    const skip = { type: 'skip', headSequence: 0, who: '', why: '' };
+    const outcome = at(1)
+      .act(SUBSCRIPTION, 'g', skip, 60_000)
+      .catch((error) => error);
+    await clock.pass(10);
+    leaders.set(SHARD, 3);
+    await clock.pass(5_000);
+    expect(await outcome).toMatchObject(expected);
+  });
 });

@@ -26,7 +26,7 @@ import { SAFEGUARDS_LEVEL, TIMERS_LEVEL } from '../../meta/model.ts';
 import { placeOfGroup } from '../../partition-calls/sleeping-groups.ts';
 import { before } from '../../runtime/deadline.ts';
 import type { ApiContext, Handlers } from '../context.ts';
-import { AbsentError, requireGroupName, requireTopic } from '../look-up.ts';
+import { AbsentError, requireGroupName, requireTopic, throwNotApplied } from '../look-up.ts';
 import { committedState, NO_STATE, withSteps } from './group-state.ts';
 import { requireSubscription, resolutionOf, stateChoiceOf } from './subscription-requests.ts';
 import { groupTimers } from './timers.ts';
@@ -91,11 +91,11 @@ export const GROUP_HANDLERS: Handlers<GroupCall> = {
     const leader = context.administration.at(partition.shard);
     // The list of timers is kept. Naming the head makes sure that no step changes it meanwhile.
     const headSequence =
-      request.headSequence || (await leader.explain(subscription.id, group, deadline)).settledSequence + 1;
-    const old = await committedState(context, request, deadline).catch((error: unknown) => {
-      if (toRefusal(error).code === 'RECORDS_DAMAGED') return NO_STATE;
-      throw error;
-    });
+      request.headSequence ||
+      (await leader.explain(subscription.id, group, deadline).catch(throwNotApplied)).settledSequence + 1;
+    const old = await committedState(context, request, deadline).catch((error: unknown) =>
+      toRefusal(error).code === 'RECORDS_DAMAGED' ? NO_STATE : throwNotApplied(error),
+    );
     const stored = encodeStoredState({ ...old, state });
     await leader.act(subscription.id, group, { type: 'set-state', stored, headSequence, ...actor }, deadline);
     return {};
@@ -245,13 +245,14 @@ async function placeOf(
   const { administration, limits, state } = context;
   const { topic, subscription } = requireSubscription(state, request.topic, request.name);
   requireGroupName(limits, request.group);
-  const route = await placeOfGroup(context, topic.id, request.group, deadline);
+  const route = await placeOfGroup(context, topic.id, request.group, deadline).catch(throwNotApplied);
   const partition = route === undefined ? undefined : topic.partitions[route.partition];
   if (partition === undefined) {
     const message = `topic "${topic.name}" stores no messages of group ${JSON.stringify(request.group)}`;
     throw new AbsentError('UNKNOWN_GROUP', message);
   }
-  const earlier = await administration.at(partition.shard).waitsFor(subscription.id, request.group, deadline);
+  const leader = administration.at(partition.shard);
+  const earlier = await leader.waitsFor(subscription.id, request.group, deadline).catch(throwNotApplied);
   return { subscription, partition: topic.partitions[earlier ?? partition.partition] ?? partition };
 }
 

@@ -5,7 +5,7 @@ import { actorOf } from '../../contracts/subscription-check.ts';
 import { REPAIRS_LEVEL } from '../../meta/model.ts';
 import type { MetaState } from '../../meta/state.ts';
 import type { Handlers } from '../context.ts';
-import { requireTopic } from '../look-up.ts';
+import { requireTopic, throwNotApplied } from '../look-up.ts';
 import { requireSubscription, resolutionOf } from './subscription-requests.ts';
 
 /** The meta state holds the names of a repair's groups. */
@@ -36,10 +36,7 @@ export const REPAIR_HANDLERS: Handlers<'StartRepair' | 'ControlRepair'> = {
       topic.partitions.map(({ shard }) =>
         administration.at(shard).plan(subscription.id, cause, groupsMax, deadline),
       ),
-    ).catch((error: unknown) => {
-      // Planning only reads, so the caller may try again.
-      throw error instanceof RefusalError ? new RefusalError(error.code, error.message) : error;
-    });
+    ).catch(throwNotApplied);
     // Nobody has counted the messages without a group, so only ResolveGroup discards them.
     const found = parts
       .flatMap(({ groups }) => groups)

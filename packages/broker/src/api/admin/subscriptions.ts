@@ -16,7 +16,7 @@ import type { PositionStep } from '../../contracts/subscription.ts';
 import { actorOf } from '../../contracts/subscription-check.ts';
 import { REPAIRS_LEVEL } from '../../meta/model.ts';
 import type { ApiContext, Handlers } from '../context.ts';
-import { readyTopic, requireTopic } from '../look-up.ts';
+import { readyTopic, requireTopic, throwNotApplied } from '../look-up.ts';
 import { actOnGroup, type GroupCall } from './groups.ts';
 import {
   changesOf,
@@ -112,7 +112,7 @@ export const SUBSCRIPTION_HANDLERS: Handlers<Exclude<SubscriptionsMethod & keyof
         const preview = await administration.at(shard).preview(subscription.id, start, deadline);
         return { partition, ...preview };
       }),
-    );
+    ).catch(throwNotApplied);
     if (request.dryRun) return { generation: subscription.generation, partitions };
     const { generation } = await subscriptions.reset(subscription.id, start, actor, deadline);
     // Messages came after the preview, so a partition may have begun at a higher offset.

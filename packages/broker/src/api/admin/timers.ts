@@ -6,7 +6,7 @@ import { askLeader, type ShardRequest } from '../../partition-calls/leader-call.
 import { placeOfGroup } from '../../partition-calls/sleeping-groups.ts';
 import { CANCEL_TIMER, LIST_TIMERS } from '../../partition-calls/timers.ts';
 import type { ApiContext, Handlers } from '../context.ts';
-import { requirePartition, requireTimers, requireTopic } from '../look-up.ts';
+import { requirePartition, requireTimers, requireTopic, throwNotApplied } from '../look-up.ts';
 
 export const TIMER_HANDLERS: Handlers<'ListTimers' | 'CancelTimer'> = {
   async ListTimers(context, { topic: name, group, limit: wanted }, deadline) {
@@ -65,7 +65,7 @@ async function placesOf(
   group: string,
   deadline: number,
 ): Promise<(ShardRequest & { readonly route: GroupRoute })[]> {
-  const place = await placeOfGroup(context, topic.id, group, deadline);
+  const place = await placeOfGroup(context, topic.id, group, deadline).catch(throwNotApplied);
   if (place === undefined) return [];
   return [
     { shard: requirePartition(topic, place.partition).shard, route: { group, routeEpoch: place.routeEpoch } },

@@ -418,6 +418,24 @@ describe('administration of groups', () => {
     await expect(call('ResolveGroup', request)).rejects.toMatchObject({ outcome: 'unknown' });
   });
 
+  it.each([
+    ['ResolveGroup', { ...RESOLVE, resolution: 2 }],
+    ['RewindGroup', { ...RESOLVE, sequence: 1, state: 0 }],
+    ['SetState', { ...RESOLVE, state: Buffer.from('new') }],
+    ['ResetSubscription', { ...PLACE, ...ACTOR, ...NO_SETTINGS, start: 1, state: 0 }],
+  ])('lets the client repeat %s if only a look-up got no answer', async (name, request) => {
+    const { call, partition } = setUp();
+    partition(1).refusal = new RefusalError('NOT_LEADER', 'no answer', { outcome: 'unknown' });
+    await expect(call(name, request)).rejects.toMatchObject({ code: 'NOT_LEADER', outcome: 'not-applied' });
+  });
+
+  it('says that the outcome is unknown if the action got no answer', async () => {
+    const { call, partition } = setUp();
+    const lost = new RefusalError('NOT_LEADER', 'no answer', { outcome: 'unknown' });
+    partition(1).act = () => Promise.reject(lost);
+    await expect(call('ResolveGroup', { ...RESOLVE, resolution: 2 })).rejects.toBe(lost);
+  });
+
   it('resolves messages without group only where their head is the one that is named', async () => {
     const { call, partition } = setUp();
     const request = { ...RESOLVE, group: '', resolution: 2, headSequence: 8 };
