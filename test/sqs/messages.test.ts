@@ -246,7 +246,7 @@ describe('a receipt', () => {
     ]);
     await direct.delete(again[0]);
     await direct.delete(c);
-    expect(await direct.counts()).toEqual([0, 0]);
+    await expect.poll(() => direct.counts(), PATIENCE).toEqual([0, 0]);
   });
 
   it('works at two endpoints at once, but not in another queue', async () => {

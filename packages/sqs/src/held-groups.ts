@@ -18,10 +18,12 @@ const EXPIRED_REASON = 'the SQS client did not delete the message within its vis
 const MESSAGE_OVERHEAD_BYTES = 512;
 /** A shorter delay passes in the endpoint's memory. */
 const POSTPONE_MILLISECONDS_MIN = 1_000;
+/** After this time, a waiting group sees a changed `DelaySeconds`. */
+const POSTPONE_MILLISECONDS_MAX = 30_000;
 /** More than a lease has messages. Beyond it, a group forgets its earliest receipts. */
 const GROUP_RECEIPTS_MAX = 50;
 /** A receive is undone if storing it took more than this part of its visibility timeout. */
-const USED_TIMEOUT_MAX = 0.75;
+export const USED_TIMEOUT_MAX = 0.75;
 /** The log's scope, the group's key, the message's sequence, and the receipt's id. */
 const HANDLE = /^([\w-]+)\.([\w-]{1,1400})\.(\d+)\.([\w-]{16})$/;
 
@@ -136,14 +138,16 @@ export class HeldGroups {
     });
   }
 
-  receipt(handle: string): Receipt | undefined {
-    const { key, id } = this.#parse(handle);
-    return this.#ports.log.table.get(key).receipts.find((one) => one.id === id);
+  /** True if this message and all before it are deleted, but not acknowledged. */
+  awaitsAcknowledgement(handle: string, row?: GroupReceipts): boolean {
+    const { key, sequence } = this.#parse(handle);
+    const upTo = (row ?? this.#ports.log.table.get(key)).receipts.filter((one) => one.sequence <= sequence);
+    return upTo.length > 0 && upTo.every(({ state }) => state === 'deleted');
   }
 
   isInFlight(handle: string): boolean {
-    const receipt = this.receipt(handle);
-    return receipt !== undefined && isInFlight(receipt);
+    const { key, id } = this.#parse(handle);
+    return this.#ports.log.table.get(key).receipts.some((one) => one.id === id && isInFlight(one));
   }
 
   /** Deletes a message, whichever endpoint holds it. Rejects with an {@link SqsError}. */
@@ -153,8 +157,7 @@ export class HeldGroups {
     await log.change(key, (row) => markDeleted(row, sequence, id, askedAt));
     if ((await this.#acknowledgements.get(key)) === true || log.phase !== 'local') return;
     // A local log is not durable. Only a delete behind an open message may rely on it.
-    const upTo = await log.change(key, (row) => row.receipts.filter((one) => one.sequence <= sequence));
-    if (upTo.length === 0 || upTo.some(({ state }) => state !== 'deleted')) return;
+    if (!(await log.change(key, (row) => this.awaitsAcknowledgement(handle, row)))) return;
     throw new SqsError('ServiceUnavailable', 'the cluster has not confirmed the delete (outcome: unknown)');
   }
 
@@ -199,7 +202,7 @@ export class HeldGroups {
     const [head] = group.messages;
     const delay = head === undefined || receiptOf(row, head) !== undefined ? 0 : this.#delayOf(head);
     if (canPostpone && delay >= POSTPONE_MILLISECONDS_MIN)
-      head?.postpone(Math.min(delay, LEASE_MILLISECONDS), 'DelaySeconds of the queue');
+      head?.postpone(Math.min(delay, POSTPONE_MILLISECONDS_MAX), 'DelaySeconds of the queue');
     if (head === undefined || head.settled) {
       this.#drop(group, group.messages.length);
       this.#count(group, 0);
@@ -274,9 +277,8 @@ export class HeldGroups {
       if (head.settled || isFenced(row, head.token)) return false;
       const expired = row.receipts.filter((one) => one.state === 'open' && !isInFlight(one));
       for (const receipt of expired) receipt.state = 'closed';
-      return expired.some(
-        (one) => one.sequence === head.sequence && (one.pendingIssuer ?? log.id) === log.id,
-      );
+      const failed = expired.find((one) => one.sequence === head.sequence && !one.reopened);
+      return failed !== undefined && (failed.pendingIssuer ?? log.id) === log.id;
     };
     this.#whileChanging([group], async () => {
       const hasFailed = await log.change(group.key, close);

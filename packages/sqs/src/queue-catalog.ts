@@ -93,7 +93,7 @@ export class QueueCatalog {
     if ((await this.#subscriptionsOf(name)).includes(SUBSCRIPTION)) return true;
     // A node that is behind lists too little. For this call, it catches up before it says no.
     return this.#subscriptions.get(name, SUBSCRIPTION, { topGroups: 0 }).then(
-      () => true,
+      ({ subscription }) => (subscription.steps ? Promise.reject(hasSteps(name)) : true),
       (error: unknown) => (isMissing(error) ? false : Promise.reject(error)),
     );
   }
@@ -284,14 +284,16 @@ export class QueueCatalog {
     try {
       const all = await this.#subscriptions.list(topic);
       if (!all.some(({ name, steps }) => name === SUBSCRIPTION && steps)) return all.map(({ name }) => name);
-      const message = `topic ${topic} can't be a queue, because its subscription "${SUBSCRIPTION}" has steps`;
-      throw new SqsError('UnsupportedOperation', message);
+      throw hasSteps(topic);
     } catch (error) {
       if (isMissing(error)) return [];
       throw error;
     }
   }
 }
+
+const hasSteps = (topic: string): SqsError =>
+  new SqsError('UnsupportedOperation', `${topic} is no queue: its subscription "${SUBSCRIPTION}" has steps`);
 
 function requireSame(queue: QueueDefinition, given: Partial<QueueAttributes>): void {
   for (const [name, value] of Object.entries(given)) {

@@ -84,6 +84,7 @@ export class Queue {
       mayFail: ({ attempt }) => attempt < DELIVERIES_MAX || this.definition.attributes.RedrivePolicy !== '',
     });
     this.#receiver.phase = this.#phase;
+    this.#receivedAt = clock.now();
     return this.#receiver;
   }
 

@@ -18,6 +18,8 @@ export interface Receipt {
   state: 'open' | 'closed' | 'deleted';
   /** The endpoint that gave it, until it is certain that this endpoint lived to answer the poll. */
   pendingIssuer?: string | undefined;
+  /** A late change has opened it again. Its failure must not count twice. */
+  reopened?: true;
 }
 
 /** What all endpoints know about one group. */
@@ -59,6 +61,7 @@ export function setVisibility(row: GroupReceipts, id: string, seconds: number, a
   const left = VISIBILITY_SECONDS_MAX - Math.floor((askedAt - receipt.receivedAt) / 1000);
   if (seconds > left)
     throw invalid('VisibilityTimeout', `at most ${left}, to end 12 hours after the receive`);
+  if (receipt.state === 'closed') receipt.reopened = true;
   receipt.state = 'open';
   receipt.until = Date.now() + seconds * 1000;
   receipt.pendingIssuer = undefined;

@@ -1,6 +1,12 @@
 import type { Consumer } from '@seriatim/client';
 import { type ClientClock, trustSuspects } from '@seriatim/client/internal';
-import { HeldGroups, type HeldGroupsPorts, type InFlight, LEASE_MILLISECONDS } from './held-groups.ts';
+import {
+  HeldGroups,
+  type HeldGroupsPorts,
+  type InFlight,
+  LEASE_MILLISECONDS,
+  USED_TIMEOUT_MAX,
+} from './held-groups.ts';
 import type { SqsLimits } from './limits.ts';
 import type { ReceiptLog } from './receipt-log.ts';
 import { SqsError } from './sqs-error.ts';
@@ -50,6 +56,8 @@ export class Receiver {
   /** Null until it is needed, so that an endpoint without polls keeps no groups from others. */
   consumer: Consumer | null = null;
   #connectedAt = 0;
+  /** True while the delete that has made it connect is not acknowledged. */
+  #isNeeded = (): boolean => false;
   #linger = FIRST_LINGER_MILLISECONDS;
   #cancelLinger: (() => void) | null = null;
   #cancelRenewal = (): void => {};
@@ -64,7 +72,7 @@ export class Receiver {
 
   get busy(): boolean {
     const isLocal = this.#options.log.phase === 'local';
-    return this.#polls.size > 0 || (isLocal && this.groups.inFlightMessages > 0);
+    return this.#polls.size > 0 || this.#isNeeded() || (isLocal && this.groups.inFlightMessages > 0);
   }
 
   /** Resolves with messages as soon as there are some, or with none when the wait is over. */
@@ -73,11 +81,10 @@ export class Receiver {
     this.#connect();
     const earlier = poll.attemptId === undefined ? undefined : this.#attempts.get(poll.attemptId);
     if (earlier?.every(({ handle }) => this.groups.isInFlight(handle))) {
-      const changes = earlier.map(({ handle }) =>
-        this.groups.changeVisibility(handle, poll.visibilitySeconds, Date.now()),
-      );
+      const [seconds, start] = [poll.visibilitySeconds, Date.now()];
+      const changes = earlier.map(({ handle }) => this.groups.changeVisibility(handle, seconds, start));
       const results = await Promise.allSettled(changes);
-      const isValid = !poll.visibilitySeconds || earlier.every((one) => this.groups.isInFlight(one.handle));
+      const isValid = seconds === 0 || Date.now() - start <= USED_TIMEOUT_MAX * seconds * 1000;
       if (isValid && results.every(({ status }) => status === 'fulfilled')) return earlier;
     }
     if (this.groups.inFlightMessages >= limits.inFlightMessagesMax) {
@@ -127,7 +134,10 @@ export class Receiver {
     await this.groups.delete(handle, askedAt);
     if (this.consumer !== null) return;
     this.#options.clock.schedule(CONNECT_MILLISECONDS, () => {
-      if (this.groups.receipt(handle) !== undefined) this.#connect();
+      if (this.consumer !== null || !this.groups.awaitsAcknowledgement(handle)) return;
+      this.#isNeeded = () =>
+        Date.now() < askedAt + LEASE_MILLISECONDS && this.groups.awaitsAcknowledgement(handle);
+      this.#connect();
     });
   }
 

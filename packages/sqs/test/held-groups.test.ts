@@ -111,8 +111,10 @@ describe('a delete', () => {
     await stage.take();
     await stage.delete(2);
     expect(stage.told).toEqual([]);
+    expect(stage.groups.awaitsAcknowledgement(stage.handle(2))).toBe(false);
     void stage.delete(1);
     await stage.pass(0);
+    expect(stage.groups.awaitsAcknowledgement(stage.handle(2))).toBe(true);
     expect(stage.told).toEqual(['ack 2']);
   });
 
@@ -246,7 +248,7 @@ it.each([
   stage.deliver(1);
   vi.spyOn(stage.log, 'onChange').mockImplementationOnce(() => vi.advanceTimersByTime(seconds * 1000));
   expect([await stage.take(1, signal), await stage.take(), stage.told]).toEqual([[], [1], []]);
-  expect(stage.groups.receipt(stage.handle(1))?.count).toBe(1);
+  expect(stage.log.table.get(stage.handle(1).split('.')[1]).receipts).toMatchObject([{ count: 1 }]);
 });
 
 it('judges a visibility change and a delete by the time of their arrival', async () => {
@@ -271,4 +273,16 @@ it('serves the oldest group first, and then a newer group before the old backlog
   void stage.delete(1);
   await stage.flush();
   expect(await stage.take()).toEqual([3, 2]);
+});
+
+it('counts one failure for a receive whose visibility change arrives after its timeout', async () => {
+  const stage = new Stage();
+  stage.deliver(1);
+  await stage.take();
+  const askedAt = Date.now();
+  await stage.pass(31);
+  stage.deliver(1);
+  await stage.groups.changeVisibility(stage.handle(1), 10, askedAt);
+  await stage.pass(11);
+  expect([stage.told, await stage.take()]).toEqual([['nack 1'], [1]]);
 });
