@@ -77,9 +77,7 @@ export async function startMemoryNode(
     delivered: () => api.consumed.delivered,
     nextDue: () => Math.min(...[...partitions.all()].map(dueIn)) - time.wallTime() + time.now(),
     sending: () =>
-      ([...partitions.all()] as broker.OpenPartition[]).filter(({ state }) =>
-        [...state.steps.outboxes.values()].some(({ sends }) => sends > 0),
-      ),
+      ([...partitions.all()] as broker.OpenPartition[]).filter(({ state }) => state.steps.outboxes.size > 0),
     dispatchers: () => [...partitions.all()].flatMap(dispatchersOf),
   };
 }

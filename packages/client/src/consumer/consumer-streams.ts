@@ -506,7 +506,7 @@ function offersRelay(connection: BrokerConnection): Promise<boolean> {
   );
 }
 
-/** A node that does not know steps might take their acknowledgements, and ignore their effects. */
+/** A node that does not know steps would give an unclear error. */
 async function requireSteps(connection: BrokerConnection): Promise<void> {
   const { requestTypes, featureLevel } = await connection.call('GetCapabilities', {}, FIND_MILLISECONDS);
   if (requestTypes.includes(REQUEST_TYPES.GET_STATE)) return;

@@ -10,6 +10,7 @@ import {
   isUint8Array,
   isUint8ClampedArray,
 } from 'node:util/types';
+import { SeriatimError } from '../contracts/error.ts';
 import { reasonOf } from '../contracts/reason.ts';
 import type { SchemaIssue, SchemaResult, StandardSchema } from './standard-schema.ts';
 
@@ -84,4 +85,11 @@ export function describeIssues(issues: readonly SchemaIssue[], subject = 'the va
   });
   if (issues.length > ISSUES_MAX) texts.push(`and ${issues.length - ISSUES_MAX} more`);
   return `${subject} does not fit the schema: ${texts.join('; ')}`;
+}
+
+/** Gives the value, or throws INVALID_MESSAGE. */
+export function fitting<Value>(result: SchemaResult<Value>, subject: string): Value {
+  if (result.issues === undefined) return result.value;
+  const { issues } = result;
+  throw new SeriatimError('INVALID_MESSAGE', describeIssues(issues, subject), { details: { issues } });
 }

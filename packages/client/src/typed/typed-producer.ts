@@ -16,7 +16,7 @@ import {
   type SendOptions,
   ValidatorError,
 } from '../producer/send-intake.ts';
-import { describeIssues, readValue, writeValue } from './json-value.ts';
+import { describeIssues, fitting, readValue, writeValue } from './json-value.ts';
 import type { SchemaIssue, SchemaResult, StandardSchema } from './standard-schema.ts';
 
 const JSON_HINT = ' (values travel as JSON, so the schema must accept a Date as a string, for example)';
@@ -109,7 +109,7 @@ export class TypedProducer<Value> {
     const values: unknown[] = [];
     const convert = (value: unknown): string => {
       values.push(value);
-      return jsonOf(value);
+      return fitting(writeValue(value), 'the value');
     };
     const validate: SendArguments['validate'] = (read) => this.#validate(read, values);
     return { topic: this.#topic, messages, options, gathers, convert, validate };
@@ -157,14 +157,6 @@ export class TypedProducer<Value> {
       () => refusal(''),
     );
   }
-}
-
-function jsonOf(value: unknown): string {
-  const json = writeValue(value);
-  if (json.issues === undefined) return json.value;
-  throw new SeriatimError('INVALID_MESSAGE', describeIssues(json.issues), {
-    details: { issues: json.issues },
-  });
 }
 
 /** Runs a schema and passes its result on, at once unless the schema is asynchronous. */

@@ -1,11 +1,10 @@
 import type { OpenStep } from '../consumer/steps/open-step.ts';
 import type { Step } from '../consumer/steps/step.ts';
 import { invalidArgument } from '../contracts/arguments.ts';
-import { SeriatimError } from '../contracts/error.ts';
 import type { OrderedMessage } from '../contracts/message.ts';
 import type { Timer } from '../contracts/timer.ts';
-import { describeIssues, readValue, writeValue } from './json-value.ts';
-import type { SchemaResult, StandardSchema } from './standard-schema.ts';
+import { fitting, readValue, writeValue } from './json-value.ts';
+import type { StandardSchema } from './standard-schema.ts';
 import type { TypedOrderedMessage } from './typed-producer.ts';
 import type { TypedTopic } from './typed-topic.ts';
 
@@ -106,11 +105,4 @@ export class JsonStep implements TypedStep<unknown> {
     this.#checks.push(check);
     return PENDING;
   }
-}
-
-/** Gives the value, or throws INVALID_MESSAGE. */
-export function fitting<Value>(result: SchemaResult<Value>, subject: string): Value {
-  if (result.issues === undefined) return result.value;
-  const { issues } = result;
-  throw new SeriatimError('INVALID_MESSAGE', describeIssues(issues, subject), { details: { issues } });
 }

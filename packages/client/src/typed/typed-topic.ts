@@ -12,11 +12,11 @@ import type { StoredMessage } from '../contracts/record.ts';
 import { textOrBytes } from '../contracts/request-checks.ts';
 import type { ProducerSettings } from '../producer/producer-config.ts';
 import { Reader, type ReadOptions } from '../reader/reader.ts';
-import { describeIssues, readValue } from './json-value.ts';
+import { describeIssues, fitting, readValue } from './json-value.ts';
 import type { StandardSchema } from './standard-schema.ts';
 import { TypedConsumer, type TypedStepConsumer } from './typed-consumer.ts';
 import { TypedProducer } from './typed-producer.ts';
-import { fitting, topicSchemas } from './typed-step.ts';
+import { topicSchemas } from './typed-step.ts';
 
 /** A stored message whose value fits the schema of its topic. */
 export interface TypedStoredMessage<Value> extends Omit<StoredMessage, 'value'> {

@@ -4,7 +4,7 @@ import { SeriatimError } from '../../contracts/error.ts';
 
 /**
  * Returns the list with this timer, or throws TOO_MANY_TIMERS. `time` is the time stamp of the
- * step's message. A timer that was due before it is late, or no handler will ever get it.
+ * step's message. Timers that were due before `time` do not count: their messages may never come.
  */
 export function withTimer(list: readonly StoredTimer[], timer: StoredTimer, time: number): StoredTimer[] {
   const others = list.filter(({ name }) => name !== timer.name);
