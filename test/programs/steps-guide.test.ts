@@ -17,8 +17,8 @@ function save(text: string, endpoints: readonly string[] = []) {
   symlinkSync(join(repository, 'node_modules/zod'), join(project, 'node_modules/zod'));
   for (const [, name = '', code = ''] of text.matchAll(/^```js\n\/\/ (\S+)\n(.*?)^```$/gms))
     writeFileSync(join(project, name), code);
-  const start = (name: string): Program => {
-    const program = Program.node(join(project, name), { SERIATIM_ENDPOINTS: endpoints.join() });
+  const start = (name: string, variables = {}): Program => {
+    const program = Program.node(join(project, name), { ...variables, SERIATIM_ENDPOINTS: endpoints.join() });
     onTestFinished(() => program.signal('SIGKILL'));
     return program;
   };
@@ -54,6 +54,7 @@ it('prints what the page says, and stays exact with a longer list and crashes', 
   const slowly = `run(async (message, step) => {
     globalThis.runs = (globalThis.runs ?? 0) + 1;
     if (runs === 300) console.log('busy');
+    if (runs > Number(process.env.RUNS_MAX)) await new Promise(() => {});
     await new Promise((resolve) => setTimeout(resolve, 1));
     book(message, step);
   })`;
@@ -66,7 +67,8 @@ it('prints what the page says, and stays exact with a longer list and crashes', 
   );
   await run('feed.mjs');
   for (const killsNodes of [false, true]) {
-    const worker = start('worker.mjs');
+    // A late kill must leave enough work for the next worker.
+    const worker = start('worker.mjs', { RUNS_MAX: '400' });
     await worker.printed('busy');
     await Promise.all([worker.end('SIGKILL'), killsNodes && cluster.killAll()]);
   }
