@@ -107,3 +107,31 @@ test('the command consume and the SQS endpoint refuse a subscription with steps'
     type: 'UnsupportedOperation',
   });
 });
+
+test('doctor and explain name an emit that holds up a moved group', { timeout: 180_000 }, async () => {
+  const { cluster } = nodes;
+  const { topics, subscriptions, groups } = cluster.admin;
+  const patiently = { timeout: 60_000, interval: 500 };
+  await topics.create({ name: 'source', partitions: 2 });
+  await topics.create({ name: 'full', partitions: 1, groupsMax: 1 });
+  await subscriptions.create({ topic: 'source', name: 's', steps: true, emitsTo: ['full'] });
+  const producer = cluster.producer();
+  // Without its timer, this group would sleep and free its place.
+  await producer.send('full', { group: 'only', value: '', timers: { far: { after: '1h', value: '' } } });
+  await producer.send('source', { group: 'a', value: '1' });
+  const consumer = cluster.consumer({ topic: 'source', subscription: 's', steps: true });
+  const running = consumer.run(({ value }, step) => step.emit('full', { group: 'other', value }));
+  onTestFinished(() => Promise.all([consumer.close(), running]));
+  const explain = () => groups.get('source', 's', 'a');
+  await expect.poll(explain, patiently).toMatchObject({ steps: { unsent: [{ code: 'TOO_MANY_GROUPS' }] } });
+  await nodes.admin.moveGroups('source', ['a'], 1 - (await explain()).partition);
+  await producer.send('source', { group: 'a', value: '2' });
+  await expect
+    .poll(explain, patiently)
+    .toMatchObject({ state: 'moving', next: expect.stringContaining('unsent') });
+  await expect
+    .poll(() => run('doctor'), { ...patiently, interval: 5_000 })
+    .toMatch(/s of source has tried for .+ to group "other" of full \(TOO_MANY_GROUPS\)/);
+  await nodes.admin.alterTopic('full', { groupsMax: 2 });
+  await expect.poll(() => nodes.storedMessages('full'), patiently).toBe(3);
+});

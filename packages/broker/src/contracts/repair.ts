@@ -1,5 +1,6 @@
 /** What a repair needs of partitions. */
 import type { Cause, SubscriptionSummary } from '@seriatim/protocol';
+import type { StuckSend } from './steps.ts';
 
 /** Stands for every cause. */
 export const ALL_CAUSES = 'all';
@@ -18,6 +19,7 @@ export interface SubscriptionFigures
   readonly stuck?: StuckGroups | undefined;
   /** Absent if retention keeps nothing for an operator, and in the reports of older nodes. */
   readonly kept?: KeptMessages | undefined;
+  readonly stuckSend?: StuckSend | undefined;
 }
 
 /** How near a partition's limits are to the oldest message that waits for an operator. */

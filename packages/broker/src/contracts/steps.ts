@@ -59,6 +59,9 @@ export interface StayState {
 
 export type UnsentToGroup = Omit<UnsentMessages, 'topic'> & { readonly topic: TopicId };
 
+/** The oldest target of an outbox that has made no progress for `milliseconds`. */
+export type StuckSend = UnsentToGroup & { readonly milliseconds: number };
+
 /** See GroupSteps in the API. */
 export interface GroupOutbox {
   readonly unsent: readonly UnsentToGroup[];

@@ -1,7 +1,7 @@
 import { Admin, type NewTopic, type TopicChanges } from '@seriatim/client';
 import type { PartitionInfo, TopicInfo } from '@seriatim/protocol';
 import { count, size, span } from '@seriatim/protocol/words';
-import { say, withAdmin } from '../options/clients.ts';
+import { say, withAdmin, withSubscriptions } from '../options/clients.ts';
 import { type CommonOptions, type TopicOptions, UsageError } from '../options/usage.ts';
 import { sumCell, UNKNOWN } from '../output/figures.ts';
 import { type Columns, prose, writeLines, writeSummary, writeTable } from '../output/table.ts';
@@ -101,7 +101,9 @@ export async function deleteTopic(terminal: Terminal, options: TopicOptions & Co
   const name = options.topic;
   await confirm(terminal, options, async () => {
     const described = await withAdmin(options, (admin, call) => admin.describeTopic(name, call));
-    return `This deletes topic ${name} with ${storedText(described)} and all its subscriptions.`;
+    const subscriptions = await withSubscriptions(options, (admin, call) => admin.list(name, call));
+    const hasSteps = subscriptions.some(({ steps }) => steps);
+    return `This deletes topic ${name} with ${storedText(described)} and all its subscriptions.${hasSteps ? ' Their states and unsent emits are lost too.' : ''}`;
   });
   await withAdmin(options, (admin, call) => admin.deleteTopic(name, call));
   await say(terminal, options, { deleted: name }, `topic ${name} deleted`);

@@ -52,7 +52,8 @@ async function seriatim(
   server.addService(subscriptionsService, {
     DescribeSubscription: unaryHandler(async () => ({ subscription })),
     ListSubscriptions: unaryHandler(async (request: { topic: string }) => ({
-      subscriptions: request.topic === 'unread' ? [] : [subscription],
+      subscriptions:
+        request.topic === 'unread' ? [] : [{ ...subscription, steps: request.topic === 'ledger' }],
     })),
     AlterSubscription: change('alter', { subscription }),
     DeleteSubscription: change('delete'),
@@ -118,6 +119,10 @@ describe('on a terminal', () => {
   it.each([
     ['topic alter t --retention 1h', REMOVAL],
     ['topic delete t', 'This deletes topic t with 1,500 messages and all its subscriptions.\n'],
+    [
+      'topic delete ledger',
+      'This deletes topic ledger with 1,500 messages and all its subscriptions. Their states and unsent emits are lost too.\n',
+    ],
     ['subscription alter t s --no-retain-unread', REMOVAL],
     ['subscription delete t s', REMOVAL],
     ['topic alter t --retention 1h --json', REMOVAL],

@@ -4,6 +4,8 @@ import {
   decodeStoredState,
   type ExplainGroupResponse,
   type GetStateRequest,
+  GROUP_STATE_DRAINED,
+  GROUP_STATE_MOVING,
   GROUP_STATE_READY,
   type StoredState,
   toRefusal,
@@ -53,7 +55,7 @@ async function stateAtRoute(
 export async function withSteps(
   context: ApiContext,
   request: GetStateRequest,
-  shard: ShardId,
+  { shard, hasMoved }: { readonly shard: ShardId; readonly hasMoved: boolean },
   explanation: ExplainGroupResponse,
   deadline: number,
 ): Promise<ExplainGroupResponse> {
@@ -73,6 +75,10 @@ export async function withSteps(
   });
   const blockedBy = outbox.blockedBy && named(outbox.blockedBy);
   const steps = { ...read, unsent: outbox.unsent.map(named), blockedBy };
+  if (hasMoved && explanation.state === GROUP_STATE_DRAINED) {
+    const next = 'It continues in its new partition when the targets have its unsent messages.';
+    return { ...explanation, state: GROUP_STATE_MOVING, steps, next };
+  }
   if (blockedBy === null) return { ...explanation, steps };
   const { topic, group, code } = blockedBy;
   const waits =

@@ -58,7 +58,7 @@ export const GROUP_HANDLERS: Handlers<GroupCall> = {
   },
 
   async ExplainGroup(context, request, deadline) {
-    const { subscription, partition } = await placeOf(context, request, deadline);
+    const { subscription, partition, hasMoved } = await placeOf(context, request, deadline);
     const { shard, partition: number } = partition;
     const asked = timersOf(context, request, deadline).catch(() => null);
     // Nodes before feature level 4 send no `headMessage`, and before level 8 neither flag.
@@ -73,7 +73,7 @@ export const GROUP_HANDLERS: Handlers<GroupCall> = {
     const waits = { postponed, timers: timers ?? [], timersUnknown: timers === null };
     const place = { group: request.group, partition: number };
     const answer = { ...explanation, headValue, headReplaced, ...waits, ...place, steps: null };
-    return subscription.steps ? withSteps(context, request, shard, answer, deadline) : answer;
+    return subscription.steps ? withSteps(context, request, { shard, hasMoved }, answer, deadline) : answer;
   },
 
   async GetState(context, request, deadline) {
@@ -241,7 +241,11 @@ async function placeOf(
   context: ApiContext,
   request: Named,
   deadline: number,
-): Promise<{ readonly subscription: SubscriptionView; readonly partition: PartitionView }> {
+): Promise<{
+  readonly subscription: SubscriptionView;
+  readonly partition: PartitionView;
+  readonly hasMoved: boolean;
+}> {
   const { administration, limits, state } = context;
   const { topic, subscription } = requireSubscription(state, request.topic, request.name);
   requireGroupName(limits, request.group);
@@ -253,7 +257,8 @@ async function placeOf(
   }
   const leader = administration.at(partition.shard);
   const earlier = await leader.waitsFor(subscription.id, request.group, deadline).catch(throwNotApplied);
-  return { subscription, partition: topic.partitions[earlier ?? partition.partition] ?? partition };
+  const hasMoved = earlier !== null;
+  return { subscription, partition: topic.partitions[earlier ?? partition.partition] ?? partition, hasMoved };
 }
 
 /**

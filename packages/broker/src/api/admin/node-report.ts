@@ -104,6 +104,7 @@ function add(a: SubscriptionFigures, b: SubscriptionFigures): SubscriptionFigure
     causes: largestCauses(causes.values(), CAUSES_MAX),
     stuck: addStuck(a.stuck, b.stuck),
     kept: addKept(a.kept, b.kept),
+    stuckSend: a.stuckSend ?? b.stuckSend,
   };
 }
 

@@ -11,6 +11,7 @@ import type { MetaState } from '../../meta/state.ts';
 import {
   clusterFindings,
   nodeFindings,
+  outboxFindings,
   retentionFindings,
   silentNodeFinding,
   subscriptionFindings,
@@ -79,7 +80,7 @@ export function overviewOf(
     };
     const found = [...topicFindings(summary, record)];
     for (const { id: subscription, name, paused } of state.subscriptions(id)) {
-      const { stuck, kept, ...sum } = figures.get(subscription) ?? NO_FIGURES;
+      const { stuck, kept, stuckSend, ...sum } = figures.get(subscription) ?? NO_FIGURES;
       const rates = {
         storedPerSecond: Math.round(sum.storedPerSecond),
         settledPerSecond: Math.round(sum.settledPerSecond),
@@ -89,6 +90,7 @@ export function overviewOf(
       subscriptions.push(one);
       causes.push(...sum.causes.map((cause) => ({ ...cause, topic, subscription: name })));
       found.push(
+        ...outboxFindings(one, stuckSend, state),
         ...subscriptionFindings(one, stuck, summary.silentPartitions > 0),
         ...retentionFindings(one, kept),
       );

@@ -62,9 +62,14 @@ export class PartitionSubscriptions implements PartitionDispatch {
   }
 
   async figures(): Promise<readonly SubscriptionFigures[]> {
+    const { figuresOf, keptFor, outboxes } = this.#options;
     const figures: SubscriptionFigures[] = [];
     for (const [id, dispatcher] of this.#dispatchers)
-      figures.push({ ...(await this.#options.figuresOf(dispatcher)), kept: this.#options.keptFor(id) });
+      figures.push({
+        ...(await figuresOf(dispatcher)),
+        kept: keptFor(id),
+        stuckSend: outboxes.stuckSend(id),
+      });
     return figures;
   }
 

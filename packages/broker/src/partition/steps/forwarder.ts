@@ -1,6 +1,6 @@
 import { type ErrorCode, RefusalError } from '@seriatim/protocol';
 import type { TopicId } from '../../contracts/cluster.ts';
-import type { EmitBatch, EmitRun, UnsentToGroup } from '../../contracts/steps.ts';
+import type { EmitBatch, EmitRun, StuckSend, UnsentToGroup } from '../../contracts/steps.ts';
 import { notLeading } from '../append/proposed.ts';
 import type { PartitionContext } from '../state/partition-context.ts';
 import { decodeSteps, encodeForwarded, readSend } from '../state/steps/step-command.ts';
@@ -19,6 +19,9 @@ const RETRIED_LANES_MAX = 1_024;
 /** An outbox keeps confirmed entries behind an open one. It can have this many times the bytes. */
 const LENGTH_TIMES = 32;
 const LISTED_TARGETS_MAX = 100;
+const UNLIMITED = Number.POSITIVE_INFINITY;
+/** Longer than an election and one attempt to send. */
+const STUCK_MILLISECONDS = 15_000;
 
 export interface ForwarderOptions
   extends Pick<
@@ -52,6 +55,8 @@ interface Lane {
   readonly group: string;
   readonly sends: Unsent[];
   code: string;
+  /** The most sends in its next run. */
+  runMax: number;
 }
 
 /**
@@ -73,6 +78,7 @@ export class Forwarder {
   /** The positions up to which the outbox is loaded, and confirmed by the targets. */
   #loadedTo = 0;
   #confirmedTo = 0;
+  #progressAt: number;
   /** Why the last entry could not be read. */
   #readCode = '';
   readonly #running = new Set<'load' | 'gather' | 'tick' | 'commit'>();
@@ -81,6 +87,7 @@ export class Forwarder {
   constructor(options: ForwarderOptions, subscription: number) {
     this.#options = options;
     this.#subscription = subscription;
+    this.#progressAt = options.clock.now();
   }
 
   /** Call it when the outbox has new entries. */
@@ -128,6 +135,11 @@ export class Forwarder {
     return { topic: this.#options.topic, group: '', messages, code: this.#readCode };
   }
 
+  stuckSend(): StuckSend | undefined {
+    const milliseconds = Math.round(this.#options.clock.now() - this.#progressAt);
+    return milliseconds < STUCK_MILLISECONDS ? undefined : { ...this.oldestTarget(), milliseconds };
+  }
+
   get #outbox(): readonly OutboxEntry[] {
     return this.#options.state.steps.outboxes.get(this.#subscription)?.entries ?? [];
   }
@@ -162,7 +174,7 @@ export class Forwarder {
       const id = `${topic} ${group}`;
       let lane = this.#lanes.get(id);
       if (lane === undefined) {
-        lane = { id, topic, group, sends: [], code: '' };
+        lane = { id, topic, group, sends: [], code: '', runMax: UNLIMITED };
         this.#lanes.set(id, lane);
         this.#ready.push(lane);
       }
@@ -191,14 +203,21 @@ export class Forwarder {
       for (const send of lane.sends) {
         if (batch.bytes >= BATCH_BYTES || send.entry.source !== source || send.isTimers !== isTimers) break;
         batch.bytes += send.bytes.length + SEND_BYTES;
-        sends.push(send);
+        if (sends.push(send) === lane.runMax) break;
       }
-      batch.runs.push({ group, isTimers, sends, done: (result) => this.#answered(lane, source, result) });
+      batch.runs.push({
+        group,
+        isTimers,
+        sends,
+        done: (result) => this.#answered(lane, source, sends.length, result),
+      });
     }
     for (const batch of batches) this.#options.emit(batch);
   }
 
-  #answered(lane: Lane, source: string, result: number | ErrorCode): void {
+  #answered(lane: Lane, source: string, sent: number, result: number | ErrorCode): void {
+    // Timers may fit only a few at a time, or only with a later cancel. So try both in turn.
+    lane.runMax = result === 'TOO_MANY_TIMERS' && sent > 1 ? sent >> 1 : UNLIMITED;
     if (typeof result === 'string') {
       lane.code = result;
       this.#failed.push(lane);
@@ -225,10 +244,10 @@ export class Forwarder {
   }
 
   #tick(): void {
-    const { shard, state } = this.#options;
+    const { clock, shard, state } = this.#options;
     const open = this.#loaded.findIndex(({ left }) => left > 0);
-    this.#confirmedTo =
-      this.#loaded.splice(0, open < 0 ? this.#loaded.length : open).at(-1)?.last ?? this.#confirmedTo;
+    const confirmed = this.#loaded.splice(0, open < 0 ? this.#loaded.length : open).at(-1);
+    if (confirmed !== undefined) [this.#confirmedTo, this.#progressAt] = [confirmed.last, clock.now()];
     if (this.#confirmedTo > state.steps.forwardedTo(this.#subscription) && !this.#running.has('commit')) {
       const command = encodeForwarded(this.#subscription, this.#confirmedTo);
       const result = shard.propose(command, () => void this.#running.delete('commit'));

@@ -68,7 +68,7 @@ export function askStays(
   };
 }
 
-/** See PartitionSteps.stayState. */
+/** Null: no stay in this partition has a state of the group. */
 export async function stayState(
   { entries, outboxes, state }: MovedStatesOptions & { readonly outboxes: Outboxes },
   { subscription, name, exceptEpoch, afterSends }: StayQuestion,

@@ -1,4 +1,4 @@
-import type { GroupOutbox, StepFigures } from '../../contracts/steps.ts';
+import type { GroupOutbox, StepFigures, StuckSend } from '../../contracts/steps.ts';
 import { groupNumbers } from '../state/former-groups.ts';
 import { Forwarder, type ForwarderOptions } from './forwarder.ts';
 
@@ -46,6 +46,10 @@ export class Outboxes {
         ? disk
         : null;
     return { unsent: forwarder?.unsentOf(keys) ?? [], blockedBy };
+  }
+
+  stuckSend(subscription: number): StuckSend | undefined {
+    return this.#forwarders.get(subscription)?.stuckSend();
   }
 
   figures(subscription: number): StepFigures {

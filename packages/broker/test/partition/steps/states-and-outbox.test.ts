@@ -192,6 +192,35 @@ describe('an outbox', () => {
     expect(one.contents()).toEqual(['a:1', 'b:1']);
   });
 
+  it('reports a send that is refused for long, although later ones arrive', async () => {
+    const { setup, one, runs } = await withSteps();
+    const stuck = async () => (await setup.partition.dispatch.figures())[0].stuckSend;
+    await produce(setup, 'a1');
+    one.step('A', ['x1', 'y1']);
+    await progress(setup);
+    runs[0].done('TOO_MANY_GROUPS');
+    await pass(setup, 14_000);
+    expect(await stuck()).toBeUndefined();
+    runs[1].done(2);
+    await pass(setup, 2_000);
+    expect(await stuck()).toMatchObject({ topic: 2, group: 'x', code: 'TOO_MANY_GROUPS' });
+    runs[2].done(1);
+    await pass(setup, 50);
+    expect(await stuck()).toBeUndefined();
+  });
+
+  it('tries shorter runs while a target has too many timers, and then the whole run again', async () => {
+    const { setup, one, runs } = await withSteps();
+    await produce(setup, 'a1');
+    one.step('A', ['x1', 'x2', 'x3', 'x4', 'x5']);
+    await progress(setup);
+    for (const result of [...Array(4).fill('TOO_MANY_TIMERS'), 2]) {
+      runs.at(-1).done(result);
+      await pass(setup, 50);
+    }
+    expect(runs.map(({ sends }) => sends.length)).toEqual([5, 2, 1, 5, 2, 3]);
+  });
+
   it('takes steps on a nearly full disk, until the reserve is used', async () => {
     let hasReserve = true;
     const { setup, one, call } = await withSteps({}, { diskHasReserve: () => hasReserve });
