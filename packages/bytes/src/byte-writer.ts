@@ -95,10 +95,25 @@ export class ByteWriter {
 
   /** UTF-8 text after a varint with its length in bytes. */
   string(text: string): this {
+    if (text.length <= LOOP_BYTES_MAX && this.#ascii(text)) return this;
     const size = Buffer.byteLength(text);
     this.varint(size).reserve(size);
     this.length += this.bytes.write(text, this.length, 'utf8');
     return this;
+  }
+
+  /** Writes a short text with its length. False: it is not ASCII, and nothing was added. */
+  #ascii(text: string): boolean {
+    this.reserve(1 + text.length);
+    const { bytes, length } = this;
+    for (let n = 0; n < text.length; n++) {
+      const code = text.charCodeAt(n);
+      if (code > 0x7f) return false;
+      bytes[length + 1 + n] = code;
+    }
+    bytes[length] = text.length;
+    this.length = length + 1 + text.length;
+    return true;
   }
 
   zeros(count: number): this {

@@ -64,3 +64,11 @@ describe('bytes', () => {
     expect(crc32(bytes.subarray(4), crc32(bytes.subarray(0, 4)))).toBe(0xcbf43926);
   });
 });
+
+it.each(['', 'a', 'a\x7f', 'a\x80', 'ab\u0141', 'a😀', 'a\ud800', 'a'.repeat(48), 'a'.repeat(49)])(
+  'writes the text %j as UTF-8',
+  (text) => {
+    const utf8 = Buffer.from(text);
+    expect([...new ByteWriter(1).u8(7).string(text).u8(9).view()]).toEqual([7, utf8.length, ...utf8, 9]);
+  },
+);

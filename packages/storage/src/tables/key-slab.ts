@@ -11,6 +11,8 @@ const PAGE_BITS = 16;
 const PAGE_BYTES = 1 << PAGE_BITS;
 const PAGE_MASK = PAGE_BYTES - 1;
 const RECORD_HEADER_BYTES = 6;
+/** Up to this length, a loop copies faster than the runtime. */
+const LOOP_BYTES_MAX = 64;
 
 /** How full a page is, in bytes. `live` leaves out removed records. */
 interface Usage {
@@ -86,9 +88,9 @@ export class KeySlab {
     target[position + 3] = number >>> 24;
     target[position + 4] = length & 0xff;
     target[position + 5] = length >>> 8;
-    for (let from = start, to = position + RECORD_HEADER_BYTES; from < end; from++, to++) {
-      target[to] = bytes[from] as number;
-    }
+    const to = position + RECORD_HEADER_BYTES;
+    if (length > LOOP_BYTES_MAX) target.set(bytes.subarray(start, end), to);
+    else for (let n = 0; n < length; n++) target[to + n] = bytes[start + n] as number;
     this.#at.set(number, at + 1);
     this.#keyBytes += length;
   }

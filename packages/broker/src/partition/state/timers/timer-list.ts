@@ -13,6 +13,9 @@ export interface Timer {
 }
 
 export function withChanges(timers: readonly Timer[], changes: readonly Timer[]): Timer[] {
+  // Most groups have one timer, which needs no map and no sort.
+  if (changes.length === 1 && timers.every(({ name }) => name === changes[0]?.name))
+    return changes.filter(({ due }) => due > 0);
   const byName = new Map<string, Timer>();
   for (const timer of timers) byName.set(timer.name, timer);
   for (const change of changes) {
