@@ -156,8 +156,13 @@ export class SubscriptionAdmin extends ClusterClient {
   async create(subscription: NewSubscription, options: CreateOptions = {}): Promise<Subscription> {
     const request = createRequest(NEW_SUBSCRIPTION(subscription, 'subscription'));
     const call = createOptions(options);
-    if (request.steps || request.emitsTo?.length) await this.#requireSteps(call);
+    const needsSteps = request.steps || Boolean(request.emitsTo?.length);
+    if (needsSteps) await this.#requireSteps(call);
     const answer = await this.call('CreateSubscription', request, call);
+    if (needsSteps && !answer.subscription?.steps) {
+      const message = `a node of an earlier release has created "${request.name}" without steps; delete it, and upgrade the cluster`;
+      throw new SeriatimError('UNSUPPORTED', message, { outcome: 'unknown' });
+    }
     tellHint(answer.hint, call);
     return subscriptionOf(present(answer.subscription, request.name));
   }
