@@ -1,4 +1,9 @@
-import type { GroupExplanation, NewSubscription, OrderedMessage } from '@seriatim/client';
+import {
+  type GroupExplanation,
+  type NewSubscription,
+  type OrderedMessage,
+  SeriatimError,
+} from '@seriatim/client';
 import { checkHandled, type HandledEntry } from '@seriatim/testkit';
 import type { Finish, Task, Work } from '../driver-protocol.ts';
 import type { Call, Driver } from './driver.ts';
@@ -134,8 +139,36 @@ export class Handlers {
     }
   }
 
+  /** Says `parked` only when that is committed. Before that, a new leader would not know it. */
   explain(group: string): Promise<GroupExplanation> {
-    return this.#trial.cluster.admin.groups.get(this.#trial.topic, SUBSCRIPTION, group);
+    const { cluster, topic } = this.#trial;
+    return this.#trial.until(`the state of the group ${group} to be committed`, async () => {
+      const explanation = await cluster.admin.groups.get(topic, SUBSCRIPTION, group);
+      if (explanation.state !== 'parked') return explanation;
+      for await (const parked of cluster.admin.groups.listParked(topic, SUBSCRIPTION))
+        if (parked.group === group) return explanation;
+      return false;
+    });
+  }
+
+  /** Resolves a group that is parked at `sequence`, or rewinds to it. Repeats a lost call. */
+  async operate(group: string, type: 'retry' | 'skip' | 'rewind', sequence: number): Promise<void> {
+    const { cluster, topic } = this.#trial;
+    const { groups } = cluster.admin;
+    let mayBeDone = false;
+    await this.#trial.until(`the ${type} of the group ${group}`, async () => {
+      try {
+        if (type === 'rewind') await groups.rewind(topic, SUBSCRIPTION, group, sequence);
+        else await groups.resolve(topic, SUBSCRIPTION, group, { type }, { headSequence: sequence });
+        return true;
+      } catch (error) {
+        if (!(error instanceof SeriatimError)) throw error;
+        if (mayBeDone && (error.code === 'GROUP_NOT_PARKED' || error.code === 'HEAD_CHANGED')) return true;
+        if (error.outcome !== 'unknown') throw error;
+        mayBeDone = true;
+        return false;
+      }
+    });
   }
 
   /** Waits until the cluster shows the group in one of these states. */

@@ -74,7 +74,6 @@ async function expectNoEffects(trial: Trial, results: Record<string, [Result, Re
     return result.outcome === 'postpone' && postponements++ > 0 ? { ...result, outcome: 'reject' } : result;
   };
   const handlers = await begin(trial, rule, 2);
-  const { groups } = trial.cluster.admin;
   for (const [group, [, reason]] of Object.entries(results)) {
     await handlers.send([group], 2);
     await trial.until(`the group ${group} to stop with the reason ${reason}`, async () => {
@@ -82,10 +81,10 @@ async function expectNoEffects(trial: Trial, results: Record<string, [Result, Re
       if (state !== 'parked') return false;
       if (reason.test(why)) return true;
       // A lost lease can park the group too.
-      await groups.resolve(trial.topic, SUBSCRIPTION, group, { type: 'retry' });
+      await handlers.operate(group, 'retry', 1);
       return false;
     });
-    await groups.resolve(trial.topic, SUBSCRIPTION, group, { type: 'skip' });
+    await handlers.operate(group, 'skip', 1);
     await untilState(trial, group, 'right');
     await untilTimers(trial, group, 'right 1');
   }

@@ -110,7 +110,7 @@ async function park(trial: Trial, outcome: 'fail' | 'reject', maxDeliveries: num
   await handlers.untilState('healthy', 'drained');
   const attempts = handlers.begun.filter(isPoison).map(({ attempt }) => attempt);
   handlers.finishAll();
-  await trial.cluster.admin.groups.resolve(trial.topic, SUBSCRIPTION, 'poisoned', { type: 'retry' });
+  await handlers.operate('poisoned', 'retry', 2);
   await handlers.complete();
   return Math.max(...attempts);
 }
@@ -133,7 +133,7 @@ async function lostTask(trial: Trial): Promise<void> {
   // With one place, the next task comes only if the worker has answered the lost one.
   handlers.work(driver, { concurrency: 1 });
   const handler = await handlers.handlerOf('a');
-  await trial.cluster.admin.groups.rewind(trial.topic, SUBSCRIPTION, 'a', 1);
+  await handlers.operate('a', 'rewind', 1);
   await untilCancelled(trial, handler, 'after its group was rewound');
   await handlers.complete();
 }
@@ -208,7 +208,7 @@ async function killedWorker(trial: Trial): Promise<void> {
     handlers.work(await trial.driver());
   }
   handlers.finishAll();
-  await trial.cluster.admin.groups.resolve(trial.topic, SUBSCRIPTION, 'deadly', { type: 'retry' });
+  await handlers.operate('deadly', 'retry', 1);
   await handlers.complete();
 }
 
