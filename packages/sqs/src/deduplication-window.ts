@@ -58,9 +58,8 @@ export class DeduplicationWindow {
    * the result of the first call. If `store` fails, the window forgets the key.
    */
   async once(key: string, store: () => Promise<Place>): Promise<Place> {
-    const now = this.#now();
     const known = this.#entries.get(key);
-    if (known !== undefined && known.expiresAt > now) return known.place;
+    if (known !== undefined && this.has(key)) return known.place;
     this.#entries.delete(key);
     const entry = { place: store(), expiresAt: Number.POSITIVE_INFINITY };
     this.#entries.set(key, entry);

@@ -5,6 +5,7 @@ import {
   type GroupReceipts,
   isFenced,
   isInFlight,
+  isLate,
   markDeleted,
   type Receipt,
   setVisibility,
@@ -22,8 +23,6 @@ const POSTPONE_MILLISECONDS_MIN = 1_000;
 const POSTPONE_MILLISECONDS_MAX = 30_000;
 /** More than a lease has messages. Beyond it, a group forgets its earliest receipts. */
 const GROUP_RECEIPTS_MAX = 50;
-/** A receive is undone if storing it took more than this part of its visibility timeout. */
-export const USED_TIMEOUT_MAX = 0.75;
 /** The log's scope, the group's key, the message's sequence, and the receipt's id. */
 const HANDLE = /^([\w-]+)\.([\w-]{1,1400})\.(\d+)\.([\w-]{16})$/;
 
@@ -121,9 +120,7 @@ export class HeldGroups {
     if (taken.size === 0) return null;
     return this.#whileChanging([...taken.keys()], async () => {
       const flights = (await Promise.all(taken.values())).flat();
-      const earliest = Date.now() - USED_TIMEOUT_MAX * seconds * 1000;
-      const isLate = seconds > 0 && flights.some(({ receipt }) => receipt.receivedAt < earliest);
-      if (!isLate && !signal.aborted) return flights;
+      if (!signal.aborted && !flights.some((one) => isLate(one.receipt.receivedAt, seconds))) return flights;
       await Promise.all(flights.map((flight) => this.#undo(flight)));
       return [];
     });

@@ -293,7 +293,7 @@ export class QueueCatalog {
 }
 
 const hasSteps = (topic: string): SqsError =>
-  new SqsError('UnsupportedOperation', `${topic} is no queue: its subscription "${SUBSCRIPTION}" has steps`);
+  new SqsError('UnsupportedOperation', `${topic} is not a queue: subscription "${SUBSCRIPTION}" has steps`);
 
 function requireSame(queue: QueueDefinition, given: Partial<QueueAttributes>): void {
   for (const [name, value] of Object.entries(given)) {

@@ -32,6 +32,11 @@ export interface GroupReceipts {
 
 /** How long a fence counts. By then, the holder of an older lease knows that it has lost it. */
 export const FENCE_MILLISECONDS = 60_000;
+const USED_TIMEOUT_MAX = 0.75;
+
+/** True if too little is left of a visibility timeout to answer the poll with its messages. */
+export const isLate = (start: number, seconds: number): boolean =>
+  seconds > 0 && Date.now() - start > USED_TIMEOUT_MAX * seconds * 1000;
 
 /** True while the visibility timeout hides the message. */
 export const isInFlight = ({ state, until }: Receipt): boolean => state === 'open' && until > Date.now();

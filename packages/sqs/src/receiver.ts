@@ -1,14 +1,9 @@
 import type { Consumer } from '@seriatim/client';
 import { type ClientClock, trustSuspects } from '@seriatim/client/internal';
-import {
-  HeldGroups,
-  type HeldGroupsPorts,
-  type InFlight,
-  LEASE_MILLISECONDS,
-  USED_TIMEOUT_MAX,
-} from './held-groups.ts';
+import { HeldGroups, type HeldGroupsPorts, type InFlight, LEASE_MILLISECONDS } from './held-groups.ts';
 import type { SqsLimits } from './limits.ts';
 import type { ReceiptLog } from './receipt-log.ts';
+import { isLate } from './receipts.ts';
 import { SqsError } from './sqs-error.ts';
 
 /** The receiver takes messages from its consumer until so many groups are ready. */
@@ -56,7 +51,7 @@ export class Receiver {
   /** Null until it is needed, so that an endpoint without polls keeps no groups from others. */
   consumer: Consumer | null = null;
   #connectedAt = 0;
-  /** True while the delete that has made it connect is not acknowledged. */
+  /** True while the delete that has made it connect is not acknowledged, up to a lease time. */
   #isNeeded = (): boolean => false;
   #linger = FIRST_LINGER_MILLISECONDS;
   #cancelLinger: (() => void) | null = null;
@@ -84,8 +79,7 @@ export class Receiver {
       const [seconds, start] = [poll.visibilitySeconds, Date.now()];
       const changes = earlier.map(({ handle }) => this.groups.changeVisibility(handle, seconds, start));
       const results = await Promise.allSettled(changes);
-      const isValid = seconds === 0 || Date.now() - start <= USED_TIMEOUT_MAX * seconds * 1000;
-      if (isValid && results.every(({ status }) => status === 'fulfilled')) return earlier;
+      if (!isLate(start, seconds) && results.every(({ status }) => status === 'fulfilled')) return earlier;
     }
     if (this.groups.inFlightMessages >= limits.inFlightMessagesMax) {
       const message = `${this.groups.inFlightMessages} messages are in flight`;
