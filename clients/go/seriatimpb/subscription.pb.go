@@ -294,7 +294,7 @@ const (
 	// The group's consumer may resume its lease for up to 2 seconds after a broken stream or a leader
 	// change.
 	GroupState_GROUP_STATE_WAITING_FOR_HOLDER GroupState = 7
-	// The group moved here from another partition, which still has messages for the subscription.
+	// The group has moved, and its earlier partition still has unsettled messages or unsent emits.
 	// They come first.
 	GroupState_GROUP_STATE_MOVING GroupState = 8
 )

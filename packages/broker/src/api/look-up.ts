@@ -53,8 +53,8 @@ export async function* confirmAbsenceInStream<Response>(
 }
 
 /**
- * For the `catch` of a look-up before a change. Its lost answer has changed nothing, so the client
- * may repeat the whole call.
+ * For the `catch` of a look-up before a change. A look-up changes nothing, so the client may repeat
+ * the call even if the answer was lost.
  */
 export function throwNotApplied(error: unknown): never {
   if (!(error instanceof RefusalError) || error.outcome !== 'unknown') throw error;

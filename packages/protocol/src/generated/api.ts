@@ -817,7 +817,7 @@ export const GROUP_STATE_DEAD_LETTERING = 6;
  */
 export const GROUP_STATE_WAITING_FOR_HOLDER = 7;
 /**
- * The group moved here from another partition, which still has messages for the subscription. They
+ * The group has moved, and its earlier partition still has unsettled messages or unsent emits. They
  * come first.
  */
 export const GROUP_STATE_MOVING = 8;

@@ -204,7 +204,7 @@ class _GroupStateEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._Enu
     change.
     """
     GROUP_STATE_MOVING: _GroupState.ValueType  # 8
-    """The group moved here from another partition, which still has messages for the subscription.
+    """The group has moved, and its earlier partition still has unsettled messages or unsent emits.
     They come first.
     """
 
@@ -230,7 +230,7 @@ GROUP_STATE_WAITING_FOR_HOLDER: GroupState.ValueType  # 7
 change.
 """
 GROUP_STATE_MOVING: GroupState.ValueType  # 8
-"""The group moved here from another partition, which still has messages for the subscription.
+"""The group has moved, and its earlier partition still has unsettled messages or unsent emits.
 They come first.
 """
 global___GroupState = GroupState

@@ -18,6 +18,10 @@ import { AbsentError, requireGroupName, requirePartition } from '../look-up.ts';
 import { requireSubscription } from './subscription-requests.ts';
 
 export const NO_STATE: StoredState = decodeStoredState(new Uint8Array(0));
+const WAITS_FOR_OUTBOX = {
+  state: GROUP_STATE_MOVING,
+  next: 'It waits for unsent messages of this partition, and then continues in its new partition.',
+};
 
 /** A group's committed state. Throws INVALID_SUBSCRIPTION if the subscription has no steps. */
 export async function committedState(
@@ -56,7 +60,7 @@ export async function withSteps(
   context: ApiContext,
   request: GetStateRequest,
   { shard, hasMoved }: { readonly shard: ShardId; readonly hasMoved: boolean },
-  explanation: ExplainGroupResponse,
+  given: ExplainGroupResponse,
   deadline: number,
 ): Promise<ExplainGroupResponse> {
   const { administration, clock, state: meta } = context;
@@ -75,10 +79,8 @@ export async function withSteps(
   });
   const blockedBy = outbox.blockedBy && named(outbox.blockedBy);
   const steps = { ...read, unsent: outbox.unsent.map(named), blockedBy };
-  if (hasMoved && explanation.state === GROUP_STATE_DRAINED) {
-    const next = 'It continues in its new partition when the targets have its unsent messages.';
-    return { ...explanation, state: GROUP_STATE_MOVING, steps, next };
-  }
+  const explanation =
+    hasMoved && given.state === GROUP_STATE_DRAINED ? { ...given, ...WAITS_FOR_OUTBOX } : given;
   if (blockedBy === null) return { ...explanation, steps };
   const { topic, group, code } = blockedBy;
   const waits =

@@ -216,8 +216,8 @@ export class Forwarder {
   }
 
   #answered(lane: Lane, source: string, sent: number, result: number | ErrorCode): void {
-    // Timers may fit only a few at a time, or only with a later cancel. So try both in turn.
-    lane.runMax = result === 'TOO_MANY_TIMERS' && sent > 1 ? sent >> 1 : UNLIMITED;
+    // Halve a run with too many timers. After one send, try all: a later cancel may make room.
+    lane.runMax = result === 'TOO_MANY_TIMERS' && sent > 1 ? Math.ceil(sent / 2) : UNLIMITED;
     if (typeof result === 'string') {
       lane.code = result;
       this.#failed.push(lane);

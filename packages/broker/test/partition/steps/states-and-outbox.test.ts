@@ -214,11 +214,11 @@ describe('an outbox', () => {
     await produce(setup, 'a1');
     one.step('A', ['x1', 'x2', 'x3', 'x4', 'x5']);
     await progress(setup);
-    for (const result of [...Array(4).fill('TOO_MANY_TIMERS'), 2]) {
+    for (const result of [...Array(5).fill('TOO_MANY_TIMERS'), 3]) {
       runs.at(-1).done(result);
       await pass(setup, 50);
     }
-    expect(runs.map(({ sends }) => sends.length)).toEqual([5, 2, 1, 5, 2, 3]);
+    expect(runs.map(({ sends }) => sends.length)).toEqual([5, 3, 2, 1, 5, 3, 2]);
   });
 
   it('takes steps on a nearly full disk, until the reserve is used', async () => {
