@@ -32,6 +32,7 @@ export interface GroupReceipts {
 
 /** How long a fence counts. By then, the holder of an older lease knows that it has lost it. */
 export const FENCE_MILLISECONDS = 60_000;
+/** The part of a visibility timeout that storing a receive may take. */
 const USED_TIMEOUT_MAX = 0.75;
 
 /** True if too little is left of a visibility timeout to answer the poll with its messages. */

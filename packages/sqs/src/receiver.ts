@@ -51,7 +51,7 @@ export class Receiver {
   /** Null until it is needed, so that an endpoint without polls keeps no groups from others. */
   consumer: Consumer | null = null;
   #connectedAt = 0;
-  /** True while the delete that has made it connect is not acknowledged, up to a lease time. */
+  /** True until the delete that made it connect is acknowledged, or a lease time has passed. */
   #isNeeded = (): boolean => false;
   #linger = FIRST_LINGER_MILLISECONDS;
   #cancelLinger: (() => void) | null = null;

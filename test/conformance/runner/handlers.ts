@@ -144,14 +144,19 @@ export class Handlers {
     const { cluster, topic } = this.#trial;
     return this.#trial.until(`the state of the group ${group} to be committed`, async () => {
       const explanation = await cluster.admin.groups.get(topic, SUBSCRIPTION, group);
-      if (explanation.state !== 'parked') return explanation;
-      for await (const parked of cluster.admin.groups.listParked(topic, SUBSCRIPTION))
-        if (parked.group === group) return explanation;
-      return false;
+      return (explanation.state !== 'parked' || (await this.#isParked(group))) && explanation;
     });
   }
 
-  /** Resolves a group that is parked at `sequence`, or rewinds to it. Repeats a lost call. */
+  /** The list of parked groups shows only what is committed. */
+  async #isParked(group: string): Promise<boolean> {
+    const { cluster, topic } = this.#trial;
+    for await (const parked of cluster.admin.groups.listParked(topic, SUBSCRIPTION))
+      if (parked.group === group) return true;
+    return false;
+  }
+
+  /** Acts on the group's message `sequence`. Retries after an unknown outcome. */
   async operate(group: string, type: 'retry' | 'skip' | 'rewind', sequence: number): Promise<void> {
     const { cluster, topic } = this.#trial;
     const { groups } = cluster.admin;
@@ -163,7 +168,8 @@ export class Handlers {
         return true;
       } catch (error) {
         if (!(error instanceof SeriatimError)) throw error;
-        if (mayBeDone && (error.code === 'GROUP_NOT_PARKED' || error.code === 'HEAD_CHANGED')) return true;
+        if (mayBeDone && error.code === 'GROUP_NOT_PARKED') return !(await this.#isParked(group));
+        if (mayBeDone && error.code === 'HEAD_CHANGED') return true;
         if (error.outcome !== 'unknown') throw error;
         mayBeDone = true;
         return false;

@@ -160,7 +160,7 @@ export class SubscriptionAdmin extends ClusterClient {
     if (needsSteps) await this.#requireSteps(call);
     const answer = await this.call('CreateSubscription', request, call);
     if (needsSteps && !answer.subscription?.steps) {
-      const message = `a node of an earlier release has created "${request.name}" without steps; delete it, and upgrade the cluster`;
+      const message = `subscription "${request.name}" has no steps, because a node of an earlier release answered; upgrade the cluster, and then use another name`;
       throw new SeriatimError('UNSUPPORTED', message, { outcome: 'unknown' });
     }
     tellHint(answer.hint, call);

@@ -20,7 +20,7 @@ import { requireSubscription } from './subscription-requests.ts';
 export const NO_STATE: StoredState = decodeStoredState(new Uint8Array(0));
 const WAITS_FOR_OUTBOX = {
   state: GROUP_STATE_MOVING,
-  next: 'It waits for unsent messages of this partition, and then continues in its new partition.',
+  next: 'It continues in its new partition when the targets have the unsent messages of this one.',
 };
 
 /** A group's committed state. Throws INVALID_SUBSCRIPTION if the subscription has no steps. */

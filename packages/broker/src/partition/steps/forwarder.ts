@@ -216,7 +216,7 @@ export class Forwarder {
   }
 
   #answered(lane: Lane, source: string, sent: number, result: number | ErrorCode): void {
-    // Halve a run with too many timers. After one send, try all: a later cancel may make room.
+    // Halve a run with too many timers. If one send fails too, try all: a cancel may make room.
     lane.runMax = result === 'TOO_MANY_TIMERS' && sent > 1 ? Math.ceil(sent / 2) : UNLIMITED;
     if (typeof result === 'string') {
       lane.code = result;

@@ -1,4 +1,11 @@
-import { encodeStoredState, GROUP_STATE_READY, RefusalError, STATE_BYTES_MAX } from '@seriatim/protocol';
+import {
+  encodeStoredState,
+  GROUP_STATE_DRAINED,
+  GROUP_STATE_MOVING,
+  GROUP_STATE_READY,
+  RefusalError,
+  STATE_BYTES_MAX,
+} from '@seriatim/protocol';
 import { expect, it, vi } from 'vitest';
 import { definition } from '../../partition/fake-definitions.ts';
 import { FakeAdministration, NO_LEADER, PLACE } from '../fake-administration.ts';
@@ -65,4 +72,16 @@ it('names the target that blocks the outbox, even if the state is damaged', asyn
   const { steps, next } = await call('ExplainGroup', GROUP);
   expect(steps).toMatchObject({ stateCode: 'RECORDS_DAMAGED', unsent: [{ ...target, topic: 'orders' }] });
   expect(next).toMatch(/^The outbox is full.*group "b" of topic "orders".*DISK_FULL/);
+});
+
+it('names that target also for a moved group that has nothing left in its earlier partition', async () => {
+  const { leader, call } = setUp();
+  const blockedBy = { topic: definition(1).topic, group: 'b', messages: 7, code: 'DISK_FULL' };
+  leader.earlier = 0;
+  leader.explanation = { ...leader.explanation, state: GROUP_STATE_DRAINED };
+  leader.groupOutbox.mockResolvedValue({ unsent: [], blockedBy });
+  expect(await call('ExplainGroup', GROUP)).toMatchObject({
+    state: GROUP_STATE_MOVING,
+    next: expect.stringMatching(/new partition.*The outbox is full.*group "b"/),
+  });
 });
