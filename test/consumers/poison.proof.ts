@@ -16,7 +16,7 @@ import { isLower } from '@seriatim/testkit';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { seriatim } from '../support/command.ts';
 import { ConsumerFleet } from '../support/consumer-fleet.ts';
-import { ProcessCluster, STEADY_LEADERS } from '../support/process-cluster.ts';
+import { ProcessCluster } from '../support/process-cluster.ts';
 import { unsettled, untilSettled } from '../support/subscriptions.ts';
 
 const TOPIC = 'payments';
@@ -27,7 +27,7 @@ let directory: string;
 
 beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), 'seriatim-poison-'));
-  cluster = await ProcessCluster.start({ settings: STEADY_LEADERS });
+  cluster = await ProcessCluster.start();
   await cluster.admin.createTopic({ name: TOPIC, partitions: 4, replicas: 3 });
   producer = new OrderedProducer({ cluster: cluster.cluster });
   subscriptions = new SubscriptionAdmin({ cluster: cluster.cluster });

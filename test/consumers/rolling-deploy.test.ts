@@ -1,11 +1,11 @@
 /** Workers are replaced while messages arrive. The full form is in rolling-deploy.proof.ts. */
 import { afterAll, beforeAll, expect, it, onTestFailed } from 'vitest';
-import { ProcessCluster, STEADY_LEADERS } from '../support/process-cluster.ts';
+import { ProcessCluster } from '../support/process-cluster.ts';
 import { RollingDeploy } from '../support/rolling-deploy.ts';
 
 let cluster: ProcessCluster;
 beforeAll(async () => {
-  cluster = await ProcessCluster.start({ settings: STEADY_LEADERS });
+  cluster = await ProcessCluster.start();
 });
 afterAll(() => cluster?.destroy());
 

@@ -12,7 +12,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { pause } from '../../scripts/lib/node-process.mjs';
 import { inputChanges } from '../support/change-history.ts';
 import { ConsumerFleet } from '../support/consumer-fleet.ts';
-import { ProcessCluster, STEADY_LEADERS } from '../support/process-cluster.ts';
+import { ProcessCluster } from '../support/process-cluster.ts';
 import { subscribe, untilSettled } from '../support/subscriptions.ts';
 
 const changes = inputChanges();
@@ -32,7 +32,7 @@ let directory: string;
 
 beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), 'seriatim-consumers-'));
-  cluster = await ProcessCluster.start({ settings: STEADY_LEADERS });
+  cluster = await ProcessCluster.start();
   await cluster.admin.createTopic({ name: TOPIC, partitions: 8, replicas: 3 });
   const producer = new OrderedProducer({ cluster: cluster.cluster });
   for (let from = 0; from < changes.length; from += 2_000) {

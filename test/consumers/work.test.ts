@@ -8,7 +8,7 @@ import { loadSync } from '@grpc/proto-loader';
 import { fromServiceError } from '@seriatim/protocol';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { credentialsOf } from '../../packages/client/src/connection/credentials.ts';
-import { ProcessCluster, STEADY_LEADERS } from '../support/process-cluster.ts';
+import { ProcessCluster } from '../support/process-cluster.ts';
 import { repository } from '../support/source-files.ts';
 import { TestSecurity } from '../support/test-security.ts';
 
@@ -30,7 +30,7 @@ let nodes: ProcessCluster;
 beforeAll(async () => {
   security = await TestSecurity.create();
   // The longest time for stopping, so that a slow machine does not end the wait for a result.
-  const settings = { ...STEADY_LEADERS, shutdownMilliseconds: 60_000 };
+  const settings = { shutdownMilliseconds: 60_000 };
   nodes = await ProcessCluster.start({ security, settings });
 });
 afterAll(async () => {

@@ -9,7 +9,7 @@ import { until } from '../../scripts/lib/node-process.mjs';
 import { syntheticChanges } from '../support/change-history.ts';
 import { type CommandResult, seriatim } from '../support/command.ts';
 import { freePortRange } from '../support/free-ports.ts';
-import { ProcessCluster, STEADY_LEADERS } from '../support/process-cluster.ts';
+import { ProcessCluster } from '../support/process-cluster.ts';
 import { repository } from '../support/source-files.ts';
 
 const changes = syntheticChanges(2_000, 300);
@@ -34,7 +34,7 @@ async function wholeLag(...args: readonly string[]): Promise<Record<string, unkn
 }
 
 beforeAll(async () => {
-  cluster = await ProcessCluster.start({ settings: STEADY_LEADERS });
+  cluster = await ProcessCluster.start();
   expect((await run('topic', 'create', 'changes', '--partitions', '8', '--replicas', '3')).code).toBe(0);
 });
 

@@ -4,7 +4,7 @@ import { Queue } from 'bullmq';
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { cutOver, type Handler, type Migration, send, work } from '../../examples/recipes/from-bullmq.ts';
-import { ProcessCluster, STEADY_LEADERS } from '../support/process-cluster.ts';
+import { ProcessCluster } from '../support/process-cluster.ts';
 import { eventually, type History, record, settled, sizeOf, storedIn } from './history.ts';
 import { WAIT_MILLISECONDS } from './program.ts';
 import { type Server, startRedis } from './servers.ts';
@@ -14,7 +14,7 @@ let nodes: ProcessCluster;
 
 beforeAll(async () => {
   server = await startRedis();
-  nodes = await ProcessCluster.start({ settings: STEADY_LEADERS });
+  nodes = await ProcessCluster.start();
 });
 
 afterAll(async () => {

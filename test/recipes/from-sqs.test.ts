@@ -13,7 +13,7 @@ import {
   workNatively,
   workWithSqs,
 } from '../../examples/recipes/from-sqs.ts';
-import { ProcessCluster, STEADY_LEADERS } from '../support/process-cluster.ts';
+import { ProcessCluster } from '../support/process-cluster.ts';
 import { eventually, type History, record, settled, sizeOf, storedIn } from './history.ts';
 
 vi.stubEnv('AWS_REGION', 'eu-west-1');
@@ -21,7 +21,7 @@ vi.stubEnv('AWS_ACCESS_KEY_ID', 'any');
 vi.stubEnv('AWS_SECRET_ACCESS_KEY', 'any');
 
 async function startSide(count: number): Promise<{ nodes: ProcessCluster; queue: SqsQueue }> {
-  const nodes = await ProcessCluster.start({ nodes: count, settings: STEADY_LEADERS });
+  const nodes = await ProcessCluster.start({ nodes: count });
   onTestFinished(() => nodes.destroy());
   const endpoint = await startSqsEndpoint({ cluster: nodes.cluster, port: 0 });
   onTestFinished(() => endpoint.close());

@@ -3,14 +3,14 @@ import { request } from 'node:http';
 import { SubscriptionAdmin } from '@seriatim/client';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { freePorts } from '../support/free-ports.ts';
-import { ProcessCluster, STEADY_LEADERS } from '../support/process-cluster.ts';
+import { ProcessCluster } from '../support/process-cluster.ts';
 import { eventually, type History, record, settled, sizeOf, storedIn } from './history.ts';
 import { Program } from './program.ts';
 
 let nodes: ProcessCluster;
 
 beforeAll(async () => {
-  nodes = await ProcessCluster.start({ settings: STEADY_LEADERS });
+  nodes = await ProcessCluster.start();
   await nodes.admin.createTopic({ name: 'orders', partitions: 2 });
 });
 

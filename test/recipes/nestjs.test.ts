@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { OrderedProducer, SubscriptionAdmin } from '@seriatim/client';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { ProcessCluster, STEADY_LEADERS } from '../support/process-cluster.ts';
+import { ProcessCluster } from '../support/process-cluster.ts';
 import { repository } from '../support/source-files.ts';
 import { eventually, settled, sizeOf, storedIn } from './history.ts';
 import { Program } from './program.ts';
@@ -13,7 +13,7 @@ beforeAll(async () => {
   // Nest needs the metadata of decorators, which only the compiler writes. This checks types too.
   const compiler = new Program(join(repository, 'node_modules/.bin/tsc'), ['-p', RECIPE], {});
   expect({ code: await compiler.ended, errors: compiler.stdout }).toEqual({ code: 0, errors: '' });
-  nodes = await ProcessCluster.start({ settings: STEADY_LEADERS });
+  nodes = await ProcessCluster.start();
   for (const name of ['orders', 'invoices']) await nodes.admin.createTopic({ name, partitions: 2 });
 });
 

@@ -9,11 +9,10 @@ import { until } from '../../scripts/lib/node-process.mjs';
 import { cpuMicrosOf } from '../costs/cost.ts';
 import type { Program } from '../recipes/program.ts';
 import { startPostgres } from '../recipes/servers.ts';
-import { STEADY_LEADERS } from '../support/process-cluster.ts';
 import { ACCOUNTS, nameOf, SUBSCRIPTION, transferOf } from './account.ts';
 import { POSTGRES_SETTINGS } from './postgres-ledger.ts';
 import { ask } from './probe.ts';
-import { PATIENCE_MILLISECONDS, StepCluster } from './step-cluster.ts';
+import { PATIENCE_MILLISECONDS, SPREAD_LEADERS, StepCluster } from './step-cluster.ts';
 
 const ROUNDS = 5;
 /** The nodes need about 200,000 steps until their code is compiled. */
@@ -32,7 +31,7 @@ export interface RateOptions {
 
 export async function measureRate(options: RateOptions): Promise<void> {
   const server = await startPostgres(POSTGRES_SETTINGS);
-  await StepCluster.run({ settings: STEADY_LEADERS }, async (steps) => {
+  await StepCluster.run({ settings: SPREAD_LEADERS }, async (steps) => {
     const database = { DATABASE_URL: server.url, CONNECTIONS: `${options.connections}` };
     const own = await Load.start(steps, 'steps', ACCOUNTS);
     const other = await Load.start(steps, 'postgres', ACCOUNTS, database);
@@ -45,7 +44,7 @@ export async function measureRate(options: RateOptions): Promise<void> {
 }
 
 export function measureHot(options: RateOptions): Promise<void> {
-  return StepCluster.run({ settings: STEADY_LEADERS }, async (steps) => {
+  return StepCluster.run({ settings: SPREAD_LEADERS }, async (steps) => {
     const load = await Load.start(steps, 'hot', 1);
     const [rate] = await medians([load], options);
     await load.checkStates();

@@ -4,14 +4,13 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ownBytesOf } from '../costs/cost.ts';
 import { megabytes } from '../costs/image-watch.ts';
-import { STEADY_LEADERS } from '../support/process-cluster.ts';
 import { LARGE_STATE_BYTES, largeState, nameOf, SUBSCRIPTION } from './account.ts';
 import { ask } from './probe.ts';
-import { StepCluster } from './step-cluster.ts';
+import { SPREAD_LEADERS, StepCluster } from './step-cluster.ts';
 
 const TOPIC = 'accounts';
 /** Only the run with states would fill the default cache, whose size is no cost of a group. */
-const MEMORY_SETTINGS = { ...STEADY_LEADERS, entryCacheBytesMax: '16MiB' };
+const MEMORY_SETTINGS = { ...SPREAD_LEADERS, entryCacheBytesMax: '16MiB' };
 const QUIET_MILLISECONDS = 3_000;
 const GROUPS_AT_ONCE = 50_000;
 const CHECKED_GROUPS = 1_000;

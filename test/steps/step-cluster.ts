@@ -6,6 +6,8 @@ import { nameOf, SUBSCRIPTION } from './account.ts';
 import type { Handler } from './worker-main.ts';
 
 export const PATIENCE_MILLISECONDS = 60_000;
+/** For benchmarks: leaders that gather between two rounds would make the rounds differ. */
+export const SPREAD_LEADERS = { spreadLeaders: true } as const;
 const POLL_MILLISECONDS = 100;
 const MESSAGES_PER_CALL = 1_000;
 const CALLS_AT_ONCE = 4;

@@ -7,12 +7,6 @@ import { clientEndpoints, localNodes, type NodePorts } from '../../scripts/lib/l
 import { type NodeProcess, until } from '../../scripts/lib/node-process.mjs';
 import { freePorts } from './free-ports.ts';
 
-/**
- * Settings for a test that counts deliveries or attempts exactly. By default, the leaders of a
- * topic move after 3 s of light load. A move can repeat a message, or leave a failure uncounted.
- */
-export const STEADY_LEADERS = { spreadLeaders: true } as const;
-
 /** What differs from three nodes with default settings. */
 export interface ProcessClusterOptions {
   readonly nodes?: number;
