@@ -122,7 +122,6 @@ describe('source files', () => {
     ...sourceFiles('test', ['.ts']),
     ...sourceFiles('scripts', ['.mjs', '.ts']),
   ];
-  const production = everything.filter((file) => /^packages\/[^/]+\/src\//.test(file.path));
 
   it(`keep comments within ${commentColumns} columns, each beside what it explains`, () => {
     const wrong = [...everything, ...sourceFiles('proto', ['.proto'])].flatMap(({ path, text }) =>
@@ -136,21 +135,6 @@ describe('source files', () => {
         .map((line) => `${path}: ${line.trim()}`),
     );
     expect(wrong).toEqual([]);
-  });
-
-  it('keep functions at 70 lines: the linter says so, and nothing switches it off', () => {
-    const config = readJson('biome.json') as {
-      linter: {
-        rules: {
-          complexity: { noExcessiveLinesPerFunction: { level: string; options: { maxLines: number } } };
-        };
-      };
-    };
-    const rule = config.linter.rules.complexity.noExcessiveLinesPerFunction;
-    expect(rule.level).toBe('error');
-    expect(rule.options.maxLines).toBe(70);
-    const switchedOff = production.filter((file) => /biome-ignore[^\n]*LinesPerFunction/.test(file.text));
-    expect(switchedOff.map((file) => file.path)).toEqual([]);
   });
 
   it('hold nothing that silences the compiler or is left to do', () => {

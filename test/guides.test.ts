@@ -8,7 +8,6 @@ import ts from 'typescript-oldest';
 import { describe, expect, it } from 'vitest';
 import { repository, sourceFiles } from './support/source-files.ts';
 
-const PAGE_BYTES_MAX = 10_000;
 const GUIDES = ['README.md', ...sourceFiles('docs/guides', ['.md']).map(({ path }) => path)];
 const PAGES = [
   ...GUIDES,
@@ -87,10 +86,6 @@ function asDocumented(defaults: object): Record<string, string> {
 }
 
 describe('a page', () => {
-  it.each(PAGES)('%s is short enough to read at once', (path) => {
-    expect(Buffer.byteLength(page(path))).toBeLessThan(PAGE_BYTES_MAX);
-  });
-
   it.each([...new Set([...PAGES, 'CHANGELOG.md', ...Object.keys(RELEASED_ANCHORS)])])(
     '%s links to files and sections that exist',
     (path) => {

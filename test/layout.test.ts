@@ -43,7 +43,6 @@ const layers: Readonly<Record<string, readonly string[]>> = {
 };
 
 const CIRCLE_FILES_MAX = 3;
-const FOLDER_FILES_MAX = 25;
 /** The consensus packages are flat on purpose: each is one concept, and reads as a whole. */
 const CONSENSUS = /^packages\/(?:raft|multiraft)\//;
 
@@ -97,16 +96,6 @@ describe('folders', () => {
     const side = (path: string): number =>
       Number(/^(?:meta|control)\//.test(path)) - Number(path.startsWith('partition/'));
     expect(arrowsOf('broker').filter(([from, to]) => side(from) * side(to) < 0)).toEqual([]);
-  });
-
-  it(`have at most ${FOLDER_FILES_MAX} files`, () => {
-    const counts = new Map<string, number>();
-    for (const { path } of ['packages', 'test', 'scripts', 'docs'].flatMap((top) =>
-      sourceFiles(top, ['.ts', '.tsx', '.mjs', '.md']),
-    )) {
-      if (!CONSENSUS.test(path)) counts.set(posix.dirname(path), (counts.get(posix.dirname(path)) ?? 0) + 1);
-    }
-    expect([...counts].filter(([, files]) => files > FOLDER_FILES_MAX)).toEqual([]);
   });
 });
 

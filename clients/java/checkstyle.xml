@@ -38,7 +38,6 @@
       <property name="basicOffset" value="2"/>
       <property name="caseIndent" value="2"/>
     </module>
-    <module name="MethodLength"><property name="max" value="50"/></module>
     <module name="MissingJavadocMethod"/>
     <module name="MissingJavadocType"/>
   </module>

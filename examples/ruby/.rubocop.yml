@@ -4,7 +4,7 @@ AllCops:
   SuggestExtensions: false
   Exclude: [generated/**/*]
 
-# The worker has at most 60 lines. These rules would only add lines, or split its one loop.
+# The worker is an example that reads from top to bottom, with one loop. These rules would split it.
 Layout/EmptyLineAfterGuardClause: { Enabled: false }
 Metrics: { Enabled: false }
 Style/AccessModifierDeclarations: { Enabled: false }

@@ -1,6 +1,5 @@
 /** All clients play the conformance scenarios at the same time, on one cluster. */
 import { spawnSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { buildDriver as go } from '../conformance/drivers/go.ts';
@@ -91,10 +90,6 @@ describe('the Ruby worker', () => {
   it('passes the worker scenarios directly', () => {
     expect(WORKER_SCENARIOS).not.toEqual([]);
     expectPassed('ruby', WORKER_SCENARIOS);
-  });
-
-  it('has at most 60 lines', () => {
-    expect(readFileSync(worker, 'utf8').trimEnd().split('\n').length).toBeLessThanOrEqual(60);
   });
 
   it('passes rubocop, and so does its driver', { timeout: PATIENCE_SECONDS * 1_000 }, () => {

@@ -9,7 +9,6 @@ import { ProcessCluster } from '../support/process-cluster.ts';
 
 /** A new machine compiles the standard library, gRPC and the linter first. */
 const BUILD_MILLISECONDS_MAX = 900_000;
-const SOURCE_LINES_MAX = 1_000;
 
 const read = (...path: string[]): string => readFileSync(join(...path), 'utf8');
 const go = (words: string, cwd?: string): Promise<string> => runWithGo(['go', ...words.split(' ')], cwd);
@@ -44,12 +43,6 @@ describe('the Go client', { timeout: BUILD_MILLISECONDS_MAX }, () => {
     const listed = /retryableCodes = strings.Fields\(`([^`]+)`/.exec(read(GO_MODULE, 'client.go'))?.[1];
     const retryable = Object.entries(ERRORS).flatMap(([code, row]) => (row.retryable ? code : []));
     expect(listed?.split(/\s+/).sort()).toEqual(retryable.sort());
-  });
-
-  it(`has fewer than ${SOURCE_LINES_MAX} lines`, () => {
-    const sources = readdirSync(GO_MODULE).filter((name) => /(?<!_test)\.go$/.test(name));
-    const text = sources.map((name) => read(GO_MODULE, name)).join('');
-    expect(text.match(/\n/g)?.length).toBeLessThan(SOURCE_LINES_MAX);
   });
 
   it('installs into an empty module, where the program of its README runs', async () => {

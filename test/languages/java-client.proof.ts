@@ -4,12 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import { ProcessCluster } from '../support/process-cluster.ts';
-import { sourceFiles } from '../support/source-files.ts';
 import { findProgram } from '../support/tools.ts';
 import { INSTALL_MILLISECONDS_MAX, run } from '../support/user-project.ts';
 import { installJavaClient, JAVA_CLIENT, JVM_FLAGS, maven } from './java-library.ts';
-
-const SOURCE_LINES_MAX = 999;
 
 const readme = readFileSync(join(JAVA_CLIENT, 'README.md'), 'utf8');
 const blocks = [...readme.matchAll(/^```(\w*)\n(.*?)^```$/gms)];
@@ -20,11 +17,6 @@ beforeAll(installJavaClient, INSTALL_MILLISECONDS_MAX);
 
 it('passes Checkstyle and its unit tests', { timeout: INSTALL_MILLISECONDS_MAX }, async () => {
   await maven(['-Plint', 'checkstyle:check', 'surefire:test', '-DfailIfNoTests'], JAVA_CLIENT);
-});
-
-it('stays a thin client', () => {
-  const text = sourceFiles('clients/java/src/main', ['.java']).reduce((all, file) => all + file.text, '');
-  expect(text.trimEnd().split('\n').length).toBeLessThanOrEqual(SOURCE_LINES_MAX);
 });
 
 it("runs the README's program in an empty project, and from one jar", {

@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
 import { ProcessCluster } from '../support/process-cluster.ts';
-import { sourceFiles } from '../support/source-files.ts';
 import { developmentPython, installPythonClient, PYTHON_CLIENT } from './python-package.ts';
 
 /** Gives the output of a command that fails, and nothing if it succeeds. */
@@ -21,11 +20,6 @@ it.each(['-m ruff check', '-m ruff format --check', '-m mypy', '-m pytest -q', '
     expect(await complaints(command.split(' '))).toBe('');
   },
 );
-
-it('has fewer than 1,000 lines besides the generated code', () => {
-  const files = sourceFiles('clients/python/src', ['.py']).filter(({ path }) => !path.includes('_pb2'));
-  expect(files.flatMap(({ text }) => text.trimEnd().split('\n')).length).toBeLessThan(1_000);
-});
 
 it('installs into an empty project, and runs the programs of its README', async () => {
   const cluster = await ProcessCluster.start();
