@@ -1,9 +1,10 @@
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
+import { TEST_SEED } from './scripts/lib/test-seed.mjs';
 
-type Settings = NonNullable<TestProjectInlineConfiguration['test']>;
+type Settings = NonNullable<TestProjectInlineConfiguration['test']> & { setupFiles?: string[] };
 
-/** Unit tests that run many seeds, or wait for real timeouts. `npm run prove` runs them. */
+/** Unit tests that run many seeds, or wait for real timeouts. `npm test` leaves them out. */
 const LONG_UNIT = [
   'packages/broker/test/**/{client-port,retention-model,traffic-balancer}.test.ts',
   'packages/broker/test/partition/model/model.test.ts',
@@ -31,13 +32,22 @@ const FAKE_TIMERS = [
 /** Tests outside `packages/` that start no node. */
 const WITHOUT_NODES = ['test/*.test.ts', 'test/{fuzz,peers}/*.test.ts'];
 
+const MUTANTS = ['packages/*/test/**/*{mutants,mistakes}.proof.ts'];
+
 const SMOKE = ['test/smoke/*.test.ts'];
+
+/** These use the nodes of test/support/shared-cluster.ts. */
+const SHARED_CLUSTER = [
+  'test/programs/examples.test.ts',
+  'test/sqs/{dead-letters,infrastructure,messages,sending}.test.ts',
+];
 
 /** These need programs besides Node. `.ci/install-tools` installs them. */
 const NEED_TOOLS = [
   'test/console/{console,parked,steps}.test.ts',
   'test/kubernetes/*.proof.ts',
-  'test/languages/*.proof.ts',
+  'test/compatibility/released-languages.test.ts',
+  'test/languages/*.{proof,test}.ts',
   'test/monitoring/*.test.ts',
   'test/proxies/*.proof.ts',
   'test/recipes/{from-bullmq,outbox}.test.ts',
@@ -77,6 +87,9 @@ function project(name: string, turn: number, settings: Settings, include: string
     ssr: { resolve: { conditions, externalConditions: conditions } },
     test: {
       ...settings,
+      setupFiles: ['test/support/seed-fast-check.ts', ...(settings.setupFiles ?? [])],
+      // The processes that a test starts get the seed too.
+      env: { TEST_SEED: `${TEST_SEED}` },
       name,
       include,
       exclude: [...exclude, ...otherSystems, '**/node_modules/**'],
@@ -94,7 +107,7 @@ class LongestFirst extends BaseSequencer {
   }
 }
 
-/** scripts/test.mjs says which command runs which projects. */
+/** scripts/lib/suites.mjs says which suite runs which projects. */
 export default defineConfig({
   test: {
     sequence: { sequencer: LongestFirst },
@@ -115,13 +128,22 @@ export default defineConfig({
         2,
         sideBySide,
         ['test/**/*.test.ts'],
-        [...WITHOUT_NODES, ...SMOKE, ...NEED_TOOLS, ...HEAVY],
+        [...WITHOUT_NODES, ...SMOKE, ...SHARED_CLUSTER, ...NEED_TOOLS, ...HEAVY],
       ),
       project('tools', 2, sideBySide, NEED_TOOLS),
       project('light-proofs', 2, sideBySide, LIGHT_PROOFS),
       project('long-unit', 3, inProcess, LONG_UNIT),
-      project('proofs', 3, inProcess, ['packages/*/test/**/*.proof.ts']),
+      project('simulations', 3, inProcess, ['packages/*/test/**/*.proof.ts'], MUTANTS),
+      project('mutants', 3, inProcess, MUTANTS),
       project('cluster-proofs', 4, alone, ['test/**/*.proof.ts', ...HEAVY], [...NEED_TOOLS, ...LIGHT_PROOFS]),
+      // The shared nodes run until the end. They come last, so their topics cost other tests
+      // nothing.
+      project(
+        'shared-cluster',
+        5,
+        { ...sideBySide, globalSetup: 'test/support/start-shared-cluster.ts' },
+        SHARED_CLUSTER,
+      ),
     ],
   },
 });

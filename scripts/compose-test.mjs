@@ -1,9 +1,9 @@
 /**
- * `npm run test:compose`: builds the image and tries both compose files. For each, it starts three
- * nodes, kills one under load, starts it again, and reads everything back through the published
- * ports. Then it checks that a node whose process ends comes back by itself. It also runs the
- * example service, which consumes from inside the network. Starts a Docker engine of its own where
- * none runs (root on Debian), and leaves nothing behind.
+ * `npm run soak -- compose`: builds the image and tries both compose files. For each, it starts
+ * three nodes, kills one under load, starts it again, and reads everything back through the
+ * published ports. Then it checks that a node whose process ends comes back by itself. It also runs
+ * the example service, which consumes from inside the network. Starts a Docker engine of its own
+ * where none runs (root on Debian), and leaves nothing behind.
  */
 import assert from 'node:assert/strict';
 import { execFile, spawnSync } from 'node:child_process';

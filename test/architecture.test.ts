@@ -29,6 +29,9 @@ const arrows: Readonly<Record<string, readonly string[]>> = {
   testkit: ['bytes', 'raft', 'multiraft', 'storage', 'protocol', 'broker', 'client'],
 };
 
+/** What these files draw must differ between two runs: ports, addresses, and a long run's seed. */
+const UNSEEDED = ['test/fuzz/run.ts', 'test/kubernetes/pod-process.ts', 'test/support/free-ports.ts'];
+
 const commentColumns = 100;
 const scope = '@seriatim/';
 const packageNames = Object.keys(arrows);
@@ -143,6 +146,14 @@ describe('source files', () => {
       words.filter((word) => file.text.includes(word)).map((word) => `${file.path}: ${word}`),
     );
     expect(found).toEqual([]);
+  });
+
+  it('tests take their random choices from the seed', () => {
+    const tests = [...everything, ...sourceFiles('test', ['.mjs'])].filter(({ path }) =>
+      /^(?:packages\/[^/]+\/)?test\//.test(path),
+    );
+    const unseeded = tests.filter(({ text }) => /Math\.random\b|\brandomInt\(/.test(text));
+    expect(unseeded.map(({ path }) => path).sort()).toEqual(UNSEEDED);
   });
 
   it('tests are never skipped or run alone', () => {

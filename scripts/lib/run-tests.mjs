@@ -37,9 +37,11 @@ export function runTests(projects, args) {
   const directory = mkdtempSync(join(tmpdir(), 'seriatim-test-'));
   const report = join(directory, 'report.json');
   try {
-    const reporters = ['--reporter=default', '--reporter=json', `--outputFile.json=${report}`];
+    const reporters = ['default', 'json', './scripts/lib/slowest-files.mjs'].map(
+      (one) => `--reporter=${one}`,
+    );
     const chosen = projects.map((project) => `--project=${project}`);
-    const code = runTool('vitest', ['run', ...chosen, ...reporters, ...args]);
+    const code = runTool('vitest', ['run', ...chosen, ...reporters, `--outputFile.json=${report}`, ...args]);
     const counts = readReport(report);
     // An unhandled rejection fails the run without failing a test.
     if (code !== 0 && counts.failed === 0) counts.failed = 1;

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { TEST_SEED } from '../../scripts/lib/test-seed.mjs';
 import { changes, moves } from './changes.ts';
 import { runChaos } from './chaos.ts';
 
@@ -6,7 +7,7 @@ it('loses, repeats and reorders nothing while leaders are killed and topics chan
   const lines: string[] = [];
   const { verdict, handled, counts, problems } = await runChaos({
     seconds: 60,
-    seed: 7,
+    seed: TEST_SEED,
     log: (line) => lines.push(line),
   });
   expect(problems).toEqual([]);

@@ -1,9 +1,9 @@
 import { OrderedProducer, SubscriptionAdmin } from '@seriatim/client';
 import { checkHandled, type HandledReport, History, type Verdict } from '@seriatim/testkit';
 import { until } from '../../scripts/lib/node-process.mjs';
-import { seededRandom } from '../support/change-history.ts';
 import { ConsumerFleet } from '../support/consumer-fleet.ts';
 import { ProcessCluster } from '../support/process-cluster.ts';
+import { seededRandom } from '../support/random.mjs';
 import { subscribe, untilSettled } from '../support/subscriptions.ts';
 import { TcpProxy } from '../support/tcp-proxy.ts';
 import { changes, moves } from './changes.ts';

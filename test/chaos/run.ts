@@ -1,5 +1,5 @@
 /**
- * `npm run chaos -- [--minutes N] [--seed N]`: the chaos test for longer. Exit 0 only if every
+ * `npm run soak -- chaos [--minutes N] [--seed N]`: the chaos test for longer. Exit 0 only if every
  * guarantee held.
  */
 import { parseArgs } from 'node:util';

@@ -1,4 +1,6 @@
-/** `npm run costs:console`: the console with 1,000,000 groups, 200 subscriptions, 5,000 parked. */
+/**
+ * `npm run bench -- console`: the console with 1,000,000 groups, 200 subscriptions, 5,000 parked.
+ */
 
 import { OrderedProducer, SubscriptionAdmin } from '@seriatim/client';
 import { pause } from '../../scripts/lib/node-process.mjs';

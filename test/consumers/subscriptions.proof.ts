@@ -13,6 +13,7 @@ import { pause } from '../../scripts/lib/node-process.mjs';
 import { inputChanges } from '../support/change-history.ts';
 import { ConsumerFleet } from '../support/consumer-fleet.ts';
 import { ProcessCluster } from '../support/process-cluster.ts';
+import { random, randomBelow } from '../support/random.mjs';
 import { subscribe, untilSettled } from '../support/subscriptions.ts';
 
 const changes = inputChanges();
@@ -103,10 +104,10 @@ async function consumeAll(
  */
 async function replaceOne(fleet: ConsumerFleet, progress: Progress): Promise<void> {
   const { names } = fleet;
-  const victim = names[Math.floor(Math.random() * names.length)];
+  const victim = names[randomBelow(names.length)];
   const end = Date.now() + BEGIN_MILLISECONDS;
   while (victim !== undefined && !fleet.worked(victim) && !progress.done && Date.now() < end) await pause(20);
-  await pause(300 + Math.random() * 700);
+  await pause(300 + random() * 700);
   if (victim !== undefined) await fleet.kill(victim);
   fleet.start();
 }

@@ -1,5 +1,5 @@
 /**
- * `npm run costs:fairness -- [NODES] [PARTITIONS] [NAME]`: how long quiet groups wait beside busy,
+ * `npm run bench -- fairness [NODES] [PARTITIONS] [NAME]`: how long quiet groups wait beside busy,
  * slow and large ones, how busy the handlers are, and how late old messages come. NAME chooses the
  * mixes whose name contains it.
  */
@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster, SubscriptionAdmin } from '@seriatim/client';
 import { backlog, FairnessLoad, type Mix, placesLate, quietP99 } from '@seriatim/testkit';
 import { ProcessCluster } from '../support/process-cluster.ts';
+import { random } from '../support/random.mjs';
 
 const KIB = 1024;
 const [nodeCount = '3', partitions = '8', chosen = ''] = process.argv.slice(2);
@@ -66,7 +67,7 @@ try {
       clusters.push(cluster);
       return cluster;
     };
-    const world = { ...names, connect, now: () => performance.now(), sleep, random: Math.random };
+    const world = { ...names, connect, now: () => performance.now(), sleep, random };
     const report = await new FairnessLoad(world, mix).run();
     for (const cluster of clusters) await cluster.close();
     const figure =

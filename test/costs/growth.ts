@@ -1,5 +1,5 @@
 /**
- * `npm run costs:growth -- [NAME] [PROGRAM]`: counts the bytes of two costs that must not grow
+ * `npm run bench -- growth [NAME] [PROGRAM]`: counts the bytes of two costs that must not grow
  * faster than the work. NAME chooses the cases whose name contains it. PROGRAM is another build of
  * `seriatim-node`. It needs Linux, because it reads /proc.
  */

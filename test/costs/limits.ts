@@ -1,5 +1,5 @@
 /**
- * `npm run costs:limits -- [RATE]`: the latency of a producer beside a client that exceeds its
+ * `npm run bench -- limits [RATE]`: the latency of a producer beside a client that exceeds its
  * limit. The cases take turns in short rounds, so that a noisy machine affects all of them alike.
  */
 import { fork } from 'node:child_process';

@@ -1,5 +1,5 @@
 /**
- * `npm run costs:one-address -- [rates | unread]`: the speed of the relay and of `Work`, and the
+ * `npm run bench -- one-address [rates | unread]`: the speed of the relay and of `Work`, and the
  * effect of streams that nobody reads. The cases take turns, so that noise affects all alike.
  */
 import { once } from 'node:events';

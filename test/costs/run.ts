@@ -1,4 +1,4 @@
-/** `npm run costs`: prints the table of docs/reference/performance.md. */
+/** `npm run bench -- costs`: prints the table of docs/reference/performance.md. */
 import { availableParallelism, cpus } from 'node:os';
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { measureCosts } from './model.ts';
@@ -6,7 +6,7 @@ import { measureCosts } from './model.ts';
 const ROUND_MILLISECONDS = 3_000;
 
 if (process.platform !== 'linux') {
-  console.error('`npm run costs` needs Linux, because it reads /proc.');
+  console.error('`npm run bench -- costs` needs Linux, because it reads /proc.');
   process.exit(2);
 }
 console.error('Measuring with three new nodes. This takes two minutes and a few GB of disk space.');

@@ -1,12 +1,13 @@
 /**
- * `npm run costs:sleep -- [--groups N]`: lets N groups pass through one topic without retention,
+ * `npm run bench -- sleep [--groups N]`: lets N groups pass through one topic without retention,
  * wakes some, reads all with a new subscription, and restarts nodes.
  * `--against PROGRAM` compares the rates with another build of `seriatim-node` instead.
  * It needs Linux, because it reads /proc.
  */
-import { randomBytes, randomInt } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import { ProcessCluster } from '../support/process-cluster.ts';
+import { randomBelow } from '../support/random.mjs';
 import { ownBytesOf } from './cost.ts';
 import { megabytes } from './image-watch.ts';
 
@@ -142,7 +143,7 @@ async function wake({ cluster }: ProcessCluster, groups: number): Promise<void> 
   const times: number[][] = [[], []];
   const apart = Math.floor((groups - 2 * GROUPS_MAX) / WAKINGS);
   for (let done = 0; done < WAKINGS; done++) {
-    const group = nameOf(done * apart + randomInt(apart));
+    const group = nameOf(done * apart + randomBelow(apart));
     for (const [at, list] of times.entries()) {
       const start = performance.now();
       const { sequence } = await producer.send(TOPIC, { group, value: VALUE });

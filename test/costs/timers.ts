@@ -1,5 +1,5 @@
 /**
- * `npm run costs:timers -- [--timers N] [--pace N]`: gives N groups one timer each, and measures
+ * `npm run bench -- timers [--timers N] [--pace N]`: gives N groups one timer each, and measures
  * memory, lateness, restarts, and N timers that are due at once. It needs Linux.
  */
 import { randomBytes } from 'node:crypto';

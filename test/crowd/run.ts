@@ -1,6 +1,6 @@
 /**
- * `npm run crowd`: the crowd at its full size. Exit 0 only if the good producer's p99 at most
- * doubled and all else held.
+ * `npm run soak -- crowd`: the crowd at its full size. Exit 0 only if the good producer's p99 at
+ * most doubled and all else held.
  */
 import { besideCrowd, MEMORY_MEBIBYTES_MAX } from './crowd.ts';
 

@@ -1,9 +1,10 @@
 import { expect, it } from 'vitest';
+import { TEST_SEED } from '../../scripts/lib/test-seed.mjs';
 import { runDamage } from './damage.ts';
 import { runIndexDamage } from './index-damage.ts';
 
 it('loses nothing and serves no wrong byte while the files of one node after the other are damaged', async () => {
-  const report = await runDamage({ rounds: 12, seed: 3, log: () => {} });
+  const report = await runDamage({ rounds: 12, seed: TEST_SEED, log: () => {} });
   expect(report.problems).toEqual([]);
   expect(report.damages).toBe(12);
   expect(report.verdict.acknowledged).toBeGreaterThan(500);
@@ -11,7 +12,7 @@ it('loses nothing and serves no wrong byte while the files of one node after the
 }, 300_000);
 
 it('uses no sequence twice while the indexes of sleeping groups are damaged', async () => {
-  const report = await runIndexDamage(10, 1);
+  const report = await runIndexDamage(10, TEST_SEED);
   expect(report.problems).toEqual([]);
   expect(report.damages).toBeGreaterThanOrEqual(10);
 }, 300_000);

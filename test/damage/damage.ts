@@ -4,8 +4,8 @@ import { Cluster, Reader } from '@seriatim/client';
 import { History, type Verdict } from '@seriatim/testkit';
 import { pause, until } from '../../scripts/lib/node-process.mjs';
 import { ChaosProducer, ChaosReader } from '../chaos/workload.ts';
-import { seededRandom } from '../support/change-history.ts';
 import { ProcessCluster } from '../support/process-cluster.ts';
+import { seededRandom } from '../support/random.mjs';
 import { type Damage, type FileKind, fileKinds, NodeFiles } from './damages.ts';
 
 const topic = 'damage';

@@ -1,4 +1,4 @@
-/** `npm run damage:index -- [DAMAGES] [SEED]`. Exit 0 only if every guarantee held. */
+/** `npm run soak -- index-damage [DAMAGES] [SEED]`. Exit 0 only if every guarantee held. */
 import { runIndexDamage } from './index-damage.ts';
 
 const [damages = 200, seed = Date.now() % 1_000_000] = process.argv.slice(2).map(Number);

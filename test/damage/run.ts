@@ -1,6 +1,6 @@
 /**
- * `npm run damage -- [--rounds N] [--seed N] [--files KIND,…]`: damages to one node of three at a
- * time. Exit 0 only if every guarantee held.
+ * `npm run soak -- damage [--rounds N] [--seed N] [--files KIND,…]`: damages to one node of three
+ * at a time. Exit 0 only if every guarantee held.
  */
 import { parseArgs } from 'node:util';
 import { runDamage } from './damage.ts';

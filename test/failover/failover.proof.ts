@@ -1,9 +1,10 @@
 /**
  * What happens to producers, in short. Times depend on the machine, so they are only printed:
- * packages/testkit/test/timing holds their limits in virtual time, and `npm run failover` does so
- * for real processes.
+ * packages/testkit/test/timing holds their limits in virtual time, and `npm run soak -- failover`
+ * does so for real processes.
  */
 import { expect, it } from 'vitest';
+import { TEST_SEED } from '../../scripts/lib/test-seed.mjs';
 import { cutOff, frozen, killed, leaderless, lostAnswers } from './scenarios.ts';
 
 it('a partition without a leader does not hold up the others', async () => {
@@ -34,7 +35,7 @@ it('leaders that are killed again and again cost no message and no order', async
 });
 
 it('a retry after a lost answer stores nothing twice and gets the original receipt', async () => {
-  const { figures, wrong } = await lostAnswers(25, 5);
+  const { figures, wrong } = await lostAnswers(25, TEST_SEED);
   expect(wrong).toEqual([]);
   expect(figures['repeatedAndRecognised']).toBeGreaterThan(0);
 });

@@ -1,7 +1,7 @@
 /**
- * `npm run failover`: every scenario at full length, with its figures. Exit 0 only if nothing was
- * wrong and every bound held. `npm run failover -- '100 kills'` runs only the scenarios whose name
- * contains this text.
+ * `npm run soak -- failover`: every scenario at full length, with its figures. Exit 0 only if
+ * nothing was wrong and every bound held. `npm run soak -- failover '100 kills'` runs only the
+ * scenarios whose name contains this text.
  */
 import { cutOff, frozen, killed, leaderless, lostAnswers, type Outcome, pauses } from './scenarios.ts';
 

@@ -1,8 +1,8 @@
 /** What befalls a producer, one function a scenario. Each gives its figures and what was wrong. */
 import { Cluster, OrderedProducer } from '@seriatim/client';
 import { until } from '../../scripts/lib/node-process.mjs';
-import { seededRandom } from '../support/change-history.ts';
 import { ProcessCluster } from '../support/process-cluster.ts';
+import { seededRandom } from '../support/random.mjs';
 import { TcpProxy } from '../support/tcp-proxy.ts';
 import { check, groupNames, Load, pause } from './load.ts';
 

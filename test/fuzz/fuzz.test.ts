@@ -1,5 +1,6 @@
 import { ByteReader, ByteWriter, DecodeError } from '@seriatim/bytes';
 import { describe, expect, it } from 'vitest';
+import { TEST_SEED } from '../../scripts/lib/test-seed.mjs';
 import { fuzz } from './fuzz.ts';
 import { Mutator } from './mutator.ts';
 import { roundTrip, type Target } from './target.ts';
@@ -10,7 +11,7 @@ const INPUTS = 3_000;
 
 describe('the decoders of network bytes', () => {
   it.each(TARGETS)('$name withstands mutated inputs', async (target) => {
-    await fuzz(target, INPUTS, SEED);
+    await fuzz(target, INPUTS, TEST_SEED);
   });
 });
 

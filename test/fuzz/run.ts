@@ -1,4 +1,4 @@
-/** `npm run fuzz -- [--inputs N] [--seed S] [--target NAME]`; N counts for each target. */
+/** `npm run soak -- fuzz [--inputs N] [--seed S] [--target NAME]`; N counts for each target. */
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import { fuzz } from './fuzz.ts';
@@ -25,7 +25,9 @@ for (const target of chosen) {
     console.log(`${target.name.padEnd(26)}${percent.padStart(5)} % accepted${speed.padStart(9)} inputs/s`);
   } catch (error) {
     console.error(String(error));
-    console.error(`Repeat with: npm run fuzz -- --inputs ${inputs} --seed ${seed} --target ${target.name}`);
+    console.error(
+      `Repeat with: npm run soak -- fuzz --inputs ${inputs} --seed ${seed} --target ${target.name}`,
+    );
     process.exitCode = 1;
   }
 }

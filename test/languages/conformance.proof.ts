@@ -1,11 +1,9 @@
 /** All clients play the conformance scenarios at the same time, on one cluster. */
-import { spawnSync } from 'node:child_process';
-import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { buildDriver as go } from '../conformance/drivers/go.ts';
 import { buildDriver as java } from '../conformance/drivers/java.ts';
 import { buildDriver as python } from '../conformance/drivers/python.ts';
-import { RUBY_DRIVER, RUBY_EXAMPLE, buildDriver as ruby } from '../conformance/drivers/ruby.ts';
+import { buildDriver as ruby } from '../conformance/drivers/ruby.ts';
 import { sourceDriver, buildDriver as typescript } from '../conformance/drivers/typescript.ts';
 import { play, type Result } from '../conformance/runner/play.ts';
 import { Testbed } from '../conformance/runner/testbed.ts';
@@ -14,7 +12,6 @@ import { SCENARIOS } from '../conformance/scenarios/index.ts';
 import { STEP_SCENARIOS } from '../conformance/scenarios/steps.ts';
 import { TIMER_SCENARIOS } from '../conformance/scenarios/timers.ts';
 import { FLAWS, type Flaw } from '../conformance/wrong-clients/flaws.ts';
-import { findProgram } from '../support/tools.ts';
 
 const DRIVERS = { typescript, go, java, python };
 const ROUTES = { direct: false, 'through haproxy with TLS': true };
@@ -85,17 +82,9 @@ describe.each(Object.keys(DRIVERS))('the %s client', (language) => {
 });
 
 describe('the Ruby worker', () => {
-  const worker = join(RUBY_EXAMPLE, 'worker.rb');
-
   it('passes the worker scenarios directly', () => {
     expect(WORKER_SCENARIOS).not.toEqual([]);
     expectPassed('ruby', WORKER_SCENARIOS);
-  });
-
-  it('passes rubocop, and so does its driver', { timeout: PATIENCE_SECONDS * 1_000 }, () => {
-    const options = ['--config', join(RUBY_EXAMPLE, '.rubocop.yml'), '--cache', 'false'];
-    const { status, stdout, stderr } = spawnSync(findProgram('rubocop'), [...options, worker, RUBY_DRIVER]);
-    expect(status, `${stdout}${stderr}`).toBe(0);
   });
 });
 

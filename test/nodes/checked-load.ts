@@ -29,6 +29,7 @@ export interface CheckedReport {
  * clients know only the endpoints that the cluster had at the beginning.
  */
 export class CheckedLoad {
+  readonly topic: string = TOPIC;
   readonly #cluster: Cluster;
   readonly #consumer: Consumer;
   readonly #wrong: string[] = [];
@@ -59,6 +60,12 @@ export class CheckedLoad {
     this.#timer = setInterval(() => {
       while (this.#sent < ((performance.now() - this.#start) * perSecond) / 1_000) this.#send(producer);
     }, TICK_MILLISECONDS).unref();
+  }
+
+  /** Waits until the consumer has got more messages than were sent before this call. */
+  progress(): Promise<void> {
+    const target = this.#sent + SEND_MESSAGES;
+    return until('further deliveries', 60_000, () => this.#consumed >= target || this.#wrong.length > 0);
   }
 
   /** Ends the load, waits for the consumer, and reads the whole topic. */

@@ -1,7 +1,7 @@
 import { parseArgs } from 'node:util';
 import { PEERS, type Peer, ROWS, type Row } from './rows.ts';
 
-export const USAGE = `Usage: npm run bench:peers -- [OPTIONS]
+export const USAGE = `Usage: npm run bench -- peers [OPTIONS]
   --rounds N       how many rounds to measure (5)
   --rows A,B       only these rows; a part of a name, such as 16 or bulk, selects all rows with it:
                    ${ROWS.map(({ name }) => name).join(' ')}

@@ -1,4 +1,4 @@
-/** The parts of `npm run bench:peers` that start no process. */
+/** The parts of `npm run bench -- peers` that start no process. */
 import { describe, expect, it } from 'vitest';
 import { parseOptions } from './options.ts';
 import { type Figures, report } from './report.ts';

@@ -1,4 +1,4 @@
-/** `npm run bench:peers`: prints the tables of docs/reference/peers.md. */
+/** `npm run bench -- peers`: prints the tables of docs/reference/peers.md. */
 import { availableParallelism, cpus } from 'node:os';
 import { resolve } from 'node:path';
 import { repository } from '../support/source-files.ts';

@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Ext4Volume, volumesUnavailable } from '../support/ext4-volume.ts';
+import { random } from '../support/random.mjs';
 import { ToyCluster } from './toy-cluster.ts';
 
 const { values: options } = parseArgs({
@@ -36,7 +37,7 @@ interface Cycle {
 async function runCycle(cluster: ToyCluster, volumes: readonly Ext4Volume[]): Promise<Cycle> {
   const before = cluster.acknowledged.size;
   await cluster.start();
-  await cluster.writeFor(300 + Math.random() * 1_200, () => {
+  await cluster.writeFor(300 + random() * 1_200, () => {
     for (const volume of volumes) volume.cutPower();
   });
   await cluster.kill();

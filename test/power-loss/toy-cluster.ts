@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { pause } from '../../scripts/lib/node-process.mjs';
 import { freePorts } from '../support/free-ports.ts';
+import { random } from '../support/random.mjs';
 import { LineClient, toyShards } from './line-client.ts';
 
 const program = fileURLToPath(new URL('./toy-node.ts', import.meta.url));
@@ -74,7 +75,7 @@ export class ToyCluster {
     const statuses = await Promise.all(this.#clients.map((client) => client.request({ type: 'status' })));
     for (const { reusedFiles = 0 } of statuses) this.reusedFiles += reusedFiles;
     // Otherwise the cut would always come at a moment when the nodes have just answered.
-    await pause(Math.random() * 20);
+    await pause(random() * 20);
     cut();
     await pause(50);
     stopped = true;

@@ -15,6 +15,8 @@ import {
   type OpenFile,
   openNodeStore,
 } from '@seriatim/storage';
+import { TEST_SEED } from '../../scripts/lib/test-seed.mjs';
+import { seededRandom } from '../support/random.mjs';
 import { type ToyAnswer, type ToyRequest, toyShards } from './line-client.ts';
 import { ToyMachine } from './toy-machine.ts';
 
@@ -30,6 +32,7 @@ const settings = JSON.parse(process.argv[2] ?? '{}') as Settings;
 const self = settings.node as NodeId;
 const voters = settings.peerPorts.map((_, index) => (index + 1) as ReplicaId);
 const clock = new RealClock();
+const random = seededRandom(TEST_SEED + self);
 const mebibyte = 1024 * 1024;
 
 /**
@@ -105,7 +108,7 @@ async function open(): Promise<ToyNode> {
     files: settings.withoutSync ? withoutSync(files) : files,
     lock: lockDirectory,
     clock,
-    random: Math.random,
+    random,
     config: storage,
     onFault: (error) => fail('the disk failed', error),
   });
@@ -130,7 +133,7 @@ async function open(): Promise<ToyNode> {
     clock,
     transport: links,
     store,
-    random: Math.random,
+    random,
     config: defaultHostConfig,
     onShardFault: (shard, error) => fail(`shard ${shard}`, error),
   });

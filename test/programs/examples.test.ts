@@ -2,16 +2,11 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ProcessCluster } from '../support/process-cluster.ts';
+import { describe, expect, it } from 'vitest';
+import { sharedCluster } from '../support/shared-cluster.ts';
 import { repository } from '../support/source-files.ts';
 
-let cluster: ProcessCluster;
-
-beforeAll(async () => {
-  cluster = await ProcessCluster.start();
-});
-afterAll(() => cluster?.destroy());
+const cluster = sharedCluster();
 
 async function run(example: string): Promise<string> {
   const env = { ...process.env, SERIATIM_ENDPOINTS: cluster.endpoints.join(',') };

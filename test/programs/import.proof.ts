@@ -12,6 +12,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { readChanges, syntheticChanges } from '../support/change-history.ts';
 import { seriatim } from '../support/command.ts';
 import { ProcessCluster } from '../support/process-cluster.ts';
+import { random } from '../support/random.mjs';
 import { repository } from '../support/source-files.ts';
 
 const KILLS = 20;
@@ -73,7 +74,7 @@ it(`stores each line once and in order after ${KILLS} kills and a change of lead
     await cluster.admin.createTopic({ name: topic, partitions: 8, replicas: 3 });
     const args = ['produce', topic, '--file', file, '--group-field', 'group', '--resume', 'history'];
     while (hits.length < KILLS) {
-      await killAfter(args, topic, (Math.random() * changes.length) / KILLS / 2);
+      await killAfter(args, topic, (random() * changes.length) / KILLS / 2);
       const stored = await storedIn(topic);
       if (stored >= changes.length) break;
       if (hits.push(stored) !== KILLS / 4) continue;

@@ -14,6 +14,7 @@ import {
   workWithSqs,
 } from '../../examples/recipes/from-sqs.ts';
 import { ProcessCluster } from '../support/process-cluster.ts';
+import { random } from '../support/random.mjs';
 import { eventually, type History, record, settled, sizeOf, storedIn } from './history.ts';
 
 vi.stubEnv('AWS_REGION', 'eu-west-1');
@@ -94,7 +95,7 @@ it('keeps the order of each group under load, from the old queue to the native c
     await moreLoad();
     await stopSqs();
     send = (group, body) =>
-      Math.random() < 0.5 ? sendNatively(producer, group, body) : sendWithSqs(next.queue, group, body);
+      random() < 0.5 ? sendNatively(producer, group, body) : sendWithSqs(next.queue, group, body);
     await moreLoad();
     send = (group, body) => sendNatively(producer, group, body);
     await moreLoad();

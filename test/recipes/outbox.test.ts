@@ -5,6 +5,7 @@ import pg from 'pg';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
 import { enqueue } from '../../examples/recipes/outbox/enqueue.ts';
 import { ProcessCluster } from '../support/process-cluster.ts';
+import { random, randomBelow } from '../support/random.mjs';
 import { repository } from '../support/source-files.ts';
 import { eventually, type History, record, sizeOf, storedIn } from './history.ts';
 import { Program } from './program.ts';
@@ -210,10 +211,10 @@ it('keeps the commit order under load, with rollbacks and killed or replaced rel
   const writers = Array.from({ length: 8 }, async (_, writer) => {
     const client = await connect();
     for (let turn = 0; writing; turn++) {
-      const [group, value] = [`order-${Math.floor(Math.random() * 10)}`, `${writer}-${turn}`];
+      const [group, value] = [`order-${randomBelow(10)}`, `${writer}-${turn}`];
       await client.query('begin');
       await enqueue(client, group, value);
-      await setTimeout(Math.random() * 20);
+      await setTimeout(random() * 20);
       const rollsBack = turn % 5 === 0;
       // The transaction still holds the group, so this is the order of the commits.
       if (!rollsBack) record(committed, group, value);

@@ -2,22 +2,20 @@
 import type { Message, SQS } from '@aws-sdk/client-sqs';
 import { type SqsEndpoint, startSqsEndpoint } from '@seriatim/sqs';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { ProcessCluster } from '../support/process-cluster.ts';
+import { sharedCluster } from '../support/shared-cluster.ts';
 import { bodies, sqsClient, TestQueue } from './sqs-client.ts';
 
-let nodes: ProcessCluster;
+const nodes = sharedCluster();
 let endpoint: SqsEndpoint;
 let sqs: SQS;
 
 beforeAll(async () => {
-  nodes = await ProcessCluster.start({ nodes: 1 });
   endpoint = await startSqsEndpoint({ cluster: nodes.cluster, port: 0, redrive: 'move' });
   sqs = sqsClient(endpoint.url);
 });
 
 afterAll(async () => {
   await endpoint?.close({ drainMilliseconds: 0 });
-  await nodes?.destroy();
 });
 
 async function fail(queue: TestQueue): Promise<Message | undefined> {

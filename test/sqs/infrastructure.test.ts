@@ -3,21 +3,20 @@ import type { SQS } from '@aws-sdk/client-sqs';
 import { Cluster } from '@seriatim/client';
 import { type SqsEndpoint, startSqsEndpoint } from '@seriatim/sqs';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { ProcessCluster } from '../support/process-cluster.ts';
+import { sharedCluster } from '../support/shared-cluster.ts';
 import { sqsClient, TestQueue } from './sqs-client.ts';
 
 type Texts = Record<string, string>;
 const served: { cluster: Cluster; endpoint: SqsEndpoint }[] = [];
 const clients: SQS[] = [];
 const lines: string[] = [];
-let nodes: ProcessCluster;
+const nodes = sharedCluster();
 
 const next = (): SQS => clients.reverse()[0] as SQS;
 const attributesOf = async (QueueUrl: string): Promise<Texts> =>
   (await next().getQueueAttributes({ QueueUrl, AttributeNames: ['All'] })).Attributes ?? {};
 
 beforeAll(async () => {
-  nodes = await ProcessCluster.start({ nodes: 3 });
   for (const address of nodes.endpoints.slice(1)) {
     const cluster = new Cluster({ endpoints: [address] });
     const log = (line: string): void => void lines.push(line);
@@ -32,7 +31,6 @@ afterAll(async () => {
     await endpoint.close({ drainMilliseconds: 0 });
     cluster.close();
   }
-  await nodes?.destroy();
 });
 
 // The calls are those of internal/service/sqs/queue.go in hashicorp/terraform-provider-aws.

@@ -1,20 +1,19 @@
-/** The unmodified AWS client sends and receives through the endpoint and a real node. */
+/** The unmodified AWS client sends and receives through the endpoint and real nodes. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { OverLimit, type SQS } from '@aws-sdk/client-sqs';
 import { OrderedProducer, SubscriptionAdmin } from '@seriatim/client';
 import { type SqsEndpoint, type SqsLimits, startSqsEndpoint } from '@seriatim/sqs';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { ProcessCluster } from '../support/process-cluster.ts';
+import { sharedCluster } from '../support/shared-cluster.ts';
 import { bodies, sqsClient, TestQueue } from './sqs-client.ts';
 
 const PATIENCE = { timeout: 30_000 };
-let nodes: ProcessCluster;
+const nodes = sharedCluster();
 let endpoint: SqsEndpoint;
 let sqs: SQS;
 let subscriptions: SubscriptionAdmin;
 
 beforeAll(async () => {
-  nodes = await ProcessCluster.start({ nodes: 1 });
   endpoint = await startSqsEndpoint({ cluster: nodes.cluster, port: 0 });
   sqs = sqsClient(endpoint.url, { maxAttempts: 1 });
   subscriptions = new SubscriptionAdmin({ cluster: nodes.cluster });
@@ -22,7 +21,6 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await endpoint?.close({ drainMilliseconds: 0 });
-  await nodes?.destroy();
 });
 
 /** The same queue through a new endpoint, which knows only what the cluster has stored. */

@@ -6,6 +6,7 @@ import { pipeline } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it, onTestFinished } from 'vitest';
 import { ProcessCluster } from '../support/process-cluster.ts';
+import { random } from '../support/random.mjs';
 import { EndpointProcess } from './endpoint-process.ts';
 import { FifoChecker } from './fifo-checker.ts';
 import { sqsClient, TestQueue } from './sqs-client.ts';
@@ -58,7 +59,7 @@ it('gives no group to two workers, loses nothing, and takes every delete', { tim
         const status = (error as { $metadata?: { httpStatusCode?: number } }).$metadata?.httpStatusCode ?? 0;
         if (status >= 400 && status < 500) return void checker.violations.push(`refused: ${error}`);
         figures.retries++;
-        await sleep(Math.random() * 300);
+        await sleep(random() * 300);
       }
     }
     return undefined;

@@ -2,19 +2,17 @@
 import { type SqsEndpoint, startSqsEndpoint } from '@seriatim/sqs';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { DeduplicationWindow } from '../../packages/sqs/src/deduplication-window.ts';
-import { ProcessCluster } from '../support/process-cluster.ts';
+import { sharedCluster } from '../support/shared-cluster.ts';
 import { sqsClient, TestQueue } from './sqs-client.ts';
 
-let nodes: ProcessCluster;
+const nodes = sharedCluster();
 let endpoints: SqsEndpoint[] = [];
 
 beforeAll(async () => {
-  nodes = await ProcessCluster.start({ nodes: 1 });
   endpoints = await Promise.all([1, 2].map(() => startSqsEndpoint({ cluster: nodes.cluster, port: 0 })));
 });
 afterAll(async () => {
   await Promise.all(endpoints.map((endpoint) => endpoint.close({ drainMilliseconds: 0 })));
-  await nodes?.destroy();
 });
 
 /** A new queue, through each of the endpoints. */

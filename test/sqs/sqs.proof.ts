@@ -4,6 +4,7 @@ import type { Message } from '@aws-sdk/client-sqs';
 import { expect, it, onTestFinished } from 'vitest';
 import { freePorts } from '../support/free-ports.ts';
 import { ProcessCluster } from '../support/process-cluster.ts';
+import { random, randomBelow } from '../support/random.mjs';
 import { EndpointProcess } from './endpoint-process.ts';
 import { FifoChecker } from './fifo-checker.ts';
 import { sqsClient, TestQueue } from './sqs-client.ts';
@@ -41,9 +42,9 @@ class Application {
         await sleep(20);
       await this.#store(...batch);
       this.figures.sent += 5;
-      if (Math.random() >= 0.05) continue;
+      if (random() >= 0.05) continue;
       // A near one, because ids count for five minutes only.
-      await this.#store(...(batches[Math.max(0, at - Math.floor(Math.random() * 50))] ?? batch));
+      await this.#store(...(batches[Math.max(0, at - randomBelow(50))] ?? batch));
       this.figures.repeatedSends += 5;
     }
   }
@@ -54,7 +55,7 @@ class Application {
         const until = performance.now() + VISIBILITY_SECONDS * 1000;
         const messages = await this.#queue.receive({ WaitTimeSeconds: 1 });
         this.checker.receive(messages, until);
-        await sleep(Math.random() * 5);
+        await sleep(random() * 5);
         await this.#handle(messages);
       } catch {
         await this.#pause();
@@ -69,7 +70,7 @@ class Application {
     const [done, failed]: [Message[], Message[]] = [[], []];
     for (const message of messages) {
       const group = message.Attributes?.MessageGroupId;
-      if (!failedGroups.has(group) && Math.random() < 0.03) failedGroups.add(group);
+      if (!failedGroups.has(group) && random() < 0.03) failedGroups.add(group);
       if (!failedGroups.has(group)) this.checker.handle(message);
       (failedGroups.has(group) ? failed : done).push(message);
     }
@@ -81,7 +82,7 @@ class Application {
       for (const { Id } of Successful) this.checker.delete(done[Number(Id)] as Message);
     }
     if (failed.length === 0) return;
-    if (Math.random() < 0.1) {
+    if (random() < 0.1) {
       this.figures.timeouts += failedGroups.size;
       return;
     }

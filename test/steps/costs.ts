@@ -1,5 +1,5 @@
 /**
- * `npm run costs:steps -- [--only rate|hot|memory|disk]`: see rate.ts and space.ts. It needs Linux,
+ * `npm run bench -- steps [--only rate|hot|memory|disk]`: see rate.ts and space.ts. It needs Linux,
  * and Postgres for `rate`.
  *
  * - `--seconds N`: the time of one round of `rate` and `hot`, or of all changes of `disk`

@@ -1,7 +1,7 @@
 /** Transfers money between accounts, while workers and nodes are killed and groups move. */
-import { randomInt } from 'node:crypto';
 import { Reader } from '@seriatim/client';
 import { until } from '../../scripts/lib/node-process.mjs';
+import { random, randomBelow } from '../support/random.mjs';
 import { ACCOUNTS, Account, Entry, nameOf, OPENED, SUBSCRIPTION, transferOf } from './account.ts';
 import type { Book } from './audit.ts';
 import { PATIENCE_MILLISECONDS, StepCluster } from './step-cluster.ts';
@@ -46,7 +46,7 @@ export function ledger(transfers: number, report: (line: string) => void = () =>
       const victim = VICTIMS[round % VICTIMS.length] ?? 'worker';
       // The kills follow the workers' progress, so that they hit steps on a machine of any speed.
       const before = await steps.progress(TOPIC, ({ unsettled }) => unsettled <= to - from);
-      const settled = before.stored - before.unsettled + Math.random() * (to - from);
+      const settled = before.stored - before.unsettled + random() * (to - from);
       const disturb = async (): Promise<void> => {
         await move(steps);
         const now = await steps.progress(TOPIC, ({ stored, unsettled }) => stored - unsettled >= settled);
@@ -71,8 +71,8 @@ function messageOf(id: number): { group: string; value: string } {
 
 function move({ nodes }: StepCluster): Promise<void> {
   return until('a move', PATIENCE_MILLISECONDS, async () => {
-    const groups = new Set(Array.from({ length: GROUPS_PER_MOVE }, () => nameOf(randomInt(ACCOUNTS))));
-    await nodes.admin.moveGroups(TOPIC, [...groups], randomInt(PARTITIONS));
+    const groups = new Set(Array.from({ length: GROUPS_PER_MOVE }, () => nameOf(randomBelow(ACCOUNTS))));
+    await nodes.admin.moveGroups(TOPIC, [...groups], randomBelow(PARTITIONS));
     return true;
   });
 }
@@ -85,7 +85,7 @@ async function kill(steps: StepCluster, victim: (typeof VICTIMS)[number]): Promi
     steps.startWorker('ledger', TOPIC);
     return;
   }
-  if (victim === 'leader') await nodes.kill(await nodes.leaderOf(TOPIC, randomInt(PARTITIONS)));
+  if (victim === 'leader') await nodes.kill(await nodes.leaderOf(TOPIC, randomBelow(PARTITIONS)));
   else await nodes.killAll();
   await nodes.startAll();
 }

@@ -1,4 +1,4 @@
-/** `npm run ledger -- [--transfers N]`: see ledger.ts and audit.ts. */
+/** `npm run soak -- ledger [--transfers N]`: see ledger.ts and audit.ts. */
 import { parseArgs } from 'node:util';
 import { audit } from './audit.ts';
 import { ledger } from './ledger.ts';

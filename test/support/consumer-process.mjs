@@ -6,7 +6,10 @@
  *   node consumer-process.mjs '{"endpoints":[…],"topic":…,"subscription":…,"log":…,"nackPart":0.1}'
  */
 import { closeSync, openSync, writeSync } from 'node:fs';
+import { crc32 } from 'node:zlib';
 import { Cluster } from '@seriatim/client';
+import { TEST_SEED } from '../../scripts/lib/test-seed.mjs';
+import { seededRandom } from './random.mjs';
 
 const options = JSON.parse(process.argv[2] ?? '{}');
 const {
@@ -26,6 +29,7 @@ const NACKS_MAX = 3;
 /** Part of the messages that take a moment. */
 const SLOW_PART = 0.01;
 
+const random = seededRandom(TEST_SEED + crc32(name));
 const file = openSync(log, 'a');
 /** @param {Record<string, unknown>} entry */
 const note = (entry) => writeSync(file, `${JSON.stringify({ at: Date.now(), ...entry })}\n`);
@@ -42,8 +46,8 @@ let handled = 0;
 /** @param {import('@seriatim/client').ConsumedMessage} message */
 const handle = async (message) => {
   if (deadly !== '' && message.value.toString() === deadly) process.kill(process.pid, 'SIGKILL');
-  if (workMilliseconds > 0 || Math.random() < SLOW_PART) {
-    await new Promise((resolve) => setTimeout(resolve, workMilliseconds || Math.random() * 5));
+  if (workMilliseconds > 0 || random() < SLOW_PART) {
+    await new Promise((resolve) => setTimeout(resolve, workMilliseconds || random() * 5));
   }
   if (++handled === freezeAt) {
     closeSync(openSync(`${log}.frozen`, 'w'));
@@ -53,7 +57,7 @@ const handle = async (message) => {
   }
   if (message.signal.aborted) return;
   const { group, sequence, attempt, token } = message;
-  const fails = attempt <= NACKS_MAX && Math.random() < nackPart;
+  const fails = attempt <= NACKS_MAX && random() < nackPart;
   const what = fails ? 'nack' : 'ack';
   note({ what, group, sequence, attempt, ...token, value: message.value.toString() });
   if (fails) message.nack({ delay: 0, reason: 'by chance' });

@@ -1,9 +1,9 @@
 /** Lets payments race their timeouts on real nodes, while nodes are killed and groups move. */
-import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type OrderedProducer, Reader } from '@seriatim/client';
 import { until } from '../../scripts/lib/node-process.mjs';
 import type { ProcessCluster } from '../support/process-cluster.ts';
+import { randomBelow } from '../support/random.mjs';
 
 const TOPIC = 'orders';
 const PARTITIONS = 6;
@@ -42,20 +42,20 @@ export async function race(nodes: ProcessCluster, orders: number): Promise<RaceR
     dues.push(at);
     await shop.send(TOPIC, { group, value: 'created', timers: { unpaid: { at, value: 'expired' } } });
     waiting.add(group);
-    await sleep(Math.max(0, at + randomInt(-RACE_MILLISECONDS, RACE_MILLISECONDS) - Date.now()));
+    await sleep(Math.max(0, at + randomBelow(2 * RACE_MILLISECONDS) - RACE_MILLISECONDS - Date.now()));
     waiting.delete(group);
     if (number % UNPAID_EVERY === 0) return;
     if (Math.abs(Date.now() - at) <= RACE_MILLISECONDS) raced++;
     await pay(bank, group);
   };
   const repeat = async (pauseMax: number, step: () => Promise<void>): Promise<void> => {
-    do await sleep(randomInt(pauseMax)).then(step);
+    do await sleep(randomBelow(pauseMax)).then(step);
     while (raced < orders && dues.length < 2 * orders && !hasFailed);
   };
   await Promise.all([
     ...Array.from({ length: ORDERS_AT_ONCE }, () => repeat(TIMEOUT_MILLISECONDS, order)),
     repeat(8_000, async () => {
-      await nodes.kill(await nodes.leaderOf(TOPIC, randomInt(PARTITIONS)));
+      await nodes.kill(await nodes.leaderOf(TOPIC, randomBelow(PARTITIONS)));
       kills++;
       if (!hasFailed) await nodes.startAll();
     }),
@@ -64,7 +64,7 @@ export async function race(nodes: ProcessCluster, orders: number): Promise<RaceR
       const groups = [...waiting].slice(0, 50);
       if (groups.length === 0) return;
       await until('a move', PATIENCE_MILLISECONDS, () =>
-        nodes.admin.moveGroups(TOPIC, groups, randomInt(PARTITIONS)).then(() => true),
+        nodes.admin.moveGroups(TOPIC, groups, randomBelow(PARTITIONS)).then(() => true),
       );
       moved += groups.length;
     }),

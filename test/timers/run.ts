@@ -1,4 +1,4 @@
-/** `npm run race -- [ORDERS]`: see race.ts. */
+/** `npm run soak -- race [ORDERS]`: see race.ts. */
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { race } from './race.ts';
 

@@ -44,7 +44,7 @@ async function runSeeds(some: readonly number[], options: Partial<SimulationOpti
   const results: SimulationResult[] = [];
   for (const seed of some) results.push(await bundled.simulate({ ...options, seed }));
   const violations = results.flatMap(({ seed, violation, simulatedMilliseconds }) => {
-    const replay = `npm run simulate -- --seed ${seed}${flags}`;
+    const replay = `npm run simulate -- raft --seed ${seed}${flags}`;
     return violation === null
       ? []
       : `at ${simulatedMilliseconds} ms: ${violation.message}; replay: ${replay}`;

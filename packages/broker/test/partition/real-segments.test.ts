@@ -5,6 +5,7 @@ import type { NodeId, ShardId } from '@seriatim/multiraft';
 import type { Index, ReplicaId, Term } from '@seriatim/raft';
 import { lockDirectory, nodeFileSystem, openNodeStore } from '@seriatim/storage';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { random } from '../../../../test/support/random.mjs';
 import type { Offset } from '../../src/contracts/cluster.ts';
 import { segmentSource } from '../../src/node/disk/segment-source.ts';
 import { LogReader } from '../../src/partition/read/log-reader.ts';
@@ -43,7 +44,7 @@ describe('a partition whose records lie in real segments', () => {
       files: nodeFileSystem(),
       lock: lockDirectory,
       clock: new RealClock(),
-      random: Math.random,
+      random,
       onFault: (error) => {
         throw error;
       },

@@ -59,15 +59,10 @@ export class Bundler {
     await (await this.#context).dispose();
   }
 
-  /** Fails unless each text to be replaced occurs exactly once, in a file of the program. */
+  /** Fails if an edit does not fit, or if its file is not part of the program. */
   async #build(edits: readonly Edit[]): Promise<Uint8Array> {
     this.#edited.clear();
-    for (const { file, find, replace } of edits) {
-      const path = join(PACKAGES, file);
-      const parts = (this.#edited.get(path) ?? (await readFile(path, 'utf8'))).split(find);
-      if (parts.length !== 2) throw new Error(`${file} has ${parts.length - 1} places like: ${find}`);
-      this.#edited.set(path, parts.join(replace));
-    }
+    for (const [path, text] of await editedSources(edits)) this.#edited.set(path, text);
     const [output] = (await (await this.#context).rebuild()).outputFiles;
     const [unused] = this.#edited.keys();
     if (unused !== undefined) throw new Error(`${unused} is not part of the program`);
@@ -94,4 +89,16 @@ export class Bundler {
       },
     };
   }
+}
+
+/** The edited files by their paths. Fails unless each text to be replaced occurs exactly once. */
+export async function editedSources(edits: readonly Edit[]): Promise<Map<string, string>> {
+  const edited = new Map<string, string>();
+  for (const { file, find, replace } of edits) {
+    const path = join(PACKAGES, file);
+    const parts = (edited.get(path) ?? (await readFile(path, 'utf8'))).split(find);
+    if (parts.length !== 2) throw new Error(`${file} has ${parts.length - 1} places like: ${find}`);
+    edited.set(path, parts.join(replace));
+  }
+  return edited;
 }

@@ -1,6 +1,7 @@
 /** Deliberate mistakes in a package: checks, each with source edits that must make it fail. */
 import { afterAll, describe, expect, test } from 'vitest';
-import { Bundler } from './build.ts';
+import { Bundler, editedSources } from './build.ts';
+import { inTurn } from './in-turn.ts';
 import type { Edit } from './mutants.ts';
 
 /**
@@ -29,24 +30,31 @@ export function testMistakes<Library>(
       await check(library);
     });
 
-    test.each(mutants)('is checked: $file without $find', async (mutant) => {
+    test.each(inTurn(mutants))('is checked: $file without $find', async (mutant) => {
       const broken = await load(mutant);
       await expect((async () => check(broken))()).rejects.toMatchObject({ name: 'AssertionError' });
     });
   });
 }
 
-/** Returns a function that loads `entry` of the package `name` with one of these mistakes in it. */
+/**
+ * Returns a function that loads `entry` of the package `name` with one of these mistakes in it.
+ * Also registers a test that all their edits fit the source.
+ */
 export function mutantLoader<Library>(
   name: string,
   entry: string,
   mistakes: readonly Pick<Mistake<Library>, 'mutants'>[],
 ): (mutant: Edit) => Promise<Library> {
   const pathOf = ({ file }: Edit): string => `${name}/src/${file}`;
+  const edits = mistakes.flatMap(({ mutants }) => mutants.map((one) => ({ ...one, file: pathOf(one) })));
   const bundler = new Bundler(
     `${name}/${entry}`,
-    mistakes.flatMap(({ mutants }) => mutants.map(pathOf)),
+    edits.map(({ file }) => file),
   );
   afterAll(() => bundler.close());
+  test('each mutant fits the source, also if it is not in turn', async () => {
+    for (const edit of edits) await expect(editedSources([edit])).resolves.not.toEqual(new Map());
+  });
   return (mutant) => bundler.load([{ ...mutant, file: pathOf(mutant) }]);
 }

@@ -1,7 +1,8 @@
 import { execFile } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, describe, expect, it } from 'vitest';
-import { Bundler } from './build.ts';
+import { Bundler, editedSources } from './build.ts';
+import { inTurn } from './in-turn.ts';
 import type { Mutant } from './mutants.ts';
 
 /** Generous: other tests share the machine's cores. */
@@ -31,7 +32,7 @@ export interface Checker<M extends Mutant> {
   readonly search: (mutant: M) => Search;
 }
 
-/** Makes a test for each mutant: the checker must notice it. */
+/** Makes a test for each mutant that is in turn: the checker must notice it. */
 export function testMutants<M extends Mutant>(
   { name, program, search }: Checker<M>,
   mutants: readonly M[],
@@ -42,6 +43,10 @@ export function testMutants<M extends Mutant>(
   );
   afterAll(() => bundler.close());
 
+  it('each mutant fits the source, also if it is not in turn', async () => {
+    for (const { edits } of mutants) await expect(editedSources(edits)).resolves.not.toEqual(new Map());
+  });
+
   describe(`${name} notices`, { timeout: MUTANT_MILLISECONDS_MAX }, () => {
     // A program that always fails would notice every mutant.
     it('nothing in the unchanged program', async () => {
@@ -50,15 +55,18 @@ export function testMutants<M extends Mutant>(
       expect(failed, output).toBe(false);
     });
 
-    it.each(mutants.map((mutant) => [mutant.name, mutant] as const))('that %s', async (_name, mutant) => {
-      const whole = search(mutant);
-      const output = await bundler.withFile(mutant.edits, (file) =>
-        runFrom(file, whole, readCatches()[mutant.name] ?? whole.seed),
-      );
-      expect(output).toMatch(whole.found);
-      if (process.env['RECORD_CATCHES'] === '1')
-        recordCatch(mutant.name, Number(whole.found.exec(output)?.[1]));
-    });
+    it.each(inTurn(mutants).map((mutant) => [mutant.name, mutant] as const))(
+      'that %s',
+      async (_name, mutant) => {
+        const whole = search(mutant);
+        const output = await bundler.withFile(mutant.edits, (file) =>
+          runFrom(file, whole, readCatches()[mutant.name] ?? whole.seed),
+        );
+        expect(output).toMatch(whole.found);
+        if (process.env['RECORD_CATCHES'] === '1')
+          recordCatch(mutant.name, Number(whole.found.exec(output)?.[1]));
+      },
+    );
   });
 }
 

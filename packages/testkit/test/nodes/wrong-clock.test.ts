@@ -6,13 +6,13 @@ import { CountingClients } from '../../src/nodes/counting-clients.ts';
 import { SimulatedCluster } from '../../src/nodes/simulated-cluster.ts';
 import { TOPIC } from '../../src/producers/simulated-brokers.ts';
 import { Random } from '../../src/simulation/random.ts';
+import { seeds } from '../support/seeds.ts';
 
 const YEAR = 365 * 24 * 60 * 60_000;
 const RETENTION = 40_000;
 const LOOK = 500;
 /** The exactness of a node's time. */
 const TOLERANCE = 1_000;
-const SEEDS = Number(process.env['CLOCK_SEEDS'] ?? 4);
 
 class WrongClock {
   readonly world: SimulatedCluster;
@@ -98,7 +98,7 @@ class WrongClock {
   }
 }
 
-const cases = [1, 3].flatMap((count) => Array.from({ length: SEEDS }, (_, at) => [count, at + 1] as const));
+const cases = [1, 3].flatMap((count) => seeds(4, 20).map((seed) => [count, seed] as const));
 
 test.each(cases)('no message goes early, and all go in the end (%d nodes, seed %d)', async (count, seed) => {
   const simulation = new WrongClock(count, seed);

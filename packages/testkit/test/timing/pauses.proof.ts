@@ -9,7 +9,7 @@ const FULL_DISK_MILLISECONDS_MAX = 3_000;
 const NODE_CHANGE_MILLISECONDS_MAX = 1_000;
 
 test.each(seeds(1, 5))('seed %d: a partition without a leader does not hold up the others', async (seed) => {
-  // This tells going on from standing still. `npm run failover` measures the rate itself.
+  // This tells going on from standing still. `npm run soak -- failover` measures the rate itself.
   expect(await bundled.leaderless(seed)).toBeGreaterThan(0.5);
 });
 

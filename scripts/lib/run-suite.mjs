@@ -1,0 +1,75 @@
+/** Installs, builds, and runs a suite with its static checks. */
+import { spawn } from 'node:child_process';
+import { join } from 'node:path';
+import { build, checkNodeVersion, install, root } from './prepare.mjs';
+import { conclude, runTests } from './run-tests.mjs';
+import { ALL_PROJECTS } from './suites.mjs';
+import { TEST_SEED } from './test-seed.mjs';
+
+/** @type {Record<string, readonly [tool: string, ...args: string[]]>} */
+const CHECKS = {
+  'format and lint': ['biome', 'check', '--error-on-warnings', '.'],
+  types: ['tsc', '-p', 'tsconfig.json', '--noEmit'],
+  'unused code': ['knip', '--no-config-hints'],
+};
+
+/**
+ * Sets the exit code. The last line that it prints is `N passed, N failed, N skipped`, where each
+ * static check counts as one test.
+ * @param {import('./suites.mjs').Suite} suite
+ * @param {readonly string[]} args for vitest; a filter among them replaces the suite's paths
+ */
+export async function runSuite({ projects, paths = [], checks, env, filtered = [], note }, args) {
+  checkNodeVersion();
+  // Without dependencies and compiled packages nothing below means anything.
+  const prepared = (await passes('install', install)) && (await passes('build', build));
+  if (!prepared) return conclude({ passed: 0, failed: 1, skipped: 0 });
+  const results = await Promise.all(
+    Object.entries(checks ? CHECKS : {}).map(([name, command]) => passes(name, () => check(command))),
+  );
+  Object.assign(process.env, env);
+  console.log(`The tests use TEST_SEED=${TEST_SEED}. ${note ?? ''}`);
+  // An argument is a filter unless it is a flag, or follows one as its value.
+  const isFiltered = args.some((arg, at) => !arg.startsWith('-') && !/^-[^=]*$/.test(args[at - 1] ?? ''));
+  const namesFile = args.some((arg, at) => /\.ts(:\d+)?$/.test(arg) && args[at - 1] !== '--exclude');
+  const counts = isFiltered
+    ? runTests(namesFile ? ALL_PROJECTS : [...projects, ...filtered], args)
+    : runTests(projects, [...paths, ...args]);
+  for (const ok of results) counts[ok ? 'passed' : 'failed']++;
+  conclude(counts);
+}
+
+/**
+ * Runs one step and says how it went.
+ * @param {string} name
+ * @param {() => number | Promise<number>} step returns an exit code
+ */
+async function passes(name, step) {
+  const started = Date.now();
+  const ok = (await step()) === 0;
+  console.log(`${ok ? 'ok  ' : 'FAIL'} ${name} (${((Date.now() - started) / 1000).toFixed(1)} s)`);
+  return ok;
+}
+
+/**
+ * Runs a check beside the others, and prints its output in one piece.
+ * @param {readonly [tool: string, ...args: string[]]} command
+ * @returns {Promise<number>} its exit code
+ */
+function check([tool, ...args]) {
+  const shell = process.platform === 'win32';
+  const child = spawn(join(root, 'node_modules', '.bin', tool), args, { cwd: root, shell });
+  let output = '';
+  for (const stream of [child.stdout, child.stderr]) {
+    stream.setEncoding('utf8').on('data', (text) => {
+      output += text;
+    });
+  }
+  child.on('error', (error) => console.error(`${tool}: ${error.message}`));
+  return new Promise((resolve) => {
+    child.on('close', (code) => {
+      process.stdout.write(output);
+      resolve(code ?? 1);
+    });
+  });
+}

@@ -1,0 +1,124 @@
+/** Which tests run when. vitest.config.ts has the projects, which say how a file runs. */
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { root } from './prepare.mjs';
+import { TEST_SEED } from './test-seed.mjs';
+
+/**
+ * @typedef {object} Suite
+ * @property {string[]} projects
+ * @property {string[]} [paths] narrows the projects to the files that contain one of these paths
+ * @property {boolean} [checks] also checks format, lint, types and unused code
+ * @property {Record<string, string>} [env]
+ * @property {string[]} [filtered] more projects that a filter searches; a file name searches all
+ * @property {string} [note] printed before the tests run
+ */
+
+const QUICK = ['unit', 'fake-timers', 'smoke'];
+const IN_PROCESS = ['long-unit', 'simulations', 'mutants'];
+const CLUSTER = ['shared-cluster', 'cluster'];
+const CLUSTER_PROOFS = ['light-proofs', 'cluster-proofs'];
+const REAL_NODES = [...CLUSTER, 'tools', ...CLUSTER_PROOFS];
+export const ALL_PROJECTS = [...QUICK, ...IN_PROCESS, ...REAL_NODES];
+
+/** CI tries one of so many parts of the mutants. */
+const MUTANT_PARTS = 6;
+
+/** The folders of `test` that belong to the quick suite. */
+const QUICK_FOLDERS = ['fuzz', 'peers', 'smoke'];
+
+/** The tests with real nodes or with other languages that CI always runs. Paths are in `test`. */
+const ALWAYS = {
+  core: [
+    'compatibility/',
+    'failover/killed-leader',
+    'programs/command-line',
+    'programs/examples',
+    'programs/readme',
+    'releases/',
+    'security/every-call',
+    'security/secured-cluster',
+    'sqs/dead-letters',
+    'sqs/infrastructure',
+    'sqs/messages',
+    'sqs/sending',
+  ],
+  languages: ['languages/go-client', 'languages/java-client', 'languages/python-client', 'languages/ruby'],
+};
+
+/** CI runs one of these in turn. A file belongs to the first suite that has its path. */
+const LONG_PROOFS = {
+  backup: ['backup/'],
+  chaos: ['chaos/', 'crowd/', 'demo/'],
+  conformance: ['languages/conformance'],
+  console: ['console/', 'monitoring/', 'tracing/'],
+  consumers: ['consumers/'],
+  damage: ['damage/', 'disks/'],
+  failover: ['failover/', 'costs/'],
+  installers: ['programs/install', 'programs/packaging', 'kubernetes/'],
+  integration: ['integration/', 'sdk/'],
+  ledger: ['steps/', 'timers/'],
+  programs: ['programs/', 'languages/', 'recipes/'],
+  security: ['security/', 'proxies/'],
+  sqs: ['sqs/'],
+  upgrade: ['nodes/'],
+};
+
+/** @type {Record<string, Suite>} */
+const REAL_NODE_SUITES = {};
+for (const file of realNodeFiles()) {
+  const name = suiteOf(file);
+  REAL_NODE_SUITES[name] = { projects: REAL_NODES, paths: [...(REAL_NODE_SUITES[name]?.paths ?? []), file] };
+}
+
+/** @type {Record<string, Suite>} */
+export const SUITES = {
+  quick: { projects: QUICK, checks: true, filtered: ['long-unit', ...CLUSTER] },
+  ci: ciSuite(),
+  all: { projects: ALL_PROJECTS, checks: true },
+  'long-unit': { projects: ['long-unit'] },
+  simulations: { projects: ['simulations'] },
+  mutants: { projects: ['mutants'] },
+  ...REAL_NODE_SUITES,
+  cluster: { projects: CLUSTER },
+  tools: { projects: ['tools'] },
+  proofs: { projects: [...IN_PROCESS, ...CLUSTER_PROOFS], filtered: ['tools'] },
+};
+
+/**
+ * What CI runs after the quick suite.
+ * @returns {Suite}
+ */
+function ciSuite() {
+  const longProofs = Object.keys(LONG_PROOFS);
+  // The remainder of the seed chooses the mutants, so the quotient chooses the proof.
+  const inTurn = longProofs[Math.floor(TEST_SEED / MUTANT_PARTS) % longProofs.length] ?? '';
+  const files = [...Object.keys(ALWAYS), inTurn].flatMap((name) => REAL_NODE_SUITES[name]?.paths ?? []);
+  const part = (TEST_SEED % MUTANT_PARTS) + 1;
+  return {
+    projects: [...IN_PROCESS, ...REAL_NODES],
+    paths: ['packages/', ...files],
+    env: { MUTANT_PARTS: `${MUTANT_PARTS}` },
+    note: `In turn: the suite "${inTurn}", and part ${part} of ${MUTANT_PARTS} of the mutants.`,
+  };
+}
+
+/** @returns {string[]} the test files that start real processes, from the clone's top */
+function realNodeFiles() {
+  return readdirSync(join(root, 'test'), { recursive: true, encoding: 'utf8' })
+    .map((path) => path.replaceAll('\\', '/'))
+    .filter((path) => /\/.*\.(?:test|proof)\.ts$/.test(path))
+    .filter((path) => !QUICK_FOLDERS.some((folder) => path.startsWith(`${folder}/`)))
+    .map((path) => `test/${path}`);
+}
+
+/**
+ * Throws for a file without a suite, because CI would never run it.
+ * @param {string} file
+ */
+function suiteOf(file) {
+  for (const [name, paths] of Object.entries({ ...ALWAYS, ...LONG_PROOFS })) {
+    if (paths.some((path) => file.startsWith(`test/${path}`))) return name;
+  }
+  throw new Error(`${file} belongs to no suite. Add its folder to scripts/lib/suites.mjs.`);
+}

@@ -1,0 +1,27 @@
+import { Admin, Cluster } from '@seriatim/client';
+import { afterAll, inject } from 'vitest';
+
+declare module 'vitest' {
+  interface ProvidedContext {
+    sharedEndpoints: string[] | undefined;
+  }
+}
+
+/** A connection to the shared nodes. */
+export interface SharedCluster {
+  readonly endpoints: readonly string[];
+  readonly cluster: Cluster;
+  readonly admin: Admin;
+}
+
+/**
+ * Connects a test file to three real nodes with default settings, which other files use at the same
+ * time. So its tests need topic names of their own, and must leave the nodes running.
+ */
+export function sharedCluster(): SharedCluster {
+  const endpoints = inject('sharedEndpoints');
+  if (endpoints === undefined) throw new Error('Add this file to SHARED_CLUSTER in vitest.config.ts.');
+  const cluster = new Cluster({ endpoints });
+  afterAll(() => cluster.close());
+  return { endpoints, cluster, admin: new Admin({ cluster }) };
+}
