@@ -32,8 +32,9 @@ export interface Disturbance {
 }
 
 /**
- * Lets one after the other happen until `end`: first each of the list, again if it fails, then at
- * random by weight. The pauses between them are one to three times `pauseMilliseconds`.
+ * Lets one after the other happen: first each of the list, again if it fails, however long that
+ * takes. Then at random by weight, until `end`. The pauses between them are one to three times
+ * `pauseMilliseconds`.
  */
 export async function disturb(
   list: readonly Disturbance[],
@@ -42,9 +43,8 @@ export async function disturb(
   context: ChaosContext,
 ): Promise<void> {
   const { random, log } = context;
-  for (const { name, run } of sequence(list, context)) {
+  for (const { name, run } of sequence(list, end, context)) {
     await pause(pauseMilliseconds * (1 + 2 * random()));
-    if (performance.now() >= end) break;
     const started = performance.now();
     try {
       await run(context);
@@ -72,10 +72,14 @@ export function oneOf<Item>(list: readonly Item[], random: () => number): Item {
 /** A first attempt may meet a fault, and a rare disturbance may never be drawn again. */
 const FIRST_ATTEMPTS_MAX = 5;
 
-function* sequence(list: readonly Disturbance[], { counts, random }: ChaosContext): Generator<Disturbance> {
+function* sequence(
+  list: readonly Disturbance[],
+  end: number,
+  { counts, random }: ChaosContext,
+): Generator<Disturbance> {
   for (const one of list) {
     for (let attempt = 0; attempt < FIRST_ATTEMPTS_MAX && !counts.has(one.name); attempt++) yield one;
   }
   const weighted = list.flatMap((one) => Array.from({ length: one.weight }, () => one));
-  for (;;) yield oneOf(weighted, random);
+  while (performance.now() < end) yield oneOf(weighted, random);
 }

@@ -252,8 +252,10 @@ describe('a message that kills its process', () => {
           expect(deaths).toBeLessThan(6);
           fleet.start();
           await until('it dies', () => fleet.names.length === 0, 60_000);
-          // Its groups wait for it to resume.
-          await pause(2_500);
+          await until('the wait for it to resume ends', async () => {
+            const { state } = await subscriptions.explainGroup(topic, subscription, `${subscription}-killer`);
+            return state !== 'held';
+          });
         }
         expect((await parked(subscription, topic)).map(({ group }) => group)).toEqual([
           `${subscription}-killer`,

@@ -1,9 +1,10 @@
 /** Producers that go on whatever happens, and what became of their messages. */
 import { type OrderedProducer, Reader, type Receipt } from '@seriatim/client';
+import { pause, until } from '../../scripts/lib/node-process.mjs';
 import type { ProcessCluster } from '../support/process-cluster.ts';
 
-export const pause = (milliseconds: number): Promise<void> =>
-  new Promise((resolve) => setTimeout(resolve, milliseconds));
+/** This limit only detects a hang. */
+const PATIENCE_MILLISECONDS = 60_000;
 
 /** Sends to each of its groups, one message after the other, until it is stopped. */
 export class Load {
@@ -37,6 +38,13 @@ export class Load {
 
   get acknowledged(): number {
     return [...this.receipts.values()].reduce((sum, { length }) => sum + length, 0);
+  }
+
+  /** Waits until each of these partitions has acknowledged a message after the time `since`. */
+  progress(partitions: readonly number[], since: number): Promise<void> {
+    const goesOn = (partition: number): boolean => (this.acknowledgedAt.get(partition)?.at(-1) ?? 0) > since;
+    const what = `an acknowledgement of the partitions ${partitions}`;
+    return until(what, PATIENCE_MILLISECONDS, () => partitions.every(goesOn) || this.failures.length > 0);
   }
 
   /** Acknowledgements of these partitions between two times. */

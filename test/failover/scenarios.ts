@@ -1,10 +1,13 @@
-/** What befalls a producer, one function a scenario. Each gives its figures and what was wrong. */
+/**
+ * What befalls a producer, one function a scenario. Each gives its figures and what was wrong. A
+ * phase lasts for its stated time, or until the load has made progress if that takes longer.
+ */
 import { Cluster, OrderedProducer } from '@seriatim/client';
-import { until } from '../../scripts/lib/node-process.mjs';
+import { pause, until } from '../../scripts/lib/node-process.mjs';
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { seededRandom } from '../support/random.mjs';
 import { TcpProxy } from '../support/tcp-proxy.ts';
-import { check, groupNames, Load, pause } from './load.ts';
+import { check, groupNames, Load } from './load.ts';
 
 /** What came of a scenario. */
 export interface Outcome {
@@ -69,7 +72,7 @@ async function onStage(
 export function leaderless(seconds: number): Promise<Outcome> {
   return onStage({ nodes: 4, partitions: 4, replicas: 1, proxied: false }, async ({ cluster, producer }) => {
     const load = new Load(producer, TOPIC, groupNames(10_000), 4);
-    await pause(4_000);
+    await Promise.all([pause(4_000), load.progress([0, 1, 2, 3], 0)]);
     const before = performance.now();
     await pause(seconds * 1_000);
     const { partitions } = await cluster.admin.describeTopic(TOPIC);
@@ -81,7 +84,7 @@ export function leaderless(seconds: number): Promise<Outcome> {
     await cluster.kill(node);
     await pause(1_000);
     const after = performance.now();
-    await pause(seconds * 1_000);
+    await Promise.all([pause(seconds * 1_000), load.progress(others, after)]);
     const end = performance.now();
     cluster.launch(node);
     await load.stop();
@@ -105,12 +108,12 @@ export function cutOff(): Promise<Outcome> {
   return onStage(options, async (stage) => {
     const { cluster, producer, proxies } = stage;
     const load = new Load(producer, TOPIC, groupNames(60));
-    await pause(2_000);
+    await Promise.all([pause(2_000), load.progress([0], 0)]);
     const leader = await cluster.leaderOf(TOPIC, 0);
     const proxy = proxies[leader.id - 1];
     const cutAt = performance.now();
     if (proxy !== undefined) proxy.mode = 'silent';
-    await pause(5_000);
+    await Promise.all([pause(5_000), load.progress([0], cutAt + 1)]);
     const gap = load.gap(0, cutAt + 1);
     const moved = (await cluster.leaderOf(TOPIC, 0)).id === leader.id ? 0 : 1;
     if (proxy !== undefined) proxy.mode = 'open';
@@ -129,14 +132,14 @@ export function cutOff(): Promise<Outcome> {
 export function frozen(): Promise<Outcome> {
   return onStage({ nodes: 3, partitions: 3, replicas: 3, proxied: false }, async ({ cluster, producer }) => {
     const load = new Load(producer, TOPIC, groupNames(60));
-    await pause(2_000);
+    await Promise.all([pause(2_000), load.progress([0], 0)]);
     const leader = await cluster.leaderOf(TOPIC, 0);
     const stoppedAt = performance.now();
     leader.signal('SIGSTOP');
-    await pause(6_000);
+    await Promise.all([pause(6_000), load.progress([0], stoppedAt + 1)]);
     leader.signal('SIGCONT');
     const gap = load.gap(0, stoppedAt + 1);
-    await pause(2_000);
+    await Promise.all([pause(2_000), load.progress([0], performance.now())]);
     await load.stop();
     const wrong = [...load.failures, ...(await check(cluster, TOPIC, [load]))];
     return { figures: { gapMilliseconds: Math.round(gap), acknowledged: load.acknowledged }, wrong };
@@ -159,9 +162,7 @@ export function pauses(kills: number): Promise<Outcome> {
       const at = performance.now();
       await cluster.kill(leader);
       await pause(500);
-      await until('all partitions go on', 30_000, () =>
-        [...load.acknowledgedAt.values()].every((times) => (times.at(-1) ?? 0) > at + 500),
-      );
+      await load.progress([...load.acknowledgedAt.keys()], at + 500);
       longest.push(Math.round(load.longestPause(at)));
       await cluster.startAll();
       await until('all replicas are in sync', 30_000, async () => {
@@ -194,7 +195,7 @@ export function killed(seconds: number): Promise<Outcome> {
       const at = performance.now();
       await cluster.kill(leader);
       kills++;
-      await pause(2_500);
+      await Promise.all([pause(2_500), load.progress([partition], at + 1)]);
       worst = Math.max(worst, load.gap(partition, at + 1));
       cluster.launch(leader);
       await cluster.ready();

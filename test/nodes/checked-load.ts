@@ -46,7 +46,7 @@ export class CheckedLoad {
     await nodes.admin.createTopic({ name: TOPIC });
     await new SubscriptionAdmin({ cluster: nodes.cluster }).create({ topic: TOPIC, name: 'check' });
     const load = new CheckedLoad(nodes.endpoints, perSecond);
-    await pause(3_000);
+    await Promise.all([pause(3_000), load.progress()]);
     // The first messages wait for their routes, and for code that is not compiled yet.
     load.#longestGap = 0;
     return load;
