@@ -8,7 +8,7 @@ import { DEAD_LETTERS, isRemoved, ORDERS, type Stored } from './ledger.ts';
 import { checkRead, checkRoute } from './look-ups.ts';
 import type { Scene } from './scene.ts';
 
-/** `group` is drawn for each step. */
+/** `group` is drawn anew each time. */
 export type Action = (scene: Scene, group: string) => unknown;
 
 type Resolution = 'retry' | 'skip' | 'replace' | 'discard';

@@ -16,25 +16,25 @@ import type { NodeId } from '@seriatim/multiraft';
 import { peerAddressOf } from '../producers/broker-node.ts';
 import { readMessages } from '../producers/stored-messages.ts';
 import type { SimulatedDisk } from '../simulation/simulated-disk.ts';
+import { Clients } from './clients.ts';
 import { DEAD_LETTERS, isRemoved, nameOf, ORDERS, type Stored } from './ledger.ts';
 import type { Scene } from './scene.ts';
 
 const NODE = 1 as NodeId;
 const BLOCK = Buffer.alloc(64 * 1024);
 
-/** A scene's directory, and the messages and timers that its newest backup must have. */
-const backups = new WeakMap<
-  Scene,
-  { readonly path: string; messages: readonly Stored[] | null; timers?: string[] }
->();
+interface Backup {
+  readonly path: string;
+  /** When the newest backup was complete, and the messages and timers that it must have. */
+  newest?: { readonly at: number; readonly messages: readonly Stored[]; readonly timers: readonly string[] };
+}
+
+const backups = new WeakMap<Scene, Backup>();
 
 /** Brings the scene's backup up to date, and verifies it. */
 export async function backUp(scene: Scene): Promise<void> {
   const { scheduler, faults } = scene.world;
-  const backup = backups.get(scene) ?? {
-    path: mkdtempSync(join(tmpdir(), 'seriatim-simulation-')),
-    messages: null,
-  };
+  const backup = backups.get(scene) ?? { path: mkdtempSync(join(tmpdir(), 'seriatim-simulation-')) };
   backups.set(scene, backup);
   const stored = [ORDERS, DEAD_LETTERS].flatMap((topic) => scene.ledger.all(topic));
   const timers = scene.timers.owed();
@@ -51,10 +51,13 @@ export async function backUp(scene: Scene): Promise<void> {
   };
   try {
     await createBackup(source, join(backup.path, 'backup'));
-    backup.messages = stored.filter((message) => !isRemoved(message));
-    backup.timers = scene.timers.owed().filter((value) => timers.includes(value));
+    backup.newest = {
+      at: scene.now,
+      messages: stored.filter((message) => !isRemoved(message)),
+      timers: scene.timers.owed().filter((value) => timers.includes(value)),
+    };
     for (const { name, problems, messages } of (await verifyBackup(join(backup.path, 'backup'))).topics) {
-      const needed = backup.messages.filter(({ topic }) => topic === name).length;
+      const needed = backup.newest.messages.filter(({ topic }) => topic === name).length;
       if (problems.length > 0 || messages < needed)
         faults.push(`backup: it has ${messages} of ${needed} messages of ${name}; ${problems}`);
     }
@@ -65,13 +68,19 @@ export async function backUp(scene: Scene): Promise<void> {
 
 /**
  * Replaces the cluster with one node that is restored from the newest backup, and checks its
- * messages. Returns false if there is no backup.
+ * messages. The ledger goes back to the backup, and follows the new node. The scene gets new
+ * clients, and has no consumer. Returns the time of the backup, or nothing if there is none.
  */
-export async function restore(scene: Scene): Promise<boolean> {
+export async function restore(scene: Scene): Promise<number | undefined> {
   const { world } = scene;
-  const { path, messages = null, timers = [] } = backups.get(scene) ?? {};
-  if (path === undefined || messages === null) return false;
-  world.scheduler.onEvent(() => {});
+  const { path, newest } = backups.get(scene) ?? {};
+  if (path === undefined || newest === undefined) return undefined;
+  const { messages, timers } = newest;
+  world.note('> restore');
+  scene.stopSupervising();
+  for (const { process } of [scene.clients, ...scene.consumers.splice(0)]) process.kill();
+  for (const node of [...world.processes.keys(), NODE]) world.erase(node);
+  await rollBack(scene, path, newest.at);
   await restoreDisk(scene, path);
   // The node keeps expired messages until they are compared.
   world.start(NODE, [NODE], ['--retention-check-milliseconds=600000']);
@@ -93,26 +102,28 @@ export async function restore(scene: Scene): Promise<boolean> {
     return timers.find((value) => !values.includes(value) && !scene.timers.isTimeLost)?.concat(' is lost');
   });
   world.kill(NODE);
-  return true;
+  scene.start(NODE, [NODE]);
+  scene.clients = new Clients(world, scene.random.fork('restored'));
+  return newest.at;
 }
 
-/** Like {@link restore}, but the ledger goes back to the backup, and follows the new node. */
-export async function rollBack(scene: Scene): Promise<void> {
-  const { path = '' } = backups.get(scene) ?? {};
-  const thaw = scene.world.scheduler.freeze();
+async function rollBack({ ledger, world }: Scene, path: string, backedUpAt: number): Promise<void> {
+  const thaw = world.scheduler.freeze();
   const directory = new BackupDirectory(join(path, 'backup'));
   const manifest = await directory.manifest();
   const states = new Map<number, OpenPartition['state']>();
   for (const { shard } of manifest.partitions)
     states.set(shard, (await readPartition(directory, manifest, shard)).state);
-  scene.ledger.rollBack(states);
+  ledger.rollBack(states);
+  for (const retention of ledger.retentions)
+    if (retention.from <= backedUpAt && backedUpAt <= retention.until)
+      retention.until = Number.POSITIVE_INFINITY;
+  // These checks rest on calls and deliveries that the restore has undone.
+  ledger.onStored = ledger.onFired = ledger.onExpired = () => {};
   thaw();
-  await restoreDisk(scene, path);
-  scene.start(NODE, [NODE]);
 }
 
 async function restoreDisk({ world }: Scene, path: string): Promise<void> {
-  for (const node of [...world.processes.keys(), NODE]) world.erase(node);
   const thaw = world.scheduler.freeze();
   const flags = [
     `--node-id=${NODE}`,

@@ -21,6 +21,8 @@ export interface Stored extends Omit<StoredMessage, 'headers'> {
   /** No correct stamp is earlier. */
   readonly stampedAfter: number;
   removedAt: number;
+  /** Its group went to sleep while this was the last message. */
+  sleptAfter: boolean;
 }
 
 /** What the first replica that applied an entry did. */
@@ -32,6 +34,7 @@ export interface Retention extends Period, Pick<TopicSettings, 'retentionMs' | '
 }
 
 interface Log {
+  readonly shard: number;
   readonly messages: Stored[];
   appliedIndex: number;
   nextOffset: number;
@@ -82,18 +85,28 @@ export class Ledger {
     return [...this.#groups.values()].flat().filter((message) => message.topic === topic);
   }
 
+  /** The groups that have had a message. */
+  groups(topic: string): string[] {
+    return [...this.#groups.values()].flatMap(([first]) => (first?.topic === topic ? first.group : []));
+  }
+
   /** Forgets what the shards did after they had these states. */
-  rollBack(states: ReadonlyMap<number | undefined, OpenPartition['state']>): void {
-    for (const [key, log] of this.#logs) {
-      const [topic = '', partition] = key.split('/');
-      const views = [...this.#world.nodes.values()].map(({ state }) => state.topic(topic));
-      const [shard] = views.flatMap((view) => view?.partitions[Number(partition)]?.shard ?? []);
-      const { appliedIndex = 0, nextOffset = 0, lowWatermark = 0 } = states.get(shard) ?? {};
-      Object.assign(log, { appliedIndex, nextOffset, lowWatermark });
+  rollBack(states: ReadonlyMap<number, OpenPartition['state']>): void {
+    for (const log of this.#logs.values()) {
+      const state = states.get(log.shard);
+      const { appliedIndex = 0, nextOffset = 0, lowWatermark = 0 } = state ?? {};
+      const [groups, asleep] = [state?.names.size ?? 0, state?.sleep.count ?? 0];
+      Object.assign(log, { appliedIndex, nextOffset, lowWatermark, groups, asleep });
       log.messages.length = nextOffset;
+      for (const message of log.messages.slice(lowWatermark)) message.removedAt = Number.POSITIVE_INFINITY;
     }
     const stays = ({ topic, partition, offset }: Stored): unknown => this.at(topic, partition, offset);
-    for (const [key, messages] of this.#groups) this.#groups.set(key, messages.filter(stays));
+    for (const [key, messages] of this.#groups) {
+      const kept = messages.filter(stays);
+      this.#groups.set(key, kept);
+      const last = kept.at(-1);
+      if (last !== undefined) last.sleptAfter = false;
+    }
   }
 
   #follow(node: ServingNode, replica: OpenPartition): void {
@@ -114,6 +127,7 @@ export class Ledger {
         this.#stateIndexes.set(value, index);
       });
     }
+    if (sleep.count > 0) this.#markSleepers(topic, replica);
     this.changes.push(...changes);
     const removedFrom = log.lowWatermark;
     Object.assign(log, { appliedIndex, nextOffset, lowWatermark, groups: names.size, asleep: sleep.count });
@@ -127,12 +141,25 @@ export class Ledger {
       .catch((error: Error) => void this.#world.faults.push(`ledger: ${error.stack}`));
   }
 
+  /** A group sleeps if the partition stores its last message, and does not have it in memory. */
+  #markSleepers(topic: string, { partition, state }: OpenPartition): void {
+    for (const group of this.groups(topic)) {
+      const last = this.of(group, topic).at(-1);
+      if (last?.partition !== partition || last.offset < state.lowWatermark) continue;
+      const name = Buffer.from(group);
+      const hasLeft = state.former.of(name.toString('latin1')).length > 0;
+      last.sleptAfter ||= !hasLeft && state.names.find(name, 0, name.length) < 0;
+    }
+  }
+
   #meet({ state }: ServingNode, replica: OpenPartition): { topic: string; log: Log } | undefined {
     const topic = state.topicById(replica.topic)?.name;
     if (topic === undefined) return undefined;
     const key = `${topic}/${replica.partition}`;
     const empty = { appliedIndex: 0, nextOffset: 0, lowWatermark: 0, groups: 0, asleep: 0 };
-    const log = this.#logs.get(key) ?? { ...empty, messages: [], reading: Promise.resolve() };
+    const shard = state.topic(topic)?.partitions[replica.partition]?.shard;
+    if (shard === undefined) return undefined;
+    const log = this.#logs.get(key) ?? { ...empty, shard, messages: [], reading: Promise.resolve() };
     this.#logs.set(key, log);
     this.#known.set(replica, { topic, log });
     return { topic, log };
@@ -144,7 +171,8 @@ export class Ledger {
       const header = (name: string): number =>
         Number(headers.find((one) => one.name === `seriatim-dead-letter-${name}`)?.value.toString());
       const origin = this.at(ORDERS, header('partition'), header('offset'));
-      const message = { ...read, topic, origin, storedAt, stampedAfter, removedAt: Number.POSITIVE_INFINITY };
+      const fate = { removedAt: Number.POSITIVE_INFINITY, sleptAfter: false };
+      const message = { ...read, topic, origin, storedAt, stampedAfter, ...fate };
       log.messages.push(message);
       this.#store(message);
     }

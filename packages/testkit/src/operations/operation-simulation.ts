@@ -2,6 +2,7 @@ import type { OpenPartition } from '@seriatim/broker/internal';
 import { isLower } from '../handled-history.ts';
 import type { ServingNode } from '../nodes/simulated-cluster.ts';
 import { Random } from '../simulation/random.ts';
+import { Bank } from '../steps/bank.ts';
 import {
   ACTIONS,
   type Action,
@@ -12,17 +13,19 @@ import {
   retain,
   SKIP_POLICY,
 } from './actions.ts';
-import { removeBackup, restore } from './backups.ts';
-import { Clients, SUBSCRIPTION, unlessRefused } from './clients.ts';
+import { backUp, removeBackup, restore } from './backups.ts';
+import { SUBSCRIPTION, unlessRefused } from './clients.ts';
 import { FAULTS } from './faults.ts';
 import { DEAD_LETTERS, nameOf, ORDERS } from './ledger.ts';
 import { Scene } from './scene.ts';
-import { TIMER_STEPS } from './timer-steps.ts';
+import { closeBank, STEP_ACTIONS, wakeAccount } from './step-actions.ts';
+import { TIMER_ACTIONS } from './timer-actions.ts';
 
-const TABLE: Readonly<Record<string, Action>> = { ...ACTIONS, ...TIMER_STEPS, ...FAULTS };
-const STEPS = 40;
-/** Mean pause between two steps. */
-const STEP_MILLISECONDS = 150;
+const ROUNDS = 40;
+/** Mean pause between two actions. */
+const PAUSE_MILLISECONDS = 150;
+/** The subscription with steps. It reads the same topic and groups as the one without steps. */
+const ACCOUNTS = 'accounts';
 const RUN_MILLISECONDS_MAX = 900_000;
 
 /** What one run did. */
@@ -37,8 +40,10 @@ export interface OperationResult {
 }
 
 /**
- * Runs one seed: a cluster of one or three nodes, and random steps from a random subset of the
+ * Runs one seed: a cluster of one or three nodes, and random actions from a random subset of the
  * actions and faults. `actions` replaces that subset. Then everything is settled and expires.
+ *
+ * Only some runs have steps, because these keep retention from removing unsettled messages.
  */
 export async function simulateOperations(
   seed: number,
@@ -47,30 +52,55 @@ export async function simulateOperations(
   const random = new Random(`operations ${seed}`);
   const scene = new Scene(random, random.pick([1, 3]));
   const { scheduler, faults, events } = scene.world;
+  const hasSteps = actions?.some((name) => name in STEP_ACTIONS) ?? random.chance(0.5);
+  const bank = hasSteps ? new Bank(scene, ACCOUNTS, scene.groups) : undefined;
   const run = async (): Promise<void> => {
-    await form(scene);
-    await takeSteps(scene, actions ?? drawActions(random), actions ? [] : Object.values(TIMER_STEPS));
-    await settle(scene);
-    await expire(scene);
-    if (faults.length === 0 && random.chance(0.25) && (await checkRestore(scene))) scene.count('restore');
+    await form(scene, bank);
+    const names = actions ?? drawActions(random, hasSteps);
+    await act(scene, tableOf(bank), names, actions ? [] : drawExtras(random, bank));
+    await settle(scene, bank);
+    await expire(scene, bank);
+    scene.count('messages', scene.ledger.all(ORDERS).length);
+    scene.count(
+      'letters',
+      scene.ledger.all(DEAD_LETTERS).filter(({ origin }) => origin !== undefined).length,
+    );
+    const restores = faults.length === 0 && (hasSteps || random.chance(0.25));
+    if (restores && (await checkRestore(scene, bank))) scene.count('restore');
   };
   await scheduler
     .finish(run(), RUN_MILLISECONDS_MAX)
     .catch((error: Error) => faults.push(error.message))
     .finally(() => removeBackup(scene));
-  scene.count('messages', scene.ledger.all(ORDERS).length);
-  scene.count('letters', scene.ledger.all(DEAD_LETTERS).length);
   for (const change of scene.ledger.changes) if (change === 'sleep' || change === 'wake') scene.count(change);
   scene.count('virtualSeconds', Math.round(scene.now / 1_000));
   return { violations: faults, events, trace: scheduler.trace, counts: scene.counts };
 }
 
 /** With a few actions at a time, each meets the others more often than with all of them. */
-function drawActions(random: Random): string[] {
+function drawActions(random: Random, hasSteps: boolean): string[] {
   const part = random.pick([0.2, 0.4]);
-  const actions = Object.keys({ ...ACTIONS, ...TIMER_STEPS }).filter(() => random.chance(part));
+  const actions = Object.keys({ ...ACTIONS, ...TIMER_ACTIONS }).filter(() => random.chance(part));
   const faults = Object.keys(FAULTS).filter(() => random.chance(part / 2));
-  return ['send', 'poison', ...actions, ...actions, ...faults];
+  const ofSteps = hasSteps ? Object.keys(STEP_ACTIONS).filter(() => random.chance(part)) : [];
+  const transfers = hasSteps ? Array.from({ length: 2 + actions.length / 2 }, () => 'transfer') : [];
+  return ['send', 'poison', ...actions, ...actions, ...faults, ...ofSteps, ...transfers];
+}
+
+/** Actions that a run takes once, whichever subset it has drawn. */
+function drawExtras(random: Random, bank: Bank | undefined): Action[] {
+  const extras = Object.values(TIMER_ACTIONS);
+  if (bank === undefined) return extras;
+  extras.push((scene, group) => scene.begin(wakeAccount(bank, group)));
+  if (random.chance(0.4)) extras.push((scene) => backUp(scene).catch(unlessRefused));
+  return extras;
+}
+
+function tableOf(bank: Bank | undefined): Readonly<Record<string, Action>> {
+  const table = { ...ACTIONS, ...TIMER_ACTIONS, ...FAULTS };
+  for (const [name, action] of Object.entries(STEP_ACTIONS))
+    table[name] = (_, group) => bank !== undefined && action(bank, group);
+  return table;
 }
 
 /** Starts the nodes, and creates the topics. */
@@ -89,7 +119,7 @@ export async function formCluster(scene: Scene): Promise<void> {
   for (const topic of [ORDERS, DEAD_LETTERS]) await retain(scene, topic, 3_600_000);
 }
 
-async function form(scene: Scene): Promise<void> {
+async function form(scene: Scene, bank: Bank | undefined): Promise<void> {
   const { random, clients } = scene;
   await formCluster(scene);
   const policy = random.chance(0.3) ? SKIP_POLICY : {};
@@ -99,28 +129,34 @@ async function form(scene: Scene): Promise<void> {
     backoffMilliseconds: 50,
     ...policy,
   });
+  scene.programs.push((worker) => worker.consume((message) => scene.handle(message)));
+  await bank?.open();
   for (let left = 1 + random.below(2); left > 0; left--) scene.addConsumer();
 }
 
-/** Each of the `extras` runs once, just before a random step and on its group. */
-async function takeSteps(scene: Scene, names: readonly string[], extras: readonly Action[]): Promise<void> {
+/** Each of the `extras` runs once, just before a random action and on its group. */
+async function act(
+  scene: Scene,
+  table: Readonly<Record<string, Action>>,
+  names: readonly string[],
+  extras: readonly Action[],
+): Promise<void> {
   const { random, world } = scene;
-  const places = extras.map(() => random.below(STEPS));
-  for (let step = 0; step < STEPS && world.faults.length === 0; step++) {
+  const places = extras.map(() => random.below(ROUNDS));
+  for (let round = 0; round < ROUNDS && world.faults.length === 0; round++) {
     const [name, group] = [random.pick(names), random.pick(scene.groups)];
-    const action = TABLE[name];
-    if (action === undefined) throw new Error(`"${name}" is none of ${Object.keys(TABLE).join(', ')}`);
-    for (const [at, extra] of extras.entries()) if (places[at] === step) extra(scene, group);
+    const action = table[name];
+    if (action === undefined) throw new Error(`"${name}" is none of ${Object.keys(table).join(', ')}`);
+    for (const [at, extra] of extras.entries()) if (places[at] === round) await extra(scene, group);
     scene.hasHadFault ||= name in FAULTS;
     world.note(`> ${name} ${group}`);
     try {
-      await action(scene, group);
-      scene.count(name);
+      if ((await action(scene, group)) !== false) scene.count(name);
     } catch (error) {
       unlessRefused(error);
       world.note(`${name} is refused: ${error}`);
     }
-    await scene.sleep(random.exponential(STEP_MILLISECONDS));
+    await scene.sleep(random.exponential(PAUSE_MILLISECONDS));
   }
   scene.ledger.onChange = () => {};
   await Promise.all(scene.pending);
@@ -130,13 +166,18 @@ async function takeSteps(scene: Scene, names: readonly string[], extras: readonl
 }
 
 /** Lets every group go on, until the subscription is done with each message. */
-async function settle(scene: Scene): Promise<void> {
+async function settle(scene: Scene, bank: Bank | undefined): Promise<void> {
   const { ledger, checker, clients, timers } = scene;
-  const groups = new Set([...scene.groups, ...timers.calls.map(({ group }) => group)]);
+  const groups = new Set([
+    ...scene.groups,
+    ...timers.calls.map(({ group }) => group),
+    ...ledger.groups(ORDERS),
+  ]);
   scene.world.note('> settle');
   if (timers.calls.length > 0) await scene.until('timer lost', () => timers.owed()[0]);
   for (const group of groups) await checkActionList(scene, group).catch(unlessRefused);
   scene.handlersFail = false;
+  if (bank !== undefined) await closeBank(bank);
   await scene.until('no loss', async () => {
     const { subscription, partitions } = await clients.subscriptions.describe(ORDERS, SUBSCRIPTION);
     if (subscription.paused) await resume(scene, null);
@@ -152,7 +193,7 @@ async function settle(scene: Scene): Promise<void> {
 }
 
 /** Lets everything expire. No node may keep anything of a group. */
-async function expire(scene: Scene): Promise<void> {
+async function expire(scene: Scene, bank: Bank | undefined): Promise<void> {
   const { clients } = scene;
   scene.world.note('> expire');
   await scene.until('expiry', async () => {
@@ -161,7 +202,7 @@ async function expire(scene: Scene): Promise<void> {
       await clients.admin.alterTopic(topic, QUICK_EXPIRY);
     }
     // A timer that was set by a wrong clock may be due in a year.
-    if (scene.timers.isTimeLost && scene.timers.calls.length > 0)
+    if (scene.timers.isTimeLost && (scene.timers.calls.length > 0 || bank !== undefined))
       for (const { group, name } of (await clients.cluster.admin.timers.list(ORDERS)).timers)
         await clients.cluster.admin.timers.cancel(ORDERS, group, name);
     return undefined;
@@ -182,6 +223,8 @@ function leftovers({ node, state, partitions }: ServingNode): string[] {
     found.push([replica.timers.count, `timers in ${place}`]);
     found.push([replica.names.size, `group records in ${place}`]);
     found.push([replica.sleep.count, `sleeping groups in ${place}`]);
+    found.push([replica.steps.stateBytes, `bytes of states in ${place}`]);
+    found.push([replica.steps.outboxes.size, `outboxes in ${place}`]);
     for (const { rows, floor } of replica.subscriptions.all()) {
       // A row that says nothing only waits for the next sweep.
       const kept = Array.from({ length: rows.count }, (_, row) => row).filter(
@@ -193,15 +236,17 @@ function leftovers({ node, state, partitions }: ServingNode): string[] {
   return found.filter(([count]) => count > 0).map(([count, what]) => `node ${node} has ${count} ${what}`);
 }
 
-/** A restored cluster has the backup's messages, gives higher tokens, and can end every group. */
-async function checkRestore(scene: Scene): Promise<boolean> {
+/**
+ * A restored cluster has the backup's messages, gives higher tokens, continues the accounts, and
+ * can end every group.
+ */
+async function checkRestore(scene: Scene, bank: Bank | undefined): Promise<boolean> {
   const { world, checker, groups } = scene;
-  scene.stopSupervising();
-  for (const { process } of [scene.clients, ...scene.consumers]) process.kill();
-  if (!(await restore(scene))) return false;
-  scene.start(1 as ServingNode['node'], [1]);
-  const clients = new Clients(world, scene.random.fork('restored'));
-  scene.clients = clients;
+  const backedUpAt = await restore(scene);
+  if (backedUpAt === undefined) return false;
+  const { clients } = scene;
+  bank?.rollBack(backedUpAt);
+  bank?.work(clients);
   const { subscriptions, producer } = clients;
   const waiting = new Set(groups);
   clients.consume((message) => {
@@ -228,6 +273,10 @@ async function checkRestore(scene: Scene): Promise<boolean> {
     }
     return waiting.size > 0 ? `${[...waiting]} get no messages` : undefined;
   });
-  await expire(scene);
+  if (bank !== undefined) {
+    for (const group of groups) await bank.transfer(group);
+    await closeBank(bank);
+  }
+  await expire(scene, bank);
   return true;
 }

@@ -45,6 +45,8 @@ export class Scene {
   /** Faults that may not overlap with themselves. */
   readonly active: Set<string> = new Set();
   readonly consumers: Clients[] = [];
+  /** What each consumer process runs. So a fault of that process meets all subscriptions. */
+  readonly programs: ((clients: Clients) => void)[] = [];
   clients: Clients;
   /** False: handlers succeed with every message. */
   handlersFail = true;
@@ -141,9 +143,14 @@ export class Scene {
     return this.within(command, call());
   }
 
+  send(group: string, kinds: readonly ('sound' | 'flaky' | 'poison')[]): Promise<void> {
+    const values = kinds.map((kind) => this.nextValue(kind));
+    return this.sendValues(group, values);
+  }
+
   /** Sends messages to a group, and holds their receipts against the ledger. */
-  async send(group: string, kinds: readonly ('sound' | 'flaky' | 'poison')[]): Promise<void> {
-    const messages = kinds.map((kind) => ({ group, value: this.nextValue(kind) }));
+  async sendValues(group: string, values: readonly string[]): Promise<void> {
+    const messages = values.map((value) => ({ group, value }));
     const { producer } = this.clients;
     producer.resumeGroup(ORDERS, group);
     for (const [at, { partition, offset, sequence }] of (await producer.send(ORDERS, messages)).entries()) {
@@ -158,11 +165,12 @@ export class Scene {
       this.world,
       this.random.fork(`consumer ${this.now} ${this.consumers.length}`),
     );
-    clients.consume((message) => this.#handle(message));
+    for (const program of this.programs) program(clients);
     this.consumers.push(clients);
   }
 
-  #handle(message: ConsumedMessage): void {
+  /** The handler of the subscription without steps. */
+  handle(message: ConsumedMessage): void {
     const { group, sequence, token, attempt, value } = message;
     this.world.note(`delivered ${group} #${sequence}, token ${Object.values(token).join('/')}`);
     const stored = this.checker.delivered(message);

@@ -4,20 +4,25 @@ import { nameOf, type Stored } from '../operations/ledger.ts';
 /** `hash` covers each earlier run with its nonce. `timer`: the sequence that set the timer. */
 export type Account = { cents: number; hash: string; timer?: number | undefined };
 
-/** A message to an account. The `id` of a credit or a timeout is the hash of its run. */
+/**
+ * A message to an account. The `id` of a credit or a timeout is that of its run. `due` is the
+ * earliest true time for a timeout. A `note` is any message that is not meant for the accounts.
+ */
 export type Entry = { id: string; cents: number } & (
   | { type: 'transfer'; to: string; timer: number | 'cancel' | 'leave' }
-  | { type: 'credit' }
-  | { type: 'timeout'; timer: number }
+  | { type: 'credit' | 'close' | 'note' }
+  | { type: 'timeout'; timer: number; due: number }
 );
 
 /** One call of the handler. The last read of an account counts as a run without a message. */
 export interface Run {
+  /** The hash in all that it stores and sends. */
+  readonly id?: string;
   readonly at: number;
   readonly generation: number;
   readonly message?: Stored | undefined;
   readonly before?: Account | undefined;
-  readonly after?: Account;
+  readonly after?: Account | undefined;
 }
 
 /** A call of an operator. Unless it is confirmed, it may or may not have taken effect. */
@@ -29,11 +34,13 @@ export interface Intervention extends Period {
   isConfirmed: boolean;
 }
 
-export const entryOf = ({ value }: Pick<Stored, 'value'>): Entry => JSON.parse(value);
+export const entryOf = ({ value }: Pick<Stored, 'value'>): Entry =>
+  value.startsWith('{') ? JSON.parse(value) : { type: 'note', id: value, cents: 0 };
 
 /**
  * Replays one account's committed runs against its messages, and throws if they break a rule.
- * Returns the cents that operators have created, with other states and with repeated credits.
+ * Returns the cents that operators have created, with other states and with repeated credits, less
+ * those that have left with a closed account.
  */
 export function checkAccount(
   messages: readonly Stored[],
@@ -89,6 +96,7 @@ export function checkAccount(
       throw new Error(`timer cancelled: ${name} is seen`);
     if (entry?.type === 'credit' && runs.findIndex((one) => one.message === message) < at)
       created += entry.cents;
+    if (entry?.type === 'close') created -= before?.cents ?? 0;
     created += (before?.cents ?? 0) - (last.after?.cents ?? 0);
     next = place(message) + 1;
   }
@@ -99,17 +107,26 @@ export function checkAccount(
 
 /** Throws unless the committed runs of each account have sent just these credits and timeouts. */
 export function checkEmits(group: string, messages: readonly Stored[], accounts: readonly Run[][]): void {
-  const entries = messages.map(entryOf).filter(({ type }) => type !== 'transfer');
-  const strange = entries.find(({ id }) => !accounts.flat().some(({ after }) => after?.hash === id));
+  const entries = messages.map(entryOf).filter(({ type }) => type === 'credit' || type === 'timeout');
+  const strange = entries.find(({ id }) => !accounts.flat().some((run) => run.id === id));
   if (strange)
     throw new Error(`one run: ${group} has a ${strange.type} of the uncommitted run ${strange.id}`);
   for (const runs of accounts) {
-    const sent = runs.flatMap(({ message, after }) => {
+    const sent = runs.flatMap(({ message, id }) => {
       const entry = message && entryOf(message);
-      return entry?.type === 'transfer' && entry.to === group ? [after?.hash] : [];
+      return entry?.type === 'transfer' && entry.to === group ? [id] : [];
     });
     const stored = entries.flatMap(({ type, id }) => (type === 'credit' && sent.includes(id) ? [id] : []));
     if (!same(sent, stored)) throw new Error(`emits: ${group} has the credits ${stored}, and not ${sent}`);
+  }
+}
+
+/** Throws if the timer of a handler has fired before its time. */
+export function checkDueTimes(messages: readonly Stored[]): void {
+  for (const message of messages) {
+    const entry = entryOf(message);
+    if (entry.type === 'timeout' && message.storedAt < entry.due)
+      throw new Error(`timer early: a handler's timer has sent ${nameOf(message)}`);
   }
 }
 

@@ -1,85 +1,121 @@
 import { createHash } from 'node:crypto';
 import { RejectMessage } from '@seriatim/client';
-import { Clients, REPORTED_EVENTS, SUBSCRIPTION } from '../operations/clients.ts';
+import { type Clients, REPORTED_EVENTS } from '../operations/clients.ts';
 import { DEAD_LETTERS, ORDERS } from '../operations/ledger.ts';
-import { Scene } from '../operations/scene.ts';
+import type { Scene } from '../operations/scene.ts';
 import { type Account, type Entry, entryOf, type Intervention, type Run } from './account-checker.ts';
 
-export const ACCOUNTS: readonly string[] = ['a', 'b', 'c'];
 /** Each run emits its hash to this topic. So the topic shows which runs were committed. */
 export const RECEIPTS: string = DEAD_LETTERS;
+const TIMER = 'due';
 
-/** A scene whose consumers keep accounts with steps. */
-export class Bank extends Scene {
+/** A subscription with steps that keeps an account for groups of a scene. */
+export class Bank {
+  readonly scene: Scene;
+  readonly subscription: string;
+  /** The groups that transfers go to. */
+  readonly accounts: readonly string[];
   /** The runs that have not thrown, by their hash. */
   readonly runs: Map<string, Run> = new Map();
-  readonly interventions: Intervention[] = [];
-  /** How many of the interventions the newest backup has. */
-  backedUp: number | undefined;
+  interventions: readonly Intervention[] = [];
+  /** When the cluster was replaced with a restored node. */
+  restoredAt: number | undefined;
   /** A handler rejects each of these transfers only once, so that a retry helps. */
   readonly #poison = new Set<string>();
 
-  override addConsumer(): void {
-    const { world, random } = this;
-    const clients = new Clients(world, random.fork(random.next()));
-    const consumer = clients.cluster.consumer({
+  constructor(scene: Scene, subscription: string, accounts: readonly string[]) {
+    this.scene = scene;
+    this.subscription = subscription;
+    this.accounts = accounts;
+  }
+
+  /** Creates the subscription. The consumer processes that start later work on it. */
+  async open(): Promise<void> {
+    await this.scene.clients.subscriptions.create({
       topic: ORDERS,
-      subscription: SUBSCRIPTION,
-      name: 'worker',
+      name: this.subscription,
       steps: true,
+      emitsTo: [ORDERS, RECEIPTS],
+      backoffMilliseconds: 50,
+      leaseMilliseconds: 1_000,
     });
+    this.scene.programs.push((clients) => this.work(clients));
+  }
+
+  /** Runs the handler until the process of these clients is killed. */
+  work(clients: Clients): void {
+    const { scene, subscription } = this;
+    const { ledger, random, world } = scene;
+    const consumer = clients.cluster.consumer({ topic: ORDERS, subscription, name: 'worker', steps: true });
     for (const event of REPORTED_EVENTS) consumer.events.on(event, () => {});
-    this.consumers.push(clients);
     const running = consumer.run(async ({ group, sequence, partition, offset, value, token }, step) => {
-      const [entry, before, at] = [entryOf({ value: `${value}` }), accountOf(step.state), this.now];
+      const [entry, before, at] = [entryOf({ value: `${value}` }), accountOf(step.state), scene.now];
       const id = createHash('sha1')
         .update(`${before?.hash}${value}${random.next()}`)
         .digest('hex')
         .slice(0, 12);
-      const after = { cents: (before?.cents ?? 0) + entry.cents, hash: id, timer: before?.timer };
       world.note(
         `run ${id} after ${before?.hash}: ${group} #${sequence}, token ${Object.values(token).join('/')}`,
       );
-      if (entry.type === 'timeout') after.timer = undefined;
+      const after = book(before, entry, id, sequence);
       if (entry.type === 'transfer') {
         step.emit(ORDERS, { group: entry.to, value: encode({ type: 'credit', id, cents: -entry.cents }) });
-        if (entry.timer !== 'leave') after.timer = entry.timer === 'cancel' ? undefined : sequence;
-        if (entry.timer === 'cancel') step.cancelTimer('due');
-        const timeout = encode({ type: 'timeout', id, cents: 0, timer: sequence });
-        if (typeof entry.timer === 'number') step.setTimer('due', { after: entry.timer, value: timeout });
+        if (entry.timer === 'cancel') step.cancelTimer(TIMER);
+        if (typeof entry.timer === 'number') {
+          const due = Math.floor(at) + entry.timer;
+          const timeout = encode({ type: 'timeout', id, cents: 0, timer: sequence, due });
+          step.setTimer(TIMER, { after: entry.timer, value: timeout });
+        }
       }
-      step.set(encode(after));
+      if (entry.type === 'close') {
+        step.cancelTimer(TIMER);
+        step.clear();
+      }
+      if (after !== undefined) step.set(encode(after));
       step.emit(RECEIPTS, { group, value: id });
       if (random.chance(0.3)) await clients.process.sleep(random.exponential(20));
-      if (this.handlersFail && this.#poison.delete(entry.id)) throw new RejectMessage('poison');
-      if (this.handlersFail && random.chance(0.03)) throw new Error('flaky');
-      this.runs.set(id, {
-        at,
-        generation: token.generation,
-        message: this.ledger.at(ORDERS, partition, offset),
-        before,
-        after,
-      });
+      if (scene.handlersFail && this.#poison.delete(entry.id)) throw new RejectMessage('poison');
+      if (scene.handlersFail && random.chance(0.03)) throw new Error('flaky');
+      const message = ledger.at(ORDERS, partition, offset);
+      this.runs.set(id, { id, at, generation: token.generation, message, before, after });
     });
     running.catch((error: Error) => world.faults.push(`consumer: ${error.stack}`));
   }
 
-  async transfer(group: string, isPoison = false): Promise<void> {
-    const { random, clients, ledger } = this;
-    const messages = Array.from({ length: 1 + random.below(2) }, (_, at) => {
+  /** Sends one or two transfers. Without `to`, each goes to a random account. */
+  transfer(
+    group: string,
+    options: { readonly isPoison?: boolean; readonly to?: string } = {},
+  ): Promise<void> {
+    const { scene } = this;
+    const { random } = scene;
+    const values = Array.from({ length: 1 + random.below(2) }, (_, at) => {
       const timer = random.pick(['leave', 'leave', 'cancel', 1, 1 + random.below(500)] as const);
-      const [id, cents, to] = [this.nextValue(group).trim(), -1 - random.below(999), random.pick(ACCOUNTS)];
-      if (isPoison && at === 0) this.#poison.add(id);
-      return { group, value: encode({ type: 'transfer', id, cents, to, timer }) };
+      const [id, cents] = [scene.nextValue(group).trim(), -1 - random.below(999)];
+      if (options.isPoison && at === 0) this.#poison.add(id);
+      return encode({ type: 'transfer', id, cents, to: options.to ?? random.pick(this.accounts), timer });
     });
-    clients.producer.resumeGroup(ORDERS, group);
-    for (const [at, { partition, offset }] of (await clients.producer.send(ORDERS, messages)).entries())
-      if (ledger.at(ORDERS, partition, offset)?.value !== messages[at]?.value)
-        throw new Error(`no loss: a transfer of ${group} is not stored`);
+    return scene.sendValues(group, values);
+  }
+
+  /** Lets the handler remove the account's state and timer, so that its group can sleep and end. */
+  close(group: string): Promise<void> {
+    const id = this.scene.nextValue(group).trim();
+    return this.scene.sendValues(group, [encode({ type: 'close', id, cents: 0 })]);
   }
 
   async account(group: string): Promise<Account | undefined> {
-    return accountOf(await this.clients.subscriptions.state(ORDERS, SUBSCRIPTION, group));
+    return accountOf(await this.scene.clients.subscriptions.state(ORDERS, this.subscription, group));
+  }
+
+  /** The group's committed runs, in the order of their receipts. */
+  committed(group: string): Run[] {
+    const receipts = this.scene.ledger.of(group, RECEIPTS).filter(({ origin }) => origin === undefined);
+    return receipts.map(({ value }) => {
+      const run = this.runs.get(value);
+      if (run === undefined) throw new Error(`one run: a failed run of ${group} has emitted`);
+      return run;
+    });
   }
 
   /** Tells the checker of an operator's call. */
@@ -87,11 +123,37 @@ export class Bank extends Scene {
     what: Pick<Intervention, 'type' | 'head' | 'state'>,
     call: Promise<unknown>,
   ): Promise<void> {
-    const intervention = { ...what, from: this.now, until: Number.POSITIVE_INFINITY, isConfirmed: false };
-    this.interventions.push(intervention);
-    await this.within(intervention, call);
+    const intervention = {
+      ...what,
+      from: this.scene.now,
+      until: Number.POSITIVE_INFINITY,
+      isConfirmed: false,
+    };
+    this.interventions = [...this.interventions, intervention];
+    await this.scene.within(intervention, call);
     intervention.isConfirmed = true;
   }
+
+  /** Forgets the calls that a restore has undone. */
+  rollBack(backedUpAt: number): void {
+    this.interventions = this.interventions.filter(({ from }) => from < backedUpAt);
+    this.restoredAt = this.scene.now;
+  }
+}
+
+/** The account after a message. A note opens none, so a group with only notes can sleep. */
+function book(
+  before: Account | undefined,
+  entry: Entry,
+  hash: string,
+  sequence: number,
+): Account | undefined {
+  if (entry.type === 'close' || (entry.type === 'note' && before === undefined)) return undefined;
+  const after = { cents: (before?.cents ?? 0) + entry.cents, hash, timer: before?.timer };
+  if (entry.type === 'timeout') after.timer = undefined;
+  if (entry.type === 'transfer' && entry.timer !== 'leave')
+    after.timer = entry.timer === 'cancel' ? undefined : sequence;
+  return after;
 }
 
 /** The padding fills segments, so that retention has some to remove. */

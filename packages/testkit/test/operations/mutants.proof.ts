@@ -1,4 +1,6 @@
+import { expect, test } from 'vitest';
 import { testMutants } from '../mutants/mutant-tests.ts';
+import { bundled } from '../support/bundled.ts';
 import { mutants } from './mutants.ts';
 
 testMutants(
@@ -13,4 +15,14 @@ testMutants(
     }),
   },
   mutants,
+);
+
+/** Several mutants share the seed and the actions with which their search begins. */
+const beginnings = new Map(mutants.map((mutant) => [`${mutant.seed} ${mutant.actions}`, mutant]));
+
+test.each([...beginnings.values()])(
+  'without a mutant, seed $seed with $actions breaks no rule',
+  async ({ seed, actions }) => {
+    expect((await bundled.simulateOperations(seed, actions.split(','))).violations).toEqual([]);
+  },
 );

@@ -417,4 +417,40 @@ export const mutants: readonly OperationMutant[] = [
       'rows.setFailures(row, rows.failures(row) + 1, milliseconds);',
     ),
   },
+  {
+    name: 'a group sleeps or ends although it has a state',
+    rule: 'state',
+    actions: 'transfer,idle',
+    seed: 1,
+    edits: [
+      ...edit(
+        'broker/src/partition/open-partition.ts',
+        'state.steps.keeps(group);',
+        'state.steps.marks.has(group);',
+      ),
+      ...edit(
+        'broker/src/partition/state/group-life.ts',
+        'steps.keeps(end.group)',
+        'steps.marks.has(end.group)',
+      ),
+    ],
+  },
+  {
+    name: 'the old partition of a moved group keeps its state for ever',
+    rule: 'left over',
+    actions: 'transfer,move',
+    seed: 1,
+    edits: edit('broker/src/partition/steps/step-cleaner.ts', 'if (isUnused) shard', 'if (false) shard'),
+  },
+  {
+    name: "a backup's image has no states",
+    rule: 'state',
+    actions: 'transfer,backup',
+    seed: 1,
+    edits: edit(
+      'broker/src/partition/state/steps/steps-state.ts',
+      'for (const [id, table] of tables) yield* table.write(writer.varint(id));',
+      '',
+    ),
+  },
 ];

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import type { Stored } from '../../src/operations/ledger.ts';
 import {
   checkAccount,
+  checkDueTimes,
   checkEmits,
   type Entry,
   type Intervention,
@@ -12,12 +13,13 @@ const stored = (entry: Entry): Stored =>
   ({ group: 'a', value: JSON.stringify(entry), removedAt: Number.POSITIVE_INFINITY }) as Stored;
 const credit = (id: string): Stored => stored({ type: 'credit', id, cents: 5 });
 const [one, two] = [credit('1'), credit('2')];
-const timeout = stored({ type: 'timeout', id: '1', cents: 0, timer: 1 });
+const timeout = stored({ type: 'timeout', id: '1', cents: 0, timer: 1, due: 100 });
 
 /** Runs that each begin with the state of the run before, and then the last read. */
 function chain(messages: readonly Stored[], timer?: number): Run[] {
   const state = (at: number) => (at === 0 ? undefined : { cents: 5 * at, hash: `${at}`, timer });
   return [...messages, undefined].map((message, at) => ({
+    id: `${at + 1}`,
     at,
     generation: 1,
     message,
@@ -69,4 +71,24 @@ test('a target has the emits of the committed runs, in their order', () => {
   for (const wrong of [[one], [two, one], [one, two, two]])
     expect(() => checkEmits('a', wrong, accounts)).toThrow(/^emits/);
   expect(() => checkEmits('a', [one, two, credit('other')], accounts)).toThrow(/^one run/);
+});
+
+test("a handler's timer does not fire before it is due", () => {
+  checkDueTimes([{ ...timeout, storedAt: 100 }]);
+  expect(() => checkDueTimes([{ ...timeout, storedAt: 99 }])).toThrow(/^timer early/);
+});
+
+test('a closed account has no state, and its cents leave with it', () => {
+  const close = stored({ type: 'close', id: 'c', cents: 0 });
+  const [opens, closes, end] = chain([one, close]) as [Run, Run, Run];
+  const runs = [opens, { ...closes, after: undefined }];
+  expect(checkAccount([one, close], [...runs, { ...end, before: undefined }], [])).toBe(-5);
+  expect(() => checkAccount([one, close], [...runs, { ...end, before: opens.after }], [])).toThrow(/^state/);
+});
+
+test('a message that is not meant for the accounts also takes effect once', () => {
+  const note = { ...one, value: '7 sound' };
+  expect(checkAccount([note], chain([note]), [])).toBe(0);
+  expect(() => checkAccount([note], chain([note, note]), [])).toThrow(/^twice/);
+  expect(() => checkAccount([note], chain([]), [])).toThrow(/^no loss/);
 });

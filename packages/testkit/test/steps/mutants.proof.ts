@@ -1,4 +1,6 @@
+import { expect, test } from 'vitest';
 import { testMutants } from '../mutants/mutant-tests.ts';
+import { bundled } from '../support/bundled.ts';
 import { mutants } from './mutants.ts';
 
 testMutants(
@@ -14,3 +16,7 @@ testMutants(
   },
   mutants,
 );
+
+test.each(mutants)('without a mutant, seed $seed with $actions breaks no rule', async ({ seed, actions }) => {
+  expect((await bundled.simulateSteps(seed, actions.split(','))).violations).toEqual([]);
+});

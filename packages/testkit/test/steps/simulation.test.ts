@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { simulateSteps } from '../../src/steps/step-simulation.ts';
 
 test.each([
-  ['rewindKeep,rewindClear,setState,skip', 'rewindKeep,rewindClear,setState,skip'],
+  ['rewindKeep,rewindClear,setState,skipStep', 'rewindKeep,rewindClear,setState,skipStep'],
   ['move', 'moved,movedBack'],
   ['move,retention,idle', 'removal,carry,sleep,wake'],
 ])('the accounts stay right with %s', async (actions, expected) => {

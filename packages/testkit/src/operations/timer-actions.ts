@@ -1,4 +1,4 @@
-/** What applications do with timers. Each step follows one timer, beside the later steps. */
+/** What applications do with timers. Each action follows one timer, beside the later actions. */
 import type { SeriatimError } from '@seriatim/client';
 import type { Action } from './actions.ts';
 import { unlessRefused } from './clients.ts';
@@ -10,7 +10,7 @@ import type { TimerCall } from './timer-checker.ts';
 type Way = 'send' | 'conflict' | 'alone';
 type Ending = 'cancel' | 'replace' | 'fire';
 
-export const TIMER_STEPS: Readonly<Record<string, Action>> = {
+export const TIMER_ACTIONS: Readonly<Record<string, Action>> = {
   payOrder: (scene, group) => scene.begin(follow(scene, group, 'send', 'cancel')),
   replaceTimer: (scene, group) => scene.begin(follow(scene, group, anyWay(scene), 'replace')),
   leaveTimer: (scene, group) => scene.begin(follow(scene, group, anyWay(scene), 'fire')),

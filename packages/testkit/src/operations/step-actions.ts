@@ -1,0 +1,50 @@
+/** What applications and operators do with the subscription that has steps. */
+import { audit } from '../steps/audit.ts';
+import { type Bank, RECEIPTS } from '../steps/bank.ts';
+import { BANK_ACTIONS, type BankAction } from '../steps/bank-actions.ts';
+import { countMeetings } from '../steps/meetings.ts';
+import { QUICK_EXPIRY } from './actions.ts';
+import { ORDERS } from './ledger.ts';
+
+/** An account that gets no credits at random, and that no action moves. So it can sleep. */
+const QUIET = 'quiet';
+/** A group sleeps within this time, unless something keeps it awake. */
+const SLEEP_MILLISECONDS_MAX = 4_000;
+
+export const STEP_ACTIONS: Readonly<Record<string, BankAction>> = {
+  transfer: (bank, group) => bank.scene.begin(bank.transfer(group)),
+  closeAccount: (bank, group) => bank.scene.begin(bank.close(group)),
+  wakeAccount: (bank, group) => wakeAccount(bank, group),
+  ...BANK_ACTIONS,
+};
+
+/**
+ * Closes an account, because a group with a state stays awake. When the group sleeps, it gets a
+ * transfer, or a credit from `payer`.
+ */
+export async function wakeAccount(bank: Bank, payer: string): Promise<void> {
+  const { scene } = bank;
+  const { clients, ledger, random } = scene;
+  for (const topic of [ORDERS, RECEIPTS]) await clients.admin.alterTopic(topic, QUICK_EXPIRY);
+  await bank.close(QUIET);
+  const end = scene.now + SLEEP_MILLISECONDS_MAX;
+  while (scene.now < end && !ledger.of(QUIET).at(-1)?.sleptAfter) await scene.sleep(100);
+  await (random.chance(0.5) ? bank.transfer(QUIET) : bank.transfer(payer, { to: QUIET }));
+}
+
+/** Checks the accounts. Then it closes them, so that their groups can end. */
+export async function closeBank(bank: Bank): Promise<void> {
+  const { scene } = bank;
+  // An emit to a new group waits for ever in a topic that is at its limit.
+  await scene.until('no loss', async () => {
+    for (const topic of [ORDERS, RECEIPTS]) await scene.clients.admin.alterTopic(topic, { groupsMax: 0 });
+    return undefined;
+  });
+  let open = await audit(bank);
+  if (scene.world.faults.length === 0) countMeetings(bank);
+  await scene.until('left over', async () => {
+    for (const group of open) await bank.close(group);
+    open = await audit(bank);
+    return open.length > 0 ? `${open} still have a state` : undefined;
+  });
+}
