@@ -18,7 +18,7 @@ import { SUBSCRIPTION, unlessRefused } from './clients.ts';
 import { FAULTS } from './faults.ts';
 import { DEAD_LETTERS, nameOf, ORDERS } from './ledger.ts';
 import { Scene } from './scene.ts';
-import { closeBank, STEP_ACTIONS, wakeAccount } from './step-actions.ts';
+import { closeBank, moveAccount, STEP_ACTIONS, wakeAccount } from './step-actions.ts';
 import { TIMER_ACTIONS } from './timer-actions.ts';
 
 const ROUNDS = 40;
@@ -92,6 +92,8 @@ function drawExtras(random: Random, bank: Bank | undefined): Action[] {
   const extras = Object.values(TIMER_ACTIONS);
   if (bank === undefined) return extras;
   extras.push((scene, group) => scene.begin(wakeAccount(bank, group)));
+  extras.push((scene, group) => scene.begin(moveAccount(bank, group)));
+  if (random.chance(0.3)) extras.push((scene) => retain(scene, ORDERS, 500).catch(unlessRefused));
   if (random.chance(0.4)) extras.push((scene) => backUp(scene).catch(unlessRefused));
   return extras;
 }

@@ -15,8 +15,17 @@ export const STEP_ACTIONS: Readonly<Record<string, BankAction>> = {
   transfer: (bank, group) => bank.scene.begin(bank.transfer(group)),
   closeAccount: (bank, group) => bank.scene.begin(bank.close(group)),
   wakeAccount: (bank, group) => wakeAccount(bank, group),
+  moveAccount: (bank, group) => bank.scene.begin(moveAccount(bank, group)),
   ...BANK_ACTIONS,
 };
+
+/** Moves an account to another partition between two transfers. */
+export async function moveAccount(bank: Bank, group: string): Promise<void> {
+  const { clients, ledger } = bank.scene;
+  await bank.transfer(group);
+  await clients.admin.moveGroups(ORDERS, [group], ledger.of(group).at(-1)?.partition === 0 ? 1 : 0);
+  await bank.transfer(group);
+}
 
 /**
  * Closes an account, because a group with a state stays awake. When the group sleeps, it gets a

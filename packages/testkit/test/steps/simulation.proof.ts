@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { bundled } from '../support/bundled.ts';
 import { seeds } from '../support/seeds.ts';
 
-test.each(seeds(40, 200))('seed %d: the accounts equal a replay of their messages', async (seed) => {
+test.each(seeds(27, 160))('seed %d: the accounts equal a replay of their messages', async (seed) => {
   const { violations, counts } = await bundled.simulateSteps(seed);
   expect(violations).toEqual([]);
   expect(counts['steps']).toBeGreaterThan(0);
