@@ -443,7 +443,7 @@ export const mutants: readonly OperationMutant[] = [
     edits: edit('broker/src/partition/steps/step-cleaner.ts', 'if (isUnused) shard', 'if (false) shard'),
   },
   {
-    name: "a backup's image has no states",
+    name: "a partition's image has no states",
     rule: 'state',
     actions: 'transfer,backup',
     seed: 1,
