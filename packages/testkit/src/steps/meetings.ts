@@ -1,4 +1,4 @@
-/** Counts where committed steps have met other features. An attempt that had no effect is not counted. */
+/** Counts where committed steps have met other features. Attempts without effect do not count. */
 import { ORDERS, type Stored, TIMEOUT } from '../operations/ledger.ts';
 import { entryOf, type Run } from './account-checker.ts';
 import { type Bank, RECEIPTS } from './bank.ts';
@@ -42,7 +42,7 @@ export function countMeetings(bank: Bank): void {
   }
 }
 
-/** When and for which message the last run stored the state, if this run has continued that state. */
+/** The time and the message of the last run, if this run has continued its state. */
 function sourceOfState({ before }: Run, last: Run | undefined): { at: number; message: Stored } | undefined {
   if (before === undefined || last?.message === undefined || before.hash !== last.id) return undefined;
   return { at: last.at, message: last.message };
