@@ -180,6 +180,8 @@
                 <directory>src</directory>
                 <!-- The Kafka client of `npm run bench -- peers`, which has no build of its own. -->
                 <directory>../../test/peers</directory>
+                <!-- The programs that were written for the releases. -->
+                <directory>../../test/compatibility</directory>
               </sourceDirectories>
               <includeResources>false</includeResources>
               <includeTestResources>false</includeTestResources>
