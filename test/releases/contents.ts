@@ -5,7 +5,9 @@
 import { createHash } from 'node:crypto';
 import { AccessAdmin, Admin, type Cluster, SubscriptionAdmin } from '@seriatim/client';
 import { until } from '../../scripts/lib/node-process.mjs';
-import { GROUPS, LEVEL_WITH_EXTRAS, messagesOf } from './scenario.ts';
+import { ledgerContents } from './ledger-scenario.ts';
+import { GROUPS, LEVEL_WITH_EXTRAS, LEVEL_WITH_STEPS, messagesOf, TOPICS } from './scenario.ts';
+import { sleepContents } from './sleep-scenario.ts';
 
 /** One line of text for each subject. */
 export type Contents = Record<string, string>;
@@ -14,6 +16,11 @@ export type Contents = Record<string, string>;
 export async function contentsOf(cluster: Cluster, level: number): Promise<Contents> {
   const admin = new Admin({ cluster });
   const contents: Contents = {};
+  if (level >= LEVEL_WITH_STEPS) {
+    // This comes first, so that the checksums below show an emit that a new leader stored twice.
+    for (const topic of TOPICS)
+      Object.assign(contents, await ledgerContents(cluster, topic), await sleepContents(cluster, topic));
+  }
   for (const topic of await admin.listTopics()) {
     const { name } = topic;
     const partitions = await whenAllAnswer(
@@ -53,6 +60,8 @@ async function subscriptionContents(admin: SubscriptionAdmin): Promise<Contents>
     const times = ['leaseMilliseconds', 'backoffMilliseconds', 'backoffMaxMilliseconds'] as const;
     contents[`${about} times`] = line(subscription, ...times);
     contents[`${about} progress`] = lines(partitions, 'unsettled', 'groupsParked', 'lost');
+    // Other topics have other groups, and an explanation would wake those that sleep.
+    if (!TOPICS.includes(topic)) continue;
     const groups = await Promise.all(GROUPS.map((group) => admin.explainGroup(topic, name, group)));
     contents[`${about} settled`] = groups.map(({ settledSequence }) => settledSequence).join(' ');
     contents[`${about} failures`] = groups.map(({ failures }) => failures).join(' ');

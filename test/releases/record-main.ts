@@ -1,14 +1,17 @@
 /** Records the data of this commit: see README.md in this folder. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { AccessAdmin, Admin, OrderedProducer } from '@seriatim/client';
+import { AccessAdmin, Admin, OrderedProducer, PartitionProducer } from '@seriatim/client';
 import { FEATURE_LEVEL } from '../../packages/broker/src/meta/model.ts';
 import { pause } from '../../scripts/lib/node-process.mjs';
 import { seriatim } from '../support/command.ts';
 import { pack } from './archive.ts';
 import { contentsOf } from './contents.ts';
+import { goOn } from './going-on.ts';
+import { fillLedger } from './ledger-scenario.ts';
 import { ReleaseCluster } from './release-cluster.ts';
-import { addExtras, fill, goOn } from './scenario.ts';
+import { addExtras, fill } from './scenario.ts';
+import { fillSleepers } from './sleep-scenario.ts';
 
 const [commit] = process.argv.slice(2);
 if (commit === undefined) throw new Error('give the short hash of this commit');
@@ -26,6 +29,7 @@ const admin = new Admin({ cluster });
 async function use(topic: string): Promise<void> {
   await fill(cluster, topic);
   await addExtras(cluster, topic);
+  await Promise.all([fillLedger(cluster, topic), fillSleepers(cluster, topic)]);
   await new AccessAdmin({ cluster }).createToken({ name: topic, allow: [`consume:${topic}`, 'produce:a-*'] });
 }
 
@@ -38,6 +42,11 @@ async function forceImages(): Promise<void> {
   for (let count = 0; count < 5; count++) await producer.send('trimmed', { group: 'only', value });
   for (const group of ['healthy', 'paused', 'rewound', 'parked'])
     await producer.send('imaged', { group, value });
+  for (const { name, partitions } of await admin.listTopics()) {
+    if (!/^imaged-(accounts|receipts|sleepers)$/.test(name)) continue;
+    for (let partition = 0; partition < partitions; partition++)
+      await new PartitionProducer({ cluster }).send(name, partition, [{ value }]);
+  }
   const groups = Array.from({ length: 300 }, (_, number) => `${number}`.padStart(250, '0'));
   await Promise.all(groups.map((group) => producer.send('many', { group, value: '' })));
   await producer.close();
@@ -62,7 +71,7 @@ try {
   const data = pack(directory, /(^|\/)(node\.(json|log|pid)|cluster-secret|LOG(\.old)?)$/);
 
   await release.start();
-  const recorded = { level: FEATURE_LEVEL, contents, afterwards: await goOn(cluster) };
+  const recorded = { level: FEATURE_LEVEL, contents, afterwards: await goOn(cluster, FEATURE_LEVEL) };
   writeFileSync(join(import.meta.dirname, 'data', `${commit}.br`), data);
   writeFileSync(
     join(import.meta.dirname, 'data', `${commit}.json`),

@@ -10,8 +10,9 @@ import { seriatim } from '../support/command.ts';
 import { newCluster } from '../support/restored-cluster.ts';
 import { unpack } from './archive.ts';
 import { type Contents, contentsOf } from './contents.ts';
+import { goOn } from './going-on.ts';
 import { ReleaseCluster } from './release-cluster.ts';
-import { goOn, LEVEL_WITH_EXTRAS, THOUSAND_YEARS } from './scenario.ts';
+import { LEVEL_WITH_EXTRAS, LEVEL_WITH_STEPS, THOUSAND_YEARS, TOPICS } from './scenario.ts';
 
 /** What the nodes of a release answered. */
 interface Recorded {
@@ -21,7 +22,7 @@ interface Recorded {
   readonly afterwards: Contents;
 }
 
-const RELEASES = ['c67531c', '22d8508'].map((commit) => {
+const RELEASES = ['c67531c', '22d8508', 'cb7c6bed'].map((commit) => {
   const file = join(import.meta.dirname, 'data', commit);
   const recorded = JSON.parse(readFileSync(`${file}.json`, 'utf8')) as Recorded;
   return { commit, data: readFileSync(`${file}.br`), ...recorded };
@@ -58,7 +59,7 @@ test.each(RELEASES)('the data of $commit opens whole, and its cluster goes on', 
     const topics = await new Admin({ cluster: refilled }).listTopics();
     expect([...new Set(topics.map(({ groupTtlMs }) => groupTtlMs))]).toEqual([THOUSAND_YEARS]);
   }
-  expect(await goOn(refilled)).toEqual(afterwards);
+  expect(await goOn(refilled, level)).toEqual(afterwards);
 
   const backup = await seriatim(endpoints.slice(0, 1), 'backup', 'create', join(directory, 'backup'));
   expect(backup.code, backup.stderr).toBe(0);
@@ -73,6 +74,35 @@ test.each(RELEASES.filter(({ level }) => level >= LEVEL_WITH_EXTRAS))(
     const { cluster, start } = await newCluster([1]);
     await start([join(directory, 'backup')]);
     expect(await contentsOf(cluster, recorded.level)).toEqual(recorded.contents);
-    expect(await goOn(cluster)).toEqual(recorded.afterwards);
+    expect(await goOn(cluster, recorded.level)).toEqual(recorded.afterwards);
+  },
+);
+
+// The tests above compare with the release's answers. This shows that those are the intended ones.
+test.each(RELEASES.filter(({ level }) => level >= LEVEL_WITH_STEPS))(
+  'the recording of $commit has states, timers, unsent emits and sleeping groups, which go on',
+  ({ contents, afterwards }) => {
+    for (const topic of TOPICS) {
+      expect(contents).toMatchObject({
+        [`${topic} states`]: 'payer: (open)(pay-1)(pay-2), moved: (open), cleared: none',
+        // Handlers have set "expiry" and "renewal", and a producer the others.
+        [`${topic} timers`]:
+          'empty/distant empty/first moved/expiry moved/renewal payer/expiry payer/reminder payer/renewal payer/withdrawn',
+        [`${topic} unsent emits`]: '2 to newcomer',
+        [`${topic} arrived emits`]: 'resident 1 pay-1, resident 2 pay-2',
+        [`${topic} sleeping groups`]: 'one three two',
+      });
+      expect(afterwards).toMatchObject({
+        [`${topic} states`]:
+          'payer: (open)(pay-1)(pay-2)(pay-3)(close)(expire)(remind), moved: (open)(close)(expire), cleared: (again)',
+        [`${topic} operator cancelled a timer`]: 'true',
+        [`${topic} fired timers`]: 'empty/first, moved/expiry, payer/expiry, payer/reminder key producer',
+        [`${topic} arrived emits`]:
+          'newcomer 1 pay-1, newcomer 2 pay-2, newcomer 3 pay-3, resident 1 pay-1, resident 2 pay-2, resident 3 pay-3',
+        [`${topic} receipts of sleepers`]: 'two 3, three 5',
+        [`${topic} deliveries of sleepers`]: 'three 5, two 3',
+        [`${topic} sleeping groups`]: 'one',
+      });
+    }
   },
 );

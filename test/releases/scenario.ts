@@ -13,9 +13,11 @@ import { until } from '../../scripts/lib/node-process.mjs';
 import { watchRepeats } from '../support/repeats.ts';
 
 /** The state of one topic is in images. That of the other one is only in the logs. */
-const TOPICS = ['imaged', 'logged'] as const;
+export const TOPICS: readonly string[] = ['imaged', 'logged'];
 /** From this feature level on, the data has moves, changed settings, identities and a backup. */
 export const LEVEL_WITH_EXTRAS = 7;
+/** From this feature level on, the data has states, timers, unsent emits and sleeping groups. */
+export const LEVEL_WITH_STEPS = 8;
 
 const FAILING = ['parked', 'replaced', 'skipped', 'discarded'];
 /** Each group is named after what happens to it in the subscription `billing`. */
@@ -71,11 +73,7 @@ export async function addExtras(cluster: Cluster, topic: string): Promise<void> 
 }
 
 /** Produces, releases all groups and consumes the rest. Returns what the applications saw. */
-export async function goOn(cluster: Cluster): Promise<Record<string, string>> {
-  return Object.assign({}, ...(await Promise.all(TOPICS.map((topic) => goOnWith(cluster, topic)))));
-}
-
-async function goOnWith(cluster: Cluster, topic: string): Promise<Record<string, string>> {
+export async function goOnWith(cluster: Cluster, topic: string): Promise<Record<string, string>> {
   const subscriptions = new SubscriptionAdmin({ cluster });
   const seen: Record<string, string> = {};
   const producer = new OrderedProducer({ cluster, producerName: topic });
@@ -130,7 +128,7 @@ async function send(cluster: Cluster, topic: string, producerName: string | null
 }
 
 /** Consumes until `left` messages are unsettled. Returns those that the handler got. */
-async function consume(
+export async function consume(
   cluster: Cluster,
   topic: string,
   subscription: string,
