@@ -28,7 +28,7 @@ async function run(command: string, release: string, file: string): Promise<obje
   return { stdout, warnings: stderr.match(/.*warning.*/gi) };
 }
 
-describe.for(['level-2', 'level-7'])('what was written for the release of %s', (release) => {
+describe.for(['level-2', 'level-7', 'level-8'])('what was written for the release of %s', (release) => {
   it('runs as a program, without a warning', async () => {
     expect(await run(process.execPath, release, 'program.mjs')).toEqual({ stdout: 'done\n', warnings: null });
   });
