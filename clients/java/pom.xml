@@ -178,7 +178,7 @@
               <configLocation>checkstyle.xml</configLocation>
               <sourceDirectories>
                 <directory>src</directory>
-                <!-- The Kafka client of `npm run bench -- peers`, which has no build of its own. -->
+                <!-- The Kafka client of the benchmark "peers", which has no build of its own. -->
                 <directory>../../test/peers</directory>
                 <!-- The programs that were written for the releases. -->
                 <directory>../../test/compatibility</directory>
