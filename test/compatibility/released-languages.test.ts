@@ -88,9 +88,9 @@ describe('the sources in this folder', { concurrent: true, timeout: INSTALL_MILL
   });
 
   it('pass Checkstyle', async () => {
+    expect(readFileSync(join(JAVA_CLIENT, 'pom.xml'), 'utf8')).toContain('/test/compatibility</directory>');
+    // A build empties the folder in which Checkstyle works.
+    await installJavaClient();
     await maven(['-Plint', 'checkstyle:check'], JAVA_CLIENT);
-    expect(readFileSync(join(JAVA_CLIENT, 'target', 'checkstyle-result.xml'), 'utf8')).toContain(
-      'Program.java',
-    );
   });
 });
