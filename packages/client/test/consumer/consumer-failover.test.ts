@@ -171,6 +171,43 @@ describe('Consumer, after a broken stream', () => {
     await clock.until(member.close());
   });
 
+  it('reports a failed lease as lost if an earlier acknowledgement has no answer', async () => {
+    const { clock, subscriptions, consumer, publish } = setUp(1);
+    publish(2, 1);
+    subscriptions.answerMilliseconds = 'never';
+    const member = consumer();
+    const codes = losses(member);
+    const [first, second] = await clock.until(take(member, 2));
+    first?.ack();
+    second?.nack({ delay: 60_000 });
+    await clock.pass(10);
+    subscriptions.breakNode('n:1');
+    await clock.pass(300);
+    expect(codes).toEqual([expect.stringMatching(/^g0 /)]);
+    await clock.until(member.close());
+  });
+
+  it('waits for no answer below the messages that another consumer has settled', async () => {
+    const { clock, subscriptions, consumer, publish } = setUp(1);
+    publish(1, 1);
+    subscriptions.answerMilliseconds = 'never';
+    const member = consumer();
+    const [first] = await clock.until(take(member, 1));
+    // The lease goes on behind the second message, which this consumer never got.
+    Object.assign(subscriptions.group(0, 'g0').lease ?? {}, { delivered: 2 });
+    first?.ack();
+    let isFlushed = false;
+    void member.flush().then(() => {
+      isFlushed = true;
+    });
+    await clock.pass(10);
+    expect(isFlushed).toBe(false);
+    publish(2, 1);
+    const [third] = await clock.until(take(member, 1));
+    expect([third?.sequence, isFlushed]).toEqual([3, true]);
+    member.abort();
+  });
+
   it('aborts what it did not get back', async () => {
     const { clock, subscriptions, consumer, publish } = setUp(1);
     publish(2, 2);

@@ -1,0 +1,30 @@
+import { expect, it } from 'vitest';
+import { ManualClock } from '../../../../testkit/test/support/manual-clock.ts';
+import { ConsumeCredit, type CreditTaker } from '../../../src/api/consume/consume-credit.ts';
+import { NOTHING } from './consuming.ts';
+
+// The consumer gives back the groups that came last, so a fixed order would slow one partition.
+it('lets each partition come last in turn when the credit divides evenly', async () => {
+  const clock = new ManualClock();
+  const credit = new ConsumeCredit(clock);
+  const served: number[] = [];
+  for (const partition of [0, 1, 2]) {
+    const taker: CreditTaker = {
+      portion: 0,
+      creditGranted: () =>
+        clock.soon(() => {
+          served.push(partition);
+          credit.spend(taker, taker.portion, 0);
+        }),
+    };
+    credit.join(taker);
+  }
+  const last = [];
+  for (let grant = 0; grant < 3; grant++) {
+    credit.grant({ ...NOTHING, creditMessages: 6, creditBytes: 1_000 });
+    await clock.pass(1);
+    last.push(served.at(-1));
+  }
+  expect(served).toHaveLength(9);
+  expect(last.toSorted()).toEqual([0, 1, 2]);
+});
