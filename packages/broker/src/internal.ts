@@ -5,22 +5,17 @@ export { createBackup } from './backup/create.ts';
 export { readPartition } from './backup/partition-reading.ts';
 export type { BackupSource } from './backup/shard-copier.ts';
 export { verifyBackup } from './backup/verify.ts';
-export type { LeaderDirectory, Offset, TopicId, TopicView } from './contracts/cluster.ts';
+export type { Offset } from './contracts/cluster.ts';
 export type { LocalPartitions, Partition } from './contracts/partition.ts';
 export { type FormationAnswer, formationAnswer, ownIdentity } from './control/member/formation.ts';
 export { formCluster } from './control/member/forming.ts';
-export { encodeCommand } from './meta/command-codec.ts';
-export type { MetaCommand } from './meta/execute.ts';
 export { hasMembers, wantedMembers } from './meta/membership.ts';
-export { FEATURE_LEVEL } from './meta/model.ts';
-export { MetaState } from './meta/state.ts';
 export { loadConfig } from './node/config/config.ts';
 export { NodeStorage } from './node/disk/open-storage.ts';
 export { NodeRemoved } from './node/known-members.ts';
 export { type Links, statusFor } from './node/peers.ts';
 export { RECORDS, serveRecords } from './node/replica-links.ts';
 export { restoreBackup } from './node/restore-backup.ts';
-export { openServices, type Services } from './node/services.ts';
 export { type NodeOptions, type OpenNode, openNode } from './node/wiring.ts';
 export { explain as explainGroup } from './partition/admin/group-explanation.ts';
 export { subscriptionLag } from './partition/admin/subscription-lag.ts';
@@ -29,11 +24,10 @@ export { PartitionSubscriptions } from './partition/dispatch/partition-subscript
 export type { SubscriptionDispatcher } from './partition/dispatch/subscription-dispatcher.ts';
 export {
   defaultPartitionConfig,
-  encodePosition,
   type OpenPartition,
   openPartition,
-  type RecordSource,
 } from './partition/index.ts';
+export { PartitionState } from './partition/state/partition-state.ts';
 export { FLAG_POSTPONED } from './partition/state/subscription-rows.ts';
 export { callPeer } from './peer/call.ts';
 export { defaultPeerCallLimits, FramedPeerCalls } from './peer/peer-calls.ts';

@@ -1,7 +1,7 @@
 /** What the programs in bin/ share: their flags, and the loop over seeds. */
 import { parseArgs } from 'node:util';
+import type { ClusterResult } from './nodes/faulty-cluster.ts';
 import type { simulateOperations } from './operations/operation-simulation.ts';
-import type { BrokersResult } from './producers/simulated-brokers.ts';
 
 /** Options for `parseArgs`. `--first` ends the program at the first seed that fails. */
 export const SEED_FLAGS = {
@@ -46,7 +46,7 @@ export async function runSeeds(
 }
 
 /** The whole program of a simulation that takes `--actions`. */
-export async function runActionSeeds(script: string, simulate: typeof simulateOperations): Promise<void> {
+export async function runActionSeeds(name: string, simulate: typeof simulateOperations): Promise<void> {
   const { values } = parseArgs({ options: { ...SEED_FLAGS, actions: { type: 'string' } } });
   const actions = values.actions === undefined ? '' : ` --actions ${values.actions}`;
   const { seeds, failed, counts } = await runSeeds(values, async (seed) => {
@@ -55,14 +55,14 @@ export async function runActionSeeds(script: string, simulate: typeof simulateOp
       counts,
       details: events.join('\n'),
       failure: violations.length === 0 ? null : `: ${violations[0]}`,
-      replay: `npm run ${script} -- --seed ${seed} --count 1${actions} --verbose`,
+      replay: `npm run simulate -- ${name} --seed ${seed} --count 1${actions} --verbose`,
     };
   });
   console.log(JSON.stringify({ seeds, failed, ...counts }));
 }
 
 /** The outcome of a simulation of producers or consumers. */
-export function outcomeOf(seed: number, result: BrokersResult, replay: string): SeedOutcome {
+export function outcomeOf(seed: number, result: ClusterResult, replay: string): SeedOutcome {
   const { violations, trace, ...counts } = result;
   const failure = ` at ${counts.simulatedMilliseconds} ms: ${violations.slice(0, 8).join('\n  ')}`;
   const details = JSON.stringify({ seed, trace, ...counts });

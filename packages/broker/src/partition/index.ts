@@ -7,4 +7,3 @@ export { type OpenPartition, openPartition } from './open-partition.ts';
 export type { RecordSource } from './read/record-source.ts';
 export { shardPrefix } from './sleep/index-table.ts';
 export { defaultPartitionConfig, type PartitionConfig } from './state/config.ts';
-export { encodePosition } from './state/subscription-command.ts';

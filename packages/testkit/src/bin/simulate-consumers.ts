@@ -1,6 +1,6 @@
 /**
- * `npm run simulate:consumers -- --seed N [--count N] [--messages N] [--first]`: consumers, breaks,
- * kills, leaders; says which seed fails.
+ * `npm run simulate -- consumers [--seed N] [--count N] [--messages N] [--first] [--verbose]`:
+ * consumers work while streams break, leaders change and processes die.
  */
 import { parseArgs } from 'node:util';
 import { simulateConsumers } from '../consumers/consumer-simulation.ts';
@@ -9,7 +9,7 @@ import { outcomeOf, runSeeds, SEED_FLAGS } from '../seed-program.ts';
 const { values } = parseArgs({ options: { ...SEED_FLAGS, messages: { type: 'string', default: '1000' } } });
 
 const { failed, counts, cpu } = await runSeeds(values, async (seed) => {
-  const replay = `npm run simulate:consumers -- --seed ${seed} --count 1 --messages ${values.messages}`;
+  const replay = `npm run simulate -- consumers --seed ${seed} --count 1 --messages ${values.messages}`;
   return outcomeOf(seed, await simulateConsumers({ seed, messages: Number(values.messages) }), replay);
 });
 console.log(JSON.stringify(counts));

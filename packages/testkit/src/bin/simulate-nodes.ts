@@ -1,4 +1,7 @@
-/** `npm run simulate:nodes -- [--seed N] [--count N] [--first] [--verbose]`: nodes come and go. */
+/**
+ * `npm run simulate -- nodes [--seed N] [--count N] [--first] [--verbose]`: nodes join, fail and
+ * leave.
+ */
 import { parseArgs } from 'node:util';
 import { NodeSimulation } from '../nodes/node-simulation.ts';
 import { runSeeds, SEED_FLAGS } from '../seed-program.ts';
@@ -19,7 +22,7 @@ const { seeds, failed, counts } = await runSeeds(values, async (seed) => {
     },
     details: events.join('\n'),
     failure: faults.length === 0 ? null : `: ${faults[0]}`,
-    replay: `npm run simulate:nodes -- --seed ${seed} --count 1 --verbose`,
+    replay: `npm run simulate -- nodes --seed ${seed} --count 1 --verbose`,
   };
 });
 console.log(JSON.stringify({ seeds, failed, ...counts }));

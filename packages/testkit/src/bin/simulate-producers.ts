@@ -1,6 +1,6 @@
 /**
- * `npm run simulate:producers -- --seed N [--count N] [--rounds N] [--first]`: rounds of producers,
- * cuts, restarts; says which seed fails.
+ * `npm run simulate -- producers [--seed N] [--count N] [--rounds N] [--first] [--verbose]`:
+ * producers retry while answers get lost, leaders change and nodes restart.
  */
 import { parseArgs } from 'node:util';
 import { simulateProducers } from '../producers/producer-simulation.ts';
@@ -10,7 +10,7 @@ const { values } = parseArgs({ options: { ...SEED_FLAGS, rounds: { type: 'string
 const rounds = Number(values.rounds);
 
 const { failed, counts, cpu } = await runSeeds(values, async (seed) => {
-  const replay = `npm run simulate:producers -- --seed ${seed} --count 1 --rounds ${rounds}`;
+  const replay = `npm run simulate -- producers --seed ${seed} --count 1 --rounds ${rounds}`;
   return outcomeOf(seed, await simulateProducers({ seed, rounds }), replay);
 });
 console.log(JSON.stringify(counts));

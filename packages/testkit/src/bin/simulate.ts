@@ -1,6 +1,6 @@
 /**
- * `npm run simulate -- --seed N [--count N] [--seconds N] [--nodes N] [--lose-states]
- * [--slow-catch-up]`: runs seeds and says which one fails, and how.
+ * `npm run simulate -- raft [--seed N] [--count N] [--seconds N] [--nodes N] [--lose-states]
+ * [--slow-catch-up] [--plain]`: Raft and the storage, while processes, disks and the network fail.
  */
 import { parseArgs } from 'node:util';
 import { runSeeds, SEED_FLAGS } from '../seed-program.ts';
@@ -17,7 +17,12 @@ const { values } = parseArgs({
     plain: { type: 'boolean', default: false },
   },
 });
-const modes = (['lose-states', 'slow-catch-up'] as const).filter((mode) => values[mode]);
+const modes = (['lose-states', 'slow-catch-up', 'plain'] as const).filter((mode) => values[mode]);
+const replayFlags = [
+  `--seconds ${values.seconds}`,
+  ...(values.nodes === undefined ? [] : [`--nodes ${values.nodes}`]),
+  ...modes.map((mode) => `--${mode}`),
+];
 const verbose = values.verbose || values.count === '1';
 
 const { failed, cpu } = await runSeeds({ ...values, verbose }, async (seed) => {
@@ -33,7 +38,7 @@ const { failed, cpu } = await runSeeds({ ...values, verbose }, async (seed) => {
   return {
     details: JSON.stringify(result),
     failure: result.violation === null ? null : ` at ${result.simulatedMilliseconds} ms: ${stack}`,
-    replay: `npm run simulate -- --seed ${seed}${modes.map((mode) => ` --${mode}`).join('')}`,
+    replay: `npm run simulate -- raft --seed ${seed} --count 1 ${replayFlags.join(' ')}`,
   };
 });
 console.log(`${values.count} seeds, ${failed} failed, ${cpu}`);

@@ -24,6 +24,8 @@ export interface ConsumeChannelOptions {
   readonly listener: ConsumeListener;
   /** Part of the responses after which the client stalls. */
   readonly stallPart: number;
+  /** Part of the responses that get lost, because the stream breaks. */
+  readonly breakPart: number;
   /** The stream is over. */
   readonly onOver: () => void;
 }
@@ -84,7 +86,8 @@ export class ConsumeChannel implements ConsumeCall {
   }
 
   #write(bytes: Buffer): boolean {
-    const { listener, random, scheduler, broker } = this.#options;
+    const { listener, random, scheduler, broker, breakPart } = this.#options;
+    if (breakPart > 0 && random.chance(breakPart)) this.break();
     this.#down(() => listener.response(bytes));
     const unread = random.chance(this.#options.stallPart);
     if (!unread && !random.chance(FULL_PART)) return true;

@@ -1,21 +1,14 @@
 /**
- * Consumers of the client library on the broker's own code above its ports, in virtual time: each
- * group handled in order and to the end, by one holder at a time, whatever streams broke, whoever
- * led, died, stood still or came anew.
+ * Consumers of the client library against whole nodes, in virtual time. Each group must be handled
+ * in order and to the end, by one holder at a time. Meanwhile streams break, leaders change, and
+ * nodes and consumers die or stand still.
  */
 import { OrderedProducer } from '@seriatim/client';
 import { checkHandled, type HandledEntry, type HandledReport } from '../handled-history.ts';
-import { clientPorts } from '../producers/cut-transport.ts';
-import {
-  type BrokersResult,
-  NODES,
-  SimulatedBrokers,
-  SUBSCRIPTION_ID,
-  TOPIC,
-} from '../producers/simulated-brokers.ts';
-import { readCommitted } from '../producers/stored-messages.ts';
+import { type ClusterResult, FaultyCluster } from '../nodes/faulty-cluster.ts';
+import { TOPIC } from '../nodes/topic-cluster.ts';
 import { Random } from '../simulation/random.ts';
-import { Scheduler } from '../simulation/scheduler.ts';
+import type { Scheduler } from '../simulation/scheduler.ts';
 import { SimulatedProcess } from '../simulation/simulated-process.ts';
 import { DEADLY, SimulatedConsumer } from './simulated-consumer.ts';
 
@@ -26,6 +19,8 @@ const DEADLY_GROUP = 'deadly';
 const CLOCK_ERRORS = [0, 0, 3_600_000, 2_592_000_000, -3_600_000] as const;
 /** `FLAG_PARKED` of a group's row. */
 const PARKED = 2;
+/** The id of a cluster's first subscription. */
+const SUBSCRIPTION_ID = 1;
 const CONSUMERS = 4;
 /** Virtual time that the end may take, milliseconds: longer means that something is stuck. */
 const END_MILLISECONDS_MAX = 10 * 60 * 1000;
@@ -39,7 +34,7 @@ export interface ConsumerSimulationOptions {
 }
 
 /** What happened. */
-export interface ConsumerSimulationResult extends BrokersResult, HandledReport {
+export interface ConsumerSimulationResult extends ClusterResult, HandledReport {
   readonly streamsBroken: number;
   readonly consumersKilled: number;
   readonly consumersPaused: number;
@@ -54,9 +49,9 @@ export function simulateConsumers(options: ConsumerSimulationOptions): Promise<C
 
 class ConsumerSimulation {
   readonly #options: ConsumerSimulationOptions;
-  readonly #scheduler = new Scheduler();
+  readonly #scheduler: Scheduler;
   readonly #random: Random;
-  readonly #brokers: SimulatedBrokers;
+  readonly #cluster: FaultyCluster;
   readonly #entries: HandledEntry[] = [];
   #consumers: SimulatedConsumer[] = [];
   #started = 0;
@@ -74,15 +69,17 @@ class ConsumerSimulation {
     this.#options = options;
     this.#random = new Random(`consumers/${options.seed}`);
     const world = new Random(`world/${options.seed}`);
-    this.#deadly = world.chance(0.5);
+    // Not by chance, so that each range of seeds has both kinds.
+    this.#deadly = options.seed % 2 === 0;
     this.#deadlyMoves = world.chance(0.5);
-    this.#brokers = new SimulatedBrokers(this.#scheduler, this.#random, () => world.pick(CLOCK_ERRORS));
+    this.#cluster = new FaultyCluster(this.#random.fork('cluster'), () => world.pick(CLOCK_ERRORS));
+    this.#scheduler = this.#cluster.scheduler;
   }
 
   async run(): Promise<ConsumerSimulationResult> {
     let handled = { acked: 0, nacked: 0, repeated: 0, refused: 0, leases: 0 };
     try {
-      await this.#brokers.start();
+      await this.#cluster.form();
       for (let count = 0; count < CONSUMERS; count++) this.#startConsumer();
       await this.#until(this.#produce());
       this.#calm = true;
@@ -93,7 +90,7 @@ class ConsumerSimulation {
     } catch (error) {
       this.#violations.push(error instanceof Error ? (error.stack ?? error.message) : String(error));
     }
-    return { ...handled, ...this.#counts, ...this.#brokers.result(this.#violations) };
+    return { ...handled, ...this.#counts, ...this.#cluster.result(this.#violations) };
   }
 
   /** Messages to random groups, in bursts, while the world is disturbed. */
@@ -101,8 +98,9 @@ class ConsumerSimulation {
     const random = this.#random;
     const process = new SimulatedProcess(this.#scheduler, 900, 1);
     const producer = new OrderedProducer({
-      ...clientPorts(this.#brokers, NODES, random, process),
+      ...this.#cluster.clientPorts(random, process),
       timeoutMilliseconds: END_MILLISECONDS_MAX,
+      quiet: true,
     });
     const sent: Promise<unknown>[] = [];
     if (this.#deadly) sent.push(producer.send(TOPIC, { group: DEADLY_GROUP, value: DEADLY }));
@@ -112,8 +110,11 @@ class ConsumerSimulation {
         sent.push(producer.send(TOPIC, { group, value: `m${number++}` }));
       }
       await this.#scheduler.sleep(random.exponential(random.chance(0.2) ? 200 : 10));
+      // Otherwise most faults would hit a cluster that is still down from the one before.
+      if (random.chance(0.5)) await sent.at(-1);
+      if (random.chance(0.1)) this.#cluster.stallDisks();
       if (random.chance(0.3)) this.#disturb();
-      if (random.chance(0.4)) this.#brokers.moveGroups(this.#someGroups());
+      if (random.chance(0.4)) this.#cluster.moveGroups(this.#someGroups());
     }
     await Promise.all(sent);
     producer.abort();
@@ -130,10 +131,10 @@ class ConsumerSimulation {
     const random = this.#random;
     const dice = random.next();
     const consumer = random.pick(this.#consumers);
-    if (dice < 0.15) this.#brokers.changeLeader();
-    else if (dice < 0.25) this.#brokers.restart();
-    else if (dice < 0.32) this.#brokers.pause();
-    else if (dice < 0.34) this.#brokers.restartAll();
+    if (dice < 0.15) this.#cluster.changeLeader();
+    else if (dice < 0.25) this.#cluster.restart();
+    else if (dice < 0.32) this.#cluster.pause();
+    else if (dice < 0.34) this.#cluster.restartAll();
     else if (dice < 0.6) {
       this.#counts.streamsBroken += 1;
       consumer.transport.breakStream(random);
@@ -159,9 +160,11 @@ class ConsumerSimulation {
     const world = {
       scheduler: this.#scheduler,
       random: this.#random,
-      brokers: this.#brokers,
+      cluster: this.#cluster,
       entries: this.#entries,
       nackPart: () => (this.#calm ? 0 : 0.1),
+      onFlush: this.#onFlush,
+      onLongDelay: this.#onLongDelay,
       onDeadly: this.#onDeadly,
     };
     const consumer = new SimulatedConsumer(world, ++this.#started);
@@ -169,10 +172,21 @@ class ConsumerSimulation {
     consumer.start();
   }
 
+  /** At times the leader takes the acknowledgement, and can't commit it. */
+  readonly #onFlush = (partition: number): void => {
+    if (!this.#calm && this.#random.chance(0.1)) this.#cluster.cutOffLeaderOf(partition);
+  };
+
+  /** Nodes agree on the time. So a delay meets another time only if they all get new clocks. */
+  readonly #onLongDelay = (): void => {
+    if (this.#calm || this.#random.chance(0.7)) return;
+    this.#scheduler.after(this.#random.between(0, 500), 'world', null, () => this.#cluster.restartAll());
+  };
+
   readonly #onDeadly = async (consumer: SimulatedConsumer, partition: number): Promise<void> => {
     if (this.#deadlyMoves) {
-      this.#brokers.changeLeaderOf(partition);
-      await this.#scheduler.sleep(1_000);
+      await this.#cluster.replaceLeaderOf(partition);
+      await this.#scheduler.sleep(500);
     }
     // It may have been killed meanwhile, or closed.
     if (!this.#consumers.includes(consumer)) return;
@@ -191,44 +205,33 @@ class ConsumerSimulation {
     }
   }
 
-  /**
-   * Some node has applied that everything is settled, in each partition; only the group with the
-   * deadly message is parked.
-   */
+  /** Everything is settled in each partition. Only the group with the deadly message is parked. */
   #isSettled(): boolean {
     let parked = 0;
-    const settled = this.#brokers.topic.partitions.every(({ shard }) =>
-      [...this.#brokers.nodes.values()].some((node) => {
-        const { state } = node.partitions.get(shard) ?? {};
-        const progress = state?.subscriptions.get(SUBSCRIPTION_ID);
-        if (progress === undefined || state?.appliedIndex !== this.#brokers.logs.get(shard)?.committed)
-          return false;
-        const { rows, done } = progress;
-        let here = 0;
-        for (let row = 0; row < rows.count; row++) if ((rows.flags(row) & PARKED) !== 0) here++;
-        if (rows.behind !== here || done + here !== state?.nextOffset) return false;
-        parked += here;
-        return true;
-      }),
-    );
-    return settled && parked === (this.#deadly ? 1 : 0);
+    for (const state of this.#cluster.committedStates()) {
+      const progress = state.subscriptions.get(SUBSCRIPTION_ID);
+      if (progress === undefined) return false;
+      const { rows, done } = progress;
+      let here = 0;
+      for (let row = 0; row < rows.count; row++) if ((rows.flags(row) & PARKED) !== 0) here++;
+      if (rows.behind !== here || done + here !== state.nextOffset) return false;
+      parked += here;
+    }
+    return parked === (this.#deadly ? 1 : 0);
   }
 
   #standing(): string {
-    return this.#brokers.topic.partitions
-      .map(({ shard, partition }) => {
-        const states = [...this.#brokers.nodes.values()].map((node) => node.partitions.get(shard)?.state);
-        const done = states.map(
-          (state) => `${state?.subscriptions.get(SUBSCRIPTION_ID)?.done}/${state?.nextOffset}`,
-        );
-        return `partition ${partition}: ${done.join(' ')}`;
+    return this.#cluster
+      .committedStates()
+      .map(({ subscriptions, nextOffset }, partition) => {
+        return `partition ${partition}: ${subscriptions.get(SUBSCRIPTION_ID)?.done}/${nextOffset}`;
       })
       .join(', ');
   }
 
   async #check(): Promise<HandledReport> {
     const stored = new Map<string, string[]>();
-    for (const { group, sequence, value } of await readCommitted(this.#brokers, this.#violations)) {
+    for (const { group, sequence, value } of await this.#cluster.readCommitted()) {
       const own = stored.get(group) ?? [];
       own[sequence - 1] = value;
       stored.set(group, own);

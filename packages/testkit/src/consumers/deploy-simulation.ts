@@ -1,9 +1,8 @@
 import { Cluster, type ConsumedMessage, OrderedProducer } from '@seriatim/client';
 import { checkDeploy, type DeployReport, type HandledMessage, type StoredAt } from '../deploy-history.ts';
-import { clientPorts } from '../producers/cut-transport.ts';
-import { NODES, SimulatedBrokers, SUBSCRIPTION, TOPIC } from '../producers/simulated-brokers.ts';
+import { SUBSCRIPTION, TOPIC, TopicCluster } from '../nodes/topic-cluster.ts';
 import { Random } from '../simulation/random.ts';
-import { Scheduler } from '../simulation/scheduler.ts';
+import type { Scheduler } from '../simulation/scheduler.ts';
 import { SimulatedProcess } from '../simulation/simulated-process.ts';
 
 const WORKERS = 50;
@@ -22,11 +21,16 @@ export interface DeploySimulationOptions {
   readonly leadersChange?: boolean;
 }
 
+/** What happened. */
+export interface DeploySimulationResult extends DeployReport {
+  readonly handOvers: number;
+}
+
 /**
  * Replaces 50 workers step by step while messages arrive. Ten of them have become slow before. Time
  * is virtual, so a long wait is always caused by our code, and never by a busy machine.
  */
-export function simulateDeploy(options: DeploySimulationOptions): Promise<DeployReport> {
+export function simulateDeploy(options: DeploySimulationOptions): Promise<DeploySimulationResult> {
   return new DeploySimulation(options).run();
 }
 
@@ -38,9 +42,9 @@ interface Worker {
 
 class DeploySimulation {
   readonly #options: DeploySimulationOptions;
-  readonly #scheduler = new Scheduler();
+  readonly #scheduler: Scheduler;
   readonly #random: Random;
-  readonly #brokers: SimulatedBrokers;
+  readonly #cluster: TopicCluster;
   readonly #stored: StoredAt[] = [];
   readonly #handled: HandledMessage[] = [];
   #nextProcess = 1_000;
@@ -49,13 +53,14 @@ class DeploySimulation {
   constructor(options: DeploySimulationOptions) {
     this.#options = options;
     this.#random = new Random(`deploy/${options.seed}`);
-    this.#brokers = new SimulatedBrokers(this.#scheduler, this.#random);
+    this.#cluster = new TopicCluster(this.#random.fork('cluster'));
+    this.#scheduler = this.#cluster.scheduler;
   }
 
-  async run(): Promise<DeployReport> {
-    await this.#brokers.start();
-    await this.#scheduler.finish(this.#deploy(), DEPLOY_MILLISECONDS_MAX);
-    return checkDeploy(this.#stored, this.#handled);
+  async run(): Promise<DeploySimulationResult> {
+    await this.#cluster.form();
+    await this.#cluster.finish(this.#deploy(), DEPLOY_MILLISECONDS_MAX);
+    return { ...checkDeploy(this.#stored, this.#handled), handOvers: this.#cluster.handOvers };
   }
 
   async #deploy(): Promise<void> {
@@ -74,7 +79,7 @@ class DeploySimulation {
     while (old.length > 0) {
       for (let count = 0; count < REPLACED_TOGETHER; count++) this.#startWorker();
       await scheduler.sleep(this.#random.between(500, 1_000));
-      if (this.#options.leadersChange === true) this.#brokers.changeLeader();
+      if (this.#options.leadersChange === true) this.#cluster.handOver();
       await scheduler.sleep(this.#random.between(500, 1_000));
       ends.push(...old.splice(0, REPLACED_TOGETHER).map((worker) => worker.stop()));
     }
@@ -118,6 +123,6 @@ class DeploySimulation {
 
   #connect(): Cluster {
     const process = new SimulatedProcess(this.#scheduler, this.#nextProcess++, 1);
-    return new Cluster(clientPorts(this.#brokers, NODES, this.#random, process));
+    return new Cluster(this.#cluster.clientPorts(this.#random, process));
   }
 }

@@ -1,12 +1,12 @@
 import { Cluster, type ConsumedMessage, type Consumer } from '@seriatim/client';
 import type { HandledEntry } from '../handled-history.ts';
-import { type Cuts, type CutTransport, clientPorts, NO_CUTS } from '../producers/cut-transport.ts';
-import { NODES, type SimulatedBrokers, SUBSCRIPTION, TOPIC } from '../producers/simulated-brokers.ts';
+import { SUBSCRIPTION, TOPIC, type TopicCluster } from '../nodes/topic-cluster.ts';
+import { type Cuts, type CutTransport, NO_CUTS } from '../producers/cut-transport.ts';
 import type { Random } from '../simulation/random.ts';
 import type { Scheduler } from '../simulation/scheduler.ts';
 import { SimulatedProcess } from '../simulation/simulated-process.ts';
 
-const STALLS: Cuts = { ...NO_CUTS, stall: 0.002 };
+const CUTS: Cuts = { ...NO_CUTS, stall: 0.002, response: 0.01 };
 /** Value of a message that kills whoever handles it. */
 export const DEADLY = 'deadly';
 /** Failures that a message gets at most, so that none is parked. */
@@ -20,10 +20,14 @@ const FLUSH_PART = 0.1;
 export interface ConsumerWorld {
   readonly scheduler: Scheduler;
   readonly random: Random;
-  readonly brokers: SimulatedBrokers;
+  readonly cluster: TopicCluster;
   readonly entries: HandledEntry[];
   /** Part of the messages that fail. */
   readonly nackPart: () => number;
+  /** A consumer is about to wait for the answer to an acknowledgement. */
+  readonly onFlush: (partition: number) => void;
+  /** A message has failed, and shall come again after seconds. */
+  readonly onLongDelay: () => void;
   /** A consumer handles the message that will kill it; resolves when it is time. */
   readonly onDeadly: (consumer: SimulatedConsumer, partition: number) => Promise<void>;
 }
@@ -44,11 +48,11 @@ export class SimulatedConsumer {
   failure: unknown = null;
 
   constructor(world: ConsumerWorld, number: number) {
-    const { scheduler, random, brokers } = world;
+    const { scheduler, random, cluster } = world;
     this.#world = world;
     this.name = `consumer-${number}`;
     this.process = new SimulatedProcess(scheduler, 1_000 + number, 1);
-    const ports = clientPorts(brokers, NODES, random, this.process, () => STALLS);
+    const ports = cluster.clientPorts(random, this.process, () => CUTS);
     this.transport = ports.transport;
     this.#consumer = new Cluster(ports).consumer({
       topic: TOPIC,
@@ -102,12 +106,12 @@ export class SimulatedConsumer {
     if (message.signal.aborted) return;
     const { group, sequence, attempt, token } = message;
     const fails = attempt <= NACKS_MAX && random.chance(this.#world.nackPart());
-    const settled = fails
-      ? message.nack(random.chance(0.5) ? { delay: random.pick(DELAYS) } : {})
-      : message.ack();
+    const delay = fails && random.chance(0.5) ? random.pick(DELAYS) : null;
+    const settled = fails ? message.nack(delay === null ? {} : { delay }) : message.ack();
     // Otherwise the library knows that the lease is over, and sends nothing.
     if (!settled) return;
     this.#note(fails ? 'nack' : 'ack', group, sequence, token, message.value.toString());
+    if (delay === DELAYS.at(-1)) this.#world.onLongDelay();
     if (!fails && random.chance(FLUSH_PART)) void this.#flush(message);
   }
 
@@ -115,7 +119,8 @@ export class SimulatedConsumer {
    * Notes what is durable for certain: answered, without a word that the lease was lost or a
    * settlement refused.
    */
-  async #flush({ group, sequence, token }: ConsumedMessage): Promise<void> {
+  async #flush({ group, partition, sequence, token }: ConsumedMessage): Promise<void> {
+    this.#world.onFlush(partition);
     const heard = this.#heard;
     await this.#consumer.flush();
     if (this.#heard === heard) this.#note('durable', group, sequence, token);

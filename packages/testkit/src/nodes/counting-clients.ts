@@ -1,9 +1,9 @@
 import { Cluster, OrderedProducer } from '@seriatim/client';
 import { requestFromJson, SUBSCRIPTION_START_EARLIEST } from '@seriatim/protocol';
 import { clientPorts } from '../producers/cut-transport.ts';
-import { TOPIC } from '../producers/simulated-brokers.ts';
 import type { Random } from '../simulation/random.ts';
 import type { SimulatedCluster } from './simulated-cluster.ts';
+import { TOPIC } from './topic-cluster.ts';
 
 /** SDK clients. They send 1, 2, 3, … to each group, so each value must equal its sequence. */
 export class CountingClients {

@@ -2,10 +2,10 @@ import { hasMembers, type OpenPartition, wantedMembers } from '@seriatim/broker/
 import type { NodeId } from '@seriatim/multiraft';
 import { type ListNodesResponse, RefusalError } from '@seriatim/protocol';
 import { peerAddressOf } from '../producers/broker-node.ts';
-import { TOPIC } from '../producers/simulated-brokers.ts';
 import { Random } from '../simulation/random.ts';
 import { CountingClients } from './counting-clients.ts';
 import { type ServingNode, SimulatedCluster } from './simulated-cluster.ts';
+import { TOPIC } from './topic-cluster.ts';
 
 /** Few ids, so that removed nodes are added again with their old disks. */
 const IDS = [1, 2, 3, 4, 5, 6] as NodeId[];

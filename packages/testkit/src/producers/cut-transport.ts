@@ -29,6 +29,8 @@ export interface Cuts {
   readonly lateMillisecondsMax: number;
   /** A consumer's stream stalls for seconds after a response. Default: 0. */
   readonly stall?: number;
+  /** A consumer's stream breaks while a response is on its way. Default: 0. */
+  readonly response?: number;
 }
 
 /** A network without faults. */
@@ -132,6 +134,7 @@ export class CutTransport implements BrokerTransport {
       broker: target,
       listener,
       stallPart: this.#cuts().stall ?? 0,
+      breakPart: this.#cuts().response ?? 0,
       onOver: () => this.#streams.delete(channel),
     });
     this.#streams.add(channel);

@@ -1,13 +1,13 @@
 /**
- * The client library with its retries against the broker's own code above its ports, in virtual
- * time: every message stored once, in order, with the receipt that its producer was given, whatever
- * answers were cut off and whoever led or was restarted in between.
+ * The client library with its retries against whole nodes, in virtual time. Each message must be
+ * stored once, in order, and where its receipt says. Meanwhile answers are cut off, leaders change
+ * and nodes restart.
  */
+
+import { type ClusterResult, FaultyCluster } from '../nodes/faulty-cluster.ts';
 import { Random } from '../simulation/random.ts';
-import { Scheduler } from '../simulation/scheduler.ts';
 import { Rounds } from './rounds.ts';
-import { type BrokersResult, SimulatedBrokers } from './simulated-brokers.ts';
-import { readCommitted, type StoredMessage } from './stored-messages.ts';
+import type { StoredMessage } from './stored-messages.ts';
 
 /** Virtual time that passes between the last round and the check. */
 const AFTERWARDS_MILLISECONDS = 60_000;
@@ -21,7 +21,7 @@ export interface ProducerSimulationOptions {
 }
 
 /** What happened. */
-export interface ProducerSimulationResult extends BrokersResult {
+export interface ProducerSimulationResult extends ClusterResult {
   readonly acknowledged: number;
   /** Receipts of messages that an earlier attempt had stored. */
   readonly duplicates: number;
@@ -35,18 +35,18 @@ export interface ProducerSimulationResult extends BrokersResult {
 export async function simulateProducers(
   options: ProducerSimulationOptions,
 ): Promise<ProducerSimulationResult> {
-  const scheduler = new Scheduler();
   const random = new Random(`producers/${options.seed}`);
-  const brokers = new SimulatedBrokers(scheduler, random);
-  await brokers.start();
-  const rounds = new Rounds(scheduler, random, brokers);
+  const cluster = new FaultyCluster(random.fork('cluster'));
+  const { scheduler } = cluster;
+  const rounds = new Rounds(random, cluster);
   const violations: string[] = [];
   try {
+    await cluster.form();
     for (let round = 0; round < options.rounds; round += 1)
       await scheduler.finish(rounds.round(), ROUND_MILLISECONDS_MAX);
     await scheduler.finish(rounds.end(), ROUND_MILLISECONDS_MAX);
     await scheduler.run(scheduler.now + AFTERWARDS_MILLISECONDS);
-    violations.push(...(await check(brokers, rounds)));
+    violations.push(...(await check(cluster, rounds)));
   } catch (error) {
     violations.push(error instanceof Error ? (error.stack ?? error.message) : String(error));
   }
@@ -58,13 +58,13 @@ export async function simulateProducers(
     lateRequests: rounds.cutOff.late,
     takeovers: rounds.takeovers.length,
     conflicts: rounds.conflicts,
-    ...brokers.result([...violations, ...rounds.faults]),
+    ...cluster.result([...violations, ...rounds.faults]),
   };
 }
 
-async function check(brokers: SimulatedBrokers, rounds: Rounds): Promise<string[]> {
+async function check(cluster: FaultyCluster, rounds: Rounds): Promise<string[]> {
   const found: string[] = [];
-  const stored = await readCommitted(brokers, found);
+  const stored = await cluster.readCommitted();
   for (const message of stored) rounds.history.read({ ...message, id: message.value });
   const verdict = rounds.history.verdict();
   for (const kind of ['lost', 'duplicated', 'outOfOrder', 'gaps', 'phantom', 'changed'] as const) {

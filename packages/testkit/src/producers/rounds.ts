@@ -1,10 +1,11 @@
 import { OrderedProducer, type Receipt, SeriatimError } from '@seriatim/client';
 import { History } from '../history.ts';
+import type { FaultyCluster } from '../nodes/faulty-cluster.ts';
+import { TOPIC } from '../nodes/topic-cluster.ts';
 import type { Random } from '../simulation/random.ts';
 import type { Scheduler } from '../simulation/scheduler.ts';
 import { SimulatedProcess } from '../simulation/simulated-process.ts';
-import { type Cuts, type CutTransport, clientPorts, NO_CUTS } from './cut-transport.ts';
-import { NODES, type SimulatedBrokers, TOPIC } from './simulated-brokers.ts';
+import { type Cuts, type CutTransport, NO_CUTS } from './cut-transport.ts';
 
 /** How long brokers remember a group here; a retry may come up to half of it late. */
 export const GROUP_TTL_MILLISECONDS: number = 24 * 60 * 60 * 1000;
@@ -12,6 +13,11 @@ const GROUPS = 6;
 const NAME = 'named';
 /** Longer than any trouble lasts: a message that is given up would prove nothing. */
 const PATIENCE_MILLISECONDS: number = 20 * 60 * 60 * 1000;
+/** About the time that a move takes on slow disks. */
+const MOVE_MILLISECONDS = 300;
+const PAUSE_MILLISECONDS_MAX: number = 6 * 60 * 60 * 1000;
+/** The part of a client's pause in which the others run. */
+const ALONE_MILLISECONDS_MAX = 10_000;
 
 interface Client {
   readonly name: string;
@@ -37,7 +43,7 @@ export class Rounds {
   cuts: Cuts = NO_CUTS;
   readonly #scheduler: Scheduler;
   readonly #random: Random;
-  readonly #brokers: SimulatedBrokers;
+  readonly #cluster: FaultyCluster;
   readonly #clients: Client[] = [];
   readonly #plain: readonly Client[];
   readonly #contenders: readonly Client[];
@@ -48,10 +54,10 @@ export class Rounds {
   #casSequence = 0;
   #ids = 0;
 
-  constructor(scheduler: Scheduler, random: Random, brokers: SimulatedBrokers) {
-    this.#scheduler = scheduler;
+  constructor(random: Random, cluster: FaultyCluster) {
+    this.#scheduler = cluster.scheduler;
     this.#random = random;
-    this.#brokers = brokers;
+    this.#cluster = cluster;
     this.#plain = ['p1', 'p2'].map((name) => this.#newClient(name, null));
     this.#contenders = ['c1', 'c2'].map((name) => this.#newClient(name, null));
     this.#named = this.#newClient(`${NAME}-0`, NAME);
@@ -73,12 +79,7 @@ export class Rounds {
       late: 0.5,
       lateMillisecondsMax: GROUP_TTL_MILLISECONDS / 2,
     };
-    const work = random.chance(0.12)
-      ? this.#takeOvers()
-      : random.chance(0.15)
-        ? this.#contend()
-        : this.#send(random.chance(0.25) ? this.#named : random.pick(this.#plain));
-    void this.#disturb();
+    const work = this.#work();
     // At last everything arrives, so that no round is endless.
     const calm = this.#scheduler.after(60_000, 'world', null, () => {
       this.cuts = NO_CUTS;
@@ -94,23 +95,72 @@ export class Rounds {
     for (const { producer } of this.#clients) producer.abort();
   }
 
+  #work(): Promise<void> {
+    const random = this.#random;
+    if (random.chance(0.15)) return random.chance(0.5) ? this.#sendDuringMove() : this.#sendToOldLeader();
+    void this.#disturb();
+    if (random.chance(0.12)) return this.#takeOvers();
+    if (random.chance(0.15)) return this.#contend();
+    return this.#send(random.chance(0.25) ? this.#named : random.pick(this.#plain));
+  }
+
+  /** Commits are slow and no call is cut, so messages arrive between the steps of the move. */
+  async #sendDuringMove(): Promise<void> {
+    const group = `g${this.#random.below(GROUPS)}`;
+    this.cuts = NO_CUTS;
+    await Promise.all(this.#plain.map((client) => this.#sendOne(client, group, false)));
+    this.#cluster.slowDisks(MOVE_MILLISECONDS);
+    this.#cluster.moveGroups([group]);
+    const end = this.#scheduler.now + MOVE_MILLISECONDS;
+    const send = async (client: Client): Promise<void> => {
+      while (this.#scheduler.now < end) await this.#sendOne(client, group, false);
+    };
+    await Promise.all(this.#plain.map(send));
+  }
+
+  /** A leader takes messages that it can't commit. No call is cut, so its answers arrive. */
+  async #sendToOldLeader(): Promise<void> {
+    const group = `g${this.#random.below(GROUPS)}`;
+    const client = this.#random.pick(this.#plain);
+    this.cuts = NO_CUTS;
+    const receipt = await this.#sendOne(client, group, false);
+    if (receipt !== null) this.#cluster.cutOffLeaderOf(receipt.partition);
+    await this.#sendOne(client, group, false);
+  }
+
   async #disturb(): Promise<void> {
     const random = this.#random;
+    if (random.chance(0.3)) this.#cluster.stallDisks();
     for (let left = random.below(4); left > 0; left -= 1) {
       await this.#scheduler.sleep(random.exponential(random.chance(0.5) ? 6 : 40));
-      if (random.chance(0.5)) this.#brokers.moveGroups([`g${random.below(GROUPS)}`, 'cas']);
+      if (random.chance(0.5)) this.#cluster.moveGroups([`g${random.below(GROUPS)}`, 'cas']);
       const dice = random.next();
-      if (dice < 0.5) this.#brokers.changeLeader();
-      else if (dice < 0.75) this.#brokers.restart();
-      else if (dice < 0.85) this.#brokers.pause();
-      else if (dice < 0.88) this.#brokers.restartAll();
-      else if (dice < 0.91) random.pick(this.#clients).process.pause(random.next() ** 4 * 6 * 60 * 60 * 1000);
+      if (dice < 0.5) this.#cluster.changeLeader();
+      else if (dice < 0.75) this.#cluster.restart();
+      else if (dice < 0.85) this.#cluster.pause();
+      else if (dice < 0.88) this.#cluster.restartAll();
+      else if (dice < 0.91) this.#pauseClient();
     }
+  }
+
+  /**
+   * A client stands still for up to hours. Idle nodes would fill these with events, so all other
+   * processes stand still too, except for the last seconds.
+   */
+  #pauseClient(): void {
+    const milliseconds = this.#random.next() ** 4 * PAUSE_MILLISECONDS_MAX;
+    this.#random.pick(this.#clients).process.pause(milliseconds);
+    if (milliseconds <= ALONE_MILLISECONDS_MAX) return;
+    const others = [
+      ...this.#clients.map(({ process }) => process),
+      ...this.#cluster.world.processes.values(),
+    ];
+    for (const process of others) process.pause(milliseconds - ALONE_MILLISECONDS_MAX);
   }
 
   /** A few calls of one producer, partly to the same groups. */
   async #send(client: Client): Promise<void> {
-    const calls: Promise<void>[] = [];
+    const calls: Promise<unknown>[] = [];
     for (let call = 0; call <= this.#random.below(3); call += 1) {
       const group = `g${this.#random.below(GROUPS)}`;
       for (let left = this.#random.below(4); left >= 0; left -= 1)
@@ -120,14 +170,17 @@ export class Rounds {
     await Promise.all(calls);
   }
 
-  async #sendOne(client: Client, group: string, mayBeFenced: boolean): Promise<void> {
+  /** Resolves with null if the message failed. */
+  async #sendOne(client: Client, group: string, mayBeFenced: boolean): Promise<Receipt | null> {
     const id = `${client.name}:${this.#ids++}`;
     this.history.sent(group, id, client.name);
     try {
       const receipt = await client.producer.send(TOPIC, { group, value: id });
       this.#acknowledge(group, id, receipt);
+      return receipt;
     } catch (error) {
       this.#failed(group, id, error, mayBeFenced || client !== this.#named ? ['PRODUCER_FENCED'] : []);
+      return null;
     }
   }
 
@@ -237,10 +290,11 @@ export class Rounds {
 
   #newClient(name: string, producerName: string | null): Client {
     const process = new SimulatedProcess(this.#scheduler, 1000 + this.#clients.length, 1);
-    const ports = clientPorts(this.#brokers, NODES, this.#random, process, () => this.cuts);
+    const ports = this.#cluster.clientPorts(this.#random, process, () => this.cuts);
     const producer = new OrderedProducer({
       ...ports,
       producerName,
+      quiet: true,
       timeoutMilliseconds: PATIENCE_MILLISECONDS,
       attemptTimeoutMilliseconds: 2000,
       groupTtlMilliseconds: GROUP_TTL_MILLISECONDS * 4,

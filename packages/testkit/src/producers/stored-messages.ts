@@ -3,7 +3,6 @@
 import type { OpenPartition } from '@seriatim/broker/internal';
 import { ByteReader } from '@seriatim/bytes';
 import { decodeMessage } from '@seriatim/protocol';
-import type { SimulatedBrokers } from './simulated-brokers.ts';
 
 /** Tag of field 15 with wire type 2. */
 const MESSAGE_TAG = 0x7a;
@@ -31,30 +30,4 @@ export async function readMessages(replica: OpenPartition, from: number): Promis
       return { partition: replica.partition, offset, group, sequence, value: `${value}`, headers };
     }),
   );
-}
-
-/**
- * Reads all committed messages, by partition and offset, from replicas that did nothing but apply
- * the logs. Each node that has applied as much must have their state, or `violations` gets a line.
- */
-export async function readCommitted(
-  brokers: SimulatedBrokers,
-  violations: string[],
-): Promise<StoredMessage[]> {
-  const witness = await brokers.witness();
-  const stored: StoredMessage[] = [];
-  for (const { shard, partition } of brokers.topic.partitions) {
-    const replica = witness.partitions.get(shard) as OpenPartition;
-    for (let offset = 0; offset < replica.highWatermark; ) {
-      const messages = await readMessages(replica, offset);
-      stored.push(...messages);
-      offset += messages.length;
-    }
-    for (const { node, partitions } of brokers.nodes.values()) {
-      const state = partitions.get(shard)?.state;
-      if (state?.appliedIndex === replica.state.appliedIndex && state.hash() !== replica.state.hash())
-        violations.push(`node ${node} has another state of partition ${partition}`);
-    }
-  }
-  return stored;
 }

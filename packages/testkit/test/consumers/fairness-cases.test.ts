@@ -104,7 +104,10 @@ describe.each([1, 3] as const)('with the leaders on %i nodes', (nodes) => {
         await script.send(groups.slice(first, first + 10));
         await sleep(100);
       }
-      await sleep(10_000);
+      // The slow consumer may work on all 20 messages of a group, one after the other.
+      const end = now() + 20 * 3_000;
+      while (script.calls.length < 1_200 && now() < end) await sleep(1_000);
+      await sleep(3_000);
       expect(script.calls).toHaveLength(1_200);
       expect(longestWait).toBeLessThan(1_000);
     }));

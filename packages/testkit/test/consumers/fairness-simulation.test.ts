@@ -98,9 +98,3 @@ describe.each([1, 3] as const)('with the leaders on %i nodes', (nodes) => {
     expect(placesLate(report)).toBeLessThan(old.groups / 10);
   });
 });
-
-// With this seed, the credit divides evenly among the partitions for a long time.
-it('the groups that a consumer gives back are not always those of one partition', async () => {
-  const mix = { backlogs: [backlog(1_500, 1, 10 * KIB, 300)], handlers: 4, milliseconds: 0 };
-  expect(placesLate(await simulateFairness(mix, 1, 5))).toBeLessThan(150);
-});

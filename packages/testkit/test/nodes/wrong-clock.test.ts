@@ -4,7 +4,7 @@ import type { NodeId } from '@seriatim/multiraft';
 import { expect, test } from 'vitest';
 import { CountingClients } from '../../src/nodes/counting-clients.ts';
 import { SimulatedCluster } from '../../src/nodes/simulated-cluster.ts';
-import { TOPIC } from '../../src/producers/simulated-brokers.ts';
+import { TOPIC } from '../../src/nodes/topic-cluster.ts';
 import { Random } from '../../src/simulation/random.ts';
 import { seeds } from '../support/seeds.ts';
 

@@ -5,7 +5,7 @@ testMutants(
   {
     name: 'the simulation of producers',
     program: 'testkit/src/bin/simulate-producers.ts',
-    search: () => ({ seed: 1, count: 40, args: ['--rounds', '60', '--first'], found: /^seed (\d+) at/m }),
+    search: () => ({ seed: 1, count: 80, args: ['--rounds', '30', '--first'], found: /^seed (\d+) at/m }),
   },
   producerMutants,
 );
