@@ -19,8 +19,8 @@ import type { NodeConfig } from './config/config.ts';
 import { tellLostState } from './disk/lost-state.ts';
 import { type IndexOptions, NodePartitions, type PartitionStorage } from './node-partitions.ts';
 
-/** What the services get from consensus and storage, or from a model of them. */
-export interface Foundation
+/** What the services get from consensus and storage. */
+interface Foundation
   extends Pick<MetaServiceOptions, 'node' | 'clock' | 'calls' | 'leaders' | 'alive' | 'token' | 'state'>,
     Pick<MetaServiceOptions, 'knownNodes' | 'bootNumber' | 'metaReplica' | 'diskHasRoom' | 'onReplaced'>,
     Pick<ApiContext, 'health' | 'onProduced'>,
@@ -29,7 +29,7 @@ export interface Foundation
   readonly config: NodeConfig;
   readonly log: Logger;
   readonly clusterId: string;
-  readonly random?: () => number;
+  readonly random: () => number;
   /** The meta shard is open in it already, with `state`. */
   readonly host: ShardHost;
   readonly disk: PartitionStorage;
@@ -108,7 +108,7 @@ export function openServices(foundation: Foundation): Services {
   const shared = { ...foundation, administration, admitRelayed, catchUp, submitChecked, partitions, limits };
   const { access, admin, assigner, nodes, operations, router, subscriptions } = meta;
   const context = { ...shared, access, admin, assigner, nodes, operations, router, subscriptions };
-  const workers = new WorkStreams(clock, foundation.random ?? Math.random);
+  const workers = new WorkStreams(clock, foundation.random);
   const api: Api = new Api(context, serveBackups(context), workers);
   return { meta, partitions, api, workers, context, caller };
 }
