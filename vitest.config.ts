@@ -38,6 +38,7 @@ const SMOKE = ['test/smoke/*.test.ts'];
 
 /** These use the nodes of test/support/shared-cluster.ts. */
 const SHARED_CLUSTER = [
+  'test/compatibility/released-programs.test.ts',
   'test/programs/examples.test.ts',
   'test/sqs/{dead-letters,infrastructure,messages,sending}.test.ts',
 ];

@@ -74,7 +74,7 @@ for (const file of realNodeFiles()) {
 /** @type {Record<string, Suite>} */
 export const SUITES = {
   quick: { projects: QUICK, checks: true, filtered: ['long-unit', ...CLUSTER] },
-  ci: ciSuite(),
+  ci: ciSuite(TEST_SEED),
   all: { projects: ALL_PROJECTS, checks: true },
   'long-unit': { projects: ['long-unit'] },
   simulations: { projects: ['simulations'] },
@@ -87,14 +87,15 @@ export const SUITES = {
 
 /**
  * What CI runs after the quick suite.
+ * @param {number} seed chooses what is in turn
  * @returns {Suite}
  */
-function ciSuite() {
+export function ciSuite(seed) {
   const longProofs = Object.keys(LONG_PROOFS);
   // The remainder of the seed chooses the mutants, so the quotient chooses the proof.
-  const inTurn = longProofs[Math.floor(TEST_SEED / MUTANT_PARTS) % longProofs.length] ?? '';
+  const inTurn = longProofs[Math.floor(seed / MUTANT_PARTS) % longProofs.length] ?? '';
   const files = [...Object.keys(ALWAYS), inTurn].flatMap((name) => REAL_NODE_SUITES[name]?.paths ?? []);
-  const part = (TEST_SEED % MUTANT_PARTS) + 1;
+  const part = (seed % MUTANT_PARTS) + 1;
   return {
     projects: [...IN_PROCESS, ...REAL_NODES],
     paths: ['packages/', ...files],

@@ -3,27 +3,26 @@
  * Never change them: add a folder for each new release.
  */
 import { execFile } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ProcessCluster } from '../support/process-cluster.ts';
+import { afterAll, describe, expect, it } from 'vitest';
+import { sharedCluster } from '../support/shared-cluster.ts';
 import { repository } from '../support/source-files.ts';
 
-let cluster: ProcessCluster;
-
-beforeAll(async () => {
-  cluster = await ProcessCluster.start({ nodes: 1 });
-});
-afterAll(() => cluster.destroy());
+const { endpoints } = sharedCluster();
+const directory = mkdtempSync(join(tmpdir(), 'seriatim-released-'));
+afterAll(() => rmSync(directory, { recursive: true }));
 
 async function run(command: string, release: string, file: string): Promise<object> {
   const env = {
     ...process.env,
-    SERIATIM_ENDPOINTS: cluster.endpoints.join(','),
+    SERIATIM_ENDPOINTS: endpoints.join(','),
     SERIATIM: join(repository, 'packages/cli/bin/seriatim.js'),
   };
   const path = join(repository, 'test/compatibility', release, file);
-  const options = { env, cwd: cluster.directory, timeout: 90_000 };
+  const options = { env, cwd: directory, timeout: 90_000 };
   const { stdout, stderr } = await promisify(execFile)(command, [path], options);
   return { stdout, warnings: stderr.match(/.*warning.*/gi) };
 }
