@@ -13,11 +13,9 @@ import { sqsClient, TestQueue } from './sqs-client.ts';
 
 /** Longer than the broker waits for a consumer that has crashed. */
 const HANDLER_SECONDS = Number(process.env['SQS_HANDLER_SECONDS'] ?? 4);
-const VISIBILITY_SECONDS = 3 * HANDLER_SECONDS + 20;
-const GROUPS = 40;
-const WORKERS = 48;
-/** More than the suspects that a partition gives to one consumer. */
-const HELD = 100;
+const VISIBILITY_SECONDS = HANDLER_SECONDS + 20;
+const GROUPS = 100;
+const WORKERS = 120;
 const SIGNALS = ['SIGKILL', 'SIGTERM', 'SIGTERM', 'SIGKILL'] as const;
 const PATIENCE = { timeout: 240_000, interval: 50 };
 
@@ -74,12 +72,11 @@ it('gives no group to two workers, loses nothing, and takes every delete', { tim
       await sleep(HANDLER_SECONDS * 1000);
       for (const message of messages) checker.handle(message);
       for (const message of messages) checker.release(message);
-      const deletes = messages.reverse().map(async (message) => {
+      for (const message of messages.reverse()) {
         await retrying(() => queue.delete(message));
         checker.delete(message);
         figures.deleted++;
-      });
-      await Promise.all(deletes);
+      }
     }
   }
 
@@ -119,11 +116,11 @@ it('neither parks nor throttles the groups that crashing endpoints only held', {
   await subscriptions.create({ topic, name: 'sqs', maxDeliveries: 1 });
   const producer = nodes.cluster.producer();
   await Promise.all(
-    Array.from({ length: HELD }, (_, at) => producer.send(topic, { group: `g${at}`, value: 'x' })),
+    Array.from({ length: GROUPS }, (_, at) => producer.send(topic, { group: `g${at}`, value: 'x' })),
   );
   await producer.close();
   const counts: unknown[] = [];
-  for (const total of [1, 2, 3, HELD]) {
+  for (const total of [1, 2, 3, GROUPS]) {
     const endpoint = await EndpointProcess.start(nodes.endpoints, ['--port', '0']);
     onTestFinished(async () => void (await endpoint.end('SIGKILL')));
     const queue = new TestQueue(sqsClient(endpoint.url), `${endpoint.url}/0/${topic}`);
@@ -132,7 +129,7 @@ it('neither parks nor throttles the groups that crashing endpoints only held', {
       expect(messages).toHaveLength(1);
       counts.push(messages[0]?.Attributes?.ApproximateReceiveCount);
     }
-    expect(await queue.counts()).toEqual([HELD - total, total]);
+    expect(await queue.counts()).toEqual([GROUPS - total, total]);
     await endpoint.end('SIGKILL');
   }
   expect(new Set(counts)).toEqual(new Set(['1']));

@@ -14,8 +14,12 @@ const TOPIC = 'sqs-receipts';
 const APPEND_MILLISECONDS_MAX = 30_000;
 const RECORD_ROWS_MAX = 64;
 const REWRITTEN_ROWS_MAX = 8;
-/** Endpoints that write to one group pause at random, or they could void each other for ever. */
-const PAUSE_MILLISECONDS_MAX = 200;
+/**
+ * Endpoints that write to one group pause at random, or they could void each other for ever. A
+ * write counts only if the others pause for its whole round trip, so pauses count in round trips.
+ */
+const PAUSE_TRIPS_MAX = 3;
+const PAUSE_LOOK_MILLISECONDS = 5;
 
 interface Change {
   readonly key: string;
@@ -121,13 +125,21 @@ export class ReceiptLog {
   /** Writes one record at a time, with the changes that have gathered meanwhile. */
   async #write(): Promise<void> {
     const { clock } = this.#cluster;
-    for (let conflicts = 0; this.#changes.size > 0; ) {
+    // When each group whose last row was void may be written again. Other groups don't wait.
+    const retryAt = new Map<string, number>();
+    while (this.#changes.size > 0) {
       await new Promise<void>((resolve) => clock.soon(resolve));
+      const start = clock.now();
+      const due = [...this.#changes].filter(({ key }) => (retryAt.get(key) ?? start) <= start);
+      if (due.length === 0) {
+        await this.#cluster.sleep(PAUSE_LOOK_MILLISECONDS);
+        continue;
+      }
       const copy = (key: string): GroupReceipts => structuredClone(this.table.get(key));
       const rewritten = this.table.keysToRewrite.splice(0, REWRITTEN_ROWS_MAX);
       const rows = new Map(rewritten.map((key) => [key, copy(key)]));
       const answers = new Map<Change, () => void>();
-      for (const change of this.#changes) {
+      for (const change of due) {
         if (rows.size === RECORD_ROWS_MAX && !rows.has(change.key)) break;
         const row = rows.get(change.key) ?? copy(change.key);
         rows.set(change.key, row);
@@ -138,9 +150,13 @@ export class ReceiptLog {
         ([change]) => accepted.includes(change.key) && this.#changes.delete(change),
       );
       for (const [, answer] of done) answer();
-      conflicts = done.length === answers.size ? 0 : conflicts + 1;
-      if (conflicts > 1)
-        await this.#cluster.sleep(clock.random() * Math.min(PAUSE_MILLISECONDS_MAX, 2 ** conflicts));
+      const now = clock.now();
+      for (const key of rows.keys()) {
+        if (accepted.includes(key)) retryAt.delete(key);
+        // The first conflict is usually the only one, so it has no pause.
+        else if (!retryAt.has(key)) retryAt.set(key, now);
+        else retryAt.set(key, now + clock.random() * PAUSE_TRIPS_MAX * (now - start));
+      }
     }
     this.#writing = null;
   }

@@ -10,7 +10,11 @@ afterEach(() => void vi.useRealTimers());
 class Stage {
   /** What the broker was told. */
   readonly told: string[] = [];
-  readonly log = new ReceiptLog({ clock: { soon: queueMicrotask } } as unknown as Cluster, 1, 100);
+  readonly log = new ReceiptLog(
+    { clock: { soon: queueMicrotask, now: Date.now } } as unknown as Cluster,
+    1,
+    100,
+  );
   readonly groups: HeldGroups;
   readonly #handles = new Map<number, string>();
   readonly #flushes: (() => void)[] = [];
