@@ -22,7 +22,7 @@ import { handleAppendResponse, handleHeartbeatResponse, sendOldEntries, wantImag
 import { becomeFollower } from './roles.ts';
 import { handleSnapshotRequest, regainState } from './snapshot.ts';
 import { statusOf } from './status.ts';
-import { beginTransfer } from './transfer.ts';
+import { beginTransfer, transferRefusal } from './transfer.ts';
 import type {
   AppendResponse,
   ConfigurationChange,
@@ -149,6 +149,16 @@ export class Raft {
    */
   transfer(to: ReplicaId): Refusal | null {
     return beginTransfer(this.#core, to);
+  }
+
+  /** What {@link transfer} would answer now. It changes nothing. */
+  checkTransfer(to: ReplicaId): Refusal | null {
+    return transferRefusal(this.#core, to);
+  }
+
+  /** True while this leader transfers its leadership, and has not given up. */
+  get isTransferring(): boolean {
+    return (this.#core.leading?.transferee ?? NO_REPLICA) !== NO_REPLICA;
   }
 
   /** True: leaders don't hand over to this replica. As a learner it gets no old entries. */

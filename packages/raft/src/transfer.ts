@@ -10,6 +10,21 @@ import { NO_REPLICA } from './types.ts';
  * refused at once, so that it delays nobody.
  */
 export function beginTransfer(core: Core, to: ReplicaId): Refusal | null {
+  const refusal = transferRefusal(core, to);
+  const { leading } = core;
+  const progress = leading?.progress.get(to);
+  if (refusal !== null || leading === null || progress === undefined || to === leading.transferee) {
+    return refusal;
+  }
+  leading.transferee = to;
+  leading.transferElapsed = 0;
+  leading.sendDue = true;
+  continueTransfer(core, leading, progress);
+  return null;
+}
+
+/** Why a transfer to this replica would be refused now, or null. */
+export function transferRefusal(core: Core, to: ReplicaId): Refusal | null {
   const { leading } = core;
   if (leading === null) {
     return 'notLeader';
@@ -31,10 +46,6 @@ export function beginTransfer(core: Core, to: ReplicaId): Refusal | null {
   if (!canLead || !isActive(core, progress) || core.refused.has(to)) {
     return 'notConfirmed';
   }
-  leading.transferee = to;
-  leading.transferElapsed = 0;
-  leading.sendDue = true;
-  continueTransfer(core, leading, progress);
   return null;
 }
 
