@@ -317,7 +317,7 @@ export class MultiRaft implements ShardHost, RunnerHost {
         );
       })
       .sort((a, b) => b.match - a.match);
-    candidates.some(({ replica }) => runner.transfer(replica) === null);
+    candidates.some(({ replica }) => runner.transferAtOnce(replica) === null);
   }
 
   /** The process was paused. Handles what came in meanwhile, then tells every core. */

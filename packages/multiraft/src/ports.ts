@@ -236,6 +236,12 @@ export interface StateMachine {
    * (`confirmed`).
    */
   onLeadership(leadership: Leadership): void;
+  /**
+   * Asked before a planned transfer of the leadership, while proposals are still taken. Returns
+   * undefined if there is nothing to prepare. Otherwise it must call `ready` soon, in a later turn.
+   * The returned function is called when the transfer is done or given up, and cancels `ready`.
+   */
+  prepareTransfer?(ready: () => void): (() => void) | undefined;
 }
 
 export interface Leadership {

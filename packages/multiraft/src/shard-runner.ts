@@ -23,6 +23,7 @@ import { CatchUp } from './catch-up.ts';
 import { raftConfig, ticks } from './host-config.ts';
 import { Inbox } from './inbox.ts';
 import { loadImage } from './load-image.ts';
+import { PlannedTransfer } from './planned-transfer.ts';
 import type { Leadership, NodeId, ShardId } from './ports.ts';
 import { Proposals } from './proposals.ts';
 import type { Agreement } from './quiescence.ts';
@@ -53,6 +54,7 @@ export class ShardRunner implements Shard {
   readonly #proposals = new Proposals();
   readonly #reads = new Reads();
   readonly #refused = new RefusedMembers();
+  readonly #transfer: PlannedTransfer;
   readonly #confirmationTicks: number;
   #soft: SoftStatus;
   #confirmed = false;
@@ -74,6 +76,7 @@ export class ShardRunner implements Shard {
     this.#host = host;
     this.#core = new Raft(raftConfig(config, spec, host.random), restored);
     this.catchUp = new CatchUp(host, this.id, this.#core, (run) => this.#guard(run));
+    this.#transfer = new PlannedTransfer(this.#core, spec.stateMachine, (to) => this.transferAtOnce(to));
     this.#inbox = new Inbox(config.inboxMessagesMax, config.inboxBytesMax);
     this.#confirmationTicks = ticks(config.electionTimeoutMilliseconds / 2, config);
     this.#appliedIndex = restored.awaitsImage ? (0 as Index) : restored.snapshot.index;
@@ -130,6 +133,12 @@ export class ShardRunner implements Shard {
   }
 
   transfer(to: ReplicaId): Refusal | null {
+    const refusal = this.#ask(() => this.#transfer.request(to));
+    return refusal === undefined ? 'notLeader' : refusal;
+  }
+
+  /** Transfers without a preparation, for a leader whose disk would delay it. */
+  transferAtOnce(to: ReplicaId): Refusal | null {
     const refusal = this.#ask((core) => core.transfer(to));
     return refusal === undefined ? 'notLeader' : refusal;
   }
@@ -189,6 +198,7 @@ export class ShardRunner implements Shard {
       if (this.#skipTicks > 0) this.#skipTicks -= 1;
       else this.#core.tick();
     }
+    this.#transfer.review();
     return this.#core.hasReady();
   }
 
@@ -201,7 +211,7 @@ export class ShardRunner implements Shard {
   /** True when only a message, a call or a timeout can change this replica. */
   isIdle(): boolean {
     const busy = this.#closed || this.waiting || this.#restoring || !this.#backlog.empty;
-    return !busy && this.#core.isIdle();
+    return !busy && !this.#transfer.isUnderWay && this.#core.isIdle();
   }
 
   /** The process was paused. */
@@ -258,6 +268,7 @@ export class ShardRunner implements Shard {
     this.#confirmed = false;
     this.#backlog.clear();
     this.catchUp.cancel();
+    this.#transfer.end();
     this.#host.cache.remove(this);
     this.#proposals.abandon();
     this.#reads.abandon();
@@ -342,6 +353,7 @@ export class ShardRunner implements Shard {
     if (!leads || status.term !== this.#soft.term) this.#confirmed = false;
     this.#soft = status;
     this.#tellLeadership();
+    if (!leads) this.#transfer.end();
     this.noteRefusedNodes();
   }
 

@@ -49,7 +49,10 @@ export interface Shard {
   change(change: ConfigurationChange, settle: (fate: Fate) => void): ProposeResult;
   /** Makes these the only voters without asking a majority. It can lose committed entries. */
   readonly force?: (voters: readonly ReplicaId[]) => void;
-  /** Begins to transfer leadership to a voter. Returns null if the transfer began. */
+  /**
+   * Begins to transfer leadership to a voter. The state machine prepares first: see
+   * {@link StateMachine.prepareTransfer}. Returns null if the transfer began.
+   */
   transfer(to: ReplicaId): Refusal | null;
   /** True: leaders on other nodes must not transfer leadership or a long log to this replica. */
   readonly decline?: (declines: boolean) => void;

@@ -31,6 +31,7 @@ export class Words implements StateMachine {
   kept: Entry[] = [];
   restored = 0;
   leadership: Leadership | null = null;
+  prepareTransfer?: (ready: () => void) => () => void;
   apply(entries: readonly Entry[]): void {
     this.kept.push(...entries);
     for (const { type, data } of entries) {

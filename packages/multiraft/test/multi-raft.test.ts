@@ -3,7 +3,7 @@ import { SimulatedProcess } from '@seriatim/testkit';
 import { describe, expect, it } from 'vitest';
 import type { NodeId, ShardId } from '../src/ports.ts';
 import type { Fate } from '../src/types.ts';
-import { CACHE_BYTES, Cluster, NODES, replicaOf, SHARD } from './cluster.ts';
+import { CACHE_BYTES, Cluster, NODES, replicaOf, SHARD, type Words } from './cluster.ts';
 
 describe('MultiRaft', () => {
   it('elects a leader, replicates a command and settles it as applied', async () => {
@@ -137,6 +137,24 @@ describe('MultiRaft', () => {
     expect(cluster.leader().shard.transfer(target?.shard.replica as ReplicaId)).toBe(null);
     await cluster.run(300);
     expect(cluster.leader().id).toBe(target?.id);
+  });
+
+  it('lets the state machine commit before a transfer, and tells it when that is over', async () => {
+    const cluster = await Cluster.started();
+    const { id, shard } = cluster.leader();
+    const [target, other] = cluster.followers().map((one) => one.shard.replica) as [ReplicaId, ReplicaId];
+    const preparation = { ready: () => {}, ends: 0 };
+    (cluster.nodes.get(id)?.machines.get(SHARD) as Words).prepareTransfer = (ready) => {
+      preparation.ready = ready;
+      return () => preparation.ends++;
+    };
+    const answers = [shard.replica, target, target, other].map((to) => shard.transfer(to));
+    expect(answers).toEqual(['alreadyLeader', null, null, 'transferring']);
+    expect(await cluster.write('last')).toMatchObject({ type: 'applied' });
+    expect([cluster.leader().id, preparation.ends]).toEqual([id, 0]);
+    preparation.ready();
+    await cluster.run(300);
+    expect([cluster.leader().shard.replica, preparation.ends]).toEqual([target, 1]);
   });
 
   it('changes members through a joint state and settles with the final one', async () => {

@@ -111,9 +111,9 @@ export type ConsumerEvent =
     }
   /**
    * This node no longer leads the partition. The attachment is over and makes no more calls. Rows
-   * without an answer have an unknown outcome.
+   * without an answer have an unknown outcome. With `isHandedOver`, they have had no effect.
    */
-  | { readonly type: 'leadership-ended' };
+  | { readonly type: 'leadership-ended'; readonly isHandedOver?: boolean };
 
 /**
  * The API's side of an attachment. The partition never calls it during a call of an

@@ -193,6 +193,7 @@ class LocalPartition implements OpenPartition {
       lettersRestored: (group) => this.#subscriptions.lettersRestored(group),
       removed: (_lowWatermark, firstIndex) => source.removeBefore(firstIndex),
       restored: (firstIndex, nextOffset) => source.expect(firstIndex, nextOffset),
+      prepareTransfer: (ready) => this.#subscriptions.prepareHandOver(ready),
       leadership: (leadership) => {
         this.#leadership = leadership;
         this.#leader.onLeadership(leadership);

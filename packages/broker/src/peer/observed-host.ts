@@ -30,6 +30,7 @@ export function observedHost(host: ShardHost, listener: LeadershipListener): Sha
         restore: (chunks) => stateMachine.restore(chunks),
         restoreInSteps: (chunks) => stateMachine.restoreInSteps?.(chunks) ?? [stateMachine.restore(chunks)],
         release: (index) => stateMachine.release?.(index),
+        prepareTransfer: (ready) => stateMachine.prepareTransfer?.(ready),
         describe: (entry) => stateMachine.describe(entry),
         onLeadership: (leadership) => {
           stateMachine.onLeadership(leadership);

@@ -36,6 +36,12 @@ const FIND_MILLISECONDS = 2_000;
  */
 const ANSWER_MILLISECONDS = 5_000;
 
+/**
+ * How long a stream may wait for its answers before another one replaces it. A hand-over that fails
+ * holds answers back for a second, and a new leader waits two seconds for the leases.
+ */
+const FINISH_MILLISECONDS = 1_250;
+
 /** Who the consumer is, and what it asks for. */
 interface ConsumerIdentity {
   readonly topic: string;
@@ -72,7 +78,8 @@ export interface ConsumerStreamsListener extends DeliveryListener {
  * them, and the new leader answers each with a new token or with LEASE_LOST.
  *
  * Only the first request of a stream has `open`. So if a stream to the new leader exists already,
- * a new stream replaces it. The `open` also names the old stream's leases, so they continue.
+ * a new stream replaces it. The `open` also names the old stream's leases, so they continue. The
+ * old stream first gets the answers to its settlements, so that no outcome stays unknown.
  *
  * If the cluster relays, each `open` names its node. The stream then reaches that node through any
  * address of the cluster. Older nodes refuse that field, so the consumer dials them directly.
@@ -194,6 +201,7 @@ export class ConsumerStreams implements StreamOwner {
         this.#leaderChanged(node, stream, event);
         return;
       case CONSUME_EVENT_KIND_DRAINING:
+        stream.hasLastAnswers = event.code === 'ALL_ANSWERED';
         stream.flush();
         this.#passWithin(SEARCH.firstMilliseconds);
         return;
@@ -204,7 +212,7 @@ export class ConsumerStreams implements StreamOwner {
     const node = this.#nodes.withStream(stream);
     if (node === undefined) return;
     node.stream = null;
-    this.#detachAll(stream);
+    this.#detachAll(stream, stream.hasLastAnswers);
     if (this.#closed) {
       this.#checkLeft();
       return;
@@ -351,7 +359,22 @@ export class ConsumerStreams implements StreamOwner {
     const isStuck = ({ heard, openedAt }: StreamNode): boolean =>
       this.#relays && !heard && now - openedAt >= ANSWER_MILLISECONDS;
     const opening = due.filter((node) => node.stream === null || again.has(node.name) || isStuck(node));
-    for (const node of opening) this.#open(node);
+    const finishing = [...this.#nodes].filter(({ stream }) => stream?.isFinishing);
+    for (const node of new Set([...opening, ...finishing])) if (this.#finish(node)) this.#open(node);
+  }
+
+  /** Lets the node's stream wait for its answers. Returns true when another one may replace it. */
+  #finish(node: StreamNode): boolean {
+    const { stream } = node;
+    if (stream === null || stream.hasAllAnswers) return true;
+    const now = this.#cluster.clock.now();
+    if (!stream.isFinishing) {
+      node.replaceAt = now + FINISH_MILLISECONDS;
+      stream.finish(() => this.#passWithin(0));
+    }
+    if (now >= node.replaceAt) return true;
+    this.#passWithin(node.replaceAt - now);
+    return false;
   }
 
   #leader(partition: number): NodeName | undefined {
@@ -441,7 +464,9 @@ export class ConsumerStreams implements StreamOwner {
     const { view } = this.#cluster;
     view.forgetLeader(topic, partition, name);
     if (leaderAddress !== name) view.learnLeader(topic, partition, leaderNode || leaderAddress);
-    for (const lease of this.#leases.detach(stream, partition)) this.#listener.lost(lease, 'LEASE_TAKEN');
+    const isHandedOver = event.code === 'HANDED_OVER';
+    for (const lease of this.#leases.detach(stream, partition, isHandedOver))
+      this.#listener.lost(lease, 'LEASE_TAKEN');
     this.#leases.unname(stream, partition);
     // Otherwise the partition is new, and this consumer has no leases there.
     if (stream.attached.delete(partition)) {
@@ -454,13 +479,13 @@ export class ConsumerStreams implements StreamOwner {
 
   /** Ends a stream that another one replaces. Its leases wait for that one. */
   #retire(stream: NodeStream): void {
-    stream.flush();
     stream.cancel();
-    this.#detachAll(stream);
+    this.#detachAll(stream, stream.hasAllAnswers);
   }
 
-  #detachAll(stream: NodeStream): void {
-    for (const lease of this.#leases.detach(stream)) this.#listener.lost(lease, 'LEASE_TAKEN');
+  #detachAll(stream: NodeStream, knowsOutcomes: boolean): void {
+    for (const lease of this.#leases.detach(stream, null, knowsOutcomes))
+      this.#listener.lost(lease, 'LEASE_TAKEN');
     this.#leases.unname(stream);
     for (const partition of stream.attached) {
       this.#unresumed.add(partition);

@@ -46,11 +46,12 @@ export class LeaseRegistry {
    * Takes the leases from a stream that broke, or those of one partition whose leader changed. They
    * wait for a new stream. Returns the leases that can't be resumed.
    *
-   * If a group has two leases, only the one with the higher token is kept. A failure that was sent
-   * is not sent again, because it could count twice. Its lease is not resumed, so the broker
-   * delivers the group again.
+   * If a group has two leases, only the one with the higher token is kept. A failure without an
+   * answer is sent again only with `knowsOutcomes`: the unanswered rows have had no effect.
+   * Otherwise it could count twice. Its lease is then not resumed, so the broker delivers the group
+   * again.
    */
-  detach(stream: LeaseStream, partition: number | null = null): Lease[] {
+  detach(stream: LeaseStream, partition: number | null = null, knowsOutcomes = false): Lease[] {
     const lost: Lease[] = [];
     for (const [number, tokens] of this.#held) {
       if (partition !== null && number !== partition) continue;
@@ -58,7 +59,9 @@ export class LeaseRegistry {
         if (lease.stream !== stream) continue;
         const failing = this.failing.has(lease);
         this.#forget(lease);
-        if (failing || lease.ended) lost.push(lease);
+        lease.knowsOutcomes = knowsOutcomes;
+        const isOver = failing ? !(knowsOutcomes && lease.hasNews) : lease.ended;
+        if (isOver) lost.push(lease);
         else this.#keep(lease, lost);
       }
     }

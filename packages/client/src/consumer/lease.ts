@@ -39,6 +39,12 @@ export interface Trial {
  */
 export const RESUME_MILLISECONDS = 2_000;
 
+/** The message by which a leader checks that nobody else has had the group. */
+interface Head {
+  readonly offset: number;
+  readonly attempt: number;
+}
+
 interface Watcher {
   readonly sequence: number;
   readonly done: () => void;
@@ -83,6 +89,11 @@ export class Lease {
    * acknowledgements, and messages that others settled.
    */
   durableTo = 0;
+  /**
+   * While it has no stream: true if the settlements without an answer have certainly had no effect.
+   * False if their outcome is unknown.
+   */
+  knowsOutcomes = false;
   /** True if the stream knows that it has an acknowledgement to send. */
   dirty = false;
   /** True if the application was told that the lease is lost. */
@@ -122,6 +133,8 @@ export class Lease {
    */
   #firstRun: DeliveredRun | null = null;
   #lastRun: DeliveredRun | null = null;
+  /** The lease's first message, if that has failed before. No later message can have failures. */
+  #retried: (Head & { readonly sequence: number }) | null = null;
   /** Milliseconds of a requested extension that was not sent yet. */
   #wanted = 0;
   readonly #onExpired: (lease: Lease) => void;
@@ -165,8 +178,16 @@ export class Lease {
     return this.#ended;
   }
 
-  /** Offset and attempt of the first message that arrived and is not acknowledged, or null. */
-  get head(): { readonly offset: number; readonly attempt: number } | null {
+  /**
+   * The first message that arrived and is not acknowledged, or null. If the broker certainly still
+   * has the failures of an earlier message, it is that message. Otherwise the broker would take
+   * them for failures of the later one, and refuse the lease.
+   */
+  get head(): Head | null {
+    const retried = this.#retried;
+    if (this.knowsOutcomes && retried !== null && this.ackedTo < retried.sequence) {
+      return { offset: retried.offset, attempt: retried.attempt };
+    }
     const run = this.#headRun();
     if (run === null) return null;
     const step = Math.max(0, this.ackTo + 1 - run.sequence);
@@ -200,6 +221,7 @@ export class Lease {
   /** Adds a run that arrived. */
   came(run: DeliveredRun): void {
     if (run.sequence > this.last + 1) this.#settledBefore(run.sequence);
+    if (run.attempt > 1) this.#retried = { offset: run.offset, attempt: run.attempt, sequence: run.sequence };
     this.last = run.lastSequence;
     if (this.#headRun() === null) this.#firstRun = run;
     else if (this.#lastRun !== null) this.#lastRun.next = run;
@@ -220,6 +242,12 @@ export class Lease {
     }
     if (this.trial !== null) this.#endTrial();
     return true;
+  }
+
+  /** True if the broker must still learn more than that the lease was given back. */
+  get hasNews(): boolean {
+    // Only a plain release has no sequence.
+    return this.ackTo > this.ackedTo || (this.failure?.sequence ?? 0) > 0;
   }
 
   /** Starts the turn of a suspect. */

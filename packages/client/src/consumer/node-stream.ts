@@ -72,6 +72,8 @@ export class NodeStream implements LeaseStream, ConsumeListener {
   readonly address: string;
   /** Partitions whose leader serves this stream. */
   readonly attached: Set<number> = new Set();
+  /** True after the node has said that it has answered all settlements that it will ever take. */
+  hasLastAnswers = false;
   readonly #options: NodeStreamOptions;
   readonly #ledger: SettlementLedger;
   readonly #call: ConsumeCall;
@@ -79,6 +81,8 @@ export class NodeStream implements LeaseStream, ConsumeListener {
   readonly #hasSteps: boolean;
   #over = false;
   #leaving = false;
+  /** Set by {@link finish}: the stream sends no more settlements. */
+  #onFinished: (() => void) | null = null;
   /** False for a node of an earlier release, which would end the stream at a POSTPONE row. */
   #knowsPostpone = false;
   #cancelTimer: (() => void) | null = null;
@@ -130,8 +134,26 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     this.#cancelTimer?.();
     this.#cancelTimer = null;
     this.#soon = false;
-    if (this.#over || this.#leaving) return;
+    if (this.#over || this.#leaving || this.isFinishing) return;
     while (this.#ledger.ready || this.#options.account.look()) if (!this.#send(null)) return;
+  }
+
+  /** True after {@link finish}. */
+  get isFinishing(): boolean {
+    return this.#onFinished !== null;
+  }
+
+  /** True if each settlement that was sent has its answer. */
+  get hasAllAnswers(): boolean {
+    return this.#ledger.unanswered === 0;
+  }
+
+  /**
+   * Prepares for the stream that replaces this one: further settlements wait for that stream. Calls
+   * `onFinished` when the missing answers have come.
+   */
+  finish(onFinished: () => void): void {
+    this.#onFinished = onFinished;
   }
 
   /** Pings the node if the stream is quiet. Returns false if the node has not answered in time. */
@@ -196,6 +218,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
       this.#deliver(response, runs);
     }
     if (this.#ledger.ready) this.#schedule();
+    if (this.hasAllAnswers) this.#onFinished?.();
   }
 
   #tell(event: ConsumeEvent): void {

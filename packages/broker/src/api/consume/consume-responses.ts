@@ -144,7 +144,9 @@ export function consumeEvent(
       const kind = CONSUME_EVENT_KIND_FELL_BEHIND;
       return { kind, partition, group, routeEpoch, firstSequence, lastSequence };
     }
-    case 'leadership-ended':
-      return { kind: CONSUME_EVENT_KIND_LEADER_CHANGED, partition, ...leader };
+    case 'leadership-ended': {
+      const changed = { kind: CONSUME_EVENT_KIND_LEADER_CHANGED, partition, ...leader };
+      return event.isHandedOver ? { ...changed, code: 'HANDED_OVER' } : changed;
+    }
   }
 }

@@ -17,6 +17,7 @@ import type { Caller } from '../../access/caller.ts';
 import type { PartitionView, TopicId, TopicView } from '../../contracts/cluster.ts';
 import type { ConsumerEvent, ConsumerIdentity, Delivery, ResumedLease } from '../../contracts/consume.ts';
 import { TIMERS_LEVEL } from '../../meta/model.ts';
+import { pause } from '../../runtime/deadline.ts';
 import { requireSubscription } from '../admin/subscription-requests.ts';
 import type { ApiContext } from '../context.ts';
 import { AbsentError, leaderAddress } from '../look-up.ts';
@@ -38,6 +39,9 @@ const LOOK_MILLISECONDS = 250;
 const CATCH_UP_MILLISECONDS = 5_000;
 /** A stream that was told that the node shuts down gets this long to leave, milliseconds. */
 const DRAIN_MILLISECONDS = 1_000;
+/** After that, the settlements that it has sent get this long to be decided, milliseconds. */
+const DECIDE_MILLISECONDS = 250;
+const DECIDE_LOOK_MILLISECONDS = 5;
 
 /** What came through consumers' streams, for the metrics page. */
 export interface ConsumeCounters {
@@ -135,7 +139,7 @@ export class ConsumeSession implements ConsumerStream {
     if (this.#over || this.credit.draining) return;
     this.credit.draining = true;
     this.#responses.event({ kind: CONSUME_EVENT_KIND_DRAINING });
-    this.#context.clock.after(DRAIN_MILLISECONDS, () => this.#end(refusal));
+    this.#context.clock.after(DRAIN_MILLISECONDS, () => void this.#endDecided(refusal));
   }
 
   deliver(partition: number, delivery: Delivery): void {
@@ -351,6 +355,22 @@ export class ConsumeSession implements ConsumerStream {
     for (const consumer of this.#consumers.values()) consumer.flush();
     this.#throttle();
     this.#responses.tellSoon();
+  }
+
+  /**
+   * Ends the stream when its settlements are decided, and takes no further ones. A consumer that
+   * only has to change its relay then knows which settlements to send again.
+   */
+  async #endDecided(refusal: unknown): Promise<void> {
+    const { clock } = this.#context;
+    const { answers } = this.#responses;
+    const end = clock.now() + DECIDE_MILLISECONDS;
+    this.#leaving = true;
+    while (!this.#over && !answers.isComplete && clock.now() < end)
+      await pause(clock, DECIDE_LOOK_MILLISECONDS);
+    if (answers.isComplete)
+      this.#responses.event({ kind: CONSUME_EVENT_KIND_DRAINING, code: 'ALL_ANSWERED' });
+    this.#end(refusal);
   }
 
   async #leave(): Promise<void> {

@@ -38,6 +38,11 @@ export class SettlementAnswers {
   /** Refused rows that the consumer knows of, although earlier rows are still undecided. */
   readonly #toldRefused = new Set<number>();
 
+  /** True if every row is decided. */
+  get isComplete(): boolean {
+    return this.#settled() === this.#taken;
+  }
+
   /**
    * Gives the next row its number and leaves the decision to this partition. Throws OVERLOADED, as
    * {@link refuseNext} does, if too many rows are undecided.

@@ -12,7 +12,10 @@ import { type HolderOptions, LeaseHolder } from './lease-holder.ts';
 import type { Settlement, SettlementResult } from './settlements.ts';
 import type { SubscriptionDispatcher } from './subscription-dispatcher.ts';
 
-type Dispatcher = Pick<SubscriptionDispatcher, 'detach' | 'handled' | 'recovery' | 'settlements' | 'wake'>;
+type Dispatcher = Pick<
+  SubscriptionDispatcher,
+  'detach' | 'handled' | 'isSealed' | 'recovery' | 'settlements' | 'wake'
+>;
 
 /**
  * Takes the calls of one consumer that is attached to this leader. It passes the consumer's
@@ -74,6 +77,11 @@ export class ConsumerAttachment extends LeaseHolder implements Attachment {
     return this.#deferred.length > 0;
   }
 
+  /** True if the sink has the answer to each settlement that was handled. */
+  get hasAllAnswers(): boolean {
+    return this.#answeredNumber >= this.lastNumber && !this.#tellScheduled;
+  }
+
   creditGranted(): void {
     this.noteCredit();
     if (!this.left) this.dispatcher.wake();
@@ -103,7 +111,7 @@ export class ConsumerAttachment extends LeaseHolder implements Attachment {
     this.dispatcher.handled(this);
   }
 
-  /** Retries the settlements that wait until the position of their group is found. */
+  /** Retries the settlements that wait for the position of their group, or for a hand-over. */
   retryDeferred(): void {
     const waiting = this.#deferred;
     const before = this.handledCount;
@@ -167,6 +175,7 @@ export class ConsumerAttachment extends LeaseHolder implements Attachment {
 
   #decide(settlement: Settlement): SettlementResult {
     if (this.handledCount - this.#answeredCount >= this.#unansweredMax) return 'OVERLOADED';
+    if (this.dispatcher.isSealed()) return 'later';
     return this.dispatcher.settlements.settle(this, settlement);
   }
 

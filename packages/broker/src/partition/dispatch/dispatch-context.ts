@@ -32,8 +32,13 @@ export interface DispatchContext extends SubscriptionsContext {
   readonly nextCounter: () => number;
   /** The subscription's definition. After a deletion it returns the last known definition. */
   readonly settings: () => SubscriptionView;
-  /** False while the subscription is paused, is being changed, or can't store more steps. */
+  /**
+   * False while the subscription is paused, is being changed, or can't store more steps, and during
+   * a hand-over.
+   */
   readonly delivers: () => boolean;
+  /** True in the last phase of a hand-over: settlements wait, and no lease expires. */
+  readonly isSealed: () => boolean;
   /** Adds to the count of records that were examined in the search for messages to deliver. */
   readonly countRead: (records: number) => void;
   readonly window: OffsetWindow;

@@ -17,6 +17,7 @@ import { hasWork } from '../state/subscription-state.ts';
 import type { Outboxes } from '../steps/outboxes.ts';
 import type { ConsumerAttachment } from './consumer-attachment.ts';
 import type { SubscriptionsContext } from './dispatch-context.ts';
+import { HandOverPreparation } from './hand-over-preparation.ts';
 import { SubscriptionDispatcher } from './subscription-dispatcher.ts';
 
 export interface PartitionSubscriptionsOptions
@@ -37,6 +38,7 @@ export class PartitionSubscriptions implements PartitionDispatch {
   readonly #options: PartitionSubscriptionsOptions;
   readonly #dispatchers = new Map<SubscriptionId, SubscriptionDispatcher>();
   readonly #listeners = new Set<(leads: boolean) => void>();
+  readonly #handOver: HandOverPreparation;
   #term = 0;
   #leads = false;
   #counter = 0;
@@ -44,6 +46,7 @@ export class PartitionSubscriptions implements PartitionDispatch {
 
   constructor(options: PartitionSubscriptionsOptions) {
     this.#options = options;
+    this.#handOver = new HandOverPreparation(options.clock, () => [...this.#dispatchers.values()]);
   }
 
   /** True while this replica is the confirmed leader. */
@@ -138,6 +141,12 @@ export class PartitionSubscriptions implements PartitionDispatch {
       for (const { id } of this.#options.state.subscriptions.all()) this.#open(id);
     }
     if (before !== leads) for (const listener of this.#listeners) listener(leads);
+  }
+
+  /** See StateMachine.prepareTransfer. It also covers the dispatchers that open meanwhile. */
+  prepareHandOver(ready: () => void): () => void {
+    this.#handOver.begin(ready);
+    return () => this.#handOver.end();
   }
 
   /**
@@ -247,10 +256,12 @@ export class PartitionSubscriptions implements PartitionDispatch {
         return known;
       },
       delivers: () => {
+        if (this.#handOver.phase !== 'serving') return false;
         const now = definitions.subscriptionById(id);
         if (view.steps && outboxes.isBlocked(id)) return false;
         return now?.ready === true && !now.paused && now.generation === applied.generation;
       },
+      isSealed: () => this.#handOver.phase === 'sealed',
       countRead: (records) => {
         this.#recordsRead += records;
       },
@@ -262,14 +273,19 @@ export class PartitionSubscriptions implements PartitionDispatch {
   #endAll(): void {
     const dispatchers = [...this.#dispatchers.values()];
     this.#dispatchers.clear();
-    for (const dispatcher of dispatchers) this.#dismiss(dispatcher.end());
+    const isSealed = this.#handOver.phase === 'sealed';
+    for (const dispatcher of dispatchers) this.#dismiss(dispatcher.end(), isSealed);
   }
 
   /** Ends the attachments of consumers that this replica does not serve any more. */
-  #dismiss(consumers: readonly ConsumerAttachment[]): void {
+  #dismiss(consumers: readonly ConsumerAttachment[], isSealed = false): void {
     for (const consumer of consumers) {
       const { phase, sink } = consumer;
-      if (phase !== 'attaching') this.#options.clock.soon(() => sink.event({ type: 'leadership-ended' }));
+      const event = {
+        type: 'leadership-ended',
+        ...(isSealed && consumer.hasAllAnswers && { isHandedOver: true }),
+      } as const;
+      if (phase !== 'attaching') this.#options.clock.soon(() => sink.event(event));
       consumer.close();
     }
   }

@@ -85,10 +85,11 @@ export class SubscriptionDispatcher {
   readonly state: PartitionState;
   readonly log: LogReader;
   readonly sleeping: DispatchContext['sleeping'];
-  // DispatchContext describes the next three fields.
+  // DispatchContext describes the next four fields.
   readonly applied: SubscriptionProgress;
   readonly tokenEpoch: number;
   readonly settings: () => SubscriptionView;
+  readonly isSealed: () => boolean;
   readonly window: OffsetWindow;
   readonly pool: RunPool = new RunPool();
   readonly groups: GroupQueues;
@@ -122,6 +123,7 @@ export class SubscriptionDispatcher {
     this.applied = options.applied;
     this.tokenEpoch = options.tokenEpoch;
     this.settings = options.settings;
+    this.isSealed = options.isSealed;
     // If the floor is below the low watermark, the scan first counts the removed records.
     this.window = new OffsetWindow(options.applied.floor);
     const context = { ...options, pool: this.pool, window: this.window };
@@ -192,6 +194,11 @@ export class SubscriptionDispatcher {
 
   get consumers(): readonly ConsumerAttachment[] {
     return this.#consumers;
+  }
+
+  /** True if no consumer waits for the answer to a settlement that was handled. */
+  get hasAnsweredAll(): boolean {
+    return this.#leaving.size === 0 && this.#consumers.every(({ hasAllAnswers }) => hasAllAnswers);
   }
 
   /** Attaches a consumer; see PartitionDispatch.attach. The caller has confirmed the term. */
@@ -416,7 +423,7 @@ export class SubscriptionDispatcher {
 
   /** Sets the dispatcher's only timer to the next end of a lease or of a delay. */
   #arm(): void {
-    if (this.#ended) return;
+    if (this.#ended || this.isSealed()) return;
     const next = Math.min(this.groups.deadlines.nextDeadline, this.groups.delays.nextTime);
     if (next >= this.#timerAt) return;
     this.#cancelTimer();
@@ -428,6 +435,8 @@ export class SubscriptionDispatcher {
   }
 
   #due(): void {
+    // An extension might be among the settlements that wait. The next pump sets the timer again.
+    if (this.isSealed()) return;
     const { groups } = this;
     const now = this.clock.now() + TIMER_SLACK;
     const due = groups.deadlines.takeDue(now);

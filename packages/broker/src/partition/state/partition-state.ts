@@ -86,6 +86,8 @@ export interface StateListener {
    */
   restored?(firstIndex: number, nextOffset: number): void;
   leadership?(leadership: Leadership): void;
+  /** See StateMachine.prepareTransfer. Only one listener may have this method. */
+  prepareTransfer?(ready: () => void): (() => void) | undefined;
   /** A run has changed a group's timers, or a move has brought them. */
   timersChanged?(group: number): void;
   /** An entry has brought states or sends. */
@@ -311,6 +313,10 @@ export class PartitionState implements StateMachine {
 
   onLeadership(leadership: Leadership): void {
     for (const listener of this.#listeners) listener.leadership?.(leadership);
+  }
+
+  prepareTransfer(ready: () => void): (() => void) | undefined {
+    return [...this.#listeners].find((listener) => listener.prepareTransfer)?.prepareTransfer?.(ready);
   }
 
   /**

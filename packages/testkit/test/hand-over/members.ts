@@ -1,0 +1,108 @@
+/** The ways in which an application takes messages. Each one follows a {@link HandlingRecord}. */
+import type { Cluster, ConsumedMessage, Consumer } from '@seriatim/client';
+import { TASK_OUTCOME_DONE, TASK_OUTCOME_FAILED, TASK_OUTCOME_POSTPONED } from '@seriatim/protocol';
+import type { ServingNode } from '../../src/nodes/simulated-cluster.ts';
+import { NAMES, SimulatedWorker } from '../work/simulated-worker.ts';
+import {
+  type HandlingRecord,
+  type Outcome,
+  POSTPONE_MILLISECONDS,
+  throwUnlessDone,
+} from './handling-record.ts';
+
+/** What a member of the subscription uses. */
+export interface Surroundings {
+  readonly record: HandlingRecord;
+  connect(): Cluster;
+  anyNode(): ServingNode;
+  /** Takes as long as one call of a handler. */
+  work(): Promise<void>;
+}
+
+/** Starts a member. The returned function stops it gracefully. */
+export type Member = (surroundings: Surroundings) => () => Promise<void>;
+
+const TASK_OUTCOMES = {
+  done: TASK_OUTCOME_DONE,
+  fail: TASK_OUTCOME_FAILED,
+  postpone: TASK_OUTCOME_POSTPONED,
+} as const;
+
+export const MEMBERS = {
+  run: (surroundings) => {
+    const consumer = consumerOf(surroundings);
+    const running = consumer.run(async (message) => throwUnlessDone(await handle(surroundings, message)));
+    return () => consumer.close().then(() => running);
+  },
+
+  batches: (surroundings) => {
+    const consumer = consumerOf(surroundings);
+    const settleInOrder = async (messages: readonly ConsumedMessage[]): Promise<void> => {
+      for (const message of messages) {
+        if (message.settled) return;
+        const outcome = await handle(surroundings, message);
+        if (outcome === 'done') message.ack();
+        else if (outcome === 'fail') message.nack();
+        else message.postpone(POSTPONE_MILLISECONDS);
+      }
+    };
+    const loop = async (): Promise<void> => {
+      for await (const batch of consumer.batches()) {
+        const messages = [...batch];
+        const groups = [...new Set(messages.map(({ group }) => group))];
+        await Promise.all(
+          groups.map((name) => settleInOrder(messages.filter(({ group }) => group === name))),
+        );
+      }
+    };
+    const looping = loop();
+    return () => {
+      consumer.stop();
+      return looping.then(() => consumer.close());
+    };
+  },
+
+  steps: (surroundings) => {
+    const consumer = surroundings.connect().consumer({ ...NAMES, steps: true });
+    surroundings.record.watch(consumer);
+    const running = consumer.run(async (message, step) => {
+      const [before, number] = [Number(step.state ?? 0), Number(message.value)];
+      if (before !== number - 1) surroundings.record.note(`${message.group}:${number} has state ${before}`);
+      step.set(message.value);
+      throwUnlessDone(await handle(surroundings, message));
+    });
+    return () => consumer.close().then(() => running);
+  },
+
+  Work: (surroundings) => {
+    const { record } = surroundings;
+    const node = surroundings.anyNode();
+    const worker = new SimulatedWorker(node, { concurrency: 16 });
+    worker.onTask = async (task) => {
+      const outcome = await handle(surroundings, { ...task, value: task.values[0] });
+      const postponeMs = outcome === 'postpone' ? POSTPONE_MILLISECONDS : 0;
+      worker.answer(task, { outcome: TASK_OUTCOMES[outcome], postponeMs });
+    };
+    return async () => {
+      worker.send({ stop: true });
+      while (worker.status === null) await node.process.sleep(10);
+      if (worker.status !== 'OK') record.note(`a worker ended with ${worker.status}: ${worker.message}`);
+      if (worker.lost.length > 0) record.note(`a worker lost ${worker.lost.length} tasks`);
+    };
+  },
+} satisfies Record<string, Member>;
+
+function consumerOf({ connect, record }: Surroundings): Consumer {
+  const consumer = connect().consumer(NAMES);
+  record.watch(consumer);
+  return consumer;
+}
+
+async function handle(
+  { record, work }: Surroundings,
+  { group, value, attempt }: { readonly group: string; readonly value: unknown; readonly attempt: number },
+): Promise<Outcome> {
+  record.begin(group, Number(value), attempt);
+  await work();
+  return record.end(group, Number(value));
+}
