@@ -7,7 +7,7 @@ const ONCE_FAILED = [
   730_000_030,
 ];
 
-test.each([...ONCE_FAILED, ...seeds(30, 180)])(
+test.each([...ONCE_FAILED, ...seeds(30, 200)])(
   'seed %d: all features together break no rule, and leave nothing',
   async (seed) => {
     const { violations, counts } = await bundled.simulateOperations(seed);
