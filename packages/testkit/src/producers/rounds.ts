@@ -49,6 +49,9 @@ export class Rounds {
   readonly #contenders: readonly Client[];
   /** Calls of instances that were overtaken; they end when they learn of it. */
   readonly #overtaken: Promise<unknown>[] = [];
+  /** They go on beside later rounds. */
+  readonly #disturbances: Promise<void>[] = [];
+  #pausedUntil = 0;
   #named: Client;
   #instance = 0;
   #casSequence = 0;
@@ -88,9 +91,11 @@ export class Rounds {
     calm();
   }
 
-  /** Waits until those that were overtaken know it. */
+  /** Waits until all long pauses are over, and those that were overtaken know it. */
   async end(): Promise<void> {
     this.cuts = NO_CUTS;
+    await Promise.all(this.#disturbances);
+    await this.#scheduler.sleep(this.#pausedUntil - this.#scheduler.now);
     await Promise.all(this.#overtaken);
     for (const { producer } of this.#clients) producer.abort();
   }
@@ -98,7 +103,7 @@ export class Rounds {
   #work(): Promise<void> {
     const random = this.#random;
     if (random.chance(0.15)) return random.chance(0.5) ? this.#sendDuringMove() : this.#sendToOldLeader();
-    void this.#disturb();
+    this.#disturbances.push(this.#disturb());
     if (random.chance(0.12)) return this.#takeOvers();
     if (random.chance(0.15)) return this.#contend();
     return this.#send(random.chance(0.25) ? this.#named : random.pick(this.#plain));
@@ -150,6 +155,7 @@ export class Rounds {
   #pauseClient(): void {
     const milliseconds = this.#random.next() ** 4 * PAUSE_MILLISECONDS_MAX;
     this.#random.pick(this.#clients).process.pause(milliseconds);
+    this.#pausedUntil = Math.max(this.#pausedUntil, this.#scheduler.now + milliseconds);
     if (milliseconds <= ALONE_MILLISECONDS_MAX) return;
     const others = [
       ...this.#clients.map(({ process }) => process),
