@@ -29,8 +29,8 @@ const arrows: Readonly<Record<string, readonly string[]>> = {
   testkit: ['bytes', 'raft', 'multiraft', 'storage', 'protocol', 'broker', 'client'],
 };
 
-/** What these files draw must differ between two runs: ports, addresses, and a long run's seed. */
-const UNSEEDED = ['test/fuzz/run.ts', 'test/kubernetes/pod-process.ts', 'test/support/free-ports.ts'];
+/** What these files draw must differ between two runs: ports and addresses. */
+const UNSEEDED = ['test/kubernetes/pod-process.ts', 'test/support/free-ports.ts'];
 
 const commentColumns = 100;
 const scope = '@seriatim/';

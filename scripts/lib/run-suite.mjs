@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { build, checkNodeVersion, install, root } from './prepare.mjs';
 import { conclude, runTests } from './run-tests.mjs';
-import { ALL_PROJECTS } from './suites.mjs';
+import { ALL_PROJECTS, REAL_NODE_FILES } from './suites.mjs';
 import { TEST_SEED } from './test-seed.mjs';
 
 /** @type {Record<string, readonly [tool: string, ...args: string[]]>} */
@@ -17,9 +17,10 @@ const CHECKS = {
  * Sets the exit code. The last line that it prints is `N passed, N failed, N skipped`, where each
  * static check counts as one test.
  * @param {import('./suites.mjs').Suite} suite
- * @param {readonly string[]} args for vitest; a filter among them replaces the suite's paths
+ * @param {readonly string[]} args for vitest; filters among them narrow the suite
  */
-export async function runSuite({ projects, paths = [], checks, env, filtered = [], note }, args) {
+export async function runSuite(suite, args) {
+  const { checks, env, note } = suite;
   checkNodeVersion();
   // Without dependencies and compiled packages nothing below means anything.
   const prepared = (await passes('install', install)) && (await passes('build', build));
@@ -29,14 +30,27 @@ export async function runSuite({ projects, paths = [], checks, env, filtered = [
   );
   Object.assign(process.env, env);
   console.log(`The tests use TEST_SEED=${TEST_SEED}. ${note ?? ''}`);
-  // An argument is a filter unless it is a flag, or follows one as its value.
-  const isFiltered = args.some((arg, at) => !arg.startsWith('-') && !/^-[^=]*$/.test(args[at - 1] ?? ''));
-  const namesFile = args.some((arg, at) => /\.ts(:\d+)?$/.test(arg) && args[at - 1] !== '--exclude');
-  const counts = isFiltered
-    ? runTests(namesFile ? ALL_PROJECTS : [...projects, ...filtered], args)
-    : runTests(projects, [...paths, ...args]);
+  const counts = runTests(...select(suite, args));
   for (const ok of results) counts[ok ? 'passed' : 'failed']++;
   conclude(counts);
+}
+
+/**
+ * @param {import('./suites.mjs').Suite} suite
+ * @param {readonly string[]} args
+ * @returns {[projects: string[], args: string[]]} for vitest
+ */
+function select({ projects, paths, filtered = [] }, args) {
+  // An argument is a filter unless it is a flag, or follows one as its value.
+  const filters = args.filter((arg, at) => !arg.startsWith('-') && !/^-[^=]*$/.test(args[at - 1] ?? ''));
+  if (filters.length === 0) return [projects, [...(paths ?? []), ...args]];
+  if (paths === undefined) {
+    const namesFile = args.some((arg, at) => /\.ts(:\d+)?$/.test(arg) && args[at - 1] !== '--exclude');
+    return [namesFile ? ALL_PROJECTS : [...projects, ...filtered], [...args]];
+  }
+  // Vitest runs what matches any filter, so the files outside the suite must be excluded.
+  const outside = REAL_NODE_FILES.filter((file) => !paths.includes(file));
+  return [projects, [...args, ...outside.map((file) => `--exclude=${file}`)]];
 }
 
 /**

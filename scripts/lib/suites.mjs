@@ -27,6 +27,13 @@ const MUTANT_PARTS = 6;
 /** The folders of `test` that belong to the quick suite. */
 const QUICK_FOLDERS = ['fuzz', 'peers', 'smoke'];
 
+/** The other test files in the folders of `test`. They start real processes. */
+export const REAL_NODE_FILES = readdirSync(join(root, 'test'), { recursive: true, encoding: 'utf8' })
+  .map((path) => path.replaceAll('\\', '/'))
+  .filter((path) => /\/.*\.(?:test|proof)\.ts$/.test(path))
+  .filter((path) => !QUICK_FOLDERS.some((folder) => path.startsWith(`${folder}/`)))
+  .map((path) => `test/${path}`);
+
 /** The tests with real nodes or with other languages that CI always runs. Paths are in `test`. */
 const ALWAYS = {
   core: [
@@ -46,7 +53,7 @@ const ALWAYS = {
   languages: ['languages/go-client', 'languages/java-client', 'languages/python-client', 'languages/ruby'],
 };
 
-/** CI runs one of these in turn. A file belongs to the first suite that has its path. */
+/** CI runs one of these in turn. A file belongs to the first one that has its path. */
 const LONG_PROOFS = {
   backup: ['backup/'],
   chaos: ['chaos/', 'crowd/', 'demo/'],
@@ -66,9 +73,16 @@ const LONG_PROOFS = {
 
 /** @type {Record<string, Suite>} */
 const REAL_NODE_SUITES = {};
-for (const file of realNodeFiles()) {
-  const name = suiteOf(file);
-  REAL_NODE_SUITES[name] = { projects: REAL_NODES, paths: [...(REAL_NODE_SUITES[name]?.paths ?? []), file] };
+for (const file of REAL_NODE_FILES) {
+  const names = [suiteOf(file, ALWAYS), suiteOf(file, LONG_PROOFS)].filter((name) => name !== undefined);
+  // CI would never run such a file.
+  if (names.length === 0) throw new Error(`${file} is in no suite. Add it to scripts/lib/suites.mjs.`);
+  for (const name of names) {
+    REAL_NODE_SUITES[name] = {
+      projects: REAL_NODES,
+      paths: [...(REAL_NODE_SUITES[name]?.paths ?? []), file],
+    };
+  }
 }
 
 /** @type {Record<string, Suite>} */
@@ -104,22 +118,11 @@ export function ciSuite(seed) {
   };
 }
 
-/** @returns {string[]} the test files that start real processes, from the clone's top */
-function realNodeFiles() {
-  return readdirSync(join(root, 'test'), { recursive: true, encoding: 'utf8' })
-    .map((path) => path.replaceAll('\\', '/'))
-    .filter((path) => /\/.*\.(?:test|proof)\.ts$/.test(path))
-    .filter((path) => !QUICK_FOLDERS.some((folder) => path.startsWith(`${folder}/`)))
-    .map((path) => `test/${path}`);
-}
-
 /**
- * Throws for a file without a suite, because CI would never run it.
  * @param {string} file
+ * @param {Record<string, string[]>} suites
+ * @returns {string | undefined} the first of these suites that has the file's path
  */
-function suiteOf(file) {
-  for (const [name, paths] of Object.entries({ ...ALWAYS, ...LONG_PROOFS })) {
-    if (paths.some((path) => file.startsWith(`test/${path}`))) return name;
-  }
-  throw new Error(`${file} belongs to no suite. Add its folder to scripts/lib/suites.mjs.`);
+function suiteOf(file, suites) {
+  return Object.keys(suites).find((name) => suites[name]?.some((path) => file.startsWith(`test/${path}`)));
 }

@@ -3,12 +3,13 @@
  * guarantee held.
  */
 import { parseArgs } from 'node:util';
+import { TEST_SEED } from '../../scripts/lib/test-seed.mjs';
 import { runChaos } from './chaos.ts';
 
 const { values } = parseArgs({
   options: {
     minutes: { type: 'string', default: '5' },
-    seed: { type: 'string', default: String(Date.now() % 1_000_000) },
+    seed: { type: 'string', default: String(TEST_SEED) },
   },
 });
 const seed = Number(values.seed);

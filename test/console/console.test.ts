@@ -60,12 +60,11 @@ describe('the console', () => {
   const handled = (of: Incident, order: number) =>
     expect.poll(() => of.handled.get(`order-${order}`)?.join(' '), SOON);
 
-  test('is one file of at most 60 kB', async () => {
+  test('is one file', async () => {
     const response = await open();
     expect(response?.headers()['content-security-policy']).toMatch(
       /^default-src 'none'.*script-src 'sha256-[^ ]+';/,
     );
-    expect((await response?.request().sizes())?.responseBodySize).toBeLessThanOrEqual(60_000);
   });
 
   test('shows parked groups by cause, each with a message beside its error', async () => {

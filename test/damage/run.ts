@@ -3,6 +3,7 @@
  * at a time. Exit 0 only if every guarantee held.
  */
 import { parseArgs } from 'node:util';
+import { TEST_SEED } from '../../scripts/lib/test-seed.mjs';
 import { runDamage } from './damage.ts';
 import { fileKinds } from './damages.ts';
 
@@ -10,7 +11,7 @@ const { values } = parseArgs({
   options: {
     rounds: { type: 'string', default: '300' },
     files: { type: 'string', default: fileKinds.join() },
-    seed: { type: 'string', default: String(Date.now() % 1_000_000) },
+    seed: { type: 'string', default: String(TEST_SEED) },
   },
 });
 const [rounds, seed] = [Number(values.rounds), Number(values.seed)];

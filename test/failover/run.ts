@@ -3,11 +3,13 @@
  * nothing was wrong and every bound held. `npm run soak -- failover '100 kills'` runs only the
  * scenarios whose name contains this text.
  */
+
+import { TEST_SEED } from '../../scripts/lib/test-seed.mjs';
 import { cutOff, frozen, killed, leaderless, lostAnswers, type Outcome, pauses } from './scenarios.ts';
 
 const ROUNDS = 200;
 const SECONDS = 120;
-const seed = Date.now() % 1_000_000;
+const seed = TEST_SEED;
 
 interface Act {
   readonly name: string;

@@ -1,6 +1,6 @@
 /** `npm run soak -- fuzz [--inputs N] [--seed S] [--target NAME]`; N counts for each target. */
-import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
+import { TEST_SEED } from '../../scripts/lib/test-seed.mjs';
 import { fuzz } from './fuzz.ts';
 import { TARGETS } from './targets.ts';
 
@@ -8,7 +8,7 @@ const { values } = parseArgs({
   options: { inputs: { type: 'string' }, seed: { type: 'string' }, target: { type: 'string' } },
 });
 const inputs = Number(values.inputs ?? 10_000_000);
-const seed = Number(values.seed ?? randomInt(2 ** 31));
+const seed = Number(values.seed ?? TEST_SEED);
 const chosen = TARGETS.filter(({ name }) => name === (values.target ?? name));
 if (!Number.isSafeInteger(inputs) || inputs < 1 || !Number.isSafeInteger(seed) || chosen.length === 0) {
   console.error('--inputs (from 1) and --seed take whole numbers. --target takes one of these:');

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { seeds as newSeeds } from '../../testkit/test/support/seeds.ts';
 import * as library from '../src/index.ts';
 import { Model } from './model.ts';
 import { loadMutant, type Mutant } from './mutants.ts';
@@ -6,7 +7,7 @@ import { loadMutant, type Mutant } from './mutants.ts';
 /** `RAFT_SEED=n` replays one seed alone; `RAFT_SEEDS=n` runs more of them. */
 const only = process.env['RAFT_SEED'];
 const count = Number(process.env['RAFT_SEEDS'] ?? '30');
-const seeds = only === undefined ? Array.from({ length: count }, (_, i) => i + 1) : [Number(only)];
+const seeds = only === undefined ? newSeeds(count) : [Number(only)];
 
 describe.each([
   { name: 'fixed members', membership: false },

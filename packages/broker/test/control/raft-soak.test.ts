@@ -2,6 +2,7 @@ import type { NodeId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import { expect, test } from 'vitest';
 import { Random } from '../../../testkit/src/simulation/random.ts';
+import { seeds } from '../../../testkit/test/support/seeds.ts';
 import { ids, imageBytes, utf8 } from '../meta/fakes.ts';
 import { settings } from '../meta/subscription-command.ts';
 import { RaftCluster } from './raft-cluster.ts';
@@ -163,7 +164,7 @@ class Soak {
   }
 }
 
-test.each([101, 113, 127, 140, 203, 211])(
+test.each([101, 113, 127, 140, 203, 211, ...seeds(2, 10)])(
   'seed %d: whatever happens, all nodes end with the same state and nothing is left half done',
   async (seed) => {
     const soak = new Soak(seed);

@@ -1,13 +1,14 @@
 import type { NodeId } from '@seriatim/multiraft';
 import { describe, expect, it } from 'vitest';
 import { Random } from '../../../testkit/src/simulation/random.ts';
+import { seeds } from '../../../testkit/test/support/seeds.ts';
 import { RaftPartition } from './raft-partition.ts';
 
 const NODES = [1, 2, 3] as NodeId[];
 const GROUPS = ['a', 'b', 'c', 'd'];
 
 describe('a partition over Raft', () => {
-  it.each([1, 2, 3, 4, 5, 6])(
+  it.each(seeds(6))(
     'loses, doubles and reorders nothing while nodes fall and rise (seed %d)',
     async (seed) => {
       const world = new RaftPartition(seed);

@@ -1,5 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { describe, expect, it } from 'vitest';
+import { seeds } from '../../../testkit/test/support/seeds.ts';
 import type { Fate } from '../support/fake-transport.ts';
 import { failure, messagesOf, setUp } from './producer-setup.ts';
 
@@ -142,7 +143,7 @@ describe('OrderedProducer', () => {
     expect(await other.clock.until(lost)).toMatchObject({ code: 'CLOSED' });
   });
 
-  for (let seed = 1; seed <= 25; seed++) {
+  for (const seed of seeds(25)) {
     it(`loses nothing, doubles nothing and keeps every order through faults (seed ${seed})`, async () => {
       const { clock, broker, transport, producer } = setUp({
         seed,

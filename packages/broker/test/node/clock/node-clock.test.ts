@@ -325,5 +325,5 @@ test('with any one clock wrong, no node takes a stamp of any node for older than
       expect(early).toEqual([]);
     }
   });
-  await fc.assert(property, { seed: 1, numRuns: 100 });
+  await fc.assert(property, { numRuns: 100 });
 });
