@@ -30,7 +30,15 @@ async function repair(bank: Bank, group: string, type: 'retry' | 'skip' | 'setSt
       subscriptions.resolveGroup(ORDERS, bank.subscription, group, { type }, options),
     );
   if (type === 'setState') {
-    const state = { ...(await bank.account(group)), cents: scene.random.below(999), hash: `${scene.now}` };
+    const account = await bank.account(group);
+    // A group can show as parked before its earlier steps are committed. The read then gives an
+    // older state, whose `timer` is not the live one.
+    const last = [...bank.runs.values()].findLast(({ message }) => message?.group === group);
+    if (account?.hash !== last?.after?.hash) {
+      scene.world.note(`${group} has the state ${account?.hash}, and not ${last?.after?.hash}`);
+      return false;
+    }
+    const state = { ...account, cents: scene.random.below(999), hash: `${scene.now}` };
     await bank.intervene(
       { type, head, state },
       subscriptions.setState(ORDERS, bank.subscription, group, JSON.stringify(state), options),
