@@ -6,7 +6,6 @@ import { inspect } from 'node:util';
 import * as client from '@seriatim/client';
 import fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { TEST_SEED } from '../../../../scripts/lib/test-seed.mjs';
 import { type Arguments, EXPORTS, type PublicCall, SUBJECTS, type Subject } from './public-calls.ts';
 import { content, Scene } from './scene.ts';
 import { DOUBTFUL, type Path, pathsIn, replaced, spoil, wrongAt } from './wrong-values.ts';
@@ -100,7 +99,6 @@ describe('a value of a wrong type fails its call alone, and the error names the 
     };
     if (paths.length > 0)
       await fc.assert(fc.asyncProperty(values, round), {
-        seed: TEST_SEED,
         numRuns: ROUNDS,
         endOnFailure: true,
         includeErrorInReport: true,
@@ -142,10 +140,7 @@ describe('an absent or extreme value gives a result or a typed error', () => {
     await using scene = await Scene.start();
     watchWarnings();
     const paths = pathsIn(one.given(scene));
-    const values = fc.sample(fc.constantFrom(...DOUBTFUL), {
-      seed: TEST_SEED,
-      numRuns: paths.length * DOUBTS,
-    });
+    const values = fc.sample(fc.constantFrom(...DOUBTFUL), paths.length * DOUBTS);
     const untyped: string[] = [];
     for (const path of paths) {
       for (const value of [undefined, null, ...values.splice(0, DOUBTS)]) {

@@ -76,9 +76,12 @@ export function wrongAt(
     kind === 'boolean'
       ? value === 0 || value === 1
       : kind === 'string' && takesIds && Number.isSafeInteger(value);
+  // A timer's `after` takes a text with a unit too.
+  const isDuration = (value: unknown): boolean =>
+    path.at(-1) === 'after' && typeof value === 'string' && /^\s*[\d.]+\s*[a-z]+\s*$/.test(value);
   return fc
     .oneof(...wrong.map(([, values]): fc.Arbitrary<unknown> => values))
-    .filter((value) => !isRight(value));
+    .filter((value) => !isRight(value) && !isDuration(value));
 }
 
 export function replaced(given: Arguments, path: Path, value: unknown): Arguments {
