@@ -11,7 +11,7 @@ const LONG_UNIT = [
   'packages/cli/test/**/{bench-consume,consume-command}.test.ts',
   'packages/client/test/**/node-channel.test.ts',
   'packages/storage/test/**/{damage,node-store-crash,shard-segments}.test.ts',
-  'packages/testkit/test/**/{deploy,fairness}-simulation.test.ts',
+  'packages/testkit/test/**/{deploy-simulation,fairness-cases,fairness-simulation}.test.ts',
 ];
 
 /** These fake the global timers, count warnings or need fresh modules. They share no process. */
@@ -62,7 +62,8 @@ const LIGHT_PROOFS = ['test/*/{hung-bulk,real-input,set-aside,slow-client}.proof
 const HEAVY = ['test/*/{backup-under-load,rolling-deploy}.test.ts'];
 
 /** The longest files start first, so that no worker is left alone with one at the end. */
-const LONGEST = /\/(backup|console|kubernetes|nodes|packaging|python-example|repair|slow-client|strangers)\./;
+const LONGEST =
+  /\/(backup|conformance|console|go-client|java-client|kubernetes|nodes|packaging|python-example|repair|slow-client|strangers)\./;
 
 /** Code in the test's own process, mostly in virtual time. The limits only detect a hang. */
 const inProcess: Settings = { maxWorkers: 2, testTimeout: 60_000, expect: { poll: { timeout: 10_000 } } };
@@ -74,6 +75,8 @@ const sideBySide: Settings = {
   hookTimeout: 180_000,
   expect: { poll: { timeout: 30_000 } },
 };
+
+const onSharedCluster: Settings = { ...sideBySide, globalSetup: 'test/support/start-shared-cluster.ts' };
 
 /** Real nodes under full load, or with a stopwatch. */
 const alone: Settings = { maxWorkers: 1, testTimeout: 120_000, hookTimeout: 120_000 };
@@ -131,20 +134,13 @@ export default defineConfig({
         ['test/**/*.test.ts'],
         [...WITHOUT_NODES, ...SMOKE, ...SHARED_CLUSTER, ...NEED_TOOLS, ...HEAVY],
       ),
+      project('shared-cluster', 2, onSharedCluster, SHARED_CLUSTER),
       project('tools', 2, sideBySide, NEED_TOOLS),
       project('light-proofs', 2, sideBySide, LIGHT_PROOFS),
       project('long-unit', 3, inProcess, LONG_UNIT),
       project('simulations', 3, inProcess, ['packages/*/test/**/*.proof.ts'], MUTANTS),
       project('mutants', 3, inProcess, MUTANTS),
       project('cluster-proofs', 4, alone, ['test/**/*.proof.ts', ...HEAVY], [...NEED_TOOLS, ...LIGHT_PROOFS]),
-      // The shared nodes run until the end. They come last, so their topics cost other tests
-      // nothing.
-      project(
-        'shared-cluster',
-        5,
-        { ...sideBySide, globalSetup: 'test/support/start-shared-cluster.ts' },
-        SHARED_CLUSTER,
-      ),
     ],
   },
 });

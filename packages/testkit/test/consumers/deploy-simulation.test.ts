@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type DeploySimulationOptions, simulateDeploy } from '../../src/consumers/deploy-simulation.ts';
+import { seeds } from '../support/seeds.ts';
 
 async function expectSmooth(options: DeploySimulationOptions): Promise<void> {
   const report = await simulateDeploy(options);
@@ -15,9 +16,9 @@ async function expectSmooth(options: DeploySimulationOptions): Promise<void> {
 }
 
 describe('a rolling deploy repeats no message and lets no group wait for a second', () => {
-  it.each([1, 2, 3])('with seed %i', (seed) => expectSmooth({ seed }));
+  it.each(seeds(2, 6))('with seed %i', (seed) => expectSmooth({ seed }));
 
-  it.each([4, 5, 6])('while leaders change, with seed %i', (seed) =>
+  it.each(seeds(3, 6))('while leaders change, with seed %i', (seed) =>
     expectSmooth({ seed, leadersChange: true }),
   );
 });

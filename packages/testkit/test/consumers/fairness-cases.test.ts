@@ -1,7 +1,7 @@
 import { type ConsumedMessage, OrderedProducer } from '@seriatim/client';
 import { describe, expect, it } from 'vitest';
 import type { FairnessWorld } from '../../src/consumers/fairness-load.ts';
-import { inVirtualTime } from '../../src/consumers/fairness-simulation.ts';
+import { inVirtualTime, LAYOUTS } from '../../src/consumers/fairness-simulation.ts';
 
 /** Sends and consumes step by step, and notes when each handler begins. */
 class Script {
@@ -54,9 +54,9 @@ class Script {
 const names = (prefix: string, count: number): string[] =>
   Array.from({ length: count }, (_, at) => `${prefix}${at}`);
 
-describe.each([1, 3] as const)('with the leaders on %i nodes', (nodes) => {
+describe.each(LAYOUTS)('on %s', (layout) => {
   const run = (test: (script: Script, world: FairnessWorld) => Promise<void>): Promise<void> =>
-    inVirtualTime((world) => test(new Script(world), world), nodes);
+    inVirtualTime((world) => test(new Script(world), world), layout);
 
   it.each([
     ['is in its first handler', 0, 1_000, 600],

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { backlog, type Mix, placesLate, quietP99 } from '../../src/consumers/fairness-load.ts';
-import { simulateFairness } from '../../src/consumers/fairness-simulation.ts';
+import { LAYOUTS, simulateFairness } from '../../src/consumers/fairness-simulation.ts';
 
 const KIB = 1024;
 
@@ -59,11 +59,11 @@ const BUSY: Readonly<Record<string, Mix>> = {
   },
 };
 
-describe.each([1, 3] as const)('with the leaders on %i nodes', (nodes) => {
+describe.each(LAYOUTS)('on %s', (layout) => {
   it.each(Object.entries(BUSY))(
     'quiet groups start soon, and all busy ones advance: %s',
     async (_name, mix) => {
-      const report = await simulateFairness(mix, nodes);
+      const report = await simulateFairness(mix, layout);
       expect(report.quietWaits.length).toBeGreaterThan(10);
       expect(quietP99(report)).toBeLessThan((mix.backlogs[0]?.milliseconds ?? 0) + 250);
       expect(report.busyPart).toBeGreaterThan(0.9);
@@ -77,7 +77,7 @@ describe.each([1, 3] as const)('with the leaders on %i nodes', (nodes) => {
     ['fast groups that turn slow', backlog(3, 1_200, 10 * KIB, 3_000, 300)],
   ])('idle handlers serve the others beside large messages of %s', async (_name, slow) => {
     const mix = { backlogs: [slow, backlog(6, 300, KIB, 10)], handlers: 16, milliseconds: 3_000 };
-    const report = await simulateFairness(mix, nodes);
+    const report = await simulateFairness(mix, layout);
     expect(quietP99(report)).toBeLessThan(250);
     expect(report.fewestBegun[1]).toBeGreaterThan(240);
     expect(report.outOfOrder).toBe(0);
@@ -85,7 +85,7 @@ describe.each([1, 3] as const)('with the leaders on %i nodes', (nodes) => {
 
   it('a slow group gets all its messages in order after the waiting ones were dropped', async () => {
     const mix = { backlogs: [backlog(3, 330, 10 * KIB, 400, 300)], handlers: 16, milliseconds: 0 };
-    expect(await simulateFairness(mix, nodes)).toMatchObject({ fewestBegun: [330], outOfOrder: 0 });
+    expect(await simulateFairness(mix, layout)).toMatchObject({ fewestBegun: [330], outOfOrder: 0 });
   });
 
   it.each([
@@ -93,7 +93,7 @@ describe.each([1, 3] as const)('with the leaders on %i nodes', (nodes) => {
     ['one slow handler', backlog(300, 1, 100, 500), 1],
     ['more than the brokers read ahead', backlog(1_500, 1, 10 * KIB, 300), 4],
   ])('a backlog is served roughly oldest first: %s', async (_name, old, handlers) => {
-    const report = await simulateFairness({ backlogs: [old], handlers, milliseconds: 0 }, nodes);
+    const report = await simulateFairness({ backlogs: [old], handlers, milliseconds: 0 }, layout);
     expect(report.places).toHaveLength(old.groups);
     expect(placesLate(report)).toBeLessThan(old.groups / 10);
   });

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { bundled } from '../support/bundled.ts';
 import { seeds } from '../support/seeds.ts';
 
-const SEEDS = seeds(8, 36);
+const SEEDS = seeds(8, 48);
 const ROUNDS = 30;
 /** What a seed must reach on average. Otherwise nothing was put to the test. */
 const LEAST = {
