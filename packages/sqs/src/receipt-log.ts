@@ -19,6 +19,8 @@ const REWRITTEN_ROWS_MAX = 8;
  * write counts only if the others pause for its whole round trip, so pauses count in round trips.
  */
 const PAUSE_TRIPS_MAX = 3;
+/** A round trip that spans an outage says nothing about the next one. */
+const PAUSE_MILLISECONDS_MAX = 5_000;
 const PAUSE_LOOK_MILLISECONDS = 5;
 
 interface Change {
@@ -151,11 +153,12 @@ export class ReceiptLog {
       );
       for (const [, answer] of done) answer();
       const now = clock.now();
+      const pauseMax = Math.min(PAUSE_TRIPS_MAX * (now - start), PAUSE_MILLISECONDS_MAX);
       for (const key of rows.keys()) {
         if (accepted.includes(key)) retryAt.delete(key);
         // The first conflict is usually the only one, so it has no pause.
         else if (!retryAt.has(key)) retryAt.set(key, now);
-        else retryAt.set(key, now + clock.random() * PAUSE_TRIPS_MAX * (now - start));
+        else retryAt.set(key, now + clock.random() * pauseMax);
       }
     }
     this.#writing = null;

@@ -92,3 +92,22 @@ it.each([10, 300, 1_000])('two endpoints change one group in a few round trips o
   expect(trips).toHaveLength(60);
   expect(Math.max(...trips)).toBeLessThan(12);
 });
+
+it('pauses a group for at most 5 s, however long a round trip took', async () => {
+  const trip = 10_000;
+  const [one, other] = await twoLogs(trip);
+  const pauses: number[] = [];
+  const change = (log: ReceiptLog): void => {
+    let backAt = Date.now();
+    void log.change('group', () => {
+      pauses.push(Date.now() - backAt);
+      backAt = Date.now() + trip;
+    });
+  };
+  void one.change('group', () => {}).then(() => change(one));
+  await vi.advanceTimersByTimeAsync(trip / 2);
+  change(other);
+  await vi.advanceTimersByTimeAsync(10 * trip);
+  expect(Math.max(...pauses)).toBeGreaterThan(1_000);
+  expect(Math.max(...pauses)).toBeLessThan(5_100);
+});
