@@ -77,9 +77,9 @@ export class ConsumerAttachment extends LeaseHolder implements Attachment {
     return this.#deferred.length > 0;
   }
 
-  /** True if the sink has the answer to each settlement that was handled. */
-  get hasAllAnswers(): boolean {
-    return this.#answeredNumber >= this.lastNumber && !this.#tellScheduled;
+  /** True until the sink has the answer to each settlement that was handled. */
+  get owesAnswers(): boolean {
+    return this.#answeredNumber < this.lastNumber || this.#tellScheduled;
   }
 
   creditGranted(): void {
@@ -209,6 +209,8 @@ export class ConsumerAttachment extends LeaseHolder implements Attachment {
       this.#refused = [];
       this.#codes = [];
       if (!this.left) this.sink.settled(this.#answeredNumber, refused, codes);
+      // The hand-over might wait for just this answer.
+      if (this.dispatcher.isSealed()) this.dispatcher.wake();
     });
   }
 }

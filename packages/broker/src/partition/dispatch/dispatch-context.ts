@@ -39,6 +39,8 @@ export interface DispatchContext extends SubscriptionsContext {
   readonly delivers: () => boolean;
   /** True in the last phase of a hand-over: settlements wait, and no lease expires. */
   readonly isSealed: () => boolean;
+  /** Lets a hand-over check whether the leases have ended, and the answers have left. */
+  readonly reviewHandOver: () => void;
   /** Adds to the count of records that were examined in the search for messages to deliver. */
   readonly countRead: (records: number) => void;
   readonly window: OffsetWindow;

@@ -5,7 +5,6 @@ import type { SubscriptionDispatcher } from './subscription-dispatcher.ts';
 const DRAIN_MILLISECONDS_MAX = 100;
 /** How long the accepted settlements get to be committed. After that, their outcome is unknown. */
 const COMMIT_MILLISECONDS_MAX = 400;
-const LOOK_MILLISECONDS = 2;
 
 /**
  * - `serving`: No hand-over is planned.
@@ -15,16 +14,24 @@ const LOOK_MILLISECONDS = 2;
  */
 export type HandOverPhase = 'serving' | 'draining' | 'sealed';
 
-type Dispatcher = Pick<SubscriptionDispatcher, 'groups' | 'hasAnsweredAll' | 'progress' | 'wake'>;
+type Dispatcher = Pick<SubscriptionDispatcher, 'groups' | 'owesAnswers' | 'progress' | 'wake'>;
+
+/** What each dispatcher must reach, and what follows then. */
+interface Wait {
+  readonly isDone: (dispatcher: Dispatcher) => boolean;
+  readonly next: () => void;
+}
 
 /** Brings the dispatchers of a partition to rest before a planned change of leader. */
 export class HandOverPreparation {
   readonly #clock: Clock;
-  readonly #dispatchers: () => readonly Dispatcher[];
+  readonly #dispatchers: ReadonlyMap<unknown, Dispatcher>;
   #phase: HandOverPhase = 'serving';
-  #cancelLook: () => void = () => {};
+  #wait: Wait | null = null;
+  #cancelTimer: () => void = () => {};
 
-  constructor(clock: Clock, dispatchers: () => readonly Dispatcher[]) {
+  /** The owner keeps `dispatchers` up to date. */
+  constructor(clock: Clock, dispatchers: ReadonlyMap<unknown, Dispatcher>) {
     this.#clock = clock;
     this.#dispatchers = dispatchers;
   }
@@ -36,33 +43,44 @@ export class HandOverPreparation {
   /** Calls `ready` in a later turn, when the leadership can move. */
   begin(ready: () => void): void {
     this.#phase = 'draining';
-    this.#waitUntil(
-      ({ groups }) => groups.leases.size === 0,
-      DRAIN_MILLISECONDS_MAX,
-      () => this.#seal(ready),
-    );
+    const next = (): void => this.#seal(ready);
+    this.#waitFor({ isDone: ({ groups }) => groups.leases.size === 0, next }, DRAIN_MILLISECONDS_MAX);
+  }
+
+  /** Call it when a dispatcher might have come to rest. The next step follows in a later turn. */
+  review(): void {
+    const wait = this.#wait;
+    if (wait === null) return;
+    for (const dispatcher of this.#dispatchers.values()) if (!wait.isDone(dispatcher)) return;
+    this.#stopWaiting();
+    this.#cancelTimer = this.#clock.after(0, wait.next);
   }
 
   /** Call it when the hand-over is done or given up. The remaining dispatchers continue. */
   end(): void {
-    this.#cancelLook();
+    this.#stopWaiting();
     this.#phase = 'serving';
-    for (const dispatcher of this.#dispatchers()) dispatcher.wake();
+    for (const dispatcher of this.#dispatchers.values()) dispatcher.wake();
   }
 
   #seal(ready: () => void): void {
     this.#phase = 'sealed';
-    for (const { progress } of this.#dispatchers()) progress.flushAll();
-    this.#waitUntil(({ hasAnsweredAll }) => hasAnsweredAll, COMMIT_MILLISECONDS_MAX, ready);
+    for (const { progress } of this.#dispatchers.values()) progress.flushAll();
+    this.#waitFor({ isDone: ({ owesAnswers }) => !owesAnswers, next: ready }, COMMIT_MILLISECONDS_MAX);
   }
 
-  /** Calls `next` when all dispatchers are done, or after `milliseconds`. */
-  #waitUntil(isDone: (dispatcher: Dispatcher) => boolean, milliseconds: number, next: () => void): void {
-    const end = this.#clock.now() + milliseconds;
-    const look = (): void => {
-      if (this.#dispatchers().every(isDone) || this.#clock.now() >= end) next();
-      else this.#cancelLook = this.#clock.after(LOOK_MILLISECONDS, look);
-    };
-    this.#cancelLook = this.#clock.after(0, look);
+  /** Takes the next step when all dispatchers are done, or after `milliseconds`. */
+  #waitFor(wait: Wait, milliseconds: number): void {
+    this.#wait = wait;
+    this.#cancelTimer = this.#clock.after(milliseconds, () => {
+      this.#wait = null;
+      wait.next();
+    });
+    this.review();
+  }
+
+  #stopWaiting(): void {
+    this.#cancelTimer();
+    this.#wait = null;
   }
 }

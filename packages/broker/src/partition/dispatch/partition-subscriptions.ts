@@ -46,7 +46,7 @@ export class PartitionSubscriptions implements PartitionDispatch {
 
   constructor(options: PartitionSubscriptionsOptions) {
     this.#options = options;
-    this.#handOver = new HandOverPreparation(options.clock, () => [...this.#dispatchers.values()]);
+    this.#handOver = new HandOverPreparation(options.clock, this.#dispatchers);
   }
 
   /** True while this replica is the confirmed leader. */
@@ -262,6 +262,7 @@ export class PartitionSubscriptions implements PartitionDispatch {
         return now?.ready === true && !now.paused && now.generation === applied.generation;
       },
       isSealed: () => this.#handOver.phase === 'sealed',
+      reviewHandOver: () => this.#handOver.review(),
       countRead: (records) => {
         this.#recordsRead += records;
       },
@@ -283,7 +284,7 @@ export class PartitionSubscriptions implements PartitionDispatch {
       const { phase, sink } = consumer;
       const event = {
         type: 'leadership-ended',
-        ...(isSealed && consumer.hasAllAnswers && { isHandedOver: true }),
+        ...(isSealed && !consumer.owesAnswers && { isHandedOver: true }),
       } as const;
       if (phase !== 'attaching') this.#options.clock.soon(() => sink.event(event));
       consumer.close();

@@ -196,9 +196,9 @@ export class SubscriptionDispatcher {
     return this.#consumers;
   }
 
-  /** True if no consumer waits for the answer to a settlement that was handled. */
-  get hasAnsweredAll(): boolean {
-    return this.#leaving.size === 0 && this.#consumers.every(({ hasAllAnswers }) => hasAllAnswers);
+  /** True while a consumer waits for the answer to a settlement that was handled. */
+  get owesAnswers(): boolean {
+    return this.#leaving.size > 0 || this.#consumers.some(({ owesAnswers }) => owesAnswers);
   }
 
   /** Attaches a consumer; see PartitionDispatch.attach. The caller has confirmed the term. */
@@ -324,6 +324,7 @@ export class SubscriptionDispatcher {
     } else {
       // Nothing is read now, but a deferred settlement can be refused if its lease has ended.
       this.#retryDeferred();
+      this.#context.reviewHandOver();
     }
     this.#arm();
   }
@@ -437,6 +438,8 @@ export class SubscriptionDispatcher {
   #due(): void {
     // An extension might be among the settlements that wait. The next pump sets the timer again.
     if (this.isSealed()) return;
+    // Settlements that have waited for a failed hand-over came in time.
+    this.#retryDeferred();
     const { groups } = this;
     const now = this.clock.now() + TIMER_SLACK;
     const due = groups.deadlines.takeDue(now);
