@@ -105,10 +105,12 @@ const (
 	// Retention removed messages before this subscription delivered them.
 	ConsumeEventKind_CONSUME_EVENT_KIND_FELL_BEHIND ConsumeEventKind = 3
 	// The node shuts down and sends no more messages. Settle, then open streams to the new leaders.
+	// The event can come again just before the stream ends, with the code ALL_ANSWERED.
 	ConsumeEventKind_CONSUME_EVENT_KIND_DRAINING ConsumeEventKind = 4
 	// Another node leads the partition, see `leader_address`. If this stream was attached to it, name
 	// its leases at the new leader within 2 seconds. Otherwise the topic has got this partition: open
-	// a stream to that node, unless there is one.
+	// a stream to that node, unless there is one. `decided_rows` and the code HANDED_OVER tell what
+	// has become of the partition's unanswered rows.
 	ConsumeEventKind_CONSUME_EVENT_KIND_LEADER_CHANGED ConsumeEventKind = 5
 	// This node leads the partition and serves this consumer from now on.
 	ConsumeEventKind_CONSUME_EVENT_KIND_ATTACHED ConsumeEventKind = 6
@@ -943,8 +945,9 @@ type ConsumeResponse struct {
 	RefusedRows []uint64 `protobuf:"varint,12,rep,packed,name=refused_rows,json=refusedRows,proto3" json:"refused_rows,omitempty"`
 	// LEASE_LOST (the token is no longer valid: another may have the group), SETTLEMENT_OUT_OF_ORDER
 	// (NACK, REJECT or POSTPONE not of the head, or a sequence that did not come with this lease),
-	// NOT_LEADER (outcome unknown: resume at the leader), OVERLOADED (too many rows without an
-	// answer: send it again), UNSUPPORTED (POSTPONE below feature level 8), INVALID_REQUEST.
+	// NOT_LEADER (resume at the leader; the outcome is unknown, unless the partition's LEADER_CHANGED
+	// has the code HANDED_OVER), OVERLOADED (too many rows without an answer: send it again),
+	// UNSUPPORTED (POSTPONE below feature level 8), INVALID_REQUEST.
 	RefusedCodes []string        `protobuf:"bytes,13,rep,name=refused_codes,json=refusedCodes,proto3" json:"refused_codes,omitempty"`
 	Events       []*ConsumeEvent `protobuf:"bytes,14,rep,name=events,proto3" json:"events,omitempty"`
 	// As their producers sent them, byte for byte (or as an operator replaced them).
@@ -1155,8 +1158,13 @@ type ConsumeEvent struct {
 	LastSequence  uint64 `protobuf:"varint,8,opt,name=last_sequence,json=lastSequence,proto3" json:"last_sequence,omitempty"`
 	// LEADER_CHANGED, LEASE_LOST with NOT_LEADER: host:port of the leader, where known.
 	LeaderAddress string `protobuf:"bytes,9,opt,name=leader_address,json=leaderAddress,proto3" json:"leader_address,omitempty"`
-	// The reason of LEASE_LOST: LEASE_EXPIRED, LEASE_TAKEN (another holds it), NOT_LEADER,
-	// GROUP_PARKED, GENERATION_CHANGED (a reset), GROUP_REWOUND.
+	// Depends on the kind. Treat an unknown code of LEADER_CHANGED or DRAINING as an empty one.
+	//   - LEASE_LOST: the reason. LEASE_EXPIRED, LEASE_TAKEN (another holds it), NOT_LEADER,
+	//     GROUP_PARKED, GENERATION_CHANGED (a reset), GROUP_REWOUND.
+	//   - LEADER_CHANGED: empty, or HANDED_OVER after a planned hand-over. Then the partition's rows
+	//     that were refused with NOT_LEADER, and its rows after `decided_rows`, have had no effect.
+	//   - DRAINING: empty, or ALL_ANSWERED just before the stream ends. Then the node has answered all
+	//     rows that it took, and the rows without an answer have had no effect.
 	Code string `protobuf:"bytes,10,opt,name=code,proto3" json:"code,omitempty"`
 	// ATTACHED: this stream was opened before the node led the partition, and the node still waits
 	// for the consumer to name its leases. Open the stream again, even if there is nothing to name.
@@ -1169,7 +1177,11 @@ type ConsumeEvent struct {
 	FillsTasks bool `protobuf:"varint,14,opt,name=fills_tasks,json=fillsTasks,proto3" json:"fills_tasks,omitempty"`
 	// LEASE_LOST: set if the node has refused the effects of a step, and says why. That counts as a
 	// failure of the step's first message, which `first_sequence` names.
-	StepProblem   string `protobuf:"bytes,15,opt,name=step_problem,json=stepProblem,proto3" json:"step_problem,omitempty"`
+	StepProblem string `protobuf:"bytes,15,opt,name=step_problem,json=stepProblem,proto3" json:"step_problem,omitempty"`
+	// LEADER_CHANGED: this partition's rows up to this number are decided. They are durable, unless
+	// `refused_rows` names them in this response or an earlier one. `settled_rows` can be lower,
+	// because it also waits for the stream's other partitions. 0: no news.
+	DecidedRows   uint64 `protobuf:"varint,16,opt,name=decided_rows,json=decidedRows,proto3" json:"decided_rows,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1307,6 +1319,13 @@ func (x *ConsumeEvent) GetStepProblem() string {
 		return x.StepProblem
 	}
 	return ""
+}
+
+func (x *ConsumeEvent) GetDecidedRows() uint64 {
+	if x != nil {
+		return x.DecidedRows
+	}
+	return 0
 }
 
 type CreateSubscriptionRequest struct {
@@ -4513,7 +4532,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"quiet_runs\x18\x12 \x01(\rR\tquietRuns\x12\x1d\n" +
 	"\n" +
 	"state_runs\x18\x13 \x03(\rR\tstateRuns\x12\x16\n" +
-	"\x06states\x18\x14 \x03(\fR\x06states\"\x8e\x04\n" +
+	"\x06states\x18\x14 \x03(\fR\x06states\"\xb1\x04\n" +
 	"\fConsumeEvent\x121\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1d.seriatim.v1.ConsumeEventKindR\x04kind\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\rR\tpartition\x12\x14\n" +
@@ -4535,7 +4554,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"leaderNode\x12\x1f\n" +
 	"\vfills_tasks\x18\x0e \x01(\bR\n" +
 	"fillsTasks\x12!\n" +
-	"\fstep_problem\x18\x0f \x01(\tR\vstepProblem\"\x8b\x04\n" +
+	"\fstep_problem\x18\x0f \x01(\tR\vstepProblem\x12!\n" +
+	"\fdecided_rows\x18\x10 \x01(\x04R\vdecidedRows\"\x8b\x04\n" +
 	"\x19CreateSubscriptionRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x124\n" +

@@ -1,5 +1,6 @@
 // For users of the SDK.
 
+export * from './consume-event-codes.ts';
 export * from './errors.ts';
 export * from './generated/api.ts';
 export * from './legacy.ts';

@@ -49,6 +49,7 @@ const anyColumns: fc.Arbitrary<ConsumeResponse> = fc.record({
       leaderAddress: text,
       code: text,
       stepProblem: text,
+      decidedRows: fc.nat(),
     }),
     { maxLength: 4 },
   ),

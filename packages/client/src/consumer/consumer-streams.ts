@@ -1,4 +1,6 @@
 import {
+  CONSUME_EVENT_CODE_ALL_ANSWERED,
+  CONSUME_EVENT_CODE_HANDED_OVER,
   CONSUME_EVENT_KIND_ATTACHED,
   CONSUME_EVENT_KIND_DRAINING,
   CONSUME_EVENT_KIND_FELL_BEHIND,
@@ -38,9 +40,12 @@ const ANSWER_MILLISECONDS = 5_000;
 
 /**
  * How long a stream may wait for its answers before another one replaces it. A hand-over that fails
- * holds answers back for a second, and a new leader waits two seconds for the leases.
+ * holds answers back for up to 1.4 s with the default election timeout. The wait can't be much
+ * longer, because a new leader keeps the leases for two seconds.
  */
-const FINISH_MILLISECONDS = 1_250;
+const REPLACE_MILLISECONDS_MAX = 1_500;
+/** The same limit in a fail-over. Its groups have stood still for an election already. */
+const FAILOVER_REPLACE_MILLISECONDS_MAX = 100;
 
 /** Who the consumer is, and what it asks for. */
 interface ConsumerIdentity {
@@ -95,6 +100,8 @@ export class ConsumerStreams implements StreamOwner {
   readonly #unresumed = new Set<number>();
   /** Partitions whose leader waited for this consumer's leases when it attached last. */
   readonly #awaiting = new Set<number>();
+  /** Partitions that lost their leader or their stream unexpectedly, until a leader resumes them. */
+  readonly #failingOver = new Set<number>();
   readonly #search: Backoff;
   readonly #watch: StatusWatch;
   #cancelPass: (() => void) | null = null;
@@ -183,6 +190,7 @@ export class ConsumerStreams implements StreamOwner {
         this.#report();
         this.#listener.attached(partition, stream.address);
         if (this.#unresumed.has(partition) || this.#leases.hasUnnamed(partition)) this.#passWithin(0);
+        else this.#failingOver.delete(partition);
         return;
       case CONSUME_EVENT_KIND_HELD: {
         const lease = this.#leases.findDetached(partition, group, routeEpoch);
@@ -201,18 +209,23 @@ export class ConsumerStreams implements StreamOwner {
         this.#leaderChanged(node, stream, event);
         return;
       case CONSUME_EVENT_KIND_DRAINING:
-        stream.hasLastAnswers = event.code === 'ALL_ANSWERED';
+        stream.ignoresFurtherRows = event.code === CONSUME_EVENT_CODE_ALL_ANSWERED;
         stream.flush();
         this.#passWithin(SEARCH.firstMilliseconds);
         return;
     }
   }
 
+  answered(): void {
+    this.#passWithin(0);
+  }
+
   ended(stream: NodeStream, error: RefusalError | null): void {
     const node = this.#nodes.withStream(stream);
     if (node === undefined) return;
     node.stream = null;
-    this.#detachAll(stream, stream.hasLastAnswers);
+    if (!stream.ignoresFurtherRows) for (const partition of stream.attached) this.#failingOver.add(partition);
+    this.#detachAll(stream);
     if (this.#closed) {
       this.#checkLeft();
       return;
@@ -317,6 +330,7 @@ export class ConsumerStreams implements StreamOwner {
     this.#nodes.cancel();
     for (const lease of [...this.#leases.all()]) this.#listener.lost(lease, 'WRONG_CLUSTER');
     this.#unresumed.clear();
+    this.#failingOver.clear();
     void this.#find();
     return true;
   }
@@ -359,22 +373,21 @@ export class ConsumerStreams implements StreamOwner {
     const isStuck = ({ heard, openedAt }: StreamNode): boolean =>
       this.#relays && !heard && now - openedAt >= ANSWER_MILLISECONDS;
     const opening = due.filter((node) => node.stream === null || again.has(node.name) || isStuck(node));
-    const finishing = [...this.#nodes].filter(({ stream }) => stream?.isFinishing);
-    for (const node of new Set([...opening, ...finishing])) if (this.#finish(node)) this.#open(node);
+    for (const { stream } of opening) if (stream?.hasUnansweredRows) stream.awaitAnswers();
+    const waiting = [...this.#nodes].filter(({ stream }) => stream !== null && stream.waitsSince !== null);
+    for (const node of new Set([...opening, ...waiting])) {
+      const left = this.#waitLeft(node, now);
+      if (left > 0) this.#passWithin(left);
+      else this.#open(node);
+    }
   }
 
-  /** Lets the node's stream wait for its answers. Returns true when another one may replace it. */
-  #finish(node: StreamNode): boolean {
-    const { stream } = node;
-    if (stream === null || stream.hasAllAnswers) return true;
-    const now = this.#cluster.clock.now();
-    if (!stream.isFinishing) {
-      node.replaceAt = now + FINISH_MILLISECONDS;
-      stream.finish(() => this.#passWithin(0));
-    }
-    if (now >= node.replaceAt) return true;
-    this.#passWithin(node.replaceAt - now);
-    return false;
+  /** For how many more milliseconds the node's stream may wait for its answers. */
+  #waitLeft({ name, stream }: StreamNode, now: number): number {
+    if (stream === null || stream.waitsSince === null || !stream.hasUnansweredRows) return 0;
+    const isFailover = [...this.#failingOver].some((partition) => this.#leader(partition) === name);
+    const limit = isFailover ? FAILOVER_REPLACE_MILLISECONDS_MAX : REPLACE_MILLISECONDS_MAX;
+    return stream.waitsSince + limit - now;
   }
 
   #leader(partition: number): NodeName | undefined {
@@ -464,12 +477,13 @@ export class ConsumerStreams implements StreamOwner {
     const { view } = this.#cluster;
     view.forgetLeader(topic, partition, name);
     if (leaderAddress !== name) view.learnLeader(topic, partition, leaderNode || leaderAddress);
-    const isHandedOver = event.code === 'HANDED_OVER';
+    const isHandedOver = event.code === CONSUME_EVENT_CODE_HANDED_OVER;
     for (const lease of this.#leases.detach(stream, partition, isHandedOver))
       this.#listener.lost(lease, 'LEASE_TAKEN');
     this.#leases.unname(stream, partition);
     // Otherwise the partition is new, and this consumer has no leases there.
     if (stream.attached.delete(partition)) {
+      if (!isHandedOver) this.#failingOver.add(partition);
       this.#unresumed.add(partition);
       this.#listener.detached(partition, stream.address);
     }
@@ -477,14 +491,17 @@ export class ConsumerStreams implements StreamOwner {
     this.#passWithin(0);
   }
 
-  /** Ends a stream that another one replaces. Its leases wait for that one. */
+  /**
+   * Ends a stream that another one replaces. Its leases and its unsent settlements wait for that
+   * one. Sent now, these settlements would get no answer, and their outcome would be unknown.
+   */
   #retire(stream: NodeStream): void {
     stream.cancel();
-    this.#detachAll(stream, stream.hasAllAnswers);
+    this.#detachAll(stream);
   }
 
-  #detachAll(stream: NodeStream, knowsOutcomes: boolean): void {
-    for (const lease of this.#leases.detach(stream, null, knowsOutcomes))
+  #detachAll(stream: NodeStream): void {
+    for (const lease of this.#leases.detach(stream, null, stream.ignoresFurtherRows))
       this.#listener.lost(lease, 'LEASE_TAKEN');
     this.#leases.unname(stream);
     for (const partition of stream.attached) {

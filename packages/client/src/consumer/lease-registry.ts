@@ -46,12 +46,12 @@ export class LeaseRegistry {
    * Takes the leases from a stream that broke, or those of one partition whose leader changed. They
    * wait for a new stream. Returns the leases that can't be resumed.
    *
-   * If a group has two leases, only the one with the higher token is kept. A failure without an
-   * answer is sent again only with `knowsOutcomes`: the unanswered rows have had no effect.
-   * Otherwise it could count twice. Its lease is then not resumed, so the broker delivers the group
-   * again.
+   * If a group has two leases, only the one with the higher token is kept. A failure that was sent
+   * is not sent again, because it could count twice. Its lease is not resumed, so the broker
+   * delivers the group again. The exception is `hadNoEffect`: the node has said that the rows
+   * without an answer have had no effect.
    */
-  detach(stream: LeaseStream, partition: number | null = null, knowsOutcomes = false): Lease[] {
+  detach(stream: LeaseStream, partition: number | null = null, hadNoEffect = false): Lease[] {
     const lost: Lease[] = [];
     for (const [number, tokens] of this.#held) {
       if (partition !== null && number !== partition) continue;
@@ -59,8 +59,9 @@ export class LeaseRegistry {
         if (lease.stream !== stream) continue;
         const failing = this.failing.has(lease);
         this.#forget(lease);
-        lease.knowsOutcomes = knowsOutcomes;
-        const isOver = failing ? !(knowsOutcomes && lease.hasNews) : lease.ended;
+        if (!hadNoEffect) lease.ackUnknownTo = Math.max(lease.ackUnknownTo, lease.ackSent);
+        const mayHaveCounted = lease.failureSent && !hadNoEffect;
+        const isOver = failing ? mayHaveCounted || !lease.hasPendingSettlement : lease.ended;
         if (isOver) lost.push(lease);
         else this.#keep(lease, lost);
       }

@@ -89,17 +89,16 @@ export class Lease {
    * acknowledgements, and messages that others settled.
    */
   durableTo = 0;
-  /**
-   * While it has no stream: true if the settlements without an answer have certainly had no effect.
-   * False if their outcome is unknown.
-   */
-  knowsOutcomes = false;
+  /** Last sequence whose acknowledgement left on an earlier stream, and has an unknown outcome. */
+  ackUnknownTo = 0;
   /** True if the stream knows that it has an acknowledgement to send. */
   dirty = false;
   /** True if the application was told that the lease is lost. */
   toldLost = false;
   /** What ended it. If that happened without a stream, it is sent when the lease is resumed. */
   failure: Failure | null = null;
+  /** True after `failure` has left on the current stream. */
+  failureSent = false;
   /** True after the broker has accepted `failure`. */
   failureDurable = false;
   /** Null in a subscription without steps. */
@@ -185,7 +184,7 @@ export class Lease {
    */
   get head(): Head | null {
     const retried = this.#retried;
-    if (this.knowsOutcomes && retried !== null && this.ackedTo < retried.sequence) {
+    if (retried !== null && Math.max(this.ackedTo, this.ackUnknownTo) < retried.sequence) {
       return { offset: retried.offset, attempt: retried.attempt };
     }
     const run = this.#headRun();
@@ -245,7 +244,7 @@ export class Lease {
   }
 
   /** True if the broker must still learn more than that the lease was given back. */
-  get hasNews(): boolean {
+  get hasPendingSettlement(): boolean {
     // Only a plain release has no sequence.
     return this.ackTo > this.ackedTo || (this.failure?.sequence ?? 0) > 0;
   }

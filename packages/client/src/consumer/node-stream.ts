@@ -3,6 +3,7 @@ import { markAsUntransferable } from 'node:worker_threads';
 import {
   CONSUME_EVENT_KIND_ATTACHED,
   CONSUME_EVENT_KIND_BEGUN,
+  CONSUME_EVENT_KIND_LEADER_CHANGED,
   type ConsumeEvent,
   type ConsumeOpen,
   type DecodedConsumeResponse,
@@ -16,6 +17,7 @@ import {
   SETTLEMENT_KIND_POSTPONE,
 } from '@seriatim/protocol';
 import type { BrokerConnection, ClientClock, ConsumeCall, ConsumeListener } from '../contracts/ports.ts';
+import { AnswerWait } from './answer-wait.ts';
 import type { ConsumerConfig } from './consumer-config.ts';
 import type { CreditAccount } from './credit.ts';
 import { bytesOf, DeliveredRun, type Delivery, groupAt } from './delivery.ts';
@@ -49,6 +51,8 @@ export interface DeliveryListener {
 /** What a stream tells the part that opened it. */
 export interface StreamOwner {
   event(stream: NodeStream, event: ConsumeEvent): void;
+  /** After {@link NodeStream.awaitAnswers}: all rows have their answers. */
+  answered(): void;
   /** The stream has ended. `error` is null if the broker ended it normally. */
   ended(stream: NodeStream, error: RefusalError | null): void;
 }
@@ -72,8 +76,8 @@ export class NodeStream implements LeaseStream, ConsumeListener {
   readonly address: string;
   /** Partitions whose leader serves this stream. */
   readonly attached: Set<number> = new Set();
-  /** True after the node has said that it has answered all settlements that it will ever take. */
-  hasLastAnswers = false;
+  /** True after the node has said that it ignores the rows that it has not answered. */
+  ignoresFurtherRows = false;
   readonly #options: NodeStreamOptions;
   readonly #ledger: SettlementLedger;
   readonly #call: ConsumeCall;
@@ -81,8 +85,8 @@ export class NodeStream implements LeaseStream, ConsumeListener {
   readonly #hasSteps: boolean;
   #over = false;
   #leaving = false;
-  /** Set by {@link finish}: the stream sends no more settlements. */
-  #onFinished: (() => void) | null = null;
+  /** Set by {@link awaitAnswers}. */
+  #wait: AnswerWait | null = null;
   /** False for a node of an earlier release, which would end the stream at a POSTPONE row. */
   #knowsPostpone = false;
   #cancelTimer: (() => void) | null = null;
@@ -134,26 +138,22 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     this.#cancelTimer?.();
     this.#cancelTimer = null;
     this.#soon = false;
-    if (this.#over || this.#leaving || this.isFinishing) return;
+    if (this.#over || this.#leaving || this.#wait?.isPaused) return;
     while (this.#ledger.ready || this.#options.account.look()) if (!this.#send(null)) return;
   }
 
-  /** True after {@link finish}. */
-  get isFinishing(): boolean {
-    return this.#onFinished !== null;
+  get hasUnansweredRows(): boolean {
+    return this.#ledger.unanswered > 0;
   }
 
-  /** True if each settlement that was sent has its answer. */
-  get hasAllAnswers(): boolean {
-    return this.#ledger.unanswered === 0;
+  /** When {@link awaitAnswers} was first called, in monotonic milliseconds; otherwise null. */
+  get waitsSince(): number | null {
+    return this.#wait?.since ?? null;
   }
 
-  /**
-   * Prepares for the stream that replaces this one: further settlements wait for that stream. Calls
-   * `onFinished` when the missing answers have come.
-   */
-  finish(onFinished: () => void): void {
-    this.#onFinished = onFinished;
+  /** Prepares for the stream that replaces this one. See {@link AnswerWait}. */
+  awaitAnswers(): void {
+    this.#wait ??= new AnswerWait(this.#options.clock, () => this.flush());
   }
 
   /** Pings the node if the stream is quiet. Returns false if the node has not answered in time. */
@@ -167,6 +167,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
 
   /** Sends the last settlements and leaves. The broker then ends the stream. */
   leave(): void {
+    this.#wait?.cancel();
     this.flush();
     if (this.#over || this.#leaving) return;
     this.#leaving = true;
@@ -204,11 +205,13 @@ export class NodeStream implements LeaseStream, ConsumeListener {
   #take(response: DecodedConsumeResponse): void {
     // The answer to a refused step ends its lease, which knows the attempt.
     for (const event of response.events) if (event.stepProblem) this.#options.listener.stepRefused(event);
+    const { unanswered } = this.#ledger;
     this.#ledger.answered(
       response,
       (sent) => this.#durable(sent),
       (sent, code) => this.#refused(sent, code),
     );
+    if (this.#ledger.unanswered < unanswered) this.#wait?.pause();
     for (const event of response.events) this.#tell(event);
     // An event may have replaced this stream with another one.
     if (this.#over) return;
@@ -218,7 +221,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
       this.#deliver(response, runs);
     }
     if (this.#ledger.ready) this.#schedule();
-    if (this.hasAllAnswers) this.#onFinished?.();
+    if (this.#wait !== null && !this.hasUnansweredRows) this.#options.owner.answered();
   }
 
   #tell(event: ConsumeEvent): void {
@@ -228,6 +231,8 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     if (event.fillsTasks) this.#knowsPostpone = true;
     if (event.takesTurns) account.takesTurns = true;
     if (event.kind === CONSUME_EVENT_KIND_ATTACHED) account.attached(event.fillsTasks);
+    if (event.kind === CONSUME_EVENT_KIND_LEADER_CHANGED)
+      this.#ledger.answeredInPartition(partition, event.decidedRows, (sent) => this.#durable(sent));
     if (event.kind !== CONSUME_EVENT_KIND_BEGUN) this.#options.owner.event(this, event);
     else this.#options.leases.find(partition, tokenEpoch, tokenCounter)?.trial?.begun();
   }
@@ -384,6 +389,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
 
   #stop(): void {
     this.#over = true;
+    this.#wait?.cancel();
     this.#cancelTimer?.();
     this.#cancelTimer = null;
     this.#soon = false;

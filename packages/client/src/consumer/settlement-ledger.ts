@@ -71,6 +71,7 @@ export class SettlementLedger {
   }
 
   failed(lease: Lease, failure: Failure): void {
+    lease.failureSent = false;
     this.#failures.push({ lease, failure });
   }
 
@@ -119,6 +120,7 @@ export class SettlementLedger {
       const { lease, failure } = this.#failures[done] as { lease: Lease; failure: Failure };
       if (lease.stream !== this.#stream) continue;
       if (!this.#acknowledge(columns, lease)) break;
+      lease.failureSent = true;
       this.#add(columns, { lease, ...failure });
     }
     this.#failures.splice(0, done);
@@ -165,6 +167,20 @@ export class SettlementLedger {
     if (this.#head > 1024 && this.#head * 2 > this.#sent.length) {
       this.#sent = this.#sent.slice(this.#head);
       this.#head = 0;
+    }
+  }
+
+  /**
+   * The broker has decided the rows of one partition up to `lastRow`, and has named the refused
+   * ones. Calls `durable` for each other one.
+   */
+  answeredInPartition(partition: number, lastRow: number, durable: (sent: SentRow) => void): void {
+    const end = Math.min(this.#sent.length, this.#head + lastRow - this.#firstRow + 1);
+    for (let place = this.#head; place < end; place++) {
+      const sent = this.#sent[place];
+      if (sent?.lease.partition !== partition) continue;
+      this.#sent[place] = null;
+      durable(sent);
     }
   }
 

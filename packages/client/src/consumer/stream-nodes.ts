@@ -18,8 +18,6 @@ export interface StreamNode {
   stream: NodeStream | null;
   /** Monotonic milliseconds before which no stream is opened. */
   retryAt: number;
-  /** While its stream finishes: when it is replaced without its answers; monotonic. */
-  replaceAt: number;
   /** True if the current stream has received an event. */
   heard: boolean;
   /** The address that the newest stream has dialled. */
@@ -149,15 +147,7 @@ export class StreamNodes implements Iterable<StreamNode> {
     const shares = { demand: this.#demand, bytes: this.#creditBytes, streams: 1 };
     const account = new CreditAccount(shares);
     const backoff = new Backoff(this.#cluster.backoff, this.#cluster.clock);
-    const unopened = {
-      stream: null,
-      retryAt: 0,
-      replaceAt: 0,
-      heard: false,
-      dialled: '',
-      openedAt: 0,
-      error: null,
-    };
+    const unopened = { stream: null, retryAt: 0, heard: false, dialled: '', openedAt: 0, error: null };
     this.#nodes.set(name, { name, shares, account, backoff, ...unopened });
   }
 }

@@ -173,4 +173,5 @@ export const EVENT = {
   leaderAddress: '',
   code: '',
   stepProblem: '',
+  decidedRows: 0,
 };

@@ -119,7 +119,7 @@ export class FakeSubscriptions {
   }
 
   /** Another node leads; the old one says so, or is silent where it is down. */
-  changeLeader(partition: number, node: number): void {
+  changeLeader(partition: number, node: number, code = ''): void {
     const place = this.partition(partition);
     const from = this.#broker.addresses[place.leader];
     place.leader = node;
@@ -136,6 +136,7 @@ export class FakeSubscriptions {
           kind: CONSUME_EVENT_KIND_LEADER_CHANGED,
           leaderAddress: to,
           leaderNode: node + 1,
+          code,
         });
       if (stream.address === to) stream.tell({ ...event, kind: CONSUME_EVENT_KIND_ATTACHED });
     }

@@ -761,12 +761,16 @@ export const CONSUME_EVENT_KIND_HELD = 1;
 export const CONSUME_EVENT_KIND_LEASE_LOST = 2;
 /** Retention removed messages before this subscription delivered them. */
 export const CONSUME_EVENT_KIND_FELL_BEHIND = 3;
-/** The node shuts down and sends no more messages. Settle, then open streams to the new leaders. */
+/**
+ * The node shuts down and sends no more messages. Settle, then open streams to the new leaders. The
+ * event can come again just before the stream ends, with the code ALL_ANSWERED.
+ */
 export const CONSUME_EVENT_KIND_DRAINING = 4;
 /**
  * Another node leads the partition, see `leader_address`. If this stream was attached to it, name
  * its leases at the new leader within 2 seconds. Otherwise the topic has got this partition: open a
- * stream to that node, unless there is one.
+ * stream to that node, unless there is one. `decided_rows` and the code HANDED_OVER tell what has
+ * become of the partition's unanswered rows.
  */
 export const CONSUME_EVENT_KIND_LEADER_CHANGED = 5;
 /** This node leads the partition and serves this consumer from now on. */
@@ -1883,8 +1887,9 @@ export interface ConsumeResponse {
   /**
    * LEASE_LOST (the token is no longer valid: another may have the group), SETTLEMENT_OUT_OF_ORDER
    * (NACK, REJECT or POSTPONE not of the head, or a sequence that did not come with this lease),
-   * NOT_LEADER (outcome unknown: resume at the leader), OVERLOADED (too many rows without an
-   * answer: send it again), UNSUPPORTED (POSTPONE below feature level 8), INVALID_REQUEST.
+   * NOT_LEADER (resume at the leader; the outcome is unknown, unless the partition's LEADER_CHANGED
+   * has the code HANDED_OVER), OVERLOADED (too many rows without an answer: send it again),
+   * UNSUPPORTED (POSTPONE below feature level 8), INVALID_REQUEST.
    */
   readonly refusedCodes: readonly string[];
   readonly events: readonly ConsumeEvent[];
@@ -1934,8 +1939,13 @@ export interface ConsumeEvent {
   /** LEADER_CHANGED, LEASE_LOST with NOT_LEADER: host:port of the leader, where known. */
   readonly leaderAddress: string;
   /**
-   * The reason of LEASE_LOST: LEASE_EXPIRED, LEASE_TAKEN (another holds it), NOT_LEADER,
-   * GROUP_PARKED, GENERATION_CHANGED (a reset), GROUP_REWOUND.
+   * Depends on the kind. Treat an unknown code of LEADER_CHANGED or DRAINING as an empty one.
+   * - LEASE_LOST: the reason. LEASE_EXPIRED, LEASE_TAKEN (another holds it), NOT_LEADER,
+   *   GROUP_PARKED, GENERATION_CHANGED (a reset), GROUP_REWOUND.
+   * - LEADER_CHANGED: empty, or HANDED_OVER after a planned hand-over. Then the partition's rows
+   *   that were refused with NOT_LEADER, and its rows after `decided_rows`, have had no effect.
+   * - DRAINING: empty, or ALL_ANSWERED just before the stream ends. Then the node has answered all
+   *   rows that it took, and the rows without an answer have had no effect.
    */
   readonly code: string;
   /**
@@ -1958,6 +1968,12 @@ export interface ConsumeEvent {
    * failure of the step's first message, which `first_sequence` names.
    */
   readonly stepProblem: string;
+  /**
+   * LEADER_CHANGED: this partition's rows up to this number are decided. They are durable, unless
+   * `refused_rows` names them in this response or an earlier one. `settled_rows` can be lower,
+   * because it also waits for the stream's other partitions. 0: no news.
+   */
+  readonly decidedRows: number;
 }
 
 export interface CreateSubscriptionRequest {

@@ -657,6 +657,7 @@ function writeConsumeEvent(writer: WireWriter, from: Fields<ConsumeEvent>): void
   writer.varintField(13, from.leaderNode ?? 0);
   writer.varintField(14, from.fillsTasks ? 1 : 0);
   writer.stringField(15, from.stepProblem ?? '');
+  writer.varintField(16, from.decidedRows ?? 0);
 }
 
 /** Reads ConsumeEvent. Throws a RangeError where the bytes are none. */
@@ -676,6 +677,7 @@ function readConsumeEvent(reader: WireReader): ConsumeEvent {
   let leaderNode: number = 0;
   let fillsTasks: boolean = false;
   let stepProblem: string = '';
+  let decidedRows: number = 0;
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -694,10 +696,11 @@ function readConsumeEvent(reader: WireReader): ConsumeEvent {
       case 104: leaderNode = reader.varint(); break;
       case 112: fillsTasks = reader.varint() !== 0; break;
       case 122: stepProblem = reader.string(); break;
+      case 128: decidedRows = reader.varint(); break;
       default: reader.skip(tag & 7);
     }
   }
-  return { kind, partition, group, routeEpoch, tokenEpoch, tokenCounter, firstSequence, lastSequence, leaderAddress, code, awaitsResume, takesTurns, leaderNode, fillsTasks, stepProblem };
+  return { kind, partition, group, routeEpoch, tokenEpoch, tokenCounter, firstSequence, lastSequence, leaderAddress, code, awaitsResume, takesTurns, leaderNode, fillsTasks, stepProblem, decidedRows };
 }
 
 /** Appends the fields of Step. */

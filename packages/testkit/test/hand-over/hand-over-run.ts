@@ -1,13 +1,12 @@
 import { Cluster } from '@seriatim/client';
 import type { NodeId, Shard } from '@seriatim/multiraft';
-import type { Message } from '@seriatim/raft';
-import { type MockInstance, vi } from 'vitest';
 import { NodeSimulation } from '../../src/nodes/node-simulation.ts';
 import type { ServingNode } from '../../src/nodes/simulated-cluster.ts';
 import { clientPorts } from '../../src/producers/cut-transport.ts';
 import { Random } from '../../src/simulation/random.ts';
 import { SimulatedProcess } from '../../src/simulation/simulated-process.ts';
 import { NAMES } from '../work/simulated-worker.ts';
+import { dropOrders } from './drop-orders.ts';
 import { HandlingRecord } from './handling-record.ts';
 import { MEMBERS, type Surroundings } from './members.ts';
 
@@ -151,13 +150,4 @@ export class HandOverRun {
   #sleep(milliseconds: number): Promise<void> {
     return this.#simulation.world.scheduler.sleep(milliseconds);
   }
-}
-
-/** Makes a replica miss each order to campaign, until the returned mock is restored. */
-function dropOrders(shard: Shard): MockInstance {
-  const runner = shard as Shard & { receive(message: Message): void };
-  const receive = runner.receive.bind(runner);
-  return vi.spyOn(runner, 'receive').mockImplementation((message) => {
-    if (message.type !== 'timeoutNow') receive(message);
-  });
 }

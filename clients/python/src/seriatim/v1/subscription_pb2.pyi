@@ -95,11 +95,14 @@ class _ConsumeEventKindEnumTypeWrapper(google.protobuf.internal.enum_type_wrappe
     CONSUME_EVENT_KIND_FELL_BEHIND: _ConsumeEventKind.ValueType  # 3
     """Retention removed messages before this subscription delivered them."""
     CONSUME_EVENT_KIND_DRAINING: _ConsumeEventKind.ValueType  # 4
-    """The node shuts down and sends no more messages. Settle, then open streams to the new leaders."""
+    """The node shuts down and sends no more messages. Settle, then open streams to the new leaders.
+    The event can come again just before the stream ends, with the code ALL_ANSWERED.
+    """
     CONSUME_EVENT_KIND_LEADER_CHANGED: _ConsumeEventKind.ValueType  # 5
     """Another node leads the partition, see `leader_address`. If this stream was attached to it, name
     its leases at the new leader within 2 seconds. Otherwise the topic has got this partition: open
-    a stream to that node, unless there is one.
+    a stream to that node, unless there is one. `decided_rows` and the code HANDED_OVER tell what
+    has become of the partition's unanswered rows.
     """
     CONSUME_EVENT_KIND_ATTACHED: _ConsumeEventKind.ValueType  # 6
     """This node leads the partition and serves this consumer from now on."""
@@ -116,11 +119,14 @@ CONSUME_EVENT_KIND_LEASE_LOST: ConsumeEventKind.ValueType  # 2
 CONSUME_EVENT_KIND_FELL_BEHIND: ConsumeEventKind.ValueType  # 3
 """Retention removed messages before this subscription delivered them."""
 CONSUME_EVENT_KIND_DRAINING: ConsumeEventKind.ValueType  # 4
-"""The node shuts down and sends no more messages. Settle, then open streams to the new leaders."""
+"""The node shuts down and sends no more messages. Settle, then open streams to the new leaders.
+The event can come again just before the stream ends, with the code ALL_ANSWERED.
+"""
 CONSUME_EVENT_KIND_LEADER_CHANGED: ConsumeEventKind.ValueType  # 5
 """Another node leads the partition, see `leader_address`. If this stream was attached to it, name
 its leases at the new leader within 2 seconds. Otherwise the topic has got this partition: open
-a stream to that node, unless there is one.
+a stream to that node, unless there is one. `decided_rows` and the code HANDED_OVER tell what
+has become of the partition's unanswered rows.
 """
 CONSUME_EVENT_KIND_ATTACHED: ConsumeEventKind.ValueType  # 6
 """This node leads the partition and serves this consumer from now on."""
@@ -637,8 +643,9 @@ class ConsumeResponse(google.protobuf.message.Message):
     def refused_codes(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.str]:
         """LEASE_LOST (the token is no longer valid: another may have the group), SETTLEMENT_OUT_OF_ORDER
         (NACK, REJECT or POSTPONE not of the head, or a sequence that did not come with this lease),
-        NOT_LEADER (outcome unknown: resume at the leader), OVERLOADED (too many rows without an
-        answer: send it again), UNSUPPORTED (POSTPONE below feature level 8), INVALID_REQUEST.
+        NOT_LEADER (resume at the leader; the outcome is unknown, unless the partition's LEADER_CHANGED
+        has the code HANDED_OVER), OVERLOADED (too many rows without an answer: send it again),
+        UNSUPPORTED (POSTPONE below feature level 8), INVALID_REQUEST.
         """
 
     @property
@@ -712,6 +719,7 @@ class ConsumeEvent(google.protobuf.message.Message):
     LEADER_NODE_FIELD_NUMBER: builtins.int
     FILLS_TASKS_FIELD_NUMBER: builtins.int
     STEP_PROBLEM_FIELD_NUMBER: builtins.int
+    DECIDED_ROWS_FIELD_NUMBER: builtins.int
     kind: global___ConsumeEventKind.ValueType
     partition: builtins.int
     """Set for all kinds except DRAINING."""
@@ -729,8 +737,13 @@ class ConsumeEvent(google.protobuf.message.Message):
     leader_address: builtins.str
     """LEADER_CHANGED, LEASE_LOST with NOT_LEADER: host:port of the leader, where known."""
     code: builtins.str
-    """The reason of LEASE_LOST: LEASE_EXPIRED, LEASE_TAKEN (another holds it), NOT_LEADER,
-    GROUP_PARKED, GENERATION_CHANGED (a reset), GROUP_REWOUND.
+    """Depends on the kind. Treat an unknown code of LEADER_CHANGED or DRAINING as an empty one.
+    - LEASE_LOST: the reason. LEASE_EXPIRED, LEASE_TAKEN (another holds it), NOT_LEADER,
+      GROUP_PARKED, GENERATION_CHANGED (a reset), GROUP_REWOUND.
+    - LEADER_CHANGED: empty, or HANDED_OVER after a planned hand-over. Then the partition's rows
+      that were refused with NOT_LEADER, and its rows after `decided_rows`, have had no effect.
+    - DRAINING: empty, or ALL_ANSWERED just before the stream ends. Then the node has answered all
+      rows that it took, and the rows without an answer have had no effect.
     """
     awaits_resume: builtins.bool
     """ATTACHED: this stream was opened before the node led the partition, and the node still waits
@@ -745,6 +758,11 @@ class ConsumeEvent(google.protobuf.message.Message):
     step_problem: builtins.str
     """LEASE_LOST: set if the node has refused the effects of a step, and says why. That counts as a
     failure of the step's first message, which `first_sequence` names.
+    """
+    decided_rows: builtins.int
+    """LEADER_CHANGED: this partition's rows up to this number are decided. They are durable, unless
+    `refused_rows` names them in this response or an earlier one. `settled_rows` can be lower,
+    because it also waits for the stream's other partitions. 0: no news.
     """
     def __init__(
         self,
@@ -764,8 +782,9 @@ class ConsumeEvent(google.protobuf.message.Message):
         leader_node: builtins.int = ...,
         fills_tasks: builtins.bool = ...,
         step_problem: builtins.str = ...,
+        decided_rows: builtins.int = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["awaits_resume", b"awaits_resume", "code", b"code", "fills_tasks", b"fills_tasks", "first_sequence", b"first_sequence", "group", b"group", "kind", b"kind", "last_sequence", b"last_sequence", "leader_address", b"leader_address", "leader_node", b"leader_node", "partition", b"partition", "route_epoch", b"route_epoch", "step_problem", b"step_problem", "takes_turns", b"takes_turns", "token_counter", b"token_counter", "token_epoch", b"token_epoch"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["awaits_resume", b"awaits_resume", "code", b"code", "decided_rows", b"decided_rows", "fills_tasks", b"fills_tasks", "first_sequence", b"first_sequence", "group", b"group", "kind", b"kind", "last_sequence", b"last_sequence", "leader_address", b"leader_address", "leader_node", b"leader_node", "partition", b"partition", "route_epoch", b"route_epoch", "step_problem", b"step_problem", "takes_turns", b"takes_turns", "token_counter", b"token_counter", "token_epoch", b"token_epoch"]) -> None: ...
 
 global___ConsumeEvent = ConsumeEvent
 

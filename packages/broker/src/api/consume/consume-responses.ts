@@ -1,5 +1,6 @@
 import type { Clock } from '@seriatim/multiraft';
 import {
+  CONSUME_EVENT_CODE_HANDED_OVER,
   CONSUME_EVENT_KIND_BEGUN,
   CONSUME_EVENT_KIND_FELL_BEHIND,
   CONSUME_EVENT_KIND_HELD,
@@ -119,11 +120,15 @@ export class ConsumeResponses {
   }
 }
 
-/** Converts a partition's event to the one that the consumer gets. */
+/**
+ * Converts a partition's event to the one that the consumer gets. When the leadership has ended,
+ * the partition's rows up to the stream's `lastRow` must be durable or refused.
+ */
 export function consumeEvent(
   partition: number,
   event: ConsumerEvent,
   leader: LeaderHint,
+  lastRow: number,
 ): Partial<ConsumeEvent> {
   switch (event.type) {
     case 'held': {
@@ -145,8 +150,8 @@ export function consumeEvent(
       return { kind, partition, group, routeEpoch, firstSequence, lastSequence };
     }
     case 'leadership-ended': {
-      const changed = { kind: CONSUME_EVENT_KIND_LEADER_CHANGED, partition, ...leader };
-      return event.isHandedOver ? { ...changed, code: 'HANDED_OVER' } : changed;
+      const changed = { kind: CONSUME_EVENT_KIND_LEADER_CHANGED, partition, ...leader, decidedRows: lastRow };
+      return event.isHandedOver ? { ...changed, code: CONSUME_EVENT_CODE_HANDED_OVER } : changed;
     }
   }
 }

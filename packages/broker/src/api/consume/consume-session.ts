@@ -1,4 +1,5 @@
 import {
+  CONSUME_EVENT_CODE_ALL_ANSWERED,
   CONSUME_EVENT_KIND_ATTACHED,
   CONSUME_EVENT_KIND_DRAINING,
   CONSUME_EVENT_KIND_LEADER_CHANGED,
@@ -153,8 +154,9 @@ export class ConsumeSession implements ConsumerStream {
   }
 
   event(partition: number, event: ConsumerEvent): void {
-    if (event.type === 'leadership-ended') this.#responses.answers.abandon(partition, 'NOT_LEADER');
-    this.#responses.event(consumeEvent(partition, event, this.#leaderOf(partition)));
+    const { answers } = this.#responses;
+    if (event.type === 'leadership-ended') answers.abandon(partition, 'NOT_LEADER');
+    this.#responses.event(consumeEvent(partition, event, this.#leaderOf(partition), answers.lastRow));
   }
 
   attached(partition: number, awaitsResume: boolean): void {
@@ -366,10 +368,10 @@ export class ConsumeSession implements ConsumerStream {
     const { answers } = this.#responses;
     const end = clock.now() + DECIDE_MILLISECONDS;
     this.#leaving = true;
-    while (!this.#over && !answers.isComplete && clock.now() < end)
+    while (!this.#over && answers.hasUndecidedRows && clock.now() < end)
       await pause(clock, DECIDE_LOOK_MILLISECONDS);
-    if (answers.isComplete)
-      this.#responses.event({ kind: CONSUME_EVENT_KIND_DRAINING, code: 'ALL_ANSWERED' });
+    if (!answers.hasUndecidedRows)
+      this.#responses.event({ kind: CONSUME_EVENT_KIND_DRAINING, code: CONSUME_EVENT_CODE_ALL_ANSWERED });
     this.#end(refusal);
   }
 

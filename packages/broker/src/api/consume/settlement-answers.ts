@@ -38,9 +38,13 @@ export class SettlementAnswers {
   /** Refused rows that the consumer knows of, although earlier rows are still undecided. */
   readonly #toldRefused = new Set<number>();
 
-  /** True if every row is decided. */
-  get isComplete(): boolean {
-    return this.#settled() === this.#taken;
+  get hasUndecidedRows(): boolean {
+    return this.#settled() < this.#taken;
+  }
+
+  /** The number of the newest row that the node has received. */
+  get lastRow(): number {
+    return this.#taken;
   }
 
   /**
