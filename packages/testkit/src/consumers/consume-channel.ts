@@ -1,6 +1,6 @@
 import { type ConsumeCall, type ConsumeListener, UnreachableError } from '@seriatim/client';
 import { RefusalError } from '@seriatim/protocol';
-import type { ReachedNode } from '../producers/broker-node.ts';
+import type { ReachedNode } from '../nodes/node-addresses.ts';
 import type { Random } from '../simulation/random.ts';
 import type { EventOwner, Scheduler } from '../simulation/scheduler.ts';
 

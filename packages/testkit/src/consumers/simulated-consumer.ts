@@ -1,7 +1,7 @@
 import { Cluster, type ConsumedMessage, type Consumer } from '@seriatim/client';
 import type { HandledEntry } from '../handled-history.ts';
+import { type Cuts, type CutTransport, NO_CUTS } from '../nodes/cut-transport.ts';
 import { SUBSCRIPTION, TOPIC, type TopicCluster } from '../nodes/topic-cluster.ts';
-import { type Cuts, type CutTransport, NO_CUTS } from '../producers/cut-transport.ts';
 import type { Random } from '../simulation/random.ts';
 import type { Scheduler } from '../simulation/scheduler.ts';
 import { SimulatedProcess } from '../simulation/simulated-process.ts';

@@ -1,7 +1,7 @@
 import { Cluster, OrderedProducer } from '@seriatim/client';
 import { requestFromJson, SUBSCRIPTION_START_EARLIEST } from '@seriatim/protocol';
-import { clientPorts } from '../producers/cut-transport.ts';
 import type { Random } from '../simulation/random.ts';
+import { clientPorts } from './cut-transport.ts';
 import type { SimulatedCluster } from './simulated-cluster.ts';
 import { TOPIC } from './topic-cluster.ts';
 

@@ -1,9 +1,9 @@
 import type { OpenPartition, PartitionState } from '@seriatim/broker/internal';
 import type { NodeId, ShardId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
-import { readMessages, type StoredMessage } from '../producers/stored-messages.ts';
 import type { Random } from '../simulation/random.ts';
 import { type DiskSpeed, FAST_DISK } from '../simulation/simulated-disk.ts';
+import { readMessages, type StoredMessage } from './stored-messages.ts';
 import { PARTITIONS, TOPIC, TopicCluster } from './topic-cluster.ts';
 import { Witness } from './witness.ts';
 

@@ -1,9 +1,9 @@
 import { hasMembers, type OpenPartition, wantedMembers } from '@seriatim/broker/internal';
 import type { NodeId } from '@seriatim/multiraft';
 import { type ListNodesResponse, RefusalError } from '@seriatim/protocol';
-import { peerAddressOf } from '../producers/broker-node.ts';
 import { Random } from '../simulation/random.ts';
 import { CountingClients } from './counting-clients.ts';
+import { peerAddressOf } from './node-addresses.ts';
 import { type ServingNode, SimulatedCluster } from './simulated-cluster.ts';
 import { TOPIC } from './topic-cluster.ts';
 

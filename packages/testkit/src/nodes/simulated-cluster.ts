@@ -2,7 +2,6 @@ import * as broker from '@seriatim/broker/internal';
 import type { NodeId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import type { StorageConfig } from '@seriatim/storage';
-import { configOf, type ReachedNode, reach } from '../producers/broker-node.ts';
 import { SimulatedNetwork } from '../simulation/network.ts';
 import { DiskStorage } from '../simulation/node-storage.ts';
 import type { Random } from '../simulation/random.ts';
@@ -10,6 +9,7 @@ import { Scheduler } from '../simulation/scheduler.ts';
 import { SimulatedDisk } from '../simulation/simulated-disk.ts';
 import { SimulatedFileSystem } from '../simulation/simulated-file-system.ts';
 import { SimulatedProcess } from '../simulation/simulated-process.ts';
+import { configOf, type ReachedNode, reach } from './node-addresses.ts';
 import { SimulatedIndex } from './simulated-index.ts';
 
 /** A node that has joined its cluster. */

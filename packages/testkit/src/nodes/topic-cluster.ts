@@ -1,10 +1,10 @@
 import { Admin, Cluster, SubscriptionAdmin } from '@seriatim/client';
 import { META_SHARD, type NodeId, type Shard, type ShardId } from '@seriatim/multiraft';
 import { defaultStorageConfig } from '@seriatim/storage';
-import { type Cuts, clientPorts } from '../producers/cut-transport.ts';
 import type { Random } from '../simulation/random.ts';
 import type { Scheduler } from '../simulation/scheduler.ts';
 import type { SimulatedProcess } from '../simulation/simulated-process.ts';
+import { type Cuts, clientPorts } from './cut-transport.ts';
 import { SimulatedCluster, type Tuning } from './simulated-cluster.ts';
 
 /** The topic that is written to. */

@@ -13,8 +13,8 @@ import {
   verifyBackup,
 } from '@seriatim/broker/internal';
 import type { NodeId } from '@seriatim/multiraft';
-import { peerAddressOf } from '../producers/broker-node.ts';
-import { readMessages } from '../producers/stored-messages.ts';
+import { peerAddressOf } from '../nodes/node-addresses.ts';
+import { readMessages } from '../nodes/stored-messages.ts';
 import type { SimulatedDisk } from '../simulation/simulated-disk.ts';
 import { Clients } from './clients.ts';
 import { DEAD_LETTERS, isRemoved, nameOf, ORDERS, type Stored } from './ledger.ts';

@@ -8,8 +8,8 @@ import {
   SeriatimError,
   SubscriptionAdmin,
 } from '@seriatim/client';
+import { type CutTransport, clientPorts } from '../nodes/cut-transport.ts';
 import type { SimulatedCluster } from '../nodes/simulated-cluster.ts';
-import { type CutTransport, clientPorts } from '../producers/cut-transport.ts';
 import type { Random } from '../simulation/random.ts';
 import { SimulatedProcess } from '../simulation/simulated-process.ts';
 import { ORDERS } from './ledger.ts';

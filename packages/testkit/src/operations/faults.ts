@@ -1,6 +1,6 @@
 /** What happens to nodes and consumers. Each fault ends by itself. */
 import type { NodeId } from '@seriatim/multiraft';
-import { peerAddressOf } from '../producers/broker-node.ts';
+import { peerAddressOf } from '../nodes/node-addresses.ts';
 import type { Action } from './actions.ts';
 import type { Change } from './ledger.ts';
 import type { Scene } from './scene.ts';

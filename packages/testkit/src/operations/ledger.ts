@@ -2,7 +2,7 @@ import type { OpenPartition } from '@seriatim/broker/internal';
 import type { NodeId } from '@seriatim/multiraft';
 import type { TopicSettings } from '@seriatim/protocol';
 import type { ServingNode, SimulatedCluster } from '../nodes/simulated-cluster.ts';
-import { readMessages, type StoredMessage } from '../producers/stored-messages.ts';
+import { readMessages, type StoredMessage } from '../nodes/stored-messages.ts';
 import type { Knowledge, Period } from './knowledge.ts';
 
 export const ORDERS = 'orders';

@@ -5,9 +5,9 @@
  */
 
 import { type ClusterResult, FaultyCluster } from '../nodes/faulty-cluster.ts';
+import type { StoredMessage } from '../nodes/stored-messages.ts';
 import { Random } from '../simulation/random.ts';
 import { Rounds } from './rounds.ts';
-import type { StoredMessage } from './stored-messages.ts';
 
 /** Virtual time that passes between the last round and the check. */
 const AFTERWARDS_MILLISECONDS = 60_000;

@@ -1,11 +1,11 @@
 import { OrderedProducer, type Receipt, SeriatimError } from '@seriatim/client';
 import { History } from '../history.ts';
+import { type Cuts, type CutTransport, NO_CUTS } from '../nodes/cut-transport.ts';
 import type { FaultyCluster } from '../nodes/faulty-cluster.ts';
 import { TOPIC } from '../nodes/topic-cluster.ts';
 import type { Random } from '../simulation/random.ts';
 import type { Scheduler } from '../simulation/scheduler.ts';
 import { SimulatedProcess } from '../simulation/simulated-process.ts';
-import { type Cuts, type CutTransport, NO_CUTS } from './cut-transport.ts';
 
 /** How long brokers remember a group here; a retry may come up to half of it late. */
 export const GROUP_TTL_MILLISECONDS: number = 24 * 60 * 60 * 1000;

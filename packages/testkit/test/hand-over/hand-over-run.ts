@@ -1,8 +1,8 @@
 import { Cluster } from '@seriatim/client';
 import type { NodeId, Shard } from '@seriatim/multiraft';
+import { clientPorts } from '../../src/nodes/cut-transport.ts';
 import { NodeSimulation } from '../../src/nodes/node-simulation.ts';
 import type { ServingNode } from '../../src/nodes/simulated-cluster.ts';
-import { clientPorts } from '../../src/producers/cut-transport.ts';
 import { Random } from '../../src/simulation/random.ts';
 import { SimulatedProcess } from '../../src/simulation/simulated-process.ts';
 import { NAMES } from '../work/simulated-worker.ts';

@@ -4,9 +4,9 @@ import type { NodeId } from '@seriatim/multiraft';
 import * as protocol from '@seriatim/protocol';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { CALL_KINDS } from '../../../broker/src/peer/call.ts';
+import { clientPorts } from '../../src/nodes/cut-transport.ts';
+import { addressOf } from '../../src/nodes/node-addresses.ts';
 import { type ServingNode, SimulatedCluster } from '../../src/nodes/simulated-cluster.ts';
-import { addressOf } from '../../src/producers/broker-node.ts';
-import { clientPorts } from '../../src/producers/cut-transport.ts';
 import { Random } from '../../src/simulation/random.ts';
 
 const IDS = [1, 2, 3] as NodeId[];

@@ -1,7 +1,7 @@
 import { Cluster } from '@seriatim/client';
 import { expect } from 'vitest';
+import { clientPorts } from '../../src/nodes/cut-transport.ts';
 import { NodeSimulation } from '../../src/nodes/node-simulation.ts';
-import { clientPorts } from '../../src/producers/cut-transport.ts';
 import { Random } from '../../src/simulation/random.ts';
 import { SimulatedProcess } from '../../src/simulation/simulated-process.ts';
 

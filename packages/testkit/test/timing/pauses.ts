@@ -4,7 +4,7 @@
  */
 import type { NodeId } from '@seriatim/multiraft';
 import { defaultStorageConfig } from '@seriatim/storage';
-import { addressOf, peerAddressOf } from '../../src/producers/broker-node.ts';
+import { addressOf, peerAddressOf } from '../../src/nodes/node-addresses.ts';
 import { TimedCluster } from './timed-cluster.ts';
 
 const TOPIC = 'orders';

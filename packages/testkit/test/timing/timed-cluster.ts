@@ -1,9 +1,9 @@
 import { Admin, Cluster, NodeAdmin, OrderedProducer } from '@seriatim/client';
 import type { NodeId } from '@seriatim/multiraft';
 import { defaultStorageConfig } from '@seriatim/storage';
+import { clientClock } from '../../src/nodes/cut-transport.ts';
+import { addressOf } from '../../src/nodes/node-addresses.ts';
 import { SimulatedCluster } from '../../src/nodes/simulated-cluster.ts';
-import { addressOf } from '../../src/producers/broker-node.ts';
-import { clientClock } from '../../src/producers/cut-transport.ts';
 import { Random } from '../../src/simulation/random.ts';
 import { SimulatedProcess } from '../../src/simulation/simulated-process.ts';
 import { WatchedTransport } from './watched-transport.ts';

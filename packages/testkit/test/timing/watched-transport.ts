@@ -3,9 +3,9 @@ import { type BrokerConnection, type BrokerTransport, UnreachableError } from '@
 import { CONNECT_MILLISECONDS } from '../../../client/src/connection/grpc-transport.ts';
 import { LOOK_MILLISECONDS } from '../../../client/src/connection/node-channel.ts';
 import { SocketWatch } from '../../../client/src/connection/socket-watch.ts';
+import { CutTransport } from '../../src/nodes/cut-transport.ts';
+import { addressOf } from '../../src/nodes/node-addresses.ts';
 import type { SimulatedCluster } from '../../src/nodes/simulated-cluster.ts';
-import { addressOf } from '../../src/producers/broker-node.ts';
-import { CutTransport } from '../../src/producers/cut-transport.ts';
 import type { Random } from '../../src/simulation/random.ts';
 import type { SimulatedProcess } from '../../src/simulation/simulated-process.ts';
 

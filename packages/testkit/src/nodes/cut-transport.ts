@@ -12,7 +12,7 @@ import { ConsumeChannel } from '../consumers/consume-channel.ts';
 import type { Random } from '../simulation/random.ts';
 import type { Scheduler } from '../simulation/scheduler.ts';
 import { SimulatedProcess } from '../simulation/simulated-process.ts';
-import { addressOf, type ReachedNode } from './broker-node.ts';
+import { addressOf, type ReachedNode } from './node-addresses.ts';
 
 const WAY = [0.2, 3] as const;
 const STEP = 0.001;
