@@ -100,7 +100,9 @@ export class ConsumerStreams implements StreamOwner {
   readonly #unresumed = new Set<number>();
   /** Partitions whose leader waited for this consumer's leases when it attached last. */
   readonly #awaiting = new Set<number>();
-  /** Partitions that lost their leader or their stream unexpectedly, until a leader resumes them. */
+  /**
+   * Partitions that lost their leader or their stream unexpectedly, until a leader resumes them.
+   */
   readonly #failingOver = new Set<number>();
   readonly #search: Backoff;
   readonly #watch: StatusWatch;
