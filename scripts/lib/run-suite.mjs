@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { build, checkNodeVersion, install, root } from './prepare.mjs';
 import { conclude, runTests } from './run-tests.mjs';
-import { ALL_PROJECTS, REAL_NODE_FILES } from './suites.mjs';
+import { ALL_PROJECTS } from './suites.mjs';
 import { TEST_SEED } from './test-seed.mjs';
 
 /** @type {Record<string, readonly [tool: string, ...args: string[]]>} */
@@ -48,9 +48,15 @@ function select({ projects, paths, filtered = [] }, args) {
     const namesFile = args.some((arg, at) => /\.ts(:\d+)?$/.test(arg) && args[at - 1] !== '--exclude');
     return [namesFile ? ALL_PROJECTS : [...projects, ...filtered], [...args]];
   }
-  // Vitest runs what matches any filter, so the files outside the suite must be excluded.
-  const outside = REAL_NODE_FILES.filter((file) => !paths.includes(file));
-  return [projects, [...args, ...outside.map((file) => `--exclude=${file}`)]];
+  // Vitest would run what matches either a filter or a path, so the filters choose among the paths.
+  const chosen = filters.flatMap((filter) => {
+    if (paths.some((path) => filter.startsWith(path))) return filter;
+    const files = paths.filter((path) => path.includes(filter));
+    if (files.length > 0) return files;
+    console.error(`No file of this suite matches "${filter}". It has: ${paths.join(', ')}.`);
+    return process.exit(2);
+  });
+  return [projects, [...chosen, ...args.filter((arg) => !filters.includes(arg))]];
 }
 
 /**

@@ -28,7 +28,7 @@ const MUTANT_PARTS = 6;
 const QUICK_FOLDERS = ['fuzz', 'peers', 'smoke'];
 
 /** The other test files in the folders of `test`. They start real processes. */
-export const REAL_NODE_FILES = readdirSync(join(root, 'test'), { recursive: true, encoding: 'utf8' })
+const REAL_NODE_FILES = readdirSync(join(root, 'test'), { recursive: true, encoding: 'utf8' })
   .map((path) => path.replaceAll('\\', '/'))
   .filter((path) => /\/.*\.(?:test|proof)\.ts$/.test(path))
   .filter((path) => !QUICK_FOLDERS.some((folder) => path.startsWith(`${folder}/`)))
