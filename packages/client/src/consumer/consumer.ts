@@ -1,5 +1,5 @@
 import { EventEmitter } from 'node:events';
-import { type ConsumeEvent, SETTLEMENT_KIND_ACK } from '@seriatim/protocol';
+import { type ConsumeEvent, SETTLEMENT_KIND_ACK, SETTLEMENT_KIND_RELEASE } from '@seriatim/protocol';
 import { type ClusterConnection, sharedCluster } from '../connection/cluster-connection.ts';
 import { callback, invalidArgument, TIMER_MILLISECONDS_MAX } from '../contracts/arguments.ts';
 import type { ConsumedMessage } from '../contracts/consumed-message.ts';
@@ -471,6 +471,15 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
       // lease stays in the registry, so that later messages of the group are dropped.
       this.#leases.failing.delete(lease);
       lease.over();
+      // A new leader can lack acknowledgements of an earlier lease, and so refuse the failure of a
+      // later message. Without a release, the group would wait until its lease expires.
+      if (code === 'SETTLEMENT_OUT_OF_ORDER' && kind !== SETTLEMENT_KIND_RELEASE)
+        lease.stream.failed(lease, {
+          kind: SETTLEMENT_KIND_RELEASE,
+          sequence: 0,
+          milliseconds: 0,
+          reason: '',
+        });
     }
   }
 }

@@ -11,7 +11,7 @@ export class LeaseRegistry {
   readonly #held = new Map<number, Tokens>();
   readonly #detached = new Map<number, Map<string, Lease>>();
   #arrivals = 0;
-  /** Leases whose failure was sent and not answered. */
+  /** Leases whose failure a stream has taken. It may be unsent, and has no answer yet. */
   readonly failing: Set<Lease> = new Set();
   /** Gives the name by which the application knows a code of these leases. */
   readonly codeName: ((code: string) => string) | undefined;

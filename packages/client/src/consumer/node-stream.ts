@@ -211,7 +211,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
       (sent) => this.#durable(sent),
       (sent, code) => this.#refused(sent, code),
     );
-    if (this.#ledger.unanswered < unanswered) this.#wait?.pause();
+    if (this.#ledger.unanswered < unanswered) this.#wait?.noteAnswers();
     for (const event of response.events) this.#tell(event);
     // An event may have replaced this stream with another one.
     if (this.#over) return;
@@ -293,6 +293,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
       this.#options.listener.refused(sent, code);
       return;
     }
+    if (endsLease(kind)) lease.failureSent = false;
     this.#options.clock.schedule(OVERLOAD_PAUSE_MILLISECONDS, () => {
       if (lease.stream !== this || this.#over) return;
       if (kind === SETTLEMENT_KIND_EXTEND) this.extend(lease, milliseconds);

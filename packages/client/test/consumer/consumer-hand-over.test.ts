@@ -76,6 +76,24 @@ describe('Consumer, whose stream to the next leader lacks an answer', () => {
     member.abort();
   });
 
+  it('sends nothing more once slow answers come, so that the last ones arrive in time', async () => {
+    const { clock, subscriptions, member, of, stream, lost } = await stalled();
+    subscriptions.publish(1, 'g3', 'second');
+    const [second] = await clock.until(take(member, 1));
+    subscriptions.changeLeader(0, 1, CONSUME_EVENT_CODE_HANDED_OVER);
+    await clock.pass(690);
+    of('g3').ack();
+    await clock.pass(10);
+    stream.answer(1, [], []);
+    await clock.pass(10);
+    second?.nack({ delay: 60_000 });
+    await clock.pass(680);
+    stream.answer(2, [], []);
+    await clock.pass(50);
+    expect([subscriptions.opens.length, subscriptions.group(1, 'g3').failures, lost]).toEqual([3, 1, []]);
+    member.abort();
+  });
+
   it('names its leases before the new leader stops waiting for them', async () => {
     const { clock, subscriptions, member } = await stalled();
     subscriptions.changeLeader(0, 1, CONSUME_EVENT_CODE_HANDED_OVER);
@@ -122,5 +140,22 @@ describe('Consumer, whose stream breaks before it has sent a failure', () => {
     expect(subscriptions.rows.filter(({ kind }) => kind === SETTLEMENT_KIND_NACK)).toHaveLength(1);
     expect(lost).toEqual([]);
     await clock.until(member.close());
+  });
+});
+
+describe('Consumer, whose stream breaks after a failure was refused as too much', () => {
+  it('sends it again after resuming', async () => {
+    const { clock, subscriptions, consumer, publish } = setUp(1);
+    publish(1, 1);
+    const member = consumer();
+    const [message] = await clock.until(take(member, 1));
+    subscriptions.refuse = () => 'OVERLOADED';
+    message?.nack({ delay: 60_000 });
+    await clock.pass(20);
+    subscriptions.refuse = () => '';
+    subscriptions.breakNode('n:1');
+    await clock.pass(2_000);
+    expect(subscriptions.group(0, 'g0').failures).toBe(1);
+    member.abort();
   });
 });

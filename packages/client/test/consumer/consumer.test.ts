@@ -193,7 +193,7 @@ describe('Consumer, message by message', () => {
     await clock.until(member.close());
   });
 
-  it('gives out nothing behind a head whose failure was refused, though the node goes on with the lease', async () => {
+  it('gives out nothing behind a head whose failure was refused, and gives its group back at once', async () => {
     const { clock, subscriptions, consumer, publish } = setUp(1);
     subscriptions.leaseMilliseconds = 3000;
     publish(2, 1);
@@ -205,7 +205,7 @@ describe('Consumer, message by message', () => {
     subscriptions.publish(0, 'g0', 'later');
     const [next] = (await clock.until(take(member, 1))) as [ConsumedMessage];
     expect(next.sequence).toBe(1);
-    expect(clock.now()).toBeGreaterThanOrEqual(3000);
+    expect(clock.now()).toBeLessThan(1000);
     await clock.until(member.close());
   });
 
